@@ -129,20 +129,32 @@ func (c *Corosync) NodeNames() []string {
 	return names
 }
 
-// DefaultToken is how long a silent node counts as alive where corosync.conf
-// does not say. Corosync's own default is 3 s: it has to outlast a token that
-// passes through every node, we do not.
+// DefaultToken is the token timeout if corosync.conf does not set one. It is shorter
+// than Corosync's default, so it only triggers reversible actions; see SilenceTimeout.
 const DefaultToken = 1000 * time.Millisecond
+
+// corosyncDefaultToken is the default of totem.token since Corosync 3.1.
+const corosyncDefaultToken = 3000 * time.Millisecond
 
 // Token returns the time after which a silent node is declared lost:
 // totem.token plus token_coefficient for each node above two, as
 // corosync.conf(5) says, or DefaultToken if totem.token is not set.
 func (c *Corosync) Token() time.Duration {
-	token, ok := c.milliseconds("totem", "token")
-	if !ok {
+	if _, ok := c.milliseconds("totem", "token"); !ok {
 		return DefaultToken
 	}
-	coefficient := 650 // also where it is not a number
+	return c.SilenceTimeout()
+}
+
+// SilenceTimeout returns the token timeout that Corosync would use with this file.
+// Without evidence that a node is down, gpcs does nothing irreversible to it until
+// it has been silent for this long. If totem.token is set, the result equals Token.
+func (c *Corosync) SilenceTimeout() time.Duration {
+	token, ok := c.milliseconds("totem", "token")
+	if !ok {
+		token = corosyncDefaultToken
+	}
+	coefficient := 650 // also if the value is not a number
 	if v, given := c.Option("totem", "token_coefficient"); given {
 		if n, err := strconv.Atoi(v); err == nil && n >= 0 {
 			coefficient = n
