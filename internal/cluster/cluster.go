@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/quorum"
@@ -43,7 +44,8 @@ type Cluster struct {
 	state *watched[State]
 	doc   *watched[*cib.Document]
 
-	lifeline lifeline
+	lifeline  lifeline
+	leaseFile *leasefile.File
 
 	mu      sync.Mutex
 	clients map[string][]chan replica.Reply
@@ -103,6 +105,9 @@ func New(opt Options) (*Cluster, error) {
 		Token: ticksPerToken, Window: opt.Config.windowTicks(), Name: c.name, Unshared: kept.Unshared,
 		Features: opt.Features, Conf: opt.Config.id(),
 	}, doc, kept.Lineage)
+	if c.leaseFile, err = leasefile.Open(opt.Root); err != nil {
+		return nil, err
+	}
 	if c.mesh, err = link.New(c.meshOptions()); err != nil {
 		return nil, err
 	}

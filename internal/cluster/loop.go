@@ -28,6 +28,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 				c.do(c.core.Tick(c.mesh.Beats(c.config.tick())-n+1, time.Now()))
 			}
 			c.tickDevice()
+			c.renewLease()
 			steps = 1
 			if c.core.Resting() {
 				steps = 2 // then the beat wakes this node up anyway

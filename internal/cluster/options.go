@@ -30,6 +30,9 @@ type Node struct {
 type Config struct {
 	Name  string        // totem.cluster_name
 	Token time.Duration // totem.token; 0 = one second
+	// SilenceTimeout is the minimum silence before a node may be fenced without evidence; see
+	// conf.Corosync.SilenceTimeout. It follows from the other fields, so it is not part of the id.
+	SilenceTimeout time.Duration `json:"-"`
 	// Ports are totem.interface.mcastport of the links by number; where one is
 	// missing or 0 it is 5405 plus the link's number.
 	Ports      []int
@@ -111,7 +114,7 @@ type Options struct {
 // FeatureLevel is the feature level of this gpcs, OldestLevel that of the
 // oldest gpcs that it can be in one cluster with while nodes are upgraded.
 const (
-	FeatureLevel = 3
+	FeatureLevel = 4
 	OldestLevel  = 1
 )
 

@@ -245,7 +245,7 @@ func readConf(root paths.Root) (*conf.Corosync, error) {
 
 // clusterConfig is what corosync.conf says to the cluster core, and which of its nodes this one is.
 func clusterConfig(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (cfg cluster.Config, self uint32, name string, err error) {
-	cfg = cluster.Config{Name: c.ClusterName(), Token: c.Token()}
+	cfg = cluster.Config{Name: c.ClusterName(), Token: c.Token(), SilenceTimeout: c.SilenceTimeout()}
 	votes := c.Votes()
 	for _, n := range c.Nodes() {
 		node := cluster.Node{ID: n.ID, Name: nameOf(root, n, host), Votes: votes[n.ID]}

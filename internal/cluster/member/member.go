@@ -48,6 +48,10 @@ const RemoteLevel = 2
 // GroupLevel is the one from which on nodes order what processes in closed groups say.
 const GroupLevel = 3
 
+// LeaseLevel is the first feature level with membership leases, operation records and
+// the other safety rules of docs/guarantees.md.
+const LeaseLevel = 4
+
 const crowd = 16
 
 // pause is view.Config.Pause. When many come, or are in another view, each node tells

@@ -1,0 +1,81 @@
+// Package leasefile shares this node's membership lease between processes.
+//
+// The lease is stored in a memory-mapped file in /run. It therefore survives a
+// restart of gpcsd, still expires if gpcsd never returns, and is cleared by a
+// reboot. After Open, no method blocks, allocates or makes a system call.
+package leasefile
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"gpcs/internal/paths"
+)
+
+// record is the layout of the file. Times are nanoseconds of CLOCK_BOOTTIME in
+// host byte order. Processes of different releases share the file during an
+// upgrade, so fields may only be appended.
+type record struct {
+	expiry   atomic.Int64
+	loopTime atomic.Int64
+}
+
+const size = int(unsafe.Sizeof(record{}))
+
+// File is an open lease file. Its methods are safe for concurrent use.
+type File struct {
+	mapping []byte
+	record  *record
+}
+
+// Now returns the time on the clock that leases use. The clock cannot be set,
+// and it keeps running while the machine is suspended.
+func Now() time.Duration {
+	var now unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // fails only on kernels before 2.6.39
+	return time.Duration(now.Nano())
+}
+
+// Open maps the lease file. If the file does not exist, Open creates it without a lease.
+func Open(root paths.Root) (*File, error) {
+	name := filepath.Join(root.RunDir(), "lease")
+	if err := os.MkdirAll(root.RunDir(), 0o755); err != nil {
+		return nil, fmt.Errorf("create lease file: %w", err)
+	}
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, fmt.Errorf("open lease file: %w", err)
+	}
+	defer f.Close()
+	// Allocating the page now prevents SIGBUS later if /run fills up.
+	if err := unix.Fallocate(int(f.Fd()), 0, 0, int64(size)); err != nil {
+		return nil, fmt.Errorf("allocate lease file %s: %w", name, err)
+	}
+	mapping, err := unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
+	if err != nil {
+		return nil, fmt.Errorf("map lease file %s: %w", name, err)
+	}
+	return &File{mapping: mapping, record: (*record)(unsafe.Pointer(&mapping[0]))}, nil
+}
+
+// Expiry returns the time, on the clock of Now, at which the lease ends or ended.
+// It returns 0 if this node has not held a lease since it booted.
+func (f *File) Expiry() time.Duration { return time.Duration(f.record.expiry.Load()) }
+
+// SetExpiry stores the end of the lease. It may move the end in either direction.
+func (f *File) SetExpiry(t time.Duration) { f.record.expiry.Store(int64(t)) }
+
+// LoopTime returns the time at which the membership loop last ran, or 0 if it never did.
+func (f *File) LoopTime() time.Duration { return time.Duration(f.record.loopTime.Load()) }
+
+// SetLoopTime records that the membership loop ran at time t.
+func (f *File) SetLoopTime(t time.Duration) { f.record.loopTime.Store(int64(t)) }
+
+// Close unmaps the file. The File must not be used afterwards.
+func (f *File) Close() error { return unix.Munmap(f.mapping) }
