@@ -34,44 +34,102 @@ func parseEnding(text string) Ending {
 	return e
 }
 
-// ErrNoMachine says that a node is a directory of this machine, which lives on.
+// ErrNoMachine is returned for a node whose root is a directory of another machine.
 var ErrNoMachine = errors.New("this node is a directory, not a machine")
 
-// flushPatience is how long data may take to reach the disks.
-const flushPatience = time.Second
+const (
+	// flushTimeout is the maximum time that a reset waits for dirty pages to be written.
+	flushTimeout = time.Second
+	// powerOffTimeout is the maximum time that a power-off may take before it becomes a reset.
+	powerOffTimeout = 2 * time.Second
 
-// rootPIDs is the kernel's first namespace of processes: its init is the machine's.
-const rootPIDs = "pid:[4026531836]"
+	// initialPIDNamespace identifies the host's PID namespace (PROC_PID_INIT_INO).
+	initialPIDNamespace = "pid:[4026531836]"
+)
 
-// Do brings the machine down at once and does not return then; nothing is stopped.
-// In a container, or a sandbox's node, its init ends, whatever the way. The watchdog
-// goes on unless a dump has to be written, which takes longer than it lets one; nil
-// is one that is not open yet.
+// kernel is the set of operations that bring a machine down. Tests replace it.
+type kernel interface {
+	// sysrq runs a magic SysRq command. It reports false if SysRq is not available.
+	sysrq(command byte) bool
+	// stopProcesses suspends all processes except init and the caller.
+	stopProcesses()
+	sleep(time.Duration)
+	reboot(command int) error
+}
+
+// linux is the running kernel. trigger is /proc/sysrq-trigger, or -1.
+type linux struct{ trigger int }
+
+// openKernel opens /proc/sysrq-trigger only in the initial PID namespace. In a container
+// that file resets the host, whereas reboot(2) only terminates the container's init.
+func openKernel() linux {
+	if namespace, err := os.Readlink("/proc/self/ns/pid"); err != nil || namespace != initialPIDNamespace {
+		return linux{trigger: -1}
+	}
+	fd, err := unix.Open("/proc/sysrq-trigger", unix.O_WRONLY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return linux{trigger: -1}
+	}
+	return linux{trigger: fd}
+}
+
+func (k linux) sysrq(command byte) bool {
+	if k.trigger < 0 {
+		return false
+	}
+	_, err := unix.Write(k.trigger, []byte{command})
+	return err == nil
+}
+
+func (k linux) stopProcesses() {
+	if k.trigger >= 0 {
+		_ = unix.Kill(-1, unix.SIGSTOP) // the reset follows in any case
+	}
+}
+
+func (linux) sleep(d time.Duration)    { time.Sleep(d) }
+func (linux) reboot(command int) error { return unix.Reboot(command) }
+
+// Do brings the machine down without stopping any service, and returns only if that fails.
+// In a container or sandbox node, it terminates init. dog may be nil.
 func (e Ending) Do(root paths.Root, dog *Timer) error {
 	if root.Join("/") != "/" {
 		return ErrNoMachine
 	}
+	k := openKernel()
 	if e.Flush {
 		flushed := make(chan struct{})
 		go func() { unix.Sync(); close(flushed) }()
 		select {
 		case <-flushed:
-		case <-time.After(flushPatience): // the disks may be what is lost
+		case <-time.After(flushTimeout): // the disks may be hung
 		}
 	}
-	space, err := os.Readlink("/proc/self/ns/pid")
-	switch {
-	case e.Crashdump && err == nil && space == rootPIDs:
-		if dog != nil {
-			err = dog.Disarm()
-		}
-		return errors.Join(err, os.WriteFile("/proc/sysrq-trigger", []byte("c"), 0), Restart())
-	case e.Off:
-		return unix.Reboot(unix.LINUX_REBOOT_CMD_POWER_OFF)
+	if e.Crashdump && k.trigger >= 0 && dog != nil {
+		_ = dog.Disarm() // otherwise the watchdog would interrupt kdump
 	}
-	return Restart()
+	return e.run(k)
 }
 
-// Restart resets the machine at once and does not return then: nothing is
-// stopped or written. In a container, or a sandbox's node, its init ends.
-func Restart() error { return unix.Reboot(unix.LINUX_REBOOT_CMD_RESTART) }
+// run uses SysRq before reboot(2), because reboot(2) first stops the watchdog and then
+// waits for all disks, while every process keeps running.
+func (e Ending) run(k kernel) error {
+	command := unix.LINUX_REBOOT_CMD_RESTART
+	switch {
+	case e.Crashdump:
+		k.sysrq('c')
+	case e.Off:
+		command = unix.LINUX_REBOOT_CMD_POWER_OFF
+		// SysRq only schedules the power-off, which also waits for the disks.
+		k.stopProcesses()
+		if k.sysrq('o') {
+			k.sleep(powerOffTimeout)
+		}
+	}
+	k.sysrq('b')
+	return k.reboot(command)
+}
+
+// Restart resets the machine immediately, and returns only if that fails.
+// In a container or sandbox node, it terminates init.
+func Restart() error { return Ending{}.run(openKernel()) }

@@ -1,0 +1,54 @@
+package watchdog
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// fakeKernel records operations. None of them brings it down.
+type fakeKernel struct {
+	hasSysrq bool
+	calls    []string
+}
+
+func (k *fakeKernel) sysrq(command byte) bool {
+	if k.hasSysrq {
+		k.calls = append(k.calls, string(command))
+	}
+	return k.hasSysrq
+}
+
+func (k *fakeKernel) stopProcesses()      { k.calls = append(k.calls, "stop") }
+func (k *fakeKernel) sleep(time.Duration) { k.calls = append(k.calls, "sleep") }
+
+func (k *fakeKernel) reboot(command int) error {
+	names := map[int]string{unix.LINUX_REBOOT_CMD_RESTART: "restart", unix.LINUX_REBOOT_CMD_POWER_OFF: "poweroff"}
+	k.calls = append(k.calls, names[command])
+	return nil
+}
+
+func TestEnding_UsesSysrqBeforeReboot(t *testing.T) {
+	for _, test := range []struct {
+		ending   Ending
+		hasSysrq bool
+		want     string
+	}{
+		{Ending{}, true, "b restart"},
+		{Ending{Off: true}, true, "stop o sleep b poweroff"},
+		{Ending{Crashdump: true}, true, "c b restart"},
+		{Ending{}, false, "restart"},
+		{Ending{Off: true}, false, "stop poweroff"},
+		{Ending{Crashdump: true}, false, "restart"},
+	} {
+		k := &fakeKernel{hasSysrq: test.hasSysrq}
+		if err := test.ending.run(k); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(k.calls, " "); got != test.want {
+			t.Errorf("%+v with SysRq %t: calls = %q, want %q", test.ending, test.hasSysrq, got, test.want)
+		}
+	}
+}
