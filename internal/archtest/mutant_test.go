@@ -7,11 +7,9 @@ import (
 	"testing"
 )
 
-// Safety rules are switched off by the simulator only: no other code may hand a
-// mutant to the cores.
+// Shipped code has no switch that disables a safety rule. Mutations are patches in test/mutants.
 func TestNobodySwitchesRulesOff(t *testing.T) {
-	allowed := map[string]bool{"internal/cluster/view": true, "internal/cluster/group": true, "internal/cluster/replica": true, "internal/cluster/member": true,
-		"internal/engine/fencer": true, "internal/sim": true, "test/sim": true}
+	allowed := map[string]bool{"internal/sim": true, "test/sim": true, "test/mutants": true}
 	for _, s := range sources(t) {
 		if allowed[s.room] || s.test {
 			continue

@@ -26,7 +26,7 @@ type groupMail struct {
 // enter takes an open view to the groups. They wait while a member cannot take part.
 func (l *libraries) enter(s cluster.State) {
 	if l.core == nil && l.saved == nil {
-		l.core = group.New(s.Self, "")
+		l.core = group.New(s.Self)
 	} else if l.core == nil {
 		l.core = group.Resume(s.Self, *l.saved)
 		l.endLost()

@@ -3,8 +3,6 @@ package sim
 import (
 	"slices"
 	"testing"
-
-	"gpcs/internal/cluster/view"
 )
 
 // A few of the seeds with an arbiter that `make sim` runs by the thousand.
@@ -24,7 +22,7 @@ func TestArbiterSeeds(t *testing.T) {
 // sim-mutants` switches off.
 func TestArbiterAndDiskMutantsAreNoticed(t *testing.T) {
 	for _, m := range Mutants() {
-		if !m.Arbiter && !m.Disks || slices.Contains([]view.Mutant{answerAtOnce, feedAlways, blindPost, onePost}, m.Rule) {
+		if !m.Arbiter && !m.Disks || slices.Contains([]Mutant{answerAtOnce, feedAlways, blindPost, onePost}, m.Rule) {
 			continue // takes too long here
 		}
 		noticed := false

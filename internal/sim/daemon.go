@@ -61,7 +61,7 @@ func newDaemon(h *host) *daemon {
 		status.RemoveChild(e)
 	}
 	d.core = member.New(member.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
-		Window: standing, Recent: h.recent, Unshared: h.unshared, Token: ticks, Crowd: int(w.opt.Seed % 4), Conf: d.conf.id(), Mutant: w.opt.Mutant, Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
+		Window: standing, Recent: h.recent, Unshared: h.unshared, Token: ticks, Crowd: int(w.opt.Seed % 4), Conf: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	var others []uint32
 	for _, other := range w.hosts {
 		if other != h && d.conf.has(other.id) {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
@@ -15,11 +14,11 @@ import (
 
 // Rules of fencing that are switched off here.
 const (
-	unproven    view.Mutant = "recover what a node ran before it is proved to be off"
-	unrecorded  view.Mutant = "recover what a node ran without a record of the proof"
-	believeWord view.Mutant = "take a device's word without reading the status"
-	oneOfLevel  view.Mutant = "count a fencing level as done with its first device"
-	aloneAtBoot view.Mutant = "let one of two nodes act alone after a boot"
+	unproven    Mutant = "recover what a node ran before it is proved to be off"
+	unrecorded  Mutant = "recover what a node ran without a record of the proof"
+	believeWord Mutant = "take a device's word without reading the status"
+	oneOfLevel  Mutant = "count a fencing level as done with its first device"
+	aloneAtBoot Mutant = "let one of two nodes act alone after a boot"
 )
 
 type fencing struct {
@@ -35,7 +34,7 @@ func newFencing(e *engine) *fencing {
 	if e.d.h.w.fences == nil {
 		return nil
 	}
-	return &fencing{e: e, core: fencer.New(fencer.Config{Self: e.d.self.ID, Name: e.d.h.name, ID: e.uuid, Mutant: e.d.h.w.opt.Mutant}),
+	return &fencing{e: e, core: fencer.New(fencer.Config{Self: e.d.self.ID, Name: e.d.h.name, ID: e.uuid}),
 		targets: map[int]string{}, asked: map[string]bool{}}
 }
 

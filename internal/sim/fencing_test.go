@@ -2,8 +2,6 @@ package sim
 
 import (
 	"testing"
-
-	"gpcs/internal/engine/fencer"
 )
 
 // A few of the seeds that `make sim-fencing` runs by the thousand.
@@ -18,8 +16,8 @@ func TestFencingSeeds(t *testing.T) {
 // switches off.
 func TestFencingMutantsAreNoticed(t *testing.T) {
 	for _, m := range Mutants() {
-		if !m.Fencing || m.Rule == fencer.StaleOrders || m.Rule == fencer.AskAnew {
-			continue // takes too long here
+		if !m.Fencing {
+			continue
 		}
 		noticed := false
 		for seed := uint64(0); seed < 100 && !noticed; seed++ {

@@ -5,48 +5,50 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/engine/controller"
-	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/sched"
 )
 
+// Mutant names a rule of the simulator's own code that a run disables, to show that the checks detect the fault.
+// Mutations of product code are patches in test/mutants.
+type Mutant string
+
 // Rules of the shells, which are switched off here.
 const (
-	noWindow      view.Mutant = "take a datagram that came before, and what it acknowledges for new"
-	noGuard       view.Mutant = "start what a silent node ran without the guard time"
-	sameGuard     view.Mutant = "wait for a silent node that is late no longer than for another"
-	obeyAnybody   view.Mutant = "carry out what the DC of another view commands"
-	keepAddresses view.Mutant = "keep addresses when isolated"
+	noWindow      Mutant = "take a datagram that came before, and what it acknowledges for new"
+	noGuard       Mutant = "start what a silent node ran without the guard time"
+	sameGuard     Mutant = "wait for a silent node that is late no longer than for another"
+	obeyAnybody   Mutant = "carry out what the DC of another view commands"
+	keepAddresses Mutant = "keep addresses when isolated"
 )
 
 // Rules by which nothing holds up the rest.
 const (
-	waitForSlow   view.Mutant = "decide nothing while an action is under way"
-	tryForEver    view.Mutant = "forget each failure before the next decision"
-	keepFailures  view.Mutant = "keep a failure whose parameters were changed"
-	noTickets     view.Mutant = "overlook tickets"
-	startAllAlike view.Mutant = "start at once on a node whatever may start"
-	waitForAll    view.Mutant = "have instances of a clone wait for those on other nodes"
-	missDates     view.Mutant = "decide nothing anew when the date of a rule comes"
+	waitForSlow   Mutant = "decide nothing while an action is under way"
+	tryForEver    Mutant = "forget each failure before the next decision"
+	keepFailures  Mutant = "keep a failure whose parameters were changed"
+	noTickets     Mutant = "overlook tickets"
+	startAllAlike Mutant = "start at once on a node whatever may start"
+	waitForAll    Mutant = "have instances of a clone wait for those on other nodes"
+	missDates     Mutant = "decide nothing anew when the date of a rule comes"
 )
 
 // Rules about remote nodes.
 const (
-	keepHistory   view.Mutant = "believe what was known of a remote node that is connected again"
-	sameRouter    view.Mutant = "send what is for a remote node to who was connected to it first"
-	unanswered    view.Mutant = "tell nobody what becomes of orders whose connection is lost"
-	unprovenFar   view.Mutant = "recover what a remote node ran before it is proved to be off"
-	unnotedFar    view.Mutant = "begin on a remote node without a note that the next DC finds"
-	waitForRemote view.Mutant = "have what can run elsewhere wait for a connection to a remote node"
+	keepHistory   Mutant = "believe what was known of a remote node that is connected again"
+	sameRouter    Mutant = "send what is for a remote node to who was connected to it first"
+	unanswered    Mutant = "tell nobody what becomes of orders whose connection is lost"
+	unprovenFar   Mutant = "recover what a remote node ran before it is proved to be off"
+	unnotedFar    Mutant = "begin on a remote node without a note that the next DC finds"
+	waitForRemote Mutant = "have what can run elsewhere wait for a connection to a remote node"
 )
 
 // Mutation is a rule that can be switched off; Engine says that it takes
 // controllers and agents to notice, Fencing, Burdened, Remote, Arbiter and Disks that it
 // takes seeds of that kind.
 type Mutation struct {
-	Rule                      view.Mutant
+	Rule                      Mutant
 	Engine, Fencing, Burdened bool
 	Remote, Arbiter, Disks    bool
 	Burden                    string // the one that shows it, see Options
@@ -54,25 +56,20 @@ type Mutation struct {
 
 // Mutants are all of them.
 func Mutants() []Mutation {
-	var list []Mutation
-	for _, m := range []view.Mutant{view.LowerBallot, view.ForgetBallots, view.WithoutPromises, view.KeepPromise, view.BestByVersion,
-		view.WithoutAgreed, view.IgnoreIncarnation, view.BothHalves, view.ForgetViews, view.ForgetWaiting, view.SkipDisk, view.AckAlone,
-		view.ApplyTwice, view.PatchAnything, view.ReadAlone, view.SharedAlways, view.DropLosing, noWindow} {
-		list = append(list, Mutation{Rule: m})
-	}
-	for _, m := range []view.Mutant{noGuard, sameGuard, obeyAnybody, keepAddresses} {
+	list := []Mutation{{Rule: noWindow}}
+	for _, m := range []Mutant{noGuard, sameGuard, obeyAnybody, keepAddresses} {
 		list = append(list, Mutation{Rule: m, Engine: true})
 	}
-	for _, m := range []view.Mutant{unproven, unrecorded, believeWord, fencer.StaleOrders, fencer.NoDelays, fencer.KeepProofs, fencer.AskAnew, fencer.AskOnce, oneOfLevel, aloneAtBoot} {
+	for _, m := range []Mutant{unproven, unrecorded, believeWord, oneOfLevel, aloneAtBoot} {
 		list = append(list, Mutation{Rule: m, Engine: true, Fencing: true})
 	}
-	for _, m := range []view.Mutant{deafToDisks, longDog, feedAlways, hastyPost, blindPost, onePost, wholeNode} {
+	for _, m := range []Mutant{deafToDisks, longDog, feedAlways, hastyPost, blindPost, onePost, wholeNode} {
 		list = append(list, Mutation{Rule: m, Engine: true, Disks: true})
 	}
 	for _, m := range voterMutants {
 		list = append(list, Mutation{Rule: m, Engine: true, Arbiter: true})
 	}
-	for _, m := range []view.Mutant{unnotedFar, keepHistory, sameRouter, unanswered, unprovenFar} {
+	for _, m := range []Mutant{unnotedFar, keepHistory, sameRouter, unanswered, unprovenFar} {
 		list = append(list, Mutation{Rule: m, Engine: true, Remote: true})
 	}
 	for _, m := range []Mutation{

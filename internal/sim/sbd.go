@@ -5,20 +5,19 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/disk"
 )
 
 // Rules of SBD that are switched off here.
 const (
-	deafToDisks view.Mutant = "leave messages on the disks of SBD unread"
-	longDog     view.Mutant = "have a watchdog that takes longer than the disks' time limits allow"
-	feedAlways  view.Mutant = "feed the watchdog without disks and without others"
-	hastyPost   view.Mutant = "take a message on a disk for obeyed as soon as it is written"
-	blindPost   view.Mutant = "take a message for written that the disk did not take"
-	onePost     view.Mutant = "take a message on one of several disks for delivered"
-	wholeNode   view.Mutant = "take for off by a message what a node has started since it booted"
+	deafToDisks Mutant = "leave messages on the disks of SBD unread"
+	longDog     Mutant = "have a watchdog that takes longer than the disks' time limits allow"
+	feedAlways  Mutant = "feed the watchdog without disks and without others"
+	hastyPost   Mutant = "take a message on a disk for obeyed as soon as it is written"
+	blindPost   Mutant = "take a message for written that the disk did not take"
+	onePost     Mutant = "take a message on one of several disks for delivered"
+	wholeNode   Mutant = "take for off by a message what a node has started since it booted"
 )
 
 // sbdLayout is that of clusters whose only fence device is SBD with shared disks.

@@ -3,11 +3,8 @@ package sim
 import (
 	"bytes"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
-
-	"gpcs/internal/cluster/view"
 )
 
 // A few of the seeds that `make sim` runs by the thousand.
@@ -81,7 +78,7 @@ func TestOldFindings(t *testing.T) {
 // The simulator bites: some of the rules that `make sim-mutants` switches off.
 func TestMutantsAreNoticed(t *testing.T) {
 	for _, m := range Mutants() {
-		if m.Engine || slices.Contains([]view.Mutant{view.WithoutAgreed, view.ForgetViews, view.KeepPromise, view.PatchAnything}, m.Rule) {
+		if m.Engine {
 			continue // takes too long here
 		}
 		noticed := false

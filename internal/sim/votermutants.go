@@ -10,17 +10,17 @@ import (
 // Rules about the arbiter's vote, which are switched off between its client and those whom
 // that talks to.
 const (
-	keepVote       view.Mutant = "hold the arbiter's vote however long it is silent"
-	answerAtOnce   view.Mutant = "answer that the vote is gone before what runs by it has ended"
-	dropOldVote    view.Mutant = "let go of the arbiter's vote when another node is lost"
-	refusedAtFirst view.Mutant = "take the arbiter's vote for refused until it has decided"
-	longerAtOnce   view.Mutant = "count on a longer silence before the arbiter has agreed to it"
-	useAtOnce      view.Mutant = "use the arbiter's vote at once where others may still have it"
-	slowAlways     view.Mutant = "have the arbiter wait for a dead node as long as for a hiccup"
-	amnesia        view.Mutant = "have an arbiter of ours forget over a restart who has its vote"
+	keepVote       Mutant = "hold the arbiter's vote however long it is silent"
+	answerAtOnce   Mutant = "answer that the vote is gone before what runs by it has ended"
+	dropOldVote    Mutant = "let go of the arbiter's vote when another node is lost"
+	refusedAtFirst Mutant = "take the arbiter's vote for refused until it has decided"
+	longerAtOnce   Mutant = "count on a longer silence before the arbiter has agreed to it"
+	useAtOnce      Mutant = "use the arbiter's vote at once where others may still have it"
+	slowAlways     Mutant = "have the arbiter wait for a dead node as long as for a hiccup"
+	amnesia        Mutant = "have an arbiter of ours forget over a restart who has its vote"
 )
 
-var voterMutants = []view.Mutant{view.AnyRing, keepVote, answerAtOnce, dropOldVote, refusedAtFirst, longerAtOnce, useAtOnce, slowAlways, amnesia}
+var voterMutants = []Mutant{keepVote, answerAtOnce, dropOldVote, refusedAtFirst, longerAtOnce, useAtOnce, slowAlways, amnesia}
 
 // told is what the view is told of the device, where a rule may be switched off.
 func (p *voter) told(d view.Device) view.Device {

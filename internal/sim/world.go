@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/release"
 )
 
@@ -46,7 +45,7 @@ type Options struct {
 	// Burden is the only one that those clusters have; "" = the seed picks some.
 	Burden string
 	// Mutant is a rule that is switched off, see Mutants.
-	Mutant view.Mutant
+	Mutant Mutant
 	// Trace takes one line for each thing that happens, if it is not nil.
 	Trace io.Writer
 	// Decided takes each document on which a DC decides, and when, if it is not nil.

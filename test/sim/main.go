@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/sim"
 )
 
@@ -51,7 +50,7 @@ func main() {
 	case *mutants:
 		os.Exit(runMutants(*seeds, *workers, *only))
 	case *one >= 0:
-		os.Exit(replay(sim.Options{Seed: uint64(*one), Engine: *engine, Fencing: *fencing, Disks: *disks, Remote: *remote, Arbiter: *arbiter, Burdened: *burdened, Burden: *burden, Mutant: view.Mutant(*only)}, *trace, *decided))
+		os.Exit(replay(sim.Options{Seed: uint64(*one), Engine: *engine, Fencing: *fencing, Disks: *disks, Remote: *remote, Arbiter: *arbiter, Burdened: *burdened, Burden: *burden, Mutant: sim.Mutant(*only)}, *trace, *decided))
 	}
 	if *engine || *fencing || *burdened || *remote || *arbiter || *disks {
 		*share = 1

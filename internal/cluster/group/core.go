@@ -19,8 +19,7 @@ func cost(e Entry) int { return len(e.Data) + overhead }
 
 // Core is one node's part in the order.
 type Core struct {
-	self   view.Peer
-	mutant Mutant
+	self view.Peer
 
 	view    *view.View // that this node is in; it may not have begun
 	had     view.Ballot
@@ -43,8 +42,8 @@ type Core struct {
 }
 
 // New returns the core of a node that was in no view yet.
-func New(self view.Peer, mutant Mutant) *Core {
-	return &Core{self: self, mutant: mutant, groups: map[string][]Process{}, carried: map[uint32]uint64{}, early: map[uint32]Message{}}
+func New(self view.Peer) *Core {
+	return &Core{self: self, groups: map[string][]Process{}, carried: map[uint32]uint64{}, early: map[uint32]Message{}}
 }
 
 // Open tells whether processes may send: the view has begun and little waits.
@@ -93,9 +92,6 @@ func (c *Core) Enter(v *view.View) []Effect {
 		return nil
 	}
 	c.view, c.lead, c.told = v, nil, 0
-	if c.mutant == ForgetOffers {
-		c.own = nil
-	}
 	if v.DC == c.self.ID {
 		c.lead = &lead{reports: map[uint32]*Report{}, has: map[uint32]uint64{}, before: map[uint32]uint64{}}
 	}
@@ -111,7 +107,7 @@ func (c *Core) Enter(v *view.View) []Effect {
 
 func (c *Core) report() []Effect {
 	r := &Report{From: c.self, Had: c.had, Last: c.last, Kept: slices.Clone(c.kept), Groups: c.list(), Carried: maps.Clone(c.carried)}
-	if c.ready != nil && c.mutant != ForgetReady {
+	if c.ready != nil {
 		r.Ready = c.ready.View.Ballot
 	}
 	return c.toDC(Message{Report: r})
@@ -166,9 +162,7 @@ func (c *Core) prepare(b *Begin) []Effect {
 			effects = c.begin() // others did, with this node as a member
 		}
 		for _, e := range b.Tail {
-			if c.mutant != NoTail {
-				effects = append(effects, c.carryOut(e)...)
-			}
+			effects = append(effects, c.carryOut(e)...)
 		}
 		c.ready = b
 	}
@@ -204,9 +198,6 @@ func (c *Core) take(m Message) []Effect {
 
 // prune forgets entries that all members have.
 func (c *Core) prune(stable uint64) {
-	if c.mutant == PruneEarly {
-		stable = c.last
-	}
 	for first := c.last - uint64(len(c.kept)) + 1; len(c.kept) > 0 && first <= stable; first++ {
 		c.waiting -= cost(c.kept[0])
 		c.kept = c.kept[1:]
@@ -265,7 +256,7 @@ func (c *Core) begin() []Effect {
 	}
 	from := b.From[c.self.ID]
 	apart := func(p Process) bool {
-		return p.Node != c.self.ID && c.mutant != AllTogether && (from == view.Ballot{} || b.From[p.Node] != from)
+		return p.Node != c.self.ID && (from == view.Ballot{} || b.From[p.Node] != from)
 	}
 	c.groups, c.carried = after, map[uint32]uint64{}
 	maps.Copy(c.carried, b.Carried)
@@ -280,7 +271,7 @@ func (c *Core) begin() []Effect {
 	for _, name := range names {
 		var gone, come []Process
 		for _, p := range before[name] {
-			if apart(p) || c.mutant == AllTogether && !slices.Contains(after[name], p) {
+			if apart(p) {
 				gone = append(gone, p)
 			}
 		}

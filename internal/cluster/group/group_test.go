@@ -15,28 +15,15 @@ var (
 // hear what corosync's CPG promises.
 func TestOrder(t *testing.T) {
 	for seed := *first; seed < *first+*seeds; seed++ {
-		if err := newWorld(seed, "").run(400); err != nil {
+		if err := newWorld(seed).run(400); err != nil {
 			t.Fatalf("-from %d -seeds 1: %v", seed, err)
-		}
-	}
-}
-
-// Each rule is needed: without it something is noticed.
-func TestMutantsAreNoticed(t *testing.T) {
-	for _, m := range []Mutant{NoTail, BeginAtOnce, ForgetReady, AnyOrigin, ForgetOffers, AllTogether, PruneEarly} {
-		noticed := false
-		for seed := uint64(0); seed < 400 && !noticed; seed++ {
-			noticed = newWorld(seed, m).run(400) != nil
-		}
-		if !noticed {
-			t.Errorf("nothing was noticed in 400 histories: %s", m)
 		}
 	}
 }
 
 // What a message costs three nodes, on the wire and off it again.
 func BenchmarkSay(b *testing.B) {
-	w := newWorld(1, "")
+	w := newWorld(1)
 	for len(w.nodes) < 3 {
 		w.nodes = append(w.nodes, &node{id: uint32(len(w.nodes) + 1)})
 		w.boot(w.nodes[len(w.nodes)-1])

@@ -136,7 +136,7 @@ func (c *Core) bring() []Effect {
 // start begins the view when all members can.
 func (c *Core) start() []Effect {
 	l := c.lead
-	if l.started || l.begins == nil || c.has() == 0 || l.least(c.view) == 0 && c.mutant != BeginAtOnce {
+	if l.started || l.begins == nil || c.has() == 0 || l.least(c.view) == 0 {
 		return nil
 	}
 	l.started = true
@@ -152,7 +152,7 @@ func (c *Core) place(offered []Entry) []Effect {
 	var effects []Effect
 	first := c.last + 1
 	for _, e := range offered {
-		if e.N == c.carried[e.From.Node]+1 || c.mutant == AnyOrigin {
+		if e.N == c.carried[e.From.Node]+1 {
 			effects = append(effects, c.carryOut(e)...)
 			placed = append(placed, e)
 		}

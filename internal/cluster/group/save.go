@@ -27,7 +27,7 @@ func (c *Core) Save() Saved {
 
 // Resume goes on where another core ended, as a new incarnation of its node.
 func Resume(self view.Peer, s Saved) *Core {
-	c := New(self, "")
+	c := New(self)
 	if c.began = s.Began; c.began != nil {
 		c.had = c.began.Ballot
 	}

@@ -100,17 +100,3 @@ type Said struct {
 
 // Began is a view that begins, after the changes that it brings.
 type Began struct{ View *view.View }
-
-// Mutant is a rule that a core breaks, to see that tests notice.
-type Mutant string
-
-// The rules.
-const (
-	NoTail       Mutant = "nobody catches up on the view that ended"
-	BeginAtOnce  Mutant = "a view begins where not all can begin it"
-	ForgetReady  Mutant = "a view that began elsewhere is forgotten"
-	AnyOrigin    Mutant = "what was ordered already is ordered again"
-	ForgetOffers Mutant = "what was not ordered is forgotten with the view"
-	AllTogether  Mutant = "who comes from another view counts as never away"
-	PruneEarly   Mutant = "entries are given up that others lack"
-)

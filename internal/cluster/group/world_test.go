@@ -16,7 +16,6 @@ import (
 // changes its mind.
 type world struct {
 	random *rand.Rand
-	mutant Mutant
 	nodes  []*node
 	ballot uint64
 	wires  map[[2]int][][]byte
@@ -59,8 +58,8 @@ type part struct {
 
 var names = []string{"alpha", "beta\x00"}
 
-func newWorld(seed uint64, mutant Mutant) *world {
-	w := &world{random: rand.New(rand.NewPCG(seed, 7)), mutant: mutant, wires: map[[2]int][][]byte{}, trace: &strings.Builder{}}
+func newWorld(seed uint64) *world {
+	w := &world{random: rand.New(rand.NewPCG(seed, 7)), wires: map[[2]int][][]byte{}, trace: &strings.Builder{}}
 	for i := range 2 + w.random.IntN(3) {
 		w.nodes = append(w.nodes, &node{id: uint32(i + 1)})
 		w.boot(w.nodes[i])
@@ -70,7 +69,7 @@ func newWorld(seed uint64, mutant Mutant) *world {
 
 func (w *world) boot(n *node) {
 	peer := view.Peer{ID: n.id, Incarnation: uint64(len(n.lives) + 1)}
-	n.core, n.next, n.clients = New(peer, w.mutant), nil, map[uint32]*client{}
+	n.core, n.next, n.clients = New(peer), nil, map[uint32]*client{}
 	n.lives = append(n.lives, &life{peer: peer, groups: map[string]map[Process]bool{}})
 }
 
@@ -87,7 +86,6 @@ func (w *world) follow(n *node) error {
 	l := n.life()
 	l.peer.Incarnation += 1000
 	n.core, n.next = Resume(l.peer, saved), nil
-	n.core.mutant = w.mutant
 	return nil
 }
 

@@ -37,8 +37,7 @@ type Config struct {
 	Name   func(id uint32) string
 	// Features are those of this node's gpcs.
 	Features view.Features
-	Conf     uint64      // names the configuration, see view.Config
-	Mutant   view.Mutant // a rule that is switched off, in tests
+	Conf     uint64 // names the configuration, see view.Config
 }
 
 // RemoteLevel is the feature level from which on a node can hold connections to
@@ -107,12 +106,11 @@ type Core struct {
 func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
 	c := &Core{features: cfg.Features, documents: replica.New(replica.Config{
 		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: cfg.Token, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
-		Mutant: cfg.Mutant,
 	}, doc, lineage)}
 	c.views = view.New(view.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
 		Start: cfg.Token, Answer: cfg.Token / 2, Alone: cfg.Token / 5, Resend: max(cfg.Token/20, 1), Hello: max(cfg.Token/2, 1), Pause: pause(len(cfg.Nodes), cmp.Or(cfg.Crowd, crowd)),
-		Stamp: c.documents.Stamp, Features: cfg.Features, Conf: cfg.Conf, Mutant: cfg.Mutant,
+		Stamp: c.documents.Stamp, Features: cfg.Features, Conf: cfg.Conf,
 	})
 	return c
 }

@@ -260,9 +260,6 @@ func (c *Core) remember(id string, v cib.Version) {
 }
 
 func (c *Core) applied(id string) (cib.Version, bool) {
-	if c.cfg.Mutant == view.ApplyTwice {
-		return cib.Version{}, false
-	}
 	if c.known == nil {
 		c.known = make(map[string]cib.Version, len(c.recent))
 		for _, a := range c.recent {

@@ -100,10 +100,6 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		}
 	}
 	if change == nil {
-		if c.cfg.Mutant == view.ReadAlone {
-			c.deliver(from, &entry{id: id, version: c.doc.Version(), read: c.doc}, Message{ID: id, Version: c.doc.Version()})
-			return
-		}
 		c.seq++
 		c.queue(&entry{id: id, version: c.doc.Version(), read: c.doc, stored: c.config, waiters: []uint32{from}})
 		c.broadcast(Message{ID: id, Version: c.doc.Version()})
@@ -210,9 +206,6 @@ func (c *Core) note(id uint32, m Message) {
 
 // enough tells whether a set of members may acknowledge for the view.
 func (c *Core) enough(who []uint32) bool {
-	if c.cfg.Mutant == view.AckAlone {
-		return len(who) > 0
-	}
 	if q := c.view.Quorum; q.Quorate && q.Majority {
 		return c.cfg.Quorum.Total(who) >= q.Needed
 	}

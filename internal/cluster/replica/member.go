@@ -2,7 +2,6 @@ package replica
 
 import (
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster/view"
 )
 
 // onPatch applies the next change of the view. Whatever does not fit leads to
@@ -15,9 +14,7 @@ func (c *Core) onPatch(m Message) {
 		c.acknowledge()
 		return
 	}
-	if c.cfg.Mutant == view.PatchAnything {
-		c.patchAnything(m)
-	} else if m.Seq != c.seq+1 || !c.apply(m) {
+	if m.Seq != c.seq+1 || !c.apply(m) {
 		c.fetch()
 		return
 	}
@@ -58,22 +55,6 @@ func (c *Core) change(m Message, next *cib.Document, diff *cib.Element) {
 	}
 }
 
-// patchAnything is apply without its rules, for view.PatchAnything.
-func (c *Core) patchAnything(m Message) {
-	if m.Diff == "" {
-		return
-	}
-	next, err := cib.Apply(c.doc, cib.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: m.Diff}}}, "")
-	if err != nil {
-		return
-	}
-	if next == c.doc {
-		next = c.doc.Copy()
-	}
-	next.SetVersion(m.Version)
-	c.change(m, next, nil)
-}
-
 func (c *Core) fetch() {
 	c.broken, c.fetched = true, c.now
 	c.send(c.view.DC, Message{Kind: Fetch, Ballot: c.view.Ballot, Seq: c.seq})
@@ -96,7 +77,7 @@ func (c *Core) onSnapshot(m Message) {
 
 // ackNow says what this node has of the view's changes.
 func (c *Core) ackNow() Message {
-	if c.storing == c.stored || c.cfg.Mutant == view.SkipDisk {
+	if c.storing == c.stored {
 		c.durable = c.seq
 	}
 	return Message{Kind: Ack, Ballot: c.view.Ballot, Seq: c.seq, Durable: c.durable, Error: c.failing}

@@ -232,7 +232,7 @@ func (c *Core) best(set []Peer) uint32 {
 // fits tells whether the installed view is what it should be: a DC that could
 // not open its view, because a member promised to another meanwhile, makes it anew.
 func (c *Core) fits(want []Peer) bool {
-	same := slices.Equal(c.members(), want) || (c.cfg.Mutant == IgnoreIncarnation && slices.Equal(ids(c.members()), ids(want)))
+	same := slices.Equal(c.members(), want)
 	opened := c.open || c.awaiting || c.view == nil || c.view.DC != c.cfg.Self.ID
 	return !c.closed && opened && !c.astray && c.promised == c.view.Ballot && same && !c.recounts()
 }

@@ -71,14 +71,6 @@ type peer struct {
 func New(cfg Config) *Core {
 	c := &Core{cfg: cfg, peers: map[uint32]*peer{}, closed: true, memory: cfg.Memory.AfterLoss(cfg.Stamp().place())}
 	c.promised.Counter = cfg.Floor
-	switch cfg.Mutant {
-	case ForgetBallots:
-		c.promised.Counter, c.cfg.Floor = 0, 0
-	case ForgetViews:
-		c.memory = quorum.Memory{}
-	case ForgetWaiting:
-		c.memory.SeenAll = true
-	}
 	c.known(cfg.Nodes)
 	return c
 }
@@ -204,9 +196,6 @@ func (c *Core) reach(ev Reach) {
 
 func (c *Core) stall() {
 	c.stale = c.promised
-	if c.cfg.Mutant == KeepPromise {
-		c.stale = Ballot{}
-	}
 	c.proposal = nil
 	if c.pause() > 0 { // it was in no view, nor were most of the others
 		return

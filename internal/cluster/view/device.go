@@ -59,7 +59,7 @@ func (c *Core) anyDevice(members []Peer, is func(Device) bool) bool {
 // given tells whether the quorum device has given its votes to members, who are
 // together as ring.
 func (c *Core) given(members []Peer, ring Ballot) bool {
-	return c.anyDevice(members, func(d Device) bool { return d.Votes && (d.Ring == ring || c.cfg.Mutant == AnyRing) })
+	return c.anyDevice(members, func(d Device) bool { return d.Votes && d.Ring == ring })
 }
 
 // decides tells whether the quorum device will say whose its votes are.

@@ -3,7 +3,6 @@ package view
 import (
 	"slices"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cluster/quorum"
 )
 
@@ -84,9 +83,6 @@ func (c *Core) propose(want []Peer) {
 		pr.waiting[m.ID] = m != c.cfg.Self
 	}
 	delete(pr.waiting, c.cfg.Self.ID)
-	if c.cfg.Mutant == WithoutPromises {
-		clear(pr.waiting)
-	}
 	c.promised, c.proposal = pr.ballot, pr
 	if !c.closed && !c.open && c.view.DC == c.cfg.Self.ID {
 		c.helloAll() // members in a view that did not open have not heard yet that this is its DC
@@ -151,17 +147,6 @@ func (c *Core) onReject(m *Message) {
 	c.proposal = nil
 }
 
-// better tells whether a document is to be taken before another.
-func (c *Core) better(a, b Stamp) bool {
-	switch c.cfg.Mutant {
-	case BestByVersion:
-		return a.Version.Compare(b.Version) > 0
-	case WithoutAgreed:
-		a.Lineage.Agreed, b.Lineage.Agreed = cib.Version{}, cib.Version{}
-	}
-	return a.Compare(b) > 0
-}
-
 // decide installs the view when all members have promised.
 func (c *Core) decide() {
 	pr := c.proposal
@@ -199,7 +184,7 @@ func (c *Core) adoptBest(pr *proposal) {
 	var document []byte
 	for _, m := range pr.members {
 		promise, ok := pr.promises[m.ID]
-		if ok && promise.Document != nil && c.better(promise.Stamp, pr.best) {
+		if ok && promise.Document != nil && promise.Stamp.Compare(pr.best) > 0 {
 			pr.best, document = promise.Stamp, promise.Document
 		}
 	}
@@ -225,7 +210,7 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 		return
 	}
 	if again := c.proposal == nil && c.closed && m.Ballot == c.promised; !again {
-		if m.Ballot.Compare(c.promised) <= 0 && c.cfg.Mutant != LowerBallot {
+		if m.Ballot.Compare(c.promised) <= 0 {
 			c.send(p.Peer, Message{Kind: Reject, Ballot: m.Ballot, Promised: c.promised}, false)
 			return
 		}
@@ -241,7 +226,7 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 	}
 	c.shut()
 	mine := c.cfg.Stamp()
-	better := c.better(mine, m.Stamp)
+	better := mine.Compare(m.Stamp) > 0
 	c.send(p.Peer, Message{Kind: Promise, Ballot: m.Ballot, Stamp: mine, Memory: c.memory, View: c.view,
 		Returns: c.returns(), Features: c.cfg.Features}, better)
 }
@@ -249,14 +234,10 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 // onInstall takes the view that was promised to, but not twice, and not after
 // a stall: an INSTALL may be late, and its DC have gone on without this node.
 func (c *Core) onInstall(p *peer, m *Message) {
-	if c.cfg.Mutant == WithoutPromises && m.Ballot.Compare(c.promised) > 0 {
-		c.promised, c.proposal = m.Ballot, nil
-		c.shut()
-	}
 	if m.View == nil || m.View.Ballot != c.promised || p.ID != m.View.DC || !slices.Contains(m.View.Members, c.cfg.Self) {
 		return
 	}
-	if c.closed && (c.promised.Compare(c.stale) <= 0 || (c.view != nil && c.view.Ballot == c.promised && c.cfg.Mutant != KeepPromise)) {
+	if c.closed && (c.promised.Compare(c.stale) <= 0 || (c.view != nil && c.view.Ballot == c.promised)) {
 		return
 	}
 	if c.closed { // otherwise it is the same INSTALL again: only answer it

@@ -51,9 +51,6 @@ func (c *Core) judged(pr *proposal) *View {
 	device := c.given(pr.members, ring)
 	outcome := c.cfg.Quorum.Evaluate(ids(pr.members), memory, device, order)
 	awaits := !outcome.Quorate && c.decides(pr.members) && c.cfg.Quorum.Evaluate(ids(pr.members), memory, true, order).Quorate
-	if c.cfg.Mutant == BothHalves && 2*outcome.Total == outcome.Expected {
-		outcome.Quorate = true
-	}
 	if outcome.Quorate {
 		outcome.Memory.Began = pr.best.place()
 	}

@@ -17,7 +17,7 @@ type node1 struct {
 }
 
 func alone(t *testing.T) node1 {
-	n := node1{group.New(view.Peer{ID: 1}, ""), t}
+	n := node1{group.New(view.Peer{ID: 1}), t}
 	n.Enter(&view.View{Ballot: view.Ballot{Counter: 5, Node: 1}, DC: 1, Members: []view.Peer{{ID: 1}}})
 	return n
 }

@@ -6,17 +6,15 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
 
 // Config is what never changes while a core lives.
 type Config struct {
-	Self   uint32
-	Name   string      // of this node
-	ID     string      // of this start of the daemon: names orders and requests
-	Mutant view.Mutant // a rule that is switched off, in tests
+	Self uint32
+	Name string // of this node
+	ID   string // of this start of the daemon: names orders and requests
 }
 
 // Cluster is what this node knows of the cluster at the moment.
@@ -159,12 +157,3 @@ func (c *Core) members() []fence.Member {
 	}
 	return list
 }
-
-// Rules that can be switched off, to show that a simulator notices.
-const (
-	StaleOrders view.Mutant = "carry out orders of a DC that is the DC no more"
-	NoDelays    view.Mutant = "fence without the delays that are configured"
-	KeepProofs  view.Mutant = "tell no later DC what a device did for one that is lost"
-	AskAnew     view.Mutant = "ask the next DC for fencing as if none had been asked"
-	AskOnce     view.Mutant = "ask one DC for fencing, and no other when it is lost"
-)

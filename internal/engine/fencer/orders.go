@@ -28,9 +28,6 @@ func (o *order) byWatchdog() bool { return o.Order.Device.Agent == fence.Watchdo
 
 // ordered takes an order of the DC, if it is the DC.
 func (c *Core) ordered(now time.Time, from uint32, m orderMessage) {
-	if c.cfg.Mutant == NoDelays {
-		m.Order.DelayMS = 0
-	}
 	o := &order{orderMessage: m, from: from, dc: c.dc(), at: now.Add(time.Duration(m.Order.DelayMS) * time.Millisecond)}
 	if !c.holds(o) {
 		c.reply(now, o, fence.Reply{Stale: true, Reason: "the order came from a node that is not the DC"})
@@ -47,9 +44,6 @@ func (c *Core) ordered(now time.Time, from uint32, m orderMessage) {
 // still so. A DC that lost this node meanwhile has had the order carried out by
 // another, and could not say so here.
 func (c *Core) holds(o *order) bool {
-	if c.cfg.Mutant == StaleOrders {
-		return true
-	}
 	return !o.cancelled && c.cluster.DC == o.from && (o.from == c.cfg.Self || o.dc == c.dc()) &&
 		fence.Holds(o.Quorate, o.Member, c.cluster.View.Quorate, c.named(o.Order.Target).Online)
 }
@@ -159,7 +153,7 @@ func (m orderMessage) result() (controller.FencingResult, bool) {
 // again by the next one.
 func (c *Core) remember(now time.Time, m orderMessage, o *order) {
 	r, ok := m.result()
-	if !ok || c.cfg.Mutant == KeepProofs {
+	if !ok {
 		return
 	}
 	if o.from != c.cfg.Self {

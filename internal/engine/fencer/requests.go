@@ -36,12 +36,12 @@ func (c *Core) Withdraw(id string) {
 // askAgain asks a DC that is not the one which was asked.
 func (c *Core) askAgain() {
 	for _, r := range c.requests {
-		if dc := c.dc(); dc == (term{}) || dc == r.dc || c.cfg.Mutant == AskOnce && r.dc != (term{}) {
+		if dc := c.dc(); dc == (term{}) || dc == r.dc {
 			continue
 		}
 		// A confirmation may be given twice, fencing may not. A DC that had itself
 		// fenced is lost by that.
-		r.Again = r.dc != (term{}) && !r.Confirm && c.cfg.Mutant != AskAnew
+		r.Again = r.dc != (term{}) && !r.Confirm
 		r.dc = c.dc()
 		c.ask(r)
 	}
