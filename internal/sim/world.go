@@ -308,26 +308,3 @@ func (w *world) run() {
 	w.voteDecides()
 	w.routersAreReplaced()
 }
-
-// Replay is the command that shows a seed again.
-func (o Options) Replay() string {
-	with := ""
-	switch {
-	case o.Disks:
-		with = " -disks"
-	case o.Fencing:
-		with = " -fencing"
-	case o.Burdened:
-		with = " -burdened"
-		if o.Burden != "" {
-			with += fmt.Sprintf(" -burden %q", o.Burden)
-		}
-	case o.Remote:
-		with = " -remote"
-	case o.Arbiter:
-		with = " -arbiter"
-	case o.Engine:
-		with = " -engine"
-	}
-	return fmt.Sprintf("go run ./test/sim -seed %d%s -trace", o.Seed, with)
-}

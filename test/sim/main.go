@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"runtime/pprof"
 	"slices"
 	"strings"
 	"sync"
@@ -24,59 +25,62 @@ import (
 	"gpcs/internal/sim"
 )
 
-func main() {
-	seeds := flag.Uint64("seeds", 1000, "how many seeds to run")
-	from := flag.Uint64("from", 0, "the first of them")
-	one := flag.Int64("seed", -1, "run this seed only")
-	trace := flag.Bool("trace", false, "print what happens in that seed")
-	decided := flag.String("decided", "", "write the documents on which DCs decide in that seed into this directory, for crm_simulate -x")
-	engine := flag.Bool("engine", false, "all with controllers, executors and agents")
-	fencing := flag.Bool("fencing", false, "all about fencing: small clusters with devices that refuse, lie, are slow, ...")
-	remote := flag.Bool("remote", false, "all with remote nodes, guests and containers")
-	disks := flag.Bool("disks", false, "all about fencing by SBD with shared disks")
-	arbiter := flag.Bool("arbiter", false, "all with an arbiter as quorum device")
-	burdened := flag.Bool("burdened", false, "all with much that cannot run or is slow, and one fault at a time")
-	burden := flag.String("burden", "", "with -burdened: only this one, as it is called in a report")
-	share := flag.Uint64("engines", 50, "one in so many with controllers, executors, agents and fence devices, half as many with burdens, a quarter with remote nodes; 0 = none; with it one in four has a second history with an arbiter, and one with SBD's disks")
-	limit := flag.Duration("for", 24*time.Hour, "begin no seed after this time")
-	mutants := flag.Bool("mutants", false, "switch off safety rules, and say how many seeds notice")
-	only := flag.String("mutant", "", "only this rule, with -mutants or -seed")
-	workers := flag.Int("j", runtime.NumCPU(), "seeds at once")
+func main() { os.Exit(run()) }
+
+func run() int {
+	seeds := flag.Uint64("seeds", 1000, "number of histories to run")
+	from := flag.Uint64("from", 0, "first seed of each kind")
+	mixText := flag.String("mix", "default", `weights of the kinds, such as "core=8,engine=1,remote=1", or "default" or "release"`)
+	selected := make([]bool, len(sim.Kinds))
+	for i, k := range sim.Kinds {
+		flag.BoolVar(&selected[i], k.Name, false, "run only this kind: "+k.Description)
+	}
+	one := flag.Int64("seed", -1, "run only this seed")
+	trace := flag.Bool("trace", false, "with -seed: print every event")
+	decided := flag.String("decided", "", "with -seed: write each scheduler input to this directory, for crm_simulate -x")
+	burden := flag.String("burden", "", "with -burdened: use only the burden of this name")
+	limit := flag.Duration("for", 24*time.Hour, "start no history after this time")
+	failFast := flag.Bool("failfast", false, "start no history after the first violation")
+	mutants := flag.Bool("mutants", false, "disable each rule of the simulator's own code in turn, and print the seed that detects it")
+	only := flag.String("mutant", "", "with -mutants or -seed: disable only this rule")
+	workers := flag.Int("j", runtime.NumCPU(), "number of histories to run in parallel")
+	profile := flag.String("cpuprofile", "", "write a CPU profile to this file")
 	flag.Parse()
 	// Little of what a seed makes lives long; the limit keeps a small machine well.
 	debug.SetGCPercent(800)
 	debug.SetMemoryLimit(2 << 30)
+	if *profile != "" {
+		file, err := os.Create(*profile)
+		if err == nil {
+			defer file.Close()
+			err = pprof.StartCPUProfile(file)
+		}
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "start CPU profile:", err)
+			return 2
+		}
+		defer pprof.StopCPUProfile()
+	}
+	base := sim.Options{Seed: *from, Burden: *burden}
+	for i, k := range sim.Kinds {
+		if selected[i] {
+			base, *mixText = k.Select(base), k.Name+"=1"
+		}
+	}
 	switch {
 	case *mutants:
-		os.Exit(runMutants(*seeds, *workers, *only))
+		return runMutants(*seeds, *workers, *only)
 	case *one >= 0:
-		os.Exit(replay(sim.Options{Seed: uint64(*one), Engine: *engine, Fencing: *fencing, Disks: *disks, Remote: *remote, Arbiter: *arbiter, Burdened: *burdened, Burden: *burden, Mutant: sim.Mutant(*only)}, *trace, *decided))
+		base.Seed, base.Mutant = uint64(*one), sim.Mutant(*only)
+		return replay(base, *trace, *decided)
 	}
-	if *engine || *fencing || *burdened || *remote || *arbiter || *disks {
-		*share = 1
+	mix, err := parseMix(*mixText)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		return 2
 	}
-	os.Exit(runAll(*from, *from+*seeds, func(seed uint64) []sim.Options {
-		opt := sim.Options{Seed: seed, Fencing: *fencing, Disks: *disks, Remote: *remote, Arbiter: *arbiter, Burdened: *burdened, Burden: *burden}
-		if *share > 0 {
-			opt.Engine = seed%*share == *share-1
-		}
-		if *share > 1 {
-			opt.Burdened = seed%(2**share) == *share/2
-			opt.Remote = seed%(4**share) == *share/4
-		}
-		switch {
-		case *share > 1 && seed%seconds == 0:
-			return []sim.Options{opt, {Seed: seed, Arbiter: true}}
-		case *share > 1 && seed%seconds == 2:
-			return []sim.Options{opt, {Seed: seed, Disks: true}}
-		}
-		return []sim.Options{opt}
-	}, *workers, *limit))
+	return runAll(histories(mix, base), *seeds, *workers, *limit, *failFast)
 }
-
-// seconds is how many seeds there are to one that has a second history with an arbiter, and
-// to one that has one with shared disks.
-const seconds = 4
 
 func replay(opt sim.Options, trace bool, decided string) int {
 	if decided != "" {
@@ -103,44 +107,61 @@ func replay(opt sim.Options, trace bool, decided string) int {
 	return 0
 }
 
-// runAll runs a range of seeds on several processors, until it is interrupted.
-func runAll(from, to uint64, options func(seed uint64) []sim.Options, workers int, limit time.Duration) int {
-	var mu sync.Mutex
-	var total sim.Stats
-	failed, ran, engines := 0, 0, 0
-	var next atomic.Uint64
-	next.Store(from)
-	start := time.Now()
+// tally is what the histories of one kind have added up to.
+type tally struct {
+	histories, violations int
+	elapsed               time.Duration
+}
+
+// runAll runs count histories in parallel, until it is interrupted. It returns the exit status.
+func runAll(next func() sim.Options, count uint64, workers int, limit time.Duration, failFast bool) int {
 	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer cancel()
-	ctx, cancelLimit := context.WithTimeout(ctx, limit)
-	defer cancelLimit()
+	ctx, stop := context.WithTimeout(ctx, limit)
+	defer stop()
+	queue := make(chan sim.Options)
+	var mu sync.Mutex
+	var total sim.Stats
+	byKind, failed, ran, start := map[string]tally{}, 0, 0, time.Now()
 	var group sync.WaitGroup
 	for range workers {
 		group.Go(func() {
-			for seed := next.Add(1) - 1; seed < to && ctx.Err() == nil; seed = next.Add(1) - 1 {
-				for _, opt := range options(seed) {
-					stats, err := sim.Run(opt)
-					mu.Lock()
-					total.Add(stats)
-					ran++
-					if opt.Engine || opt.Remote || opt.Burdened || opt.Fencing || opt.Disks || opt.Arbiter {
-						engines++
-					}
-					if failed++; err == nil {
-						failed--
-					} else if fmt.Printf("seed %d: %v\n  replay: %s\n", seed, err, opt.Replay()); failed == 1 {
+			for opt := range queue {
+				began := time.Now()
+				stats, err := sim.Run(opt)
+				elapsed := time.Since(began)
+				mu.Lock()
+				total.Add(stats)
+				ran++
+				t := byKind[opt.Kind()]
+				t.histories++
+				t.elapsed += elapsed
+				if err != nil {
+					t.violations++
+					fmt.Printf("seed %d: %v\n  replay: %s\n", opt.Seed, err, opt.Replay())
+					if failed++; failFast {
+						stop()
+					} else if failed == 1 {
 						lastOf(opt)
 					}
-					mu.Unlock()
 				}
+				byKind[opt.Kind()] = t
+				mu.Unlock()
 			}
 		})
 	}
+	for ; count > 0 && ctx.Err() == nil; count-- {
+		queue <- next()
+	}
+	close(queue)
 	group.Wait()
-	took := time.Since(start)
-	fmt.Printf("%d seeds, %d of them with engines, in %.1f s (%.1f a second, %d at once; %.1f ms of processor time each), %d violations\n%s\n",
-		ran, engines, took.Seconds(), float64(ran)/took.Seconds(), workers, 1000*used()/float64(max(ran, 1)), failed, describe(total))
+	fmt.Printf("%d histories, %d with engines, %d with remote nodes, in %.1f s (%d in parallel, %.1f s of CPU time), %d violations\n",
+		ran, ran-byKind[sim.CoreKind].histories, byKind["remote"].histories, time.Since(start).Seconds(), workers, used(), failed)
+	for _, kind := range slices.Sorted(maps.Keys(byKind)) {
+		t := byKind[kind]
+		fmt.Printf("  %-10s %6d histories, %4d ms each, %d violations\n", kind, t.histories, t.elapsed.Milliseconds()/int64(t.histories), t.violations)
+	}
+	fmt.Println(describe(total))
 	if failed > 0 {
 		return 1
 	}
@@ -208,22 +229,7 @@ func runMutants(most uint64, workers int, only string) int {
 			continue
 		}
 		caught++
-		kind := ""
-		switch {
-		case m.Fencing:
-			kind = " (fencing)"
-		case m.Burdened:
-			kind = " (burdened)"
-		case m.Remote:
-			kind = " (remote)"
-		case m.Arbiter:
-			kind = " (arbiter)"
-		case m.Disks:
-			kind = " (disks)"
-		case m.Engine:
-			kind = " (engine)"
-		}
-		fmt.Printf("caught by seed %4d%s, %.1f s: %s\n    %v\n", seed, kind, time.Since(start).Seconds(), m.Rule, err)
+		fmt.Printf("caught by seed %4d (%s), %.1f s: %s\n    %v\n", seed, m.Options(seed).Kind(), time.Since(start).Seconds(), m.Rule, err)
 	}
 	fmt.Printf("%d rules switched off, %d noticed, %d not\n", caught+survived, caught, survived)
 	if survived > 0 || caught == 0 {

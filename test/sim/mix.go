@@ -1,0 +1,65 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gpcs/internal/sim"
+)
+
+// namedMixes can be given to -mix in place of a list.
+var namedMixes = map[string]string{
+	// Most of the time goes to the cheap kinds.
+	"default": "core=193,arbiter=50,disks=50,engine=4,burdened=2,remote=1",
+	// Of 20,000 histories, 2,000 have remote nodes and 4,000 more have engines.
+	"release": "core=140,remote=20,fencing=12,disks=10,arbiter=10,engine=7,burdened=1",
+}
+
+// share is the weight of one kind in a mix.
+type share struct {
+	kind   sim.Kind
+	weight uint64
+}
+
+// parseMix parses the name of a mix, or a list such as "core=8,engine=1,remote=1".
+func parseMix(text string) ([]share, error) {
+	var mix []share
+	for item := range strings.SplitSeq(cmp.Or(namedMixes[text], text), ",") {
+		name, number, _ := strings.Cut(item, "=")
+		i := slices.IndexFunc(sim.Kinds, func(k sim.Kind) bool { return k.Name == name })
+		if i < 0 {
+			return nil, fmt.Errorf("unknown kind %q in -mix. Run with -help for the list", name)
+		}
+		weight, err := strconv.ParseUint(number, 10, 24)
+		if err != nil || weight == 0 {
+			return nil, fmt.Errorf("invalid weight %q for %s in -mix: expected a positive number", number, name)
+		}
+		if slices.ContainsFunc(mix, func(s share) bool { return s.kind.Name == name }) {
+			return nil, fmt.Errorf("kind %s occurs twice in -mix", name)
+		}
+		mix = append(mix, share{sim.Kinds[i], weight})
+	}
+	return mix, nil
+}
+
+// histories returns a function that yields the options of one history per call. The kinds are interleaved, so an
+// interrupted run still has the proportions of the mix. Each kind gets consecutive seeds from base.Seed on, because
+// a seed's remainders select parts of the configuration.
+func histories(mix []share, base sim.Options) func() sim.Options {
+	counts := make([]uint64, len(mix))
+	return func() sim.Options {
+		next := 0
+		for i, s := range mix {
+			if (counts[i]+1)*mix[next].weight < (counts[next]+1)*s.weight {
+				next = i
+			}
+		}
+		opt := mix[next].kind.Select(base)
+		opt.Seed += counts[next]
+		counts[next]++
+		return opt
+	}
+}
