@@ -70,20 +70,22 @@ compat: setup
 
 # Histories of several nodes with faults, on a virtual clock; each of SEEDS seeds, FROM one on, is one. One
 # in fifty has resources, agents and fence devices too, one in a hundred much that cannot run or is slow.
-# Process groups have histories of their own.
+# Process groups have histories of their own. MIX gives the weight of each kind of history: MIX=release SEEDS=20000 runs
+# 2,000 with remote nodes and 4,000 others with engines.
 sim:
 	$(GO) test -count=1 -timeout 1h -run '^TestOrder$$' ./internal/cluster/group -args -seeds $(SEEDS) -from $(FROM)
-	$(GO) run ./test/sim -seeds $(SEEDS) -from $(FROM)
+	$(GO) run ./test/sim -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
 
 # The same with small clusters whose trouble is about fencing: devices that refuse, lie, are slow or out of reach, lost
 # answers, a DC that dies meanwhile, halves of two nodes.
 sim-fencing:
 	$(GO) run ./test/sim -fencing -seeds $(SEEDS)
 
-# All kinds with one rule after the other switched off: how many seeds until it is
-# noticed.
+# Break one safety rule at a time and check that a test or the simulator fails. MUTANTS selects mutants by name or
+# pattern, as in MUTANTS='view-* fencer-no-delays'. Without it, the simulator's own switches are checked too.
 sim-mutants:
-	$(GO) run ./test/sim -mutants -seeds 5000
+	set -f; $(GO) run ./test/mutants $(MUTANTS)
+	$(if $(MUTANTS),,$(GO) run ./test/sim -mutants -seeds 5000)
 
 # Real faults on real nodes while clients write and a sampler asks the kernels
 # who holds the address, for MINUTES on NODES; the history of a bad run is kept.
