@@ -13,7 +13,6 @@ import (
 
 	"gpcs/internal/cli"
 	"gpcs/internal/console"
-	"gpcs/internal/nap"
 	"gpcs/internal/ocf"
 	"gpcs/internal/paths"
 	"gpcs/internal/rollout"
@@ -23,9 +22,6 @@ import (
 func main() {
 	if status, ok := sandbox.Child(os.Args[1:]); ok {
 		os.Exit(status)
-	}
-	if nap.Called(os.Args[0]) {
-		os.Exit(nap.Main(os.Args[1:]))
 	}
 	ctx, stop := untilSignal(os.Args[1:])
 	defer stop()

@@ -46,10 +46,3 @@ func OCFAgents() []string {
 		"ClusterMon", "Dummy", "HealthCPU", "HealthIOWait", "HealthSMART", "Stateful", "SysInfo", "attribute", "controld", "ifspeed", "ping", "remote",
 	}
 }
-
-// StopDir comes before all else in the PATH of agents that stop a resource. Sleep, which
-// lies there, is gpcs, see package nap.
-const (
-	StopDir = "/usr/libexec/gpcs/stop"
-	Sleep   = "sleep"
-)

@@ -41,7 +41,6 @@ func linkTools(root paths.Root) error {
 	for _, agent := range paths.OCFAgents() {
 		names = append(names, filepath.Join(root.OCFDir(paths.OCFProvider), agent))
 	}
-	names = append(names, root.Join(filepath.Join(paths.StopDir, paths.Sleep)))
 	for _, name := range names {
 		if err := linkMissing(paths.ToolProgram, name); err != nil {
 			return err

@@ -189,10 +189,7 @@ func tools(bin string) error {
 			return err
 		}
 	}
-	if err := os.MkdirAll(paths.StopDir, 0o755); err != nil {
-		return err
-	}
-	return link(filepath.Join(binDir, "gpcs"), filepath.Join(paths.StopDir, paths.Sleep))
+	return nil
 }
 
 func link(target, name string) error {

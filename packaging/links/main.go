@@ -1,7 +1,6 @@
 // Command links makes the links that give gpcs the names of the stack's helper
 // programs, of those that only the lock manager calls, of the resource agents that
-// come with Pacemaker, of its daemons, or of what agents find while they stop a
-// resource: links DIRECTORY TARGET [locks|agents|daemons|stop].
+// come with Pacemaker, or of its daemons: links DIRECTORY TARGET [locks|agents|daemons].
 package main
 
 import (
@@ -23,10 +22,8 @@ func main() {
 		names = paths.OCFAgents()
 	case len(os.Args) == 4 && os.Args[3] == "daemons":
 		names = paths.Daemons()
-	case len(os.Args) == 4 && os.Args[3] == "stop":
-		names = []string{paths.Sleep}
 	default:
-		fmt.Fprintln(os.Stderr, "usage: links DIRECTORY TARGET [locks|agents|daemons|stop]")
+		fmt.Fprintln(os.Stderr, "usage: links DIRECTORY TARGET [locks|agents|daemons]")
 		os.Exit(2)
 	}
 	if err := link(os.Args[1], os.Args[2], names); err != nil {

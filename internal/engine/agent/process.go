@@ -39,7 +39,6 @@ type command struct {
 	timeout     time.Duration
 	abort       <-chan struct{}
 	placed      bool // takes one of the places that the node has for agents
-	ends        bool // the resource's processes; the agent hears of the last one's end
 }
 
 // run runs the command in a session and process group of its own, inside the
@@ -50,16 +49,10 @@ func (r *Runner) run(ctx context.Context, c command) history.Outcome {
 		return history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: err.Error()}
 	}
 	defer out.close()
-	var last *ending
-	if c.ends {
-		last = r.watchEnding(c.rsc)
-		defer last.end()
-	}
-	cmd, err := r.startProcess(c, out, last)
+	cmd, err := r.startProcess(c, out)
 	if err != nil {
 		return startFailed(c, err)
 	}
-	last.begin(cmd.Process.Pid)
 	// Signals to the group of a process that may have been awaited by nobody
 	// yet are safe: its id is not given out again before Wait returns.
 	done := make(chan error, 1)
@@ -83,7 +76,7 @@ func (r *Runner) run(ctx context.Context, c command) history.Outcome {
 
 // startProcess starts the command; where it cannot be started inside the
 // cgroup it runs without.
-func (r *Runner) startProcess(c command, out *output, last *ending) (*exec.Cmd, error) {
+func (r *Runner) startProcess(c command, out *output) (*exec.Cmd, error) {
 	dir, err := r.cgroups.open(c.rsc)
 	if err != nil {
 		r.log.Warn("the resource gets no cgroup of its own", "rsc", c.rsc, "err", err)
@@ -94,7 +87,7 @@ func (r *Runner) startProcess(c command, out *output, last *ending) (*exec.Cmd, 
 	for try := 0; ; try++ {
 		program, words := script.Command(c.path, c.args...)
 		cmd := exec.Command(program, words...)
-		cmd.Env, cmd.Dir, cmd.ExtraFiles = append(c.env, last.environment()...), "/", last.files()
+		cmd.Env, cmd.Dir = c.env, "/"
 		cmd.Stdout, cmd.Stderr = out.out, out.err
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 		if dir != nil {
