@@ -193,8 +193,8 @@ func (l *lab) config(self uint32) Config {
 	return c
 }
 
-func (l *lab) dial(from uint32) func(context.Context, uint32, string) (net.Conn, error) {
-	return func(ctx context.Context, to uint32, host string) (net.Conn, error) {
+func (l *lab) dial(from uint32) link.DialFunc {
+	return func(ctx context.Context, _ *net.Dialer, to uint32, host string) (net.Conn, error) {
 		var link int
 		if _, err := fmt.Sscanf(host, "127.%d.", &link); err != nil {
 			return nil, err

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"log/slog"
-	"net"
 	"slices"
 	"time"
 
@@ -88,7 +87,7 @@ type Options struct {
 	Schema, FeatureSet string
 	// Dial opens a TCP connection to pcsd's port of a node; host is one of its
 	// addresses. TLS and the proof of the cluster key are done on top of it.
-	Dial func(ctx context.Context, node uint32, host string) (net.Conn, error)
+	Dial link.DialFunc
 	// Receive takes the messages of Send, in order for each sender, one at a
 	// time. It may take its time; later messages wait.
 	Receive func(from uint32, kind string, payload []byte)

@@ -170,8 +170,7 @@ func (i *instance) changeAttribute(ctx context.Context, op cib.Op) error {
 	return err
 }
 
-func (d *Daemon) dial(ctx context.Context, _ uint32, host string) (net.Conn, error) {
-	var dialer net.Dialer
+func (d *Daemon) dial(ctx context.Context, dialer *net.Dialer, _ uint32, host string) (net.Conn, error) {
 	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(d.opts.Port)))
 }
 

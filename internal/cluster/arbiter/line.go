@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/paths"
 	"gpcs/internal/qnetd/wire"
 	"gpcs/internal/queue"
+	"gpcs/internal/sourceaddr"
 )
 
 // Times of a connection: a message that cannot be written for sendPatience ends it; one
@@ -71,7 +72,7 @@ func connect(ctx context.Context, e qdevice.Dial) (net.Conn, error) {
 	if e.IPVersion != 0 {
 		network += strconv.Itoa(e.IPVersion)
 	}
-	conn, err := (&net.Dialer{Timeout: e.Timeout}).DialContext(ctx, network, e.Host)
+	conn, err := (&net.Dialer{Timeout: e.Timeout, Control: sourceaddr.Bind}).DialContext(ctx, network, e.Host)
 	return conn, plain(err)
 }
 

@@ -63,16 +63,9 @@ func (m *Mesh) strays(p *peer, now time.Duration) bool {
 	return true
 }
 
-// host is the peer's address for a stream, on the best link.
-func (m *Mesh) host(p *peer) (host string, link int) {
+// bestLink is best for callers that do not hold the lock.
+func (m *Mesh) bestLink(p *peer) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	link = m.best(p, m.now())
-	if link >= len(p.addrs) {
-		return "", link // it has no address
-	}
-	if a := p.addrs[link]; a.IsValid() {
-		return a.Addr().String(), link
-	}
-	return p.Addresses[link], link
+	return m.best(p, m.now())
 }

@@ -31,13 +31,16 @@ type Options struct {
 	Self    view.Peer
 	Cluster string
 	FIPS    bool // this host is in FIPS mode
-	// Dial opens a TCP connection to pcsd's port of a node.
-	Dial func(ctx context.Context, node uint32, host string) (net.Conn, error)
-	Log  *slog.Logger
+	Dial    DialFunc
+	Log     *slog.Logger
 	// Deliver takes every event, in order for each peer. It may block for a
 	// Frame, never for the others.
 	Deliver func(Event)
 }
+
+// DialFunc opens a TCP connection to pcsd's port of a node. It must use dialer, which is bound to this node's address
+// on the link.
+type DialFunc func(ctx context.Context, dialer *net.Dialer, node uint32, host string) (net.Conn, error)
 
 // DefaultPort is the UDP port of link 0.
 const DefaultPort = 5405

@@ -99,8 +99,8 @@ func (m *Mesh) keep(ctx context.Context, p *peer) error {
 }
 
 func (m *Mesh) dial(ctx context.Context, p *peer) error {
-	host, link := m.host(p)
-	conn, hello, err := m.connect(ctx, p, host, purposePeer)
+	link := m.bestLink(p)
+	conn, hello, err := m.connect(ctx, p, link, purposePeer)
 	if err != nil {
 		return err
 	}
@@ -112,8 +112,7 @@ func (m *Mesh) dial(ctx context.Context, p *peer) error {
 func (m *Mesh) probe(ctx context.Context, p *peer) error {
 	ctx, cancel := context.WithTimeout(ctx, m.token()/2)
 	defer cancel()
-	host, _ := m.host(p)
-	conn, err := m.opt.Dial(ctx, p.ID, host)
+	conn, err := m.dialTCP(ctx, p, m.bestLink(p))
 	if err != nil {
 		return err
 	}
@@ -271,8 +270,7 @@ func (m *Mesh) DialRoster(ctx context.Context, to uint32) (net.Conn, error) {
 	if p == nil {
 		return nil, fmt.Errorf("there is no node %d in corosync.conf", to)
 	}
-	host, _ := m.host(p)
-	conn, _, err := m.connect(ctx, p, host, purposeRoster)
+	conn, _, err := m.connect(ctx, p, m.bestLink(p), purposeRoster)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"syscall"
 	"time"
@@ -51,12 +52,12 @@ type greeting struct {
 var errProof = errors.New("the other end does not hold this cluster's key")
 
 // connect dials a peer and proves the key both ways.
-func (m *Mesh) connect(ctx context.Context, p *peer, host, purpose string) (*tls.Conn, greeting, error) {
+func (m *Mesh) connect(ctx context.Context, p *peer, link int, purpose string) (*tls.Conn, greeting, error) {
 	// Not for long: a connection begun while the peer was cut off would hold
 	// up the next one until the kernel's retries are over.
 	ctx, cancel := context.WithTimeout(ctx, min(helloTimeout, 2*m.token()))
 	defer cancel()
-	raw, err := m.opt.Dial(ctx, p.ID, host)
+	raw, err := m.dialTCP(ctx, p, link)
 	if err != nil {
 		return nil, greeting{}, err
 	}
@@ -70,6 +71,27 @@ func (m *Mesh) connect(ctx context.Context, p *peer, host, purpose string) (*tls
 		return nil, greeting{}, err
 	}
 	return conn, hello, nil
+}
+
+// dialTCP connects to a peer from this node's address on a link. The kernel might otherwise choose a virtual IP as
+// the source, and the connection would hang when that address moves.
+func (m *Mesh) dialTCP(ctx context.Context, p *peer, link int) (net.Conn, error) {
+	m.mu.Lock()
+	local, remote := m.endpointsLocked(p, link)
+	m.mu.Unlock()
+	if !local.IsValid() {
+		return nil, fmt.Errorf("link %d has no usable address", link)
+	}
+	dialer := &net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, 0))}
+	return m.opt.Dial(ctx, dialer, p.ID, remote.String())
+}
+
+// endpointsLocked returns the addresses of this node and of a peer on a link. Both are invalid if either is unknown.
+func (m *Mesh) endpointsLocked(p *peer, link int) (local, remote netip.Addr) {
+	if link >= len(m.sockets) || m.sockets[link] == nil || link >= len(p.addrs) || !p.addrs[link].IsValid() {
+		return netip.Addr{}, netip.Addr{}
+	}
+	return m.sockets[link].own, p.addrs[link].Addr()
 }
 
 // handshakes is how many a node begins at a time: each of many more would take so long

@@ -27,12 +27,15 @@ func testMesh(t *testing.T, id uint32, key, name string, dial func() (net.Conn, 
 		Self: view.Peer{ID: id, Incarnation: 5}, Cluster: name, Change: Change{Key: []byte(key), Token: time.Second,
 			Nodes: []Node{{1, "node1", []string{"127.0.0.1"}}, {2, "node2", []string{"127.0.0.2"}}}, Ports: []int{20000 + mrand.IntN(20000)}},
 		Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Deliver: func(Event) {},
-		Dial: func(context.Context, uint32, string) (net.Conn, error) { return dial() },
+		Dial: func(context.Context, *net.Dialer, uint32, string) (net.Conn, error) { return dial() },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(m.Close)
+	for _, p := range m.peers {
+		m.resolve(t.Context(), p, p.Addresses)
+	}
 	return m
 }
 
@@ -69,6 +72,22 @@ func tcpPair(t testing.TB) (net.Conn, net.Conn) {
 	return a, b
 }
 
+func TestDialTCP_BindsToLinkAddress(t *testing.T) {
+	m, _ := twoLinks(t)
+	p := m.peers[2]
+	m.resolve(t.Context(), p, p.Addresses)
+	var got string
+	m.opt.Dial = func(_ context.Context, dialer *net.Dialer, _ uint32, host string) (net.Conn, error) {
+		got = dialer.LocalAddr.String() + " to " + host
+		return nil, net.ErrClosed
+	}
+	for link, want := range []string{"127.0.0.1:0 to 127.0.0.2", "127.0.1.1:0 to 127.0.1.2"} {
+		if _, _ = m.dialTCP(t.Context(), p, link); got != want {
+			t.Errorf("link %d: dialled from %s, want from %s", link, got, want)
+		}
+	}
+}
+
 // A stream stands only where both ends hold the key of the same cluster.
 func TestStreamNeedsTheKey(t *testing.T) {
 	for _, tc := range []struct {
@@ -92,7 +111,7 @@ func TestStreamNeedsTheKey(t *testing.T) {
 				}
 				served <- err
 			}()
-			conn, hello, err := dialler.connect(t.Context(), dialler.peers[2], "127.0.0.1", purposePeer)
+			conn, hello, err := dialler.connect(t.Context(), dialler.peers[2], 0, purposePeer)
 			if (err == nil) != tc.ok {
 				t.Errorf("dialler: %v", err)
 			}
@@ -131,7 +150,7 @@ func TestManInTheMiddle(t *testing.T) {
 		_ = conn.Close()
 		served <- err
 	}()
-	if _, _, err := dialler.connect(t.Context(), dialler.peers[2], "127.0.0.1", purposePeer); err == nil {
+	if _, _, err := dialler.connect(t.Context(), dialler.peers[2], 0, purposePeer); err == nil {
 		t.Error("the dialler was deceived")
 	}
 	if err := <-served; !errors.Is(err, errProof) {

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/engine/remote"
 	"gpcs/internal/remote/tls"
 	"gpcs/internal/remote/wire"
+	"gpcs/internal/sourceaddr"
 )
 
 const (
@@ -95,7 +96,10 @@ func (r *Router) lost(c *conn, err error) {
 func (r *Router) dial(ctx context.Context, d remote.Dial) (net.Conn, error) {
 	ctx, cancel := context.WithDeadline(ctx, d.Until)
 	defer cancel()
-	dialer := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: silence / 3, Interval: silence / 6}, Control: boundSilence}
+	dialer := net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: silence / 3, Interval: silence / 6}}
+	dialer.Control = func(network, address string, c syscall.RawConn) error {
+		return errors.Join(sourceaddr.Bind(network, address, c), boundSilence(network, address, c))
+	}
 	plain, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(d.Address, strconv.Itoa(d.Port)))
 	if err != nil {
 		return nil, why(err)
