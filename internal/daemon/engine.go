@@ -23,6 +23,7 @@ type engine struct {
 	log     *slog.Logger
 	submit  func(context.Context, cib.Request) (cib.Version, error)
 	execute func(context.Context, controller.Execute) error
+	query   func(context.Context, controller.Query)
 	latest  func() *cib.Document // the newest document this node holds
 	fencing *fencing
 	past    *past
@@ -107,6 +108,8 @@ func (e *engine) carryOut(ctx context.Context, effect controller.Effect, timer *
 		})
 	case controller.Fence, controller.Spare, controller.Lost, controller.StopFencing, controller.FenceAnswer:
 		e.fencing.controller(effect)
+	case controller.Query:
+		e.query(ctx, effect)
 	case controller.Execute:
 		if err := e.execute(ctx, effect); err != nil {
 			e.wg.Go(func() {

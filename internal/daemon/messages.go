@@ -17,6 +17,7 @@ const (
 	kindExecute = "execute" // command, from the DC to the node that acts
 	kindRefused = "refused" // the node's answer where it does not act: the transition key
 	kindEnded   = "ended"   // to the DC: transition keys of actions that are over, and their results stored
+	kindQuery   = "query"   // from the DC: transition keys; the node responds with kindEnded for those not in progress
 	kindIdle    = "idle"    // question, to the DC: answer when nothing is left to do
 	kindIsIdle  = "is-idle" // the answer
 	kindDampen  = "dampen"  // to the DC: a change of a node attribute that waits for others
@@ -104,6 +105,8 @@ func (i *instance) receive(from uint32, kind string, payload []byte) {
 			return
 		}
 		i.group.Go(func() error { i.ended(i.ctx, keys); return nil })
+	case kindQuery:
+		i.respondToQuery(from, payload)
 	case kindIdle:
 		i.group.Go(func() error {
 			if i.engine.idle(i.ctx) == nil {

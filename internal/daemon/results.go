@@ -42,6 +42,9 @@ func (i *instance) recordResults(ctx context.Context) error {
 // tellEnded tells the DC which of its actions are over. A DC that is lost waits
 // for none of them.
 func (i *instance) tellEnded(ctx context.Context, keys []string) {
+	i.mu.Lock()
+	i.taken.Finish(keys)
+	i.mu.Unlock()
 	dc := i.dc()
 	switch {
 	case len(keys) == 0 || dc == 0:

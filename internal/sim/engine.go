@@ -57,6 +57,8 @@ type command struct {
 	reload bool // take corosync.conf into use
 	// finished are the keys of actions that a node is done with.
 	finished []string
+	// queried are the keys of a controller.Query.
+	queried []string
 	// fencing is a message of fencers.
 	fencing *fencer.Send
 }
@@ -96,6 +98,8 @@ func (e *engine) step(effects []controller.Effect) {
 					e.step(e.ctl.Submitted(w.wall(), f.Seq, err))
 				}
 			})
+		case controller.Query:
+			e.d.sendCommand(f.Node, command{from: e.d.self.ID, queried: f.Keys})
 		case controller.Execute:
 			e.send(f)
 		case controller.Fence, controller.Spare, controller.Lost, controller.StopFencing, controller.FenceAnswer:
@@ -297,6 +301,11 @@ func (d *daemon) command(c command) {
 			return f.Receive(now, c.from, c.fencing.Kind, c.fencing.Payload)
 		})
 		return
+	case c.queried != nil:
+		if keys := e.taken.NotInProgress(c.queried); len(keys) > 0 {
+			d.sendCommand(c.from, command{from: d.self.ID, finished: keys})
+		}
+		return
 	case c.finished != nil:
 		if e.look() {
 			e.step(e.ctl.Finished(w.wall(), c.finished))
@@ -385,6 +394,7 @@ func (e *engine) recordBatch(id string, kept []history.Result, ended []string) {
 
 // recorded tells the DC which of its actions are over, and goes on.
 func (e *engine) recorded(ended []string) {
+	e.taken.Finish(ended)
 	c := command{from: e.d.self.ID, finished: ended}
 	if v := e.d.core.View(); v != nil && c.finished != nil {
 		if v.DC == e.d.self.ID {

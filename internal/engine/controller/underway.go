@@ -35,6 +35,8 @@ type sentAction struct {
 	digest   string    // of its parameters
 	began    time.Time // or when it was found, where a former DC gave the order
 	deadline time.Time
+	// inherited is true if the action was found in the CIB instead of being sent by this DC.
+	inherited bool
 }
 
 // actionDone ends the wait for an action. Where the present transition had to leave
@@ -203,7 +205,8 @@ func (c *Controller) findInherited(now time.Time) {
 		}
 		primitive, _, _ := strings.Cut(rsc, ":")
 		limit := option.NewReader(c.doc).Operation(primitive, a.Operation, now.Unix()).Timeout()
-		c.inFlight[line.key] = &sentAction{act: a, digest: op.SelectAttrValue("op-digest", ""), began: now, deadline: now.Add(limit + c.options(now).delay)}
+		c.inFlight[line.key] = &sentAction{act: a, digest: op.SelectAttrValue("op-digest", ""), inherited: true,
+			began: now, deadline: now.Add(limit + c.options(now).delay)}
 		c.load.Count(a, 1)
 	}
 }

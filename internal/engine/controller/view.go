@@ -68,6 +68,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	}
 	c.noteLostNodes(before)
 	c.carryOver(now, before)
+	c.queryInFlight()
 	c.spare()
 	c.cancelWithoutQuorum(now)
 	c.lose(before)

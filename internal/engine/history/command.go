@@ -1,6 +1,10 @@
 package history
 
-import "gpcs/internal/engine/graph"
+import (
+	"slices"
+
+	"gpcs/internal/engine/graph"
+)
 
 // Command is an action on its way from the DC to a node.
 type Command struct {
@@ -27,6 +31,8 @@ const keptCommands = 4096
 type Commands struct {
 	keys map[string]bool
 	ring []string
+	// inProgress holds the keys of operations from Take until Finish.
+	inProgress map[string]bool
 }
 
 // Take tells what a node in a view does with a command.
@@ -38,7 +44,7 @@ func (c *Commands) Take(command Command, view uint64) (Op, Duty) {
 		return Op{}, Ignore
 	}
 	if c.keys == nil {
-		c.keys = map[string]bool{}
+		c.keys, c.inProgress = map[string]bool{}, map[string]bool{}
 	}
 	if len(c.ring) == keptCommands {
 		delete(c.keys, c.ring[0])
@@ -55,5 +61,18 @@ func (c *Commands) Take(command Command, view uint64) (Op, Duty) {
 	case "delete", "lrm_delete":
 		op.Operation = Delete
 	}
+	c.inProgress[command.Key] = true
 	return op, Do
+}
+
+// Finish records that the results of the commands with these keys are in the CIB.
+func (c *Commands) Finish(keys []string) {
+	for _, key := range keys {
+		delete(c.inProgress, key)
+	}
+}
+
+// NotInProgress returns the keys of those commands that are finished, were refused, or never arrived.
+func (c *Commands) NotInProgress(keys []string) []string {
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return c.inProgress[key] })
 }

@@ -1,0 +1,31 @@
+package daemon
+
+import (
+	"context"
+	"encoding/json"
+
+	"gpcs/internal/engine/controller"
+)
+
+// sendQuery asks a node about actions in flight. If the node is lost, the next view ends the wait for them.
+func (i *instance) sendQuery(ctx context.Context, q controller.Query) {
+	_ = i.tell(ctx, q.Node, kindQuery, q.Keys)
+}
+
+// respondToQuery reports to the DC which of the queried actions are not in progress on this node. It does not block.
+func (i *instance) respondToQuery(dc uint32, payload []byte) {
+	var keys []string
+	if err := json.Unmarshal(payload, &keys); err != nil {
+		i.log.Error("invalid query about actions in flight", "node", dc, "err", err)
+		return
+	}
+	i.mu.Lock()
+	keys = i.taken.NotInProgress(keys)
+	i.mu.Unlock()
+	if len(keys) > 0 {
+		i.group.Go(func() error {
+			_ = i.tell(i.ctx, dc, kindEnded, keys) // a lost DC needs no response
+			return nil
+		})
+	}
+}
