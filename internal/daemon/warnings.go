@@ -99,9 +99,9 @@ func (t *warnings) ofThisNode(cluster []string) []string {
 	return list
 }
 
-// lostChanges says that this node has changes that count for nothing.
-const lostChanges = "Changes of the configuration that were made on this node apart from the other nodes are not in " +
-	"force: see 'pcs cluster lost-changes', then apply or clear them"
+// lostChanges is the warning of a node that has saved a losing CIB.
+const lostChanges = "This node's CIB was replaced by one that lacks some of its configuration changes. " +
+	"Review them with 'pcs cluster lost-changes', then apply or clear them"
 
 func (t *warnings) receive(from uint32, payload []byte) {
 	var list []string

@@ -203,6 +203,8 @@ func (w *world) nothingLost() {
 	for _, k := range w.history {
 		epoch, write := there[k.id], k.kind != kindRead
 		switch {
+		case k.bySurvivor && epoch == 0:
+			w.fail("change %s, acknowledged by the surviving node of two, is lost", k.id)
 		case k.alone && epoch == 0 && !w.saved[k.id] && !w.disksLost():
 			w.fail("change %s, made without quorum, is lost and nowhere saved", k.id)
 		case write && k.ok && epoch == 0:
@@ -212,7 +214,7 @@ func (w *world) nothingLost() {
 				w.fail("change %s is there although it was refused", k.id)
 			}
 			continue // that it was refused says nothing of the configuration then
-		case k.ended == 0 && epoch == 0:
+		case k.ended == 0 && epoch == 0, k.showedDiscardedEdit(there):
 			continue
 		case k.ended == 0:
 			k.epoch = epoch
@@ -226,6 +228,11 @@ func (w *world) nothingLost() {
 func (w *world) gaveWay(h *host, l replica.Lost) {
 	w.stats.Lost++
 	w.logf("%s: gives %s up for %s, %d requests are saved", h.name, l.Version, l.Winner, l.Changes.Requests())
+	if l.Acknowledged {
+		for id := range marked(l.Doc) {
+			w.saved[id] = true
+		}
+	}
 	for _, p := range l.Changes {
 		for _, id := range p.IDs {
 			w.saved[id] = strings.Contains(p.Diff, `"`+id+`"`) || w.saved[id]

@@ -35,8 +35,13 @@ type call struct {
 	begun, ended int64 // tickets; ended 0 = not known what became of it
 	ok           bool  // false with ended: refused by conflict
 	alone        bool  // it was made, without quorum
+	bySurvivor   bool  // it was acknowledged by a lone node of two after its peer was fenced
 	epoch        int64 // after it
 	keys         string
+
+	// shown is the CIB that a read returned in a quorate view without a majority. It may contain an edit that was
+	// never acknowledged and is discarded later, see "Which CIB takes precedence" in cluster/DESIGN.md.
+	shown *cib.Document
 
 	done func(replica.Reply) // of an engine's
 }
@@ -200,12 +205,16 @@ func (k *call) answered(r replica.Reply, quorate bool) {
 		case k.kind == kindRead:
 			w.stats.Reads++
 			k.epoch, k.keys = r.Doc.Version().Epoch, keysOf(r.Doc)
+			if v := k.d.core.View(); v != nil && !v.Quorum.Majority && len(v.Members) < len(w.conf.nodes) {
+				k.shown = r.Doc
+			}
 			k.client.epoch, k.client.seen = k.epoch, &read{r.Doc.Base(), k.keys}
 		case k.ok && k.kind != kindStatus:
 			k.client.epoch, k.client.seen = k.epoch, nil
 		}
 	}
 	k.alone = !quorate && r.Err == nil && k.kind != kindRead && k.kind != kindStatus
+	k.bySurvivor = k.alone && k.d.isSurvivor()
 	if errors.Is(r.Err, cib.ErrExists) {
 		w.fail("request %s was applied twice", k.id)
 	}

@@ -304,6 +304,7 @@ func (w *world) run() {
 	w.stats.Settled = w.now - start
 	w.settledOnce = true
 	w.peace()
+	w.checkDiskLoss()
 	w.restartsAreHarmless()
 	w.voteDecides()
 	w.routersAreReplaced()

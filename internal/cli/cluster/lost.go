@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"time"
 
 	"gpcs/internal/admin"
@@ -22,7 +23,7 @@ func newLostChanges() *verb.Command {
 		verb.With(lostChanges, lostList), nil,
 		verb.New("[list]", "List them: each time at which this node's configuration gave way to that of the others.",
 			verb.WithoutArgs(verb.With(lostChanges, lostList))),
-		verb.New("show [<name>]...", "Print the changes as patches.", verb.With(lostChanges, lostShow)),
+		verb.New("show [<name>]...", "Print the changes as patches, or the whole CIB if patches do not cover them.", verb.With(lostChanges, lostShow)),
 		verb.New("apply [<name>]...", "Make the changes again in the running cluster, all of them or none, and forget them.",
 			verb.With(lostChanges, lostApply)),
 		verb.New("clear [<name>]...", "Forget the changes for good.", verb.With(lostChanges, forgetLost)),
@@ -59,12 +60,23 @@ func lostList(_ context.Context, c *console.Call, list []lost.Changes) error {
 	for _, l := range list {
 		fmt.Fprintf(c.Stdout, "%s: version %s gave way to %s at %s, requests: %d\n",
 			l.Name, l.Version, l.Winner, l.At.Local().Format(time.ANSIC), l.Requests)
+		if l.CIBFile != "" {
+			fmt.Fprintf(c.Stdout, "  The whole CIB is saved in %s\n", l.CIBFile)
+		}
 	}
 	return nil
 }
 
 func lostShow(_ context.Context, c *console.Call, list []lost.Changes) error {
 	for _, l := range list {
+		if l.Incomplete {
+			whole, err := os.ReadFile(l.CIBFile)
+			if err != nil {
+				return console.Fail("unable to read the CIB of lost changes '%s': %v", l.Name, err)
+			}
+			c.Print(string(whole))
+			continue
+		}
 		for _, p := range l.Patches {
 			c.Print(string(cib.Print(p)))
 		}
@@ -75,6 +87,13 @@ func lostShow(_ context.Context, c *console.Call, list []lost.Changes) error {
 func lostApply(ctx context.Context, c *console.Call, list []lost.Changes) error {
 	if len(list) == 0 {
 		return console.Fail("there are no lost changes on this node")
+	}
+	for _, l := range list {
+		if l.Incomplete {
+			return console.Fail("lost changes '%s' exist only as a whole CIB and cannot be merged. To replace the current "+
+				"configuration with it, run 'pcs cluster cib-push %s --config', then 'pcs cluster lost-changes clear %s'",
+				l.Name, l.CIBFile, l.Name)
+		}
 	}
 	var refused error
 	err := c.EditCIB(ctx, func(doc *cib.Document) report.List {

@@ -1,9 +1,6 @@
-// Package lost keeps, as files on this node, changes of the configuration that
-// its document held when it gave way to that of other nodes, which never had
-// them: made without quorum, or by the losing one of two halves. Nothing here
-// decides what is lost (cluster/replica does), nor makes a change again by
-// itself: an administrator looks at the files, applies them and clears them.
-// The rest of the stack has no such thing; there such changes vanish.
+// Package lost saves a CIB that was replaced by one that lacks some of its edits: the whole CIB, and as patches the
+// edits that were made without quorum or in the losing partition. Package cluster/replica decides what is lost.
+// Nothing is applied automatically: an administrator reviews the files, then applies or clears them.
 package lost
 
 import (
@@ -31,9 +28,17 @@ type Changes struct {
 	Winner   cib.Version // of the one that took its place
 	Requests int         // how many changes were made, as far as known
 	Patches  []*cib.Element
+	// CIBFile is the path of the whole losing CIB. It is empty for changes that an older release saved.
+	CIBFile string
+	// Incomplete is true if the patches do not cover everything that was lost.
+	Incomplete bool
 }
 
-const suffix = ".xml"
+// The suffixes of the file with the patches and of the file with the whole CIB.
+const (
+	suffix    = ".xml"
+	cibSuffix = ".cib"
+)
 
 // maxSize bounds a file in bytes: patches that replace a whole document.
 const maxSize = 4 * cib.MaxSize
@@ -51,6 +56,9 @@ func Save(root paths.Root, at time.Time, l replica.Lost) (name string, err error
 	for n := 2; exists(root, name); n++ {
 		name = fmt.Sprintf("%s-%d", at.Format("20060102-150405"), n)
 	}
+	if err := durable.Write(filepath.Join(Dir(root), name+cibSuffix), l.Doc.Final(), 0o600); err != nil {
+		return "", err
+	}
 	return name, durable.Write(filepath.Join(Dir(root), name+suffix), data, 0o600)
 }
 
@@ -62,6 +70,9 @@ func exists(root paths.Root, name string) bool {
 func encode(at time.Time, l replica.Lost) ([]byte, error) {
 	e := cib.NewElement("lost-changes", "at", at.Format(time.RFC3339), "version", l.Version.String(),
 		"winner", l.Winner.String(), "requests", strconv.Itoa(l.Changes.Requests()))
+	if l.Acknowledged {
+		e.CreateAttr("incomplete", "true")
+	}
 	for _, p := range l.Changes {
 		diff, err := cib.ParseElement([]byte(p.Diff))
 		if err != nil {
@@ -111,6 +122,10 @@ func Load(root paths.Root, name string) (Changes, error) {
 		return Changes{}, fmt.Errorf("%s cannot be read: %w", file, err)
 	}
 	c.Name = name
+	whole := filepath.Join(Dir(root), name+cibSuffix)
+	if _, err := os.Stat(whole); err == nil {
+		c.CIBFile = whole
+	}
 	return c, nil
 }
 
@@ -122,7 +137,7 @@ func parse(data []byte) (Changes, error) {
 	if e.Tag != "lost-changes" {
 		return Changes{}, fmt.Errorf("it holds a <%s>", e.Tag)
 	}
-	c := Changes{Patches: e.SelectElements("diff")}
+	c := Changes{Patches: e.SelectElements("diff"), Incomplete: e.SelectAttrValue("incomplete", "") == "true"}
 	if c.At, err = time.Parse(time.RFC3339, e.SelectAttrValue("at", "")); err != nil {
 		return Changes{}, fmt.Errorf("its time: %w", err)
 	}
@@ -138,8 +153,11 @@ func parse(data []byte) (Changes, error) {
 	return c, nil
 }
 
-// Remove deletes one file.
+// Remove deletes the patches and the CIB that were saved under a name.
 func Remove(root paths.Root, name string) error {
+	if err := os.Remove(filepath.Join(Dir(root), name+cibSuffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	return os.Remove(filepath.Join(Dir(root), name+suffix))
 }
 

@@ -26,7 +26,7 @@ func with(t *testing.T, ids ...string) *cib.Document {
 }
 
 func lostBetween(old, new *cib.Document) replica.Lost {
-	return replica.Lost{Changes: replica.Unshared{{Diff: string(cib.Print(cib.Diff(old, new))), IDs: []string{"r"}}},
+	return replica.Lost{Doc: new, Changes: replica.Unshared{{Diff: string(cib.Print(cib.Diff(old, new))), IDs: []string{"r"}}},
 		Version: new.Version(), Winner: cib.Version{Epoch: 9}}
 }
 

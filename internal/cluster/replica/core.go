@@ -30,6 +30,10 @@ type Core struct {
 	recent  []Applied
 	known   map[string]cib.Version // of recent by id; nil = not read yet
 
+	// ballotDeferred is true if the CIB was edited while this node was waiting to fence its peer. The CIB takes
+	// the view's ballot when the fencing is recorded. Taking a ballot or loading another CIB clears it.
+	ballotDeferred bool
+
 	unshared Unshared
 	base     *cib.Document // what the unshared changes since the last patch began with; nil = none
 	ids      []string      // of the requests since then
@@ -91,7 +95,9 @@ func (c *Core) patience(bytes int) int { return c.cfg.Retry + c.cfg.Retry*(bytes
 
 // New returns a core that holds doc, which must not be changed any more.
 func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
-	return &Core{cfg: cfg, doc: doc, lineage: lineage, recent: cfg.Recent, unshared: cfg.Unshared, kept: true}
+	c := &Core{cfg: cfg, doc: doc, lineage: lineage, recent: cfg.Recent, unshared: cfg.Unshared, kept: true}
+	c.restoreLineage()
+	return c
 }
 
 // Document is this node's present document. It must not be changed.
@@ -158,8 +164,8 @@ func (c *Core) enter(ev Enter) {
 		c.fetch()
 	}
 	c.fold()
-	if c.lineage.Ballot != c.view.Ballot && c.agree() {
-		c.store() // whatever it holds is agreed on now, see DESIGN.md
+	if c.raiseOnEntry() {
+		c.store()
 	}
 	if c.durable = 0; c.storing > c.stored {
 		c.durable = -1
@@ -203,9 +209,9 @@ func (c *Core) load(data []byte) bool {
 	if err != nil {
 		return false
 	}
-	c.unshared = c.giveWay(doc, s.Recent, s.Unshared)
+	c.unshared = c.discardFor(doc, s.Recent, s.Unshared)
 	c.lineage, c.recent, c.known = s.Lineage, s.Recent, nil
-	c.base, c.ids, c.unsafe = nil, nil, 0
+	c.base, c.ids, c.unsafe, c.ballotDeferred = nil, nil, 0, false
 	c.take(Changed{Doc: doc})
 	c.store()
 	return true
@@ -217,13 +223,18 @@ func (c *Core) take(to Changed) {
 	c.emit(to)
 }
 
-// agree notes that the document is what a quorate view holds.
-func (c *Core) agree() bool {
-	if !c.view.Quorum.Quorate {
-		return false
+// advance makes the result of a change this node's CIB. It stores the CIB if its configuration or its ballot
+// has changed.
+func (c *Core) advance(id string, to Changed) {
+	config, edit := configChanged(c.doc, to.Doc), isEdit(c.doc, to.Doc, to.By)
+	if edit {
+		c.record(id)
 	}
-	c.lineage = view.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}
-	return true
+	c.remember(Applied{ID: id, Version: to.Doc.Version(), Automatic: config && !edit})
+	c.take(to)
+	if c.raiseOnChange(edit) || config {
+		c.store()
+	}
 }
 
 func (c *Core) store() {
@@ -234,14 +245,14 @@ func (c *Core) store() {
 		u = c.Unshared()
 		c.kept = true
 	}
-	c.emit(Store{N: c.storing, Doc: c.doc, Lineage: c.lineage, Recent: c.toStore(), Unshared: u})
+	c.emit(Store{N: c.storing, Doc: c.doc, Lineage: c.lineage, Recent: configChanges(c.recent), Unshared: u})
 }
 
-// toStore picks the changes of the configuration, which alone are stored.
-func (c *Core) toStore() []Applied {
-	out := make([]Applied, 0, min(len(c.recent), keepStored))
-	for i := len(c.recent) - 1; i >= 0 && len(out) < keepStored; i-- {
-		if a := c.recent[i]; a.Version.NumUpdates == 0 {
+// configChanges returns the newest configuration changes in a list of requests, at most keepStored.
+func configChanges(requests []Applied) []Applied {
+	out := make([]Applied, 0, min(len(requests), keepStored))
+	for i := len(requests) - 1; i >= 0 && len(out) < keepStored; i-- {
+		if a := requests[i]; a.Version.NumUpdates == 0 {
 			out = append(out, a)
 		}
 	}
@@ -249,13 +260,15 @@ func (c *Core) toStore() []Applied {
 	return out
 }
 
-func (c *Core) remember(id string, v cib.Version) {
-	c.recent = append(c.recent, Applied{id, v})
+func (c *Core) remember(a Applied) {
+	c.recent = append(c.recent, a)
 	if c.known != nil {
-		c.known[id] = v
+		c.known[a.ID] = a.Version
 	}
-	if len(c.recent) >= 2*keepRecent { // seldom, for it copies
-		c.recent, c.known = append([]Applied(nil), c.recent[len(c.recent)-keepRecent:]...), nil
+	if len(c.recent) >= 2*keepRecent { // rarely, because it copies
+		// Status updates must not displace the configuration changes, by which diverged CIBs are recognized.
+		cut := len(c.recent) - keepRecent
+		c.recent, c.known = append(configChanges(c.recent[:cut]), c.recent[cut:]...), nil
 	}
 }
 

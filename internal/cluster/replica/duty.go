@@ -106,8 +106,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		return
 	}
 	if v, done := c.applied(id); done {
-		// Applied in an earlier view: answered as soon as it is safe in this one.
-		c.queue(&entry{id: id, config: true, version: v, waiters: []uint32{from}})
+		c.confirm(from, id, v, v.NumUpdates == 0 && change.Client != controllerClient)
 		return
 	}
 	next, err := c.doc, error(cib.ErrPassed)
@@ -131,6 +130,21 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		Command: change.Command, Reason: change.Reason})
 }
 
+// confirm answers a request that was applied in an earlier view as soon as it is safe in this one. An edit is safe
+// only under this view's ballot, so it counts as the view's first change.
+func (c *Core) confirm(from uint32, id string, version cib.Version, edit bool) {
+	e := &entry{id: id, config: true, version: version, waiters: []uint32{from}}
+	if !edit || !c.raiseOnChange(true) {
+		c.queue(e)
+		return
+	}
+	c.store()
+	c.seq++
+	c.config = c.seq
+	c.queue(e)
+	c.broadcast(Message{ID: id, Version: c.doc.Version(), Raise: true})
+}
+
 func configChanged(old, next *cib.Document) bool {
 	a, b := old.Version(), next.Version()
 	return a.AdminEpoch != b.AdminEpoch || a.Epoch != b.Epoch
@@ -142,14 +156,8 @@ func (c *Core) commit(from uint32, id string, next *cib.Document, by By) {
 	m := Message{ID: id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
 	config := configChanged(c.doc, next)
 	c.seq++
+	c.advance(id, Changed{Doc: next, Diff: diff, By: by, Seq: c.seq})
 	if config {
-		c.record(id)
-	}
-	c.remember(id, m.Version)
-	c.take(Changed{Doc: next, Diff: diff, By: by, Seq: c.seq})
-	c.agree()
-	if config {
-		c.store()
 		m.Digest, c.config = c.Stamp().Digest, c.seq
 	}
 	c.queue(&entry{id: id, config: config, version: m.Version, waiters: []uint32{from}})

@@ -29,12 +29,16 @@ func (u Unshared) Requests() int {
 	return n
 }
 
-// Lost says that this node's document gave way to one that never had these
-// changes. It comes before the Store of the other.
+// Lost reports that this node's CIB is being replaced by one that lacks some of its edits.
+// It precedes the Store of the replacement.
 type Lost struct {
-	Changes Unshared
-	Version cib.Version // of the document that gave way
-	Winner  cib.Version // of the one that took its place
+	Doc     *cib.Document // the whole losing CIB
+	Changes Unshared      // the lost edits that a majority had not acknowledged
+	// Acknowledged is true if the replacement also lacks older edits, for which there are no patches. That happens
+	// if the other nodes have lost their disks or were restored from a snapshot.
+	Acknowledged bool
+	Version      cib.Version // of the losing CIB
+	Winner       cib.Version // of its replacement
 }
 
 func (Lost) effect() {}
@@ -94,7 +98,7 @@ func (c *Core) Unshared() Unshared {
 func configDiff(old, next *cib.Document) string {
 	diff := cib.Diff(old, next)
 	for _, change := range diff.SelectElements("change") {
-		if path := change.SelectAttrValue("path", ""); !strings.HasPrefix(path, "/cib/configuration") {
+		if path := change.SelectAttrValue("path", ""); !strings.HasPrefix(path, configurationPath) {
 			diff.RemoveChild(change)
 		}
 	}
@@ -104,28 +108,82 @@ func configDiff(old, next *cib.Document) string {
 	return string(cib.Print(diff))
 }
 
-// giveWay compares what is unshared here with a document that takes the place
-// of this node's own, and returns what is unshared of that: what its node says,
-// and what both hold. That node may have started since it stored a change which
-// it took from a DC with a majority, and then does not know that nobody else did.
-func (c *Core) giveWay(to *cib.Document, recent []Applied, theirs Unshared) Unshared {
-	unseen := func(id string) bool {
-		return !slices.ContainsFunc(recent, func(a Applied) bool { return a.ID == id })
-	}
+// discardFor compares this node's CIB with its replacement, and emits Lost if edits are missing there. It returns
+// what is unshared of the replacement: what its node reports, and the patches that both CIBs hold. That node may
+// have restarted since it stored a change from a DC with a majority, and then does not know that nobody else did.
+func (c *Core) discardFor(winner *cib.Document, recent []Applied, theirs Unshared) Unshared {
+	unseen := func(id string) bool { return !containsRequest(recent, id) }
 	noted := func(id string) bool {
 		return slices.ContainsFunc(theirs, func(p UnsharedPatch) bool { return slices.Contains(p.IDs, id) })
 	}
-	var gone, both Unshared
+	var missing, both Unshared
 	for _, p := range c.Unshared() {
 		switch {
 		case slices.ContainsFunc(p.IDs, unseen):
-			gone = append(gone, p)
+			missing = append(missing, p)
 		case !slices.ContainsFunc(p.IDs, noted):
 			both = append(both, p)
 		}
 	}
-	if gone != nil {
-		c.emit(Lost{Changes: gone, Version: c.doc.Version(), Winner: to.Version()})
-	}
+	c.reportLoss(winner, missing, c.lacksOlderEdits(winner.Version(), recent, missing))
 	return append(both, theirs...)
+}
+
+func containsRequest(list []Applied, id string) bool {
+	return slices.ContainsFunc(list, func(a Applied) bool { return a.ID == id })
+}
+
+// reportLoss emits Lost unless the winner has the same settings anyway, as it does if both partitions made the
+// same change.
+func (c *Core) reportLoss(winner *cib.Document, missing Unshared, acknowledged bool) {
+	if c.isBlank() || (len(missing) == 0 && !acknowledged) {
+		return
+	}
+	ours, theirs := settingsOf(c.doc), settingsOf(winner)
+	differs := func(p UnsharedPatch) bool {
+		diff, err := cib.ParseElement([]byte(p.Diff))
+		return err != nil || !ours.agreesOn(diff, theirs)
+	}
+	if !ours.equal(theirs) && (acknowledged || slices.ContainsFunc(missing, differs)) {
+		c.emit(Lost{Doc: c.doc, Changes: missing, Acknowledged: acknowledged, Version: c.doc.Version(), Winner: winner.Version()})
+	}
+}
+
+// lacksOlderEdits reports whether the winner lacks the last edit that this CIB had before the missing patches.
+// The winner's recent requests tell that if they reach back far enough. Otherwise a lower epoch does.
+func (c *Core) lacksOlderEdits(winner cib.Version, recent []Applied, missing Unshared) bool {
+	last := Applied{Version: c.doc.Version()}
+	if len(missing) > 0 {
+		last.Version = missing[0].source()
+	}
+	last.Version.NumUpdates, winner.NumUpdates = 0, 0
+	for _, a := range slices.Backward(c.recent) {
+		if a.Version != last.Version {
+			continue
+		}
+		if !a.Automatic {
+			last = a
+			break
+		}
+		last.Version.Epoch--
+	}
+	if last.ID != "" {
+		if containsRequest(recent, last.ID) {
+			return false
+		}
+		if slices.ContainsFunc(recent, func(a Applied) bool { return a.Version == last.Version }) {
+			return true // another request made that epoch
+		}
+	}
+	return winner.Compare(last.Version) < 0
+}
+
+// source returns the version to which the patch was applied, or the zero version if the patch is damaged.
+func (p UnsharedPatch) source() cib.Version {
+	diff, err := cib.ParseElement([]byte(p.Diff))
+	if err != nil {
+		return cib.Version{}
+	}
+	source, _, _ := cib.PatchVersions(diff)
+	return source
 }

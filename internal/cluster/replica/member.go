@@ -24,6 +24,9 @@ func (c *Core) onPatch(m Message) {
 
 func (c *Core) apply(m Message) bool {
 	if m.Diff == "" {
+		if m.Raise && c.raiseOnChange(true) {
+			c.store()
+		}
 		return true
 	}
 	diff, err := cib.ParseElement([]byte(m.Diff))
@@ -42,17 +45,9 @@ func (c *Core) apply(m Message) bool {
 	return true
 }
 
-// change takes what a change led to; one of the configuration is stored.
+// change applies the result of a patch.
 func (c *Core) change(m Message, next *cib.Document, diff *cib.Element) {
-	if m.Digest != "" {
-		c.record(m.ID)
-	}
-	c.remember(m.ID, m.Version)
-	c.take(Changed{Doc: next, Diff: diff, By: m.By, Seq: m.Seq})
-	c.agree()
-	if m.Digest != "" {
-		c.store()
-	}
+	c.advance(m.ID, Changed{Doc: next, Diff: diff, By: m.By, Seq: m.Seq})
 }
 
 func (c *Core) fetch() {

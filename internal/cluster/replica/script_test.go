@@ -40,6 +40,9 @@ func newStage(t *testing.T, d *datadriven.TestData) *stage {
 	}
 	for id := range s.cfg.Votes {
 		doc := cib.New("pacemaker-3.9", "3.16.2")
+		if !d.HasArg("blank") {
+			doc.Section("resources").AddChild(cib.NewElement("template", "id", "configured", "class", "ocf", "type", "Dummy"))
+		}
 		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10, Name: func(id uint32) string { return fmt.Sprintf("node%d", id) }}, doc, view.Lineage{})
 	}
 	return s
@@ -140,13 +143,18 @@ func (s *stage) run(d *datadriven.TestData) {
 		r := cib.Request{ID: d.CmdArgs[1].Key}
 		d.MaybeScanArgs(s.t, "of", &r.View)
 		d.MaybeScanArgs(s.t, "by", &r.User)
+		d.MaybeScanArgs(s.t, "client", &r.Client)
 		switch xml := strings.TrimSpace(d.Input); {
-		case strings.HasPrefix(xml, "<status"):
+		case strings.HasPrefix(xml, "<status"), strings.HasPrefix(xml, "<crm_config"), strings.HasPrefix(xml, "<nodes"):
 			r.Ops = []cib.Op{{Kind: cib.Modify, XML: xml}}
 		default:
 			r.Ops = []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources", XML: xml}}
 		}
 		s.step(s.node(d.CmdArgs[0].Key), Submit{r})
+	case "lineages":
+		for id := range uint32(len(s.cores)) {
+			fmt.Fprintf(&s.log, "%d: %s\n", id+1, s.cores[id+1].Stamp().Lineage)
+		}
 	case "read":
 		s.step(s.node(d.CmdArgs[0].Key), Read{d.CmdArgs[1].Key})
 	case "deliver":

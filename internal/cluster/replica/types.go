@@ -162,6 +162,7 @@ type Message struct {
 	Version  cib.Version  `json:"version,omitzero"`   // result, patch
 	Diff     string       `json:"diff,omitempty"`     // patch: <diff>; "" = nothing changed, only to be acknowledged
 	Digest   string       `json:"digest,omitempty"`   // patch: of the outcome, where it is stored
+	Raise    bool         `json:"raise,omitempty"`    // patch without a diff: the CIB takes the view's ballot
 	By       By           `json:"by,omitzero"`        // patch
 	Document []byte       `json:"document,omitempty"` // snapshot; result of a read: the text
 	Error    string       `json:"error,omitempty"`    // result; ack: why the sender cannot store
@@ -201,6 +202,8 @@ func (m Message) String() string {
 type Applied struct {
 	ID      string      `json:"id"`
 	Version cib.Version `json:"version"`
+	// Automatic is true for a configuration change that was only the DC's own bookkeeping.
+	Automatic bool `json:"automatic,omitempty"`
 }
 
 // snapshot is a whole document with what belongs to it, as it goes between members.

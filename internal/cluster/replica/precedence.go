@@ -1,0 +1,91 @@
+package replica
+
+import (
+	"strconv"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cluster/view"
+)
+
+// This file decides when a CIB's lineage rises, and so which CIB wins when nodes meet. The order of stamps is
+// the same in all releases; see "Which CIB takes precedence" in ../DESIGN.md and test/models/precedence.pml.
+
+// controllerClient is the client name under which the DC's controller writes to the CIB.
+const controllerClient = "crmd"
+
+// isEdit reports whether a change is a configuration change other than the DC's own bookkeeping.
+func isEdit(old, next *cib.Document, by By) bool {
+	return configChanged(old, next) && (by.Client != controllerClient || !settingsOf(old).equal(settingsOf(next)))
+}
+
+// isBlank reports whether nobody has ever configured this CIB. A blank CIB keeps the zero lineage, which loses
+// against any other. A CIB that an administrator has emptied is not blank.
+func (c *Core) isBlank() bool { return c.lineage == view.Lineage{} }
+
+// restoreLineage corrects the stored lineage if the CIB was not stored together with it: the CIB file was deleted,
+// or was written by Pacemaker or restored from a backup.
+func (c *Core) restoreLineage() {
+	if v := c.doc.Version(); v.AdminEpoch == 0 && v.Epoch == 0 && c.lineage.Agreed.Epoch > 0 {
+		c.lineage, c.recent, c.unshared = view.Lineage{}, nil, nil
+	}
+	if c.isBlank() && len(settingsOf(c.doc)) > 0 {
+		c.lineage.Agreed = c.doc.Version()
+		c.lineage.Agreed.NumUpdates = 1 // not zero even at epoch 0
+	}
+}
+
+// raiseOnEntry gives the CIB the ballot of a view that has a majority of all votes, or all nodes.
+// It reports whether the lineage has changed.
+func (c *Core) raiseOnEntry() bool {
+	if !c.view.Quorum.Quorate || !c.shared() || c.isBlank() || c.lineage.Ballot == c.view.Ballot {
+		return false
+	}
+	c.takeBallot()
+	return true
+}
+
+// raiseOnChange updates the lineage after a change in the current view. It reports whether the CIB has taken the
+// view's ballot with this change, in which case the caller must store it.
+func (c *Core) raiseOnChange(edit bool) bool {
+	switch {
+	case c.isBlank() && (!edit || len(settingsOf(c.doc)) == 0):
+	case !c.view.Quorum.Quorate:
+		if edit && c.lineage.Ballot.IsZero() {
+			c.lineage.Agreed = c.doc.Version()
+		}
+	case c.lineage.Ballot == c.view.Ballot:
+		c.lineage.Agreed = c.doc.Version()
+	case (edit || c.ballotDeferred) && !c.awaitsFencing():
+		c.takeBallot()
+		return true
+	case edit:
+		c.lineage.Agreed, c.ballotDeferred = c.doc.Version(), true
+	default:
+		// Among copies of one configuration, prefer the status that was kept up to date with quorum.
+		c.lineage.Agreed.NumUpdates++
+	}
+	return false
+}
+
+func (c *Core) takeBallot() {
+	c.lineage, c.ballotDeferred = view.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}, false
+}
+
+// awaitsFencing reports whether this is a lone node of two that may still lose the fencing race: fencing is
+// enabled, and the peer has neither been fenced nor shut down cleanly.
+func (c *Core) awaitsFencing() bool {
+	if !c.cfg.Quorum.TwoNode || c.shared() || !option.Read(c.doc, 0).Flag("fencing-enabled") {
+		return false
+	}
+	for id := range c.cfg.Quorum.Votes {
+		if c.view.Has(id) {
+			continue
+		}
+		state := cib.NodeState(c.doc, strconv.FormatUint(uint64(id), 10))
+		if state == nil || state.SelectAttrValue("expected", "") != "down" {
+			return true
+		}
+	}
+	return false
+}
