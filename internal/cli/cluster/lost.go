@@ -74,7 +74,7 @@ func lostShow(_ context.Context, c *console.Call, list []lost.Changes) error {
 			if err != nil {
 				return console.Fail("unable to read the CIB of lost changes '%s': %v", l.Name, err)
 			}
-			c.Print(string(whole))
+			fmt.Fprintf(c.Stdout, "%s", whole)
 			continue
 		}
 		for _, p := range l.Patches {
