@@ -134,6 +134,9 @@ func (d Device) reboots() bool {
 	return own != "" && own != Reboot || own == "" && method == "cycle"
 }
 
+// staysOff reports whether the configuration forbids the device to switch the target on during a reboot.
+func (d Device) staysOff() bool { return d.Unfences || d.Action(Reboot) == Off }
+
 // asksWithinLimits tells that no time is configured for the question whom the
 // device fences.
 func (d Device) asksWithinLimits() bool {

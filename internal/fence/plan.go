@@ -164,7 +164,7 @@ func (p *Plan) resume(devices []Device) {
 	p.on = true
 	var level []Device
 	for _, id := range p.req.SwitchOn {
-		if at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id && !d.Unfences }); at >= 0 {
+		if at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id && !d.staysOff() }); at >= 0 {
 			level = append(level, devices[at])
 		}
 	}
@@ -196,7 +196,7 @@ func (p *Plan) Answered(now time.Time, seq int, r Reply) []Effect {
 		p.verified = p.verified && r.Verified
 		if !p.on {
 			p.done = append(p.done, run.Device.ID)
-			p.stays[run.Device.ID] = r.Stays || run.Device.Unfences
+			p.stays[run.Device.ID] = r.Stays || run.Device.staysOff()
 		}
 		p.device++
 		p.resetTries()
@@ -305,7 +305,7 @@ func (p *Plan) claim(done []string, last Run) Proven {
 		c.Proof = offVerified
 	}
 	if p.req.Action == Reboot && !c.Back && !watchdog {
-		c.SwitchOn = slices.DeleteFunc(slices.Clone(done), func(id string) bool { return p.stays[id] || id == last.Device.ID && last.Device.Unfences })
+		c.SwitchOn = slices.DeleteFunc(slices.Clone(done), func(id string) bool { return p.stays[id] || id == last.Device.ID && last.Device.staysOff() })
 	}
 	return c
 }

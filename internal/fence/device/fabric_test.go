@@ -26,6 +26,9 @@ func TestWhatHasNoRebootLetsNobodyInAgain(t *testing.T) {
 		{"a reboot that is an off", "on off reboot status", "pcmk_reboot_action=off", fence.Reboot, true, false, "off status"},
 		{"on after off", "on off status", "", fence.On, true, true, ""},
 		{"on after off with a reboot", "on off reboot status", "", fence.On, true, false, "on status"},
+		{"off without an on", "off reboot status", "", fence.Off, true, true, "off status"},
+		{"on after off without an on", "off reboot status", "", fence.On, true, true, ""},
+		{"off with a renamed on", "off reboot status", "pcmk_on_action=up", fence.Off, true, false, "off status"},
 		{"on", "on off status", "", fence.On, false, false, "on"},
 	} {
 		r, dir := fake(t)

@@ -100,7 +100,8 @@ func (r *Runner) before(ctx context.Context, o Order) time.Duration {
 func (u *use) carryOut(ctx context.Context, o Order) fence.Reply {
 	r, d := u.r, o.Device
 	reboots, err := r.reboots(ctx, d)
-	if o.Reboot && o.Action == fence.On && (err != nil || !reboots) {
+	switchesOn := reboots && r.supports(ctx, d, fence.On)
+	if o.Reboot && o.Action == fence.On && (err != nil || !switchesOn) {
 		return r.staysOff(o, err)
 	}
 	action := o.Action
@@ -117,7 +118,7 @@ func (u *use) carryOut(ctx context.Context, o Order) fence.Reply {
 	case action == fence.Off && d.Action(fence.Off) == fence.Reboot: // on again, or soon
 	case action == fence.Off:
 		reply = u.verify(ctx, o)
-		reply.Stays = err == nil && !reboots
+		reply.Stays = err == nil && !switchesOn
 	case action == fence.On && o.Reboot:
 		reply = u.wake(ctx, o)
 	}
@@ -145,7 +146,7 @@ func (r *Runner) staysOff(o Order, err error) fence.Reply {
 	if err != nil {
 		return fence.Reply{Reason: fmt.Sprintf("agent %s does not say whether it can reboot: %v", o.Device.Agent, err)}
 	}
-	r.log.Info("a node is not switched on with a device that has no reboot", "device", o.Device.ID, "target", o.Target)
+	r.log.Info("node stays off: the fence agent lacks the reboot or on action", "device", o.Device.ID, "target", o.Target)
 	return fence.Reply{OK: true, Stays: true}
 }
 

@@ -35,9 +35,7 @@ func (u *use) verify(ctx context.Context, o Order) fence.Reply {
 	}
 }
 
-func (u *use) tells(ctx context.Context) bool {
-	return u.d.Action(fence.Status) != fence.Status || u.r.knows(ctx, u.d, fence.Status)
-}
+func (u *use) tells(ctx context.Context) bool { return u.r.supports(ctx, u.d, fence.Status) }
 
 // powerTimeout bounds the wait for the power by the device's own parameter,
 // where disable_timeout is said to be false: it is true for who runs agents in a cluster.

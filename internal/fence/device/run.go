@@ -263,6 +263,12 @@ func (r *Runner) knows(ctx context.Context, d fence.Device, action string) bool 
 	return err != nil || slices.ContainsFunc(m.Actions, func(a agentmeta.Action) bool { return a.Name == action })
 }
 
+// supports reports whether the device can run one of the cluster's actions,
+// either under its usual name or under a name from pcmk_ACTION_action.
+func (r *Runner) supports(ctx context.Context, d fence.Device, action string) bool {
+	return d.Action(action) != action || r.knows(ctx, d, action)
+}
+
 // enter waits until the device may run one more action.
 func (r *Runner) enter(ctx context.Context, d fence.Device) (func(), error) {
 	limit := d.Limit()
