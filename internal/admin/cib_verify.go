@@ -26,9 +26,10 @@ func VerifyCIB(doc *cib.Document) []string {
 }
 
 // fencingMissing tells that nodes are to be fenced and there is nothing to do it with.
+// As in the scheduler, a watchdog counts as a fence device.
 func fencingMissing(doc *cib.Document) bool {
 	read := option.NewReader(doc)
-	return fencingOn(doc) && !slices.ContainsFunc(cib.Resources(doc), func(e *cib.Element) bool {
+	return fencingOn(doc) && !option.Read(doc, 0).Flag("have-watchdog") && !slices.ContainsFunc(cib.Resources(doc), func(e *cib.Element) bool {
 		whole, _ := read.Primitive(e)
 		return cib.IsFenceDevice(whole)
 	})
