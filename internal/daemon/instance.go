@@ -200,7 +200,7 @@ func (i *instance) newEngine(cfg cluster.Config) *engine {
 	var e *engine
 	decide := guarded(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.decide(doc, now) })
 	e = newEngine(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
-		Token: token, Guard: guardTime(token), HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.ledger.Records()), Schedule: decide}, controld)
+		Token: token, SilenceTimeout: cfg.SilenceTimeout, Guard: guardTime(token), HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.ledger.Records()), Schedule: decide}, controld)
 	e.submit, e.execute, e.latest, e.fencing, e.past = i.cluster.Submit, i.execute, i.cluster.Document, i.fencing, i.past
 	e.query = i.sendQuery
 	e.inputs = newInputKeeper(i.root, part(i.base, journal.Schedulerd))

@@ -62,7 +62,7 @@ func (d *Daemon) reload(pass bool) error {
 	case err == nil:
 		i.used = next
 		i.libraries.configure(file)
-		i.retime(cfg.Token)
+		i.retime(cfg.Token, cfg.SilenceTimeout)
 		i.watchdog.configure(i.ctx, cfg)
 		if cfg.Device == nil {
 			return mark(deviceStopped(d.opts.Root), false) // the next one is another
@@ -114,9 +114,10 @@ func (i *instance) passReload() {
 // not say how long it takes.
 func guardTime(token time.Duration) time.Duration { return link.FullGuard(token) }
 
-func (i *instance) retime(token time.Duration) {
+func (i *instance) retime(token, silenceTimeout time.Duration) {
 	i.engine.post(i.ctx, func(c *controller.Controller, _ time.Time) []controller.Effect {
 		c.Retime(token, guardTime(token))
+		c.SetSilenceTimeout(silenceTimeout)
 		return nil
 	})
 }

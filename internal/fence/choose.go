@@ -36,9 +36,13 @@ func (p *Plan) run(d Device) (Run, bool) {
 	}
 	r.TimeoutMS, r.Retries = d.TimeoutMS(p.req.TimeoutMS, limits...), d.Retries(limits...)
 	if d.Agent == WatchdogAgent {
-		r.TimeoutMS = p.req.WatchdogMS
+		r.TimeoutMS, r.TokenMS = p.req.WatchdogMS, p.req.TokenMS
 	}
-	r.DelayMS = p.delay(d)
+	if p.seenOff { // delays decide a race between two nodes, and a node that is off does not race
+		r.Device = d.withoutDelay()
+	} else {
+		r.DelayMS = p.delay(d)
+	}
 	if !p.on && r.Action != On && d.Agent != WatchdogAgent && p.device == len(p.levels[p.level])-1 {
 		r.Claim = p.claim(append(slices.Clone(p.done), d.ID), r)
 	}

@@ -8,7 +8,7 @@ type Effect interface{ effect() }
 // Order is what a member is told to do with a device.
 type Order struct {
 	Device    Device `json:"device"`
-	Action    string `json:"action"` // Off, On, or Reboot for devices that have their own way
+	Action    string `json:"action"` // Off, On, Status, or Reboot for devices that have their own way
 	Target    string `json:"target"`
 	Ask       bool   `json:"ask"` // only if the device says that it fences the target
 	DelayMS   int64  `json:"delay_ms"`
@@ -17,6 +17,8 @@ type Order struct {
 	// AskMS bounds the question whether the device fences the target, 0 = the
 	// whole time may go into it: others may have a faster way to the device.
 	AskMS int64 `json:"ask_ms,omitempty"`
+	// TokenMS is Request.TokenMS. It is set only for the watchdog device.
+	TokenMS int64 `json:"token_ms,omitempty"`
 }
 
 // Run has a member carry out an order; the caller answers with Answered and Seq.
@@ -78,6 +80,9 @@ type Reply struct {
 	// Verified: the device's status was read and says that it is so.
 	Verified bool `json:"verified"`
 	Unfit    bool `json:"unfit"` // the device does not fence this target
+	// PoweredOff answers a Status order: the device controls the target's power and reports that it is off.
+	// Nodes below feature level 4 never set it.
+	PoweredOff bool `json:"powered_off,omitempty"`
 	// Slow: it took too long to find out whether the device fences the target.
 	Slow bool `json:"slow,omitempty"`
 	// Stays: the device has no reboot, so that the target is not switched on

@@ -2,6 +2,7 @@ package fence
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -34,6 +35,12 @@ type Request struct {
 	DelayMS   int64  // priority-fencing-delay, on top of the device's own
 	// WatchdogMS is the time in which the target resets itself, 0 = it does not.
 	WatchdogMS int64
+	// TokenMS is the token timeout. The watchdog wait starts that long after the target was last heard.
+	TokenMS int64
+	// NotBefore is the earliest time at which the target may be fenced without evidence that it is off.
+	NotBefore time.Time
+	// Concurrent yields the DC's plans in progress, which may include this one. It may be nil.
+	Concurrent iter.Seq[*Plan]
 	// Quorate: it was decided with a quorum, and holds only as long as there is one.
 	Quorate bool
 	// Member: it was decided without a quorum because the target is a member of
@@ -78,6 +85,11 @@ type Plan struct {
 	delayed  bool            // the cluster's own delay is over
 	waited   string          // the device whose delay is over
 	seq      int
+	phase    phase
+	check    powerCheck
+	seenOff  bool      // all devices of the current level reported that the target is off
+	sent     int       // number of orders sent, without status queries
+	dueAt    time.Time // when the delay of a held order ends
 	running  Run
 	usedAt   time.Time // when the wait of the present Run is over
 	deadline time.Time
@@ -181,12 +193,18 @@ func (p *Plan) Begin(now time.Time) []Effect {
 		p.failures = append(p.failures, reason)
 		return p.end(false)
 	}
+	if now.Before(p.req.NotBefore) {
+		return append(p.checkPower(now), p.next(now)...)
+	}
 	return p.next(now)
 }
 
 // Answered takes the reply to a Run; one to an earlier Run is ignored.
 func (p *Plan) Answered(now time.Time, seq int, r Reply) []Effect {
-	if p.ended || seq != p.running.Seq {
+	if _, isQuery := p.check.pending[seq]; isQuery && !p.ended {
+		return p.powerChecked(now, seq, r)
+	}
+	if p.ended || p.phase == awaitingSilence || seq != p.running.Seq {
 		return nil
 	}
 	run := p.running
@@ -228,13 +246,20 @@ func (p *Plan) Lost(now time.Time, node uint32) []Effect {
 	return p.Answered(now, p.running.Seq, Reply{Reason: "the node was lost meanwhile"})
 }
 
-// Deadline is when the present Run counts as failed.
+// Deadline returns the time at which the plan needs a Tick.
 func (p *Plan) Deadline() time.Time { return p.deadline }
 
 // Tick tells that time has passed.
 func (p *Plan) Tick(now time.Time) []Effect {
-	if p.ended || now.Before(p.deadline) {
+	switch {
+	case p.ended:
 		return nil
+	case p.phase == holdingOrder:
+		return p.dispatch(now)
+	case now.Before(p.deadline):
+		return nil
+	case p.phase == awaitingSilence:
+		return p.next(now)
 	}
 	return p.Answered(now, p.running.Seq, Reply{Reason: "no answer in time"})
 }
@@ -242,17 +267,16 @@ func (p *Plan) Tick(now time.Time) []Effect {
 // next runs the next device, or draws the conclusion.
 func (p *Plan) next(now time.Time) []Effect {
 	for p.level < len(p.levels) {
+		if !p.seenOff && now.Before(p.req.NotBefore) {
+			p.phase, p.deadline = awaitingSilence, p.req.NotBefore
+			return nil
+		}
 		level := p.levels[p.level]
 		if p.device == len(level) {
 			return p.through(now)
 		}
 		if run, ok := p.run(level[p.device]); ok {
-			p.running, p.usedAt = run, now.Add(time.Duration(run.DelayMS)*time.Millisecond)
-			p.deadline = now.Add(time.Duration(run.DelayMS+run.TimeoutMS)*time.Millisecond + grace)
-			if run.Device.Agent == WatchdogAgent { // its time begins anew if the target is seen meanwhile
-				p.deadline = p.deadline.Add(time.Duration(run.TimeoutMS) * time.Millisecond)
-			}
-			return []Effect{run}
+			return p.hold(now, run)
 		}
 		if p.on { // it is off, and stays so unless another device can switch it on
 			p.device++
@@ -260,6 +284,7 @@ func (p *Plan) next(now time.Time) []Effect {
 			continue
 		}
 		p.level, p.device, p.done, p.verified = p.level+1, 0, nil, true
+		p.seenOff = false
 		p.resetTries()
 	}
 	return p.end(false)
@@ -322,11 +347,12 @@ func (p *Plan) Spare(now time.Time) []Effect {
 	if p.ended || p.running.Action == On {
 		return nil
 	}
-	if p.seq != 1 || !now.Before(p.usedAt.Add(-margin)) {
-		p.spared, p.undone = true, len(p.done) > 0
-		return nil
+	idle := p.phase != awaitingReply && len(p.done) == 0
+	if idle || p.sent == 1 && now.Before(p.usedAt.Add(-margin)) {
+		return p.spare()
 	}
-	return p.spare()
+	p.spared, p.undone = true, len(p.done) > 0
+	return nil
 }
 
 func (p *Plan) spare() []Effect {

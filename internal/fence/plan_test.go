@@ -13,17 +13,32 @@ import (
 )
 
 // TestPlan drives plans step by step: "plan" with a configuration begins one,
-// "answer", "lost" and "tick" are its events; printed is what it wants done.
+// "answer", "status", "lost" and "tick" are its events; printed is what it wants done.
 func TestPlan(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var plan *Plan
 		var last Run
+		queries := map[string]int{} // Run.Seq of the status queries, by device
 		now := time.Unix(1000, 0)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			switch d.Cmd {
 			case "plan":
-				plan = NewPlan(document(t, d.Input), request(t, d))
-				return show(plan.Begin(now), &last)
+				req := request(t, d)
+				if d.HasArg("silent") {
+					req.NotBefore = now.Add(3 * time.Second)
+				}
+				plan = NewPlan(document(t, d.Input), req)
+				effects := plan.Begin(now)
+				for _, e := range effects {
+					if run, ok := e.(Run); ok && run.Action == Status {
+						queries[run.Device.ID] = run.Seq
+					}
+				}
+				return show(effects, &last)
+			case "status":
+				var device string
+				d.ScanArgs(t, "device", &device)
+				return show(plan.Answered(now, queries[device], Reply{OK: true, PoweredOff: d.HasArg("off")}), &last)
 			case "answer":
 				r := Reply{OK: d.HasArg("ok"), Verified: d.HasArg("verified"), Unfit: d.HasArg("unfit"), Stays: d.HasArg("stays"), Reason: "no route"}
 				return show(plan.Answered(now, last.Seq, r), &last)
@@ -149,6 +164,9 @@ func show(effects []Effect, last *Run) string {
 			}
 			if e.DelayMS > 0 {
 				fmt.Fprintf(&b, " after %dms", e.DelayMS)
+			}
+			if delay := e.Device.Params["delay"]; delay != "" && e.Action != Status {
+				fmt.Fprintf(&b, " with delay=%s", delay)
 			}
 			b.WriteString("\n")
 		case Proven:

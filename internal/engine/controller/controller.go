@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/transition"
+	"gpcs/internal/fence"
 )
 
 // Config is what never changes while a controller lives.
@@ -19,6 +20,10 @@ type Config struct {
 	ClusterName string        // written as cluster-name
 	Token       time.Duration // silence after which a node counts as lost
 	Guard       time.Duration // further time that a lost node is given to stop by itself, of which no less is known
+	// SilenceTimeout is the minimum silence before a node is fenced without evidence that it is off.
+	SilenceTimeout time.Duration
+	// EarlierWatchdogs holds the watchdog timeouts that nodes announced before this node started.
+	EarlierWatchdogs fence.Watchdogs
 	// HaveWatchdog: this node feeds a watchdog; written as have-watchdog.
 	HaveWatchdog bool
 	Processors   int    // of this node; 0 counts as 1

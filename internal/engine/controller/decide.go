@@ -185,6 +185,9 @@ func (c *Controller) start(now time.Time, tr *transition.Transition, a *graph.Ac
 		c.submit(this, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
 			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s']", a.Key)})
 	case graph.Shutdown:
+		if c.postponeShutdown(tr, a) {
+			return
+		}
 		c.execute(tr, a)
 		this.confirm(true)
 	case graph.Fence:

@@ -93,7 +93,10 @@ func (c *Controller) begin(now time.Time, f *fencing, delayMS int64) {
 	c.seq++
 	f.seq = c.seq
 	f.node = fence.Request{Target: f.ask.Target, Action: f.ask.Action, TimeoutMS: c.options(now).fenceTimeoutMS, DelayMS: delayMS, Now: now.Unix(), Quorate: c.view.Quorate,
-		WatchdogMS: fence.WatchdogMS(c.doc, f.ask.Target, c.options(now).Get("fencing-watchdog-timeout"))}
+		WatchdogMS: c.watchdogWaitMS(now, f.ask.Target), TokenMS: c.cfg.Token.Milliseconds()}
+	if f.ask.Action != fence.On {
+		f.node.NotBefore = c.fenceNotBefore(c.view.node(f.id))
+	}
 	c.fencings[f.seq] = f
 	f.last = c.lastLife(f.id)
 	if n := c.view.node(f.id); n.Online {
@@ -333,6 +336,7 @@ func (c *Controller) Ended(now time.Time, seq int, e fence.Ended) []Effect {
 		return nil
 	}
 	delete(c.fencings, seq)
+	c.resumeShutdowns()
 	for _, text := range e.Failures {
 		c.note(c.number, text)
 	}

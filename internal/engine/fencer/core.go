@@ -37,6 +37,8 @@ type Core struct {
 	local    []message // to this node itself, not handled yet
 	wakeAt   time.Time
 	out      []Effect
+
+	viewChangedAt time.Time // when the view or the DC last changed
 }
 
 // New returns a core that knows nothing of the cluster.
@@ -53,11 +55,12 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	if s.DC == before.DC && reflect.DeepEqual(s.View, before.View) {
 		return c.take(now)
 	}
+	c.viewChangedAt = now
 	c.tests.members(s)
 	c.tellNextDC(now)
 	c.askAgain()
 	for _, o := range c.orders {
-		c.watchReset(now, o)
+		c.awaitReset(now, o)
 	}
 	return c.take(now)
 }
@@ -73,7 +76,7 @@ func (c *Core) take(now time.Time) []Effect {
 			c.handle(now, c.cfg.Self, m.kind, m.body)
 		}
 		for _, p := range slices.Clone(c.plans) {
-			c.do(p, p.Tick(now))
+			c.do(now, p, p.Tick(now))
 		}
 		c.useDevices(now)
 		c.askLater(now)

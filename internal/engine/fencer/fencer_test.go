@@ -25,6 +25,8 @@ type nodes struct {
 	using []Use            // devices at work
 	cut   map[uint32]error // nodes that cannot reach the devices
 	log   []string         // what nodes were asked to do, "n1 ..."
+
+	lastHeard time.Time // of all nodes
 }
 
 // start has n nodes with the first as the DC.
@@ -74,7 +76,7 @@ func (c *nodes) cluster(id uint32) Cluster {
 	s := Cluster{DC: c.dc, Doc: c.doc, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
 	for i, incarnation := range c.alive {
 		s.View.Nodes = append(s.View.Nodes, controller.Node{ID: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), Online: incarnation > 0,
-			Incarnation: incarnation, Since: incarnation})
+			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard})
 	}
 	return s
 }
@@ -233,6 +235,7 @@ func TestOrdersThatAreOver(t *testing.T) {
 		},
 	} {
 		c := start(t, 3, board, notByFirst)
+		c.lose(3)
 		c.fence("n3", 5000)
 		c.pass(4 * time.Second)
 		c.said()
@@ -243,6 +246,7 @@ func TestOrdersThatAreOver(t *testing.T) {
 		}
 	}
 	c := start(t, 3, board, notByFirst)
+	c.lose(3)
 	c.fence("n3", 5000)
 	c.pass(5 * time.Second)
 	c.said("n2 off n3 with board")
@@ -345,7 +349,9 @@ func TestFencingByWatchdog(t *testing.T) {
 	c.pass(4 * time.Second)
 	c.said("n2 reset")
 	c.lose(2)
-	c.pass(2 * time.Second)
+	c.pass(4 * time.Second)
+	c.said() // the request to reset may have been lost, so the wait counts from the loss
+	c.pass(time.Second)
 	c.said("n1 proven: watchdog time over", "n1 ended: true ")
 
 	c = start(t, 2, "", "")

@@ -1,7 +1,6 @@
 package fencer
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -21,6 +20,8 @@ type order struct {
 	cancelled bool
 	struck    uint64 // incarnation of the target's daemon that was a member when the device began
 	told      uint64 // that of the daemon which was told to reset itself
+	// targetLost is true while the wait of a watchdog order counts from the loss of its target.
+	targetLost bool
 }
 
 // byWatchdog tells that the target resets itself, and is waited for.
@@ -34,10 +35,7 @@ func (c *Core) ordered(now time.Time, from uint32, m orderMessage) {
 		return
 	}
 	c.orders = append(c.orders, o)
-	if o.byWatchdog() {
-		o.at = now.Add(time.Duration(m.Order.TimeoutMS) * time.Millisecond)
-		c.watchReset(now, o)
-	}
+	c.awaitReset(now, o)
 }
 
 // holds tells whether an order is one of the DC, and what it was decided on
@@ -116,19 +114,6 @@ func (c *Core) reply(now time.Time, o *order, r fence.Reply) {
 	m.Order, m.Reply = fence.Order{Target: m.Order.Target}, &r
 	c.send(Send{To: o.from, Kind: kindReply}, m)
 	c.remember(now, m, o)
-}
-
-// watchReset tells the target of fencing by watchdog to reset itself, where it
-// can be told. One that is a member all the while is told again when it is
-// another daemon, and its time begins anew.
-func (c *Core) watchReset(now time.Time, o *order) {
-	n := c.named(o.Order.Target)
-	if !o.byWatchdog() || !n.Online || n.Incarnation == o.told {
-		return
-	}
-	o.told, o.at = n.Incarnation, now.Add(time.Duration(o.Order.TimeoutMS)*time.Millisecond)
-	c.note(fmt.Sprintf("node %s is told to reset itself", n.Name))
-	c.send(Send{To: n.ID, Kind: kindReset}, nil)
 }
 
 // rememberFor is how long a node remembers what it did for a DC that may be lost

@@ -30,18 +30,18 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	switch e := e.(type) {
 	case controller.Fence:
 		req := e.Request
-		req.Members, req.Tests = c.members(), c.Tests(now)
+		req.Members, req.Tests, req.Concurrent = c.members(), c.Tests(now), c.allPlans
 		p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req}
 		c.plans = append(c.plans, p)
-		c.do(p, p.Begin(now))
+		c.do(now, p, p.Begin(now))
 	case controller.Spare:
 		if p := c.planOf(e.Seq); p != nil {
-			c.do(p, p.Spare(now))
+			c.do(now, p, p.Spare(now))
 		}
 	case controller.Lost:
 		for _, node := range e.Nodes {
 			if p := c.planOf(e.Seq); p != nil {
-				c.do(p, p.Lost(now, node))
+				c.do(now, p, p.Lost(now, node))
 			}
 		}
 	case controller.StopFencing:
@@ -56,6 +56,29 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	return c.take(now)
 }
 
+// allPlans yields the plans in progress.
+func (c *Core) allPlans(yield func(*fence.Plan) bool) {
+	for _, p := range c.plans {
+		if !yield(p.Plan) {
+			return
+		}
+	}
+}
+
+// dropExecutor removes the target of a successful plan from the executors of all other plans.
+// The view keeps a fenced node for up to a token, and the node must not act on an order in that time.
+func (c *Core) dropExecutor(now time.Time, fenced *plan) {
+	n := c.named(fenced.req.Target)
+	if !n.Online || fenced.req.Action == fence.On {
+		return
+	}
+	for _, p := range slices.Clone(c.plans) {
+		if p != fenced {
+			c.do(now, p, p.Lost(now, n.ID))
+		}
+	}
+}
+
 func (c *Core) planOf(seq int) *plan {
 	if i := slices.IndexFunc(c.plans, func(p *plan) bool { return p.seq == seq }); i >= 0 {
 		return c.plans[i]
@@ -68,7 +91,7 @@ func (c *Core) Fencing(target string) bool {
 	return slices.ContainsFunc(c.plans, func(p *plan) bool { return target == "" || p.req.Target == target })
 }
 
-func (c *Core) do(p *plan, effects []fence.Effect) {
+func (c *Core) do(now time.Time, p *plan, effects []fence.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fence.Run:
@@ -79,6 +102,7 @@ func (c *Core) do(p *plan, effects []fence.Effect) {
 			c.send(Send{To: e.Node.ID, Kind: kindOrder, order: m.ID}, m)
 		case fence.Proven:
 			c.out = append(c.out, Report{p.seq, e})
+			c.dropExecutor(now, p)
 		case fence.Ended:
 			c.end(p)
 			c.out = append(c.out, Report{p.seq, e})
@@ -102,7 +126,7 @@ func (c *Core) replied(now time.Time, m orderMessage) {
 		if i := slices.IndexFunc(p.open, func(s sent) bool { return s.id == m.ID }); i >= 0 {
 			run := p.open[i].run
 			p.open = slices.Delete(p.open, i, i+1)
-			c.do(p, p.Answered(now, run, *m.Reply))
+			c.do(now, p, p.Answered(now, run, *m.Reply))
 			return
 		}
 	}

@@ -66,6 +66,9 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 			return refusal
 		}
 	}
+	if o.Action == fence.Status {
+		return u.checkPower(ctx, o)
+	}
 	begun := time.Now()
 	reply := u.carryOut(ctx, o)
 	r.log.Info("fence device was used", "device", o.Device.ID, "op", o.Action, "target", o.Target, "ok", reply.OK,
@@ -77,6 +80,9 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 // delay of a built-in agent, installed ones wait themselves, and between off and
 // on power_wait, for a supply that still goes down takes no notice of "on".
 func (r *Runner) before(ctx context.Context, o Order) time.Duration {
+	if o.Action == fence.Status {
+		return 0
+	}
 	if o.Action != fence.On {
 		if b, builtIn := r.builtIn(o.Device, o.Target); builtIn {
 			return b.delay

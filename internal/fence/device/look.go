@@ -35,6 +35,23 @@ func (u *use) verify(ctx context.Context, o Order) fence.Reply {
 	}
 }
 
+// checkPower asks whether the target is off. Only an agent that can reboot controls power:
+// for other agents, "off" means that the target is cut off from its storage or network.
+func (u *use) checkPower(ctx context.Context, o Order) fence.Reply {
+	if reboots, err := u.r.reboots(ctx, u.d); err != nil || !reboots || !u.tells(ctx) {
+		return fence.Reply{Reason: "the device does not report the power status"}
+	}
+	switch res := u.ask(ctx, fence.Status, o.Target); res.code {
+	case exitOK:
+		return fence.Reply{OK: true}
+	case exitOff:
+		u.r.log.Info("fence device reports that the node is already off", "device", u.d.ID, "target", o.Target)
+		return fence.Reply{OK: true, PoweredOff: true}
+	default:
+		return fence.Reply{Reason: res.reason}
+	}
+}
+
 func (u *use) tells(ctx context.Context) bool { return u.r.supports(ctx, u.d, fence.Status) }
 
 // powerTimeout bounds the wait for the power by the device's own parameter,

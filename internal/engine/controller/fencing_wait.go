@@ -1,0 +1,81 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/engine/transition"
+	"gpcs/internal/fence"
+)
+
+// SetSilenceTimeout changes Config.SilenceTimeout. Fencing in progress keeps the old value.
+func (c *Controller) SetSilenceTimeout(d time.Duration) { c.cfg.SilenceTimeout = d }
+
+// fenceNotBefore returns the earliest time at which a cluster node may be fenced without
+// evidence that it is off. It returns the zero time if there is no reason to wait.
+//
+// The silence timeout counts from the loss of the node, one token after it was last heard.
+// A node that resumes just before the timeout thus has a token to rejoin. The timeout never
+// counts from before the current view, because this node may be the one that was paused.
+func (c *Controller) fenceNotBefore(n Node) time.Time {
+	if n.ID == 0 || n.Online || c.cfg.SilenceTimeout <= c.cfg.Token {
+		return time.Time{}
+	}
+	lostAt := n.LastHeard.Add(c.cfg.Token)
+	if c.viewed.After(lostAt) {
+		lostAt = c.viewed
+	}
+	return lostAt.Add(c.cfg.SilenceTimeout)
+}
+
+// watchdogWaitMS returns how long after its loss a node has certainly reset itself,
+// or 0 if the cluster cannot rely on the node's watchdog.
+//
+// A node resets itself one watchdog timeout after its loss, but not before the silence timeout
+// after it was last heard. If the second bound is later, the wait grows by the difference, so that
+// the margin between stonith-watchdog-timeout and the watchdog timeout is preserved.
+func (c *Controller) watchdogWaitMS(now time.Time, target string) int64 {
+	option := c.options(now).Get("fencing-watchdog-timeout")
+	wait := fence.WatchdogMS(c.doc, target, option)
+	n := c.view.named(target)
+	if n.ID != 0 && !n.Online && cib.NodeState(c.doc, idText(n.ID)) == nil {
+		var members []string
+		for _, m := range c.view.Nodes {
+			if m.Online {
+				members = append(members, m.Name)
+			}
+		}
+		wait = fence.UnseenWatchdogMS(c.doc, target, option, members, c.cfg.EarlierWatchdogs)
+	}
+	if wait == 0 {
+		return 0
+	}
+	return wait + max(0, (c.cfg.SilenceTimeout-c.cfg.Token).Milliseconds()-fence.AnnouncedWatchdogs(c.doc)[target])
+}
+
+// postponeShutdown keeps a node in the cluster while a reboot is in progress, and reports whether it did.
+// If all members left between the off and the on action, the target would stay off.
+func (c *Controller) postponeShutdown(tr *transition.Transition, a *graph.Action) bool {
+	var targets []string
+	for _, f := range c.fencings {
+		if f.ask.Action == fence.Reboot {
+			targets = append(targets, f.ask.Target)
+		}
+	}
+	if len(targets) == 0 {
+		return false
+	}
+	c.note(c.number, fmt.Sprintf("shutdown of %s waits for the reboot of %s", a.Node, slices.Min(targets)))
+	tr.Release(a.ID)
+	return true
+}
+
+// resumeShutdowns schedules again if postponeShutdown may have kept a node from leaving.
+func (c *Controller) resumeShutdowns() {
+	if slices.ContainsFunc(c.view.Nodes, func(n Node) bool { return n.Online && WantsToLeave(c.doc, idText(n.ID)) }) {
+		c.told("fencing ended")
+	}
+}

@@ -1,0 +1,101 @@
+package controller
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/fence"
+)
+
+func TestController_FencingWaitsForSilenceTimeout(t *testing.T) {
+	const never = -1
+	for _, tc := range []struct {
+		name           string
+		silenceTimeout time.Duration
+		silentFor      time.Duration
+		want           time.Duration // after the view; 0 = no wait
+	}{
+		{"lost after a token", 3 * time.Second, time.Second, 3 * time.Second},
+		{"connection closed at once", 3 * time.Second, 0, 4 * time.Second},
+		{"this node was paused", 3 * time.Second, time.Minute, 3 * time.Second},
+		{"never heard", 3 * time.Second, never, 3 * time.Second},
+		{"configured token", time.Second, time.Second, 0},
+	} {
+		b := newBench(t)
+		b.c.cfg.Token, b.c.cfg.SilenceTimeout = time.Second, tc.silenceTimeout
+		b.do(b.c.View(b.now, view(1, node(1), node(2))))
+		target := lost(2)
+		if tc.silentFor != never {
+			target.LastHeard = b.now.Add(-tc.silentFor)
+		}
+		b.graphs = []*graph.Graph{fenceThenStart()}
+		b.do(b.c.View(b.now, view(2, node(1), target)))
+		if len(b.fenced) == 0 {
+			t.Fatalf("%s: no fencing began", tc.name)
+		}
+		if got := max(0, b.fenced[len(b.fenced)-1].Request.NotBefore.Sub(b.now)); got != tc.want {
+			t.Errorf("%s: wait = %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
+
+func setOptions(nvpairs string) cib.Op {
+	return cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="cib-bootstrap-options">` + nvpairs + `</cluster_property_set></crm_config>`}
+}
+
+func TestController_WatchdogWait(t *testing.T) {
+	const unseen = -1
+	for _, tc := range []struct {
+		name           string
+		member, target int // announced watchdog timeouts in ms
+		earlier        fence.Watchdogs
+		silenceTimeout time.Duration
+		want           int64
+	}{
+		{"watchdog expires after the silence timeout", 3000, 3000, nil, 3 * time.Second, 6000},
+		{"watchdog expires before the silence timeout", 3000, 3000, nil, 5 * time.Second, 7000},
+		{"target has no watchdog", 3000, 0, nil, 3 * time.Second, 0},
+		{"cold start", 3000, unseen, nil, time.Second, 6000},
+		{"cold start, target had a watchdog", 3000, unseen, fence.Watchdogs{"n2": 3000}, time.Second, 6000},
+		{"cold start, target had no watchdog", 3000, unseen, fence.Watchdogs{"n2": 0}, time.Second, 0},
+		{"cold start, target had a slow watchdog", 3000, unseen, fence.Watchdogs{"n2": 6000}, time.Second, 0},
+		{"cold start, member has no watchdog", 0, unseen, nil, time.Second, 0},
+	} {
+		b := newBench(t)
+		b.c.cfg.Token, b.c.cfg.SilenceTimeout, b.c.cfg.EarlierWatchdogs = time.Second, tc.silenceTimeout, tc.earlier
+		b.do(b.c.View(b.now, view(1, node(1), lost(2))))
+		ops := []cib.Op{setOptions(`<nvpair id="w" name="stonith-watchdog-timeout" value="6s"/>`),
+			cib.ModifyStatus(cib.NewElement("node_state", "id", "1", "watchdog", fmt.Sprint(tc.member)))}
+		if tc.target != unseen {
+			ops = append(ops, cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "uname", "n2", "watchdog", fmt.Sprint(tc.target))))
+		}
+		b.change(ops...)
+		if got := b.c.watchdogWaitMS(b.now, "n2"); got != tc.want {
+			t.Errorf("%s: watchdogWaitMS() = %d, want %d", tc.name, got, tc.want)
+		}
+	}
+}
+
+func TestController_ShutdownWaitsUntilRebootHasEnded(t *testing.T) {
+	shutdown := func() *graph.Graph {
+		a := &graph.Action{ID: 1, Kind: graph.Cluster, Operation: graph.Shutdown, Key: "do_shutdown-n1", Node: "n1", NodeID: "1"}
+		return &graph.Graph{Synapses: []*graph.Synapse{{Actions: []*graph.Action{a}}}}
+	}
+	b, f := fenceBench(t, fenceThenStart())
+	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "off verified by status", Devices: []string{"d"}, SwitchOn: []string{"d"}}))
+	b.sent, b.graphs = nil, []*graph.Graph{shutdown()}
+	state := cib.NewElement("node_state", "id", "1")
+	state.AddChild(cib.NewTransient("1", cib.NewTransientPair("1", "shutdown", "1")))
+	b.change(cib.ModifyStatus(state))
+	if len(b.graphs) != 0 || len(b.sent) != 0 {
+		t.Fatalf("before the on action: %d graphs unused and sent %v, want a decision and nothing sent", len(b.graphs), b.sent)
+	}
+	b.graphs = []*graph.Graph{shutdown(), shutdown()}
+	b.do(b.c.Ended(b.now, f.Seq, fence.Ended{OK: true}))
+	if len(b.sent) == 0 || b.sent[0].Act.Operation != graph.Shutdown {
+		t.Errorf("after the on action: sent %v, want the shutdown", b.sent)
+	}
+}

@@ -1,0 +1,89 @@
+package fencer
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence"
+)
+
+func (c *nodes) begin(seq int, req fence.Request) {
+	c.step(c.dc, func(f *Core, now time.Time) []Effect {
+		return f.Controller(now, controller.Fence{Seq: seq, Doc: c.doc, Request: req})
+	})
+}
+
+func reboot(target string, delayMS int64) fence.Request {
+	return fence.Request{Target: target, Action: fence.Reboot, TimeoutMS: 10_000, DelayMS: delayMS, Quorate: true}
+}
+
+func TestCore_MutualFencingLeavesOneSurvivor(t *testing.T) {
+	for _, tc := range []struct {
+		name                    string
+		firstDelay, secondDelay int64
+		survivor                uint32
+		off, on                 string
+	}{
+		{"no delays", 0, 0, 1, "n1 off n2 with board", "n1 on n2 with board"},
+		{"equal delays", 2000, 2000, 1, "n1 off n2 with board", "n1 on n2 with board"},
+		{"the later request has the shorter delay", 2000, 0, 2, "n2 off n1 with board", "n2 on n1 with board"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := start(t, 2, board, "")
+			c.begin(1, reboot("n2", tc.firstDelay))
+			c.begin(2, reboot("n1", tc.secondDelay))
+			c.pass(3 * time.Second)
+			c.said(tc.off)
+			c.used(tc.survivor, true)
+			if !slices.Contains(c.log, tc.on) {
+				t.Fatalf("log = %q, want it to contain %q", c.log, tc.on)
+			}
+			c.used(tc.survivor, true)
+			c.pass(3 * time.Second)
+			if len(c.using) > 0 {
+				t.Errorf("the fenced node still got an order: %+v", c.using)
+			}
+		})
+	}
+}
+
+func TestCore_HeldOrderIsSentWhenTheOtherPlanFails(t *testing.T) {
+	c := start(t, 2, board, "")
+	c.begin(1, reboot("n2", 0))
+	c.begin(2, reboot("n1", 0))
+	c.used(1, false)
+	c.said("n1 off n2 with board", "n1 ended: false off of n2 with device board on n1: no route", "n2 off n1 with board")
+}
+
+func TestCore_IndependentPlansRunConcurrently(t *testing.T) {
+	c := start(t, 3, board, "")
+	c.begin(1, reboot("n2", 0))
+	c.begin(2, reboot("n3", 0))
+	c.said("n1 off n2 with board", "n1 off n3 with board")
+}
+
+func TestCore_WatchdogWaitCountsFromTheLoss(t *testing.T) {
+	for _, tc := range []struct {
+		name      string
+		lastHeard time.Duration // before the view without the target
+		want      time.Duration // after that view
+	}{
+		{"silent for a token", time.Second, 5 * time.Second},
+		{"connection closed at once", 0, 6 * time.Second},
+		{"silent for long, but the view is new", time.Minute, 5 * time.Second},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			c := start(t, 2, "", "")
+			c.lastHeard = c.now.Add(-tc.lastHeard)
+			c.lose(2)
+			c.pass(3 * time.Second)
+			c.begin(1, fence.Request{Target: "n2", Action: fence.Off, WatchdogMS: 5000, TokenMS: 1000})
+			c.pass(tc.want - 3*time.Second - time.Millisecond)
+			c.said()
+			c.pass(time.Millisecond)
+			c.said("n1 proven: watchdog time over", "n1 ended: true ")
+		})
+	}
+}

@@ -1,0 +1,38 @@
+package fencer
+
+import (
+	"fmt"
+	"time"
+)
+
+// awaitReset sets the time at which a watchdog order is due. The caller calls it when the
+// order arrives and after each change of the view.
+//
+// A target that is a member is told to reset itself, and told again if its daemon restarts.
+// That message may be lost, so only the loss of the target starts the wait that proves
+// the reset. The loss counts from one token after the target was last heard, and not from
+// before the view that this node had when it first saw the order without the target.
+func (c *Core) awaitReset(now time.Time, o *order) {
+	if !o.byWatchdog() {
+		return
+	}
+	n := c.named(o.Order.Target)
+	timeout := time.Duration(o.Order.TimeoutMS) * time.Millisecond
+	switch {
+	case n.ID == 0: // a remote node; the view says nothing about its loss
+		if !o.targetLost {
+			o.targetLost, o.at = true, now.Add(timeout)
+		}
+	case !n.Online:
+		if !o.targetLost {
+			o.targetLost, o.at = true, c.viewChangedAt.Add(timeout)
+		}
+		if at := n.LastHeard.Add(time.Duration(o.Order.TokenMS)*time.Millisecond + timeout); at.After(o.at) {
+			o.at = at
+		}
+	case n.Incarnation != o.told || o.targetLost:
+		o.told, o.targetLost, o.at = n.Incarnation, false, now.Add(timeout)
+		c.note(fmt.Sprintf("node %s is told to reset itself", n.Name))
+		c.send(Send{To: n.ID, Kind: kindReset}, nil)
+	}
+}

@@ -1,0 +1,69 @@
+package fence
+
+import "time"
+
+// phase says what a plan is waiting for.
+type phase int
+
+const (
+	awaitingSilence phase = iota // Request.NotBefore has not passed; there is no current order
+	holdingOrder                 // the current order is chosen, but not sent
+	awaitingReply                // the current order is sent
+)
+
+// conflictRetry is the maximum time between two checks whether a held order still conflicts with another plan.
+const conflictRetry = 250 * time.Millisecond
+
+// hold makes run the current order and sends it if nothing stands in the way.
+//
+// If the target is a member, the delay passes here instead of on the executor.
+// Of two members that are to fence each other, the one with the shorter delay then
+// acts first, whichever request arrived first.
+func (p *Plan) hold(now time.Time, run Run) []Effect {
+	if p.target != (Member{}) && run.DelayMS > 0 {
+		p.dueAt, run.DelayMS = now.Add(time.Duration(run.DelayMS)*time.Millisecond), 0
+	}
+	p.running, p.phase = run, holdingOrder
+	return p.dispatch(now)
+}
+
+// dispatch sends the held order if it is due and does not conflict with another plan.
+func (p *Plan) dispatch(now time.Time) []Effect {
+	run := p.running
+	switch {
+	case now.Before(p.dueAt):
+		p.deadline = p.dueAt
+		return nil
+	case p.conflicts():
+		p.deadline = now.Add(conflictRetry)
+		return nil
+	}
+	p.phase = awaitingReply
+	p.sent++
+	p.usedAt = now.Add(time.Duration(run.DelayMS) * time.Millisecond)
+	timeoutMS := run.TimeoutMS
+	if run.Device.Agent == WatchdogAgent { // the wait starts again when a target that is a member is lost
+		timeoutMS += run.TokenMS + run.TimeoutMS
+	}
+	p.deadline = p.usedAt.Add(time.Duration(timeoutMS)*time.Millisecond + grace)
+	return []Effect{run}
+}
+
+// conflicts reports whether another plan has sent an order that fences the executor of
+// the held order, or that this plan's target executes. Two such orders together could
+// switch both nodes off and leave nobody to switch them on. Only sent orders block,
+// so two plans cannot wait for each other.
+func (p *Plan) conflicts() bool {
+	if p.req.Action == On || p.req.Concurrent == nil {
+		return false
+	}
+	for other := range p.req.Concurrent {
+		if other == p || other.ended || other.phase != awaitingReply || other.req.Action == On {
+			continue
+		}
+		if other.req.Target == p.running.Node.Name || other.running.Node.Name == p.req.Target {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,41 @@
+package fence
+
+import (
+	"strconv"
+
+	"gpcs/internal/cib"
+)
+
+// Watchdogs maps node names to watchdog timeouts in ms.
+// A timeout of 0 means that the other nodes must not rely on the node's watchdog.
+type Watchdogs map[string]int64
+
+// AnnouncedWatchdogs returns what the nodes with an entry in the status section have announced.
+func AnnouncedWatchdogs(doc *cib.Document) Watchdogs {
+	announced := Watchdogs{}
+	for _, state := range cib.NodeStates(doc) {
+		ms, _ := strconv.ParseInt(state.SelectAttrValue("watchdog", ""), 10, 64) // 0 if absent
+		announced[state.SelectAttrValue("uname", "")] = ms
+	}
+	return announced
+}
+
+// UnseenWatchdogMS is WatchdogMS for a cluster node that has not joined since the cluster started.
+//
+// SBD is enabled for all nodes or for none, so the node is assumed to have a watchdog if every
+// member has one that the cluster can rely on. The result is 0 if earlier, which holds the
+// announcements from before the cluster started, contradicts that assumption.
+func UnseenWatchdogMS(doc *cib.Document, target, option string, members []string, earlier Watchdogs) int64 {
+	var wait int64
+	for _, member := range members {
+		ms := WatchdogMS(doc, member, option)
+		if ms == 0 {
+			return 0
+		}
+		wait = max(wait, ms)
+	}
+	if own, known := earlier[target]; known && (own == 0 || own >= wait) {
+		return 0
+	}
+	return wait
+}
