@@ -97,6 +97,9 @@ func New(opt Options) (*Cluster, error) {
 	c.memory, c.self = mem, view.Peer{ID: opt.Self, Incarnation: mem.Incarnation}
 	doc := opt.Document.Copy()
 	clearStatus(doc)
+	for _, state := range opt.Departed {
+		doc.Section("status").AddChild(state.Copy())
+	}
 	if opt.Tickets != nil {
 		doc.Section("status").AddChild(opt.Tickets.Copy())
 	}

@@ -82,7 +82,9 @@ type Options struct {
 	// Tickets, if set, were in the status section of a daemon that died just now: a site
 	// keeps what it was granted.
 	Tickets *cib.Element
-	Store   Store
+	// Departed holds the node_state elements of nodes that had left cleanly or been fenced before this daemon started.
+	Departed []*cib.Element
+	Store    Store
 	// Schema and FeatureSet are for the document of a new cluster.
 	Schema, FeatureSet string
 	// Dial opens a TCP connection to pcsd's port of a node; host is one of its

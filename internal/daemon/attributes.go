@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/durable"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence/service"
 	"gpcs/internal/paths"
 )
 
@@ -53,7 +54,8 @@ func privateFile(root paths.Root) string    { return filepath.Join(root.RunDir()
 func ticketsFile(root paths.Root) string    { return filepath.Join(root.RunDir(), "tickets.xml") }
 
 func dropAttributes(root paths.Root) error {
-	return errors.Join(mark(attributesFile(root), false), mark(privateFile(root), false), mark(ticketsFile(root), false))
+	return errors.Join(mark(attributesFile(root), false), mark(privateFile(root), false), mark(ticketsFile(root), false),
+		service.ForgetDeparted(root))
 }
 
 func (i *instance) recallOwn() attr.Own {

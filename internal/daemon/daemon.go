@@ -242,7 +242,7 @@ func (d *Daemon) State() api.State {
 				s.View.Members[n].SilentMS = time.Since(i.cluster.HeardBy(m.ID)).Milliseconds()
 			}
 		}
-		s.Fencing = i.fencing.tests()
+		s.Fencing = i.fenceTests()
 		s.Troubles = append(s.Troubles, i.warnings.list()...)
 		if u := i.cluster.Document().Unconfirmed(); u != nil {
 			s.Troubles = append(s.Troubles, toConfirm(u))

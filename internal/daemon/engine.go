@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/sched"
+	"gpcs/internal/fence/service"
 )
 
 // engine runs the controller: one goroutine feeds it events in order, what it
@@ -25,7 +26,7 @@ type engine struct {
 	execute func(context.Context, controller.Execute) error
 	query   func(context.Context, controller.Query)
 	latest  func() *cib.Document // the newest document this node holds
-	fencing *fencing
+	fencing *service.Service
 	past    *past
 	inputs  *inputKeeper
 	summary []sched.Decision // what the policy engine decided last
@@ -107,7 +108,7 @@ func (e *engine) carryOut(ctx context.Context, effect controller.Effect, timer *
 			})
 		})
 	case controller.Fence, controller.Spare, controller.Lost, controller.StopFencing, controller.FenceAnswer:
-		e.fencing.controller(effect)
+		e.fencing.Control(effect)
 	case controller.Query:
 		e.query(ctx, effect)
 	case controller.Execute:

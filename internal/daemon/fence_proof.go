@@ -100,7 +100,8 @@ func (d *Daemon) comeBack(i *instance, leave bool) error {
 // handIn gives the cluster's document what it lacks of this node's ledger: the
 // document began anew with the cluster, or this node was alone for a while.
 func (i *instance) handIn(ctx context.Context) {
-	ops := fence.Offer(i.cluster.Document(), i.ledger.Records())
+	i.fencing.Update() // a node that has rejoined must leave the saved list before the controller acts on the view
+	ops := fence.Offer(i.cluster.Document(), i.fencing.Records())
 	if len(ops) == 0 {
 		return
 	}

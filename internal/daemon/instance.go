@@ -31,7 +31,7 @@ import (
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/fence"
-	"gpcs/internal/fence/ledger"
+	"gpcs/internal/fence/service"
 	"gpcs/internal/journal"
 	"gpcs/internal/paths"
 	"gpcs/internal/queue"
@@ -68,8 +68,7 @@ type instance struct {
 	private        private
 	asked          atomic.Int64 // questions to the DC
 	questions      sync.Map     // those without an answer: the channel that it closes, by name
-	fencing        *fencing
-	ledger         *ledger.Ledger
+	fencing        *service.Service
 	watchdog       *watchdogFeeder
 	alerts         *alerts
 	past           *past
@@ -124,10 +123,7 @@ func newInstance(d *Daemon) (*instance, error) {
 	if loaded.Trouble != "" {
 		i.warn(loaded.Trouble)
 	}
-	if i.ledger, err = ledger.Open(d.opts.Root); err != nil {
-		return nil, err
-	}
-	i.fencing = newFencing(i)
+	i.fencing = i.newFencing()
 	i.alerts, i.past = newAlerts(i), newPast(i, d.opts.History)
 	i.anew = func(leave bool) { d.anew(i, leave) }
 	i.killed = func(why []byte) { d.killed(i, why) }
@@ -135,7 +131,7 @@ func newInstance(d *Daemon) (*instance, error) {
 	i.libraries = newLibraries(i, file, d.order)
 	i.remotePrograms = newRemotePrograms(i)
 	i.router = i.newRouter()
-	if i.runner, err = agent.New(agent.Options{Root: d.opts.Root, Node: name, Log: part(d.log, journal.Execd), Devices: i.fencing.devices,
+	if i.runner, err = agent.New(agent.Options{Root: d.opts.Root, Node: name, Log: part(d.log, journal.Execd), Devices: i.fencing.Devices,
 		Connections: i.remotePrograms.manage, HangUp: i.router.HangUp, Waiting: i.countWaiting, NoCgroups: d.noCgroups}); err != nil {
 		return nil, err
 	}
@@ -143,7 +139,8 @@ func newInstance(d *Daemon) (*instance, error) {
 	i.executor = executor.New(executor.Options{Runner: i.runner, Log: part(d.log, journal.Execd), Results: i.result,
 		LastCallID: history.LastCallID(loaded.Doc, i.node().ID)})
 	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: part(d.log, journal.Corosync), Self: self, Config: cfg, Key: key,
-		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.recallTickets(), Store: disk, Schema: release.Schema, FeatureSet: release.Features,
+		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.recallTickets(), Departed: i.fencing.RestoreDeparted(loaded.Doc),
+		Store: disk, Schema: release.Schema, FeatureSet: release.Features,
 		Dial: d.dial, Receive: i.receive, LetGo: i.letGo, Differs: d.reloadAsked, News: i.past.news.Put})
 	if errors.Is(err, cluster.ErrLineage) {
 		err = fmt.Errorf("%w; remove %s and start again: the other nodes' configuration then counts for more than this node's",
@@ -200,7 +197,8 @@ func (i *instance) newEngine(cfg cluster.Config) *engine {
 	var e *engine
 	decide := guarded(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.decide(doc, now) })
 	e = newEngine(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
-		Token: token, SilenceTimeout: cfg.SilenceTimeout, Guard: guardTime(token), HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.ledger.Records()), Schedule: decide}, controld)
+		Token: token, SilenceTimeout: cfg.SilenceTimeout, Guard: guardTime(token), HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
+		EarlierWatchdogs: i.fencing.Watchdogs(), Schedule: decide}, controld)
 	e.submit, e.execute, e.latest, e.fencing, e.past = i.cluster.Submit, i.execute, i.cluster.Document, i.fencing, i.past
 	e.query = i.sendQuery
 	e.inputs = newInputKeeper(i.root, part(i.base, journal.Schedulerd))
@@ -284,7 +282,7 @@ func (i *instance) start(ctx context.Context) {
 	for name, run := range map[string]func(context.Context) error{
 		"cluster": i.cluster.Run, "executor": i.executor.Run, "remote nodes": i.router.Run, "programs on remote nodes": i.remotePrograms.run, "remote nodes that are away": i.awaitRemotes, "engine": i.engine.run,
 		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
-		"last heard": i.noteLastHeard, "attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.run, "fencing reports": i.fencing.report, "alerts": i.alerts.runner.Run,
+		"last heard": i.noteLastHeard, "attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
 		"warnings": i.warnings.run, "history": i.past.run, "scheduler's inputs": i.engine.inputs.run,
 		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.libraries.run,
 	} {

@@ -142,7 +142,7 @@ func (i *instance) receive(from uint32, kind string, payload []byte) {
 			close(answered.(chan struct{}))
 		}
 	default:
-		i.fencing.receive(from, kind, payload)
+		i.fencing.Receive(from, kind, payload)
 	}
 }
 

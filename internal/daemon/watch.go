@@ -12,7 +12,6 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/member"
 	"gpcs/internal/engine/controller"
-	"gpcs/internal/engine/fencer"
 )
 
 // watchViews passes the membership on to the controller, and takes this
@@ -127,15 +126,12 @@ func (i *instance) watchDocuments(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case doc := <-docs:
-			if err := i.ledger.Take(doc); err != nil {
-				i.log.Error("this node's fencing ledger is incomplete", "err", err)
-			}
 			if v := doc.Version(); v.AdminEpoch != known.AdminEpoch || v.Epoch != known.Epoch {
 				known = v
 				i.runner.LeaveAlone(controller.LeftAlone(doc))
 			}
 			i.watchdog.announce(ctx, i, doc)
-			i.fencing.step((*fencer.Core).Tick)
+			i.fencing.Document(doc)
 			i.alerts.document(doc)
 			i.router.Document(doc)
 			if i.wasFenced(doc) {

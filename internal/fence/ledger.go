@@ -29,15 +29,19 @@ func PrintLedger(list []Record) []byte {
 }
 
 // ParseLedger reads the file, oldest record first, and counts lines that are
-// no records.
+// no records. It skips exact duplicates, which a repeated write can leave.
 func ParseLedger(data []byte) (list []Record, bad int) {
+	seen := map[Record]bool{}
 	for line := range bytes.Lines(data) {
 		var r Record
 		if json.Unmarshal(line, &r) != nil || r.ID == "" {
 			bad++
 			continue
 		}
-		list = append(list, r)
+		if !seen[r] {
+			seen[r] = true
+			list = append(list, r)
+		}
 	}
 	sortByTime(list)
 	return list, bad

@@ -145,11 +145,9 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 	}
 	program, words := script.Command(path)
 	cmd := exec.CommandContext(ctx, program, words...)
-	cmd.Stdin = strings.NewReader(r.input(ctx, d, action, target))
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root",
-		"PCMK_service=pacemaker-fenced"} // agents leave limits of time to who runs them then
+	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root", serviceVariable}
 	if d.Agent == builtin.SBDAgent {
 		if disks, err := r.sbdDisks(d); err == nil {
 			cmd.Env = append(cmd.Env, "SBD_DEVICE="+strings.Join(disks, ";"))
@@ -160,7 +158,7 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 	// What the agent started, ipmitool or ssh, ends with it.
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.WaitDelay = killGrace
-	err := cmd.Run()
+	err := r.runRecorded(cmd, r.input(ctx, d, action, target))
 	if ctx.Err() != nil && cmd.Process != nil {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	}

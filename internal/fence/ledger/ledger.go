@@ -32,23 +32,21 @@ func Load(root paths.Root) ([]fence.Record, int, error) {
 	return list, bad, nil
 }
 
-// Ledger is a node's ledger while cluster services run.
+// Ledger is a node's ledger while cluster services run. Only Open and Flush access the disk.
 type Ledger struct {
 	root paths.Root
 
-	mu    sync.Mutex
-	list  []fence.Record
-	count int // what the last document had
-	last  string
+	mu      sync.Mutex
+	list    []fence.Record
+	unsaved []fence.Record // the records of list that are not in the file yet
+	count   int            // fence.Count of the last CIB
+	last    string
 }
 
-// Open reads the ledger.
+// Open reads the ledger. If that fails, it returns an empty, usable ledger with the error.
 func Open(root paths.Root) (*Ledger, error) {
 	list, _, err := Load(root)
-	if err != nil {
-		return nil, fmt.Errorf("the fencing ledger cannot be read: %w; without the file this node gets the records from the others", err)
-	}
-	return &Ledger{root: root, list: list}, nil
+	return &Ledger{root: root, list: list}, err
 }
 
 // Records returns all records, oldest first.
@@ -58,19 +56,31 @@ func (l *Ledger) Records() []fence.Record {
 	return l.list
 }
 
-// Take adds the records of a document that are new, durably.
-func (l *Ledger) Take(doc *cib.Document) error {
+// Add adds the new records of a CIB in memory, and reports whether there were any.
+func (l *Ledger) Add(doc *cib.Document) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	count, last := fence.Count(doc)
 	if count == l.count && last == l.last {
-		return nil
+		return false
 	}
 	fresh := fence.Missing(fence.Records(doc), l.list)
-	if err := l.append(fresh); err != nil {
-		return fmt.Errorf("records of fencing cannot be added to %s: %w", File(l.root), err)
+	l.count, l.last, l.list, l.unsaved = count, last, fence.Merge(l.list, fresh), append(l.unsaved, fresh...)
+	return len(fresh) > 0
+}
+
+// Flush appends the unsaved records to the file. If it fails, the next call writes them again.
+// Add and Records do not wait for it. It must not be called concurrently.
+func (l *Ledger) Flush() error {
+	l.mu.Lock()
+	batch := l.unsaved
+	l.mu.Unlock()
+	if err := l.append(batch); err != nil {
+		return fmt.Errorf("append to %s: %w", File(l.root), err)
 	}
-	l.count, l.last, l.list = count, last, fence.Merge(l.list, fresh)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.unsaved = l.unsaved[len(batch):]
 	return nil
 }
 

@@ -35,7 +35,8 @@ func TestRecordsOutlastTheDocument(t *testing.T) {
 	for _, id := range []string{"a", "b"} {
 		doc = add(t, doc, id)
 		for range 2 { // the same document twice adds nothing
-			if err := l.Take(doc); err != nil {
+			l.Add(doc)
+			if err := l.Flush(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -50,11 +51,37 @@ func TestRecordsOutlastTheDocument(t *testing.T) {
 	}
 	f.Close()
 	l = open(t, root)
-	if err := l.Take(add(t, doc, "c")); err != nil {
+	l.Add(add(t, doc, "c"))
+	if err := l.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	list, bad, err := Load(root)
 	if err != nil || bad != 1 || len(list) != 3 || list[2].ID != "c" || fence.Verify(list) != nil {
 		t.Error(list, bad, err)
+	}
+}
+
+func TestLedger_FlushRetriesWithoutDuplicates(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	doc := add(t, cib.New("pacemaker-3.9", "3.16.1"), "a")
+	first, second := open(t, root), open(t, root)
+	first.Add(doc)
+	second.Add(doc)
+	if err := os.MkdirAll(File(root), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if first.Flush() == nil {
+		t.Fatal("Flush() = nil with a directory in place of the file, want an error")
+	}
+	if err := os.Remove(File(root)); err != nil {
+		t.Fatal(err)
+	}
+	for _, l := range []*Ledger{first, second} {
+		if err := l.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		if list, bad, err := Load(root); len(list) != 1 || bad != 0 || err != nil {
+			t.Errorf("Load() = %v, %d, %v, want one record", list, bad, err)
+		}
 	}
 }

@@ -1,0 +1,38 @@
+package controller
+
+import (
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+)
+
+// A daemon starts with an empty status section. If the daemons of all running nodes restart
+// together, the DC would take nodes that left cleanly or were fenced for unseen, and fence them.
+// Each node therefore saves the entries of those nodes in /run, and the next daemon puts them
+// back into its own copy of the CIB.
+//
+// The entries take effect only if that copy wins when the next view is formed. If a departed node
+// rejoined a quorum in the meantime, a member of that quorum has a newer CIB, which wins instead.
+
+// Departed returns the node_state elements of the cluster nodes that left cleanly or were fenced,
+// and that have not rejoined. The caller must not modify the elements.
+func Departed(doc *cib.Document, v View) []*cib.Element {
+	var departed []*cib.Element
+	for _, state := range cib.NodeStates(doc) {
+		if isRemote(state) || cib.Value(state, "in_ccm") != "false" || cib.Value(state, "expected") != "down" {
+			continue
+		}
+		if n := v.node(cib.ID(state)); cib.ID(state) != idText(v.Self) && (!n.Online || isFenced(state, n.Incarnation)) {
+			departed = append(departed, state)
+		}
+	}
+	return departed
+}
+
+// DepartedStillValid reports whether a daemon may use the result of Departed that its predecessor saved.
+// A departed node that starts while this daemon is down waits dc-deadtime for this node.
+// After that time it may have taken over resources without this node's knowledge.
+func DepartedStillValid(doc *cib.Document, now time.Time, downtime time.Duration) bool {
+	return downtime >= 0 && downtime < option.Read(doc, now.Unix()).Duration("dc-deadtime")
+}

@@ -1,0 +1,139 @@
+package device
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// A fence agent outlives a daemon that is killed. It could then switch off a node that has
+// long since been fenced by another member and has rejoined. Each agent is therefore recorded
+// in /run while it runs, and the next daemon kills it before it joins the cluster.
+
+// serviceVariable is in the environment of every fence agent.
+// With it, agents leave their timeouts to the caller.
+const serviceVariable = "PCMK_service=pacemaker-fenced"
+
+// orphanTimeout limits the wait for killed agents. A process that lasts longer is stuck in
+// the kernel, and its pending SIGKILL keeps it from running any more of its own code.
+const orphanTimeout = 2 * time.Second
+
+// agentDir holds one file per running agent. The name is the agent's PID, which is also its
+// session ID. The content is its start time.
+func (r *Runner) agentDir() string { return filepath.Join(r.root.RunDir(), "fence-agents") }
+
+// runRecorded runs an agent in its own session. The agent gets its input only after it has been recorded,
+// so an unrecorded agent does not know which device or node to act on.
+func (r *Runner) runRecorded(cmd *exec.Cmd, input string) error {
+	stdin, err := cmd.StdinPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	record := filepath.Join(r.agentDir(), strconv.Itoa(cmd.Process.Pid))
+	p, err := readProcess(cmd.Process.Pid)
+	if err == nil {
+		err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, []byte(p.startTime), 0o600))
+	}
+	if err != nil { // a full /run must not prevent fencing
+		r.log.Warn("cannot record a running fence agent", "err", err)
+	}
+	defer os.Remove(record)
+	go func() { // Wait closes stdin, which ends a blocked write
+		_, _ = io.WriteString(stdin, input) // an agent may exit without reading
+		_ = stdin.Close()
+	}()
+	return cmd.Wait()
+}
+
+// KillOrphans kills the agents of an earlier daemon, with their children, and waits until they have exited.
+// It must be called before this daemon runs any agent.
+func (r *Runner) KillOrphans() {
+	records, _ := os.ReadDir(r.agentDir()) // absent until the first agent runs
+	for _, entry := range records {
+		record := filepath.Join(r.agentDir(), entry.Name())
+		startTime, _ := os.ReadFile(record) // if empty, the environment still identifies the agent
+		if session, err := strconv.Atoi(entry.Name()); err == nil && isAgentSession(session, string(startTime)) {
+			r.log.Warn("killing a fence agent that outlived the previous daemon", "pid", session)
+			if !killSession(session) {
+				r.log.Error("a killed fence agent has not exited", "pid", session)
+				continue
+			}
+		}
+		_ = os.Remove(record) // a leftover record is checked again at the next start
+	}
+}
+
+// isAgentSession reports whether a session is still that of the recorded agent. Its ID may have been reused.
+func isAgentSession(session int, startTime string) bool {
+	return slices.ContainsFunc(sessionProcesses(session), func(p process) bool {
+		if p.pid == session && startTime != "" {
+			return p.startTime == startTime
+		}
+		environ, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid)) // the process may have exited
+		return slices.Contains(strings.Split(string(environ), "\x00"), serviceVariable)
+	})
+}
+
+// killSession kills all processes of a session and reports whether they exited in time.
+func killSession(session int) bool {
+	for deadline := time.Now().Add(orphanTimeout); time.Now().Before(deadline); time.Sleep(firstPause) {
+		running := sessionProcesses(session)
+		if len(running) == 0 {
+			return true
+		}
+		for _, p := range running {
+			_ = syscall.Kill(p.pid, syscall.SIGKILL) // the next round checks the result
+		}
+	}
+	return false
+}
+
+// process holds fields of /proc/PID/stat.
+type process struct {
+	pid, session int
+	startTime    string // in clock ticks since boot
+	zombie       bool
+}
+
+func readProcess(pid int) (process, error) {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	if err != nil {
+		return process{}, err
+	}
+	const state, session, startTime = 0, 3, 19 // counted from after the command name
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	if len(fields) <= startTime {
+		return process{}, fmt.Errorf("parse /proc/%d/stat: too few fields", pid)
+	}
+	p := process{pid: pid, startTime: fields[startTime], zombie: fields[state] == "Z"}
+	p.session, err = strconv.Atoi(fields[session])
+	return p, err
+}
+
+// sessionProcesses returns the processes of a session that have not exited.
+func sessionProcesses(session int) []process {
+	var found []process
+	entries, _ := os.ReadDir("/proc") // returns what it could read
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		if p, err := readProcess(pid); err == nil && p.session == session && !p.zombie {
+			found = append(found, p)
+		}
+	}
+	return found
+}

@@ -1,0 +1,58 @@
+package device
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"syscall"
+	"testing"
+	"time"
+
+	"gpcs/internal/fence"
+)
+
+func TestRunner_KillOrphansStopsAgentOfEarlierDaemon(t *testing.T) {
+	earlier, dir := fake(t)
+	touch(t, dir, "hold")
+	o := order(nil)
+	o.Retries = 1
+	replied := make(chan fence.Reply)
+	go func() { replied <- earlier.Fence(t.Context(), o) }()
+	for told(t, dir) == "" {
+		select {
+		case reply := <-replied:
+			t.Fatalf("Fence() = %+v before the agent ran", reply)
+		case <-time.After(firstPause):
+		}
+	}
+
+	New(earlier.root, nil).KillOrphans()
+
+	if err := os.Remove(filepath.Join(dir, "hold")); err != nil {
+		t.Fatal(err)
+	}
+	reply := <-replied
+	if _, err := os.Stat(filepath.Join(dir, "on")); reply.OK || err != nil {
+		t.Errorf("Fence() = %+v and Stat(on) = %v, want a failure and a machine that is still on", reply, err)
+	}
+}
+
+func TestRunner_KillOrphansSparesProcessWithReusedPID(t *testing.T) {
+	r, _ := fake(t)
+	other := exec.Command("sleep", "60")
+	other.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	if err := other.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = other.Process.Kill(), other.Wait() }()
+	record := filepath.Join(r.agentDir(), strconv.Itoa(other.Process.Pid))
+	if err := errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, []byte("1"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	r.KillOrphans()
+	if got := sessionProcesses(other.Process.Pid); len(got) != 1 {
+		t.Errorf("sessionProcesses() = %v, want the unrelated process", got)
+	}
+}
