@@ -147,6 +147,9 @@ type Link struct {
 	Used    bool   `json:"used"` // it carries what is sent; in active mode all that work do
 	Address string `json:"address"`
 	RTTus   int64  `json:"rtt_us"` // round trip, microseconds; 0 = not measured yet
+	// Reason says why the link does not carry the cluster's traffic; see link.Reason. Detail is the text for people.
+	Reason string `json:"reason,omitempty"`
+	Detail string `json:"detail,omitempty"`
 }
 
 // ClusterCommand asks this node's daemon for a change of its cluster services.

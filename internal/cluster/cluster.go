@@ -185,7 +185,7 @@ func (c *Cluster) State() State {
 	s := c.state.get()
 	s.Links, s.Jitter = c.mesh.Status(), c.mesh.Jitter()
 	s.Device = c.device.status.Load()
-	s.Troubles = slices.Concat(s.Troubles, s.foreign(c.mesh.Foreign()))
+	s.Troubles = slices.Concat(s.Troubles, s.foreign(c.mesh.Foreign()), c.mesh.OwnProblems(), s.linkWarnings())
 	return s
 }
 

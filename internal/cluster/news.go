@@ -17,6 +17,8 @@ type Installed struct {
 	// as long when they were counted lost.
 	Left   []uint32
 	Silent time.Duration
+	// Heard are the lost nodes whose heartbeats still arrived. They do not count for Silent.
+	Heard []uint32
 }
 
 // gone notes how nodes went that were members before. One that is silent died between its last
@@ -29,6 +31,8 @@ func (i *Installed) gone(lost map[uint32]Lost, beat time.Duration) {
 		switch l := lost[id]; {
 		case l.Left:
 			i.Left = append(i.Left, id)
+		case i.At.Sub(l.LastHeard) < 5*beat: // half a token
+			i.Heard = append(i.Heard, id)
 		case !l.LastHeard.IsZero():
 			i.Silent = max(i.Silent, i.At.Sub(l.LastHeard.Add(beat/2)))
 		}

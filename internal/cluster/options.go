@@ -51,6 +51,8 @@ type Config struct {
 	Downscale   bool // quorum.allow_downscale
 	// Device says how to get the device's votes, nil = nobody asks for them.
 	Device *Device `json:",omitempty"`
+	// IPVersion is totem.ip_version. It is not part of the id, which must equal that of releases that ignore it.
+	IPVersion string `json:"-"`
 	// Version is totem.config_version, and Fault what is wrong with what the file
 	// says of the device. No configuration is another one for them.
 	Version uint64 `json:"-"`
@@ -197,7 +199,8 @@ func (c Config) quorum() quorum.Config {
 
 // links is what the mesh has to know of the configuration.
 func (c Config) links(key []byte, grace time.Duration) link.Change {
-	out := link.Change{Key: key, Token: c.Token, Grace: grace, Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities}
+	out := link.Change{Key: key, Token: c.Token, Grace: grace, Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities,
+		IPVersion: c.IPVersion}
 	for _, n := range c.Nodes {
 		out.Nodes = append(out.Nodes, link.Node{ID: n.ID, Name: n.Name, Addresses: n.Addresses})
 	}

@@ -268,7 +268,7 @@ func clusterConfig(c *conf.Corosync, root paths.Root, host string, log *slog.Log
 	quorumConfig(&cfg, c, log)
 	cfg.Mute = exists(deviceStopped(root))
 	mode, _ := c.Option("totem", "link_mode")
-	cfg.ActiveLinks = mode == "active"
+	cfg.ActiveLinks, cfg.IPVersion = mode == "active", c.IPVersion()
 	if self == 0 {
 		return cfg, 0, "", fmt.Errorf("%s names no node with this host's name '%s' or one of its addresses: "+
 			"give the host the name or an address of its node, or mend the nodelist on all nodes", root.CorosyncConf(), host)

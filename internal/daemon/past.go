@@ -237,7 +237,7 @@ func configuration(doc *cib.Document) cib.Version {
 
 func (p *past) installed(v cluster.Installed) {
 	p.view = v.View
-	p.note(p.recorder.View(recorded.Installed{Before: v.Before, View: v.View, Name: p.i.nameOf, Left: v.Left, Silent: v.Silent.Milliseconds()},
+	p.note(p.recorder.View(recorded.Installed{Before: v.Before, View: v.View, Name: p.i.nameOf, Left: v.Left, Heard: v.Heard, Silent: v.Silent.Milliseconds()},
 		p.by(v.At.UnixMilli())))
 	p.apart(func() { p.compare(v.View) })
 }

@@ -79,8 +79,9 @@ type Members struct {
 	Left    []string `json:"left,omitempty"` // of those gone: on purpose
 	Quorate bool     `json:"quorate"`
 	// Previous is the id of the view that members of this one were in.
-	Previous string `json:"previous,omitempty"`
-	Silent   int64  `json:"silent,omitempty"` // ms since one of those gone was heard last
+	Previous string   `json:"previous,omitempty"`
+	Heard    []string `json:"heard,omitempty"`  // of those gone: lost although their heartbeats arrived
+	Silent   int64    `json:"silent,omitempty"` // ms since one of those gone was heard last
 }
 
 // Decision is a transition: what was decided, and how it ended.

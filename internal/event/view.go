@@ -13,6 +13,7 @@ type Installed struct {
 	View   *view.View
 	Name   func(id uint32) string
 	Left   []uint32 // of those gone: on purpose
+	Heard  []uint32 // of those gone: lost although their heartbeats arrived
 	Silent int64    // ms for which one that was lost had not been heard
 }
 
@@ -35,6 +36,9 @@ func (r *Recorder) View(v Installed, by By) Record {
 			if slices.Contains(v.Left, id) {
 				m.Left = append(m.Left, v.Name(id))
 			}
+			if slices.Contains(v.Heard, id) {
+				m.Heard = append(m.Heard, v.Name(id))
+			}
 		}
 	}
 	rec := Record{ID: ViewID(v.View.Ballot), Kind: View, Node: m.DC, Members: m, Text: m.words()}
@@ -50,6 +54,9 @@ func (m *Members) words() string {
 			text += " (silent for " + span(m.Silent) + ")"
 		}
 		list = append(list, text)
+	}
+	if len(m.Heard) > 0 {
+		list = append(list, "heartbeats of "+names(m.Heard)+" still arrived, but other cluster traffic failed")
 	}
 	if len(m.Left) > 0 {
 		list = append(list, names(m.Left)+" left the cluster")

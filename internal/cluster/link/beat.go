@@ -52,6 +52,7 @@ func (m *Mesh) beat(ctx context.Context) error {
 			for _, p := range m.peers {
 				m.greet(p, now)
 			}
+			m.superviseLinksLocked(now)
 		}
 		wake, exact = min(m.judge.Next(now), m.look(now), due), !m.judge.Calm(now)
 		m.mu.Unlock()

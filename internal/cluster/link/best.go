@@ -69,3 +69,10 @@ func (m *Mesh) bestLink(p *peer) int {
 	defer m.mu.Unlock()
 	return m.best(p, m.now())
 }
+
+// superviseLinksLocked does the periodic work for the links after the heartbeats were sent. It runs in the
+// heartbeat thread, which is awake anyway, so it must not block or allocate.
+func (m *Mesh) superviseLinksLocked(now time.Duration) {
+	m.scheduleResolveLocked(now)
+	m.trackStreamsLocked(now)
+}

@@ -24,6 +24,8 @@ type Change struct {
 	// work the one with the highest is the best, of equal ones the first. Where
 	// one is missing it is 1, as in corosync.conf(5).
 	Priorities []int
+	// IPVersion is totem.ip_version: "ipv4", "ipv6", "ipv4-6" or "ipv6-4". The default is "ipv6-4".
+	IPVersion string
 }
 
 // Configure takes other nodes, addresses, another key or token into use. Peers
@@ -35,7 +37,9 @@ func (m *Mesh) Configure(c Change) error {
 	if own < 0 || !hasAddress(c.Nodes[own]) {
 		return errNoAddress
 	}
-	if err := m.rebind(c.Nodes[own].Addresses, c.Ports); err != nil {
+	m.binding.Lock()
+	defer m.binding.Unlock()
+	if err := m.rebind(c.Nodes[own].Addresses, c); err != nil {
 		return err
 	}
 	m.mu.Lock()
@@ -48,46 +52,36 @@ func (m *Mesh) Configure(c Change) error {
 	return nil
 }
 
-// rebind opens the sockets of new and moved links, then closes the old ones.
-func (m *Mesh) rebind(hosts []string, ports []int) error {
+// rebind opens the sockets of new and moved links, then closes the old ones. The caller must hold m.binding,
+// unless the mesh is being created.
+func (m *Mesh) rebind(hosts []string, c Change) error {
 	m.mu.Lock()
-	had, had0, ports0 := m.hosts, m.sockets, m.opt.Ports
+	oldHosts, old, oldChange := m.hosts, m.sockets, m.opt.Change
 	m.mu.Unlock()
-	same := func(i int) bool {
-		return i < len(had) && i < len(hosts) && had[i] == hosts[i] && portOf(ports0, i) == portOf(ports, i)
-	}
-	sockets := make([]*socket, len(hosts))
-	for i, host := range hosts {
-		if same(i) {
-			sockets[i] = had0[i]
-			continue
-		}
+	sockets, problems := make([]socketSet, len(hosts)), make([]error, len(hosts))
+	for link, host := range hosts {
 		if host == "" {
 			continue
 		}
-		conn, err := m.listen(host, i, portOf(ports, i))
+		bound, port := socketsOf(old, link), portOf(c.Ports, link)
+		if bound != nil && oldHosts[link] == host && bound[0].port == port && oldChange.IPVersion == c.IPVersion {
+			sockets[link] = bound
+			continue
+		}
+		found, err := m.lookup(m.stopped, host, c.IPVersion)
 		if err != nil {
-			for j, c := range sockets {
-				if c != nil && !same(j) {
-					_ = c.Close()
-				}
+			m.opt.Log.Warn("cannot resolve this node's name; retrying", "link", link, "err", err)
+			problems[link] = err
+			continue
+		}
+		if sockets[link], err = m.listen(ownAddresses(found, bound), link, port, bound); err != nil {
+			for i, set := range sockets {
+				set.closeExcept(socketsOf(old, i))
 			}
 			return err
 		}
-		sockets[i] = conn
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.hosts, m.sockets = slices.Clone(hosts), sockets
-	for i, c := range had0 {
-		if c == nil || same(i) {
-			continue
-		}
-		_ = c.Close()
-		for _, p := range m.peers {
-			p.leaves(i)
-		}
-	}
+	m.installSockets(slices.Clone(hosts), sockets, problems)
 	return nil
 }
 
@@ -148,7 +142,7 @@ func (m *Mesh) placePeer(n Node, samePorts bool) {
 	}
 	if !known {
 		if p = m.retired[n.ID]; p == nil {
-			p = &peer{Node: Node{ID: n.ID, Name: n.Name}, wake: make(chan struct{}, 1)}
+			p = &peer{Node: Node{ID: n.ID, Name: n.Name}, wake: make(chan struct{}, 1), resolveWake: make(chan struct{}, 1)}
 		}
 		delete(m.retired, n.ID)
 		m.peers[n.ID] = p
@@ -169,6 +163,7 @@ func (p *peer) place(hosts []string, samePorts bool) {
 			addrs[i] = p.addrs[i]
 		} else if i < len(p.paths) {
 			p.paths[i].heard, p.paths[i].back, p.paths[i].echo, p.paths[i].rtt = 0, 0, 0, 0
+			p.paths[i].addressProblem = nil
 			p.leaves(i)
 		}
 	}
@@ -193,9 +188,9 @@ func (m *Mesh) launch(p *peer, keeper bool) {
 	if keeper {
 		var ctx context.Context
 		ctx, p.cancel = context.WithCancel(m.stopped)
-		p.ctx = ctx
 		m.background(func() { _ = m.keep(ctx, p) })
+		m.background(func() { m.maintainPeerAddresses(ctx, p) })
+	} else {
+		poke(p.resolveWake)
 	}
-	ctx, hosts := p.ctx, slices.Clone(p.Addresses)
-	m.background(func() { m.resolve(ctx, p, hosts) })
 }

@@ -32,6 +32,7 @@ type Options struct {
 	Cluster string
 	FIPS    bool // this host is in FIPS mode
 	Dial    DialFunc
+	Lookup  LookupFunc // nil = the system's resolver
 	Log     *slog.Logger
 	// Deliver takes every event, in order for each peer. It may block for a
 	// Frame, never for the others.
@@ -64,13 +65,17 @@ type Mesh struct {
 	alarm   *alarm // wakes the beat
 	urgent  bool   // the beat's thread has real-time priority; its own
 
+	// binding serializes changes of the sockets, which take too long for mu. It is locked before mu.
+	binding     sync.Mutex
+	resolveWake chan struct{} // wakes maintainOwnAddresses
+
 	mu       sync.Mutex // guards the following
 	running  bool
 	keys     keyring
 	sealing  *ciphers
 	interval time.Duration
-	hosts    []string  // this node's addresses, by link
-	sockets  []*socket // bound to them; nil = no such link
+	hosts    []string    // this node's addresses, by link
+	sockets  []socketSet // bound to them
 	judge    *Judge
 	peers    map[uint32]*peer
 	retired  map[uint32]*peer // that are not configured any more
@@ -79,6 +84,10 @@ type Mesh struct {
 	lively   time.Duration    // until then datagrams are read at once
 	room     room
 	silent   []Silence // room for those of a heartbeat
+
+	bindProblems   []error // by link: why a configured link has no socket
+	runningSince   time.Duration
+	nextOwnResolve time.Duration
 }
 
 // RosterHooks are where what belongs to the roster goes.
@@ -102,8 +111,13 @@ type peer struct {
 	sent    uint64 // number of the last roster datagram
 	came    Window // of those that came
 	foreign foreign
-	ctx     context.Context // ends when the peer is removed
-	cancel  context.CancelFunc
+	cancel  context.CancelFunc // stops the peer's goroutines when it is removed
+
+	resolveWake     chan struct{} // wakes maintainPeerAddresses
+	nextResolve     time.Duration
+	resolveDelay    time.Duration
+	diagnosis       diagnosis
+	streamlessSince time.Duration // 0 while the peer has a working stream or is silent
 }
 
 // windows are what came of one incarnation.
@@ -157,10 +171,16 @@ type path struct {
 	back   time.Duration // when the peer heard this node on it; 0 = never
 	echo   uint64        // sent of the last heartbeat that came
 	rtt    time.Duration
+
+	addressProblem error // why the peer's name or route is unusable, as of the last lookup
 }
 
-// New opens the sockets of this node's links.
+// New opens the sockets of this node's links. A name that does not resolve is not an error: Run keeps trying, and
+// OwnProblems reports it.
 func New(opt Options) (*Mesh, error) {
+	if opt.Lookup == nil {
+		opt.Lookup = net.DefaultResolver.LookupNetIP
+	}
 	m := &Mesh{
 		opt:      opt,
 		keys:     keyring{opt.Key, opt.Cluster},
@@ -169,6 +189,8 @@ func New(opt Options) (*Mesh, error) {
 		interval: intervalOf(opt.Token, len(opt.Nodes)),
 		peers:    map[uint32]*peer{},
 		retired:  map[uint32]*peer{},
+
+		resolveWake: make(chan struct{}, 1),
 	}
 	m.stopped, m.stop = context.WithCancel(context.Background())
 	m.sealing = m.keys.seal(opt.Self)
@@ -188,7 +210,7 @@ func New(opt Options) (*Mesh, error) {
 	if m.alarm, err = newAlarm(); err != nil {
 		return nil, err
 	}
-	if err := m.rebind(own.Addresses, opt.Ports); err != nil {
+	if err := m.rebind(own.Addresses, opt.Change); err != nil {
 		m.alarm.close()
 		return nil, err
 	}
@@ -212,17 +234,6 @@ func intervalOf(token time.Duration, nodes int) time.Duration {
 
 const manyNodes = 32
 
-func (m *Mesh) listen(host string, link, port int) (*socket, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	addr := net.JoinHostPort(host, fmt.Sprint(port))
-	conn, err := openSocket(ctx, addr)
-	if err != nil {
-		return nil, fmt.Errorf("link %d cannot use UDP address %s of this node: %w%s", link, addr, err, whatBinds(err, port))
-	}
-	return conn, nil
-}
-
 // whatBinds says where to look for who has the port of a socket that cannot be
 // bound, nothing where that is not why. An address that no interface has yet is
 // no error.
@@ -240,10 +251,8 @@ func (m *Mesh) Close() {
 }
 
 func (m *Mesh) closeSockets() {
-	for _, c := range m.sockets {
-		if c != nil {
-			_ = c.Close()
-		}
+	for _, set := range m.sockets {
+		set.closeExcept(nil)
 	}
 }
 
@@ -278,7 +287,8 @@ func (m *Mesh) Run(ctx context.Context) error {
 	g.Go(func() error { return m.beat(ctx) })
 	m.mu.Lock()
 	m.running, m.readAt = true, m.now()
-	m.lively = m.readAt + m.opt.Token
+	m.lively, m.runningSince = m.readAt+m.opt.Token, m.readAt
+	m.background(func() { m.maintainOwnAddresses(m.stopped) })
 	for _, p := range m.peers {
 		m.launch(p, true)
 	}
@@ -299,39 +309,6 @@ func (m *Mesh) Run(ctx context.Context) error {
 	err := g.Wait()
 	m.group.Wait()
 	return err
-}
-
-// resolve turns a peer's names into addresses, again and again until it could.
-func (m *Mesh) resolve(ctx context.Context, p *peer, hosts []string) {
-	for i, host := range hosts {
-		for host != "" {
-			if a, err := lookup(ctx, host); err == nil {
-				m.mu.Lock()
-				if i < len(p.Addresses) && p.Addresses[i] == host { // else it has another by now
-					p.addrs[i] = netip.AddrPortFrom(a, uint16(portOf(m.opt.Ports, i)))
-				}
-				m.mu.Unlock()
-				break
-			}
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(2 * time.Second):
-				m.opt.Log.Debug("cannot resolve the address of a node yet", "address", host)
-			}
-		}
-	}
-}
-
-func lookup(ctx context.Context, host string) (netip.Addr, error) {
-	if a, err := netip.ParseAddr(host); err == nil {
-		return a, nil
-	}
-	list, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
-	if err != nil {
-		return netip.Addr{}, err
-	}
-	return list[0].Unmap(), nil
 }
 
 // deliver hands the judge's news on and ends the streams of lost peers.

@@ -2,7 +2,6 @@ package link
 
 import (
 	"net"
-	"net/netip"
 	"strconv"
 	"testing"
 	"time"
@@ -12,13 +11,7 @@ import (
 func TestHeartbeatsAskForNoMemory(t *testing.T) {
 	m, there := twoLinks(t)
 	p := m.peers[2]
-	for i, host := range p.Addresses {
-		a, err := lookup(t.Context(), host)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.addrs[i] = netip.AddrPortFrom(a, uint16(portOf(nil, i)))
-	}
+	m.resolve(t.Context(), p)
 	conn, err := net.Dial("udp", net.JoinHostPort("127.0.0.1", strconv.Itoa(portOf(m.opt.Ports, 0))))
 	if err != nil {
 		t.Fatal(err)
@@ -39,6 +32,7 @@ func TestHeartbeatsAskForNoMemory(t *testing.T) {
 		defer m.mu.Unlock()
 		m.judge.Check(now)
 		m.greet(p, now)
+		m.superviseLinksLocked(now)
 		m.judge.Next(now)
 		m.look(now)
 	}

@@ -19,9 +19,10 @@ import (
 // Go's poller the daemon would wake up for each datagram that comes, and for
 // each that has gone.
 type socket struct {
-	own netip.Addr
-	mu  sync.Mutex
-	fd  int // -1 = closed
+	own  netip.Addr
+	port int
+	mu   sync.Mutex
+	fd   int // -1 = closed
 	// What receive and send need; see room.
 	oob    [64]byte
 	into   unix.Iovec
@@ -43,7 +44,8 @@ func openSocket(ctx context.Context, addr string) (*socket, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &socket{own: conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()}
+	local := conn.LocalAddr().(*net.UDPAddr)
+	s := &socket{own: local.AddrPort().Addr().Unmap(), port: local.Port}
 	ctl := raw.Control(func(fd uintptr) {
 		s.fd, err = unix.FcntlInt(fd, unix.F_DUPFD_CLOEXEC, 0)
 	})
@@ -124,6 +126,36 @@ func (s *socket) Close() error {
 	fd := s.fd
 	s.fd = -1
 	return unix.Close(fd)
+}
+
+// routeMTU returns the MTU of the route between two addresses. It fails if there is no route or if this host does
+// not have the local address. It sends nothing.
+func routeMTU(local, remote netip.Addr) (mtu int, err error) {
+	conn, err := net.DialUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(local, 0)),
+		net.UDPAddrFromAddrPort(netip.AddrPortFrom(remote, DefaultPort)))
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	level, option := unix.IPPROTO_IPV6, unix.IPV6_MTU
+	if remote.Is4() {
+		level, option = unix.IPPROTO_IP, unix.IP_MTU
+	}
+	err = control(conn, func(fd int) (err error) {
+		mtu, err = unix.GetsockoptInt(fd, level, option)
+		return err
+	})
+	return mtu, err
+}
+
+// control calls f with the file descriptor of a connection.
+func control(conn syscall.Conn, f func(fd int) error) error {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return err
+	}
+	controlErr := raw.Control(func(fd uintptr) { err = f(int(fd)) })
+	return errors.Join(controlErr, err)
 }
 
 // freebind lets a socket be bound to an address that the host does not have

@@ -15,6 +15,10 @@ type Status struct {
 	Up      bool
 	Used    bool          // it carries what is sent; in active mode all that work do
 	RTT     time.Duration // 0 = not measured yet
+	// Reason says why the link does not carry the cluster's traffic, and Detail describes the fault and its remedy.
+	// Both are empty if the link works or if the cause is not known yet.
+	Reason Reason
+	Detail string
 }
 
 // Addresses are this node's own by link, "" where it has none.
@@ -24,7 +28,7 @@ func (m *Mesh) Addresses() []string {
 	out := slices.Clone(m.hosts)
 	for i, s := range m.sockets {
 		if s != nil {
-			out[i] = s.own.String()
+			out[i] = s[0].own.String()
 		}
 	}
 	return out
@@ -104,7 +108,9 @@ func (m *Mesh) Status() []Status {
 			if p.addrs[i].IsValid() {
 				address = p.addrs[i].Addr().String()
 			}
-			out = append(out, Status{Peer: n.ID, Link: i, Address: address, Up: up, Used: used, RTT: path.rtt})
+			problem := m.linkProblemLocked(p, i, now)
+			out = append(out, Status{Peer: n.ID, Link: i, Address: address, Up: up, Used: used, RTT: path.rtt,
+				Reason: problem.reason, Detail: problem.text})
 		}
 	}
 	return out
@@ -114,14 +120,10 @@ func (m *Mesh) Status() []Status {
 // it is sealed with another key, or for a cluster of another name.
 type foreign struct{ since, last time.Duration }
 
-// foreignAfter is how long that has to last before it is no change of the key
-// that reaches the nodes one after the other.
-func (m *Mesh) foreignAfter() time.Duration { return max(2*m.opt.Token, 2*time.Second) }
-
 // closed notes a datagram that did not open. The lock is held.
 func (m *Mesh) closed(p *peer, now time.Duration) {
 	m.refused++
-	if p.foreign.last == 0 || now-p.foreign.last > m.foreignAfter() {
+	if p.foreign.last == 0 || now-p.foreign.last > m.reportAfter() {
 		p.foreign.since = now
 	}
 	p.foreign.last = now
@@ -134,12 +136,18 @@ func (m *Mesh) Foreign() []uint32 {
 	now := m.now()
 	var out []uint32
 	for id, p := range m.peers {
-		if f := p.foreign; f.last != 0 && f.last-f.since >= m.foreignAfter() && now-f.last < 2*m.foreignAfter() {
+		if m.isForeignLocked(p, now) {
 			out = append(out, id)
 		}
 	}
 	slices.Sort(out)
 	return out
+}
+
+// isForeignLocked reports whether a peer's datagrams have been failing to open for some time.
+func (m *Mesh) isForeignLocked(p *peer, now time.Duration) bool {
+	f := p.foreign
+	return f.last != 0 && f.last-f.since >= m.reportAfter() && now-f.last < 2*m.reportAfter()
 }
 
 // Event is what a mesh tells its owner.

@@ -49,6 +49,8 @@ type greeting struct {
 	Proof   []byte    `json:"proof"`
 }
 
+var errNoEndpoints = errors.New("the link has no usable pair of addresses")
+
 var errProof = errors.New("the other end does not hold this cluster's key")
 
 // connect dials a peer and proves the key both ways.
@@ -80,7 +82,7 @@ func (m *Mesh) dialTCP(ctx context.Context, p *peer, link int) (net.Conn, error)
 	local, remote := m.endpointsLocked(p, link)
 	m.mu.Unlock()
 	if !local.IsValid() {
-		return nil, fmt.Errorf("link %d has no usable address", link)
+		return nil, errNoEndpoints
 	}
 	dialer := &net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, 0))}
 	return m.opt.Dial(ctx, dialer, p.ID, remote.String())
@@ -88,10 +90,12 @@ func (m *Mesh) dialTCP(ctx context.Context, p *peer, link int) (net.Conn, error)
 
 // endpointsLocked returns the addresses of this node and of a peer on a link. Both are invalid if either is unknown.
 func (m *Mesh) endpointsLocked(p *peer, link int) (local, remote netip.Addr) {
-	if link >= len(m.sockets) || m.sockets[link] == nil || link >= len(p.addrs) || !p.addrs[link].IsValid() {
-		return netip.Addr{}, netip.Addr{}
+	if link < len(p.addrs) && p.addrs[link].IsValid() {
+		if s := socketsOf(m.sockets, link).forPeer(p.addrs[link].Addr()); s != nil {
+			return s.own, p.addrs[link].Addr()
+		}
 	}
-	return m.sockets[link].own, p.addrs[link].Addr()
+	return netip.Addr{}, netip.Addr{}
 }
 
 // handshakes is how many a node begins at a time: each of many more would take so long

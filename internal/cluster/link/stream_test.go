@@ -34,7 +34,7 @@ func testMesh(t *testing.T, id uint32, key, name string, dial func() (net.Conn, 
 	}
 	t.Cleanup(m.Close)
 	for _, p := range m.peers {
-		m.resolve(t.Context(), p, p.Addresses)
+		m.resolve(t.Context(), p)
 	}
 	return m
 }
@@ -75,7 +75,7 @@ func tcpPair(t testing.TB) (net.Conn, net.Conn) {
 func TestDialTCP_BindsToLinkAddress(t *testing.T) {
 	m, _ := twoLinks(t)
 	p := m.peers[2]
-	m.resolve(t.Context(), p, p.Addresses)
+	m.resolve(t.Context(), p)
 	var got string
 	m.opt.Dial = func(_ context.Context, dialer *net.Dialer, _ uint32, host string) (net.Conn, error) {
 		got = dialer.LocalAddr.String() + " to " + host

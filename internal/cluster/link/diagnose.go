@@ -1,0 +1,159 @@
+package link
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"syscall"
+	"time"
+)
+
+// Reason says why a link to a peer does not carry the cluster's traffic. The values appear in the API.
+type Reason string
+
+// The reasons, in the order in which they are checked.
+const (
+	ReasonKey        Reason = "key"         // the peer's datagrams are sealed with another cluster key
+	ReasonName       Reason = "name"        // a name does not resolve to a usable address
+	ReasonRoute      Reason = "route"       // this host cannot send to the peer's address
+	ReasonUDPPort    Reason = "udp-port"    // the peer runs, but heartbeats do not get through
+	ReasonTCPPort    Reason = "tcp-port"    // heartbeats get through, but no stream does
+	ReasonNotRunning Reason = "not-running" // the peer's host responds, but its cluster services do not
+	ReasonNoResponse Reason = "no-response" // the peer's host responds on no port
+)
+
+// problem is a Reason with a description for the administrator. The text continues a sentence that names the link.
+type problem struct {
+	reason Reason
+	text   string
+}
+
+func (p *problem) Error() string { return p.text }
+
+// pcsdPort names the port of TCP streams in messages. Only the owner of the mesh knows its number.
+const pcsdPort = "the pcsd port (TCP 2224 by default)"
+
+func routeProblem(local, remote netip.Addr, err error) error {
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		return &problem{ReasonRoute, fmt.Sprintf("no interface of this node has the link's address %s. Check 'ip address' and /etc/hosts", local)}
+	}
+	return &problem{ReasonRoute, fmt.Sprintf("there is no route from %s to %s. Check 'ip route'", local, remote)}
+}
+
+// diagnosis is the result of the last attempt to reach a silent peer over TCP.
+type diagnosis struct {
+	reason Reason
+	at     time.Duration // when the attempt began; the result is void once the peer is heard after that
+	delay  time.Duration // until the next attempt
+}
+
+const maxDiagnosisDelay = 8 * time.Second
+
+// reportAfter is how long a fault must last before it is reported. Starts and key changes take less.
+func (m *Mesh) reportAfter() time.Duration { return max(2*m.opt.Token, 2*time.Second) }
+
+// diagnose finds out over TCP whether a peer that is silent on all links runs cluster services.
+// It does nothing if the peer was heard recently or if the last result is recent.
+func (m *Mesh) diagnose(ctx context.Context, p *peer) {
+	m.mu.Lock()
+	now, last := m.now(), p.diagnosis
+	if last.at < p.lastHeard() {
+		last = diagnosis{}
+	}
+	due := now-max(p.lastHeard(), m.runningSince) >= m.reportAfter() && now >= last.at+last.delay
+	link := m.best(p, now)
+	m.mu.Unlock()
+	if !due {
+		return
+	}
+	// Every release accepts a roster stream, and closing one has no effect on membership.
+	conn, _, err := m.connect(ctx, p, link, purposeRoster)
+	var network *net.OpError
+	reason := ReasonNotRunning
+	switch {
+	case err == nil:
+		reason = ReasonUDPPort
+		_ = conn.Close()
+	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, errNoEndpoints), errors.Is(err, context.DeadlineExceeded), errors.As(err, &network) && network.Op == "dial":
+		reason = ReasonNoResponse
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	p.diagnosis = diagnosis{reason: reason, at: now, delay: min(max(2*last.delay, time.Second), maxDiagnosisDelay)}
+}
+
+// lastHeard returns when the last heartbeat arrived on any link, or 0.
+func (p *peer) lastHeard() (at time.Duration) {
+	for i := range p.paths {
+		at = max(at, p.paths[i].heard)
+	}
+	return at
+}
+
+// trackStreamsLocked records since when each peer that exchanges heartbeats has had no working stream.
+// The heartbeat thread calls it at each beat.
+func (m *Mesh) trackStreamsLocked(now time.Duration) {
+	for _, p := range m.peers {
+		if heard := p.lastHeard(); p.stream != nil || heard == 0 || now-heard >= m.opt.Token {
+			p.streamlessSince = 0
+		} else if p.streamlessSince == 0 {
+			p.streamlessSince = now
+		}
+	}
+}
+
+// linkProblemLocked returns why a link to a peer does not carry the cluster's traffic.
+// The result is the zero problem if the link works, or if the cause is not known yet.
+func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
+	path, port := &p.paths[link], portOf(m.opt.Ports, link)
+	var known *problem
+	switch works := path.works(now, m.opt.Token); {
+	case works && p.streamlessSince != 0 && now-p.streamlessSince >= m.reportAfter():
+		return problem{ReasonTCPPort, "heartbeats get through, but connections to " + pcsdPort + " do not. Check the firewalls of both nodes"}
+	case works:
+		return problem{}
+	case m.isForeignLocked(p, now):
+		return problem{ReasonKey, "the node has another cluster key or cluster_name"}
+	case link >= len(m.sockets) || m.sockets[link] == nil:
+		return problem{} // see OwnProblems
+	case errors.As(path.addressProblem, &known):
+		return *known
+	case path.isOneWay(now, m.reportAfter()):
+		return problem{ReasonUDPPort, fmt.Sprintf("its heartbeats arrive, but it does not receive this node's on UDP port %d. "+
+			"Check its firewall, and how it resolves the node names", port)}
+	case now-max(path.heard, m.runningSince) < m.reportAfter():
+		return problem{}
+	}
+	reason := p.diagnosis.reason
+	if heard := p.lastHeard(); heard != 0 && now-heard < m.opt.Token {
+		reason = ReasonUDPPort // the peer is heard on another link
+	} else if p.diagnosis.at < p.lastHeard() {
+		return problem{}
+	}
+	switch reason {
+	case ReasonUDPPort:
+		return problem{reason, fmt.Sprintf("its cluster services run, but no heartbeat arrives on UDP port %d. "+
+			"Check the network and the firewalls of both nodes", port)}
+	case ReasonNotRunning:
+		return problem{reason, "the host responds, but its cluster services do not. Run 'pcs status' on that node"}
+	case ReasonNoResponse:
+		return problem{reason, fmt.Sprintf("the host responds neither on UDP port %d nor on %s. It is down, or the network is", port, pcsdPort)}
+	}
+	return problem{}
+}
+
+// OwnProblems describes each link for which this node has no socket, in whole sentences.
+func (m *Mesh) OwnProblems() []string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var out []string
+	for link, err := range m.bindProblems {
+		if err != nil {
+			out = append(out, fmt.Sprintf("This node cannot use link %d and keeps trying: %v", link, err))
+		}
+	}
+	return out
+}

@@ -1,0 +1,34 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+
+	"gpcs/internal/cluster/link"
+)
+
+// linkWarnings returns a sentence for each link whose fault keeps a node out of the cluster.
+// A node that is merely not running causes a warning only if it was a member and did not leave cleanly.
+func (s State) linkWarnings() []string {
+	var warnings []string
+	for _, l := range s.Links {
+		online := slices.ContainsFunc(s.Members, func(m Member) bool { return m.ID == l.Peer && m.Online })
+		lost := slices.IndexFunc(s.Lost, func(n Lost) bool { return n.ID == l.Peer })
+		left := lost >= 0 && s.Lost[lost].Left
+		warn := false
+		switch l.Reason { // State.foreign reports link.ReasonKey
+		case link.ReasonTCPPort:
+			warn = true
+		case link.ReasonUDPPort:
+			warn = !online
+		case link.ReasonName, link.ReasonRoute:
+			warn = !online && !left
+		case link.ReasonNotRunning, link.ReasonNoResponse:
+			warn = lost >= 0 && !left
+		}
+		if warn {
+			warnings = append(warnings, fmt.Sprintf("Node %s is unreachable on link %d (%s): %s", s.Name(l.Peer), l.Link, l.Address, l.Detail))
+		}
+	}
+	return warnings
+}
