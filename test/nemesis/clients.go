@@ -1,11 +1,14 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/test/nemesis/history"
 )
@@ -21,37 +24,34 @@ const (
 	setPrefix  = "item-"
 )
 
-// pace is the mean time between two operations of one client.
-const pace = 100 * time.Millisecond
-
-func (r *run) startClients() {
+func (r *run) startClients(ctx context.Context) {
 	for i := range writers + adders + readers {
-		dice := rand.New(rand.NewPCG(r.dice.Uint64(), uint64(i)))
-		r.wg.Go(func() {
-			for n := 1; r.wait(dice, pace); n++ {
+		random := rand.New(rand.NewPCG(r.random.Uint64(), uint64(i)))
+		r.background.Go(func() {
+			for n := 1; sleepRandomly(ctx, random, r.pace); n++ {
 				r.clients.RLock()
-				d := r.doors[r.c.Nodes()[dice.IntN(len(r.c.Nodes()))]]
+				target := r.nodes[random.IntN(len(r.nodes))]
 				switch {
 				case i < writers:
-					r.write(d, i+1, []string{fmt.Sprint(i), fmt.Sprintf("shared-%d", i/2)}[dice.IntN(2)], n)
+					r.write(target, i+1, []string{fmt.Sprint(i), fmt.Sprintf("shared-%d", i/2)}[random.IntN(2)], n)
 				case i < writers+adders:
-					r.add(d, i+1, n)
+					r.add(target, i+1, n)
 				default:
-					r.read(d, i+1)
+					r.read(target, i+1)
 				}
 				r.clients.RUnlock()
 			}
 		})
 	}
-	r.wg.Go(r.typist)
+	r.background.Go(func() { r.runCLIClient(ctx) })
 }
 
-// wait waits for a client's next turn, for a mean time; false at the end.
-func (r *run) wait(dice *rand.Rand, mean time.Duration) bool {
+// sleepRandomly sleeps for a random time with the given mean. It reports false if ctx is done first.
+func sleepRandomly(ctx context.Context, random *rand.Rand, mean time.Duration) bool {
 	select {
-	case <-r.stop:
+	case <-ctx.Done():
 		return false
-	case <-time.After(time.Duration(dice.Int64N(int64(2 * mean)))):
+	case <-time.After(time.Duration(random.Int64N(int64(2 * mean)))):
 		return true
 	}
 }
@@ -68,38 +68,40 @@ func attribute(name, value string) cib.Request {
 
 // record carries out an operation and takes down when that was, how it ended,
 // and in what kind of view it was answered.
-func (r *run) record(d *door, e history.Event, operation func(e *history.Event)) {
-	before, err := d.state()
-	e.Node, e.Begun = d.node, r.Now()
+func (r *run) record(target *node, e history.Event, operation func(e *history.Event)) {
+	before, err := target.state()
+	e.Node, e.Begun = target.name, r.Now()
 	operation(&e)
 	e.Ended = r.Now()
-	after, afterErr := d.state()
+	after, afterErr := target.state()
 	switch {
 	case err != nil || afterErr != nil || before.View.Counter != after.View.Counter:
 		e.Quorate = history.Between
-	case before.View.Quorate && after.View.Quorate:
-		e.Quorate = history.Quorate
-	default:
+	case !before.View.Quorate || !after.View.Quorate:
 		e.Quorate = history.Apart
+	case r.setup.twoNode() && slices.ContainsFunc(after.View.Members, func(m api.Member) bool { return !m.Online }):
+		e.Quorate = history.Alone
+	default:
+		e.Quorate = history.Quorate
 	}
 	r.Add(e)
 }
 
-func (r *run) write(d *door, client int, key string, n int) {
-	r.record(d, history.Event{Kind: history.Write, Client: client, Key: key, Value: fmt.Sprintf("%d-%d", client, n)}, func(e *history.Event) {
-		e.Outcome, e.Version = d.change(attribute(keyPrefix+key, e.Value))
+func (r *run) write(target *node, client int, key string, n int) {
+	r.record(target, history.Event{Kind: history.Write, Client: client, Key: key, Value: fmt.Sprintf("%d-%d", client, n)}, func(e *history.Event) {
+		e.Outcome, e.Version = target.changeCIB(attribute(keyPrefix+key, e.Value))
 	})
 }
 
-func (r *run) add(d *door, client, n int) {
-	r.record(d, history.Event{Kind: history.Add, Client: client, Value: fmt.Sprintf("%d-%d", client, n)}, func(e *history.Event) {
-		e.Outcome, e.Version = d.change(attribute(setPrefix+e.Value, "1"))
+func (r *run) add(target *node, client, n int) {
+	r.record(target, history.Event{Kind: history.Add, Client: client, Value: fmt.Sprintf("%d-%d", client, n)}, func(e *history.Event) {
+		e.Outcome, e.Version = target.changeCIB(attribute(setPrefix+e.Value, "1"))
 	})
 }
 
-func (r *run) read(d *door, client int) {
-	r.record(d, history.Event{Kind: history.Read, Client: client, Outcome: history.Unknown}, func(e *history.Event) {
-		if doc, err := d.document(false); err == nil {
+func (r *run) read(target *node, client int) {
+	r.record(target, history.Event{Kind: history.Read, Client: client, Outcome: history.Unknown}, func(e *history.Event) {
+		if doc, err := target.readCIB(false); err == nil {
 			e.Outcome = history.Acked
 			e.Values, _ = contents(doc)
 		}
@@ -132,21 +134,17 @@ func contents(doc *cib.Document) (keys map[string]string, set []string) {
 // typed is the key of the client that types commands.
 const typed = "typed"
 
-// typist changes its key by the command line, as a person would.
-func (r *run) typist() {
-	dice := rand.New(rand.NewPCG(1, uint64(len(r.c.Nodes()))))
-	for n := 1; r.wait(dice, 3*pace); n++ {
+// runCLIClient changes its key with crm_attribute, as an administrator would.
+func (r *run) runCLIClient(ctx context.Context) {
+	random := rand.New(rand.NewPCG(r.seed, 1))
+	for n := 1; sleepRandomly(ctx, random, 4*r.pace); n++ {
 		r.clients.RLock()
-		node := r.c.Nodes()[dice.IntN(len(r.c.Nodes()))]
-		typing := history.Event{Kind: history.Write, Client: 100, Key: typed, Value: fmt.Sprint(n), Outcome: history.Unknown}
-		r.record(r.doors[node], typing, func(e *history.Event) {
-			r.typing.Lock()
-			defer r.typing.Unlock()
-			said, err := r.c.Do(node, "timeout", "5", "crm_attribute", "--node", "node1", "--name", keyPrefix+typed, "--update", e.Value)
-			switch {
-			case err != nil:
-				e.Outcome = history.Refused // the node is off
-			case said.Code == 0:
+		target := r.nodes[random.IntN(len(r.nodes))]
+		write := history.Event{Kind: history.Write, Client: 100, Key: typed, Value: fmt.Sprint(n), Outcome: history.Unknown}
+		r.record(target, write, func(e *history.Event) {
+			r.spawning.Lock()
+			defer r.spawning.Unlock()
+			if target.shell(requestTimeout, "exec crm_attribute --node node1 --name "+keyPrefix+typed+" --update "+e.Value) == nil {
 				e.Outcome = history.Acked
 			}
 		})

@@ -1,9 +1,13 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,39 +18,66 @@ import (
 )
 
 const (
-	// healed is how long the cluster may take after a heal until all nodes hold
-	// one document and the site answers.
-	healed = 45 * time.Second
-	// mended is after what time an administrator has failures of resources
-	// forgotten, which a broken node or an overloaded machine may leave.
-	mended = 15 * time.Second
+	// recoveryTimeout is how long the cluster may take to recover without an administrator's help.
+	recoveryTimeout = 90 * time.Second
+	pollInterval    = 250 * time.Millisecond
+	// writeAge is how recent a node's last write must be for the node to count as writing.
+	writeAge = 300 * time.Millisecond
 )
 
-// converge waits, with all clients at rest, until everybody is online with the
-// same document and the site answers; then it takes the set out.
+// activeNodes returns the nodes that hold the virtual IP and the nodes that are writing to the shared file.
+func (r *run) activeNodes() (holders, writers []string, err error) {
+	for _, n := range r.nodes {
+		if n.holdsIP.Load() {
+			holders = append(holders, n.name)
+		}
+	}
+	since := r.Now() - writeAge
+	err = r.readWrites()
+	return holders, r.writes.WritersSince(since), err
+}
+
+// awaitService records whether the cluster provides both resources while a fault is still in effect.
+func (r *run) awaitService(i injection) {
+	e := history.Event{Kind: history.Service, Name: i.event.Name, Nodes: i.event.Nodes, Begun: i.event.Begun, Outcome: history.Acked}
+	if err := failover.Await(recoveryTimeout, pollInterval, func() error {
+		holders, writers, err := r.activeNodes()
+		if i.event.Name == "pause" { // the address of a paused node is of no use
+			holders = slices.DeleteFunc(holders, func(name string) bool { return slices.Contains(i.event.Nodes, name) })
+		}
+		if err == nil && (len(holders) == 0 || len(writers) == 0) {
+			err = fmt.Errorf("the virtual IP is on %v, the writer on %v", holders, writers)
+		}
+		return err
+	}); err != nil {
+		e.Outcome, e.Text = history.Unknown, err.Error()
+		r.saveStatus()
+	}
+	e.Ended = r.Now()
+	r.Add(e)
+}
+
+// converge pauses the clients and waits until the cluster is healthy. It records the CIB and then empties the set.
 func (r *run) converge() error {
 	r.clients.Lock()
 	defer r.clients.Unlock()
 	e := history.Event{Kind: history.Converge, Begun: r.Now()}
 	var doc *cib.Document
-	var err error
-	for cleaned := false; ; time.Sleep(50 * time.Millisecond) {
-		doc, e.Holds, err = r.settled()
-		waited := r.Now() - e.Begun
-		if err == nil || waited > healed {
-			break
+	err := failover.Await(recoveryTimeout, pollInterval, func() (err error) {
+		if err := errors.Join(r.checkMembership(), r.checkResources()); err != nil {
+			return err
 		}
-		if !cleaned && waited > mended {
-			cleaned = true
-			r.Note("after %v: %v; failures of resources are cleaned up", mended, err)
-			_, _ = r.c.Do(r.c.Nodes()[0], "timeout", "10", "pcs", "resource", "cleanup")
+		if doc, e.Holds, err = r.commonCIB(); err != nil {
+			return err
 		}
-	}
+		return r.checkIdle()
+	})
 	e.Ended = r.Now()
 	if err != nil {
 		e.Outcome, e.Text = history.Unknown, err.Error()
 		r.Add(e)
-		return fmt.Errorf("the cluster did not converge within %v after a heal: %w", healed, err)
+		r.saveStatus()
+		return fmt.Errorf("the cluster did not recover within %v: %w", recoveryTimeout, err)
 	}
 	e.Outcome = history.Acked
 	e.Values, e.Set = contents(doc)
@@ -57,54 +88,92 @@ func (r *run) converge() error {
 	return r.clear(e.Set)
 }
 
-// settled returns the document that all nodes hold and which node holds what,
-// or why the cluster is not as it should be.
-func (r *run) settled() (*cib.Document, map[string]string, error) {
+// saveStatus stores each node's status next to its log, for diagnosis.
+func (r *run) saveStatus() {
+	for _, n := range r.nodes {
+		file := fmt.Sprintf("%s/%s-status-%.0f.txt", sharedDir, n.name, r.Now().Seconds())
+		if err := n.shell(commandTimeout, "pcs status --full >"+file+" 2>&1"); err != nil {
+			r.Note("%v", err)
+		}
+	}
+}
+
+// checkMembership returns an error unless all nodes are online in one quorate view.
+func (r *run) checkMembership() error {
 	var view api.View
-	for _, node := range r.c.Nodes() {
-		s, err := r.doors[node].state()
+	for _, n := range r.nodes {
+		s, err := n.state()
 		switch {
 		case err != nil:
-			return nil, nil, err
+			return err
 		case !s.Running || s.View.DC == 0 || !s.View.Quorate:
-			return nil, nil, fmt.Errorf("%s: running %v, DC %d, quorate %v", node, s.Running, s.View.DC, s.View.Quorate)
+			return fmt.Errorf("%s: running %v, DC %d, quorate %v", n.name, s.Running, s.View.DC, s.View.Quorate)
 		case view.Counter != 0 && s.View.Counter != view.Counter:
-			return nil, nil, fmt.Errorf("%s is in another view than %s", node, r.c.Nodes()[0])
+			return fmt.Errorf("%s and %s are in different views", n.name, r.nodes[0].name)
 		}
 		for _, m := range s.View.Members {
 			if !m.Online {
-				return nil, nil, fmt.Errorf("%s: %s is not online", node, m.Name)
+				return fmt.Errorf("%s: %s is not online", n.name, m.Name)
 			}
 		}
 		view = s.View
 	}
+	return nil
+}
+
+// checkResources returns an error unless each resource is active on exactly one node and the virtual IP is reachable.
+func (r *run) checkResources() error {
+	holders, writers, err := r.activeNodes()
+	if err != nil {
+		return err
+	}
+	if len(holders) != 1 || len(writers) != 1 {
+		return fmt.Errorf("the virtual IP is on %v, the writer on %v", holders, writers)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	conn, err := r.cluster.Client.Dial(ctx, "tcp", net.JoinHostPort(failover.VIP, "2224"))
+	if err != nil {
+		return fmt.Errorf("connect to the virtual IP: %w", err)
+	}
+	return conn.Close()
+}
+
+// checkIdle returns an error if an action is pending. A pending fencing would add a fault to the next round.
+func (r *run) checkIdle() error {
+	daemon, err := r.nodes[0].daemon()
+	if err != nil {
+		return err
+	}
+	idle, err := daemon.Idle(context.Background(), time.Second)
+	if err == nil && !idle {
+		err = errors.New("the cluster has pending actions")
+	}
+	return err
+}
+
+// commonCIB returns the CIB that all nodes hold, and its version and digest by node.
+func (r *run) commonCIB() (*cib.Document, map[string]string, error) {
 	var doc *cib.Document
-	holds, digest := map[string]string{}, ""
-	for _, node := range r.c.Nodes() {
-		d, err := r.doors[node].document(true)
-		if err != nil {
+	digests := map[string]string{}
+	for _, n := range r.nodes {
+		var err error
+		if doc, err = n.readCIB(true); err != nil {
 			return nil, nil, err
 		}
-		holds[node] = d.Version().String() + " " + d.Digest()
-		if digest != "" && holds[node] != digest {
-			return nil, holds, fmt.Errorf("%s holds %s, another node %s", node, holds[node], digest)
+		digests[n.name] = doc.Version().String() + " " + doc.Digest()
+		if digests[n.name] != digests[r.nodes[0].name] {
+			return nil, digests, fmt.Errorf("the nodes hold different CIBs: %v", digests)
 		}
-		doc, digest = d, holds[node]
 	}
-	if h := r.holds.holders(); len(h) != 1 {
-		return nil, holds, fmt.Errorf("the address is on %s", strings.Join(h, " and "))
-	}
-	if a := failover.Get(r.c.Client, failover.VIP); a.Err != nil {
-		return nil, holds, fmt.Errorf("the site does not answer: %w", a.Err)
-	}
-	return doc, holds, nil
+	return doc, digests, nil
 }
 
 // saved reads, and removes, what nodes kept of changes that gave way.
 func (r *run) saved() ([]string, error) {
 	var items []string
-	for _, node := range r.c.Nodes() {
-		files, err := filepath.Glob(filepath.Join(r.c.StatePath(node), "gpcs/lost-changes/*.xml"))
+	for _, node := range r.cluster.Nodes() {
+		files, err := filepath.Glob(filepath.Join(r.cluster.StatePath(node), "gpcs/lost-changes/*.xml"))
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +220,7 @@ func (r *run) clear(set []string) error {
 	for _, item := range set {
 		ops = append(ops, cib.Op{Kind: cib.Delete, Path: attributes + "/nvpair[@id='nodes-1-" + setPrefix + item + "']"})
 	}
-	e.Outcome, e.Version = r.doors[r.c.Nodes()[0]].change(cib.Request{Client: "nemesis", Ops: ops})
+	e.Outcome, e.Version = r.nodes[0].changeCIB(cib.Request{Client: "nemesis", Ops: ops})
 	e.Ended = r.Now()
 	r.Add(e)
 	if e.Outcome != history.Acked {

@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -15,214 +17,264 @@ import (
 	"gpcs/test/nemesis/history"
 )
 
+// healFunc ends a fault.
+type healFunc func() error
+
+func nothingToHeal() error { return nil }
+
 type fault struct {
-	name  string
-	pick  func(dice *rand.Rand, nodes []string) []string
-	begin func(r *run, nodes []string) (undo func() error, err error)
+	name    string
+	victims func(nodes int) int // returns the number of affected nodes in a cluster of the given size
+	inject  func(r *run, victims []*node) (healFunc, error)
+	// applies reports whether a set-up has this fault. If it is nil, all do.
+	applies func(setup) bool
+	// survivable is set if the cluster must provide its resources while this is the only fault.
+	survivable bool
+	// orderly is set for administrative actions, during which no resource may overlap even without fencing.
+	orderly bool
 }
 
 var allFaults = []fault{
-	{"cut", some(1), cut},
-	{"partition", half, partition},
-	{"one-way", some(2), oneWay},
-	{"deaf", some(1), deaf},
-	{"pair", some(2), pair},
-	{"loss", some(1), loss},
-	{"slow", some(1), slow},
-	{"pause", some(1), pause},
-	{"stop-daemon", some(1), stopDaemon},
-	{"kill-daemon", some(1), killDaemon},
-	{"kill-all-daemons", all, killDaemon},
-	{"power", some(1), power},
-	{"power-two", some(2), power},
-	{"disk-full", some(1), diskFull},
-	{"all-disks-full", half, diskFull},
-	{"leave", some(1), leave},
-	{"standby", some(1), standby},
-	{"token", some(1), token},
-	{"key", some(1), key},
+	{name: "power", victims: one, inject: cutPower, survivable: true},
+	{name: "power-two", victims: two, inject: cutPower},
+	{name: "partition", victims: minority, inject: partition, survivable: true},
+	{name: "cut", victims: one, inject: isolate, survivable: true},
+	{name: "one-way", victims: two, inject: dropOneWay, survivable: true},
+	{name: "deaf", victims: one, inject: dropInbound, survivable: true},
+	{name: "pair", victims: two, inject: dropBothWays, survivable: true},
+	{name: "loss", victims: one, inject: dropRandomly},
+	{name: "slow", victims: one, inject: throttle},
+	{name: "block-2224", victims: one, inject: blockPort, survivable: true},
+	{name: "pause", victims: one, inject: pauseNode, survivable: true},
+	{name: "stop-daemon", victims: one, inject: stopDaemon, survivable: true},
+	{name: "kill-daemon", victims: one, inject: restartDaemons(unix.SIGKILL), survivable: true},
+	{name: "kill-all-daemons", victims: all, inject: restartDaemons(unix.SIGKILL)},
+	{name: "restart-daemon", victims: one, inject: restartDaemons(unix.SIGTERM), survivable: true},
+	{name: "crash-loop", victims: one, inject: crashLoop, survivable: true},
+	{name: "hung-log", victims: one, inject: hangLog, survivable: true},
+	{name: "disk-full", victims: minority, inject: fillDisks, survivable: true},
+	{name: "leave", victims: one, inject: leave, survivable: true, orderly: true},
+	{name: "standby", victims: one, inject: standby, survivable: true, orderly: true},
+	{name: "token", victims: one, inject: changeToken, applies: isPlain, orderly: true},
+	{name: "key", victims: one, inject: changeKey, applies: isPlain, orderly: true},
+	{name: "qnetd-link", victims: one, inject: dropQnetdLink, applies: hasQuorumDevice, survivable: true},
+	{name: "qnetd-power", victims: none, inject: cutQnetdPower, applies: hasQuorumDevice, survivable: true},
 }
 
-func some(n int) func(*rand.Rand, []string) []string {
-	return func(dice *rand.Rand, nodes []string) []string {
-		var list []string
-		for _, i := range dice.Perm(len(nodes))[:n] {
-			list = append(list, nodes[i])
+func none(int) int           { return 0 }
+func one(int) int            { return 1 }
+func two(int) int            { return 2 }
+func minority(nodes int) int { return max(1, (nodes-1)/2) }
+func all(nodes int) int      { return nodes }
+
+func hasQuorumDevice(s setup) bool { return s.quorumDevice }
+
+// isPlain reports whether a set-up has neither fencing nor a quorum device, whose timeouts depend on the token.
+func isPlain(s setup) bool { return s.fencing == noFencing && !s.quorumDevice }
+
+// selectFaults returns the faults of a set-up that are in a comma-separated list, or all if the list is empty.
+func selectFaults(s setup, list string) ([]fault, error) {
+	names := strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+	for _, name := range names {
+		if !slices.ContainsFunc(allFaults, func(f fault) bool { return f.name == name }) {
+			return nil, fmt.Errorf("unknown fault %q", name)
 		}
-		return list
 	}
+	var selected []fault
+	for _, f := range allFaults {
+		if (f.applies == nil || f.applies(s)) && (len(names) == 0 || slices.Contains(names, f.name)) {
+			selected = append(selected, f)
+		}
+	}
+	if len(selected) == 0 {
+		return nil, fmt.Errorf("this set-up has none of the faults %q", list)
+	}
+	return selected, nil
 }
 
-// half is the smaller half of the nodes.
-func half(dice *rand.Rand, nodes []string) []string { return some((len(nodes)-1)/2)(dice, nodes) }
+// reactionTime is how long a daemon that runs again may take to release a virtual IP.
+const reactionTime = 500 * time.Millisecond
 
-func all(_ *rand.Rand, nodes []string) []string { return nodes }
+// recordDaemonDown records that a node's daemon did not run from the given time until now.
+func (r *run) recordDaemonDown(n *node, since time.Duration) {
+	r.Add(history.Event{Kind: history.DaemonDown, Node: n.name, Begun: since, Ended: r.Now() + reactionTime})
+}
 
-// cut disables a node's port: it reaches nobody, the client neither.
-func cut(r *run, nodes []string) (func() error, error) {
-	if _, err := r.c.Cut(nodes[0]); err != nil {
+func cutPower(r *run, victims []*node) (healFunc, error) {
+	for _, n := range victims {
+		n.keepOff.Store(true)
+		if _, err := r.cluster.Kill(n.name); err != nil {
+			r.Note("power off %s: %v", n.name, err)
+		}
+	}
+	return func() error {
+		for _, n := range victims {
+			n.powerOn()
+			n.keepOff.Store(false)
+		}
+		return nil
+	}, nil
+}
+
+func cutQnetdPower(r *run, _ []*node) (healFunc, error) {
+	host := r.cluster.Arbiter
+	if _, err := r.cluster.Kill(host); err != nil {
 		return nil, err
 	}
 	return func() error {
-		err := r.c.Heal(nodes[0])
-		if errors.Is(err, sandbox.ErrNotRunning) {
-			err = nil // it gets a new cable
+		if err := r.cluster.Boot(host); err != nil {
+			return err
+		}
+		_, err := r.cluster.Sh(host, startQnetd)
+		return err
+	}, nil
+}
+
+// pauseNode stops all processes of a node. A watchdog goes on running, as a hardware watchdog does.
+func pauseNode(r *run, victims []*node) (healFunc, error) {
+	n := victims[0]
+	if _, err := n.state(); err != nil { // a node that is booting holds the sandbox's lock
+		return nil, err
+	}
+	r.spawning.Lock()
+	defer r.spawning.Unlock()
+	since := r.Now()
+	if err := r.cluster.Pause(n.name); err != nil {
+		return nil, err
+	}
+	if r.setup.hasWatchdog() {
+		// The node's init emulates the watchdog. If this fails, the node has been reset already.
+		_ = n.shell(commandTimeout, "kill -CONT 1")
+	}
+	return func() error {
+		err := r.cluster.Resume(n.name)
+		r.recordDaemonDown(n, since)
+		if errors.Is(err, sandbox.ErrNotRunning) || errors.Is(err, os.ErrNotExist) {
+			return nil // the node has been fenced
 		}
 		return err
 	}, nil
 }
 
-// partition parts some nodes from the others.
-func partition(r *run, nodes []string) (func() error, error) {
-	inside := map[string]bool{}
-	for _, n := range nodes {
-		inside[n] = true
+// stopDaemon stops gpcsd with SIGSTOP. Its resources go on running.
+func stopDaemon(r *run, victims []*node) (healFunc, error) {
+	n := victims[0]
+	if _, err := n.state(); err != nil {
+		return nil, err
 	}
-	var matches []string
-	for _, a := range r.c.Nodes() {
-		for _, b := range r.c.Nodes() {
-			if inside[a] != inside[b] {
-				matches = append(matches, between(a, b))
-			}
-		}
+	since := r.Now()
+	pid, err := n.signalDaemon(unix.SIGSTOP)
+	if err != nil {
+		return nil, err
 	}
-	return r.rules.add(matches...)
-}
-
-// oneWay drops what goes from one node to another, not what comes back.
-func oneWay(r *run, nodes []string) (func() error, error) {
-	return r.rules.add(between(nodes[0], nodes[1]))
-}
-
-// deaf drops all that goes to a node; the others hear it.
-func deaf(r *run, nodes []string) (func() error, error) {
-	return r.rules.add("oifname " + port(nodes[0]))
-}
-
-// pair breaks the way between two nodes, in both directions.
-func pair(r *run, nodes []string) (func() error, error) {
-	return r.rules.add(between(nodes[0], nodes[1]), between(nodes[1], nodes[0]))
-}
-
-// loss drops some of all packets from and to a node.
-func loss(r *run, nodes []string) (func() error, error) {
-	dice := fmt.Sprintf(" numgen random mod 100 < %d", 10+r.dice.IntN(60))
-	return r.rules.add("iifname "+port(nodes[0])+dice, "oifname "+port(nodes[0])+dice)
-}
-
-// slow makes packets to a node wait for up to 400 ms.
-func slow(r *run, nodes []string) (func() error, error) {
-	return shape(r.c, nodes[0], []string{"40kbit", "100kbit", "300kbit"}[r.dice.IntN(3)])
-}
-
-// obey is how long a node that stood still may take to do what it must.
-const obey = 500 * time.Millisecond
-
-// excuse notes that a node was not alive to obey from a time until now and a
-// little more.
-func (r *run) excuse(node string, begun time.Duration) {
-	r.Add(history.Event{Kind: history.Excuse, Node: node, Begun: begun, Ended: r.Now() + obey})
-}
-
-// pause stops everything that runs on a node.
-func pause(r *run, nodes []string) (func() error, error) {
-	begun := r.Now()
-	r.typing.Lock()
-	err := r.c.Pause(nodes[0])
-	r.typing.Unlock()
+	process, err := os.FindProcess(pid) // unlike the number, this cannot come to mean another process
 	if err != nil {
 		return nil, err
 	}
 	return func() error {
-		err := r.c.Resume(nodes[0])
-		r.excuse(nodes[0], begun)
-		if errors.Is(err, sandbox.ErrNotRunning) {
-			return nil
-		}
-		return err
+		_ = process.Signal(unix.SIGCONT) // it may have been killed meanwhile
+		r.recordDaemonDown(n, since)
+		return process.Release()
 	}, nil
 }
 
-// stopDaemon stops gpcsd alone; what it manages runs on.
-func stopDaemon(r *run, nodes []string) (func() error, error) {
-	begun := r.Now()
-	if err := r.signal(nodes[0], "-STOP"); err != nil {
-		return nil, err
-	}
-	return func() error {
-		_ = r.signal(nodes[0], "-CONT") // it may have been killed meanwhile
-		r.excuse(nodes[0], begun)
-		return nil
-	}, nil
-}
-
-func (r *run) signal(node, signal string) error {
-	_, err := r.c.Sh(node, "pkill "+signal+" -x gpcsd")
-	return err
-}
-
-// killDaemon kills gpcsd, at once on all the nodes; init starts it again.
-func killDaemon(r *run, nodes []string) (func() error, error) {
-	begun := r.Now()
-	for _, node := range nodes {
-		if err := r.signal(node, "-KILL"); err != nil {
-			return nil, err
+// restartDaemons returns a fault that sends a signal to the victims' daemons at once. Init starts them again.
+func restartDaemons(signal unix.Signal) func(*run, []*node) (healFunc, error) {
+	return func(r *run, victims []*node) (healFunc, error) {
+		results := make(chan error)
+		for _, n := range victims {
+			go func() { results <- r.restartDaemon(n, signal) }()
 		}
-	}
-	for _, node := range nodes {
-		if err := failover.Await(20*time.Second, 20*time.Millisecond, func() error { _, err := r.c.State(node); return err }); err != nil {
-			return nil, err
-		}
-		r.excuse(node, begun)
-	}
-	return func() error { return nil }, nil
-}
-
-func power(r *run, nodes []string) (func() error, error) {
-	var off []string
-	for _, node := range nodes {
-		begun := r.Now()
-		if _, err := r.c.Kill(node); err == nil {
-			r.holds.gone(node)
-			r.excuse(node, begun)
-			off = append(off, node)
-		}
-	}
-	if len(off) == 0 {
-		return nil, sandbox.ErrNotRunning
-	}
-	return func() error {
-		for _, node := range off {
-			if err := r.c.Boot(node); err != nil {
-				return err
-			}
-			if err := r.knock(node); err != nil {
-				return err
-			}
-		}
-		return nil
-	}, nil
-}
-
-func diskFull(r *run, nodes []string) (func() error, error) {
-	for _, node := range nodes {
-		if err := fill(filepath.Join(r.c.StatePath(node), "filler")); err != nil {
-			return nil, err
-		}
-	}
-	return func() error {
 		var errs []error
-		for _, node := range nodes {
-			err := os.Remove(filepath.Join(r.c.StatePath(node), "filler"))
-			if !errors.Is(err, os.ErrNotExist) { // else another one did it
+		for range victims {
+			if err := <-results; err != nil {
 				errs = append(errs, err)
 			}
 		}
-		return errors.Join(errs...)
-	}, nil
+		if len(errs) == len(victims) {
+			return nil, errors.Join(errs...)
+		}
+		return nothingToHeal, nil
+	}
 }
 
-// fill writes until nothing more fits.
+// restartDaemon sends a signal to a daemon and waits for its successor. It gives up waiting after commandTimeout,
+// since another fault may keep the successor from responding.
+func (r *run) restartDaemon(n *node, signal unix.Signal) error {
+	if _, err := n.state(); err != nil {
+		return err
+	}
+	since := r.Now()
+	old, err := n.signalDaemon(signal)
+	if err != nil {
+		return err
+	}
+	if err := failover.Await(commandTimeout, 20*time.Millisecond, func() error {
+		if pid, err := n.signalDaemon(0); err != nil || pid == old {
+			return errors.New("no new process")
+		}
+		_, err := n.state()
+		return err
+	}); err != nil {
+		r.Note("gpcsd on %s has not restarted: %v", n.name, err)
+	}
+	r.recordDaemonDown(n, since)
+	return nil
+}
+
+// crashLoop kills each new daemon of a node after a short time. A reboot ends the loop.
+func crashLoop(r *run, victims []*node) (healFunc, error) {
+	n, lifetime := victims[0], 100*time.Millisecond+r.randomDuration(3*time.Second)
+	boot := n.current.Load()
+	if boot == nil {
+		return nil, sandbox.ErrNotRunning
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for ctx.Err() == nil && boot.powered() {
+			_ = r.restartDaemon(n, unix.SIGKILL) // another fault may have stopped the daemon
+			select {
+			case <-ctx.Done():
+			case <-time.After(lifetime):
+			}
+		}
+	}()
+	return func() error { cancel(); <-done; return nil }, nil
+}
+
+// hangLog makes writes to the daemon's log block. A reboot ends the fault.
+func hangLog(_ *run, victims []*node) (healFunc, error) {
+	n := victims[0]
+	if _, err := n.state(); err != nil {
+		return nil, err
+	}
+	heal := func() error { n.log.setHung(false); return nil }
+	if err := n.log.hang(); err != nil {
+		return nil, errors.Join(err, heal())
+	}
+	return heal, nil
+}
+
+func fillDisks(r *run, victims []*node) (healFunc, error) {
+	filler := func(n *node) string { return filepath.Join(r.cluster.StatePath(n.name), "filler") }
+	heal := func() error {
+		var errs []error
+		for _, n := range victims {
+			errs = append(errs, os.RemoveAll(filler(n)))
+		}
+		return errors.Join(errs...)
+	}
+	for _, n := range victims {
+		if err := fill(filler(n)); err != nil {
+			return nil, errors.Join(err, heal())
+		}
+	}
+	return heal, nil
+}
+
+// fill appends to a file until its file system is full.
 func fill(name string) error {
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
@@ -239,63 +291,58 @@ func fill(name string) error {
 	return nil
 }
 
-// leave stops cluster services as an administrator does, and starts them.
-func leave(r *run, nodes []string) (func() error, error) {
-	if err := r.enter(nodes[0], "pcs cluster stop --force"); err != nil {
-		return nil, err
-	}
-	return func() error { return r.enter(nodes[0], "pcs cluster start") }, nil
+// commandTimeout limits an administrator's command. During a fault, a command may wait for a long time.
+const commandTimeout = 12 * time.Second
+
+// repair is a command that reverts an administrative action.
+type repair struct {
+	node *node
+	line string
 }
 
-func standby(r *run, nodes []string) (func() error, error) {
-	if err := r.enter(nodes[0], "pcs node standby "+nodes[0]); err != nil {
-		return nil, err
+// administer runs a command on a node and schedules the commands that revert it. They also run if the command
+// fails or times out, because it may have taken effect nevertheless.
+func (r *run) administer(n *node, line string, revert ...string) (healFunc, error) {
+	for _, line := range revert {
+		r.repairs = append(r.repairs, repair{n, line})
 	}
-	return func() error {
-		// Where the cluster cannot take it now it is done before it has to converge.
-		if err := r.enter(nodes[0], "pcs node unstandby "+nodes[0]); err != nil {
-			r.Note("%v", err)
-		}
-		return nil
-	}, nil
+	if err := n.shell(commandTimeout, line); err != nil {
+		r.Note("%v", err)
+	}
+	return nothingToHeal, nil
 }
 
-// token changes the time after which nodes are lost, while it is counted. It is
-// put right when all nodes can be reached again.
-func token(r *run, nodes []string) (func() error, error) {
+// leave stops the cluster services of a node. They are started before any other repair, which may need the node.
+func leave(r *run, victims []*node) (healFunc, error) {
+	r.repairs = slices.Insert(r.repairs, 0, repair{victims[0], "pcs cluster start"})
+	return r.administer(victims[0], "pcs cluster stop --force")
+}
+
+// standby puts a node in standby. The repair waits for the node to rejoin, so that it changes the CIB that prevails.
+func standby(r *run, victims []*node) (healFunc, error) {
+	n := victims[0]
+	return r.administer(n, "pcs node standby "+n.name, "pcs cluster start --all --wait=10 && pcs node unstandby "+n.name)
+}
+
+func changeToken(r *run, victims []*node) (healFunc, error) {
 	const update = "pcs cluster config update totem token="
-	r.later = append(r.later, "pcs cluster sync", update+"1000")
-	err := r.enter(nodes[0], update+[]string{"600", "1500", "3000"}[r.dice.IntN(3)])
-	return func() error { return nil }, err
+	token := []string{"600", "1500", "3000"}[r.random.IntN(3)]
+	return r.administer(victims[0], update+token, "pcs cluster sync", update+"1000")
 }
 
-// key gives the cluster another key; a node that did not take it gets one later.
-func key(r *run, nodes []string) (func() error, error) {
+// changeKey replaces the cluster key. A node that misses the new key gets another one in the repair.
+func changeKey(r *run, victims []*node) (healFunc, error) {
 	const renew = "pcs cluster authkey corosync"
-	r.later = append(r.later, renew)
-	return func() error { return nil }, r.enter(nodes[0], renew)
+	return r.administer(victims[0], renew, renew)
 }
 
-// administer does what has to wait until all nodes can be reached.
-func (r *run) administer() error {
-	for _, line := range r.later {
-		if err := failover.Await(healed, 200*time.Millisecond, func() error {
-			_, err := r.c.Sh(r.c.Nodes()[0], "timeout 12 "+line)
-			return err
-		}); err != nil {
-			return fmt.Errorf("not within %v after a heal: %w", healed, err)
+func (r *run) runRepairs() error {
+	for _, p := range r.repairs {
+		try := func() error { return p.node.shell(commandTimeout, p.line) }
+		if err := failover.Await(recoveryTimeout, time.Second, try); err != nil {
+			return fmt.Errorf("repair still fails %v after the faults were healed: %w", recoveryTimeout, err)
 		}
 	}
-	r.later = nil
+	r.repairs = nil
 	return nil
-}
-
-// enter runs a command on a node. What it does not do in its time is no fault
-// of it: the network may be broken, too few nodes may be left.
-func (r *run) enter(node, line string) error {
-	said, err := r.c.Do(node, "timeout", "12", "sh", "-c", line)
-	if err == nil && said.Code != 0 && said.Code != 124 {
-		err = fmt.Errorf("%s: %s: status %d: %s", node, line, said.Code, said.Stderr)
-	}
-	return err
 }

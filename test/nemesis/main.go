@@ -1,27 +1,38 @@
-// Command nemesis does harm to real nodes in a sandbox, again and again, while
-// clients change the configuration and ask a site at a virtual address, and
-// judges afterwards what was recorded: no acknowledged change is lost, reads
-// and writes are linearizable, no two living nodes hold the address at one
-// time, after each heal all nodes hold one document, and in the end all have recorded the
-// same, with a cause for each thing that was done. It needs root, nginx,
-// nft and tc. "nemesis -judge FILE" judges a recorded history again.
+// Command nemesis injects faults into real nodes in a sandbox and then checks the recorded history.
+//
+// Each cluster runs a virtual IP and a promotable resource that appends to a file shared by all nodes, while
+// clients change the CIB. A run passes if no resource was active twice where the guarantees exclude that, no
+// acknowledged change was lost, and the cluster recovered from every fault. docs/sandbox.md describes the set-ups.
+//
+// Nemesis needs root, bash, nft and tc. "nemesis -judge FILE" checks a recorded history again.
 package main
 
 import (
+	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"gpcs/test/nemesis/history"
 )
+
+// options are the command-line settings that all set-ups of one invocation share.
+type options struct {
+	duration time.Duration
+	pace     time.Duration // mean time between two operations of one client
+	seed     uint64
+	only     string // comma-separated fault names; empty selects all
+	binDir   string
+	outDir   string
+	keep     bool
+}
 
 func main() {
 	if err := start(); err != nil {
@@ -31,41 +42,39 @@ func main() {
 }
 
 func start() error {
-	minutes := flag.Float64("minutes", 1, "how long to do harm")
-	nodes := flag.Int("nodes", 5, "number of nodes, 3 or more")
-	seed := flag.Uint64("seed", uint64(time.Now().UnixNano())%1e6, "of the choice of faults")
-	only := flag.String("only", "", "names of the faults to do, with commas; all if empty")
-	bin := flag.String("bin", "bin", "directory of gpcs and gpcsd")
-	dir := flag.String("dir", os.TempDir(), "where the history is written; that of a good run is removed")
-	judge := flag.String("judge", "", "judge this history instead")
+	var o options
+	names := flag.String("setup", "unfenced", "comma-separated set-ups to run in parallel, or all: "+setupNames())
+	minutes := flag.Float64("minutes", 1, "how long to inject faults")
+	nodes := flag.Int("nodes", 3, "number of nodes in the set-ups unfenced and watchdog; an odd number, at least 3")
+	judge := flag.String("judge", "", "check this recorded history instead of running a cluster")
+	flag.DurationVar(&o.pace, "pace", 500*time.Millisecond, "mean time between two operations of one client")
+	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano())%1e6, "seed for the choice of faults")
+	flag.StringVar(&o.only, "only", "", "comma-separated faults to inject (default all)")
+	flag.StringVar(&o.binDir, "bin", "bin", "directory that contains gpcs and gpcsd")
+	flag.StringVar(&o.outDir, "dir", os.TempDir(), "directory for histories and logs")
+	flag.BoolVar(&o.keep, "keep", false, "keep the history and logs of a run that passes")
 	flag.Parse()
 	if *judge != "" {
 		return judgeFile(*judge)
 	}
-	name := fmt.Sprintf("nemesis-%d", os.Getpid())
-	path := filepath.Join(*dir, name+".jsonl")
-	file, err := os.Create(path)
+	o.duration = time.Duration(*minutes * float64(time.Minute))
+	selected, err := selectSetups(*names, *nodes)
 	if err != nil {
 		return err
 	}
-	defer file.Close()
-	r := &run{
-		Recorder: history.NewRecorder(file), dice: rand.New(rand.NewPCG(*seed, *seed)), stop: make(chan struct{}),
-		logs: filepath.Join(*dir, name+".logs"),
+	ctx, stop := signal.NotifyContext(context.Background(), unix.SIGINT, unix.SIGTERM)
+	defer stop()
+	errs := make([]error, len(selected))
+	var wg sync.WaitGroup
+	for i, s := range selected {
+		wg.Go(func() {
+			if err := runSetup(ctx, s, o); err != nil {
+				errs[i] = fmt.Errorf("%s: %w", s.name, err)
+			}
+		})
 	}
-	interrupt := make(chan os.Signal, 1)
-	signal.Notify(interrupt, unix.SIGINT, unix.SIGTERM)
-	fmt.Printf("nemesis: %d nodes, %.3g minutes, seed %d, history %s\n", *nodes, *minutes, *seed, path)
-	err = r.setUp(name, *bin, *nodes, *only)
-	if err == nil {
-		err = r.harm(time.Duration(*minutes*float64(time.Minute)), interrupt)
-	}
-	violations := r.verdict(err)
-	err = errors.Join(err, r.tearDown(err != nil || len(violations) > 0))
-	if err == nil && len(violations) == 0 {
-		return os.Remove(path)
-	}
-	return errors.Join(err, fmt.Errorf("%d violations; kept: %s and %s", len(violations), path, r.logs))
+	wg.Wait()
+	return errors.Join(errs...)
 }
 
 func judgeFile(path string) error {

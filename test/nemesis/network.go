@@ -17,7 +17,7 @@ type rules struct {
 }
 
 // add drops what the rules match and returns what undoes that.
-func (r *rules) add(matches ...string) (undo func() error, err error) {
+func (r *rules) add(matches ...string) (healFunc, error) {
 	r.list = append(r.list, matches...)
 	return func() error {
 		for _, m := range matches {
@@ -52,12 +52,63 @@ func between(from, to string) string {
 	return fmt.Sprintf("iifname %s oifname %s", port(from), port(to))
 }
 
-// shape gives a node's cable little room in the direction to it: what comes
-// together waits, and is lost where too much waits.
-func shape(c *failover.Cluster, node, rate string) (undo func() error, err error) {
-	_, err = c.Sh(sandbox.Client, "tc qdisc replace dev vb-"+node+" root tbf rate "+rate+" burst 3kb latency 400ms")
+// isolate drops all traffic from and to a node, except on the BMC network.
+func isolate(r *run, victims []*node) (healFunc, error) {
+	return r.rules.add("iifname "+port(victims[0].name), "oifname "+port(victims[0].name))
+}
+
+// partition separates the victims from the other members. All of them still reach the qnetd host.
+func partition(r *run, victims []*node) (healFunc, error) {
+	var matches []string
+	for _, inside := range victims {
+		for _, outside := range r.nodes {
+			if !slices.Contains(victims, outside) {
+				matches = append(matches, between(inside.name, outside.name), between(outside.name, inside.name))
+			}
+		}
+	}
+	return r.rules.add(matches...)
+}
+
+func dropOneWay(r *run, victims []*node) (healFunc, error) {
+	return r.rules.add(between(victims[0].name, victims[1].name))
+}
+
+func dropBothWays(r *run, victims []*node) (healFunc, error) {
+	return r.rules.add(between(victims[0].name, victims[1].name), between(victims[1].name, victims[0].name))
+}
+
+func dropInbound(r *run, victims []*node) (healFunc, error) {
+	return r.rules.add("oifname " + port(victims[0].name))
+}
+
+func dropQnetdLink(r *run, victims []*node) (healFunc, error) {
+	return r.rules.add(between(victims[0].name, r.cluster.Arbiter), between(r.cluster.Arbiter, victims[0].name))
+}
+
+// dropRandomly drops between 10 and 70 percent of the packets from and to a node.
+func dropRandomly(r *run, victims []*node) (healFunc, error) {
+	share := fmt.Sprintf(" numgen random mod 100 < %d", 10+r.random.IntN(60))
+	return r.rules.add("iifname "+port(victims[0].name)+share, "oifname "+port(victims[0].name)+share)
+}
+
+// blockPort drops TCP port 2224 from and to a node, including established connections. Heartbeats still pass.
+func blockPort(r *run, victims []*node) (healFunc, error) {
+	var matches []string
+	for _, direction := range []string{"iifname ", "oifname "} {
+		for _, end := range []string{" tcp sport 2224", " tcp dport 2224"} {
+			matches = append(matches, direction+port(victims[0].name)+end)
+		}
+	}
+	return r.rules.add(matches...)
+}
+
+// throttle limits the bandwidth towards a node. Packets wait for up to 400 ms and are dropped beyond that.
+func throttle(r *run, victims []*node) (healFunc, error) {
+	device, rate := "vb-"+victims[0].name, []string{"40kbit", "100kbit", "300kbit"}[r.random.IntN(3)]
+	_, err := r.cluster.Sh(sandbox.Client, "tc qdisc replace dev "+device+" root tbf rate "+rate+" burst 3kb latency 400ms")
 	return func() error {
-		_, _ = c.Sh(sandbox.Client, "tc qdisc del dev vb-"+node+" root") // it is gone where the node was powered off meanwhile
+		_, _ = r.cluster.Sh(sandbox.Client, "tc qdisc del dev "+device+" root") // a power-off has removed it
 		return nil
 	}, err
 }

@@ -17,8 +17,8 @@ func (r *run) pasts() (violations []string) {
 	known := map[string]event.History{}
 	var differ string
 	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(2 * time.Second) {
-		for _, node := range r.c.Nodes() {
-			result, err := r.c.Do(node, "pcs", "history", "--output-format=json", "--since", "12h")
+		for _, node := range r.cluster.Nodes() {
+			result, err := r.cluster.Do(node, "pcs", "history", "--output-format=json", "--since", "12h")
 			var h event.History
 			if err == nil {
 				err = json.Unmarshal([]byte(result.Stdout), &h)
@@ -35,15 +35,15 @@ func (r *run) pasts() (violations []string) {
 	if differ != "" {
 		violations = append(violations, differ)
 	}
-	h := known[r.c.Nodes()[0]]
+	h := known[r.cluster.Nodes()[0]]
 	orphans := 0
 	for _, s := range h.Stories() {
 		if s.Unexplained() {
 			orphans++
-			fmt.Println("  " + strings.Join(s.Full(time.Now()), "\n  "))
+			r.printf("  %s", strings.Join(s.Full(time.Now()), "\n  "))
 		}
 	}
-	fmt.Printf("the nodes recorded %d events, %d of them without a cause, %d gaps\n", len(h.Records), orphans, len(h.Gaps))
+	r.printf("the nodes recorded %d events, %d of them without a cause, %d gaps", len(h.Records), orphans, len(h.Gaps))
 	if orphans > 0 {
 		violations = append(violations, fmt.Sprintf("%d events hang on no cause", orphans))
 	}

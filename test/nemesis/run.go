@@ -1,201 +1,264 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"regexp"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"gpcs/internal/sandbox"
+	"golang.org/x/sys/unix"
+
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
 )
 
-// stateDisk is the size of the nodes' disks for state: small enough to fill
-// up in no time.
-const stateDisk = 24 << 20
-
-// run is one run of the nemesis. Its main goroutine does the harm.
+// run is the test of one set-up. One goroutine injects all faults.
 type run struct {
 	*history.Recorder
-	c      *failover.Cluster
-	dice   *rand.Rand
-	faults []fault
-	rules  rules
-	holds  *holds
-	doors  map[string]*door
-	later  []string // lines for an administrator to type when nothing is broken
-	logs   string   // directory for the daemons' logs of a failed run
+	options
+	setup   setup
+	dir     string // holds the history, the logs and the shared directory
+	cluster *failover.Cluster
+	nodes   []*node
+	random  *rand.Rand
+	faults  []fault
+	rules   rules
 
-	stop    chan struct{} // closed to end clients and watchers
-	wg      sync.WaitGroup
-	typing  sync.Mutex   // held while a command is started or a node is stopped: one that is stopped while it starts would stop us
-	clients sync.RWMutex // held for reading by each operation of a client; all pause while it is held for writing
+	writesFile *os.File
+	writes     *history.WriteLog
+
+	// repairs are the commands that an administrator runs once all faults of a round are healed.
+	repairs []repair
+
+	background     sync.WaitGroup // clients and node watchers
+	stopBackground context.CancelFunc
+	// spawning is held while a client runs a command or a node is being paused. If a child is stopped between
+	// vfork and exec, it blocks this process.
+	spawning sync.Mutex
+	// clients is held for reading during each client operation, and for writing while the nodes are compared.
+	clients sync.RWMutex
 }
 
-func (r *run) setUp(name, bin string, nodes int, only string) (err error) {
-	if nodes < 3 {
-		return errors.New("3 nodes are the least: without a majority there is nothing to judge")
-	}
-	for _, f := range allFaults {
-		if only == "" || slices.Contains(strings.Split(only, ","), f.name) {
-			r.faults = append(r.faults, f)
-		}
-	}
-	if len(r.faults) == 0 {
-		return fmt.Errorf("there are no faults called %s", only)
-	}
-	if r.c, err = failover.UpWith(bin, sandbox.Options{Name: name, Nodes: nodes, StateDisk: stateDisk, OwnClocks: true}); err != nil {
+// runSetup tests one set-up. It returns an error if the run could not be completed or found a violation.
+func runSetup(ctx context.Context, s setup, o options) error {
+	name := fmt.Sprintf("nem%d-%s", os.Getpid(), s.name)
+	dir := filepath.Join(o.outDir, name)
+	faults, err := selectFaults(s, o.only)
+	if err != nil {
 		return err
 	}
-	if err := r.c.Tutorial(); err != nil {
+	if err := os.Mkdir(dir, 0o755); err != nil {
 		return err
 	}
-	r.rules.hub = r.c
-	if err := r.rules.load(); err != nil {
+	file, err := os.Create(filepath.Join(dir, "history.jsonl"))
+	if err != nil {
 		return err
 	}
-	r.holds = r.watchHolds()
-	r.doors = map[string]*door{}
-	for _, node := range r.c.Nodes() {
-		r.doors[node] = &door{node: node}
-		if err := r.knock(node); err != nil {
+	defer file.Close()
+	r := &run{
+		Recorder: history.NewRecorder(file), options: o, setup: s, dir: dir, faults: faults,
+		random: rand.New(rand.NewPCG(o.seed, uint64(crc32.ChecksumIEEE([]byte(s.name))))), stopBackground: func() {},
+	}
+	r.Add(history.Event{
+		Kind: history.Setup, Name: s.name, Fencing: s.fencing != noFencing, Text: time.Now().Format(time.RFC3339Nano),
+	})
+	r.printf("%d nodes, %v, seed %d, files in %s", s.nodes, o.duration, o.seed, dir)
+	if err = r.createCluster(name); err == nil {
+		err = r.injectFaults(ctx)
+	}
+	violations, judgeErr := r.judge(err == nil)
+	if err = errors.Join(err, judgeErr, r.tearDown()); err != nil || violations > 0 {
+		return errors.Join(err, fmt.Errorf("%d violations; the history and the logs are in %s", violations, dir))
+	}
+	r.printf("verdict: no violation")
+	if o.keep {
+		return nil
+	}
+	return os.RemoveAll(dir)
+}
+
+// printf prints a message with the name of the set-up before each line.
+func (r *run) printf(format string, args ...any) {
+	prefix := r.setup.name + ": "
+	fmt.Println(prefix + strings.ReplaceAll(strings.TrimRight(fmt.Sprintf(format, args...), "\n"), "\n", "\n"+prefix))
+}
+
+func (r *run) sharedPath(name string) string { return filepath.Join(r.dir, "shared", name) }
+
+// createCluster boots the nodes, configures the cluster, waits for its resources and starts the clients.
+func (r *run) createCluster(name string) (err error) {
+	if err := createSharedDir(r.sharedPath(""), r.binDir); err != nil {
+		return err
+	}
+	if r.writesFile, err = os.Open(r.sharedPath(writesFile)); err != nil {
+		return err
+	}
+	r.writes = history.NewWriteLog(r.At)
+	if r.cluster, err = failover.UpWith(r.sharedPath(""), r.setup.sandboxOptions(name)); err != nil {
+		return err
+	}
+	r.rules.hub = r.cluster
+	if r.setup.quorumDevice {
+		r.cluster.Arbiter = r.cluster.Nodes()[r.setup.nodes]
+		if _, err := r.cluster.Sh(r.cluster.Arbiter, "pcs qdevice setup model net || exit; "+startQnetd); err != nil {
 			return err
 		}
 	}
-	r.wg.Go(r.watchSite)
-	r.startClients()
+	var ctx context.Context
+	ctx, r.stopBackground = context.WithCancel(context.Background())
+	for _, name := range r.cluster.Nodes() {
+		if err := r.addNode(ctx, name); err != nil {
+			return err
+		}
+	}
+	for _, line := range r.setup.commands(r.cluster.Nodes(), r.cluster.Arbiter) {
+		if err := r.nodes[0].shell(recoveryTimeout, line); err != nil {
+			return err
+		}
+	}
+	if err := r.converge(); err != nil {
+		return err
+	}
+	r.startClients(ctx)
 	return nil
 }
 
-// knock takes a node that was booted into use.
-func (r *run) knock(node string) error {
-	daemon, err := r.c.Daemon(node, patience)
-	if err == nil {
-		r.doors[node].moved(daemon)
-		err = r.holds.look(r.c, node)
+// addNode starts to watch a node, installs the agent on it, and restarts its daemon with a pipe as the log.
+func (r *run) addNode(ctx context.Context, name string) error {
+	log, err := openLogPipe(r.sharedPath(name+".pipe"), filepath.Join(r.dir, name+".log"))
+	if err != nil {
+		return err
 	}
-	return err
+	n := &node{name: name, cluster: r.cluster, recorder: r.Recorder, log: log}
+	r.nodes = append(r.nodes, n)
+	r.background.Go(func() { n.watch(ctx, r.setup.rebootDelay()) })
+	if _, err := r.cluster.Sh(name, fmt.Sprintf(
+		"install -D %s/%s /usr/lib/ocf/resource.d/nemesis/writer && ln -sf %[1]s/%[3]s.pipe /var/log/gpcsd.log",
+		sharedDir, agentFile, name)); err != nil {
+		return err
+	}
+	if err := failover.Await(recoveryTimeout, pollInterval, func() error { _, err := n.state(); return err }); err != nil {
+		return err
+	}
+	return r.restartDaemon(n, unix.SIGKILL)
 }
 
-// harm does faults until the time is over, and heals after each.
-func (r *run) harm(long time.Duration, interrupt <-chan os.Signal) error {
-	for end := time.Now().Add(long); time.Now().Before(end); {
-		if err := errors.Join(r.round(), r.administer()); err != nil {
+// injectFaults runs rounds of faults until the time is over or ctx is done. The cluster must recover after each round.
+func (r *run) injectFaults(ctx context.Context) error {
+	for end := time.Now().Add(r.duration); time.Now().Before(end) && ctx.Err() == nil; {
+		if err := errors.Join(r.runRound(), r.runRepairs()); err != nil {
 			return err
 		}
 		if err := r.converge(); err != nil {
 			return err
 		}
-		select {
-		case <-interrupt:
-			r.Note("interrupted")
-			return nil
-		case <-time.After(time.Duration(r.dice.IntN(1000)) * time.Millisecond):
-		}
+		time.Sleep(r.randomDuration(2 * time.Second))
 	}
 	return nil
 }
 
-// round does one fault, or several that overlap, and undoes them.
-func (r *run) round() error {
-	n := []int{1, 1, 1, 1, 1, 2, 2, 2, 3}[r.dice.IntN(9)]
-	var errs []error
-	var undo []func()
-	for range n {
-		f := r.faults[r.dice.IntN(len(r.faults))]
-		nodes := f.pick(r.dice, r.c.Nodes())
-		begun := r.Now()
-		heal, err := f.begin(r, nodes)
-		if err != nil {
-			r.Note("%s of %v: %v", f.name, nodes, err)
-			continue // its node is off by another one, or the like
+func (r *run) randomDuration(limit time.Duration) time.Duration {
+	return time.Duration(r.random.Int64N(int64(limit)))
+}
+
+// runRound injects one fault, or several that overlap, and heals them in random order.
+func (r *run) runRound() error {
+	count := []int{1, 1, 1, 1, 1, 2, 2, 2, 3}[r.random.IntN(9)]
+	// Half of the faults end around the time at which they are detected. The others can outlast a takeover.
+	duration := 200*time.Millisecond + r.randomDuration(4*time.Second)
+	long := r.random.IntN(2) == 0
+	if long {
+		duration += r.randomDuration(2 * r.setup.takeoverTime())
+	}
+	var active []injection
+	for range count {
+		if i, ok := r.inject(r.faults[r.random.IntN(len(r.faults))]); ok {
+			active = append(active, i)
 		}
-		fmt.Printf("%8.1f s %s %s\n", begun.Seconds(), f.name, strings.Join(nodes, " "))
-		undo = append(undo, func() {
-			if err := heal(); err != nil {
-				errs = append(errs, fmt.Errorf("%s of %v cannot be undone: %w", f.name, nodes, err))
-			}
-			r.Add(history.Event{Kind: history.Fault, Name: f.name, Nodes: nodes, Begun: begun, Ended: r.Now()})
-		})
-		time.Sleep(time.Duration(r.dice.IntN(700)) * time.Millisecond)
+		time.Sleep(r.randomDuration(700 * time.Millisecond))
 	}
-	// Mostly shorter or a little longer than what the token and the guard time are.
-	long := time.Duration(200+r.dice.IntN(3800)) * time.Millisecond
-	if r.dice.IntN(6) == 0 {
-		long += 6 * time.Second
+	if len(active) == 0 {
+		return nil
 	}
-	time.Sleep(long)
-	r.dice.Shuffle(len(undo), func(i, j int) { undo[i], undo[j] = undo[j], undo[i] })
-	for _, heal := range undo {
-		heal()
+	time.Sleep(duration)
+	if long && count == 1 && active[0].fault.survivable {
+		r.awaitService(active[0])
+	}
+	r.random.Shuffle(len(active), func(i, j int) { active[i], active[j] = active[j], active[i] })
+	var errs []error
+	for _, i := range active {
+		if err := i.heal(); err != nil {
+			errs = append(errs, fmt.Errorf("heal %s of %v: %w", i.event.Name, i.event.Nodes, err))
+		}
+		i.event.Ended = r.Now()
+		r.Add(i.event)
 	}
 	return errors.Join(errs...)
 }
 
-// verdict ends all that goes on, judges, and prints.
-func (r *run) verdict(err error) []string {
-	close(r.stop)
-	r.wg.Wait()
-	if r.holds != nil {
-		r.holds.end()
-	}
-	if r.c != nil {
-		r.excuseStalls()
-	}
-	violations := history.Check(r.Events())
-	if err == nil {
-		violations = append(violations, r.pasts()...)
-	}
-	fmt.Print(history.Summary(r.Events()))
-	for _, v := range violations {
-		fmt.Println("VIOLATION:", v)
-	}
-	if err == nil && len(violations) == 0 {
-		fmt.Println("verdict: no violation")
-	}
-	return violations
+// injection is a fault that is in effect.
+type injection struct {
+	fault fault
+	event history.Event
+	heal  healFunc
 }
 
-// stalled is how long before a node says that it stood still it may have done so.
-const stalled = 2 * time.Second
-
-var stallLine = regexp.MustCompile(`(?m)^time=(\S+) .*msg="this node stood still`)
-
-// excuseStalls notes when nodes stood still that nobody had stopped: this
-// machine was too busy to run them.
-func (r *run) excuseStalls() {
-	for _, node := range r.c.Nodes() {
-		text, err := os.ReadFile(r.c.DiskPath(node, "/var/log/gpcsd.log"))
-		if err != nil {
-			continue // it has logged nothing
-		}
-		for _, m := range stallLine.FindAllSubmatch(text, -1) {
-			if at, err := time.Parse(time.RFC3339Nano, string(m[1])); err == nil {
-				r.Add(history.Event{Kind: history.Excuse, Node: node, Name: history.Stall, Begun: r.At(at) - stalled, Ended: r.At(at) + obey})
-			}
-		}
+// inject starts a fault on random nodes. It reports false if the fault does not apply, for example to a node that is off.
+func (r *run) inject(f fault) (injection, bool) {
+	i := injection{fault: f, event: history.Event{Kind: history.Fault, Name: f.name, Begun: r.Now(), Orderly: f.orderly}}
+	var victims []*node
+	for _, index := range r.random.Perm(len(r.nodes))[:f.victims(len(r.nodes))] {
+		victims = append(victims, r.nodes[index])
+		i.event.Nodes = append(i.event.Nodes, r.nodes[index].name)
 	}
+	var err error
+	if i.heal, err = f.inject(r, victims); err != nil {
+		r.Note("skipped %s of %v: %v", f.name, i.event.Nodes, err)
+		return i, false
+	}
+	r.printf("%7.1f s %s %s", i.event.Begun.Seconds(), f.name, strings.Join(i.event.Nodes, " "))
+	return i, true
 }
 
-// tearDown removes the nodes; of a failed run it keeps what the daemons logged.
-func (r *run) tearDown(failed bool) error {
-	if r.c == nil {
-		return nil
+// judge stops the clients, prints the summary and the violations, and returns the number of violations.
+// The nodes' own histories are only compared if the cluster is healthy.
+func (r *run) judge(healthy bool) (violations int, err error) {
+	r.stopBackground()
+	r.background.Wait()
+	if r.writes != nil {
+		err = r.readWrites()
+		for _, tenure := range r.writes.Tenures() {
+			r.Add(tenure)
+		}
 	}
+	found := history.Check(r.Events())
+	if healthy {
+		found = append(found, r.pasts()...)
+	}
+	r.printf("%s", history.Summary(r.Events()))
+	for _, v := range found {
+		r.printf("VIOLATION: %s", v)
+	}
+	return len(found), err
+}
+
+// tearDown removes the sandbox and the copies of the programs.
+func (r *run) tearDown() error {
 	var errs []error
-	if failed {
-		errs = append(errs, os.MkdirAll(r.logs, 0o755))
-		for _, node := range r.c.Nodes() {
-			text, err := os.ReadFile(r.c.DiskPath(node, "/var/log/gpcsd.log"))
-			errs = append(errs, err, os.WriteFile(filepath.Join(r.logs, node+".log"), text, 0o644))
-		}
+	if r.cluster != nil {
+		errs = append(errs, r.cluster.Down())
 	}
-	return errors.Join(append(errs, r.c.Down())...)
+	for _, n := range r.nodes {
+		errs = append(errs, n.log.close())
+	}
+	if r.writesFile != nil {
+		errs = append(errs, r.writesFile.Close())
+	}
+	return errors.Join(append(errs, os.RemoveAll(r.sharedPath("gpcs")), os.RemoveAll(r.sharedPath("gpcsd")))...)
 }

@@ -14,69 +14,49 @@ import (
 
 // Check returns every violation in a history, each as a sentence.
 func Check(events []Event) []string {
-	events = slices.Clone(events)
-	slices.SortStableFunc(events, func(a, b Event) int { return cmp.Compare(a.Begun, b.Begun) })
-	var found []string
-	found = append(found, checkHolds(events)...)
-	found = append(found, checkConverged(events)...)
-	found = append(found, checkSet(events)...)
-	found = append(found, checkVersions(events)...)
-	return append(found, checkRegisters(events)...)
+	events = markSurvivors(sortedByBegin(events))
+	lost, _ := checkSet(events)
+	return slices.Concat(checkOverlaps(events), checkService(events), checkConverged(events), lost,
+		checkVersions(events), checkRegisters(events))
+}
+
+func sortedByBegin(events []Event) []Event {
+	return slices.SortedStableFunc(slices.Values(events), func(a, b Event) int { return cmp.Compare(a.Begun, b.Begun) })
+}
+
+// markSurvivors relabels the operations of a lone node as Quorate if its peer has been powered off since the two
+// were last together. Such a node is the survivor, and nothing that it acknowledges may be discarded. Before
+// that, both nodes accept changes, and those of one node end up in lost-changes.
+//
+// The events must be sorted by Begun. They are modified in place.
+func markSurvivors(events []Event) []Event {
+	poweredOff := "" // the node that went off last, until the nodes are together again
+	for i, e := range events {
+		switch {
+		case e.Kind == PowerOff:
+			poweredOff = e.Node
+		case e.Kind == Converge, e.Outcome == Acked && e.Quorate == Quorate:
+			poweredOff = ""
+		case e.Quorate == Alone && poweredOff != "" && poweredOff != e.Node:
+			events[i].Quorate = Quorate
+		}
+	}
+	return events
 }
 
 func span(begun, ended time.Duration) string {
 	return fmt.Sprintf("%.3f s to %.3f s", begun.Seconds(), ended.Seconds())
 }
 
-// checkHolds looks for two nodes that have the address at one time. A node
-// that is not alive to obey is left out for that while.
-func checkHolds(events []Event) []string {
-	var holds []Event
-	excused := map[string][]Event{}
-	for _, e := range events {
-		switch e.Kind {
-		case Hold:
-			holds = append(holds, e)
-		case Excuse:
-			excused[e.Node] = append(excused[e.Node], e)
-		}
-	}
+// checkService requires that the cluster provided its resources during each fault that it must survive.
+func checkService(events []Event) []string {
 	var found []string
-	for i, a := range holds {
-		for _, b := range holds[i+1:] {
-			if b.Begun >= a.Ended {
-				break
-			}
-			if a.Node == b.Node {
-				continue
-			}
-			rest := []stretch{{b.Begun, min(a.Ended, b.Ended)}}
-			rest = without(without(rest, excused[a.Node]), excused[b.Node])
-			for _, s := range rest {
-				found = append(found, fmt.Sprintf("%s and %s both had the address, %s", a.Node, b.Node, span(s.from, s.to)))
-			}
+	for _, e := range events {
+		if e.Kind == Service && e.Outcome != Acked {
+			found = append(found, fmt.Sprintf("no service during %s of %v, %s: %s", e.Name, e.Nodes, span(e.Begun, e.Ended), e.Text))
 		}
 	}
 	return found
-}
-
-type stretch struct{ from, to time.Duration }
-
-// without takes the times of events out of stretches.
-func without(list []stretch, events []Event) []stretch {
-	for _, e := range events {
-		var left []stretch
-		for _, s := range list {
-			if before := (stretch{s.from, min(s.to, e.Begun)}); before.from < before.to {
-				left = append(left, before)
-			}
-			if after := (stretch{max(s.from, e.Ended), s.to}); after.from < after.to {
-				left = append(left, after)
-			}
-		}
-		list = left
-	}
-	return list
 }
 
 // checkConverged demands one document on all nodes after each heal.
@@ -103,9 +83,9 @@ func checkConverged(events []Event) []string {
 
 // checkSet demands that each acknowledged addition is in what the nodes hold
 // after each heal, until it was removed, and no refused one. One that was
-// acknowledged without a quorum may have been kept beside the document instead.
-func checkSet(events []Event) []string {
-	var found []string
+// acknowledged without a quorum may have been kept beside the document instead;
+// discarded is the number of those.
+func checkSet(events []Event) (found []string, discarded int) {
 	reported, saved := map[string]bool{}, map[string]bool{}
 	for _, c := range events {
 		if c.Kind != Converge || c.Outcome != Acked {
@@ -134,6 +114,8 @@ func checkSet(events []Event) []string {
 			case e.Outcome == Acked && !has[e.Value] && (e.Quorate == Quorate || !saved[e.Value]):
 				found = append(found, fmt.Sprintf("LOST: %s was acknowledged by %s (quorate: %s) as version %s at %.3f s and is in no document at %.3f s, "+
 					"kept among lost changes: %v", e.Value, e.Node, e.Quorate, e.Version, e.Ended.Seconds(), c.Ended.Seconds(), saved[e.Value]))
+			case e.Outcome == Acked && !has[e.Value]:
+				discarded++
 			case e.Outcome == Refused && has[e.Value]:
 				found = append(found, fmt.Sprintf("%s was refused by %s at %.3f s but was done", e.Value, e.Node, e.Ended.Seconds()))
 			default:
@@ -142,7 +124,7 @@ func checkSet(events []Event) []string {
 			reported[e.Value] = true
 		}
 	}
-	return found
+	return found, discarded
 }
 
 // checkVersions demands that acknowledged changes have versions of their own,

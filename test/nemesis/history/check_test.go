@@ -53,10 +53,10 @@ func TestViolationsAreFound(t *testing.T) {
 		name, want string
 		harm       func(h []Event) []Event
 	}{
-		{"address held twice", "node1 and node2 both had the address, 4.999", func(h []Event) []Event {
+		{"address held twice", "node1 and node2 both had the virtual IP, 4.999", func(h []Event) []Event {
 			at(h, Hold, 1).Begun = 3*s + 999*time.Millisecond
 			at(h, Hold, 0).Ended = 5 * s
-			return append(h, Event{Kind: Excuse, Node: "node1", Begun: 3 * s, Ended: 4*s + 999*time.Millisecond})
+			return append(h, Event{Kind: DaemonDown, Node: "node1", Begun: 3 * s, Ended: 4*s + 999*time.Millisecond})
 		}},
 		{"acknowledged addition lost", "LOST: x was acknowledged", func(h []Event) []Event {
 			at(h, Converge, 0).Set = nil
@@ -132,7 +132,7 @@ func TestExcuses(t *testing.T) {
 		{Kind: Hold, Node: "node2", Begun: 4 * s, Ended: 12 * s},
 	}
 	excuse := func(node string, begun, ended time.Duration) Event {
-		return Event{Kind: Excuse, Node: node, Begun: begun, Ended: ended}
+		return Event{Kind: DaemonDown, Node: node, Begun: begun, Ended: ended}
 	}
 	for _, c := range []struct {
 		name    string

@@ -19,20 +19,20 @@ import (
 
 // The kinds of events.
 const (
-	Fault    = "fault"    // Name was done to Nodes between Begun and Ended
-	Write    = "write"    // a client set Key to Value
-	Add      = "add"      // a client added Value to the set
-	Remove   = "remove"   // all of Set was taken out of the set
-	Read     = "read"     // a client read all keys
-	Hold     = "hold"     // a node's kernel had the address, surely from Begun to Ended
-	Excuse   = "excuse"   // a node was not alive to obey
-	Gap      = "gap"      // the site at the address did not answer
-	Converge = "converge" // after a heal: what the nodes hold
-	Note     = "note"     // for people
+	Setup      = "setup"    // the run tests the set-up Name; Text is the time at which it started
+	Fault      = "fault"    // the fault Name affected Nodes from Begun to Ended
+	Write      = "write"    // a client set Key to Value
+	Add        = "add"      // a client added Value to the set
+	Remove     = "remove"   // all of Set was removed from the set
+	Read       = "read"     // a client read all keys
+	Hold       = "hold"     // Node held the virtual IP at least from Begun to Ended
+	Tenure     = "tenure"   // one promoted instance on Node wrote first at Begun and last at Ended
+	DaemonDown = "down"     // the daemon on Node was paused or dead
+	PowerOff   = "off"      // Node lost power, was fenced or reset itself
+	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect
+	Converge   = "converge" // the state of the nodes after the faults of a round were healed
+	Note       = "note"     // a remark for the reader
 )
-
-// Stall is the Name of an Excuse where a node said itself that it stood still.
-const Stall = "stall"
 
 // How an operation of a client ended.
 const (
@@ -47,6 +47,7 @@ const (
 const (
 	Quorate = "yes"
 	Apart   = "no"
+	Alone   = "alone" // one node of a two_node cluster, which is quorate although its peer may be too
 	Between = "maybe" // the view changed meanwhile
 )
 
@@ -72,6 +73,10 @@ type Event struct {
 	// Holds says which document each node has, of a converge.
 	Holds map[string]string `json:"holds,omitempty"`
 	Text  string            `json:"text,omitempty"`
+	// Fencing is set in a Setup event if the cluster has fencing.
+	Fencing bool `json:"fencing,omitempty"`
+	// Orderly is set in a Fault event if it is an administrative action rather than a failure.
+	Orderly bool `json:"orderly,omitempty"`
 }
 
 // Recorder collects events of several goroutines and writes each to a file at once.
@@ -129,47 +134,40 @@ func Load(r io.Reader) ([]Event, error) {
 	return events, lines.Err()
 }
 
-// Summary counts what happened, in a few lines.
+// Summary returns the statistics of a history in a few lines.
 func Summary(events []Event) string {
-	faults, outcomes, outages := map[string]int{}, map[string]int{}, 0
-	var done, held, gap, heal, end time.Duration
-	converged, stalls := 0, 0
+	faults, kinds, changes := map[string]int{}, map[string]int{}, map[string]int{}
+	var end, slowestRecovery time.Duration
 	for _, e := range events {
 		end = max(end, e.Ended)
+		kinds[e.Kind]++
 		switch e.Kind {
 		case Fault:
 			faults[e.Name]++
-			done++
 		case Write, Add:
-			outcomes[e.Outcome]++
+			changes[e.Outcome]++
 			if e.Outcome == Acked && e.Quorate != Quorate {
-				outcomes["apart"]++
+				changes[Apart]++
 			}
-		case Read:
-			outcomes[e.Outcome+" reads"]++
-		case Gap:
-			outages++
-			gap = max(gap, e.Ended-e.Begun)
-		case Excuse:
-			if e.Name == Stall {
-				stalls++
-			}
-		case Hold:
-			held += e.Ended - e.Begun
 		case Converge:
-			converged++
-			heal = max(heal, e.Ended-e.Begun)
+			slowestRecovery = max(slowestRecovery, e.Ended-e.Begun)
 		}
 	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%d faults in %v:", done, end.Round(time.Second))
+	var counts []string
 	for _, name := range slices.Sorted(maps.Keys(faults)) {
-		fmt.Fprintf(&b, " %s %d,", name, faults[name])
+		counts = append(counts, fmt.Sprintf("%s %d", name, faults[name]))
 	}
-	fmt.Fprintf(&b, " %d heals, the longest took %.1f s to converge\n", converged, heal.Seconds())
-	fmt.Fprintf(&b, "changes: %d acknowledged (%d of them without a quorum or while the view changed), %d refused, %d unknown; reads: %d acknowledged, %d not\n",
-		outcomes[Acked], outcomes["apart"], outcomes[Refused], outcomes[Unknown], outcomes[Acked+" reads"], outcomes[Refused+" reads"]+outcomes[Unknown+" reads"])
-	fmt.Fprintf(&b, "site: %d outages, the longest %.1f s; the address was held for %.0f s in all; nodes said %d times that they had stood still\n",
-		outages, gap.Seconds(), held.Seconds(), stalls)
+	_, discarded := checkSet(markSurvivors(sortedByBegin(events)))
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d faults in %v: %s\n", kinds[Fault], end.Round(time.Second), strings.Join(counts, ", "))
+	fmt.Fprintf(&b, "recovery: %d checks during a fault, %d after one (slowest %.1f s); %d power-offs and resets\n",
+		kinds[Service], kinds[Converge], slowestRecovery.Seconds(), kinds[PowerOff])
+	fmt.Fprintf(&b, "changes: %d acknowledged (%d without a known majority, of which %d additions were moved to "+
+		"lost-changes), %d refused, %d unknown; %d reads\n",
+		changes[Acked], changes[Apart], discarded, changes[Refused], changes[Unknown], kinds[Read])
+	for _, kind := range []string{Hold, Tenure} {
+		fmt.Fprintf(&b, "%s: %d activations, %d overlaps, longest outage %.1f s\n",
+			resourceNames[kind], kinds[kind], len(findOverlaps(events, kind)), longestOutage(events, kind).Seconds())
+	}
 	return b.String()
 }

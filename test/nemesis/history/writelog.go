@@ -1,0 +1,68 @@
+package history
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// WriteLog turns the lines of the shared file into Tenure events. A line is "NODE TENURE SECONDS.MICROSECONDS".
+//
+// The order of the lines decides whether two writers overlap. A writer that is paused after it has read the clock
+// appends a line with an old time, so each line counts as later than the one before it.
+type WriteLog struct {
+	at      func(time.Time) time.Duration
+	partial []byte // the start of a line whose end has not been written yet
+	latest  time.Duration
+	tenures []Event
+}
+
+// NewWriteLog returns an empty WriteLog. The function at converts a wall-clock time to the time of the history.
+func NewWriteLog(at func(time.Time) time.Duration) *WriteLog { return &WriteLog{at: at} }
+
+// Write parses the next part of the shared file.
+func (l *WriteLog) Write(data []byte) (int, error) {
+	l.partial = append(l.partial, data...)
+	for {
+		line, rest, complete := bytes.Cut(l.partial, []byte("\n"))
+		if !complete {
+			return len(data), nil
+		}
+		if err := l.addLine(string(line)); err != nil {
+			return 0, err
+		}
+		l.partial = rest
+	}
+}
+
+func (l *WriteLog) addLine(line string) error {
+	var node, tenure string
+	var seconds, micros int64
+	if _, err := fmt.Sscanf(line, "%s %s %d.%d", &node, &tenure, &seconds, &micros); err != nil {
+		return fmt.Errorf("parse line %q of the shared file: %w", line, err)
+	}
+	l.latest = max(l.latest+1, l.at(time.Unix(seconds, micros*1000)))
+	for i, e := range slices.Backward(l.tenures) {
+		if e.Node == node && e.Value == tenure {
+			l.tenures[i].Ended = l.latest
+			return nil
+		}
+	}
+	l.tenures = append(l.tenures, Event{Kind: Tenure, Node: node, Value: tenure, Begun: l.latest, Ended: l.latest})
+	return nil
+}
+
+// Tenures returns one event for each promotion that has written so far.
+func (l *WriteLog) Tenures() []Event { return slices.Clone(l.tenures) }
+
+// WritersSince returns the nodes that have written at or after the given time.
+func (l *WriteLog) WritersSince(since time.Duration) []string {
+	var nodes []string
+	for _, e := range l.tenures {
+		if e.Ended >= since && !slices.Contains(nodes, e.Node) {
+			nodes = append(nodes, e.Node)
+		}
+	}
+	return nodes
+}

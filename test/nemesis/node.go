@@ -1,0 +1,172 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"gpcs/internal/client"
+	"gpcs/internal/paths"
+	"gpcs/internal/sandbox"
+	"gpcs/test/failover"
+	"gpcs/test/nemesis/history"
+)
+
+const (
+	// sampleInterval is the time between two queries of a node's addresses. A shorter overlap can go unnoticed.
+	sampleInterval = 5 * time.Millisecond
+	// bootPollInterval is the time between two checks whether a node that is off has been booted.
+	bootPollInterval = 100 * time.Millisecond
+)
+
+// node follows one cluster member through its boots. Nemesis, a BMC or the node itself can cut the power.
+type node struct {
+	name     string
+	cluster  *failover.Cluster
+	recorder *history.Recorder
+	log      *logPipe
+
+	current atomic.Pointer[boot] // nil while the node is off
+	holdsIP atomic.Bool
+	keepOff atomic.Bool // set during a power fault, so that watch does not boot the node
+}
+
+// boot is the access to a node from one power-on to the next power-off.
+type boot struct {
+	root      paths.Root // the node's root directory as this machine sees it; it vanishes with the node
+	daemon    *client.Client
+	network   *sandbox.Network
+	addresses *sandbox.Watch
+}
+
+// powered reports whether this boot is still running.
+func (b *boot) powered() bool {
+	_, err := os.Stat(b.root.Join("/run"))
+	return err == nil
+}
+
+// attach returns the access to the node's current boot. It fails until the node has switched to its own file system.
+func (n *node) attach() (*boot, error) {
+	root, err := n.cluster.Path(n.name, "")
+	if err != nil {
+		return nil, err
+	}
+	nodeRoot, nodeErr := os.Stat(root)
+	hostRoot, hostErr := os.Stat("/")
+	if nodeErr != nil || hostErr != nil || os.SameFile(nodeRoot, hostRoot) {
+		return nil, errors.Join(sandbox.ErrNotRunning, nodeErr, hostErr)
+	}
+	b := &boot{root: paths.Root(root)}
+	if b.network, err = n.cluster.Network(n.name); err != nil {
+		return nil, err
+	}
+	if b.addresses, err = b.network.Watch(); err != nil {
+		return nil, errors.Join(err, b.network.Close())
+	}
+	b.daemon = client.New(client.Options{Root: b.root, Timeout: requestTimeout})
+	return b, nil
+}
+
+// watch records the node's power-offs and the times at which it holds the virtual IP, until ctx is done.
+// It boots the node when it has been off for rebootDelay.
+func (n *node) watch(ctx context.Context, rebootDelay time.Duration) {
+	var booting sync.WaitGroup
+	defer booting.Wait()
+	for offSince := time.Now(); ctx.Err() == nil; time.Sleep(bootPollInterval) {
+		if b, err := n.attach(); err == nil {
+			n.follow(ctx, b)
+			offSince = time.Now()
+		} else if time.Since(offSince) > rebootDelay && !n.keepOff.Load() {
+			booting.Go(n.powerOn)
+			offSince = time.Now()
+		}
+	}
+}
+
+// powerOn boots the node if it is off. If that fails, watch tries again.
+func (n *node) powerOn() {
+	if state, err := n.cluster.Sandbox.State(n.name); err != nil || state != sandbox.Off {
+		return
+	}
+	if err := n.cluster.Boot(n.name); err != nil {
+		n.recorder.Note("boot %s: %v", n.name, err)
+	}
+}
+
+// follow samples the addresses of one boot until the boot ends or ctx is done. A recorded hold is certain: it lasts
+// from the end of the first sample that found the address to the start of the last one.
+func (n *node) follow(ctx context.Context, b *boot) {
+	n.current.Store(b)
+	hold := history.Event{Kind: history.Hold, Node: n.name}
+	endHold := func() {
+		if n.holdsIP.Swap(false) {
+			n.recorder.Add(hold)
+		}
+	}
+	for ip := net.ParseIP(failover.VIP); ctx.Err() == nil; time.Sleep(sampleInterval) {
+		before := n.recorder.Now()
+		has, err := b.addresses.Has(ip)
+		if !b.powered() { // the network namespace, with its addresses, outlives the node
+			n.recorder.Add(history.Event{Kind: history.PowerOff, Node: n.name, Begun: n.recorder.Now()})
+			n.log.setHung(false)
+			break
+		}
+		switch {
+		case err != nil:
+			n.recorder.Note("list the addresses of %s: %v", n.name, err)
+		case !has:
+			endHold()
+		case n.holdsIP.Swap(true):
+			hold.Ended = before
+		default:
+			hold.Begun = n.recorder.Now()
+			hold.Ended = hold.Begun
+		}
+	}
+	endHold()
+	n.current.Store(nil)
+	b.daemon.Close()
+	b.addresses.Close()
+	_ = b.network.Close() // nothing was written to it
+}
+
+// signalDaemon sends a signal to the process that listens on the node's local socket, and returns its process ID.
+// Other processes that run the same program, such as the self-fencing process, are not affected.
+func (n *node) signalDaemon(signal unix.Signal) (int, error) {
+	b := n.current.Load()
+	if b == nil {
+		return 0, sandbox.ErrNotRunning
+	}
+	fd, err := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer unix.Close(fd)
+	if err := unix.Connect(fd, &unix.SockaddrUnix{Name: b.root.Socket()}); err != nil {
+		return 0, fmt.Errorf("connect to gpcsd on %s: %w", n.name, err)
+	}
+	peer, err := unix.GetsockoptUcred(fd, unix.SOL_SOCKET, unix.SO_PEERCRED)
+	if err != nil || peer.Pid <= 0 {
+		return 0, errors.Join(fmt.Errorf("cannot identify gpcsd on %s", n.name), err)
+	}
+	return int(peer.Pid), unix.Kill(int(peer.Pid), signal)
+}
+
+// shell runs a command line on the node with a timeout.
+func (n *node) shell(timeout time.Duration, line string) error {
+	if n.current.Load() == nil {
+		return fmt.Errorf("%s: %s: %w", n.name, line, sandbox.ErrNotRunning)
+	}
+	result, err := n.cluster.Do(n.name, "timeout", fmt.Sprint(timeout.Seconds()), "sh", "-c", line)
+	if err == nil && result.Code != 0 {
+		err = fmt.Errorf("%s: %s: status %d: %s", n.name, line, result.Code, result.Stderr)
+	}
+	return err
+}
