@@ -37,14 +37,20 @@ func (r *run) activeNodes() (holders, writers []string, err error) {
 	return holders, r.writes.WritersSince(since), err
 }
 
+// isPaused reports whether a node is paused. A reboot ends a pause.
+func (r *run) isPaused(name string) bool {
+	return slices.ContainsFunc(r.nodes, func(n *node) bool {
+		b := n.current.Load()
+		return n.name == name && b != nil && b.paused
+	})
+}
+
 // awaitService records whether the cluster provides both resources while a fault is still in effect.
 func (r *run) awaitService(i injection) {
 	e := history.Event{Kind: history.Service, Name: i.event.Name, Nodes: i.event.Nodes, Begun: i.event.Begun, Outcome: history.Acked}
 	if err := failover.Await(recoveryTimeout, pollInterval, func() error {
 		holders, writers, err := r.activeNodes()
-		if i.event.Name == "pause" { // the address of a paused node is of no use
-			holders = slices.DeleteFunc(holders, func(name string) bool { return slices.Contains(i.event.Nodes, name) })
-		}
+		holders = slices.DeleteFunc(holders, r.isPaused)
 		if err == nil && (len(holders) == 0 || len(writers) == 0) {
 			err = fmt.Errorf("the virtual IP is on %v, the writer on %v", holders, writers)
 		}

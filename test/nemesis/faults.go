@@ -133,8 +133,9 @@ func cutQnetdPower(r *run, _ []*node) (healFunc, error) {
 // pauseNode stops all processes of a node. A watchdog goes on running, as a hardware watchdog does.
 func pauseNode(r *run, victims []*node) (healFunc, error) {
 	n := victims[0]
-	if _, err := n.state(); err != nil { // a node that is booting holds the sandbox's lock
-		return nil, err
+	boot := n.current.Load()
+	if _, err := n.state(); err != nil || boot == nil { // a node that is booting holds the sandbox's lock
+		return nil, errors.Join(errors.New("the daemon does not respond"), err)
 	}
 	r.spawning.Lock()
 	defer r.spawning.Unlock()
@@ -142,11 +143,13 @@ func pauseNode(r *run, victims []*node) (healFunc, error) {
 	if err := r.cluster.Pause(n.name); err != nil {
 		return nil, err
 	}
+	boot.paused = true
 	if r.setup.hasWatchdog() {
 		// The node's init emulates the watchdog. If this fails, the node has been reset already.
 		_ = n.shell(commandTimeout, "kill -CONT 1")
 	}
 	return func() error {
+		boot.paused = false
 		err := r.cluster.Resume(n.name)
 		r.recordDaemonDown(n, since)
 		if errors.Is(err, sandbox.ErrNotRunning) || errors.Is(err, os.ErrNotExist) {

@@ -44,6 +44,7 @@ type boot struct {
 	daemon    *client.Client
 	network   *sandbox.Network
 	addresses *sandbox.Watch
+	paused    bool // only the goroutine that injects faults uses this
 }
 
 // powered reports whether this boot is still running.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -176,9 +177,21 @@ func (r *run) runRound() error {
 	if long {
 		duration += r.randomDuration(2 * r.setup.takeoverTime())
 	}
-	var active []injection
+	var faults []fault
 	for range count {
-		if i, ok := r.inject(r.faults[r.random.IntN(len(r.faults))]); ok {
+		faults = append(faults, r.faults[r.random.IntN(len(r.faults))])
+	}
+	// A writer that stops promptly when its node loses quorum would hide a fencing that has no effect.
+	orderly := slices.ContainsFunc(faults, func(f fault) bool { return f.orderly })
+	if r.random.IntN(3) > 0 && r.setup.fencing != noFencing && !orderly {
+		if err := os.WriteFile(r.sharedPath(slowStopFile), nil, 0o644); err != nil {
+			return err
+		}
+		defer os.Remove(r.sharedPath(slowStopFile))
+	}
+	var active []injection
+	for _, f := range faults {
+		if i, ok := r.inject(f); ok {
 			active = append(active, i)
 		}
 		time.Sleep(r.randomDuration(700 * time.Millisecond))
@@ -190,6 +203,10 @@ func (r *run) runRound() error {
 	if long && count == 1 && active[0].fault.survivable {
 		r.awaitService(active[0])
 	}
+	return r.healAll(active)
+}
+
+func (r *run) healAll(active []injection) error {
 	r.random.Shuffle(len(active), func(i, j int) { active[i], active[j] = active[j], active[i] })
 	var errs []error
 	for _, i := range active {

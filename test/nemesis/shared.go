@@ -18,10 +18,11 @@ import (
 // The sandbox mounts the directory of the programs on every node. Nemesis gives each run a directory of its own
 // with copies of the programs, and uses it as shared storage.
 const (
-	sharedDir   = "/usr/lib/gpcs" // the directory as the nodes see it
-	writesFile  = "writes"
-	sbdDiskFile = "sbd-disk"
-	agentFile   = "writer"
+	sharedDir    = "/usr/lib/gpcs" // the directory as the nodes see it
+	writesFile   = "writes"
+	slowStopFile = writesFile + ".slow-stop" // while this file exists, a demote does not complete
+	sbdDiskFile  = "sbd-disk"
+	agentFile    = "writer"
 )
 
 //go:embed writer.sh

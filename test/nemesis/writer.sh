@@ -42,10 +42,11 @@ write() {
     done >>"$OCF_RESKEY_file"
 }
 
-# Like a database, the writer goes on for a moment after it is told to stop.
+# Like a database, the writer goes on for a moment after it is told to stop. Nemesis can prolong that.
 demote() {
     [ -e $promoted ] || return 0
     sleep "0.$((RANDOM % 10))"
+    while [ -e "$OCF_RESKEY_file.slow-stop" ]; do sleep 0.5; done
     rm -f $promoted
     flock $lock true
 }
