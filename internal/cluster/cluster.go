@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -44,7 +45,7 @@ type Cluster struct {
 	state *watched[State]
 	doc   *watched[*cib.Document]
 
-	lifeline  lifeline
+	left      atomic.Bool // this node has announced its departure
 	leaseFile *leasefile.File
 
 	mu      sync.Mutex
@@ -56,8 +57,8 @@ type Cluster struct {
 	config   Config // as it is now
 	core     *member.Core
 	up       map[uint32]view.Peer // peers that the core was told of
-	lost     map[uint32]Lost
-	previous *view.View // installed before the present one
+	previous *view.View           // installed before the present one
+	leased   bool                 // the last link.Lease event reported a valid lease
 	troubles map[string]string
 	encoder  encoder
 	decoder  decoder
@@ -85,11 +86,9 @@ func New(opt Options) (*Cluster, error) {
 		clients:  map[string][]chan replica.Reply{},
 		done:     make(chan struct{}),
 		up:       map[uint32]view.Peer{},
-		lost:     map[uint32]Lost{},
 		troubles: map[string]string{},
 		decoder:  decoder{},
 	}
-	c.lifeline = lifeline{letGo: opt.LetGo, late: func(d time.Duration) { c.mesh.Late(d) }, reached: map[uint32]uint64{}}
 	mem, floor, err := remember(opt.Root, kept.Ballot.Counter)
 	if err != nil {
 		c.trouble("memory", "What this node must remember of itself could not be kept: "+err.Error())
@@ -103,17 +102,18 @@ func New(opt Options) (*Cluster, error) {
 	if opt.Tickets != nil {
 		doc.Section("status").AddChild(opt.Tickets.Copy())
 	}
-	c.core = member.New(member.Config{
-		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: kept.Recent,
-		Token: ticksPerToken, Window: opt.Config.windowTicks(), Name: c.name, Unshared: kept.Unshared,
-		Features: opt.Features, Conf: opt.Config.id(),
-	}, doc, kept.Lineage)
 	if c.leaseFile, err = leasefile.Open(opt.Root); err != nil {
 		return nil, err
 	}
 	if c.mesh, err = link.New(c.meshOptions()); err != nil {
 		return nil, err
 	}
+	c.inheritLease()
+	c.core = member.New(member.Config{
+		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: kept.Recent,
+		Token: ticksPerToken, Window: opt.Config.windowTicks(), Name: c.name, Unshared: kept.Unshared,
+		Features: opt.Features, Conf: opt.Config.id(), Heartbeats: c.mesh,
+	}, doc, kept.Lineage)
 	c.roster = roster.New(roster.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Meta: []byte(c.self.String()), Wires: c.mesh, Log: c.opt.Log,
 		Changed: func() { c.inbox.Put(c.publish) },
@@ -125,12 +125,13 @@ func New(opt Options) (*Cluster, error) {
 func (c *Cluster) meshOptions() link.Options {
 	return link.Options{
 		Change: c.opt.Config.links(c.opt.Key, c.opt.Grace), Self: c.self, Cluster: c.opt.Config.Name, Dial: c.opt.Dial, Log: c.opt.Log, FIPS: fips140.Enabled(),
+		StoreLease: c.storeLease,
 		Deliver: func(e link.Event) {
 			if app, ok := e.(link.App); ok {
 				c.apps.Put(app)
 				return
 			}
-			c.lifeline.note(e)
+			c.releaseIfLeaseLost(e)
 			c.inbox.Put(e)
 		},
 	}
@@ -185,6 +186,8 @@ func (c *Cluster) State() State {
 	s := c.state.get()
 	s.Links, s.Jitter = c.mesh.Status(), c.mesh.Jitter()
 	s.Device = c.device.status.Load()
+	// After a stall, a caller may run before the heartbeat thread has noticed that the lease expired.
+	s.Isolated = s.Isolated || s.leased && !c.HoldsLease()
 	s.Troubles = slices.Concat(s.Troubles, s.foreign(c.mesh.Foreign()), c.mesh.OwnProblems(), s.linkWarnings())
 	return s
 }
@@ -203,6 +206,7 @@ func (c *Cluster) WatchDocument() (<-chan *cib.Document, func()) { return c.doc.
 // not wait, and ends Run.
 func (c *Cluster) Leave(ctx context.Context) error {
 	err := c.inLoop(ctx, func() error {
+		c.surrenderLease()
 		c.do(c.core.StepView(view.Leave{}, time.Now()))
 		c.leaveDevice()
 		c.remember(nil)

@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -50,7 +52,7 @@ func TestLife(t *testing.T) {
 	low, high := min(left[0], left[1]), max(left[0], left[1])
 	s := l.await(high, "a view without the DC", members(low, high))
 	t.Logf("new view %v after the death, token is %v", time.Since(begin).Round(time.Millisecond), labToken)
-	if !s.Quorate() || len(s.Lost) != 1 || s.Lost[0].ID != dc || s.Lost[0].Left {
+	if !s.Quorate() || len(s.Absent) != 1 || s.Absent[dc].LastHeard.IsZero() || s.Absent[dc].Left {
 		t.Errorf("after the death: %+v", s)
 	}
 	l.submit(high, "second")
@@ -174,8 +176,8 @@ func TestRestart(t *testing.T) {
 		case <-deadline:
 			t.Fatal("its return was not seen")
 		}
-		if len(s.View.Members) != 3 || len(s.Lost) != 0 {
-			t.Fatalf("it was lost: %s, lost=%v", s.View, s.Lost)
+		if len(s.View.Members) != 3 || len(s.Absent) != 0 {
+			t.Fatalf("it was lost: %s, lost=%v", s.View, s.Absent)
 		}
 		if !s.Open || s.Members[1].Incarnation == before[1].Incarnation {
 			continue
@@ -201,7 +203,7 @@ func TestLeaveAndMessages(t *testing.T) {
 	}
 	must(t, l.nodes[2].Leave(t.Context()))
 	s := l.await(1, "the view without it", members(1))
-	if !s.Quorate() || len(s.Lost) != 1 || !s.Lost[0].Left {
+	if !s.Quorate() || len(s.Absent) != 1 || !slices.Collect(maps.Values(s.Absent))[0].Left {
 		t.Errorf("after the leave: %+v", s)
 	}
 	if err := l.nodes[1].Send(t.Context(), 2, "op", nil); err == nil {

@@ -11,8 +11,8 @@ import (
 // vote was counted otherwise.
 func (l *lab) stands(what string, before State) {
 	l.t.Helper()
-	if s := l.nodes[1].State(); !s.Open || s.View.Ballot != before.View.Ballot || len(s.Lost) > 0 {
-		l.t.Errorf("%s: view %s became %s, lost %v", what, before.View, s.View, s.Lost)
+	if s := l.nodes[1].State(); !s.Open || s.View.Ballot != before.View.Ballot || len(s.Absent) > 0 {
+		l.t.Errorf("%s: view %s became %s, lost %v", what, before.View, s.View, s.Absent)
 	}
 }
 
@@ -47,7 +47,7 @@ func (l *lab) takeThirdNode(first State) {
 	l.start(3)
 	l.await(3, "all in one view", members(1, 2, 3))
 	s := l.await(1, "all in one view", members(1, 2, 3))
-	if s.Self != first.Self || s.Members[1].Incarnation != first.Members[1].Incarnation || len(s.Lost) > 0 {
+	if s.Self != first.Self || s.Members[1].Incarnation != first.Members[1].Incarnation || len(s.Absent) > 0 {
 		l.t.Errorf("members did not stay: %+v", s)
 	}
 	l.await(2, "all in one view", members(1, 2, 3))
@@ -131,7 +131,7 @@ func (l *lab) dismissThirdNode(first State) {
 	l.size = 2
 	l.configure(2, 1)
 	s := l.await(1, "two expected votes", func(s State) bool { return s.Open && s.Quorum.Expected == 2 && s.Quorum.Needed == 1 })
-	if len(s.Members) != 2 || len(s.Lost) > 0 || s.Self != first.Self {
+	if len(s.Members) != 2 || len(s.Absent) > 0 || s.Self != first.Self {
 		l.t.Errorf("after the removal: %+v", s)
 	}
 	l.submit(2, "last")

@@ -28,6 +28,15 @@ type many struct {
 	said     int
 }
 
+// noHeartbeats lets cores run without a mesh. They never acquire or lose a lease.
+type noHeartbeats struct{}
+
+func (noHeartbeats) SetLeaseTerms(view.LeaseTerms)           {}
+func (noHeartbeats) SetDeviceVote(time.Duration)             {}
+func (noHeartbeats) GrantedLeases() map[uint32]time.Duration { return nil }
+func (noHeartbeats) Silence(uint32) (time.Duration, bool)    { return 0, false }
+func (noHeartbeats) Token() time.Duration                    { return time.Second }
+
 type parcel struct {
 	from, to view.Peer
 	text     []byte
@@ -48,7 +57,7 @@ func manyNodes(t *testing.T, n int) *many {
 // start starts a node that all who run reach at once.
 func (c *many) start(id uint32) {
 	c.encoders[id], c.decoders[id], c.peers[id] = &encoder{}, decoder{}, view.Peer{ID: id, Incarnation: uint64(c.ticks + 1)}
-	c.cores[id] = member.New(member.Config{Self: c.peers[id], Nodes: c.ids, Quorum: c.votes, Token: ticksPerToken,
+	c.cores[id] = member.New(member.Config{Self: c.peers[id], Nodes: c.ids, Quorum: c.votes, Token: ticksPerToken, Heartbeats: noHeartbeats{},
 		Name: func(id uint32) string { return fmt.Sprint(id) }, Features: view.Features{Level: FeatureLevel, Oldest: OldestLevel}},
 		cib.New("pacemaker-3.9", "3.16.2"), view.Lineage{})
 	for _, other := range c.ids {

@@ -109,7 +109,7 @@ func TestArbiter(t *testing.T) {
 	l.await(1, "a cluster without its arbiter", votes(2, "refused"))
 	newLabArbiter(t, arbiter.Addr().String())
 	s := l.await(2, "the arbiter's return", votes(3, ""))
-	if len(s.Lost) > 0 || s.View.Since[1] != first.View.Since[1] {
+	if len(s.Absent) > 0 || s.View.Since[1] != first.View.Since[1] {
 		t.Errorf("a member was lost with the arbiter: %+v", s)
 	}
 
@@ -125,7 +125,7 @@ func TestArbiter(t *testing.T) {
 	l.device = nil
 	l.configure(1, 2)
 	s = l.await(1, "two nodes by themselves", func(s State) bool { return s.Open && s.Quorum.Expected == 2 && s.Quorum.Total == 2 })
-	if len(s.Lost) > 0 || l.nodes[1].State().Device != nil {
+	if len(s.Absent) > 0 || l.nodes[1].State().Device != nil {
 		t.Errorf("the arbiter was taken away: %+v", s)
 	}
 }

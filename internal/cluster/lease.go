@@ -1,19 +1,55 @@
 package cluster
 
 import (
+	"encoding/binary"
+	"os"
+	"path/filepath"
 	"time"
 
 	"gpcs/internal/cluster/leasefile"
+	"gpcs/internal/cluster/link"
 )
 
-// renewLease stores the end of this node's lease: one token after the members of a
-// quorate view last heard this node. Only the loop calls it.
-func (c *Cluster) renewLease() {
-	now := leasefile.Now()
-	c.leaseFile.SetLoopTime(now)
-	if heard, ok := c.HeardByAll(); ok {
-		c.leaseFile.SetExpiry(now - time.Since(heard) + c.config.Token)
+// inheritLease passes the lease of an earlier daemon on this node to the mesh.
+func (c *Cluster) inheritLease() {
+	expiry := c.leaseFile.Expiry()
+	// Releases up to cd97f134 recorded when all members last heard this node.
+	oldFile := filepath.Join(c.opt.Root.RunDir(), "heard")
+	if heard, err := os.ReadFile(oldFile); err == nil && len(heard) == 8 {
+		expiry = max(expiry, time.Duration(binary.BigEndian.Uint64(heard))+c.config.Token)
+		c.leaseFile.SetExpiry(expiry)
 	}
+	if expiry != 0 {
+		c.mesh.InheritLease(expiry - leasefile.Now())
+	}
+}
+
+// storeLease publishes the end of the lease. Only the heartbeat thread calls it.
+func (c *Cluster) storeLease(remaining func() time.Duration) {
+	now := leasefile.Now() // read first, so that a delay can only shorten the lease
+	if !c.left.Load() {
+		c.leaseFile.SetExpiry(max(now+remaining(), 1))
+	}
+}
+
+// surrenderLease ends the lease before this node announces its departure.
+func (c *Cluster) surrenderLease() {
+	c.left.Store(true)
+	c.leaseFile.SetExpiry(min(c.leaseFile.Expiry(), leasefile.Now()))
+}
+
+// releaseIfLeaseLost removes the virtual IPs from the heartbeat thread, which has real-time
+// priority. The loop may be busy, and the DC waits only for lease.Guard.
+func (c *Cluster) releaseIfLeaseLost(e link.Event) {
+	if change, ok := e.(link.Lease); ok && !change.Held && c.opt.LetGo != nil {
+		c.opt.LetGo()
+	}
+}
+
+// noteLoopRan tells the heartbeat thread and other processes that the loop is running.
+func (c *Cluster) noteLoopRan() {
+	c.leaseFile.SetLoopTime(leasefile.Now())
+	c.mesh.LoopRan(max(c.config.SilenceTimeout, c.config.Token))
 }
 
 // HoldsLease reports whether this node's membership lease is valid now. It never blocks.

@@ -13,8 +13,8 @@ func (s State) linkWarnings() []string {
 	var warnings []string
 	for _, l := range s.Links {
 		online := slices.ContainsFunc(s.Members, func(m Member) bool { return m.ID == l.Peer && m.Online })
-		lost := slices.IndexFunc(s.Lost, func(n Lost) bool { return n.ID == l.Peer })
-		left := lost >= 0 && s.Lost[lost].Left
+		absent := s.Absent[l.Peer]
+		left := absent.Left
 		warn := false
 		switch l.Reason { // State.foreign reports link.ReasonKey
 		case link.ReasonTCPPort:
@@ -24,7 +24,7 @@ func (s State) linkWarnings() []string {
 		case link.ReasonName, link.ReasonRoute:
 			warn = !online && !left
 		case link.ReasonNotRunning, link.ReasonNoResponse:
-			warn = lost >= 0 && !left
+			warn = !absent.LastHeard.IsZero() && !left
 		}
 		if warn {
 			warnings = append(warnings, fmt.Sprintf("Node %s is unreachable on link %d (%s): %s", s.Name(l.Peer), l.Link, l.Address, l.Detail))

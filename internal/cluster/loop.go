@@ -28,7 +28,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 				c.do(c.core.Tick(c.mesh.Beats(c.config.tick())-n+1, time.Now()))
 			}
 			c.tickDevice()
-			c.renewLease()
+			c.noteLoopRan()
 			steps = 1
 			if c.core.Resting() {
 				steps = 2 // then the beat wakes this node up anyway
@@ -56,13 +56,16 @@ func (c *Cluster) handle(item any) {
 		}
 	case link.Down:
 		delete(c.up, e.Peer.ID)
-		if l := c.lost[e.Peer.ID]; !l.Left {
+		if !c.core.HasLeft(e.Peer.ID) {
 			c.opt.Log.Warn("a node cannot be reached any more", "node", c.name(e.Peer.ID))
-			c.lost[e.Peer.ID] = Lost{ID: e.Peer.ID, LastHeard: c.mesh.LastHeard(e.Peer.ID)}
 		}
 		c.do(c.core.StepView(view.Reach{Peer: e.Peer}, time.Now()))
 	case link.Stalled:
 		c.do(c.core.StepView(view.Stalled{}, time.Now()))
+	case link.Lease:
+		c.leased = e.Held
+		c.do(c.core.StepView(view.Lease{Held: e.Held}, time.Now()))
+		c.publish()
 	case link.Frame:
 		c.receive(e)
 	}
@@ -73,9 +76,6 @@ func (c *Cluster) receive(f link.Frame) {
 	if err != nil {
 		c.opt.Log.Warn("a message of a node cannot be read", "node", c.name(f.From.ID), "err", err)
 		return
-	}
-	if m.View != nil && m.View.Kind == view.Bye {
-		c.lost[f.From.ID] = Lost{ID: f.From.ID, LastHeard: time.Now(), Left: true}
 	}
 	c.do(c.core.Receive(f.From, m, time.Now()))
 }
@@ -97,9 +97,6 @@ func (c *Cluster) do(effects []member.Effect) {
 		case view.Closed:
 			c.publish()
 		case view.Isolated:
-			if e.Now {
-				c.opt.Log.Warn("this node is isolated: it reaches no quorum")
-			}
 			c.publish()
 		case view.Refuses:
 			c.publish()
@@ -120,24 +117,13 @@ func (c *Cluster) do(effects []member.Effect) {
 	if entered != nil {
 		c.tellDevice(entered)
 	}
-	c.lifeline.holds(c.core.Holds())
 }
 
 func (c *Cluster) entered(v *view.View) {
 	c.opt.Log.Info("view installed", "view", v.String())
 	c.mesh.Enter()
 	installed := Installed{At: time.Now(), Before: c.previous, View: v}
-	if c.previous != nil {
-		for _, id := range slices.DeleteFunc(c.previous.IDs(), v.Has) {
-			if !c.lost[id].Left {
-				c.lost[id] = c.silent(id, v)
-			}
-		}
-	}
-	installed.gone(c.lost, c.config.Token/10)
-	for _, id := range v.IDs() {
-		delete(c.lost, id)
-	}
+	installed.gone(c.core.Status().Absent, c.config.Token/10)
 	c.news(installed)
 	for _, n := range c.config.Nodes {
 		// While the quorum device is awaited nobody is told of who is lost: one that is back
@@ -152,20 +138,10 @@ func (c *Cluster) entered(v *view.View) {
 	c.publish()
 }
 
-// silent is what is known of a node that is lost in a view. An arbiter may have it go on
-// for as long as it decides.
-func (c *Cluster) silent(id uint32, v *view.View) Lost {
-	heard, guard := c.mesh.LetsGo(id, v.IDs())
-	if c.config.DeviceVotes > 0 {
-		return Lost{ID: id, LastHeard: c.mesh.LastHeard(id)}
-	}
-	return Lost{ID: id, LastHeard: heard, Guard: guard}
-}
-
 func (c *Cluster) publish() { c.state.set(c.snapshot()) }
 
 func (c *Cluster) snapshot() State {
-	s := State{Self: c.self, View: c.core.View(), Open: c.core.Open(), Isolated: c.core.Isolated(),
+	s := State{Status: c.core.Status(), leased: c.leased,
 		Addresses: c.mesh.Addresses(), Links: c.mesh.Status(), ActiveLinks: c.config.ActiveLinks}
 	if s.View == nil {
 		s.Quorum = c.config.quorum().Evaluate([]uint32{c.self.ID}, c.core.Memory(), false, quorum.Order{})
@@ -188,9 +164,6 @@ func (c *Cluster) snapshot() State {
 			m.Since, m.FeatureSet = s.View.Since[n.ID], s.View.Sets[n.ID]
 		}
 		s.Members = append(s.Members, m)
-		if l, ok := c.lost[n.ID]; ok && !m.Online {
-			s.Lost = append(s.Lost, l)
-		}
 	}
 	for _, text := range c.troubles {
 		s.Own = append(s.Own, text)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/replica"
 	"gpcs/internal/cluster/view"
 )
@@ -23,7 +24,7 @@ type Installed struct {
 
 // gone notes how nodes went that were members before. One that is silent died between its last
 // heartbeat and the next: most likely halfway.
-func (i *Installed) gone(lost map[uint32]Lost, beat time.Duration) {
+func (i *Installed) gone(lost map[uint32]member.Absence, beat time.Duration) {
 	if i.Before == nil {
 		return
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/fnv"
 	"log/slog"
-	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -95,9 +94,8 @@ type Options struct {
 	// Receive takes the messages of Send, in order for each sender, one at a
 	// time. It may take its time; later messages wait.
 	Receive func(from uint32, kind string, payload []byte)
-	// LetGo is called as soon as this node finds that it reaches no quorum any more, by the
-	// thread of the heartbeats. It lets go at once of what the others may start, and waits
-	// for nothing else. State says so a moment later; nil = there is no such thing.
+	// LetGo is called by the heartbeat thread when this node loses its lease. It must remove
+	// the virtual IPs and wait for nothing else. State reports the loss shortly after. It may be nil.
 	LetGo func()
 	// Differs is called while another node uses another configuration: this one
 	// may have missed that its files have changed. It must not wait for the cluster.
@@ -268,11 +266,6 @@ func (c *Cluster) configure(cfg Config) {
 	c.opt.Log.Info("changed configuration taken into use", "nodes", len(cfg.Nodes), "token", cfg.Token)
 	c.config = cfg
 	c.roster.Configure(cfg.ids())
-	for id := range c.lost {
-		if !slices.Contains(cfg.ids(), id) {
-			delete(c.lost, id)
-		}
-	}
 	if cfg.Device == nil { // its votes count until then
 		c.count()
 		c.useDevice()

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"fmt"
 	"strings"
 	"sync"
@@ -9,30 +8,22 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cluster/link"
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/quorum"
-	"gpcs/internal/cluster/view"
 )
 
 // State is what this node knows of the cluster. It is a value: nothing in it
 // changes after it was given out.
 type State struct {
-	Self view.Peer
-	// View is the one installed last, nil before the first. Where Open is
-	// false the next one is being made.
-	View *view.View
-	Open bool
+	member.Status
+	leased bool // this node held its lease when the state was published
 	// DC is the view's DC, 0 while no view is open.
-	DC     uint32
-	Quorum quorum.Outcome
-	Device *qdevice.Status // how this node's client of an arbiter stands, nil where there is none
-	// Isolated is true from the moment at which this node does not reach a
-	// quorum that it had, before any view is agreed on, and after it stalled.
-	Isolated bool
-	Members  []Member // all configured nodes, by id
-	// Lost are the nodes that were in a view and no longer are, by id.
-	Lost  []Lost
-	Links []link.Status
+	DC      uint32
+	Quorum  quorum.Outcome
+	Device  *qdevice.Status // how this node's client of an arbiter stands, nil where there is none
+	Members []Member        // all configured nodes, by id
+	Links   []link.Status
 	// Jitter says which token the cluster could afford.
 	Jitter link.Jitter
 	// ActiveLinks is totem.link_mode active, as it is in use now; Addresses are
@@ -61,52 +52,8 @@ type Member struct {
 	Seen bool
 }
 
-// Lost is a node that is no longer in the view.
-type Lost struct {
-	ID        uint32
-	LastHeard time.Time // of its last heartbeat to a member
-	Left      bool      // it said so: nothing of it runs any more
-	// Guard is how long after a token without a heartbeat it may still hold what only a
-	// member may; 0 = nothing is known of it.
-	Guard time.Duration
-}
-
-// Obeys is the number of the view in which this node does what a DC says, 0 = in none.
-func (s State) Obeys(dc uint32) uint64 { return s.View.Obeyed(dc, s.Open, s.Isolated) }
-
-// Quorate tells whether this node may act by the view's quorum.
-func (s State) Quorate() bool {
-	return s.View != nil && s.View.Quorum.Quorate && !s.Isolated
-}
-
-// Isolated tells whether this node reaches no quorum that it had, by all that the links have
-// told so far.
-func (c *Cluster) Isolated(ctx context.Context) (now bool) {
-	_ = c.inLoop(ctx, func() error { now = c.core.Isolated(); return nil }) // else it has ended
-	return now
-}
-
 // Known is State without a look at the links, which are as of the last change.
 func (c *Cluster) Known() State { return c.state.get() }
-
-// HeardByAll is the time until which all members of the present view have
-// heard this node. It is false where this node is in no view with a quorum.
-func (c *Cluster) HeardByAll() (time.Time, bool) {
-	s := c.state.get()
-	if !s.Quorate() {
-		return time.Time{}, false
-	}
-	at := time.Now()
-	for _, m := range s.Members {
-		if !m.Online || m.ID == s.Self.ID {
-			continue
-		}
-		if heard := c.mesh.HeardBy(m.ID); heard.Before(at) {
-			at = heard
-		}
-	}
-	return at, !at.IsZero()
-}
 
 // HeardBy is when this node sent what another one, by its own word, heard last; zero = never.
 func (c *Cluster) HeardBy(id uint32) time.Time {

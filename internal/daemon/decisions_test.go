@@ -52,7 +52,7 @@ func startDC(t *testing.T, nodes int, resources string, options ...string) *dc {
 	must(t, err)
 	d.doc = doc
 	d.c = controller.New(controller.Config{UUID: "u", Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c", Token: time.Second,
-		Guard: 250 * time.Millisecond, Schedule: guarded(slog.New(slog.DiscardHandler), sched.Decide)})
+		Schedule: guarded(slog.New(slog.DiscardHandler), sched.Decide)})
 	d.do(d.c.Document(d.now, d.doc))
 	return d
 }

@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -85,8 +84,6 @@ type instance struct {
 	group  *errgroup.Group
 	done   chan struct{} // closed when everything has ended
 
-	alone      chan struct{}    // addresses were let go of, see letGo
-	lateAt     <-chan time.Time // gives when this node must be in a view, see awaitedBack; nil = at no time
 	evacuated  atomic.Bool      // all resources were stopped for a stop of the services
 	mu         sync.Mutex       // guards the following
 	released   chan struct{}    // closed when the DC says that nothing runs here any more
@@ -116,7 +113,7 @@ func newInstance(d *Daemon) (*instance, error) {
 	}
 	i := &instance{name: name, self: self, uuid: auth.NewUUID(), base: d.log, log: part(d.log, journal.Pacemakerd), root: d.opts.Root, clusterName: cfg.Name,
 		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](), dampened: queue.New[cib.Request](),
-		agentsWait: make(chan struct{}, 1), done: make(chan struct{}), released: make(chan struct{}), alone: make(chan struct{}, 1),
+		agentsWait: make(chan struct{}, 1), done: make(chan struct{}), released: make(chan struct{}),
 		private: private{heard: controller.Audience{}}}
 	i.recallPrivate()
 	i.warnings = newWarnings(i)
@@ -157,7 +154,7 @@ func newInstance(d *Daemon) (*instance, error) {
 	}
 	i.used, i.reloadAsked = usedConfig{cfg, key}, d.reloadAsked
 	i.engine = i.newEngine(cfg)
-	i.lateAt = i.awaitedBack(cfg.Token)
+	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
 	i.libraries.kept, d.kept = d.kept, nil
 	return i, nil
 }
@@ -197,7 +194,7 @@ func (i *instance) newEngine(cfg cluster.Config) *engine {
 	var e *engine
 	decide := guarded(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.decide(doc, now) })
 	e = newEngine(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
-		Token: token, SilenceTimeout: cfg.SilenceTimeout, Guard: guardTime(token), HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
+		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
 		EarlierWatchdogs: i.fencing.Watchdogs(), Schedule: decide}, controld)
 	e.submit, e.execute, e.latest, e.fencing, e.past = i.cluster.Submit, i.execute, i.cluster.Document, i.fencing, i.past
 	e.query = i.sendQuery
@@ -282,7 +279,7 @@ func (i *instance) start(ctx context.Context) {
 	for name, run := range map[string]func(context.Context) error{
 		"cluster": i.cluster.Run, "executor": i.executor.Run, "remote nodes": i.router.Run, "programs on remote nodes": i.remotePrograms.run, "remote nodes that are away": i.awaitRemotes, "engine": i.engine.run,
 		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
-		"last heard": i.noteLastHeard, "attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
+		"attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
 		"warnings": i.warnings.run, "history": i.past.run, "scheduler's inputs": i.engine.inputs.run,
 		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.libraries.run,
 	} {

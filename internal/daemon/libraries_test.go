@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/view"
 	"gpcs/internal/conf"
 	"gpcs/internal/corosync/ipc"
@@ -30,7 +31,7 @@ func TestLibrariesTellTheView(t *testing.T) {
 		return errors.New("it cannot be done")
 	})
 	state := func(counter uint64, open bool) cluster.State {
-		return cluster.State{Self: view.Peer{ID: 1}, View: &view.View{Ballot: view.Ballot{Counter: counter}}, Open: open,
+		return cluster.State{Status: member.Status{Self: view.Peer{ID: 1}, View: &view.View{Ballot: view.Ballot{Counter: counter}}, Open: open},
 			Members: []cluster.Member{{ID: 1, Name: "node1", Online: true}}}
 	}
 	early := &program{l: l, conn: &ipc.Conn{}, session: service.Open("quorum")}

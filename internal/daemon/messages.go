@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/view"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/history"
 )
 
@@ -148,13 +149,13 @@ func (i *instance) receive(from uint32, kind string, payload []byte) {
 
 // act carries out a command of the DC; false where it refuses.
 func (i *instance) act(from uint32, c history.Command) bool {
-	present := i.viewOf(from)
+	present := coordinator.AcceptingView(i.cluster.Known().Status, i.cluster.HoldsLease(), from, c.Action.Operation)
 	i.mu.Lock()
 	op, duty := i.taken.Take(c, present)
 	i.mu.Unlock()
 	switch duty {
 	case history.Refuse:
-		i.log.Warn("command of an earlier view refused", "op", c.Action.Key, "decided_in", c.View, "view", present)
+		i.log.Warn("command refused: different view or no membership lease", "op", c.Action.Key, "decided_in", c.View, "view", present)
 		return false
 	case history.Release:
 		i.release()

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"gpcs/internal/cluster"
-	"gpcs/internal/cluster/link"
 	"gpcs/internal/engine/controller"
 )
 
@@ -110,13 +109,9 @@ func (i *instance) passReload() {
 	}
 }
 
-// guardTime is what a lost node is given beyond the token to stop by itself where it does
-// not say how long it takes.
-func guardTime(token time.Duration) time.Duration { return link.FullGuard(token) }
-
 func (i *instance) retime(token, silenceTimeout time.Duration) {
 	i.engine.post(i.ctx, func(c *controller.Controller, _ time.Time) []controller.Effect {
-		c.Retime(token, guardTime(token))
+		c.Retime(token)
 		c.SetSilenceTimeout(silenceTimeout)
 		return nil
 	})

@@ -3,118 +3,81 @@ package daemon
 import (
 	"context"
 	"net"
-	"reflect"
-	"slices"
 	"strconv"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
-	"gpcs/internal/cluster/member"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/coordinator"
 )
 
-// watchViews passes the membership on to the controller, and takes this
-// node's addresses away at once when it is isolated.
+// watchViews performs the coordinator's actions for each membership change.
 func (i *instance) watchViews(ctx context.Context) error {
 	states, stop := i.cluster.Watch()
 	defer stop()
-	var last controller.View
-	isolated, late, tooLate := false, i.lateAt, false
-	turn := func(now bool) {
-		if now != isolated {
-			isolated = now
-			i.isolation(now)
-		}
-	}
+	var tracker coordinator.Tracker
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-late:
-			late, tooLate = nil, true
-			i.log.Warn("the others may have counted this node lost before its daemon was back")
-			turn(true)
-		case <-i.alone:
-			turn(true)
-			turn(i.cluster.Isolated(ctx) || tooLate) // it may have been for less than a moment
 		case s := <-states:
-			if s.Open && s.Quorate() {
-				late, tooLate = nil, false
+			a := tracker.Update(s.Status, configuredNodes(s))
+			if a.Withdraw {
+				i.withdraw(s)
 			}
-			turn(s.Isolated || tooLate)
-			// While the next view is being made nothing is certain; what the
-			// controller sends in the meantime is refused by who is ahead.
-			v := viewOf(s)
-			if !s.Open || reflect.DeepEqual(v, last) {
-				continue
+			if a.Recheck {
+				i.log.Info("membership lease acquired")
+				i.executor.Recheck()
 			}
-			if lostMember(last, v) {
+			if a.MemberLost {
 				i.router.MemberLost()
 			}
-			last = v
-			i.spareSome()
-			i.alerts.view(v)
-			i.handIn(ctx)
-			i.joinedPrivate(ctx, v)
-			i.engine.post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.View(now, v) })
+			if a.View != nil {
+				i.enterView(ctx, *a.View)
+			}
 		}
 	}
 }
 
-func lostMember(before, now controller.View) bool {
-	online := func(v controller.View, id uint32) bool {
-		return slices.ContainsFunc(v.Nodes, func(n controller.Node) bool { return n.ID == id && n.Online })
-	}
-	return slices.ContainsFunc(before.Nodes, func(n controller.Node) bool { return n.Online && !online(now, n.ID) })
+func (i *instance) enterView(ctx context.Context, v controller.View) {
+	i.spareSome()
+	i.alerts.view(v)
+	i.handIn(ctx)
+	i.joinedPrivate(ctx, v)
+	i.engine.post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.View(now, v) })
 }
 
-// letGo takes this node's addresses away in the thread of the heartbeats, which found that
-// there is no quorum in reach. watchViews does the rest.
+// letGo removes this node's virtual IPs. It runs in the heartbeat thread; withdraw does the rest.
 func (i *instance) letGo() {
 	if controller.DropsWhenIsolated(i.cluster.Document(), i.name) {
 		i.runner.LetGo()
 	}
-	select {
-	case i.alone <- struct{}{}:
-	default:
-	}
 }
 
-// isolation is told to this node by its own cluster core, before any view is
-// agreed on: the others start what ran here as soon as the guard time is over.
-func (i *instance) isolation(now bool) {
-	if !now {
-		i.log.Info("this node reaches a quorum again")
-		i.executor.Recheck()
-		return
-	}
-	i.log.Warn("this node does not reach a quorum")
+// withdraw releases what other nodes may take over now that this node's lease has ended.
+// Resources on remote nodes keep running, because another member connects to them.
+func (i *instance) withdraw(s cluster.State) {
+	var gone []string
 	if controller.DropsWhenIsolated(i.cluster.Document(), i.name) {
-		// What runs on remote nodes goes on: others connect to them.
-		if gone := i.executor.Withdraw(); len(gone) > 0 {
-			i.log.Warn("addresses and connections to remote nodes given up because this node is isolated", "resources", gone)
-		}
+		gone = i.executor.Withdraw()
+	}
+	if len(gone) > 0 {
+		i.log.Warn("membership lease lost; released virtual IPs and remote node connections", "resources", gone)
+	} else if s.View != nil { // before the first view, the lease is that of a daemon that has stopped
+		i.log.Warn("membership lease lost; this node is isolated from the quorum")
 	}
 }
 
-func viewOf(s cluster.State) controller.View {
-	v := controller.View{Self: s.Self.ID, DC: s.IsDC(), Quorate: s.Quorate()}
-	if s.View != nil {
-		v.Number, v.NoRemote = s.View.Ballot.Counter, s.View.Level < member.RemoteLevel
-		v.Returned = s.View.Returned
+func configuredNodes(s cluster.State) []coordinator.Node {
+	nodes := make([]coordinator.Node, len(s.Members))
+	for i, m := range s.Members {
+		nodes[i] = coordinator.Node{ID: m.ID, Name: m.Name}
 	}
-	for _, m := range s.Members {
-		n := controller.Node{ID: m.ID, Name: m.Name, Online: m.Online, Incarnation: m.Incarnation, Since: m.Since, FeatureSet: m.FeatureSet}
-		for _, l := range s.Lost {
-			if l.ID == m.ID && !m.Online {
-				n.Left, n.LastHeard, n.Guard = l.Left, l.LastHeard, l.Guard
-			}
-		}
-		v.Nodes = append(v.Nodes, n)
-	}
-	return v
+	return nodes
 }
+
+func viewOf(s cluster.State) controller.View { return coordinator.View(s.Status, configuredNodes(s)) }
 
 func (i *instance) watchDocuments(ctx context.Context) error {
 	docs, stop := i.cluster.WatchDocument()

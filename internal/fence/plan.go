@@ -39,6 +39,9 @@ type Request struct {
 	TokenMS int64
 	// NotBefore is the earliest time at which the target may be fenced without evidence that it is off.
 	NotBefore time.Time
+	// LeaseEnd is the time until which the target may hold its membership lease and feed its
+	// watchdog. The wait for self-fencing, by watchdog or by disk, does not begin before it.
+	LeaseEnd time.Time
 	// Concurrent yields the DC's plans in progress, which may include this one. It may be nil.
 	Concurrent iter.Seq[*Plan]
 	// Quorate: it was decided with a quorum, and holds only as long as there is one.
@@ -274,6 +277,10 @@ func (p *Plan) next(now time.Time) []Effect {
 		level := p.levels[p.level]
 		if p.device == len(level) {
 			return p.through(now)
+		}
+		if agent := level[p.device].Agent; (ByDisk(agent) || agent == WatchdogAgent) && now.Before(p.req.LeaseEnd) {
+			p.phase, p.deadline = awaitingSilence, p.req.LeaseEnd
+			return nil
 		}
 		if run, ok := p.run(level[p.device]); ok {
 			return p.hold(now, run)

@@ -27,6 +27,9 @@ func TestPlan(t *testing.T) {
 				if d.HasArg("silent") {
 					req.NotBefore = now.Add(3 * time.Second)
 				}
+				if d.HasArg("leased") {
+					req.LeaseEnd = now.Add(time.Second)
+				}
 				plan = NewPlan(document(t, d.Input), req)
 				effects := plan.Begin(now)
 				for _, e := range effects {
@@ -103,7 +106,10 @@ func document(t *testing.T, text string) *cib.Document {
 		switch {
 		case len(w) == 0:
 		case w[0] == "device":
-			attrs, meta := "", ""
+			attrs, meta, agent := "", "", "fence_x"
+			if strings.HasPrefix(w[1], "fence_") {
+				agent = w[1]
+			}
 			for _, p := range w[2:] {
 				name, value, _ := strings.Cut(p, "=")
 				nv := fmt.Sprintf(`<nvpair id="%s-%s" name="%s" value="%s"/>`, w[1], name, name, value)
@@ -113,8 +119,8 @@ func document(t *testing.T, text string) *cib.Document {
 					attrs += nv
 				}
 			}
-			fmt.Fprintf(&resources, `<primitive id="%s" class="stonith" type="fence_x"><instance_attributes id="%s-i">%s</instance_attributes>`+
-				`<meta_attributes id="%s-m">%s</meta_attributes></primitive>`, w[1], w[1], attrs, w[1], meta)
+			fmt.Fprintf(&resources, `<primitive id="%s" class="stonith" type="%s"><instance_attributes id="%s-i">%s</instance_attributes>`+
+				`<meta_attributes id="%s-m">%s</meta_attributes></primitive>`, w[1], agent, w[1], attrs, w[1], meta)
 		case w[0] == "level":
 			kind, value, _ := strings.Cut(w[2], "=")
 			if kind == "attr" {

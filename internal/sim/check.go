@@ -94,9 +94,8 @@ func (w *world) held(v opened) bool {
 	return len(in) > 0 && v.votes.Enough(in, v.Quorum.Memory.Settled(), device)
 }
 
-// letsGo tells whether a node runs nothing by the votes that its view has: it knows that it
-// is isolated, or stood still, and will know before anything else.
-func (h *host) letsGo() bool { return h.d.core.Isolated() || h.isUnsure() == "stall" }
+// letsGo reports whether a node may no longer act on the votes of its view.
+func (h *host) letsGo() bool { return !h.holdsLease() }
 
 // truthful checks that a daemon counts no peer up that is silent for long,
 // whatever else comes in its name.
@@ -273,7 +272,7 @@ func (w *world) restartsAreHarmless() {
 	v := w.first().d.core.View()
 	for _, id := range []uint32{v.DC, w.conf.nodes[w.rnd.IntN(len(w.conf.nodes))]} {
 		before := w.stats
-		w.restart(w.hosts[id-1], w.between(0, token/2)) // back in a view within a token, see awaitedBack
+		w.restart(w.hosts[id-1], w.between(0, token/2)) // back in a view within a token, before its lease expires
 		w.until(w.now+2*token, nil)
 		if !w.until(w.now+settling, func() bool { return w.unsettled() == "" }) && w.broken == nil {
 			w.fail("not settled after a restart of the daemon of n%d: %s", id, w.unsettled())

@@ -100,16 +100,16 @@ func (k *call) submit() {
 		}
 		d.calls[k.id] = k
 		if k.kind == kindRead {
-			d.do(d.core.StepReplica(replica.Read{ID: k.id}, w.wall()))
+			d.inLoop(func() { d.do(d.core.StepReplica(replica.Read{ID: k.id}, w.wall())) })
 			return
 		}
-		d.do(d.core.StepReplica(replica.Submit{Request: k.request()}, w.wall()))
+		d.inLoop(func() { d.do(d.core.StepReplica(replica.Submit{Request: k.request()}, w.wall())) })
 	})
 	d.in(w.between(2*token, 12*token), timer, func() {
 		if c.busy == k {
 			w.logf("client %d gives %s up", c.n, k.id)
 			delete(d.calls, k.id)
-			d.do(d.core.StepReplica(replica.Cancel{ID: k.id}, w.wall()))
+			d.inLoop(func() { d.do(d.core.StepReplica(replica.Cancel{ID: k.id}, w.wall())) })
 			c.free()
 		}
 	})

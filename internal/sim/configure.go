@@ -177,7 +177,6 @@ func (d *daemon) reload() {
 				conn.close(d)
 			}
 			d.peers[h.index] = nil
-			delete(d.lost, h.id)
 		default:
 			d.judge.Add(h.id)
 			d.meet(h)

@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"slices"
 	"time"
 
 	"gpcs/internal/cluster/link"
@@ -20,17 +19,18 @@ type daemon struct {
 	judge *link.Judge
 	peers []*peer // by node id - 1; nil for itself
 
-	numbers  []uint64                   // datagrams, by receiver
-	windows  map[view.Peer]*link.Window // of those that came
-	lost     map[uint32]lost
-	previous *view.View
-	quorate  bool // annotation of the result being taken
-	result   bool // a result is being taken
+	numbers []uint64                   // datagrams, by receiver
+	windows map[view.Peer]*link.Window // of those that came
+	quorate bool                       // annotation of the result being taken
+	result  bool                       // a result is being taken
 
 	ticking, beating, checking func()        // tick, beat and check
 	due                        time.Duration // of the next beat
 
-	steps  int // that the next tick stands for, see tickAsLoop
+	steps       int // that the next tick stands for, see tickAsLoop
+	loopStalled bool
+	loopBacklog []func() // steps that wait for the stalled loop
+
 	saves  []replica.Store
 	saving bool
 	write  replica.Store // under way while saving
@@ -40,19 +40,14 @@ type daemon struct {
 	feeder *feeder // nil without SBD
 }
 
-type lost struct {
-	heard, guard time.Duration
-	left         bool
-}
-
 // standing is last_man_standing_window, in ticks.
 const standing = 30
 
 func newDaemon(h *host) *daemon {
 	w := h.w
-	d := &daemon{process: process{h: h, began: w.now}, self: view.Peer{ID: h.id, Incarnation: h.incarnation}, lost: map[uint32]lost{},
+	d := &daemon{process: process{h: h, began: w.now}, self: view.Peer{ID: h.id, Incarnation: h.incarnation},
 		calls: map[string]*call{}, conf: h.conf, peers: make([]*peer, len(w.hosts)), numbers: make([]uint64, len(w.hosts)), windows: map[view.Peer]*link.Window{}}
-	d.ticking, d.beating, d.checking = d.tick, d.beat, d.check
+	d.ticking, d.beating, d.checking = func() { d.inLoop(d.tick) }, d.beat, d.check
 	floor := max(h.ballots, h.lineage.Ballot.Counter)
 	h.ballots = floor + reserve
 	doc := h.doc.Copy()
@@ -60,8 +55,6 @@ func newDaemon(h *host) *daemon {
 	for _, e := range status.ChildElements() {
 		status.RemoveChild(e)
 	}
-	d.core = member.New(member.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
-		Window: standing, Recent: h.recent, Unshared: h.unshared, Token: ticks, Crowd: int(w.opt.Seed % 4), Conf: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	var others []uint32
 	for _, other := range w.hosts {
 		if other != h && d.conf.has(other.id) {
@@ -69,7 +62,13 @@ func newDaemon(h *host) *daemon {
 			d.meet(other)
 		}
 	}
-	d.judge = link.NewJudge(d.conf.token, d.conf.interval(), d.conf.grace(), d.self.Incarnation, others)
+	d.judge = link.NewJudge(d.conf.token, d.conf.interval(), d.conf.grace(), d.self, others, w.now)
+	if h.leaseExpiry != 0 {
+		d.judge.Lease().Inherit(h.leaseExpiry)
+	}
+	d.core = member.New(member.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
+		Heartbeats: heartbeats{d}, Features: w.features(),
+		Window: standing, Recent: h.recent, Unshared: h.unshared, Token: ticks, Crowd: int(w.opt.Seed % 4), Conf: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
 	}
@@ -97,6 +96,7 @@ func (d *daemon) end() {
 }
 
 func (d *daemon) tick() {
+	d.judge.LoopRan(d.h.w.now, d.conf.token*(loopLimit/token))
 	if d.h.w.live {
 		d.tickAsLoop()
 		return
@@ -132,9 +132,7 @@ func (d *daemon) beat() {
 	d.in(interval, timer, d.beating)
 	d.check()
 	w.truthful(d)
-	if d.engine != nil {
-		d.engine.noteHeard()
-	}
+	w.checkLeases(d)
 	for _, p := range d.peers {
 		if p != nil && d.h.d == d {
 			d.greet(p)
@@ -146,11 +144,20 @@ func (d *daemon) beat() {
 	}
 }
 
-func (d *daemon) check() { d.news(d.judge.Check(d.h.w.now)) }
+func (d *daemon) check() {
+	events := d.judge.Check(d.h.w.now)
+	if !d.h.stays {
+		d.h.leaseExpiry = d.judge.Lease().Expiry()
+	}
+	d.news(events)
+}
 
 func (d *daemon) greet(p *peer) {
+	if !d.judge.Responsive(d.h.w.now) {
+		return
+	}
 	d.numbers[p.host.index]++
-	d.h.w.datagram(d.h, p.host, packet{from: d.self, beat: d.judge.Beat(p.host.id, d.h.w.now), seq: d.numbers[p.host.index]})
+	d.h.w.datagram(d.h, p.host, packet{from: d.self, beat: d.heartbeatTo(p.host.id), seq: d.numbers[p.host.index]})
 }
 
 // packet takes a datagram, but none twice.
@@ -171,6 +178,9 @@ func (d *daemon) packet(p packet) {
 
 func (d *daemon) heartbeat(from view.Peer, b link.Beat) {
 	news, answer := d.judge.Hear(from, b, d.h.w.now)
+	if v := d.core.View(); v != nil && v.Quorum.Quorate && !d.judge.Lease().Held() {
+		d.in(d.h.w.between(0, beat/10), timer, d.checking) // the heartbeat thread polls more often after a new view
+	}
 	p := d.peers[from.ID-1]
 	if p == nil {
 		return
@@ -189,10 +199,12 @@ func (d *daemon) news(list []link.Event) {
 		switch e := e.(type) {
 		case link.Stalled:
 			d.h.w.logf("%s: stood still", d.h.name)
-			d.do(d.core.StepView(view.Stalled{}, d.h.w.wall()))
+			d.stepView(view.Stalled{})
+		case link.Lease:
+			d.leaseChanged(e)
 		case link.Up:
 			d.h.w.logf("%s: %s is up", d.h.name, e.Peer)
-			d.do(d.core.StepView(view.Reach{Peer: e.Peer, Up: true}, d.h.w.wall()))
+			d.stepView(view.Reach{Peer: e.Peer, Up: true})
 		case link.Down:
 			d.down(e.Peer)
 		}
@@ -206,23 +218,17 @@ func (d *daemon) down(p view.Peer) {
 		q.conn.close(d)
 		q.conn = nil
 	}
-	if !d.lost[p.ID].left {
-		d.lost[p.ID] = lost{heard: d.judge.LastHeard(p.ID)}
-	}
-	d.do(d.core.StepView(view.Reach{Peer: p}, d.h.w.wall()))
+	d.stepView(view.Reach{Peer: p})
 }
 
 // connected tells the core of a stream that stands anew.
 func (d *daemon) connected(p view.Peer) {
 	if inc, up := d.judge.IsUp(p.ID); up && inc == p.Incarnation {
-		d.do(d.core.StepView(view.Reach{Peer: p, Up: true}, d.h.w.wall()))
+		d.stepView(view.Reach{Peer: p, Up: true})
 	}
 }
 
 func (d *daemon) receive(from view.Peer, f frame) {
-	if f.message.View != nil && f.message.View.Kind == view.Bye {
-		d.lost[from.ID] = lost{heard: d.h.w.now, left: true}
-	}
 	d.result = f.message.Replica != nil && f.message.Replica.Kind == replica.Result
 	d.quorate = f.quorate
 	d.do(d.core.Receive(from, f.message, d.h.w.wall()))
@@ -287,41 +293,14 @@ func (d *daemon) sent(e member.Send) {
 
 func (d *daemon) entered(v *view.View) {
 	d.h.w.viewEntered(d.h, v)
-	if d.previous != nil {
-		for _, id := range d.previous.IDs() {
-			if !d.lost[id].left && !v.Has(id) {
-				d.lost[id] = d.silent(id, v)
-			}
-		}
-	}
-	for _, id := range v.IDs() {
-		delete(d.lost, id)
-	}
 	for _, p := range d.peers {
 		if p != nil && !v.Has(p.host.id) && !v.Awaits {
 			p.app.waiting = nil
 		}
 	}
-	d.previous = v
 	d.remember(d.core.Memory())
 	d.engine.stateChanged()
 	d.h.w.entering(d.h)
-}
-
-// silent is what is known of a node that is lost in a view, as package cluster has it.
-func (d *daemon) silent(id uint32, v *view.View) lost {
-	w := d.h.w
-	others := slices.DeleteFunc(v.IDs(), func(id uint32) bool { return id == d.self.ID })
-	heard, guard := d.judge.LetsGo(id, others, w.now)
-	switch {
-	case w.opt.Mutant == noGuard:
-		guard = 1
-	case w.arbiter != nil:
-		return lost{heard: d.judge.LastHeard(id)}
-	case w.opt.Mutant == sameGuard:
-		guard = min(guard, 20*time.Millisecond)
-	}
-	return lost{heard: heard, guard: guard}
 }
 
 // remember keeps what quorum must know: on the disk at once only what binds.
@@ -352,7 +331,7 @@ func (d *daemon) save() {
 	if d.h.slow > took {
 		took = w.between(took, d.h.slow)
 	}
-	d.in(took, arrival, func() {
+	d.in(took+d.h.diskDelay(), arrival, func() {
 		d.saving = false
 		stored := replica.Stored{N: last.N}
 		if d.h.full {
@@ -362,7 +341,7 @@ func (d *daemon) save() {
 			d.h.written(last)
 		}
 		w.logf("%s: stored #%d %s %s", d.h.name, last.N, last.Doc.Version(), stored.Err)
-		d.do(d.core.StepReplica(stored, w.wall()))
+		d.inLoop(func() { d.do(d.core.StepReplica(stored, w.wall())) })
 		d.save()
 	})
 }
@@ -385,6 +364,7 @@ func (d *daemon) reply(r replica.Reply) {
 // leave ends the daemon after it told the others.
 func (d *daemon) leave() {
 	d.h.w.logf("%s leaves", d.h.name)
+	d.h.leaseExpiry = min(d.h.leaseExpiry, d.h.w.now)
 	d.do(d.core.StepView(view.Leave{}, d.h.w.wall()))
 	d.voter.leave()
 	d.feeder.end()

@@ -3,7 +3,6 @@ package sim
 import (
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"gpcs/internal/cluster/view"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/history"
@@ -33,10 +33,8 @@ type engine struct {
 	stateDue    bool
 	documentDue bool
 	seen        *cib.Document
+	tracker     coordinator.Tracker
 	view        controller.View
-	isolated    bool
-	tooLate     bool // it was in no view with a quorum when the others may have counted it lost
-	back        bool // it was in a view with a quorum since its start
 	taken       history.Commands
 	noted       history.Beginnings
 	results     []history.Result
@@ -67,15 +65,12 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e := &engine{d: d, uuid: fmt.Sprintf("%s-%d", d.h.name, d.self.Incarnation)}
 	e.fencing = newFencing(e)
 	e.ctl = controller.New(controller.Config{UUID: e.uuid, Version: release.DC, FeatureSet: release.Features,
-		ClusterName: clusterName, Token: token, Guard: guardTime(d.h.w), Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list), HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.decide})
+		ClusterName: clusterName, Token: token, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list), HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.decide})
 	e.executor = &executor{process: &d.process, core: lrm.New(history.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router
 	if d.h.w.opt.Burdened {
 		e.documentChanged() // nobody else changes it at the start
-	}
-	if d.h.heard != 0 {
-		d.in(d.h.heard+token-d.h.w.now, timer, e.awaitedBack)
 	}
 	return e
 }
@@ -145,32 +140,8 @@ func (e *engine) submit(r cib.Request, done func(error)) {
 		d.calls[r.ID] = &call{id: r.ID, done: func(reply replica.Reply) {
 			d.in(0, timer, func() { done(reply.Err) })
 		}}
-		d.do(d.core.StepReplica(replica.Submit{Request: r}, d.h.w.wall()))
+		d.inLoop(func() { d.do(d.core.StepReplica(replica.Submit{Request: r}, d.h.w.wall())) })
 	})
-}
-
-// awaitedBack is when the others may count a node lost whose daemon was started again,
-// as package daemon has it.
-func (e *engine) awaitedBack() {
-	if !e.back {
-		e.tooLate = true
-		e.stateChanged()
-	}
-}
-
-// noteHeard keeps in mind, over the daemon's end, until when all members heard this node.
-func (e *engine) noteHeard() {
-	v := e.d.core.View()
-	if v == nil || !v.Quorum.Quorate || e.d.core.Isolated() {
-		return
-	}
-	net, h := &e.d.h.w.net, e.d.h
-	h.heard = h.w.now
-	for _, id := range v.IDs() {
-		if id != h.id {
-			h.heard = min(h.heard, net.heard[(int(id)-1)*net.n+h.index])
-		}
-	}
 }
 
 // stateChanged has the controller look at the membership soon.
@@ -182,20 +153,20 @@ func (e *engine) stateChanged() {
 	e.fencing.changed()
 	e.d.in(e.d.h.w.between(0, 200*time.Microsecond), timer, func() {
 		e.stateDue = false
-		if v := e.d.core.View(); e.d.core.Open() && v.Quorum.Quorate && !e.d.core.Isolated() {
-			e.tooLate, e.back = false, true
+		a := e.tracker.Update(e.d.core.Status(), e.nodes())
+		if a.Withdraw {
+			e.letGo()
 		}
-		if now := e.d.core.Isolated() || e.tooLate; now != e.isolated {
-			e.isolated = now
-			e.isolation(now)
+		if a.Recheck {
+			e.executor.recheck()
 		}
-		if v := e.viewNow(); e.d.core.Open() && !reflect.DeepEqual(v, e.view) {
-			if lostMember(e.view, v) {
-				e.router.step(func(c *remote.Core, now time.Time) []remote.Effect { c.MemberLost(now); return nil })
-			}
-			e.view = v
+		if a.MemberLost {
+			e.router.step(func(c *remote.Core, now time.Time) []remote.Effect { c.MemberLost(now); return nil })
+		}
+		if a.View != nil {
+			e.view = *a.View
 			e.handIn()
-			e.step(e.ctl.View(e.d.h.w.wall(), v))
+			e.step(e.ctl.View(e.d.h.w.wall(), e.view))
 		}
 	})
 }
@@ -207,47 +178,23 @@ func (e *engine) hangUp() {
 	}
 }
 
-func lostMember(before, now controller.View) bool {
-	return slices.ContainsFunc(before.Nodes, func(n controller.Node) bool { return n.Online && !now.Nodes[n.ID-1].Online })
-}
-
-func (e *engine) isolation(now bool) {
-	switch {
-	case !now:
-		e.executor.recheck()
-	case controller.DropsWhenIsolated(e.d.core.Document(), e.d.h.name) && e.d.h.w.opt.Mutant != keepAddresses:
+// letGo releases the virtual IPs and the connections to remote nodes.
+func (e *engine) letGo() {
+	if e != nil && controller.DropsWhenIsolated(e.d.core.Document(), e.d.h.name) && e.d.h.w.opt.Mutant != keepAddresses {
 		e.executor.withdraw()
 	}
 }
 
-// viewNow is the membership as the controller takes it.
-func (e *engine) viewNow() controller.View {
-	d, w := e.d, e.d.h.w
-	has := d.core.View()
-	v := controller.View{Self: d.self.ID}
-	if has == nil {
-		return v
+func (e *engine) nodes() []coordinator.Node {
+	var nodes []coordinator.Node
+	for _, h := range e.d.h.w.hosts {
+		nodes = append(nodes, coordinator.Node{ID: h.id, Name: h.name})
 	}
-	v.Returned = has.Returned
-	v.Number, v.DC = has.Ballot.Counter, d.core.Open() && has.DC == d.self.ID
-	v.Quorate = has.Quorum.Quorate && !d.core.Isolated()
-	for _, h := range w.hosts {
-		n := controller.Node{ID: h.id, Name: h.name, Online: has.Has(h.id)}
-		for _, m := range has.Members {
-			if m.ID == h.id {
-				n.Incarnation, n.Since = m.Incarnation, has.Since[m.ID]
-			}
-		}
-		if l, known := d.lost[h.id]; known && !n.Online {
-			n.Left, n.Guard = l.left, l.guard
-			if l.heard != 0 {
-				n.LastHeard = w.wall().Add(l.heard - w.now)
-			}
-		}
-		v.Nodes = append(v.Nodes, n)
-	}
-	return v
+	return nodes
 }
+
+// viewNow is the membership as the controller takes it.
+func (e *engine) viewNow() controller.View { return coordinator.View(e.d.core.Status(), e.nodes()) }
 
 // documentChanged has the controller look at the document soon.
 func (e *engine) documentChanged() {
@@ -315,7 +262,7 @@ func (d *daemon) command(c command) {
 		e.step(e.ctl.Refused(w.wall(), c.key))
 		return
 	}
-	present := d.viewOf(c.from)
+	present := coordinator.AcceptingView(d.core.Status(), d.h.holdsLease(), c.from, c.act.Operation)
 	if w.opt.Mutant == obeyAnybody && d.core.View() != nil {
 		present = c.view
 	}

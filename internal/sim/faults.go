@@ -36,6 +36,10 @@ var faults = []fault{
 	{"clock", 2, 0, (*world).setClock},
 	{"fence device", 2, 5, (*world).fenceFails},
 	{"configure", 12, 0, (*world).reconfigure},
+	{"loop stall", 2, 1, (*world).stallLoop},
+	{"streams blocked", 2, 1, (*world).blockStreams},
+	{"hung disk", 2, 1, (*world).hangDisk},
+	{"crash loop", 1, 1, (*world).crashLoop},
 	{"fencing asked for", 0, 1, (*world).fencingAsked},
 }
 
@@ -145,10 +149,8 @@ func (w *world) apart(parts []int, d time.Duration) {
 	}
 }
 
-// hesitates lets a node stand still for a moment, just when it would see that
-// others are lost: its judge is late then, and what it should let go of is too. The
-// others wait for as long as that may take by what they know of it. It is one that has
-// to let go of an address, where there is one.
+// hesitates stalls a node just before its lease expires, for as long as the guard time
+// allows. It prefers a node that has to release a virtual IP.
 func (w *world) hesitates(parts []int) *host {
 	if !w.opt.Engine || w.opt.Fencing || w.opt.Seed%7 < 4 {
 		return nil
@@ -168,10 +170,7 @@ func (w *world) hesitates(parts []int) *host {
 	if h.d == nil {
 		return nil
 	}
-	d, most, end := h.d, min(moment, h.d.judge.Spare()-letGo), w.now+token+2*beat
-	if w.arbiter != nil { // then they wait for the whole guard time
-		most = moment
-	}
+	d, end := h.d, w.now+token+2*beat
 	var again func()
 	again = func() {
 		if w.calm || h.d != d || w.now > end {
@@ -181,25 +180,10 @@ func (w *world) hesitates(parts []int) *host {
 			w.in(time.Millisecond, again)
 			return
 		}
-		h.stall(w.between(most/4, most))
-		if most <= beat/2 { // else its judge may wait, too, and that only once
-			w.in(most+letGo, again)
-		}
+		h.stall(w.between(moment/4, moment))
 	}
 	w.in(token-2*beat, again)
 	return h
-}
-
-// wasLate has some nodes be late early on, so that they say so when it matters.
-func (w *world) wasLate() {
-	if !w.opt.Engine || w.opt.Fencing || w.opt.Seed%7 < 4 {
-		return
-	}
-	for _, h := range w.hosts {
-		if w.chance(2) {
-			w.in(w.between(token, 3*token), func() { h.stall(w.between(beat/100, beat/3)) })
-		}
-	}
 }
 
 // oneWay makes a node deaf or dumb.
@@ -427,7 +411,7 @@ func (w *world) healAll() {
 		if h.outpost.by != "" { // the cluster looks after it
 			continue
 		}
-		h.slow, h.full = 0, false
+		h.slow, h.full, h.diskHungUntil = 0, false, 0
 		if h.stalled {
 			h.resume()
 		}

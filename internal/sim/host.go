@@ -53,9 +53,11 @@ type host struct {
 	outpost  outpost     // what it is for the cluster, where it is no node of it
 	on       *host       // that launched it
 	stallEnd time.Duration
-	unwell   bool          // its heuristics fail
-	heard    time.Duration // until when all others heard it, since the boot; 0 = it was in no view with a quorum
-	dog      dog
+	unwell   bool // its heuristics fail
+	// leaseExpiry is the content of the lease file in /run; 0 = no quorate view since the boot.
+	leaseExpiry                        time.Duration
+	streamsBlockedUntil, diskHungUntil time.Duration
+	dog                                dog
 	// The disks of SBD are waited for, or can be read, for the next start of the daemon.
 	preparing, prepared bool
 	watcher             *watcher
@@ -146,7 +148,7 @@ func (h *host) powerOff() {
 	}
 	h.power, h.stalled, h.backlog, h.memory = false, false, nil, h.kept.AfterBoot()
 	h.machine.off()
-	h.seenAll, h.heard, h.dog, h.preparing, h.prepared, h.watcher = false, 0, dog{}, false, false, nil
+	h.seenAll, h.leaseExpiry, h.dog, h.preparing, h.prepared, h.watcher = false, 0, dog{}, false, false, nil
 	h.boots++
 	h.goOn()
 }
@@ -186,7 +188,6 @@ func (h *host) stall(d time.Duration) {
 func (h *host) resume() {
 	h.w.logf("%s goes on", h.name)
 	h.stalled, h.resumed = false, h.w.now
-	h.machine.resumed()
 	h.goOn()
 	list := h.backlog
 	h.backlog = nil

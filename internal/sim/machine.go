@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"time"
 
 	"gpcs/internal/cib"
@@ -15,7 +16,6 @@ type machine struct {
 	busy   map[string]time.Duration // agents that run on without a daemon, until then
 	faults map[string]agentFault
 	hangs  time.Duration // until then an agent hangs
-	unsure time.Duration // until then it may hold what it should not, because it stood still
 }
 
 type agentFault int
@@ -41,22 +41,13 @@ func (m *machine) off() {
 	clear(m.active)
 	clear(m.busy)
 	clear(m.faults)
-	m.unsure = 0
 }
 
-// moment is the longest stall that the guard time covers: with it the judge,
-// which waits a little more than an interval when it was late, is in time.
-const moment = beat
+// releaseTime is how long a running daemon needs to notice an expired lease and remove its virtual IPs.
+const releaseTime = 30 * time.Millisecond
 
-// letGo is what it takes a machine to let go of addresses after its daemon has judged,
-// and what clocks and packets add.
-const letGo = 5 * time.Millisecond
-
-func (m *machine) resumed() {
-	if m.h.stood > moment {
-		m.unsure = m.h.w.now + token/2
-	}
-}
+// moment is the longest stall that the guard time covers.
+const moment = token/8 - releaseTime
 
 // holds tells whether an address is up here.
 func (m *machine) holds() bool {
@@ -84,15 +75,14 @@ func (m *machine) turn(rsc string, on bool) {
 	}
 }
 
-// isUnsure tells whether what this machine holds says nothing about the rules:
-// it stands still or did so just now, or its daemon, which alone could let
-// go of it, is dead or has only just started.
-func (h *host) isUnsure() (why string) {
+// cannotRelease returns why a node is unable to release its virtual IPs in time, or "".
+// These are the two limits that docs/guarantees.md states for clusters without fencing:
+// the node stalls for longer than the guard time, or its daemon is not running.
+func (h *host) cannotRelease() (why string) {
 	switch w := h.w; {
-	case h.stalled && h.stood > moment, w.now < h.machine.unsure:
+	case h.stood > moment && (h.stalled || w.now < h.resumed+releaseTime):
 		return "stall"
-	case h.isFar():
-	case h.d == nil || w.now-h.d.began < grace:
+	case !h.isFar() && (h.d == nil || w.now < max(h.d.began, h.resumed)+releaseTime):
 		return "dead daemon"
 	}
 	return ""
@@ -109,7 +99,7 @@ func (w *world) holders(on *host, rsc string) {
 		if h == on || !h.power || !h.machine.active[rsc] {
 			continue
 		}
-		switch h.isUnsure() + on.isUnsure() {
+		switch cmp.Or(h.cannotRelease(), on.cannotRelease()) {
 		case "":
 			w.fail("%s is active on %s and %s", rsc, h.name, on.name)
 		case "dead daemon":

@@ -17,8 +17,6 @@ type Mutant string
 // Rules of the shells, which are switched off here.
 const (
 	noWindow      Mutant = "take a datagram that came before, and what it acknowledges for new"
-	noGuard       Mutant = "start what a silent node ran without the guard time"
-	sameGuard     Mutant = "wait for a silent node that is late no longer than for another"
 	obeyAnybody   Mutant = "carry out what the DC of another view commands"
 	keepAddresses Mutant = "keep addresses when isolated"
 )
@@ -57,7 +55,7 @@ type Mutation struct {
 // Mutants are all of them.
 func Mutants() []Mutation {
 	list := []Mutation{{Rule: noWindow}}
-	for _, m := range []Mutant{noGuard, sameGuard, obeyAnybody, keepAddresses} {
+	for _, m := range []Mutant{obeyAnybody, keepAddresses} {
 		list = append(list, Mutation{Rule: m, Engine: true})
 	}
 	for _, m := range []Mutant{unproven, unrecorded, believeWord, oneOfLevel, aloneAtBoot} {
@@ -134,12 +132,4 @@ func processors(w *world) int {
 		return 1000
 	}
 	return cores
-}
-
-// guardTime is what the controllers wait beyond the token.
-func guardTime(w *world) time.Duration {
-	if w.opt.Mutant == noGuard {
-		return 0
-	}
-	return guard
 }

@@ -203,7 +203,8 @@ func (c *conn) arrive(e int) {
 		wr.waiting = nil // nobody is there any more
 		return
 	}
-	if !w.passes(from.h, to.h) || to.dead && !w.bothWays(from.h, to.h) {
+	_, replication := c.ends[e].(*daemon)
+	if !w.passes(from.h, to.h) || replication && !w.streamsPass(from.h, to.h) || to.dead && !w.bothWays(from.h, to.h) {
 		w.in(w.between(20*time.Millisecond, 200*time.Millisecond), func() { c.arrive(e) })
 		return
 	}
@@ -293,7 +294,7 @@ func (d *daemon) dial(p *peer, adopt bool) {
 	switch {
 	case d.peers[p.host.index] != p: // it is no node any more
 		return
-	case !w.bothWays(d.h, p.host) || p.host.stalled:
+	case !w.bothWays(d.h, p.host) || p.host.stalled || !w.streamsPass(d.h, p.host):
 	case other == nil:
 		d.judge.Refuse(p.host.id, w.now)
 	case adopt && other.peers[d.h.index] != nil: // else it does not know this node yet
@@ -362,7 +363,7 @@ func (d *daemon) take(c *conn, f frame) {
 	}
 	switch f.kind {
 	case frameMessage:
-		d.receive(from, f)
+		d.inLoop(func() { d.receive(from, f) })
 	case frameApp:
 		if p.conn == c && f.seq > p.app.seen {
 			p.app.seen = f.seq

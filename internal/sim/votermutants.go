@@ -54,7 +54,7 @@ func (l *voteLine) hears(m *wire.Message) {
 		}
 	case useAtOnce:
 		if vote == wire.ACK && v != nil && ring == (wire.Ring{Node: v.Ring.Node, Seq: v.Ring.Counter}) {
-			p.d.do(p.d.core.StepView(view.Device{Votes: true, Ring: v.Ring, Decides: true, Left: ticks}, p.d.h.w.wall()))
+			p.d.do(p.d.core.StepView(view.Device{Votes: true, Ring: v.Ring, Decides: true, Left: ticks, For: token}, p.d.h.w.wall()))
 		}
 	}
 }

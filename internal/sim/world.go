@@ -18,7 +18,6 @@ const (
 	ticks    = 20 // of the cores, per token
 	beat     = token / 10
 	grace    = 3 * token
-	guard    = token / 4
 	faultsOf = 30 * token // time with faults
 	settling = 60 * token // time after the last fault in which all must be well again
 )
@@ -288,7 +287,6 @@ func (w *world) run() {
 	for _, c := range w.clients {
 		w.in(w.between(2*token, 4*token), c.next)
 	}
-	w.wasLate()
 	w.in(3*token, w.trouble)
 	w.until(w.now+faultsOf, nil)
 	w.logf("the faults are over")

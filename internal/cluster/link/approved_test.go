@@ -1,6 +1,10 @@
 package link
 
-import "testing"
+import (
+	"testing"
+
+	"gpcs/internal/cluster/lease"
+)
 
 // Of two hosts each writes what the other one can read, and after the first heartbeats a
 // host in FIPS mode hears the approved cipher alone; an earlier gpcs hears its own.
@@ -27,7 +31,7 @@ func TestCiphersOfTwoHosts(t *testing.T) {
 			if approved && kinds[1-from] == earlier {
 				continue // is not understood
 			}
-			body := heartbeat{silent: []Silence{{ID: 3}}}.append(nil)
+			body := heartbeat{grant: lease.Grant{Supported: true}}.append(nil)
 			if kinds[from] == earlier {
 				body = body[:len(body)-1]
 			}

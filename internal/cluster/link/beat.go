@@ -29,7 +29,8 @@ func (m *Mesh) beat(ctx context.Context) error {
 	}
 	defer m.alarm.close()
 	defer context.AfterFunc(ctx, m.alarm.ring)()
-	var due, wake time.Duration
+	var due, wake, expiry time.Duration
+	leaseLeft := func() time.Duration { return expiry - m.now() }
 	exact := true
 	buf := make([]byte, maxDatagram)
 	for {
@@ -47,6 +48,7 @@ func (m *Mesh) beat(ctx context.Context) error {
 			m.judge.Late(now-wake, now)
 		}
 		news := m.judge.Check(now)
+		expiry = m.judge.lease.Expiry()
 		if now >= due {
 			due = now + m.untilBeat(m.interval)
 			for _, p := range m.peers {
@@ -56,6 +58,9 @@ func (m *Mesh) beat(ctx context.Context) error {
 		}
 		wake, exact = min(m.judge.Next(now), m.look(now), due), !m.judge.Calm(now)
 		m.mu.Unlock()
+		if expiry != 0 && m.opt.StoreLease != nil {
+			m.opt.StoreLease(leaseLeft)
+		}
 		m.tell(news)
 	}
 }
@@ -138,9 +143,12 @@ func (m *Mesh) Beats(period time.Duration) int {
 
 // greet sends a heartbeat to a peer on all links. The lock is held.
 func (m *Mesh) greet(p *peer, now time.Duration) {
+	if !m.judge.Responsive(now) {
+		return
+	}
 	b := m.judge.Beat(p.ID, now)
 	for i := range p.links() {
-		h := heartbeat{sent: uint64(b.Sent), hears: b.Hears, acked: uint64(b.Acked), late: b.Late, jitter: b.Jitter, silent: b.Silent}
+		h := heartbeat{sent: uint64(b.Sent), hears: b.Hears, acked: uint64(b.Acked), jitter: b.Jitter, grant: b.Grant}
 		if path := &p.paths[i]; path.echo != 0 {
 			h.echo, h.held = path.echo, uint64(now-path.heard)
 		}
@@ -266,11 +274,11 @@ func (m *Mesh) unseal(h header, b []byte, now time.Duration) (*peer, []byte) {
 }
 
 func (m *Mesh) heartbeat(p *peer, h header, body []byte, now time.Duration) []Event {
-	beat, err := parseHeartbeat(body, m.silent)
+	beat, err := parseHeartbeat(body)
 	if err != nil {
 		return nil
 	}
-	m.silent, p.speaks = beat.silent, heardIn(h, body)
+	p.speaks = heardIn(h, body)
 	path := &p.paths[h.link]
 	if path.heard == 0 || now-path.heard >= m.patience() {
 		path.since = now
@@ -282,7 +290,7 @@ func (m *Mesh) heartbeat(p *peer, h header, body []byte, now time.Duration) []Ev
 	if rtt := int64(now) - int64(beat.echo) - int64(beat.held); beat.echo != 0 && beat.hears == m.opt.Self.Incarnation && rtt > 0 {
 		path.rtt = smooth(path.rtt, time.Duration(rtt))
 	}
-	b := Beat{Hears: beat.hears, Sent: time.Duration(beat.sent), Acked: time.Duration(beat.acked), Late: beat.late, Jitter: beat.jitter, Silent: beat.silent}
+	b := Beat{Hears: beat.hears, Sent: time.Duration(beat.sent), Acked: time.Duration(beat.acked), Jitter: beat.jitter, Grant: beat.grant}
 	news, answer := m.judge.Hear(h.from, b, now)
 	if answer {
 		m.greet(p, m.now())

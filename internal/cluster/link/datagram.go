@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
+	"gpcs/internal/cluster/lease"
 	"gpcs/internal/cluster/view"
 )
 
@@ -149,30 +150,24 @@ type heartbeat struct {
 	held  uint64 // ns since that came
 	acked uint64 // as echo, but of the newest on any link
 
-	late, jitter time.Duration // see Beat
-	silent       []Silence
+	jitter time.Duration // see Beat
+	grant  lease.Grant
 }
 
-// encode writes times that are new in a heartbeat in µs, and a silence as its peer's id
-// and length.
+// append encodes the heartbeat. Durations are in microseconds.
 func (h heartbeat) append(b []byte) []byte {
 	b = append(b, kindHeartbeat)
 	for _, v := range [...]uint64{h.sent, h.hears, h.echo, h.held, h.acked} {
 		b = binary.BigEndian.AppendUint64(b, v)
 	}
-	b = binary.BigEndian.AppendUint32(b, micros(h.late))
+	b = binary.BigEndian.AppendUint32(b, 0) // cd97f134 reads a scheduling delay here; 0 selects its full guard time
 	b = binary.BigEndian.AppendUint32(b, micros(h.jitter))
-	for _, s := range h.silent {
-		b = binary.BigEndian.AppendUint32(b, s.ID)
-		b = binary.BigEndian.AppendUint32(b, micros(s.For))
-	}
-	return append(b, knowsBoth)
+	return append(appendGrant(b, h.grant), knowsBoth)
 }
 
 func micros(d time.Duration) uint32 { return uint32(min(max(d.Microseconds(), 0), math.MaxUint32)) }
 
-// parseHeartbeat puts the silences into a list that it is given.
-func parseHeartbeat(b []byte, silent []Silence) (heartbeat, error) {
+func parseHeartbeat(b []byte) (heartbeat, error) {
 	if len(b) < 33 {
 		return heartbeat{}, errDatagram
 	}
@@ -182,11 +177,7 @@ func parseHeartbeat(b []byte, silent []Silence) (heartbeat, error) {
 		h.acked = u(4)
 	}
 	if len(b) >= 49 { // an earlier gpcs does not say the rest
-		span := func(b []byte) time.Duration { return time.Duration(binary.BigEndian.Uint32(b)) * time.Microsecond }
-		h.late, h.jitter, h.silent = span(b[41:]), span(b[45:]), silent[:0]
-		for b = b[49:]; len(b) >= 8; b = b[8:] {
-			h.silent = append(h.silent, Silence{binary.BigEndian.Uint32(b), span(b[4:])})
-		}
+		h.jitter, h.grant = time.Duration(binary.BigEndian.Uint32(b[45:]))*time.Microsecond, parseGrant(b[49:])
 	}
 	return h, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"gpcs/internal/cluster/lease"
 	"gpcs/internal/cluster/view"
 )
 
@@ -66,20 +67,26 @@ func TestWindow(t *testing.T) {
 }
 
 func TestHeartbeatRoundTrip(t *testing.T) {
-	h := heartbeat{1, 2, 3, 4, 5, time.Millisecond, time.Second, []Silence{{7, time.Second}, {8, 3 * time.Microsecond}}}
-	if got, err := parseHeartbeat(h.append(nil), nil); err != nil || !reflect.DeepEqual(got, h) {
+	h := heartbeat{1, 2, 3, 4, 5, time.Second,
+		lease.Grant{Supported: true, Ballot: view.Ballot{Counter: 1<<40 + 7, Node: 3}, For: time.Second, DeviceFor: time.Millisecond}}
+	if got, err := parseHeartbeat(h.append(nil)); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("%+v, %v", got, err)
 	}
 	// Those of earlier releases end sooner, and they read the beginning of ours.
-	h.late, h.jitter, h.silent = 0, 0, nil
-	if got, err := parseHeartbeat(h.append(nil)[:41], nil); err != nil || !reflect.DeepEqual(got, h) {
+	h.grant = lease.Grant{}
+	silences := bytes.Repeat([]byte{0, 0, 0, 7, 0, 0, 1, 0}, grantWords) // as release cd97f134 sends them
+	if got, err := parseHeartbeat(append(h.append(nil)[:49], silences...)); err != nil || got != h {
+		t.Errorf("heartbeat of cd97f134 = %+v, %v, want %+v", got, err, h)
+	}
+	h.jitter = 0
+	if got, err := parseHeartbeat(h.append(nil)[:41]); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("one that does not say how late its sender is: %+v, %v", got, err)
 	}
 	h.acked = h.echo
-	if got, err := parseHeartbeat(h.append(nil)[:33], nil); err != nil || !reflect.DeepEqual(got, h) {
+	if got, err := parseHeartbeat(h.append(nil)[:33]); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("one of an older gpcs: %+v, %v", got, err)
 	}
-	if _, err := parseHeartbeat(h.append(nil)[:20], nil); err == nil {
+	if _, err := parseHeartbeat(h.append(nil)[:20]); err == nil {
 		t.Error("a short heartbeat is read")
 	}
 }

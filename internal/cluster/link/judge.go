@@ -6,12 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cluster/lease"
 	"gpcs/internal/cluster/view"
 )
 
 // Judge decides by silence who is reachable, for a mesh and on the virtual clock
 // of a simulator. It is pure: time is an argument, as the time since some start,
-// never 0. Its news are Up, Down and Stalled.
+// never 0. Its events are Up, Down, Stalled and Lease.
 //
 // A peer is reachable when it is heard on some link, says that it hears this
 // node, and its stream stands or has stood. It is lost when all links were
@@ -33,12 +34,11 @@ type Judge struct {
 	order                  []*suspect    // the same, by id
 	last                   time.Duration // of the last check; <0 = none yet
 	notBefore              time.Duration // nobody is judged before
-	late                   worst         // by how much this node was late
 	lateAt                 time.Duration // when it was so late last that it matters
 	jitter                 worst         // by how much its peers' heartbeats were
-	mute                   []Silence     // whom this node did not hear at muteAt
-	muteAt                 time.Duration
-	member                 bool // this node is, or was, in a view: see Enter
+	lease                  *lease.Holder
+	loopDeadline           time.Duration // see LoopRan; 0 = the loop is not monitored
+	member                 bool          // this node is, or was, in a view: see Enter
 }
 
 // suspect is a peer as the judge sees it.
@@ -57,14 +57,13 @@ type suspect struct {
 	upBack    time.Duration
 	ended     time.Duration // when its process was seen to end; 0 = was not
 	refused   time.Duration // last proof that the host lives without it
-	late      time.Duration // by how much it is late at worst, by its own word; 0 = it does not say
-	silent    []Silence     // whom it did not hear when it was heard last
 	jitter    time.Duration // by how much heartbeats to it were late at worst
 }
 
-// NewJudge returns the judge of a node's incarnation self for the nodes ids.
-func NewJudge(token, interval, grace time.Duration, self uint64, ids []uint32) *Judge {
-	j := &Judge{token: token, interval: interval, grace: grace, self: self, peers: map[uint32]*suspect{}, last: -1}
+// NewJudge returns the judge of the node self, which starts at the given time, for the nodes ids.
+func NewJudge(token, interval, grace time.Duration, self view.Peer, ids []uint32, now time.Duration) *Judge {
+	j := &Judge{token: token, interval: interval, grace: grace, self: self.Incarnation, peers: map[uint32]*suspect{}, last: -1,
+		lease: lease.New(self.ID, token, now)}
 	for _, id := range ids {
 		j.Add(id)
 	}
@@ -95,6 +94,10 @@ func (j *Judge) Remove(id uint32) (out []Event) {
 // as seldom as before until they have changed too.
 func (j *Judge) Retime(token, interval, grace, now, while time.Duration) {
 	j.token, j.interval, j.grace = token, interval, grace
+	j.lease.SetToken(token, now)
+	if j.loopDeadline != 0 {
+		j.loopDeadline = max(j.loopDeadline, now+token)
+	}
 	if j.last >= 0 {
 		j.last = now
 	}
@@ -127,10 +130,7 @@ type Beat struct {
 	Hears uint64        // incarnation of the receiver that the sender hears; 0 = none
 	Sent  time.Duration // by the sender's clock
 	Acked time.Duration // Sent of the newest heartbeat that came from the receiver
-	// Late is by how much the sender was late in the last minutes, at worst; 0 = it does
-	// not say. Silent are the peers that it does not hear. See LetsGo.
-	Late   time.Duration
-	Silent []Silence
+	Grant lease.Grant
 	// Jitter is by how much heartbeats to the sender were late at worst.
 	Jitter time.Duration
 }
@@ -150,9 +150,10 @@ func (j *Judge) Hear(from view.Peer, b Beat, now time.Duration) (news []Event, a
 	}
 	answer = !s.hearsUs || s.fell != 0
 	s.heard, s.sent, s.hearsUs = now, b.Sent, b.Hears == j.self
-	s.late, s.silent, s.jitter = b.Late, append(s.silent[:0], b.Silent...), b.Jitter
+	s.jitter = b.Jitter
 	if s.hearsUs { // else it may have acknowledged another incarnation
 		s.back = max(s.back, min(b.Acked, now), s.first)
+		j.lease.Receive(from, b.Grant, min(b.Acked, now))
 	}
 	if s.fell != 0 && (b.Acked > s.fell || now-s.fell >= j.token) {
 		s.fell = 0
@@ -169,9 +170,9 @@ func (j *Judge) Hear(from view.Peer, b Beat, now time.Duration) (news []Event, a
 
 // Beat is what a heartbeat to a peer says.
 func (j *Judge) Beat(id uint32, now time.Duration) Beat {
-	b := Beat{Hears: j.Hears(id, now), Sent: now, Late: max(j.late.get(), time.Microsecond), Silent: j.silences(now), Jitter: j.jitter.get()}
+	b := Beat{Hears: j.Hears(id, now), Sent: now, Jitter: j.jitter.get()}
 	if s := j.peers[id]; s != nil {
-		b.Acked = s.sent
+		b.Acked, b.Grant = s.sent, j.lease.Give(view.Peer{ID: id, Incarnation: b.Hears}, s.heard, now)
 	}
 	return b
 }
@@ -229,7 +230,7 @@ func (j *Judge) drop(s *suspect, now time.Duration) []Event {
 
 // Check judges silence, and whether this node stood still. It is to be called at least every interval.
 func (j *Judge) Check(now time.Duration) []Event {
-	var out []Event
+	out := j.checkLease(now)
 	alone := len(j.order) == 0 // nobody can have counted this node lost
 	if gap := now - j.last; j.last >= 0 && gap >= j.token && !alone {
 		out = append(out, Stalled{})
@@ -269,6 +270,9 @@ func (j *Judge) Next(now time.Duration) time.Duration {
 		if s.up != 0 {
 			at = min(at, max(j.deadline(s), j.notBefore))
 		}
+	}
+	if j.lease.Held() {
+		at = min(at, j.lease.Expiry())
 	}
 	return max(at, now+time.Millisecond)
 }

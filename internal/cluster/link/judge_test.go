@@ -105,7 +105,7 @@ func (b *bench) line(text string) {
 func TestJudge(t *testing.T) {
 	datadriven.RunTest(t, "testdata/judge.txt", func(t *testing.T, d *datadriven.TestData) string {
 		b := &bench{t: t, at: time.Millisecond, beats: map[uint32]uint64{}}
-		b.j = NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, 9, []uint32{1, 2})
+		b.j = NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, view.Peer{Incarnation: 9}, []uint32{1, 2}, 0)
 		b.j.Enter()
 		b.say(b.j.Check(b.at))
 		for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
@@ -117,7 +117,7 @@ func TestJudge(t *testing.T) {
 
 // A cluster of one node has nobody who could have taken its place meanwhile.
 func TestNodeWithoutPeersMayStandStill(t *testing.T) {
-	j := NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, 9, nil)
+	j := NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, view.Peer{Incarnation: 9}, nil, 0)
 	j.Check(time.Second)
 	if news := j.Check(time.Minute); len(news) > 0 {
 		t.Errorf("alone: %v", news)
@@ -125,61 +125,6 @@ func TestNodeWithoutPeersMayStandStill(t *testing.T) {
 	j.Add(2)
 	if news := j.Check(2 * time.Minute); len(news) != 1 {
 		t.Errorf("with a peer: %v", news)
-	}
-}
-
-// What a lost node may still hold, and for how long, the others know from each other's
-// heartbeats and from what it said of itself.
-func TestLostNodeLetsGo(t *testing.T) {
-	const ms = time.Millisecond
-	silent := func(d time.Duration) []Silence { return []Silence{{1, d}} }
-	for _, tc := range []struct {
-		name         string
-		late         time.Duration // by the lost node's word
-		other        Beat          // what another member says, when node 1 has been silent for 950 ms
-		heard, guard time.Duration
-	}{
-		{"never late", 100 * time.Microsecond, Beat{Late: ms, Silent: silent(950 * ms)}, 1000 * ms, 20 * ms},
-		{"a little late", 15 * ms, Beat{Late: ms, Silent: silent(950 * ms)}, 1000 * ms, 45 * ms},
-		{"so late that it judges later", 20 * ms, Beat{Late: ms, Silent: silent(950 * ms)}, 1000 * ms, 180 * ms},
-		{"very late", time.Second, Beat{Late: ms, Silent: silent(950 * ms)}, 1000 * ms, 250 * ms},
-		{"does not say", 0, Beat{Late: ms, Silent: silent(950 * ms)}, 1000 * ms, 250 * ms},
-		{"another heard it later", ms, Beat{Late: ms, Silent: silent(850 * ms)}, 1100 * ms, 20 * ms},
-		{"another heard it before", ms, Beat{Late: ms, Silent: silent(990 * ms)}, 1000 * ms, 20 * ms},
-		{"another hears it", ms, Beat{Late: ms}, 1000 * ms, 250 * ms},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			j := NewJudge(time.Second, 100*ms, 3*time.Second, 9, []uint32{1, 2})
-			j.Hear(view.Peer{ID: 1, Incarnation: 5}, Beat{Hears: 9, Late: tc.late}, 1000*ms)
-			tc.other.Hears = 9
-			j.Hear(view.Peer{ID: 2, Incarnation: 5}, tc.other, 1950*ms)
-			if heard, guard := j.LetsGo(1, []uint32{2}, 2000*ms); heard != tc.heard || guard != tc.guard {
-				t.Errorf("heard at %v, lets go within %v; want %v, %v", heard, guard, tc.heard, tc.guard)
-			}
-			if _, guard := j.LetsGo(1, []uint32{2}, 2200*ms); guard != 250*ms {
-				t.Errorf("with a member that says nothing any more it lets go within %v", guard)
-			}
-		})
-	}
-}
-
-// A node tells the others the worst of the last minutes.
-func TestNodeSaysHowLateItIs(t *testing.T) {
-	j := NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, 9, []uint32{1})
-	says := func(at time.Duration) time.Duration { return j.Beat(1, at).Late }
-	if says(time.Second) == 0 {
-		t.Error("a node that was never late says nothing")
-	}
-	j.Late(40*time.Millisecond, time.Second)
-	j.Late(time.Millisecond, time.Minute)
-	if got := says(time.Minute); got != 40*time.Millisecond {
-		t.Errorf("it says %v after a minute", got)
-	}
-	for at := time.Minute; at < 12*time.Minute; at += time.Minute {
-		j.Late(time.Millisecond, at)
-	}
-	if got := says(12 * time.Minute); got != time.Millisecond {
-		t.Errorf("it says %v after 12 minutes", got)
 	}
 }
 
@@ -193,7 +138,7 @@ func TestAffordableToken(t *testing.T) {
 		{0, 70 * ms, 350 * ms},
 		{300 * ms, 70 * ms, 1150 * ms}, // such a cluster has the default token and is at its limit
 	} {
-		j := NewJudge(time.Second, 100*ms, 3*time.Second, 9, []uint32{1})
+		j := NewJudge(time.Second, 100*ms, 3*time.Second, view.Peer{Incarnation: 9}, []uint32{1}, 0)
 		at := time.Second
 		beat := func(after time.Duration) {
 			at += after
@@ -213,7 +158,7 @@ func TestAffordableToken(t *testing.T) {
 // Who has just started is in no hurry to count others lost, until it is in a view with them.
 func TestJudgeIsPatientAtFirst(t *testing.T) {
 	const ms = time.Millisecond
-	j := NewJudge(time.Second, 100*ms, 3*time.Second, 9, []uint32{1})
+	j := NewJudge(time.Second, 100*ms, 3*time.Second, view.Peer{Incarnation: 9}, []uint32{1}, 0)
 	peer := view.Peer{ID: 1, Incarnation: 5}
 	j.Hear(peer, Beat{Hears: 9, Acked: 1000 * ms}, 1000*ms)
 	j.Connect(peer)
@@ -235,7 +180,7 @@ func TestJudgeIsPatientAtFirst(t *testing.T) {
 // A heartbeat that was overtaken, or is sent again by somebody else, may say that a peer
 // does not hear this node yet.
 func TestOvertakenHeartbeatsSayNothing(t *testing.T) {
-	j := NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, 7, []uint32{2})
+	j := NewJudge(time.Second, 100*time.Millisecond, 3*time.Second, view.Peer{Incarnation: 7}, []uint32{2}, 0)
 	p := view.Peer{ID: 2, Incarnation: 5}
 	hear := func(hears uint64, sent time.Duration) []Event {
 		news, _ := j.Hear(p, Beat{Hears: hears, Sent: sent, Acked: 1}, 2*time.Second)

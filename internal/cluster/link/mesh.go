@@ -37,6 +37,9 @@ type Options struct {
 	// Deliver takes every event, in order for each peer. It may block for a
 	// Frame, never for the others.
 	Deliver func(Event)
+	// StoreLease is called by the heartbeat thread after each check of the lease. Its argument
+	// returns the time left on the lease. It must not block, and it may be nil.
+	StoreLease func(remaining func() time.Duration)
 }
 
 // DialFunc opens a TCP connection to pcsd's port of a node. It must use dialer, which is bound to this node's address
@@ -83,7 +86,6 @@ type Mesh struct {
 	readAt   time.Duration    // all that had come by then was read
 	lively   time.Duration    // until then datagrams are read at once
 	room     room
-	silent   []Silence // room for those of a heartbeat
 
 	bindProblems   []error // by link: why a configured link has no socket
 	runningSince   time.Duration
@@ -194,7 +196,7 @@ func New(opt Options) (*Mesh, error) {
 	}
 	m.stopped, m.stop = context.WithCancel(context.Background())
 	m.sealing = m.keys.seal(opt.Self)
-	m.judge = NewJudge(opt.Token, m.interval, opt.Grace, opt.Self.Incarnation, nil)
+	m.judge = NewJudge(opt.Token, m.interval, opt.Grace, opt.Self, nil, m.now())
 	var own Node
 	for _, n := range opt.Nodes {
 		if n.ID == opt.Self.ID {
@@ -323,7 +325,7 @@ func (m *Mesh) deliver(news []Event) {
 		}
 		m.opt.Deliver(e)
 		if _, stalled := e.(Stalled); stalled {
-			m.opt.Log.Warn("this node stood still for longer than the token: it counts itself isolated")
+			m.opt.Log.Warn("this node stalled for longer than the token timeout")
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"gpcs/internal/cluster/lease"
 )
 
 // One round of the heartbeats' thread asks Go for no memory, see room.
@@ -20,7 +22,7 @@ func TestHeartbeatsAskForNoMemory(t *testing.T) {
 	buf, seq, key, theirs := make([]byte, maxDatagram), uint64(0), m.keys.seal(there), new(room)
 	round := func() {
 		seq++
-		beat := heartbeat{sent: seq, hears: 5, echo: 1, acked: 1, late: time.Microsecond, silent: []Silence{{3, time.Second}}}
+		beat := heartbeat{sent: seq, hears: 5, echo: 1, acked: 1, grant: lease.Grant{Supported: true, For: time.Second}}
 		theirs.body = beat.append(theirs.body[:0])
 		if _, err := conn.Write(theirs.seal(key, header{from: there, to: 1, seq: seq}, theirs.body)); err != nil {
 			t.Fatal(err)

@@ -34,36 +34,6 @@ func (m *Mesh) Addresses() []string {
 	return out
 }
 
-// LastHeard is when a peer was last heard on any link; zero = never.
-func (m *Mesh) LastHeard(id uint32) time.Time {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if s := m.judge.peers[id]; s != nil && s.heard != 0 {
-		return m.start.Add(s.heard)
-	}
-	return time.Time{}
-}
-
-// LetsGo tells when a lost peer was heard last by this node or one of the other members,
-// and how long after a token from then it may still hold what only a member may.
-func (m *Mesh) LetsGo(id uint32, members []uint32) (heard time.Time, guard time.Duration) {
-	others := slices.DeleteFunc(slices.Clone(members), func(id uint32) bool { return id == m.opt.Self.ID })
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	at, guard := m.judge.LetsGo(id, others, m.now())
-	if at == 0 {
-		return time.Time{}, guard
-	}
-	return m.start.Add(at), guard
-}
-
-// Late notes that this node took so long to let go of what only a member may hold.
-func (m *Mesh) Late(by time.Duration) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.judge.Late(by, m.now())
-}
-
 // Jitter is by how much heartbeats were late, in all of the cluster.
 func (m *Mesh) Jitter() Jitter {
 	m.mu.Lock()

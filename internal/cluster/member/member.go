@@ -35,6 +35,8 @@ type Config struct {
 	Token  int // totem.token, at least 10
 	Crowd  int // how many nodes may tell each other of each other every tick; 0 = 16
 	Name   func(id uint32) string
+	// Heartbeats grants and renews the membership leases.
+	Heartbeats Heartbeats
 	// Features are those of this node's gpcs.
 	Features view.Features
 	Conf     uint64 // names the configuration, see view.Config
@@ -49,7 +51,7 @@ const GroupLevel = 3
 
 // LeaseLevel is the first feature level with membership leases, operation records and
 // the other safety rules of docs/guarantees.md.
-const LeaseLevel = 4
+const LeaseLevel = view.LeaseLevel
 
 const crowd = 16
 
@@ -96,9 +98,13 @@ type (
 type Core struct {
 	*views
 	*documents
-	features view.Features
-	now      time.Time
-	out      []Effect
+	self       view.Peer
+	nodes      []uint32
+	absences   absences
+	isolations int
+	features   view.Features
+	now        time.Time
+	out        []Effect
 }
 
 // New returns the core of a node that starts with doc, which must not be
@@ -112,6 +118,9 @@ func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
 		Start: cfg.Token, Answer: cfg.Token / 2, Alone: cfg.Token / 5, Resend: max(cfg.Token/20, 1), Hello: max(cfg.Token/2, 1), Pause: pause(len(cfg.Nodes), cmp.Or(cfg.Crowd, crowd)),
 		Stamp: c.documents.Stamp, Features: cfg.Features, Conf: cfg.Conf,
 	})
+	c.self, c.nodes = cfg.Self, cfg.Nodes
+	c.absences = absences{heartbeats: cfg.Heartbeats, lost: map[uint32]Absence{}}
+	cfg.Heartbeats.SetLeaseTerms(c.LeaseTerms())
 	return c
 }
 
@@ -128,6 +137,7 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 // last_man_standing is in ticks, conf names it, see view.Config.
 func (c *Core) Configure(nodes []uint32, votes quorum.Config, window int, conf uint64, now time.Time) []Effect {
 	c.now = now
+	c.setNodes(nodes)
 	c.documents.Configure(votes)
 	c.stepView(view.Configure{Nodes: nodes, Quorum: votes, Window: window, Conf: conf})
 	return c.take()
@@ -145,7 +155,7 @@ func (c *Core) Receive(from view.Peer, m Message, now time.Time) []Effect {
 	return c.take()
 }
 
-// StepView takes a view.Reach, view.Stalled, view.Adjust, view.Device or view.Leave.
+// StepView takes a view.Reach, view.Stalled, view.Lease, view.Adjust, view.Device or view.Leave.
 func (c *Core) StepView(ev view.Event, now time.Time) []Effect {
 	c.now = now
 	c.stepView(ev)
@@ -168,7 +178,10 @@ func (c *Core) take() []Effect {
 func (c *Core) emit(e Effect) { c.out = append(c.out, e) }
 
 func (c *Core) stepView(ev view.Event) {
+	c.observe(ev)
 	effects := c.views.Step(ev)
+	// Grants to excluded nodes must stop before this node reports when they end.
+	c.absences.heartbeats.SetLeaseTerms(c.LeaseTerms())
 	for _, e := range effects {
 		switch e := e.(type) {
 		case view.Send:
@@ -178,6 +191,11 @@ func (c *Core) stepView(ev view.Event) {
 				with.Document = c.documents.Snapshot()
 				m = &with
 			}
+			if m.Kind == view.Installed {
+				with := *m
+				with.Grants = c.absences.heartbeats.GrantedLeases()
+				m = &with
+			}
 			c.emit(Send{To: e.To, Message: Message{View: m}})
 			continue
 		case view.Adopt:
@@ -185,7 +203,12 @@ func (c *Core) stepView(ev view.Event) {
 			continue
 		case view.Closed:
 			c.stepReplica(replica.Close{})
+		case view.Isolated:
+			if e.Now {
+				c.isolations++
+			}
 		case view.Entered:
+			c.absences.noteEntered(e.View, c.self.ID, c.now)
 			c.stepReplica(replica.Enter{View: e.View, Document: e.Document})
 		case view.Opened:
 			c.emit(e)

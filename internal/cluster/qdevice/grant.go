@@ -142,7 +142,7 @@ func (c *Core) say(now time.Duration) {
 	}
 	c.said, c.until = d, until
 	if d.Votes {
-		d.Left = int((until - now) / c.cfg.Tick)
+		d.Left, d.For = int((until-now)/c.cfg.Tick), until-now+c.cfg.Tick // end() leaves one tick of margin
 	}
 	c.emit(Vote{d})
 }

@@ -54,7 +54,7 @@ func (c *Core) allReach(set []Peer) bool {
 
 // talks tells whether a peer takes part in the protocol.
 func (c *Core) talks(p *peer) bool {
-	return p.hello != nil && p.skip <= c.now && c.now-p.heard <= c.patience(p)
+	return p.hello != nil && p.skip <= c.now && c.now-p.heard <= c.patience(p) && !c.unresponsive(p)
 }
 
 // patience is for how long a peer may say nothing. A member gets more time than
@@ -94,12 +94,12 @@ func (c *Core) away() int {
 
 // followsStranger tells whether p is in the view of a DC that is not in set:
 // it will not answer us while that DC is there. A fellow member that has not
-// yet seen that our DC is gone is given time.
+// yet seen that our DC is gone is given time, but not beyond the end of the lease.
 func (c *Core) followsStranger(p Peer, set []Peer) bool {
 	if p == c.cfg.Self {
 		return false
 	}
-	if slices.Contains(c.members(), p) && c.away() <= 2*c.cfg.Start {
+	if slices.Contains(c.members(), p) && c.away() <= 2*c.cfg.Start && !c.isolated {
 		return false
 	}
 	h := c.peers[p.ID].hello
@@ -245,7 +245,7 @@ func (c *Core) waits(want []Peer) bool {
 		return true
 	}
 	if c.view == nil {
-		return len(want) < len(c.cfg.Nodes) && (c.now < c.cfg.Start || c.gathers())
+		return len(want) < len(c.cfg.Nodes) && !c.reunited(want) && (c.now < c.cfg.Start || c.gathers())
 	}
 	for _, m := range c.members() {
 		if m != c.cfg.Self && !c.reached(m.ID) {
@@ -254,11 +254,18 @@ func (c *Core) waits(want []Peer) bool {
 	}
 	expected := 1
 	for p := range c.living() {
-		if p.skip <= c.now {
+		if p.skip <= c.now && !c.unresponsive(p) {
 			expected++
 		}
 	}
 	return len(want) < expected && c.away() < c.cfg.Answer
+}
+
+// reunited reports whether a restarted daemon has found all members of its last quorate view.
+// It must not wait for other nodes then, because its inherited lease would expire.
+func (c *Core) reunited(want []Peer) bool {
+	found := ids(want)
+	return c.returns() && !slices.ContainsFunc(c.cfg.Memory.Last, func(id uint32) bool { return !slices.Contains(found, id) })
 }
 
 // gathers tells whether nodes of a large cluster still come, one after the other: each
@@ -279,7 +286,7 @@ func (c *Core) gathers() bool {
 
 // misses tells whether this node waits for others whatever those say that are there.
 func (c *Core) misses() bool {
-	if c.pause() == 0 || c.now >= c.cfg.Start && !c.gathers() {
+	if c.pause() == 0 || c.returns() || c.now >= c.cfg.Start && !c.gathers() {
 		return false
 	}
 	there := 1

@@ -16,21 +16,18 @@ type Core struct {
 	byID     []*peer // the same, by id
 	promised Ballot  // highest ballot promised to; nothing lower is answered
 	granted  Ballot  // of the last promise to another node
-	fell     bool    // the installed view has no quorum, one before it had, and others may go on
 	view     *View   // installed last
 	closed   bool    // no view is open: promised to another, or stalled
 	open     bool    // on the DC: all members have installed the view
 	memory   quorum.Memory
 	device   Device       // how the quorum device stands to this node
 	lent     int          // tick until which its votes surely hold
-	had      bool         // the installed view awaits the device, and one before it had a quorum
 	awaiting bool         // on the DC: all members have installed a view that awaits the device
 	order    quorum.Order // on the DC: asked for, for the next view
 	shrink   bool         // on the DC: last_man_standing's window is over
 	recount  bool         // votes are configured otherwise than the installed view counted them
 	opened   int          // tick at which the view was opened
-	isolated bool
-	stalled  bool // until the next view is installed
+	stalled  bool         // until the next view is installed
 	left     bool
 	stale    Ballot // of the promise at the last stall: what came of it is for others
 	astray   bool   // on the DC: a member is no longer in the view that it installed
@@ -45,8 +42,12 @@ type Core struct {
 	unseen   bool // something came since the last look at what follows from it, at looked, see canWait
 	looked   int
 	out      []Effect
-	inReach  []uint32 // room for judgeIsolation
-	wanted   []Peer   // room for candidates
+	wanted   []Peer // room for candidates
+
+	// isolated is true from the loss of the membership lease until it is acquired again.
+	// Only a Lease event changes it. leaseLostTick is the tick of the last loss.
+	isolated      bool
+	leaseLostTick int
 }
 
 // peer is what this node knows of another.
@@ -56,6 +57,8 @@ type peer struct {
 	lost int    // tick at which it was out of reach last
 	gone uint64 // incarnation that said Bye
 	conf uint64 // that it said last that it uses
+
+	lastMessageTick int // when a message of any kind last arrived
 
 	lends int // tick until which the votes of the device surely are its
 
@@ -90,8 +93,7 @@ func (c *Core) Resting() bool {
 	return c.proposal == nil && !c.closed && !c.stalled && c.awayFrom < 0 && c.untold == 0
 }
 
-// Isolated tells whether this node reaches no quorum after it had one, or
-// stalled and is in no view since.
+// Isolated reports whether this node has lost its membership lease and not acquired it again.
 func (c *Core) Isolated() bool { return c.isolated }
 
 // Memory is what quorum has to know after a restart of the daemon.
@@ -114,6 +116,8 @@ func (c *Core) Step(ev Event) []Effect {
 		c.tick(ev)
 	case Stalled:
 		c.stall()
+	case Lease:
+		c.setLease(ev.Held)
 	case Leave:
 		c.leave()
 	case Adjust:
@@ -123,11 +127,8 @@ func (c *Core) Step(ev Event) []Effect {
 	case Device:
 		c.lend(ev)
 	}
-	if !c.left && (c.now >= c.calm || c.shrink) {
-		c.judgeIsolation()
-		if !MustCarry(c.out) && !c.canWait(ev) {
-			c.evaluate()
-		}
+	if !c.left && (c.now >= c.calm || c.shrink) && !MustCarry(c.out) && !c.canWait(ev) {
+		c.evaluate()
 	}
 	out := c.out
 	c.out = nil
@@ -289,6 +290,7 @@ func (c *Core) receive(from Peer, m *Message) {
 	if p == nil || !p.up || p.Incarnation != from.Incarnation {
 		return
 	}
+	p.lastMessageTick = c.now
 	switch m.Kind {
 	case Hello:
 		c.onHello(p, m)

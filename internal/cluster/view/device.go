@@ -5,7 +5,7 @@ import "slices"
 // lend takes how the quorum device stands to this node.
 func (c *Core) lend(d Device) {
 	c.lent = c.now + d.Left
-	d.Left = 0
+	d.Left, d.For = 0, 0
 	if c.device != d {
 		c.device = d
 		c.helloAll()

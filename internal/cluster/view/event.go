@@ -1,6 +1,8 @@
 package view
 
 import (
+	"time"
+
 	"gpcs/internal/cluster/quorum"
 )
 
@@ -20,9 +22,8 @@ type Config struct {
 	// Answer is how long a proposer waits for an answer before it goes on
 	// without that member: half of totem.token.
 	Answer int
-	// Alone is how long a member of a quorate view may be without its DC and
-	// without a new view before it counts itself isolated: less than the guard
-	// time that the others wait, a fifth of totem.token.
+	// Alone is how long a member may be cut off from its DC before it gives up its lease
+	// in a view below LeaseLevel: a fifth of totem.token, which is less than the guard time.
 	Alone int
 	// Resend is the time after which a question is asked again.
 	Resend int
@@ -69,6 +70,9 @@ type Tick struct {
 // must have counted it lost.
 type Stalled struct{}
 
+// Lease reports that this node acquired or lost its membership lease.
+type Lease struct{ Held bool }
+
 // Adjust asks for a change of what the cluster takes for a quorum. Its DC makes
 // a new view of the same members with it, whose Order it then is. It is lost
 // with the DC: who asked has to look, and to ask again.
@@ -88,6 +92,8 @@ type Device struct {
 	Refused bool `json:"-"`
 	// Left is for how many ticks more Votes surely holds, if nothing else is said.
 	Left int `json:"left,omitempty"`
+	// For is the same period as a duration. It is not sent to peers.
+	For time.Duration `json:"-"`
 }
 
 // Configure gives the core another configuration: what corosync.conf says now.
@@ -111,6 +117,7 @@ func (Receive) event() {}
 func (Tick) event()    {}
 func (Stalled) event() {}
 func (Carried) event() {}
+func (Lease) event()   {}
 func (Leave) event()   {}
 func (Adjust) event()  {}
 func (Device) event()  {}
@@ -146,8 +153,7 @@ type Opened struct{ View *View }
 // Adopt says, on the proposer, that a member's document is the best.
 type Adopt struct{ Document []byte }
 
-// Isolated says that this node does not reach a quorum, or that it does again.
-// It comes before any agreement.
+// Isolated reports that this node lost its membership lease, or acquired it again.
 type Isolated struct{ Now bool }
 
 // Refuses says that a peer that can be reached is newly kept apart, or no

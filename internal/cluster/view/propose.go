@@ -55,7 +55,7 @@ func (c *Core) behind() bool {
 	if c.pause() > 0 {
 		answers = 10
 	}
-	return c.reached(c.promised.Node) && c.away() <= answers*c.cfg.Answer
+	return c.reached(c.promised.Node) && !c.unresponsive(c.peers[c.promised.Node]) && c.away() <= answers*c.cfg.Answer
 }
 
 func (c *Core) stillThere(pr *proposal) bool {
@@ -248,9 +248,6 @@ func (c *Core) onInstall(p *peer, m *Message) {
 }
 
 func (c *Core) enter(v *View, document []byte) {
-	had := c.isolated || c.had || (c.view != nil && c.view.Quorum.Quorate)
-	c.fell = !v.Quorum.Quorate && !v.Awaits && len(v.Members) < len(c.cfg.Nodes) && had
-	c.had = v.Awaits && had
 	c.view, c.closed, c.open, c.stalled, c.astray = v, false, false, false, false
 	c.memory, c.order, c.shrink, c.recount = v.Quorum.Memory, quorum.Order{}, false, false
 	c.awayFrom = -1

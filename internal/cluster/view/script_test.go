@@ -21,6 +21,7 @@ type stage struct {
 	cores map[uint32]*Core
 	self  map[uint32]Peer
 	pause int
+	muted uint32
 	stamp map[uint32]Stamp
 	can   map[uint32]Features
 	cut   map[[2]uint32]bool
@@ -166,7 +167,7 @@ func (s *stage) deliver() {
 		e := s.queue[0]
 		s.queue = s.queue[1:]
 		to := e.send.To
-		if s.cores[to.ID] == nil || s.self[to.ID] != to || s.apart(e.from.ID, to.ID) || s.lose[e.from.ID] == e.send.Message.Kind {
+		if s.cores[to.ID] == nil || s.self[to.ID] != to || to.ID == s.muted || s.apart(e.from.ID, to.ID) || s.lose[e.from.ID] == e.send.Message.Kind {
 			continue
 		}
 		if e.send.Message.Kind != Hello {
@@ -197,12 +198,18 @@ func (s *stage) run(d *datadriven.TestData) {
 			ev := Configure{Nodes: s.ids, Quorum: s.cfg, Window: 20}
 			fmt.Sscan(arg.Vals[0], &ev.Conf)
 			s.step(s.node(arg.Key), ev)
+		case "revoked":
+			fmt.Fprintf(&s.log, "%s revoked: %v\n", arg.Key, s.cores[s.node(arg.Key)].LeaseTerms().Revoked)
+		case "mute": // nothing that is sent to the node arrives, although it still reaches its peers
+			s.muted = s.node(arg.Key)
 		case "since":
 			fmt.Fprintf(&s.log, "%v\n", s.cores[s.node(arg.Key)].View().Since)
 		case "kill":
 			s.kill(s.node(arg.Key))
 		case "stall":
 			s.step(s.node(arg.Key), Stalled{})
+		case "lease": // node=lost or node=held
+			s.step(s.node(arg.Key), Lease{Held: arg.Vals[0] == "held"})
 		case "leave":
 			s.step(s.node(arg.Key), Leave{})
 		case "cut", "heal":

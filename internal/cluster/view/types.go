@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/quorum"
@@ -53,9 +54,6 @@ type View struct {
 	// Awaits: it would have a quorum with the votes of the quorum device, which has
 	// not decided yet. Such a view is not opened, but made anew.
 	Awaits bool `json:"awaits,omitempty"`
-	// Returned: a member's daemon died on a living host and is back in this view. Until
-	// just then another node may have counted it, and had a quorum with it.
-	Returned bool `json:"returned,omitempty"`
 	// Since is, for each member's id, the counter of the ballot from which on
 	// it has been a member without a gap, as the side knows it whose document
 	// the view began with: what that document says of others is out of date.
@@ -96,9 +94,6 @@ func (v *View) String() string {
 	}
 	if v.Awaits {
 		q += " awaits the device"
-	}
-	if v.Returned {
-		q += " with a daemon that died"
 	}
 	if v.Order.Expected > 0 {
 		q += fmt.Sprintf(" expecting=%d", v.Order.Expected)
@@ -197,6 +192,9 @@ type Message struct {
 	Order    quorum.Order  `json:"order,omitzero"`     // adjust
 	View     *View         `json:"view,omitempty"`     // install; promise: the one installed last
 	Document []byte        `json:"document,omitempty"` // promise, install: a replica's snapshot, opaque here
+
+	// Grants is set in Installed from LeaseLevel on. It is the sender's lease.Holder.Given.
+	Grants map[uint32]time.Duration `json:"grants,omitempty"`
 }
 
 // String prints what matters of a message in one line.

@@ -19,7 +19,6 @@ type Config struct {
 	FeatureSet  string        // written for each member whose own is not known
 	ClusterName string        // written as cluster-name
 	Token       time.Duration // silence after which a node counts as lost
-	Guard       time.Duration // further time that a lost node is given to stop by itself, of which no less is known
 	// SilenceTimeout is the minimum silence before a node is fenced without evidence that it is off.
 	SilenceTimeout time.Duration
 	// EarlierWatchdogs holds the watchdog timeouts that nodes announced before this node started.
@@ -57,8 +56,6 @@ type Controller struct {
 	relieved  uint64                   // number of the view in which another DC was relieved
 	fresh     bool                     // something has changed since quiet was set
 	quiet     time.Time                // until when no decision is made, by transition-delay
-	joined    time.Time                // when the youngest member came into the view
-	returned  time.Time                // when a member came whose daemon had died
 	retracted bool                     // nothing is left of what remote.Retract removes
 	recheckAt time.Time
 
@@ -245,10 +242,8 @@ func (c *Controller) advance(now time.Time) []Effect {
 	return c.take()
 }
 
-// Retime takes another token and guard time into use.
-func (c *Controller) Retime(token, guard time.Duration) {
-	c.cfg.Token, c.cfg.Guard = token, guard
-}
+// Retime changes the token timeout.
+func (c *Controller) Retime(token time.Duration) { c.cfg.Token = token }
 
 // wake asks for a tick at the next time at which something is due.
 func (c *Controller) wake(now time.Time) {

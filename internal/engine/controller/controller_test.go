@@ -39,7 +39,7 @@ type bench struct {
 func newBench(t *testing.T, graphs ...*graph.Graph) *bench {
 	b := &bench{t: t, doc: cib.New("pacemaker-3.9", "3.16.1"), now: time.Unix(1000, 0), graphs: graphs}
 	b.c = New(Config{UUID: "u", Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c",
-		Token: time.Second, Guard: 250 * time.Millisecond,
+		Token: time.Second,
 		Schedule: func(*cib.Document, int64) (*graph.Graph, error) {
 			b.asked++
 			if len(b.graphs) == 0 {

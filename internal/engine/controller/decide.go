@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -68,10 +67,8 @@ func asksForAnything(g *graph.Graph) bool {
 	})
 }
 
-// holdUntil is the earliest time for a decision. Where nothing fences, what a
-// lost node ran is not started before the node must have stopped it itself: a
-// token and the guard time after it was heard last. A member that is new here
-// may have made a quorum with a node just before, which nobody here heard.
+// holdUntil returns the earliest time for the next decision. Without fencing, the resources of
+// a lost node are not recovered before its lease and the guard time have ended.
 func (c *Controller) holdUntil(now time.Time) time.Time {
 	until := c.notBefore
 	if c.quiet.After(until) {
@@ -84,22 +81,8 @@ func (c *Controller) holdUntil(now time.Time) time.Time {
 		return until
 	}
 	for _, n := range c.view.Nodes {
-		if n.Online || n.Left {
-			continue
-		}
-		alive, guard := n.LastHeard, cmp.Or(n.Guard, c.cfg.Guard)
-		came := c.returned // then nobody here may know of the lost node
-		if !alive.IsZero() || cib.NodeState(c.doc, idText(n.ID)) != nil {
-			came = c.joined
-		}
-		if came.After(alive) {
-			alive, guard = came, c.cfg.Guard
-		}
-		if alive.IsZero() {
-			continue
-		}
-		if at := alive.Add(c.cfg.Token + guard); at.After(until) {
-			until = at
+		if !n.Online && !n.Left && n.ReleasedBy.After(until) {
+			until = n.ReleasedBy
 		}
 	}
 	return until

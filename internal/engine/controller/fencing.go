@@ -95,7 +95,7 @@ func (c *Controller) begin(now time.Time, f *fencing, delayMS int64) {
 	f.node = fence.Request{Target: f.ask.Target, Action: f.ask.Action, TimeoutMS: c.options(now).fenceTimeoutMS, DelayMS: delayMS, Now: now.Unix(), Quorate: c.view.Quorate,
 		WatchdogMS: c.watchdogWaitMS(now, f.ask.Target), TokenMS: c.cfg.Token.Milliseconds()}
 	if f.ask.Action != fence.On {
-		f.node.NotBefore = c.fenceNotBefore(c.view.node(f.id))
+		f.node.NotBefore, f.node.LeaseEnd = c.fenceNotBefore(c.view.node(f.id)), c.view.node(f.id).LeaseEnd
 	}
 	c.fencings[f.seq] = f
 	f.last = c.lastLife(f.id)

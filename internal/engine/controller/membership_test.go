@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"cmp"
 	"strings"
 	"testing"
 	"time"
@@ -47,67 +46,14 @@ func TestRemovedNodeIsNotPutBack(t *testing.T) {
 	}
 }
 
-// A member that is new here may have been in a quorum with the lost node until
-// just now, though nobody here heard that one for long. That holds, too, where the new
-// one brings a document in which the lost node does not stand any more.
-func TestNewMemberVouchesForTheLost(t *testing.T) {
-	for _, known := range []bool{true, false} {
-		newMemberVouches(t, known)
-	}
-}
-
-func newMemberVouches(t *testing.T, known bool) {
-	b := newBench(t)
-	b.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="a" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`})
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	gone := Node{ID: 2, Name: "n2", LastHeard: b.now}
-	b.now = b.now.Add(time.Minute)
-	b.do(b.c.View(b.now, view(2, node(1), gone)))
-	if !known {
-		b.change(cib.Op{Kind: cib.Delete, Path: cib.NodeStatePath("2")})
-	}
-	asked := b.asked
-	b.do(b.c.View(b.now, view(3, node(1), gone, node(3))))
-	if want := b.now.Add(1250 * time.Millisecond); b.asked != asked || !b.wake.Equal(want) {
-		t.Fatalf("decided %d times, wakes at %v, want %v", b.asked-asked, b.wake, want)
-	}
-	b.now = b.wake
-	b.do(b.c.Tick(b.now))
-	if b.asked == asked {
-		t.Fatal("not decided after the guard time")
-	}
-}
-
-// So may one whose daemon died, and where the others have just started nobody has heard the
-// lost node, nor does it stand in the document: its status was in the daemons' memory.
-func TestReturnedMemberVouchesForTheUnheard(t *testing.T) {
-	for _, returned := range []bool{true, false} {
-		b := newBench(t)
-		b.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="cib-bootstrap-options"><nvpair id="a" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`})
-		v := view(1, node(1), node(2), Node{ID: 3, Name: "n3"})
-		v.Returned = returned
-		b.do(b.c.View(b.now, v))
-		v.Number, v.Returned = 2, false // as after any change of the votes
-		b.do(b.c.View(b.now, v))
-		if waits := b.asked == 0; waits != returned {
-			t.Fatalf("a daemon returned: %v, the lost node is waited for: %v", returned, waits)
-		}
-		if want := b.now.Add(1250 * time.Millisecond); returned && !b.wake.Equal(want) {
-			t.Errorf("wakes at %v, want %v", b.wake, want)
-		}
-	}
-}
-
 func TestLostNodeIsGivenTimeToStop(t *testing.T) {
-	lost := Node{ID: 2, Name: "n2", LastHeard: time.Unix(1000, 0)}
+	lost := Node{ID: 2, Name: "n2", LastHeard: time.Unix(1000, 0), ReleasedBy: time.Unix(1001, 125e6)}
 	for name, c := range map[string]struct {
 		options string
 		left    bool
 		waits   bool
-		guard   time.Duration // that is known of the node
 	}{
 		"no fencing, policy stop":   {options: `<nvpair id="a" name="stonith-enabled" value="false"/>`, waits: true},
-		"a node that lets go soon":  {options: `<nvpair id="a" name="stonith-enabled" value="false"/>`, waits: true, guard: 30 * time.Millisecond},
 		"no fencing, policy ignore": {options: `<nvpair id="a" name="stonith-enabled" value="false"/><nvpair id="b" name="no-quorum-policy" value="ignore"/>`},
 		"left on purpose":           {options: `<nvpair id="a" name="stonith-enabled" value="false"/>`, left: true},
 	} {
@@ -118,7 +64,7 @@ func TestLostNodeIsGivenTimeToStop(t *testing.T) {
 			asked := b.asked
 			b.now = b.now.Add(time.Second)
 			gone := lost
-			gone.Left, gone.Guard = c.left, c.guard
+			gone.Left = c.left
 			b.do(b.c.View(b.now, view(2, node(1), gone)))
 			if !strings.Contains(string(b.doc.Bytes()), `crmd="offline"`) {
 				t.Fatal("the loss is not in the document")
@@ -129,7 +75,7 @@ func TestLostNodeIsGivenTimeToStop(t *testing.T) {
 			if !c.waits {
 				return
 			}
-			if want := lost.LastHeard.Add(time.Second + cmp.Or(c.guard, 250*time.Millisecond)); !b.wake.Equal(want) {
+			if want := lost.ReleasedBy; !b.wake.Equal(want) {
 				t.Fatal(b.wake, want)
 			}
 			b.now = b.wake

@@ -101,7 +101,7 @@ func newPaper(t *testing.T, members int, resources, constraints string, options 
 // dc has another daemon of n1 be the DC, which knows what the document says.
 func (p *paper) dc(uuid string) {
 	p.c = controller.New(controller.Config{UUID: uuid, Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c", Token: time.Second,
-		Guard: 250 * time.Millisecond, Schedule: sched.Decide})
+		Schedule: sched.Decide})
 	p.do(p.c.Document(p.now, p.doc))
 }
 

@@ -14,14 +14,13 @@ import (
 type Node struct {
 	ID          uint32
 	Name        string
-	Online      bool      // member of the view
-	Incarnation uint64    // of its daemon, 0 if not online
-	FeatureSet  string    // crm_feature_set of its engine, "" = as Config says
-	Since       uint64    // view since which it is a member without a gap
-	Left        bool      // not online because it left on purpose
-	LastHeard   time.Time // last sign of life, for nodes not online
-	// Guard is how long after a token without one it may still run something; 0 = as Config says.
-	Guard time.Duration
+	Online      bool   // member of the view
+	Incarnation uint64 // of its daemon, 0 if not online
+	FeatureSet  string // crm_feature_set of its engine, "" = as Config says
+	Since       uint64 // view since which it is a member without a gap
+	Left        bool   // not online because it left on purpose
+	// LastHeard, LeaseEnd and ReleasedBy describe a node that is not online; see member.Absence.
+	LastHeard, LeaseEnd, ReleasedBy time.Time
 }
 
 // View is the installed view.
@@ -30,10 +29,7 @@ type View struct {
 	Self    uint32
 	DC      bool // this node is the DC
 	Quorate bool
-	// Returned: a member's daemon died, and is back in this view. Others may have had a
-	// quorum with it until just then.
-	Returned bool
-	Nodes    []Node // all configured ones
+	Nodes   []Node // all configured ones
 	// NoRemote: a member runs a gpcs that cannot hold connections to remote nodes.
 	NoRemote bool
 }
@@ -45,12 +41,6 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	c.view, c.viewed, c.retracted = v, now, false
 	if c.born.IsZero() && v.Number > 0 {
 		c.born = now
-	}
-	if v.joinedSince(before) {
-		c.joined = now
-	}
-	if v.Returned {
-		c.returned = now
 	}
 	if !v.DC {
 		c.drop()
@@ -100,13 +90,6 @@ func (v View) hasMost() bool {
 		}
 	}
 	return online*2 > len(v.Nodes)
-}
-
-// joinedSince tells whether a member is new, or another daemon than before.
-func (v View) joinedSince(before View) bool {
-	return slices.ContainsFunc(v.Nodes, func(n Node) bool {
-		return n.Online && n.life() != before.node(idText(n.ID)).life()
-	})
 }
 
 // carryOver takes the actions in flight into the next view: those on nodes

@@ -1,0 +1,255 @@
+// Package lease implements the membership lease, which permits a node to keep its virtual
+// IPs, feed its watchdog and start resources.
+//
+// Each heartbeat to a member of the sender's view carries a Grant. The grant refers to the
+// newest heartbeat that the sender received from that member, and runs for one token from
+// the time at which the member sent it. A node holds its lease while the unexpired grants,
+// together with its own vote, make a quorum.
+//
+// A node stops granting to a peer when it installs a view without that peer, and reports
+// to the DC when its last grant ends. Any two quorums share a node. So after the latest
+// reported end, the excluded peer has no lease. test/models/lease.pml checks this argument.
+//
+// The package is deterministic and performs no I/O. Times are durations since an arbitrary
+// start on the local clock; 0 means never. Clocks need not be synchronized.
+package lease
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"gpcs/internal/cluster/view"
+)
+
+// Guard returns how long after the end of its lease a node may still hold its virtual IPs.
+// It bounds the heartbeat thread's scheduling delay, the time to remove the addresses, and
+// clock drift. Nodes below view.LeaseLevel were built for a longer guard time.
+func Guard(token time.Duration, level int) time.Duration {
+	if level < view.LeaseLevel {
+		return token / 4
+	}
+	return token / 8
+}
+
+// Grant is the part of a heartbeat that extends the receiver's lease. Its durations count
+// from the time at which the receiver sent the heartbeat that is being acknowledged.
+type Grant struct {
+	// Supported is false in heartbeats of releases before view.LeaseLevel.
+	Supported bool
+	// Ballot identifies the sender's view. It is zero if the receiver is not a member.
+	Ballot view.Ballot
+	// For is the sender's token timeout.
+	For time.Duration
+	// DeviceFor is how long the sender is certain to keep the quorum device's vote.
+	DeviceFor time.Duration
+}
+
+// Change is a change of this node's lease.
+type Change int
+
+// The results of Holder.Check.
+const (
+	Unchanged Change = iota
+	Acquired
+	Lost
+)
+
+// Holder tracks this node's lease and the grants that this node gives.
+// It is not safe for concurrent use.
+type Holder struct {
+	token time.Duration
+	self  uint32
+	terms view.LeaseTerms
+
+	received map[uint32]received      // the newest grant from each peer
+	given    map[uint32]time.Duration // when the grants to each peer end
+	// inheritedUntil bounds the grants that an earlier daemon on this node may have given.
+	inheritedUntil time.Duration
+	deviceUntil    time.Duration // end of this node's own vote from the quorum device
+
+	held   bool
+	expiry time.Duration // in the past unless held; 0 before the first quorate view since boot
+	// grantedUntil is the part of the lease that rests on the grants of nodes alone.
+	// Unlike the quorum device's vote, such a grant cannot be withdrawn.
+	grantedUntil time.Duration
+	// lostIn is the view in which the lease was lost. The lease cannot be acquired in that
+	// view again, because the node may have missed a later view.
+	lostIn *view.View
+	// acquireBy is the time by which the installed quorate view must yield a lease, or 0.
+	acquireBy time.Duration
+	lastCheck time.Duration
+
+	ends []grantEnd // scratch space for quorumUntil
+	ids  []uint32
+}
+
+type received struct {
+	incarnation        uint64
+	ballot             view.Ballot
+	legacy             bool // a plain acknowledgement from a peer without leases
+	until, deviceUntil time.Duration
+}
+
+type grantEnd struct {
+	id    uint32
+	until time.Duration
+}
+
+// New returns the Holder of a daemon that starts at the given time.
+func New(self uint32, token, now time.Duration) *Holder {
+	return &Holder{self: self, token: token, inheritedUntil: now + token,
+		received: map[uint32]received{}, given: map[uint32]time.Duration{}}
+}
+
+// Inherit takes over the lease of an earlier daemon on this node. If that lease has already
+// ended, the next Check reports it as lost.
+func (h *Holder) Inherit(expiry time.Duration) {
+	h.held, h.expiry = true, max(expiry, 1)
+	h.grantedUntil = h.expiry
+}
+
+// SetToken changes the token timeout. Grants that were already given keep their length.
+func (h *Holder) SetToken(token, now time.Duration) {
+	if now-h.lastCheck < h.token {
+		h.lastCheck = now // an interval of the old token is not a stall
+	}
+	h.token = token
+}
+
+// SetTerms applies the terms of the membership core. It reports whether the caller should
+// call Check and send heartbeats without delay.
+func (h *Holder) SetTerms(t view.LeaseTerms, now time.Duration) (urgent bool) {
+	old := h.terms
+	h.terms = t
+	if t.View == old.View {
+		return t.Revoked && !old.Revoked || t.DeviceRefused && !old.DeviceRefused
+	}
+	h.acquireBy = 0
+	if !h.held && t.View != nil && t.View.Quorum.Quorate {
+		h.acquireBy = now + h.token
+		h.expiry = cmp.Or(h.expiry, now)
+	}
+	return true
+}
+
+// SetDeviceVote records until when this node is certain to have the quorum device's vote.
+// Its result has the same meaning as that of SetTerms.
+func (h *Holder) SetDeviceVote(until, now time.Duration) (urgent bool) {
+	urgent = until < h.deviceUntil && h.deviceUntil > now || h.deviceUntil <= now && until > now
+	h.deviceUntil = until
+	return urgent
+}
+
+// Give returns the grant for a heartbeat to a peer. heard is the time at which the
+// acknowledged heartbeat arrived. The peer's incarnation is 0 if nothing is acknowledged.
+func (h *Holder) Give(to view.Peer, heard, now time.Duration) Grant {
+	v := h.terms.View
+	if v == nil || !slices.Contains(v.Members, to) {
+		return Grant{Supported: true}
+	}
+	h.given[to.ID] = max(h.given[to.ID], heard+h.token)
+	return Grant{Supported: true, Ballot: v.Ballot, For: h.token, DeviceFor: min(max(h.deviceUntil-now, 0), h.token)}
+}
+
+// Receive records the grant in a heartbeat. sent is the time at which this node sent the
+// heartbeat that the peer acknowledges.
+func (h *Holder) Receive(from view.Peer, g Grant, sent time.Duration) {
+	switch {
+	case !g.Supported:
+		h.received[from.ID] = received{incarnation: from.Incarnation, legacy: true, until: sent + h.token}
+	case !g.Ballot.IsZero():
+		h.received[from.ID] = received{incarnation: from.Incarnation, ballot: g.Ballot, until: sent + g.For, deviceUntil: sent + g.DeviceFor}
+	}
+}
+
+// Given returns the time left on the grants to nodes outside the installed view, by node id.
+// A negative value means that the grants have ended. The entry for id 0 applies to every node.
+func (h *Holder) Given(now time.Duration) map[uint32]time.Duration {
+	left := map[uint32]time.Duration{0: h.inheritedUntil - now}
+	for id, until := range h.given {
+		if !h.terms.View.Has(id) {
+			left[id] = until - now
+		}
+	}
+	return left
+}
+
+// Expiry returns the time at which the lease ends or ended.
+// It returns 0 if this node has not been in a quorate view since it booted.
+func (h *Holder) Expiry() time.Duration { return h.expiry }
+
+// Held reports whether the last Check found the lease valid.
+func (h *Holder) Held() bool { return h.held }
+
+// Check renews or ends the lease. It must be called at every heartbeat interval and at Expiry.
+// If responsive is false, the daemon cannot act on its lease, and the lease ends.
+func (h *Holder) Check(now time.Duration, responsive bool) Change {
+	stalled := h.lastCheck != 0 && now-h.lastCheck >= h.token
+	h.lastCheck = now
+	until := time.Duration(0)
+	switch {
+	case !responsive || h.terms.Revoked:
+	case len(h.terms.Votes.Votes) == 1 && h.held:
+		until = now + h.token // no other node exists that could take over
+	case !stalled || !h.held:
+		until = h.renew(now)
+	}
+	if until > now {
+		acquired := !h.held
+		h.held, h.expiry, h.acquireBy = true, until, 0
+		if acquired {
+			return Acquired
+		}
+		return Unchanged
+	}
+	if !h.held && (h.acquireBy == 0 || now < h.acquireBy) {
+		return Unchanged
+	}
+	h.held, h.expiry, h.grantedUntil, h.acquireBy, h.lostIn = false, min(h.expiry, now), 0, 0, h.terms.View
+	return Lost
+}
+
+// renew returns the end of the lease according to the current grants.
+func (h *Holder) renew(now time.Duration) time.Duration {
+	v := h.terms.View
+	if v == nil || !v.Quorum.Quorate && !v.Awaits || v == h.lostIn {
+		return h.grantedUntil
+	}
+	device := h.deviceUntil
+	if h.terms.DeviceBorrowed {
+		device = now + h.token
+	}
+	h.ends = append(h.ends[:0], grantEnd{h.self, now + h.token})
+	for _, m := range v.Members {
+		r, ok := h.received[m.ID]
+		// A grant from a later view does not count yet: that view may count votes differently.
+		if !ok || r.incarnation != m.Incarnation || r.ballot.Compare(v.Ballot) > 0 || r.legacy && v.Level >= view.LeaseLevel {
+			continue
+		}
+		h.ends = append(h.ends, grantEnd{m.ID, min(r.until, now+h.token)})
+		if !h.terms.DeviceRefused {
+			device = max(device, r.deviceUntil)
+		}
+	}
+	slices.SortFunc(h.ends, func(a, b grantEnd) int { return cmp.Compare(b.until, a.until) })
+	h.grantedUntil = max(h.grantedUntil, h.quorumUntil(false))
+	if h.terms.Votes.DeviceVotes == 0 {
+		return h.grantedUntil
+	}
+	return max(h.grantedUntil, min(device, h.quorumUntil(true)))
+}
+
+// quorumUntil returns the latest time at which the grants in h.ends still make a quorum.
+// h.ends must be sorted with the latest end first.
+func (h *Holder) quorumUntil(withDevice bool) time.Duration {
+	h.ids = h.ids[:0]
+	for _, e := range h.ends {
+		i, _ := slices.BinarySearch(h.ids, e.id)
+		h.ids = slices.Insert(h.ids, i, e.id)
+		if h.terms.Votes.Enough(h.ids, h.terms.Memory, withDevice) {
+			return e.until
+		}
+	}
+	return 0
+}

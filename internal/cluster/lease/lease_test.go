@@ -1,0 +1,165 @@
+package lease
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/cluster/quorum"
+	"gpcs/internal/cluster/view"
+)
+
+const (
+	ms    = time.Millisecond
+	token = time.Second
+	start = 10 * time.Second
+)
+
+func peer(id uint32) view.Peer { return view.Peer{ID: id, Incarnation: 7} }
+
+func ballot(counter uint64) view.Ballot { return view.Ballot{Counter: counter, Node: 1} }
+
+// terms returns the terms of a quorate view of the given members in a cluster of n nodes.
+func terms(counter uint64, n uint32, members ...uint32) view.LeaseTerms {
+	t := view.LeaseTerms{
+		View:  &view.View{Ballot: ballot(counter), Level: view.LeaseLevel, Quorum: quorum.Outcome{Quorate: true}},
+		Votes: quorum.Config{Votes: map[uint32]int{}},
+	}
+	for id := range n {
+		t.Votes.Votes[id+1] = 1
+	}
+	for _, id := range members {
+		t.View.Members = append(t.View.Members, peer(id))
+	}
+	return t
+}
+
+func grant(counter uint64) Grant { return Grant{Supported: true, Ballot: ballot(counter), For: token} }
+
+func holder(t view.LeaseTerms) *Holder {
+	h := New(1, token, time.Second)
+	h.SetTerms(t, start)
+	return h
+}
+
+func wantChange(t *testing.T, h *Holder, now time.Duration, want Change) {
+	t.Helper()
+	if got := h.Check(now, true); got != want {
+		t.Fatalf("Check(%v) = %v, want %v", now, got, want)
+	}
+}
+
+func TestHolder_ExpiryFollowsTheQuorum(t *testing.T) {
+	withDevice := func(t *view.LeaseTerms) { t.Votes.DeviceVotes = 1 }
+	for _, tc := range []struct {
+		name   string
+		nodes  uint32
+		change func(*view.LeaseTerms)
+		events func(*Holder)
+		want   time.Duration // time left; 0 = no lease
+	}{
+		{"no grant", 3, nil, func(*Holder) {}, 0},
+		{"newest of two grants", 3, nil, func(h *Holder) {
+			h.Receive(peer(2), grant(5), start-300*ms)
+			h.Receive(peer(3), grant(5), start-100*ms)
+		}, 900 * ms},
+		{"five nodes need two grants", 5, nil, func(h *Holder) {
+			h.Receive(peer(2), grant(5), start-300*ms)
+			h.Receive(peer(3), grant(5), start-100*ms)
+		}, 700 * ms},
+		{"grant of an earlier view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(4), start) }, token},
+		{"grant of a later view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(6), start) }, 0},
+		{"heartbeat without a grant", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{Supported: true}, start) }, 0},
+		{"other incarnation", 3, nil, func(h *Holder) { h.Receive(view.Peer{ID: 2, Incarnation: 8}, grant(5), start) }, 0},
+		{"grantor has a shorter token", 3, nil, func(h *Holder) {
+			h.Receive(peer(2), Grant{Supported: true, Ballot: ballot(5), For: 400 * ms}, start)
+		}, 400 * ms},
+		{"old release in a current view", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{}, start) }, 0},
+		{"old release during an upgrade", 3, func(t *view.LeaseTerms) { t.View.Level-- }, func(h *Holder) { h.Receive(peer(2), Grant{}, start) }, token},
+		{"view without quorum", 3, func(t *view.LeaseTerms) { t.View.Quorum.Quorate = false }, func(h *Holder) { h.Receive(peer(2), grant(5), start) }, 0},
+		{"two_node", 2, func(t *view.LeaseTerms) { t.Votes.TwoNode = true }, func(*Holder) {}, token},
+		{"device vote", 2, withDevice, func(h *Holder) { h.SetDeviceVote(start+600*ms, start) }, 600 * ms},
+		{"long device vote", 2, withDevice, func(h *Holder) { h.SetDeviceVote(start+time.Minute, start) }, token},
+		{"device vote of a member", 4, withDevice, func(h *Holder) {
+			h.Receive(peer(2), Grant{Supported: true, Ballot: ballot(5), For: token, DeviceFor: 500 * ms}, start-100*ms)
+		}, 400 * ms},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			terms := terms(5, tc.nodes, []uint32{1, 2, 3, 4, 5}[:tc.nodes]...)
+			if tc.change != nil {
+				tc.change(&terms)
+			}
+			h := holder(terms)
+			tc.events(h)
+			h.Check(start, true)
+			if got := max(h.Expiry()-start, 0); got != tc.want || h.Held() != (tc.want > 0) {
+				t.Errorf("time left = %v, Held() = %v, want %v", got, h.Held(), tc.want)
+			}
+		})
+	}
+}
+
+func TestHolder_LostLeaseNeedsANewView(t *testing.T) {
+	h := holder(terms(5, 3, 1, 2, 3))
+	h.Receive(peer(2), grant(5), start-100*ms)
+	wantChange(t, h, start, Acquired)
+	wantChange(t, h, start+899*ms, Unchanged)
+	wantChange(t, h, start+900*ms, Lost)
+	h.Receive(peer(2), grant(5), start+900*ms)
+	wantChange(t, h, start+950*ms, Unchanged)
+	h.SetTerms(terms(6, 3, 1, 2), start+token)
+	wantChange(t, h, start+token, Acquired)
+}
+
+func TestHolder_EndsLease(t *testing.T) {
+	alone := func(n uint32) *Holder {
+		terms := terms(5, n, 1)
+		terms.Votes.TwoNode = n == 2
+		h := holder(terms)
+		wantChange(t, h, start, Acquired)
+		return h
+	}
+	t.Run("after a stall", func(t *testing.T) { wantChange(t, alone(2), start+token, Lost) })
+	t.Run("not after a stall of the only node", func(t *testing.T) { wantChange(t, alone(1), start+token, Unchanged) })
+	t.Run("if the loop hangs", func(t *testing.T) {
+		if got := alone(2).Check(start+ms, false); got != Lost {
+			t.Errorf("Check(unresponsive) = %v, want Lost", got)
+		}
+	})
+	t.Run("if the device withdraws its vote", func(t *testing.T) {
+		terms := terms(5, 2, 1)
+		terms.Votes.DeviceVotes = 1
+		h := holder(terms)
+		h.SetDeviceVote(start+time.Minute, start)
+		wantChange(t, h, start, Acquired)
+		if !h.SetDeviceVote(start, start) {
+			t.Error("SetDeviceVote() = false, want an urgent check")
+		}
+		wantChange(t, h, start+ms, Lost)
+	})
+	t.Run("if a quorate view yields no grant", func(t *testing.T) {
+		h := holder(terms(5, 3, 1, 2))
+		wantChange(t, h, start+token-ms, Unchanged)
+		wantChange(t, h, start+token, Lost)
+	})
+	t.Run("of an earlier daemon on time", func(t *testing.T) {
+		h := New(1, token, start)
+		h.Inherit(start + 300*ms)
+		wantChange(t, h, start+299*ms, Unchanged)
+		wantChange(t, h, start+300*ms, Lost)
+	})
+}
+
+func TestHolder_StopsGrantingToExcludedNode(t *testing.T) {
+	h := holder(terms(5, 3, 1, 2, 3))
+	if got, want := h.Give(peer(3), start-50*ms, start), grant(5); got != want {
+		t.Errorf("Give(member) = %+v, want %+v", got, want)
+	}
+	h.SetTerms(terms(6, 3, 1, 2), start)
+	if got := h.Give(peer(3), start+100*ms, start+100*ms); !got.Ballot.IsZero() {
+		t.Errorf("Give(excluded node) = %+v, want no grant", got)
+	}
+	given := h.Given(start + 200*ms)
+	if len(given) != 2 || given[3] != 750*ms || given[0] != 2*time.Second-start-200*ms {
+		t.Errorf("Given() = %v, want 750ms for node 3 and one token after the start for all", given)
+	}
+}

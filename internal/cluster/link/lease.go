@@ -1,0 +1,131 @@
+package link
+
+import (
+	"encoding/binary"
+	"time"
+
+	"gpcs/internal/cluster/lease"
+	"gpcs/internal/cluster/view"
+)
+
+// Lease reports that this node acquired or lost its membership lease.
+type Lease struct{ Held bool }
+
+func (Lease) event() {}
+
+// Lease returns the holder of this node's membership lease, which the judge renews.
+func (j *Judge) Lease() *lease.Holder { return j.lease }
+
+// LoopRan records that the membership loop ran. If it does not run again within limit,
+// the node gives up its lease and stops sending heartbeats, so that its peers exclude it.
+func (j *Judge) LoopRan(now, limit time.Duration) { j.loopDeadline = now + limit }
+
+// Responsive reports whether the membership loop has run recently enough to send heartbeats.
+func (j *Judge) Responsive(now time.Duration) bool {
+	return j.loopDeadline == 0 || now < j.loopDeadline
+}
+
+// checkLease renews the lease and returns the event for a change, if any.
+func (j *Judge) checkLease(now time.Duration) []Event {
+	if j.last >= 0 && j.loopDeadline != 0 && now-j.last >= j.token {
+		j.loopDeadline += now - j.last // the whole process stalled, not only the loop
+	}
+	if change := j.lease.Check(now, j.Responsive(now)); change != lease.Unchanged {
+		return []Event{Lease{Held: change == lease.Acquired}}
+	}
+	return nil
+}
+
+// InheritLease takes over a lease that ends after the given time, which may be negative.
+// It must be called before Run.
+func (m *Mesh) InheritLease(left time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.judge.lease.Inherit(m.now() + left)
+}
+
+// SetLeaseTerms implements member.Heartbeats.
+func (m *Mesh) SetLeaseTerms(t view.LeaseTerms) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.judge.lease.SetTerms(t, m.now()) {
+		m.beatNow()
+	}
+}
+
+// SetDeviceVote implements member.Heartbeats.
+func (m *Mesh) SetDeviceVote(left time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if now := m.now(); m.judge.lease.SetDeviceVote(now+left, now) {
+		m.beatNow()
+	}
+}
+
+// beatNow makes the heartbeat thread check the lease and send heartbeats at once, and poll
+// for the answers. The caller must hold m.mu.
+func (m *Mesh) beatNow() {
+	m.lively = max(m.lively, m.now()+m.opt.Token/2)
+	m.alarm.ring()
+}
+
+// GrantedLeases implements member.Heartbeats.
+func (m *Mesh) GrantedLeases() map[uint32]time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.judge.lease.Given(m.now())
+}
+
+// Silence implements member.Heartbeats.
+func (m *Mesh) Silence(id uint32) (time.Duration, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	heard := m.judge.LastHeard(id)
+	return m.now() - heard, heard != 0
+}
+
+// Token implements member.Heartbeats.
+func (m *Mesh) Token() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.judge.token
+}
+
+// LoopRan is Judge.LoopRan.
+func (m *Mesh) LoopRan(limit time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.judge.LoopRan(m.now(), limit)
+}
+
+// A grant follows the fixed part of a heartbeat as five 32-bit words, each after four zero bytes.
+// Release cd97f134 reads that area as pairs of a node id and a time, and ignores node id 0.
+const (
+	grantWords = 5
+	grantSize  = 8 * grantWords
+)
+
+func appendGrant(b []byte, g lease.Grant) []byte {
+	if !g.Supported {
+		return b
+	}
+	counter := g.Ballot.Counter
+	for _, word := range [grantWords]uint32{uint32(counter >> 32), uint32(counter), g.Ballot.Node, micros(g.For), micros(g.DeviceFor)} {
+		b = binary.BigEndian.AppendUint64(b, uint64(word))
+	}
+	return b
+}
+
+// parseGrant returns the zero Grant if b does not start with a grant.
+func parseGrant(b []byte) lease.Grant {
+	if len(b) < grantSize || binary.BigEndian.Uint32(b) != 0 {
+		return lease.Grant{}
+	}
+	word := func(i int) uint32 { return binary.BigEndian.Uint32(b[8*i+4:]) }
+	return lease.Grant{
+		Supported: true,
+		Ballot:    view.Ballot{Counter: uint64(word(0))<<32 | uint64(word(1)), Node: word(2)},
+		For:       time.Duration(word(3)) * time.Microsecond,
+		DeviceFor: time.Duration(word(4)) * time.Microsecond,
+	}
+}

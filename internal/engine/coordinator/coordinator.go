@@ -1,0 +1,98 @@
+// Package coordinator decides what a node's resource manager does when the membership
+// changes: when it releases its virtual IPs, which view its controller works in, and which
+// commands of the DC it accepts. The daemon and the simulator both run this code.
+// The package is deterministic and performs no I/O.
+package coordinator
+
+import (
+	"reflect"
+	"slices"
+
+	"gpcs/internal/cluster/member"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/history"
+)
+
+// Node is a node of corosync.conf.
+type Node struct {
+	ID   uint32
+	Name string
+}
+
+// Actions are the consequences of a membership change. The caller performs them in field order.
+type Actions struct {
+	// Withdraw means that the lease was lost. If controller.DropsWhenIsolated is true, the node
+	// removes its virtual IPs and disconnects from remote nodes.
+	Withdraw bool
+	// Recheck means that the lease is back. The node monitors the withdrawn resources.
+	Recheck bool
+	// MemberLost is true if View lacks a member of the previous view.
+	MemberLost bool
+	// View is the controller's next view, or nil if the view is unchanged.
+	View *controller.View
+}
+
+// Tracker turns membership snapshots into Actions. The zero value is ready for use.
+type Tracker struct {
+	isolations int
+	withdrawn  bool
+	view       controller.View
+}
+
+// Update returns the actions for the newest snapshot. The caller may skip snapshots.
+func (t *Tracker) Update(s member.Status, nodes []Node) Actions {
+	var a Actions
+	if s.Isolations != t.isolations {
+		t.isolations, t.withdrawn, a.Withdraw = s.Isolations, true, true
+	}
+	if t.withdrawn && !s.Isolated {
+		t.withdrawn, a.Recheck = false, true
+	}
+	// While the next view is being formed, nodes that are ahead refuse the controller's commands.
+	if !s.Open {
+		return a
+	}
+	// The DC of a new quorate view gets its lease back within a heartbeat, or the view is
+	// closed. If it scheduled now, it would stop every resource for lack of quorum.
+	if s.Isolated && s.View.Quorum.Quorate && s.View.DC == s.Self.ID {
+		return a
+	}
+	if v := View(s, nodes); !reflect.DeepEqual(v, t.view) {
+		a.MemberLost = slices.ContainsFunc(t.view.Nodes, func(n controller.Node) bool { return n.Online && !s.View.Has(n.ID) })
+		t.view, a.View = v, &v
+	}
+	return a
+}
+
+// View returns the membership in the controller's terms.
+func View(s member.Status, nodes []Node) controller.View {
+	v := controller.View{Self: s.Self.ID, Quorate: s.Quorate()}
+	if s.View != nil {
+		v.Number, v.DC = s.View.Ballot.Counter, s.Open && s.View.DC == s.Self.ID
+		v.NoRemote = s.View.Level < member.RemoteLevel
+	}
+	for _, node := range nodes {
+		absent := s.Absent[node.ID]
+		n := controller.Node{ID: node.ID, Name: node.Name, Left: absent.Left, LastHeard: absent.LastHeard,
+			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy}
+		if s.View != nil {
+			for _, m := range s.View.Members {
+				if m.ID == n.ID {
+					n.Online, n.Incarnation, n.Since, n.FeatureSet = true, m.Incarnation, s.View.Since[m.ID], s.View.Sets[m.ID]
+				}
+			}
+		}
+		v.Nodes = append(v.Nodes, n)
+	}
+	return v
+}
+
+// AcceptingView returns the number of the view in which this node accepts a command from the
+// node dc, or 0 if the node must refuse it. In a quorate view, only a node that holds its
+// lease may activate a resource. Without quorum, the DC has already applied no-quorum-policy.
+func AcceptingView(s member.Status, holdsLease bool, dc uint32, operation string) uint64 {
+	if history.Activates(operation) && !holdsLease && s.View != nil && s.View.Quorum.Quorate {
+		return 0
+	}
+	return s.Obeys(dc)
+}

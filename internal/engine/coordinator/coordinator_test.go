@@ -1,0 +1,71 @@
+package coordinator
+
+import (
+	"testing"
+
+	"gpcs/internal/cluster/member"
+	"gpcs/internal/cluster/quorum"
+	"gpcs/internal/cluster/view"
+	"gpcs/internal/engine/history"
+)
+
+// status returns the status of node 1 as the DC of an open view.
+func status(number uint64, quorate bool, members ...uint32) member.Status {
+	v := &view.View{Ballot: view.Ballot{Counter: number, Node: 1}, DC: 1, Quorum: quorum.Outcome{Quorate: quorate}}
+	for _, id := range members {
+		v.Members = append(v.Members, view.Peer{ID: id, Incarnation: 1})
+	}
+	return member.Status{Self: v.Members[0], View: v, Open: true}
+}
+
+func TestTracker_Update(t *testing.T) {
+	lease := func(s member.Status, isolations int, isolated bool) member.Status {
+		s.Isolations, s.Isolated = isolations, isolated
+		return s
+	}
+	type result struct {
+		withdraw, recheck, memberLost bool
+		view                          uint64 // 0 = none
+	}
+	var tracker Tracker
+	for _, step := range []struct {
+		name   string
+		status member.Status
+		want   result
+	}{
+		{"first view", status(1, true, 1, 2, 3), result{view: 1}},
+		{"no change", status(1, true, 1, 2, 3), result{}},
+		{"partitioned", lease(status(2, false, 1), 1, true), result{withdraw: true, memberLost: true, view: 2}},
+		{"quorate, lease not back yet", lease(status(3, true, 1, 2), 1, true), result{}},
+		{"lease back", lease(status(3, true, 1, 2), 1, false), result{recheck: true, view: 3}},
+		{"loss in a skipped snapshot", lease(status(4, true, 1, 2), 2, false), result{withdraw: true, recheck: true, view: 4}},
+	} {
+		a := tracker.Update(step.status, []Node{{1, "n1"}, {2, "n2"}, {3, "n3"}})
+		got := result{withdraw: a.Withdraw, recheck: a.Recheck, memberLost: a.MemberLost}
+		if a.View != nil {
+			got.view = a.View.Number
+		}
+		if got != step.want {
+			t.Errorf("%s: Update() = %+v, want %+v", step.name, got, step.want)
+		}
+	}
+}
+
+func TestAcceptingView(t *testing.T) {
+	for _, tc := range []struct {
+		operation      string
+		quorate, lease bool
+		want           uint64
+	}{
+		{history.Start, true, true, 5},
+		{history.Start, true, false, 0},
+		{history.Promote, true, false, 0},
+		{history.MigrateFrom, true, false, 0},
+		{history.Stop, true, false, 5},
+		{history.Start, false, false, 5},
+	} {
+		if got := AcceptingView(status(5, tc.quorate, 1, 2), tc.lease, 1, tc.operation); got != tc.want {
+			t.Errorf("AcceptingView(%+v) = %d, want %d", tc, got, tc.want)
+		}
+	}
+}
