@@ -150,6 +150,7 @@ type Link struct {
 	// Reason says why the link does not carry the cluster's traffic; see link.Reason. Detail is the text for people.
 	Reason string `json:"reason,omitempty"`
 	Detail string `json:"detail,omitempty"`
+	QUIC   bool   `json:"quic,omitempty"` // the stream with the peer uses QUIC on this link instead of TCP
 }
 
 // ClusterCommand asks this node's daemon for a change of its cluster services.

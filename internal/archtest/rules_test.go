@@ -120,6 +120,7 @@ var owners = map[string][]string{
 	"github.com/go-chi/chi/v5":                 {"internal/server"},
 	"github.com/go-crypt/crypt":                {"internal/auth"},
 	"github.com/hashicorp/memberlist":          {"internal/cluster/roster"},
+	"github.com/quic-go/quic-go":               {"internal/cluster/link"},
 	"github.com/rogpeppe/go-internal/txtar":    {"test/record", "test/mutants"},
 	"software.sslmate.com/src/go-pkcs12":       {"internal/qnetd/certs"},
 	"github.com/spf13/cobra":                   {"internal/cli", "internal/cli/verb", "internal/console"},

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cluster/link"
 )
 
-// linkWarnings returns a sentence for each link whose fault keeps a node out of the cluster.
+// linkWarnings returns a sentence for each link that loses large frames or keeps a node out of the cluster.
 // A node that is merely not running causes a warning only if it was a member and did not leave cleanly.
 func (s State) linkWarnings() []string {
 	var warnings []string
@@ -17,6 +17,8 @@ func (s State) linkWarnings() []string {
 		left := absent.Left
 		warn := false
 		switch l.Reason { // State.foreign reports link.ReasonKey
+		case link.ReasonLargeFrames:
+			warnings = append(warnings, fmt.Sprintf("Link %d to node %s (%s) has an MTU problem: %s", l.Link, s.Name(l.Peer), l.Address, l.Detail))
 		case link.ReasonTCPPort:
 			warn = true
 		case link.ReasonUDPPort:

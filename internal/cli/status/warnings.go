@@ -29,13 +29,20 @@ func linkTroubles(l *console.StatusSource) []string {
 			found = append(found, fmt.Sprintf("Node %s is not in the cluster, but some node's daemon reaches its daemon: "+
 				"see 'corosync-cfgtool -s' on all nodes for the links that are down", m.Name))
 		}
-		if !m.Online {
-			continue
-		}
 		for _, link := range l.State.Links {
-			if link.Peer == m.ID && !link.Up {
-				found = append(found, fmt.Sprintf("Link %d to node %s (%s) is down; the cluster goes on by its other links",
-					link.Number, m.Name, link.Address))
+			if link.Peer != m.ID || !m.Online {
+				continue
+			}
+			if !link.Up {
+				text := fmt.Sprintf("Link %d to node %s (%s) is down; the cluster goes on by its other links", link.Number, m.Name, link.Address)
+				if link.Detail != "" {
+					text += ". Cause: " + link.Detail
+				}
+				found = append(found, text)
+			}
+			if link.QUIC && link.Detail == "" {
+				found = append(found, fmt.Sprintf("TCP to the pcsd port (2224 by default) does not get through between this node and %s. "+
+					"The cluster uses QUIC on the UDP port of link %d instead", m.Name, link.Number))
 			}
 		}
 	}

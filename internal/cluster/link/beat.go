@@ -235,6 +235,8 @@ func (m *Mesh) accept(link int, b []byte, now time.Duration) {
 	switch body[0] {
 	case kindHeartbeat:
 		news = m.heartbeat(p, h, body, now)
+	case kindProbe, kindProbeQuery, kindProbeReply:
+		m.handleProbeLocked(p, link, body, now)
 	case kindRoster:
 		fresh := len(body) >= 9 && p.came.Fresh(binary.BigEndian.Uint64(body[1:])) // else it came on another link
 		body = slices.Clone(body)
@@ -298,7 +300,7 @@ func (m *Mesh) heartbeat(p *peer, h header, body []byte, now time.Duration) []Ev
 	if answer || len(news) > 0 || m.judge.peers[p.ID].up != h.from.Incarnation {
 		m.lively = m.now() + m.opt.Token
 	}
-	if p.stream == nil || p.stream.peer != (view.Peer{ID: p.ID, Incarnation: h.from.Incarnation}) || m.strays(p, now) {
+	if p.stream == nil || p.stream.peer != (view.Peer{ID: p.ID, Incarnation: h.from.Incarnation}) || m.needsNewStreamLocked(p, now) {
 		poke(p.wake)
 	}
 	return news

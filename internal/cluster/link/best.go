@@ -1,6 +1,9 @@
 package link
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // works tells whether a link was heard within a time at both ends.
 func (p *path) works(now, within time.Duration) bool {
@@ -26,13 +29,25 @@ func (m *Mesh) priority(link int) int {
 	return m.opt.Priorities[link]
 }
 
-// best is the link to a peer that works and has the highest priority, the
+// compareLinks orders two working links to a peer, the better one first. A link that loses large frames comes last,
+// whatever its priority.
+func (m *Mesh) compareLinks(p *peer, a, b int) int {
+	switch lossyA, lossyB := p.paths[a].losesLargeFrames(), p.paths[b].losesLargeFrames(); {
+	case lossyA && !lossyB:
+		return 1
+	case lossyB && !lossyA:
+		return -1
+	}
+	return cmp.Compare(m.priority(b), m.priority(a))
+}
+
+// best is the working link to a peer that compareLinks puts first, the
 // first of several, or where none works the one that was heard last. The lock
 // is held.
 func (m *Mesh) best(p *peer, now time.Duration) int {
 	works, heard := -1, -1
 	for i := range p.links() {
-		if p.paths[i].works(now, m.patience()) && (works < 0 || m.priority(i) > m.priority(works)) {
+		if p.paths[i].works(now, m.patience()) && (works < 0 || m.compareLinks(p, i, works) < 0) {
 			works = i
 		}
 		if heard < 0 || p.paths[i].heard > p.paths[heard].heard+2*m.interval {
@@ -46,7 +61,7 @@ func (m *Mesh) best(p *peer, now time.Duration) int {
 }
 
 // strays tells whether a peer's stream stands on a link that has fallen
-// silent while another one works, or on one of less priority than another that
+// silent while another one works, or on one that is worse than another that
 // has worked for a token. Who dialled it has to dial anew. The lock is held.
 func (m *Mesh) strays(p *peer, now time.Duration) bool {
 	s := p.stream
@@ -58,7 +73,7 @@ func (m *Mesh) strays(p *peer, now time.Duration) bool {
 		return false
 	}
 	if s.link < len(p.addrs) && p.Addresses[s.link] != "" && p.paths[s.link].works(now, m.patience()) {
-		return m.priority(best) > m.priority(s.link) && now-p.paths[best].since >= m.opt.Token
+		return m.compareLinks(p, best, s.link) < 0 && now-p.paths[best].since >= m.opt.Token
 	}
 	return true
 }
@@ -75,4 +90,5 @@ func (m *Mesh) bestLink(p *peer) int {
 func (m *Mesh) superviseLinksLocked(now time.Duration) {
 	m.scheduleResolveLocked(now)
 	m.trackStreamsLocked(now)
+	m.sendProbesLocked(now)
 }

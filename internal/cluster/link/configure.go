@@ -109,6 +109,7 @@ func (m *Mesh) apply(c Change) []Event {
 			m.placePeer(n, slices.Equal(ports, c.Ports))
 		}
 	}
+	m.updateTunnelLocked()
 	m.judge.Retime(c.Token, m.interval, c.Grace, m.now(), max(old, c.Token))
 	return news
 }
@@ -163,7 +164,7 @@ func (p *peer) place(hosts []string, samePorts bool) {
 			addrs[i] = p.addrs[i]
 		} else if i < len(p.paths) {
 			p.paths[i].heard, p.paths[i].back, p.paths[i].echo, p.paths[i].rtt = 0, 0, 0, 0
-			p.paths[i].addressProblem = nil
+			p.paths[i].addressProblem, p.paths[i].mtu, p.paths[i].probe.misses = nil, 0, 0
 			p.leaves(i)
 		}
 	}

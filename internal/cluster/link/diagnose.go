@@ -13,15 +13,16 @@ import (
 // Reason says why a link to a peer does not carry the cluster's traffic. The values appear in the API.
 type Reason string
 
-// The reasons, in the order in which they are checked.
+// The reasons that a Status can have.
 const (
-	ReasonKey        Reason = "key"         // the peer's datagrams are sealed with another cluster key
-	ReasonName       Reason = "name"        // a name does not resolve to a usable address
-	ReasonRoute      Reason = "route"       // this host cannot send to the peer's address
-	ReasonUDPPort    Reason = "udp-port"    // the peer runs, but heartbeats do not get through
-	ReasonTCPPort    Reason = "tcp-port"    // heartbeats get through, but no stream does
-	ReasonNotRunning Reason = "not-running" // the peer's host responds, but its cluster services do not
-	ReasonNoResponse Reason = "no-response" // the peer's host responds on no port
+	ReasonKey         Reason = "key"          // the peer's datagrams are sealed with another cluster key
+	ReasonName        Reason = "name"         // a name does not resolve to a usable address
+	ReasonRoute       Reason = "route"        // this host cannot send to the peer's address
+	ReasonUDPPort     Reason = "udp-port"     // the peer runs, but heartbeats do not get through
+	ReasonTCPPort     Reason = "tcp-port"     // heartbeats get through, but no stream does
+	ReasonLargeFrames Reason = "large-frames" // heartbeats get through, but full-size packets do not
+	ReasonNotRunning  Reason = "not-running"  // the peer's host responds, but its cluster services do not
+	ReasonNoResponse  Reason = "no-response"  // the peer's host responds on no port
 )
 
 // problem is a Reason with a description for the administrator. The text continues a sentence that names the link.
@@ -69,7 +70,7 @@ func (m *Mesh) diagnose(ctx context.Context, p *peer) {
 		return
 	}
 	// Every release accepts a roster stream, and closing one has no effect on membership.
-	conn, _, err := m.connect(ctx, p, link, purposeRoster)
+	conn, _, _, err := m.connect(ctx, p, purposeRoster, func(time.Duration) []route { return []route{{link, overTCP}} })
 	var network *net.OpError
 	reason := ReasonNotRunning
 	switch {
@@ -97,7 +98,7 @@ func (p *peer) lastHeard() (at time.Duration) {
 // The heartbeat thread calls it at each beat.
 func (m *Mesh) trackStreamsLocked(now time.Duration) {
 	for _, p := range m.peers {
-		if heard := p.lastHeard(); p.stream != nil || heard == 0 || now-heard >= m.opt.Token {
+		if heard := p.lastHeard(); p.stream != nil && !p.stream.isStalled() || heard == 0 || now-heard >= m.opt.Token {
 			p.streamlessSince = 0
 		} else if p.streamlessSince == 0 {
 			p.streamlessSince = now
@@ -112,7 +113,11 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	var known *problem
 	switch works := path.works(now, m.opt.Token); {
 	case works && p.streamlessSince != 0 && now-p.streamlessSince >= m.reportAfter():
-		return problem{ReasonTCPPort, "heartbeats get through, but connections to " + pcsdPort + " do not. Check the firewalls of both nodes"}
+		return problem{ReasonTCPPort, "heartbeats get through, but connections to " + pcsdPort + " do not, and QUIC cannot replace them. " +
+			"Check the firewalls and the MTU, and that both nodes run the same version of gpcs"}
+	case works && path.losesLargeFrames():
+		return problem{ReasonLargeFrames, fmt.Sprintf("packets of %d bytes are lost, but small ones get through. "+
+			"Streams avoid the link or use small packets. Check the MTU of the interfaces, switches and tunnels", path.probeMTU())}
 	case works:
 		return problem{}
 	case m.isForeignLocked(p, now):

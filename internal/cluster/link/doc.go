@@ -1,7 +1,8 @@
 // Package link carries what the nodes of a cluster say to each other:
 // datagrams on the UDP ports of corosync's links, sealed under the cluster
 // key, and one ordered stream for each pair of nodes, over TLS connections on
-// pcsd's port. It measures the links and decides by silence alone who is
+// pcsd's port or, if those do not get through, over QUIC on the links' ports.
+// It measures the links and decides by silence alone who is
 // reachable, both ways, at the same time on both ends.
 //
 // It opens no TCP socket: connections are dialled by a function it is given

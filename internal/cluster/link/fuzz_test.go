@@ -94,7 +94,7 @@ func FuzzPeerFrame(f *testing.F) {
 	m, there, _ := fuzzMesh(f)
 	p := m.peers[2]
 	near, _ := tcpPair(f)
-	m.adopt(p, near, greeting{From: there}, -1)
+	m.adopt(p, near, greeting{From: there}, route{link: -1})
 	s := p.stream
 	f.Cleanup(func() { s.close(); m.group.Wait() })
 	f.Add([]byte{frameSeen, 0, 0, 0, 0, 0, 0, 0, 1})

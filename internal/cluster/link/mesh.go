@@ -68,6 +68,9 @@ type Mesh struct {
 	alarm   *alarm // wakes the beat
 	urgent  bool   // the beat's thread has real-time priority; its own
 
+	tunnel *tunnel
+	quic   *quicEndpoint // set by Run
+
 	// binding serializes changes of the sockets, which take too long for mu. It is locked before mu.
 	binding     sync.Mutex
 	resolveWake chan struct{} // wakes maintainOwnAddresses
@@ -87,6 +90,7 @@ type Mesh struct {
 	lively   time.Duration    // until then datagrams are read at once
 	room     room
 
+	probeBody      [maxProbeMTU]byte
 	bindProblems   []error // by link: why a configured link has no socket
 	runningSince   time.Duration
 	nextOwnResolve time.Duration
@@ -114,6 +118,9 @@ type peer struct {
 	came    Window // of those that came
 	foreign foreign
 	cancel  context.CancelFunc // stops the peer's goroutines when it is removed
+
+	lastStreamID  streamID // of the current stream, or of the last one
+	streamEndedAt time.Duration
 
 	resolveWake     chan struct{} // wakes maintainPeerAddresses
 	nextResolve     time.Duration
@@ -175,6 +182,9 @@ type path struct {
 	rtt    time.Duration
 
 	addressProblem error // why the peer's name or route is unusable, as of the last lookup
+	mtu            int   // of the route, as of the last lookup; 0 = unknown
+	probe          prober
+	tcp            tcpFailure
 }
 
 // New opens the sockets of this node's links. A name that does not resolve is not an error: Run keeps trying, and
@@ -193,6 +203,8 @@ func New(opt Options) (*Mesh, error) {
 		retired:  map[uint32]*peer{},
 
 		resolveWake: make(chan struct{}, 1),
+		tunnel:      newTunnel(opt.Self.ID),
+		room:        room{sent: make([]byte, 0, maxProbeMTU), came: make([]byte, 0, maxProbeMTU)},
 	}
 	m.stopped, m.stop = context.WithCancel(context.Background())
 	m.sealing = m.keys.seal(opt.Self)
@@ -285,18 +297,26 @@ func (m *Mesh) now() time.Duration { return time.Since(m.start) }
 
 // Run carries heartbeats and streams until ctx ends, then closes all of them.
 func (m *Mesh) Run(ctx context.Context) error {
+	var err error
+	if m.quic, err = listenQUIC(m.tunnel); err != nil {
+		m.Close()
+		return err
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return m.beat(ctx) })
 	m.mu.Lock()
 	m.running, m.readAt = true, m.now()
 	m.lively, m.runningSince = m.readAt+m.opt.Token, m.readAt
 	m.background(func() { m.maintainOwnAddresses(m.stopped) })
+	m.background(func() { m.quic.serve(m.handleQUICStream) })
+	m.updateTunnelLocked()
 	for _, p := range m.peers {
 		m.launch(p, true)
 	}
 	m.mu.Unlock()
 	g.Go(func() error {
 		<-ctx.Done()
+		m.quic.close()
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.stop()
@@ -308,9 +328,15 @@ func (m *Mesh) Run(ctx context.Context) error {
 		}
 		return nil
 	})
-	err := g.Wait()
+	err = g.Wait()
 	m.group.Wait()
 	return err
+}
+
+func (m *Mesh) handleQUICStream(conn net.Conn) {
+	if err := m.HandleStream(conn); err != nil {
+		m.opt.Log.Debug("refused a QUIC stream", "err", err)
+	}
 }
 
 // deliver hands the judge's news on and ends the streams of lost peers.

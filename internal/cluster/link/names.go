@@ -214,16 +214,21 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 	if err == nil {
 		chosen, err = choosePeerAddress(found, sockets, current, oneWay)
 	}
+	mtu := 0
+	if s := sockets.forPeer(chosen); s != nil && err == nil {
+		mtu, _ = routeMTU(s.own, chosen) // 0 if the route has just gone
+	}
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if link >= len(p.addrs) || p.Addresses[link] != host {
 		return // the configuration has changed, and the next round is already due
 	}
-	p.paths[link].addressProblem = err
+	p.paths[link].addressProblem, p.paths[link].mtu = err, min(mtu, maxProbeMTU)
 	if chosen.IsValid() && chosen != p.addrs[link].Addr() {
 		p.addrs[link] = netip.AddrPortFrom(chosen, uint16(portOf(m.opt.Ports, link)))
 		p.leaves(link)
+		m.updateTunnelLocked()
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"syscall"
 	"time"
 
 	"gpcs/internal/cluster/view"
@@ -64,7 +63,7 @@ func (m *Mesh) keep(ctx context.Context, p *peer) error {
 		m.mu.Lock()
 		now := m.now()
 		heard, waits := m.judge.Hears(p.ID, now), m.judge.WaitsFor(p.ID)
-		stands := p.stream != nil && (heard == 0 || p.stream.peer.Incarnation == heard) && !m.strays(p, now)
+		stands := p.stream != nil && (heard == 0 || p.stream.peer.Incarnation == heard) && !m.needsNewStreamLocked(p, now)
 		m.mu.Unlock()
 		var err error
 		switch {
@@ -72,16 +71,13 @@ func (m *Mesh) keep(ctx context.Context, p *peer) error {
 			pause = shortest
 			continue
 		case m.opt.Self.ID < p.ID && heard != 0:
-			err = m.dial(ctx, p)
+			err = m.dial(ctx, p, heard)
 		case waits:
+			m.sendStallNotice(p)
 			err = m.probe(ctx, p)
 		default:
+			m.sendStallNotice(p)
 			continue // the peer dials
-		}
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			m.mu.Lock()
-			m.judge.Refuse(p.ID, m.now())
-			m.mu.Unlock()
 		}
 		if err == nil {
 			pause = shortest
@@ -98,13 +94,28 @@ func (m *Mesh) keep(ctx context.Context, p *peer) error {
 	}
 }
 
-func (m *Mesh) dial(ctx context.Context, p *peer) error {
-	link := m.bestLink(p)
-	conn, hello, err := m.connect(ctx, p, link, purposePeer)
+// dial replaces the stream with a peer's incarnation, or creates it.
+func (m *Mesh) dial(ctx context.Context, p *peer, incarnation uint64) error {
+	m.mu.Lock()
+	old := p.stream
+	if old != nil && old.isStalled() && old.transport != overQUIC && old.link >= 0 && old.link < len(p.paths) {
+		p.paths[old.link].recordTCPFailure(m.now())
+		p.paths[old.link].probe.next = 0 // the cause may be an MTU black hole
+	}
+	m.mu.Unlock()
+	conn, via, hello, err := m.connect(ctx, p, purposePeer, func(now time.Duration) []route { return m.peerRoutesLocked(p, incarnation, now) })
+	m.mu.Lock()
+	switch {
+	case err == nil && via.transport == overQUIC:
+		p.paths[via.link].recordTCPFailure(m.now())
+	case err != nil && p.usesQUIC() && p.stream.link >= 0 && p.stream.link < len(p.paths):
+		p.paths[p.stream.link].recordTCPFailure(m.now())
+	}
+	m.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	m.adopt(p, conn, hello, link)
+	m.adopt(p, conn, hello, via)
 	return nil
 }
 
@@ -112,7 +123,7 @@ func (m *Mesh) dial(ctx context.Context, p *peer) error {
 func (m *Mesh) probe(ctx context.Context, p *peer) error {
 	ctx, cancel := context.WithTimeout(ctx, m.token()/2)
 	defer cancel()
-	conn, err := m.dialTCP(ctx, p, m.bestLink(p))
+	conn, err := m.dialTCP(ctx, p, route{m.bestLink(p), overTCP})
 	if err != nil {
 		return err
 	}
@@ -120,9 +131,9 @@ func (m *Mesh) probe(ctx context.Context, p *peer) error {
 	return errors.New("the host answers, its cluster does not yet")
 }
 
-// adopt makes a proved connection the stream with its peer; link is the one
-// that it was dialled on, -1 where the peer dialled.
-func (m *Mesh) adopt(p *peer, conn net.Conn, hello greeting, link int) {
+// adopt makes a proved connection the stream with its peer. The link of via is -1 if the peer dialled.
+func (m *Mesh) adopt(p *peer, conn net.Conn, hello greeting, via route) {
+	id := streamIDOf(conn)
 	m.mu.Lock()
 	if m.stopped.Err() != nil || m.peers[p.ID] != p {
 		m.mu.Unlock()
@@ -133,9 +144,14 @@ func (m *Mesh) adopt(p *peer, conn net.Conn, hello greeting, link int) {
 	p.app.confirm(hello.AppSeen)
 	// Room for all that waits: a queue that overflows here would end this
 	// stream, and each one after it.
-	s := &stream{peer: hello.From, conn: conn, link: link, queue: make(chan []byte, queueLength+len(p.app.waiting)), done: make(chan struct{})}
+	s := &stream{peer: hello.From, conn: conn, link: via.link, transport: via.transport, wrote: make(chan struct{}, 1),
+		queue: make(chan []byte, queueLength+len(p.app.waiting)), done: make(chan struct{})}
 	old := p.stream
-	p.stream = s
+	p.stream, p.lastStreamID = s, id
+	wasQUIC := old != nil && old.transport == overQUIC
+	if tcp := tcpSocketOf(conn); tcp != nil {
+		m.background(func() { m.watchProgress(p, s, tcp) })
+	}
 	for _, frame := range p.app.waiting {
 		s.put(frame)
 	}
@@ -144,6 +160,9 @@ func (m *Mesh) adopt(p *peer, conn net.Conn, hello greeting, link int) {
 	m.mu.Unlock()
 	if old != nil {
 		old.close()
+	}
+	if via.transport == overQUIC && !wasQUIC {
+		m.opt.Log.Info("TCP to a node does not get through; using QUIC on the link's UDP port", "node", p.Name)
 	}
 	m.opt.Deliver(Connected{hello.From})
 	m.deliver(news)
@@ -166,7 +185,7 @@ func (m *Mesh) receive(p *peer, s *stream) {
 	theirs := s.close()
 	m.mu.Lock()
 	if p.stream == s {
-		p.stream = nil
+		p.stream, p.streamEndedAt = nil, m.now()
 		if theirs {
 			m.judge.End(s.peer, m.now())
 		}
@@ -270,7 +289,7 @@ func (m *Mesh) DialRoster(ctx context.Context, to uint32) (net.Conn, error) {
 	if p == nil {
 		return nil, fmt.Errorf("there is no node %d in corosync.conf", to)
 	}
-	conn, _, err := m.connect(ctx, p, m.bestLink(p), purposeRoster)
+	conn, _, _, err := m.connect(ctx, p, purposeRoster, func(now time.Duration) []route { return m.rosterRoutesLocked(p, now) })
 	if err != nil {
 		return nil, err
 	}

@@ -19,10 +19,11 @@ import (
 // Go's poller the daemon would wake up for each datagram that comes, and for
 // each that has gone.
 type socket struct {
-	own  netip.Addr
-	port int
-	mu   sync.Mutex
-	fd   int // -1 = closed
+	own    netip.Addr
+	port   int
+	tunnel *tunnelSocket // nil if the kernel does not support it
+	mu     sync.Mutex
+	fd     int // -1 = closed
 	// What receive and send need; see room.
 	oob    [64]byte
 	into   unix.Iovec
@@ -122,6 +123,9 @@ func (s *socket) Close() error {
 	defer s.mu.Unlock()
 	if s.fd < 0 {
 		return net.ErrClosed
+	}
+	if s.tunnel != nil {
+		s.tunnel.close()
 	}
 	fd := s.fd
 	s.fd = -1

@@ -64,6 +64,9 @@ func (m *Mesh) listen(addresses []netip.Addr, link, port int, old socketSet) (so
 		s, err := openSocket(m.stopped, address)
 		switch {
 		case err == nil:
+			if err := s.openTunnelSocket(m.stopped, address); err != nil {
+				m.opt.Log.Warn("cannot open the socket for QUIC; streams on this link need TCP", "link", link, "err", err)
+			}
 			set = append(set, s)
 		case errors.Is(err, syscall.EAFNOSUPPORT) && (set != nil || i+1 < len(addresses)):
 		default:
@@ -95,6 +98,7 @@ func (m *Mesh) installSockets(hosts []string, sockets []socketSet, problems []er
 			poke(p.resolveWake)
 		}
 	}
+	m.updateTunnelLocked()
 	if m.stopped.Err() != nil {
 		m.closeSockets()
 	}

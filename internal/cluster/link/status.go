@@ -19,6 +19,7 @@ type Status struct {
 	// Both are empty if the link works or if the cause is not known yet.
 	Reason Reason
 	Detail string
+	QUIC   bool // the link is in use, and the stream with the peer runs over QUIC instead of TCP
 }
 
 // Addresses are this node's own by link, "" where it has none.
@@ -80,7 +81,7 @@ func (m *Mesh) Status() []Status {
 			}
 			problem := m.linkProblemLocked(p, i, now)
 			out = append(out, Status{Peer: n.ID, Link: i, Address: address, Up: up, Used: used, RTT: path.rtt,
-				Reason: problem.reason, Detail: problem.text})
+				Reason: problem.reason, Detail: problem.text, QUIC: used && p.usesQUIC()})
 		}
 	}
 	return out

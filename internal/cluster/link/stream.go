@@ -12,8 +12,8 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/netip"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -53,49 +53,23 @@ var errNoEndpoints = errors.New("the link has no usable pair of addresses")
 
 var errProof = errors.New("the other end does not hold this cluster's key")
 
-// connect dials a peer and proves the key both ways.
-func (m *Mesh) connect(ctx context.Context, p *peer, link int, purpose string) (*tls.Conn, greeting, error) {
+// connect dials a peer on one of the routes that plan returns (see dialFirst) and proves the key both ways.
+// Only one connection gets as far as the proof, so both ends agree on which one is the stream.
+func (m *Mesh) connect(ctx context.Context, p *peer, purpose string, plan func(now time.Duration) []route) (secureConn, route, greeting, error) {
 	// Not for long: a connection begun while the peer was cut off would hold
 	// up the next one until the kernel's retries are over.
 	ctx, cancel := context.WithTimeout(ctx, min(helloTimeout, 2*m.token()))
 	defer cancel()
-	raw, err := m.dialTCP(ctx, p, link)
+	conn, via, err := m.dialFirst(ctx, p, plan)
 	if err != nil {
-		return nil, greeting{}, err
+		return nil, via, greeting{}, err
 	}
-	// The certificate is not what is trusted here: the proof is, and it is
-	// bound to this session, so that nobody can stand between.
-	defer m.takeTurn(ctx)()
-	conn := tls.Client(raw, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{ALPN}, MinVersion: tls.VersionTLS13})
-	hello, err := m.introduce(ctx, conn, p, purpose)
+	hello, err := m.introduce(conn, p, purpose)
 	if err != nil {
 		_ = conn.Close()
-		return nil, greeting{}, err
+		return nil, via, greeting{}, err
 	}
-	return conn, hello, nil
-}
-
-// dialTCP connects to a peer from this node's address on a link. The kernel might otherwise choose a virtual IP as
-// the source, and the connection would hang when that address moves.
-func (m *Mesh) dialTCP(ctx context.Context, p *peer, link int) (net.Conn, error) {
-	m.mu.Lock()
-	local, remote := m.endpointsLocked(p, link)
-	m.mu.Unlock()
-	if !local.IsValid() {
-		return nil, errNoEndpoints
-	}
-	dialer := &net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, 0))}
-	return m.opt.Dial(ctx, dialer, p.ID, remote.String())
-}
-
-// endpointsLocked returns the addresses of this node and of a peer on a link. Both are invalid if either is unknown.
-func (m *Mesh) endpointsLocked(p *peer, link int) (local, remote netip.Addr) {
-	if link < len(p.addrs) && p.addrs[link].IsValid() {
-		if s := socketsOf(m.sockets, link).forPeer(p.addrs[link].Addr()); s != nil {
-			return s.own, p.addrs[link].Addr()
-		}
-	}
-	return netip.Addr{}, netip.Addr{}
+	return conn, via, hello, nil
 }
 
 // handshakes is how many a node begins at a time: each of many more would take so long
@@ -116,10 +90,7 @@ func (m *Mesh) takeTurn(ctx context.Context) (end func()) {
 	return func() {}
 }
 
-func (m *Mesh) introduce(ctx context.Context, conn secureConn, p *peer, purpose string) (greeting, error) {
-	if err := conn.HandshakeContext(ctx); err != nil {
-		return greeting{}, err
-	}
+func (m *Mesh) introduce(conn secureConn, p *peer, purpose string) (greeting, error) {
 	if got := conn.ConnectionState().NegotiatedProtocol; got != ALPN {
 		return greeting{}, fmt.Errorf("the other end does not speak %s", ALPN)
 	}
@@ -220,7 +191,11 @@ func (m *Mesh) HandleStream(c net.Conn) error {
 		m.roster.Stream(p.ID, conn)
 		return nil
 	}
-	m.adopt(p, conn, hello, -1)
+	via := route{link: -1}
+	if _, ok := conn.(*quicConn); ok {
+		via.transport = overQUIC
+	}
+	m.adopt(p, conn, hello, via)
 	return nil
 }
 
@@ -256,6 +231,12 @@ type stream struct {
 	queue chan []byte
 	done  chan struct{}
 	once  sync.Once
+
+	transport transport
+	wrote     chan struct{} // wakes watchProgress
+	// stalled is true while watchProgress finds that this node's data is not acknowledged.
+	// peerStalled is set for good by the peer's stall notice.
+	stalled, peerStalled atomic.Bool
 }
 
 // close ends the stream. It returns false if this end had closed it before.
@@ -287,6 +268,7 @@ func (s *stream) write() {
 			return
 		case frame := <-s.queue:
 			_ = s.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
+			poke(s.wrote) // before the write too, because it may block
 			err := writeFrame(w, frame)
 			if err == nil && len(s.queue) == 0 {
 				err = w.Flush()
@@ -295,6 +277,7 @@ func (s *stream) write() {
 				s.abandon(err)
 				return
 			}
+			poke(s.wrote)
 		}
 	}
 }

@@ -53,6 +53,8 @@ func testCertificate(t *testing.T) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
+func onlyTCP(time.Duration) []route { return []route{{0, overTCP}} }
+
 // tcpPair returns the two ends of one connection.
 func tcpPair(t testing.TB) (net.Conn, net.Conn) {
 	t.Helper()
@@ -82,7 +84,7 @@ func TestDialTCP_BindsToLinkAddress(t *testing.T) {
 		return nil, net.ErrClosed
 	}
 	for link, want := range []string{"127.0.0.1:0 to 127.0.0.2", "127.0.1.1:0 to 127.0.1.2"} {
-		if _, _ = m.dialTCP(t.Context(), p, link); got != want {
+		if _, _ = m.dialTCP(t.Context(), p, route{link, overTCP}); got != want {
 			t.Errorf("link %d: dialled from %s, want from %s", link, got, want)
 		}
 	}
@@ -111,7 +113,7 @@ func TestStreamNeedsTheKey(t *testing.T) {
 				}
 				served <- err
 			}()
-			conn, hello, err := dialler.connect(t.Context(), dialler.peers[2], 0, purposePeer)
+			conn, _, hello, err := dialler.connect(t.Context(), dialler.peers[2], purposePeer, onlyTCP)
 			if (err == nil) != tc.ok {
 				t.Errorf("dialler: %v", err)
 			}
@@ -150,7 +152,7 @@ func TestManInTheMiddle(t *testing.T) {
 		_ = conn.Close()
 		served <- err
 	}()
-	if _, _, err := dialler.connect(t.Context(), dialler.peers[2], 0, purposePeer); err == nil {
+	if _, _, _, err := dialler.connect(t.Context(), dialler.peers[2], purposePeer, onlyTCP); err == nil {
 		t.Error("the dialler was deceived")
 	}
 	if err := <-served; !errors.Is(err, errProof) {
@@ -169,7 +171,7 @@ func TestOneSideLosesAPeer(t *testing.T) {
 		var near net.Conn
 		near, far = tcpPair(t)
 		s.up = there.Incarnation
-		m.adopt(p, near, greeting{From: there, AppSeen: seen}, -1)
+		m.adopt(p, near, greeting{From: there, AppSeen: seen}, route{link: -1})
 		return bufio.NewReader(far)
 	}
 	next := func(r io.Reader) uint64 {
@@ -232,7 +234,7 @@ func TestMuchMayWaitForAStream(t *testing.T) {
 		t.Error("what waits for a peer has no bound")
 	}
 	near, far := tcpPair(t)
-	m.adopt(p, near, greeting{From: there}, -1)
+	m.adopt(p, near, greeting{From: there}, route{link: -1})
 	r := bufio.NewReader(far)
 	for n := range maxWaiting {
 		frame, err := readFrame(r, maxFrame)

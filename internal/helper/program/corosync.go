@@ -156,6 +156,11 @@ func (t *toolCall) links(state api.State) {
 			}
 			fmt.Fprintf(t.Stdout, "\t\tnodeid: %10d:\t%s\n", m.ID, word)
 		}
+		for _, l := range state.Links {
+			if l.Number == number && l.Up && l.Detail != "" {
+				fmt.Fprintf(t.Stdout, "\twarning\t= node %d: %s\n", l.Peer, l.Detail)
+			}
+		}
 	}
 }
 

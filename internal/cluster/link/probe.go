@@ -1,0 +1,127 @@
+package link
+
+import (
+	"encoding/binary"
+	"time"
+)
+
+// Heartbeats are small, so they pass a link that silently drops large frames (an MTU black hole). To find such a
+// link, the heartbeat thread occasionally sends a probe of the link's MTU, followed by a small query. The reply says
+// which probe arrived last. Only a reply counts as evidence, so an outage or a release that ignores these kinds of
+// datagram never looks like a black hole.
+//
+//	probe: kind u8 | round u32 | padding
+//	query: kind u8 | round u32 | sender's MTU u16 | sender's verdict u8
+//	reply: as a query, with the round of the last probe that arrived
+const (
+	kindProbe      = 16
+	kindProbeQuery = 17
+	kindProbeReply = 18
+
+	probeReportSize = 1 + 4 + 2 + 1
+	maxProbeMTU     = 9216
+	// probeMisses is how many probes in a row must be lost while their queries arrive. Random loss rarely does that.
+	probeMisses = 6
+	// probePeriod is the time between two rounds. It is multiplied by the number of nodes divided by fewNodes.
+	probePeriod = 5 * time.Second
+)
+
+// prober is the state of the probes on one path. It is reset when the peer's incarnation changes.
+type prober struct {
+	incarnation uint64
+	next        time.Duration // when the next round is due
+	round       uint32        // of the last probe that was sent
+	confirmed   uint32        // of the last probe that reached the peer
+	received    uint32        // of the last probe from the peer
+	misses      int           // replies in a row that confirmed no new probe
+	// peerMTU is 0 until the peer sends a query or reply. Peers that do so also accept QUIC.
+	peerMTU     int
+	peerVerdict bool // the peer's probes are lost
+}
+
+// losesLargeFrames reports whether full-size datagrams are lost in either direction.
+func (p *path) losesLargeFrames() bool { return p.probe.misses >= probeMisses || p.probe.peerVerdict }
+
+// probeMTU returns the size of the largest packets that TCP would send on the path.
+func (p *path) probeMTU() int {
+	if p.probe.peerMTU == 0 {
+		return p.mtu
+	}
+	return min(p.mtu, p.probe.peerMTU)
+}
+
+// proberOf returns the prober of a link for the peer's current incarnation.
+func (p *peer) proberOf(link int) *prober {
+	probe := &p.paths[link].probe
+	if probe.incarnation != p.inc {
+		*probe = prober{incarnation: p.inc}
+	}
+	return probe
+}
+
+// sendProbesLocked starts the rounds that are due on working links. The heartbeat thread calls it at each beat.
+func (m *Mesh) sendProbesLocked(now time.Duration) {
+	for _, p := range m.peers {
+		for link := range p.links() {
+			path, probe := &p.paths[link], p.proberOf(link)
+			if now < probe.next || path.mtu == 0 || !path.works(now, m.patience()) {
+				continue
+			}
+			probe.round++
+			probe.next = now + m.opt.Token // unless a reply arrives
+			const ipv4AndUDP, ipv6AndUDP, sealTag = 28, 48, 16
+			overhead := ipv6AndUDP
+			if p.addrs[link].Addr().Is4() {
+				overhead = ipv4AndUDP
+			}
+			body := m.probeBody[:max(path.probeMTU()-overhead-headerSize-sealTag, probeReportSize)]
+			body[0] = kindProbe
+			binary.BigEndian.PutUint32(body[1:], probe.round)
+			m.transmit(p, link, body)
+			m.sendProbeReportLocked(p, link, kindProbeQuery, probe.round)
+		}
+	}
+}
+
+func (m *Mesh) sendProbeReportLocked(p *peer, link int, kind byte, round uint32) {
+	path, verdict := &p.paths[link], byte(0)
+	if path.probe.misses >= probeMisses {
+		verdict = 1
+	}
+	body := binary.BigEndian.AppendUint32(append(m.room.body[:0], kind), round)
+	m.room.body = append(binary.BigEndian.AppendUint16(body, uint16(path.mtu)), verdict)
+	m.transmit(p, link, m.room.body)
+}
+
+// handleProbeLocked processes a probe, a query or a reply in the heartbeat thread.
+func (m *Mesh) handleProbeLocked(p *peer, link int, body []byte, now time.Duration) {
+	if len(body) < probeReportSize {
+		return
+	}
+	probe, round := p.proberOf(link), binary.BigEndian.Uint32(body[1:])
+	if body[0] == kindProbe {
+		probe.received = max(probe.received, round)
+		return
+	}
+	probe.peerMTU, probe.peerVerdict = int(binary.BigEndian.Uint16(body[5:])), body[7] != 0
+	if body[0] == kindProbeQuery {
+		m.sendProbeReportLocked(p, link, kindProbeReply, probe.received)
+		if probe.received != round {
+			poke(p.resolveWake) // this node's MTU may have been lowered
+		}
+		return
+	}
+	probe.next = now + probePeriod*time.Duration(max(1, len(m.opt.Nodes)/fewNodes))
+	if round != probe.confirmed {
+		if probe.misses >= probeMisses {
+			probe.next = now // the next query withdraws the verdict
+		}
+		probe.confirmed, probe.misses = round, 0
+		return
+	}
+	poke(p.resolveWake)
+	if probe.misses < probeMisses {
+		probe.misses++
+		probe.next = now // after the last miss, the next query carries the verdict
+	}
+}

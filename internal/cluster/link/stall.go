@@ -1,0 +1,117 @@
+package link
+
+import (
+	"net"
+	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// streamID names a stream in stall notices. Both ends derive it from the TLS session.
+type streamID [8]byte
+
+func streamIDOf(conn net.Conn) (id streamID) {
+	if secure, ok := conn.(secureConn); ok {
+		state := secure.ConnectionState()
+		exported, _ := state.ExportKeyingMaterial("EXPORTER-gpcs-stream-id", nil, len(id)) // the key proof has used the exporter already
+		copy(id[:], exported)
+	}
+	return id
+}
+
+// tcpSocketOf returns the socket under the TLS layer of a connection, or nil if it has none.
+func tcpSocketOf(conn net.Conn) syscall.Conn {
+	for {
+		switch c := conn.(type) {
+		case *net.TCPConn:
+			return c
+		case interface{ NetConn() net.Conn }:
+			conn = c.NetConn()
+		default:
+			return nil
+		}
+	}
+}
+
+// sendProgress is a sample of the sending side of a TCP connection.
+type sendProgress struct {
+	waiting    bool // data is waiting for the network, as opposed to a slow reader
+	ackedBytes uint64
+	rtt        time.Duration
+}
+
+func sampleProgress(conn syscall.Conn) (sample sendProgress) {
+	_ = control(conn, func(fd int) error { // a closed connection is waiting for nothing
+		info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+		if err == nil {
+			// Data stays unsent despite an open window if a local firewall drops it or the route is gone.
+			waiting := info.Unacked > 0 || info.Notsent_bytes > 0 && info.Snd_wnd >= info.Snd_mss
+			sample = sendProgress{waiting, info.Bytes_acked, time.Duration(info.Rtt) * time.Microsecond}
+		}
+		return err
+	})
+	return sample
+}
+
+// stallTimeout is how long a peer's kernel may acknowledge nothing before the stream is replaced. A member has half
+// a token to respond to a proposal, and the new stream must be up by then. The minimum is above TCP's delayed ACK.
+func stallTimeout(token, rtt time.Duration) time.Duration {
+	return max(token*3/20, 100*time.Millisecond) + 2*rtt
+}
+
+// watchProgress marks a TCP stream as stalled while the data that this node sends is not acknowledged.
+// It relies on the kernel's acknowledgements, so a peer that is merely busy does not look stalled. It runs only after
+// a write, and checks when the heartbeat thread wakes the process anyway.
+func (m *Mesh) watchProgress(p *peer, s *stream, conn syscall.Conn) {
+	for {
+		select {
+		case <-s.done:
+			return
+		case <-s.wrote:
+		}
+		for last, since := sampleProgress(conn), m.now(); last.waiting; {
+			m.mu.Lock()
+			token, wait := m.opt.Token, m.untilBeat(max(m.opt.Token/10, 50*time.Millisecond))
+			m.mu.Unlock()
+			select {
+			case <-s.done:
+				return
+			case <-time.After(wait):
+			}
+			now := m.now()
+			sample := sampleProgress(conn)
+			if !sample.waiting || sample.ackedBytes != last.ackedBytes {
+				since = now
+			}
+			last = sample
+			stalled := now-since >= stallTimeout(token, sample.rtt)
+			if s.stalled.Store(stalled); stalled {
+				poke(p.wake)
+			}
+		}
+	}
+}
+
+// sendStallNotice asks a peer that dials this node to replace the last stream between them. The peer cannot tell by
+// itself that the stream has stalled or broken as long as it has nothing to send.
+func (m *Mesh) sendStallNotice(p *peer) {
+	m.mu.Lock()
+	id, link := p.lastStreamID, m.best(p, m.now())
+	broken := p.stream == nil || p.stream.isStalled()
+	m.mu.Unlock()
+	if broken && id != (streamID{}) {
+		m.tunnel.send(tunnelStallNotice, tunnelAddr{p.ID, link}, id[:])
+	}
+}
+
+func (m *Mesh) handleStallNotice(from uint32, id streamID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p := m.peers[from]; p != nil && p.stream != nil && p.lastStreamID == id {
+		p.stream.peerStalled.Store(true)
+		poke(p.wake)
+	}
+}
+
+func (s *stream) isStalled() bool { return s.stalled.Load() || s.peerStalled.Load() }

@@ -1,0 +1,181 @@
+package link
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// The tunnel carries QUIC packets and stall notices on the links' UDP ports. The kernel steers these datagrams to a
+// socket of their own (see openTunnelSocket), so they never reach the heartbeat thread or fill its receive buffer.
+// Releases without the tunnel drop them because of the first byte.
+//
+//	kind u8 | sender u32 | tag, 16 bytes | payload
+//
+// The tag is an HMAC under the cluster key, so QUIC never parses a packet from outside the cluster. The payload is
+// not encrypted again and may be replayed: QUIC has its own protection, and a stall notice is idempotent.
+const (
+	tunnelQUIC        = 3
+	tunnelStallNotice = 4 // the payload is a streamID
+
+	tunnelTagSize    = 16
+	tunnelHeaderSize = 1 + 4 + tunnelTagSize
+)
+
+// tunnelAddr is a peer on a link. QUIC uses it in place of an IP address, so replies always go to the configured
+// address and connections do not depend on a particular socket.
+type tunnelAddr struct {
+	node uint32
+	link int
+}
+
+func (tunnelAddr) Network() string  { return "gpcs-link" }
+func (a tunnelAddr) String() string { return fmt.Sprintf("node %d on link %d", a.node, a.link) }
+
+// tunnelTable is an immutable copy of what the tunnel needs from the mesh. It keeps stream traffic away from the
+// mesh's lock, which the heartbeat thread needs.
+type tunnelTable struct {
+	key     []byte
+	targets map[tunnelAddr]tunnelTarget
+}
+
+type tunnelTarget struct {
+	from *socket
+	to   netip.AddrPort
+}
+
+type tunnelPacket struct {
+	from    tunnelAddr
+	payload []byte
+}
+
+// tunnel is the net.PacketConn under QUIC, for all links and peers.
+type tunnel struct {
+	self     uint32
+	table    atomic.Pointer[tunnelTable]
+	incoming chan tunnelPacket
+	closed   chan struct{}
+	once     sync.Once
+}
+
+func newTunnel(self uint32) *tunnel {
+	t := &tunnel{self: self, incoming: make(chan tunnelPacket, 256), closed: make(chan struct{})}
+	t.table.Store(&tunnelTable{})
+	return t
+}
+
+func (t *tunnelTable) tag(kind byte, from, to uint32, link int, payload []byte) []byte {
+	mac := hmac.New(sha256.New, t.key)
+	mac.Write(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{kind, byte(link)}, from), to))
+	mac.Write(payload)
+	return mac.Sum(nil)[:tunnelTagSize]
+}
+
+// send sends one datagram without blocking. A datagram that cannot be sent counts as lost in the network.
+func (t *tunnel) send(kind byte, to tunnelAddr, payload []byte) {
+	table := t.table.Load()
+	if target, ok := table.targets[to]; ok {
+		head := binary.BigEndian.AppendUint32([]byte{kind}, t.self)
+		_ = target.from.send(slices.Concat(head, table.tag(kind, t.self, to.node, to.link, payload), payload), target.to)
+	}
+}
+
+// open authenticates a datagram that arrived on a link. The payload aliases b.
+func (t *tunnel) open(link int, b []byte) (kind byte, packet tunnelPacket, ok bool) {
+	if len(b) < tunnelHeaderSize {
+		return 0, packet, false
+	}
+	table := t.table.Load()
+	packet = tunnelPacket{tunnelAddr{binary.BigEndian.Uint32(b[1:]), link}, b[tunnelHeaderSize:]}
+	_, known := table.targets[packet.from]
+	return b[0], packet, known && hmac.Equal(b[5:tunnelHeaderSize], table.tag(b[0], packet.from.node, t.self, link, packet.payload))
+}
+
+// ReadFrom returns the next QUIC packet of any peer.
+func (t *tunnel) ReadFrom(b []byte) (int, net.Addr, error) {
+	select {
+	case packet := <-t.incoming:
+		return copy(b, packet.payload), packet.from, nil
+	case <-t.closed:
+		return 0, nil, net.ErrClosed
+	}
+}
+
+// WriteTo sends a QUIC packet to a tunnelAddr.
+func (t *tunnel) WriteTo(b []byte, to net.Addr) (int, error) {
+	t.send(tunnelQUIC, to.(tunnelAddr), b)
+	return len(b), nil
+}
+
+// Close makes ReadFrom fail. The sockets belong to the mesh.
+func (t *tunnel) Close() error {
+	t.once.Do(func() { close(t.closed) })
+	return nil
+}
+
+// LocalAddr returns this node's address, which stands for all links.
+func (t *tunnel) LocalAddr() net.Addr { return tunnelAddr{node: t.self} }
+
+// The tunnel has no deadlines: writes never block, and Close interrupts reads.
+
+func (t *tunnel) SetDeadline(time.Time) error      { return os.ErrNoDeadline }
+func (t *tunnel) SetReadDeadline(time.Time) error  { return os.ErrNoDeadline }
+func (t *tunnel) SetWriteDeadline(time.Time) error { return os.ErrNoDeadline }
+
+// quic-go logs a warning unless it can call these two. openTunnelSocket sizes the buffers of the real sockets.
+
+func (t *tunnel) SetReadBuffer(int) error  { return nil }
+func (t *tunnel) SetWriteBuffer(int) error { return nil }
+
+// updateTunnelLocked gives the tunnel the current key, sockets and addresses, and starts a reader for each new
+// socket. It must be called after any of them has changed.
+func (m *Mesh) updateTunnelLocked() {
+	table := &tunnelTable{key: m.keys.derive("tunnel"), targets: map[tunnelAddr]tunnelTarget{}}
+	for _, p := range m.peers {
+		for link, to := range p.addrs {
+			if s := socketsOf(m.sockets, link).forPeer(to.Addr()); to.IsValid() && s != nil && s.tunnel != nil {
+				table.targets[tunnelAddr{p.ID, link}] = tunnelTarget{s.tunnel.writer, to}
+			}
+		}
+	}
+	m.tunnel.table.Store(table)
+	for link, set := range m.sockets {
+		for _, s := range set {
+			if m.running && s.tunnel != nil && !s.tunnel.hasReader {
+				s.tunnel.hasReader = true
+				m.background(func() { m.readTunnel(link, s.tunnel.conn) })
+			}
+		}
+	}
+}
+
+// readTunnel dispatches the datagrams of a tunnel socket until the socket is closed.
+func (m *Mesh) readTunnel(link int, conn *net.UDPConn) {
+	buf := make([]byte, tunnelHeaderSize+quicPacketSize)
+	for {
+		n, err := conn.Read(buf)
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		switch kind, packet, ok := m.tunnel.open(link, buf[:max(n, 0)]); {
+		case !ok:
+		case kind == tunnelStallNotice && len(packet.payload) == len(streamID{}):
+			m.handleStallNotice(packet.from.node, streamID(packet.payload))
+		case kind == tunnelQUIC:
+			packet.payload = slices.Clone(packet.payload)
+			select {
+			case m.tunnel.incoming <- packet:
+			case <-m.tunnel.closed:
+			}
+		}
+	}
+}
