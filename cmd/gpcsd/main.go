@@ -20,6 +20,7 @@ import (
 
 	gpcsd "gpcs/internal/daemon"
 	"gpcs/internal/event"
+	"gpcs/internal/fence/selffence"
 	"gpcs/internal/journal"
 	"gpcs/internal/paths"
 	"gpcs/internal/release"
@@ -28,6 +29,10 @@ import (
 )
 
 func main() {
+	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // before anything reads the system disk
+		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
+		return
+	}
 	readSettings(paths.FromEnv())
 	version := flag.Bool("version", false, "print the version and exit")
 	full := flag.Bool("full", false, "with --version: print the capabilities too, by pcs's names")
@@ -44,6 +49,10 @@ func main() {
 	if err == nil {
 		err = begin(*debug, flag.Args())
 	}
+	exitOnError(err)
+}
+
+func exitOnError(err error) {
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "Error:", err)
 		os.Exit(1)

@@ -249,7 +249,7 @@ func (d *Daemon) State() api.State {
 		}
 		s.Private = i.privateAttributes()
 		if i.watchdog != nil {
-			s.Watchdog = i.watchdog.settings.Device
+			s.Watchdog = i.watchdog.Device()
 		}
 	}
 	if names, err := lost.Names(d.opts.Root); err == nil && len(names) > 0 {

@@ -68,7 +68,7 @@ type instance struct {
 	asked          atomic.Int64 // questions to the DC
 	questions      sync.Map     // those without an answer: the channel that it closes, by name
 	fencing        *service.Service
-	watchdog       *watchdogFeeder
+	watchdog       *selfFencing
 	alerts         *alerts
 	past           *past
 	warnings       *warnings
@@ -147,7 +147,7 @@ func newInstance(d *Daemon) (*instance, error) {
 		i.runner.Close()
 		return nil, err
 	}
-	if i.watchdog, err = newWatchdog(d.ctx, i, cfg); err != nil {
+	if i.watchdog, err = newSelfFencing(d.ctx, i, cfg); err != nil {
 		i.cluster.Close()
 		i.runner.Close()
 		return nil, fmt.Errorf("%w; SBD is enabled, so that the other nodes count on it: mend it, or run 'pcs stonith sbd disable'", err)

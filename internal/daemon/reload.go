@@ -62,7 +62,7 @@ func (d *Daemon) reload(pass bool) error {
 		i.used = next
 		i.libraries.configure(file)
 		i.retime(cfg.Token, cfg.SilenceTimeout)
-		i.watchdog.configure(i.ctx, cfg)
+		i.watchdog.configure(i.ctx, i, cfg)
 		if cfg.Device == nil {
 			return mark(deviceStopped(d.opts.Root), false) // the next one is another
 		}

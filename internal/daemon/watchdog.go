@@ -2,232 +2,145 @@ package daemon
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"log/slog"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cluster"
-	"gpcs/internal/conf"
-	"gpcs/internal/durable"
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/fence"
-	"gpcs/internal/fence/watchdog"
-	"gpcs/internal/paths"
+	"gpcs/internal/fence/selffence"
 )
 
-// watchdogFeeder feeds this node's watchdog while cluster services run, and heeds what
-// others write for it on shared disks; without SBD it is nil, and its methods do nothing.
-type watchdogFeeder struct {
-	i        *instance
-	settings watchdog.Settings
-	disks    *disks        // nil without shared disks
-	msgWait  time.Duration // how long a message on them takes
-	tooLong  time.Duration // by this much their watchdog-timeout exceeds what goes with that
-	twoNode  atomic.Bool   // quorum.two_node
+// selfFencing connects the cluster services to the self-fencing processes.
+// Without SBD it is nil, and its methods do nothing.
+type selfFencing struct {
+	*selffence.Session
+	log     *slog.Logger
+	cluster *cluster.Cluster
+	config  atomic.Pointer[cluster.Config]
 
-	mu    sync.Mutex // guards the following
-	open  *watchdog.Timer
-	watch fence.Watch
+	idle                            func() bool // reports whether the node is evacuated
+	withdraw, depart, warningsDirty func()
 }
 
-func newWatchdog(ctx context.Context, i *instance, cfg cluster.Config) (*watchdogFeeder, error) {
-	if err := watchdog.Adopt(i.root); err != nil {
-		i.log.Warn("sbd.service cannot be enabled for the watchdog that is in use", "err", err)
-	}
-	s, err := watchdog.Load(i.root)
-	if err != nil || !s.Enabled {
+func newSelfFencing(ctx context.Context, i *instance, cfg cluster.Config) (*selfFencing, error) {
+	session, err := selffence.Start(ctx, selffence.Options{Root: i.root, Node: i.name, Log: i.fenced(), Warn: i.warn, Waiting: i.awaits})
+	if session == nil {
 		return nil, err
 	}
-	for _, text := range s.Ignored {
-		i.warn(fmt.Sprintf("In %s of %s %s", watchdog.File(i.root), i.name, text))
-	}
-	if s.Device == conf.NoWatchdog {
-		if len(s.Disks) == 0 {
-			i.warn(fmt.Sprintf("SBD has neither a watchdog nor disks on %s (SBD_WATCHDOG_DEV=%s): this node does not fence itself", i.name, s.Device))
-			return nil, nil
-		}
-		i.warn(fmt.Sprintf("%s has no watchdog (SBD_WATCHDOG_DEV=%s): if gpcsd hangs there, the node counts as off after it was fenced by disk, "+
-			"and may run on", i.name, s.Device))
-	}
-	d := &watchdogFeeder{i: i, settings: s}
-	d.twoNode.Store(cfg.TwoNode)
-	d.watch.Had = exists(armedFile(i.root))
-	wait := 2 * s.Timeout
-	if len(s.Disks) > 0 {
-		limits, err := d.watchDisks(ctx)
-		if err != nil {
-			return nil, err
-		}
-		d.settings.Timeout, d.msgWait, wait = limits.Watchdog, limits.MsgWait, limits.MsgWait
-	}
-	if !d.watch.Had && delayStart(ctx, i, s, wait) && d.disks != nil {
-		if err := d.lookAgain(ctx); err != nil {
-			d.disks.end()
-			return nil, err
-		}
-	}
-	dog, err := watchdog.Open(i.root, d.settings)
-	if err != nil {
-		d.disks.end()
-		return nil, err
-	}
-	d.mu.Lock()
-	d.open = dog
-	d.mu.Unlock()
-	d.settings.Timeout = dog.Timeout
-	if d.disks != nil && wait < 2*dog.Timeout {
-		d.disks.end()
-		return nil, errors.Join(fmt.Errorf("watchdog %s takes %v, too long for the msgwait timeout of %v on the disks: prepare them with "+
-			"'pcs stonith sbd device setup' and watchdog-timeout=%d", s.Device, dog.Timeout, wait, dog.Timeout/time.Second), dog.Disarm())
-	}
-	return d, nil
+	f := &selfFencing{Session: session, log: i.fenced(), cluster: i.cluster, idle: i.evacuated.Load,
+		withdraw: func() { i.executor.Withdraw() }, depart: i.depart, warningsDirty: i.warnings.changed}
+	f.config.Store(&cfg)
+	return f, nil
 }
 
-// armedFile is there since this node had quorum first after its boot: it may
-// run something, although the daemon that knows of it may have been another.
-func armedFile(root paths.Root) string { return filepath.Join(root.RunDir(), "watchdog") }
-
-// run feeds until cluster services end. It then disarms the watchdog if nothing
-// runs here any more; otherwise the next daemon has to be in time.
-func (d *watchdogFeeder) run(ctx context.Context) error {
-	if d == nil {
+func (f *selfFencing) run(ctx context.Context) error {
+	if f == nil {
 		return nil
 	}
-	defer d.disks.end()
-	if d.disks != nil { // fence_sbd looks there whether the disks in SBD_DEVICE are in use
-		pid := d.i.root.Join("/run/sbd.pid")
-		if err := durable.Write(pid, []byte(strconv.Itoa(os.Getpid())+"\n"), 0o644); err != nil {
-			d.i.log.Warn("fence_sbd needs devices= on this node", "err", err)
-		}
-		defer os.Remove(pid)
+	return f.Run(ctx, f)
+}
+
+// Observe implements selffence.Node.
+func (f *selfFencing) Observe() selffence.Observation {
+	cfg, s := f.config.Load(), f.cluster.Known()
+	o := selffence.Observation{Idle: f.idle(), TwoNode: cfg.TwoNode, Token: cfg.Token}
+	if !s.Quorate() {
+		return o
 	}
-	d.i.log.Info("the watchdog is fed", "watchdog", d.settings.Device, "timeout", d.settings.Timeout)
-	ticker := time.NewTicker(min(d.settings.Timeout/5, time.Second))
-	defer ticker.Stop()
-	last := time.Now()
-	was := false // fed by this daemon
-	for fed := true; ; {
-		feed := d.feed()
-		was = was || feed
-		if feed {
-			last = time.Now()
-			if err := d.open.Feed(); err != nil {
-				d.i.log.Error("the watchdog cannot be fed", "err", err)
-			}
+	o.PeerOnline, o.Silence = len(s.View.Members) > 1, cfg.SilenceTimeout
+	if s.View.Level < member.LeaseLevel { // an older DC waits only for the token
+		o.Silence = cfg.Token
+	}
+	return o
+}
+
+// Fenced implements selffence.Node.
+func (f *selfFencing) Fenced() { f.withdraw() }
+
+// Exit implements selffence.Node.
+func (f *selfFencing) Exit() { f.depart() }
+
+// WarningsChanged implements selffence.Node.
+func (f *selfFencing) WarningsChanged() { f.warningsDirty() }
+
+// depart stops this node's resources and then leaves the cluster.
+func (d *Daemon) depart() {
+	d.work.Go(func() {
+		if err := d.stopServices(d.ctx, api.ClusterCommand{}); err != nil {
+			d.log.Error("failed to stop cluster services", "err", err)
 		}
-		switch {
-		case !fed || feed:
-		case !was: // its daemon has started again, and meets the others in a moment
-			d.i.log.Info("the watchdog is fed when this node has a quorum again", "timeout", d.settings.Timeout)
-		default:
-			d.i.log.Error("the watchdog is not fed any more: this node has lost quorum, or its disks and the others, or is to be reset",
-				"timeout", d.settings.Timeout)
-			d.i.executor.Withdraw()
-		}
-		if !fed && feed && !d.i.cluster.State().Isolated {
-			d.i.log.Info("the watchdog is fed again, before its time was over")
-			d.i.executor.Recheck()
-		}
-		if !feed && time.Since(last) >= d.settings.Timeout*9/10 { // before the watchdog, which only restarts
-			d.bringDown(d.settings.End)
-		}
-		fed = feed
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			if d.i.evacuated.Load() || !d.had() {
-				_ = mark(armedFile(d.i.root), false)
-				return d.open.Disarm()
-			}
-			return d.open.Abandon()
-		}
+	})
+}
+
+// configure applies a changed corosync.conf. two_node decides whether peers may rely on the watchdog.
+func (f *selfFencing) configure(ctx context.Context, i *instance, cfg cluster.Config) {
+	if f != nil && f.config.Swap(&cfg).TwoNode != cfg.TwoNode {
+		f.announce(ctx, i, f.cluster.Document())
 	}
 }
 
-// bringDown ends this machine; where that fails the watchdog does it.
-func (d *watchdogFeeder) bringDown(how watchdog.Ending) {
-	d.mu.Lock()
-	dog := d.open
-	d.mu.Unlock()
-	if err := how.Do(d.i.root, dog); err != nil {
-		d.i.log.Error("this machine cannot be brought down, its watchdog is to do it", "err", err)
+// reset carries out a peer's order to fence this node.
+func (f *selfFencing) reset(from uint32) {
+	if f == nil {
+		return // this node has announced no watchdog, so nobody relies on it
 	}
+	f.Order()
+	f.log.Error("received order to self-fence", "node", from)
 }
 
-func (d *watchdogFeeder) had() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.watch.Had
+// troubles describes the SBD devices that this node cannot use.
+func (f *selfFencing) troubles() []string {
+	if f == nil {
+		return nil
+	}
+	return f.Warnings()
 }
 
-func (d *watchdogFeeder) feed() bool {
-	s := d.i.cluster.State()
-	seen := fence.Seen{Quorate: s.Quorate(), Idle: d.i.evacuated.Load(), NoViews: d.settings.NoViews}
-	if d.disks != nil {
-		seen.Disks, seen.Read = len(d.settings.Disks), d.disks.Read(time.Now())
-		online := 0
-		for _, m := range s.Members {
-			if m.Online {
-				online++
-			}
+// hasty tells of time limits that do not go with the disks' msgwait-timeout: their own
+// watchdog-timeout, and that of fence devices which never succeed. It holds for all nodes.
+func (d *selfFencing) hasty() (list []string) {
+	if d == nil || d.Disks() == 0 {
+		return nil
+	}
+	t := d.DiskTimeouts()
+	kept, _ := t.Kept()
+	if t.Watchdog-kept.Watchdog > 0 {
+		list = append(list, fmt.Sprintf("The msgwait-timeout of SBD's disks, %v, is too short for their watchdog-timeout: a node without disks and "+
+			"quorum resets itself %v sooner than that. 'pcs stonith sbd device setup' sets both, while the cluster is stopped", t.MsgWait, t.Watchdog-kept.Watchdog))
+	}
+	doc, now := d.cluster.Document(), time.Now().Unix()
+	general := option.Read(doc, now).Milliseconds("fencing-timeout")
+	for _, device := range fence.DevicesOf(doc, now).On("") {
+		has := time.Duration(device.TimeoutMS(general, fence.Reboot, fence.Off)) * time.Millisecond
+		if needs := t.MsgWait * 6 / 5; fence.ByDisk(device.Agent) && has < needs {
+			list = append(list, fmt.Sprintf("Fence device '%s' has %v, and to fence by the disks of SBD takes %v, their msgwait-timeout: it never "+
+				"succeeds. Run 'pcs property set stonith-timeout=%ds'", device.ID, has, t.MsgWait, (needs+time.Second-1)/time.Second))
 		}
-		seen.Alone = d.twoNode.Load() && online < 2
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	before := d.watch.Had
-	feed := d.watch.Feed(seen)
-	if d.watch.Had && !before {
-		if err := mark(armedFile(d.i.root), true); err != nil {
-			d.i.log.Error("it cannot be noted that this node had quorum", "err", err)
-		}
-	}
-	return feed
-}
-
-// configure takes a changed corosync.conf: with two_node nobody may count on this node's
-// watchdog any more, without it the others may from now on.
-func (d *watchdogFeeder) configure(ctx context.Context, cfg cluster.Config) {
-	if d == nil || d.twoNode.Swap(cfg.TwoNode) == cfg.TwoNode {
-		return
-	}
-	d.announce(ctx, d.i, d.i.cluster.Document())
-}
-
-func (d *watchdogFeeder) reset(from uint32) {
-	if d == nil {
-		return // nobody counts on it: this node has announced no watchdog
-	}
-	d.i.log.Error("this node is to reset itself: the watchdog is not fed any more", "node", from)
-	d.order()
-}
-
-// order has the watchdog fed no longer, whatever comes.
-func (d *watchdogFeeder) order() {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.watch.Ordered = true
+	return list
 }
 
 // announce writes into this node's state how long its watchdog takes, "0" where
 // nobody may count on it: a node that is cut off lives on where it alone has quorum,
 // or reads its disks.
-func (d *watchdogFeeder) announce(ctx context.Context, i *instance, doc *cib.Document) {
+func (f *selfFencing) announce(ctx context.Context, i *instance, doc *cib.Document) {
 	want := "0"
-	if d != nil && !d.twoNode.Load() && d.disks == nil {
-		want = strconv.FormatInt(d.settings.Timeout.Milliseconds(), 10)
+	if f != nil && !f.config.Load().TwoNode && f.Disks() == 0 {
+		want = strconv.FormatInt(f.Timeout().Milliseconds(), 10)
 	}
 	for _, s := range cib.NodeStates(doc) {
 		if s.SelectAttrValue("id", "") != i.node().ID || s.SelectAttrValue("crmd", "") != "online" {
 			continue
 		}
 		have := s.SelectAttrValue("watchdog", "0")
-		if have == want || d == nil && have == "0" {
+		if have == want || f == nil && have == "0" {
 			return
 		}
 		state := cib.NewElement("node_state", "id", i.node().ID, "uname", i.name, "watchdog", want)

@@ -7,7 +7,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
-	"gpcs/internal/fence/disk"
 )
 
 // A node with a watchdog resets itself when it has lost quorum or is told to:
@@ -55,41 +54,6 @@ func ByWatchdogs(doc *cib.Document, now int64) bool {
 	text := set.Get("fencing-watchdog-timeout")
 	ms, ok := value.Milliseconds(strings.TrimPrefix(text, "-")) // below 0 it is Pacemaker's own choice
 	return set.Flag("have-watchdog") && ok && ms > 0
-}
-
-// Watch decides whether a node goes on feeding its watchdog.
-type Watch struct {
-	// Had: the node had quorum since it booted, so that it may run something.
-	Had bool
-	// Ordered: the node is to reset itself, whatever else holds.
-	Ordered bool
-}
-
-// Seen is what a node with a watchdog sees.
-type Seen struct {
-	Quorate bool // its own view has quorum
-	Alone   bool // it has that by itself, as one of two nodes (two_node)
-	Idle    bool // all that it ran was stopped
-
-	Disks   int  // shared disks by which others can tell it to reset itself
-	Read    int  // those of them that it has just read
-	NoViews bool // disks alone count, SBD_PACEMAKER=no
-}
-
-// Feed tells whether to feed. A node with disks goes on while it reads enough of
-// them, for then others can reach it there, or while it is with others that have
-// quorum.
-func (w *Watch) Feed(s Seen) bool {
-	w.Had = w.Had || s.Quorate
-	switch {
-	case w.Ordered:
-		return false
-	case s.Idle || !w.Had:
-		return true
-	case s.Disks == 0:
-		return s.Quorate
-	}
-	return disk.Alive(s.Read, s.Disks) || s.Quorate && !s.Alone && !s.NoViews
 }
 
 // ByDisk tells whether a device fences by SBD's shared disks: a target that is a

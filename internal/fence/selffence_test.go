@@ -8,30 +8,6 @@ import (
 	"gpcs/internal/cib"
 )
 
-func TestWhenAWatchdogIsFed(t *testing.T) {
-	for _, c := range []struct {
-		name          string
-		w             Watch
-		quorate, idle bool
-		want          bool
-	}{
-		{"has just booted and waits for the others", Watch{}, false, false, true},
-		{"has quorum", Watch{}, true, false, true},
-		{"had quorum", Watch{Had: true}, false, false, false},
-		{"had quorum and has stopped all that it ran", Watch{Had: true}, false, true, true},
-		{"was told to reset itself", Watch{Had: true, Ordered: true}, true, true, false},
-	} {
-		if got := c.w.Feed(Seen{Quorate: c.quorate, Idle: c.idle}); got != c.want {
-			t.Errorf("%s: fed: %v", c.name, got)
-		}
-	}
-	var w Watch
-	w.Feed(Seen{Quorate: true})
-	if w.Feed(Seen{}) {
-		t.Error("fed after the loss of quorum")
-	}
-}
-
 func TestWatchdogsThatCount(t *testing.T) {
 	doc := cib.New("pacemaker-3.9", "3.16.1")
 	doc = applied(t, doc, []cib.Op{{Kind: cib.Modify, XML: `<status><node_state id="1" uname="n1" watchdog="5000"/><node_state id="2" uname="n2"/></status>`}})
@@ -96,29 +72,5 @@ func TestFencedByWatchdogsAlone(t *testing.T) {
 		if got := ByWatchdogs(doc, 1000); got != want {
 			t.Errorf("%q: %v", options, got)
 		}
-	}
-}
-
-func TestWithSharedDisks(t *testing.T) {
-	for _, c := range []struct {
-		why  string
-		seen Seen
-		want bool
-	}{
-		{"reads one of one, cut off", Seen{Disks: 1, Read: 1}, true},
-		{"lost its disk, with the others", Seen{Disks: 1, Quorate: true}, true},
-		{"lost its disk and the others", Seen{Disks: 1}, false},
-		{"lost its disk and the other of two nodes", Seen{Disks: 1, Quorate: true, Alone: true}, false},
-		{"lost one of three, cut off", Seen{Disks: 3, Read: 2}, true},
-		{"lost two of three, cut off", Seen{Disks: 3, Read: 1}, false},
-		{"lost all, and is to heed disks alone", Seen{Disks: 2, Quorate: true, NoViews: true}, false},
-		{"lost all, and runs nothing any more", Seen{Disks: 2, Idle: true}, true},
-	} {
-		if got := (&Watch{Had: true}).Feed(c.seen); got != c.want {
-			t.Errorf("%s: feeds %v", c.why, got)
-		}
-	}
-	if (&Watch{Had: true, Ordered: true}).Feed(Seen{Disks: 1, Read: 1, Quorate: true}) {
-		t.Error("was told to reset itself and feeds on")
 	}
 }

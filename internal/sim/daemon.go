@@ -86,7 +86,7 @@ func (d *daemon) start() {
 
 // end is the end of the daemon, however it comes.
 func (d *daemon) end() {
-	d.h.d, d.h.watcher, d.dead = nil, nil, true
+	d.h.d, d.dead = nil, true
 	if w := d.h.w; w.more && d.saving && !d.h.full && w.chance(2) {
 		d.h.written(d.write) // it reached the disk, and nobody was told
 	}

@@ -6,24 +6,18 @@ import (
 	"gpcs/internal/fence/disk"
 )
 
-// watcher reads a node's mailboxes from the start of its daemon on, as package volume does.
+// watcher is the disk processes of package selffence. They outlive the daemon.
 type watcher struct {
 	s       *sbd
 	h       *host
-	first   bool // its machine has just booted: what is in a mailbox is of the past
-	begun   []bool
-	read    []time.Duration // by disk: when the last look began that saw something, 0 = none
-	ordered bool            // it was told to reset itself
-	obey    func(disk.Message)
-	news    func() // a disk was read
+	begun   []bool          // by disk: the message from before this start has been removed
+	read    []time.Duration // by disk: when the last successful read began, 0 = never
+	ordered bool            // a disk has told the node to reset itself
+	news    func()          // a disk was read
 }
 
-func (s *sbd) watch(h *host, first bool) *watcher {
-	t := &watcher{s: s, h: h, first: first, begun: make([]bool, len(s.disks)), read: make([]time.Duration, len(s.disks)), news: func() {}}
-	t.obey = func(m disk.Message) {
-		s.w.fences.mark() // nobody could know that it was on its way back
-		h.obey(m)
-	}
+func (s *sbd) watch(h *host) *watcher {
+	t := &watcher{s: s, h: h, begun: make([]bool, len(s.disks)), read: make([]time.Duration, len(s.disks)), news: func() {}}
 	h.watcher = t
 	for n := range s.disks {
 		t.look(n)
@@ -31,14 +25,25 @@ func (s *sbd) watch(h *host, first bool) *watcher {
 	return t
 }
 
+// obey carries out a fatal message.
+func (t *watcher) obey(m disk.Message) {
+	if p := t.h.dog.process; p != nil {
+		p.evidence.Ordered = true
+	}
+	if t.h.d == nil {
+		t.s.w.fences.mark() // nobody could know that the node was on its way back
+	}
+	t.h.obey(m)
+}
+
 // look reads a mailbox, and again when that is over.
 func (t *watcher) look(n int) {
 	w, d, at, message := t.s.w, t.s.disks[n], t.s.w.now, disk.Clear
 	if t.h.watcher != t {
-		return // its daemon is no more
+		return // the processes have ended
 	}
 	d.request(t.h, func() {
-		if t.first && !t.begun[n] {
+		if !t.begun[n] {
 			delete(d.mail, t.h)
 		}
 		t.begun[n] = true
@@ -85,34 +90,43 @@ func (t *watcher) await(patience time.Duration, then func(ok bool)) {
 	w.in(patience, func() { end(false) })
 }
 
-// ready has a machine that starts its daemon wait until it reads the disks, and where
-// SBD_DELAY_START says so for as long as its fencing would take, and until it reads them again.
+// ready reports whether a machine may start its daemon. If the watchdog is not armed yet,
+// the machine first reads the disks. With SBD_DELAY_START, it then waits for as long as its
+// fencing would take, and reads them again.
 func (s *sbd) ready(h *host) bool {
-	if s == nil || h.prepared {
+	if s == nil || h.prepared || h.dog.process != nil && h.dog.process.core.MayRun {
 		return true
 	}
 	if h.preparing {
 		return false
 	}
-	had, patience := h.dog.had, 15*token
-	if had {
-		patience = token / 2 // its watchdog runs
+	if len(s.disks) == 0 {
+		s.arm(h)
+		return true
 	}
+	const timeout = 15 * token
 	h.preparing = true
-	t := s.watch(h, !had)
-	start := func(good bool) {
-		h.preparing, h.prepared = false, good || had
-		if !h.prepared {
+	t := s.watch(h)
+	start := func(ok bool) {
+		h.preparing, h.prepared = false, ok
+		if ok {
+			h.dog.process.core.MayRun = true
+		} else {
 			s.w.logf("%s does not start: it cannot read the disks of SBD", h.name)
+			h.disarm()
 		}
-		h.boot() // it, or the next try
+		h.boot() // this start, or the next attempt
 	}
-	t.await(patience, func(ok bool) {
-		if !ok || had || !s.delayed {
+	t.await(timeout, func(ok bool) {
+		if ok {
+			s.arm(h)
+			h.dog.process.evidence.Ordered = t.ordered
+		}
+		if !ok || !s.delayed {
 			start(ok)
 			return
 		}
-		s.w.in(s.MsgWait, func() { t.await(patience, start) })
+		s.w.in(s.MsgWait, func() { t.await(timeout, start) })
 	})
 	return false
 }

@@ -85,9 +85,9 @@ func (d *sharedDisk) request(h *host, do func(), then func(ok bool), out func())
 
 // dog is a machine's watchdog. It goes on whatever the machine does.
 type dog struct {
-	armed bool
-	fed   time.Duration // when it was last
-	had   bool          // its daemon had a quorum since the boot: it may run something
+	armed   bool
+	fed     time.Duration // when it was last
+	process *selfFencer   // nil while the watchdog is disarmed
 }
 
 func (h *host) feedDog() {
@@ -118,15 +118,75 @@ func (h *host) reset() {
 	w.in(w.between(token/2, 3*token), h.supply)
 }
 
-// feeder feeds a machine's watchdog as long as its daemon lives, and heeds what others
-// write for it on the disks, as package daemon does.
+// selfFencer is the watchdog process of package selffence. It outlives the daemon.
+type selfFencer struct {
+	h        *host
+	core     fence.SelfFence
+	config   fence.SelfFenceConfig
+	evidence fence.Evidence
+	last     fence.SelfFenceAction
+}
+
+// arm starts the watchdog process of a machine.
+func (s *sbd) arm(h *host) {
+	p := &selfFencer{h: h, core: fence.SelfFence{LastFeed: s.w.now},
+		config:   fence.SelfFenceConfig{Timeouts: s.Timeouts, Disks: len(s.disks)},
+		evidence: fence.Evidence{PriorExpiry: max(h.leaseExpiry(), s.w.now)}}
+	h.dog.process = p
+	h.feedDog()
+	p.step()
+}
+
+// disarm ends the self-fencing processes of a machine, unless it has been told to reset itself.
+func (h *host) disarm() {
+	if p := h.dog.process; p == nil || !p.evidence.Ordered {
+		h.dog, h.watcher = dog{}, nil
+	}
+}
+
+// leaseExpiry returns the end of the machine's membership lease, or 0 if it has held none.
+func (h *host) leaseExpiry() time.Duration {
+	if h.heard == 0 {
+		return 0
+	}
+	return h.heard + token
+}
+
+func (p *selfFencer) step() {
+	h, w := p.h, p.h.w
+	if h.dog.process != p {
+		return
+	}
+	w.in(fence.SelfFenceTick, p.step)
+	if h.stalled {
+		return
+	}
+	p.evidence.LeaseExpiry = h.leaseExpiry()
+	if h.watcher != nil {
+		copy(p.evidence.DiskRead[:], h.watcher.read)
+	}
+	if w.opt.Mutant == feedAlways {
+		p.evidence.Idle = w.now
+	}
+	action := p.core.Step(w.now, &p.config, &p.evidence)
+	switch {
+	case action == fence.Feed:
+		h.feedDog()
+	case action == fence.Starve && p.last != action:
+		w.logf("%s stops feeding its watchdog: %+v", h.name, p.evidence)
+	case action == fence.ResetNow && w.opt.Mutant != longDog:
+		w.logf("%s brings itself down", h.name)
+		h.reset()
+	}
+	p.last = action
+}
+
+// feeder is the daemon's side of self-fencing.
 type feeder struct {
 	d       *daemon
 	s       *sbd
-	watch   fence.Watch
-	watcher *watcher
-	last    time.Duration // when it fed
-	fed     bool
+	process *selfFencer
+	fenced  bool
 }
 
 func newFeeder(d *daemon) *feeder {
@@ -134,21 +194,23 @@ func newFeeder(d *daemon) *feeder {
 	if w.fences == nil || w.fences.sbd == nil {
 		return nil
 	}
-	f := &feeder{d: d, s: w.fences.sbd, watcher: d.h.watcher, last: w.now, fed: true}
-	f.watch.Had, f.watch.Ordered = d.h.dog.had, f.watcher.ordered
-	f.watcher.obey = func(m disk.Message) { d.now(arrival, func() { f.obey(m) }) }
-	d.in(0, timer, f.feed)
+	f := &feeder{d: d, s: w.fences.sbd, process: d.h.dog.process}
+	d.in(0, timer, f.publish)
 	return f
 }
 
-func (f *feeder) obey(m disk.Message) {
-	d := f.d
-	if f.watch.Ordered {
-		return
+// publish reports the daemon's observations to the watchdog process.
+func (f *feeder) publish() {
+	d, e := f.d, &f.process.evidence
+	d.in(2*fence.SelfFenceTick, timer, f.publish)
+	e.Token, e.Silence, e.TwoNode = token, token, d.conf.votes.TwoNode
+	if v := d.core.View(); v != nil && v.Quorum.Quorate && !d.core.Isolated() && len(v.Members) > 1 {
+		e.PeerSeen = d.h.w.now
 	}
-	f.watch.Ordered = true
-	d.engine.executor.withdraw()
-	d.h.obey(m)
+	if e.Ordered && !f.fenced {
+		f.fenced = true
+		d.engine.executor.withdraw()
+	}
 }
 
 // obey brings the machine down as a message says, once what is in memory is written.
@@ -171,7 +233,7 @@ func (f *feeder) unsettled() string {
 	if f == nil {
 		return ""
 	}
-	if f.watch.Ordered {
+	if f.process.evidence.Ordered {
 		return "is to reset itself"
 	}
 	if f.s.w.now < f.s.late {
@@ -185,42 +247,17 @@ func (f *feeder) unsettled() string {
 	return ""
 }
 
-func (f *feeder) feed() {
-	d, w := f.d, f.d.h.w
-	d.in(min(f.s.Watchdog/5, time.Second), timer, f.feed)
-	v := d.core.View()
-	seen := fence.Seen{Quorate: v != nil && v.Quorum.Quorate && !d.core.Isolated(), Disks: len(f.s.disks), Read: f.watcher.since(w.now - f.s.Fresh() + 1)}
-	seen.Alone = seen.Quorate && w.conf.votes.TwoNode && len(v.Members) < 2
-	feed := f.watch.Feed(seen) || w.opt.Mutant == feedAlways && !f.watch.Ordered
-	d.h.dog.had = f.watch.Had
-	if feed {
-		f.last = w.now
-		d.h.feedDog()
-	}
-	if f.fed && !feed {
-		w.logf("%s does not feed its watchdog any more: %+v", d.h.name, seen)
-		d.engine.executor.withdraw()
-	}
-	if !f.fed && feed && !d.core.Isolated() {
-		d.engine.executor.recheck()
-	}
-	if f.fed = feed; !feed && w.now-f.last >= f.s.Watchdog*9/10 && w.opt.Mutant != longDog {
-		w.logf("%s brings itself down", d.h.name)
-		d.h.reset()
-	}
-}
-
 // ordered has the node reset itself, as a member that fences it says.
 func (f *feeder) ordered() {
 	if f != nil {
-		f.watch.Ordered = true
+		f.process.evidence.Ordered = true
 	}
 }
 
 // end disarms the watchdog: nothing runs here any more.
 func (f *feeder) end() {
 	if f != nil {
-		f.d.h.dog = dog{}
+		f.d.h.disarm()
 	}
 }
 

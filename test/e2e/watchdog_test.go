@@ -25,13 +25,17 @@ func TestNodesFenceThemselvesByWatchdog(t *testing.T) {
 	victim := active(t, c)
 
 	// A daemon that starts again finds its watchdog running, and its address stays.
-	sh(t, c, victim, "ip monitor address >/tmp/addresses & kill -9 $(pgrep -xo gpcsd)")
+	feeder := sh(t, c, victim, "pgrep -x gpcsd-watchdog")
+	sh(t, c, victim, ": >/var/log/gpcsd.log; ip monitor address >/tmp/addresses & kill -9 $(pgrep -xo gpcsd)")
 	eventually(t, func() error {
-		if r := do(t, c, victim, "grep", "the watchdog is fed again", "/var/log/gpcsd.log"); r.Code != 0 {
-			return errors.New("the watchdog is not fed again")
+		if r := do(t, c, victim, "grep", "self-fencing is active", "/var/log/gpcsd.log"); r.Code != 0 {
+			return errors.New("the new daemon has not attached to the watchdog process")
 		}
 		return nil
 	})
+	if now := sh(t, c, victim, "pgrep -x gpcsd-watchdog"); now != feeder {
+		t.Errorf("watchdog process after a daemon restart = %s, want %s", now, feeder)
+	}
 	if moves := sh(t, c, victim, "cat /tmp/addresses"); strings.Contains(moves, "Deleted") {
 		t.Errorf("a restart of the daemon took addresses away:\n%s", moves)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -87,28 +88,68 @@ func (k linux) stopProcesses() {
 	}
 }
 
-func (linux) sleep(d time.Duration)    { time.Sleep(d) }
+func (linux) sleep(d time.Duration)    { Sleep(d) }
 func (linux) reboot(command int) error { return unix.Reboot(command) }
 
-// Do brings the machine down without stopping any service, and returns only if that fails.
-// In a container or sandbox node, it terminates init. dog may be nil.
-func (e Ending) Do(root paths.Root, dog *Timer) error {
+// Machine brings this machine down. It acquires its resources in advance, so that its
+// methods need no file system.
+type Machine struct {
+	kernel  kernel // nil if the node is only a directory
+	canDump bool
+	flush   chan struct{}
+	flushed atomic.Bool
+}
+
+// OpenMachine prepares to bring the machine down. The result lasts as long as the process.
+func OpenMachine(root paths.Root) *Machine {
+	m := &Machine{flush: make(chan struct{}, 1)}
 	if root.Join("/") != "/" {
-		return ErrNoMachine
+		return m
 	}
 	k := openKernel()
+	m.kernel, m.canDump = k, k.trigger >= 0
+	go func() {
+		for range m.flush {
+			unix.Sync()
+			m.flushed.Store(true)
+		}
+	}()
+	return m
+}
+
+// StartFlush starts writing dirty pages to the disks. It does not wait.
+func (m *Machine) StartFlush() {
+	m.flushed.Store(false)
+	select {
+	case m.flush <- struct{}{}:
+	default: // a flush is already pending
+	}
+}
+
+// End brings the machine down without stopping any service, and returns only if that fails.
+// In a container or sandbox node, it terminates init. dog may be nil.
+func (m *Machine) End(e Ending, dog *Timer) error {
+	if m.kernel == nil {
+		return ErrNoMachine
+	}
 	if e.Flush {
-		flushed := make(chan struct{})
-		go func() { unix.Sync(); close(flushed) }()
-		select {
-		case <-flushed:
-		case <-time.After(flushTimeout): // the disks may be hung
+		const polls = 100
+		m.StartFlush()
+		for n := 0; n < polls && !m.flushed.Load(); n++ { // the disks may be hung
+			m.kernel.sleep(flushTimeout / polls)
 		}
 	}
-	if e.Crashdump && k.trigger >= 0 && dog != nil {
+	if e.Crashdump && m.canDump && dog != nil {
 		_ = dog.Disarm() // otherwise the watchdog would interrupt kdump
 	}
-	return e.run(k)
+	return e.run(m.kernel)
+}
+
+// Sleep blocks the calling thread. Unlike time.Sleep, it needs no other thread to wake it.
+func Sleep(d time.Duration) {
+	left := unix.NsecToTimespec(int64(d))
+	for unix.Nanosleep(&left, &left) == unix.EINTR {
+	}
 }
 
 // run uses SysRq before reboot(2), because reboot(2) first stops the watchdog and then

@@ -1,7 +1,7 @@
 // Package watchdog is this node's watchdog and the configuration by which it is
 // used for fencing: a file of SBD's (/etc/sysconfig/sbd, /etc/default/sbd), and
 // whether that is switched on. It stands for the daemon of sbd(8); its shared disks
-// are in fence/disk. When to feed is decided by package fence, and done by the daemon.
+// are in fence/disk. When to feed is decided by package fence, and done by fence/selffence.
 package watchdog
 
 import (

@@ -70,21 +70,29 @@ type Volume struct {
 
 // Open opens a disk, or a plain file.
 func Open(path string) (*Volume, error) {
-	opened := make(chan *Volume, 1)
-	err := patiently(path, func() error {
-		v, err := open(path)
-		opened <- v
-		return err
-	})
-	if errors.Is(err, ErrStuck) { // who comes too late is closed
-		go func() {
-			if v := <-opened; v != nil {
-				_ = v.Close()
+	opened, abandoned := make(chan *Volume), make(chan struct{})
+	result := make(chan error, 1)
+	defer close(abandoned)
+	go func() {
+		result <- patiently(path, func() error {
+			v, err := open(path)
+			if err != nil {
+				return err
 			}
-		}()
+			select {
+			case opened <- v:
+				return nil
+			case <-abandoned: // the caller has timed out
+				return v.Close()
+			}
+		})
+	}()
+	select {
+	case v := <-opened:
+		return v, nil
+	case err := <-result:
 		return nil, err
 	}
-	return <-opened, err
 }
 
 func open(path string) (*Volume, error) {

@@ -71,27 +71,6 @@ func TestADiskWithoutAFreeSlot(t *testing.T) {
 	}
 }
 
-// One disk by two names, or a copy of one, is no second disk.
-func TestTheSameDiskTwice(t *testing.T) {
-	path, _ := prepared(t)
-	second := path + "-link"
-	if err := os.Symlink(path, second); err != nil {
-		t.Fatal(err)
-	}
-	w, _ := listen(t, Options{Disks: []string{path, second}, First: true})
-	if err := ready(t, w); err != nil {
-		t.Fatal(err)
-	}
-	until(t, "one of the two is refused", func() bool {
-		for _, err := range w.Troubles() {
-			if strings.Contains(err.Error(), "it is the same disk as "+path) {
-				return true
-			}
-		}
-		return false
-	})
-}
-
 // A message counts only where enough disks have it.
 func TestAMessageThatDoesNotReachEnoughDisks(t *testing.T) {
 	var paths []string
@@ -126,7 +105,13 @@ func TestADiskThatDoesNotAnswer(t *testing.T) {
 		t.Error(err)
 	}
 	close(answer)
-	until(t, "the disk is used again", func() bool { _, err := v.Header(); return err == nil })
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+		if _, err := v.Header(); err == nil {
+			break
+		} else if time.Now().After(deadline) {
+			t.Fatalf("Header() after the request has completed = %v", err)
+		}
+	}
 }
 
 func TestWhatIsNoDisk(t *testing.T) {

@@ -1,0 +1,10 @@
+// Package selffence runs the processes by which a node fences itself. It replaces sbd(8).
+//
+// One process, gpcsd-watchdog, owns the watchdog device and steps fence.SelfFence. One
+// process for each SBD disk, gpcsd-disk, reads the node's mailbox. They are started from the
+// daemon's binary and outlive the daemon. They share a memory-mapped file in /run with it,
+// and never wait for the daemon, for each other or for a log.
+//
+// A Session is the daemon's side. It starts the processes or finds them running, restarts
+// one that has died, logs on their behalf, and disarms the watchdog if nothing runs.
+package selffence

@@ -1,0 +1,118 @@
+package selffence
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"runtime"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"gpcs/internal/paths"
+)
+
+// Command is the first argument with which the daemon's binary is started as a self-fencing
+// process. The binary must then call Main.
+const Command = "selffence"
+
+// A role is the number of a disk, or watchdogRole. The process that has a role holds
+// a lock on the byte with that offset in the state file.
+type role int
+
+const watchdogRole role = 100
+
+// stateFD is the descriptor on which a process inherits the state file and its lock.
+const stateFD = 3
+
+func (r role) processName() string {
+	if r == watchdogRole {
+		return "gpcsd-watchdog"
+	}
+	return "gpcsd-disk"
+}
+
+// spawn starts the process for a role, and returns its ID. It returns 0 if the process is running.
+func spawn(root paths.Root, r role) (int, error) {
+	f, err := os.OpenFile(statePath(root), os.O_RDWR, 0)
+	if err != nil {
+		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
+	}
+	defer f.Close()
+	err = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK, Start: int64(r), Len: 1})
+	if errors.Is(err, unix.EAGAIN) {
+		return 0, nil
+	}
+	if err != nil {
+		return 0, fmt.Errorf("start %s: lock %s: %w", r.processName(), f.Name(), err)
+	}
+	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{r.processName(), Command, strconv.Itoa(int(r))}, Dir: "/",
+		Env: []string{paths.Env + "=" + string(root)}, ExtraFiles: []*os.File{f}, SysProcAttr: &unix.SysProcAttr{Setsid: true}}
+	if err := cmd.Start(); err != nil {
+		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
+	}
+	pid := cmd.Process.Pid
+	go func() { _ = cmd.Wait() }() // failures are reported in the state file
+	return pid, nil
+}
+
+// Main runs a self-fencing process. args are the arguments after Command.
+func Main(root paths.Root, args []string) error {
+	errUsage := errors.New("this command is internal to gpcsd; enable self-fencing with 'pcs stonith sbd enable'")
+	if len(args) != 1 {
+		return errUsage
+	}
+	n, err := strconv.Atoi(args[0])
+	if err != nil {
+		return errUsage
+	}
+	// The mapping keeps the file, and with it the lock, until the process exits.
+	f := os.NewFile(stateFD, statePath(root))
+	s, err := mapState(f)
+	if err != nil {
+		return errUsage
+	}
+	defer f.Close()
+	r := role(n)
+	if r != watchdogRole && (n < 0 || n >= len(s.Disks)) {
+		return errUsage
+	}
+	signal.Ignore(unix.SIGTERM, unix.SIGINT, unix.SIGHUP)
+	// Without the privilege for any of these, the process still works.
+	_ = os.WriteFile("/proc/self/comm", []byte(r.processName()), 0)
+	_ = os.WriteFile("/proc/self/oom_score_adj", []byte("-1000"), 0)
+	lockMemory()
+	if r == watchdogRole {
+		return runWatchdog(root, s)
+	}
+	runDisk(root, s, n)
+	return nil
+}
+
+// lockMemory loads the whole program and keeps it in memory, so that the process does not
+// depend on the system disk. Without CAP_IPC_LOCK, the lock would make allocations fail.
+func lockMemory() {
+	var caps [2]unix.CapUserData
+	err := unix.Capget(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &caps[0])
+	if err != nil || caps[0].Effective&(1<<unix.CAP_IPC_LOCK) == 0 {
+		return
+	}
+	_ = unix.Mlockall(unix.MCL_CURRENT | unix.MCL_FUTURE | unix.MCL_ONFAULT)
+	maps, _ := os.ReadFile("/proc/self/maps")
+	for line := range strings.Lines(string(maps)) {
+		var start, end uintptr
+		if _, err := fmt.Sscanf(line, "%x-%x", &start, &end); err == nil && strings.Contains(line, " /") {
+			_, _, _ = unix.Syscall(unix.SYS_MLOCK, start, end-start, 0) // loads the pages of mapped files
+		}
+	}
+}
+
+// takeRealTimePriority binds the goroutine to its thread, and lets that thread run before ordinary processes.
+func takeRealTimePriority() {
+	runtime.LockOSThread()
+	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 99,
+		Flags: unix.SCHED_FLAG_RESET_ON_FORK}, 0) // a cgroup without a real-time budget refuses
+}

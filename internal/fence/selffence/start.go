@@ -1,0 +1,280 @@
+package selffence
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gpcs/internal/cluster/leasefile"
+	"gpcs/internal/conf"
+	"gpcs/internal/fence/disk"
+	"gpcs/internal/fence/disk/volume"
+	"gpcs/internal/fence/watchdog"
+	"gpcs/internal/paths"
+	"gpcs/internal/report"
+)
+
+const (
+	// diskTimeout is how long a start waits for the disks. Shortly after boot, they may appear late.
+	diskTimeout     = 15 * time.Second
+	bootDiskTimeout = 2 * time.Minute
+	// processTimeout is how long the watchdog process may take to arm or disarm the device.
+	processTimeout = 20 * time.Second
+)
+
+// Options configure a Session.
+type Options struct {
+	Root paths.Root
+	Node string // the node's name
+	// Remote is true on a remote node. Peers cannot order its reset over the network,
+	// so its lease does not make up for lost disks.
+	Remote bool
+	Log    *slog.Logger
+	// Warn receives problems that last as long as the session.
+	Warn func(string)
+	// Waiting receives what the start is waiting for, as the end of a sentence.
+	Waiting func(string)
+}
+
+// Start arms the watchdog, or attaches to the processes that an earlier daemon has left.
+// It returns nil if SBD is not in use. The caller must call Run or Close on the result.
+func Start(ctx context.Context, o Options) (*Session, error) {
+	if err := watchdog.Adopt(o.Root); err != nil {
+		o.Log.Warn("failed to enable sbd.service", "err", err)
+	}
+	settings, loadErr := watchdog.Load(o.Root)
+	earlier, err := openState(o.Root)
+	if err != nil {
+		return nil, err
+	}
+	if earlier == nil && !settings.Enabled {
+		return nil, nil
+	}
+	s := &Session{opts: o, state: earlier}
+	if s.lease, err = leasefile.Open(o.Root); err != nil {
+		return nil, err
+	}
+	if settings.Enabled {
+		for _, text := range settings.Ignored {
+			o.Warn(fmt.Sprintf("In %s of %s %s", watchdog.File(o.Root), o.Node, text))
+		}
+	}
+	switch {
+	case earlier != nil && !earlier.ended.Load() && earlier.armed.Load() && s.mustStayArmed():
+		s.inherited = true
+		if loadErr != nil || !settings.Enabled || settings.Device != earlier.Device || !slices.Equal(settings.Disks, earlier.Disks) {
+			o.Warn(fmt.Sprintf("The SBD configuration of %s has changed. Stop and start the cluster on that node to apply it", o.Node))
+		}
+		s.warnWithoutWatchdog()
+		s.superviseProcesses()
+		return s, nil
+	case earlier != nil:
+		err = s.disarm()
+	}
+	if err == nil && settings.Enabled {
+		err = loadErr
+	}
+	if err == nil && settings.Enabled && settings.Device == conf.NoWatchdog && len(settings.Disks) == 0 {
+		o.Warn(fmt.Sprintf("SBD has neither a watchdog nor disks on %s (SBD_WATCHDOG_DEV=%s): this node does not fence itself", o.Node, settings.Device))
+		settings.Enabled = false
+	}
+	if err == nil && settings.Enabled {
+		if err = s.begin(ctx, settings); err == nil {
+			return s, nil
+		}
+	}
+	return nil, errors.Join(err, s.lease.Close())
+}
+
+func (s *Session) warnWithoutWatchdog() {
+	if s.state.Device == conf.NoWatchdog {
+		s.opts.Warn(fmt.Sprintf("%s has no watchdog (SBD_WATCHDOG_DEV=%s): if its kernel hangs, the node counts as off after it was "+
+			"fenced by disk, and may run on", s.opts.Node, s.state.Device))
+	}
+}
+
+// begin starts a new session.
+func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err error) {
+	c := config{Device: settings.Device, Timeout: settings.Timeout, Disks: settings.Disks, Node: settings.Node, Clean: settings.Clean,
+		DisksOnly: settings.NoViews || s.opts.Remote, TimeoutEnd: settings.End, PriorExpiry: max(s.lease.Expiry(), leasefile.Now())}
+	if c.Node == "" { // sbd uses the host name then
+		c.Node, c.Older = s.opts.Node, volume.Host()
+	}
+	s.state, err = createState(s.opts.Root, c, func(r *record) { s.inherited = adoptLegacyState(s.opts.Root, r, len(c.Disks) > 0) })
+	if err != nil {
+		return err
+	}
+	s.warnWithoutWatchdog()
+	if err = s.arm(ctx, settings); err != nil && !s.inherited {
+		return errors.Join(err, s.disarm())
+	}
+	if s.state.armed.Load() {
+		removeLegacyState(s.opts.Root)
+	}
+	if err == nil && len(c.Disks) > 0 {
+		// A message on the disks fences this node whether or not it has had quorum.
+		s.state.mayRun.Store(true)
+	}
+	return err
+}
+
+// arm waits for the disks, starts the watchdog process, and applies SBD_DELAY_START.
+func (s *Session) arm(ctx context.Context, settings watchdog.Settings) error {
+	st := s.state
+	if err := s.startProcesses(); err != nil {
+		return err
+	}
+	if !st.armed.Load() {
+		timeout := diskTimeout
+		if settings.Wait != nil {
+			timeout = *settings.Wait
+		} else if uptime() < 2*bootDiskTimeout {
+			timeout = bootDiskTimeout
+		}
+		if err := s.awaitDisks(ctx, 0, timeout); err != nil {
+			return err
+		}
+		st.lastFeed.store(leasefile.Now())
+		st.armed.Store(true)
+		if err := s.startProcesses(); err != nil {
+			return err
+		}
+	}
+	if !await(ctx, processTimeout, func() bool { return st.timeout.load() > 0 || st.deviceError.load() != "" }) {
+		return fmt.Errorf("%s did not open watchdog %s", watchdogRole.processName(), st.Device)
+	}
+	timeout, fencingTime := st.timeout.load(), st.wantedTimeouts().MsgWait
+	switch {
+	case timeout == 0:
+		return errors.New(st.deviceError.load())
+	case len(st.Disks) == 0:
+		fencingTime = 2 * timeout
+	case fencingTime < 2*timeout:
+		return fmt.Errorf("watchdog %s takes %v, too long for the msgwait timeout of %v on the disks: prepare them with "+
+			"'pcs stonith sbd device setup' and watchdog-timeout=%d", st.Device, timeout, fencingTime, timeout/time.Second)
+	}
+	if settings.DelayAuto {
+		settings.Delay = fencingTime
+	}
+	return s.delayStart(ctx, settings.Delay)
+}
+
+// delayStart waits until the machine has been up for delay, so that the node does not
+// rejoin while it is still being fenced. Then it reads the mailboxes again.
+func (s *Session) delayStart(ctx context.Context, delay time.Duration) error {
+	left := delay - uptime()
+	if left <= 0 || s.inherited {
+		return nil
+	}
+	s.opts.Waiting(fmt.Sprintf("until %s, for the machine has just booted (SBD_DELAY_START)", time.Now().Add(left).Format(time.DateTime)))
+	s.opts.Log.Info("delaying start after boot (SBD_DELAY_START)", "wait", left)
+	select {
+	case <-time.After(left):
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	return s.awaitDisks(ctx, leasefile.Now(), diskTimeout)
+}
+
+// awaitDisks waits until enough disks have been read after the time since.
+func (s *Session) awaitDisks(ctx context.Context, since, timeout time.Duration) error {
+	st := s.state
+	if len(st.Disks) == 0 {
+		return nil
+	}
+	s.opts.Waiting(fmt.Sprintf("for the disks of SBD, %s, %v at most", report.Quote(st.Disks), timeout))
+	var refused error
+	good := 0
+	ready := await(ctx, timeout, func() bool {
+		good = 0
+		evidence := st.evidence(0)
+		for n := range st.Disks {
+			if st.disks[n].refused.Load() {
+				refused = errors.New(st.disks[n].failure.load())
+			}
+			if evidence.DiskRead[n] > since {
+				good++
+			}
+		}
+		return refused != nil || disk.Alive(good, len(st.Disks))
+	})
+	if ready {
+		return refused
+	}
+	var reasons []error
+	for n, path := range st.Disks {
+		if reason := st.diskFailure(n); reason != "" {
+			reasons = append(reasons, fmt.Errorf("disk %s: %s", path, reason))
+		}
+	}
+	return fmt.Errorf("%d of %d disks of SBD can be used, too few: %w", good, len(st.Disks), errors.Join(reasons...))
+}
+
+// await polls done, and reports whether it became true in time.
+func await(ctx context.Context, timeout time.Duration, done func() bool) bool {
+	for deadline := time.Now().Add(timeout); !done(); time.Sleep(10 * time.Millisecond) {
+		if ctx.Err() != nil || time.Now().After(deadline) {
+			return false
+		}
+	}
+	return true
+}
+
+// Up to feature level 3, the daemon fed the watchdog itself. It left these files in /run
+// to say that resources may be active, and which timeouts the disks have.
+const (
+	legacyArmedFile    = "watchdog"
+	legacyTimeoutsFile = "sbd-limits"
+)
+
+// adoptLegacyState continues the session of such a daemon, and reports whether there was one.
+func adoptLegacyState(root paths.Root, r *record, hasDisks bool) bool {
+	if _, err := os.Stat(filepath.Join(root.RunDir(), legacyArmedFile)); err != nil {
+		return false
+	}
+	r.mayRun.Store(true)
+	for n := range r.disks {
+		r.disks[n].started.Store(true) // a message in the mailbox is current
+	}
+	if hasDisks {
+		var t disk.Timeouts
+		data, err := os.ReadFile(filepath.Join(root.RunDir(), legacyTimeoutsFile))
+		if err != nil || json.Unmarshal(data, &t) != nil {
+			return true // the disks have to be read first
+		}
+		r.publishTimeouts(t)
+	}
+	r.lastFeed.store(leasefile.Now()) // closing the device has fed it
+	r.armed.Store(true)
+	return true
+}
+
+func removeLegacyState(root paths.Root) {
+	for _, name := range []string{legacyArmedFile, legacyTimeoutsFile} {
+		_ = os.Remove(filepath.Join(root.RunDir(), name)) // usually absent
+	}
+}
+
+// uptime returns how long this machine or container has been running, or an hour if that is unknown.
+func uptime() time.Duration {
+	const tick = 10 * time.Millisecond // proc(5)
+	stat, err := os.ReadFile("/proc/1/stat")
+	_, after, _ := strings.Cut(string(stat), ") ") // init's name may contain spaces
+	fields := strings.Fields(after)
+	if err != nil || len(fields) < 20 {
+		return time.Hour
+	}
+	began, err := strconv.ParseInt(fields[19], 10, 64)
+	if err != nil {
+		return time.Hour
+	}
+	return leasefile.Now() - time.Duration(began)*tick
+}

@@ -1,0 +1,222 @@
+package selffence
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/disk"
+	"gpcs/internal/fence/watchdog"
+	"gpcs/internal/paths"
+)
+
+// The state file lasts from the arming of the watchdog to its disarming. It starts with a
+// record, and has the config as JSON at configOffset. After an upgrade, processes of two
+// releases share the file, so fields may only be appended to record and config.
+const configOffset = 16 << 10
+
+func statePath(root paths.Root) string { return filepath.Join(root.RunDir(), "selffence") }
+
+// config is the part of the state that never changes.
+type config struct {
+	Device      string
+	Timeout     time.Duration // SBD_WATCHDOG_TIMEOUT
+	Disks       []string
+	Node, Older string // see volume.Watcher
+	Clean       bool
+	DisksOnly   bool
+	TimeoutEnd  watchdog.Ending
+	PriorExpiry time.Duration // see fence.Evidence
+}
+
+// record is the part of the state that changes. Times are on the clock of leasefile.Now.
+type record struct {
+	// The daemon sets these fields. See fence.Evidence for the first six.
+	token, silence, peerSeen, idle duration
+	twoNode, ordered               atomic.Bool
+	// armed is set before the watchdog process is first started. disarm is set when
+	// nothing runs on the node and cluster services have ended.
+	armed, disarm atomic.Bool
+
+	// mayRun is set by the daemon or the watchdog process, and never cleared.
+	mayRun atomic.Bool
+	// ended is set when the watchdog is disarmed, or will never be armed. All processes exit.
+	ended atomic.Bool
+
+	// The watchdog process sets these fields. timeout is the device's real timeout, and is 0
+	// until the device has been opened. starving is true while it withholds the feed.
+	lastFeed, timeout duration
+	starving          atomic.Bool
+	deviceError       text
+
+	// diskTimeouts is set once, by the first disk process that finds a valid header.
+	// It is valid when diskTimeoutsState is published.
+	diskTimeoutsState atomic.Uint32
+	diskTimeouts      disk.Timeouts
+	disks             [fence.MaxDisks]diskRecord
+}
+
+// The record has to fit in front of the config.
+const _ = uint(configOffset - unsafe.Sizeof(record{}))
+
+// Values of record.diskTimeoutsState.
+const (
+	unset = iota
+	claimed
+	published
+)
+
+// diskRecord is written only by the process that reads the disk.
+type diskRecord struct {
+	read duration
+	// id is derived from the disk's UUID, and is 0 if the disk has none.
+	id atomic.Uint64
+	// started is true once the message from before this session has been removed.
+	// refused is true if SBD_STARTMODE=clean forbids that.
+	started, refused atomic.Bool
+	// message is the last disk.Message other than Clear, and is final once it is fatal.
+	// messages counts its changes.
+	message, messages atomic.Uint32
+	sender, failure   text
+}
+
+type duration struct{ ns atomic.Int64 }
+
+func (d *duration) load() time.Duration   { return time.Duration(d.ns.Load()) }
+func (d *duration) store(t time.Duration) { d.ns.Store(int64(t)) }
+
+// text is a message for people. A reader may see a mixture of two messages.
+type text struct {
+	length atomic.Uint32
+	bytes  [1020]byte
+}
+
+func (t *text) load() string   { return string(t.bytes[:min(int(t.length.Load()), len(t.bytes))]) }
+func (t *text) store(s string) { t.length.Store(uint32(copy(t.bytes[:], s))) }
+
+// state is a mapped state file. It is never unmapped, because a Session may be queried after its end.
+type state struct {
+	*record
+	config
+}
+
+// createState replaces the state file. Processes of an earlier session keep the old file.
+func createState(root paths.Root, c config, initialize func(*record)) (*state, error) {
+	data, err := json.Marshal(c)
+	if err != nil {
+		return nil, err
+	}
+	f, err := os.CreateTemp(root.RunDir(), "selffence-")
+	if err != nil {
+		return nil, fmt.Errorf("create self-fencing state: %w", err)
+	}
+	defer f.Close()
+	defer os.Remove(f.Name())
+	// Writing every page now prevents SIGBUS later if /run fills up.
+	if _, err := f.Write(append(make([]byte, configOffset), data...)); err != nil {
+		return nil, fmt.Errorf("write self-fencing state: %w", err)
+	}
+	s, err := mapState(f)
+	if err != nil {
+		return nil, err
+	}
+	initialize(s.record)
+	return s, os.Rename(f.Name(), statePath(root))
+}
+
+// openState maps the state file. It returns nil if there is none.
+func openState(root paths.Root) (*state, error) {
+	f, err := os.OpenFile(statePath(root), os.O_RDWR, 0)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open self-fencing state: %w", err)
+	}
+	defer f.Close()
+	return mapState(f)
+}
+
+func mapState(f *os.File) (*state, error) {
+	s := &state{}
+	if err := json.NewDecoder(io.NewSectionReader(f, configOffset, 1<<20)).Decode(&s.config); err != nil {
+		return nil, fmt.Errorf("read self-fencing state %s: %w", f.Name(), err)
+	}
+	mapping, err := unix.Mmap(int(f.Fd()), 0, configOffset, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED|unix.MAP_POPULATE)
+	if err != nil {
+		return nil, fmt.Errorf("map self-fencing state %s: %w", f.Name(), err)
+	}
+	s.record = (*record)(unsafe.Pointer(&mapping[0]))
+	return s, nil
+}
+
+// publishTimeouts stores the timeouts of the first disk. It returns false if they are set already.
+func (r *record) publishTimeouts(t disk.Timeouts) bool {
+	if !r.diskTimeoutsState.CompareAndSwap(unset, claimed) {
+		return false
+	}
+	r.diskTimeouts = t
+	r.diskTimeoutsState.Store(published)
+	return true
+}
+
+// headerTimeouts returns the timeouts in the disks' headers, if a disk has been read.
+func (r *record) headerTimeouts() (disk.Timeouts, bool) {
+	if r.diskTimeoutsState.Load() != published {
+		return disk.Timeouts{}, false
+	}
+	return r.diskTimeouts, true
+}
+
+// wantedTimeouts returns the timeouts that the node has to meet.
+func (s *state) wantedTimeouts() disk.Timeouts {
+	t, ok := s.headerTimeouts()
+	if !ok {
+		return disk.Timeouts{Watchdog: s.Timeout}
+	}
+	t, _ = t.Kept() // checked before they were published
+	return t
+}
+
+// duplicateOf returns the index of an earlier disk with the same UUID as disk n, or -1.
+func (r *record) duplicateOf(n int) int {
+	for i := range n {
+		if id := r.disks[n].id.Load(); id != 0 && id == r.disks[i].id.Load() {
+			return i
+		}
+	}
+	return -1
+}
+
+// evidence collects the input of a step. It does not allocate.
+func (s *state) evidence(leaseExpiry time.Duration) fence.Evidence {
+	e := fence.Evidence{LeaseExpiry: leaseExpiry, PriorExpiry: s.PriorExpiry, Token: s.token.load(), Silence: s.silence.load(),
+		TwoNode: s.twoNode.Load(), PeerSeen: s.peerSeen.load(), Idle: s.idle.load()}
+	for n := range s.Disks {
+		if read := s.disks[n].read.load(); s.duplicateOf(n) < 0 {
+			e.DiskRead[n] = read
+		}
+	}
+	// A disk process stores the message before the time, so they are loaded in reverse.
+	e.Ordered = s.ordered.Load() || s.fatalMessage() != disk.Clear
+	return e
+}
+
+// fatalMessage returns a message that fences this node, or disk.Clear.
+func (s *state) fatalMessage() disk.Message {
+	for n := range s.Disks {
+		if m := disk.Message(s.disks[n].message.Load()); m.Fatal() {
+			return m
+		}
+	}
+	return disk.Clear
+}

@@ -1,0 +1,115 @@
+package selffence
+
+import (
+	"runtime/debug"
+	"time"
+
+	"gpcs/internal/cluster/leasefile"
+	"gpcs/internal/conf"
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/disk"
+	"gpcs/internal/fence/watchdog"
+	"gpcs/internal/paths"
+)
+
+// machine is the part of watchdog.Machine that a feeder uses.
+type machine interface {
+	StartFlush()
+	End(watchdog.Ending, *watchdog.Timer) error
+}
+
+// feeder is the watchdog process. Once the device is open, it does not allocate, log or
+// use a file system.
+type feeder struct {
+	*state
+	lease   *leasefile.File
+	machine machine
+	device  *watchdog.Timer // nil until it is open
+	policy  fence.SelfFenceConfig
+	last    fence.SelfFenceAction
+}
+
+func newFeeder(s *state, lease *leasefile.File, m machine) *feeder {
+	f := &feeder{state: s, lease: lease, machine: m, policy: fence.SelfFenceConfig{
+		Timeouts: s.wantedTimeouts(), Disks: len(s.Disks), DisksOnly: s.DisksOnly,
+		Preempt: s.Device == conf.NoWatchdog || s.TimeoutEnd.Off || s.TimeoutEnd.Crashdump}}
+	if timeout := s.timeout.load(); timeout > 0 {
+		f.policy.Watchdog = timeout
+	}
+	return f
+}
+
+func runWatchdog(root paths.Root, s *state) error {
+	lease, err := leasefile.Open(root)
+	if err != nil {
+		s.deviceError.store(err.Error())
+		return err
+	}
+	f := newFeeder(s, lease, watchdog.OpenMachine(root))
+	debug.SetGCPercent(-1)
+	takeRealTimePriority()
+	for {
+		if f.device == nil {
+			f.openDevice(root)
+		}
+		if f.step(leasefile.Now()); s.ended.Load() {
+			return nil
+		}
+		watchdog.Sleep(fence.SelfFenceTick)
+	}
+}
+
+// openDevice restarts the device's timer. That does not postpone the timeout action,
+// which depends only on lastFeed.
+func (f *feeder) openDevice(root paths.Root) {
+	device, err := watchdog.Open(root, watchdog.Settings{Device: f.Device, Timeout: f.wantedTimeouts().Watchdog})
+	if err != nil {
+		f.deviceError.store(err.Error())
+		return
+	}
+	f.device, f.policy.Watchdog = device, device.Timeout
+	f.deviceError.store("")
+	f.timeout.store(device.Timeout)
+}
+
+func (f *feeder) step(now time.Duration) {
+	evidence := f.evidence(f.lease.Expiry())
+	if m := f.fatalMessage(); m != disk.Clear {
+		// If this fails, the watchdog fires.
+		_ = f.machine.End(watchdog.Ending{Flush: true, Off: m == disk.Off, Crashdump: m == disk.Crashdump}, f.device)
+		return
+	}
+	if f.disarm.Load() && !evidence.Ordered {
+		if f.device != nil {
+			f.report(f.device.Disarm())
+		}
+		f.ended.Store(true)
+		return
+	}
+	core := fence.SelfFence{MayRun: f.mayRun.Load(), LastFeed: f.lastFeed.load()}
+	action := core.Step(now, &f.policy, &evidence)
+	if core.MayRun {
+		f.mayRun.Store(true)
+	}
+	switch {
+	case action == fence.Feed && f.device != nil:
+		f.lastFeed.store(core.LastFeed)
+		f.report(f.device.Feed())
+	case action == fence.Flush && f.last != fence.Flush && f.TimeoutEnd.Flush:
+		f.machine.StartFlush()
+	case action == fence.ResetNow:
+		end := f.TimeoutEnd
+		end.Flush = false // there is no time left
+		_ = f.machine.End(end, f.device)
+	}
+	f.last = action
+	f.starving.Store(action != fence.Feed && action != fence.Fed)
+}
+
+func (f *feeder) report(err error) {
+	if err != nil {
+		f.deviceError.store("the watchdog device rejected a write")
+	} else {
+		f.deviceError.store("")
+	}
+}

@@ -1,0 +1,155 @@
+package fence
+
+import (
+	"slices"
+	"time"
+
+	"gpcs/internal/fence/disk"
+)
+
+// SelfFenceTick is the interval at which SelfFence.Step must be called.
+const SelfFenceTick = 50 * time.Millisecond
+
+// MaxDisks is the maximum number of SBD disks of a node.
+const MaxDisks = 3
+
+// SelfFenceConfig holds the settings that stay constant while a watchdog is armed.
+type SelfFenceConfig struct {
+	// Timeouts has the watchdog's real timeout. The other fields apply only with disks.
+	disk.Timeouts
+	Disks int
+	// DisksOnly is true if the lease cannot make up for lost disks (SBD_PACEMAKER=no).
+	DisksOnly bool
+	// Preempt is true if the software must act before the watchdog does: either there
+	// is no watchdog, or SBD_TIMEOUT_ACTION asks for something other than a reset.
+	Preempt bool
+}
+
+// Evidence is what a node knows about its right to keep running. Times are on a clock that
+// starts at boot, and 0 means never. Every reason to feed carries a time, so it expires if
+// the process that reports it hangs or dies.
+type Evidence struct {
+	// LeaseExpiry is the end of the membership lease. PriorExpiry is the latest expiry
+	// that may stem from an earlier run of cluster services.
+	LeaseExpiry, PriorExpiry time.Duration
+	// Token is the length of a lease. The peers of a silent node wait for at least Silence.
+	Token, Silence time.Duration
+	// TwoNode is true if the node holds a lease even without its peer. PeerSeen is the
+	// last time at which the peer was a member.
+	TwoNode  bool
+	PeerSeen time.Duration
+	// Idle is the last time at which the daemon stated that nothing runs on the node.
+	Idle time.Duration
+	// DiskRead is, for each disk, the start of the last successful read of the mailbox.
+	DiskRead [MaxDisks]time.Duration
+	// Ordered is true if a peer has told the node to fence itself.
+	Ordered bool
+}
+
+// HeldLease reports whether the node has held a lease since cluster services started.
+func (e *Evidence) HeldLease() bool { return e.LeaseExpiry > e.PriorExpiry }
+
+// SelfFenceAction is the result of a step.
+type SelfFenceAction int
+
+// The results of a step.
+const (
+	Fed      SelfFenceAction = iota // the watchdog was fed recently enough
+	Feed                            // feed the watchdog now
+	Starve                          // do not feed
+	Flush                           // do not feed, and write dirty pages: the reset is imminent
+	ResetNow                        // run the timeout action
+)
+
+// SelfFence decides when a node feeds its watchdog and when it resets itself. Its fields
+// must outlive the process that steps it.
+type SelfFence struct {
+	// MayRun is true if resources may be active on the node. Step sets it at the first lease.
+	// The owner sets it earlier if the node can be fenced without ever holding a lease.
+	// Nothing clears it.
+	MayRun bool
+	// LastFeed is the time of the last Feed. Reopening the device does not change it.
+	LastFeed time.Duration
+}
+
+// Step returns what to do at time now. It does not allocate.
+func (s *SelfFence) Step(now time.Duration, c *SelfFenceConfig, e *Evidence) SelfFenceAction {
+	s.MayRun = s.MayRun || e.HeldLease()
+	unfed, remaining := now-s.LastFeed, c.Watchdog
+	if s.MayRun || e.Ordered {
+		// After a pause, fresh evidence does not help: the peers may have recovered the resources.
+		if unfed >= c.resetDelay() {
+			return ResetNow
+		}
+		remaining = c.feedUntil(e) - now
+	}
+	switch {
+	case remaining <= 0 && unfed >= c.Watchdog*9/10-min(c.Watchdog/4, time.Second):
+		return Flush
+	case remaining <= 0:
+		return Starve
+	case unfed < c.feedInterval() && remaining > SelfFenceTick: // the last chance is always used
+		return Fed
+	}
+	s.LastFeed = now
+	return Feed
+}
+
+func (c *SelfFenceConfig) feedInterval() time.Duration { return min(c.Watchdog/5, time.Second) }
+
+// resetDelay returns the time between the last feed and the timeout action. Unless the
+// action has to preempt the watchdog, it only backs up a watchdog that fails to fire.
+func (c *SelfFenceConfig) resetDelay() time.Duration {
+	if c.Preempt {
+		return c.Watchdog * 9 / 10
+	}
+	return c.Watchdog * 21 / 20
+}
+
+// feedUntil returns the time until which the evidence permits feeding.
+func (c *SelfFenceConfig) feedUntil(e *Evidence) time.Duration {
+	if e.Ordered {
+		return 0
+	}
+	until := c.leaseUntil(e)
+	if e.Idle > 0 {
+		until = max(until, e.Idle+c.feedInterval())
+	}
+	if read := e.MajorityRead(c.Disks); read > 0 {
+		until = max(until, read+c.Fresh())
+	}
+	return until
+}
+
+// leaseUntil returns the time until which the lease permits feeding.
+func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
+	if e.LeaseExpiry == 0 || c.Disks > 0 && c.DisksOnly {
+		return 0
+	}
+	acknowledged := e.LeaseExpiry - e.Token
+	// A short watchdog timeout must not reset a node that its peers are still waiting for.
+	until := max(e.LeaseExpiry, acknowledged+e.Silence-c.Watchdog)
+	if c.Disks == 0 {
+		return until
+	}
+	// The node may have missed a message on the disks since it was last acknowledged.
+	// It has to be down within msgwait, however long the token is.
+	until = min(until, acknowledged+(c.MsgWait-c.Watchdog)*4/5)
+	if e.TwoNode {
+		until = min(until, e.PeerSeen+c.feedInterval())
+	}
+	return until
+}
+
+// MajorityRead returns the latest time since which enough of the disks have been read
+// for any delivered message to be seen. It returns 0 if there is no such time.
+func (e *Evidence) MajorityRead(disks int) time.Duration {
+	read := e.DiskRead
+	slices.Sort(read[:disks])
+	for n := 1; n <= disks; n++ {
+		if disk.Alive(n, disks) {
+			return read[disks-n]
+		}
+	}
+	return 0
+}
