@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"gpcs/internal/pattern"
 )
 
 // SBDLetters are sbd's options, as getopt(3) has them.
-const SBDLetters = "hRWTPcZzvd:n:w:1:2:3:4:5:t:F:I:s:p:S:r:C:"
+const SBDLetters = "hDRWTPcZzvd:n:w:1:2:3:4:5:t:F:I:s:p:S:r:C:"
 
 // SBDWords takes the words after sbd's name apart as getopt(3) does, options among
 // other words too.
@@ -48,6 +50,7 @@ var sbdSame = map[string]string{"r": "SBD_TIMEOUT_ACTION", "w": "SBD_WATCHDOG_DE
 
 // sbdElse says of options in SBD_OPTS that have no effect what happens instead.
 var sbdElse = map[string]string{
+	"D": "sbd ignores it too",
 	"C": "the watchdog is stopped before a crash dump", "F": "a disk that was lost is looked for each second",
 	"I": "a request to a disk may take 3 s", "R": "gpcsd needs no real-time priority",
 	"T": "the watchdog's real time limit is read from it and heeded", "Z": "messages are obeyed as they are",
@@ -108,13 +111,17 @@ func SBDSettings(settings []Attr) []Attr {
 // NoWatchdog is the watchdog of a node that is to do without.
 const NoWatchdog = "/dev/null"
 
-// SBDDisks reads SBD_DEVICE. A disk that is named twice is one.
+// SBDDisks parses SBD_DEVICE or the devices parameter of fence_sbd, and drops duplicates.
+// A semicolon always separates paths. A comma or space is part of a path unless it is
+// followed by another absolute path.
 func SBDDisks(value string) []string {
 	var disks []string
-	for _, d := range strings.FieldsFunc(value, func(r rune) bool { return strings.ContainsRune("; ,", r) }) {
-		if !slices.Contains(disks, d) {
+	for d := range strings.SplitSeq(sbdSeparator().ReplaceAllString(value, ";/"), ";") {
+		if d = strings.Trim(d, ", \t"); d != "" && !slices.Contains(disks, d) {
 			disks = append(disks, d)
 		}
 	}
 	return disks
 }
+
+var sbdSeparator = pattern.Of(`[, ]+/`)

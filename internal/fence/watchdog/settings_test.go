@@ -18,6 +18,10 @@ func TestSettingsOfSBD(t *testing.T) {
 		"SBD_OPTS=\"-v -n node1 -s 0\"": func(s *Settings) { s.Node, s.Wait = "node1", new(time.Duration) },
 		"SBD_OPTS=\"-d /dev/a -S 1\"":   func(s *Settings) { s.Disks, s.Clean = []string{"/dev/a"}, true },
 		"SBD_DEVICE=\"/dev/a;/dev/a\"":  func(s *Settings) { s.Disks = []string{"/dev/a"} },
+		"SBD_OPTS='-n node1 -D'":        func(s *Settings) { s.Node = "node1" },
+		"SBD_WATCHDOG_TIMEOUT=7s":       func(s *Settings) { s.Timeout = 7 * time.Second },
+		"SBD_DEVICE='/a,1; /b 2;'":      func(s *Settings) { s.Disks = []string{"/a,1", "/b 2"} },
+		"SBD_DEVICE='/a, /b'":           func(s *Settings) { s.Disks = []string{"/a", "/b"} },
 		"SBD_DELAY_START=2min":          func(s *Settings) { s.Delay = 2 * time.Minute },
 		"SBD_DELAY_START=yes":           func(s *Settings) { s.DelayAuto = true },
 		"SBD_DELAY_START=no":            func(*Settings) {},
@@ -41,6 +45,18 @@ func TestSettingsOfSBD(t *testing.T) {
 		got.Ignored = nil // conf's matter
 		if err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, %v", text, got, err)
+		}
+	}
+}
+
+func TestLoad_RejectsUnparsableSettings(t *testing.T) {
+	for _, text := range []string{"SBD_OPTS='-n node1 -X'", "SBD_OPTS='-n node1 oops'", "SBD_OPTS='-X -n node1'", "SBD_WATCHDOG_TIMEOUT=500ms"} {
+		root := paths.Root(t.TempDir())
+		if err := Save(root, []byte(text+"\n")); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := Load(root); err == nil {
+			t.Errorf("Load() with %s = %+v, want an error", text, got)
 		}
 	}
 }

@@ -92,17 +92,7 @@ func (s *Settings) take(a conf.Attr) error {
 			return fmt.Errorf("SBD_DEVICE names %d disks, at most %d can be used", len(s.Disks), conf.MaxSBDDevices)
 		}
 	case "SBD_OPTS":
-		if name, ok := strings.CutPrefix(a.Value, "-n "); ok {
-			s.Node = name
-		}
-		if text, ok := strings.CutPrefix(a.Value, "-s "); ok {
-			n, err := strconv.ParseUint(text, 10, 31)
-			if err != nil {
-				return fmt.Errorf("-s in SBD_OPTS is no number of seconds: '%s'", text)
-			}
-			wait := time.Duration(n) * time.Second
-			s.Wait = &wait
-		}
+		return s.applyOptions(a.Value)
 	case "SBD_STARTMODE":
 		s.Clean = word == "clean"
 	case "SBD_PACEMAKER":
@@ -120,11 +110,37 @@ func (s *Settings) take(a conf.Attr) error {
 	case "SBD_WATCHDOG_DEV":
 		s.Device = a.Value
 	case "SBD_WATCHDOG_TIMEOUT":
-		n, err := strconv.Atoi(a.Value)
-		if err != nil || n <= 0 {
-			return fmt.Errorf("SBD_WATCHDOG_TIMEOUT is no number of seconds: '%s'", a.Value)
+		ms, ok := value.Milliseconds(a.Value)
+		if !ok || ms < 1000 {
+			return fmt.Errorf("invalid SBD_WATCHDOG_TIMEOUT '%s': expected at least 1 second, such as 5 or 5s", a.Value)
 		}
-		s.Timeout = time.Duration(n) * time.Second
+		s.Timeout = time.Duration(ms/1000) * time.Second
+	}
+	return nil
+}
+
+// applyOptions applies the options in SBD_OPTS that have no setting of their own. Options
+// that cannot be parsed are an error, because they may name the node's slot or its disks.
+func (s *Settings) applyOptions(text string) error {
+	options, rest, err := conf.SBDWords(strings.Fields(text))
+	if err == nil && len(rest) > 0 {
+		err = fmt.Errorf("unexpected argument '%s'", rest[0])
+	}
+	if err != nil {
+		return fmt.Errorf("invalid SBD_OPTS '%s': %w", text, err)
+	}
+	for _, o := range options {
+		switch o.Name {
+		case "n":
+			s.Node = o.Value
+		case "s":
+			n, err := strconv.ParseUint(o.Value, 10, 31)
+			if err != nil {
+				return fmt.Errorf("invalid -s '%s' in SBD_OPTS: expected a number of seconds", o.Value)
+			}
+			wait := time.Duration(n) * time.Second
+			s.Wait = &wait
+		}
 	}
 	return nil
 }
