@@ -20,6 +20,7 @@ import (
 
 	gpcsd "gpcs/internal/daemon"
 	"gpcs/internal/event"
+	"gpcs/internal/fence/disk/volume"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/journal"
 	"gpcs/internal/paths"
@@ -33,6 +34,11 @@ func main() {
 		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
 		return
 	}
+	if len(os.Args) == 3 && os.Args[1] == volume.HelperCommand {
+		volume.ServeHelper(os.Args[2], os.Stdin, os.Stdout)
+		return
+	}
+	volume.UseHelpers()
 	readSettings(paths.FromEnv())
 	version := flag.Bool("version", false, "print the version and exit")
 	full := flag.Bool("full", false, "with --version: print the capabilities too, by pcs's names")
@@ -119,7 +125,7 @@ func run(ctx context.Context, debug bool) error {
 	defer feeding.Wait()
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	feeding.Go(func() { feedWatchdog(ctx, d) })
+	feeding.Go(func() { feedWatchdog(ctx, d, paths.FromEnv()) })
 	return d.Run(ctx)
 }
 

@@ -6,19 +6,22 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gpcs/internal/cluster/leasefile"
 	gpcsd "gpcs/internal/daemon"
+	"gpcs/internal/paths"
 )
 
 // notify tells the service manager about the daemon, sd_notify(3). Where there
 // is no service manager nobody listens.
 func notify(state string) { _, _ = daemon.SdNotify(false, state) }
 
-// feedWatchdog tells the service manager that the daemon answers (WatchdogSec=)
-// until ctx ends, and then that the daemon stops. A daemon whose parts wait for each other for ever says nothing
-// more, and is ended and started again; resources are left as they are.
-func feedWatchdog(ctx context.Context, d *gpcsd.Daemon) {
+// feedWatchdog sends keep-alive messages to the service manager (WatchdogSec=) until ctx ends,
+// and then announces the stop. It stays silent while the daemon is deadlocked or its membership
+// loop is stalled. The service manager then restarts the daemon, and resources keep running.
+func feedWatchdog(ctx context.Context, d *gpcsd.Daemon, root paths.Root) {
 	var due <-chan time.Time
-	if limit, err := daemon.SdWatchdogEnabled(false); err == nil && limit > 0 {
+	limit, err := daemon.SdWatchdogEnabled(false)
+	if err == nil && limit > 0 {
 		ticker := time.NewTicker(limit / 3)
 		defer ticker.Stop()
 		due = ticker.C
@@ -29,8 +32,20 @@ func feedWatchdog(ctx context.Context, d *gpcsd.Daemon) {
 			notify(daemon.SdNotifyStopping)
 			return
 		case <-due:
-			d.State() // takes every lock that an answer needs
-			notify(daemon.SdNotifyWatchdog)
+			// State takes every lock that a response needs.
+			if !d.State().Running || loopRanWithin(root, limit/3) {
+				notify(daemon.SdNotifyWatchdog)
+			}
 		}
 	}
+}
+
+// loopRanWithin reports whether the membership loop has run in the last period.
+func loopRanWithin(root paths.Root, period time.Duration) bool {
+	lease, err := leasefile.Open(root)
+	if err != nil {
+		return false
+	}
+	defer lease.Close()
+	return leasefile.Now()-lease.LoopTime() < period
 }

@@ -66,6 +66,7 @@ type Volume struct {
 	file   *os.File
 	buffer []byte      // aligned, as direct access to disks asks
 	busy   atomic.Bool // a request is out
+	helper *helper     // if not nil, it has the disk open, and file and buffer are nil
 }
 
 // Open opens a disk, or a plain file.
@@ -96,6 +97,9 @@ func Open(path string) (*Volume, error) {
 }
 
 func open(path string) (*Volume, error) {
+	if useHelpers.Load() {
+		return openInHelper(path)
+	}
 	const flags = os.O_RDWR | unix.O_SYNC
 	info, err := os.Stat(path)
 	if err != nil {
@@ -126,19 +130,57 @@ func open(path string) (*Volume, error) {
 // Close ends the use of the disk. Where a request is still out its memory is left
 // to it.
 func (v *Volume) Close() error {
+	if v.helper != nil {
+		return v.helper.close()
+	}
 	if v.busy.Load() {
 		return v.file.Close()
 	}
 	return errors.Join(unix.Munmap(v.buffer), v.file.Close())
 }
 
-// request has the disk do something with the buffer, in time.
-func (v *Volume) request(do func([]byte) error) error {
-	return patiently(v.path, func() error {
+// request carries out a request, with a timeout.
+func (v *Volume) request(r request) ([]byte, error) {
+	var data []byte
+	err := patiently(v.path, func() (err error) {
 		v.busy.Store(true)
 		defer v.busy.Store(false)
-		return do(v.buffer)
+		data, err = v.transfer(r)
+		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+	return data, nil
+}
+
+// request writes Data to a sector if Count is 0. Otherwise it reads Count sectors.
+type request struct {
+	Sector int64
+	Count  int
+	Data   []byte
+}
+
+// transfer carries out a request, however long that takes.
+func (v *Volume) transfer(r request) ([]byte, error) {
+	if v.helper != nil {
+		response, err := v.helper.call(r)
+		return response.Data, err
+	}
+	offset := r.Sector * int64(v.Sector)
+	if r.Count == 0 {
+		_, err := v.file.WriteAt(v.buffer[:copy(v.buffer, r.Data)], offset)
+		return nil, plain("written", err)
+	}
+	b := v.buffer[:r.Count*v.Sector]
+	n, err := v.file.ReadAt(b, offset)
+	switch {
+	case n == len(b):
+		return append([]byte(nil), b...), nil
+	case err == nil || errors.Is(err, io.EOF):
+		return nil, errEnds
+	}
+	return nil, plain("read", err)
 }
 
 // errEnds says that a disk is smaller than what SBD keeps on it.
@@ -151,31 +193,13 @@ func (v *Volume) Read(sector int64) ([]byte, error) {
 
 // read reads so many sectors at once.
 func (v *Volume) read(sector int64, count int) ([]byte, error) {
-	var out []byte
-	err := v.request(func(b []byte) error {
-		b = b[:count*v.Sector]
-		n, err := v.file.ReadAt(b, sector*int64(v.Sector))
-		switch {
-		case n == len(b):
-			out = append([]byte(nil), b...)
-			return nil
-		case err == nil || errors.Is(err, io.EOF):
-			return errEnds
-		}
-		return plain("read", err)
-	})
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
+	return v.request(request{Sector: sector, Count: count})
 }
 
 // Write writes a sector.
 func (v *Volume) Write(sector int64, data []byte) error {
-	return v.request(func(b []byte) error {
-		_, err := v.file.WriteAt(b[:copy(b, data)], sector*int64(v.Sector))
-		return plain("written", err)
-	})
+	_, err := v.request(request{Sector: sector, Data: data})
+	return err
 }
 
 // plain is an error without the disk's name, which whoever says it adds.

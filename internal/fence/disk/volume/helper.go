@@ -1,0 +1,105 @@
+package volume
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync/atomic"
+)
+
+// HelperCommand is the first argument with which a helper process is started. The second
+// is the disk's path.
+const HelperCommand = "disk-io"
+
+var useHelpers atomic.Bool
+
+// UseHelpers makes Open start a helper process that does the disk's I/O. A thread that waits
+// for a hung disk cannot be killed, and would keep a daemon from being restarted.
+// The program must call ServeHelper if it is started with HelperCommand.
+// Create and Fits are not available on such volumes.
+func UseHelpers() { useHelpers.Store(true) }
+
+// response is a helper's answer to a request, or to its start.
+type response struct {
+	SectorSize int
+	Data       []byte
+	Error      string
+}
+
+// helper is the parent's connection to a helper process.
+type helper struct {
+	requests  io.WriteCloser
+	responses *json.Decoder
+	cmd       *exec.Cmd
+}
+
+func openInHelper(path string) (*Volume, error) {
+	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{"gpcsd-disk", HelperCommand, path}}
+	requests, err := cmd.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	responses, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start disk helper: %w", err)
+	}
+	h := &helper{requests: requests, responses: json.NewDecoder(responses), cmd: cmd}
+	opened, err := h.receive()
+	if err != nil {
+		_ = h.close()
+		return nil, err
+	}
+	return &Volume{Sector: opened.SectorSize, path: path, helper: h}, nil
+}
+
+func (h *helper) call(r request) (response, error) {
+	if err := json.NewEncoder(h.requests).Encode(r); err != nil {
+		return response{}, fmt.Errorf("send to disk helper: %w", err)
+	}
+	return h.receive()
+}
+
+func (h *helper) receive() (r response, err error) {
+	if err := h.responses.Decode(&r); err != nil {
+		return r, fmt.Errorf("receive from disk helper: %w", err)
+	}
+	if r.Error != "" {
+		return r, errors.New(r.Error)
+	}
+	return r, nil
+}
+
+// close tells the helper to exit, and does not wait for it.
+func (h *helper) close() error {
+	err := h.requests.Close()
+	go func() { _ = h.cmd.Wait() }() // failures have been reported in responses
+	return err
+}
+
+// ServeHelper opens a disk and carries out requests until the input ends.
+func ServeHelper(path string, in io.Reader, out io.Writer) {
+	_ = os.WriteFile("/proc/self/comm", []byte("gpcsd-disk"), 0) // cosmetic
+	requests, responses := json.NewDecoder(in), json.NewEncoder(out)
+	v, err := open(path)
+	if err != nil {
+		_ = responses.Encode(response{Error: err.Error()}) // the parent may be gone
+		return
+	}
+	defer v.Close()
+	for next := (response{SectorSize: v.Sector}); responses.Encode(next) == nil; {
+		var r request
+		if requests.Decode(&r) != nil {
+			return
+		}
+		next = response{}
+		if next.Data, err = v.transfer(r); err != nil {
+			next.Error = err.Error()
+		}
+	}
+}
