@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
+	"gpcs/internal/fence"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/report"
 )
@@ -94,8 +96,21 @@ func propertySet(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
+	return setProperties(ctx, c, values)
+}
+
+// setProperties also checks the self-fencing timeouts if the command changes one of them.
+func setProperties(ctx context.Context, c *console.Call, values edit.Pairs) error {
+	var timeouts fence.Timeouts
+	if slices.ContainsFunc([]string{edit.FenceDelayOpt, edit.OldFenceDelay, "fencing-timeout", "stonith-timeout"}, values.Has) {
+		timeouts = watchdog.WithLocalCorosync(c.Root, watchdog.LocalTimeouts(c.Root))
+	}
 	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.SetProperties(doc, values, propertyOptions(c))
+		reports := admin.SetProperties(doc, values, propertyOptions(c))
+		if reports.Failed() {
+			return reports
+		}
+		return append(reports, timeouts.WithCIB(doc, c.Clock().Unix()).Check()...)
 	})
 }
 
@@ -107,9 +122,7 @@ func propertyUnset(ctx context.Context, c *console.Call) error {
 	for _, name := range c.Args {
 		values = values.With(name, "")
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.SetProperties(doc, values, propertyOptions(c))
-	})
+	return setProperties(ctx, c, values)
 }
 
 func propertyDefaults(_ context.Context, c *console.Call) error {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strconv"
 	"strings"
+	"time"
 
 	"gpcs/internal/report"
 )
@@ -22,6 +23,9 @@ var (
 	deviceNetNames  = []string{"algorithm", "connect_timeout", "force_ip_version", "host", "keep_active_partition_tie_breaker", "port", "tie_breaker", "tls"}
 	heuristicsNames = []string{"interval", "mode", "sync_timeout", "timeout"}
 )
+
+// DefaultDeviceSync is the default of a quorum device's sync_timeout.
+const DefaultDeviceSync = 30 * time.Second
 
 // withoutDevice are options of quorum that do not go with a quorum device.
 var withoutDevice = []string{"auto_tie_breaker", "last_man_standing", "last_man_standing_window"}

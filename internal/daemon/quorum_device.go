@@ -164,7 +164,7 @@ func readDevice(d *conf.Device, name string) (*cluster.Device, []string, error) 
 	out.KeepActive = among(netw, "keep_active_partition_tie_breaker", map[string]bool{"on": true, "off": false}, "on")
 	out.TieBreaker = netw.tieBreaker()
 	out.Timeout = general.span("timeout", 10*time.Second, time.Millisecond, hour)
-	out.Sync = general.span("sync_timeout", 30*time.Second, time.Millisecond, hour)
+	out.Sync = general.span("sync_timeout", conf.DefaultDeviceSync, time.Millisecond, hour)
 	out.Connect = netw.span("connect_timeout", out.Timeout*8/10, second, minute)
 	out.Heuristics = qdevice.Heuristics{
 		Mode:     among(checks, "mode", map[string]qdevice.Mode{"off": qdevice.Off, "sync": qdevice.AtChanges, "on": qdevice.Always}, "off"),

@@ -117,10 +117,10 @@ func (t *warnings) receive(from uint32, payload []byte) {
 // list are the conditions of this node's daemon, then those of the other members
 // that are online, with their names.
 func (t *warnings) list() []string {
-	members := t.i.cluster.State().Members
+	members, timeouts := t.i.cluster.State().Members, t.i.watchdog.timeoutWarnings()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	out := slices.Concat(t.own, t.i.watchdog.troubles(), t.i.watchdog.hasty())
+	out := slices.Concat(t.own, t.i.watchdog.troubles(), timeouts)
 	for _, m := range members {
 		for _, text := range t.others[m.ID] {
 			if m.Online && m.ID != t.i.self {

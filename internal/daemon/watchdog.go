@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"strconv"
 	"sync/atomic"
@@ -10,11 +9,12 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/member"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence"
+	"gpcs/internal/fence/watchdog"
+	"gpcs/internal/paths"
 )
 
 // selfFencing connects the cluster services to the self-fencing processes.
@@ -22,6 +22,7 @@ import (
 type selfFencing struct {
 	*selffence.Session
 	log     *slog.Logger
+	root    paths.Root
 	cluster *cluster.Cluster
 	config  atomic.Pointer[cluster.Config]
 
@@ -34,7 +35,7 @@ func newSelfFencing(ctx context.Context, i *instance, cfg cluster.Config) (*self
 	if session == nil {
 		return nil, err
 	}
-	f := &selfFencing{Session: session, log: i.fenced(), cluster: i.cluster, idle: i.evacuated.Load,
+	f := &selfFencing{Session: session, root: i.root, log: i.fenced(), cluster: i.cluster, idle: i.evacuated.Load,
 		withdraw: func() { i.executor.Withdraw() }, depart: i.depart, warningsDirty: i.warnings.changed}
 	f.config.Store(&cfg)
 	return f, nil
@@ -103,26 +104,17 @@ func (f *selfFencing) troubles() []string {
 	return f.Warnings()
 }
 
-// hasty tells of time limits that do not go with the disks' msgwait-timeout: their own
-// watchdog-timeout, and that of fence devices which never succeed. It holds for all nodes.
-func (d *selfFencing) hasty() (list []string) {
-	if d == nil || d.Disks() == 0 {
+// timeoutWarnings describes timeouts that do not fit together. They concern all nodes.
+func (f *selfFencing) timeoutWarnings() (list []string) {
+	if f == nil {
 		return nil
 	}
-	t := d.DiskTimeouts()
-	kept, _ := t.Kept()
-	if t.Watchdog-kept.Watchdog > 0 {
-		list = append(list, fmt.Sprintf("The msgwait-timeout of SBD's disks, %v, is too short for their watchdog-timeout: a node without disks and "+
-			"quorum resets itself %v sooner than that. 'pcs stonith sbd device setup' sets both, while the cluster is stopped", t.MsgWait, t.Watchdog-kept.Watchdog))
+	t := fence.Timeouts{Disk: f.DiskTimeouts()}
+	if f.Disks() == 0 {
+		t.Watchdog = f.Timeout()
 	}
-	doc, now := d.cluster.Document(), time.Now().Unix()
-	general := option.Read(doc, now).Milliseconds("fencing-timeout")
-	for _, device := range fence.DevicesOf(doc, now).On("") {
-		has := time.Duration(device.TimeoutMS(general, fence.Reboot, fence.Off)) * time.Millisecond
-		if needs := t.MsgWait * 6 / 5; fence.ByDisk(device.Agent) && has < needs {
-			list = append(list, fmt.Sprintf("Fence device '%s' has %v, and to fence by the disks of SBD takes %v, their msgwait-timeout: it never "+
-				"succeeds. Run 'pcs property set stonith-timeout=%ds'", device.ID, has, t.MsgWait, (needs+time.Second-1)/time.Second))
-		}
+	for _, warning := range watchdog.WithLocalCorosync(f.root, t).WithCIB(f.cluster.Document(), time.Now().Unix()).Check() {
+		list = append(list, warning.Text)
 	}
 	return list
 }

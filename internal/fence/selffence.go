@@ -3,6 +3,7 @@ package fence
 import (
 	"strconv"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
@@ -23,10 +24,9 @@ const watchdogDevice = "watchdog"
 // watchdogProof is what such a fencing rests on.
 const watchdogProof = "watchdog time over"
 
-// WatchdogMS is the time in ms after which a node that is lost has reset
-// itself: stonith-watchdog-timeout, as the option's text says it, where that is
-// long enough for the watchdog that the node has said to feed. 0 = the node
-// cannot be counted on to reset itself.
+// WatchdogMS returns the time in ms after which a lost node has reset itself. That is
+// stonith-watchdog-timeout, given as option, with a minimum of MinWatchdogWait. The result is 0
+// if the node has announced no watchdog, or if the option is not longer than its timeout.
 func WatchdogMS(doc *cib.Document, target, option string) int64 {
 	own := int64(0)
 	for _, s := range cib.NodeStates(doc) {
@@ -37,11 +37,12 @@ func WatchdogMS(doc *cib.Document, target, option string) int64 {
 	if own <= 0 || option == "" {
 		return 0
 	}
+	least := MinWatchdogWait(time.Duration(own) * time.Millisecond).Milliseconds()
 	if option[0] == '-' {
-		return 2 * own // Pacemaker's own choice
+		return least
 	}
 	if ms, ok := value.Milliseconds(option); ok && ms > own {
-		return ms
+		return max(ms, least)
 	}
 	return 0
 }

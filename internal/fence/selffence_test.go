@@ -14,7 +14,7 @@ func TestWatchdogsThatCount(t *testing.T) {
 	for _, c := range []struct {
 		node, option string
 		want         int64
-	}{{"n1", "10s", 10000}, {"n1", "5s", 0}, {"n1", "-1", 10000}, {"n1", "", 0}, {"n1", "0", 0}, {"n2", "10s", 0}, {"n3", "10s", 0}} {
+	}{{"n1", "10s", 10000}, {"n1", "5s", 0}, {"n1", "6s", 10000}, {"n1", "-1", 10000}, {"n1", "", 0}, {"n1", "0", 0}, {"n2", "10s", 0}, {"n3", "10s", 0}} {
 		if got := WatchdogMS(doc, c.node, c.option); got != c.want {
 			t.Errorf("%+v: %d", c, got)
 		}

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
 	"gpcs/internal/effect"
+	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/report"
 )
 
@@ -35,6 +36,9 @@ func (e *Env) CorosyncConf(ctx context.Context, base []byte, next *conf.Corosync
 	targets, reports := e.Members(next.NodeNames(), true)
 	if err := e.Conclude(append(next.MissingNames(), reports...)); err != nil {
 		return nil, err
+	}
+	for _, warning := range watchdog.LocalTimeouts(e.Root).WithCorosync(next).Check() {
+		e.Say(warning)
 	}
 	if needsStop {
 		if err := e.Conclude(e.checkStopped(ctx, targets)); err != nil {

@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/report"
 )
 
@@ -46,6 +50,7 @@ func (e *Env) EnableSBD(ctx context.Context, base []byte, cluster *conf.Corosync
 	for _, text := range s.WithoutEffect() {
 		reports = append(reports, report.NewWarning("SBD_OPTION_WITHOUT_EFFECT", text))
 	}
+	reports = append(reports, e.sbdTimeouts(s, nodes).WithCorosync(cluster).Check()...)
 	online, err := e.reachable(ctx, nodes, reports)
 	if err != nil {
 		return nil, err
@@ -72,6 +77,20 @@ func (e *Env) EnableSBD(ctx context.Context, base []byte, cluster *conf.Corosync
 	p.Done = append(p.Done, sbdRestart)
 	p.Then = []Step{c.watchdogTimeout("let the cluster work out stonith-watchdog-timeout", "remove_stonith_watchdog_timeout")}
 	return p, nil
+}
+
+// sbdTimeouts returns the timeouts that the nodes will have with a new SBD configuration.
+// All disks have the same timeouts, so any that this host can read will do.
+func (e *Env) sbdTimeouts(s conf.SBD, nodes []string) fence.Timeouts {
+	settings := watchdog.Settings{Timeout: watchdog.DefaultTimeout}
+	if seconds, err := strconv.ParseUint(s.Options["SBD_WATCHDOG_TIMEOUT"], 10, 31); err == nil {
+		settings.Timeout = time.Duration(seconds) * time.Second
+	}
+	for _, node := range nodes {
+		settings.Disks = append(settings.Disks, s.DevicesOf(node)...)
+	}
+	settings.Disks = slices.Compact(slices.Sorted(slices.Values(settings.Disks)))
+	return settings.Timeouts(e.Root)
 }
 
 // DisableSBD plans that the nodes of a cluster let watchdogs alone, if all that are

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
+	"gpcs/internal/fence"
 	"gpcs/internal/fence/disk"
 	"gpcs/internal/fence/disk/volume"
 	"gpcs/internal/fence/watchdog"
@@ -71,6 +72,10 @@ func sbdDeviceSetup(ctx context.Context, c *console.Call) error {
 			return console.Fail("%v; nothing was changed. Use --force to override", err)
 		}
 		c.Say(report.NewWarning("SBD_TIMEOUTS_UNSAFE", err.Error()))
+	} else {
+		for _, warning := range watchdog.WithLocalCorosync(c.Root, fence.Timeouts{Disk: timeouts}).Check() {
+			c.Say(warning)
+		}
 	}
 	plural := ""
 	if len(devices) > 1 {

@@ -1,0 +1,142 @@
+package fence
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/conf"
+	"gpcs/internal/fence/disk"
+	"gpcs/internal/report"
+)
+
+// MinWatchdogWait returns how long the cluster waits at least for a node whose watchdog has
+// the given timeout. The margin covers a late watchdog, and the extra feed that Linux
+// performs if the process that holds the device is killed.
+func MinWatchdogWait(watchdog time.Duration) time.Duration { return 2 * watchdog }
+
+// Timeouts are the settings on which self-fencing depends. A zero value is unknown, and is not checked.
+type Timeouts struct {
+	// Watchdog is the watchdog's timeout on a node without disks.
+	Watchdog time.Duration
+	// Disk holds the timeouts in the headers of the SBD disks.
+	Disk disk.Timeouts
+
+	// Token is totem.token, or its default.
+	Token time.Duration
+	// DeviceSync is the quorum device's sync_timeout, if it is configured.
+	// HeuristicsSync is the sync_timeout of its heuristics, if they are in use.
+	DeviceSync, HeuristicsSync time.Duration
+
+	// WatchdogWait is stonith-watchdog-timeout, if it is positive.
+	WatchdogWait time.Duration
+	// DiskDevices are the fence devices that use the disks.
+	DiskDevices []DeviceTimeout
+}
+
+// DeviceTimeout is the time that a fence device has to fence a node.
+type DeviceTimeout struct {
+	ID      string
+	Timeout time.Duration
+}
+
+// WithCorosync returns t with the timeouts from corosync.conf.
+func (t Timeouts) WithCorosync(c *conf.Corosync) Timeouts {
+	t.Token = c.Token()
+	d := c.Device()
+	if d == nil {
+		return t
+	}
+	milliseconds := func(text string, otherwise time.Duration) time.Duration {
+		if ms, err := strconv.ParseUint(text, 10, 31); err == nil {
+			return time.Duration(ms) * time.Millisecond
+		}
+		return otherwise
+	}
+	t.DeviceSync = milliseconds(d.Options["sync_timeout"], 0)
+	for name := range d.Heuristic {
+		if mode := d.Heuristic["mode"]; strings.HasPrefix(name, "exec_") && (mode == "on" || mode == "sync") {
+			t.HeuristicsSync = milliseconds(d.Heuristic["sync_timeout"], milliseconds(d.Options["sync_timeout"], conf.DefaultDeviceSync)/2)
+		}
+	}
+	return t
+}
+
+// WithCIB returns t with the timeouts from the CIB, at a time in seconds since 1970.
+func (t Timeouts) WithCIB(doc *cib.Document, now int64) Timeouts {
+	options := option.Read(doc, now)
+	if ms, ok := value.Milliseconds(options.Get("fencing-watchdog-timeout")); ok && ms > 0 {
+		t.WatchdogWait = time.Duration(ms) * time.Millisecond
+	}
+	for _, d := range DevicesOf(doc, now).On("") {
+		if ByDisk(d.Agent) {
+			ms := d.TimeoutMS(options.Milliseconds("fencing-timeout"), Reboot, Off)
+			t.DiskDevices = append(t.DiskDevices, DeviceTimeout{d.ID, time.Duration(ms) * time.Millisecond})
+		}
+	}
+	return t
+}
+
+// Check returns a warning for each combination of timeouts that is unsafe, or that resets healthy nodes.
+func (t Timeouts) Check() report.List {
+	var list report.List
+	warn := func(format string, args ...any) {
+		list = append(list, report.NewWarning("SBD_TIMEOUTS_UNSAFE", fmt.Sprintf(format, args...)))
+	}
+	watchdog, wait, waitName := t.Watchdog, max(t.WatchdogWait, MinWatchdogWait(t.Watchdog)), "stonith-watchdog-timeout"
+	if t.Disk.MsgWait > 0 {
+		kept, _ := t.Disk.Kept() // a disk without valid timeouts is not used
+		watchdog, wait, waitName = kept.Watchdog, t.Disk.MsgWait, "msgwait-timeout"
+		t.checkDisks(warn)
+	}
+	if watchdog == 0 {
+		return list
+	}
+	switch least := MinWatchdogWait(watchdog); {
+	case t.Disk.MsgWait > 0 || t.WatchdogWait == 0 || t.WatchdogWait >= least:
+	case t.WatchdogWait <= watchdog:
+		warn("stonith-watchdog-timeout (%v) is not longer than the watchdog timeout (%v), so no node can be fenced by its watchdog. "+
+			"Run 'pcs property set stonith-watchdog-timeout=%ds'", t.WatchdogWait, watchdog, seconds(least))
+	default:
+		warn("stonith-watchdog-timeout (%v) is less than twice the watchdog timeout (%v), so the cluster waits %v instead. "+
+			"Run 'pcs property set stonith-watchdog-timeout=%ds'", t.WatchdogWait, watchdog, least, seconds(least))
+	}
+	if t.Token+watchdog > wait {
+		warn("The token (%v) plus the watchdog timeout (%v) exceeds %s (%v): a node that loses its network while it is being "+
+			"fenced may be reset too late. Shorten the token, or set %s to at least %ds",
+			t.Token, watchdog, waitName, wait, waitName, seconds(t.Token+watchdog))
+	}
+	effect := "all nodes can be reset while they wait for its vote"
+	if t.Disk.MsgWait > 0 {
+		effect = "nodes that have lost their disks can be reset while they wait for its vote"
+	}
+	if t.HeuristicsSync >= watchdog {
+		warn("The sync_timeout of the quorum device's heuristics (%v) is not shorter than the watchdog timeout (%v): %s. Raise the watchdog "+
+			"timeout, or run 'pcs quorum device update heuristics sync_timeout=%d'", t.HeuristicsSync, watchdog, effect, max(watchdog/2, time.Second).Milliseconds())
+	}
+	if t.DeviceSync >= watchdog {
+		warn("The quorum device's sync_timeout (%v) is not shorter than the watchdog timeout (%v): %s. Raise the watchdog "+
+			"timeout, or run 'pcs quorum device update sync_timeout=%d'", t.DeviceSync, watchdog, effect, (watchdog * 4 / 5).Milliseconds())
+	}
+	return list
+}
+
+func (t Timeouts) checkDisks(warn func(string, ...any)) {
+	if kept, _ := t.Disk.Kept(); kept.Watchdog < t.Disk.Watchdog {
+		warn("The msgwait-timeout of SBD's disks, %v, is too short for their watchdog-timeout: a node without disks and quorum resets itself "+
+			"%v sooner than that. 'pcs stonith sbd device setup' sets both, while the cluster is stopped", t.Disk.MsgWait, t.Disk.Watchdog-kept.Watchdog)
+	}
+	for _, d := range t.DiskDevices {
+		if needs := t.Disk.MsgWait * 6 / 5; d.Timeout < needs {
+			warn("Fence device '%s' has %v, and to fence by the disks of SBD takes %v, their msgwait-timeout: it never succeeds. "+
+				"Run 'pcs property set stonith-timeout=%ds'", d.ID, d.Timeout, t.Disk.MsgWait, seconds(needs))
+		}
+	}
+}
+
+// seconds rounds up to whole seconds.
+func seconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.Second) }
