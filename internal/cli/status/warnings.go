@@ -3,7 +3,9 @@ package status
 import (
 	"context"
 	"fmt"
+	"slices"
 
+	"gpcs/internal/api"
 	"gpcs/internal/console"
 )
 
@@ -25,7 +27,9 @@ func sayTroubles(ctx context.Context, c *console.Call) {
 func linkTroubles(l *console.StatusSource) []string {
 	var found []string
 	for _, m := range l.State.View.Members {
-		if !m.Online && m.Seen {
+		// The roster can take seconds to learn that a node has stopped.
+		stopped := slices.ContainsFunc(l.State.Links, func(link api.Link) bool { return link.Peer == m.ID && link.Reason == "not-running" })
+		if !m.Online && m.Seen && !stopped {
 			found = append(found, fmt.Sprintf("Node %s is not in the cluster, but some node's daemon reaches its daemon: "+
 				"see 'corosync-cfgtool -s' on all nodes for the links that are down", m.Name))
 		}

@@ -170,7 +170,7 @@ func (p *peer) place(hosts []string, samePorts bool) {
 	}
 	p.Addresses, p.addrs = hosts, addrs
 	for len(p.paths) < len(addrs) {
-		p.paths = append(p.paths, path{})
+		p.paths = append(p.paths, path{pieces: new(pieceControl)})
 	}
 }
 

@@ -183,6 +183,7 @@ type path struct {
 
 	addressProblem error // why the peer's name or route is unusable, as of the last lookup
 	mtu            int   // of the route, as of the last lookup; 0 = unknown
+	pieces         *pieceControl
 	probe          prober
 	tcp            tcpFailure
 }

@@ -98,7 +98,7 @@ func (m *Mesh) keep(ctx context.Context, p *peer) error {
 func (m *Mesh) dial(ctx context.Context, p *peer, incarnation uint64) error {
 	m.mu.Lock()
 	old := p.stream
-	if old != nil && old.isStalled() && old.transport != overQUIC && old.link >= 0 && old.link < len(p.paths) {
+	if old != nil && old.isStalled() && old.transport == overTCP && old.link >= 0 && old.link < len(p.paths) {
 		p.paths[old.link].recordTCPFailure(m.now())
 		p.paths[old.link].probe.next = 0 // the cause may be an MTU black hole
 	}
@@ -123,7 +123,7 @@ func (m *Mesh) dial(ctx context.Context, p *peer, incarnation uint64) error {
 func (m *Mesh) probe(ctx context.Context, p *peer) error {
 	ctx, cancel := context.WithTimeout(ctx, m.token()/2)
 	defer cancel()
-	conn, err := m.dialTCP(ctx, p, route{m.bestLink(p), overTCP})
+	conn, err := m.dialTCP(ctx, p, m.bestLink(p))
 	if err != nil {
 		return err
 	}

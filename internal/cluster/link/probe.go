@@ -64,7 +64,8 @@ func (m *Mesh) sendProbesLocked(now time.Duration) {
 	for _, p := range m.peers {
 		for link := range p.links() {
 			path, probe := &p.paths[link], p.proberOf(link)
-			if now < probe.next || path.mtu == 0 || !path.works(now, m.patience()) {
+			due := path.pieces.sentLarge.Swap(false) || now >= probe.next
+			if !due || path.mtu == 0 || !path.works(now, m.patience()) {
 				continue
 			}
 			probe.round++
@@ -99,6 +100,7 @@ func (m *Mesh) handleProbeLocked(p *peer, link int, body []byte, now time.Durati
 		return
 	}
 	probe, round := p.proberOf(link), binary.BigEndian.Uint32(body[1:])
+	defer func() { p.paths[link].pieces.split.Store(probe.misses > 0 || probe.peerVerdict) }()
 	if body[0] == kindProbe {
 		probe.received = max(probe.received, round)
 		return

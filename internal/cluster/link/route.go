@@ -10,8 +10,6 @@ import (
 	"slices"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // transport is the protocol that carries a stream.
@@ -20,12 +18,7 @@ type transport uint8
 const (
 	overTCP transport = iota
 	overQUIC
-	// overSmallTCP is TCP with the smallest segments that every IPv4 host must accept. It is the last resort on a link
-	// that drops even QUIC's packets.
-	overSmallTCP
 )
-
-const smallSegmentSize = 536
 
 // route is one way to carry a stream to a peer.
 type route struct {
@@ -90,12 +83,9 @@ func (m *Mesh) routesLocked(p *peer, now time.Duration) []route {
 	slices.SortStableFunc(links, func(a, b int) int { return m.compareLinks(p, a, b) })
 	var routes, lastResorts []route
 	for _, link := range links {
-		switch path := &p.paths[link]; {
-		case path.losesLargeFrames():
-			lastResorts = append(lastResorts, route{link, overSmallTCP})
-		case path.avoidsTCP(now):
+		if path := &p.paths[link]; path.losesLargeFrames() || path.avoidsTCP(now) {
 			lastResorts = append(lastResorts, route{link, overTCP})
-		default:
+		} else {
 			routes = append(routes, route{link, overTCP})
 		}
 		if p.proberOf(link).peerMTU != 0 {
@@ -185,7 +175,7 @@ func (m *Mesh) attemptRoute(ctx context.Context, p *peer, r route, responded cha
 	result := attempt{route: r}
 	if r.transport == overQUIC {
 		result.conn, result.err = m.quic.dial(ctx, tunnelAddr{p.ID, r.link})
-	} else if raw, err := m.dialTCP(ctx, p, r); err != nil {
+	} else if raw, err := m.dialTCP(ctx, p, r.link); err != nil {
 		result.err = err
 	} else {
 		poke(responded)
@@ -214,22 +204,14 @@ func clientTLSConfig() *tls.Config {
 
 // dialTCP connects to a peer from this node's address on a link. The kernel might otherwise choose a virtual IP as
 // the source, and the connection would hang when that address moves. A refusal is reported to the judge.
-func (m *Mesh) dialTCP(ctx context.Context, p *peer, r route) (net.Conn, error) {
+func (m *Mesh) dialTCP(ctx context.Context, p *peer, link int) (net.Conn, error) {
 	m.mu.Lock()
-	local, remote := m.endpointsLocked(p, r.link)
+	local, remote := m.endpointsLocked(p, link)
 	m.mu.Unlock()
 	if !local.IsValid() {
 		return nil, errNoEndpoints
 	}
 	dialer := &net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(netip.AddrPortFrom(local, 0))}
-	if r.transport == overSmallTCP {
-		dialer.Control = func(_, _ string, c syscall.RawConn) (err error) {
-			controlErr := c.Control(func(fd uintptr) {
-				err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_MAXSEG, smallSegmentSize)
-			})
-			return errors.Join(controlErr, err)
-		}
-	}
 	conn, err := m.opt.Dial(ctx, dialer, p.ID, remote.String())
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		m.mu.Lock()

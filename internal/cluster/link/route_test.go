@@ -195,7 +195,7 @@ func TestStream_AvoidsLinkThatLosesLargeFrames(t *testing.T) {
 	}{
 		{"another link", 2, 1372, route{1, overTCP}},
 		{"only link", 1, 1232, route{0, overQUIC}},
-		{"too small for QUIC", 1, 600, route{0, overSmallTCP}},
+		{"too small for whole QUIC packets", 1, 548, route{0, overQUIC}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -206,6 +206,38 @@ func TestStream_AvoidsLinkThatLosesLargeFrames(t *testing.T) {
 				p.await("the reason", func() bool { return m.Status()[0].Reason == ReasonLargeFrames })
 			}
 		})
+	}
+}
+
+func TestStream_SurvivesBlackHoleThatAppearsUnderQUIC(t *testing.T) {
+	t.Parallel()
+	p := newPair(t, 1, (*pair).blockTCP)
+	p.awaitRoute(route{0, overQUIC})
+	p.maxDatagram[0].Store(548)
+	p.transfer(2)
+}
+
+func TestReassembly(t *testing.T) {
+	packet := bytes.Repeat([]byte("0123456"), 100)
+	a, b := splitPacket(1, packet), splitPacket(2, packet)
+	for _, tc := range []struct {
+		name   string
+		pieces [][]byte
+		want   []byte
+	}{
+		{"reordered", [][]byte{a[2], a[0], a[1]}, packet},
+		{"after an incomplete packet", [][]byte{a[0], b[0], b[1], b[2]}, packet},
+		{"pieces of two packets", [][]byte{a[0], a[1], b[2]}, nil},
+		{"malformed", [][]byte{a[0], a[1], {0, 1}, {0, 1, 3, 0}}, nil},
+	} {
+		var r reassembly
+		var got []byte
+		for _, piece := range tc.pieces {
+			got = r.add(piece)
+		}
+		if !bytes.Equal(got, tc.want) {
+			t.Errorf("%s: got a packet of %d bytes, want %d", tc.name, len(got), len(tc.want))
+		}
 	}
 }
 

@@ -84,7 +84,7 @@ func TestDialTCP_BindsToLinkAddress(t *testing.T) {
 		return nil, net.ErrClosed
 	}
 	for link, want := range []string{"127.0.0.1:0 to 127.0.0.2", "127.0.1.1:0 to 127.0.1.2"} {
-		if _, _ = m.dialTCP(t.Context(), p, route{link, overTCP}); got != want {
+		if _, _ = m.dialTCP(t.Context(), p, link); got != want {
 			t.Errorf("link %d: dialled from %s, want from %s", link, got, want)
 		}
 	}

@@ -26,6 +26,7 @@ import (
 const (
 	tunnelQUIC        = 3
 	tunnelStallNotice = 4 // the payload is a streamID
+	tunnelQUICPiece   = 5 // see pieces.go
 
 	tunnelTagSize    = 16
 	tunnelHeaderSize = 1 + 4 + tunnelTagSize
@@ -49,8 +50,9 @@ type tunnelTable struct {
 }
 
 type tunnelTarget struct {
-	from *socket
-	to   netip.AddrPort
+	from   *socket
+	to     netip.AddrPort
+	pieces *pieceControl
 }
 
 type tunnelPacket struct {
@@ -60,11 +62,12 @@ type tunnelPacket struct {
 
 // tunnel is the net.PacketConn under QUIC, for all links and peers.
 type tunnel struct {
-	self     uint32
-	table    atomic.Pointer[tunnelTable]
-	incoming chan tunnelPacket
-	closed   chan struct{}
-	once     sync.Once
+	self       uint32
+	table      atomic.Pointer[tunnelTable]
+	splitCount atomic.Uint32 // numbers the packets that are sent in pieces
+	incoming   chan tunnelPacket
+	closed     chan struct{}
+	once       sync.Once
 }
 
 func newTunnel(self uint32) *tunnel {
@@ -112,7 +115,17 @@ func (t *tunnel) ReadFrom(b []byte) (int, net.Addr, error) {
 
 // WriteTo sends a QUIC packet to a tunnelAddr.
 func (t *tunnel) WriteTo(b []byte, to net.Addr) (int, error) {
-	t.send(tunnelQUIC, to.(tunnelAddr), b)
+	addr := to.(tunnelAddr)
+	if target, ok := t.table.Load().targets[addr]; ok && len(b) > maxPieceSize {
+		if target.pieces.split.Load() {
+			for _, piece := range splitPacket(uint16(t.splitCount.Add(1)), b) {
+				t.send(tunnelQUICPiece, addr, piece)
+			}
+			return len(b), nil
+		}
+		target.pieces.sentLarge.Store(true)
+	}
+	t.send(tunnelQUIC, addr, b)
 	return len(b), nil
 }
 
@@ -143,7 +156,7 @@ func (m *Mesh) updateTunnelLocked() {
 	for _, p := range m.peers {
 		for link, to := range p.addrs {
 			if s := socketsOf(m.sockets, link).forPeer(to.Addr()); to.IsValid() && s != nil && s.tunnel != nil {
-				table.targets[tunnelAddr{p.ID, link}] = tunnelTarget{s.tunnel.writer, to}
+				table.targets[tunnelAddr{p.ID, link}] = tunnelTarget{s.tunnel.writer, to, p.paths[link].pieces}
 			}
 		}
 	}
@@ -161,6 +174,7 @@ func (m *Mesh) updateTunnelLocked() {
 // readTunnel dispatches the datagrams of a tunnel socket until the socket is closed.
 func (m *Mesh) readTunnel(link int, conn *net.UDPConn) {
 	buf := make([]byte, tunnelHeaderSize+quicPacketSize)
+	partial := map[uint32]reassembly{} // by sender
 	for {
 		n, err := conn.Read(buf)
 		if errors.Is(err, net.ErrClosed) {
@@ -171,11 +185,21 @@ func (m *Mesh) readTunnel(link int, conn *net.UDPConn) {
 		case kind == tunnelStallNotice && len(packet.payload) == len(streamID{}):
 			m.handleStallNotice(packet.from.node, streamID(packet.payload))
 		case kind == tunnelQUIC:
-			packet.payload = slices.Clone(packet.payload)
-			select {
-			case m.tunnel.incoming <- packet:
-			case <-m.tunnel.closed:
+			m.tunnel.deliver(tunnelPacket{packet.from, slices.Clone(packet.payload)})
+		case kind == tunnelQUICPiece:
+			pieces := partial[packet.from.node]
+			if whole := pieces.add(packet.payload); whole != nil {
+				m.tunnel.deliver(tunnelPacket{packet.from, whole})
 			}
+			partial[packet.from.node] = pieces
 		}
+	}
+}
+
+// deliver queues a packet for ReadFrom.
+func (t *tunnel) deliver(packet tunnelPacket) {
+	select {
+	case t.incoming <- packet:
+	case <-t.closed:
 	}
 }
