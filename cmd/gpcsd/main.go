@@ -19,6 +19,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	gpcsd "gpcs/internal/daemon"
+	"gpcs/internal/engine/agent"
 	"gpcs/internal/event"
 	"gpcs/internal/fence/disk/volume"
 	"gpcs/internal/fence/selffence"
@@ -30,6 +31,9 @@ import (
 )
 
 func main() {
+	if status, ok := agent.RunWaiter(os.Args); ok {
+		os.Exit(status)
+	}
 	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // before anything reads the system disk
 		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
 		return

@@ -49,3 +49,7 @@ type BoothFile struct {
 	Name *string `json:"name"`
 	Data *string `json:"data"`
 }
+
+// ResourcesStillActive begins the error of a node that refuses "destroy" because it could not stop its resources.
+// pcsd's routes have no error codes, so clients look for this text.
+const ResourcesStillActive = "resources are still active on node"

@@ -61,6 +61,7 @@ type Daemon struct {
 	kept     *kept // by the last run of cluster services, for the next one; under commands
 	units    *units.Keeper
 	remote   *units.RemoteNode
+	cancelRetry context.CancelFunc // of retryStart, or nil; under commands
 	work     sync.WaitGroup // that other nodes asked for
 	mu       sync.Mutex     // guards the following
 	instance *instance
@@ -156,8 +157,8 @@ const bootPatience = 5 * time.Second
 func (d *Daemon) boot() {
 	started := make(chan struct{})
 	d.work.Go(func() {
-		if err := d.alone(d.startServices); err != nil {
-			d.log.Error("cluster services cannot be started; once that is mended run 'pcs cluster start'", "err", err)
+		if err := d.alone(d.startAtBoot); err != nil {
+			d.log.Error("failed to start cluster services; retrying", "err", err)
 		}
 		close(started)
 		d.units.Changed()

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/engine/agent"
 	recorded "gpcs/internal/event"
 	"gpcs/internal/paths"
 )
@@ -369,4 +371,9 @@ func TestStreamWithoutACluster(t *testing.T) {
 	}
 }
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if status, ok := agent.RunWaiter(os.Args); ok {
+		syscall.Exit(status) // os.Exit waits a second under the race detector
+	}
+	goleak.VerifyTestMain(m)
+}

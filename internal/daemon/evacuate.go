@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/explain"
+	"gpcs/internal/report"
 )
 
 // stayTimeout bounds the word to the cluster that this node stays after all.
@@ -35,7 +36,7 @@ func (i *instance) evacuate() *evacuation {
 	}
 	ctx, cancel := context.WithCancelCause(i.ctx)
 	e := &evacuation{cancel: cancel, done: make(chan struct{})}
-	i.evacuation = e
+	i.evacuation, i.released = e, make(chan struct{}, 1) // a release for an earlier request does not count
 	i.group.Go(func() error {
 		defer close(e.done)
 		defer cancel(nil)
@@ -79,12 +80,22 @@ func (i *instance) runEvacuation(ctx context.Context) error {
 	defer unwatch()
 	late := time.NewTicker(stayingEvery)
 	defer late.Stop()
-	for limited.Err() == nil {
+	var overlooked []string // active according to the operation record, although the DC has released this node
+	for resubmitted := false; limited.Err() == nil; {
 		select {
 		case <-late.C:
 			i.log.Warn("this node waits for resources before it stops", "waits_for", i.staying())
 		case <-released:
-			return nil
+			if overlooked = i.activeManaged(); len(overlooked) == 0 {
+				return nil
+			}
+			i.log.Warn("the DC released this node, but its operation record shows active resources", "resources", overlooked)
+			if resubmitted {
+				cancel()
+				break
+			}
+			resubmitted = true
+			i.executor.Resubmit()
 		case doc := <-docs:
 			if !controller.WantsToLeave(doc, i.node().ID) {
 				// Of a node that has just joined the DC forgets what stood there before.
@@ -102,6 +113,10 @@ func (i *instance) runEvacuation(ctx context.Context) error {
 	// Half stopped is worse than either: the node goes on as a member.
 	if err := i.stay(); err != nil {
 		i.log.Warn("this node goes on, but could not take its wish to stop back", "err", err)
+	}
+	if active := i.activeManaged(); len(overlooked) > 0 && len(active) > 0 {
+		return fmt.Errorf("the cluster did not stop %s on %s, so cluster services are still running. Stop the resources by hand, "+
+			"run 'pcs resource refresh' and try again", report.Quote(active), i.name)
 	}
 	return &api.Error{Code: api.CodeTimeout, Message: "resources on " + i.name + " did not stop in time; they and the " +
 		"cluster services are still running" + i.staying()}
@@ -129,11 +144,13 @@ func (i *instance) staying() string {
 // mostStaying is how many resources are named at once.
 const mostStaying = 5
 
-// interrupted tells why an evacuation ended early: nil where cluster services
-// were killed, for then nothing is left to wait for.
+// errInterrupted ends an evacuation because cluster services ended.
+var errInterrupted = errors.New("cluster services ended before the resources were stopped. Resources may still be active on this node")
+
+// interrupted returns the reason why an evacuation ended early. It never returns nil.
 func (i *instance) interrupted(ctx context.Context) error {
 	if i.ctx.Err() != nil {
-		return nil
+		return errInterrupted
 	}
 	return context.Cause(ctx)
 }
@@ -154,7 +171,7 @@ func (i *instance) resume() error {
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.evacuation, i.released = nil, make(chan struct{})
+	i.evacuation = nil
 	i.evacuated.Store(false)
 	return nil
 }
@@ -171,8 +188,7 @@ func (i *instance) release() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	select {
-	case <-i.released:
+	case i.released <- struct{}{}:
 	default:
-		close(i.released)
 	}
 }

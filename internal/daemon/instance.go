@@ -86,7 +86,7 @@ type instance struct {
 
 	evacuated  atomic.Bool      // all resources were stopped for a stop of the services
 	mu         sync.Mutex       // guards the following
-	released   chan struct{}    // closed when the DC says that nothing runs here any more
+	released   chan struct{}    // receives when the DC reports that nothing runs here any more; set by evacuate
 	evacuation *evacuation      // that runs or has succeeded, or nil
 	taken      history.Commands // of DCs
 	shutdown   int64            // when this node asked to stop last, in s since 1970
@@ -113,7 +113,7 @@ func newInstance(d *Daemon) (*instance, error) {
 	}
 	i := &instance{name: name, self: self, uuid: auth.NewUUID(), base: d.log, log: part(d.log, journal.Pacemakerd), root: d.opts.Root, clusterName: cfg.Name,
 		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](), dampened: queue.New[cib.Request](),
-		agentsWait: make(chan struct{}, 1), done: make(chan struct{}), released: make(chan struct{}),
+		agentsWait: make(chan struct{}, 1), done: make(chan struct{}),
 		private: private{heard: controller.Audience{}}}
 	i.recallPrivate()
 	i.warnings = newWarnings(i)
@@ -133,7 +133,7 @@ func newInstance(d *Daemon) (*instance, error) {
 		return nil, err
 	}
 	i.facts = i.runner.NewFacts(agents.Finder{Root: d.opts.Root}.Metadata)
-	i.executor = executor.New(executor.Options{Runner: i.runner, Log: part(d.log, journal.Execd), Results: i.result,
+	i.executor = executor.New(executor.Options{Runner: i.runner, Log: part(d.log, journal.Execd), Results: i.result, Store: executor.NewStore(d.opts.Root),
 		LastCallID: history.LastCallID(loaded.Doc, i.node().ID)})
 	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: part(d.log, journal.Corosync), Self: self, Config: cfg, Key: key,
 		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.recallTickets(), Departed: i.fencing.RestoreDeparted(loaded.Doc),
@@ -281,6 +281,7 @@ func (i *instance) start(ctx context.Context) {
 		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
 		"attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
 		"warnings": i.warnings.run, "history": i.past.run, "scheduler's inputs": i.engine.inputs.run,
+		"operation record": i.watchRecord, "crash counter": i.awaitSettled,
 		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.libraries.run,
 	} {
 		i.group.Go(func() error {

@@ -19,6 +19,10 @@ const resultRetry = 500 * time.Millisecond
 // result takes what the executor found out. What the history says of the agent itself
 // has to be known first: other agents' results go ahead.
 func (i *instance) result(r history.Result) {
+	if r.Record != nil {
+		i.results.Put(r)
+		return
+	}
 	if r.Op.IntervalMS == 0 || r.Status != cib.ExecCancelled { // nobody is told of monitors that ended
 		i.alerts.result(r)
 	}
@@ -35,6 +39,10 @@ func (i *instance) recordResults(ctx context.Context) error {
 			return nil
 		}
 		i.record(ctx, fmt.Sprintf("%s-result-%d", i.uuid, sent), begun.Sift(batch))
+		if history.HasRecord(batch) {
+			i.executor.Submitted()
+			i.syncRecord()
+		}
 		i.tellEnded(ctx, history.Ended(batch))
 	}
 }

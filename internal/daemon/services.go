@@ -13,11 +13,15 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/durable"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/executor"
+	"gpcs/internal/engine/history"
+	"gpcs/internal/report"
 	"gpcs/internal/server"
 )
 
-// destroyPatience is how long destroying a cluster waits for resources to stop.
-const destroyPatience = time.Minute
+// destroyStallTimeout is how long destroy keeps waiting for resources to stop while no action runs in the cluster.
+const destroyStallTimeout = 30 * time.Second
 
 // Do carries out a command on this node's cluster services, and has the units
 // of systemd show what became of it.
@@ -43,7 +47,11 @@ func (d *Daemon) carryOut(ctx context.Context, c api.ClusterCommand) error {
 	}
 	switch c.Do {
 	case "start":
-		return d.alone(func() error { return errors.Join(d.muteDevice(false), d.startServices()) })
+		start := d.startServices
+		if c.Unit && d.enabled() { // systemd starts the enabled units at boot, and does not retry
+			start = d.startAtBoot
+		}
+		return d.alone(func() error { return errors.Join(d.muteDevice(false), start()) })
 	case "stop":
 		return d.stopServices(ctx, c)
 	case "kill":
@@ -104,11 +112,17 @@ func (d *Daemon) tryStart() error {
 	if err := mark(d.runningFile(), true); err != nil {
 		return fmt.Errorf("it cannot be noted that cluster services run: %w", err)
 	}
+	crashes := newCrashCounter(d.opts.Root)
+	if err := crashes.increment(); err != nil {
+		d.log.Warn("failed to update the crash counter", "err", err)
+	}
 	i, err := newInstance(d)
 	if err != nil {
+		crashes.reset()
 		d.dropPrograms()
 		return errors.Join(err, mark(d.runningFile(), ran))
 	}
+	d.stopRetrying()
 	i.start(d.ctx)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -161,9 +175,18 @@ func (d *Daemon) staying() string {
 	return ""
 }
 
-// leave tells the others that this node goes, and ends cluster services.
+// leave ends cluster services. It announces a clean departure only if no managed resource may be active here.
+// Otherwise the other nodes treat this node as lost.
 func (d *Daemon) leave() error {
-	if i := d.current(); i != nil {
+	switch i := d.current(); {
+	case i == nil:
+	case !i.mayLeave():
+		d.log.Warn("not announcing a clean departure; the other nodes will treat this node as lost", "active", i.activeManaged())
+		if controller.DropsWhenIsolated(i.cluster.Document(), i.name) {
+			i.executor.Withdraw()
+		}
+	default:
+		i.executor.Left()
 		leaving, cancel := context.WithTimeout(d.ctx, 2*time.Second)
 		defer cancel()
 		i.libraries.leave(leaving)
@@ -184,6 +207,7 @@ func (d *Daemon) killServices() error {
 // endServices is killServices where they are to start again right away: what
 // agents have said of this node still holds.
 func (d *Daemon) endServices() {
+	d.stopRetrying()
 	d.mu.Lock()
 	i := d.instance
 	d.instance, d.unstart = nil, ""
@@ -194,19 +218,49 @@ func (d *Daemon) endServices() {
 	}
 }
 
-// destroy stops what runs here and takes the node out of its cluster.
+// destroy stops the resources of this node and removes the node from its cluster. Each stop gets its full timeout.
+// If a managed resource stays active while other members could start it, destroy fails and changes nothing else.
 func (d *Daemon) destroy(ctx context.Context) error {
-	patience, cancel := context.WithTimeout(ctx, destroyPatience)
+	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if err := d.evacuate(patience); err != nil {
-		d.log.Warn("resources were not all stopped before the cluster was destroyed", "err", err)
+	if i := d.current(); i != nil {
+		go cancelWhenStalled(waiting, cancel, i.cluster.Document)
+	}
+	evacuateErr := d.evacuate(waiting)
+	if evacuateErr != nil && ctx.Err() != nil {
+		return evacuateErr
 	}
 	return d.alone(func() error {
+		if i := d.current(); i != nil && len(others(i.cluster.State())) > 0 {
+			if active := i.activeManaged(); len(active) > 0 {
+				return fmt.Errorf("%s %s: %s. Stop them and run 'pcs resource refresh', or run 'pcs cluster kill' on that node "+
+					"to leave them running. Then try again", api.ResourcesStillActive, i.name, report.Quote(active))
+			}
+		}
+		if evacuateErr != nil {
+			d.log.Warn("resources were not all stopped before the cluster was destroyed", "err", evacuateErr)
+		}
 		if err := d.leave(); err != nil {
 			return err
 		}
-		return errors.Join(d.enable(ctx, false), d.leaveRemote(ctx), server.RemoveClusterFiles(d.opts.Root))
+		return errors.Join(d.enable(ctx, false), d.leaveRemote(ctx), executor.NewStore(d.opts.Root).Remove(),
+			server.RemoveClusterFiles(d.opts.Root))
 	})
+}
+
+// cancelWhenStalled calls cancel once the CIB has shown no pending action for destroyStallTimeout.
+func cancelWhenStalled(ctx context.Context, cancel func(), document func() *cib.Document) {
+	for lastBusy := time.Now(); time.Since(lastBusy) < destroyStallTimeout; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(time.Second):
+		}
+		if history.HasPending(document()) {
+			lastBusy = time.Now()
+		}
+	}
+	cancel()
 }
 
 // leaveRemote has this host be no remote node of another cluster any more.

@@ -99,9 +99,10 @@ func TestKillEndsAStop(t *testing.T) {
 	answer := make(chan error, 1)
 	go func() { answer <- n.do("stop") }()
 	stopping()
+	i := n.current()
 	n.mustDo("kill")
-	if err := <-answer; err != nil {
-		t.Errorf("the stop ended with %v", err)
+	if err := <-answer; !errors.Is(err, errInterrupted) || i.evacuated.Load() {
+		t.Errorf("stop = %v, evacuated = %v; want %v, false", err, i.evacuated.Load(), errInterrupted)
 	}
 	if n.State().Running || n.current() != nil || exists(n.runningFile()) {
 		t.Error("cluster services were not killed")

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,8 +104,8 @@ func (r *nodeRemoval) quorum(ctx context.Context) report.List {
 	return out
 }
 
-// destroy takes the cluster off the nodes that leave. One that cannot be told is
-// named, and left out all the same.
+// destroy takes the cluster off the nodes that leave. A node that cannot be reached is reported and removed anyway.
+// A node that is still stopping its resources, or cannot stop them, fails the removal.
 func (r *nodeRemoval) destroy(ctx context.Context) error {
 	if len(r.lost) > 0 {
 		r.Say(removedUnreachable(r.lost))
@@ -114,9 +115,17 @@ func (r *nodeRemoval) destroy(ctx context.Context) error {
 	}
 	r.info("Destroying cluster on hosts: %s...", report.Quote(namesOf(r.targets)))
 	var failed []string
+	var result error
 	client.Each(ctx, r.targets, patiently("cluster_destroy", nil), func(t *client.Target, _ string, err error) {
 		if err == nil {
 			r.info("%s: Successfully destroyed cluster", t.Name)
+			return
+		}
+		var f *client.Failure
+		stillStopping := errors.As(err, &f) && f.Layer == client.LayerTimeout && f.Sent() && !r.SkipOffline
+		if stillStopping || strings.Contains(err.Error(), api.ResourcesStillActive) {
+			r.Say(report.NewError("NODE_COMMUNICATION_ERROR", err.Error()))
+			result = ErrFailed
 			return
 		}
 		failed = append(failed, t.Name)
@@ -126,7 +135,7 @@ func (r *nodeRemoval) destroy(ctx context.Context) error {
 		slices.Sort(failed)
 		r.Say(removedUnreachable(failed))
 	}
-	return nil
+	return result
 }
 
 func removedUnreachable(names []string) report.Report {

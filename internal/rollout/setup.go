@@ -111,7 +111,11 @@ func (g *group) all(ctx context.Context, command string, form url.Values, done f
 	ctx, cancel := answered(ctx)
 	defer cancel()
 	var err error
-	client.Each(ctx, g.targets, Remote(command, 0, form), func(t *client.Target, text string, failure error) {
+	call := Remote(command, 0, form)
+	if command == "cluster_destroy" { // a node that is in use stops its resources first
+		call = patiently(command, form)
+	}
+	client.Each(ctx, g.targets, call, func(t *client.Target, text string, failure error) {
 		var reports report.List
 		if failure != nil {
 			reports = report.List{g.failed(failure)}

@@ -69,6 +69,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.executor = &executor{process: &d.process, core: lrm.New(history.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router
+	e.executor.restore()
 	if d.h.w.opt.Burdened {
 		e.documentChanged() // nobody else changes it at the start
 	}
@@ -166,6 +167,7 @@ func (e *engine) stateChanged() {
 		if a.View != nil {
 			e.view = *a.View
 			e.handIn()
+			e.syncRecord()
 			e.step(e.ctl.View(e.d.h.w.wall(), e.view))
 		}
 	})
@@ -222,6 +224,7 @@ func (e *engine) look() bool {
 		return false
 	}
 	e.router.step(func(c *remote.Core, now time.Time) []remote.Effect { return c.Document(now, doc) })
+	e.syncRecord()
 	e.step(e.ctl.Document(e.d.h.w.wall(), doc))
 	if e.leaving && !e.asking && !controller.WantsToLeave(doc, fmt.Sprint(e.d.h.id)) {
 		e.setShutdown(fmt.Sprint(e.d.h.w.wall().Unix())) // again, as in package daemon
@@ -279,6 +282,12 @@ func (d *daemon) command(c command) {
 		}
 	case history.Release:
 		if e.leaving {
+			if active := e.executor.core.Active(); len(active) > 0 {
+				w.logf("%s: released, but the record has %v", d.h.name, active)
+				e.executor.step((*lrm.Core).Resubmit)
+				return
+			}
+			e.executor.step((*lrm.Core).Left)
 			d.leave()
 		}
 	case history.EndMonitor:
@@ -334,6 +343,10 @@ func (e *engine) recordBatch(id string, kept []history.Result, ended []string) {
 			w.logf("%s: results not recorded: %v", e.d.h.name, err)
 			e.d.in(500*time.Millisecond, timer, func() { e.recordBatch(id, kept, ended) })
 			return
+		}
+		if history.HasRecord(kept) {
+			e.executor.core.Submitted()
+			e.syncRecord()
 		}
 		e.recorded(ended)
 	})

@@ -20,6 +20,8 @@ type executor struct {
 	results func(history.Result)
 	router  *router // nil on remote nodes
 
+	persistent bool // the operation record outlives the daemon
+
 	withdrawing int  // withdrawals that are not done
 	recheckDue  bool // after them
 }
@@ -30,6 +32,8 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 		switch f := f.(type) {
 		case lrm.Run:
 			e.run(f)
+		case lrm.Save:
+			e.save(f.Entry)
 		case lrm.Abort:
 			e.aborted[f.ID] = true
 			if e.router != nil {
@@ -77,6 +81,10 @@ func (e *executor) ended(id int, out history.Outcome) {
 // run has the machine carry out an operation, after an agent that an earlier
 // daemon left behind.
 func (e *executor) run(r lrm.Run) {
+	if r.Adopt {
+		e.adopt(r)
+		return
+	}
 	if isConnection(r.Op.Rsc) {
 		if begins := r.Op.Operation == history.Start || r.Op.Operation == history.MigrateFrom; begins && r.Epoch < e.epoch {
 			e.in(0, timer, func() { e.ended(r.ID, history.NotBegun("isolated")) })
@@ -99,7 +107,16 @@ func (e *executor) run(r lrm.Run) {
 		e.in(0, timer, func() { e.ended(r.ID, history.NotBegun("isolated")) })
 		return
 	}
+	extra := m.hangInKernel(r.Op)
 	out, after, then := m.run(r.Op)
+	run := agentRun{callID: r.CallID, out: out, endsAt: w.now + after, exitsAt: w.now + after + extra}
+	if r.CallID != 0 && !w.plan.address[rsc] { // the built-in agent for addresses leaves no exit status
+		m.runs[rsc] = run
+	}
+	if extra > 0 {
+		after, then = after+extra, func() { m.turn(rsc, true) }
+		e.reportUnkillable(r, run)
+	}
 	m.busy[rsc] = w.now + after
 	power := e.h.boots
 	end := func(alive bool) {

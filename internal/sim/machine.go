@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/history"
+	"gpcs/internal/engine/lrm"
 )
 
 // machine is what the agents did on a host. It outlives the daemon.
@@ -15,6 +16,8 @@ type machine struct {
 	ended  map[string]bool          // what was active once and ended
 	busy   map[string]time.Duration // agents that run on without a daemon, until then
 	faults map[string]agentFault
+	record map[string]lrm.Entry // the operation record in /run
+	runs   map[string]agentRun
 	hangs  time.Duration // until then an agent hangs
 }
 
@@ -25,10 +28,12 @@ const (
 	startHangs
 	stopFails
 	monitorHangs
+	startUnkillable
 )
 
 func newMachine(h *host) *machine {
-	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{}, busy: map[string]time.Duration{}, faults: map[string]agentFault{}}
+	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{}, busy: map[string]time.Duration{}, faults: map[string]agentFault{},
+		record: map[string]lrm.Entry{}, runs: map[string]agentRun{}}
 }
 
 func (m *machine) off() {
@@ -40,6 +45,8 @@ func (m *machine) off() {
 	}
 	clear(m.active)
 	clear(m.busy)
+	clear(m.record)
+	clear(m.runs)
 	clear(m.faults)
 }
 

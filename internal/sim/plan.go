@@ -20,6 +20,7 @@ type plan struct {
 	single    []string // must be active on one node each
 	clones    []string // on every node
 	fences    bool     // lost nodes are fenced
+	unprobed  bool     // the resource of that name is configured
 	burdens   *burdens // what cannot run or is slow
 	outposts  *outposts
 }
@@ -32,13 +33,13 @@ func newPlan(w *world) *plan {
 		w.fences = newFences(w, out.machines())
 	}
 	if w.opt.Fencing || w.opt.Arbiter { // as little as shows whether it works: there are many seeds
-		return &plan{fences: fences, addresses: []string{"vip"}, address: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
+		return &plan{unprobed: w.opt.Seed%3 == 0 && out == nil, fences: fences, addresses: []string{"vip"}, address: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
 	}
 	var b *burdens
 	if w.opt.Burdened {
 		b = newBurdens(w.opt, len(w.conf.nodes))
 	}
-	return &plan{burdens: b, outposts: out, fences: fences, addresses: []string{"vip", "ip"}, address: map[string]bool{"vip": true, "ip": true},
+	return &plan{unprobed: w.opt.Seed%3 == 0 && out == nil && b == nil, burdens: b, outposts: out, fences: fences, addresses: []string{"vip", "ip"}, address: map[string]bool{"vip": true, "ip": true},
 		single: []string{"vip", "db", "ip", "app"}, clones: []string{"ping"}}
 }
 
@@ -85,6 +86,9 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fences) {
 			`<clone id="pings">`+primitive("ping", "Dummy")+`</clone>`)
 	}
 	addTo(doc, "resources", resources)
+	if p.unprobed {
+		configureUnprobed(doc)
+	}
 	p.burdens.configure(doc)
 	p.outposts.configure(doc)
 }
@@ -140,6 +144,9 @@ func (p *plan) unsettled(w *world) string {
 		if n := w.countActive(rsc); n != 1 {
 			return fmt.Sprintf("%s is active on %d nodes", rsc, n)
 		}
+	}
+	if n := w.countActive(unprobed); p.unprobed && n != 1 {
+		return fmt.Sprintf("%s is active on %d nodes", unprobed, n)
 	}
 	for _, rsc := range p.clones {
 		if n, want := w.countActive(rsc), len(w.hosts)+p.outposts.open(); n != want {
@@ -246,7 +253,7 @@ func (w *world) standby(h *host) {
 func (w *world) agentFails(h *host) {
 	all := append(append([]string{}, w.plan.single...), w.plan.clones...)
 	rsc := all[w.rnd.IntN(len(all))]
-	kind := agentFault(w.rnd.IntN(5))
+	kind := agentFault(w.rnd.IntN(int(startUnkillable) + 1))
 	w.logf("FAULT agent of %s on %s: %d", rsc, h.name, kind)
 	if kind == 0 {
 		h.machine.turn(rsc, false)

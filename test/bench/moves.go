@@ -147,7 +147,7 @@ func crash(c *failover.Cluster, watch func() (func() []failover.Request, error))
 	if err != nil {
 		return 0, err
 	}
-	time.Sleep(10 * failover.Every)
+	time.Sleep(2 * time.Second) // crashes in quicker succession count as a crash loop
 	_, err = c.Sh(node, "kill -9 $(pgrep -xo gpcsd)")
 	if err == nil {
 		err = failover.Await(patience, failover.Every, func() error { _, err := c.State(node); return err })

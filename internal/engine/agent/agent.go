@@ -57,6 +57,13 @@ type Request struct {
 	Epoch int64
 	// Abort, when closed, ends the agent's process group; the outcome is Cancelled.
 	Abort <-chan struct{}
+	// CallID, if not 0, makes the agent's exit status outlive this daemon. The next daemon retrieves the outcome with
+	// a request that has the same CallID and has Adopt set.
+	CallID int
+	Adopt  bool
+	// Unkillable, if set, receives the outcome if the agent's process group survives SIGKILL. Run then returns only
+	// when the group has exited or the context has ended.
+	Unkillable func(history.Outcome)
 }
 
 func (r Request) probe() bool { return r.Action == history.Monitor && r.IntervalMS == 0 }
@@ -140,6 +147,9 @@ func (r *Runner) Run(ctx context.Context, req Request) history.Outcome {
 	if req.Timeout <= 0 {
 		req.Timeout = option.DefaultTimeout
 	}
+	if req.Adopt {
+		return r.adopt(ctx, req)
+	}
 	if r.facts != nil && (req.Action == history.Reload || req.Action == history.ReloadAgent) {
 		req.Action = r.facts.Of(ctx, req.Rsc).Action(req.Action)
 	}
@@ -162,23 +172,23 @@ func (r *Runner) Run(ctx context.Context, req Request) history.Outcome {
 	if r.opts.Connections != nil && req.Rsc.RemoteConnection() {
 		return r.connection(ctx, req)
 	}
-	if !r.awaitOrphan(ctx, req.Rsc.ID) {
-		return cancelled()
+	if out, proceed := r.awaitOrphan(ctx, req); !proceed {
+		return out
 	}
 	// Leftovers of an earlier life are cleared before a start. One of what is up
 	// is none: a DC that took over in the middle of the first start asks for it
 	// again, and what runs is the resource itself.
 	if _, up := r.up.Load(req.Rsc.ID); req.Action == history.Start && !up {
-		r.clear(req.Rsc.ID, "before start")
+		if err := r.clear(req.Rsc.ID, "before start"); err != nil {
+			return leftoversSurvived()
+		}
 	}
 	attrs, err := r.withSecrets(req)
 	if err != nil && req.Action != history.Stop { // what has to go can mostly go without
 		return history.Outcome{RC: history.RCArgs, Status: cib.ExecNoSecrets, Reason: err.Error()}
 	}
 	req.Attrs = attrs
-	out := run(ctx, req)
-	r.after(req, out)
-	return out
+	return r.after(req, run(ctx, req))
 }
 
 // withSecrets are the attributes with the values of those that are kept on each node.
@@ -196,8 +206,9 @@ func (r *Runner) withSecrets(req Request) ([]value.Attr, error) {
 }
 
 // after keeps whether the resource is up, which only what says so for certain
-// does, and ends what a successful stop left in the resource's cgroup.
-func (r *Runner) after(req Request, out history.Outcome) {
+// does, and ends what a successful stop left in the resource's cgroup. It returns
+// the final outcome: a stop fails if a process of the resource cannot be killed.
+func (r *Runner) after(req Request, out history.Outcome) history.Outcome {
 	good := out.Status == cib.ExecDone && out.RC == history.RCOK
 	if req.Action == history.Start && good {
 		r.up.Store(req.Rsc.ID, true)
@@ -205,12 +216,20 @@ func (r *Runner) after(req Request, out history.Outcome) {
 		r.up.Delete(req.Rsc.ID)
 	}
 	if req.Action == history.Stop && good {
-		r.clear(req.Rsc.ID, "after stop")
+		if err := r.clear(req.Rsc.ID, "after stop"); err != nil {
+			return leftoversSurvived()
+		}
 		r.cgroups.remove(req.Rsc.ID)
 	}
+	return out
 }
 
-func (r *Runner) clear(rsc, when string) {
+func leftoversSurvived() history.Outcome {
+	return history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: "Processes of the resource are still running after SIGKILL"}
+}
+
+// clear kills the processes in the resource's cgroup. It returns an error if any of them survive.
+func (r *Runner) clear(rsc, when string) error {
 	n, err := r.cgroups.clear(rsc)
 	switch {
 	case err != nil:
@@ -218,6 +237,7 @@ func (r *Runner) clear(rsc, when string) {
 	case n > 0:
 		r.log.Warn("ended processes that the resource had left behind", "rsc", rsc, "when", when, "count", n)
 	}
+	return err
 }
 
 func cancelled() history.Outcome {

@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/graph"
@@ -178,12 +176,8 @@ func awaitGone(t *testing.T, pid string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fd, err := unix.PidfdOpen(id, 0)
-	if err != nil {
-		return
-	}
-	defer unix.Close(fd)
-	if !pollProcess(context.Background(), fd, 10*time.Second) {
+	p := process{id, startTime(id)}
+	if !poll(context.Background(), 10*time.Second, func() bool { return !p.alive() }) {
 		t.Errorf("process %d still runs", id)
 	}
 }
@@ -191,12 +185,7 @@ func awaitGone(t *testing.T, pid string) {
 // alive tells whether the process runs; a zombie does not.
 func alive(pid string) bool {
 	id, _ := strconv.Atoi(strings.TrimSpace(pid))
-	fd, err := unix.PidfdOpen(id, 0)
-	if err != nil {
-		return false
-	}
-	defer unix.Close(fd)
-	return !pollProcess(context.Background(), fd, 0)
+	return process{id, startTime(id)}.alive()
 }
 
 func TestSignalledAgentIsAnError(t *testing.T) {

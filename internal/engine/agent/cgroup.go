@@ -184,10 +184,11 @@ func (c *cgroups) clear(rsc string) (int, error) {
 	// cgroup.kill was used must not be used again: kernels up to 6.18 at least
 	// kill everything that clone3 then starts in it.
 	_ = os.WriteFile(filepath.Join(c.dir(rsc), "cgroup.kill"), []byte("1"), 0)
-	if !c.awaitEmpty(rsc, time.Second) {
+	if !c.awaitEmpty(rsc, killLimit) {
 		return first, fmt.Errorf("cgroup %s still has processes after SIGKILL", c.dir(rsc))
 	}
-	return max(first, 1), os.Remove(c.dir(rsc))
+	c.remove(rsc)
+	return max(first, 1), nil
 }
 
 // signal sends sig to every process of the cgroup that this process can see.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -15,7 +16,12 @@ import (
 	"gpcs/internal/engine/history"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	if status, ok := RunWaiter(os.Args); ok {
+		syscall.Exit(status) // os.Exit waits a second under the race detector
+	}
+	goleak.VerifyTestMain(m)
+}
 
 func TestFactsAreAskedOnce(t *testing.T) {
 	n := newNode(t)

@@ -22,7 +22,8 @@ func (r *Runner) runLSB(ctx context.Context, req Request) history.Outcome {
 		action = "status"
 	}
 	out := r.run(ctx, command{rsc: req.Rsc.ID, action: req.Action, path: path, args: []string{action},
-		env: agents.Environment("pacemaker-execd"), timeout: req.Timeout, abort: req.Abort, placed: req.IntervalMS == 0})
+		env: agents.Environment("pacemaker-execd"), timeout: req.Timeout, abort: req.Abort, placed: req.IntervalMS == 0,
+		callID: req.CallID, unkillable: req.Unkillable})
 	if out.Status == cib.ExecDone {
 		out.RC = lsbToOCF(action, out.RC)
 	}

@@ -33,7 +33,8 @@ func (r *Runner) runOCF(ctx context.Context, req Request) history.Outcome {
 	}
 	run := func(req Request, env ...string) history.Outcome {
 		return r.run(ctx, command{rsc: req.Rsc.ID, action: req.Action, path: path, args: []string{req.Action},
-			env: append(r.ocfEnv(req), env...), timeout: req.Timeout, abort: req.Abort, placed: req.IntervalMS == 0})
+			env: append(r.ocfEnv(req), env...), timeout: req.Timeout, abort: req.Abort, placed: req.IntervalMS == 0,
+			callID: req.CallID, unkillable: req.Unkillable})
 	}
 	if req.container() && req.Action == history.Start {
 		return r.startContainer(ctx, req, run)

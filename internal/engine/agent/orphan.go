@@ -3,24 +3,30 @@ package agent
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/history"
+	"gpcs/internal/engine/lrm"
 )
 
-// An agent outlives the daemon that started it. So that the next daemon runs
-// no second action of the same resource beside it, each run is noted in a
-// file: process, its start time (ids are used again), when its time is up.
+// An agent outlives the daemon that started it. So that the next daemon does not run a second action of the same
+// resource alongside it, every run has a note file with the process id, its start time, the deadline and the action.
+// Earlier releases read and write the same file.
 
 func (r *Runner) noteFile(rsc string) string {
 	return filepath.Join(r.outputDir(), fileName(rsc)+".running")
 }
 
-func (r *Runner) noteProcess(c command, pid int) {
-	text := fmt.Sprintf("%d %s %d %s\n", pid, startTime(pid), sinceBoot().Milliseconds()+c.timeout.Milliseconds(), c.action)
+func (r *Runner) noteProcess(c command, p process) {
+	text := fmt.Sprintf("%d %s %d %s\n", p.pid, p.started, sinceBoot().Milliseconds()+c.timeout.Milliseconds(), c.action)
 	if err := os.WriteFile(r.noteFile(c.rsc), []byte(text), 0o600); err != nil {
 		r.log.Warn("a restarted daemon will not know of this action", "rsc", c.rsc, "op", c.action, "err", err)
 	}
@@ -28,77 +34,141 @@ func (r *Runner) noteProcess(c command, pid int) {
 
 func (r *Runner) forgetProcess(rsc string) { _ = os.Remove(r.noteFile(rsc)) }
 
-// awaitOrphan waits for the action that an earlier daemon began for the
-// resource and, when its time is up, ends it. False: ctx ended first.
-func (r *Runner) awaitOrphan(ctx context.Context, rsc string) bool {
+// awaitOrphan waits for an agent that an earlier daemon left running and that was not adopted, and kills it at its
+// deadline. If the request must not run, awaitOrphan returns its outcome and false.
+func (r *Runner) awaitOrphan(ctx context.Context, req Request) (history.Outcome, bool) {
+	rsc := req.Rsc.ID
 	data, err := os.ReadFile(r.noteFile(rsc))
 	if err != nil {
-		return true
+		return history.Outcome{}, true
 	}
-	defer func() {
-		if ctx.Err() == nil {
+	var p process
+	var action string
+	var endMS int64
+	if _, err := fmt.Sscan(string(data), &p.pid, &p.started, &endMS, &action); err != nil {
+		p = process{}
+	}
+	if p.alive() {
+		r.log.Info("waiting for an action that an earlier daemon began", "rsc", rsc, "op", action)
+	}
+	inTime := poll(ctx, time.Duration(endMS)*time.Millisecond-sinceBoot(), func() bool { return !p.alive() })
+	if ctx.Err() != nil {
+		return cancelled(), false
+	}
+	out := history.Outcome{RC: history.RCError, Status: cib.ExecTimeout,
+		Reason: fmt.Sprintf("An earlier %s action did not complete in time", action)}
+	if !inTime && !p.killGroup() {
+		if awaitUnkillable(ctx, p, out, req.Unkillable) {
 			r.forgetProcess(rsc)
 		}
-	}()
-	var pid int
-	var started, action string
-	var endMS int64
-	if _, err := fmt.Sscan(string(data), &pid, &started, &endMS, &action); err != nil || pid <= 1 {
-		return true
+		return out, false
 	}
-	fd, err := unix.PidfdOpen(pid, 0)
-	if err != nil {
-		return true
-	}
-	defer unix.Close(fd)
-	if startTime(pid) != started {
-		return true
-	}
-	r.log.Info("waiting for an action that an earlier daemon began", "rsc", rsc, "op", action)
-	left := time.Duration(endMS)*time.Millisecond - sinceBoot()
-	if pollProcess(ctx, fd, left) || ctx.Err() != nil {
-		return ctx.Err() == nil
-	}
-	_ = unix.Kill(-pid, unix.SIGKILL)
-	pollProcess(ctx, fd, killLimit)
-	return ctx.Err() == nil
+	r.forgetProcess(rsc)
+	// After an interrupted start or stop, a probe cannot show that the resource is inactive.
+	return out, inTime || !req.probe() || !lrm.ChangesState(action)
 }
 
-// pollProcess waits until the process has ended, at most limit. It looks at
-// ctx four times a second.
-func pollProcess(ctx context.Context, pidfd int, limit time.Duration) bool {
-	end := time.Now().Add(limit)
-	for ctx.Err() == nil {
-		left := min(time.Until(end), 250*time.Millisecond)
-		p := []unix.PollFd{{Fd: int32(pidfd), Events: unix.POLLIN}}
-		n, err := unix.Poll(p, int(max(0, left).Milliseconds()))
-		if n > 0 {
-			return true
-		}
-		if err != nil && err != unix.EINTR {
-			return false
-		}
-		if time.Until(end) <= 0 {
-			return false
-		}
+// awaitUnkillable passes the outcome of an action whose process group survived SIGKILL to report, and waits for the
+// group to exit. It returns false if report is nil or ctx ends first.
+func awaitUnkillable(ctx context.Context, p process, out history.Outcome, report func(history.Outcome)) bool {
+	if report == nil {
+		return false
 	}
-	return false
+	report(out)
+	return poll(ctx, math.MaxInt64, func() bool { return !p.groupAlive() })
 }
 
-// startTime is the time at which a process was started, in ticks since boot,
-// field 22 of proc_pid_stat(5); "0" where the process is gone.
-func startTime(pid int) string {
+// poll reports whether done returned true before the timeout expired or ctx ended. It calls done at least once.
+func poll(ctx context.Context, timeout time.Duration, done func() bool) bool {
+	began := time.Now()
+	for pause := time.Millisecond; !done(); pause = min(2*pause, 250*time.Millisecond) {
+		left := timeout - time.Since(began)
+		if left <= 0 {
+			return false
+		}
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(min(pause, left)):
+		}
+	}
+	return true
+}
+
+// process identifies an agent, which leads a process group. The start time guards against reused process ids.
+type process struct {
+	pid     int
+	started string
+}
+
+// alive reports whether the agent itself is still running.
+func (p process) alive() bool {
+	stat := procStat(p.pid)
+	return p.pid > 1 && stat != nil && stat[statStartTime] == p.started && !isZombie(stat)
+}
+
+// groupAlive reports whether any process of the agent's group is still running. Linux does not reuse the id of a
+// process group that has members.
+func (p process) groupAlive() bool {
+	if p.pid <= 1 || unix.Kill(-p.pid, 0) == unix.ESRCH {
+		return false
+	}
+	if stat := procStat(p.pid); stat != nil && stat[statStartTime] != p.started {
+		return false
+	}
+	files, err := os.ReadDir("/proc")
+	for _, file := range files {
+		if pid, err := strconv.Atoi(file.Name()); err == nil {
+			if stat := procStat(pid); stat != nil && stat[statGroup] == strconv.Itoa(p.pid) && !isZombie(stat) {
+				return true
+			}
+		}
+	}
+	return err != nil
+}
+
+// killGroup sends SIGTERM and then SIGKILL to the agent's process group, and reports whether the group has exited.
+func (p process) killGroup() bool {
+	if !p.groupAlive() {
+		return true
+	}
+	_ = unix.Kill(-p.pid, unix.SIGTERM)
+	poll(context.Background(), killGrace, func() bool { return !p.alive() })
+	_ = unix.Kill(-p.pid, unix.SIGKILL)
+	return poll(context.Background(), killLimit, func() bool { return !p.groupAlive() })
+}
+
+// Indexes into the result of procStat, which begins with field 3 of proc_pid_stat(5).
+const (
+	statState     = 0
+	statGroup     = 2
+	statThreads   = 17
+	statStartTime = 19
+)
+
+// procStat returns the fields of /proc/PID/stat that follow the command name, or nil if the process is gone.
+func procStat(pid int) []string {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		return "0"
+		return nil
 	}
-	// The name, field 2, may hold blanks and parentheses.
-	i := strings.LastIndexByte(string(data), ')')
-	f := strings.Fields(string(data)[i+1:])
-	if len(f) < 20 {
-		return "0"
+	// The command name may contain spaces and parentheses.
+	fields := strings.Fields(string(data[strings.LastIndexByte(string(data), ')')+1:]))
+	if len(fields) <= statStartTime {
+		return nil
 	}
-	return f[19]
+	return fields
+}
+
+// isZombie reports whether all threads of a process have exited.
+func isZombie(stat []string) bool { return stat[statState] == "Z" && stat[statThreads] == "1" }
+
+// startTime returns the time at which a process was started, in clock ticks since boot, or "0" if it is gone.
+func startTime(pid int) string {
+	if stat := procStat(pid); stat != nil {
+		return stat[statStartTime]
+	}
+	return "0"
 }
 
 func sinceBoot() time.Duration {

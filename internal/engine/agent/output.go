@@ -25,12 +25,16 @@ const (
 
 func (r *Runner) outputDir() string { return filepath.Join(r.opts.Root.RunDir(), "agents") }
 
+func (r *Runner) outputBase(rsc, action string) string {
+	return filepath.Join(r.outputDir(), fileName(rsc)+"."+fileName(action))
+}
+
 type output struct {
 	out, err *os.File
 }
 
 func (r *Runner) openOutput(rsc, action string) (*output, error) {
-	base := filepath.Join(r.outputDir(), fileName(rsc)+"."+fileName(action))
+	base := r.outputBase(rsc, action)
 	open := func(suffix string) (*os.File, error) {
 		return os.OpenFile(base+suffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600)
 	}

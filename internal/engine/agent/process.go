@@ -12,8 +12,6 @@ import (
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/script"
@@ -22,8 +20,7 @@ import (
 const (
 	// killGrace is how long an agent that ran out of time has to end itself.
 	killGrace = time.Second
-	// killLimit is how long to wait for a killed agent: one that hangs in the
-	// kernel cannot be ended and must not hang the queue for ever.
+	// killLimit is how long processes may take to exit after SIGKILL before they count as unkillable.
 	killLimit = 5 * time.Second
 	// lateness is how late the daemon may notice that an agent's time is up and
 	// still be sure that the agent had it. A node that stood still, or has no
@@ -38,7 +35,9 @@ type command struct {
 	args, env   []string
 	timeout     time.Duration
 	abort       <-chan struct{}
-	placed      bool // takes one of the places that the node has for agents
+	placed      bool                  // takes one of the places that the node has for agents
+	callID      int                   // if not 0, the agent runs under a waiter
+	unkillable  func(history.Outcome) // see Request
 }
 
 // run runs the command in a session and process group of its own, inside the
@@ -49,22 +48,31 @@ func (r *Runner) run(ctx context.Context, c command) history.Outcome {
 		return history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: err.Error()}
 	}
 	defer out.close()
-	cmd, err := r.startProcess(c, out)
+	cmd, pid, err := r.startProcess(c, out)
 	if err != nil {
 		return startFailed(c, err)
 	}
-	// Signals to the group of a process that may have been awaited by nobody
-	// yet are safe: its id is not given out again before Wait returns.
-	done := make(chan error, 1)
-	go func() { done <- cmd.Wait() }()
-	r.noteProcess(c, cmd.Process.Pid)
+	p := process{pid, startTime(pid)}
+	r.noteProcess(c, p)
+	done := make(chan history.Outcome, 1)
+	go func() { done <- r.wait(c, cmd) }()
 	work := r.watchWork(c)
-	o, ended := supervise(ctx, c, cmd.Process.Pid, done, func() {
+	o, exited := supervise(ctx, c, done, func() {
 		out.bound()
 		work.look()
 	})
 	work.set(false)
-	if ended {
+	if o.Status == cib.ExecTimeout && c.callID != 0 {
+		r.markTimedOut(c.rsc)
+	}
+	// The agent itself may still be running if its waiter was killed.
+	if ctx.Err() == nil && (!exited || o.Status == cib.ExecError && p.alive()) {
+		if exited = p.killGroup(); !exited {
+			r.log.Error("resource agent cannot be killed; the action stays in flight", "rsc", c.rsc, "op", c.action, "pid", pid)
+			exited = awaitUnkillable(ctx, p, o, c.unkillable)
+		}
+	}
+	if exited {
 		r.forgetProcess(c.rsc)
 	}
 	o.Stdout, o.Stderr = tail(out.out), tail(out.err)
@@ -74,9 +82,36 @@ func (r *Runner) run(ctx context.Context, c command) history.Outcome {
 	return o
 }
 
-// startProcess starts the command; where it cannot be started inside the
-// cgroup it runs without.
-func (r *Runner) startProcess(c command, out *output) (*exec.Cmd, error) {
+// wait waits for the process that startProcess returned, and returns the agent's outcome.
+func (r *Runner) wait(c command, cmd *exec.Cmd) history.Outcome {
+	err := cmd.Wait()
+	switch {
+	case c.callID != 0:
+		status, _, _ := r.readStatus(c.rsc)
+		return status.outcome()
+	case cmd.ProcessState == nil:
+		return history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: err.Error()}
+	}
+	return waitOutcome(cmd.ProcessState.Sys().(syscall.WaitStatus))
+}
+
+// startProcess starts the command, outside the resource's cgroup if necessary. It returns the child process, which
+// is the agent or its waiter, and the agent's process id.
+func (r *Runner) startProcess(c command, out *output) (*exec.Cmd, int, error) {
+	start := func(cmd *exec.Cmd) (int, error) {
+		if err := r.ordinary.start(cmd); err != nil {
+			return 0, err
+		}
+		return cmd.Process.Pid, nil
+	}
+	if c.callID != 0 {
+		status, err := r.createStatus(c)
+		if err != nil {
+			return nil, 0, fmt.Errorf("create status file: %v", err) // not %w: the cause says nothing about the agent
+		}
+		defer status.Close()
+		start = func(cmd *exec.Cmd) (int, error) { return r.startThroughWaiter(cmd, status) }
+	}
 	dir, err := r.cgroups.open(c.rsc)
 	if err != nil {
 		r.log.Warn("the resource gets no cgroup of its own", "rsc", c.rsc, "err", err)
@@ -93,10 +128,10 @@ func (r *Runner) startProcess(c command, out *output) (*exec.Cmd, error) {
 		if dir != nil {
 			cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(dir.Fd())
 		}
-		err := r.ordinary.start(cmd)
+		pid, err := start(cmd)
 		switch {
 		case err == nil:
-			return cmd, nil
+			return cmd, pid, nil
 		case errors.Is(err, syscall.ETXTBSY) && try < 10:
 			// The file is still open for writing somewhere: a package upgrade.
 			time.Sleep(10 * time.Millisecond)
@@ -105,7 +140,7 @@ func (r *Runner) startProcess(c command, out *output) (*exec.Cmd, error) {
 			dir.Close()
 			dir = nil
 		default:
-			return nil, err
+			return nil, 0, err
 		}
 	}
 }
@@ -132,9 +167,9 @@ func startFailed(c command, err error) history.Outcome {
 	return history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: fmt.Sprintf("%s cannot be run: %v", c.path, err)}
 }
 
-// supervise waits for the process, for its time to run out, or for ctx, and calls
-// look each second. It tells whether the process has ended.
-func supervise(ctx context.Context, c command, pid int, done <-chan error, look func()) (history.Outcome, bool) {
+// supervise waits for the agent's outcome, its timeout, an abort or the end of ctx, and calls look every second. It
+// reports whether the agent has exited.
+func supervise(ctx context.Context, c command, done <-chan history.Outcome, look func()) (history.Outcome, bool) {
 	deadline := time.Now().Add(c.timeout)
 	limit := time.NewTimer(c.timeout)
 	defer limit.Stop()
@@ -142,12 +177,12 @@ func supervise(ctx context.Context, c command, pid int, done <-chan error, look 
 	defer tick.Stop()
 	for {
 		select {
-		case err := <-done:
-			return exited(err), true
+		case out := <-done:
+			return out, true
 		case <-ctx.Done():
 			return cancelled(), false
 		case <-c.abort:
-			return cancelled(), killGroup(pid, done)
+			return cancelled(), false
 		case <-tick.C:
 			look()
 		case now := <-limit.C:
@@ -156,45 +191,22 @@ func supervise(ctx context.Context, c command, pid int, done <-chan error, look 
 				limit.Reset(late)
 				continue
 			}
-			ended := killGroup(pid, done)
-			return history.Outcome{RC: history.RCError, Status: cib.ExecTimeout,
-				Reason: fmt.Sprintf("Resource agent did not complete within %s", readable(c.timeout))}, ended
+			return timedOut(c.timeout), false
 		}
 	}
 }
 
-func exited(err error) history.Outcome {
-	var ee *exec.ExitError
-	switch {
-	case err == nil:
-		return history.Outcome{RC: history.RCOK}
-	case !errors.As(err, &ee):
-		return history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: err.Error()}
-	}
-	ws, ok := ee.Sys().(syscall.WaitStatus)
-	if ok && ws.Signaled() {
+func timedOut(timeout time.Duration) history.Outcome {
+	return history.Outcome{RC: history.RCError, Status: cib.ExecTimeout,
+		Reason: fmt.Sprintf("Resource agent did not complete within %s", readable(timeout))}
+}
+
+func waitOutcome(ws syscall.WaitStatus) history.Outcome {
+	if ws.Signaled() {
 		return history.Outcome{RC: history.RCError, Status: cib.ExecError,
 			Reason: fmt.Sprintf("Process interrupted by signal %d", int(ws.Signal()))}
 	}
-	return history.Outcome{RC: ee.ExitCode()}
-}
-
-func killGroup(pid int, done <-chan error) bool {
-	_ = unix.Kill(-pid, unix.SIGTERM)
-	select {
-	case <-done:
-		// Children that ignored the signal are still in the group.
-		_ = unix.Kill(-pid, unix.SIGKILL)
-		return true
-	case <-time.After(killGrace):
-	}
-	_ = unix.Kill(-pid, unix.SIGKILL)
-	select {
-	case <-done:
-		return true
-	case <-time.After(killLimit):
-		return false
-	}
+	return history.Outcome{RC: ws.ExitStatus()}
 }
 
 // readable prints a time as Pacemaker does in this place: 20s, 1m30s, 500ms.

@@ -66,8 +66,11 @@ func TestOwnOptionsAreWrittenOnce(t *testing.T) {
 	if own == nil {
 		t.Fatal("nothing is written")
 	}
-	doc.Section("crm_config").AddChild(own.ChildElements()[0])
+	doc, err := cib.Apply(doc, cib.Request{Ops: own}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
 	if again := bootstrapOptions(Config{ClusterName: "c"}, doc); again != nil {
-		t.Error(string(cib.Print(again)))
+		t.Errorf("bootstrapOptions() after its own change = %v, want nil", again)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -58,6 +59,7 @@ type Controller struct {
 	quiet     time.Time                // until when no decision is made, by transition-delay
 	retracted bool                     // nothing is left of what remote.Retract removes
 	recheckAt time.Time
+	config    configAttempt
 
 	seq     int
 	pending map[int]step // submits under way, with what each confirms
@@ -231,7 +233,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.endLeases(now)
 	c.relieve(now)
 	if c.tr == nil && c.syncing == 0 && !now.Before(c.notBefore) {
-		if ops := append(membership(c.cfg, c.doc, c.view), c.retract()...); len(ops) > 0 {
+		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract()); len(ops) > 0 {
 			c.syncing = c.submitHere(append(ops, c.departures(now)...)...)
 		}
 	}
@@ -259,6 +261,7 @@ func (c *Controller) wake(now time.Time) {
 	}
 	earlier(c.notBefore)
 	earlier(c.takeOverAt)
+	earlier(c.config.retryAt())
 	for _, f := range c.inFlight {
 		earlier(f.deadline)
 		if c.tr != nil && c.tr.Crowded() {

@@ -54,6 +54,7 @@ func (c *Controller) decide(now time.Time) {
 	c.limit(now, g)
 	c.tr = transition.New(g, c.number, c.cfg.UUID, c.load)
 	c.waitForInFlight(now, g)
+	c.withholdUntilRecorded(g)
 	c.note(c.number, fmt.Sprintf("transition of %d actions on version %s", len(g.Synapses), c.doc.Version()))
 	c.out = append(c.out, Began{Number: c.number, Document: c.doc.Version(), Causes: causes})
 	c.run(now)
@@ -71,6 +72,9 @@ func asksForAnything(g *graph.Graph) bool {
 // a lost node are not recovered before its lease and the guard time have ended.
 func (c *Controller) holdUntil(now time.Time) time.Time {
 	until := c.notBefore
+	if at := c.recordDeadline(); at.After(until) {
+		until = at
+	}
 	if c.quiet.After(until) {
 		until = c.quiet
 	}

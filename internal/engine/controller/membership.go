@@ -8,24 +8,19 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/remote"
+	"gpcs/internal/engine/history"
 )
 
-// membership returns the operations that make the document say what the view
-// says; none if it does already.
+// membership returns the operations that bring the status section in line with the view, if any.
 func membership(cfg Config, doc *cib.Document, v View) []cib.Op {
 	var ops []cib.Op
 	if root := cib.NewElement("cib", "have-quorum", flag(v.Quorate), "dc-uuid", idText(v.Self),
 		"crm_feature_set", lowestFeatureSet(cfg, v)); !holds(doc.Root(), root) {
 		ops = append(ops, modify(root))
 	}
-	if conf := bootstrapOptions(cfg, doc); conf != nil {
-		ops = append(ops, modify(conf))
-	}
 	for _, n := range v.Nodes {
-		ops = append(ops, nodeEntry(doc, n)...)
-		ops = append(ops, nodeState(cfg, doc, n)...)
+		ops = append(ops, nodeState(cfg, doc, n, v.Records)...)
 	}
 	return ops
 }
@@ -69,25 +64,6 @@ func holds(e, want *cib.Element) bool {
 	return !slices.ContainsFunc(want.Attr, func(a cib.Attr) bool { return e.SelectAttrValue(a.Key, "\x00") != a.Value })
 }
 
-// bootstrapOptions returns the options that the cluster itself sets, or nil.
-func bootstrapOptions(cfg Config, doc *cib.Document) *cib.Element {
-	const id = "cib-bootstrap-options"
-	conf := cib.NewElement("crm_config")
-	set := cib.NewElement("cluster_property_set", "id", id)
-	conf.AddChild(set)
-	options := option.Read(doc, 0)
-	for _, o := range [][2]string{{"have-watchdog", strconv.FormatBool(cfg.HaveWatchdog)}, {"dc-version", cfg.Version},
-		{"cluster-infrastructure", "corosync"}, {"cluster-name", cfg.ClusterName}} {
-		if v, ok := options.Lookup(o[0]); !ok || v != o[1] {
-			set.AddChild(cib.NewElement("nvpair", "id", id+"-"+o[0], "name", o[0], "value", o[1]))
-		}
-	}
-	if len(set.Child) == 0 {
-		return nil
-	}
-	return conf
-}
-
 // nodeEntry adds the node to the configuration if it is not there. One that
 // left on purpose had its entry: it is being taken out of the cluster.
 func nodeEntry(doc *cib.Document, n Node) []cib.Op {
@@ -112,9 +88,9 @@ func WantsToLeave(doc *cib.Document, id string) bool {
 	return slices.ContainsFunc(cib.Transient(cib.NodeState(doc, id)), func(pair *cib.Element) bool { return pair.SelectAttrValue("name", "") == "shutdown" })
 }
 
-// nodeState brings one node's entry in the status section up to date. What a
-// joining node runs is not taken from history but found out by probes.
-func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
+// nodeState brings one node's entry in the status section up to date. The history of a joining node is deleted.
+// The node's operation record and probes replace it. If awaitRecord is true, the DC waits for that record.
+func nodeState(cfg Config, doc *cib.Document, n Node, awaitRecord bool) []cib.Op {
 	id := idText(n.ID)
 	have := cib.NodeState(doc, id)
 	if isFenced(have, n.Incarnation) {
@@ -135,7 +111,11 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 		}
 	}
 	want.CreateAttr("crm-debug-origin", "do_state_transition")
-	want.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet))))
+	pairs := []*cib.Element{cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet))}
+	if awaitRecord {
+		pairs = append(pairs, history.AwaitRecord(id, n.life()))
+	}
+	want.AddChild(cib.NewTransient(id, pairs...))
 	want.AddChild(cib.NewHistories(id))
 	return append(ops, cib.ModifyStatus(want))
 }

@@ -141,7 +141,7 @@ func TestAFormerDCWritesTheSameMembership(t *testing.T) {
 	b.change(former...)
 	restarted := node(1)
 	restarted.Incarnation = 11
-	late := nodeState(b.c.cfg, b.doc, restarted)
+	late := nodeState(b.c.cfg, b.doc, restarted, false)
 	b.do(b.c.View(b.now, view(2, restarted, node(2))))
 	b.hold = true
 	b.result(0, 0)

@@ -32,6 +32,8 @@ type View struct {
 	Nodes   []Node // all configured ones
 	// NoRemote: a member runs a gpcs that cannot hold connections to remote nodes.
 	NoRemote bool
+	// Records is true if every member submits its operation record when it joins.
+	Records bool
 }
 
 // View takes a newly installed view, or the news that this node is in none

@@ -70,6 +70,7 @@ func View(s member.Status, nodes []Node) controller.View {
 	if s.View != nil {
 		v.Number, v.DC = s.View.Ballot.Counter, s.Open && s.View.DC == s.Self.ID
 		v.NoRemote = s.View.Level < member.RemoteLevel
+		v.Records = s.View.Level >= member.LeaseLevel
 	}
 	for _, node := range nodes {
 		absent := s.Absent[node.ID]

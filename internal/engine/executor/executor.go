@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,9 +32,10 @@ type Options struct {
 	// node (history.LastCallID): new ones are higher.
 	LastCallID int
 	// Drain is how long Run waits at its end for running actions. Those that
-	// take longer run on by themselves and their results are lost; the next
-	// daemon awaits them before it runs another action of the resource.
+	// take longer continue on their own, and the next daemon adopts them.
 	Drain time.Duration
+	// Store keeps the operation record across daemon restarts. If it is nil, the record is kept only in memory.
+	Store *Store
 	// Now is the clock; time.Now where it is nil.
 	Now func() time.Time
 }
@@ -63,12 +65,24 @@ func New(opts Options) *Executor {
 	}
 	e := &Executor{opts: opts, log: opts.Log, core: lrm.New(opts.LastCallID), aborts: map[int]chan struct{}{}}
 	e.ctx, e.cancel = context.WithCancel(context.Background())
+	if opts.Store != nil {
+		entries, err := opts.Store.Load()
+		if err != nil {
+			e.log.Error("failed to load part of the operation record; probes take its place", "err", err)
+		}
+		e.core.Restore(e.now(), entries)
+	}
 	return e
+}
+
+func (e *Executor) now() lrm.Now {
+	return lrm.Now{Time: e.opts.Now(), Epoch: e.opts.Runner.Epoch()}
 }
 
 // Run waits until ctx ends, then stops monitors, drops what is queued and
 // waits for running actions as Options.Drain says. Resources stay as they are.
 func (e *Executor) Run(ctx context.Context) error {
+	e.step((*lrm.Core).Tick) // adopts the operations that are in flight
 	<-ctx.Done()
 	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { return c.Close() })
 	leave := time.AfterFunc(e.opts.Drain, e.cancel)
@@ -82,9 +96,18 @@ func (e *Executor) Run(ctx context.Context) error {
 func (e *Executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, f := range ev(e.core, lrm.Now{Time: e.opts.Now(), Epoch: e.opts.Runner.Epoch()}) {
+	var saveErr error // of the latest Save, which directly precedes the Run that it records
+	for _, f := range ev(e.core, e.now()) {
 		switch f := f.(type) {
+		case lrm.Save:
+			saveErr = e.save(f.Entry)
 		case lrm.Run:
+			if err := saveErr; err != nil && f.CallID != 0 && !f.Adopt && activates(f.Op) {
+				e.wg.Go(func() {
+					e.ended(f.ID, history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: "Cannot save the operation record: " + err.Error()})
+				})
+				continue
+			}
 			abort := make(chan struct{})
 			e.aborts[f.ID] = abort
 			e.wg.Go(func() { e.run(f, abort) })
@@ -107,11 +130,25 @@ func (e *Executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 
 // run has an agent run.
 func (e *Executor) run(r lrm.Run, abort chan struct{}) {
+	callID := r.CallID
+	if e.opts.Store == nil {
+		callID = 0 // no later daemon will ask for the exit status
+	}
 	out := e.opts.Runner.Run(e.ctx, agent.Request{Rsc: r.Op.Rsc, Action: r.Op.Operation, IntervalMS: r.Op.IntervalMS,
-		Timeout: time.Duration(r.Op.TimeoutMS) * time.Millisecond, Attrs: r.Op.Attrs, Epoch: r.Epoch, Abort: abort})
+		Timeout: time.Duration(r.Op.TimeoutMS) * time.Millisecond, Attrs: r.Op.Attrs, Epoch: r.Epoch, Abort: abort,
+		CallID: callID, Adopt: r.Adopt, Unkillable: func(out history.Outcome) {
+			e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Unkillable(now, r.ID, out) })
+		}})
+	if e.ctx.Err() != nil { // the outcome may only reflect the interruption; the next daemon adopts the action
+		out = history.Outcome{RC: history.RCUnknown, Status: cib.ExecCancelled}
+	}
+	e.ended(r.ID, out)
+}
+
+func (e *Executor) ended(id int, out history.Outcome) {
 	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect {
-		delete(e.aborts, r.ID)
-		return c.Ended(now, r.ID, out)
+		delete(e.aborts, id)
+		return c.Ended(now, id, out)
 	})
 }
 
@@ -161,18 +198,24 @@ func (e *Executor) Recheck() { e.step((*lrm.Core).Recheck) }
 // stopPatience is what a stop has that no transition asked for.
 const stopPatience = time.Minute
 
-// StopAll stops, after Run has ended, all resources that were last seen active
-// here or whose start did not end well, the youngest first, and returns those that
-// did not stop. It is for a node whose resources others run already.
-func (e *Executor) StopAll(ctx context.Context) (left []string) {
+// StopAll stops all resources that were last seen active here or whose start did not succeed, the youngest first,
+// and returns those that did not stop. It skips the resources in keep. It is for a node whose resources other nodes
+// already run, and must not be called while Run is running.
+func (e *Executor) StopAll(ctx context.Context, keep ...string) (left []string) {
 	e.mu.Lock()
+	e.core.Close() // without Run, operations in flight must not be adopted: the runner waits for them before each stop
 	stops := e.core.Stops()
 	e.mu.Unlock()
 	for _, op := range stops {
+		if slices.Contains(keep, op.Rsc.ID) {
+			continue
+		}
 		out := e.opts.Runner.Run(ctx, agent.Request{Rsc: op.Rsc, Action: op.Operation, Timeout: stopPatience, Attrs: op.Attrs, Epoch: e.opts.Runner.Epoch()})
 		if out.Status != cib.ExecDone || out.RC != history.RCOK {
 			left = append(left, op.Rsc.ID)
+			continue
 		}
+		e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Stopped(now, op.Rsc.ID) })
 	}
 	return left
 }

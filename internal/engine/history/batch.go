@@ -25,7 +25,7 @@ func (b *Beginnings) Sift(batch []Result) []Result {
 	if b.noted == nil {
 		b.noted, b.ended = map[int]bool{}, map[int]bool{}
 	}
-	here := func(r Result) bool { return r.Op.Noted() && r.Op.Node == "" }
+	here := func(r Result) bool { return r.Record == nil && r.Op.Noted() && r.Op.Node == "" }
 	ends := map[int]bool{}
 	for _, r := range batch {
 		if here(r) && r.Status != cib.ExecPending {
@@ -59,6 +59,10 @@ func (b *Beginnings) Sift(batch []Result) []Result {
 // Changes.
 func Batch(doc *cib.Document, n Node, batch []Result, agent func(Op) Agent, nowS int64) (ops []cib.Op) {
 	for _, r := range batch {
+		if r.Record != nil {
+			ops = append(ops, r.Record.changes(n, agent)...)
+			continue
+		}
 		next := Changes(doc, n, r, agent(r.Op), nowS)
 		// A second failure in the batch must count on top of the first.
 		if r.Failed() {

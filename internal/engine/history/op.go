@@ -136,6 +136,9 @@ type Result struct {
 	QueueMS  int64 // time between being due and being run
 	RunAt    int64 // epoch second at which it was run
 	RCChange int64 // epoch second since when the return code is what it is
+	// Record, if set, is the node's operation record, and all other fields are zero. The record travels as a result
+	// so that it reaches the CIB after the results that it includes and before all later ones.
+	Record *NodeRecord `json:"-"`
 }
 
 // Failed tells whether the history treats the result as a failure: the agent

@@ -26,6 +26,14 @@ type Core struct {
 	withdrawn map[string]bool // resources whose address was taken away, not looked at since
 	wakeAt    time.Time
 	out       []Effect
+	blocked   []*resource // resources whose running operation is unkillable
+
+	// life is the membership for which the record was last reported, or "". submitting is true from that report until
+	// Submitted is called.
+	life       string
+	submitting bool
+	nodeID     string
+	lastState  *cib.Element // the node_state that followCleanups read last
 }
 
 // wait is a job that is to be queued later.
@@ -73,9 +81,20 @@ func (c *Core) Do(now Now, op history.Op) (int, []Effect) {
 		if ChangesState(op.Operation) {
 			c.cancelRecurring(r, nil)
 		}
-		c.later(now, time.Duration(op.StartDelayMS)*time.Millisecond, r, j)
+		c.later(now, max(time.Duration(op.StartDelayMS)*time.Millisecond, c.remainingDelay(now, r)), r, j)
 	}
 	return j.callID, c.take(now)
+}
+
+// remainingDelay returns how long a state-changing operation of a resource still waits for its start-delay. An
+// operation that is ordered later, such as a probe, must not overtake it.
+func (c *Core) remainingDelay(now Now, r *resource) (delay time.Duration) {
+	for _, w := range c.waits {
+		if w.r == r && w.j.every == nil && ChangesState(w.j.op.Operation) {
+			delay = max(delay, w.at.Sub(now.Time), time.Nanosecond)
+		}
+	}
+	return delay
 }
 
 // ChangesState tells the operations before which the monitors of a resource
@@ -134,17 +153,22 @@ func (c *Core) take(now Now) []Effect {
 		w.j.due = now.Time
 		c.later(now, 0, w.r, w.j)
 	}
-	c.wake(now)
+	c.wake(now, c.expireBlocked(now))
 	out := c.out
 	c.out = nil
 	return out
 }
 
-func (c *Core) wake(now Now) {
-	if len(c.waits) == 0 {
+// wake requests a Tick for the earliest waiting job, or at next if that is set and earlier.
+func (c *Core) wake(now Now, next time.Time) {
+	for _, w := range c.waits {
+		if next.IsZero() || w.at.Before(next) {
+			next = w.at
+		}
+	}
+	if next.IsZero() {
 		return
 	}
-	next := slices.MinFunc(c.waits, func(a, b wait) int { return a.at.Compare(b.at) }).at
 	if !next.Equal(c.wakeAt) || !now.Before(c.wakeAt) {
 		c.wakeAt = next
 		c.out = append(c.out, Wake{next})

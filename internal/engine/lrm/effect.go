@@ -14,7 +14,16 @@ type Run struct {
 	ID    int
 	Op    history.Op
 	Epoch int64 // of the withdrawals when it was ordered: a later one forbids to start an address
+	// CallID identifies the operation in the record. It is 0 for operations that are not recorded while in flight.
+	CallID int
+	// Adopt is true if an earlier daemon began the operation. The caller waits for that agent instead of starting one,
+	// and answers with the status Cancelled if there is none.
+	Adopt bool
 }
+
+// Save stores the entry of a resource in the operation record, or removes the entry if it is empty. It must be done
+// before the effects that follow it.
+type Save struct{ Entry Entry }
 
 // Abort kills the agent of a Run: its answer is of no use any more.
 type Abort struct{ ID int }
@@ -30,6 +39,7 @@ type Report struct{ Result history.Result }
 type Wake struct{ At time.Time }
 
 func (Run) effect()    {}
+func (Save) effect()   {}
 func (Abort) effect()  {}
 func (Ran) effect()    {}
 func (Report) effect() {}

@@ -28,6 +28,12 @@ type resource struct {
 	// before are the parameters with which the resource ran when its history was
 	// forgotten, until it is known what became of it.
 	before []value.Attr
+
+	entry Entry // in the operation record
+	// listed and failureListed are true if the latest CIB of this membership has history for the resource, and a line
+	// for entry.Failure.
+	listed, failureListed bool
+	blockedSince          time.Time // when the running operation was found to be unkillable
 }
 
 // job is one run of one operation.
@@ -43,6 +49,9 @@ type job struct {
 	// the parameters attrs.
 	missed *history.Outcome
 	attrs  []value.Attr
+
+	adopted    bool // an earlier daemon started the agent
+	unkillable bool // the result has been reported, but the agent's processes are still running
 }
 
 // resource returns the state of a resource, made if missing.
@@ -75,6 +84,7 @@ func (c *Core) work(now Now, r *resource) {
 			continue
 		}
 		r.running = j
+		c.recordBegin(r, j)
 		c.run(r, j, j.op)
 	}
 }
@@ -83,7 +93,11 @@ func (c *Core) run(r *resource, j *job, op history.Op) {
 	c.lastRun++
 	j.id = c.lastRun
 	c.working[j.id] = r
-	c.out = append(c.out, Run{j.id, op, j.epoch})
+	run := Run{ID: j.id, Op: op, Epoch: j.epoch, Adopt: j.adopted}
+	if f := r.entry.InFlight; f != nil && f.CallID == j.callID {
+		run.CallID = j.callID
+	}
+	c.out = append(c.out, run)
 }
 
 // forget ends all monitors of a resource. The resource itself stays: its queue is
@@ -104,13 +118,20 @@ func (c *Core) Ended(now Now, id int, out history.Outcome) []Effect {
 	}
 	delete(c.working, id)
 	j := r.running
-	if j.missed != nil {
-		out = j.second(out)
-	} else if c.lookAgain(r, j, out) {
+	switch {
+	case j.unkillable:
+		c.unblock(r)
+	case j.adopted && out.Status == cib.ExecCancelled && !c.closed:
+		c.adoptedWithoutAgent(now, r, j)
 		return c.take(now)
+	case j.missed != nil:
+		c.finish(now, r, j, j.second(out))
+	case c.lookAgain(r, j, out):
+		return c.take(now)
+	default:
+		c.finish(now, r, j, out)
 	}
 	r.running = nil
-	c.finish(now, r, j, out)
 	c.work(now, r)
 	return c.take(now)
 }
@@ -128,6 +149,7 @@ func (c *Core) finish(now Now, r *resource, j *job, out history.Outcome) {
 	report := j.every == nil || c.again(now, r, j.every, &res, c.ownDoing(r, out, now.Epoch != j.began.Epoch))
 	c.out = append(c.out, Ran{res})
 	if report {
+		c.recordResult(r, j, res)
 		c.report(res)
 	}
 }

@@ -1,0 +1,94 @@
+package daemon
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/executor"
+	"gpcs/internal/paths"
+)
+
+// awaitCondition polls for a state that has no event of its own.
+func (n *node) awaitCondition(what string, holds func() bool) {
+	n.t.Helper()
+	for ctx := n.context(); !holds(); {
+		select {
+		case <-ctx.Done():
+			n.t.Fatalf("timed out waiting until %s", what)
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+}
+
+func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
+	n, stopping, _, allow := newBusyNode(t)
+	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`}}})
+	must(t, err)
+	stopping()
+	n.mustDo("kill")
+	n.mustDo("start")
+	i := n.current()
+	n.awaitCondition("the node has joined", i.executor.Joined)
+	if i.mayLeave() {
+		t.Error("mayLeave() = true during a stop, want false")
+	}
+	allow()
+	must(t, n.Idle(n.context()))
+	if h := cib.History(i.cluster.Document(), "1", "slow"); h == nil || h.FindElement("lrm_rsc_op[@operation='stop'][@rc-code='0']") == nil {
+		t.Errorf("CIB = %s, want a successful stop in the history", i.cluster.Document().Bytes())
+	}
+	if !i.mayLeave() {
+		t.Errorf("mayLeave() = false with the active resources %v, want true", i.executor.Active())
+	}
+}
+
+func TestDaemon_LeavesCleanlyWithUnmanagedResource(t *testing.T) {
+	n, _, _, _ := newBusyNode(t)
+	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="is-managed" value="false"/></meta_attributes></primitive></resources>`}}})
+	must(t, err)
+	n.mustDo("stop pacemaker")
+	if i := n.current(); !i.mayLeave() || !slices.Equal(i.executor.Active(), []string{"slow"}) {
+		t.Errorf("mayLeave() = %v, Active() = %v; want true, [slow]", i.mayLeave(), i.executor.Active())
+	}
+	n.mustDo("destroy")
+	if entries, err := executor.NewStore(n.root).Load(); len(entries) > 0 || err != nil {
+		t.Errorf("record after destroy = %v, %v; want none", entries, err)
+	}
+}
+
+func enableAtBoot(t *testing.T) func(paths.Root) {
+	return func(root paths.Root) {
+		must(t, errors.Join(os.MkdirAll(root.StateDir(), 0o755), os.MkdirAll(root.RunDir(), 0o755)))
+		must(t, mark(filepath.Join(root.StateDir(), "enabled"), true))
+	}
+}
+
+func TestDaemon_RetriesStartAtBoot(t *testing.T) {
+	n := newNode(t, true, enableAtBoot(t), func(root paths.Root) { must(t, os.Remove(root.CorosyncAuthkey())) })
+	if n.current() != nil {
+		t.Fatal("cluster services started without a key")
+	}
+	n.write(n.root.CorosyncAuthkey(), strings.Repeat("k", 256))
+	n.awaitCondition("cluster services run", func() bool { return n.current() != nil })
+}
+
+func TestDaemon_StaysOutAfterCrashLoop(t *testing.T) {
+	n := newNode(t, true, enableAtBoot(t), func(root paths.Root) {
+		for range maxCrashes {
+			must(t, newCrashCounter(root).increment())
+		}
+	})
+	if s := n.State(); s.Running || !strings.Contains(strings.Join(s.Troubles, " "), "crashed 5 times") {
+		t.Fatalf("State() = %+v, want stopped services and the crash loop as the reason", s)
+	}
+	n.mustDo("start")
+	n.awaitCondition("the crash counter is reset", func() bool { return newCrashCounter(n.root).count() == 0 })
+}

@@ -1,0 +1,101 @@
+package controller
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+)
+
+// configRetry is the interval at which the DC repeats a configuration change that had no effect.
+const configRetry = 10 * time.Second
+
+// configAttempt is the DC's latest attempt to write its options and node entries.
+type configAttempt struct {
+	change string // the view, the configuration's version and the operations
+	at     time.Time
+	failed bool // the change was still needed afterwards
+}
+
+// retryAt returns the time at which a failed attempt is repeated, or the zero time.
+func (a configAttempt) retryAt() time.Time {
+	if !a.failed {
+		return time.Time{}
+	}
+	return a.at.Add(configRetry)
+}
+
+// configChanges returns the operations that add the DC's own options and the members to the configuration. If the
+// same operations were refused or had no effect a moment ago, it returns none, so that scheduling continues.
+func (c *Controller) configChanges(now time.Time) []cib.Op {
+	ops := bootstrapOptions(c.cfg, c.doc)
+	for _, n := range c.view.Nodes {
+		ops = append(ops, nodeEntry(c.doc, n)...)
+	}
+	if len(ops) == 0 {
+		c.config = configAttempt{}
+		return nil
+	}
+	change := fmt.Sprint(c.view.Number, c.seen.config, ops)
+	switch {
+	case change != c.config.change:
+		c.config = configAttempt{change: change, at: now}
+	case now.Before(c.config.at.Add(configRetry)):
+		if !c.config.failed {
+			c.config.failed = true
+			c.note(0, "the DC's change to the configuration had no effect; scheduling continues without it: "+ops[0].XML)
+		}
+		return nil
+	default:
+		c.config.at = now
+	}
+	return ops
+}
+
+// bootstrapOptions returns the operations that set the options which the cluster maintains itself. An option is
+// looked up by name in all property sets, and is added to the bootstrap set only if no pair needs a new value.
+func bootstrapOptions(cfg Config, doc *cib.Document) []cib.Op {
+	const bootstrapSet = "cib-bootstrap-options"
+	options := option.Read(doc, 0)
+	change := cib.NewElement("crm_config")
+	write := func(setID, pairID, name, value string) {
+		sets := change.ChildElements()
+		if len(sets) == 0 || cib.ID(sets[len(sets)-1]) != setID {
+			change.AddChild(cib.NewElement("cluster_property_set", "id", setID))
+			sets = change.ChildElements()
+		}
+		sets[len(sets)-1].AddChild(cib.NewElement("nvpair", "id", pairID, "name", name, "value", value))
+	}
+	for _, o := range [][2]string{{"have-watchdog", strconv.FormatBool(cfg.HaveWatchdog)}, {"dc-version", cfg.Version},
+		{"cluster-infrastructure", "corosync"}, {"cluster-name", cfg.ClusterName}} {
+		name, value := o[0], o[1]
+		if have, ok := options.Lookup(name); ok && have == value {
+			continue
+		}
+		found, ids := false, []string{}
+		for _, set := range doc.Root().FindElements("configuration/crm_config/cluster_property_set") {
+			for _, pair := range set.SelectElements("nvpair") {
+				if cib.Value(pair, "name") != name {
+					ids = append(ids, cib.ID(pair))
+				} else if cib.Value(pair, "value") != value {
+					write(cib.ID(set), cib.ID(pair), name, value)
+					found = true
+				}
+			}
+		}
+		if !found {
+			id := bootstrapSet + "-" + name
+			for n := 1; slices.Contains(ids, id); n++ {
+				id = fmt.Sprintf("%s-%s-%d", bootstrapSet, name, n)
+			}
+			write(bootstrapSet, id, name, value)
+		}
+	}
+	if len(change.Child) == 0 {
+		return nil
+	}
+	return []cib.Op{modify(change)}
+}

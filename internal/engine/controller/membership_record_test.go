@@ -1,0 +1,70 @@
+package controller
+
+import (
+	"errors"
+	"testing"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/engine/history"
+)
+
+func TestController_StartsWaitForOperationRecords(t *testing.T) {
+	b := newBench(t, starts("1"), starts("1"), starts("1"))
+	submit := func(id string) {
+		record := []history.Result{{Record: &history.NodeRecord{Life: node(1).life()}}}
+		b.change(history.Batch(b.doc, history.Node{ID: id}, record, func(history.Op) history.Agent { return history.Agent{} }, 0)...)
+	}
+	v := view(1, node(1), node(2))
+	v.Records = true
+	b.do(b.c.View(b.now, v))
+	submit("1")
+	if b.asked != 0 {
+		t.Fatalf("scheduler runs while a record is missing = %d, want 0", b.asked)
+	}
+	b.now = b.wake
+	b.do(b.c.Tick(b.now))
+	if b.asked == 0 || len(b.sent) != 0 {
+		t.Fatalf("with an overdue record: %d scheduler runs and %d starts, want a run and no start", b.asked, len(b.sent))
+	}
+	submit("2")
+	if len(b.sent) != 1 {
+		t.Errorf("starts after all records = %d, want 1", len(b.sent))
+	}
+}
+
+func TestController_FindsOwnOptionsByName(t *testing.T) {
+	for _, sets := range []string{
+		`<cluster_property_set id="cib-bootstrap-options"><nvpair id="mine" name="dc-version" value="1"/></cluster_property_set>`,
+		`<cluster_property_set id="first" score="INFINITY"><nvpair id="mine" name="dc-version" value="1"/></cluster_property_set>`,
+		`<cluster_property_set id="cib-bootstrap-options"><nvpair id="cib-bootstrap-options-dc-version" name="batch-limit" value="1"/></cluster_property_set>`,
+	} {
+		b := newBench(t, starts("1"))
+		b.change(cib.Op{Kind: cib.Modify, XML: "<crm_config>" + sets + "</crm_config>"})
+		limit, _ := option.Read(b.doc, 0).Lookup("batch-limit")
+		b.do(b.c.View(b.now, view(1, node(1))))
+		options := option.Read(b.doc, 0)
+		pairs := b.doc.Root().FindElements("//nvpair[@name='dc-version']")
+		if got, _ := options.Lookup("dc-version"); got != "2.1.5" || len(pairs) != 1 || len(b.sent) != 1 {
+			t.Errorf("%s: dc-version = %q in %d pairs, %d starts; want 2.1.5, 1, 1", sets, got, len(pairs), len(b.sent))
+		}
+		if got, _ := options.Lookup("batch-limit"); got != limit {
+			t.Errorf("%s: batch-limit = %q, want %q", sets, got, limit)
+		}
+	}
+}
+
+func TestController_SchedulesWhenOwnChangeHasNoEffect(t *testing.T) {
+	for _, err := range []error{nil, errors.New("refused")} {
+		b := newBench(t, starts("1"))
+		b.hold = true
+		b.do(b.c.View(b.now, view(1, node(1))))
+		b.hold = false
+		b.do(b.c.Submitted(b.now, b.held[0].Seq, err))
+		b.now = b.now.Add(retry)
+		b.do(b.c.Tick(b.now))
+		if _, written := option.Read(b.doc, 0).Lookup("dc-version"); written || len(b.sent) != 1 {
+			t.Errorf("after a change that returned %v: repeated = %v, starts = %d; want false, 1", err, written, len(b.sent))
+		}
+	}
+}

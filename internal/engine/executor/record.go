@@ -1,0 +1,57 @@
+package executor
+
+import (
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/history"
+	"gpcs/internal/engine/lrm"
+)
+
+func (e *Executor) save(entry lrm.Entry) error {
+	if e.opts.Store == nil {
+		return nil
+	}
+	err := e.opts.Store.Save(entry)
+	if err != nil {
+		e.log.Error("failed to save the operation record", "rsc", entry.Rsc.ID, "err", err)
+	}
+	return err
+}
+
+// activates reports whether an operation must not run unless it has been recorded.
+func activates(op history.Op) bool {
+	return op.Operation == history.Start || op.Operation == history.MigrateFrom || op.Operation == history.Promote
+}
+
+// Document submits the operation record if this node has joined, and applies cleanups to it; see lrm.Core.Document.
+// It calls current under the executor's lock, so that concurrent callers cannot deliver CIBs out of order.
+func (e *Executor) Document(current func() (doc *cib.Document, nodeID, life string)) {
+	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect {
+		doc, nodeID, life := current()
+		return c.Document(now, doc, nodeID, life)
+	})
+}
+
+// Submitted tells the executor that the cluster has applied the operation record. Call Document next.
+func (e *Executor) Submitted() {
+	e.step(func(c *lrm.Core, _ lrm.Now) []lrm.Effect { c.Submitted(); return nil })
+}
+
+// Resubmit submits the operation record again and probes the resources in it.
+func (e *Executor) Resubmit() { e.step((*lrm.Core).Resubmit) }
+
+// Left records that this node has left the cluster cleanly.
+func (e *Executor) Left() { e.step((*lrm.Core).Left) }
+
+// Active returns the resources that may be active according to the operation record.
+func (e *Executor) Active() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.core.Active()
+}
+
+// Joined reports whether the cluster has received the operation record.
+func (e *Executor) Joined() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.core.Joined()
+}

@@ -1,0 +1,70 @@
+package executor
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+
+	"gpcs/internal/engine/lrm"
+	"gpcs/internal/paths"
+)
+
+// Store keeps a node's operation record in /run, with one file per resource. The files contain resource parameters
+// and are readable only by their owner.
+type Store struct{ dir string }
+
+// NewStore returns the store of the node at root.
+func NewStore(root paths.Root) *Store { return &Store{filepath.Join(root.RunDir(), "operations")} }
+
+// Load returns the entries that can be read, and an error that names the other ones.
+func (s *Store) Load() (entries []lrm.Entry, err error) {
+	files, err := os.ReadDir(s.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, file := range files {
+		if filepath.Ext(file.Name()) != ".json" {
+			continue
+		}
+		var e lrm.Entry
+		data, readErr := os.ReadFile(filepath.Join(s.dir, file.Name()))
+		if readErr == nil {
+			readErr = json.Unmarshal(data, &e)
+		}
+		if readErr != nil {
+			err = errors.Join(err, fmt.Errorf("read operation record %s: %w", file.Name(), readErr))
+			continue
+		}
+		entries = append(entries, e)
+	}
+	return entries, err
+}
+
+// Save replaces the entry of a resource atomically. It does not sync, because the record ends with a reboot.
+func (s *Store) Save(e lrm.Entry) error {
+	name := filepath.Join(s.dir, url.PathEscape(e.Rsc.ID))
+	if e.Empty() {
+		if err := os.Remove(name + ".json"); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	data, err := json.Marshal(e)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+		return err
+	}
+	if err := os.WriteFile(name+".new", data, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(name+".new", name+".json")
+}
+
+// Remove deletes the whole record.
+func (s *Store) Remove() error { return os.RemoveAll(s.dir) }

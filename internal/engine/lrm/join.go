@@ -1,0 +1,243 @@
+package lrm
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/engine/history"
+)
+
+// probeSpacing is the time between the starts of two probes that the node runs on its own. The DC's limit on
+// concurrent actions does not apply to them.
+const probeSpacing = 50 * time.Millisecond
+
+// Document gives the core the newest CIB, this node's id and its current membership (controller.View.Life).
+//
+// Once the DC has written that membership to the CIB, and has thereby deleted the node's history, the core reports
+// the record as a Result with Record set. The caller must call Submitted when the cluster has applied that result.
+// Later documents show which failures an administrator has cleaned up.
+func (c *Core) Document(now Now, doc *cib.Document, nodeID, life string) []Effect {
+	state := cib.NodeState(doc, nodeID)
+	if c.closed || state == nil || cib.Value(state, "crmd") != "online" || cib.Value(state, "incarnation") != life {
+		return nil
+	}
+	switch {
+	case c.submitting:
+	case c.life != life || history.RecordAwaited(state):
+		c.nodeID = nodeID
+		c.join(now, doc, state, life)
+	default:
+		c.followCleanups(doc, state)
+	}
+	return c.take(now)
+}
+
+// Submitted tells the core that the cluster has applied the record. The caller must call Document next.
+func (c *Core) Submitted() { c.submitting = false }
+
+// Joined reports whether the cluster has received the record of this daemon.
+func (c *Core) Joined() bool { return c.life != "" && !c.submitting }
+
+// Resubmit reports the record again and probes every resource in it that has not failed. It is for a node whose DC
+// has overlooked an active resource.
+func (c *Core) Resubmit(now Now) []Effect {
+	if c.life != "" && !c.closed {
+		c.submit(now, func(string) bool { return false })
+	}
+	return c.take(now)
+}
+
+func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, life string) {
+	fenced := incarnation(cib.Value(state, "fenced"))
+	c.life = life
+	for _, r := range c.sorted() {
+		if fenced != "" && fenced == incarnation(r.entry.Life) {
+			c.clearFailure(r) // fencing was the recovery; repeating the failure would get the node fenced again
+		}
+		if e := r.entry; e.Failure != nil || e.InFlight != nil {
+			e.Life = life
+			c.save(r, e)
+		}
+	}
+	c.dropDelayedStarts(now)
+	c.submit(now, probedByDC(doc, now.Unix()))
+}
+
+// incarnation returns the part of a life that identifies the daemon.
+func incarnation(life string) string {
+	daemon, _, _ := strings.Cut(life, "-")
+	return daemon
+}
+
+// dropDelayedStarts cancels the starts that are still waiting for their start-delay. They were ordered in an earlier
+// membership, and the resource may have been started elsewhere since.
+func (c *Core) dropDelayedStarts(now Now) {
+	var kept []wait
+	for _, w := range c.waits {
+		if w.j.op.Operation != history.Start || w.r.entry.mayBeActive() {
+			kept = append(kept, w)
+			continue
+		}
+		w.j.began = now
+		c.finish(now, w.r, w.j, history.NotBegun("the node rejoined the cluster during the start-delay"))
+	}
+	c.waits = kept
+}
+
+// submit reports the failures and the unfinished operations. An active resource is not reported as active, because
+// it may have lost its virtual IP or have been stopped by hand. If the DC will not probe it, this node does, and
+// reports that probe as pending, which makes the DC leave the resource alone until the result arrives.
+func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
+	record := &history.NodeRecord{Life: c.life}
+	var delay time.Duration
+	for _, r := range c.sorted() {
+		r.listed, r.failureListed = false, false
+		e := r.entry
+		if f := e.Failure; f != nil {
+			if e.Last != nil && f.Op.IntervalMS > 0 && e.Last.CallID < f.CallID {
+				record.Results = append(record.Results, *e.Last)
+			}
+			record.Results = append(record.Results, *f)
+		}
+		j := c.nextChange(r)
+		if j == nil && e.Failure == nil && e.mayBeActive() && !dcProbes(r.rsc.ID) {
+			j = c.probe(now, r, delay)
+			delay += probeSpacing
+		}
+		if j != nil {
+			record.Results = append(record.Results, history.PendingOp(j.op, j.callID, now.Unix()))
+		}
+	}
+	c.submitting = true
+	c.report(history.Result{Record: record})
+}
+
+// nextChange returns the last of the state-changing jobs of a resource that have no result yet, or nil.
+func (c *Core) nextChange(r *resource) (last *job) {
+	consider := func(j *job) {
+		if j != nil && j.every == nil && j.op.Noted() && !j.unkillable && recorded(r.rsc) && (last == nil || j.callID > last.callID) {
+			last = j
+		}
+	}
+	consider(r.running)
+	for _, j := range r.queue {
+		consider(j)
+	}
+	for _, w := range c.waits {
+		if w.r == r {
+			consider(w.j)
+		}
+	}
+	return last
+}
+
+// probe queues a probe with the recorded parameters. Its transition key is unique in the cluster.
+func (c *Core) probe(now Now, r *resource, delay time.Duration) *job {
+	c.lastCall++
+	node, _ := strconv.Atoi(c.nodeID)
+	attrs := slices.DeleteFunc(slices.Clone(r.entry.Attrs), func(a value.Attr) bool {
+		return a.Name == "CRM_meta_name" || a.Name == "CRM_meta_interval" || strings.HasPrefix(a.Name, "CRM_meta_migrate_")
+	})
+	key := cib.TransitionKey{Action: c.lastCall, Transition: node, TargetRC: history.RCNotRunning, UUID: cib.NoTransition}
+	j := &job{callID: c.lastCall, due: now.Time, epoch: now.Epoch,
+		op: history.Op{Rsc: r.rsc, Operation: history.Monitor, TimeoutMS: r.entry.TimeoutMS, Attrs: attrs, TransitionKey: key.String()}}
+	c.later(now, delay, r, j)
+	return j
+}
+
+// probedByDC returns a function that reports whether the scheduler is certain to probe a resource on every member.
+// It errs towards false, which costs one probe.
+func probedByDC(doc *cib.Document, now int64) func(rsc string) bool {
+	probed := map[string]bool{}
+	tops := topLevels(doc)
+	if option.Read(doc, now).Flag("enable-startup-probes") {
+		for id := range tops {
+			probed[id] = true
+		}
+	}
+	if constraints := doc.Find("constraints"); constraints != nil {
+		for _, location := range constraints.SelectElements("rsc_location") {
+			if location.SelectAttrValue("resource-discovery", "always") == "always" {
+				continue
+			}
+			top := tops[cib.Value(location, "rsc")] // "" for a pattern, a set, a tag or a template
+			for id := range probed {
+				if top == "" || tops[id] == top {
+					delete(probed, id)
+				}
+			}
+		}
+	}
+	return func(rsc string) bool { return probed[rsc] }
+}
+
+// topLevels maps the id of each configured resource to the id of its outermost parent, or to itself.
+func topLevels(doc *cib.Document) map[string]string {
+	tops := map[string]string{}
+	var walk func(parent *cib.Element, top string)
+	walk = func(parent *cib.Element, top string) {
+		for _, e := range parent.ChildElements() {
+			if !cib.IsResource(e) {
+				continue
+			}
+			tops[cib.ID(e)] = cmp.Or(top, cib.ID(e))
+			walk(e, tops[cib.ID(e)])
+		}
+	}
+	if resources := doc.Find("resources"); resources != nil {
+		walk(resources, "")
+	}
+	return tops
+}
+
+// followCleanups applies deletions from this node's history to the record. Within one membership only a cleanup
+// deletes history. A cleanup clears the failure. If the resource is not configured any more, the administrator has
+// released it from the cluster, and the whole entry is dropped.
+func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
+	if state == c.lastState {
+		return
+	}
+	c.lastState = state
+	histories := map[string]*cib.Element{}
+	for _, h := range cib.Histories(state) {
+		histories[cib.ID(h)] = h
+	}
+	var cleaned []string
+	for id, r := range c.resources {
+		if r.entry.Empty() {
+			continue
+		}
+		listed, failureListed := histories[id] != nil, hasResult(histories[id], r.entry.Failure)
+		if r.listed && !listed || r.failureListed && !failureListed {
+			cleaned = append(cleaned, id)
+		}
+		r.listed, r.failureListed = listed, failureListed
+	}
+	if len(cleaned) == 0 {
+		return
+	}
+	slices.Sort(cleaned)
+	tops := topLevels(doc)
+	for _, id := range cleaned {
+		r := c.resources[id]
+		if primitive, _, _ := strings.Cut(id, ":"); tops[primitive] == "" && !r.listed {
+			c.save(r, Entry{InFlight: r.entry.InFlight, Life: r.entry.Life})
+		} else if !r.failureListed {
+			c.clearFailure(r)
+		}
+	}
+}
+
+// hasResult reports whether the history of a resource contains a line for a failure.
+func hasResult(rsc *cib.Element, failure *history.Result) bool {
+	return rsc != nil && failure != nil && slices.ContainsFunc(cib.Operations(rsc), func(op *cib.Element) bool {
+		return cib.Value(op, "call-id") == strconv.Itoa(failure.CallID) &&
+			(strings.HasSuffix(cib.ID(op), "_last_failure_0") || failure.Op.IntervalMS == 0 && cib.Value(op, "op-status") != "-1")
+	})
+}

@@ -1,0 +1,267 @@
+package lrm
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/engine/history"
+)
+
+// Entry is what the node's operation record holds about one resource. The record outlives the daemon, but not a
+// reboot. A resource that is known to be inactive has no entry.
+type Entry struct {
+	Rsc graph.Resource `json:"resource"`
+
+	// Active is true if the resource may be running here, wholly or in part. A successful stop clears it, and so does
+	// a probe that does not find the resource.
+	Active bool `json:"active,omitempty"`
+
+	// Since is the call id, and Attrs are the parameters, of the operation that started or found the resource. A
+	// reload updates Attrs. TimeoutMS is the timeout of that operation.
+	Since     int          `json:"since,omitempty"`
+	Attrs     []value.Attr `json:"attrs,omitempty"`
+	TimeoutMS int64        `json:"timeout_ms,omitempty"`
+
+	// Last is the latest one-time operation that left the resource active. It gives the role of the resource.
+	Last *history.Result `json:"last,omitempty"`
+
+	// Failure is the latest failure from which the resource has not recovered. A probe never clears the failure of a
+	// one-time operation. A later successful operation, a cleanup, fencing and a clean departure do.
+	Failure *history.Result `json:"failure,omitempty"`
+
+	// InFlight is the state-changing operation that is running. It is saved before the agent starts, and cleared when
+	// the agent's processes have exited.
+	InFlight *InFlight `json:"in_flight,omitempty"`
+
+	// Life is the membership of this node in which Failure or InFlight was last changed or submitted.
+	Life string `json:"life,omitempty"`
+}
+
+// InFlight is an operation whose processes may still be running. Its deadline is kept with those processes by the
+// caller, on a clock that does not jump.
+type InFlight struct {
+	Op     history.Op `json:"op"`
+	CallID int        `json:"call_id"`
+	RunAt  int64      `json:"run_at"` // seconds since 1970
+	// Unkillable is true once the operation has been reported as timed out although its processes survived SIGKILL.
+	Unkillable bool `json:"unkillable,omitempty"`
+}
+
+// Empty reports whether the entry holds nothing that needs to be stored.
+func (e Entry) Empty() bool { return !e.Active && e.Failure == nil && e.InFlight == nil }
+
+// mayBeActive reports whether the resource may be running here, or may begin to run.
+func (e Entry) mayBeActive() bool {
+	return e.Active || e.InFlight != nil || e.Failure != nil && e.Failure.Op.Operation == history.Stop
+}
+
+// recorded reports whether the operation record covers a resource. Fence devices and connections to remote nodes
+// exist only within a daemon.
+func recorded(rsc graph.Resource) bool { return rsc.Class != "stonith" && !rsc.RemoteConnection() }
+
+// Restore loads the record that an earlier daemon saved. It must be called before any other method. The next call
+// that returns effects includes a Run with Adopt set for each operation in flight.
+func (c *Core) Restore(now Now, entries []Entry) {
+	for _, e := range entries {
+		r := c.resource(e.Rsc.ID)
+		r.rsc, r.entry = e.Rsc, e
+		c.lastCall = max(c.lastCall, e.Since)
+		if e.Active {
+			r.params, r.since = append([]value.Attr{}, e.Attrs...), e.Since
+		}
+		for _, res := range []*history.Result{e.Last, e.Failure} {
+			if res != nil {
+				c.lastCall = max(c.lastCall, res.CallID)
+			}
+		}
+		if f := e.InFlight; f != nil {
+			c.lastCall = max(c.lastCall, f.CallID)
+			j := &job{op: f.Op, callID: f.CallID, due: now.Time, epoch: now.Epoch, began: now, adopted: true}
+			r.running = j
+			if starts(f.Op.Operation) {
+				r.begun = j
+			}
+			if f.Unkillable {
+				c.block(now, r)
+			}
+			c.run(r, j, j.op)
+		}
+	}
+}
+
+// Active returns the ids of the resources that may be active according to the record, sorted.
+func (c *Core) Active() (ids []string) {
+	for _, r := range c.sorted() {
+		if r.entry.mayBeActive() || c.nextChange(r) != nil {
+			ids = append(ids, r.rsc.ID)
+		}
+	}
+	return ids
+}
+
+// Left tells the core that the node has left the cluster cleanly. Unmanaged resources stay in the record. Their
+// failures do not, because an administrator may change the resources while the node is away.
+func (c *Core) Left(now Now) []Effect {
+	for _, r := range c.sorted() {
+		c.clearFailure(r)
+	}
+	return c.take(now)
+}
+
+// Stopped tells the core that one of the operations returned by Stops has succeeded.
+func (c *Core) Stopped(now Now, rsc string) []Effect {
+	if r := c.resources[rsc]; r != nil {
+		r.params, r.begun, r.before = nil, nil, nil
+		c.save(r, Entry{})
+	}
+	return c.take(now)
+}
+
+func (c *Core) sorted() []*resource {
+	return slices.SortedFunc(maps.Values(c.resources), func(a, b *resource) int { return cmp.Compare(a.rsc.ID, b.rsc.ID) })
+}
+
+func starts(operation string) bool {
+	return operation == history.Start || operation == history.MigrateFrom
+}
+
+// save replaces the entry of a resource and tells the caller to store it.
+func (c *Core) save(r *resource, e Entry) {
+	if !recorded(r.rsc) || e.Empty() && r.entry.Empty() {
+		return
+	}
+	if e.Empty() {
+		e, r.listed = Entry{}, false
+	}
+	if e.Failure != r.entry.Failure {
+		r.failureListed = false
+	}
+	e.Rsc = r.rsc
+	r.entry = e
+	c.out = append(c.out, Save{e})
+}
+
+func (c *Core) clearFailure(r *resource) {
+	if e := r.entry; e.Failure != nil {
+		e.Failure = nil
+		c.save(r, e)
+	}
+}
+
+// recordBegin records that a job is about to run.
+func (c *Core) recordBegin(r *resource, j *job) {
+	if j.every == nil && ChangesState(j.op.Operation) {
+		e := r.entry
+		e.InFlight, e.Life = &InFlight{Op: j.op, CallID: j.callID, RunAt: j.began.Unix()}, cmp.Or(c.life, e.Life)
+		c.save(r, e)
+	}
+}
+
+// recordResult records a result that is reported to the cluster.
+func (c *Core) recordResult(r *resource, j *job, res history.Result) {
+	if res.Op.Operation == history.Notify || res.Status == cib.ExecCancelled && c.closed {
+		return // an agent that was left running stays in flight for the next daemon
+	}
+	res.Stdout, res.Stderr = "", ""
+	e := r.entry
+	if f := e.InFlight; f != nil && f.CallID == res.CallID {
+		e.InFlight = nil
+		if j.unkillable {
+			e.InFlight = &InFlight{Op: f.Op, CallID: f.CallID, RunAt: f.RunAt, Unkillable: true}
+		}
+	}
+	switch {
+	case res.Status == cib.ExecCancelled:
+	case res.Op.Operation == history.Delete:
+		e = Entry{}
+	case res.Op.Probe():
+		e.addProbe(res)
+	case res.Op.IntervalMS > 0:
+		if !res.Failed() && (e.Failure == nil || e.Failure.Op.Key() != res.Op.Key()) {
+			return
+		}
+		e.addMonitor(res)
+	default:
+		e.addAction(res)
+	}
+	if e.Failure != r.entry.Failure {
+		e.Life = cmp.Or(c.life, e.Life)
+	}
+	c.save(r, e)
+}
+
+// activate marks the resource as active with the parameters of op.
+func (e *Entry) activate(op history.Op, callID int) {
+	if !e.Active {
+		e.Active, e.Since, e.Attrs, e.TimeoutMS = true, callID, op.Attrs, op.TimeoutMS
+	}
+}
+
+func (e *Entry) addProbe(res history.Result) {
+	cannotRunHere := res.Status == cib.ExecNotInstalled || res.RC == history.RCInstalled || res.RC == history.RCArgs
+	switch {
+	case missing(res.Outcome), cannotRunHere && !e.Active:
+		e.Active, e.Last = false, nil
+		if e.Failure != nil && e.Failure.Op.IntervalMS > 0 {
+			e.Failure = nil
+		}
+	case active(res.Outcome):
+		e.activate(res.Op, res.CallID)
+		e.Attrs, e.Last = res.Op.Attrs, &res
+	default:
+		e.activate(res.Op, res.CallID)
+	}
+}
+
+// addMonitor adds the failure of a recurring monitor, or the success that follows one.
+func (e *Entry) addMonitor(res history.Result) {
+	switch {
+	case !res.Failed():
+		e.Failure = nil
+	case e.Failure == nil || e.Failure.Op.IntervalMS > 0:
+		e.Failure = &res
+		e.activate(res.Op, res.CallID)
+	}
+}
+
+func (e *Entry) addAction(res history.Result) {
+	operation := res.Op.Operation
+	failed := res.Status != cib.ExecDone || !active(res.Outcome)
+	if operation == history.Stop && (!failed || res.Op.Attr("CRM_meta_on_fail") == "ignore") {
+		*e = Entry{InFlight: e.InFlight}
+		return
+	}
+	e.activate(res.Op, res.CallID)
+	if failed {
+		e.Failure = &res
+		return
+	}
+	e.Last, e.Failure = &res, nil
+	if starts(operation) || operation == history.Reload || operation == history.ReloadAgent {
+		e.Attrs = res.Op.Attrs
+	}
+}
+
+// adoptedWithoutAgent handles an adopted operation for which no agent process was started: the daemon died before
+// that, or the operation ran within the daemon. A stop is repeated. After any other operation the resource counts as
+// active until it has been probed.
+func (c *Core) adoptedWithoutAgent(now Now, r *resource, j *job) {
+	if j.op.Operation == history.Stop {
+		j.adopted = false
+		c.run(r, j, j.op)
+		return
+	}
+	r.running = nil
+	e := r.entry
+	e.InFlight = nil
+	e.activate(j.op, j.callID)
+	c.save(r, e)
+	if c.life != "" { // the operation was submitted as pending, and a result has to replace that line
+		c.probe(now, r, 0)
+	}
+	c.work(now, r)
+}

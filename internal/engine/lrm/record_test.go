@@ -1,0 +1,225 @@
+package lrm
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/engine/history"
+)
+
+// testNode drives a core for the resource "db" and keeps what survives a daemon restart.
+type testNode struct {
+	t       *testing.T
+	core    *Core
+	now     Now
+	saved   Entry
+	runs    []Run // without an outcome yet
+	results []history.Result
+	config  string
+	life    int
+	fenced  string
+}
+
+const dbConfig = `<resources><primitive id="db" class="ocf" provider="test" type="db"/></resources>`
+
+var timeout = history.Outcome{RC: history.RCError, Status: cib.ExecTimeout}
+
+func newTestNode(t *testing.T) *testNode {
+	n := &testNode{t: t, core: New(0), now: Now{Time: time.Unix(1000, 0)}, config: dbConfig}
+	n.join()
+	return n
+}
+
+func (n *testNode) apply(effects []Effect) {
+	for _, f := range effects {
+		switch f := f.(type) {
+		case Save:
+			n.saved = f.Entry
+		case Run:
+			n.runs = append(n.runs, f)
+		case Report:
+			n.results = append(n.results, f.Result)
+		}
+	}
+}
+
+func dbOp(operation string) history.Op {
+	op := history.Op{Rsc: graph.Resource{ID: "db", Class: "ocf"}, Operation: operation, TimeoutMS: 10000, TransitionKey: "1:1:0:dc"}
+	switch operation {
+	case "probe":
+		op.Operation, op.TransitionKey = history.Monitor, "1:1:7:dc"
+	case history.Monitor:
+		op.IntervalMS = 10000
+	}
+	return op
+}
+
+func (n *testNode) order(op history.Op) {
+	_, effects := n.core.Do(n.now, op)
+	n.apply(effects)
+}
+
+func (n *testNode) end(out history.Outcome) {
+	run := n.runs[0]
+	n.runs = n.runs[1:]
+	n.apply(n.core.Ended(n.now, run.ID, out))
+}
+
+func (n *testNode) run(operation string, rc int) {
+	n.order(dbOp(operation))
+	n.end(history.Outcome{RC: rc})
+}
+
+func (n *testNode) wait(d time.Duration) {
+	n.now.Time = n.now.Add(d)
+	n.apply(n.core.Tick(n.now))
+}
+
+func (n *testNode) restart() {
+	n.core, n.runs = New(0), nil
+	if !n.saved.Empty() {
+		n.core.Restore(n.now, []Entry{n.saved})
+	}
+	n.wait(0)
+}
+
+// show gives the core a CIB whose history has the given results.
+func (n *testNode) show(results ...history.Result) {
+	life := fmt.Sprintf("%d-1", n.life)
+	doc, err := cib.Parse(fmt.Appendf(nil, `<cib epoch="1" num_updates="0" admin_epoch="0"><configuration>%s</configuration>`+
+		`<status><node_state id="1" crmd="online" incarnation="%s" fenced="%s"/></status></cib>`, n.config, life, n.fenced))
+	if err == nil && len(results) > 0 {
+		ops := history.Batch(doc, history.Node{ID: "1", Name: "n1"}, results, func(history.Op) history.Agent { return history.Agent{} }, 0)
+		doc, err = cib.Apply(doc, cib.Request{Ops: ops}, "")
+	}
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	n.apply(n.core.Document(n.now, doc, "1", life))
+}
+
+// join begins a new membership and describes the record that the core submits.
+func (n *testNode) join() string {
+	n.life++
+	n.show()
+	n.core.Submitted()
+	var lines []string
+	for _, r := range n.results[len(n.results)-1].Record.Results {
+		if r.Status == cib.ExecPending {
+			lines = append(lines, r.Op.Operation+" pending")
+		} else {
+			lines = append(lines, fmt.Sprint(r.Op.Operation, " rc=", r.RC))
+		}
+	}
+	n.results = nil
+	return strings.Join(lines, ", ")
+}
+
+func TestCore_RecordAfterRestart(t *testing.T) {
+	location := func(attrs string) string {
+		return dbConfig + `<constraints><rsc_location id="l" ` + attrs + `/></constraints>`
+	}
+	for _, c := range []struct {
+		name       string
+		before     func(n *testNode) // after a successful start
+		want       string
+		wantActive bool
+	}{
+		{"active and probed by the DC", func(*testNode) {}, "", true},
+		{"stopped", func(n *testNode) { n.run("stop", 0) }, "", false},
+		{"not found by a probe", func(n *testNode) { n.run("probe", 7) }, "", false},
+		{"discovery never", func(n *testNode) { n.config = location(`rsc="db" resource-discovery="never"`) }, "monitor pending", true},
+		{"discovery by pattern", func(n *testNode) { n.config = location(`rsc-pattern="d" resource-discovery="exclusive"`) }, "monitor pending", true},
+		{"removed from the configuration", func(n *testNode) { n.config = "" }, "monitor pending", true},
+		{"stop in flight", func(n *testNode) { n.order(dbOp("stop")) }, "stop pending", true},
+		{"failed stop", func(n *testNode) { n.run("stop", 1) }, "stop rc=1", true},
+		{"failed stop, then an empty probe", func(n *testNode) { n.run("stop", 1); n.run("probe", 7) }, "stop rc=1", true},
+		{"failed stop, then fenced", func(n *testNode) { n.run("stop", 1); n.fenced = "1-1" }, "", true},
+		{"failed stop, then a cleanup", func(n *testNode) { n.run("stop", 1); n.show(n.results...); n.show() }, "", true},
+		{"removed, then a cleanup", func(n *testNode) { n.config = ""; n.show(n.results...); n.show() }, "", false},
+		{"failed monitor of a promoted instance", func(n *testNode) { n.run("promote", 0); n.run("monitor", 1) }, "promote rc=0, monitor rc=1", true},
+		{"failed monitor, then a clean departure", func(n *testNode) { n.run("monitor", 1); n.apply(n.core.Left(n.now)) }, "", true},
+		{"stop left running at shutdown", func(n *testNode) {
+			n.order(dbOp("stop"))
+			n.core.Close()
+			n.end(history.Outcome{Status: cib.ExecCancelled})
+		}, "stop pending", true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n := newTestNode(t)
+			n.run("start", 0)
+			c.before(n)
+			n.restart()
+			if got := n.join(); got != c.want {
+				t.Errorf("submitted record = %q, want %q", got, c.want)
+			}
+			if got := n.core.Active(); (len(got) > 0) != c.wantActive {
+				t.Errorf("Active() = %v, want active = %v", got, c.wantActive)
+			}
+		})
+	}
+}
+
+func TestCore_AdoptedStopWithoutAgentIsRepeated(t *testing.T) {
+	n := newTestNode(t)
+	n.order(dbOp("stop"))
+	n.restart()
+	if len(n.runs) != 1 || !n.runs[0].Adopt {
+		t.Fatalf("runs after the restart = %+v, want one adoption", n.runs)
+	}
+	n.end(history.Outcome{Status: cib.ExecCancelled})
+	if len(n.runs) != 1 || n.runs[0].Adopt || n.runs[0].Op.Operation != history.Stop {
+		t.Errorf("runs = %+v, want a new stop", n.runs)
+	}
+}
+
+func TestCore_UnkillableStartMakesStopTimeOut(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		n := newTestNode(t)
+		n.order(dbOp("start"))
+		n.apply(n.core.Unkillable(n.now, n.runs[0].ID, timeout))
+		if restart {
+			n.restart()
+		}
+		n.order(dbOp("stop"))
+		n.wait(9 * time.Second)
+		if len(n.runs) != 1 || len(n.results) != 1 {
+			t.Fatalf("restart=%v: %d runs and %d results before the stop's timeout, want 1 and 1", restart, len(n.runs), len(n.results))
+		}
+		n.wait(time.Second)
+		n.end(timeout)
+		if last := n.results[len(n.results)-1]; len(n.results) != 2 || last.Op.Operation != history.Stop || last.Status != cib.ExecTimeout {
+			t.Errorf("restart=%v: results = %+v, want the start and a timed-out stop", restart, n.results)
+		}
+		n.run("stop", 0)
+		if !n.saved.Empty() {
+			t.Errorf("restart=%v: entry after a successful stop = %+v, want none", restart, n.saved)
+		}
+	}
+}
+
+func TestCore_StartDelay(t *testing.T) {
+	start := dbOp("start")
+	start.StartDelayMS = 5000
+
+	n := newTestNode(t)
+	n.order(start)
+	n.order(dbOp("probe"))
+	n.wait(5 * time.Second)
+	if len(n.runs) != 1 || n.runs[0].Op.Operation != history.Start {
+		t.Errorf("runs = %+v, want the start before the probe", n.runs)
+	}
+
+	n = newTestNode(t)
+	n.order(start)
+	n.join()
+	n.wait(5 * time.Second)
+	if slices.ContainsFunc(n.runs, func(r Run) bool { return r.Op.Operation == history.Start }) {
+		t.Errorf("runs = %+v, want no start that was ordered in an earlier membership", n.runs)
+	}
+}
