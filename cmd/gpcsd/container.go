@@ -21,7 +21,6 @@ func processOne(debug bool) error {
 	out := io.Writer(os.Stderr)
 	file, logErr := openLog(root.InitLog())
 	if logErr == nil {
-		defer file.Close()
 		out = io.MultiWriter(file, os.Stderr)
 	}
 	log := journal.New(out, level(debug)).With(journal.Key, journal.Remoted)
@@ -43,6 +42,7 @@ func processOne(debug bool) error {
 		return err
 	}
 	log.Info("the container ends with its daemon", "status", status)
+	journal.Flush()
 	os.Exit(status)
 	return nil
 }

@@ -63,8 +63,11 @@ func main() {
 }
 
 func exitOnError(err error) {
+	flushed := journal.Flush()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "Error:", err)
+		if flushed { // otherwise stderr is blocked, and the process would never exit
+			fmt.Fprintln(os.Stderr, "Error:", err)
+		}
 		os.Exit(1)
 	}
 }

@@ -13,7 +13,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/journal"
@@ -35,13 +38,30 @@ const (
 	Qnetd      = "corosync-qnetd"    // likewise
 )
 
-// New returns a logger that writes to the journal where stderr goes there, else
-// lines to stderr.
+// New returns a logger that writes to the journal if stderr is connected to it, and lines to stderr otherwise.
+// Logging never blocks: entries are written in the background, and dropped if too many wait. See Flush.
 func New(stderr io.Writer, level slog.Level) *slog.Logger {
-	if there, err := systemd.StderrIsJournalStream(); err == nil && there {
-		return slog.New(&handler{level: level, send: systemd.Send})
+	// Without a handler, a write to a broken stderr pipe terminates the process.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	if there, err := systemd.StderrIsJournalStream(); err != nil || !there {
+		return newTextLogger(processBuffer, stderr, level)
 	}
-	return slog.New(slog.NewTextHandler(stderr, &slog.HandlerOptions{Level: level}))
+	report := dropReporter(&handler{send: systemd.Send})
+	return slog.New(&handler{level: level, send: bufferedSender(processBuffer, systemd.Send, report)})
+}
+
+func newTextLogger(b *buffer, out io.Writer, level slog.Level) *slog.Logger {
+	w := bufferedWriter{buffer: b, out: out, reportDropped: dropReporter(slog.NewTextHandler(out, nil))}
+	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
+}
+
+// dropReporter returns a function that logs the number of dropped entries through an unbuffered handler.
+func dropReporter(direct slog.Handler) func(count int) error {
+	return func(count int) error {
+		r := slog.NewRecord(time.Now(), slog.LevelWarn, "log entries dropped because the log was blocked or failed", 0)
+		r.AddAttrs(slog.Int("count", count))
+		return direct.Handle(context.Background(), r)
+	}
 }
 
 // sender is systemd.Send.
