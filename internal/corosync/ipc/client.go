@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"os"
@@ -63,10 +64,14 @@ func openRing(name string) (*ring, error) {
 		memory *[]byte
 		suffix string
 		size   int
-	}{{&r.header, "-header", ringHeader}, {&r.data, "-data", ringData}} {
+	}{{&r.header, "-header", ringHeader}, {&r.data, "-data", ringDataSize(os.Getpagesize())}} {
 		f, err := os.OpenFile(name+part.suffix, os.O_RDWR, 0)
 		if err != nil {
 			return nil, errors.Join(err, r.close())
+		}
+		// The ring of an older daemon has another size if pages are larger than 4 KiB, and cannot be used.
+		if info, err := f.Stat(); err != nil || info.Size() != int64(part.size) {
+			return nil, errors.Join(fmt.Errorf("%s does not have %d bytes", f.Name(), part.size), err, f.Close(), r.close())
 		}
 		*part.memory, err = unix.Mmap(int(f.Fd()), 0, part.size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 		if err = errors.Join(err, f.Close()); err != nil {

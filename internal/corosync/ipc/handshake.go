@@ -129,7 +129,7 @@ func (c *Conn) open(memory, service string) (names [3]string, err error) {
 	}
 	for i, r := range []**ring{&c.requests, &c.answers, &c.events} {
 		names[i] = ringName(c.dir, i, service)
-		if *r, err = newRing(names[i], c.Peer.UID, c.Peer.GID); err != nil {
+		if *r, err = newRing(names[i], c.Peer.UID, c.Peer.GID, os.Getpagesize()); err != nil {
 			return names, err
 		}
 	}

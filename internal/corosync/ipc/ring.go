@@ -27,8 +27,9 @@ const (
 	ringHeader    = 8252
 )
 
-// ringData is the size of the data file: a message of the longest, its head, and whole pages.
-const ringData = (MaxMessage + 13 + 4095) / 4096 * 4096
+// ringDataSize returns the size of a ring's data file: the longest message with its header, in whole pages.
+// libqb maps the file twice in a row, so that a message can wrap around. That works only with whole pages.
+func ringDataSize(pageSize int) int { return (MaxMessage + 13 + pageSize - 1) / pageSize * pageSize }
 
 // Marks before each message in the data.
 const (
@@ -47,16 +48,16 @@ type ring struct {
 }
 
 // newRing makes the files of a ring, which belong to the client.
-func newRing(name string, uid, gid int) (*ring, error) {
+func newRing(name string, uid, gid, pageSize int) (*ring, error) {
 	r := &ring{}
 	var err error
 	if r.header, err = r.file(name+"-header", ringHeader, uid, gid); err == nil {
-		r.data, err = r.file(name+"-data", ringData, uid, gid)
+		r.data, err = r.file(name+"-data", int64(ringDataSize(pageSize)), uid, gid)
 	}
 	if err != nil {
 		return nil, errors.Join(err, r.close())
 	}
-	binary.LittleEndian.PutUint32(r.header[ringWords:], ringData/4)
+	binary.LittleEndian.PutUint32(r.header[ringWords:], r.words())
 	for i, file := range r.files {
 		copy(r.header[ringNames+i*ringNameSize:ringNames+(i+1)*ringNameSize-1], file)
 	}
@@ -103,26 +104,31 @@ func (r *ring) semaphore() *uint64 { return (*uint64)(unsafe.Pointer(&r.header[r
 
 // mark is a word of the data.
 func (r *ring) mark(position uint32) *uint32 {
-	return (*uint32)(unsafe.Pointer(&r.data[int(position)%(ringData/4)*4]))
+	return (*uint32)(unsafe.Pointer(&r.data[position%r.words()*4]))
 }
 
 // copyIn writes bytes at a position, and over the end into the beginning.
 func (r *ring) copyIn(position uint32, message []byte) {
-	n := copy(r.data[int(position)%(ringData/4)*4:], message)
+	n := copy(r.data[position%r.words()*4:], message)
 	copy(r.data, message[n:])
 }
 
 func (r *ring) copyOut(position uint32, message []byte) {
-	n := copy(message, r.data[int(position)%(ringData/4)*4:])
+	n := copy(message, r.data[position%r.words()*4:])
 	copy(message[n:], r.data)
 }
 
 // after is the position behind a message.
-func after(position, length uint32) uint32 { return (position + 2 + (length+3)/4) % (ringData / 4) }
+func (r *ring) after(position, length uint32) uint32 {
+	return (position + 2 + (length+3)/4) % r.words()
+}
+
+// words returns the size of the data in words.
+func (r *ring) words() uint32 { return uint32(len(r.data) / 4) }
 
 // put writes a message; false says that there is no room for it.
 func (r *ring) put(message []byte) bool {
-	const words = ringData / 4
+	words := r.words()
 	write, read := *r.word(ringWrite)%words, atomic.LoadUint32(r.word(ringRead))%words
 	room := (read + words - write - 1) % words
 	if write == read {
@@ -137,7 +143,7 @@ func (r *ring) put(message []byte) bool {
 	*r.mark(write) = uint32(len(message))
 	atomic.StoreUint32(r.mark(write+1), markAllocated)
 	r.copyIn(write+2, message)
-	atomic.StoreUint32(r.word(ringWrite), after(write, uint32(len(message))))
+	atomic.StoreUint32(r.word(ringWrite), r.after(write, uint32(len(message))))
 	atomic.StoreUint32(r.mark(write+1), markWritten)
 	r.post()
 	return true
@@ -162,7 +168,7 @@ func (r *ring) take() ([]byte, error) {
 			break
 		}
 	}
-	read := atomic.LoadUint32(r.word(ringRead)) % (ringData / 4)
+	read := atomic.LoadUint32(r.word(ringRead)) % r.words()
 	length := *r.mark(read)
 	if atomic.LoadUint32(r.mark(read+1)) != markWritten || length > MaxMessage {
 		return nil, errRing
@@ -171,6 +177,6 @@ func (r *ring) take() ([]byte, error) {
 	r.copyOut(read+2, message)
 	*r.mark(read) = 0
 	atomic.StoreUint32(r.mark(read+1), markRead)
-	atomic.StoreUint32(r.word(ringRead), after(read, length))
+	atomic.StoreUint32(r.word(ringRead), r.after(read, length))
 	return message, nil
 }
