@@ -2,14 +2,19 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"gpcs/internal/cluster/lost"
 	"gpcs/internal/cluster/replica"
 	"gpcs/internal/cluster/view"
+	"gpcs/internal/paths"
 )
 
 // stored is what is kept beside the document: what it grew from, the requests
@@ -30,101 +35,202 @@ func decodeStored(data []byte) (stored, error) {
 	return s, nil
 }
 
-// Saved documents are settled when none has come for a while, but not much later.
+// Saved CIBs are settled when no other has followed for settleIdle, and at the latest after settleLate.
 const settleIdle, settleLate = 100 * time.Millisecond, time.Second
 
-// save writes documents to disk, of several that wait the newest only, and
-// before that what was lost to them.
+const (
+	// diskHangTimeout is the time after which a disk operation counts as hung.
+	diskHangTimeout = 5 * time.Second
+	// readOnlyCheckInterval is the time between checks for a read-only file system.
+	readOnlyCheckInterval = 10 * time.Second
+	// diskTrouble is the key of the disk warning in Cluster.troubles.
+	diskTrouble = "store"
+)
+
+// diskFailing reports whether this node cannot store the CIB, because its disk hangs, is full or is read-only.
+// Only the loop may call it.
+func (c *Cluster) diskFailing() bool { return c.troubles[diskTrouble] != "" }
+
+// saver writes CIBs to disk. It belongs to the goroutine of Cluster.save.
+type saver struct {
+	c           *Cluster
+	hangTimeout time.Duration
+
+	next replica.Store  // the newest CIB that waits to be written; N is 0 if there is none
+	lost []replica.Lost // losing CIBs that must be saved before next overwrites them
+
+	// The reasons for the disk warning. Each is nil while its operation works.
+	hangErr, saveErr, readOnlyErr error
+	reported                      string // the warning that the loop has
+}
+
+// save writes CIBs to disk until ctx ends. It then returns even if a write hangs.
 func (c *Cluster) save(ctx context.Context) error {
-	settle := time.NewTimer(settleIdle)
+	(&saver{c: c, hangTimeout: diskHangTimeout}).run(ctx)
+	return nil
+}
+
+func (s *saver) run(ctx context.Context) {
+	settle, check := time.NewTimer(settleIdle), time.NewTimer(0)
 	defer settle.Stop()
-	since := time.Now() // when the first document after the last Settle was saved
-	for idle := true; ; {
+	defer check.Stop()
+	var unsettledSince time.Time // zero if all CIBs are settled
+	for ctx.Err() == nil {
+		if s.next.N > 0 {
+			if unsettledSince.IsZero() {
+				unsettledSince = time.Now()
+			}
+			s.saveNext(ctx)
+			if time.Since(unsettledSince) < settleLate {
+				settle.Reset(min(settleIdle, settleLate-time.Since(unsettledSince)))
+			} else if ctx.Err() == nil && s.settle(ctx) {
+				unsettledSince = time.Time{}
+			}
+			continue
+		}
 		select {
 		case <-ctx.Done():
-			c.settle()
-			return nil
+		case <-s.c.saves.Ready():
+			s.collect()
 		case <-settle.C:
-			if idle = c.settle(); !idle {
+			if unsettledSince = (time.Time{}); !s.settle(ctx) {
 				settle.Reset(settleLate)
 			}
-		case <-c.saves.Ready():
-			if !c.saveAll(c.saves.Take()) {
-				continue
-			}
-			if idle {
-				idle, since = false, time.Now()
-			}
-			settle.Reset(max(0, min(settleIdle, settleLate-time.Since(since))))
+		case <-check.C:
+			s.readOnlyErr = checkWritable(s.c.opt.Root)
+			s.report()
+			check.Reset(readOnlyCheckInterval)
+		}
+	}
+	if s.hangErr == nil {
+		s.settle(ctx)
+	}
+}
+
+// collect empties the queue. Of several CIBs, only the newest has to be written.
+func (s *saver) collect() {
+	for _, item := range s.c.saves.Take() {
+		switch item := item.(type) {
+		case replica.Store:
+			s.next = item
+		case replica.Lost:
+			s.lost = append(s.lost, item)
 		}
 	}
 }
 
-// settle has the store do what can wait; false = it could not.
-func (c *Cluster) settle() bool {
-	err := c.opt.Store.Settle()
-	if err != nil {
-		c.opt.Log.Warn("cib.xml cannot be brought up to date; the journal beside it has what is newer", "err", err)
+// await runs a disk operation and returns its result. If the operation hangs, await reports that and keeps waiting
+// until ctx ends. It then abandons the operation and leaves s.hangErr set, and no other operation may be started.
+func (s *saver) await(ctx context.Context, operation func() error) error {
+	result := make(chan error, 1)
+	go func() { result <- operation() }()
+	timeout := time.NewTimer(s.hangTimeout)
+	defer timeout.Stop()
+	var abandon <-chan struct{}
+	for {
+		select {
+		case err := <-result:
+			s.hangErr = nil
+			return err
+		case <-s.c.saves.Ready():
+			s.collect()
+		case <-timeout.C:
+			s.hangErr, abandon = fmt.Errorf("the disk has not responded for more than %v", s.hangTimeout), ctx.Done()
+			s.report()
+			s.stepStored(replica.Stored{Err: s.hangErr.Error()}) // the DC must not wait for this disk
+		case <-abandon:
+			return s.hangErr
+		}
 	}
+}
+
+// report passes the disk warning to the loop if it has changed.
+func (s *saver) report() {
+	text := ""
+	if err := cmp.Or(s.hangErr, s.saveErr, s.readOnlyErr); err != nil {
+		text = "The configuration cannot be stored on this node: " + err.Error()
+	}
+	if text == s.reported {
+		return
+	}
+	if s.reported = text; text == "" {
+		s.c.opt.Log.Info("the configuration can be stored again")
+	} else {
+		s.c.opt.Log.Error("the configuration could not be stored", "err", cmp.Or(s.hangErr, s.saveErr, s.readOnlyErr))
+	}
+	s.c.inbox.Put(func() {
+		s.c.trouble(diskTrouble, text)
+		s.c.publish()
+	})
+}
+
+func (s *saver) stepStored(result replica.Stored) {
+	s.c.inbox.Put(func() { s.c.do(s.c.core.StepReplica(result, time.Now())) })
+}
+
+// checkWritable returns an error if the CIB is on a read-only file system. It does not write, because a process
+// cannot exit, and so cannot be restarted, while one of its writes hangs.
+func checkWritable(root paths.Root) error {
+	if err := unix.Access(root.CIBDir(), unix.W_OK); errors.Is(err, unix.EROFS) {
+		return fmt.Errorf("%s: %w", root.CIBDir(), err)
+	}
+	return nil
+}
+
+// settle updates cib.xml from the journal, and reports whether that worked.
+func (s *saver) settle(ctx context.Context) bool {
+	err := s.await(ctx, s.c.opt.Store.Settle)
+	if err != nil && s.reported == "" {
+		s.c.opt.Log.Warn("cannot update cib.xml; the newer version is in cib.journal", "err", err)
+	}
+	s.report()
 	return err == nil
 }
 
-// saveAll does what waits and tells whether a document was among it.
-func (c *Cluster) saveAll(list []any) bool {
-	var last replica.Store
-	for _, item := range list {
-		switch item := item.(type) {
-		case replica.Store:
-			last = item
-		case replica.Lost:
-			c.keepLost(item)
-		}
+// saveNext writes the waiting CIB, after the losing CIBs that it replaces. If that fails, the replica asks again.
+func (s *saver) saveNext(ctx context.Context) {
+	next := s.next
+	s.next = replica.Store{}
+	var err error
+	for len(s.lost) > 0 && err == nil {
+		err = s.saveLost(ctx)
 	}
-	if last.N > 0 {
-		c.saveDocument(last)
-	}
-	return last.N > 0
-}
-
-func (c *Cluster) keepLost(l replica.Lost) {
-	c.opt.Log.Warn("changes of the configuration that were made apart from the other nodes are given up",
-		"version", l.Version.String(), "winner", l.Winner.String(), "requests", l.Changes.Requests())
-	name, err := lost.Save(c.opt.Root, time.Now(), l)
 	if err == nil {
-		c.news(GaveWay{Name: name, Version: l.Version, Changes: l.Changes})
-	} else {
-		c.opt.Log.Error("lost changes could not be kept", "err", err, "changes", l.Changes)
+		err = s.await(ctx, func() error { return s.c.writeCIB(next) })
 	}
-	c.inbox.Put(func() {
-		if err != nil {
-			c.trouble("lost", "Changes of the configuration were lost and could not be kept, the log has them: "+err.Error())
-		}
-		c.publish()
-	})
+	s.saveErr = err
+	s.report()
+	result := replica.Stored{N: next.N}
+	if s.saveErr != nil {
+		result.Err = s.saveErr.Error()
+	}
+	s.stepStored(result)
 }
 
-func (c *Cluster) saveDocument(s replica.Store) {
+// saveLost saves the oldest losing CIB.
+func (s *saver) saveLost(ctx context.Context) error {
+	l := s.lost[0]
+	var name string
+	if err := s.await(ctx, func() (err error) {
+		name, err = lost.Save(s.c.opt.Root, time.Now(), l)
+		return err
+	}); err != nil {
+		return fmt.Errorf("save the replaced CIB, which has lost changes: %w", err)
+	}
+	s.lost = s.lost[1:]
+	s.c.opt.Log.Warn("CIB replaced by one that lacks some of its changes; see 'pcs cluster lost-changes'",
+		"version", l.Version.String(), "winner", l.Winner.String(), "requests", l.Changes.Requests(), "saved", name)
+	s.c.news(GaveWay{Name: name, Version: l.Version, Changes: l.Changes})
+	s.c.inbox.Put(s.c.publish)
+	return nil
+}
+
+func (c *Cluster) writeCIB(s replica.Store) error {
 	var lineage bytes.Buffer
 	enc := json.NewEncoder(&lineage)
-	enc.SetEscapeHTML(false) // what is unshared is XML, which would grow to the double
-	err := enc.Encode(stored{s.Lineage, s.Recent, s.Unshared})
-	if err == nil {
-		err = c.opt.Store.Save(s.Doc, bytes.TrimSuffix(lineage.Bytes(), []byte("\n")))
+	enc.SetEscapeHTML(false) // the unshared patches are XML, which would double in size
+	if err := enc.Encode(stored{s.Lineage, s.Recent, s.Unshared}); err != nil {
+		return err
 	}
-	done := replica.Stored{N: s.N}
-	if err != nil {
-		done.Err = err.Error()
-		c.opt.Log.Error("the configuration could not be stored", "err", err)
-	}
-	c.inbox.Put(func() {
-		text := ""
-		if done.Err != "" {
-			text = "The configuration cannot be stored on this node: " + done.Err
-		}
-		if c.troubles["store"] != text {
-			c.trouble("store", text)
-			c.publish()
-		}
-		c.do(c.core.StepReplica(done, time.Now()))
-	})
+	return c.opt.Store.Save(s.Doc, bytes.TrimSuffix(lineage.Bytes(), []byte("\n")))
 }

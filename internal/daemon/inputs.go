@@ -88,11 +88,31 @@ func (k *inputKeeper) run(ctx context.Context) error {
 		}
 		list := k.news.Take()
 		for _, in := range list[max(0, len(list)-inputsWaiting):] {
-			err := shelf.Keep(ctx, in.at, in.doc)
-			if err != nil && !k.fails && ctx.Err() == nil {
+			err := k.write(ctx, shelf, in)
+			if ctx.Err() != nil {
+				return nil
+			}
+			if err != nil && !k.fails {
 				k.log.Warn("inputs of the scheduler are not kept", "err", err)
 			}
 			k.fails = err != nil
+		}
+	}
+}
+
+// write saves one input. If the disk hangs, it discards the inputs that pile up meanwhile, and gives up when ctx ends.
+func (k *inputKeeper) write(ctx context.Context, shelf *inputs.Shelf, in input) error {
+	result := make(chan error, 1)
+	go func() { result <- shelf.Keep(ctx, in.at, in.doc) }()
+	for {
+		select {
+		case err := <-result:
+			return err
+		case <-time.After(inputCalm):
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			k.news.Take()
 		}
 	}
 }

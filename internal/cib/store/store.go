@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"gpcs/internal/cib"
 	"gpcs/internal/durable"
 )
@@ -26,6 +28,10 @@ type Store struct {
 	journal journal
 	base    string // digest of cib.xml as it is, once known
 	known   bool
+	owned   bool // the files that Open found were given to the owner
+	// stale is true if another Store was in the middle of a write when this one read the directory. That happens
+	// if cluster services are restarted while the disk hangs.
+	stale bool
 }
 
 // Loaded is what was found on disk.
@@ -44,23 +50,70 @@ type Owner struct{ UID, GID int }
 // Anybody leaves the files to whoever writes them.
 var Anybody = Owner{-1, -1}
 
-// Open prepares a store in dir, which is made if missing (mode 0750).
+// Open prepares a store in dir. It only reads, so that it works on a read-only, full or frozen file system.
+// The first Save creates a missing directory with mode 0750.
 func Open(dir string, owner Owner) (*Store, error) {
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, fmt.Errorf("cannot make the CIB directory: %w", err)
-	}
 	s := &Store{dir: dir, owner: owner}
-	if err := s.own(); err != nil {
-		return nil, fmt.Errorf("cannot give the CIB directory to the cluster's user: %w", err)
+	unlock, err := lockDir(dir)
+	if s.stale = errors.Is(err, errWriteInProgress); err == nil {
+		defer unlock()
 	}
+	if err := s.scan(); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// scan reads the number of the newest earlier version, and the journal.
+func (s *Store) scan() error {
 	if text, err := os.ReadFile(s.path("cib.last")); err == nil {
 		s.last, _ = strconv.Atoi(strings.TrimSpace(string(text)))
 	}
-	s.journal.name = s.path("cib.journal")
+	s.journal = journal{name: s.path("cib.journal")}
 	if err := s.journal.recover(); err != nil {
-		return nil, fmt.Errorf("cannot read the journal of the CIB: %w", err)
+		return fmt.Errorf("cannot read the journal of the CIB: %w", err)
 	}
-	return s, nil
+	return nil
+}
+
+var errWriteInProgress = errors.New("an earlier write of the CIB has not finished; the disk may hang")
+
+// lockDir takes the lock that keeps two Stores from writing to a directory at once. It does not wait.
+func lockDir(dir string) (unlock func(), err error) {
+	d, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := unix.Flock(int(d.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+		_ = d.Close()
+		return nil, errWriteInProgress
+	}
+	return func() {
+		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN) // a child process that is just starting shares the descriptor
+		_ = d.Close()
+	}, nil
+}
+
+// withWriteLock runs write while no other Store writes to the directory.
+func (s *Store) withWriteLock(write func() error) error {
+	if err := os.MkdirAll(s.dir, 0o750); err != nil {
+		return fmt.Errorf("cannot create the CIB directory: %w", err)
+	}
+	unlock, err := lockDir(s.dir)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if s.stale {
+		if err := s.scan(); err != nil {
+			return err
+		}
+		if _, _, err := s.fromJournal(false); err != nil { // drops a record that cib.xml has superseded
+			return err
+		}
+		s.stale = false
+	}
+	return write()
 }
 
 // LineageFile is where Save puts the lineage.
@@ -93,7 +146,7 @@ func (s *Store) Load() (Loaded, error) {
 	}
 	aside := s.path("cib.damaged")
 	if err := os.Rename(s.path("cib.xml"), aside); err != nil {
-		return l, fmt.Errorf("cannot put the damaged cib.xml aside: %w", err)
+		aside = s.path("cib.xml") // the disk is read-only or full; Settle archives the file before replacing it
 	}
 	if newer != nil {
 		l.Trouble = fmt.Sprintf("cib.xml was damaged (%v): version %s from cib.journal is used until the other nodes "+
@@ -158,8 +211,12 @@ func (s *Store) read(name string) (doc *cib.Document, damage, err error) {
 // durably: it is in the journal, and in cib.xml after the next Settle. An error means that the version before is
 // still whole.
 func (s *Store) Save(doc *cib.Document, lineage []byte) error {
+	return s.withWriteLock(func() error { return s.save(doc, lineage) })
+}
+
+func (s *Store) save(doc *cib.Document, lineage []byte) error {
 	if s.journal.end > journalSize {
-		if err := s.Settle(); err != nil {
+		if err := s.settle(); err != nil {
 			return err
 		}
 	}
@@ -182,6 +239,13 @@ func (s *Store) Save(doc *cib.Document, lineage []byte) error {
 // was before becomes cib-N.raw. It is to be called when no Save has come for a
 // while, and at the end.
 func (s *Store) Settle() error {
+	if s.journal.last == nil {
+		return nil
+	}
+	return s.withWriteLock(s.settle)
+}
+
+func (s *Store) settle() error {
 	r := s.journal.last
 	if r == nil {
 		return nil
@@ -211,7 +275,7 @@ func (s *Store) Settle() error {
 		}
 	}
 	s.base, s.known = cib.DigestBytes(data), true
-	return s.journal.settled()
+	return errors.Join(s.journal.settled(), s.own())
 }
 
 // write replaces a file durably.
@@ -224,7 +288,7 @@ func (s *Store) write(name string, data []byte) error {
 
 // own gives the directory and what is in it to the owner.
 func (s *Store) own() error {
-	if s.owner == Anybody {
+	if s.owner == Anybody || s.owned {
 		return nil
 	}
 	entries, err := os.ReadDir(s.dir)
@@ -236,7 +300,9 @@ func (s *Store) own() error {
 			return err
 		}
 	}
-	return os.Chown(s.dir, s.owner.UID, s.owner.GID)
+	err = os.Chown(s.dir, s.owner.UID, s.owner.GID)
+	s.owned = err == nil
+	return err
 }
 
 func raw(n int) string { return fmt.Sprintf("cib-%d.raw", n) }

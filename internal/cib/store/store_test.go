@@ -206,3 +206,46 @@ func TestFilesBelongToTheOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestOpen_DoesNotWrite(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "cib")
+	s, err := Open(dir, Owner{UID: 12, GID: 34})
+	if err == nil {
+		_, err = s.Load()
+	}
+	if _, statErr := os.Stat(dir); err != nil || statErr == nil {
+		t.Errorf("Open and Load = %v, and stat of the directory = %v; want nil and no directory", err, statErr)
+	}
+}
+
+// A Store that was opened during another Store's hung write continues after that write, not over it.
+func TestSave_AfterAbandonedWrite(t *testing.T) {
+	dir := t.TempDir()
+	version := func(epoch int64) *cib.Document {
+		doc := cib.New("pacemaker-3.9", "3.16.2")
+		doc.SetVersion(cib.Version{Epoch: epoch})
+		return doc
+	}
+	open := func() *Store {
+		s, err := Open(dir, Anybody)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s
+	}
+	var second *Store
+	first := open()
+	err := errors.Join(first.Save(version(1), nil), first.withWriteLock(func() error {
+		second = open()
+		if err := second.Save(version(2), nil); !errors.Is(err, errWriteInProgress) {
+			t.Errorf("Save during another write = %v, want %v", err, errWriteInProgress)
+		}
+		return first.settle()
+	}))
+	if err = errors.Join(err, second.Save(version(2), nil)); err != nil {
+		t.Fatal(err)
+	}
+	if l, err := open().Load(); err != nil || l.Doc.Version().Epoch != 2 {
+		t.Errorf("Load() = %s, %v; want epoch 2", l.Doc.Version(), err)
+	}
+}

@@ -59,7 +59,11 @@ func Save(root paths.Root, at time.Time, l replica.Lost) (name string, err error
 	if err := durable.Write(filepath.Join(Dir(root), name+cibSuffix), l.Doc.Final(), 0o600); err != nil {
 		return "", err
 	}
-	return name, durable.Write(filepath.Join(Dir(root), name+suffix), data, 0o600)
+	if err := durable.Write(filepath.Join(Dir(root), name+suffix), data, 0o600); err != nil {
+		_ = os.Remove(filepath.Join(Dir(root), name+cibSuffix)) // the next attempt uses another name
+		return "", err
+	}
+	return name, nil
 }
 
 func exists(root paths.Root, name string) bool {
