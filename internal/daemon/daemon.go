@@ -53,6 +53,8 @@ type Daemon struct {
 	log  *slog.Logger
 	name string // host name
 
+	hostWarnings *hostWarnings
+
 	ctx       context.Context // of Run; instances live in it
 	noCgroups bool            // for tests, which leave no trace on the machine
 
@@ -79,7 +81,7 @@ func New(opts Options) (*Daemon, error) {
 			return nil, fmt.Errorf("this node's name cannot be found out: %w", err)
 		}
 	}
-	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: units.NewRemoteNode(opts.Root)}
+	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: units.NewRemoteNode(opts.Root), hostWarnings: newHostWarnings(opts.Log)}
 	d.units = units.New(units.Options{Root: opts.Root, Log: opts.Log, Want: d.components})
 	return d, nil
 }
@@ -103,13 +105,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	tcp, err := net.Listen("tcp", net.JoinHostPort(d.opts.Address, strconv.Itoa(d.opts.Port)))
+	tcp, local, err := d.listen()
 	if err != nil {
-		return fmt.Errorf("port %d cannot be listened on: %w; is pcsd running too? see 'ss -tlnp sport = :%d'", d.opts.Port, err, d.opts.Port)
-	}
-	local, err := server.ListenLocal(d.opts.Root.Socket())
-	if err != nil {
-		return errors.Join(fmt.Errorf("the local socket cannot be made: %w", err), tcp.Close())
+		return err
 	}
 	// pcs lists it, and fails where it is missing.
 	if err := os.MkdirAll(d.opts.Root.UIDGIDDir(), 0o755); err != nil {
@@ -149,6 +147,35 @@ func (d *Daemon) Run(ctx context.Context) error {
 	return err
 }
 
+// listen opens the TCP port and the local socket. A cluster node runs without them and keeps retrying, because it
+// would otherwise be fenced. A socket that is in use is always an error, because it belongs to another daemon.
+func (d *Daemon) listen() (tcp, local net.Listener, err error) {
+	warn := func(component string) func(error) {
+		return func(err error) {
+			text := ""
+			if err != nil {
+				text = fmt.Sprintf("The management API of this node is not available on its %s: %v", component, err)
+			}
+			d.hostWarnings.set(component, text)
+		}
+	}
+	tcp, tcpErr := newRetryListener(d.listenTCP, warn("TCP port"))
+	local, localErr := newRetryListener(func() (net.Listener, error) { return server.ListenLocal(d.opts.Root.Socket()) }, warn("local socket"))
+	if err = errors.Join(tcpErr, localErr); err != nil && (errors.Is(err, server.ErrSocketInUse) || !exists(d.opts.Root.CorosyncConf())) {
+		return nil, nil, errors.Join(err, tcp.Close(), local.Close())
+	}
+	return tcp, local, nil
+}
+
+func (d *Daemon) listenTCP() (net.Listener, error) {
+	port := d.opts.Port
+	l, err := net.Listen("tcp", net.JoinHostPort(d.opts.Address, strconv.Itoa(port)))
+	if err != nil {
+		return nil, fmt.Errorf("cannot listen on port %d: %w; is pcsd running too? see 'ss -tlnp sport = :%d'", port, err, port)
+	}
+	return l, nil
+}
+
 // bootPatience is how long the daemon's readiness waits for cluster services: the disks
 // of SBD may come late, and systemd would end a daemon that waits for them.
 const bootPatience = 5 * time.Second
@@ -177,13 +204,17 @@ func (d *Daemon) serveMetrics(ctx context.Context, srv *server.Server) error {
 		d.log.Error("metrics are not served on their own port, only on that of pcsd; see GPCS_METRICS_LISTEN", "err", err)
 		return nil
 	}
-	return srv.ServeMetrics(ctx, l)
+	if err := srv.ServeMetrics(ctx, l); err != nil {
+		d.log.Error("metrics listener failed", "err", err)
+	}
+	return nil
 }
 
 func (d *Daemon) newServer() (*server.Server, error) {
 	certificate, err := auth.LoadCertificate(d.opts.Root, d.name, time.Now())
 	if err != nil {
-		return nil, err
+		d.hostWarnings.set("certificate", fmt.Sprintf("The management API of this node refuses remote connections: %v. "+
+			"Cluster services are not affected. After fixing the certificate, run 'systemctl restart pcsd'", err))
 	}
 	passwords, err := auth.NewPasswords(d.opts.Root, time.Now, auth.Sleep)
 	if err != nil {
@@ -253,6 +284,7 @@ func (d *Daemon) State() api.State {
 			s.Watchdog = i.watchdog.Device()
 		}
 	}
+	s.Troubles = append(s.Troubles, d.hostWarnings.list()...)
 	if names, err := lost.Names(d.opts.Root); err == nil && len(names) > 0 {
 		s.Troubles = append(s.Troubles, lostChanges)
 	}

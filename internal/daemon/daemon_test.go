@@ -23,6 +23,7 @@ import (
 	"gpcs/internal/engine/agent"
 	recorded "gpcs/internal/event"
 	"gpcs/internal/paths"
+	"gpcs/internal/server"
 )
 
 // patience bounds every wait of these tests; it says nothing about how long
@@ -376,4 +377,48 @@ func TestMain(m *testing.M) {
 		syscall.Exit(status) // os.Exit waits a second under the race detector
 	}
 	goleak.VerifyTestMain(m)
+}
+
+func TestRun_BadCertificateDoesNotStopClusterServices(t *testing.T) {
+	n := newNode(t, true, func(root paths.Root) { must(t, os.Remove(root.CertificateKey())) })
+	must(t, n.Do(t.Context(), api.ClusterCommand{Do: "start"}))
+	if s := n.State(); !s.Running || !strings.Contains(strings.Join(s.Troubles, "\n"), "pcsd.key is missing") {
+		t.Errorf("State() = running %v, warnings %q; want running, with a warning about the key", s.Running, s.Troubles)
+	}
+	address := fmt.Sprintf("127.0.0.1:%d", n.opts.Port)
+	for protocol, want := range map[string]bool{"http/1.1": false, server.StreamProtocol: true} {
+		conn, err := tls.Dial("tcp", address, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protocol}})
+		if err == nil {
+			_ = conn.Close()
+		}
+		if (err == nil) != want {
+			t.Errorf("handshake for %s = %v, want success %v", protocol, err, want)
+		}
+	}
+}
+
+func TestListen_ClusterNodeWaitsForTakenPort(t *testing.T) {
+	n := newNode(t, true)
+	second, err := New(n.opts)
+	must(t, err)
+	if _, _, err := second.listen(); !errors.Is(err, server.ErrSocketInUse) {
+		t.Fatalf("listen() next to a running daemon = %v, want ErrSocketInUse", err)
+	}
+
+	must(t, os.Remove(n.root.Socket()))
+	other, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	second.opts.Port = other.Addr().(*net.TCPAddr).Port
+	tcp, local, err := second.listen()
+	must(t, err)
+	defer tcp.Close()
+	defer local.Close()
+	if got := second.hostWarnings.list(); len(got) != 1 || !strings.Contains(got[0], "cannot listen on port") {
+		t.Errorf("warnings = %q, want one about the port", got)
+	}
+	must(t, other.Close())
+	_, err = tcp.(*retryListener).open()
+	if got := second.hostWarnings.list(); err != nil || len(got) != 0 {
+		t.Errorf("after the port was released: open() = %v, warnings = %q; want neither", err, got)
+	}
 }

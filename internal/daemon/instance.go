@@ -116,7 +116,7 @@ func newInstance(d *Daemon) (*instance, error) {
 		agentsWait: make(chan struct{}, 1), done: make(chan struct{}),
 		private: private{heard: controller.Audience{}}}
 	i.recallPrivate()
-	i.warnings = newWarnings(i)
+	i.warnings = newWarnings(i, d.hostWarnings.list)
 	if loaded.Trouble != "" {
 		i.warn(loaded.Trouble)
 	}

@@ -21,6 +21,7 @@ const recheck = 5 * time.Second
 // warnings are the conditions of this node and of the other members.
 type warnings struct {
 	i     *instance
+	host  func() []string // returns the warnings of the daemon around the cluster services
 	dirty chan struct{} // something of this node's own has changed
 
 	mu     sync.Mutex
@@ -28,8 +29,8 @@ type warnings struct {
 	others map[uint32][]string
 }
 
-func newWarnings(i *instance) *warnings {
-	return &warnings{i: i, dirty: make(chan struct{}, 1), others: map[uint32][]string{}}
+func newWarnings(i *instance, host func() []string) *warnings {
+	return &warnings{i: i, host: host, dirty: make(chan struct{}, 1), others: map[uint32][]string{}}
 }
 
 // add notes a condition of this node that lasts until its services stop.
@@ -92,7 +93,7 @@ func (t *warnings) run(ctx context.Context) error {
 func (t *warnings) ofThisNode(cluster []string) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	list := slices.Concat([]string{}, cluster, t.own, t.i.watchdog.troubles())
+	list := slices.Concat([]string{}, cluster, t.own, t.host(), t.i.watchdog.troubles())
 	if names, err := lost.Names(t.i.root); err == nil && len(names) > 0 {
 		list = append(list, lostChanges)
 	}

@@ -53,9 +53,10 @@ type Cluster interface {
 
 // Options is what a server is made of.
 type Options struct {
-	Root        paths.Root
-	Cluster     Cluster
-	Passwords   *auth.Passwords
+	Root      paths.Root
+	Cluster   Cluster
+	Passwords *auth.Passwords
+	// Certificate is the node's. If it is empty, the TCP listener accepts only cluster streams.
 	Certificate tls.Certificate
 	// Program runs the command line; nil where there is none.
 	Program Program
@@ -210,7 +211,10 @@ func (s *Server) httpServer(secure bool) *http.Server {
 // cluster: theirs are as many connections as there are nodes, all at one time, and
 // they do not look at it.
 func (s *Server) tlsConfig() (*tls.Config, error) {
-	plain := &tls.Config{Certificates: []tls.Certificate{s.Certificate}, MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
+	plain := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
+	if len(s.Certificate.Certificate) > 0 {
+		plain.Certificates = []tls.Certificate{s.Certificate}
+	}
 	if s.Streams == nil {
 		return plain, nil
 	}
@@ -243,11 +247,14 @@ func (c *streamConn) Close() error {
 	return err
 }
 
+// ErrSocketInUse is returned by ListenLocal if another process accepts connections on the socket.
+var ErrSocketInUse = errors.New("is in use: is another gpcsd or pcsd running?")
+
 // ListenLocal opens the local socket. Everybody may connect: the server asks
 // the kernel who it is. A socket left by a daemon that died is replaced.
 func ListenLocal(name string) (net.Listener, error) {
 	if c, err := net.Dial("unix", name); err == nil {
-		return nil, errors.Join(fmt.Errorf("%s is in use: is another gpcsd or pcsd running?", name), c.Close())
+		return nil, errors.Join(fmt.Errorf("%s %w", name, ErrSocketInUse), c.Close())
 	}
 	if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

@@ -69,8 +69,8 @@ func pcsdCertkey(_ context.Context, c *console.Call) error {
 			}
 		}
 	}
-	// The key first: a certificate with another's key keeps the daemon from
-	// starting, and says so, in both orders.
+	// The key first: a certificate with another's key disables the remote API,
+	// and is reported, in both orders.
 	if err := durable.Write(c.Root.CertificateKey(), files[1], 0o600); err != nil {
 		return console.Fail("Unable to write '%s': %s", c.Root.CertificateKey(), console.PathReason(err))
 	}
