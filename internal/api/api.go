@@ -36,6 +36,8 @@ type Error struct {
 	Message string `json:"message"` // for a person
 	// WaitMS is how long the next try of a login has to wait.
 	WaitMS int64 `json:"wait,omitempty"`
+	// MayBeApplied is true if the DC refused a change that a previous DC may have applied.
+	MayBeApplied bool `json:"may_be_applied,omitempty"`
 }
 
 // Error returns the message.

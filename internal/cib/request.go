@@ -30,6 +30,9 @@ type Op struct {
 	XML  string `json:"xml,omitempty"`
 }
 
+// ErrMayBeApplied accompanies the refusal of a request that a previous DC received and may have applied.
+var ErrMayBeApplied = errors.New("the previous DC may have applied the change before it was lost")
+
 // Request is one change asked of the document: its operations are done in
 // order, all of them or none.
 type Request struct {

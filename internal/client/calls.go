@@ -100,6 +100,9 @@ func coded(err error) error {
 		if fault := api.Fault(e.Code); fault != nil {
 			f.Err = fault
 		}
+		if e.MayBeApplied {
+			f.Err = errors.Join(f.Err, cib.ErrMayBeApplied)
+		}
 	}
 	return f
 }

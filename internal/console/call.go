@@ -87,11 +87,12 @@ type Call struct {
 	Env
 	*Words
 	Cmd        *cobra.Command
-	daemons    *client.Client   // made by peers
-	Waits      *progress        // nil where stderr is no terminal
-	lines      *lineReader      // of Stdin, made by stdinLine
-	Plan       *Planned         // nil unless the command is only planned
-	Within     time.Duration    // in which a change has to be confirmed, 0 = need not be
+	daemons    *client.Client // made by peers
+	Waits      *progress      // nil where stderr is no terminal
+	lines      *lineReader    // of Stdin, made by stdinLine
+	Plan       *Planned       // nil unless the command is only planned
+	Within     time.Duration  // in which a change has to be confirmed, 0 = need not be
+	edits      editHistory
 	mine       *cib.Unconfirmed // what this command has changed and a person has to confirm
 	reasonKept bool             // a change went out with what --reason says
 	Base       []byte           // corosync.conf as the verb read it, to change it

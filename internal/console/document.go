@@ -37,7 +37,7 @@ func (c *Call) EditCIB(ctx context.Context, edit func(*cib.Document) report.List
 }
 
 func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List) error {
-	edit = keepSchema(edit)
+	edit = c.keepSchema(edit)
 	if c.Plan != nil {
 		return c.Plan.edit(c, edit)
 	}
@@ -63,7 +63,7 @@ func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List
 // keepSchema lets edit fail where it turns a CIB of its schema into one that is
 // against it: what was forced need not be what a cluster can read. The same holds
 // for texts that cannot be kept as they are or that no agent can be given.
-func keepSchema(edit func(*cib.Document) report.List) func(*cib.Document) report.List {
+func (c *Call) keepSchema(edit func(*cib.Document) report.List) func(*cib.Document) report.List {
 	return func(doc *cib.Document) report.List {
 		had := doc.Copy()
 		out := edit(doc)
@@ -71,7 +71,7 @@ func keepSchema(edit func(*cib.Document) report.List) func(*cib.Document) report
 			return out
 		}
 		if err := cib.Fit(had, doc); err != nil {
-			return append(out, report.Stop("CIB_PUSH_ERROR", "Unable to update cib\n"+err.Error()+"\nNothing was changed."))
+			return append(out, report.Stop("CIB_PUSH_ERROR", "Unable to update cib\n"+err.Error()+"\n"+c.edits.summary()))
 		}
 		return append(out, CheckSchema(had.Bytes(), doc, "Unable to update cib")...)
 	}

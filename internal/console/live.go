@@ -149,18 +149,19 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 		}
 		_, err = daemon.Change(ctx, cib.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.Typed, Reason: c.Reason(), Base: old.Base(),
 			Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
+		c.edits.record(err)
 		if errors.Is(err, cib.ErrConflict) {
 			continue
 		}
 		if err != nil {
-			return Fail("Unable to update cib\n%s\nNothing was changed.", Why(err))
+			return Fail("Unable to update cib\n%s\n%s", Why(err), c.edits.summary())
 		}
 		c.mine = edited.Unconfirmed()
 		c.Say(admin.ChangeWarnings(old, edited, true)...)
 		return c.Conclude(reports)
 	}
-	return Fail("Unable to update cib\nthe configuration was changed by others %d times in a row; nothing was changed, try again",
-		conflictRetries)
+	return Fail("Unable to update cib\nthe configuration was changed by others %d times in a row; try again\n%s",
+		conflictRetries, c.edits.summary())
 }
 
 // Reason is why something is changed, as --reason says it: who asks keeps it.

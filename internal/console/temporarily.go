@@ -23,7 +23,11 @@ func Temporarily(ctx context.Context, c *Call, set, unset func(*cib.Document) re
 		return Fail("unable to make sure that the change is taken back in the end, nothing was changed: %v", err)
 	}
 	if err := c.EditCIB(ctx, set); err != nil && ctx.Err() == nil {
-		other.cancel()
+		if c.edits.uncertain {
+			other.takeOver()
+		} else {
+			other.cancel()
+		}
 		return err
 	}
 	if ctx.Err() == nil {

@@ -18,7 +18,7 @@ func (c *Call) toConfirm(old, edited *cib.Document) error {
 	case was == nil || was.Failed != "":
 	case c.mine == nil || !slices.Equal(was.Changes, c.mine.Changes):
 		return Fail("%s waits to be confirmed: see whether all is well, then run 'pcs apply --confirm', or take it back with 'pcs undo'. "+
-			"Nothing was changed", was)
+			"%s", was, c.edits.summary())
 	default: // this command edits more than once
 		u.Changes = was.Changes
 	}

@@ -43,7 +43,7 @@ func (s *Server) answerError(w http.ResponseWriter, r *http.Request, err error) 
 	switch {
 	case errors.As(err, &e):
 	case api.FaultCode(err) != "":
-		e = &api.Error{Code: api.FaultCode(err), Message: err.Error()}
+		e = &api.Error{Code: api.FaultCode(err), Message: err.Error(), MayBeApplied: errors.Is(err, cib.ErrMayBeApplied)}
 	case tooLarge(err) != "":
 		e = &api.Error{Code: api.CodeInvalid, Message: tooLarge(err)}
 	case errors.Is(err, context.DeadlineExceeded):

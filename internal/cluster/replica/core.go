@@ -2,6 +2,7 @@ package replica
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"time"
 
@@ -324,7 +325,7 @@ func (c *Core) answer(r Reply) {
 		return
 	}
 	if r.Err != nil && asked.change != nil && asked.before {
-		r.Err = fault{r.Err.Error() + "; the nodes that this node lost may have carried it out before", r.Err}
+		r.Err = fmt.Errorf("%w; %w", r.Err, cib.ErrMayBeApplied)
 	}
 	c.emit(r)
 }

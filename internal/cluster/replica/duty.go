@@ -281,7 +281,7 @@ func (c *Core) storable() error {
 	if c.enough(c.membersThat(func(id uint32) bool { return c.duty.errors[id] == "" })) {
 		return nil
 	}
-	return fmt.Errorf("%w, nothing was changed: %s", ErrNotStored, c.diskTroubles())
+	return fmt.Errorf("%w and was refused: %s", ErrNotStored, c.diskTroubles())
 }
 
 func (c *Core) diskTroubles() string {

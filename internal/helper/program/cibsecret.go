@@ -173,6 +173,7 @@ func (s *secretTool) everywhere(ctx context.Context, command string, files map[s
 		return err
 	}
 	var failed []string
+	uncertain := false
 	client.Each(ctx, targets, func(ctx context.Context, t *client.Target) (answer api.FileResults, err error) {
 		return answer, t.RemoteJSON(ctx, command, url.Values{"data_json": {string(request)}}, &answer)
 	}, func(t *client.Target, answer api.FileResults, err error) {
@@ -182,10 +183,13 @@ func (s *secretTool) everywhere(ctx context.Context, command string, files map[s
 			}
 		}
 		if err != nil {
-			failed = append(failed, t.Name)
+			failed, uncertain = append(failed, t.Name), uncertain || client.MayHaveCome(err)
 			fmt.Fprintf(s.Stderr, "Warning: %s: %s\n", t.Name, client.Reason(err))
 		}
 	})
+	if len(failed) == len(targets) && uncertain {
+		return errors.New("no node has confirmed the change, but some may have made it. Run the command again")
+	}
 	if len(failed) == len(targets) {
 		return errors.New("no node has taken the change, so nothing was changed")
 	}
