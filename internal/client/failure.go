@@ -138,8 +138,10 @@ func diagnoseLocal(socket string, limit time.Duration, err error) *Failure {
 	case errors.Is(err, os.ErrPermission):
 		f.Reason = "you may not use " + socket + ": become root"
 	case isTimeout(err):
+		f.sent = true
 		f.Layer, f.Reason = LayerTimeout, fmt.Sprintf("gpcsd on this node did not answer within %d s", int(limit.Seconds()))
 	default:
+		f.sent = true
 		f.Reason = fmt.Sprintf("the connection to gpcsd on this node broke: %v", err)
 	}
 	return f

@@ -146,20 +146,20 @@ func (s *saver) await(ctx context.Context, operation func() error) error {
 
 // report passes the disk warning to the loop if it has changed.
 func (s *saver) report() {
-	text := ""
-	if err := cmp.Or(s.hangErr, s.saveErr, s.readOnlyErr); err != nil {
+	text, err := "", cmp.Or(s.hangErr, s.saveErr, s.readOnlyErr)
+	if err != nil {
 		text = "The configuration cannot be stored on this node: " + err.Error()
 	}
 	if text == s.reported {
 		return
 	}
-	if s.reported = text; text == "" {
-		s.c.opt.Log.Info("the configuration can be stored again")
-	} else {
-		s.c.opt.Log.Error("the configuration could not be stored", "err", cmp.Or(s.hangErr, s.saveErr, s.readOnlyErr))
-	}
+	s.reported = text
 	s.c.inbox.Put(func() {
-		s.c.trouble(diskTrouble, text)
+		if s.c.trouble(diskTrouble, text); s.c.diskFailing() {
+			s.c.opt.Log.Error("the configuration could not be stored", "err", err)
+		} else {
+			s.c.opt.Log.Info("the configuration can be stored again")
+		}
 		s.c.publish()
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/journal"
 )
@@ -69,6 +70,7 @@ func TestAttributesAreNotShared(t *testing.T) {
 func TestWithoutAJournalLinesAreWritten(t *testing.T) {
 	var b bytes.Buffer
 	New(&b, slog.LevelInfo).With(Key, Controld).Info("hello", "node", "n1")
+	processBuffer.flush(time.Minute)
 	if got := b.String(); !strings.Contains(got, "level=INFO msg=hello part=pacemaker-controld node=n1\n") {
 		t.Error(got)
 	}
