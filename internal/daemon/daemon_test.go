@@ -175,7 +175,7 @@ func TestStartNamesWhatIsWrong(t *testing.T) {
 		"no authkey":    {func() { must(t, os.Remove(key)) }, []string{key, "copy it from another node"}},
 		"empty authkey": {func() { n.write(key, "") }, []string{key, "copy it from another node"}},
 		"no CIB directory": {func() { n.write(dir, "a file") },
-			[]string{dir, "cannot make the CIB directory"}},
+			[]string{dir, "cib.journal: not a directory"}},
 		"CIB that cannot be read": {func() { must(t, os.MkdirAll(filepath.Join(dir, "cib.xml"), 0o755)) },
 			[]string{filepath.Join(dir, "cib.xml"), "cannot read"}},
 		"damaged lineage": {func() { n.write(filepath.Join(dir, "cib.lineage"), "{") },
