@@ -19,8 +19,9 @@ import (
 func (i *instance) newRouter() *router.Router {
 	secure := remote.FromEnvironment(os.Getenv, i.root.PacemakerAuthkey())
 	return router.New(router.Options{Log: part(i.base, journal.Controld), Secure: secure.Client, Results: i.result,
-		Broken:  func(resource string) { i.executor.Hasten(resource) },
-		Proxied: i.remotePrograms.take})
+		Broken:   func(resource string) { i.executor.Hasten(resource) },
+		Released: func(stop history.Op) { i.executor.Do(stop) },
+		Proxied:  i.remotePrograms.take})
 }
 
 // order has an operation run that the DC of a view wants, here or on the remote node

@@ -64,6 +64,9 @@ func (r *router) step(ev func(c *remote.Core, now time.Time) []remote.Effect) {
 			d.in(0, timer, func() {
 				r.e.executor.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Hasten(now, f.Resource) })
 			})
+		case remote.Released:
+			w.logf("%s: the connection to %s ended in maintenance", d.h.name, f.Stop.Rsc.ID)
+			d.in(0, timer, func() { r.e.executor.do(f.Stop) })
 		case remote.Wake:
 			r.wake.set(&d.process, f.At, func() { r.step((*remote.Core).Tick) })
 		}

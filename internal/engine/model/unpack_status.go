@@ -201,6 +201,9 @@ func (c *Cluster) remoteAttributes(n *Node, state *cib.Element) {
 // it runs, as a member would: without fencing that is not started elsewhere before
 // somebody knows. Only gpcs notes since when a node was connected.
 func (c *Cluster) historyCounts(n *Node, state *cib.Element) bool {
+	if c.toAct && n.Kind == GuestNode && cib.Value(state, "node_in_maintenance") == "1" {
+		return true // its connection may end without any effect on its resources
+	}
 	return c.Config.Fencing || n.Kind == RemoteNode && state.SelectAttr("incarnation") != nil && cib.Value(state, "node_fenced") == "0"
 }
 

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -16,7 +17,8 @@ type Core struct {
 	links    map[string]*link // by the remote node's name
 	dials    map[int]*link    // by the ID of the Dial
 	lastDial int
-	lost     time.Time // when the cluster lost a member
+	lost     time.Time     // when the cluster lost a member
+	doc      *cib.Document // the latest CIB, or nil
 	wakeAt   time.Time
 	out      []Effect
 }
@@ -45,6 +47,10 @@ type link struct {
 	broken   error
 	lostAt   time.Time
 
+	started history.Op // the start or migrate_from that opened the connection
+	// released is true from the loss of a connection in maintenance until the next stop or start.
+	released bool
+
 	resources map[string]*resource
 }
 
@@ -63,6 +69,7 @@ type ask struct {
 type task struct {
 	id    int
 	op    history.Op
+	began time.Time
 	until time.Time
 	// Of a start:
 	try     time.Time     // the end of this try, or the beginning of the next where there is no dial
@@ -105,7 +112,7 @@ func (c *Core) take(now time.Time) []Effect {
 
 // idle tells whether nothing is to be remembered of a link.
 func (l *link) idle() bool {
-	return l.dial == 0 && l.starting == nil && l.stopping == nil && l.broken == nil && !l.takeover
+	return l.dial == 0 && l.starting == nil && l.stopping == nil && l.broken == nil && !l.takeover && !l.released
 }
 
 // next is the time at which something has taken too long, zero where nothing is
@@ -254,6 +261,10 @@ func (c *Core) Lost(now time.Time, dial int, err error) []Effect {
 // broke ends all that the connection was needed for, and has its monitors say so.
 func (c *Core) broke(now time.Time, l *link, err error) {
 	stopping := l.stopping != nil
+	if !stopping && !l.takeover && !errors.Is(err, errReplaced) && c.inMaintenance(now, l.node) {
+		c.release(now, l)
+		return
+	}
 	c.lose(now, l, err, l.unconnected())
 	if !stopping {
 		c.put(Broken{l.node})
@@ -282,6 +293,7 @@ func (c *Core) lose(now time.Time, l *link, err error, orders history.Outcome) {
 // fenced is over, though nobody hung up: what was under way there ended with the node,
 // which is no failure.
 func (c *Core) Document(now time.Time, doc *cib.Document) []Effect {
+	c.doc = doc
 	for _, node := range slices.Sorted(maps.Keys(c.links)) {
 		l := c.links[node]
 		switch fenced := remote.WasFenced(doc, node); {

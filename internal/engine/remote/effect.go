@@ -42,6 +42,10 @@ type Report struct{ Result history.Result }
 // look at once.
 type Broken struct{ Resource string }
 
+// Released reports that the connection to a node in maintenance has ended. The caller must pass Stop to the executor,
+// which cancels the connection's monitors and records the connection as stopped.
+type Released struct{ Stop history.Op }
+
 // Proxied is what the remote node, or a program there, has to say to the cluster's
 // daemons: a wire.Proxy.
 type Proxied struct {
@@ -52,11 +56,12 @@ type Proxied struct {
 // Wake asks for a Tick at a time; a later Wake replaces an earlier one.
 type Wake struct{ At time.Time }
 
-func (Dial) effect()    {}
-func (Send) effect()    {}
-func (HangUp) effect()  {}
-func (Managed) effect() {}
-func (Report) effect()  {}
-func (Broken) effect()  {}
-func (Proxied) effect() {}
-func (Wake) effect()    {}
+func (Dial) effect()     {}
+func (Send) effect()     {}
+func (HangUp) effect()   {}
+func (Managed) effect()  {}
+func (Report) effect()   {}
+func (Broken) effect()   {}
+func (Released) effect() {}
+func (Proxied) effect()  {}
+func (Wake) effect()     {}

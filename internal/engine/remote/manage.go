@@ -41,7 +41,7 @@ func (c *Core) Manage(now time.Time, id int, op history.Op) []Effect {
 	if limit <= 0 {
 		limit = option.DefaultTimeout
 	}
-	t := &task{id: id, op: op, until: now.Add(limit)}
+	t := &task{id: id, op: op, began: now, until: now.Add(limit)}
 	done := func(out history.Outcome) { c.put(Managed{id, out}) }
 	switch op.Operation {
 	case history.Start, history.MigrateFrom:
@@ -54,6 +54,7 @@ func (c *Core) Manage(now time.Time, id int, op history.Op) []Effect {
 			}
 			l.polls = append(l.polls, t)
 			c.ask(now, l, wire.Poke, about(l.node), nil)
+		case l.released && op.IntervalMS > 0: // the requested stop cancels this monitor
 		case l.broken != nil && op.IntervalMS > 0:
 			done(l.lostOutcome())
 		default:
@@ -97,7 +98,7 @@ func (c *Core) start(now time.Time, l *link, t *task) {
 		}
 		l.port = port
 	}
-	l.starting = t
+	l.starting, l.started = t, t.op
 	c.dial(now, l)
 }
 
@@ -169,6 +170,10 @@ func (c *Core) failed(now time.Time, l *link, err error) {
 	default:
 		t.try = next
 		return
+	}
+	if unreachable := out.RC != history.RCArgs && !errors.Is(err, errVersion); unreachable && t.op.Operation == history.Start &&
+		now.Sub(t.began) >= retryAfter && c.inMaintenance(now, l.node) {
+		out = history.NotBegun(out.Reason) // the DC orders the start again
 	}
 	l.starting = nil
 	c.put(Managed{t.id, out})
@@ -250,7 +255,7 @@ func (c *Core) stopped(now time.Time, l *link) {
 	out := history.Outcome{Standing: history.Left}
 	// One that was to be taken over and is gone before it was seen was given up by
 	// the remote node for the new one.
-	if l.taken || l.takeover && !l.up {
+	if l.taken || l.takeover && !l.up || l.released {
 		out.Standing = history.Unchanged
 	}
 	if l.up && out.Standing == history.Left {
@@ -276,7 +281,7 @@ func (c *Core) end(now time.Time, l *link, orders history.Outcome) {
 	}
 	l.polls, l.starting, l.stopping = nil, nil, nil
 	c.abandon(now, l, orders)
-	l.takeover, l.taken, l.broken = false, false, nil
+	l.takeover, l.taken, l.released, l.broken = false, false, false, nil
 }
 
 // replaced takes the news that another client has connected.

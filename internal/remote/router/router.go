@@ -25,6 +25,8 @@ type Options struct {
 	// Broken gets the resource of a connection that was lost: its monitors are to
 	// look at once.
 	Broken func(resource string)
+	// Released gets the stop operation for a connection that ended in maintenance. It must pass it to the executor.
+	Released func(stop history.Op)
 	// Proxied gets what a remote node, or a program there, says to the cluster.
 	Proxied func(node string, m *cib.Element)
 }
@@ -121,6 +123,8 @@ func (r *Router) do(e remote.Effect) {
 		r.told = append(r.told, func() { r.opts.Results(e.Result) })
 	case remote.Broken:
 		r.told = append(r.told, func() { r.opts.Broken(e.Resource) })
+	case remote.Released:
+		r.told = append(r.told, func() { r.opts.Released(e.Stop) })
 	case remote.Proxied:
 		r.told = append(r.told, func() { r.opts.Proxied(e.Node, e.Message) })
 	case remote.Wake:
