@@ -97,19 +97,26 @@ func (c *Controller) waitForInFlight(now time.Time, g *graph.Graph) {
 		}
 	}
 	before := precedenceOf(g)
+	changing := map[string]bool{} // resources that are changing state; a connection cannot be used meanwhile
 	for _, key := range slices.Sorted(maps.Keys(c.inFlight)) {
 		f := c.inFlight[key]
 		a := wanted[orderOf(f.act)]
 		unknown := a != nil && isProbe(a) && ends[a.NodeID+" "+related.of(a.Rsc.ID)]
 		if a != nil && same[a.ID] == f && !unknown && !letGo[a.NodeID] && !before.any(a.ID, func(b *graph.Action) bool {
-			return b.Kind == graph.RscOp && same[b.ID] == nil && related.of(b.Rsc.ID) == related.of(a.Rsc.ID) &&
-				(b.NodeID == a.NodeID || !isProbe(b)) // a member that has come is asked meanwhile
+			if b.Kind != graph.RscOp || same[b.ID] != nil {
+				return false
+			}
+			return endsConnection(a) && b.NodeID == a.Rsc.ID ||
+				related.of(b.Rsc.ID) == related.of(a.Rsc.ID) && (b.NodeID == a.NodeID || !isProbe(b)) // a member that has come is asked meanwhile
 		}) {
 			c.takeOver(now, f, a)
 			continue
 		}
 		resources[related.of(f.act.Rsc.ID)], nodes[f.act.NodeID], nodes[idText(c.view.performer(f.act).ID)] = true, true, true
 		room.underWay(f.act)
+		if f.act.Operation != "monitor" {
+			changing[f.act.Rsc.ID] = true
+		}
 	}
 	for _, tr := range c.rest {
 		for _, a := range tr.Owed() {
@@ -122,17 +129,17 @@ func (c *Controller) waitForInFlight(now time.Time, g *graph.Graph) {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			if a.Rsc != nil && (resources[related.of(a.Rsc.ID)] || room.mayLackRoom(a) || endsConnection(a) && nodes[a.Rsc.ID]) ||
-				a.Operation == graph.Shutdown && nodes[a.NodeID] {
+				a.Router != "" && changing[a.NodeID] || a.Operation == graph.Shutdown && nodes[a.NodeID] {
 				c.tr.Withhold(a.ID)
 			}
 		}
 	}
 }
 
-// endsConnection tells whether an action lets go of the remote node that has the
+// endsConnection reports whether an action closes or replaces the open connection to the remote node that has the
 // resource's name.
 func endsConnection(a *graph.Action) bool {
-	return a.Rsc.RemoteConnection() && (a.Operation == "stop" || a.Operation == "migrate_to")
+	return a.Rsc.RemoteConnection() && (a.Operation == "stop" || a.Operation == "migrate_to" || a.Operation == "migrate_from")
 }
 
 // like tells whether an action is the one that is under way, with the same

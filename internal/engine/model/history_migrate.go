@@ -44,7 +44,7 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 	case onTarget:
 		c.setRunning(r, node, false)
 		if src := c.nodeByName[source]; src != nil && src.Online {
-			r.PartialSource, r.PartialTarget = src, node
+			r.PartialSource, r.PartialTarget, r.MigrationSource = src, node, src
 		}
 	case !sourceNewer:
 		r.failMigration()
@@ -69,6 +69,7 @@ func (s *stateReader) migrationFailed(h *cib.HistoryEntry) {
 		to := c.findMigration(id, history.MigrateTo, source, target, true)
 		if n := c.nodeByName[source]; n != nil && n.Online && !c.unknownOn(id, source) && !c.newerAfterMigration(id, source, to, h) {
 			c.setRunning(r, n, true)
+			r.MigrationSource = n
 		}
 		return
 	}

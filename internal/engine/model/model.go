@@ -154,18 +154,20 @@ type Resource struct {
 	GuestName                        string
 	DanglingMigrations               []*Node // migration sources without a stop
 	PartialSource, PartialTarget     *Node
-	StopUnexpected                   bool
-	Allowed                          NodeTable // node table before constraints
-	Known                            []bool
-	Fillers                          []*Resource
-	Utilization                      option.Values
-	params                           []paramsOn     // instance attributes as far as they were asked for
-	ops                              []ConfiguredOp // nil: not read yet
-	forRules                         *rule.Resource // see ruleKind
-	ruled                            *bool          // see ParamsVary, nil: not known yet
-	ExclusiveDiscovery               bool
-	Replicas                         []*Replica // of a bundle
-	InnerClone                       *Resource  // of what a bundle has in its containers, nil without
+	// MigrationSource is the online source of a migration whose migrate_from has not succeeded, or nil.
+	MigrationSource    *Node
+	StopUnexpected     bool
+	Allowed            NodeTable // node table before constraints
+	Known              []bool
+	Fillers            []*Resource
+	Utilization        option.Values
+	params             []paramsOn     // instance attributes as far as they were asked for
+	ops                []ConfiguredOp // nil: not read yet
+	forRules           *rule.Resource // see ruleKind
+	ruled              *bool          // see ParamsVary, nil: not known yet
+	ExclusiveDiscovery bool
+	Replicas           []*Replica // of a bundle
+	InnerClone         *Resource  // of what a bundle has in its containers, nil without
 }
 
 // paramsOn are instance attributes on a node, or, where that is nil, anywhere.

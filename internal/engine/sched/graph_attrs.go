@@ -112,7 +112,7 @@ func (p *planner) routerOf(a *action) string {
 		return ""
 	}
 	conn := n.Connection
-	began, ended := conn.current(), conn.assignedTo
+	began, ended := p.connectionHolder(conn), conn.assignedTo
 	if began == nil {
 		return nameOf(ended)
 	}
@@ -121,6 +121,9 @@ func (p *planner) routerOf(a *action) string {
 	}
 	if conn.PartialTarget != nil {
 		return nameOf(ended) // it is on its way already
+	}
+	if a.task == history.Monitor && a.interval == 0 && p.probesUseOpenConnection(n) {
+		return nameOf(began)
 	}
 	task := a.task
 	if task == history.Notify {

@@ -85,9 +85,32 @@ const (
 	connStopped                 // goes down cleanly, or is
 )
 
+// connectionHolder returns the node that has the connection open. After migrate_to, a connection counts as active on
+// two nodes, but only the source is connected until migrate_from succeeds.
+func (p *planner) connectionHolder(conn *resource) *node {
+	if source := p.node(conn.MigrationSource); p.opts.OwnRemote && source != nil && slices.Contains(conn.RunningOn, source) {
+		return source
+	}
+	return conn.current()
+}
+
+// probesUseOpenConnection reports whether probes on a remote node run before its connection is restarted or moved,
+// as stops do. A stop may wait for a probe, so a probe that waited for the new connection would close a loop. A failed
+// connection is used for probes only if a resource has to stop through it anyway.
+func (p *planner) probesUseOpenConnection(n *node) bool {
+	conn := n.Connection
+	if !p.opts.OwnRemote || conn.ContainedBy != nil || conn.StartPending || p.connectionState(n) != connAlive {
+		return false
+	}
+	return slices.ContainsFunc(n.Active, func(active *model.Resource) bool {
+		r := p.resource(active)
+		return !conn.Failed || r.Failed || r.assignedTo != n
+	})
+}
+
 func (p *planner) connectionState(n *node) connectionState {
 	conn := n.Connection
-	host := conn.current()
+	host := p.connectionHolder(conn)
 	if conn.NextRole == model.RoleStopped || conn.assignedTo == nil {
 		switch {
 		case host != nil && host.Unclean:
@@ -130,7 +153,7 @@ func (p *planner) orderOnRemote(a *action, conn *resource) {
 		if a.task == history.Monitor && state == connFailed {
 			p.markFence(a.node, "resources are in unknown state and connection is unrecoverable")
 		}
-		if conn.current() != nil && state == connStopped {
+		if conn.current() != nil && state == connStopped || a.task == history.Monitor && p.probesUseOpenConnection(a.node) {
 			p.beforeStop(a, conn, 0)
 		} else {
 			p.afterStart(conn, a, 0)

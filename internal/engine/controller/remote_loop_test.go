@@ -1,0 +1,52 @@
+package controller_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/history"
+)
+
+// notConnected returns the CIB changes that record an operation that failed for lack of a connection.
+func (p *paper) notConnected(op history.Op) []cib.Op {
+	result := history.Result{Op: op, CallID: 1000, RunAt: p.now.Unix(), RCChange: p.now.Unix(),
+		Outcome: history.Outcome{RC: history.RCError, Status: cib.ExecNotConnected}}
+	return history.Batch(p.doc, history.Node{ID: "2", Name: "n2"}, []history.Result{result},
+		func(history.Op) history.Agent { return history.Agent{} }, p.now.Unix())
+}
+
+// The connection must restart after web has stopped, and the stop of web waits for a probe of app on the same node.
+func TestController_ProbeDoesNotDeadlockConnectionRestart(t *testing.T) {
+	p := newPaper(t, 3, fenceDevice+primitive("far", "remote")+primitive("web", "Dummy")+primitive("app", "Dummy"),
+		prefers("far", "n2", 50)+prefers("web", "far", 100)+prefers("app", "n3", 100)+`<rsc_order id="o" first="web" then="app"/>`)
+	p.up["far"] = true
+	p.settled("far")
+	p.change(append(p.notConnected(p.monitors["web"]), cib.Op{Kind: cib.Delete, Path: cib.HistoryPath("far", "app")})...)
+	p.pass(time.Minute)
+	if did := p.did(); !strings.Contains(did, "far web_stop_0") || p.where("app") == "" {
+		t.Errorf("app runs on %q after %q, want web recovered and app running", p.where("app"), did)
+	}
+}
+
+// A guest counts as fenced only after its container was probed on the remote node, which is not connected yet.
+func TestController_GuestRecoveryDoesNotDeadlockConnectionStart(t *testing.T) {
+	p := newPaper(t, 3, fenceDevice+primitive("far", "remote")+primitive("vm", "Dummy", "remote-node=inner")+primitive("web", "Dummy"),
+		prefers("vm", "n2", 50)+prefers("web", "inner", 100))
+	p.up["far"], p.launches["vm"] = true, "inner"
+	p.settled("inner")
+	stop := p.monitors["web"]
+	stop.Operation, stop.IntervalMS = history.Stop, 0
+	ops := p.notConnected(stop)
+	for _, node := range []string{"1", "2", "3", "far"} {
+		ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.NodeStatePath(node) + "/lrm/lrm_resources/lrm_resource"})
+	}
+	clear(p.runs)
+	clear(p.routers)
+	p.change(ops...)
+	p.pass(time.Minute)
+	if p.where("web") == "" {
+		t.Errorf("web runs nowhere after %q, want it recovered", p.did())
+	}
+}
