@@ -60,6 +60,8 @@ type Controller struct {
 	retracted bool                     // nothing is left of what remote.Retract removes
 	recheckAt time.Time
 	config    configAttempt
+	// quorumLostAt is when this node lost quorum. It is zero if the node has quorum or never had it.
+	quorumLostAt time.Time
 
 	seq     int
 	pending map[int]step // submits under way, with what each confirms

@@ -30,7 +30,7 @@ func (c *Controller) decide(now time.Time) {
 	c.dirty = false
 	c.recheckAt = now.Add(c.options(now).recheck)
 	c.findInherited(now)
-	doc := c.doc
+	doc := c.withQuorumLoss(now, c.doc)
 	if c.view.NoRemote {
 		doc = remote.Without(doc)
 	}
@@ -125,7 +125,8 @@ func (c *Controller) walk(now time.Time, tr *transition.Transition) transition.O
 func (c *Controller) end(outcome transition.Outcome) {
 	tr := c.tr
 	c.tr = nil
-	c.out = append(c.out, Finished{Number: c.number, Complete: outcome == transition.Complete || outcome == transition.Held})
+	c.out = append(c.out, Finished{Number: c.number, Complete: outcome == transition.Complete || outcome == transition.Held,
+		Stuck: outcome == transition.Stuck})
 	switch outcome {
 	case transition.Complete:
 		c.note(c.number, "transition complete")

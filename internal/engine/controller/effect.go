@@ -47,6 +47,7 @@ type Began struct {
 type Finished struct {
 	Number   int
 	Complete bool // nothing of it is left to do
+	Stuck    bool // its orderings form a loop
 }
 
 // Fence has a node fenced by a fence.Plan on Doc; the caller answers with

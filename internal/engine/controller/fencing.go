@@ -174,7 +174,7 @@ func (c *Controller) cancelWithoutQuorum(now time.Time) {
 // fenced therefore. Members may be: the scheduler wants it of those that cannot
 // stop a resource, as Pacemaker's does.
 func (c *Controller) needsQuorum(now time.Time) bool {
-	return !c.view.Quorate && c.doc != nil && slices.Contains([]string{"stop", "freeze", "demote"}, c.options(now).policy)
+	return !c.view.Quorate && c.doc != nil && c.options(now).policy != "ignore"
 }
 
 func (c *Controller) selfName() string { return c.view.node(idText(c.view.Self)).Name }

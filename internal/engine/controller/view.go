@@ -41,6 +41,7 @@ type View struct {
 func (c *Controller) View(now time.Time, v View) []Effect {
 	before := c.view
 	c.view, c.viewed, c.retracted = v, now, false
+	c.noteQuorumLoss(now, before)
 	if c.born.IsZero() && v.Number > 0 {
 		c.born = now
 	}
