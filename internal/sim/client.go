@@ -29,8 +29,9 @@ type call struct {
 	kind   kind
 	key    string
 	value  string
-	base   int64 // epoch, for cas
-	on     *read // for cas: all that was read, not the epoch alone
+	op     cib.Op // for admin
+	base   int64  // epoch, for cas
+	on     *read  // for cas: all that was read, not the epoch alone
 
 	begun, ended int64 // tickets; ended 0 = not known what became of it
 	ok           bool  // false with ended: refused by conflict
@@ -140,7 +141,7 @@ func (k *call) request() cib.Request {
 	case kindStatus:
 		r.Ops = []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<status><tickets><ticket_state id="%s" owner="%s"/></tickets></status>`, k.key, k.value)}}
 	case kindAdmin:
-		r.Ops = []cib.Op{standbyOp(k.client.w.hostNamed(k.key), k.value), k.mark()}
+		r.Ops = []cib.Op{k.op, k.mark()}
 	case kindCreate:
 		r.Ops = []cib.Op{k.mark()}
 	default:

@@ -11,7 +11,8 @@
 // here a second time, as small as can be; test/nemesis and the whole-node
 // tests are for the real ones.
 //
-// There are six kinds of seeds: the cores alone; with engines and agents; about
+// There are seven kinds of seeds: the cores alone; with engines and agents; with a promotable clone, live migration,
+// maintenance and every no-quorum-policy; about
 // fencing, by devices or by the shared disks of SBD; with an arbiter as quorum device,
 // made of cluster/qdevice and qnetd/vote; with remote nodes, guests and containers, to
 // which engine/remote connects and where remote/orders does what is ordered; and with

@@ -86,6 +86,10 @@ func (e *engine) step(effects []controller.Effect) {
 				e.begun = f.Transition
 				w.transition()
 			}
+		case controller.Finished:
+			if f.Stuck { // no simulated configuration has contradictory constraints
+				w.fail("%s: the orderings of transition %d form a loop", e.d.h.name, f.Number)
+			}
 		case controller.Wake:
 			e.wake.set(&e.d.process, f.At, func() { e.step(e.ctl.Tick(w.wall())) })
 		case controller.Submit:

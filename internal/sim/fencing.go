@@ -162,7 +162,8 @@ func (f *fencing) use(e fencer.Use) {
 		if !target.isFar() {
 			struck = f.e.viewNow().Nodes[target.index].Incarnation
 		}
-		if _, asked := w.fences.asked[target.name]; inForce && !f.e.viewNow().Quorate && e.Order.Action != fence.On && !asked && struck == 0 {
+		if _, asked := w.fences.asked[target.name]; inForce && !f.e.viewNow().Quorate && e.Order.Action != fence.On && !asked && struck == 0 &&
+			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
 		return inForce

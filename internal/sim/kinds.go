@@ -19,6 +19,7 @@ var Kinds = []Kind{
 	{"burdened", "many slow or broken resources, and one fault at a time", func(o *Options) *bool { return &o.Burdened }},
 	{"remote", "remote nodes, guest nodes and bundles", func(o *Options) *bool { return &o.Remote }},
 	{"arbiter", "a quorum device", func(o *Options) *bool { return &o.Arbiter }},
+	{"workloads", "a promotable clone, live migration, maintenance and every no-quorum-policy", func(o *Options) *bool { return &o.Workloads }},
 	{"engine", "controllers, executors and agents", func(o *Options) *bool { return &o.Engine }},
 	{CoreKind, "membership and CIB replication only", nil},
 }

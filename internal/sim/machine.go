@@ -131,6 +131,9 @@ func (m *machine) run(op history.Op) (out history.Outcome, after time.Duration, 
 	if out, after, ok := m.act(op); ok {
 		return out, after, nil
 	}
+	if out, finish, handled := m.runWorkload(op); handled {
+		return out, after, finish
+	}
 	after += m.slow(op)
 	failed := history.Outcome{RC: history.RCError, Reason: "it fails"}
 	trouble := m.faults[rsc]

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,9 +24,13 @@ type plan struct {
 	unprobed  bool     // the resource of that name is configured
 	burdens   *burdens // what cannot run or is slow
 	outposts  *outposts
+	workloads *workloads
 }
 
 func newPlan(w *world) *plan {
+	if w.opt.Workloads {
+		return newWorkloadPlan(w)
+	}
 	fences := w.opt.Fencing || w.opt.Seed/2%2 == 1 && !w.opt.Arbiter // half of those that "make sim" picks
 	out := newOutposts(w.opt)
 	fences = fences || out != nil
@@ -63,7 +68,7 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fences) {
 	}
 	set := cib.NewElement("cluster_property_set", "id", "cib-bootstrap-options")
 	options := [][2]string{{"have-watchdog", fmt.Sprint(f != nil && f.sbd != nil)}, {"dc-version", release.DC}, {"cluster-infrastructure", "corosync"},
-		{"cluster-name", clusterName}, {"stonith-enabled", fmt.Sprint(p.fences)}, {"no-quorum-policy", "stop"}, {"stonith-timeout", "8s"}}
+		{"cluster-name", clusterName}, {"stonith-enabled", fmt.Sprint(p.fences)}, {"no-quorum-policy", p.workloads.noQuorumPolicy()}, {"stonith-timeout", "8s"}}
 	var devices []string
 	if f != nil {
 		options, devices = append(options, f.options()...), f.resources()
@@ -91,6 +96,7 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fences) {
 	}
 	p.burdens.configure(doc)
 	p.outposts.configure(doc)
+	p.workloads.configure(doc)
 }
 
 // commanded checks a command that a node takes, and that was decided in a view:
@@ -100,10 +106,13 @@ func (w *world) commanded(d *daemon, op history.Op, decided uint64) {
 	if decided != v.Ballot.Counter {
 		w.fail("%s carries %s out in %s, but it was decided in view %d", d.h.name, op.Key(), v, decided)
 	}
+	if op.Operation == history.Promote && w.plan.workloads != nil {
+		w.checkPromotion(d)
+	}
 	if op.Operation != history.Start {
 		return
 	}
-	if !v.Quorum.Quorate {
+	if !v.Quorum.Quorate && !w.plan.workloads.mayStartWithoutQuorum() {
 		w.fail("%s starts %s in %s, without a quorum", d.h.name, op.Rsc.ID, v)
 	}
 	if w.fences != nil {
@@ -129,7 +138,7 @@ func (w *world) commanded(d *daemon, op history.Op, decided uint64) {
 }
 
 func (p *plan) isClone(rsc string) bool {
-	return slices.Contains(p.clones, rsc) || p.burdens.isClone(rsc)
+	return slices.Contains(p.clones, rsc) || p.burdens.isClone(rsc) || p.workloads != nil && rsc == replicated
 }
 
 func (p *plan) unsettled(w *world) string {
@@ -153,7 +162,7 @@ func (p *plan) unsettled(w *world) string {
 			return fmt.Sprintf("%s is active on %d of %d nodes", rsc, n, want)
 		}
 	}
-	if why := p.outposts.unsettled(w); why != "" {
+	if why := cmp.Or(p.outposts.unsettled(w), p.workloads.unsettled(w)); why != "" {
 		return why
 	}
 	for _, h := range w.machines() {
@@ -220,15 +229,19 @@ func standby(doc *cib.Document, h *host) bool {
 	return doc.Section("nodes").FindElement("node[@uname='"+h.name+"']/instance_attributes/nvpair[@value='on']") != nil
 }
 
-// setStandby is an administrator's change, in the history like a client's.
 func (w *world) setStandby(d *daemon, h *host, value string) {
+	w.administer(d, fmt.Sprintf("standby=%s for %s", value, h.name), standbyOp(h, value))
+}
+
+// administer submits an administrator's change to d and adds it to the history, like a client's change.
+func (w *world) administer(d *daemon, description string, op cib.Op) {
 	w.asked++
 	w.tickets++
-	k := &call{id: fmt.Sprintf("c%d", w.asked), d: d, kind: kindAdmin, value: value, key: h.name, begun: w.tickets,
+	k := &call{id: fmt.Sprintf("c%d", w.asked), d: d, kind: kindAdmin, op: op, begun: w.tickets,
 		client: &client{w: w, n: 100 + w.asked, stopped: true}}
 	k.client.busy = k
 	w.history = append(w.history, k)
-	w.logf("the administrator asks %s: standby=%s for %s (%s)", d.h.name, value, h.name, k.id)
+	w.logf("the administrator asks %s: %s (%s)", d.h.name, description, k.id)
 	k.submit()
 }
 

@@ -41,6 +41,8 @@ type Options struct {
 	// Arbiter has small clusters with an engine, without fencing, whose quorum device is
 	// an arbiter.
 	Arbiter bool
+	// Workloads has clusters with an engine, a promotable clone, live migration, maintenance and any no-quorum-policy.
+	Workloads bool
 	// Burden is the only one that those clusters have; "" = the seed picks some.
 	Burden string
 	// Mutant is a rule that is switched off, see Mutants.
@@ -56,6 +58,7 @@ type Stats struct {
 	Nodes, Faults, Views, Acked, Unknown, Reads, Lost int
 	Undecided                                         int // histories that could not be judged in time
 	Starts, Stops, Failures                           int // of agents
+	Promotions, Migrations                            int // by agents
 	Transitions                                       int // decisions by which something was to be done
 	Fenced                                            int // nodes switched off by their devices
 	Proofs, Races, Lies, Confirmed                    int // recoveries by a proof, fencing of one of two, by devices that lie, confirmed by a human
@@ -79,6 +82,8 @@ func (s *Stats) Add(o Stats) {
 	s.Undecided += o.Undecided
 	s.Starts += o.Starts
 	s.Stops += o.Stops
+	s.Promotions += o.Promotions
+	s.Migrations += o.Migrations
 	s.Failures += o.Failures
 	s.Transitions += o.Transitions
 	s.Fenced += o.Fenced
@@ -146,7 +151,7 @@ type world struct {
 
 func newWorld(opt Options) *world {
 	opt.Fencing = opt.Fencing || opt.Disks
-	opt.Engine = opt.Engine || opt.Fencing || opt.Burdened || opt.Remote || opt.Arbiter
+	opt.Engine = opt.Engine || opt.Fencing || opt.Burdened || opt.Remote || opt.Arbiter || opt.Workloads
 	w := &world{opt: opt, conf: &configuration{}, live: live(opt), rnd: rand.New(rand.NewPCG(opt.Seed, 0x67706373)), now: time.Second,
 		views: map[term]string{}, texts: map[stored][]byte{}, saved: map[string]bool{}, stats: Stats{ByKind: map[string]int{}}}
 	n := 3 + w.rnd.IntN(3)
@@ -288,6 +293,7 @@ func (w *world) run() {
 		w.in(w.between(2*token, 4*token), c.next)
 	}
 	w.in(3*token, w.trouble)
+	w.administerMaintenance()
 	w.until(w.now+faultsOf, nil)
 	w.logf("the faults are over")
 	w.calm = true
@@ -306,4 +312,5 @@ func (w *world) run() {
 	w.restartsAreHarmless()
 	w.voteDecides()
 	w.routersAreReplaced()
+	w.checkWorkloads()
 }

@@ -195,6 +195,9 @@ func describe(s sim.Stats) string {
 		text += fmt.Sprintf("\nagents: %d starts, %d stops, %d failures, %d nodes fenced; an address held twice, by a node that stood still: %d, without a daemon: %d",
 			s.Starts, s.Stops, s.Failures, s.Fenced, s.StallHolds, s.DeadHolds)
 	}
+	if s.Promotions > 0 {
+		text += fmt.Sprintf("\nworkloads: %d promotions, %d live migrations", s.Promotions, s.Migrations)
+	}
 	if s.Fenced > 0 {
 		text += fmt.Sprintf("\nfencing: %d recoveries by a proof, %d of one of two nodes with the other as its judge, %d lies of devices, %d confirmed by a human",
 			s.Proofs, s.Races, s.Lies, s.Confirmed)

@@ -13,9 +13,9 @@ import (
 // namedMixes can be given to -mix in place of a list.
 var namedMixes = map[string]string{
 	// Most of the time goes to the cheap kinds.
-	"default": "core=193,arbiter=50,disks=50,engine=4,burdened=2,remote=1",
+	"default": "core=193,arbiter=50,disks=50,engine=4,workloads=4,burdened=2,remote=1",
 	// Of 20,000 histories, 2,000 have remote nodes and 4,000 more have engines.
-	"release": "core=140,remote=20,fencing=12,disks=10,arbiter=10,engine=7,burdened=1",
+	"release": "core=140,remote=20,fencing=10,disks=8,arbiter=8,workloads=8,engine=5,burdened=1",
 }
 
 // share is the weight of one kind in a mix.
