@@ -274,7 +274,7 @@ func (w *world) restartsAreHarmless() {
 		before := w.stats
 		w.restart(w.hosts[id-1], w.between(0, token/2)) // back in a view within a token, before its lease expires
 		w.until(w.now+2*token, nil)
-		if !w.until(w.now+settling, func() bool { return w.unsettled() == "" }) && w.broken == nil {
+		if !w.untilWell(w.now+settling, w.now, token/4, w.unsettled) && w.broken == nil {
 			w.fail("not settled after a restart of the daemon of n%d: %s", id, w.unsettled())
 		}
 		if w.stats.Starts != before.Starts || w.stats.Stops != before.Stops {

@@ -167,6 +167,8 @@ func newWorld(opt Options) *world {
 		n = w.small()
 	case opt.Arbiter:
 		n = w.arbitrated()
+	case opt.Remote || opt.Workloads: // more members only repeat the replication of each change
+		n = 3 + w.rnd.IntN(4)/3
 	}
 	w.stats.Nodes = n
 	w.configure(n)
@@ -190,7 +192,7 @@ func newWorld(opt Options) *world {
 		h.conf = w.conf
 	}
 	clients := 2 + w.rnd.IntN(3)
-	if opt.Fencing || opt.Arbiter {
+	if opt.Fencing || opt.Arbiter || opt.Remote || opt.Workloads { // each change makes every engine read the CIB again
 		clients = 1
 	}
 	for i := range clients {
