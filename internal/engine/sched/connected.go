@@ -114,3 +114,20 @@ func (p *planner) triedInVain(n *node) bool {
 	p.recheckBy = model.Sooner(p.recheckBy, since+connectPatience, p.Now)
 	return p.Now >= since+connectPatience
 }
+
+// mayHideResources reports whether n is a guest that will not be probed although its history is lost, as it is after
+// all daemons have restarted. Its container may still be running, so starts must wait until it is known to be stopped.
+func (p *planner) mayHideResources(n *node) bool {
+	container := n.launcher()
+	return p.opts.OwnRemote && container != nil && !n.InBundle && n.State == nil &&
+		(container.Role == model.RoleStopped || container.NextRole == model.RoleStopped)
+}
+
+// waitsForContainerProbes reports whether a start of r waits for every probe of the container of a guest. It does not
+// if r is exempt from probes on an unconnected remote node: that node's connection may depend on r, and the container's
+// probe there depends on the connection.
+func (p *planner) waitsForContainerProbes(r *resource, guest *node) bool {
+	return p.opts.OwnRemote && !guest.InBundle && !slices.ContainsFunc(p.Nodes, func(n *node) bool {
+		return n.Kind == model.RemoteNode && !connected(n) && r.Allowed[n.Index].Discovery == model.DiscoverNever
+	})
+}

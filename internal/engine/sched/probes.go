@@ -19,7 +19,7 @@ func (p *planner) probeAll() {
 		if !n.Online && n.Kind == model.RemoteNode && n.Connection != nil && p.connectionState(n) == connFailed && !(p.opts.OwnRemote && isLetGo(n)) {
 			p.markFence(n, "the connection is unrecoverable")
 		}
-		if !n.Online || n.Unclean || n.Attributes.Get("resource-discovery-enabled") == "false" && n.Kind != model.Member {
+		if (!n.Online || n.Unclean) && !p.mayHideResources(n) || n.Attributes.Get("resource-discovery-enabled") == "false" && n.Kind != model.Member {
 			continue
 		}
 		for _, r := range p.Resources {
@@ -106,7 +106,7 @@ func (p *planner) guestNeedsProbe(r *resource, n *node, guest *resource) bool {
 	}
 	switch {
 	case guest.Role == model.RoleStopped:
-		if at := guest.assignedTo; at != nil && !guest.Known[at.Index] {
+		if at := guest.assignedTo; at != nil && !guest.Known[at.Index] || p.waitsForContainerProbes(r, n) {
 			p.orderTasks(guest, history.Monitor, top, history.Start, ordered)
 		}
 		return false
