@@ -131,7 +131,7 @@ type selfFencer struct {
 func (s *sbd) arm(h *host) {
 	p := &selfFencer{h: h, core: fence.SelfFence{LastFeed: s.w.now},
 		config:   fence.SelfFenceConfig{Timeouts: s.Timeouts, Disks: len(s.disks)},
-		evidence: fence.Evidence{PriorExpiry: max(h.leaseExpiry(), s.w.now)}}
+		evidence: fence.Evidence{PriorExpiry: max(h.leaseExpiry, s.w.now)}}
 	h.dog.process = p
 	h.feedDog()
 	p.step()
@@ -144,14 +144,6 @@ func (h *host) disarm() {
 	}
 }
 
-// leaseExpiry returns the end of the machine's membership lease, or 0 if it has held none.
-func (h *host) leaseExpiry() time.Duration {
-	if h.heard == 0 {
-		return 0
-	}
-	return h.heard + token
-}
-
 func (p *selfFencer) step() {
 	h, w := p.h, p.h.w
 	if h.dog.process != p {
@@ -161,7 +153,7 @@ func (p *selfFencer) step() {
 	if h.stalled {
 		return
 	}
-	p.evidence.LeaseExpiry = h.leaseExpiry()
+	p.evidence.LeaseExpiry = h.leaseExpiry
 	if h.watcher != nil {
 		copy(p.evidence.DiskRead[:], h.watcher.read)
 	}
