@@ -16,7 +16,6 @@ import (
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/member"
-	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
 	"gpcs/internal/cluster/roster"
 	"gpcs/internal/cluster/view"
@@ -41,7 +40,6 @@ type Cluster struct {
 	inbox *queue.Queue[any]      // link.Event or func(), for the loop
 	apps  *queue.Queue[link.App] // for Receive
 	saves *queue.Queue[any]      // replica.Store or replica.Lost
-	votes *queue.Queue[note]     // to be kept
 	state *watched[State]
 	doc   *watched[*cib.Document]
 
@@ -63,8 +61,6 @@ type Cluster struct {
 	encoder  encoder
 	decoder  decoder
 	device   device
-	notes    int           // made so far
-	bound    quorum.Memory // that is on the disk, or need not be
 }
 
 // New prepares this node's part: it opens the UDP sockets of its links.
@@ -82,7 +78,6 @@ func New(opt Options) (*Cluster, error) {
 		inbox:    queue.New[any](),
 		apps:     queue.New[link.App](),
 		saves:    queue.New[any](),
-		votes:    queue.New[note](),
 		clients:  map[string][]chan replica.Reply{},
 		done:     make(chan struct{}),
 		up:       map[uint32]view.Peer{},
@@ -91,7 +86,7 @@ func New(opt Options) (*Cluster, error) {
 	}
 	mem, floor, err := remember(opt.Root, kept.Ballot.Counter)
 	if err != nil {
-		c.trouble("memory", "What this node must remember of itself could not be kept: "+err.Error())
+		c.trouble("memory", memoryWarning(err))
 	}
 	c.memory, c.self = mem, view.Peer{ID: opt.Self, Incarnation: mem.Incarnation}
 	doc := opt.Document.Copy()
@@ -166,7 +161,8 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g.Go(func() error { return c.loop(ctx) })
 	g.Go(func() error { return c.save(ctx) })
 	g.Go(func() error { return c.hand(ctx) })
-	g.Go(func() error { return c.keepVotes(ctx) })
+	g.Go(func() error { return c.memory.writeRuntimeCopy(ctx) })
+	g.Go(func() error { return c.memory.writeToDisk(ctx, c.opt.Config.Token, c.remembered) })
 	return g.Wait()
 }
 
@@ -209,7 +205,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		c.surrenderLease()
 		c.do(c.core.StepView(view.Leave{}, time.Now()))
 		c.leaveDevice()
-		c.remember(nil)
+		c.memory.leave()
 		return nil
 	})
 	if errors.Is(err, ErrStopped) {

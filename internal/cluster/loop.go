@@ -82,12 +82,13 @@ func (c *Cluster) receive(f link.Frame) {
 
 // do carries the core's effects out, in order.
 func (c *Cluster) do(effects []member.Effect) {
-	c.reserveBallots() // before anybody hears of one
 	var entered *view.View
 	for _, e := range effects {
 		switch e := e.(type) {
 		case member.Send:
 			c.mesh.Send(e.To, c.encoder.encode(e.Message))
+		case member.Remember:
+			c.memory.request(e)
 		case view.Entered:
 			c.entered(e.View)
 			entered = e.View
@@ -133,8 +134,6 @@ func (c *Cluster) entered(v *view.View) {
 		}
 	}
 	c.previous = v
-	m := c.core.Memory()
-	c.remember(&m)
 	c.publish()
 }
 
@@ -205,16 +204,6 @@ func (c *Cluster) trouble(key, text string) {
 		delete(c.troubles, key)
 	} else {
 		c.troubles[key] = text
-	}
-}
-
-// reserveBallots keeps the reserved ballots ahead of those in use.
-func (c *Cluster) reserveBallots() {
-	if used := c.core.Counter(); used+reserve/2 > c.memory.Ballots {
-		c.memory.Ballots = used + reserve
-		if err := c.memory.save(); err != nil {
-			c.trouble("memory", "What this node must remember of itself could not be kept: "+err.Error())
-		}
 	}
 }
 

@@ -8,50 +8,55 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"sync"
 	"time"
 
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/quorum"
-	"gpcs/internal/durable"
 	"gpcs/internal/paths"
+	"gpcs/internal/queue"
 )
 
-// reserve is by how much ballots are reserved ahead, so that a promise needs
-// no write of its own.
-const reserve = 100
-
-// memory is what a node remembers of itself: across boots, that it never uses
-// an incarnation or a ballot twice, and what quorum says of the views that it
-// was in. A second copy of that does not outlive a boot: where it is missing,
-// the first counts as from before one.
+// memory stores what a node must know after a restart: the incarnations and ballots that it
+// has used, and the quorum memory of its last view. Both are kept on disk and in /run.
+// The copy in /run stays current if the disk fails. If that copy is missing, the
+// quorum memory on disk dates from before a boot.
 type memory struct {
-	file, votesFile, bootFile string
-	trackedFile               string
-	mu                        sync.Mutex // guards the following two, and the files of votes
-	tracked                   int        // that is in trackedFile
-	newest                    int        // number of the newest note that was kept
-	Incarnation               uint64     `json:"incarnation"`
-	Ballots                   uint64     `json:"ballots"` // no counter above it was ever used here
+	Incarnation uint64 `json:"incarnation"`
+	Ballots     uint64 `json:"ballots"` // no counter above it was ever used here
+
+	root paths.Root
+	// tracked is the number in Corosync's expected votes file. After the start, only writeToDisk uses it.
+	tracked int
+	// toDisk and toRun hold the pending writes. A nil entry in toRun means that the node left the cluster.
+	toDisk *queue.Queue[member.Remember]
+	toRun  *queue.Queue[*member.Remember]
 }
 
-// remember loads the memory and begins a new incarnation. floor is the ballot
-// counter below which nothing must be used. The error says that it could not
-// be written; the memory is usable.
+const (
+	ballotsFile = "cluster.json"
+	votesFile   = "votequorum.json"
+)
+
+// remember loads the memory and begins a new incarnation. floor is the ballot counter
+// that new ballots must exceed. The memory is usable even if there is an error.
 func remember(root paths.Root, lineage uint64) (m *memory, floor uint64, err error) {
-	m = &memory{file: filepath.Join(root.StateDir(), "cluster.json"), votesFile: filepath.Join(root.StateDir(), "votequorum.json"),
-		bootFile: filepath.Join(root.RunDir(), "votequorum.json"), trackedFile: root.ExpectedVotesTracking()}
-	data, err := os.ReadFile(m.file)
-	if err == nil {
-		err = m.decode(data)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("cannot read %s: %w", m.file, err)
-	} else {
-		err = nil
+	m = &memory{root: root, toDisk: queue.New[member.Remember](), toRun: queue.New[*member.Remember]()}
+	for _, dir := range []string{root.StateDir(), root.RunDir()} {
+		name := filepath.Join(dir, ballotsFile)
+		data, readErr := os.ReadFile(name)
+		if readErr == nil {
+			readErr = m.decode(data)
+		}
+		if readErr != nil && !errors.Is(readErr, fs.ErrNotExist) {
+			err = fmt.Errorf("read %s: %w", name, readErr)
+		}
 	}
 	floor = m.begin(lineage, time.Now())
-	return m, floor, errors.Join(err, m.save())
+	return m, floor, errors.Join(err, m.writeBallots(root.RunDir(), m.Ballots), m.writeBallots(root.StateDir(), m.Ballots))
+}
+
+func memoryWarning(err error) string {
+	return fmt.Sprintf("Failed to store this node's membership state: %v. Check the node's disk", err)
 }
 
 // mostCounted is more than incarnations, which are nanoseconds since 1970, and
@@ -67,32 +72,23 @@ func (m *memory) decode(data []byte) error {
 	if kept.Incarnation > mostCounted || kept.Ballots > mostCounted {
 		return errors.New("its numbers are absurd")
 	}
-	m.Incarnation, m.Ballots = kept.Incarnation, kept.Ballots
+	m.Incarnation, m.Ballots = max(m.Incarnation, kept.Incarnation), max(m.Ballots, kept.Ballots)
 	return nil
 }
 
 func (m *memory) begin(lineage uint64, now time.Time) (floor uint64) {
 	m.Incarnation = max(uint64(now.UnixNano()), m.Incarnation+1)
 	floor = max(m.Ballots, lineage)
-	m.Ballots = floor + reserve
+	m.Ballots = floor + member.BallotReserve
 	return floor
-}
-
-// save writes what is kept across boots, durably.
-func (m *memory) save() error {
-	data, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	return durable.Write(m.file, data, 0o600)
 }
 
 // quorum is what the node remembers of views, and of the votes tracked.
 func (m *memory) quorum() quorum.Memory {
 	// A file that is not there is as an empty one.
-	kept, _ := os.ReadFile(m.votesFile)
-	boot, _ := os.ReadFile(m.bootFile)
-	tracked, _ := os.ReadFile(m.trackedFile)
+	kept, _ := os.ReadFile(filepath.Join(m.root.StateDir(), votesFile))
+	boot, _ := os.ReadFile(filepath.Join(m.root.RunDir(), votesFile))
+	tracked, _ := os.ReadFile(m.root.ExpectedVotesTracking())
 	var q quorum.Memory
 	q, m.tracked = decodeVotes(kept, boot, tracked)
 	return q
@@ -129,55 +125,3 @@ func decodeVote(data []byte) (q quorum.Memory, ok bool) {
 
 // maxTracked is more than all votes of a cluster can be.
 const maxTracked = 1 << 24
-
-// keepNewest keeps the newest of several notes. That the cluster ended does not
-// undo what was remembered before.
-func (m *memory) keepNewest(list []note) error {
-	for _, n := range slices.Backward(list) {
-		if n.memory != nil {
-			if err := m.keepQuorum(n); err != nil {
-				return err
-			}
-			break
-		}
-	}
-	if len(list) == 0 || list[len(list)-1].memory != nil {
-		return nil
-	}
-	return m.keepQuorum(list[len(list)-1])
-}
-
-// keepQuorum keeps a note, unless a newer one was kept. The end of the cluster
-// on this node is as a boot.
-func (m *memory) keepQuorum(n note) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if n.number < m.newest {
-		return nil
-	}
-	if err := m.write(n.memory); err != nil {
-		return err
-	}
-	m.newest = n.number
-	return nil
-}
-
-func (m *memory) write(q *quorum.Memory) error {
-	if q == nil {
-		if err := os.Remove(m.bootFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		return nil
-	}
-	if q.Tracked > m.tracked {
-		if err := durable.Write(m.trackedFile, binary.NativeEndian.AppendUint32(nil, uint32(q.Tracked)), 0o600); err != nil {
-			return err
-		}
-		m.tracked = q.Tracked
-	}
-	data, err := json.Marshal(q)
-	if err != nil {
-		return err
-	}
-	return errors.Join(durable.Write(m.votesFile, data, 0o600), durable.Write(m.bootFile, data, 0o600))
-}

@@ -1,47 +1,50 @@
 package cluster
 
 import (
-	"encoding/json"
-	"log/slog"
+	"context"
+	"errors"
 	"os"
 	"testing"
 	"time"
 
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/paths"
-	"gpcs/internal/queue"
 )
 
-// What a node remembers of itself survives; a damaged file is as none.
-func TestMemory(t *testing.T) {
+// flush performs the pending writes.
+func flush(t *testing.T, m *memory) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	_ = m.writeRuntimeCopy(ctx)
+	_ = m.writeToDisk(ctx, time.Hour, func(_ member.Remember, err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func TestMemory_SurvivesRestart(t *testing.T) {
 	root := paths.Root(t.TempDir())
 	first, floor, err := remember(root, 7)
 	if err != nil || floor != 7 {
 		t.Fatal(floor, err)
 	}
-	want := quorum.Memory{Expected: 2, Last: []uint32{1, 2}, Round: 3, SeenAll: true}
-	if err := first.keepQuorum(note{1, &want}); err != nil {
-		t.Fatal(err)
-	}
+	first.request(member.Remember{N: 1, Ballots: 500, Votes: &quorum.Memory{Expected: 2, Last: []uint32{1, 2}, Round: 3, SeenAll: true}})
+	flush(t, first)
 	second, floor, err := remember(root, 0)
-	if err != nil || second.Incarnation <= first.Incarnation || floor < 7+reserve {
+	if err != nil || second.Incarnation <= first.Incarnation || floor != 500 {
 		t.Errorf("%+v then %+v floor %d: %v", first, second, floor, err)
 	}
-	if got := second.quorum(); got.Round != 3 || got.Expected != 2 || len(got.Last) != 2 {
-		t.Errorf("%+v", got)
+	if got := second.quorum(); got.Round != 3 || got.Expected != 2 || len(got.Last) != 2 || got.Booted {
+		t.Errorf("quorum() after a restart = %+v", got)
 	}
-	if err := second.keepQuorum(note{1, nil}); err != nil {
-		t.Fatal(err)
-	}
-	if got := second.quorum(); got.Round != 3 || got.Tracked != 0 || !got.Booted || got.SeenAll {
-		t.Errorf("%+v after the cluster ended here", got)
-	}
-	want.Tracked = 5
-	if err := second.keepNewest([]note{{2, &want}, {3, nil}}); err != nil {
-		t.Fatal(err)
-	}
-	if got := second.quorum(); got.Round != 3 || got.Tracked != 5 {
-		t.Errorf("%+v after votes were tracked", got)
+	second.request(member.Remember{N: 1, Ballots: 600, Votes: &quorum.Memory{Round: 4, Tracked: 5, SeenAll: true}})
+	second.leave()
+	flush(t, second)
+	if got := second.quorum(); got.Round != 4 || got.Tracked != 5 || !got.Booted || got.SeenAll {
+		t.Errorf("quorum() after leaving = %+v", got)
 	}
 	data, err := os.ReadFile(root.ExpectedVotesTracking())
 	if err != nil || len(data) != 4 {
@@ -49,34 +52,19 @@ func TestMemory(t *testing.T) {
 	}
 }
 
-// What decides who may act is on the disk when a view is entered; what came
-// late does not undo it, and of two files the newer one counts.
-func TestMemoryThatBinds(t *testing.T) {
+// If only one of the two copies could be written, the newer one applies.
+func TestMemory_NewerCopyApplies(t *testing.T) {
+	older, newer := &quorum.Memory{Last: []uint32{1, 2, 3, 4}, Round: 1}, &quorum.Memory{Expected: 3, Last: []uint32{1, 2, 3}, Round: 2}
 	root := paths.Root(t.TempDir())
-	mem, _, err := remember(root, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &Cluster{memory: mem, votes: queue.New[note](), opt: Options{Log: slog.New(slog.DiscardHandler)},
-		config: Config{Nodes: []Node{{ID: 1, Votes: 1}, {ID: 2, Votes: 1}, {ID: 3, Votes: 1}, {ID: 4, Votes: 1}}}}
-	all, fewer := quorum.Memory{Last: []uint32{1, 2, 3, 4}, Round: 1}, quorum.Memory{Expected: 3, Last: []uint32{1, 2, 3}, Round: 2}
-	c.remember(&all)
-	if got := mem.quorum(); got.Round != 0 {
-		t.Errorf("%+v was written at once", got)
-	}
-	c.remember(&fewer)
-	if got := mem.quorum(); got.Round != 2 || got.Expected != 3 || got.Booted {
-		t.Errorf("%+v is kept when the view is entered", got)
-	}
-	if err := mem.keepNewest(c.votes.Take()); err != nil || mem.quorum().Round != 2 {
-		t.Errorf("%+v after an earlier one was written, %v", mem.quorum(), err)
-	}
-	data, _ := json.Marshal(all)
-	if err := os.WriteFile(mem.bootFile, data, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if got := mem.quorum(); got.Round != 2 || got.Booted {
-		t.Errorf("%+v where the other file is older", got)
+	for _, dirs := range [][2]string{{root.StateDir(), root.RunDir()}, {root.RunDir(), root.StateDir()}} {
+		m := &memory{root: root}
+		if err := errors.Join(writeVotes(dirs[0], older), m.writeBallots(dirs[0], 100), writeVotes(dirs[1], newer), m.writeBallots(dirs[1], 200)); err != nil {
+			t.Fatal(err)
+		}
+		m, floor, err := remember(root, 0)
+		if got := m.quorum(); err != nil || floor != 200 || got.Round != 2 || got.Booted {
+			t.Errorf("with the newer copy in %s: floor %d, %+v, %v; want floor 200 and round 2", dirs[1], floor, got, err)
+		}
 	}
 }
 

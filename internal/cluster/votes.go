@@ -10,53 +10,6 @@ import (
 	"gpcs/internal/cluster/view"
 )
 
-// note is what quorum has to know of a view after a restart of the daemon.
-type note struct {
-	number int            // rises
-	memory *quorum.Memory // nil = the cluster ends on this node
-}
-
-// remember has quorum's memory kept. Where who decides by what was remembered
-// before could act beside this view, it is on the disk before anybody hears
-// that this node is in the view: one that lost power would help the others.
-func (c *Cluster) remember(m *quorum.Memory) {
-	c.notes++
-	n := note{c.notes, m}
-	if m != nil && c.config.quorum().Binds(c.bound, *m) {
-		err := c.memory.keepQuorum(n)
-		if err == nil {
-			c.bound = *m
-			return
-		}
-		c.opt.Log.Warn("what quorum must remember could not be kept", "err", err)
-	} else if m != nil {
-		c.bound = *m
-	}
-	c.votes.Put(n)
-}
-
-// keepVotes writes what can wait, the newest only, and again what could not be written.
-func (c *Cluster) keepVotes(ctx context.Context) error {
-	var again <-chan time.Time
-	var left []note
-	for ended := false; !ended; {
-		select {
-		case <-ctx.Done():
-			ended = true // what Leave put is still to be done
-		case <-c.votes.Ready():
-		case <-again:
-		}
-		left, again = append(left, c.votes.Take()...), nil
-		if err := c.memory.keepNewest(left); err != nil {
-			c.opt.Log.Warn("what quorum must remember could not be kept", "err", err)
-			again = time.After(c.opt.Config.Token)
-			continue
-		}
-		left = nil
-	}
-	return nil
-}
-
 // ExpectVotes changes how many votes are expected until the cluster is
 // restarted, as corosync-quorumtool -e does. The error says that votes of the
 // present members make no such quorum, or that no view came about.

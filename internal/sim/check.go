@@ -28,7 +28,7 @@ func (w *world) viewEntered(h *host, v *view.View) {
 	}
 	h.last = v.Ballot
 	w.waited(h, v)
-	text, t := v.String(), term{v.Ballot, w.hosts[v.Ballot.Node-1].disks}
+	text, t := v.String(), term{v.Ballot, w.hosts[v.Ballot.Node-1].disks + w.hosts[v.Ballot.Node-1].forgottenBallots}
 	if had, ok := w.views[t]; ok && had != text {
 		w.fail("ballot %s was installed as %s and as %s", v.Ballot, had, v)
 	}
@@ -143,6 +143,8 @@ func (w *world) unsettled() string {
 		switch {
 		case d == nil:
 			return h.name + " does not run"
+		case h.diskDelay() > 0 || d.loopStalled:
+			return h.name + " still hangs"
 		case !d.core.Open():
 			return "no view is open on " + h.name
 		case d.core.View().Ballot != first.core.View().Ballot || len(d.core.View().Members) != len(w.conf.nodes):

@@ -5,7 +5,6 @@ import (
 
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/member"
-	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
 	"gpcs/internal/cluster/view"
 )
@@ -31,13 +30,14 @@ type daemon struct {
 	loopStalled bool
 	loopBacklog []func() // steps that wait for the stalled loop
 
-	saves  []replica.Store
-	saving bool
-	write  replica.Store // under way while saving
-	calls  map[string]*call
-	engine *engine // nil where only the cluster is simulated
-	voter  *voter  // nil where there is no arbiter
-	feeder *feeder // nil without SBD
+	remembered int // N of the newest member.Remember on the disk
+	saves      []replica.Store
+	saving     bool
+	write      replica.Store // under way while saving
+	calls      map[string]*call
+	engine     *engine // nil where only the cluster is simulated
+	voter      *voter  // nil where there is no arbiter
+	feeder     *feeder // nil without SBD
 }
 
 // standing is last_man_standing_window, in ticks.
@@ -48,8 +48,8 @@ func newDaemon(h *host) *daemon {
 	d := &daemon{process: process{h: h, began: w.now}, self: view.Peer{ID: h.id, Incarnation: h.incarnation},
 		calls: map[string]*call{}, conf: h.conf, peers: make([]*peer, len(w.hosts)), numbers: make([]uint64, len(w.hosts)), windows: map[view.Peer]*link.Window{}}
 	d.ticking, d.beating, d.checking = func() { d.inLoop(d.tick) }, d.beat, d.check
-	floor := max(h.ballots, h.lineage.Ballot.Counter)
-	h.ballots = floor + reserve
+	floor := max(h.ballots, h.runBallots, h.lineage.Ballot.Counter)
+	h.ballots = floor + member.BallotReserve
 	doc := h.doc.Copy()
 	status := doc.Section("status")
 	for _, e := range status.ChildElements() {
@@ -75,9 +75,6 @@ func newDaemon(h *host) *daemon {
 	d.voter, d.feeder = newVoter(d), newFeeder(d)
 	return d
 }
-
-// reserve is by how much ballots are reserved on disk ahead of their use.
-const reserve = 100
 
 func (d *daemon) start() {
 	d.in(d.h.w.between(0, tick), timer, d.ticking)
@@ -237,13 +234,12 @@ func (d *daemon) receive(from view.Peer, f frame) {
 
 func (d *daemon) do(effects []member.Effect) {
 	w := d.h.w
-	if used := d.core.Counter(); used+reserve/2 > d.h.ballots {
-		d.h.ballots = used + reserve
-	}
 	for _, e := range effects {
 		switch e := e.(type) {
 		case member.Send:
 			d.sent(e)
+		case member.Remember:
+			d.remember(e)
 		case view.Entered:
 			d.judge.Enter()
 			w.logf("%s: entered %s holding %s", d.h.name, e.View, d.core.Document().Version())
@@ -298,23 +294,24 @@ func (d *daemon) entered(v *view.View) {
 			p.app.waiting = nil
 		}
 	}
-	d.remember(d.core.Memory())
 	d.engine.stateChanged()
 	d.h.w.entering(d.h)
 }
 
-// remember keeps what quorum must know: on the disk at once only what binds.
-func (d *daemon) remember(m quorum.Memory) {
-	h := d.h
-	binds := d.conf.votes.Binds(h.memory, m)
-	if h.memory = m; binds {
-		h.kept = m
-		return
+// remember writes the membership state to /run at once, and to the disk after a delay.
+func (d *daemon) remember(r member.Remember) {
+	h, w := d.h, d.h.w
+	if h.runBallots = r.Ballots; r.Votes != nil && !h.stays {
+		h.memory = *r.Votes
 	}
-	h.w.in(h.w.between(time.Millisecond, 10*time.Millisecond+h.slow), func() {
-		if h.d == d && h.kept.Round <= m.Round {
-			h.kept = m
+	d.in(w.between(time.Millisecond, 10*time.Millisecond+h.slow)+h.diskDelay(), arrival, func() {
+		if r.N < d.remembered {
+			return
 		}
+		if d.remembered, h.ballots = r.N, r.Ballots; r.Votes != nil {
+			h.kept = *r.Votes
+		}
+		d.inLoop(func() { d.do(d.core.Remembered(r)) })
 	})
 }
 

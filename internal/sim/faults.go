@@ -411,7 +411,7 @@ func (w *world) healAll() {
 		if h.outpost.by != "" { // the cluster looks after it
 			continue
 		}
-		h.slow, h.full, h.diskHungUntil = 0, false, 0
+		h.slow, h.full = 0, false
 		if h.stalled {
 			h.resume()
 		}

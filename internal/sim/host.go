@@ -27,23 +27,25 @@ type host struct {
 	paused  []func() // programs
 
 	// On the disk.
-	conf        *configuration // nil = it is no node of a cluster
-	doc         *cib.Document
-	lineage     view.Lineage
-	recent      []replica.Applied
-	unshared    replica.Unshared
-	ledger      ledger
-	incarnation uint64
-	clock       time.Duration // that the time of day is fast
-	ballots     uint64        // reserved
-	first       *cib.Document
-	slow        time.Duration // writes take up to this
-	full        bool
-	failed      time.Duration // when a write failed last
-	disks       int           // how many it had before
-	memory      quorum.Memory // of the views that it was in, until it boots
-	kept        quorum.Memory // the same, on the disk
-	seenAll     bool          // since the boot, as the checks know it
+	conf             *configuration // nil = it is no node of a cluster
+	doc              *cib.Document
+	lineage          view.Lineage
+	recent           []replica.Applied
+	unshared         replica.Unshared
+	ledger           ledger
+	incarnation      uint64
+	clock            time.Duration // that the time of day is fast
+	ballots          uint64        // reserved
+	runBallots       uint64        // the copy in /run
+	forgottenBallots int           // how often the node lost power with ballots that were not reserved on disk
+	first            *cib.Document
+	slow             time.Duration // writes take up to this
+	full             bool
+	failed           time.Duration // when a write failed last
+	disks            int           // how many it had before
+	memory           quorum.Memory // of the views that it was in, until it boots
+	kept             quorum.Memory // the same, on the disk
+	seenAll          bool          // since the boot, as the checks know it
 
 	last     view.Ballot // installed last, ever
 	d        *daemon     // nil: not running
@@ -148,6 +150,10 @@ func (h *host) powerOff() {
 	}
 	h.power, h.stalled, h.backlog, h.memory = false, false, nil, h.kept.AfterBoot()
 	h.machine.off()
+	if h.runBallots = 0; h.last.Counter > h.ballots {
+		h.last = view.Ballot{} // the reservation did not reach the disk; only the peers remember these ballots
+		h.forgottenBallots++
+	}
 	h.seenAll, h.leaseExpiry, h.dog, h.preparing, h.prepared, h.watcher = false, 0, dog{}, false, false, nil
 	h.boots++
 	h.goOn()

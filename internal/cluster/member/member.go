@@ -82,7 +82,7 @@ type Send struct {
 	Message Message
 }
 
-// Effect is one of Send, view.Closed, view.Entered (its document was taken),
+// Effect is one of Send, Remember, view.Closed, view.Entered (its document was taken),
 // view.Opened, view.Isolated, view.Refuses, view.Differs, replica.Store, replica.Lost,
 // replica.Changed, replica.Reply.
 // They are to be done in order.
@@ -102,6 +102,11 @@ type Core struct {
 	nodes      []uint32
 	absences   absences
 	isolations int
+	tokenTicks int
+	votes      quorum.Config
+	journal    journal
+	disk       diskHealth
+	entered    *quorum.Memory // of a view that the current step installed
 	features   view.Features
 	now        time.Time
 	out        []Effect
@@ -118,7 +123,9 @@ func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
 		Start: cfg.Token, Answer: cfg.Token / 2, Alone: cfg.Token / 5, Resend: max(cfg.Token/20, 1), Hello: max(cfg.Token/2, 1), Pause: pause(len(cfg.Nodes), cmp.Or(cfg.Crowd, crowd)),
 		Stamp: c.documents.Stamp, Features: cfg.Features, Conf: cfg.Conf,
 	})
-	c.self, c.nodes = cfg.Self, cfg.Nodes
+	c.self, c.nodes, c.tokenTicks, c.votes = cfg.Self, cfg.Nodes, cfg.Token, cfg.Quorum
+	reserved := c.Counter() + BallotReserve
+	c.journal = journal{last: Remember{Ballots: reserved}, durableBallots: reserved, votes: cfg.Memory}
 	c.absences = absences{heartbeats: cfg.Heartbeats, lost: map[uint32]Absence{}}
 	cfg.Heartbeats.SetLeaseTerms(c.LeaseTerms())
 	return c
@@ -130,6 +137,16 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 	c.now = now
 	c.stepView(view.Tick{Common: common})
 	c.stepReplica(replica.Tick{})
+	c.journal.tick(c.Counter(), c.tokenTicks/4)
+	if c.disk.tick(diskFailureTokens * c.tokenTicks) {
+		c.stepView(view.Impair{Now: c.disk.failing})
+	}
+	return c.take()
+}
+
+// Remembered reports that the write of r has ended.
+func (c *Core) Remembered(r Remember) []Effect {
+	c.journal.written, c.journal.durableBallots = r.N, max(c.journal.durableBallots, r.Ballots)
 	return c.take()
 }
 
@@ -138,6 +155,7 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 func (c *Core) Configure(nodes []uint32, votes quorum.Config, window int, conf uint64, now time.Time) []Effect {
 	c.now = now
 	c.setNodes(nodes)
+	c.votes = votes
 	c.documents.Configure(votes)
 	c.stepView(view.Configure{Nodes: nodes, Quorum: votes, Window: window, Conf: conf})
 	return c.take()
@@ -159,19 +177,28 @@ func (c *Core) Receive(from view.Peer, m Message, now time.Time) []Effect {
 func (c *Core) StepView(ev view.Event, now time.Time) []Effect {
 	c.now = now
 	c.stepView(ev)
+	if _, leaves := ev.(view.Leave); leaves {
+		return c.journal.release(c.take()) // there is no later step that could send the farewell
+	}
 	return c.take()
 }
 
 // StepReplica takes a replica.Submit, replica.Read, replica.Cancel or replica.Stored.
 func (c *Core) StepReplica(ev replica.Event, now time.Time) []Effect {
 	c.now = now
+	if stored, ok := ev.(replica.Stored); ok {
+		c.disk.noteStored(stored)
+	}
 	c.stepReplica(ev)
 	return c.take()
 }
 
 func (c *Core) take() []Effect {
-	out := c.out
-	c.out = nil
+	if r, needed := c.journal.request(c.Counter(), c.entered, c.votes); needed {
+		c.emit(r)
+	}
+	out := c.journal.filter(c.out, c.Counter())
+	c.out, c.entered = nil, nil
 	return out
 }
 
@@ -208,6 +235,7 @@ func (c *Core) stepView(ev view.Event) {
 				c.isolations++
 			}
 		case view.Entered:
+			c.entered = new(c.Memory())
 			c.absences.noteEntered(e.View, c.self.ID, c.now)
 			c.stepReplica(replica.Enter{View: e.View, Document: e.Document})
 		case view.Opened:
@@ -233,6 +261,9 @@ func (c *Core) stepReplica(ev replica.Event) {
 				c.emit(Send{To: to, Message: Message{Replica: last}})
 			}
 			continue
+		}
+		if store, ok := e.(replica.Store); ok {
+			c.disk.requested = store.N
 		}
 		if changed, ok := e.(replica.Changed); ok {
 			c.views.Require(c.oldest(changed.Doc))

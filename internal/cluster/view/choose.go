@@ -183,17 +183,19 @@ func (c *Core) ties(set []Peer) []bool {
 
 func reaches(h *Message, p Peer) bool { return h != nil && slices.Contains(h.Reach, p) }
 
-// rank orders who should propose: a DC before who is none, quorate before not,
-// the larger view first, then who was in a view before who has just started.
-// Equal ranks are decided by the lower id.
+// rank orders the nodes that could propose. In order of precedence: a healthy disk, being
+// a DC, a quorate view, a larger view, and having been in a view. The lower id breaks ties.
 type rank struct {
 	dc, quorate bool
 	size        int
 	seasoned    bool
+	impaired    bool
 }
 
 func (r rank) above(o rank) bool {
 	switch {
+	case r.impaired != o.impaired:
+		return o.impaired
 	case r.dc != o.dc:
 		return r.dc
 	case r.quorate != o.quorate:
@@ -213,9 +215,9 @@ func (c *Core) rankOf(p Peer) rank {
 		h = &own
 	}
 	if h.DC != p.ID {
-		return rank{seasoned: h.Seasoned}
+		return rank{seasoned: h.Seasoned, impaired: h.Impaired}
 	}
-	return rank{true, h.Quorate, h.Size, true}
+	return rank{true, h.Quorate, h.Size, true, h.Impaired}
 }
 
 // best is the one of set, which is in the order of ids, that should propose.
@@ -234,7 +236,19 @@ func (c *Core) best(set []Peer) uint32 {
 func (c *Core) fits(want []Peer) bool {
 	same := slices.Equal(c.members(), want)
 	opened := c.open || c.awaiting || c.view == nil || c.view.DC != c.cfg.Self.ID
-	return !c.closed && opened && !c.astray && c.promised == c.view.Ballot && same && !c.recounts()
+	return !c.closed && opened && !c.astray && c.promised == c.view.Ballot && same && !c.recounts() && !c.needsHealthyDC()
+}
+
+// announcesImpairment reports whether this node's hellos say that its disk is failing.
+// Releases below LeaseLevel ignore that field and would disagree on who proposes.
+func (c *Core) announcesImpairment() bool {
+	return c.impaired && c.view != nil && c.view.Level >= LeaseLevel
+}
+
+// needsHealthyDC reports whether this node should replace an impaired DC of the installed view.
+func (c *Core) needsHealthyDC() bool {
+	dc := c.peers[c.view.DC]
+	return dc != nil && dc.hello != nil && dc.hello.Impaired && !c.announcesImpairment()
 }
 
 // waits tells whether the others deserve more time before this node proposes:

@@ -48,6 +48,8 @@ type Core struct {
 	// Only a Lease event changes it. leaseLostTick is the tick of the last loss.
 	isolated      bool
 	leaseLostTick int
+	// impaired is the value of the last Impair event.
+	impaired bool
 }
 
 // peer is what this node knows of another.
@@ -116,6 +118,9 @@ func (c *Core) Step(ev Event) []Effect {
 		c.tick(ev)
 	case Stalled:
 		c.stall()
+	case Impair:
+		c.impaired = ev.Now
+		c.helloAll()
 	case Lease:
 		c.setLease(ev.Held)
 	case Leave:
@@ -228,6 +233,10 @@ func (c *Core) configure(ev Configure) {
 		c.memory.SeenAll = c.memory.SeenAll || (c.view != nil && c.view.Quorum.Quorate && !c.stalled)
 	}
 	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.Conf = ev.Nodes, ev.Quorum, ev.Window, ev.Conf
+	for p := range c.living() {
+		// The peer's next hello must report a Differs effect if it ends the difference.
+		p.differs = p.hello != nil && c.differs(p.hello)
+	}
 	if c.proposal != nil && !c.stillThere(c.proposal) {
 		c.proposal = nil
 	}

@@ -73,6 +73,9 @@ type Stalled struct{}
 // Lease reports that this node acquired or lost its membership lease.
 type Lease struct{ Held bool }
 
+// Impair reports that this node's disk has begun or ceased to fail.
+type Impair struct{ Now bool }
+
 // Adjust asks for a change of what the cluster takes for a quorum. Its DC makes
 // a new view of the same members with it, whose Order it then is. It is lost
 // with the DC: who asked has to look, and to ask again.
@@ -117,6 +120,7 @@ func (Receive) event() {}
 func (Tick) event()    {}
 func (Stalled) event() {}
 func (Carried) event() {}
+func (Impair) event()  {}
 func (Lease) event()   {}
 func (Leave) event()   {}
 func (Adjust) event()  {}

@@ -222,6 +222,7 @@ func (c *Core) hello() Message {
 // view is still the DC; one that promised to another, or stalled, is none.
 func (c *Core) standing() Message {
 	m := Message{Promised: c.promised, Vouches: true, Seasoned: c.view != nil, Returns: c.returns(), Vote: c.lending(), Features: c.cfg.Features, Conf: c.cfg.Conf}
+	m.Impaired = c.announcesImpairment()
 	if c.view == nil || c.stalled {
 		return m
 	}

@@ -210,6 +210,8 @@ func (s *stage) run(d *datadriven.TestData) {
 			s.step(s.node(arg.Key), Stalled{})
 		case "lease": // node=lost or node=held
 			s.step(s.node(arg.Key), Lease{Held: arg.Vals[0] == "held"})
+		case "impair":
+			s.step(s.node(arg.Key), Impair{Now: true})
 		case "leave":
 			s.step(s.node(arg.Key), Leave{})
 		case "cut", "heal":

@@ -193,6 +193,8 @@ type Message struct {
 	View     *View         `json:"view,omitempty"`     // install; promise: the one installed last
 	Document []byte        `json:"document,omitempty"` // promise, install: a replica's snapshot, opaque here
 
+	// Impaired is set in a hello if the sender's disk is failing. Such a node is DC only if all members are impaired.
+	Impaired bool `json:"impaired,omitempty"`
 	// Grants is set in Installed from LeaseLevel on. It is the sender's lease.Holder.Given.
 	Grants map[uint32]time.Duration `json:"grants,omitempty"`
 }

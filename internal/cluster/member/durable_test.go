@@ -1,0 +1,55 @@
+package member
+
+import (
+	"testing"
+
+	"gpcs/internal/cluster/quorum"
+	"gpcs/internal/cluster/replica"
+)
+
+func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
+	ties := quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TieBreaker: &quorum.TieBreaker{}}
+	for _, tc := range []struct {
+		name                    string
+		counter                 uint64
+		entered                 *quorum.Memory
+		cfg                     quorum.Config
+		write, held, heldIfHung bool
+	}{
+		{name: "reserved ballot", counter: 10},
+		{name: "reservation runs low", counter: 60, write: true},
+		{name: "unreserved ballot", counter: 101, write: true, held: true},
+		{name: "view that binds nobody", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, write: true},
+		{name: "view that decides ties", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, write: true, held: true, heldIfHung: true},
+	} {
+		j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
+		_, write := j.request(tc.counter, tc.entered, tc.cfg)
+		held := len(j.filter([]Effect{Send{}}, tc.counter)) == 0
+		for range 5 {
+			j.tick(tc.counter, 5)
+		}
+		heldIfHung := held && len(j.filter(nil, tc.counter)) == 0
+		if write != tc.write || held != tc.held || heldIfHung != tc.heldIfHung {
+			t.Errorf("%s: write, held, held after the timeout = %v, %v, %v, want %v, %v, %v",
+				tc.name, write, held, heldIfHung, tc.write, tc.held, tc.heldIfHung)
+		}
+		if j.written = j.last.N; heldIfHung && len(j.filter(nil, tc.counter)) != 1 {
+			t.Errorf("%s: the message is still held after the write", tc.name)
+		}
+	}
+}
+
+func TestDiskHealth(t *testing.T) {
+	d := diskHealth{requested: 1}
+	if d.tick(2) {
+		t.Error("the disk counts as failing before the timeout")
+	}
+	d.noteStored(replica.Stored{N: 1, Err: "read-only file system"})
+	if !d.tick(2) || !d.failing {
+		t.Error("the disk does not count as failing after the timeout")
+	}
+	d.noteStored(replica.Stored{N: 1})
+	if !d.tick(2) || d.failing {
+		t.Error("the disk still counts as failing after a successful write")
+	}
+}

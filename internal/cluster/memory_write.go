@@ -1,0 +1,132 @@
+package cluster
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"gpcs/internal/cluster/member"
+	"gpcs/internal/cluster/quorum"
+	"gpcs/internal/durable"
+)
+
+// request queues a write. It never blocks.
+func (m *memory) request(r member.Remember) {
+	m.toRun.Put(&r)
+	m.toDisk.Put(r)
+}
+
+// leave records that this node left the cluster, which affects its quorum memory like a boot.
+func (m *memory) leave() { m.toRun.Put(nil) }
+
+// writeRuntimeCopy keeps the files in /run current until ctx ends. It ignores errors,
+// because the next daemon falls back to the files on disk.
+func (m *memory) writeRuntimeCopy(ctx context.Context) error {
+	dir, ballots, left := m.root.RunDir(), m.Ballots, false
+	for ended := false; !ended; {
+		select {
+		case <-ctx.Done():
+			ended = true
+		case <-m.toRun.Ready():
+		}
+		var newest *member.Remember
+		for _, r := range m.toRun.Take() {
+			if left = left || r == nil; r != nil {
+				newest = r
+			}
+		}
+		if newest != nil && newest.Ballots > ballots && m.writeBallots(dir, newest.Ballots) == nil {
+			ballots = newest.Ballots
+		}
+		if left {
+			_ = os.Remove(filepath.Join(dir, votesFile))
+		} else if newest != nil {
+			_ = writeVotes(dir, newest.Votes)
+		}
+	}
+	return nil
+}
+
+// writeToDisk keeps the files on disk current until ctx ends. It calls done after each
+// attempt, and repeats a failed write after retryDelay.
+func (m *memory) writeToDisk(ctx context.Context, retryDelay time.Duration, done func(member.Remember, error)) error {
+	var retry <-chan time.Time
+	written := member.Remember{Ballots: m.Ballots}
+	wanted := written
+	for ended := false; !ended; {
+		select {
+		case <-ctx.Done():
+			ended = true
+		case <-m.toDisk.Ready():
+		case <-retry:
+		}
+		for _, r := range m.toDisk.Take() {
+			wanted = r
+		}
+		if retry = nil; wanted == written {
+			continue
+		}
+		err := m.writeChanges(written, wanted)
+		if done(wanted, err); err != nil {
+			retry = time.After(retryDelay)
+		} else {
+			written = wanted
+		}
+	}
+	return nil
+}
+
+func (m *memory) writeChanges(old, r member.Remember) error {
+	var err error
+	if r.Ballots != old.Ballots {
+		err = m.writeBallots(m.root.StateDir(), r.Ballots)
+	}
+	if r.Votes == old.Votes {
+		return err
+	}
+	if r.Votes.Tracked > m.tracked {
+		if err := durable.Write(m.root.ExpectedVotesTracking(), binary.NativeEndian.AppendUint32(nil, uint32(r.Votes.Tracked)), 0o600); err != nil {
+			return err
+		}
+		m.tracked = r.Votes.Tracked
+	}
+	return errors.Join(err, writeVotes(m.root.StateDir(), r.Votes))
+}
+
+func (m *memory) writeBallots(dir string, ballots uint64) error {
+	return writeJSON(filepath.Join(dir, ballotsFile), memory{Incarnation: m.Incarnation, Ballots: ballots})
+}
+
+func writeVotes(dir string, votes *quorum.Memory) error {
+	if votes == nil {
+		return nil
+	}
+	return writeJSON(filepath.Join(dir, votesFile), votes)
+}
+
+func writeJSON(name string, value any) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return durable.Write(name, data, 0o600)
+}
+
+// remembered passes the result of a write to the loop.
+func (c *Cluster) remembered(r member.Remember, err error) {
+	c.inbox.Put(func() {
+		warning := ""
+		if err != nil {
+			warning = memoryWarning(err)
+		}
+		if c.troubles["memory"] != warning {
+			c.trouble("memory", warning)
+			c.publish()
+		}
+		c.do(c.core.Remembered(r))
+	})
+}
