@@ -134,7 +134,7 @@ func newInstance(d *Daemon) (*instance, error) {
 	}
 	i.facts = i.runner.NewFacts(agents.Finder{Root: d.opts.Root}.Metadata)
 	i.executor = executor.New(executor.Options{Runner: i.runner, Log: part(d.log, journal.Execd), Results: i.result, Store: executor.NewStore(d.opts.Root),
-		LastCallID: history.LastCallID(loaded.Doc, i.node().ID)})
+		MayActivate: i.mayActivate, LastCallID: history.LastCallID(loaded.Doc, i.node().ID)})
 	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: part(d.log, journal.Corosync), Self: self, Config: cfg, Key: key,
 		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.recallTickets(), Departed: i.fencing.RestoreDeparted(loaded.Doc),
 		Store: disk, Schema: release.Schema, FeatureSet: release.Features,

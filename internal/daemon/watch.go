@@ -69,6 +69,11 @@ func (i *instance) withdraw(s cluster.State) {
 	}
 }
 
+// mayActivate is executor.Options.MayActivate. The executor is created before the cluster.
+func (i *instance) mayActivate() bool {
+	return i.cluster != nil && coordinator.MayActivate(i.cluster.Known().Status, i.cluster.HoldsLease())
+}
+
 func configuredNodes(s cluster.State) []coordinator.Node {
 	nodes := make([]coordinator.Node, len(s.Members))
 	for i, m := range s.Members {

@@ -28,7 +28,7 @@ type executor struct {
 
 func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 	w, h := e.h.w, e.h
-	for _, f := range ev(e.core, lrm.Now{Time: w.wall(), Epoch: e.epoch}) {
+	for _, f := range ev(e.core, lrm.Now{Time: w.wall(), Epoch: e.epoch, NoLease: !h.mayActivate()}) {
 		switch f := f.(type) {
 		case lrm.Run:
 			e.run(f)

@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/member"
 	"gpcs/internal/cluster/view"
+	"gpcs/internal/engine/coordinator"
 )
 
 // loopLimit is how long the membership loop may stall before the node stops its heartbeats.
@@ -86,6 +87,11 @@ func (d *daemon) leaseChanged(e link.Lease) {
 
 // holdsLease reports whether the lease that is stored in /run is valid.
 func (h *host) holdsLease() bool { return h.w.now < h.leaseExpiry }
+
+// mayActivate reports whether the node may begin a start or promote operation. Remote nodes have no lease.
+func (h *host) mayActivate() bool {
+	return h.d == nil || h.holdsLease() || coordinator.MayActivate(h.d.core.Status(), false)
+}
 
 // checkLeases verifies the promise of the lease: while a node holds its lease, no DC of a
 // later view with a majority may believe that the node has released its virtual IPs.

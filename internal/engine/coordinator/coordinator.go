@@ -88,11 +88,16 @@ func View(s member.Status, nodes []Node) controller.View {
 	return v
 }
 
+// MayActivate reports whether this node may begin to start or promote a resource. In a quorate
+// view, that requires the lease. Without quorum, the DC has already applied no-quorum-policy.
+func MayActivate(s member.Status, holdsLease bool) bool {
+	return holdsLease || s.View == nil || !s.View.Quorum.Quorate
+}
+
 // AcceptingView returns the number of the view in which this node accepts a command from the
-// node dc, or 0 if the node must refuse it. In a quorate view, only a node that holds its
-// lease may activate a resource. Without quorum, the DC has already applied no-quorum-policy.
+// node dc, or 0 if the node must refuse it.
 func AcceptingView(s member.Status, holdsLease bool, dc uint32, operation string) uint64 {
-	if history.Activates(operation) && !holdsLease && s.View != nil && s.View.Quorum.Quorate {
+	if history.Activates(operation) && !MayActivate(s, holdsLease) {
 		return 0
 	}
 	return s.Obeys(dc)

@@ -36,6 +36,9 @@ type Options struct {
 	Drain time.Duration
 	// Store keeps the operation record across daemon restarts. If it is nil, the record is kept only in memory.
 	Store *Store
+	// MayActivate reports whether a start or promote operation may begin. It must not block.
+	// If it is nil, they always may.
+	MayActivate func() bool
 	// Now is the clock; time.Now where it is nil.
 	Now func() time.Time
 }
@@ -76,7 +79,7 @@ func New(opts Options) *Executor {
 }
 
 func (e *Executor) now() lrm.Now {
-	return lrm.Now{Time: e.opts.Now(), Epoch: e.opts.Runner.Epoch()}
+	return lrm.Now{Time: e.opts.Now(), Epoch: e.opts.Runner.Epoch(), NoLease: e.opts.MayActivate != nil && !e.opts.MayActivate()}
 }
 
 // Run waits until ctx ends, then stops monitors, drops what is queued and

@@ -13,6 +13,8 @@ import (
 type Now struct {
 	time.Time
 	Epoch int64 // counts the withdrawals of addresses
+	// NoLease is true if this node needs a membership lease to activate a resource and holds none.
+	NoLease bool
 }
 
 // Core is the machine. The zero value is not usable; see New.

@@ -73,6 +73,14 @@ func (c *Core) work(now Now, r *resource) {
 			continue
 		}
 		j.began = now
+		if history.Activates(j.op.Operation) && !j.adopted && (now.NoLease || j.epoch < now.Epoch) {
+			// The lease ended after the operation was ordered, so another node may have taken over.
+			if j.op.Operation == history.Start && !r.entry.mayBeActive() {
+				c.finish(now, r, j, history.NotBegun("the node lost its membership lease"))
+				continue
+			}
+			j.op.Operation = history.Monitor // a probe replaces the pending operation with the real state
+		}
 		switch j.op.Operation {
 		case history.Start, history.MigrateFrom:
 			r.begun = j
