@@ -63,10 +63,10 @@ left-open:
 
 # What RELEASES had is there still: commands, options, routes, outputs, and whatever they stored; clusters that run them
 # are upgraded node by node and all at once. 'make test' has all but the last.
-RELEASES ?= 5a88f8d
+RELEASES ?= 5a88f8d,cd97f134
 compat: setup
 	$(GO) test -count=1 -run Released ./internal/cli ./internal/server ./internal/cib/store ./internal/cluster
-	$(GO) test -count=1 -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)
+	$(GO) test -count=1 -timeout 30m -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)
 
 # Histories of several nodes with faults, on a virtual clock; each of SEEDS seeds, FROM one on, is one. One
 # in fifty has resources, agents and fence devices too, one in a hundred much that cannot run or is slow.

@@ -16,15 +16,18 @@ import (
 	"gpcs/test/recordings"
 )
 
-// format1 is what three nodes of release 5a88f8d stored, see docs/upgrade.md.
-const format1 = "fixtures/format-1/"
+// The files that the nodes of each release stored, see docs/upgrade.md.
+const (
+	format1 = "fixtures/format-1/" // 5a88f8d: three members
+	format2 = "fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
+)
 
 // What a release stored is opened whole by nodes that start with it: no
 // question is asked, nothing is lost.
 func TestStoredByARelease(t *testing.T) {
-	c := storedNodes(t, programs)
+	c := storedNodes(t, programs, format1, 3)
 	opensWhole(t, c)
-	for i := range strings.Count(released(t, "checkpoints.txt"), "\n") {
+	for i := range strings.Count(released(t, format1, "checkpoints.txt"), "\n") {
 		must(t, c, "node1", "pcs", "config", "checkpoint", "view", fmt.Sprint(i+1))
 	}
 	numbersGoOn(t, c)
@@ -53,19 +56,24 @@ func TestUpgradeFromReleases(t *testing.T) {
 			restartDaemon(t, c, node)
 		}
 		t.Run(commit+" node by node", func(t *testing.T) {
-			c := storedNodes(t, old)
+			c := storedNodes(t, old, format1, 3)
 			opensWhole(t, c)
 			for i, n := range c.Nodes() {
 				upgrade(c, n)
-				if said := must(t, c, "node1", "pcs", "version"); strings.Count(said, "an older gpcs") != 2-i {
+				if said := must(t, c, "node1", "pcs", "version"); notUpgraded(said, commit) != 2-i {
 					t.Errorf("after %s was upgraded it is not said which nodes were not:\n%s", n, said)
 				}
 				opensWhole(t, c)
 				eventually(t, func() error { return oneDocument(c) })
 			}
 		})
+		if !strings.HasPrefix(commit, "5a88f8d") { // that release has no quorum device and no remote nodes
+			t.Run(commit+" with a quorum device and a remote node", func(t *testing.T) {
+				upgradeFormat2(t, old, upgrade)
+			})
+		}
 		t.Run(commit+" all at once", func(t *testing.T) {
-			c := storedNodes(t, old)
+			c := storedNodes(t, old, format1, 3)
 			opensWhole(t, c)
 			must(t, c, "node1", "pcs", "cluster", "stop", "--all")
 			for _, n := range c.Nodes() {
@@ -75,6 +83,11 @@ func TestUpgradeFromReleases(t *testing.T) {
 			opensWhole(t, c)
 		})
 	}
+}
+
+// notUpgraded counts the nodes for which "pcs version" shows a release. The first release does not report its commit.
+func notUpgraded(output, commit string) int {
+	return strings.Count(output, "an older gpcs") + strings.Count(output, "(commit "+commit)
 }
 
 // buildRelease makes the programs of a commit and returns their directory.
@@ -100,13 +113,13 @@ func buildRelease(t *testing.T, commit string) string {
 }
 
 // storedNodes are nodes on whose disks a release left its files.
-func storedNodes(t *testing.T, programs string) *failover.Cluster {
+func storedNodes(t *testing.T, programs, format string, count int) *failover.Cluster {
 	t.Helper()
-	files, err := recordings.Find(format1 + "nodes.tar.gz")
+	files, err := recordings.Find(format + "nodes.tar.gz")
 	if err != nil {
 		t.Skip("NOT RUN:", err)
 	}
-	c := nodesBy(t, 3, func(name, _ string, n int) (*failover.Cluster, error) {
+	c := nodesBy(t, count, func(name, _ string, n int) (*failover.Cluster, error) {
 		return failover.UpWithBMC(name, programs, n)
 	})
 	for _, n := range c.Nodes() {
@@ -120,6 +133,7 @@ func storedNodes(t *testing.T, programs string) *failover.Cluster {
 			t.Fatalf("%+v, %v", r, err)
 		}
 		_ = archive.Close()
+		sh(t, c, n, "echo GPCS_HISTORY_DAYS=36500 >>/etc/default/gpcsd") // the stored history must not expire
 		if _, err := c.Kill(n); err != nil {
 			t.Fatal(err)
 		}
@@ -147,12 +161,12 @@ func opensWhole(t *testing.T, c *failover.Cluster) {
 		"quorum-config.txt": "pcs quorum config",
 		"corosync.conf":     "cat /etc/corosync/corosync.conf",
 	} {
-		if got, want := must(t, c, "node1", strings.Fields(command)...), released(t, name); got != want {
+		if got, want := must(t, c, "node1", strings.Fields(command)...), released(t, format1, name); got != want {
 			t.Errorf("%s: %q says\n%s\nand the release said\n%s", name, command, got, want)
 		}
 	}
 	ledger := must(t, c, "node1", "pcs", "stonith", "ledger", "--verify")
-	if !strings.HasPrefix(ledger, released(t, "ledger.txt")) || !strings.Contains(ledger, "the chain is whole") {
+	if !strings.HasPrefix(ledger, released(t, format1, "ledger.txt")) || !strings.Contains(ledger, "the chain is whole") {
 		t.Errorf("the ledger does not go on:\n%s", ledger)
 	}
 	if said := must(t, c, "node1", "pcs", "status"); !strings.Contains(said, "corosync: active/enabled") {
@@ -211,9 +225,9 @@ func runsAll(c *failover.Cluster) error {
 }
 
 // released is what the release said, by the file that keeps it.
-func released(t *testing.T, name string) string {
+func released(t *testing.T, format, name string) string {
 	t.Helper()
-	file, err := recordings.Find(format1 + filepath.Join("expected", name))
+	file, err := recordings.Find(format + filepath.Join("expected", name))
 	if err != nil {
 		t.Fatal(err)
 	}
