@@ -8,7 +8,9 @@
 //
 // A node stops granting to a peer when it installs a view without that peer, and reports
 // to the DC when its last grant ends. Any two quorums share a node. So after the latest
-// reported end, the excluded peer has no lease. test/models/lease.pml checks this argument.
+// reported end, the excluded peer has no lease, unless a member has joined it in a later view.
+// The DC rules that out by confirming its view with a quorum before it recovers anything.
+// test/models/lease.pml checks this argument.
 //
 // The package is deterministic and performs no I/O. Times are durations since an arbitrary
 // start on the local clock; 0 means never. Clocks need not be synchronized.

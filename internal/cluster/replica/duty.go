@@ -122,6 +122,13 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		c.result(from, Message{ID: id, Error: err.Error(), Code: codeOf(err)})
 		return
 	}
+	if next == c.doc && change.View != "" {
+		// Like a read, the response proves that a quorum was still in the named view.
+		c.seq++
+		c.queue(&entry{id: id, version: c.doc.Version(), waiters: []uint32{from}})
+		c.broadcast(Message{ID: id, Version: c.doc.Version()})
+		return
+	}
 	if next == c.doc {
 		c.queue(&entry{id: id, version: c.doc.Version(), waiters: []uint32{from}})
 		return

@@ -63,6 +63,8 @@ type Controller struct {
 	// quorumLostAt is when this node lost quorum. It is zero if the node has quorum or never had it.
 	quorumLostAt time.Time
 
+	confirmation viewConfirmation
+
 	seq     int
 	pending map[int]step // submits under way, with what each confirms
 	syncing int          // seq of the membership change under way, 0 = none
@@ -126,6 +128,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 		return nil
 	}
 	delete(c.pending, seq)
+	c.confirmation.noteResult(seq, err)
 	if c.syncing == seq {
 		c.syncing = 0
 	}

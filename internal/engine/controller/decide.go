@@ -21,7 +21,7 @@ func (c *Controller) decide(now time.Time) {
 		c.dirty = true
 		c.because(reason{Cause: Cause{Text: "it was time to look again"}})
 	}
-	if !c.dirty || now.Before(c.holdUntil(now)) {
+	if !c.dirty || now.Before(c.holdUntil(now)) || !c.confirmView(now) {
 		return
 	}
 	if c.view.NoRemote && remote.InUse(c.doc) {
@@ -81,13 +81,8 @@ func (c *Controller) holdUntil(now time.Time) time.Time {
 	if at := c.unseenUntil(now); at.After(until) {
 		until = at
 	}
-	if c.options(now).lostNodesGoOn() {
-		return until
-	}
-	for _, n := range c.view.Nodes {
-		if !n.Online && !n.Left && n.ReleasedBy.After(until) {
-			until = n.ReleasedBy
-		}
+	if at := c.releasedBy(now); at.After(until) {
+		until = at
 	}
 	return until
 }
