@@ -71,7 +71,7 @@ func TestSoundClusterIsCarriedOver(t *testing.T) {
 	}
 	sound.Digest = cib.FileDigest(doc.Root())
 	m := CheckMigration(MigrationFacts{Corosync: &FileFact{Text: []byte(soundCorosync)}, CIB: sound, Node: soundNode()})
-	if !m.Whole || codes(m, Differs) != "" || codes(m, Carried) != "CIB KEY KNOWN_HOSTS NODES UNITS" || m.Version != "3.4.5" || m.Node != "a" || m.Cluster != "c" {
+	if !m.Whole || codes(m, Differs) != "" || codes(m, Carried) != "CIB KEY KNOWN_HOSTS NODES PORTS UNITS" || m.Version != "3.4.5" || m.Node != "a" || m.Cluster != "c" {
 		t.Errorf("%s", m.Text())
 	}
 	if !strings.HasSuffix(m.Text(), "\nEverything is carried over.\n") {
@@ -98,9 +98,9 @@ func TestWhatIsNotCarriedOver(t *testing.T) {
 	}{
 		"no cluster":      {MigrationFacts{Corosync: &FileFact{Absent: true}}, "NO_CLUSTER", ""},
 		"damaged":         {MigrationFacts{Corosync: &FileFact{Text: []byte("totem {")}}, "COROSYNC_DAMAGED", ""},
-		"no nodelist":     {MigrationFacts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "NO_NODELIST", "TRANSPORT"},
-		"no name":         {MigrationFacts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "", "NODE_NAMELESS"},
-		"no id":           {MigrationFacts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "NODE_INCOMPLETE", ""},
+		"no nodelist":     {MigrationFacts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "NO_NODELIST", "DEFAULT_TOKEN TRANSPORT"},
+		"no name":         {MigrationFacts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "", "DEFAULT_TOKEN NODE_NAMELESS"},
+		"no id":           {MigrationFacts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "NODE_INCOMPLETE", "DEFAULT_TOKEN"},
 		"options":         {MigrationFacts{Corosync: &FileFact{Text: []byte(soundCorosync + "totem {\nconsensus: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
 		"device":          {withDevice("model: net\nnet {\nhost: q\nalgorithm: lms\n}"), "", ""},
 		"no arbiter":      {withDevice("model: net"), "QDEVICE", ""},
@@ -209,5 +209,13 @@ func TestMigrationAsJSON(t *testing.T) {
 	text, err := CheckMigration(MigrationFacts{Corosync: &FileFact{Absent: true, Name: "x"}}).JSON()
 	if err != nil || !strings.Contains(text, `"carried_over": false`) || !strings.Contains(text, `"code": "NO_CLUSTER"`) {
 		t.Error(text, err)
+	}
+}
+
+func TestCheckMigration_ReportsDefaultToken(t *testing.T) {
+	text := strings.Replace(soundCorosync, "token: 2000", "", 1)
+	m := CheckMigration(MigrationFacts{Corosync: &FileFact{Name: "corosync.conf", Text: []byte(text)}})
+	if want := "lost after 1s instead of 3s"; codes(m, Differs) != "DEFAULT_TOKEN" || !strings.Contains(m.Text(), want) {
+		t.Errorf("CheckMigration() without a token = %s, want DEFAULT_TOKEN with %q", m.Text(), want)
 	}
 }

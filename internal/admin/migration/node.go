@@ -38,7 +38,21 @@ func (m *Migration) corosync(f FileFact) *conf.Corosync {
 		m.add(Carried, "NODES", f.Name, "cluster "+m.Cluster+" with "+strings.Join(nodes, ", "), "")
 	}
 	m.corosyncOptions(c)
+	m.defaultToken(c)
+	m.add(Carried, "PORTS", "firewall", "Corosync's UDP ports suffice between the nodes if all of them run gpcs with feature level 4 or higher",
+		"if any node runs an older gpcs, also allow TCP port 2224 between the nodes")
 	return c
+}
+
+// defaultToken reports the effects of gpcs's shorter default token.
+func (m *Migration) defaultToken(c *conf.Corosync) {
+	if c.Token() == c.SilenceTimeout() {
+		return
+	}
+	m.add(Differs, "DEFAULT_TOKEN", "totem.token",
+		fmt.Sprintf("is not set, so a silent node is lost after %v instead of %v. A running node is not fenced before %[2]v, "+
+			"but it releases its virtual IPs. With stonith-enabled=false, its resources fail over after %[1]v", c.Token(), c.SilenceTimeout()),
+		"to keep Corosync's timing, run 'pcs cluster config update totem token=3000'")
 }
 
 // honoured are the keys of corosync.conf that gpcs goes by, as path.Match has
