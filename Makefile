@@ -204,7 +204,7 @@ bench-beside: setup build
 # Two nodes with BMCs that are cut apart, and what fencing over IPMI takes; the last two need ipmitool, openipmi and
 # fence-agents.
 bench-fencing: setup build
-	$(GO) run ./test/bench fencing agent ipmi
+	$(GO) run ./test/bench fencing silence agent ipmi
 
 clean:
 	rm -rf bin dist

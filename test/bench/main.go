@@ -35,6 +35,8 @@
 //	fencing    two nodes with BMCs are cut apart 50 times: who survives, and the
 //	           times of detection, fencing and start; when named only
 //	agent      the same ten times with the installed fence_ipmilan
+//	silence    with BMC fencing on two and three nodes: how soon the virtual IP is back after a
+//	           power loss, and that a pause of 2.5 s fences nobody; when named only
 //	beside     the same kills of nodes of ours, of corosync with pacemaker and of
 //	           keepalived, one after the other; when named only
 //	peers      beside without ours
@@ -86,6 +88,7 @@ var named = []struct {
 	{"fencing", func() error { return fencing(50, nil) }},
 	// A parameter that the built-in agent does not know has the installed one run.
 	{"agent", func() error { return fencing(10, []string{"ipmitool_path=/usr/bin/ipmitool"}) }},
+	{"silence", silence},
 	{"ipmi", boards},
 	{"exclusive", exclusive},
 	{"quiet", func() error { return quiet(16) }},
