@@ -55,6 +55,7 @@ func newDaemon(h *host) *daemon {
 	for _, e := range status.ChildElements() {
 		status.RemoveChild(e)
 	}
+	w.fences.restoreDeparted(h, doc)
 	var others []uint32
 	for _, other := range w.hosts {
 		if other != h && d.conf.has(other.id) {
@@ -83,6 +84,7 @@ func (d *daemon) start() {
 
 // end is the end of the daemon, however it comes.
 func (d *daemon) end() {
+	d.h.w.fences.daemonEnded(d)
 	d.h.d, d.dead = nil, true
 	if w := d.h.w; w.more && d.saving && !d.h.full && w.chance(2) {
 		d.h.written(d.write) // it reached the disk, and nobody was told

@@ -26,6 +26,7 @@ type fences struct {
 	held      map[string]holding
 	asked     map[string]time.Duration // when the administrator wanted nodes fenced last
 	struck    map[string]strike        // how a device has switched off members last
+	departed  map[*host]departedFile
 }
 
 // device switches machines: by their boards, or by one of their two feeds.
@@ -167,6 +168,9 @@ func (u *use) agent(act func(), then func(ok bool)) {
 	took := w.between(20*time.Millisecond, 300*time.Millisecond) + w.between(0, u.device.slow)
 	late := w.now+took > u.end
 	f.process(u.by.h, took, func() {
+		if u.by.h.incarnation != u.by.self.Incarnation {
+			return // the next daemon has killed the agent
+		}
 		reached := u.device.reach(u.by.h, u.target)
 		if reached && (!late || w.chance(2)) {
 			if late {
@@ -198,6 +202,11 @@ func (u *use) try() {
 		u.done(fence.Reply{Stale: true, Reason: "the DC that wanted it is the DC no more"})
 		return
 	}
+	if u.run.Action == fence.Status {
+		off := false
+		u.agent(func() { off = !u.device.isOn(u.target) }, func(ok bool) { u.done(fence.Reply{OK: ok, PoweredOff: ok && off}) })
+		return
+	}
 	u.tries++
 	boots, off := u.target.boots, !u.target.power
 	on := u.run.Action == fence.On
@@ -218,6 +227,10 @@ func (u *use) try() {
 	if u.run.Action == fence.Off { // many a board needs a moment more
 		now := act
 		act = func() {
+			if !u.device.isOn(u.target) {
+				now() // there is nothing to wait for
+				return
+			}
 			u.f.busy++
 			u.f.w.in(u.f.w.between(0, 500*time.Millisecond), func() { u.f.busy--; now() })
 		}

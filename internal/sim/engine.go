@@ -66,6 +66,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.fencing = newFencing(e)
 	e.ctl = controller.New(controller.Config{UUID: e.uuid, Version: release.DC, FeatureSet: release.Features,
 		ClusterName: clusterName, Token: token, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list), HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.decide})
+	e.ctl.SetSilenceTimeout(d.h.w.silenceTimeout())
 	e.executor = &executor{process: &d.process, core: lrm.New(history.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router

@@ -25,7 +25,15 @@ func (w *world) fenceFails(h *host) {
 		w.logf("FAULT %s for %v", what, d)
 		w.in(d, back)
 	}
-	switch w.rnd.IntN(5) {
+	switch w.rnd.IntN(6) {
+	case 5:
+		if !h.power || f.underWay(h) {
+			return
+		}
+		w.logf("FAULT %s is switched off, and its board stays powered", h.name)
+		h.chassis = false
+		h.supply()
+		w.in(d, func() { f.switchOnByHand(h) })
 	case 0:
 		dev.refuses = true
 		restore(dev.id+" refuses", func() { dev.refuses = false })
@@ -44,6 +52,16 @@ func (w *world) fenceFails(h *host) {
 		dev.cutFrom[h] = true
 		restore(fmt.Sprintf("%s cannot be reached from %s", dev.id, h.name), func() { delete(dev.cutFrom, h) })
 	}
+}
+
+// switchOnByHand presses a machine's power button as soon as nobody is fencing the machine.
+func (f *fences) switchOnByHand(h *host) {
+	if f.underWay(h) {
+		f.w.in(token, func() { f.switchOnByHand(h) })
+		return
+	}
+	h.chassis = true
+	h.supply()
 }
 
 func (f *fences) well() {

@@ -28,6 +28,11 @@ type fencing struct {
 	due     bool
 	targets map[int]string  // of plans, by the controller's number
 	asked   map[string]bool // requests of administrators without an answer
+
+	// These fields are by node name, and serve the check of the silence timeout.
+	wasMember  map[string]bool
+	lastMember map[string]time.Duration
+	reprieves  map[string]reprieve
 }
 
 func newFencing(e *engine) *fencing {
@@ -35,7 +40,8 @@ func newFencing(e *engine) *fencing {
 		return nil
 	}
 	return &fencing{e: e, core: fencer.New(fencer.Config{Self: e.d.self.ID, Name: e.d.h.name, ID: e.uuid}),
-		targets: map[int]string{}, asked: map[string]bool{}}
+		targets: map[int]string{}, asked: map[string]bool{},
+		wasMember: map[string]bool{}, lastMember: map[string]time.Duration{}, reprieves: map[string]reprieve{}}
 }
 
 func (f *fencing) step(ev func(c *fencer.Core, now time.Time) []fencer.Effect) {
@@ -47,6 +53,8 @@ func (f *fencing) step(ev func(c *fencer.Core, now time.Time) []fencer.Effect) {
 	if d.core.Open() {
 		s.DC = d.core.View().DC
 	}
+	f.trackMembers(s.View)
+	w.fences.departed[d.h] = departedFile{states: controller.Departed(s.Doc, s.View), boots: d.h.boots}
 	now := w.wall()
 	effects := f.core.Cluster(now, s)
 	for effects = append(effects, ev(f.core, now)...); len(effects) > 0; effects = effects[1:] {
@@ -123,6 +131,7 @@ func (f *fencing) controller(e controller.Effect) {
 		}
 		w.fences.ordered(f.e.d, f.e.d.h)
 		if plan.Request.Action != fence.On && len(plan.Request.SwitchOn) == 0 {
+			f.grantReprieve(plan.Request.Target)
 			w.fences.needed(f.e.d, plan.Request.Target)
 		}
 		e = plan
@@ -166,6 +175,9 @@ func (f *fencing) use(e fencer.Use) {
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
+		if inForce {
+			f.checkReprieve(e.Order)
+		}
 		return inForce
 	}, func(r fence.Reply) {
 		if target := w.hostNamed(e.Order.Target); r.OK && r.Verified && struck == target.incarnation && !target.isFar() && !target.chassis { // one of two feeds proves nothing
@@ -206,6 +218,7 @@ func (e *engine) wasFenced(doc *cib.Document) bool {
 	for _, rsc := range h.w.plan.addresses {
 		h.machine.turn(rsc, false)
 	}
+	delete(h.w.fences.departed, h)
 	h.w.restart(h, 10*time.Millisecond)
 	return true
 }

@@ -315,4 +315,5 @@ func (w *world) run() {
 	w.voteDecides()
 	w.routersAreReplaced()
 	w.checkWorkloads()
+	w.fencingGuarantees()
 }
