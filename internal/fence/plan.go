@@ -246,7 +246,7 @@ func (p *Plan) Lost(now time.Time, node uint32) []Effect {
 	if p.ended || p.running.Node.ID != node {
 		return nil
 	}
-	return p.Answered(now, p.running.Seq, Reply{Reason: "the node was lost meanwhile"})
+	return p.Answered(now, p.running.Seq, Reply{Reason: "the member that was to run the device left, rejoined or was fenced"})
 }
 
 // Deadline returns the time at which the plan needs a Tick.
@@ -361,6 +361,11 @@ func (p *Plan) Spare(now time.Time) []Effect {
 	p.spared, p.undone = true, len(p.done) > 0
 	return nil
 }
+
+// Abandoning reports whether the plan only waits for the reply to its current order before it spares the target.
+// The caller should cancel that order. If the device has not acted yet, for example during
+// the delay parameter of a built-in agent, it then does not act at all.
+func (p *Plan) Abandoning() bool { return p.spared && !p.ended && !p.on && len(p.done) == 0 }
 
 func (p *Plan) spare() []Effect {
 	p.ended = true

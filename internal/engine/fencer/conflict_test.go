@@ -87,3 +87,17 @@ func TestCore_WatchdogWaitCountsFromTheLoss(t *testing.T) {
 		})
 	}
 }
+
+func TestCore_TargetThatReturnsDuringAgentDelayIsSpared(t *testing.T) {
+	c := start(t, 2, board, "")
+	c.lose(2)
+	c.begin(1, reboot("n2", 0))
+	c.said("n1 off n2 with board")
+	c.alive[1] = 20
+	c.step(1, func(f *Core, now time.Time) []Effect { return f.Controller(now, controller.Spare{Seq: 1}) })
+	if c.strikes(1) {
+		t.Error("InForce() = true after the target has returned, want false")
+	}
+	c.ends(1, false)
+	c.said("n1 ended: false n2 came back before it was fenced, and is spared")
+}

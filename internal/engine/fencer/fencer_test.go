@@ -217,7 +217,7 @@ func TestMemberThatIsLostIsReplaced(t *testing.T) {
 	c.step(1, func(f *Core, now time.Time) []Effect {
 		return f.Controller(now, controller.Lost{Seq: 1, Nodes: []uint32{2}})
 	})
-	c.said("n1 ended: false off of n3 with device board on n2: the node was lost meanwhile")
+	c.said("n1 ended: false off of n3 with device board on n2: the member that was to run the device left, rejoined or was fenced")
 }
 
 // An order that waits is not carried out once its DC, or the daemon that was the

@@ -37,6 +37,9 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	case controller.Spare:
 		if p := c.planOf(e.Seq); p != nil {
 			c.do(now, p, p.Spare(now))
+			if p.Abandoning() {
+				c.cancelOrders(p)
+			}
 		}
 	case controller.Lost:
 		for _, node := range e.Nodes {
@@ -114,6 +117,10 @@ func (c *Core) do(now time.Time, p *plan, effects []fence.Effect) {
 // stop: what they do counts all the same.
 func (c *Core) end(p *plan) {
 	c.plans = slices.DeleteFunc(c.plans, func(o *plan) bool { return o == p })
+	c.cancelOrders(p)
+}
+
+func (c *Core) cancelOrders(p *plan) {
 	for _, s := range p.open {
 		c.send(Send{To: s.node, Kind: kindCancel}, orderMessage{ID: s.id})
 	}
