@@ -22,6 +22,8 @@ import (
 const (
 	// sampleInterval is the time between two queries of a node's addresses. A shorter overlap can go unnoticed.
 	sampleInterval = 5 * time.Millisecond
+	// stallThreshold is the gap between two samples that is recorded as a sign of an overloaded machine.
+	stallThreshold = 250 * time.Millisecond
 	// bootPollInterval is the time between two checks whether a node that is off has been booted.
 	bootPollInterval = 100 * time.Millisecond
 )
@@ -111,8 +113,13 @@ func (n *node) follow(ctx context.Context, b *boot) {
 			n.recorder.Add(hold)
 		}
 	}
+	previous := n.recorder.Now()
 	for ip := net.ParseIP(failover.VIP); ctx.Err() == nil; time.Sleep(sampleInterval) {
 		before := n.recorder.Now()
+		if before-previous > stallThreshold {
+			n.recorder.Add(history.Event{Kind: history.Stall, Node: n.name, Begun: previous, Ended: before})
+		}
+		previous = before
 		has, err := b.addresses.Has(ip)
 		if !b.powered() { // the network namespace, with its addresses, outlives the node
 			n.recorder.Add(history.Event{Kind: history.PowerOff, Node: n.name, Begun: n.recorder.Now()})

@@ -170,16 +170,15 @@ func (r *run) randomDuration(limit time.Duration) time.Duration {
 
 // runRound injects one fault, or several that overlap, and heals them in random order.
 func (r *run) runRound() error {
-	count := []int{1, 1, 1, 1, 1, 2, 2, 2, 3}[r.random.IntN(9)]
+	faults := make([]fault, []int{1, 1, 1, 1, 2, 2, 2, 3}[r.random.IntN(8)])
+	for i := range faults {
+		faults[i] = r.faults[r.random.IntN(len(r.faults))]
+	}
 	// Half of the faults end around the time at which they are detected. The others can outlast a takeover.
 	duration := 200*time.Millisecond + r.randomDuration(4*time.Second)
 	long := r.random.IntN(2) == 0
 	if long {
 		duration += r.randomDuration(2 * r.setup.takeoverTime())
-	}
-	var faults []fault
-	for range count {
-		faults = append(faults, r.faults[r.random.IntN(len(r.faults))])
 	}
 	// A writer that stops promptly when its node loses quorum would hide a fencing that has no effect.
 	orderly := slices.ContainsFunc(faults, func(f fault) bool { return f.orderly })
@@ -189,9 +188,17 @@ func (r *run) runRound() error {
 		}
 		defer os.Remove(r.sharedPath(slowStopFile))
 	}
+	// Half of the rounds aim all their faults at the writer's node, where they are most dangerous.
+	_, targets, err := r.activeNodes()
+	if err != nil {
+		return err
+	}
+	if r.random.IntN(2) == 0 {
+		targets = nil
+	}
 	var active []injection
 	for _, f := range faults {
-		if i, ok := r.inject(f); ok {
+		if i, ok := r.inject(f, targets); ok {
 			active = append(active, i)
 		}
 		time.Sleep(r.randomDuration(700 * time.Millisecond))
@@ -200,7 +207,7 @@ func (r *run) runRound() error {
 		return nil
 	}
 	time.Sleep(duration)
-	if long && count == 1 && active[0].fault.survivable {
+	if long && len(faults) == 1 && active[0].fault.survivable {
 		r.awaitService(active[0])
 	}
 	return r.healAll(active)
@@ -226,13 +233,18 @@ type injection struct {
 	heal  healFunc
 }
 
-// inject starts a fault on random nodes. It reports false if the fault does not apply, for example to a node that is off.
-func (r *run) inject(f fault) (injection, bool) {
+// inject starts a fault on random nodes, of which the first is one of targets if there are any. It reports false
+// if the fault does not apply, for example to a node that is off.
+func (r *run) inject(f fault, targets []string) (injection, bool) {
 	i := injection{fault: f, event: history.Event{Kind: history.Fault, Name: f.name, Begun: r.Now(), Orderly: f.orderly}}
-	var victims []*node
-	for _, index := range r.random.Perm(len(r.nodes))[:f.victims(len(r.nodes))] {
-		victims = append(victims, r.nodes[index])
-		i.event.Nodes = append(i.event.Nodes, r.nodes[index].name)
+	victims := slices.Clone(r.nodes)
+	r.random.Shuffle(len(victims), func(i, j int) { victims[i], victims[j] = victims[j], victims[i] })
+	if t := slices.IndexFunc(victims, func(n *node) bool { return slices.Contains(targets, n.name) }); t > 0 {
+		victims[0], victims[t] = victims[t], victims[0]
+	}
+	victims = victims[:f.victims(len(victims))]
+	for _, n := range victims {
+		i.event.Nodes = append(i.event.Nodes, n.name)
 	}
 	var err error
 	if i.heal, err = f.inject(r, victims); err != nil {
@@ -246,6 +258,12 @@ func (r *run) inject(f fault) (injection, bool) {
 // judge stops the clients, prints the summary and the violations, and returns the number of violations.
 // The nodes' own histories are only compared if the cluster is healthy.
 func (r *run) judge(healthy bool) (violations int, err error) {
+	var found []string
+	if healthy {
+		r.clients.Lock()
+		found = r.pasts()
+		r.clients.Unlock()
+	}
 	r.stopBackground()
 	r.background.Wait()
 	if r.writes != nil {
@@ -254,10 +272,7 @@ func (r *run) judge(healthy bool) (violations int, err error) {
 			r.Add(tenure)
 		}
 	}
-	found := history.Check(r.Events())
-	if healthy {
-		found = append(found, r.pasts()...)
-	}
+	found = append(found, history.Check(r.Events())...)
 	r.printf("%s", history.Summary(r.Events()))
 	for _, v := range found {
 		r.printf("VIOLATION: %s", v)

@@ -31,6 +31,7 @@ const (
 	PowerOff   = "off"      // Node lost power, was fenced or reset itself
 	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect
 	Converge   = "converge" // the state of the nodes after the faults of a round were healed
+	Stall      = "stall"    // Node was not sampled because the machine was overloaded; this excuses nothing
 	Note       = "note"     // a remark for the reader
 )
 
@@ -137,7 +138,7 @@ func Load(r io.Reader) ([]Event, error) {
 // Summary returns the statistics of a history in a few lines.
 func Summary(events []Event) string {
 	faults, kinds, changes := map[string]int{}, map[string]int{}, map[string]int{}
-	var end, slowestRecovery time.Duration
+	var end, slowestRecovery, longestStall time.Duration
 	for _, e := range events {
 		end = max(end, e.Ended)
 		kinds[e.Kind]++
@@ -149,6 +150,8 @@ func Summary(events []Event) string {
 			if e.Outcome == Acked && e.Quorate != Quorate {
 				changes[Apart]++
 			}
+		case Stall:
+			longestStall = max(longestStall, e.Ended-e.Begun)
 		case Converge:
 			slowestRecovery = max(slowestRecovery, e.Ended-e.Begun)
 		}
@@ -168,6 +171,9 @@ func Summary(events []Event) string {
 	for _, kind := range []string{Hold, Tenure} {
 		fmt.Fprintf(&b, "%s: %d activations, %d overlaps, longest outage %.1f s\n",
 			resourceNames[kind], kinds[kind], len(findOverlaps(events, kind)), longestOutage(events, kind).Seconds())
+	}
+	if kinds[Stall] > 0 {
+		fmt.Fprintf(&b, "the machine was overloaded: sampling stalled %d times, for up to %.1f s\n", kinds[Stall], longestStall.Seconds())
 	}
 	return b.String()
 }
