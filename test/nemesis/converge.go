@@ -175,11 +175,11 @@ func (r *run) commonCIB() (*cib.Document, map[string]string, error) {
 	return doc, digests, nil
 }
 
-// saved reads, and removes, what nodes kept of changes that gave way.
+// saved returns the items in the patches and CIBs that the nodes have stored as lost changes, and removes the files.
 func (r *run) saved() ([]string, error) {
 	var items []string
 	for _, node := range r.cluster.Nodes() {
-		files, err := filepath.Glob(filepath.Join(r.cluster.StatePath(node), "gpcs/lost-changes/*.xml"))
+		files, err := filepath.Glob(filepath.Join(r.cluster.StatePath(node), "gpcs/lost-changes/[^.]*"))
 		if err != nil {
 			return nil, err
 		}
