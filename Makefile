@@ -16,7 +16,7 @@ SCRIPTS ?= 660
 INPUTS ?= 300
 FUZZTIME ?= 1m
 
-.PHONY: build setup demo bench-beside test compat sim sim-fencing sim-mutants vqsim nemesis fuzz record lint parity bench bench-engine bench-failover bench-fencing clean install man packages lint-packages lab beside parity-cli bench-cli salads grammar variants shots picture bench-page left-open
+.PHONY: build setup demo bench-beside test compat sim sim-fencing sim-mutants vqsim nemesis vmlab fuzz record lint parity bench bench-engine bench-failover bench-fencing clean install man packages lint-packages lab beside parity-cli bench-cli salads grammar variants shots picture bench-page left-open
 
 build:
 	scripts/build bin
@@ -87,11 +87,18 @@ sim-mutants:
 	set -f; $(GO) run ./test/mutants $(MUTANTS)
 	$(if $(MUTANTS),,$(GO) run ./test/sim -mutants -seeds 5000)
 
-# Real faults on real nodes while clients write and a sampler asks the kernels
-# who holds the address, for MINUTES on NODES; the history of a bad run is kept.
+# Injects faults into sandbox clusters for MINUTES and checks the recorded history (root). SETUP is all, or a
+# comma-separated list of set-ups that run in parallel: bmc, disk, qdevice, qdevice-watchdog, watchdog, unfenced.
+SETUP ?= unfenced
 nemesis: build
 	scripts/setup tc
-	$(GO) run ./test/nemesis -minutes $(MINUTES) -nodes $(NODES)
+	$(GO) run ./test/nemesis -setup $(SETUP) -minutes $(MINUTES) $(if $(filter file,$(origin NODES)),,-nodes $(NODES))
+
+# Builds the deb and runs SCENARIOS (default: all) on virtual machines (root, Debian 12). The lab is in VMLAB.
+VMLAB ?= ../shared/vmlab
+vmlab:
+	packaging/build $(VERSION) amd64
+	VMLAB='$(VMLAB)' VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/vmlab/run $(SCENARIOS)
 
 # Generated configurations, joins and losses, given to our quorum arithmetic and to
 # corosync-vqsim, corosync's own simulator; it says how many steps agree, and which cannot.
