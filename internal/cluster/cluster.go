@@ -84,7 +84,7 @@ func New(opt Options) (*Cluster, error) {
 		troubles: map[string]string{},
 		decoder:  decoder{},
 	}
-	mem, floor, err := remember(opt.Root, kept.Ballot.Counter)
+	mem, floor, err := remember(opt.Root, kept.Ballot.Counter, startWriteTimeout(opt.Root))
 	if err != nil {
 		c.trouble("memory", memoryWarning(err))
 	}
@@ -162,7 +162,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g.Go(func() error { return c.save(ctx) })
 	g.Go(func() error { return c.hand(ctx) })
 	g.Go(func() error { return c.memory.writeRuntimeCopy(ctx) })
-	g.Go(func() error { return c.memory.writeToDisk(ctx, c.opt.Config.Token, c.remembered) })
+	g.Go(func() error { return c.keepMemoryOnDisk(ctx) })
 	return g.Wait()
 }
 

@@ -38,8 +38,8 @@ const (
 )
 
 // remember loads the memory and begins a new incarnation. floor is the ballot counter
-// that new ballots must exceed. The memory is usable even if there is an error.
-func remember(root paths.Root, lineage uint64) (m *memory, floor uint64, err error) {
+// that new ballots must exceed. It waits at most timeout for the disk. The memory is usable even if there is an error.
+func remember(root paths.Root, lineage uint64, timeout time.Duration) (m *memory, floor uint64, err error) {
 	m = &memory{root: root, toDisk: queue.New[member.Remember](), toRun: queue.New[*member.Remember]()}
 	for _, dir := range []string{root.StateDir(), root.RunDir()} {
 		name := filepath.Join(dir, ballotsFile)
@@ -52,7 +52,8 @@ func remember(root paths.Root, lineage uint64) (m *memory, floor uint64, err err
 		}
 	}
 	floor = m.begin(lineage, time.Now())
-	return m, floor, errors.Join(err, m.writeBallots(root.RunDir(), m.Ballots), m.writeBallots(root.StateDir(), m.Ballots))
+	onDisk := goWrite(root.StateDir(), func() error { return m.writeBallots(root.StateDir(), m.Ballots) })
+	return m, floor, errors.Join(err, m.writeBallots(root.RunDir(), m.Ballots), awaitWrite(onDisk, timeout))
 }
 
 func memoryWarning(err error) string {

@@ -27,13 +27,13 @@ func flush(t *testing.T, m *memory) {
 
 func TestMemory_SurvivesRestart(t *testing.T) {
 	root := paths.Root(t.TempDir())
-	first, floor, err := remember(root, 7)
+	first, floor, err := remember(root, 7, time.Minute)
 	if err != nil || floor != 7 {
 		t.Fatal(floor, err)
 	}
 	first.request(member.Remember{N: 1, Ballots: 500, Votes: &quorum.Memory{Expected: 2, Last: []uint32{1, 2}, Round: 3, SeenAll: true}})
 	flush(t, first)
-	second, floor, err := remember(root, 0)
+	second, floor, err := remember(root, 0, time.Minute)
 	if err != nil || second.Incarnation <= first.Incarnation || floor != 500 {
 		t.Errorf("%+v then %+v floor %d: %v", first, second, floor, err)
 	}
@@ -61,7 +61,7 @@ func TestMemory_NewerCopyApplies(t *testing.T) {
 		if err := errors.Join(writeVotes(dirs[0], older), m.writeBallots(dirs[0], 100), writeVotes(dirs[1], newer), m.writeBallots(dirs[1], 200)); err != nil {
 			t.Fatal(err)
 		}
-		m, floor, err := remember(root, 0)
+		m, floor, err := remember(root, 0, time.Minute)
 		if got := m.quorum(); err != nil || floor != 200 || got.Round != 2 || got.Booted {
 			t.Errorf("with the newer copy in %s: floor %d, %+v, %v; want floor 200 and round 2", dirs[1], floor, got, err)
 		}

@@ -1,0 +1,63 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"gpcs/internal/paths"
+)
+
+// startWriteTimeout returns how long the start of cluster services waits for the disk. After a boot, no resources
+// are running, and there is no hurry. A restart must finish well within the time for which the peers wait.
+func startWriteTimeout(root paths.Root) time.Duration {
+	if _, err := os.Stat(filepath.Join(root.RunDir(), ballotsFile)); err != nil {
+		return diskHangTimeout
+	}
+	return 500 * time.Millisecond
+}
+
+var errDiskTimeout = errors.New("the disk does not respond")
+
+// lastWriters maps a directory to a channel that is closed when its newest writer has returned.
+var lastWriters sync.Map
+
+// goWrite runs write in the background, after all earlier writers of dir have returned. A writer that was abandoned
+// on a hung disk therefore cannot overwrite the files of its successor.
+func goWrite(dir string, write func() error) <-chan error {
+	result, done := make(chan error, 1), make(chan struct{})
+	previous, hasPrevious := lastWriters.Swap(dir, done)
+	go func() {
+		defer close(done)
+		if hasPrevious {
+			<-previous.(chan struct{})
+		}
+		result <- write()
+	}()
+	return result
+}
+
+// awaitWrite returns the result of a writer, or abandons the writer after timeout.
+func awaitWrite(result <-chan error, timeout time.Duration) error {
+	select {
+	case err := <-result:
+		return err
+	case <-time.After(timeout):
+		return errDiskTimeout
+	}
+}
+
+// keepMemoryOnDisk runs the memory's disk writer until ctx ends. It then returns even if the disk hangs.
+func (c *Cluster) keepMemoryOnDisk(ctx context.Context) error {
+	result := goWrite(c.opt.Root.StateDir(), func() error {
+		return c.memory.writeToDisk(ctx, c.opt.Config.Token, c.remembered)
+	})
+	<-ctx.Done()
+	if err := awaitWrite(result, diskHangTimeout); err != nil {
+		c.opt.Log.Warn("membership state not stored before the stop", "err", err)
+	}
+	return nil
+}
