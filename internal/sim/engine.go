@@ -71,8 +71,8 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.router = newRouter(e)
 	e.executor.router = e.router
 	e.executor.restore()
-	if d.h.w.opt.Burdened {
-		e.documentChanged() // nobody else changes it at the start
+	if d.h.w.opt.Burdened || d.h.w.opt.Workloads {
+		e.documentChanged() // no client may be left to change it after the start
 	}
 	return e
 }

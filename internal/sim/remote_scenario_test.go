@@ -28,6 +28,12 @@ func newRemoteCluster(t *testing.T) scriptedCluster {
 	for ; w.hostNamed("g1") == nil || len(w.hosts) != 3 || len(w.far) != 2; w = newWorld(opt) {
 		opt.Seed += 8 // these seeds have no special quorum options
 	}
+	return startScripted(t, w)
+}
+
+// startScripted boots all machines of a new world and waits until the cluster has settled.
+func startScripted(t *testing.T, w *world) scriptedCluster {
+	t.Helper()
 	w.calm = true
 	for _, h := range slices.Concat(w.hosts, w.far) {
 		w.in(0, h.boot)

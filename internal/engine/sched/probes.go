@@ -138,6 +138,12 @@ func (p *planner) makeProbe(r *resource, n *node) {
 	}
 	p.order(ordering{firstAct: a, first: r, then: top, thenKey: top.key(history.Start), flags: flags})
 	p.order(ordering{firstAct: a, first: r, then: top, thenKey: top.key(history.ReloadAgent), flags: ordered})
+	// The probe may find a promoted instance. Pacemaker orders a promotion after it only if an instance also starts.
+	for clone := r.Parent; clone != nil && p.opts.NeededOrderings; clone = clone.Parent {
+		if clone.Kind == model.Clone && clone.Promotable {
+			p.order(ordering{firstAct: a, first: r, then: clone, thenKey: clone.key(history.Promote), flags: ordered})
+		}
+	}
 }
 
 // orderProbes puts the probes of a resource before what its stop comes
