@@ -62,6 +62,8 @@ type Controller struct {
 	config    configAttempt
 	// quorumLostAt is when this node lost quorum. It is zero if the node has quorum or never had it.
 	quorumLostAt time.Time
+	// lastRefusal identifies the latest transition during which a node refused a command.
+	lastRefusal refusal
 
 	confirmation viewConfirmation
 
@@ -166,6 +168,7 @@ func (c *Controller) Refused(now time.Time, key string) []Effect {
 		c.note(c.number, fmt.Sprintf("%s was refused by %s: the membership has changed", f.act.Key, f.act.Node))
 		c.actionDone(key, false)
 		c.dirty = true
+		c.backOffAfterRefusal(now)
 	}
 	return c.advance(now)
 }

@@ -1,0 +1,19 @@
+package controller
+
+import "time"
+
+// refusal identifies a transition during which a node refused a command.
+type refusal struct {
+	view       uint64
+	transition int
+}
+
+// backOffAfterRefusal delays the next decision if an earlier transition in the same view was refused too. A node
+// without its lease refuses every start at once, so the DC would otherwise run the scheduler in a busy loop.
+func (c *Controller) backOffAfterRefusal(now time.Time) {
+	last := c.lastRefusal
+	c.lastRefusal = refusal{c.view.Number, c.number}
+	if at := now.Add(c.cfg.Token / 50); last.view == c.view.Number && last.transition != c.number && at.After(c.notBefore) {
+		c.notBefore = at
+	}
+}
