@@ -16,7 +16,7 @@ SCRIPTS ?= 660
 INPUTS ?= 300
 FUZZTIME ?= 1m
 
-.PHONY: build setup demo bench-beside test compat sim sim-fencing sim-mutants vqsim nemesis vmlab fuzz record lint parity bench bench-engine bench-failover bench-fencing clean install man packages lint-packages lab beside parity-cli bench-cli salads grammar variants shots picture bench-page left-open
+.PHONY: build setup demo bench-beside test compat sim sim-fencing sim-mutants vqsim models nemesis vmlab fuzz record lint parity bench bench-engine bench-failover bench-fencing clean install man packages lint-packages lab beside parity-cli bench-cli salads grammar variants shots picture bench-page left-open
 
 build:
 	scripts/build bin
@@ -90,6 +90,13 @@ sim-mutants:
 # Injects faults into sandbox clusters for MINUTES and checks the recorded history (root). SETUP is all, or a
 # comma-separated list of set-ups that run in parallel: bmc, disk, qdevice, qdevice-watchdog, watchdog, unfenced.
 SETUP ?= unfenced
+# Check the Promela models of the membership lease and of CIB precedence with spin.
+models:
+	scripts/setup spin gcc
+	test/models/check
+
+# Real faults on real nodes while clients write and a sampler asks the kernels
+# who holds the address, for MINUTES on NODES; the history of a bad run is kept.
 nemesis: build
 	scripts/setup tc
 	$(GO) run ./test/nemesis -setup $(SETUP) -minutes $(MINUTES) $(if $(filter file,$(origin NODES)),,-nodes $(NODES))
