@@ -31,6 +31,13 @@ func (w *world) stallLoop(h *host) {
 	w.logf("FAULT the loop of %s stalls for %v", h.name, length)
 	w.fences.lasts(length)
 	d.loopStalled = true
+	if limit := max(loopLimit, w.longest()*(loopLimit/token)) + token/2; length > limit {
+		w.in(limit, func() {
+			if !d.dead && !h.stalled && h.resumed < w.now-limit-token && h.holdsLease() {
+				w.fail("%s still holds its lease %v after its loop stalled", h.name, limit)
+			}
+		})
+	}
 	d.in(length, timer, func() {
 		backlog := d.loopBacklog
 		d.loopStalled, d.loopBacklog = false, nil
