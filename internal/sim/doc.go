@@ -3,13 +3,11 @@
 // whatever happens. Everything random comes from one seed, so that a seed is
 // one history, the same on every run.
 //
-// The nodes are made of the real cores: cluster/member with view, quorum and
-// replica, the judge of cluster/link, engine/controller with the real
-// scheduler, engine/fencer, engine/lrm, engine/history. What is simulated is what those cores stand on:
-// network, disk, clock, devices and the agents. The shells that
-// join the cores in a real node (cluster, daemon, engine/executor) are written
-// here a second time, as small as can be; test/nemesis and the whole-node
-// tests are for the real ones.
+// The nodes run the daemon's deterministic code: cluster/member with view, quorum, replica and
+// lease, the judge of cluster/link, engine/coordinator, engine/controller with the scheduler,
+// engine/fencer, engine/lrm, engine/history, and the self-fencing decision of package fence.
+// Networks, disks, clocks, devices and agents are simulated, and so is the code that performs
+// those packages' effects. test/nemesis and the whole-node tests cover the real I/O code.
 //
 // There are seven kinds of seeds: the cores alone; with engines and agents; with a promotable clone, live migration,
 // maintenance and every no-quorum-policy; about

@@ -7,6 +7,7 @@ import (
 )
 
 // This file has the faults in which heartbeats continue although the node cannot take part.
+// Stalled loops and blocked streams are left out of rolling upgrades; see docs/guarantees.md.
 
 // inLoop runs a step of the membership loop, or queues it while the loop is stalled.
 func (d *daemon) inLoop(step func()) {
@@ -24,7 +25,7 @@ func (d *daemon) stepView(ev view.Event) {
 // stallLoop blocks a daemon's membership loop. Its heartbeat thread keeps running.
 func (w *world) stallLoop(h *host) {
 	d := h.d
-	if d == nil || d.loopStalled || w.arbiter != nil { // the simulated quorum device client runs outside the loop
+	if d == nil || d.loopStalled || w.legacy() || w.arbiter != nil { // the simulated quorum device client runs outside the loop
 		return
 	}
 	length := w.between(token/4, 2*loopLimit)
@@ -51,6 +52,9 @@ func (w *world) stallLoop(h *host) {
 
 // blockStreams drops the TCP traffic of a node. Its datagrams pass.
 func (w *world) blockStreams(h *host) {
+	if w.legacy() {
+		return
+	}
 	length := w.between(token/2, 12*token)
 	w.logf("FAULT the streams of %s are blocked for %v", h.name, length)
 	w.fences.lasts(length)
