@@ -3,7 +3,6 @@ package controller
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -39,12 +38,11 @@ const retry = 2 * time.Second
 
 // Controller is the machine. The zero value is not usable; see New.
 type Controller struct {
-	cfg    Config
-	view   View
-	viewed time.Time // since when
-	doc    *cib.Document
-	seen   snapshot // of doc
-	dirty  bool     // the document calls for a decision
+	shared
+	fencing *fenceCoordinator
+
+	seen  snapshot // of doc
+	dirty bool     // the document calls for a decision
 
 	tr        *transition.Transition   // being carried out, nil = none
 	rest      []*transition.Transition // before it: stopped, and something is under way still
@@ -52,7 +50,6 @@ type Controller struct {
 	givenUp   map[string]bool          // keys of those that are waited for no more
 	forgotten map[string]bool          // keys of those whose resource's history was removed meanwhile
 	load      *transition.Load         // of all nodes
-	number    int                      // of the last transition
 	notBefore time.Time                // no decision earlier than this
 	relieved  uint64                   // number of the view in which another DC was relieved
 	fresh     bool                     // something has changed since quiet was set
@@ -67,35 +64,22 @@ type Controller struct {
 
 	confirmation viewConfirmation
 
-	seq     int
-	pending map[int]step // submits under way, with what each confirms
-	syncing int          // seq of the membership change under way, 0 = none
+	syncing int // seq of the membership change under way, 0 = none
 
-	born       time.Time              // of the first view
-	leads      time.Time              // since when this node is the DC
-	fencings   map[int]*fencing       // under way, by seq
-	fenceFails map[string]int         // failures in a row, by target
-	fenceAgain map[string]time.Time   // no fencing of a target before this time
-	postponed  map[step]*graph.Action // fencing that waits for that
-	takeOverAt time.Time              // no look at what other DCs left before this time
-	answers    map[int][]Ask          // submits that answer them
-	guests     map[string][]Ask       // that want a guest fenced, by its name
-	proving    map[string]int         // submits of proofs that nodes are off, by id
-	early      []FencingResult        // that came before this node was the DC
-	lastHash   string                 // of the last record of the fencing history
+	born  time.Time // of the first view
+	leads time.Time // since when this node is the DC
 
 	lostNodes   map[string]lostNode // of nodes that were lost while this one was the DC, by id
 	reasons     []reason            // to decide, since this was done last
 	longRunning map[string]int      // agents that have been at work for long, by node
 	capacities  map[uint32]Capacity // what nodes said of themselves
 	leases      map[string]lease    // of tickets, by their ids
-
-	out []Effect
 }
 
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
-	c := &Controller{cfg: cfg, fenceFails: map[string]int{}, fenceAgain: map[string]time.Time{}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{}}
+	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{}}
+	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.drop()
 	return c
 }
@@ -139,15 +123,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 		c.notBefore = now.Add(retry)
 	}
 	confirms.confirm(err == nil)
-	for _, ask := range c.answers[seq] {
-		answer := FenceAnswer{ID: ask.ID}
-		if err != nil {
-			answer.Error = "the node was fenced, but that could not be stored: " + err.Error()
-		}
-		c.out = append(c.out, answer)
-	}
-	delete(c.answers, seq)
-	maps.DeleteFunc(c.proving, func(_ string, s int) bool { return s == seq })
+	c.fencing.submitted(seq, err)
 	return c.advance(now)
 }
 
@@ -185,15 +161,6 @@ func (c *Controller) take() []Effect {
 	return out
 }
 
-func (c *Controller) note(number int, text string) {
-	c.out = append(c.out, Note{Text: text, Transition: number})
-}
-
-// submit changes the document; confirms is the step that is done with it.
-func (c *Controller) submit(confirms step, ops ...cib.Op) int {
-	return c.request(confirms, cib.Request{Ops: ops})
-}
-
 // submitHere submits what is true in this view alone. A DC that the others were
 // cut off from may see their document before the view that it came with: what
 // it then has to say of them must not reach the next DC.
@@ -201,25 +168,13 @@ func (c *Controller) submitHere(ops ...cib.Op) int {
 	return c.request(step{}, cib.Request{View: fmt.Sprintf("%d.%d", c.view.Number, c.view.Self), Ops: ops})
 }
 
-func (c *Controller) request(confirms step, r cib.Request) int {
-	c.seq++
-	c.pending[c.seq] = confirms
-	r.ID, r.Client, r.User = fmt.Sprintf("%s-%d", c.cfg.UUID, c.seq), "crmd", "hacluster"
-	c.out = append(c.out, Submit{Seq: c.seq, Request: r})
-	return c.seq
-}
-
 // drop forgets everything that belongs to being the DC.
 func (c *Controller) drop() {
 	c.tr, c.rest, c.dirty, c.syncing = nil, nil, false, 0
 	c.load = transition.NewLoad()
 	c.pending, c.inFlight, c.givenUp, c.forgotten = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
-	c.postponed, c.lostNodes = map[step]*graph.Action{}, map[string]lostNode{}
-	if len(c.fencings) > 0 {
-		c.out = append(c.out, StopFencing{})
-	}
-	c.fencings, c.answers, c.proving, c.lastHash = map[int]*fencing{}, map[int][]Ask{}, map[string]int{}, ""
-	c.guests, c.reasons = map[string][]Ask{}, nil
+	c.lostNodes, c.reasons = map[string]lostNode{}, nil
+	c.fencing.reset()
 }
 
 // advance does whatever the present state allows.
@@ -235,14 +190,14 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.fresh, c.quiet = false, now.Add(c.options(now).Duration("transition-delay"))
 	}
 	c.countLongRunning(now)
-	c.fencePostponed(now)
+	c.fencing.fencePostponed(now)
 	c.run(now)
-	c.takeOverFencing(now)
+	c.fencing.takeOverFencing(now)
 	c.endLeases(now)
 	c.relieve(now)
 	if c.tr == nil && c.syncing == 0 && !now.Before(c.notBefore) {
 		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract()); len(ops) > 0 {
-			c.syncing = c.submitHere(append(ops, c.departures(now)...)...)
+			c.syncing = c.submitHere(append(ops, c.fencing.departures(now)...)...)
 		}
 	}
 	if c.tr == nil && len(c.pending) == 0 {
@@ -268,16 +223,13 @@ func (c *Controller) wake(now time.Time) {
 		earlier(c.holdUntil(now))
 	}
 	earlier(c.notBefore)
-	earlier(c.takeOverAt)
+	c.fencing.deadlines(earlier)
 	earlier(c.config.retryAt())
 	for _, f := range c.inFlight {
 		earlier(f.deadline)
 		if c.tr != nil && c.tr.Crowded() {
 			earlier(f.began.Add(longRunningAfter))
 		}
-	}
-	for _, a := range c.postponed {
-		earlier(c.fenceAgain[a.Node])
 	}
 	for _, l := range c.leases {
 		earlier(l.end())

@@ -130,7 +130,7 @@ func (c *Controller) end(outcome transition.Outcome) {
 	case transition.Running, transition.Stopped:
 		c.note(c.number, "transition stopped: "+tr.Aborted())
 		c.dirty = true
-		c.disown(tr)
+		c.fencing.disown(tr)
 		if tr.Outcome() == transition.Running {
 			c.rest = append(c.rest, tr)
 		}
@@ -143,7 +143,7 @@ func (c *Controller) start(now time.Time, tr *transition.Transition, a *graph.Ac
 	this := step{tr, a.ID}
 	if a.Noted() {
 		if ops := c.noted(a); len(ops) > 0 {
-			c.guestFenced(c.submit(this, ops...), a)
+			c.fencing.guestFenced(c.submit(this, ops...), a)
 		} else {
 			this.confirm(true)
 		}
@@ -168,13 +168,13 @@ func (c *Controller) start(now time.Time, tr *transition.Transition, a *graph.Ac
 		c.submit(this, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
 			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s']", a.Key)})
 	case graph.Shutdown:
-		if c.postponeShutdown(tr, a) {
+		if c.fencing.postponeShutdown(tr, a) {
 			return
 		}
 		c.execute(tr, a)
 		this.confirm(true)
 	case graph.Fence:
-		c.fence(now, this, a)
+		c.fencing.fence(now, this, a)
 	default:
 		c.execute(tr, a)
 		c.inFlight[tr.Key(a)] = &sentAction{step: this, act: a, digest: digestOf(a), began: now, deadline: now.Add(timeout(a) + c.options(now).delay)}

@@ -52,7 +52,7 @@ const (
 )
 
 // fence carries out the transition's action to fence a node.
-func (c *Controller) fence(now time.Time, this step, a *graph.Action) {
+func (c *fenceCoordinator) fence(now time.Time, this step, a *graph.Action) {
 	op := cmp.Or(a.Attr("CRM_meta_stonith_action"), fence.Reboot)
 	other := false // what is under way with the node is the opposite
 	if f := c.fencingOf(a.Node); f != nil && f.step.tr == nil {
@@ -75,7 +75,7 @@ func (c *Controller) fence(now time.Time, this step, a *graph.Action) {
 // each other at the same moment, where no delay is configured: the half with
 // the lowest node id goes first. With priority-fencing-delay, too: nothing may
 // be active yet that has a priority, or the halves may not agree on where it is.
-func (c *Controller) tieDelayMS(now time.Time) int64 {
+func (c *fenceCoordinator) tieDelayMS(now time.Time) int64 {
 	lowest := slices.MinFunc(c.view.Nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 	if lowest.Online || c.view.hasMost() {
 		return 0
@@ -88,7 +88,7 @@ func (c *Controller) tieDelayMS(now time.Time) int64 {
 	return tieDelay.Milliseconds()
 }
 
-func (c *Controller) begin(now time.Time, f *fencing, delayMS int64) {
+func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	c.overrule(f.ask.Target)
 	c.seq++
 	f.seq = c.seq
@@ -108,7 +108,7 @@ func (c *Controller) begin(now time.Time, f *fencing, delayMS int64) {
 	c.submit(step{}, fence.Begun(c.record(now, f)))
 }
 
-func (c *Controller) fencingOf(target string) *fencing {
+func (c *fenceCoordinator) fencingOf(target string) *fencing {
 	for _, f := range c.fencings {
 		if f.ask.Target == target && !f.proven {
 			return f
@@ -120,7 +120,7 @@ func (c *Controller) fencingOf(target string) *fencing {
 // spare lets go of nodes that are to be fenced because they were lost, or for
 // what an earlier daemon of theirs did, and are members again: what they run is
 // found out anew. Who asked for fencing gets it.
-func (c *Controller) spare() {
+func (c *fenceCoordinator) spare() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]
 		if n := c.view.node(f.id); !f.proven && len(f.asks) == 0 && f.ask.Action != fence.On && n.Online && n.life() != f.life {
@@ -131,7 +131,7 @@ func (c *Controller) spare() {
 
 // lose tells the plans under way which members that had a part in them are
 // lost. Without the quorum with which a plan was made no member would obey.
-func (c *Controller) lose(before View) {
+func (c *fenceCoordinator) lose(before View) {
 	var lost []uint32
 	for _, n := range before.Nodes {
 		if now := c.view.node(idText(n.ID)); n.Online && (!now.Online || now.life() != n.life()) {
@@ -150,7 +150,7 @@ func (c *Controller) lose(before View) {
 
 // cancelWithoutQuorum ends what was begun with a quorum when that is lost: the others may
 // fence this side now. An administrator may still want it.
-func (c *Controller) cancelWithoutQuorum(now time.Time) {
+func (c *fenceCoordinator) cancelWithoutQuorum(now time.Time) {
 	if !c.needsQuorum(now) {
 		return
 	}
@@ -173,19 +173,18 @@ func (c *Controller) cancelWithoutQuorum(now time.Time) {
 // needsQuorum tells whether there is no quorum and nodes beyond this side are not
 // fenced therefore. Members may be: the scheduler wants it of those that cannot
 // stop a resource, as Pacemaker's does.
-func (c *Controller) needsQuorum(now time.Time) bool {
+func (c *fenceCoordinator) needsQuorum(now time.Time) bool {
 	return !c.view.Quorate && c.doc != nil && c.options(now).policy != "ignore"
 }
 
-func (c *Controller) selfName() string { return c.view.node(idText(c.view.Self)).Name }
+func (c *fenceCoordinator) selfName() string { return c.view.node(idText(c.view.Self)).Name }
 
 // NotDC is the answer of a node that is not the DC, or does not know it yet:
 // nothing was done, the wish may be handed in again.
 const NotDC = "the DC changed meanwhile; try again"
 
-// Asked takes an administrator's wish. A confirmation counts as proof at once,
-// whatever devices are doing.
-func (c *Controller) Asked(now time.Time, ask Ask) []Effect {
+// handleRequest accepts an administrator's request and returns nil, or returns the refusal.
+func (c *fenceCoordinator) handleRequest(now time.Time, ask Ask) []Effect {
 	id := idText(c.view.named(ask.Target).ID)
 	switch {
 	case !c.view.DC || c.doc == nil:
@@ -213,7 +212,7 @@ func (c *Controller) Asked(now time.Time, ask Ask) []Effect {
 	} else {
 		c.asked(now, f)
 	}
-	return c.advance(now)
+	return nil
 }
 
 func refuse(ask Ask, why string, args ...any) []Effect {
@@ -221,7 +220,7 @@ func refuse(ask Ask, why string, args ...any) []Effect {
 }
 
 // settle takes a proof that is not a plan's own; a plan that is under way ends.
-func (c *Controller) settle(now time.Time, f *fencing, p fence.Proven) {
+func (c *fenceCoordinator) settle(now time.Time, f *fencing, p fence.Proven) {
 	if running := c.fencingOf(f.ask.Target); running != nil {
 		f.step, f.asks = running.step, append(f.asks, running.asks...)
 		delete(c.fencings, running.seq)
@@ -241,7 +240,7 @@ func (c *Controller) settle(now time.Time, f *fencing, p fence.Proven) {
 }
 
 // asked begins what an administrator wants; what is under way is joined.
-func (c *Controller) asked(now time.Time, f *fencing) {
+func (c *fenceCoordinator) asked(now time.Time, f *fencing) {
 	if running := c.fencingOf(f.ask.Target); running != nil && f.ask.Action != fence.On && running.ask.Action != fence.On {
 		running.asks = append(running.asks, f.asks...)
 		return
@@ -266,17 +265,16 @@ func (c *Controller) asked(now time.Time, f *fencing) {
 	c.begin(now, f, 0)
 }
 
-// Proven tells that a Fence reached its aim.
-func (c *Controller) Proven(now time.Time, seq int, p fence.Proven) []Effect {
+// planProven records the success of a Fence.
+func (c *fenceCoordinator) planProven(now time.Time, seq int, p fence.Proven) {
 	if f := c.fencings[seq]; f != nil && !f.proven {
 		c.prove(now, f, p)
 	}
-	return c.advance(now)
 }
 
 // prove writes the success down, in one change with its record: nothing is
 // recovered before that is stored.
-func (c *Controller) prove(now time.Time, f *fencing, p fence.Proven) {
+func (c *fenceCoordinator) prove(now time.Time, f *fencing, p fence.Proven) {
 	f.proven = true
 	delete(c.fenceFails, f.ask.Target)
 	c.note(c.number, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.ask.Action, f.ask.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
@@ -295,13 +293,14 @@ func (c *Controller) prove(now time.Time, f *fencing, p fence.Proven) {
 		if r, _ := fence.FindRemote(c.doc, f.id, now.Unix()); r.Up {
 			ops = append(ops, c.disconnected(now, r, "the node was fenced")...)
 		}
-		if f.step.tr == nil || f.step.tr != c.tr {
-			c.told("remote node " + f.ask.Target + " was fenced")
+		if !c.decider.isCurrent(f.step.tr) {
+			c.decider.told("remote node " + f.ask.Target + " was fenced")
 		}
 	case c.outlived(now, f, p):
 		c.note(c.number, fmt.Sprintf("%s was back since: what it has begun to run there is not proved to be off", f.ask.Target))
 		f.step.confirm(false)
-		f.step, c.dirty = step{}, true
+		f.step = step{}
+		c.decider.decideAgain()
 	default:
 		f.on = len(p.SwitchOn) > 0
 		ops = append(fenced(c.doc, f.id, f.ask.Target, c.struck(f.id, p), p.SwitchOn), ops...)
@@ -316,7 +315,7 @@ func (c *Controller) prove(now time.Time, f *fencing, p fence.Proven) {
 // outlived tells whether a node was a member anew since its fencing by SBD's disks began. The
 // word comes so long after the message that who obeyed it may have booted, and be lost again:
 // of a daemon that came after the message it proves nothing.
-func (c *Controller) outlived(now time.Time, f *fencing, p fence.Proven) bool {
+func (c *fenceCoordinator) outlived(now time.Time, f *fencing, p fence.Proven) bool {
 	last := c.lastLife(f.id)
 	if struck, _, _ := strings.Cut(last, "-"); last == f.last || p.Struck != 0 && struck == strconv.FormatUint(p.Struck, 10) {
 		return false
@@ -329,11 +328,11 @@ func (c *Controller) outlived(now time.Time, f *fencing, p fence.Proven) bool {
 	return false
 }
 
-// Ended tells that nothing of a Fence is under way any more.
-func (c *Controller) Ended(now time.Time, seq int, e fence.Ended) []Effect {
+// planEnded handles the end of a Fence, and arranges a retry if it failed.
+func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	f := c.fencings[seq]
 	if f == nil {
-		return nil
+		return
 	}
 	delete(c.fencings, seq)
 	c.resumeShutdowns()
@@ -341,17 +340,17 @@ func (c *Controller) Ended(now time.Time, seq int, e fence.Ended) []Effect {
 		c.note(c.number, text)
 	}
 	if e.Spared {
-		c.dirty = true
+		c.decider.decideAgain()
 		f.step.confirm(false)
 		for _, ask := range f.asks { // who asked for fencing meanwhile gets it
 			ask.Again = false
 			c.asked(now, &fencing{ask: ask, asks: []Ask{ask}, id: f.id})
 		}
-		return c.advance(now)
+		return
 	}
 	if f.proven {
 		c.switchedOn(now, f, e)
-		return c.advance(now)
+		return
 	}
 	reason := "no device could do it"
 	if len(e.Failures) > 0 {
@@ -367,19 +366,18 @@ func (c *Controller) Ended(now time.Time, seq int, e fence.Ended) []Effect {
 	if f.step.tr != nil || f.orphan {
 		c.fenceLater(now, f)
 	}
-	return c.advance(now)
 }
 
 // fenceLater has the scheduler ask for failed fencing again after a pause. After
 // many failures it is asked no more on that account: the next try comes with the
 // next decision, when something changes or by cluster-recheck-interval.
-func (c *Controller) fenceLater(now time.Time, f *fencing) {
+func (c *fenceCoordinator) fenceLater(now time.Time, f *fencing) {
 	target := f.ask.Target
 	n, most := c.fenceFails[target], c.options(now).maxAttempts
 	c.fenceAgain[target] = now.Add(min(fenceRetryMax, fenceRetry*time.Duration(n)))
 	if n < most {
 		f.step.confirm(false)
-		c.dirty = true
+		c.decider.decideAgain()
 		return
 	}
 	if n == most {
@@ -392,7 +390,7 @@ func (c *Controller) fenceLater(now time.Time, f *fencing) {
 }
 
 // fencePostponed begins what waited after a failure, or for something else to end.
-func (c *Controller) fencePostponed(now time.Time) {
+func (c *fenceCoordinator) fencePostponed(now time.Time) {
 	steps := slices.SortedFunc(maps.Keys(c.postponed), func(a, b step) int { return a.id - b.id }) // all of one transition
 	for _, this := range steps {
 		if a := c.postponed[this]; !now.Before(c.fenceAgain[a.Node]) {
@@ -404,7 +402,7 @@ func (c *Controller) fencePostponed(now time.Time) {
 
 // disown takes a transition that was stopped off the fencing that it wanted: the
 // next one may want it, too.
-func (c *Controller) disown(tr *transition.Transition) {
+func (c *fenceCoordinator) disown(tr *transition.Transition) {
 	for _, f := range c.fencings {
 		if f.step.tr == tr && !f.proven {
 			tr.Release(f.step.id)
@@ -417,18 +415,4 @@ func (c *Controller) disown(tr *transition.Transition) {
 			delete(c.postponed, this)
 		}
 	}
-}
-
-// unseenUntil is the time until which nodes that were never seen may join
-// before they are fenced (startup-fencing).
-func (c *Controller) unseenUntil(now time.Time) time.Time {
-	if o := c.options(now); !o.fencing || !o.Flag("startup-fencing") || c.born.IsZero() {
-		return time.Time{}
-	}
-	for _, n := range c.view.Nodes {
-		if !n.Online && cib.NodeState(c.doc, idText(n.ID)) == nil {
-			return c.born.Add(c.options(now).Duration("dc-deadtime"))
-		}
-	}
-	return time.Time{}
 }

@@ -10,13 +10,13 @@ import (
 	"gpcs/internal/fence"
 )
 
-func (c *Controller) record(now time.Time, f *fencing) fence.Record {
+func (c *fenceCoordinator) record(now time.Time, f *fencing) fence.Record {
 	return fence.Record{ID: fmt.Sprintf("%s-%d", c.cfg.UUID, f.seq), Target: f.ask.Target, Action: f.ask.Action,
 		Origin: f.ask.Origin, Client: f.ask.Client, CompletedMS: now.UnixMilli()}
 }
 
 // addRecord chains a record to the last one, which may not be in the document yet.
-func (c *Controller) addRecord(r fence.Record) []cib.Op {
+func (c *fenceCoordinator) addRecord(r fence.Record) []cib.Op {
 	if c.lastHash == "" || len(c.pending) == 0 {
 		if c.lastHash = fence.LastHash(fence.Records(c.doc)); c.lastHash == "" {
 			c.lastHash = c.cfg.LastRecord
@@ -30,7 +30,7 @@ func (c *Controller) addRecord(r fence.Record) []cib.Op {
 // departures returns the records of nodes that have just left on purpose: that
 // they stopped what they ran is the proof on which the others may start it. No record is
 // chained to them before the document has them: they hold in this view alone.
-func (c *Controller) departures(now time.Time) []cib.Op {
+func (c *fenceCoordinator) departures(now time.Time) []cib.Op {
 	if !c.options(now).fencing {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (c *Controller) departures(now time.Time) []cib.Op {
 
 // struck names the daemon that was fenced: that of the view, which may not
 // stand in the document yet, unless it may have come back from a reboot.
-func (c *Controller) struck(id string, p fence.Proven) string {
+func (c *fenceCoordinator) struck(id string, p fence.Proven) string {
 	if n := c.view.node(id); n.Online && p.Back && n.Incarnation != p.Struck {
 		return c.knownLife(id)
 	}
@@ -60,7 +60,7 @@ func (c *Controller) struck(id string, p fence.Proven) string {
 }
 
 // lastLife names the daemon of a node that was a member last.
-func (c *Controller) lastLife(id string) string {
+func (c *fenceCoordinator) lastLife(id string) string {
 	if n := c.view.node(id); n.Online {
 		return n.life()
 	}
@@ -68,7 +68,7 @@ func (c *Controller) lastLife(id string) string {
 }
 
 // knownLife is that of which the document knows.
-func (c *Controller) knownLife(id string) string {
+func (c *fenceCoordinator) knownLife(id string) string {
 	if have := cib.NodeState(c.doc, id); have != nil {
 		return have.SelectAttrValue("incarnation", "")
 	}

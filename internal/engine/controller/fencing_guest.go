@@ -12,8 +12,8 @@ import (
 // No device fences a guest node: the resource that it lives in is stopped, and
 // started again. The scheduler wants that when the connection to it fails.
 
-// askedGuest takes an administrator's wish to have a guest fenced.
-func (c *Controller) askedGuest(now time.Time, ask Ask, r fence.Remote) []Effect {
+// askedGuest is handleRequest for a guest node.
+func (c *fenceCoordinator) askedGuest(now time.Time, ask Ask, r fence.Remote) []Effect {
 	switch {
 	case r.Host == "" || c.view.named(r.Router).ID == 0:
 		return refuse(ask, "guest node '%s' is off: nothing is to be done", r.Name)
@@ -26,12 +26,12 @@ func (c *Controller) askedGuest(now time.Time, ask Ask, r fence.Remote) []Effect
 	}
 	c.guests[r.Name] = append(c.guests[r.Name], ask)
 	c.submit(step{}, c.disconnected(now, r, "fencing was asked for by "+ask.Client+" on "+ask.Origin)...)
-	return c.advance(now)
+	return nil
 }
 
 // disconnected has the document say that the connection to a remote node failed,
 // before who holds it notices.
-func (c *Controller) disconnected(now time.Time, r fence.Remote, reason string) []cib.Op {
+func (c *fenceCoordinator) disconnected(now time.Time, r fence.Remote, reason string) []cib.Op {
 	router := c.view.named(r.Router)
 	id := idText(router.ID)
 	return history.Changes(c.doc, history.Node{ID: id, Name: router.Name}, history.Result{
@@ -44,7 +44,7 @@ func (c *Controller) disconnected(now time.Time, r fence.Remote, reason string) 
 
 // guestFenced has those who want a guest fenced get their answer with the change
 // that says that it was.
-func (c *Controller) guestFenced(submit int, a *graph.Action) {
+func (c *fenceCoordinator) guestFenced(submit int, a *graph.Action) {
 	for _, node := range a.Downed {
 		c.answers[submit] = append(c.answers[submit], c.guests[node]...)
 		delete(c.guests, node)

@@ -21,7 +21,7 @@ const switchOnAttr = "switch-on"
 
 // switchedOn follows the end of a plan whose target is off. Whether the target
 // could be switched on does not matter, but a refusal is no try.
-func (c *Controller) switchedOn(now time.Time, f *fencing, e fence.Ended) {
+func (c *fenceCoordinator) switchedOn(now time.Time, f *fencing, e fence.Ended) {
 	switch {
 	case !f.on:
 	case e.Unfinished:
@@ -39,7 +39,7 @@ func switchOnBy(id string, devices []string) cib.Op {
 
 // takeOverFencing takes over what another DC left: reboots of which only the second
 // half is missing, and fencing that is shown as under way.
-func (c *Controller) takeOverFencing(now time.Time) {
+func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 	if c.doc.Find("status") == nil || len(c.pending) > 0 || now.Before(c.takeOverAt) {
 		return
 	}
@@ -67,7 +67,7 @@ func (c *Controller) takeOverFencing(now time.Time) {
 }
 
 // othersOff tells whether all nodes beyond this side were fenced: without a quorum, too, nobody else can have decided otherwise.
-func (c *Controller) othersOff() bool {
+func (c *fenceCoordinator) othersOff() bool {
 	return !slices.ContainsFunc(c.view.Nodes, func(n Node) bool {
 		state := cib.NodeState(c.doc, idText(n.ID))
 		return !n.Online && (state == nil || state.SelectAttrValue("fenced", "") == "" ||
@@ -76,7 +76,7 @@ func (c *Controller) othersOff() bool {
 }
 
 // switching tells whether a plan of ours switches the node on, or will.
-func (c *Controller) switching(id string) bool {
+func (c *fenceCoordinator) switching(id string) bool {
 	for _, f := range c.fencings {
 		if f.id == id && (f.on || !f.proven) {
 			return true
@@ -85,7 +85,7 @@ func (c *Controller) switching(id string) bool {
 	return false
 }
 
-func (c *Controller) switchOn(now time.Time, id, name string, devices []string) {
+func (c *fenceCoordinator) switchOn(now time.Time, id, name string, devices []string) {
 	c.seq++
 	f := &fencing{seq: c.seq, id: id, proven: true, on: true, ask: Ask{Target: name, Action: fence.Reboot}}
 	f.node = fence.Request{Target: name, Action: fence.Reboot, TimeoutMS: c.options(now).fenceTimeoutMS, SwitchOn: devices, Now: now.Unix()}
@@ -96,7 +96,7 @@ func (c *Controller) switchOn(now time.Time, id, name string, devices []string) 
 
 // overrule ends the second half of a node's reboot: something else is to
 // become of the node.
-func (c *Controller) overrule(target string) {
+func (c *fenceCoordinator) overrule(target string) {
 	for seq, f := range c.fencings {
 		if f.ask.Target == target && f.on {
 			delete(c.fencings, seq)
@@ -118,19 +118,17 @@ type FencingResult struct {
 // node is the DC: who tells of them may be the faster one.
 const earliest = 16
 
-// Fenced takes such news; what is known already, and what is of a daemon
-// that another one has replaced, changes nothing.
-func (c *Controller) Fenced(now time.Time, r FencingResult) []Effect {
+// handleResult records a result, or keeps it until this node is the DC.
+func (c *fenceCoordinator) handleResult(now time.Time, r FencingResult) {
 	if !c.view.DC || c.doc == nil {
 		c.early = append(c.early[max(0, len(c.early)+1-earliest):], r)
-		return nil
+		return
 	}
 	c.takeResult(now, r)
-	return c.advance(now)
 }
 
 // takeEarlyResults takes what was said before this node was the DC.
-func (c *Controller) takeEarlyResults(now time.Time) {
+func (c *fenceCoordinator) takeEarlyResults(now time.Time) {
 	if c.doc == nil {
 		return
 	}
@@ -140,7 +138,7 @@ func (c *Controller) takeEarlyResults(now time.Time) {
 	c.early = nil
 }
 
-func (c *Controller) takeResult(now time.Time, r FencingResult) {
+func (c *fenceCoordinator) takeResult(now time.Time, r FencingResult) {
 	if _, told := c.proving[r.Target]; !told && r.Proven.Struck != 0 && remote.Incarnation(c.doc, r.Target) == r.Proven.Struck {
 		c.settle(now, &fencing{id: r.Target, ask: Ask{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}, r.Proven)
 		return

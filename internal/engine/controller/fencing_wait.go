@@ -20,7 +20,7 @@ func (c *Controller) SetSilenceTimeout(d time.Duration) { c.cfg.SilenceTimeout =
 // The silence timeout counts from the loss of the node, one token after it was last heard.
 // A node that resumes just before the timeout thus has a token to rejoin. The timeout never
 // counts from before the current view, because this node may be the one that was paused.
-func (c *Controller) fenceNotBefore(n Node) time.Time {
+func (c *fenceCoordinator) fenceNotBefore(n Node) time.Time {
 	if n.ID == 0 || n.Online || c.cfg.SilenceTimeout <= c.cfg.Token {
 		return time.Time{}
 	}
@@ -37,7 +37,7 @@ func (c *Controller) fenceNotBefore(n Node) time.Time {
 // A node resets itself one watchdog timeout after its loss, but not before the silence timeout
 // after it was last heard. If the second bound is later, the wait grows by the difference, so that
 // the margin between stonith-watchdog-timeout and the watchdog timeout is preserved.
-func (c *Controller) watchdogWaitMS(now time.Time, target string) int64 {
+func (c *fenceCoordinator) watchdogWaitMS(now time.Time, target string) int64 {
 	option := c.options(now).Get("fencing-watchdog-timeout")
 	wait := fence.WatchdogMS(c.doc, target, option)
 	n := c.view.named(target)
@@ -58,7 +58,7 @@ func (c *Controller) watchdogWaitMS(now time.Time, target string) int64 {
 
 // postponeShutdown keeps a node in the cluster while a reboot is in progress, and reports whether it did.
 // If all members left between the off and the on action, the target would stay off.
-func (c *Controller) postponeShutdown(tr *transition.Transition, a *graph.Action) bool {
+func (c *fenceCoordinator) postponeShutdown(tr *transition.Transition, a *graph.Action) bool {
 	var targets []string
 	for _, f := range c.fencings {
 		if f.ask.Action == fence.Reboot {
@@ -74,8 +74,22 @@ func (c *Controller) postponeShutdown(tr *transition.Transition, a *graph.Action
 }
 
 // resumeShutdowns schedules again if postponeShutdown may have kept a node from leaving.
-func (c *Controller) resumeShutdowns() {
+func (c *fenceCoordinator) resumeShutdowns() {
 	if slices.ContainsFunc(c.view.Nodes, func(n Node) bool { return n.Online && WantsToLeave(c.doc, idText(n.ID)) }) {
-		c.told("fencing ended")
+		c.decider.told("fencing ended")
 	}
+}
+
+// unseenUntil is the time until which nodes that were never seen may join
+// before they are fenced (startup-fencing).
+func (c *Controller) unseenUntil(now time.Time) time.Time {
+	if o := c.options(now); !o.fencing || !o.Flag("startup-fencing") || c.born.IsZero() {
+		return time.Time{}
+	}
+	for _, n := range c.view.Nodes {
+		if !n.Online && cib.NodeState(c.doc, idText(n.ID)) == nil {
+			return c.born.Add(c.options(now).Duration("dc-deadtime"))
+		}
+	}
+	return time.Time{}
 }

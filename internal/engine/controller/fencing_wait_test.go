@@ -73,7 +73,7 @@ func TestController_WatchdogWait(t *testing.T) {
 			ops = append(ops, cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "uname", "n2", "watchdog", fmt.Sprint(tc.target))))
 		}
 		b.change(ops...)
-		if got := b.c.watchdogWaitMS(b.now, "n2"); got != tc.want {
+		if got := b.c.fencing.watchdogWaitMS(b.now, "n2"); got != tc.want {
 			t.Errorf("%s: watchdogWaitMS() = %d, want %d", tc.name, got, tc.want)
 		}
 	}

@@ -24,7 +24,7 @@ func TestGuestIsGoneWhenItsHostIsKnown(t *testing.T) {
 	fenced := action(5, graph.Pseudo, graph.Fence, "", "g1")
 	fenced.Inputs = []int{9}
 	member := action(6, graph.Cluster, graph.Fence, "", "n2")
-	c := &Controller{doc: doc}
+	c := &Controller{shared: shared{doc: doc}}
 	c.probedBeforeGone(time.Unix(1, 0), &graph.Graph{Synapses: []*graph.Synapse{action(1, graph.RscOp, "monitor", "vm", "n1"),
 		action(2, graph.RscOp, "monitor", "web", "n1"), action(3, graph.RscOp, "monitor", "vm", "n2"), action(4, graph.RscOp, "start", "vm", "n1"), fenced, member}})
 	if !slices.Equal(fenced.Inputs, []int{1, 3, 9}) || member.Inputs != nil {

@@ -62,7 +62,7 @@ func Escalation(doc *cib.Document, now time.Time) time.Duration {
 }
 
 // options are those of the document that the controller has.
-func (c *Controller) options(now time.Time) clusterOptions { return options(c.doc, now.Unix()) }
+func (c *shared) options(now time.Time) clusterOptions { return options(c.doc, now.Unix()) }
 
 // lostNodesGoOn tells that waiting for a lost node to stop by itself is of no
 // use: it would go on without quorum, or proof by fencing is waited for anyway.

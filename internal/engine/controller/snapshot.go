@@ -241,7 +241,7 @@ func expected(op *cib.Element) bool {
 // are confirmed, anything else calls for a new decision.
 func (c *Controller) compare(now snapshot) {
 	if now.config != c.seen.config {
-		clear(c.fenceFails) // a device may have been mended
+		c.fencing.forgetFailures() // a device may have been mended
 		c.because(reason{Cause: Cause{Epoch: now.config.Epoch}})
 		c.changed("the configuration changed")
 	}

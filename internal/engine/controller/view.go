@@ -62,12 +62,10 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	c.noteLostNodes(before)
 	c.carryOver(now, before)
 	c.queryInFlight()
-	c.spare()
-	c.cancelWithoutQuorum(now)
-	c.lose(before)
+	c.fencing.viewChanged(now, before)
 	c.dirty = true
 	c.because(reason{Cause: Cause{View: v.Number}})
-	c.takeEarlyResults(now)
+	c.fencing.takeEarlyResults(now)
 	return c.advance(now)
 }
 

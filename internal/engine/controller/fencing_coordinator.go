@@ -1,0 +1,115 @@
+package controller
+
+import (
+	"maps"
+	"time"
+
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/engine/transition"
+	"gpcs/internal/fence"
+)
+
+// decider is the part of the Controller that the fenceCoordinator may call.
+type decider interface {
+	// told aborts the current transition and schedules again for the given reason.
+	told(reason string)
+	// decideAgain schedules again once the current transition has ended.
+	decideAgain()
+	// isCurrent reports whether tr is the transition that is being executed.
+	isCurrent(tr *transition.Transition) bool
+}
+
+func (c *Controller) decideAgain()                             { c.dirty = true }
+func (c *Controller) isCurrent(tr *transition.Transition) bool { return tr != nil && tr == c.tr }
+
+// fenceCoordinator decides on the DC when fencing begins and ends, and writes the results to the CIB.
+// Package fencer runs the plans.
+type fenceCoordinator struct {
+	*shared
+	decider decider
+
+	// These fields survive a change of the DC.
+	fenceFails map[string]int       // consecutive failures, by target
+	fenceAgain map[string]time.Time // earliest retry, by target
+	takeOverAt time.Time            // earliest next check for fencing that another DC left unfinished
+	early      []FencingResult      // results that arrived before this node was the DC
+
+	// reset clears these fields.
+	fencings  map[int]*fencing       // in progress, by seq
+	postponed map[step]*graph.Action // actions that wait for a retry, or for the opposite action to end
+	answers   map[int][]Ask          // requests to answer when the Submit with this seq is done
+	guests    map[string][]Ask       // requests to fence a guest node, by its name
+	proving   map[string]int         // seq of the Submit that stores a node's proof, by node ID
+	lastHash  string                 // hash of the last fencing record
+}
+
+func newFenceCoordinator(s *shared, d decider) *fenceCoordinator {
+	return &fenceCoordinator{shared: s, decider: d, fenceFails: map[string]int{}, fenceAgain: map[string]time.Time{}}
+}
+
+// reset stops all fencing and forgets the state that only a DC has.
+func (c *fenceCoordinator) reset() {
+	if len(c.fencings) > 0 {
+		c.out = append(c.out, StopFencing{})
+	}
+	c.fencings, c.postponed, c.answers = map[int]*fencing{}, map[step]*graph.Action{}, map[int][]Ask{}
+	c.guests, c.proving, c.lastHash = map[string][]Ask{}, map[string]int{}, ""
+}
+
+// viewChanged adapts the fencing in progress to a new view in which this node is the DC.
+func (c *fenceCoordinator) viewChanged(now time.Time, before View) {
+	c.spare()
+	c.cancelWithoutQuorum(now)
+	c.lose(before)
+}
+
+// submitted answers the requests that waited for a Submit.
+func (c *fenceCoordinator) submitted(seq int, err error) {
+	for _, ask := range c.answers[seq] {
+		answer := FenceAnswer{ID: ask.ID}
+		if err != nil {
+			answer.Error = "the node was fenced, but that could not be stored: " + err.Error()
+		}
+		c.out = append(c.out, answer)
+	}
+	delete(c.answers, seq)
+	maps.DeleteFunc(c.proving, func(_ string, s int) bool { return s == seq })
+}
+
+// forgetFailures restarts the count of failed attempts.
+func (c *fenceCoordinator) forgetFailures() { clear(c.fenceFails) }
+
+// deadlines passes each time at which the coordinator needs a tick to add.
+func (c *fenceCoordinator) deadlines(add func(time.Time)) {
+	add(c.takeOverAt)
+	for _, a := range c.postponed {
+		add(c.fenceAgain[a.Node])
+	}
+}
+
+// Asked handles an administrator's request. A confirmation counts as proof at once, even while devices are running.
+func (c *Controller) Asked(now time.Time, ask Ask) []Effect {
+	if refusal := c.fencing.handleRequest(now, ask); refusal != nil {
+		return refusal
+	}
+	return c.advance(now)
+}
+
+// Proven reports that a Fence has succeeded.
+func (c *Controller) Proven(now time.Time, seq int, p fence.Proven) []Effect {
+	c.fencing.planProven(now, seq, p)
+	return c.advance(now)
+}
+
+// Ended reports that no part of a Fence is in progress any more.
+func (c *Controller) Ended(now time.Time, seq int, e fence.Ended) []Effect {
+	c.fencing.planEnded(now, seq, e)
+	return c.advance(now)
+}
+
+// Fenced handles the result of fencing that another DC ordered. It ignores a result that is
+// already known, or that concerns a daemon which has since been replaced.
+func (c *Controller) Fenced(now time.Time, r FencingResult) []Effect {
+	c.fencing.handleResult(now, r)
+	return c.advance(now)
+}
