@@ -200,11 +200,12 @@ func (m *Mesh) readAll(buf []byte) {
 			if conn == nil {
 				break
 			}
-			n, ago, err := conn.receive(buf)
+			n, ago, local, err := conn.receive(buf)
 			if errors.Is(err, syscall.EAGAIN) || errors.Is(err, net.ErrClosed) {
 				break
 			}
 			if err == nil { // else such as an ICMP error of an earlier send
+				m.arrivedOn = local
 				m.accept(link, buf[:n], cameAt(ago, before, m.now()))
 			}
 		}
@@ -234,6 +235,7 @@ func (m *Mesh) accept(link int, b []byte, now time.Duration) {
 	var news []Event
 	switch body[0] {
 	case kindHeartbeat:
+		m.followIPVersionLocked(p, link)
 		news = m.heartbeat(p, h, body, now)
 	case kindProbe, kindProbeQuery, kindProbeReply:
 		m.handleProbeLocked(p, link, body, now)

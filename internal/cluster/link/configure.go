@@ -165,6 +165,7 @@ func (p *peer) place(hosts []string, samePorts bool) {
 		} else if i < len(p.paths) {
 			p.paths[i].heard, p.paths[i].back, p.paths[i].echo, p.paths[i].rtt = 0, 0, 0, 0
 			p.paths[i].addressProblem, p.paths[i].mtu, p.paths[i].probe.misses = nil, 0, 0
+			p.paths[i].otherVersion = netip.Addr{}
 			p.leaves(i)
 		}
 	}

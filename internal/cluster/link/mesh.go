@@ -71,6 +71,9 @@ type Mesh struct {
 	tunnel *tunnel
 	quic   *quicEndpoint // set by Run
 
+	// arrivedOn is the local address of the datagram that the heartbeat thread is processing. Only that thread uses it.
+	arrivedOn netip.Addr
+
 	// binding serializes changes of the sockets, which take too long for mu. It is locked before mu.
 	binding     sync.Mutex
 	resolveWake chan struct{} // wakes maintainOwnAddresses
@@ -181,8 +184,9 @@ type path struct {
 	echo   uint64        // sent of the last heartbeat that came
 	rtt    time.Duration
 
-	addressProblem error // why the peer's name or route is unusable, as of the last lookup
-	mtu            int   // of the route, as of the last lookup; 0 = unknown
+	addressProblem error      // why the peer's name or route is unusable, as of the last lookup
+	otherVersion   netip.Addr // the peer's address of the IP version that is not in use, if it has one
+	mtu            int        // of the route, as of the last lookup; 0 = unknown
 	pieces         *pieceControl
 	probe          prober
 	tcp            tcpFailure

@@ -201,11 +201,12 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 	}
 	now, path := m.now(), p.paths[link]
 	host, current, sockets, ipVersion := p.Addresses[link], p.addrs[link].Addr(), m.sockets[link], m.opt.IPVersion
-	works, oneWay := current.IsValid() && path.works(now, m.patience()), path.isOneWay(now, m.patience())
+	oneWay := path.isOneWay(now, m.patience())
+	keep := current.IsValid() && path.heard != 0 && now-path.heard < m.patience() && !oneWay
 	m.mu.Unlock()
 
 	found, err := []netip.Addr{current}, error(nil)
-	if !works {
+	if !keep {
 		if found, err = m.lookup(ctx, host, ipVersion); err != nil && current.IsValid() {
 			found, err = []netip.Addr{current}, nil // an outage of DNS must not take the last known address away
 		}
@@ -221,14 +222,33 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if link >= len(p.addrs) || p.Addresses[link] != host {
-		return // the configuration has changed, and the next round is already due
+	if link >= len(p.addrs) || p.Addresses[link] != host || p.addrs[link].Addr() != current {
+		return // the address was changed meanwhile, and the next round is already due
 	}
 	p.paths[link].addressProblem, p.paths[link].mtu = err, min(mtu, maxProbeMTU)
 	if chosen.IsValid() && chosen != p.addrs[link].Addr() {
 		p.addrs[link] = netip.AddrPortFrom(chosen, uint16(portOf(m.opt.Ports, link)))
 		p.leaves(link)
+	}
+	if i := slices.IndexFunc(found, func(a netip.Addr) bool { return a.Is4() != chosen.Is4() }); i >= 0 {
+		p.paths[link].otherVersion = found[i]
+	}
+	if m.tunnel.table.Load().targets[tunnelAddr{p.ID, link}].to != p.addrs[link] {
 		m.updateTunnelLocked()
+	}
+}
+
+// followIPVersionLocked makes this node respond to a peer that is not up yet in the IP version of the heartbeat that has
+// just arrived. A release that ignores ip_version listens only on that version, and loses this node if it has to wait
+// for a lookup. The heartbeat thread calls it.
+func (m *Mesh) followIPVersionLocked(p *peer, link int) {
+	current, other := p.addrs[link], p.paths[link].otherVersion
+	if !other.IsValid() || other.Is4() != m.arrivedOn.Is4() || other.Is4() == current.Addr().Is4() {
+		return
+	}
+	if incarnation, _ := m.judge.IsUp(p.ID); incarnation != p.inc {
+		p.addrs[link], p.paths[link].otherVersion = netip.AddrPortFrom(other, current.Port()), current.Addr()
+		poke(p.resolveWake)
 	}
 }
 

@@ -107,6 +107,18 @@ func TestOwnName_IsResolvedAgainWhileLinkIsDown(t *testing.T) {
 	}
 }
 
+func TestHeartbeat_SwitchesToThePeersIPVersion(t *testing.T) {
+	m, there := twoLinks(t)
+	p, four := m.peers[2], netip.MustParseAddr("127.0.0.2")
+	p.addrs[0], p.paths[0].otherVersion = netip.MustParseAddrPort("[2001:db8::2]:5405"), four
+	m.arrivedOn = m.sockets[0][0].own
+	m.accept(0, new(room).seal(m.keys.seal(there), header{from: there, to: 1, seq: 1}, heartbeat{sent: 1}.append(nil)), m.now())
+	m.resolve(t.Context(), p)
+	if got := m.tunnel.table.Load().targets[tunnelAddr{2, 0}].to.Addr(); p.addrs[0].Addr() != four || got != four {
+		t.Errorf("after a heartbeat over IPv4: heartbeats go to %s and QUIC to %s, want %s", p.addrs[0], got, four)
+	}
+}
+
 func TestLinkProblem(t *testing.T) {
 	const now = time.Minute
 	working := path{heard: now, back: now, since: time.Second}

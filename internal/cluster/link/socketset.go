@@ -25,14 +25,14 @@ func (set socketSet) forPeer(a netip.Addr) *socket {
 	return nil
 }
 
-// receive returns a datagram from any socket of the set; see socket.receive.
-func (set socketSet) receive(buf []byte) (n int, ago time.Duration, err error) {
+// receive returns a datagram from any socket of the set, and the address on which it arrived; see socket.receive.
+func (set socketSet) receive(buf []byte) (n int, ago time.Duration, local netip.Addr, err error) {
 	for _, s := range set {
 		if n, ago, err = s.receive(buf); !errors.Is(err, syscall.EAGAIN) {
-			break
+			return n, ago, s.own, err
 		}
 	}
-	return n, ago, err
+	return 0, 0, netip.Addr{}, syscall.EAGAIN
 }
 
 func (set socketSet) send(b []byte, to netip.AddrPort) error {
