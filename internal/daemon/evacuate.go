@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/explain"
@@ -20,7 +21,8 @@ const stayTimeout = 10 * time.Second
 type evacuation struct {
 	cancel context.CancelCauseFunc
 	done   chan struct{}
-	err    error // valid once done is closed
+	exited chan struct{} // closed when the shutdown request is not renewed any more
+	err    error         // valid once done is closed
 }
 
 // errStarted ends an evacuation because the node is to run resources again.
@@ -35,21 +37,46 @@ func (i *instance) evacuate() *evacuation {
 		return i.evacuation
 	}
 	ctx, cancel := context.WithCancelCause(i.ctx)
-	e := &evacuation{cancel: cancel, done: make(chan struct{})}
+	e := &evacuation{cancel: cancel, done: make(chan struct{}), exited: make(chan struct{})}
 	i.evacuation, i.released = e, make(chan struct{}, 1) // a release for an earlier request does not count
 	i.group.Go(func() error {
-		defer close(e.done)
+		defer close(e.exited)
 		defer cancel(nil)
 		if e.err = i.runEvacuation(ctx); e.err == nil {
 			i.evacuated.Store(true)
+			close(e.done)
+			i.renewShutdownRequest(ctx)
 			return nil
 		}
+		defer close(e.done)
 		i.mu.Lock()
 		defer i.mu.Unlock()
 		i.evacuation = nil // the next stop tries again
 		return nil
 	})
 	return e
+}
+
+// renewShutdownRequest keeps the shutdown attribute of an evacuated node set until ctx ends. The DC deletes the
+// attribute if the node rejoins, and would then place resources here.
+func (i *instance) renewShutdownRequest(ctx context.Context) {
+	docs, unwatch := i.cluster.WatchDocument()
+	defer unwatch()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-docs:
+		}
+		doc, id := i.cluster.Document(), i.node().ID
+		if state := cib.NodeState(doc, id); state == nil || cib.Value(state, "crmd") != "online" || controller.WantsToLeave(doc, id) {
+			continue
+		}
+		at := strconv.FormatInt(i.nextShutdown(time.Now()), 10)
+		if err := i.changeAttribute(ctx, attr.Set(id, "shutdown", at)); err != nil && ctx.Err() == nil {
+			i.log.Warn("failed to renew the shutdown request", "err", err)
+		}
+	}
 }
 
 // nextShutdown is the time to ask for a stop with, in s since 1970. It differs
@@ -165,14 +192,15 @@ func (i *instance) resume() error {
 		return nil
 	}
 	e.cancel(errStarted)
-	<-e.done
+	<-e.exited
+	wasEvacuated := i.evacuated.Swap(false) // before the DC can order a start
 	if err := i.stay(); err != nil {
+		i.evacuated.Store(wasEvacuated && len(i.activeManaged()) == 0)
 		return fmt.Errorf("the cluster cannot be told that this node is back: %w", err)
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.evacuation = nil
-	i.evacuated.Store(false)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/paths"
 )
@@ -61,6 +62,19 @@ func TestDaemon_LeavesCleanlyWithUnmanagedResource(t *testing.T) {
 	n.mustDo("destroy")
 	if entries, err := executor.NewStore(n.root).Load(); len(entries) > 0 || err != nil {
 		t.Errorf("record after destroy = %v, %v; want none", entries, err)
+	}
+}
+
+func TestDaemon_EvacuatedNodeRenewsShutdownRequest(t *testing.T) {
+	n, _, _, allow := newBusyNode(t)
+	allow()
+	n.mustDo("stop pacemaker")
+	i := n.current()
+	must(t, i.stay()) // deletes the attribute, as the DC does when a node rejoins
+	n.awaitCondition("the request is renewed", func() bool { return controller.WantsToLeave(i.cluster.Document(), "1") })
+	must(t, n.Idle(n.context()))
+	if active := i.executor.Active(); len(active) > 0 {
+		t.Errorf("Active() on an evacuated node = %v, want none", active)
 	}
 }
 

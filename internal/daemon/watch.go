@@ -70,8 +70,9 @@ func (i *instance) withdraw(s cluster.State) {
 }
 
 // mayActivate is executor.Options.MayActivate. The executor is created before the cluster.
+// An evacuated node activates nothing, because it has disarmed its watchdog.
 func (i *instance) mayActivate() bool {
-	return i.cluster != nil && coordinator.MayActivate(i.cluster.Known().Status, i.cluster.HoldsLease())
+	return i.cluster != nil && !i.evacuated.Load() && coordinator.MayActivate(i.cluster.Known().Status, i.cluster.HoldsLease())
 }
 
 func configuredNodes(s cluster.State) []coordinator.Node {

@@ -38,13 +38,13 @@ func newPlan(w *world) *plan {
 		w.fences = newFences(w, out.machines())
 	}
 	if w.opt.Fencing || w.opt.Arbiter { // as little as shows whether it works: there are many seeds
-		return &plan{unprobed: w.opt.Seed%3 == 0 && out == nil, fences: fences, addresses: []string{"vip"}, address: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
+		return &plan{unprobed: w.hasUnprobed() && out == nil, fences: fences, addresses: []string{"vip"}, address: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
 	}
 	var b *burdens
 	if w.opt.Burdened {
 		b = newBurdens(w.opt, len(w.conf.nodes))
 	}
-	return &plan{unprobed: w.opt.Seed%3 == 0 && out == nil && b == nil, burdens: b, outposts: out, fences: fences, addresses: []string{"vip", "ip"}, address: map[string]bool{"vip": true, "ip": true},
+	return &plan{unprobed: w.hasUnprobed() && out == nil && b == nil, burdens: b, outposts: out, fences: fences, addresses: []string{"vip", "ip"}, address: map[string]bool{"vip": true, "ip": true},
 		single: []string{"vip", "db", "ip", "app"}, clones: []string{"ping"}}
 }
 

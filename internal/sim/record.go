@@ -84,6 +84,10 @@ func (e *engine) syncRecord() {
 // unprobed is a resource that only the operation record can find: no node probes it, and its start is delayed.
 const unprobed = "unprobed"
 
+// hasUnprobed reports whether a history may include that resource. The DC does not wait for operation records during
+// a rolling upgrade; see docs/restarts.md.
+func (w *world) hasUnprobed() bool { return w.opt.Seed%3 == 0 && !w.legacy() }
+
 func configureUnprobed(doc *cib.Document) {
 	addTo(doc, "resources", []string{strings.Replace(primitive(unprobed, "Dummy"), `name="start"`, `name="start" start-delay="700ms"`, 1)})
 	addTo(doc, "constraints", []string{fmt.Sprintf(`<rsc_location id="never" rsc="%s" resource-discovery="never">`+

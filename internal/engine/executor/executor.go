@@ -105,7 +105,7 @@ func (e *Executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 		case lrm.Save:
 			saveErr = e.save(f.Entry)
 		case lrm.Run:
-			if err := saveErr; err != nil && f.CallID != 0 && !f.Adopt && activates(f.Op) {
+			if err := saveErr; err != nil && f.CallID != 0 && !f.Adopt && history.Activates(f.Op.Operation) {
 				e.wg.Go(func() {
 					e.ended(f.ID, history.Outcome{RC: history.RCError, Status: cib.ExecError, Reason: "Cannot save the operation record: " + err.Error()})
 				})

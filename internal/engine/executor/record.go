@@ -2,7 +2,6 @@ package executor
 
 import (
 	"gpcs/internal/cib"
-	"gpcs/internal/engine/history"
 	"gpcs/internal/engine/lrm"
 )
 
@@ -15,11 +14,6 @@ func (e *Executor) save(entry lrm.Entry) error {
 		e.log.Error("failed to save the operation record", "rsc", entry.Rsc.ID, "err", err)
 	}
 	return err
-}
-
-// activates reports whether an operation must not run unless it has been recorded.
-func activates(op history.Op) bool {
-	return op.Operation == history.Start || op.Operation == history.MigrateFrom || op.Operation == history.Promote
 }
 
 // Document submits the operation record if this node has joined, and applies cleanups to it; see lrm.Core.Document.
