@@ -41,6 +41,9 @@ func (c *fenceCoordinator) watchdogWaitMS(now time.Time, target string) int64 {
 	option := c.options(now).Get("fencing-watchdog-timeout")
 	wait := fence.WatchdogMS(c.doc, target, option)
 	n := c.view.named(target)
+	if !c.view.Quorate && !n.Online {
+		return 0 // the target may be in the partition with quorum, and keep feeding its watchdog
+	}
 	if n.ID != 0 && !n.Online && cib.NodeState(c.doc, idText(n.ID)) == nil {
 		var members []string
 		for _, m := range c.view.Nodes {

@@ -76,6 +76,10 @@ func TestController_WatchdogWait(t *testing.T) {
 		if got := b.c.fencing.watchdogWaitMS(b.now, "n2"); got != tc.want {
 			t.Errorf("%s: watchdogWaitMS() = %d, want %d", tc.name, got, tc.want)
 		}
+		b.c.view.Quorate = false
+		if got := b.c.fencing.watchdogWaitMS(b.now, "n2"); got != 0 {
+			t.Errorf("%s: watchdogWaitMS() without quorum = %d, want 0", tc.name, got)
+		}
 	}
 }
 
