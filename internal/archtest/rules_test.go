@@ -57,6 +57,7 @@ var neighbours = map[string][]string{
 	"cluster":            {"cluster/arbiter", "cluster/leasefile", "cluster/link", "cluster/lost", "cluster/roster"},
 	"fence/service":      {"cluster/leasefile", "fence/device", "fence/ledger"},
 	"cluster/arbiter":    {"qnetd/certs"},
+	"cluster/link":       {"cluster/leasefile"},
 	"cluster/roster":     {"cluster/link"},
 	"engine/executor":    {"engine/agent"},
 	"agents":             {"ocf"},

@@ -64,8 +64,10 @@ type Holder struct {
 	self  uint32
 	terms view.LeaseTerms
 
-	received map[uint32]received      // the newest grant from each peer
-	given    map[uint32]time.Duration // when the grants to each peer end
+	// received holds the newest usable grant from each peer. early holds a grant from a view
+	// that this node has not installed yet, and which may count votes differently.
+	received, early map[uint32]received
+	given           map[uint32]time.Duration // when the grants to each peer end
 	// inheritedUntil bounds the grants that an earlier daemon on this node may have given.
 	inheritedUntil time.Duration
 	deviceUntil    time.Duration // end of this node's own vote from the quorum device
@@ -101,7 +103,7 @@ type grantEnd struct {
 // New returns the Holder of a daemon that starts at the given time.
 func New(self uint32, token, now time.Duration) *Holder {
 	return &Holder{self: self, token: token, inheritedUntil: now + token,
-		received: map[uint32]received{}, given: map[uint32]time.Duration{}}
+		received: map[uint32]received{}, early: map[uint32]received{}, given: map[uint32]time.Duration{}}
 }
 
 // Inherit takes over the lease of an earlier daemon on this node. If that lease has already
@@ -126,6 +128,10 @@ func (h *Holder) SetTerms(t view.LeaseTerms, now time.Duration) (urgent bool) {
 	h.terms = t
 	if t.View == old.View {
 		return t.Revoked && !old.Revoked || t.DeviceRefused && !old.DeviceRefused
+	}
+	for id, r := range h.early {
+		delete(h.early, id)
+		h.record(id, r)
 	}
 	h.acquireBy = 0
 	if !h.held && t.View != nil && t.View.Quorum.Quorate {
@@ -161,8 +167,16 @@ func (h *Holder) Receive(from view.Peer, g Grant, sent time.Duration) {
 	case !g.Supported:
 		h.received[from.ID] = received{incarnation: from.Incarnation, legacy: true, until: sent + h.token}
 	case !g.Ballot.IsZero():
-		h.received[from.ID] = received{incarnation: from.Incarnation, ballot: g.Ballot, until: sent + g.For, deviceUntil: sent + g.DeviceFor}
+		h.record(from.ID, received{incarnation: from.Incarnation, ballot: g.Ballot, until: sent + g.For, deviceUntil: sent + g.DeviceFor})
 	}
+}
+
+func (h *Holder) record(from uint32, r received) {
+	if v := h.terms.View; v == nil || r.ballot.Compare(v.Ballot) > 0 {
+		h.early[from] = r
+		return
+	}
+	h.received[from] = r
 }
 
 // Given returns the time left on the grants to nodes outside the installed view, by node id.
@@ -225,8 +239,7 @@ func (h *Holder) renew(now time.Duration) time.Duration {
 	h.ends = append(h.ends[:0], grantEnd{h.self, now + h.token})
 	for _, m := range v.Members {
 		r, ok := h.received[m.ID]
-		// A grant from a later view does not count yet: that view may count votes differently.
-		if !ok || r.incarnation != m.Incarnation || r.ballot.Compare(v.Ballot) > 0 || r.legacy && v.Level >= view.LeaseLevel {
+		if !ok || r.incarnation != m.Incarnation || r.legacy && v.Level >= view.LeaseLevel {
 			continue
 		}
 		h.ends = append(h.ends, grantEnd{m.ID, min(r.until, now+h.token)})

@@ -68,6 +68,14 @@ func TestHolder_ExpiryFollowsTheQuorum(t *testing.T) {
 		}, 700 * ms},
 		{"grant of an earlier view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(4), start) }, token},
 		{"grant of a later view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(6), start) }, 0},
+		{"grant of a later view keeps the earlier one", 3, nil, func(h *Holder) {
+			h.Receive(peer(2), grant(5), start-100*ms)
+			h.Receive(peer(2), grant(6), start)
+		}, 900 * ms},
+		{"grant of a view that is installed later", 3, nil, func(h *Holder) {
+			h.Receive(peer(2), grant(6), start)
+			h.SetTerms(terms(6, 3, 1, 2), start)
+		}, token},
 		{"heartbeat without a grant", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{Supported: true}, start) }, 0},
 		{"other incarnation", 3, nil, func(h *Holder) { h.Receive(view.Peer{ID: 2, Incarnation: 8}, grant(5), start) }, 0},
 		{"grantor has a shorter token", 3, nil, func(h *Holder) {

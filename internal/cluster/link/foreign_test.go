@@ -12,7 +12,7 @@ import (
 // whose key has just been changed.
 func TestForeignPeers(t *testing.T) {
 	m := testMesh(t, 1, "secret", "alpha", nil)
-	m.start = m.start.Add(-time.Minute)
+	m.start -= time.Minute
 	there, seq := view.Peer{ID: 2, Incarnation: 7}, uint64(0)
 	comes := func(key string, ago time.Duration) {
 		seq++

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/cluster/view"
 )
 
@@ -58,8 +59,8 @@ func portOf(ports []int, link int) int {
 
 // Mesh is this node's end of all links and streams.
 type Mesh struct {
-	opt     Options // Change under mu
-	start   time.Time
+	opt     Options       // Change under mu
+	start   time.Duration // on the clock of leasefile.Now
 	dialled chan struct{} // has a place for each handshake that is under way
 	roster  RosterHooks
 	group   sync.WaitGroup // readers and writers of streams
@@ -201,7 +202,7 @@ func New(opt Options) (*Mesh, error) {
 	m := &Mesh{
 		opt:      opt,
 		keys:     keyring{opt.Key, opt.Cluster},
-		start:    time.Now().Add(-time.Second), // so that no time is 0, which means never
+		start:    leasefile.Now() - time.Second, // so that no time is 0, which means never
 		dialled:  make(chan struct{}, handshakes),
 		interval: intervalOf(opt.Token, len(opt.Nodes)),
 		peers:    map[uint32]*peer{},
@@ -298,7 +299,8 @@ func (m *Mesh) Enter() {
 	m.judge.Enter()
 }
 
-func (m *Mesh) now() time.Duration { return time.Since(m.start) }
+// now returns the mesh's time. Unlike Go's monotonic clock, it includes time spent in suspend.
+func (m *Mesh) now() time.Duration { return leasefile.Now() - m.start }
 
 // Run carries heartbeats and streams until ctx ends, then closes all of them.
 func (m *Mesh) Run(ctx context.Context) error {

@@ -48,7 +48,7 @@ func (m *Mesh) HeardBy(id uint32) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if s := m.judge.peers[id]; s != nil && s.back != 0 {
-		return m.start.Add(s.back)
+		return time.Now().Add(s.back - m.now())
 	}
 	return time.Time{}
 }

@@ -23,17 +23,22 @@ type LeaseTerms struct {
 	// DeviceBorrowed is true if the quorum device's vote counts because a hello reported it.
 	// It is only set below LeaseLevel, where heartbeats may not carry the vote.
 	DeviceBorrowed bool
-	// Revoked ends the lease regardless of grants. It is only set below LeaseLevel, where a
-	// peer may keep acknowledging this node after it has excluded it.
+	// Revoked ends the lease regardless of grants, because this node knows or must assume that
+	// it is excluded. That matters if its clock stopped during a pause, and below LeaseLevel,
+	// where a peer may keep acknowledging a node that it has excluded.
 	Revoked bool
 }
 
 // LeaseTerms returns the terms that apply until the next step.
 func (c *Core) LeaseTerms() LeaseTerms {
 	t := LeaseTerms{View: c.view, Votes: c.cfg.Quorum, Memory: c.memory, DeviceRefused: c.device.Refused}
-	if c.view != nil && c.view.Level < LeaseLevel {
+	switch {
+	case c.view == nil:
+	case c.view.Level < LeaseLevel:
 		t.DeviceBorrowed = c.lends()
-		t.Revoked = c.excludedByPeer() || c.cutOffFromDC()
+		t.Revoked = !c.cfg.Quorum.TwoNode && c.excludedByPeer() || c.cutOffFromDC()
+	case c.view.Quorum.Majority:
+		t.Revoked = c.excludedByPeer()
 	}
 	return t
 }
