@@ -78,9 +78,13 @@ func Batch(doc *cib.Document, n Node, batch []Result, agent func(Op) Agent, nowS
 // Ended returns the transition keys of those operations of a batch that the DC
 // ordered and that are over. It knows them from the document, but for those whose
 // line another result took before it looked, and those that left none.
+//
+// A probe that a node runs for its operation record is included too. It has a numbered key and is submitted as
+// pending, so the DC waits for it.
 func Ended(batch []Result) (keys []string) {
 	for _, r := range batch {
-		if r.Status != cib.ExecPending && !cib.Unasked(r.Op.TransitionKey) {
+		key, ok := cib.ParseTransitionKey(r.Op.TransitionKey)
+		if ok && r.Status != cib.ExecPending && (key.UUID != cib.NoTransition || key.Action != 0) {
 			keys = append(keys, r.Op.TransitionKey)
 		}
 	}
