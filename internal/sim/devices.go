@@ -19,6 +19,8 @@ type fences struct {
 	sbd     *sbd // instead of devices that switch machines
 	scenario
 
+	unattended bool // only the cluster switches machines on
+
 	lasting   time.Duration // until when the network is in trouble
 	trouble   time.Duration // until when devices may be in trouble, or recover from it
 	lastFault time.Duration
@@ -87,6 +89,9 @@ func (f *fences) set(d *device, target *host, on bool) {
 // lookAfter has somebody switch a machine on where the cluster does not come to
 // that; not as long as it is being fenced.
 func (f *fences) lookAfter(d *device, target *host) {
+	if f.unattended {
+		return
+	}
 	if f.underWay(target) {
 		f.w.in(f.w.between(token, 4*token), func() { f.lookAfter(d, target) })
 		return

@@ -130,6 +130,7 @@ func (w *world) poweredOffNodeIsFencedAtOnce(h *host) {
 	w.stats.ByKind["power button"]++
 	w.logf("FAULT %s is switched off", h.name)
 	offAt := w.wall().UnixMilli()
+	w.fences.unattended = true
 	h.chassis = false
 	h.supply()
 	w.until(w.now+w.silenceTimeout(), nil)
@@ -176,6 +177,7 @@ func (w *world) restartSparesDepartedNode(leaver *host) {
 	if !w.until(w.now+settling, func() bool { return leaver.d == nil }) {
 		w.fail("%s does not leave", leaver.name)
 	}
+	leaver.conf = nil // keeps the daemon from starting again
 	w.until(w.now+3*token, nil)
 	for _, h := range w.members() {
 		if h != leaver {
