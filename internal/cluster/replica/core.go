@@ -232,8 +232,9 @@ func (c *Core) advance(id string, to Changed) {
 		c.record(id)
 	}
 	c.remember(Applied{ID: id, Version: to.Doc.Version(), Automatic: config && !edit})
+	raises := edit || ticketsChanged(c.doc, to.Doc)
 	c.take(to)
-	if c.raiseOnChange(edit) || config {
+	if c.raiseOnChange(raises) || config {
 		c.store()
 	}
 }

@@ -1,10 +1,12 @@
 package replica
 
 import (
+	"maps"
 	"strconv"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/cluster/view"
 )
 
@@ -17,6 +19,28 @@ const controllerClient = "crmd"
 // isEdit reports whether a change is a configuration change other than the DC's own bookkeeping.
 func isEdit(old, next *cib.Document, by By) bool {
 	return configChanged(old, next) && (by.Client != controllerClient || !settingsOf(old).equal(settingsOf(next)))
+}
+
+// ticketsChanged reports whether a ticket was granted, revoked, put in standby or activated. Tickets are in
+// the status section, but no node can rediscover them, so such a change must take precedence like an edit.
+func ticketsChanged(old, next *cib.Document) bool {
+	return !maps.Equal(ticketStates(old), ticketStates(next))
+}
+
+type ticketState struct{ granted, standby bool }
+
+func ticketStates(doc *cib.Document) map[string]ticketState {
+	tickets := cib.Tickets(doc)
+	if tickets == nil {
+		return nil
+	}
+	states := map[string]ticketState{}
+	for _, t := range tickets.ChildElements() {
+		if s := (ticketState{value.True(cib.Value(t, "granted")), value.True(cib.Value(t, "standby"))}); s != (ticketState{}) {
+			states[cib.ID(t)] = s
+		}
+	}
+	return states
 }
 
 // isBlank reports whether nobody has ever configured this CIB. A blank CIB keeps the zero lineage, which loses
