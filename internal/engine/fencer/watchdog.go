@@ -26,6 +26,11 @@ func (c *Core) awaitReset(now time.Time, o *order) {
 	case !n.Online:
 		if !o.targetLost {
 			o.targetLost, o.at = true, c.viewChangedAt.Add(timeout)
+			if o.told != 0 {
+				// The DC gave the order to a member, so it has not waited for the end of the
+				// target's lease. Another member may have renewed the lease until this view.
+				o.at = o.at.Add(time.Duration(o.Order.TokenMS) * time.Millisecond)
+			}
 		}
 		if at := n.LastHeard.Add(time.Duration(o.Order.TokenMS)*time.Millisecond + timeout); at.After(o.at) {
 			o.at = at

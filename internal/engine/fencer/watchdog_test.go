@@ -1,0 +1,24 @@
+package fencer
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence"
+)
+
+// A target that was a member when the order arrived may hold its lease for a token after the view that excludes it.
+func TestAwaitReset_CoversTheLeaseOfAFormerMember(t *testing.T) {
+	changed := time.Unix(1000, 0)
+	for told, want := range map[uint64]time.Duration{0: 10 * time.Second, 7: 14 * time.Second} {
+		c := &Core{viewChangedAt: changed}
+		c.cluster.View.Nodes = []controller.Node{{ID: 2, Name: "n2", LastHeard: changed.Add(-4 * time.Second)}}
+		o := &order{told: told}
+		o.Order = fence.Order{Device: fence.Device{Agent: fence.WatchdogAgent}, Target: "n2", TimeoutMS: 10000, TokenMS: 4000}
+		c.awaitReset(changed, o)
+		if got := o.at.Sub(changed); got != want {
+			t.Errorf("told incarnation %d: wait = %v, want %v", told, got, want)
+		}
+	}
+}
