@@ -35,12 +35,12 @@ func TestUnmanagedAddressesOutliveTheQuorum(t *testing.T) {
 				return nil
 			})
 		}
-		logged("this node does not reach a quorum")
+		logged("membership lease lost")
 		has(when + ", without quorum,")
 		if err := c.Heal(node); err != nil {
 			t.Fatal(err)
 		}
-		logged("this node reaches a quorum again")
+		logged("membership lease acquired")
 		has(when + ", with a quorum again,")
 		if err := c.AwaitOnline(patience, c.Nodes()...); err != nil {
 			t.Fatal(err)
