@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/engine/agent"
 	"gpcs/internal/engine/alerter"
+	"gpcs/internal/fence/selffence"
 	"gpcs/internal/journal"
 	"gpcs/internal/paths"
 	"gpcs/internal/release"
@@ -89,7 +90,35 @@ func remote(ctx context.Context, debug bool, args []string) error {
 	ending, end := context.WithCancel(context.Background())
 	defer end()
 	work.Go(func() { _ = alerts.Run(ending) })
-	host := remoted.New(remoted.Options{Log: log, Runner: runner, Alerts: alerts, Secure: security.Server, StartState: state})
+	options := remoted.Options{Log: log, Runner: runner, Alerts: alerts, Secure: security.Server, StartState: state}
+	return serveRemote(ctx, root, name, l, options)
+}
+
+// serveRemote serves the cluster until ctx ends, under the protection of SBD if that is enabled.
+func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listener, options remoted.Options) error {
+	log := options.Log
+	session, err := selffence.Start(ctx, selffence.Options{Root: root, Node: name, Remote: true, Log: log,
+		Warn: func(text string) { log.Warn(text) }, Waiting: func(what string) { log.Info("waiting " + what) }})
+	if err != nil {
+		return fmt.Errorf("start SBD: %w; fix it, or run 'systemctl disable sbd sbd_remote'", err)
+	}
+	if session != nil {
+		options.SelfFence = session
+	}
+	host := remoted.New(options)
+	ctx, exit := context.WithCancel(ctx)
+	defer exit()
+	var work sync.WaitGroup
+	defer work.Wait()
+	ending, end := context.WithCancel(context.Background())
+	defer end()
+	if session != nil {
+		work.Go(func() {
+			if err := session.Run(ending, remoteNode{host, exit}); err != nil {
+				log.Error("failed to disarm the watchdog", "err", err)
+			}
+		})
+	}
 	if err := serveTools(ending, &work, root, log, host); err != nil {
 		return err
 	}
@@ -97,6 +126,16 @@ func remote(ctx context.Context, debug bool, args []string) error {
 	notify(daemon.SdNotifyReady)
 	return host.Run(ctx, l)
 }
+
+// remoteNode implements selffence.Node. A remote node has no status, so its warnings are only logged.
+type remoteNode struct {
+	*remoted.Host
+	exit func()
+}
+
+func (remoteNode) Fenced()          {}
+func (n remoteNode) Exit()          { n.exit() }
+func (remoteNode) WarningsChanged() {}
 
 // serveTools lets the helper programs of agents reach the cluster.
 func serveTools(ctx context.Context, work *sync.WaitGroup, root paths.Root, log *slog.Logger, host *remoted.Host) error {

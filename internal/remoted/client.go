@@ -26,6 +26,7 @@ type client struct {
 	out        chan *cib.Element
 	registered bool       // is told results
 	provider   bool       // speaks for the cluster: can let this host go
+	refused    bool       // relies on a watchdog that this host cannot offer
 	broken     chan error // why nothing can be written, if so
 }
 

@@ -64,12 +64,14 @@ func TestChangesInTheClustersWords(t *testing.T) {
 
 // answer is a cluster whose daemons give the same answer to all requests but
 // registrations, each after an event.
-func (n *node) answer(with string) {
+func (n *node) answer(with string) { n.answerAfter(`<news/>`, with) }
+
+func (n *node) answerAfter(event, with string) {
 	for m := range n.came {
 		if wire.Attr(m, wire.ProxyOp) != wire.Request {
 			continue
 		}
-		for _, reply := range []struct{ op, said string }{{wire.Event, `<news/>`}, {wire.Response, with}} {
+		for _, reply := range []struct{ op, said string }{{wire.Event, event}, {wire.Response, with}} {
 			e, _ := cib.ParseElement([]byte(reply.said))
 			p := cib.NewElement(wire.Proxy, wire.Op, wire.Forward, wire.ProxyOp, reply.op, wire.ProxySession, wire.Attr(m, wire.ProxySession),
 				wire.ProxyNumber, wire.Attr(m, wire.ProxyNumber))

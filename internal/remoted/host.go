@@ -39,6 +39,8 @@ type Options struct {
 	// StartState is what the cluster is asked to have this node begin with:
 	// "online", "standby" or "" for what it was.
 	StartState string
+	// SelfFence is nil if this host does not use SBD.
+	SelfFence SelfFence
 }
 
 // Host runs agents for the nodes that connect to it.
@@ -57,6 +59,12 @@ type Host struct {
 	sessions map[string]*session // talks with the cluster
 	private  map[string]bool     // names of private attributes that programs here have set
 	answer   string              // of the cluster to the wish to leave
+
+	// needsLease is true once a cluster has relied on this host's watchdog. Nothing clears it.
+	needsLease bool
+	// unknownResources is true if an earlier daemon may have left resources running. It is
+	// cleared when the cluster shows that none is active.
+	unknownResources bool
 }
 
 // New returns a host that knows no resource.
@@ -66,6 +74,9 @@ func New(opts Options) *Host {
 	results := queue.New[history.Result]()
 	h.exec = running{executor.New(executor.Options{Runner: opts.Runner, Log: opts.Log, Results: results.Put}), results}
 	h.orders = orders.New(h.exec, h.tell)
+	if opts.SelfFence != nil && opts.SelfFence.Inherited() {
+		h.needsLease, h.unknownResources = true, true
+	}
 	return h
 }
 
@@ -77,6 +88,7 @@ func (h *Host) Run(ctx context.Context, l net.Listener) error {
 	var work sync.WaitGroup
 	work.Go(func() { _ = h.exec.Run(serving) })
 	work.Go(func() { h.report(serving) })
+	work.Go(func() { h.renewLeases(serving) })
 	hangUp := context.AfterFunc(ctx, func() { _ = l.Close() })
 	defer hangUp()
 	err := h.accept(l, func(conn net.Conn) {

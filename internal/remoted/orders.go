@@ -21,6 +21,9 @@ type running struct {
 
 // take carries out a message of a client. It needs mu, as all in this file do.
 func (h *Host) take(c *client, m *cib.Element) {
+	if c.refused {
+		return
+	}
 	switch wire.Attr(m, wire.Op) {
 	case wire.Register:
 		h.register(c, m)
@@ -31,6 +34,7 @@ func (h *Host) take(c *client, m *cib.Element) {
 		h.forwarded(c, m)
 		c.send(wire.Reply(m, 0))
 	case wire.Check:
+		h.checkWatchdog(c, m)
 	case wire.Exec:
 		// What an earlier connection of the cluster brings was on its way while the network
 		// was cut, and its sender may be dead: the cluster has decided anew since.

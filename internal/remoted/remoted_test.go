@@ -81,9 +81,14 @@ type bed struct {
 // on tests a host on a virtual clock.
 func on(t *testing.T, test func(*bed)) {
 	t.Helper()
+	withSelfFence(t, nil, test)
+}
+
+func withSelfFence(t *testing.T, selfFence SelfFence, test func(*bed)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		b := &bed{t: t, door: door{conns: make(chan net.Conn), shut: make(chan struct{})}, ended: make(chan struct{})}
-		h := New(Options{Log: slog.New(slog.DiscardHandler), Runner: &b.agents, StartState: "standby",
+		h := New(Options{Log: slog.New(slog.DiscardHandler), Runner: &b.agents, StartState: "standby", SelfFence: selfFence,
 			Secure: func(c net.Conn) (net.Conn, error) { return c, nil }})
 		b.host = h
 		ctx, leave := context.WithCancel(t.Context())

@@ -85,6 +85,18 @@ func (s *Session) DiskTimeouts() disk.Timeouts {
 // Inherited reports whether an earlier daemon may have left resources running.
 func (s *Session) Inherited() bool { return s.inherited }
 
+// RequireLease makes feeding depend on evidence from now on, even if the node has not held a lease yet.
+func (s *Session) RequireLease() { s.state.mayRun.Store(true) }
+
+// RenewLease is for remote nodes, which have no membership loop. If confirm returns true,
+// the lease lasts for length from the time of the call.
+func (s *Session) RenewLease(confirm func() bool, length time.Duration) {
+	asked := leasefile.Now()
+	if confirm() {
+		s.lease.SetExpiry(asked + length)
+	}
+}
+
 // Order stops the feeding for good.
 func (s *Session) Order() { s.state.ordered.Store(true) }
 

@@ -51,6 +51,7 @@ func Start(ctx context.Context, o Options) (*Session, error) {
 		o.Log.Warn("failed to enable sbd.service", "err", err)
 	}
 	settings, loadErr := watchdog.Load(o.Root)
+	settings.Enabled = settings.Enabled || o.Remote && watchdog.EnabledForRemote(o.Root)
 	earlier, err := openState(o.Root)
 	if err != nil {
 		return nil, err

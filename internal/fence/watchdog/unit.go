@@ -16,7 +16,7 @@ import (
 
 // Where systemd has sbd.service, that unit is enabled where the watchdog is to
 // be fed: handbooks and roles type 'systemctl enable sbd' and ask systemd. It has
-// no process; gpcsd feeds. Elsewhere a mark of our own says it.
+// no process; gpcsd starts those that feed. Elsewhere a mark of our own says it.
 
 const unit = "sbd.service"
 
@@ -28,11 +28,17 @@ func enabled(root paths.Root) bool {
 	if _, err := os.Stat(marker(root)); err == nil {
 		return true
 	}
-	return unitFile(root) != "" && len(links(root)) > 0
+	return unitFile(root, unit) != "" && len(links(root, unit)) > 0
+}
+
+// EnabledForRemote reports whether sbd_remote.service is enabled. It applies only to remote nodes.
+func EnabledForRemote(root paths.Root) bool {
+	const unit = "sbd_remote.service"
+	return unitFile(root, unit) != "" && len(links(root, unit)) > 0
 }
 
 // links are those by which systemd starts the unit with others.
-func links(root paths.Root) []string {
+func links(root paths.Root, unit string) []string {
 	var found []string
 	for _, kind := range []string{"requires", "wants"} {
 		list, _ := filepath.Glob(root.Join("/etc/systemd/system") + "/*." + kind + "/" + unit) // the pattern is a good one
@@ -42,7 +48,7 @@ func links(root paths.Root) []string {
 }
 
 // unitFile is the unit as this machine names it, "" if there is none.
-func unitFile(root paths.Root) string {
+func unitFile(root paths.Root, unit string) string {
 	for _, dir := range root.UnitDirs() {
 		name := filepath.Join(dir, unit)
 		if _, err := os.Stat(name); err == nil {
@@ -55,12 +61,12 @@ func unitFile(root paths.Root) string {
 // Enable switches the use of the watchdog on or off, from the next start of
 // cluster services on.
 func Enable(root paths.Root, on bool) error {
-	file := unitFile(root)
+	file := unitFile(root, unit)
 	if on && file == "" {
 		return durable.Write(marker(root), nil, 0o644)
 	}
 	if !on {
-		for _, link := range links(root) {
+		for _, link := range links(root, unit) {
 			if err := os.Remove(link); err != nil {
 				return err
 			}
@@ -86,7 +92,7 @@ func Enable(root paths.Root, on bool) error {
 
 // Adopt has the unit say what the mark says, where the unit came later.
 func Adopt(root paths.Root) error {
-	if _, err := os.Stat(marker(root)); err != nil || unitFile(root) == "" {
+	if _, err := os.Stat(marker(root)); err != nil || unitFile(root, unit) == "" {
 		return nil
 	}
 	return Enable(root, true)
