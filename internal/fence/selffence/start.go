@@ -57,6 +57,10 @@ func Start(ctx context.Context, o Options) (*Session, error) {
 		return nil, err
 	}
 	if earlier == nil && !settings.Enabled {
+		if o.Remote && len(settings.Disks) > 0 {
+			o.Warn("SBD_DEVICE is set, but SBD is not enabled: fence_sbd would report success without resetting this node. " +
+				"Run 'systemctl enable sbd_remote' and restart pacemaker_remote")
+		}
 		return nil, nil
 	}
 	s := &Session{opts: o, state: earlier}
