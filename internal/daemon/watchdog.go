@@ -3,7 +3,6 @@ package daemon
 import (
 	"context"
 	"log/slog"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -119,30 +118,21 @@ func (f *selfFencing) timeoutWarnings() (list []string) {
 	return list
 }
 
-// announce writes into this node's state how long its watchdog takes, "0" where
-// nobody may count on it: a node that is cut off lives on where it alone has quorum,
-// or reads its disks.
+// announce records this node's watchdog timeout in the CIB. Nobody may rely on the watchdog
+// of a node that survives a partition, by two_node or by its disks.
 func (f *selfFencing) announce(ctx context.Context, i *instance, doc *cib.Document) {
-	want := "0"
+	var timeout time.Duration
 	if f != nil && !f.config.Load().TwoNode && f.Disks() == 0 {
-		want = strconv.FormatInt(f.Timeout().Milliseconds(), 10)
+		timeout = f.Timeout()
 	}
-	for _, s := range cib.NodeStates(doc) {
-		if s.SelectAttrValue("id", "") != i.node().ID || s.SelectAttrValue("crmd", "") != "online" {
-			continue
-		}
-		have := s.SelectAttrValue("watchdog", "0")
-		if have == want || f == nil && have == "0" {
-			return
-		}
-		state := cib.NewElement("node_state", "id", i.node().ID, "uname", i.name, "watchdog", want)
-		i.group.Go(func() error {
-			_, err := i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "pacemaker-fenced", User: "hacluster",
-				Ops: []cib.Op{cib.ModifyStatus(state)}})
-			if err != nil {
-				i.log.Warn("the cluster does not know of this node's watchdog", "err", err)
-			}
-			return nil
-		})
+	ops := fence.AnnounceWatchdog(doc, i.node().ID, i.name, timeout)
+	if ops == nil {
+		return
 	}
+	i.group.Go(func() error {
+		if _, err := i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}); err != nil {
+			i.log.Warn("failed to announce this node's watchdog", "err", err)
+		}
+		return nil
+	})
 }

@@ -47,6 +47,17 @@ func WatchdogMS(doc *cib.Document, target, option string) int64 {
 	return 0
 }
 
+// AnnounceWatchdog returns the change that records a member's watchdog timeout in its node
+// state. A timeout of 0 says that nobody may rely on the watchdog. The result is nil if the
+// node is not online in the CIB, or if the CIB already has the value.
+func AnnounceWatchdog(doc *cib.Document, id, name string, timeout time.Duration) []cib.Op {
+	state, want := cib.NodeState(doc, id), strconv.FormatInt(timeout.Milliseconds(), 10)
+	if state == nil || state.SelectAttrValue("crmd", "") != "online" || state.SelectAttrValue("watchdog", "0") == want {
+		return nil
+	}
+	return []cib.Op{cib.ModifyStatus(cib.NewElement("node_state", "id", id, "uname", name, "watchdog", want))}
+}
+
 // ByWatchdogs tells whether nodes are fenced by their watchdogs where no device
 // does it: SBD is in use, and the time is set for which the others wait, at a time
 // in s since 1970.

@@ -15,6 +15,7 @@ const CoreKind = "core"
 // Kinds lists all kinds. A kind comes before the kinds that it implies.
 var Kinds = []Kind{
 	{"disks", "fencing by SBD with shared disks", func(o *Options) *bool { return &o.Disks }},
+	{"watchdogs", "fencing by SBD without disks", func(o *Options) *bool { return &o.Watchdogs }},
 	{"fencing", "small clusters whose fence devices refuse, lie or are slow", func(o *Options) *bool { return &o.Fencing }},
 	{"burdened", "many slow or broken resources, and one fault at a time", func(o *Options) *bool { return &o.Burdened }},
 	{"remote", "remote nodes, guest nodes and bundles", func(o *Options) *bool { return &o.Remote }},

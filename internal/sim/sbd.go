@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/disk"
 )
@@ -23,7 +24,7 @@ const (
 // sbdLayout is that of clusters whose only fence device is SBD with shared disks.
 const sbdLayout layout = -1
 
-// sbd are the shared disks of a cluster, nil = it has none.
+// sbd is the SBD configuration of a cluster, with its shared disks if it has any.
 type sbd struct {
 	w     *world
 	disks []*sharedDisk
@@ -43,6 +44,9 @@ type sharedDisk struct {
 
 func newSBD(w *world) *sbd {
 	s := &sbd{w: w, Timeouts: disk.Timeouts{Watchdog: 2 * token, Allocate: token, Loop: token, MsgWait: 4 * token}, delayed: w.chance(2)}
+	if w.opt.Watchdogs {
+		return s
+	}
 	for i := range []int{1, 2, 2, 3}[w.rnd.IntN(4)] {
 		s.disks = append(s.disks, &sharedDisk{s: s, id: i + 1, mail: map[*host]disk.Message{}, lost: map[*host]bool{}})
 	}
@@ -179,6 +183,8 @@ type feeder struct {
 	s       *sbd
 	process *selfFencer
 	fenced  bool
+	// announcing is true while the announcement of the watchdog is in flight.
+	announcing bool
 }
 
 func newFeeder(d *daemon) *feeder {
@@ -202,6 +208,40 @@ func (f *feeder) publish() {
 	if e.Ordered && !f.fenced {
 		f.fenced = true
 		d.engine.executor.withdraw()
+	}
+	if len(f.s.disks) == 0 && !f.announcing && d.core.Open() {
+		f.announce()
+	}
+}
+
+// announce tells the cluster that it may rely on this node's watchdog.
+func (f *feeder) announce() {
+	d, e := f.d, f.d.engine
+	if ops := fence.AnnounceWatchdog(d.core.Document(), d.h.idText(), d.h.name, f.s.Watchdog); ops != nil {
+		f.announcing = true
+		e.sent++
+		e.submit(cib.Request{ID: fmt.Sprintf("%s-watchdog-%d", e.uuid, e.sent), Ops: ops}, func(error) { f.announcing = false })
+	}
+}
+
+// crashLoops partitions a node from all others, and restarts its daemon faster than its watchdog fires.
+func (w *world) crashLoops(h *host) {
+	d := w.between(token, 14*token)
+	w.logf("FAULT %s is partitioned for %v, and its daemon keeps crashing", h.name, d)
+	w.fences.trouble = max(w.fences.trouble, w.now+d+25*token)
+	w.fences.lasts(d)
+	for _, other := range w.hosts {
+		if other != h {
+			w.block(h, other, d)
+			w.block(other, h, d)
+		}
+	}
+	for at := w.between(0, token); at < d; at += w.between(token/2, 3*token/2) {
+		w.in(at, func() {
+			if !w.calm && h.d != nil && !h.stalled {
+				w.restart(h, 100*time.Millisecond)
+			}
+		})
 	}
 }
 
@@ -370,6 +410,10 @@ func (s *sbd) readable(h *host) bool {
 // diskFails is trouble with a disk, or with a node's way to it or to all; in some a node
 // loses the others with them.
 func (w *world) diskFails(h *host) {
+	if w.opt.Watchdogs {
+		w.crashLoops(h)
+		return
+	}
 	f, s, kind := w.fences, w.fences.sbd, w.rnd.IntN(8)
 	d := w.between(token, 14*token)
 	if kind == 5 || kind == 6 {

@@ -9,3 +9,9 @@ func TestDiskSeeds(t *testing.T) {
 		t.Errorf("nothing happened: %+v", total)
 	}
 }
+
+func TestWatchdogSeeds(t *testing.T) {
+	if total := runSeeds(t, 20, Options{Watchdogs: true}); total.Proofs == 0 {
+		t.Errorf("no resource was recovered after a watchdog reset: %+v", total)
+	}
+}

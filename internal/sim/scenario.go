@@ -53,6 +53,10 @@ func newFences(w *world, more []string) *fences {
 	f.layout, f.delay = layout(w.rnd.IntN(int(layouts))), delaying(w.rnd.IntN(int(delayings)))
 	f.kept, f.off = 1+w.rnd.Uint32N(uint32(len(f.hosts))), w.chance(4)
 	f.hosts = append(f.hosts, more...)
+	if w.opt.Watchdogs {
+		f.layout, f.sbd = sbdLayout, newSBD(w)
+		return f
+	}
 	if w.opt.Disks {
 		f.layout, f.sbd = sbdLayout, newSBD(w)
 		f.devices = []*device{{id: "sbd", feed: board, cutFrom: map[*host]bool{}}}
@@ -119,6 +123,9 @@ func (f *fences) resources() []string {
 
 func (f *fences) options() [][2]string {
 	var list [][2]string
+	if f.w.opt.Watchdogs {
+		list = append(list, [2]string{"stonith-watchdog-timeout", fmt.Sprintf("%dms", 2*f.sbd.Watchdog.Milliseconds())})
+	}
 	if f.off {
 		list = append(list, [2]string{"stonith-action", "off"})
 	}

@@ -32,6 +32,8 @@ type Options struct {
 	Fencing bool
 	// Disks has the same clusters with SBD and shared disks as the only fence device.
 	Disks bool
+	// Watchdogs has clusters of three or four nodes that fence themselves by their watchdogs alone.
+	Watchdogs bool
 	// Burdened has clusters with an engine in which much cannot run or is slow,
 	// and one fault at a time.
 	Burdened bool
@@ -150,7 +152,7 @@ type world struct {
 }
 
 func newWorld(opt Options) *world {
-	opt.Fencing = opt.Fencing || opt.Disks
+	opt.Fencing = opt.Fencing || opt.Disks || opt.Watchdogs
 	opt.Engine = opt.Engine || opt.Fencing || opt.Burdened || opt.Remote || opt.Arbiter || opt.Workloads
 	w := &world{opt: opt, conf: &configuration{}, live: live(opt), rnd: rand.New(rand.NewPCG(opt.Seed, 0x67706373)), now: time.Second,
 		views: map[term]string{}, texts: map[stored][]byte{}, saved: map[string]bool{}, stats: Stats{ByKind: map[string]int{}}}
@@ -203,7 +205,7 @@ func newWorld(opt Options) *world {
 
 // small makes a cluster for seeds about fencing: half of them have two nodes.
 func (w *world) small() int {
-	if w.opt.Seed%2 == 0 {
+	if w.opt.Seed%2 == 0 && !w.opt.Watchdogs {
 		w.conf.votes.TwoNode = true
 		return 2
 	}
