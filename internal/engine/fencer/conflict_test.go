@@ -101,3 +101,16 @@ func TestCore_TargetThatReturnsDuringAgentDelayIsSpared(t *testing.T) {
 	c.ends(1, false)
 	c.said("n1 ended: false n2 came back before it was fenced, and is spared")
 }
+
+func TestCore_WatchdogOrderDoesNotResetRebootedTarget(t *testing.T) {
+	c := start(t, 2, "", "")
+	c.begin(1, fence.Request{Target: "n2", Action: fence.Off, WatchdogMS: 5000})
+	c.said("n2 reset")
+	rebooted := c.alive[1] + 1
+	c.lose(2)
+	c.pass(3 * time.Second)
+	c.alive[1] = rebooted
+	c.pass(time.Minute)
+	c.said("n1 ended: false off of n2 with device watchdog on n1: the node rejoined before stonith-watchdog-timeout had passed; " +
+		"if it boots that fast, set SBD_DELAY_START=yes")
+}

@@ -20,8 +20,10 @@ type order struct {
 	cancelled bool
 	struck    uint64 // incarnation of the target's daemon that was a member when the device began
 	told      uint64 // that of the daemon which was told to reset itself
-	// targetLost is true while the wait of a watchdog order counts from the loss of its target.
+	// targetLost is true once the wait of a watchdog order counts from the loss of its target.
 	targetLost bool
+	// targetReturned is true if the target of a watchdog order was lost and has rejoined.
+	targetReturned bool
 }
 
 // byWatchdog tells that the target resets itself, and is waited for.
@@ -75,6 +77,8 @@ func (c *Core) useDevices(now time.Time) {
 			run := o.Order
 			run.DelayMS = 0
 			c.out = append(c.out, Use{o.ID, run, o.Goal == fence.Reboot})
+		case o.targetReturned:
+			c.reply(now, o, fence.Reply{Reason: "the node rejoined before stonith-watchdog-timeout had passed; if it boots that fast, set SBD_DELAY_START=yes"})
 		case c.named(o.Order.Target).Online:
 			c.reply(now, o, fence.Reply{Reason: "the node is a member still: it has not reset itself"})
 		default:

@@ -12,8 +12,11 @@ import (
 // That message may be lost, so only the loss of the target starts the wait that proves
 // the reset. The loss counts from one token after the target was last heard, and not from
 // before the view that this node had when it first saw the order without the target.
+//
+// The order fails if the lost target returns. It may have rebooted faster than the wait, and
+// telling it again would reset it over and over.
 func (c *Core) awaitReset(now time.Time, o *order) {
-	if !o.byWatchdog() {
+	if !o.byWatchdog() || o.targetReturned {
 		return
 	}
 	n := c.named(o.Order.Target)
@@ -35,8 +38,10 @@ func (c *Core) awaitReset(now time.Time, o *order) {
 		if at := n.LastHeard.Add(time.Duration(o.Order.TokenMS)*time.Millisecond + timeout); at.After(o.at) {
 			o.at = at
 		}
-	case n.Incarnation != o.told || o.targetLost:
-		o.told, o.targetLost, o.at = n.Incarnation, false, now.Add(timeout)
+	case o.targetLost:
+		o.targetReturned, o.at = true, now
+	case n.Incarnation != o.told:
+		o.told, o.at = n.Incarnation, now.Add(timeout)
 		c.note(fmt.Sprintf("node %s is told to reset itself", n.Name))
 		c.send(Send{To: n.ID, Kind: kindReset}, nil)
 	}
