@@ -186,7 +186,7 @@ func WithoutEffect(settings []Attr) []string {
 			}
 		case "SBD_MOVE_TO_ROOT_CGROUP":
 			if !No(a.Value) && a.Value != "auto" {
-				instead = "gpcsd needs no real-time priority"
+				instead = "gpcsd-watchdog stays in its cgroup, and runs without real-time priority if that has no budget"
 			}
 		case "SBD_SYNC_RESOURCE_STARTUP":
 			if No(a.Value) {

@@ -52,7 +52,7 @@ var sbdSame = map[string]string{"r": "SBD_TIMEOUT_ACTION", "w": "SBD_WATCHDOG_DE
 var sbdElse = map[string]string{
 	"D": "sbd ignores it too",
 	"C": "the watchdog is stopped before a crash dump", "F": "a disk that was lost is looked for each second",
-	"I": "a request to a disk may take 3 s", "R": "gpcsd needs no real-time priority",
+	"I": "a request to a disk may take 3 s", "R": "gpcsd-watchdog always asks for real-time priority",
 	"T": "the watchdog's real time limit is read from it and heeded", "Z": "messages are obeyed as they are",
 	"c": "a node is not reset for the lack of disks while it is with others that have quorum",
 	"p": "the work is gpcsd's", "t": "a disk that was lost is looked for each second",
