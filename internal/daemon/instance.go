@@ -49,8 +49,8 @@ type instance struct {
 
 	clusterName string
 
-	used        usedConfig // under Daemon.commands
-	reloadAsked func()     // takes what another node says has changed into use
+	used     usedConfig                // under Daemon.commands
+	handlers map[string]messageHandler // by message kind; read-only after newInstance
 
 	cluster        *cluster.Cluster
 	executor       *executor.Executor
@@ -74,7 +74,6 @@ type instance struct {
 	warnings       *warnings
 	libraries      *libraries
 	anew           func(leave bool)  // starts cluster services again
-	killed         func(why []byte)  // ends cluster services as another node wants
 	depart         func()            // stops resources, then cluster services
 	awaits         func(what string) // tells what the start of cluster services waits for
 	shutOut        bool              // this node was fenced and lives: by a device that lets nodes in again when they join; set before anew
@@ -123,7 +122,6 @@ func newInstance(d *Daemon) (*instance, error) {
 	i.fencing = i.newFencing()
 	i.alerts, i.past = newAlerts(i), newPast(i, d.opts.History)
 	i.anew = func(leave bool) { d.anew(i, leave) }
-	i.killed = func(why []byte) { d.killed(i, why) }
 	i.depart, i.awaits = d.depart, d.awaits
 	i.libraries = newLibraries(i, file, d.order)
 	i.remotePrograms = newRemotePrograms(i)
@@ -152,9 +150,10 @@ func newInstance(d *Daemon) (*instance, error) {
 		i.runner.Close()
 		return nil, fmt.Errorf("%w; SBD is enabled, so that the other nodes count on it: mend it, or run 'pcs stonith sbd disable'", err)
 	}
-	i.used, i.reloadAsked = usedConfig{cfg, key}, d.reloadAsked
+	i.used = usedConfig{cfg, key}
 	i.engine = i.newEngine(cfg)
 	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
+	i.handlers = i.messageHandlers(d)
 	i.libraries.kept, d.kept = d.kept, nil
 	return i, nil
 }

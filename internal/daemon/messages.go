@@ -77,73 +77,94 @@ func others(s cluster.State) (ids []uint32) {
 	return ids
 }
 
-// receive takes a message from another node. It must not block.
+// messageHandler processes a message from another node. Handlers run one at a time, in the order in which each sender
+// sent its messages, and must not block.
+type messageHandler func(from uint32, payload []byte)
+
+// messageHandlers returns the handler for each message kind. All components must have been constructed.
+func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
+	return map[string]messageHandler{
+		kindExecute:  i.handleExecute,
+		kindRefused:  i.handleRefused,
+		kindEnded:    i.handleEnded,
+		kindQuery:    i.respondToQuery,
+		kindIdle:     i.handleIdleRequest,
+		kindIsIdle:   i.handleIdleResponse,
+		kindCapacity: i.handleCapacity,
+		kindReload:   func(uint32, []byte) { d.reloadAsked() },
+		kindKill:     func(_ uint32, payload []byte) { d.killed(i, payload) },
+
+		kindWarnings:  i.warnings.receive,
+		kindDampen:    i.takeDampened,
+		kindPrivate:   i.hearPrivate,
+		kindGroup:     func(from uint32, payload []byte) { i.libraries.mail.Put(groupMail{from, payload}) },
+		kindPast:      func(_ uint32, payload []byte) { i.past.hear(payload) },
+		kindPastAsk:   func(from uint32, payload []byte) { i.past.apart(func() { i.past.give(from, payload) }) },
+		kindPastGiven: func(from uint32, payload []byte) { i.past.apart(func() { i.past.given(from, payload) }) },
+	}
+}
+
+// receive dispatches a message from another node. Kinds without a handler go to the fencing service, which defines
+// its own kinds.
 func (i *instance) receive(from uint32, kind string, payload []byte) {
-	switch kind {
-	case kindExecute:
-		var c history.Command
-		if err := json.Unmarshal(payload, &c); err != nil || c.Action == nil {
-			i.log.Error("command cannot be read", "node", from, "err", err)
-			return
-		}
-		if !i.act(from, c) {
-			i.group.Go(func() error {
-				_ = i.cluster.Send(i.ctx, from, kindRefused, []byte(c.Key)) // a lost DC needs no answer
-				return nil
-			})
-		}
-	case kindRefused:
+	if handle, ok := i.handlers[kind]; ok {
+		handle(from, payload)
+		return
+	}
+	i.fencing.Receive(from, kind, payload)
+}
+
+func (i *instance) handleExecute(from uint32, payload []byte) {
+	var c history.Command
+	if err := json.Unmarshal(payload, &c); err != nil || c.Action == nil {
+		i.log.Error("invalid command from the DC", "node", from, "err", err)
+		return
+	}
+	if !i.act(from, c) {
 		i.group.Go(func() error {
-			i.engine.post(i.ctx, func(c *controller.Controller, now time.Time) []controller.Effect {
-				return c.Refused(now, string(payload))
-			})
+			_ = i.cluster.Send(i.ctx, from, kindRefused, []byte(c.Key)) // a lost DC needs no response
 			return nil
 		})
-	case kindEnded:
-		var keys []string
-		if err := json.Unmarshal(payload, &keys); err != nil {
-			i.log.Error("message about ended actions cannot be read", "node", from, "err", err)
-			return
-		}
-		i.group.Go(func() error { i.ended(i.ctx, keys); return nil })
-	case kindQuery:
-		i.respondToQuery(from, payload)
-	case kindIdle:
-		i.group.Go(func() error {
-			if i.engine.idle(i.ctx) == nil {
-				_ = i.cluster.Send(i.ctx, from, kindIsIdle, payload) // who asked asks again
-			}
-			return nil
+	}
+}
+
+func (i *instance) handleRefused(_ uint32, key []byte) {
+	i.group.Go(func() error {
+		i.engine.post(i.ctx, func(c *controller.Controller, now time.Time) []controller.Effect {
+			return c.Refused(now, string(key))
 		})
-	case kindWarnings:
-		i.warnings.receive(from, payload)
-	case kindDampen:
-		i.takeDampened(from, payload)
-	case kindCapacity:
-		var told controller.Capacity
-		if json.Unmarshal(payload, &told) == nil {
-			i.group.Go(func() error { i.takeCapacity(i.ctx, from, told); return nil })
+		return nil
+	})
+}
+
+func (i *instance) handleEnded(from uint32, payload []byte) {
+	var keys []string
+	if err := json.Unmarshal(payload, &keys); err != nil {
+		i.log.Error("invalid message about completed actions", "node", from, "err", err)
+		return
+	}
+	i.group.Go(func() error { i.ended(i.ctx, keys); return nil })
+}
+
+func (i *instance) handleIdleRequest(from uint32, requestID []byte) {
+	i.group.Go(func() error {
+		if i.engine.idle(i.ctx) == nil {
+			_ = i.cluster.Send(i.ctx, from, kindIsIdle, requestID) // the requester retries
 		}
-	case kindPrivate:
-		i.hearPrivate(from, payload)
-	case kindReload:
-		i.reloadAsked()
-	case kindKill:
-		i.killed(payload)
-	case kindGroup:
-		i.libraries.mail.Put(groupMail{from, payload})
-	case kindPast:
-		i.past.hear(payload)
-	case kindPastAsk:
-		i.past.apart(func() { i.past.give(from, payload) })
-	case kindPastGiven:
-		i.past.apart(func() { i.past.given(from, payload) })
-	case kindIsIdle:
-		if answered, open := i.questions.LoadAndDelete(string(payload)); open {
-			close(answered.(chan struct{}))
-		}
-	default:
-		i.fencing.Receive(from, kind, payload)
+		return nil
+	})
+}
+
+func (i *instance) handleIdleResponse(_ uint32, requestID []byte) {
+	if answered, open := i.questions.LoadAndDelete(string(requestID)); open {
+		close(answered.(chan struct{}))
+	}
+}
+
+func (i *instance) handleCapacity(from uint32, payload []byte) {
+	var reported controller.Capacity
+	if json.Unmarshal(payload, &reported) == nil {
+		i.group.Go(func() error { i.takeCapacity(i.ctx, from, reported); return nil })
 	}
 }
 
