@@ -79,7 +79,7 @@ func (r *run) record(target *node, e history.Event, operation func(e *history.Ev
 		e.Quorate = history.Between
 	case !before.View.Quorate || !after.View.Quorate:
 		e.Quorate = history.Apart
-	case r.setup.twoNode() && slices.ContainsFunc(after.View.Members, func(m api.Member) bool { return !m.Online }):
+	case r.setup.nodes == 2 && slices.ContainsFunc(after.View.Members, func(m api.Member) bool { return !m.Online }):
 		e.Quorate = history.Alone
 	default:
 		e.Quorate = history.Quorate
