@@ -123,7 +123,9 @@ func (c *fenceCoordinator) fencingOf(target string) *fencing {
 func (c *fenceCoordinator) spare() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]
-		if n := c.view.node(f.id); !f.proven && len(f.asks) == 0 && f.ask.Action != fence.On && n.Online && n.life() != f.life {
+		// An earlier DC may already have executed a repeated request, so only a new request insists on fencing.
+		requested := slices.ContainsFunc(f.asks, func(a Ask) bool { return !a.Again })
+		if n := c.view.node(f.id); !f.proven && !requested && f.ask.Action != fence.On && n.Online && n.life() != f.life {
 			c.out = append(c.out, Spare{Seq: seq})
 		}
 	}
@@ -343,7 +345,6 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 		c.decider.decideAgain()
 		f.step.confirm(false)
 		for _, ask := range f.asks { // who asked for fencing meanwhile gets it
-			ask.Again = false
 			c.asked(now, &fencing{ask: ask, asks: []Ask{ask}, id: f.id})
 		}
 		return

@@ -103,3 +103,21 @@ func TestController_ShutdownWaitsUntilRebootHasEnded(t *testing.T) {
 		t.Errorf("after the on action: sent %v, want the shutdown", b.sent)
 	}
 }
+
+func TestController_RepeatedRequestDoesNotFenceReturnedNode(t *testing.T) {
+	for _, again := range []bool{true, false} {
+		b, f := fenceBench(t, fenceThenStart())
+		b.do(b.c.Asked(b.now, Ask{ID: "a", Target: "n2", Action: fence.Reboot, Again: again}))
+		returned := node(2)
+		returned.Incarnation++
+		spared := false
+		for _, e := range b.c.View(b.now, view(3, node(1), returned)) {
+			if s, ok := e.(Spare); ok && s.Seq == f.Seq {
+				spared = true
+			}
+		}
+		if spared != again {
+			t.Errorf("Again=%t: spared = %t, want %t", again, spared, again)
+		}
+	}
+}
