@@ -28,6 +28,7 @@ type fences struct {
 	held      map[string]holding
 	asked     map[string]time.Duration // when the administrator wanted nodes fenced last
 	struck    map[string]strike        // how a device has switched off members last
+	aimedAt   map[*host]uint64         // incarnation of each target when a device was last ordered to fence it
 	departed  map[*host]departedFile
 }
 
@@ -156,6 +157,9 @@ func (f *fences) use(by *daemon, r fence.Order, still func() bool, done func(fen
 	if f.w.hostNamed(r.Target) == nil {
 		done(fence.Reply{Reason: "the device knows no such machine"})
 		return
+	}
+	if target := f.w.hostNamed(r.Target); r.Action == fence.Off || r.Action == fence.Reboot {
+		f.aimedAt[target] = target.incarnation
 	}
 	if f.sbd != nil {
 		f.sbd.post(by, r, still, done)

@@ -120,6 +120,9 @@ func (f *fences) switchedOff(h *host) {
 	case before && last > f.lastFault && last >= f.lasting: // one that came too late was a fault itself
 		w.fail("%s is fenced again, after %v, and there was no fault since", h.name, w.now-last)
 	}
+	if f.sbd != nil && f.aimedAt[h] != h.incarnation {
+		f.mark() // the node joined while the message was being written, so the message proves nothing about its new daemon
+	}
 	if !f.oneSurvives() || w.now < f.trouble {
 		return
 	}
