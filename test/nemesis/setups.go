@@ -68,9 +68,6 @@ func selectSetups(list string, nodes int) ([]setup, error) {
 
 func (s setup) hasWatchdog() bool { return s.fencing == diskFencing || s.fencing == watchdogFencing }
 
-// twoNode reports whether each node is quorate on its own.
-func (s setup) twoNode() bool { return s.nodes == 2 && !s.quorumDevice }
-
 // takeoverTime returns roughly how long the cluster needs to replace a silent node. It only scales the duration
 // of faults, so that they end before, during and after a takeover.
 func (s setup) takeoverTime() time.Duration {
