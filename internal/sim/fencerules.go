@@ -162,6 +162,8 @@ func (w *world) mutualFencingLeavesSurvivor(a, b *host) {
 	w.until(w.now+25*token, nil)
 	untouched := func(h *host) bool { return h.boots == boots[h] }
 	switch {
+	case w.opt.Watchdogs && !untouched(a) && !untouched(b) && 2*(len(boots)-2) <= len(boots):
+		// Both requests were carried out, so the rest lost quorum and reset itself; see docs/self-fencing.md.
 	case !slices.ContainsFunc(w.members(), untouched):
 		w.fail("%s and %s requested each other's fencing, and no node survived", a.name, b.name)
 	case untouched(a) && untouched(b):
