@@ -48,7 +48,7 @@ const (
 const (
 	Quorate = "yes"
 	Apart   = "no"
-	Alone   = "alone" // one node of a two_node cluster, which is quorate although its peer may be too
+	Alone   = "alone" // one quorate node of two, whose change is on its own disk only
 	Between = "maybe" // the view changed meanwhile
 )
 
