@@ -224,7 +224,7 @@ func TestDiskFull(t *testing.T) {
 		t.Errorf("first: %v", err)
 	}
 	_, err = l.nodes[1].Submit(t.Context(), create("two"))
-	if err == nil || !strings.Contains(err.Error(), "nothing was changed") {
+	if err == nil || !strings.Contains(err.Error(), "was refused") {
 		t.Errorf("second: %v", err)
 	}
 	l.await(2, "the trouble", func(s State) bool { return len(s.Troubles) == 1 })
