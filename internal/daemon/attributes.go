@@ -119,7 +119,7 @@ func (i *instance) setPrivate(ctx context.Context, d *cib.Dampen) error {
 		return nil
 	}
 	if node := uint32(id); node != i.self {
-		return i.tell(ctx, node, kindPrivate, privateNews{Name: d.Attribute, Value: d.Value})
+		return i.cluster.SendJSON(ctx, node, kindPrivate, privateNews{Name: d.Attribute, Value: d.Value})
 	}
 	i.private.mu.Lock()
 	defer i.private.mu.Unlock() // the others hear of changes in order
@@ -130,7 +130,7 @@ func (i *instance) setPrivate(ctx context.Context, d *cib.Dampen) error {
 	if err != nil {
 		i.log.Warn("this node's private attributes will not outlast the daemon", "err", err)
 	}
-	i.tellPrivate(ctx, others(i.cluster.State()))
+	i.tellPrivate(ctx, i.cluster.State().OnlinePeers())
 	return nil
 }
 
@@ -139,14 +139,14 @@ func (i *instance) changeRemotePrivate(ctx context.Context, change func(*attr.Pr
 	i.private.mu.Lock()
 	defer i.private.mu.Unlock()
 	change(&i.private.known)
-	i.tellPrivate(ctx, others(i.cluster.State()))
+	i.tellPrivate(ctx, i.cluster.State().OnlinePeers())
 }
 
 // tellPrivate has members know what this node has; it needs private.mu.
 func (i *instance) tellPrivate(ctx context.Context, to []uint32) {
 	news := privateNews{All: i.private.known.Of(i.self), Remote: i.private.known.Spoken()}
 	for _, id := range to {
-		if i.tell(ctx, id, kindPrivate, news) != nil {
+		if i.cluster.SendJSON(ctx, id, kindPrivate, news) != nil {
 			i.private.heard.Missed(id) // who is lost now is told in the next view
 		}
 	}
@@ -207,7 +207,7 @@ func (i *instance) dampen(ctx context.Context, r cib.Request) error {
 		i.dampened.Put(r)
 		return nil
 	}
-	return i.tell(ctx, v.DC, kindDampen, r)
+	return i.cluster.SendJSON(ctx, v.DC, kindDampen, r)
 }
 
 func (i *instance) takeDampened(from uint32, payload []byte) {

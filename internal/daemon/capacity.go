@@ -47,7 +47,7 @@ func (i *instance) sendCapacity(ctx context.Context, dc uint32, now controller.C
 		i.takeCapacity(ctx, i.self, now)
 		return nil
 	}
-	return i.tell(ctx, dc, kindCapacity, now)
+	return i.cluster.SendJSON(ctx, dc, kindCapacity, now)
 }
 
 func (i *instance) takeCapacity(ctx context.Context, from uint32, told controller.Capacity) {

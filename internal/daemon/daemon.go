@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cluster/lost"
 	"gpcs/internal/conf"
+	"gpcs/internal/corosync/ipcserver"
 	recorded "gpcs/internal/event"
 	"gpcs/internal/paths"
 	"gpcs/internal/release"
@@ -59,15 +60,15 @@ type Daemon struct {
 	noCgroups bool            // for tests, which leave no trace on the machine
 
 	// commands is held while cluster services are started or stopped.
-	commands sync.Mutex
-	kept     *kept // by the last run of cluster services, for the next one; under commands
-	units    *units.Keeper
-	remote   *units.RemoteNode
+	commands    sync.Mutex
+	ipcSessions *ipcserver.Sessions // libcorosync clients between two runs of cluster services; under commands
+	units       *units.Keeper
+	remote      *units.RemoteNode
 	cancelRetry context.CancelFunc // of retryStart, or nil; under commands
-	work     sync.WaitGroup // that other nodes asked for
-	mu       sync.Mutex     // guards the following
-	instance *instance
-	unstart  string // why cluster services could not be started last; "" = they could, or were stopped since
+	work        sync.WaitGroup     // that other nodes asked for
+	mu          sync.Mutex         // guards the following
+	instance    *instance
+	unstart     string // why cluster services could not be started last; "" = they could, or were stopped since
 }
 
 // New prepares a daemon.
@@ -124,11 +125,11 @@ func (d *Daemon) Run(ctx context.Context) error {
 	if err := d.remote.Boot(); err != nil {
 		d.log.Error("this remote node is not there for its cluster", "err", err)
 	}
-	d.takeOver()
+	d.takeOverClients()
 	if d.wanted() {
 		d.boot()
 	} else {
-		d.dropPrograms()
+		d.disconnectClients()
 	}
 	if d.opts.Ready != nil {
 		d.opts.Ready()
@@ -138,9 +139,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	_ = d.alone(func() error {
 		if i := d.current(); i != nil {
 			i.end()
-			d.kept = i.libraries.kept
+			d.ipcSessions = i.ipcServer.Detached()
 		}
-		d.handOver()
+		d.handOverClients()
 		return nil
 	})
 	d.work.Wait()

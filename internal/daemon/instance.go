@@ -24,6 +24,7 @@ import (
 	"gpcs/internal/client"
 	"gpcs/internal/cluster"
 	"gpcs/internal/conf"
+	"gpcs/internal/corosync/ipcserver"
 	"gpcs/internal/engine/agent"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
@@ -72,7 +73,7 @@ type instance struct {
 	alerts         *alerts
 	past           *past
 	warnings       *warnings
-	libraries      *libraries
+	ipcServer      *ipcserver.Server
 	anew           func(leave bool)  // starts cluster services again
 	depart         func()            // stops resources, then cluster services
 	awaits         func(what string) // tells what the start of cluster services waits for
@@ -93,7 +94,7 @@ type instance struct {
 
 // newInstance reads this node's cluster configuration and puts the parts
 // together; nothing runs yet.
-func newInstance(d *Daemon) (*instance, error) {
+func newInstance(d *Daemon) (_ *instance, err error) {
 	file, err := readConf(d.opts.Root)
 	if err != nil {
 		return nil, err
@@ -114,6 +115,13 @@ func newInstance(d *Daemon) (*instance, error) {
 		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](), dampened: queue.New[cib.Request](),
 		agentsWait: make(chan struct{}, 1), done: make(chan struct{}),
 		private: private{heard: controller.Audience{}}}
+	i.group = &errgroup.Group{}
+	i.ctx, i.cancel = context.WithCancel(d.ctx)
+	defer func() {
+		if err != nil {
+			i.cancel()
+		}
+	}()
 	i.recallPrivate()
 	i.warnings = newWarnings(i, d.hostWarnings.list)
 	if loaded.Trouble != "" {
@@ -123,7 +131,6 @@ func newInstance(d *Daemon) (*instance, error) {
 	i.alerts, i.past = newAlerts(i), newPast(i, d.opts.History)
 	i.anew = func(leave bool) { d.anew(i, leave) }
 	i.depart, i.awaits = d.depart, d.awaits
-	i.libraries = newLibraries(i, file, d.order)
 	i.remotePrograms = newRemotePrograms(i)
 	i.router = i.newRouter()
 	if i.runner, err = agent.New(agent.Options{Root: d.opts.Root, Node: name, Log: part(d.log, journal.Execd), Devices: i.fencing.Devices,
@@ -153,8 +160,10 @@ func newInstance(d *Daemon) (*instance, error) {
 	i.used = usedConfig{cfg, key}
 	i.engine = i.newEngine(cfg)
 	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
+	i.ipcServer = ipcserver.New(i.ctx, ipcserver.Options{Root: i.root, Log: part(d.log, journal.Corosync), NodeID: self, NodeName: name,
+		Config: file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn, Inherited: d.ipcSessions})
+	d.ipcSessions = nil
 	i.handlers = i.messageHandlers(d)
-	i.libraries.kept, d.kept = d.kept, nil
 	return i, nil
 }
 
@@ -272,16 +281,14 @@ func clusterConfig(c *conf.Corosync, root paths.Root, host string, log *slog.Log
 	return cfg, self, name, nil
 }
 
-func (i *instance) start(ctx context.Context) {
-	i.ctx, i.cancel = context.WithCancel(ctx)
-	i.group = &errgroup.Group{}
+func (i *instance) start() {
 	for name, run := range map[string]func(context.Context) error{
 		"cluster": i.cluster.Run, "executor": i.executor.Run, "remote nodes": i.router.Run, "programs on remote nodes": i.remotePrograms.run, "remote nodes that are away": i.awaitRemotes, "engine": i.engine.run,
 		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
 		"attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
 		"warnings": i.warnings.run, "history": i.past.run, "scheduler's inputs": i.engine.inputs.run,
 		"operation record": i.watchRecord, "crash counter": i.awaitSettled,
-		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.libraries.run,
+		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.ipcServer.Run,
 	} {
 		i.group.Go(func() error {
 			err := run(i.ctx)

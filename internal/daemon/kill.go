@@ -38,7 +38,7 @@ func (d *Daemon) killNode(ctx context.Context, node uint32, reason string) error
 			return &api.Error{Code: api.CodeInvalid, Message: "nodes can be killed when all members run a gpcs that knows of it: upgrade the others first"}
 		default:
 			i.log.Warn("a node is killed because a program wants it", "node", m.Name, "reason", reason)
-			return i.tell(ctx, node, kindKill, k)
+			return i.cluster.SendJSON(ctx, node, kindKill, k)
 		}
 	}
 	return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("no member has the id %d", node)}
@@ -75,38 +75,4 @@ func (d *Daemon) die(i *instance, k killing) error {
 		d.unstart = why + ". Restart this machine if the cluster has not fenced it: what ran here may run elsewhere"
 		return err
 	})
-}
-
-// programsPatience is how long programs may take to say whether cluster services may end, as corosync gives them.
-const programsPatience = 5 * time.Second
-
-// agreed asks the programs that track it whether cluster services may end on this node.
-func (l *libraries) agreed() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.tell()
-	for patience := time.After(programsPatience); !l.poll.Over(); {
-		l.mu.Unlock()
-		over := false
-		select {
-		case <-l.said:
-		case <-patience:
-			over = true
-		case <-l.i.ctx.Done():
-			over = true
-		}
-		l.mu.Lock()
-		if over {
-			break
-		}
-	}
-	return l.poll.End()
-}
-
-// hear wakes who waits for what programs say.
-func (l *libraries) hear() {
-	select {
-	case l.said <- struct{}{}:
-	default:
-	}
 }

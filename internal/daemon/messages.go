@@ -6,8 +6,8 @@ import (
 	"errors"
 	"time"
 
-	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/view"
+	"gpcs/internal/corosync/ipcserver"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/history"
@@ -30,8 +30,6 @@ const (
 	kindPastAsk   = "past-ask"   // what has the receiver of a day that is not here?
 	kindPastGiven = "past-given" // the answer
 
-	kindGroup = "group" // what the cores of process groups say to each other
-
 	kindCapacity = "capacity" // to the DC: how much the node can run at a time
 )
 
@@ -52,30 +50,11 @@ func (i *instance) execute(ctx context.Context, e controller.Execute) error {
 	if i.viewOf(i.self) != c.View {
 		return errRefused
 	}
-	return i.tell(ctx, e.Node, kindExecute, c)
+	return i.cluster.SendJSON(ctx, e.Node, kindExecute, c)
 }
 
 // viewOf is the number of the view in which this node obeys a DC, see cluster.State.
 func (i *instance) viewOf(dc uint32) uint64 { return i.cluster.Known().Obeys(dc) }
-
-// tell sends something as JSON to another node.
-func (i *instance) tell(ctx context.Context, to uint32, kind string, what any) error {
-	payload, err := json.Marshal(what)
-	if err != nil {
-		return err
-	}
-	return i.cluster.Send(ctx, to, kind, payload)
-}
-
-// others are the members but for this node.
-func others(s cluster.State) (ids []uint32) {
-	for _, m := range s.Members {
-		if m.Online && m.ID != s.Self.ID {
-			ids = append(ids, m.ID)
-		}
-	}
-	return ids
-}
 
 // messageHandler processes a message from another node. Handlers run one at a time, in the order in which each sender
 // sent its messages, and must not block.
@@ -94,13 +73,13 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		kindReload:   func(uint32, []byte) { d.reloadAsked() },
 		kindKill:     func(_ uint32, payload []byte) { d.killed(i, payload) },
 
-		kindWarnings:  i.warnings.receive,
-		kindDampen:    i.takeDampened,
-		kindPrivate:   i.hearPrivate,
-		kindGroup:     func(from uint32, payload []byte) { i.libraries.mail.Put(groupMail{from, payload}) },
-		kindPast:      func(_ uint32, payload []byte) { i.past.hear(payload) },
-		kindPastAsk:   func(from uint32, payload []byte) { i.past.apart(func() { i.past.give(from, payload) }) },
-		kindPastGiven: func(from uint32, payload []byte) { i.past.apart(func() { i.past.given(from, payload) }) },
+		kindWarnings:      i.warnings.receive,
+		kindDampen:        i.takeDampened,
+		kindPrivate:       i.hearPrivate,
+		ipcserver.KindCPG: i.ipcServer.HandleCPG,
+		kindPast:          func(_ uint32, payload []byte) { i.past.hear(payload) },
+		kindPastAsk:       func(from uint32, payload []byte) { i.past.apart(func() { i.past.give(from, payload) }) },
+		kindPastGiven:     func(from uint32, payload []byte) { i.past.apart(func() { i.past.given(from, payload) }) },
 	}
 }
 

@@ -303,7 +303,7 @@ func (p *past) others() []uint32 {
 func (p *past) spread(r recorded.Record, to []uint32) {
 	for _, id := range to {
 		// Who is lost at this moment gets it when it is back.
-		_ = p.i.tell(p.i.ctx, id, kindPast, []recorded.Record{r})
+		_ = p.i.cluster.SendJSON(p.i.ctx, id, kindPast, []recorded.Record{r})
 	}
 }
 

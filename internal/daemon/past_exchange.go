@@ -72,7 +72,7 @@ func (p *past) ask(from uint32, day string) {
 	sums, err := p.book.Sums(day)
 	held, unread := p.book.Held(day)
 	if err == nil && unread == nil {
-		_ = p.i.tell(p.i.ctx, from, kindPastAsk, pastDay{day, sums, held, p.book.Room(day)})
+		_ = p.i.cluster.SendJSON(p.i.ctx, from, kindPastAsk, pastDay{day, sums, held, p.book.Room(day)})
 	}
 }
 
@@ -92,7 +92,7 @@ func (p *past) give(to uint32, payload []byte) {
 		return
 	}
 	send := func(answer pastGiven) bool {
-		return p.i.tell(p.i.ctx, to, kindPastGiven, answer) == nil && p.pause(pastPause)
+		return p.i.cluster.SendJSON(p.i.ctx, to, kindPastGiven, answer) == nil && p.pause(pastPause)
 	}
 	for part := range slices.Chunk(missing, batch) {
 		if !send(pastGiven{Records: part}) {
@@ -150,7 +150,7 @@ func (p *past) given(from uint32, payload []byte) {
 	if s := p.i.cluster.State(); s.IsDC() && len(news.Records)+len(news.Documents) > 0 {
 		for _, m := range s.Members {
 			if m.Online && m.ID != p.i.self && m.ID != from {
-				_ = p.i.tell(p.i.ctx, m.ID, kindPastGiven, news)
+				_ = p.i.cluster.SendJSON(p.i.ctx, m.ID, kindPastGiven, news)
 			}
 		}
 	}

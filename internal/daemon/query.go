@@ -9,7 +9,7 @@ import (
 
 // sendQuery asks a node about actions in flight. If the node is lost, the next view ends the wait for them.
 func (i *instance) sendQuery(ctx context.Context, q controller.Query) {
-	_ = i.tell(ctx, q.Node, kindQuery, q.Keys)
+	_ = i.cluster.SendJSON(ctx, q.Node, kindQuery, q.Keys)
 }
 
 // respondToQuery reports to the DC which of the queried actions are not in progress on this node. It does not block.
@@ -24,7 +24,7 @@ func (i *instance) respondToQuery(dc uint32, payload []byte) {
 	i.mu.Unlock()
 	if len(keys) > 0 {
 		i.group.Go(func() error {
-			_ = i.tell(i.ctx, dc, kindEnded, keys) // a lost DC needs no response
+			_ = i.cluster.SendJSON(i.ctx, dc, kindEnded, keys) // a lost DC needs no response
 			return nil
 		})
 	}

@@ -47,7 +47,7 @@ func (d *Daemon) reload(pass bool) error {
 	}
 	next := usedConfig{cfg, key}
 	if reflect.DeepEqual(i.used, next) {
-		i.libraries.configure(file)
+		i.ipcServer.Configure(file)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(d.ctx, reloadTimeout)
@@ -60,7 +60,7 @@ func (d *Daemon) reload(pass bool) error {
 	switch {
 	case err == nil:
 		i.used = next
-		i.libraries.configure(file)
+		i.ipcServer.Configure(file)
 		i.retime(cfg.Token, cfg.SilenceTimeout)
 		i.watchdog.configure(i.ctx, i, cfg)
 		if cfg.Device == nil {

@@ -59,7 +59,7 @@ func (i *instance) tellEnded(ctx context.Context, keys []string) {
 	case dc == i.self:
 		i.group.Go(func() error { i.ended(ctx, keys); return nil })
 	default:
-		_ = i.tell(ctx, dc, kindEnded, keys)
+		_ = i.cluster.SendJSON(ctx, dc, kindEnded, keys)
 	}
 }
 

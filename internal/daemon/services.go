@@ -119,11 +119,11 @@ func (d *Daemon) tryStart() error {
 	i, err := newInstance(d)
 	if err != nil {
 		crashes.reset()
-		d.dropPrograms()
+		d.disconnectClients()
 		return errors.Join(err, mark(d.runningFile(), ran))
 	}
 	d.stopRetrying()
-	i.start(d.ctx)
+	i.start()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.instance = i
@@ -189,7 +189,7 @@ func (d *Daemon) leave() error {
 		i.executor.Left()
 		leaving, cancel := context.WithTimeout(d.ctx, 2*time.Second)
 		defer cancel()
-		i.libraries.leave(leaving)
+		i.ipcServer.Leave(leaving)
 		if err := i.cluster.Leave(leaving); err != nil {
 			d.log.Warn("the others could not be told that this node leaves", "err", err)
 		}
@@ -200,7 +200,7 @@ func (d *Daemon) leave() error {
 // killServices ends cluster services at once; resources are left as they are.
 func (d *Daemon) killServices() error {
 	d.endServices()
-	d.dropPrograms()
+	d.disconnectClients()
 	return errors.Join(mark(d.runningFile(), false), dropAttributes(d.opts.Root))
 }
 
@@ -214,7 +214,7 @@ func (d *Daemon) endServices() {
 	d.mu.Unlock()
 	if i != nil {
 		i.end()
-		d.kept = i.libraries.kept
+		d.ipcSessions = i.ipcServer.Detached()
 	}
 }
 
@@ -231,7 +231,7 @@ func (d *Daemon) destroy(ctx context.Context) error {
 		return evacuateErr
 	}
 	return d.alone(func() error {
-		if i := d.current(); i != nil && len(others(i.cluster.State())) > 0 {
+		if i := d.current(); i != nil && len(i.cluster.State().OnlinePeers()) > 0 {
 			if active := i.activeManaged(); len(active) > 0 {
 				return fmt.Errorf("%s %s: %s. Stop them and run 'pcs resource refresh', or run 'pcs cluster kill' on that node "+
 					"to leave them running. Then try again", api.ResourcesStillActive, i.name, report.Quote(active))

@@ -22,7 +22,7 @@ const recheck = 5 * time.Second
 type warnings struct {
 	i     *instance
 	host  func() []string // returns the warnings of the daemon around the cluster services
-	dirty chan struct{} // something of this node's own has changed
+	dirty chan struct{}   // something of this node's own has changed
 
 	mu     sync.Mutex
 	own    []string
@@ -70,7 +70,7 @@ func (t *warnings) run(ctx context.Context) error {
 		case <-again:
 		case s := <-states:
 			if own = s.Own; s.Open {
-				online, to = others(s), heard.Anew(viewOf(s))
+				online, to = s.OnlinePeers(), heard.Anew(viewOf(s))
 			}
 		}
 		list := t.ofThisNode(own)
