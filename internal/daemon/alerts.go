@@ -106,6 +106,6 @@ func (a *alerts) cause(id string) func() string {
 	return func() string {
 		ctx, cancel := context.WithTimeout(a.i.ctx, causeWait)
 		defer cancel()
-		return a.i.past.book.Cause(ctx, id)
+		return a.i.recorder.Cause(ctx, id)
 	}
 }

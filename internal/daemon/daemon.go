@@ -278,7 +278,7 @@ func (d *Daemon) State() api.State {
 		s.Fencing = i.fenceTests()
 		s.Troubles = append(s.Troubles, i.warnings.list()...)
 		if u := i.cluster.Document().Unconfirmed(); u != nil {
-			s.Troubles = append(s.Troubles, toConfirm(u))
+			s.Troubles = append(s.Troubles, unconfirmedWarning(u))
 		}
 		s.Private = i.privateAttributes()
 		if i.watchdog != nil {

@@ -14,24 +14,24 @@ import (
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/sched"
+	"gpcs/internal/event/recorder"
 	"gpcs/internal/fence/service"
 )
 
 // engine runs the controller: one goroutine feeds it events in order, what it
 // asks for is done outside and comes back as events.
 type engine struct {
-	ctl     *controller.Controller
-	log     *slog.Logger
-	submit  func(context.Context, cib.Request) (cib.Version, error)
-	execute func(context.Context, controller.Execute) error
-	query   func(context.Context, controller.Query)
-	latest  func() *cib.Document // the newest document this node holds
-	fencing *service.Service
-	past    *past
-	inputs  *inputKeeper
-	summary []sched.Decision // what the policy engine decided last
-	decided *cib.Document    // and on what
-	running *decided         // the present transition
+	ctl      *controller.Controller
+	log      *slog.Logger
+	submit   func(context.Context, cib.Request) (cib.Version, error)
+	execute  func(context.Context, controller.Execute) error
+	query    func(context.Context, controller.Query)
+	latest   func() *cib.Document // the newest document this node holds
+	fencing  *service.Service
+	recorder *recorder.Recorder
+	inputs   *inputKeeper
+	summary  []sched.Decision // what the policy engine decided last
+	decided  *cib.Document    // and on what
 
 	inbox   chan event
 	wg      sync.WaitGroup
@@ -86,16 +86,9 @@ func (e *engine) carryOut(ctx context.Context, effect controller.Effect, timer *
 		e.log.Info(effect.Text, "transition", effect.Transition)
 	case controller.Began:
 		e.inputs.decided(effect.Number, e.decided, e.summary, time.Now())
-		d := e.past.began(effect, e.summary)
-		e.running = &d
-		e.past.news.Put(d)
+		e.recorder.TransitionBegan(effect, e.summary)
 	case controller.Finished:
-		if d := e.running; d != nil && d.Number == effect.Number {
-			ended := *d
-			ended.Ended, ended.Complete = time.Now().UnixMilli(), effect.Complete
-			e.past.news.Put(ended)
-			e.running = nil
-		}
+		e.recorder.TransitionFinished(effect)
 	case controller.Wake:
 		timer.Reset(time.Until(effect.At))
 	case controller.Submit:

@@ -30,6 +30,7 @@ import (
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/history"
+	"gpcs/internal/event/recorder"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/service"
 	"gpcs/internal/journal"
@@ -71,7 +72,7 @@ type instance struct {
 	fencing        *service.Service
 	watchdog       *selfFencing
 	alerts         *alerts
-	past           *past
+	recorder       *recorder.Recorder
 	warnings       *warnings
 	ipcServer      *ipcserver.Server
 	anew           func(leave bool)  // starts cluster services again
@@ -128,7 +129,7 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		i.warn(loaded.Trouble)
 	}
 	i.fencing = i.newFencing()
-	i.alerts, i.past = newAlerts(i), newPast(i, d.opts.History)
+	i.alerts = newAlerts(i)
 	i.anew = func(leave bool) { d.anew(i, leave) }
 	i.depart, i.awaits = d.depart, d.awaits
 	i.remotePrograms = newRemotePrograms(i)
@@ -140,10 +141,11 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 	i.facts = i.runner.NewFacts(agents.Finder{Root: d.opts.Root}.Metadata)
 	i.executor = executor.New(executor.Options{Runner: i.runner, Log: part(d.log, journal.Execd), Results: i.result, Store: executor.NewStore(d.opts.Root),
 		MayActivate: i.mayActivate, LastCallID: history.LastCallID(loaded.Doc, i.node().ID)})
+	events := queue.New[any]()
 	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: part(d.log, journal.Corosync), Self: self, Config: cfg, Key: key,
 		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.recallTickets(), Departed: i.fencing.RestoreDeparted(loaded.Doc),
 		Store: disk, Schema: release.Schema, FeatureSet: release.Features,
-		Dial: d.dial, Receive: i.receive, LetGo: i.letGo, Differs: d.reloadAsked, News: i.past.news.Put})
+		Dial: d.dial, Receive: i.receive, LetGo: i.letGo, Differs: d.reloadAsked, News: events.Put})
 	if errors.Is(err, cluster.ErrLineage) {
 		err = fmt.Errorf("%w; remove %s and start again: the other nodes' configuration then counts for more than this node's",
 			err, disk.LineageFile())
@@ -158,6 +160,8 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		return nil, fmt.Errorf("%w; SBD is enabled, so that the other nodes count on it: mend it, or run 'pcs stonith sbd disable'", err)
 	}
 	i.used = usedConfig{cfg, key}
+	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: self, NodeName: name, UUID: i.uuid,
+		Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: i.group})
 	i.engine = i.newEngine(cfg)
 	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
 	i.ipcServer = ipcserver.New(i.ctx, ipcserver.Options{Root: i.root, Log: part(d.log, journal.Corosync), NodeID: self, NodeName: name,
@@ -204,7 +208,7 @@ func (i *instance) newEngine(cfg cluster.Config) *engine {
 	e = newEngine(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
 		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
 		EarlierWatchdogs: i.fencing.Watchdogs(), Schedule: decide}, controld)
-	e.submit, e.execute, e.latest, e.fencing, e.past = i.cluster.Submit, i.execute, i.cluster.Document, i.fencing, i.past
+	e.submit, e.execute, e.latest, e.fencing, e.recorder = i.cluster.Submit, i.execute, i.cluster.Document, i.fencing, i.recorder
 	e.query = i.sendQuery
 	e.inputs = newInputKeeper(i.root, part(i.base, journal.Schedulerd))
 	return e
@@ -286,7 +290,7 @@ func (i *instance) start() {
 		"cluster": i.cluster.Run, "executor": i.executor.Run, "remote nodes": i.router.Run, "programs on remote nodes": i.remotePrograms.run, "remote nodes that are away": i.awaitRemotes, "engine": i.engine.run,
 		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
 		"attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
-		"warnings": i.warnings.run, "history": i.past.run, "scheduler's inputs": i.engine.inputs.run,
+		"warnings": i.warnings.run, "history": i.recorder.Run, "scheduler's inputs": i.engine.inputs.run,
 		"operation record": i.watchRecord, "crash counter": i.awaitSettled,
 		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.ipcServer.Run,
 	} {

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/history"
+	"gpcs/internal/event/recorder"
 )
 
 // Kinds of messages between the daemons of one cluster.
@@ -24,11 +25,6 @@ const (
 	kindDampen  = "dampen"  // to the DC: a change of a node attribute that waits for others
 	kindPrivate = "private" // private attributes of the sender, or a change of the receiver's
 	kindReload  = "reload"  // corosync.conf or the key has changed: take it into use
-
-	kindPast = "past" // records of what just happened, to all members
-
-	kindPastAsk   = "past-ask"   // what has the receiver of a day that is not here?
-	kindPastGiven = "past-given" // the answer
 
 	kindCapacity = "capacity" // to the DC: how much the node can run at a time
 )
@@ -73,13 +69,13 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		kindReload:   func(uint32, []byte) { d.reloadAsked() },
 		kindKill:     func(_ uint32, payload []byte) { d.killed(i, payload) },
 
-		kindWarnings:      i.warnings.receive,
-		kindDampen:        i.takeDampened,
-		kindPrivate:       i.hearPrivate,
-		ipcserver.KindCPG: i.ipcServer.HandleCPG,
-		kindPast:          func(_ uint32, payload []byte) { i.past.hear(payload) },
-		kindPastAsk:       func(from uint32, payload []byte) { i.past.apart(func() { i.past.give(from, payload) }) },
-		kindPastGiven:     func(from uint32, payload []byte) { i.past.apart(func() { i.past.given(from, payload) }) },
+		kindWarnings:              i.warnings.receive,
+		kindDampen:                i.takeDampened,
+		kindPrivate:               i.hearPrivate,
+		ipcserver.KindCPG:         i.ipcServer.HandleCPG,
+		recorder.KindRecords:      i.recorder.HandleRecords,
+		recorder.KindSyncRequest:  i.recorder.HandleSyncRequest,
+		recorder.KindSyncResponse: i.recorder.HandleSyncResponse,
 	}
 }
 

@@ -1,0 +1,34 @@
+package daemon
+
+import (
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/event/book"
+)
+
+// Refused records refused logins in the history, if cluster services are running.
+func (d *Daemon) Refused(user, source string, times int) {
+	if i := d.current(); i != nil {
+		i.recorder.LoginRefused(user, source, times)
+	}
+}
+
+// Follow returns a reader for the events after the event with the ID since.
+func (d *Daemon) Follow(since string) (*book.Reader, error) {
+	i, err := d.running()
+	if err != nil {
+		return nil, err
+	}
+	return i.recorder.Follow(since)
+}
+
+// unconfirmedWarning returns the status warning about changes that an administrator has not confirmed.
+func unconfirmedWarning(u *cib.Unconfirmed) string {
+	if u.Failed != "" {
+		return u.String() + " was not confirmed in time, and the cluster could not take it back: " + strings.ReplaceAll(u.Failed, "\n", ". ") +
+			". Once all is as it should be run 'pcs apply --confirm'"
+	}
+	return u.String() + " is taken back at " + u.Until.Format(time.TimeOnly) + " unless it is confirmed: pcs apply --confirm"
+}

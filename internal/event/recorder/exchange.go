@@ -1,0 +1,221 @@
+package recorder
+
+import (
+	"encoding/json"
+	"slices"
+	"time"
+
+	"gpcs/internal/cluster/view"
+	"gpcs/internal/event"
+	"gpcs/internal/event/book"
+)
+
+// Kinds of the messages between the recorders of a cluster.
+const (
+	KindRecords      = "past"       // new records, to all members
+	KindSyncRequest  = "past-ask"   // a syncRequest
+	KindSyncResponse = "past-given" // a syncResponse
+)
+
+// syncRequest asks a member for the records of one day that the sender lacks. A node that joins a view asks the DC,
+// and the DC asks each node that joined. They proceed one day at a time, starting with the newest.
+type syncRequest struct {
+	Day string `json:"day"`
+	// Checksums describes the sender's records; see book.Shelf.Sums.
+	Checksums map[string]string `json:"sums"`
+	// Documents lists the CIBs of that day that the sender has. If it is nil, the sender does not accept CIBs.
+	Documents []string `json:"held"`
+	// FreeBytes is the space that the sender has for further CIBs.
+	FreeBytes int64 `json:"room"`
+}
+
+// syncResponse is one part of the response to a syncRequest. Records come first, then CIBs, and finally the previous
+// day for which the sender has records.
+type syncResponse struct {
+	Records   []event.Record `json:"records,omitempty"`
+	Documents []book.Copy    `json:"documents,omitempty"`
+	NextDay   string         `json:"next,omitempty"`
+}
+
+// syncDelay is the time that a new member has for its resources before histories are compared.
+const syncDelay = 3 * time.Second
+
+// These limits keep the transfer of a long history from crowding out other cluster traffic.
+const (
+	maxRecordsPerMessage       = 500
+	maxDocumentsPerMessage     = 16
+	maxDocumentBytesPerMessage = 200 << 10
+	messageInterval            = 200 * time.Millisecond
+)
+
+// broadcast sends peers a record that they cannot derive themselves.
+func (r *Recorder) broadcast(record event.Record, peers []uint32) {
+	for _, id := range peers {
+		// An unreachable peer gets the record when it rejoins.
+		_ = r.opts.Cluster.SendJSON(r.ctx, id, KindRecords, []event.Record{record})
+	}
+}
+
+// HandleRecords processes a message of kind KindRecords. It does not block.
+func (r *Recorder) HandleRecords(from uint32, payload []byte) {
+	var records []event.Record
+	if err := json.Unmarshal(payload, &records); err != nil {
+		r.opts.Log.Warn("invalid history records", "node", from, "err", err)
+		return
+	}
+	for _, record := range records {
+		r.opts.Inbox.Put(record)
+	}
+}
+
+// HandleSyncRequest processes a message of kind KindSyncRequest. It does not block.
+func (r *Recorder) HandleSyncRequest(from uint32, payload []byte) {
+	r.goDetached(func() { r.sendMissing(from, payload) })
+}
+
+// HandleSyncResponse processes a message of kind KindSyncResponse. It does not block.
+func (r *Recorder) HandleSyncResponse(from uint32, payload []byte) {
+	r.goDetached(func() { r.mergeResponse(from, payload) })
+}
+
+// sleep waits for d. It returns false if cluster services stop first.
+func (r *Recorder) sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-r.ctx.Done():
+		return false
+	}
+}
+
+// startSync requests missing records after a view has been installed.
+func (r *Recorder) startSync(v *view.View) {
+	self := r.opts.NodeID
+	joined := func(id uint32) bool { return v.Since[id] == v.Ballot.Counter }
+	if !r.sleep(syncDelay) {
+		return
+	}
+	for _, id := range v.IDs() {
+		if id != self && (v.DC == self && joined(id) || id == v.DC && joined(self)) {
+			r.requestDay(id, time.Now().UTC().Format(book.DayFormat))
+		}
+	}
+}
+
+// requestDay sends a syncRequest. An unreachable peer is asked again when it rejoins.
+func (r *Recorder) requestDay(peer uint32, day string) {
+	if r.store.Off() {
+		return
+	}
+	checksums, checksumErr := r.store.Sums(day)
+	documents, documentErr := r.store.Held(day)
+	if checksumErr == nil && documentErr == nil {
+		_ = r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncRequest, syncRequest{day, checksums, documents, r.store.Room(day)})
+	}
+}
+
+// sendMissing responds to an encoded syncRequest.
+func (r *Recorder) sendMissing(peer uint32, payload []byte) {
+	var req syncRequest
+	if err := json.Unmarshal(payload, &req); err != nil {
+		r.opts.Log.Warn("invalid history request", "node", peer, "err", err)
+		return
+	}
+	checksums, err := r.store.Sums(req.Day)
+	if err != nil {
+		return
+	}
+	missing, err := r.store.Pick(req.Day, book.Lacks(req.Checksums, checksums))
+	if err != nil {
+		return
+	}
+	send := func(resp syncResponse) bool {
+		return r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncResponse, resp) == nil && r.sleep(messageInterval)
+	}
+	for batch := range slices.Chunk(missing, maxRecordsPerMessage) {
+		if !send(syncResponse{Records: batch}) {
+			return
+		}
+	}
+	if req.Documents != nil && !r.sendMissingDocuments(req, send) {
+		return
+	}
+	if day := r.previousDay(req.Day); day != "" {
+		send(syncResponse{NextDay: day})
+	}
+}
+
+// sendMissingDocuments sends the CIBs that the requester lacks. It returns false as soon as send does.
+func (r *Recorder) sendMissingDocuments(req syncRequest, send func(syncResponse) bool) bool {
+	var batch []book.Copy
+	size, ok := 0, true
+	r.store.Copies(req.Day, req.Documents, req.FreeBytes, func(c book.Copy) bool {
+		if len(batch) > 0 && (len(batch) == maxDocumentsPerMessage || size+len(c.Text) > maxDocumentBytesPerMessage) {
+			ok = send(syncResponse{Documents: batch})
+			batch, size = nil, 0
+		}
+		batch, size = append(batch, c), size+len(c.Text)
+		return ok
+	})
+	return ok && (len(batch) == 0 || send(syncResponse{Documents: batch}))
+}
+
+// previousDay returns the last day before day for which this node has records, or "".
+func (r *Recorder) previousDay(day string) (last string) {
+	days, _ := r.store.Days()
+	for _, d := range days {
+		if d < day {
+			last = d
+		}
+	}
+	return last
+}
+
+// mergeResponse stores the contents of an encoded syncResponse. The DC forwards anything new to the other members,
+// because they have not sent a request.
+func (r *Recorder) mergeResponse(from uint32, payload []byte) {
+	var resp syncResponse
+	if err := json.Unmarshal(payload, &resp); err != nil {
+		r.opts.Log.Warn("invalid history records", "node", from, "err", err)
+		return
+	}
+	added := syncResponse{Records: r.filterNew(resp.Records)}
+	r.store.Note(added.Records...)
+	var err error
+	if added.Documents, err = r.store.Take(resp.Documents); err != nil {
+		r.opts.Log.Warn("invalid CIB in another node's history", "node", from, "err", err)
+	}
+	if s := r.opts.Cluster.State(); s.IsDC() && len(added.Records)+len(added.Documents) > 0 {
+		for _, id := range s.OnlinePeers() {
+			if id != from {
+				_ = r.opts.Cluster.SendJSON(r.ctx, id, KindSyncResponse, added)
+			}
+		}
+	}
+	if resp.NextDay != "" {
+		r.requestDay(from, resp.NextDay)
+	}
+}
+
+// filterNew returns the records that are not stored yet, or that add information to a stored record.
+func (r *Recorder) filterNew(records []event.Record) (added []event.Record) {
+	idsByDay := map[string][]string{}
+	for _, record := range records {
+		day := time.UnixMilli(record.At).UTC().Format(book.DayFormat)
+		idsByDay[day] = append(idsByDay[day], record.ID)
+	}
+	stored := map[string]event.Record{}
+	for day, ids := range idsByDay {
+		found, _ := r.store.Pick(day, ids)
+		for _, record := range found {
+			stored[record.ID] = record
+		}
+	}
+	for _, record := range records {
+		old, exists := stored[record.ID]
+		if !exists || string(event.Merge([]event.Record{old, record})[0].Line()) != string(old.Line()) {
+			added = append(added, record)
+		}
+	}
+	return added
+}
