@@ -50,3 +50,18 @@ func TestController_GuestRecoveryDoesNotDeadlockConnectionStart(t *testing.T) {
 		t.Errorf("web runs nowhere after %q, want it recovered", p.did())
 	}
 }
+
+// A bundle's connection is probed after the container has moved, and the container moves after app has stopped in it.
+func TestController_ConnectionProbeDoesNotDeadlockContainerMove(t *testing.T) {
+	p := newPaper(t, 3, fenceDevice+`<bundle id="box"><podman image="i" replicas="1"/><network control-port="3121"/>`+
+		primitive("app", "Dummy")+`</bundle>`, prefers("box", "n2", 50))
+	p.launches["box-podman-0"] = "box-0"
+	p.view()
+	p.pass(time.Minute)
+	p.want("container", p.where("box-podman-0"), "n2")
+	p.change(cib.Op{Kind: cib.Delete, Path: cib.HistoryPath("1", "box-0")},
+		cib.Op{Kind: cib.Modify, XML: "<constraints>" + prefers("box", "n3", 1000) + "</constraints>"})
+	p.pass(time.Minute)
+	p.want("container", p.where("box-podman-0"), "n3")
+	p.want("app", p.where("app"), "box-0")
+}

@@ -79,6 +79,11 @@ func (p *planner) isInvalid(a *action, in *relation) bool {
 	if in.flags&guestAllowed == 0 && f.rsc != nil && a.rsc.launches(f.node) {
 		return true
 	}
+	// A bundle's connection is probed after its container has started. If the container restarts or moves, the stops
+	// that precede that start cannot wait for the probe.
+	if p.opts.OwnRemote && in.flags == ordered && a.task == history.Stop && isProbe(f) && f.rsc != nil && f.rsc.IsRemoteConnection {
+		return p.isInput(a, in) && p.waitsFor(f, a)
+	}
 	return in.flags == ifOnSameNodeOrTarget && a.rsc != nil && a.task == history.MigrateTo && p.isInput(a, in) && p.waitsFor(f, a)
 }
 
