@@ -91,6 +91,7 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 		c.compare(seen)
 	}
 	c.doc, c.seen = doc, seen
+	c.abandonDisconnected()
 	c.noteLeases(now, doc)
 	return c.advance(now)
 }

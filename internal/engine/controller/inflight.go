@@ -85,6 +85,14 @@ func (c *Controller) overwritten(node string) {
 	c.abandon("the state of node "+node+" was overwritten", func(_ string, a *graph.Action) bool { return idText(c.view.performer(a).ID) == node })
 }
 
+// abandonDisconnected ends the wait for inherited actions on remote nodes whose router has lost the connection. The
+// router has cancelled those actions, but they stay pending in the CIB.
+func (c *Controller) abandonDisconnected() {
+	c.abandon("the connection to a remote node was closed", func(key string, a *graph.Action) bool {
+		return c.inFlight[key].inherited && a.Router != "" && !c.holds(c.view.performer(a), a.NodeID)
+	})
+}
+
 // abandon ends the wait for those actions that nodes were sent, and has the
 // document looked at anew if there was one.
 func (c *Controller) abandon(reason string, which func(key string, a *graph.Action) bool) {

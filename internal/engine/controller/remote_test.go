@@ -83,6 +83,28 @@ func TestActionsOnRemoteNodesEndWithTheirRouter(t *testing.T) {
 	}
 }
 
+// An isolated router closes its connections and records no result for the actions that were in progress there.
+func TestController_InheritedRemoteActionEndsWithConnection(t *testing.T) {
+	connection := func(operation string, rc int) cib.Op {
+		return cib.Op{Kind: cib.Modify, XML: fmt.Sprintf(`<status><node_state id="2"><lrm id="2"><lrm_resources><lrm_resource id="r1">
+			<lrm_rsc_op id="r1_last_0" operation="%s" rc-code="%d" op-status="0" call-id="%[2]d"/>
+			</lrm_resource></lrm_resources></lrm></node_state></status>`, operation, rc)}
+	}
+	b := newBench(t)
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	b.change(connection("start", 0), cib.Op{Kind: cib.Modify, XML: `<status><node_state id="r1" uname="r1" remote_node="true" in_ccm="true">
+		<lrm id="r1"><lrm_resources><lrm_resource id="r">
+		<lrm_rsc_op id="r_last_0" operation="stop" operation_key="r_stop_0" transition-key="1:1:0:former" op-status="-1" on_node="n2"/>
+		</lrm_resource></lrm_resources></lrm></node_state></status>`})
+	if b.c.Idle() {
+		t.Fatal("Idle() = true while the stop is pending on an open connection, want false")
+	}
+	b.change(connection("monitor", 7))
+	if !b.c.Idle() {
+		t.Error("Idle() = false after the connection was closed, want true")
+	}
+}
+
 // With a member whose gpcs knows no remote nodes the DC decides as if there were
 // none, and not at all while one is connected: such a member does not stay.
 func TestRemoteNodesWithAnOlderMember(t *testing.T) {
