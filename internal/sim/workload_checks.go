@@ -84,7 +84,8 @@ func (w *world) expectActive(when string, want map[*host][]string) {
 // checkNoQuorumPolicy partitions every node from every other, and checks what each then does with its resources.
 func (w *world) checkNoQuorumPolicy() {
 	votes, policy := w.conf.votes, w.plan.workloads.policy
-	if votes.LastManStanding || slices.ContainsFunc(w.conf.nodes, func(id uint32) bool { return votes.Enough([]uint32{id}, quorum.Memory{}, false) }) {
+	quorateAlone := func(id uint32) bool { return votes.Enough([]uint32{id}, quorum.Memory{Last: w.conf.nodes}, false) }
+	if votes.LastManStanding || slices.ContainsFunc(w.conf.nodes, quorateAlone) {
 		return
 	}
 	want, boots := w.activeResources(), map[*host]int{}
