@@ -10,7 +10,7 @@ var layers = [][]string{
 	{"api"},
 	{"cib/store", "cluster", "cluster/arbiter", "cluster/leasefile", "cluster/link", "cluster/lost", "cluster/roster", "engine/executor", "engine/agent", "engine/alerter", "engine/inputs",
 		"agents", "auth", "backup", "ocf", "units", "client", "rollout", "fence/device", "fence/disk/volume", "fence/ledger", "fence/selffence", "fence/service", "fence/watchdog", "event/book", "collect", "journal", "metrics", "remote/tls", "remote/router", "qnetd/certs", "web", "webui", "corosync/service", "corosync/ipc"},
-	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder"},
+	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd"},
 	{"console", "helper/program", "cli/verb", "cli/status", "cli/resource", "cli/constraint", "cli/cluster", "cli/stonith", "cli/past",
 		"daemon", "cli", "sandbox", "sim", "archtest"},
 }

@@ -280,7 +280,7 @@ func (d *Daemon) State() api.State {
 		if u := i.cluster.Document().Unconfirmed(); u != nil {
 			s.Troubles = append(s.Troubles, unconfirmedWarning(u))
 		}
-		s.Private = i.privateAttributes()
+		s.Private = i.attributes.Private()
 		if i.watchdog != nil {
 			s.Watchdog = i.watchdog.Device()
 		}

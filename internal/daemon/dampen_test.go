@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/helper"
 )
 
@@ -27,8 +28,8 @@ func TestDampenedAttributeIsWrittenLater(t *testing.T) {
 	at := set("pingd", "8", 0)
 	last := set("later", "1", 200)
 	for ctx := n.context(); ; {
-		if have := i.attribute(last); have != nil {
-			if have := i.attribute(at); have == nil || *have != "8" {
+		if have := attrd.TransientValue(i.cluster.Document(), last.Node, last.Attribute); have != nil {
+			if have := attrd.TransientValue(i.cluster.Document(), at.Node, at.Attribute); have == nil || *have != "8" {
 				t.Errorf("what was to wait took the place of what was said after it")
 			}
 			return

@@ -26,6 +26,7 @@ import (
 	"gpcs/internal/conf"
 	"gpcs/internal/corosync/ipcserver"
 	"gpcs/internal/engine/agent"
+	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/graph"
@@ -65,8 +66,7 @@ type instance struct {
 	engine         *engine
 	results        *queue.Queue[history.Result]
 	remoteOrders   *queue.Queue[remoteOrder]
-	dampened       *queue.Queue[cib.Request]
-	private        private
+	attributes     *attrd.Service
 	asked          atomic.Int64 // questions to the DC
 	questions      sync.Map     // those without an answer: the channel that it closes, by name
 	fencing        *service.Service
@@ -113,9 +113,8 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		return nil, err
 	}
 	i := &instance{name: name, self: self, uuid: auth.NewUUID(), base: d.log, log: part(d.log, journal.Pacemakerd), root: d.opts.Root, clusterName: cfg.Name,
-		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](), dampened: queue.New[cib.Request](),
-		agentsWait: make(chan struct{}, 1), done: make(chan struct{}),
-		private: private{heard: controller.Audience{}}}
+		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](),
+		agentsWait: make(chan struct{}, 1), done: make(chan struct{})}
 	i.group = &errgroup.Group{}
 	i.ctx, i.cancel = context.WithCancel(d.ctx)
 	defer func() {
@@ -123,7 +122,6 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 			i.cancel()
 		}
 	}()
-	i.recallPrivate()
 	i.warnings = newWarnings(i, d.hostWarnings.list)
 	if loaded.Trouble != "" {
 		i.warn(loaded.Trouble)
@@ -143,7 +141,7 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		MayActivate: i.mayActivate, LastCallID: history.LastCallID(loaded.Doc, i.node().ID)})
 	events := queue.New[any]()
 	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: part(d.log, journal.Corosync), Self: self, Config: cfg, Key: key,
-		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.recallTickets(), Departed: i.fencing.RestoreDeparted(loaded.Doc),
+		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: i.loadTickets(), Departed: i.fencing.RestoreDeparted(loaded.Doc),
 		Store: disk, Schema: release.Schema, FeatureSet: release.Features,
 		Dial: d.dial, Receive: i.receive, LetGo: i.letGo, Differs: d.reloadAsked, News: events.Put})
 	if errors.Is(err, cluster.ErrLineage) {
@@ -160,6 +158,7 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		return nil, fmt.Errorf("%w; SBD is enabled, so that the other nodes count on it: mend it, or run 'pcs stonith sbd disable'", err)
 	}
 	i.used = usedConfig{cfg, key}
+	i.attributes = attrd.New(i.ctx, attrd.Options{Root: i.root, Log: i.log, NodeID: self, NodeName: name, Cluster: i.cluster, View: viewOf})
 	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: self, NodeName: name, UUID: i.uuid,
 		Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: i.group})
 	i.engine = i.newEngine(cfg)
@@ -289,7 +288,7 @@ func (i *instance) start() {
 	for name, run := range map[string]func(context.Context) error{
 		"cluster": i.cluster.Run, "executor": i.executor.Run, "remote nodes": i.router.Run, "programs on remote nodes": i.remotePrograms.run, "remote nodes that are away": i.awaitRemotes, "engine": i.engine.run,
 		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
-		"attributes": i.releaseAttributes, "own attributes": i.keepOwn, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
+		"attributes": i.attributes.RunDampening, "own attributes": i.attributes.RunRestore, "tickets": i.saveTickets, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
 		"warnings": i.warnings.run, "history": i.recorder.Run, "scheduler's inputs": i.engine.inputs.run,
 		"operation record": i.watchRecord, "crash counter": i.awaitSettled,
 		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.ipcServer.Run,

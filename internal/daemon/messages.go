@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cluster/view"
 	"gpcs/internal/corosync/ipcserver"
+	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/history"
@@ -22,8 +23,6 @@ const (
 	kindQuery   = "query"   // from the DC: transition keys; the node responds with kindEnded for those not in progress
 	kindIdle    = "idle"    // question, to the DC: answer when nothing is left to do
 	kindIsIdle  = "is-idle" // the answer
-	kindDampen  = "dampen"  // to the DC: a change of a node attribute that waits for others
-	kindPrivate = "private" // private attributes of the sender, or a change of the receiver's
 	kindReload  = "reload"  // corosync.conf or the key has changed: take it into use
 
 	kindCapacity = "capacity" // to the DC: how much the node can run at a time
@@ -70,8 +69,8 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		kindKill:     func(_ uint32, payload []byte) { d.killed(i, payload) },
 
 		kindWarnings:              i.warnings.receive,
-		kindDampen:                i.takeDampened,
-		kindPrivate:               i.hearPrivate,
+		attrd.KindDampen:          i.attributes.HandleDampen,
+		attrd.KindPrivate:         i.attributes.HandlePrivate,
 		ipcserver.KindCPG:         i.ipcServer.HandleCPG,
 		recorder.KindRecords:      i.recorder.HandleRecords,
 		recorder.KindSyncRequest:  i.recorder.HandleSyncRequest,

@@ -7,7 +7,6 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/agent"
-	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/queue"
 	"gpcs/internal/remote/proxy"
@@ -41,7 +40,7 @@ func (r *remotePrograms) manage(ctx context.Context, req agent.Request) history.
 	}
 	outcome := r.i.router.Manage(ctx, req)
 	if outcome.Standing == history.Joined || outcome.Standing == history.Left {
-		r.i.changeRemotePrivate(ctx, func(p *attr.Private) { p.ForgetRemote(req.Rsc.ID) })
+		r.i.attributes.ForgetRemote(ctx, req.Rsc.ID)
 	}
 	return outcome
 }
@@ -78,7 +77,7 @@ func (r *remotePrograms) run(ctx context.Context) error {
 func (r *remotePrograms) submit(ctx context.Context, s proxy.Submit) {
 	waiting, cancel := context.WithTimeout(ctx, submitPatience)
 	defer cancel()
-	_, err := r.i.submit(waiting, s.Request)
+	_, err := r.i.attributes.Submit(waiting, s.Request)
 	doc, unread := r.i.cluster.Read(waiting)
 	r.events.Put(func(p *proxy.Proxy) []proxy.Effect {
 		if unread == nil {
@@ -90,7 +89,7 @@ func (r *remotePrograms) submit(ctx context.Context, s proxy.Submit) {
 
 func (r *remotePrograms) facts() proxy.Facts {
 	s := r.i.cluster.State()
-	f := proxy.Facts{Doc: r.i.cluster.Document(), Node: r.i.name, Quorate: s.Quorate(), Private: r.i.privateAttributes()}
+	f := proxy.Facts{Doc: r.i.cluster.Document(), Node: r.i.name, Quorate: s.Quorate(), Private: r.i.attributes.Private()}
 	if r.read != nil && f.Doc.Version().Compare(r.read.Version()) < 0 {
 		f.Doc = r.read
 	}

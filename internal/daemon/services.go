@@ -13,9 +13,11 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/durable"
+	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/history"
+	"gpcs/internal/fence/service"
 	"gpcs/internal/report"
 	"gpcs/internal/server"
 )
@@ -201,7 +203,9 @@ func (d *Daemon) leave() error {
 func (d *Daemon) killServices() error {
 	d.endServices()
 	d.disconnectClients()
-	return errors.Join(mark(d.runningFile(), false), dropAttributes(d.opts.Root))
+	root := d.opts.Root
+	return errors.Join(mark(d.runningFile(), false), attrd.RemoveSaved(root), mark(ticketsFile(root), false),
+		service.ForgetDeparted(root))
 }
 
 // endServices is killServices where they are to start again right away: what
@@ -291,23 +295,7 @@ func (d *Daemon) Submit(ctx context.Context, r cib.Request) (cib.Version, error)
 		return cib.Version{}, err
 	}
 	r.Origin = cmp.Or(r.Origin, d.name)
-	return i.submit(ctx, r)
-}
-
-// submit changes the CIB, or a node attribute that waits or is private.
-func (i *instance) submit(ctx context.Context, r cib.Request) (cib.Version, error) {
-	switch d := r.Dampen; {
-	case d == nil:
-	case d.Private:
-		return cib.Version{}, i.setPrivate(ctx, d)
-	case d.Milliseconds > 0:
-		return cib.Version{}, i.dampen(ctx, r)
-	default:
-		// Where the DC cannot be told nothing waits, or it is lost with what does.
-		_ = i.dampen(ctx, cib.Request{ID: r.ID, Dampen: d})
-		r.Dampen = nil
-	}
-	return i.cluster.Submit(ctx, r)
+	return i.attributes.Submit(ctx, r)
 }
 
 // Idle waits until the cluster has nothing left to do. It goes on where cluster services

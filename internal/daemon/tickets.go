@@ -1,41 +1,57 @@
 package daemon
 
 import (
+	"context"
 	"os"
+	"path/filepath"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/durable"
+	"gpcs/internal/paths"
 )
 
-// recallTickets are those that the site had when its daemons died, nil if none. Booth's
-// daemon goes on meanwhile, and what needs a ticket runs on.
-func (i *instance) recallTickets() *cib.Element {
+// ticketsFile holds the site's tickets while cluster services run. It survives a daemon restart, but not a cluster
+// stop or a reboot.
+func ticketsFile(root paths.Root) string { return filepath.Join(root.RunDir(), "tickets.xml") }
+
+// loadTickets returns the tickets that the site had when its daemons exited, or nil. Meanwhile, the booth daemon and the
+// resources that depend on a ticket keep running.
+func (i *instance) loadTickets() *cib.Element {
 	text, err := os.ReadFile(ticketsFile(i.root))
 	if err != nil || len(text) == 0 {
 		return nil
 	}
 	tickets, err := cib.ParseElement(text)
 	if err != nil || tickets.Tag != "tickets" {
-		i.log.Warn("the tickets from before the daemon was started again are lost until booth grants them anew", "err", err)
+		i.log.Warn("failed to load saved tickets; they are lost until booth grants them again", "err", err)
 		return nil
 	}
 	return cib.TicketsLeft(tickets, time.Now().Unix())
 }
 
-// noteTickets writes the site's tickets down where they are others than noted, and returns
-// what is noted.
-func (i *instance) noteTickets(doc *cib.Document, noted string) string {
-	text := ""
-	if tickets := cib.Tickets(doc); tickets != nil {
-		text = string(cib.Print(tickets))
+// saveTickets writes the site's tickets to ticketsFile whenever they change, until ctx ends.
+func (i *instance) saveTickets(ctx context.Context) error {
+	docs, stop := i.cluster.WatchDocument()
+	defer stop()
+	saved := ""
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case doc := <-docs:
+			text := ""
+			if tickets := cib.Tickets(doc); tickets != nil {
+				text = string(cib.Print(tickets))
+			}
+			if text == saved {
+				continue
+			}
+			if err := durable.Write(ticketsFile(i.root), []byte(text), 0o600); err != nil {
+				i.log.Warn("failed to save tickets; they will be lost if gpcsd restarts", "err", err)
+				continue
+			}
+			saved = text
+		}
 	}
-	if text == noted {
-		return noted
-	}
-	if err := durable.Write(ticketsFile(i.root), []byte(text), 0o600); err != nil {
-		i.log.Warn("the site's tickets will not outlast the daemon", "err", err)
-		return noted
-	}
-	return text
 }

@@ -44,7 +44,7 @@ func (i *instance) enterView(ctx context.Context, v controller.View) {
 	i.spareSome()
 	i.alerts.view(v)
 	i.handIn(ctx)
-	i.joinedPrivate(ctx, v)
+	i.attributes.ViewChanged(ctx, v)
 	i.engine.post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.View(now, v) })
 }
 

@@ -1,0 +1,106 @@
+// Package attrd manages node attributes on a running node, as pacemaker-attrd does. It delays dampened changes, shares
+// private attributes with the other members, and restores this node's transient attributes after a partition or a
+// daemon crash. Package attr makes the decisions.
+package attrd
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"sync"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/engine/attr"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/paths"
+	"gpcs/internal/queue"
+)
+
+// Kinds of the messages about node attributes.
+const (
+	KindDampen  = "dampen"  // to the DC: a cib.Request that is delayed together with the changes of other nodes
+	KindPrivate = "private" // a privateMessage
+)
+
+// Cluster is the part of cluster.Cluster that the service uses.
+type Cluster interface {
+	State() cluster.State
+	Document() *cib.Document
+	WatchDocument() (<-chan *cib.Document, func())
+	Submit(context.Context, cib.Request) (cib.Version, error)
+	SendJSON(ctx context.Context, to uint32, kind string, message any) error
+}
+
+// Options configures a Service.
+type Options struct {
+	Root     paths.Root
+	Log      *slog.Logger
+	NodeID   uint32
+	NodeName string
+	Cluster  Cluster
+	// View converts a cluster state to the controller's view.
+	View func(cluster.State) controller.View
+}
+
+// Service manages node attributes for one run of cluster services.
+type Service struct {
+	ctx      context.Context // ends when cluster services stop
+	opts     Options
+	dampened *queue.Queue[cib.Request] // consumed by RunDampening
+
+	// mu guards the following fields. It is held while sending, so that peers receive changes in order.
+	mu      sync.Mutex
+	private attr.Private
+	// informed tracks the members that have received this node's private attributes.
+	informed controller.Audience
+}
+
+// New returns a service with the private attributes that a previous daemon has saved.
+// ctx must end when cluster services stop.
+func New(ctx context.Context, opts Options) *Service {
+	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[cib.Request](), informed: controller.Audience{}}
+	s.loadPrivate()
+	return s
+}
+
+// Submit applies a CIB request. A private or dampened attribute change does not reach the CIB right away, so Submit
+// returns the zero version for it. All other requests are passed to the cluster.
+func (s *Service) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
+	switch d := r.Dampen; {
+	case d == nil:
+	case d.Private:
+		return cib.Version{}, s.setPrivate(ctx, d)
+	case d.Milliseconds > 0:
+		return cib.Version{}, s.dampen(ctx, r)
+	default:
+		// An immediate change supersedes a delayed one. If the DC is unreachable, either no change is waiting, or the
+		// waiting change is lost with the DC.
+		_ = s.dampen(ctx, cib.Request{ID: r.ID, Dampen: d})
+		r.Dampen = nil
+	}
+	return s.opts.Cluster.Submit(ctx, r)
+}
+
+// cibNodeID returns this node's ID as it appears in the CIB.
+func (s *Service) cibNodeID() string { return strconv.FormatUint(uint64(s.opts.NodeID), 10) }
+
+// These files hold this node's transient and private attributes while cluster services run. Like the resources that
+// the attributes describe, they survive a daemon restart, but not a cluster stop or a reboot.
+func transientFile(root paths.Root) string { return filepath.Join(root.RunDir(), "attributes.xml") }
+func privateFile(root paths.Root) string   { return filepath.Join(root.RunDir(), "private.json") }
+
+// RemoveSaved deletes the attributes that were saved for the next daemon.
+func RemoveSaved(root paths.Root) error {
+	var errs []error
+	for _, file := range []string{transientFile(root), privateFile(root)} {
+		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,83 @@
+package attrd
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster/view"
+	"gpcs/internal/engine/attr"
+)
+
+// dampen passes an attribute change to the DC, which delays the changes of all nodes together. If the DC fails while
+// it holds a change, the agent's next monitor repeats the change.
+func (s *Service) dampen(ctx context.Context, r cib.Request) error {
+	v := s.opts.Cluster.State().View
+	switch {
+	case v == nil:
+		return &api.Error{Code: api.CodeNotRunning, Message: "the node is in no membership yet"}
+	case v.DC == s.opts.NodeID:
+		s.dampened.Put(r)
+		return nil
+	}
+	return s.opts.Cluster.SendJSON(ctx, v.DC, KindDampen, r)
+}
+
+// HandleDampen processes a message of kind KindDampen. It does not block.
+func (s *Service) HandleDampen(from uint32, payload []byte) {
+	var r cib.Request
+	if err := json.Unmarshal(payload, &r); err != nil || r.Dampen == nil {
+		s.opts.Log.Error("invalid dampened attribute change", "node", from, "err", err)
+		return
+	}
+	s.dampened.Put(r)
+}
+
+// RunDampening submits dampened changes when their delay has passed, until ctx ends.
+func (s *Service) RunDampening(ctx context.Context) error {
+	var held attr.Held
+	timer := time.NewTimer(time.Hour)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-s.dampened.Ready():
+			for _, r := range s.dampened.Take() {
+				held.Add(time.Now(), r, TransientValue(s.opts.Cluster.Document(), r.Dampen.Node, r.Dampen.Attribute))
+			}
+		case <-timer.C:
+			for _, r := range held.Due(time.Now(), s.isMember) {
+				if _, err := s.opts.Cluster.Submit(ctx, r); err != nil {
+					s.opts.Log.Warn("failed to write dampened node attribute", "request", r.ID, "err", err)
+				}
+			}
+		}
+		if at, ok := held.Next(); ok {
+			timer.Reset(time.Until(at))
+		}
+	}
+}
+
+// TransientValue returns the value of a transient node attribute in the CIB, or nil if the attribute is not set.
+func TransientValue(doc *cib.Document, nodeID, name string) *string {
+	for _, pair := range cib.Transient(cib.NodeState(doc, nodeID)) {
+		if pair.SelectAttrValue("name", "") == name {
+			value := pair.SelectAttrValue("value", "")
+			return &value
+		}
+	}
+	return nil
+}
+
+// isMember reports whether a node is in the current view. A non-numeric ID belongs to a remote node. Views do not
+// include remote nodes, so they are always treated as members.
+func (s *Service) isMember(nodeID string) bool {
+	id, err := strconv.ParseUint(nodeID, 10, 32)
+	v := s.opts.Cluster.State().View
+	return err != nil || v != nil && slices.ContainsFunc(v.Members, func(p view.Peer) bool { return uint64(p.ID) == id })
+}

@@ -1,0 +1,125 @@
+package attrd
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"strconv"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/durable"
+	"gpcs/internal/engine/attr"
+	"gpcs/internal/engine/controller"
+)
+
+// privateMessage carries private attributes, which nodes share outside the CIB. If Name is set, the message changes one
+// attribute of the receiver. Otherwise it lists all attributes of the sender.
+type privateMessage struct {
+	Name  string            `json:"name,omitempty"`
+	Value *string           `json:"value,omitempty"` // nil deletes the attribute
+	All   map[string]string `json:"all,omitempty"`
+	// Remote holds the attributes of the remote nodes that the sender is responsible for.
+	Remote map[string]map[string]string `json:"remote,omitempty"`
+}
+
+func (s *Service) loadPrivate() {
+	var all map[string]string
+	text, err := os.ReadFile(privateFile(s.opts.Root))
+	if err == nil && json.Unmarshal(text, &all) == nil {
+		s.private.Take(s.opts.NodeID, all)
+	}
+}
+
+// setPrivate changes a private attribute of this node or of a remote node. It forwards a change for another cluster
+// node to that node.
+func (s *Service) setPrivate(ctx context.Context, d *cib.Dampen) error {
+	id, err := strconv.ParseUint(d.Node, 10, 32)
+	if err != nil { // remote nodes are identified by name
+		s.updateRemote(ctx, func(p *attr.Private) { p.SetRemote(d.Node, d.Attribute, d.Value) })
+		return nil
+	}
+	if node := uint32(id); node != s.opts.NodeID {
+		return s.opts.Cluster.SendJSON(ctx, node, KindPrivate, privateMessage{Name: d.Attribute, Value: d.Value})
+	}
+	s.setOwnPrivate(ctx, d.Attribute, d.Value)
+	return nil
+}
+
+func (s *Service) setOwnPrivate(ctx context.Context, name string, value *string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	text, err := json.Marshal(s.private.Set(s.opts.NodeID, name, value))
+	if err == nil {
+		err = durable.Write(privateFile(s.opts.Root), text, 0o600)
+	}
+	if err != nil {
+		s.opts.Log.Warn("failed to save private attributes; they will be lost if gpcsd restarts", "err", err)
+	}
+	s.sendPrivateLocked(ctx, s.opts.Cluster.State().OnlinePeers())
+}
+
+// ForgetRemote deletes the private attributes of a remote node whose connection this node holds.
+func (s *Service) ForgetRemote(ctx context.Context, node string) {
+	s.updateRemote(ctx, func(p *attr.Private) { p.ForgetRemote(node) })
+}
+
+// updateRemote changes the attributes of a remote node whose connection this node holds, and informs the peers.
+func (s *Service) updateRemote(ctx context.Context, update func(*attr.Private)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	update(&s.private)
+	s.sendPrivateLocked(ctx, s.opts.Cluster.State().OnlinePeers())
+}
+
+// sendPrivateLocked sends peers the attributes of this node and of its remote nodes.
+func (s *Service) sendPrivateLocked(ctx context.Context, peers []uint32) {
+	message := privateMessage{All: s.private.Of(s.opts.NodeID), Remote: s.private.Spoken()}
+	for _, id := range peers {
+		if s.opts.Cluster.SendJSON(ctx, id, KindPrivate, message) != nil {
+			s.informed.Missed(id) // an unreachable peer is informed in the next view
+		}
+	}
+}
+
+// HandlePrivate processes a message of kind KindPrivate. It applies a change before it returns, so that the change
+// cannot overwrite a later one.
+func (s *Service) HandlePrivate(from uint32, payload []byte) {
+	var message privateMessage
+	if err := json.Unmarshal(payload, &message); err != nil {
+		s.opts.Log.Error("invalid message about private attributes", "node", from, "err", err)
+		return
+	}
+	if message.Name != "" {
+		s.setOwnPrivate(s.ctx, message.Name, message.Value)
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.private.Take(from, message.All)
+	s.private.TakeRemote(message.Remote)
+}
+
+// ViewChanged sends this node's private attributes to the members that are new in a view.
+func (s *Service) ViewChanged(ctx context.Context, v controller.View) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sendPrivateLocked(ctx, s.informed.Anew(v))
+}
+
+// Private returns the private attributes of all members and remote nodes, by CIB node ID.
+func (s *Service) Private() map[string]map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	byNode := map[string]map[string]string{}
+	for _, m := range s.opts.Cluster.State().Members {
+		if all := s.private.Of(m.ID); len(all) > 0 && (m.Online || m.ID == s.opts.NodeID) {
+			byNode[strconv.FormatUint(uint64(m.ID), 10)] = all
+		}
+	}
+	for node, all := range s.private.Remote() {
+		if len(all) > 0 {
+			byNode[node] = all
+		}
+	}
+	return byNode
+}

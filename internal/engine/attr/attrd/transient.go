@@ -1,0 +1,64 @@
+package attrd
+
+import (
+	"context"
+	"os"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/durable"
+	"gpcs/internal/engine/attr"
+)
+
+// RunRestore saves this node's transient attributes until ctx ends. It sets them again if the other nodes have erased
+// them while this node was partitioned or its daemon was down.
+func (s *Service) RunRestore(ctx context.Context) error {
+	docs, stop := s.opts.Cluster.WatchDocument()
+	defer stop()
+	own, saved := s.loadTransient(), ""
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case doc := <-docs:
+			missing := own.Document(doc, s.cibNodeID(), s.opts.View(s.opts.Cluster.State()).Life())
+			if missing == nil {
+				saved = s.saveTransient(own.Sets(), saved)
+				continue
+			}
+			r := cib.Request{Origin: s.opts.NodeName, Client: "attrd", User: "hacluster",
+				Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(missing))}}}
+			if _, err := s.opts.Cluster.Submit(ctx, r); err != nil && ctx.Err() == nil {
+				s.opts.Log.Warn("failed to restore transient node attributes after rejoining", "err", err)
+			}
+		}
+	}
+}
+
+func (s *Service) loadTransient() attr.Own {
+	text, err := os.ReadFile(transientFile(s.opts.Root))
+	if err != nil || len(text) == 0 {
+		return attr.Own{}
+	}
+	sets, err := cib.ParseElement(text)
+	if err != nil {
+		s.opts.Log.Warn("failed to load saved node attributes; agents will set theirs again", "err", err)
+		return attr.Own{}
+	}
+	return attr.Recall(sets)
+}
+
+// saveTransient writes the attribute sets if their text differs from saved. It returns the text that is now saved.
+func (s *Service) saveTransient(sets *cib.Element, saved string) string {
+	text := ""
+	if sets != nil {
+		text = string(cib.Print(sets))
+	}
+	if text == saved {
+		return saved
+	}
+	if err := durable.Write(transientFile(s.opts.Root), []byte(text), 0o600); err != nil {
+		s.opts.Log.Warn("failed to save node attributes; they will be lost if gpcsd restarts", "err", err)
+		return saved
+	}
+	return text
+}
