@@ -10,7 +10,7 @@ var layers = [][]string{
 	{"api"},
 	{"cib/store", "cluster", "cluster/arbiter", "cluster/leasefile", "cluster/link", "cluster/lost", "cluster/roster", "engine/executor", "engine/agent", "engine/alerter", "engine/inputs",
 		"agents", "auth", "backup", "ocf", "units", "client", "rollout", "fence/device", "fence/disk/volume", "fence/ledger", "fence/selffence", "fence/service", "fence/watchdog", "event/book", "collect", "journal", "metrics", "remote/tls", "remote/router", "qnetd/certs", "web", "webui", "corosync/service", "corosync/ipc"},
-	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd"},
+	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd", "engine/alert/dispatch", "cluster/warnings", "remote/proxyserver"},
 	{"console", "helper/program", "cli/verb", "cli/status", "cli/resource", "cli/constraint", "cli/cluster", "cli/stonith", "cli/past",
 		"daemon", "cli", "sandbox", "sim", "archtest"},
 }
@@ -157,5 +157,5 @@ var oneThing = []string{"internal/engine/sched"}
 // walks are the sections of documents that lead from file to file.
 var walks = map[string][]string{
 	"ARCHITECTURE.md": {"The life of a command", "The life of a failed monitor", "The life of a node's death"},
-	"CONTRIBUTING.md": {"Add a verb", "Add an endpoint", "Add a cluster option", "Add an agent feature"},
+	"CONTRIBUTING.md": {"Add a verb", "Add an endpoint", "Add a daemon component", "Add a cluster option", "Add an agent feature"},
 }

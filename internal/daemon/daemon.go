@@ -15,7 +15,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
-	"gpcs/internal/cluster/lost"
+	"gpcs/internal/cluster/warnings"
 	"gpcs/internal/conf"
 	"gpcs/internal/corosync/ipcserver"
 	recorded "gpcs/internal/event"
@@ -276,7 +276,7 @@ func (d *Daemon) State() api.State {
 			}
 		}
 		s.Fencing = i.fenceTests()
-		s.Troubles = append(s.Troubles, i.warnings.list()...)
+		s.Troubles = append(s.Troubles, i.warnings.List()...)
 		if u := i.cluster.Document().Unconfirmed(); u != nil {
 			s.Troubles = append(s.Troubles, unconfirmedWarning(u))
 		}
@@ -286,8 +286,6 @@ func (d *Daemon) State() api.State {
 		}
 	}
 	s.Troubles = append(s.Troubles, d.hostWarnings.list()...)
-	if names, err := lost.Names(d.opts.Root); err == nil && len(names) > 0 {
-		s.Troubles = append(s.Troubles, lostChanges)
-	}
+	s.Troubles = append(s.Troubles, warnings.LostChanges(d.opts.Root)...)
 	return s
 }

@@ -47,10 +47,6 @@ type idleWaiter struct {
 	done chan struct{}
 }
 
-func newEngine(cfg controller.Config, log *slog.Logger) *engine {
-	return &engine{ctl: controller.New(cfg), log: log, inbox: make(chan event)}
-}
-
 // post hands an event to the controller; it waits for its turn, or until ctx ends.
 func (e *engine) post(ctx context.Context, ev event) {
 	select {

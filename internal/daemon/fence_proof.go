@@ -34,7 +34,7 @@ func (i *instance) wasFenced(doc *cib.Document) bool {
 				i.log.Error("this machine cannot be restarted, it leaves the cluster instead", "err", err)
 			}
 		}
-		i.anew(reaction != controller.Rejoin)
+		i.restart(i, reaction != controller.Rejoin)
 		return true
 	}
 	return false

@@ -23,9 +23,11 @@ import (
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/client"
 	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/warnings"
 	"gpcs/internal/conf"
 	"gpcs/internal/corosync/ipcserver"
 	"gpcs/internal/engine/agent"
+	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
@@ -38,6 +40,7 @@ import (
 	"gpcs/internal/paths"
 	"gpcs/internal/queue"
 	"gpcs/internal/release"
+	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/router"
 )
 
@@ -55,31 +58,39 @@ type instance struct {
 	used     usedConfig                // under Daemon.commands
 	handlers map[string]messageHandler // by message kind; read-only after newInstance
 
-	cluster        *cluster.Cluster
-	executor       *executor.Executor
-	router         *router.Router
-	remotePrograms *remotePrograms
-	runner         *agent.Runner
-	facts          *agent.Facts
-	waitingAgents  atomic.Int64
-	agentsWait     chan struct{} // their number has changed
-	engine         *engine
-	results        *queue.Queue[history.Result]
-	remoteOrders   *queue.Queue[remoteOrder]
-	attributes     *attrd.Service
-	asked          atomic.Int64 // questions to the DC
-	questions      sync.Map     // those without an answer: the channel that it closes, by name
-	fencing        *service.Service
-	watchdog       *selfFencing
-	alerts         *alerts
-	recorder       *recorder.Recorder
-	warnings       *warnings
-	ipcServer      *ipcserver.Server
-	anew           func(leave bool)  // starts cluster services again
-	depart         func()            // stops resources, then cluster services
-	awaits         func(what string) // tells what the start of cluster services waits for
-	shutOut        bool              // this node was fenced and lives: by a device that lets nodes in again when they join; set before anew
+	// The components. They are set by newInstance and do not change afterwards.
+	cluster     *cluster.Cluster
+	ipcServer   *ipcserver.Server
+	engine      *engine
+	executor    *executor.Executor
+	runner      *agent.Runner
+	facts       *agent.Facts
+	fencing     *service.Service
+	watchdog    *selfFencing
+	router      *router.Router
+	remoteProxy *proxyserver.Server
+	attributes  *attrd.Service
+	alerts      *dispatch.Dispatcher
+	warnings    *warnings.Exchange
+	recorder    *recorder.Recorder
 
+	// Calls to the daemon.
+	restart func(i *instance, leave bool) // restarts cluster services after this node was fenced and survived
+	depart  func()                        // stops resources, then cluster services
+	awaits  func(what string)             // reports what the start of cluster services is waiting for
+
+	results       *queue.Queue[history.Result]
+	remoteOrders  *queue.Queue[remoteOrder]
+	waitingAgents atomic.Int64
+	agentsWait    chan struct{} // receives when waitingAgents has changed
+	asked         atomic.Int64  // counts the idle requests to the DC
+	questions     sync.Map      // by request ID, the channel to close when the DC responds
+
+	// shutOut is true if this node survived fencing by a device that unfences nodes when they join.
+	// It is set before restart is called.
+	shutOut bool
+
+	// ctx ends when cluster services stop. group tracks all goroutines that the stop waits for.
 	ctx    context.Context
 	cancel context.CancelFunc
 	group  *errgroup.Group
@@ -112,28 +123,24 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &instance{name: name, self: self, uuid: auth.NewUUID(), base: d.log, log: part(d.log, journal.Pacemakerd), root: d.opts.Root, clusterName: cfg.Name,
+	i := &instance{name: name, self: self, uuid: auth.NewUUID(), base: d.log, log: part(d.log, journal.Pacemakerd),
+		root: d.opts.Root, clusterName: cfg.Name, used: usedConfig{cfg, key},
+		restart: d.anew, depart: d.depart, awaits: d.awaits,
 		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](),
-		agentsWait: make(chan struct{}, 1), done: make(chan struct{})}
-	i.group = &errgroup.Group{}
+		agentsWait: make(chan struct{}, 1), group: &errgroup.Group{}, done: make(chan struct{})}
 	i.ctx, i.cancel = context.WithCancel(d.ctx)
 	defer func() {
 		if err != nil {
 			i.cancel()
 		}
 	}()
-	i.warnings = newWarnings(i, d.hostWarnings.list)
 	if loaded.Trouble != "" {
-		i.warn(loaded.Trouble)
+		i.log.Error(loaded.Trouble) // also if the start fails below
 	}
 	i.fencing = i.newFencing()
-	i.alerts = newAlerts(i)
-	i.anew = func(leave bool) { d.anew(i, leave) }
-	i.depart, i.awaits = d.depart, d.awaits
-	i.remotePrograms = newRemotePrograms(i)
 	i.router = i.newRouter()
 	if i.runner, err = agent.New(agent.Options{Root: d.opts.Root, Node: name, Log: part(d.log, journal.Execd), Devices: i.fencing.Devices,
-		Connections: i.remotePrograms.manage, HangUp: i.router.HangUp, Waiting: i.countWaiting, NoCgroups: d.noCgroups}); err != nil {
+		Connections: i.manageConnection, HangUp: i.router.HangUp, Waiting: i.countWaiting, NoCgroups: d.noCgroups}); err != nil {
 		return nil, err
 	}
 	i.facts = i.runner.NewFacts(agents.Finder{Root: d.opts.Root}.Metadata)
@@ -152,20 +159,18 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		i.runner.Close()
 		return nil, err
 	}
+	i.warnings = i.newWarnings(d.hostWarnings)
+	if loaded.Trouble != "" {
+		i.warnings.Add(loaded.Trouble)
+	}
 	if i.watchdog, err = newSelfFencing(d.ctx, i, cfg); err != nil {
 		i.cluster.Close()
 		i.runner.Close()
 		return nil, fmt.Errorf("%w; SBD is enabled, so that the other nodes count on it: mend it, or run 'pcs stonith sbd disable'", err)
 	}
-	i.used = usedConfig{cfg, key}
-	i.attributes = attrd.New(i.ctx, attrd.Options{Root: i.root, Log: i.log, NodeID: self, NodeName: name, Cluster: i.cluster, View: viewOf})
-	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: self, NodeName: name, UUID: i.uuid,
-		Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: i.group})
+	i.addServices(d, file, events)
 	i.engine = i.newEngine(cfg)
 	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
-	i.ipcServer = ipcserver.New(i.ctx, ipcserver.Options{Root: i.root, Log: part(d.log, journal.Corosync), NodeID: self, NodeName: name,
-		Config: file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn, Inherited: d.ipcSessions})
-	d.ipcSessions = nil
 	i.handlers = i.messageHandlers(d)
 	return i, nil
 }
@@ -204,12 +209,12 @@ func (i *instance) newEngine(cfg cluster.Config) *engine {
 	token, controld := cfg.Token, part(i.base, journal.Controld)
 	var e *engine
 	decide := guarded(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.decide(doc, now) })
-	e = newEngine(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
+	ctl := controller.New(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
 		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
-		EarlierWatchdogs: i.fencing.Watchdogs(), Schedule: decide}, controld)
-	e.submit, e.execute, e.latest, e.fencing, e.recorder = i.cluster.Submit, i.execute, i.cluster.Document, i.fencing, i.recorder
-	e.query = i.sendQuery
-	e.inputs = newInputKeeper(i.root, part(i.base, journal.Schedulerd))
+		EarlierWatchdogs: i.fencing.Watchdogs(), Schedule: decide})
+	e = &engine{ctl: ctl, log: controld, submit: i.cluster.Submit, execute: i.execute, query: i.sendQuery,
+		latest: i.cluster.Document, fencing: i.fencing, recorder: i.recorder,
+		inputs: newInputKeeper(i.root, part(i.base, journal.Schedulerd)), inbox: make(chan event)}
 	return e
 }
 
@@ -284,36 +289,10 @@ func clusterConfig(c *conf.Corosync, root paths.Root, host string, log *slog.Log
 	return cfg, self, name, nil
 }
 
-func (i *instance) start() {
-	for name, run := range map[string]func(context.Context) error{
-		"cluster": i.cluster.Run, "executor": i.executor.Run, "remote nodes": i.router.Run, "programs on remote nodes": i.remotePrograms.run, "remote nodes that are away": i.awaitRemotes, "engine": i.engine.run,
-		"watchdog": i.watchdog.run, "results": i.recordResults, "orders for remote nodes": i.beginOnRemotes, "views": i.watchViews, "documents": i.watchDocuments,
-		"attributes": i.attributes.RunDampening, "own attributes": i.attributes.RunRestore, "tickets": i.saveTickets, "fencing": i.fencing.Run, "fencing membership": i.watchMembershipForFencing, "alerts": i.alerts.runner.Run,
-		"warnings": i.warnings.run, "history": i.recorder.Run, "scheduler's inputs": i.engine.inputs.run,
-		"operation record": i.watchRecord, "crash counter": i.awaitSettled,
-		"capacity": i.tellCapacity, "priority": i.keepPriority, "programs that link corosync's libraries": i.ipcServer.Run,
-	} {
-		i.group.Go(func() error {
-			err := run(i.ctx)
-			if err != nil && i.ctx.Err() == nil {
-				i.warn(fmt.Sprintf("Part '%s' of the cluster services on %s ended (%v): "+
-					"run 'pcs cluster stop' and 'pcs cluster start' there", name, i.name, err))
-			}
-			return err
-		})
-	}
-	go func() {
-		_ = i.group.Wait() // each part's error was logged
-		i.runner.Close()
-		close(i.done)
-	}()
-	i.log.Info("cluster services started", "cluster", i.clusterName, "node", i.name)
-}
-
 // warn notes a condition that an administrator must know of.
 func (i *instance) warn(text string) {
 	i.log.Error(text)
-	i.warnings.add(text)
+	i.warnings.Add(text)
 }
 
 // end stops everything and waits; resources are left as they are.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cluster/view"
+	"gpcs/internal/cluster/warnings"
 	"gpcs/internal/corosync/ipcserver"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
@@ -68,7 +69,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		kindReload:   func(uint32, []byte) { d.reloadAsked() },
 		kindKill:     func(_ uint32, payload []byte) { d.killed(i, payload) },
 
-		kindWarnings:              i.warnings.receive,
+		warnings.Kind:             i.warnings.HandleMessage,
 		attrd.KindDampen:          i.attributes.HandleDampen,
 		attrd.KindPrivate:         i.attributes.HandlePrivate,
 		ipcserver.KindCPG:         i.ipcServer.HandleCPG,

@@ -1,12 +1,14 @@
 package daemon
 
 import (
+	"context"
 	"os"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cluster/view"
+	"gpcs/internal/engine/agent"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/helper"
 	"gpcs/internal/journal"
@@ -21,7 +23,13 @@ func (i *instance) newRouter() *router.Router {
 	return router.New(router.Options{Log: part(i.base, journal.Controld), Secure: secure.Client, Results: i.result,
 		Broken:   func(resource string) { i.executor.Hasten(resource) },
 		Released: func(stop history.Op) { i.executor.Do(stop) },
-		Proxied:  i.remotePrograms.take})
+		Proxied:  func(node string, m *cib.Element) { i.remoteProxy.HandleMessage(node, m) }})
+}
+
+// manageConnection implements agent.Options.Connections. The agent runner is created before the remote proxy, but runs
+// no action until cluster services start.
+func (i *instance) manageConnection(ctx context.Context, req agent.Request) history.Outcome {
+	return i.remoteProxy.ManageConnection(ctx, req)
 }
 
 // order has an operation run that the DC of a view wants, here or on the remote node

@@ -24,7 +24,7 @@ func (i *instance) result(r history.Result) {
 		return
 	}
 	if r.Op.IntervalMS == 0 || r.Status != cib.ExecCancelled { // nobody is told of monitors that ended
-		i.alerts.result(r)
+		i.alerts.OperationCompleted(r)
 	}
 	i.facts.Then(r.Op.Rsc, func() { i.results.Put(r) })
 }

@@ -42,7 +42,7 @@ func (i *instance) watchViews(ctx context.Context) error {
 
 func (i *instance) enterView(ctx context.Context, v controller.View) {
 	i.spareSome()
-	i.alerts.view(v)
+	i.alerts.ViewChanged(v)
 	i.handIn(ctx)
 	i.attributes.ViewChanged(ctx, v)
 	i.engine.post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.View(now, v) })
@@ -101,7 +101,7 @@ func (i *instance) watchDocuments(ctx context.Context) error {
 			}
 			i.watchdog.announce(ctx, i, doc)
 			i.fencing.Document(doc)
-			i.alerts.document(doc)
+			i.alerts.CIBChanged(doc)
 			i.router.Document(doc)
 			if i.wasFenced(doc) {
 				return nil

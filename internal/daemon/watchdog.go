@@ -35,7 +35,7 @@ func newSelfFencing(ctx context.Context, i *instance, cfg cluster.Config) (*self
 		return nil, err
 	}
 	f := &selfFencing{Session: session, root: i.root, log: i.fenced(), cluster: i.cluster, idle: i.evacuated.Load,
-		withdraw: func() { i.executor.Withdraw() }, depart: i.depart, warningsDirty: i.warnings.changed}
+		withdraw: func() { i.executor.Withdraw() }, depart: i.depart, warningsDirty: i.warnings.Refresh}
 	f.config.Store(&cfg)
 	return f, nil
 }

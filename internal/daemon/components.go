@@ -1,0 +1,113 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+
+	"gpcs/internal/cluster/warnings"
+	"gpcs/internal/conf"
+	"gpcs/internal/corosync/ipcserver"
+	"gpcs/internal/engine/alert/dispatch"
+	"gpcs/internal/engine/attr/attrd"
+	"gpcs/internal/event/recorder"
+	"gpcs/internal/journal"
+	"gpcs/internal/queue"
+	"gpcs/internal/remote/proxyserver"
+)
+
+// newWarnings requires i.cluster. The self-fencing session reports warnings while it starts, so it is created later,
+// and i.watchdog is read only when warnings are collected.
+func (i *instance) newWarnings(host *hostWarnings) *warnings.Exchange {
+	return warnings.New(warnings.Options{Root: i.root, Log: i.log, NodeID: i.self, Cluster: i.cluster, View: viewOf,
+		Host:     host.list,
+		Devices:  func() []string { return i.watchdog.troubles() },
+		Timeouts: func() []string { return i.watchdog.timeoutWarnings() }})
+}
+
+// addServices creates the components that build on i.cluster and i.router. It cannot fail, so it takes over the
+// daemon's libcorosync sessions. events receives the cluster's events for the history.
+func (i *instance) addServices(d *Daemon, file *conf.Corosync, events *queue.Queue[any]) {
+	i.attributes = attrd.New(i.ctx, attrd.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
+		Cluster: i.cluster, View: viewOf})
+	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
+		UUID: i.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: i.group})
+	i.alerts = dispatch.New(i.ctx, dispatch.Options{Root: i.root, Log: part(i.base, journal.Execd), NodeName: i.name,
+		Cluster: i.cluster, Cause: i.recorder.Cause})
+	i.remoteProxy = proxyserver.New(proxyserver.Options{NodeName: i.name, Cluster: i.cluster, Router: i.router,
+		Attributes: i.attributes, Group: i.group})
+	i.ipcServer = ipcserver.New(i.ctx, ipcserver.Options{Root: i.root, Log: part(i.base, journal.Corosync),
+		NodeID: i.self, NodeName: i.name, Config: file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn,
+		Inherited: d.ipcSessions})
+	d.ipcSessions = nil
+}
+
+// component is a goroutine of cluster services. run returns when its context ends, or earlier if it has nothing to do.
+type component struct {
+	name string // appears in the warning if run fails
+	run  func(context.Context) error
+}
+
+// components lists the goroutines of cluster services. They start concurrently and stop together, so the order has no
+// meaning.
+func (i *instance) components() []component {
+	return []component{
+		// Membership and the CIB.
+		{"cluster", i.cluster.Run},
+		{"membership watcher", i.watchViews},
+		{"CIB watcher", i.watchDocuments},
+		{"libcorosync server", i.ipcServer.Run},
+
+		// Resources.
+		{"controller", i.engine.run},
+		{"executor", i.executor.Run},
+		{"result writer", i.recordResults},
+		{"operation record watcher", i.watchRecord},
+		{"capacity reporter", i.tellCapacity},
+
+		// Fencing.
+		{"fencing", i.fencing.Run},
+		{"fencing membership watcher", i.watchMembershipForFencing},
+		{"self-fencing", i.watchdog.run},
+
+		// Remote nodes.
+		{"remote connections", i.router.Run},
+		{"remote operations", i.beginOnRemotes},
+		{"remote reconnection", i.awaitRemotes},
+		{"remote proxy", i.remoteProxy.Run},
+
+		// Node attributes and tickets.
+		{"attribute dampening", i.attributes.RunDampening},
+		{"attribute restore", i.attributes.RunRestore},
+		{"ticket writer", i.saveTickets},
+
+		// Reporting.
+		{"alerts", i.alerts.Run},
+		{"warnings", i.warnings.Run},
+		{"history", i.recorder.Run},
+		{"scheduler input writer", i.engine.inputs.run},
+
+		// The daemon process.
+		{"crash counter", i.awaitSettled},
+		{"process priority", i.keepPriority},
+	}
+}
+
+// start runs all components. If one fails, the others keep running and the node reports a warning.
+func (i *instance) start() {
+	for _, c := range i.components() {
+		i.group.Go(func() error {
+			err := c.run(i.ctx)
+			if err != nil && i.ctx.Err() == nil {
+				i.warn(fmt.Sprintf("Component '%s' of the cluster services on %s failed: %v. "+
+					"Run 'pcs cluster stop' and 'pcs cluster start' on that node", c.name, i.name, err))
+			}
+			return err
+		})
+	}
+	go func() {
+		_ = i.group.Wait() // each component's error has been logged
+		i.runner.Close()
+		close(i.done)
+	}()
+	i.log.Info("cluster services started", "cluster", i.clusterName, "node", i.name)
+}

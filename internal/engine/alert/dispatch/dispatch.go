@@ -1,0 +1,137 @@
+// Package dispatch passes cluster events to the alert agents that are configured for them. Every node reports node and
+// fencing events, the node that ran an operation reports its result, and the DC reports node attributes.
+// Package alert derives the events, and package alerter runs the agents.
+package dispatch
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"sync"
+	"time"
+
+	"gpcs/internal/auth"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/engine/alert"
+	"gpcs/internal/engine/alerter"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/history"
+	"gpcs/internal/event"
+	"gpcs/internal/paths"
+)
+
+// Cluster is the part of cluster.Cluster that the dispatcher uses.
+type Cluster interface {
+	State() cluster.State
+	Document() *cib.Document
+}
+
+// Options configures a Dispatcher.
+type Options struct {
+	Root     paths.Root
+	Log      *slog.Logger
+	NodeName string
+	Cluster  Cluster
+	// Cause describes what led to an event in the history. It may wait for the event until its context ends.
+	Cause func(ctx context.Context, eventID string) string
+}
+
+// Dispatcher sends alerts for one run of cluster services.
+type Dispatcher struct {
+	ctx    context.Context // ends when cluster services stop
+	opts   Options
+	runner *alerter.Runner
+
+	mu         sync.Mutex // guards the following, and keeps events in order
+	members    alert.Members
+	remotes    alert.Remotes
+	fencings   alert.Fencings
+	attributes alert.Attributes
+	cache      targetCache
+}
+
+// targetCache holds the alert targets of one configuration version during one second. Rules can depend on the time.
+type targetCache struct {
+	adminEpoch, epoch int64
+	unixTime          int64
+	targets           []alert.Target
+}
+
+// New returns a dispatcher. ctx must end when cluster services stop.
+func New(ctx context.Context, opts Options) *Dispatcher {
+	runnerOpts := alerter.Options{Log: opts.Log}
+	if os.Geteuid() == 0 {
+		runnerOpts.Account = func() (uid, gid int, ok bool) { return auth.IDs(opts.Root) }
+	}
+	return &Dispatcher{ctx: ctx, opts: opts, runner: alerter.New(runnerOpts)}
+}
+
+// Run executes alert agents until ctx ends.
+func (d *Dispatcher) Run(ctx context.Context) error { return d.runner.Run(ctx) }
+
+func (d *Dispatcher) sendLocked(doc *cib.Document, events ...alert.Event) {
+	if len(events) == 0 || doc == nil {
+		return
+	}
+	now, v := time.Now(), doc.Version()
+	if c := d.cache; c.adminEpoch != v.AdminEpoch || c.epoch != v.Epoch || c.unixTime != now.Unix() {
+		d.cache = targetCache{v.AdminEpoch, v.Epoch, now.Unix(), alert.Targets(doc, now)}
+	}
+	for _, e := range events {
+		d.runner.Send(d.cache.targets, e)
+	}
+}
+
+// ViewChanged sends alerts for the nodes that have joined or left.
+func (d *Dispatcher) ViewChanged(v controller.View) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.sendLocked(d.opts.Cluster.Document(), d.members.Changed(v)...)
+}
+
+// CIBChanged sends alerts for remote nodes, fencing and node attributes.
+func (d *Dispatcher) CIBChanged(doc *cib.Document) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.sendLocked(doc, d.remotes.Changed(doc)...)
+	fencings := d.fencings.Changed(doc)
+	for i := range fencings {
+		fencings[i].Cause = d.lazyCause(fencings[i].ID)
+	}
+	d.sendLocked(doc, fencings...)
+	if doc.Find("alerts") == nil {
+		// Stop tracking attributes. The present values will be stale by the time an alert is configured.
+		d.attributes = alert.Attributes{}
+		return
+	}
+	if events := d.attributes.Changed(doc); d.opts.Cluster.State().IsDC() {
+		d.sendLocked(doc, events...)
+	}
+}
+
+// OperationCompleted sends the alert for the result of an operation on this node.
+func (d *Dispatcher) OperationCompleted(r history.Result) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if e, ok := alert.Operated(d.opts.NodeName, r); ok {
+		// The result of a recurring monitor is not caused by a cluster event.
+		if key, valid := cib.ParseTransitionKey(r.Op.TransitionKey); valid && r.Op.IntervalMS == 0 {
+			e.Cause = d.lazyCause(fmt.Sprintf("%s.%d", event.TransitionID(key.UUID, key.Transition), key.Action))
+		}
+		d.sendLocked(d.opts.Cluster.Document(), e)
+	}
+}
+
+// causeTimeout is how long an alert agent is delayed while its event has not reached the history.
+const causeTimeout = 200 * time.Millisecond
+
+// lazyCause returns a function that looks up the cause of an event. It is called only if an agent is about to run.
+func (d *Dispatcher) lazyCause(eventID string) func() string {
+	return func() string {
+		ctx, cancel := context.WithTimeout(d.ctx, causeTimeout)
+		defer cancel()
+		return d.opts.Cause(ctx, eventID)
+	}
+}

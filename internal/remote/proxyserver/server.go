@@ -1,0 +1,142 @@
+// Package proxyserver serves the Pacemaker tools and agents on the remote nodes whose connections this node holds.
+// Package proxy computes the responses. This package supplies the cluster state and submits the changes.
+package proxyserver
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/engine/agent"
+	"gpcs/internal/engine/history"
+	"gpcs/internal/queue"
+	"gpcs/internal/remote/proxy"
+)
+
+// submitTimeout is how long a client on a remote node waits for a change to be applied.
+const submitTimeout = 30 * time.Second
+
+// Cluster is the part of cluster.Cluster that the server uses.
+type Cluster interface {
+	State() cluster.State
+	Document() *cib.Document
+	WatchDocument() (<-chan *cib.Document, func())
+	Read(context.Context) (*cib.Document, error)
+}
+
+// Router is the part of router.Router that the server uses.
+type Router interface {
+	Manage(context.Context, agent.Request) history.Outcome
+	Answer(node string, m *cib.Element)
+}
+
+// Attributes is the part of attrd.Service that the server uses.
+type Attributes interface {
+	Submit(context.Context, cib.Request) (cib.Version, error)
+	Private() map[string]map[string]string
+	ForgetRemote(ctx context.Context, node string)
+}
+
+// Options configures a Server.
+type Options struct {
+	NodeName   string
+	Cluster    Cluster
+	Router     Router
+	Attributes Attributes
+	// Group tracks the goroutines that submit changes. They finish when the context of Run ends.
+	Group *errgroup.Group
+}
+
+// Server serves the clients on remote nodes for one run of cluster services.
+type Server struct {
+	opts   Options
+	events *queue.Queue[func(*proxy.Proxy) []proxy.Effect] // executed by Run
+	// lastRead is a CIB that includes the last change that was submitted for a client. Only Run uses it.
+	lastRead *cib.Document
+}
+
+// New returns a server that queues messages until Run starts.
+func New(opts Options) *Server {
+	return &Server{opts: opts, events: queue.New[func(*proxy.Proxy) []proxy.Effect]()}
+}
+
+// HandleMessage queues a message from a remote node. It does not block.
+func (s *Server) HandleMessage(node string, m *cib.Element) {
+	s.events.Put(func(p *proxy.Proxy) []proxy.Effect { return p.Take(time.Now(), s.facts(), node, m) })
+}
+
+// ManageConnection runs an action of a remote connection resource. A start or stop discards the unanswered requests of
+// the previous connection.
+func (s *Server) ManageConnection(ctx context.Context, req agent.Request) history.Outcome {
+	if req.Action == history.Start || req.Action == history.Stop {
+		s.events.Put(func(p *proxy.Proxy) []proxy.Effect { p.Gone(req.Rsc.ID); return nil })
+	}
+	outcome := s.opts.Router.Manage(ctx, req)
+	if outcome.Standing == history.Joined || outcome.Standing == history.Left {
+		s.opts.Attributes.ForgetRemote(ctx, req.Rsc.ID)
+	}
+	return outcome
+}
+
+// Run serves clients until ctx ends.
+func (s *Server) Run(ctx context.Context) error {
+	docs, stop := s.opts.Cluster.WatchDocument()
+	defer stop()
+	p := proxy.New()
+	for {
+		var effects []proxy.Effect
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-docs:
+			effects = p.Changed(s.facts())
+		case <-s.events.Ready():
+			for _, event := range s.events.Take() {
+				effects = append(effects, event(p)...)
+			}
+		}
+		for _, e := range effects {
+			switch e := e.(type) {
+			case proxy.Answer:
+				s.opts.Router.Answer(e.Node, e.Message)
+			case proxy.Submit:
+				s.opts.Group.Go(func() error { s.submit(ctx, e); return nil })
+			}
+		}
+	}
+}
+
+// submit applies a change. Before the client gets its response, submit fetches a CIB that includes the change, because
+// the client may next read what it has written.
+func (s *Server) submit(ctx context.Context, change proxy.Submit) {
+	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
+	defer cancel()
+	_, err := s.opts.Attributes.Submit(ctx, change.Request)
+	doc, readErr := s.opts.Cluster.Read(ctx)
+	s.events.Put(func(p *proxy.Proxy) []proxy.Effect {
+		if readErr == nil {
+			s.lastRead = doc
+		}
+		return p.Submitted(change.ID, s.facts(), err)
+	})
+}
+
+func (s *Server) facts() proxy.Facts {
+	state := s.opts.Cluster.State()
+	f := proxy.Facts{Doc: s.opts.Cluster.Document(), Node: s.opts.NodeName, Quorate: state.Quorate(),
+		Private: s.opts.Attributes.Private()}
+	if s.lastRead != nil && f.Doc.Version().Compare(s.lastRead.Version()) < 0 {
+		f.Doc = s.lastRead
+	}
+	for _, m := range state.Members {
+		f.Members = append(f.Members, proxy.Member{ID: strconv.FormatUint(uint64(m.ID), 10), Name: m.Name, Online: m.Online})
+		if m.ID == state.DC {
+			f.DC = m.Name
+		}
+	}
+	return f
+}
