@@ -57,6 +57,7 @@ func TestPlaybookModules(t *testing.T) {
 		for _, first := range []bool{true, false} {
 			before, _, _ := pcs(ask)
 			_, said, code := pcs(call)
+			must(t, c, "node1", "pcs", "status", "wait", "60") // calls without --wait return before the resource has changed its state
 			after, _, _ := pcs(ask)
 			if done = strings.TrimSpace(done); code != 0 && (first || done == "" || !strings.Contains(said, done)) {
 				t.Errorf("pcs %s: status %d, want 0 or, the second time, %q\n%s", call, code, done, said)
