@@ -70,7 +70,8 @@ func openRing(name string) (*ring, error) {
 			return nil, errors.Join(err, r.close())
 		}
 		// The ring of an older daemon has another size if pages are larger than 4 KiB, and cannot be used.
-		if info, err := f.Stat(); err != nil || info.Size() != int64(part.size) {
+		// The size of the header file varies, because a libqb client resizes that file when it connects.
+		if info, err := f.Stat(); err != nil || part.memory == &r.data && info.Size() != int64(part.size) {
 			return nil, errors.Join(fmt.Errorf("%s does not have %d bytes", f.Name(), part.size), err, f.Close(), r.close())
 		}
 		*part.memory, err = unix.Mmap(int(f.Fd()), 0, part.size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
