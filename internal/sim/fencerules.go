@@ -38,6 +38,9 @@ func (f *fencing) trackMembers(v controller.View) {
 func (f *fencing) grantReprieve(target string) {
 	w := f.e.d.h.w
 	delete(f.reprieves, target)
+	if _, requested := w.fences.asked[target]; requested && f.wasMember[target] {
+		return // the target has rejoined in a view that is not open yet, and a member is fenced on request at once
+	}
 	if h := w.hostNamed(target); h != nil && !h.isFar() && h.power && !f.e.view.Nodes[h.index].Online {
 		lostAt := max(f.lastMember[target], f.e.d.began)
 		f.reprieves[target] = reprieve{lostAt - token + w.silenceTimeout(), h.boots}
