@@ -27,11 +27,11 @@ func (p *voter) told(d view.Device) view.Device {
 	switch v := p.d.core.View(); p.d.h.w.opt.Mutant {
 	case keepVote:
 		if !d.Votes && p.said.Votes && !p.refused {
-			d.Votes, d.Ring, d.Left = true, p.said.Ring, 1000
+			d.Votes, d.Ring, d.Left, d.For = true, p.said.Ring, 1000, 1000*tick
 		}
 	case dropOldVote:
 		if d.Votes && v != nil && d.Ring != v.Ring {
-			d.Votes, d.Ring, d.Left = false, view.Ballot{}, 0
+			d.Votes, d.Ring, d.Left, d.For = false, view.Ballot{}, 0, 0
 		}
 	case refusedAtFirst:
 		d.Decides = false
