@@ -41,6 +41,7 @@ type Book struct {
 	moments int
 	passing *entry
 	gap     event.Gap // what was lost and is in no file yet
+	dropped int       // records lost since Open
 
 	last    string // what the moment kept last was
 	written int64  // bytes since it was last seen to what has to go
@@ -128,6 +129,7 @@ func (b *Book) lose(why string, list ...event.Record) {
 			b.gap = event.Gap{From: r.At, To: r.At}
 		}
 		b.gap.Lost++
+		b.dropped++
 		b.gap.From, b.gap.To, b.gap.Why = min(b.gap.From, r.At), max(b.gap.To, r.At), why
 	}
 }
@@ -137,6 +139,13 @@ func (b *Book) Lost() event.Gap {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.gap
+}
+
+// Dropped returns the number of records that could not be stored since Open.
+func (b *Book) Dropped() int {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.dropped
 }
 
 // History is Shelf.History with what was lost just now.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/cluster/view"
 	"gpcs/internal/event"
 	"gpcs/internal/event/book"
 )
@@ -17,8 +16,8 @@ const (
 	KindSyncResponse = "past-given" // a syncResponse
 )
 
-// syncRequest asks a member for the records of one day that the sender lacks. A node that joins a view asks the DC,
-// and the DC asks each node that joined. They proceed one day at a time, starting with the newest.
+// syncRequest asks a member for the records of one day that the sender lacks. The two proceed one day at a time,
+// starting with the newest. See syncSchedule for who asks whom.
 type syncRequest struct {
 	Day string `json:"day"`
 	// Checksums describes the sender's records; see book.Shelf.Sums.
@@ -27,6 +26,8 @@ type syncRequest struct {
 	Documents []string `json:"held"`
 	// FreeBytes is the space that the sender has for further CIBs.
 	FreeBytes int64 `json:"room"`
+	// FirstDay is the oldest day to compare. If it is empty, all days are compared.
+	FirstDay string `json:"first,omitempty"`
 }
 
 // syncResponse is one part of the response to a syncRequest. Records come first, then CIBs, and finally the previous
@@ -35,10 +36,9 @@ type syncResponse struct {
 	Records   []event.Record `json:"records,omitempty"`
 	Documents []book.Copy    `json:"documents,omitempty"`
 	NextDay   string         `json:"next,omitempty"`
+	// FirstDay repeats the field of the request, together with NextDay.
+	FirstDay string `json:"first,omitempty"`
 }
-
-// syncDelay is the time that a new member has for its resources before histories are compared.
-const syncDelay = 3 * time.Second
 
 // These limits keep the transfer of a long history from crowding out other cluster traffic.
 const (
@@ -88,29 +88,46 @@ func (r *Recorder) sleep(d time.Duration) bool {
 	}
 }
 
-// startSync requests missing records after a view has been installed.
-func (r *Recorder) startSync(v *view.View) {
-	self := r.opts.NodeID
-	joined := func(id uint32) bool { return v.Since[id] == v.Ballot.Counter }
-	if !r.sleep(syncDelay) {
-		return
-	}
-	for _, id := range v.IDs() {
-		if id != self && (v.DC == self && joined(id) || id == v.DC && joined(self)) {
-			r.requestDay(id, time.Now().UTC().Format(book.DayFormat))
+// runSyncSchedule sends the requests of a syncSchedule until cluster services stop.
+func (r *Recorder) runSyncSchedule() {
+	schedule := syncSchedule{self: r.opts.NodeID}
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	dropped := 0
+	for {
+		select {
+		case <-r.ctx.Done():
+			return
+		case <-r.views.Ready():
+			for _, v := range r.views.Take() {
+				schedule.viewInstalled(v, time.Now())
+			}
+		case now := <-ticker.C:
+			if n := r.store.Dropped(); n != dropped {
+				dropped = n
+				schedule.recordsDropped(now)
+			}
+			for _, task := range schedule.takeDue(now) {
+				firstDay := ""
+				if !task.since.IsZero() {
+					firstDay = task.since.UTC().Format(book.DayFormat)
+				}
+				r.requestDay(task.peer, now.UTC().Format(book.DayFormat), firstDay)
+			}
 		}
 	}
 }
 
 // requestDay sends a syncRequest. An unreachable peer is asked again when it rejoins.
-func (r *Recorder) requestDay(peer uint32, day string) {
+func (r *Recorder) requestDay(peer uint32, day, firstDay string) {
 	if r.store.Off() {
 		return
 	}
 	checksums, checksumErr := r.store.Sums(day)
 	documents, documentErr := r.store.Held(day)
 	if checksumErr == nil && documentErr == nil {
-		_ = r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncRequest, syncRequest{day, checksums, documents, r.store.Room(day)})
+		req := syncRequest{day, checksums, documents, r.store.Room(day), firstDay}
+		_ = r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncRequest, req)
 	}
 }
 
@@ -140,8 +157,8 @@ func (r *Recorder) sendMissing(peer uint32, payload []byte) {
 	if req.Documents != nil && !r.sendMissingDocuments(req, send) {
 		return
 	}
-	if day := r.previousDay(req.Day); day != "" {
-		send(syncResponse{NextDay: day})
+	if day := r.previousDay(req.Day); day != "" && day >= req.FirstDay {
+		send(syncResponse{NextDay: day, FirstDay: req.FirstDay})
 	}
 }
 
@@ -193,7 +210,7 @@ func (r *Recorder) mergeResponse(from uint32, payload []byte) {
 		}
 	}
 	if resp.NextDay != "" {
-		r.requestDay(from, resp.NextDay)
+		r.requestDay(from, resp.NextDay, resp.FirstDay)
 	}
 }
 

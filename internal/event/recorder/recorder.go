@@ -59,6 +59,8 @@ type Recorder struct {
 	ctx   context.Context // ends when cluster services stop
 	opts  Options
 	store *book.Book
+	// views passes each installed view from Run to runSyncSchedule.
+	views *queue.Queue[*view.View]
 
 	// running is the transition in progress, or nil. Only the controller's goroutine uses it.
 	running *transition
@@ -81,7 +83,7 @@ type Recorder struct {
 
 // New returns a recorder. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Recorder {
-	return &Recorder{ctx: ctx, opts: opts, store: book.Open(opts.Root, opts.Limit)}
+	return &Recorder{ctx: ctx, opts: opts, store: book.Open(opts.Root, opts.Limit), views: queue.New[*view.View]()}
 }
 
 // Follow returns a reader for the events after the event with the ID since.
@@ -136,6 +138,7 @@ func (r *Recorder) readChanges(from, to time.Time) (event.History, error) {
 // Run converts queued events to records and stores them, until ctx ends.
 func (r *Recorder) Run(ctx context.Context) error {
 	r.goDetached(func() { r.store.Run(ctx) })
+	r.goDetached(r.runSyncSchedule)
 	for {
 		items := r.opts.Inbox.Wait(ctx)
 		if items == nil {
@@ -253,7 +256,7 @@ func (r *Recorder) recordView(v cluster.Installed) {
 	installed := event.Installed{Before: v.Before, View: v.View, Name: r.nodeName, Left: v.Left, Heard: v.Heard,
 		Silent: v.Silent.Milliseconds()}
 	r.store.Note(r.builder.View(installed, r.attribution(v.At.UnixMilli())))
-	r.goDetached(func() { r.startSync(v.View) })
+	r.views.Put(v.View)
 }
 
 func (r *Recorder) nodeName(id uint32) string {
