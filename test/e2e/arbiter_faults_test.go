@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -16,7 +17,7 @@ import (
 var (
 	arbiterFaults    = flag.Int("arbiter-faults", 8, "faults of two nodes and their arbiter, for each pair of programs")
 	arbiterAlgorithm = flag.String("arbiter-algorithm", "ffsplit", "by which nodes of gpcs use the arbiter")
-	arbiterSeed      = flag.Uint64("arbiter-seed", rand.Uint64N(1e6), "which faults")
+	arbiterSeed      = flag.Uint64("arbiter-seed", 0, "seed for the choice of faults; by default, each run (see -count) has a random seed")
 )
 
 // trio is node1 and node2, which are a cluster, and node3, their arbiter, with what is wrong.
@@ -293,8 +294,9 @@ func both(alone, other []moment) (found []string) {
 // run does random harm to the three: the rule holds each time, never do both nodes have
 // quorum apart, and none loses it as long as they see each other.
 func (s *trio) run() {
-	r := rand.New(rand.NewPCG(*arbiterSeed, 0))
-	s.t.Logf("-arbiter-seed %d", *arbiterSeed)
+	seed := cmp.Or(*arbiterSeed, 1+rand.Uint64N(1e6))
+	r := rand.New(rand.NewPCG(seed, 0))
+	s.t.Logf("-arbiter-seed %d", seed)
 	s.await("at first")
 	looks := [2]func() []moment{s.watch("node1"), s.watch("node2")}
 	var calm [][2]time.Time // while they saw each other
