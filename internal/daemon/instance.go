@@ -105,8 +105,8 @@ type instance struct {
 }
 
 // newInstance reads this node's cluster configuration and puts the parts
-// together; nothing runs yet.
-func newInstance(d *Daemon) (_ *instance, err error) {
+// together; nothing runs yet. For resumed, see controller.Config.
+func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	file, err := readConf(d.opts.Root)
 	if err != nil {
 		return nil, err
@@ -169,7 +169,7 @@ func newInstance(d *Daemon) (_ *instance, err error) {
 		return nil, fmt.Errorf("%w; SBD is enabled, so that the other nodes count on it: mend it, or run 'pcs stonith sbd disable'", err)
 	}
 	i.addServices(d, file, events)
-	i.engine = i.newEngine(cfg)
+	i.engine = i.newEngine(cfg, resumed)
 	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
 	i.handlers = i.messageHandlers(d)
 	return i, nil
@@ -205,13 +205,13 @@ func cibOwner(root paths.Root) store.Owner {
 	return store.Anybody
 }
 
-func (i *instance) newEngine(cfg cluster.Config) *engine {
+func (i *instance) newEngine(cfg cluster.Config, resumed bool) *engine {
 	token, controld := cfg.Token, part(i.base, journal.Controld)
 	var e *engine
 	decide := guarded(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.decide(doc, now) })
 	ctl := controller.New(controller.Config{UUID: i.uuid, Version: release.DC, FeatureSet: release.Features, ClusterName: cfg.Name,
 		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
-		EarlierWatchdogs: i.fencing.Watchdogs(), Schedule: decide})
+		EarlierWatchdogs: i.fencing.Watchdogs(), Resumed: resumed, Schedule: decide})
 	e = &engine{ctl: ctl, log: controld, submit: i.cluster.Submit, execute: i.execute, query: i.sendQuery,
 		latest: i.cluster.Document, fencing: i.fencing, recorder: i.recorder,
 		inputs: newInputKeeper(i.root, part(i.base, journal.Schedulerd)), inbox: make(chan event)}

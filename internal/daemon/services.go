@@ -118,7 +118,7 @@ func (d *Daemon) tryStart() error {
 	if err := crashes.increment(); err != nil {
 		d.log.Warn("failed to update the crash counter", "err", err)
 	}
-	i, err := newInstance(d)
+	i, err := newInstance(d, ran)
 	if err != nil {
 		crashes.reset()
 		d.disconnectClients()

@@ -23,6 +23,8 @@ type Config struct {
 	SilenceTimeout time.Duration
 	// EarlierWatchdogs holds the watchdog timeouts that nodes announced before this node started.
 	EarlierWatchdogs fence.Watchdogs
+	// Resumed is true if the previous daemon on this node exited while cluster services were running.
+	Resumed bool
 	// HaveWatchdog: this node feeds a watchdog; written as have-watchdog.
 	HaveWatchdog bool
 	Processors   int    // of this node; 0 counts as 1

@@ -50,6 +50,7 @@ func (c *Controller) decide(now time.Time) {
 	c.number++
 	probedBeforeShutdown(g)
 	c.probedBeforeGone(now, g)
+	c.fenceBeforeSelfUnfencing(g)
 	c.startUnaffected(now, g)
 	c.limit(now, g)
 	c.tr = transition.New(g, c.number, c.cfg.UUID, c.load)
