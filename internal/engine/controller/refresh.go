@@ -29,6 +29,7 @@ type Forgotten struct {
 // cluster then probes them again. It returns cib.ErrNotFound, wrapped, for a
 // resource or node that is not there. What may run on a remote node that nobody is
 // connected to cannot be probed, and stays known; where that node is asked for it is an error.
+// An active resource that is not probed stays known too; see mustKeepLastResult.
 func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, error) {
 	wanted, err := primitives(doc, r.Resource)
 	if err != nil {
@@ -58,7 +59,11 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 					"run 'pcs why %[1]s'", node, name)
 			}
 			gone = append(gone, Forgotten{Resource: name, Node: node})
-			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(id, name)})
+			if mustKeepLastResult(doc, now, node, rsc) {
+				ops = append(ops, forgetAllButLastResult(id, rsc)...)
+			} else {
+				ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(id, name)})
+			}
 			ops = append(ops, ForgetFailures(id, base)...)
 		}
 	}
