@@ -3,7 +3,7 @@ package archtest
 // layers are the rooms by layer: each may import what stands above it. A room
 // below internal/ has to be in one of them.
 var layers = [][]string{
-	{"report", "paths", "charset", "durable", "queue", "pattern", "slab", "sourceaddr", "release", "script", "engine/builtin", "cib/value"},
+	{"report", "paths", "charset", "durable", "queue", "pattern", "slab", "sourceaddr", "connlimit", "release", "script", "engine/builtin", "cib/value"},
 	{"cib", "redact", "cib/remote", "cib/rule", "cib/upgrade", "cib/option", "conf", "agentmeta", "engine/graph", "engine/digest", "effect"},
 	{"admin/edit", "admin/rules", "admin/constraint", "admin/migration", "admin", "helper", "status", "cluster/view", "cluster/lease", "cluster/quorum", "cluster/replica", "cluster/member", "cluster/qdevice", "cluster/group", "event",
 		"fence", "fence/disk", "engine/model", "engine/sched", "engine/simulate", "engine/explain", "engine/transition", "engine/history", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm", "engine/alert", "engine/attr", "engine/remote", "remote/wire", "remote/proxy", "remote/orders", "qnetd/wire", "qnetd/vote"},

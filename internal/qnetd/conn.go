@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/connlimit"
 	"gpcs/internal/qnetd/certs"
 	"gpcs/internal/qnetd/vote"
 	"gpcs/internal/qnetd/wire"
@@ -19,9 +20,9 @@ import (
 type conn struct {
 	number vote.Conn
 	plain  net.Conn
+	host   string // of the peer's address
 	peer   vote.Peer
 	known  bool // it has introduced itself; under the server's lock
-	ended  bool // it had to go for others; likewise
 	queue  chan *wire.Message
 }
 
@@ -37,6 +38,7 @@ func (c *conn) send(m *wire.Message) {
 // node serves one node of a cluster.
 func (s *Server) node(ctx context.Context, plain net.Conn) {
 	c := &conn{plain: plain, peer: vote.Peer{Address: plain.RemoteAddr().String()}, queue: make(chan *wire.Message, maxQueue)}
+	c.host, _, _ = net.SplitHostPort(c.peer.Address)
 	defer plain.Close()
 	defer context.AfterFunc(ctx, func() { _ = plain.Close() })()
 	s.enter(c)
@@ -64,7 +66,7 @@ func (s *Server) report(c *conn, err error) {
 		log = log.With("cluster", cluster, "node", node)
 	}
 	switch {
-	case errors.Is(err, io.EOF) && node == 0:
+	case node == 0 && (errors.Is(err, io.EOF) || connlimit.Evicted(c.plain)):
 		log.Debug("a connection ended before it was a node's")
 	case errors.Is(err, io.EOF):
 		log.Info("a node has disconnected")
@@ -77,26 +79,13 @@ func (s *Server) report(c *conn, err error) {
 	}
 }
 
-// enter counts a connection, and ends the oldest of too many strangers.
+// enter registers a connection.
 func (s *Server) enter(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last++
 	c.number = s.last
 	s.conns[c.number] = c
-	strangers, oldest := 0, c
-	for _, o := range s.conns {
-		if !o.known && !o.ended {
-			strangers++
-			if o.number < oldest.number {
-				oldest = o
-			}
-		}
-	}
-	if strangers > maxStrangers {
-		oldest.ended = true
-		_ = oldest.plain.Close()
-	}
 }
 
 // leave has the arbiter know that a connection has ended and, when its node can no longer
@@ -170,19 +159,22 @@ func (s *Server) talk(c *conn, stream net.Conn) (net.Conn, error) {
 
 // room tells why one more node cannot be taken.
 func (s *Server) room(c *conn) error {
-	nodes, unproved := 0, 0
+	nodes, unproved, sameSource := 0, 0, 0
 	for _, o := range s.conns {
 		if o.known {
 			nodes++
 		}
 		if o.known && o.peer.Name == "" {
 			unproved++
+			if o.host == c.host {
+				sameSource++
+			}
 		}
 	}
 	switch {
 	case s.MaxClients > 0 && nodes >= s.MaxClients:
 		return errTooMany
-	case c.peer.Name == "" && unproved >= maxUnproved:
+	case c.peer.Name == "" && (unproved >= maxUnproved || sameSource >= maxUnprovedPerSource):
 		return errUnproved
 	}
 	return nil
@@ -195,6 +187,7 @@ func (s *Server) introduced(c *conn) {
 	}
 	if cluster, node := s.arbiter.Who(c.number); node != 0 {
 		c.known = true
+		connlimit.Protect(c.plain)
 		s.Log.Info("a node has connected", "cluster", cluster, "node", node, "from", c.peer.Address)
 	}
 }

@@ -16,19 +16,19 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/connlimit"
 	"gpcs/internal/durable"
 	"gpcs/internal/qnetd/vote"
 	"gpcs/internal/qnetd/wire"
 )
 
-// Limits of connections. Those that have not introduced themselves are few: when there
-// are more, the one that has waited longest has to go.
+// Limits of connected nodes. Package connlimit bounds the connections that have not introduced themselves yet.
 const (
-	maxStrangers = 512
-	maxUnproved  = 1024 // nodes without a certificate: anybody can say to be one
-	maxQueue     = 64   // messages to a client that does not read
-	sendPatience = 10 * time.Second
-	lookAgain    = 250 * time.Millisecond
+	maxUnproved          = 1024 // nodes without a certificate, which anybody can claim to be
+	maxUnprovedPerSource = 256
+	maxQueue             = 64 // messages to a client that does not read
+	sendPatience         = 10 * time.Second
+	lookAgain            = 250 * time.Millisecond
 )
 
 // Options is what a server is made of.
@@ -80,6 +80,7 @@ func (s *Server) Serve(ctx context.Context, nodes, local net.Listener) error {
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer s.end()
+	nodes = connlimit.New(nodes, connlimit.QuorumDevice, s.Log)
 	failed := make(chan error, 2)
 	work.Go(func() { failed <- s.accept(ctx, nodes, func(c net.Conn) { s.node(ctx, c) }) })
 	work.Go(func() { failed <- s.accept(ctx, local, s.answer) })

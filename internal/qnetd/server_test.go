@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/connlimit"
 	"gpcs/internal/qnetd/certs"
 	"gpcs/internal/qnetd/wire"
 )
@@ -330,7 +331,7 @@ func TestManyClustersAndGarbage(t *testing.T) {
 		}
 	}
 	var idle []net.Conn
-	for range 2 * maxStrangers {
+	for range 2 * connlimit.QuorumDevice.Unauthenticated.PerSource {
 		c, err := net.Dial("tcp", a.nodes)
 		if err != nil {
 			t.Fatal(err)
@@ -346,7 +347,7 @@ func TestManyClustersAndGarbage(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	count := 0
-	for deadline := time.Now().Add(20 * time.Second); count == 0 || count > len(nodes)+maxStrangers; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(20 * time.Second); count == 0 || count > len(nodes)+connlimit.QuorumDevice.Unauthenticated.PerSource; time.Sleep(10 * time.Millisecond) {
 		a.server.mu.Lock()
 		count = len(a.server.conns)
 		a.server.mu.Unlock()

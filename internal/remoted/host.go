@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"gpcs/internal/connlimit"
 	"gpcs/internal/engine/alerter"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/history"
@@ -19,14 +20,9 @@ import (
 	"gpcs/internal/remote/wire"
 )
 
-const (
-	// greeting bounds the connections that have not shown the key yet: more are
-	// closed at once.
-	greeting = 64
-	// answerLimit is how long a cluster has to answer that this host wants to
-	// leave, as Pacemaker has it.
-	answerLimit = 20 * time.Second
-)
+// answerLimit is how long a cluster has to answer that this host wants to
+// leave, as Pacemaker has it.
+const answerLimit = 20 * time.Second
 
 // Options are what a Host needs.
 type Options struct {
@@ -45,13 +41,12 @@ type Options struct {
 
 // Host runs agents for the nodes that connect to it.
 type Host struct {
-	opts    Options
-	log     *slog.Logger
-	exec    running
-	begun   time.Time
-	id      string        // of this daemon
-	waiting chan struct{} // a place for each connection without proof
-	news    chan struct{} // clients or answer changed
+	opts  Options
+	log   *slog.Logger
+	exec  running
+	begun time.Time
+	id    string        // of this daemon
+	news  chan struct{} // clients or answer changed
 
 	mu       sync.Mutex
 	clients  []*client // those that have the key, in the order of their coming
@@ -70,7 +65,7 @@ type Host struct {
 // New returns a host that knows no resource.
 func New(opts Options) *Host {
 	h := &Host{opts: opts, log: opts.Log, begun: time.Now(), id: rand.Text(),
-		waiting: make(chan struct{}, greeting), news: make(chan struct{}, 1), sessions: map[string]*session{}, private: map[string]bool{}}
+		news: make(chan struct{}, 1), sessions: map[string]*session{}, private: map[string]bool{}}
 	results := queue.New[history.Result]()
 	h.exec = running{executor.New(executor.Options{Runner: opts.Runner, Log: opts.Log, Results: results.Put}), results}
 	h.orders = orders.New(h.exec, h.tell)
@@ -91,7 +86,7 @@ func (h *Host) Run(ctx context.Context, l net.Listener) error {
 	work.Go(func() { h.renewLeases(serving) })
 	hangUp := context.AfterFunc(ctx, func() { _ = l.Close() })
 	defer hangUp()
-	err := h.accept(l, func(conn net.Conn) {
+	err := h.accept(connlimit.New(l, connlimit.Remote, h.log), func(conn net.Conn) {
 		work.Go(func() {
 			defer context.AfterFunc(serving, func() { _ = conn.Close() })()
 			h.serve(conn)
@@ -118,20 +113,16 @@ func (h *Host) accept(l net.Listener, serve func(net.Conn)) error {
 			time.Sleep(100 * time.Millisecond)
 			continue
 		}
-		select {
-		case h.waiting <- struct{}{}:
-			serve(conn)
-		default:
-			h.log.Warn("refused a connection: too many have not shown the key yet", "peer", conn.RemoteAddr())
-			_ = conn.Close()
-		}
+		serve(conn)
 	}
 }
 
 // serve has a connection secured and carries out what comes on it.
 func (h *Host) serve(raw net.Conn) {
 	conn, err := h.opts.Secure(raw)
-	<-h.waiting
+	if connlimit.Evicted(raw) {
+		return // the listener logs evictions at a limited rate
+	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		h.log.Debug("somebody looked whether the port is open", "peer", raw.RemoteAddr())
 		return
@@ -140,6 +131,7 @@ func (h *Host) serve(raw net.Conn) {
 		h.log.Warn("refused a connection", "peer", raw.RemoteAddr(), "err", err)
 		return
 	}
+	connlimit.Protect(raw)
 	c := newClient(conn)
 	h.log.Info("connected", "peer", conn.RemoteAddr())
 	h.mu.Lock()

@@ -39,7 +39,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request, user auth.User) 
 	ctx, end := context.WithCancel(r.Context())
 	defer end()
 	holder, page := s.holder(r, user)
-	leave, err := s.streams.open(holder, end)
+	leave, err := s.streams.open(user.Name, holder, end)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,10 @@ func (s *Server) goesOn(r *http.Request, page bool, checked *time.Time) bool {
 // holder tells whose stream a request opens, see stream, and whether a page of ours reads it.
 func (s *Server) holder(r *http.Request, user auth.User) (name string, page bool) {
 	if _, local := r.Context().Value(peerKey{}).(uint32); local {
-		return "", false
+		if user.Super() {
+			return "", false
+		}
+		return "user " + user.Name, false
 	}
 	if _, known, _ := s.tokens.User(token(r)); known {
 		return "user " + user.Name, false

@@ -16,6 +16,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/connlimit"
 	"gpcs/internal/fence/disk/volume"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/metrics"
@@ -56,7 +57,7 @@ func (s *Server) ServeMetrics(ctx context.Context, l net.Listener) error {
 	mux.HandleFunc("GET "+api.PathMetrics, s.writeMetrics)
 	h := s.httpServer(false)
 	h.Handler, h.ReadTimeout, h.WriteTimeout = mux, headerTimeout, headerTimeout
-	return s.serve(ctx, h, l)
+	return s.serve(ctx, h, connlimit.New(l, connlimit.Metrics, s.Log))
 }
 
 // process is what this daemon uses, as far as /proc tells.

@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/connlimit"
 	"gpcs/internal/event/book"
 	"gpcs/internal/paths"
 	"gpcs/internal/units"
@@ -157,10 +158,10 @@ func (s *Server) Serve(ctx context.Context, tcp, unix net.Listener) error {
 		if err != nil {
 			return err
 		}
-		g.Go(func() error { return s.serve(ctx, s.httpServer(true), tls.NewListener(tcp, secured)) })
+		g.Go(func() error { return s.serve(ctx, s.httpServer(true), tls.NewListener(s.limited(tcp), secured)) })
 	}
 	if unix != nil {
-		g.Go(func() error { return s.serve(ctx, s.httpServer(false), unix) })
+		g.Go(func() error { return s.serve(ctx, s.httpServer(false), s.limited(unix)) })
 	}
 	err := g.Wait()
 	s.tasks.stop()
@@ -192,7 +193,8 @@ func (s *Server) httpServer(secure bool) *http.Server {
 		ReadHeaderTimeout: headerTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    headerLimit,
-		ConnContext:       withPeer,
+		ConnContext:       connContext,
+		ConnState:         releaseIdleConn,
 		ErrorLog:          slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug),
 		TLSNextProto:      map[string]func(*http.Server, *tls.Conn, http.Handler){},
 	}
@@ -201,6 +203,7 @@ func (s *Server) httpServer(secure bool) *http.Server {
 			// net/http closes the connection when this returns.
 			stream := &streamConn{Conn: c, closed: make(chan struct{})}
 			s.Streams(stream)
+			connlimit.Protect(c) // Streams has closed it unless the peer proved the cluster key
 			<-stream.closed
 		}
 	}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -21,38 +22,50 @@ type streams struct {
 	ended bool
 }
 
-// stream belongs to a session or to a user who has a token; holder is "" for one on the local
-// socket, which no limit refuses.
+// stream is one open event stream.
 type stream struct {
+	user string
+	// holder names the session, or the user if there is no session. It is empty for the superuser on the local socket,
+	// whose streams are not counted.
 	holder string
 	end    context.CancelFunc
 }
 
-// open books a stream until leave is called. The oldest one of a holder who has too many ends: a
-// browser that went away without a word may be its reader.
-func (s *streams) open(holder string, end context.CancelFunc) (leave func(), err error) {
+// open registers a stream until leave is called. If the holder has too many streams, its oldest one ends, because the
+// browser that opened it may be gone. If all streams are taken, a user who has more than a fair share loses one.
+func (s *streams) open(user, holder string, end context.CancelFunc) (leave func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	counted, own := 0, []*stream{}
+	var own, largest []*stream
+	counted, byUser := 0, map[string][]*stream{}
 	for _, k := range s.all {
-		if k.holder != "" {
-			counted++
+		if k.holder == "" {
+			continue
 		}
+		counted++
 		if k.holder == holder {
 			own = append(own, k)
+		}
+		if byUser[k.user] = append(byUser[k.user], k); len(byUser[k.user]) > len(largest) {
+			largest = byUser[k.user]
 		}
 	}
 	switch {
 	case s.ended:
-		return nil, &api.Error{Code: api.CodeBusy, Message: "gpcsd ends on this node"}
+		return nil, &api.Error{Code: api.CodeBusy, Message: "gpcsd is shutting down on this node"}
 	case holder == "":
 	case len(own) >= streamsASession:
 		own[0].end()
 		s.remove(own[0])
-	case counted >= streamsAtAll:
-		return nil, &api.Error{Code: api.CodeBusy, Message: "too many browsers and programs follow this node's events: try another node, or later"}
+	case counted < streamsAtAll:
+	case len(largest) > len(byUser[user])+1:
+		largest[0].end()
+		s.remove(largest[0])
+	default:
+		return nil, &api.Error{Code: api.CodeBusy, Message: fmt.Sprintf(
+			"this node already serves its limit of %d event streams. Try another node, or try again later", streamsAtAll)}
 	}
-	k := &stream{holder: holder, end: end}
+	k := &stream{user: user, holder: holder, end: end}
 	s.all = append(s.all, k)
 	return func() {
 		s.mu.Lock()

@@ -116,6 +116,9 @@ func TestStreamsAreBounded(t *testing.T) {
 		t.Errorf("one more: %d %s", code, body)
 	}
 	await(t, first.follow(""), "retry") // in the place of an own one
+	await(t, streams[1], "")
+	await(t, n.browser().enter("hacluster").follow(""), "retry") // in the place of amy's oldest
+	await(t, streams[2], "")
 	if code, body := first.ask("GET", api.PathState, ""); code != http.StatusOK {
 		t.Errorf("a request beside them: %d %s", code, body)
 	}

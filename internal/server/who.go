@@ -42,6 +42,11 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 // who tells who sent a request: on the local socket root or a member of
 // haclient, else the user of the token or of the session. ok is false for everybody else.
 func (s *Server) who(r *http.Request) (user auth.User, ok bool) {
+	defer func() {
+		if ok {
+			holdConn(r, user)
+		}
+	}()
 	if uid, local := r.Context().Value(peerKey{}).(uint32); local {
 		if uid == 0 {
 			return lowered(r, auth.User{Name: auth.Superuser, Groups: []string{auth.Group}}), true
@@ -138,10 +143,11 @@ type boundedBody struct {
 	controller *http.ResponseController
 }
 
-// Read lifts the bound once the body has ended.
+// Read lifts the deadline once the body is complete. After any other error the deadline must stay, because net/http
+// goes on to read the rest of the body.
 func (b *boundedBody) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
-	if err != nil {
+	if err == io.EOF {
 		_ = b.controller.SetReadDeadline(time.Time{})
 	}
 	return n, err

@@ -1,0 +1,61 @@
+package connlimit
+
+import "golang.org/x/sys/unix"
+
+// Quota is the capacity of one pool of connections.
+type Quota struct {
+	// PerSource applies to one IP address, to one uid on a Unix socket, or to one authenticated user.
+	PerSource int
+	Total     int
+}
+
+// Limits holds the quotas of a listener.
+type Limits struct {
+	// Unauthenticated applies to the new and to the answered connections separately. On a Unix socket, root has a
+	// second pair of these pools, so that other users cannot evict the connections of agents.
+	Unauthenticated Quota
+	User            Quota
+	Superuser       Quota
+}
+
+// The limits of gpcsd's listeners. docs/limits.md lists them.
+var (
+	// API is for port 2224 and the local sockets.
+	API = Limits{Unauthenticated: Quota{256, 512}, User: Quota{128, 512}, Superuser: Quota{1024, 1024}}
+	// Metrics is for port 9664.
+	Metrics = Limits{Unauthenticated: Quota{32, 64}}
+	// Remote is for port 3121.
+	Remote = Limits{Unauthenticated: Quota{256, 512}}
+	// QuorumDevice is for port 5403.
+	QuorumDevice = Limits{Unauthenticated: Quota{512, 1024}}
+)
+
+// descriptorShare is the inverse of the share of the process's file descriptors that one listener may use. gpcsd has
+// at most three listeners, so half of the descriptors remain for agents, peers and files.
+const descriptorShare = 6
+
+// capacity returns the largest number of connections that the limits permit.
+func (l Limits) capacity() int {
+	return 2*(l.Unauthenticated.Total+l.Unauthenticated.PerSource) + l.User.Total + l.Superuser.Total
+}
+
+// within returns the limits, scaled down if they would exceed a listener's share of the descriptors.
+func (l Limits) within(descriptors uint64) Limits {
+	budget, capacity := descriptors/descriptorShare, uint64(l.capacity())
+	if budget >= capacity {
+		return l
+	}
+	for _, q := range []*Quota{&l.Unauthenticated, &l.User, &l.Superuser} {
+		for _, n := range []*int{&q.PerSource, &q.Total} {
+			*n = min(*n, max(1, int(uint64(*n)*budget/capacity)))
+		}
+	}
+	return l
+}
+
+// descriptorLimit returns the number of files that this process may open.
+func descriptorLimit() uint64 {
+	limit := unix.Rlimit{Cur: 1024} // the kernel's default, in case the call fails
+	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit)
+	return limit.Cur
+}

@@ -1,0 +1,109 @@
+package connlimit
+
+import (
+	"log/slog"
+	"net"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+)
+
+// warnInterval is the minimum time between two log messages about evictions.
+const warnInterval = time.Minute
+
+// Listener is a net.Listener that enforces Limits on the connections that it accepts.
+type Listener struct {
+	net.Listener
+	log *slog.Logger
+
+	mu              sync.Mutex // guards the pools, and the pool and key fields of all connections
+	others, root    waitingPools
+	user, superuser pool
+	evictions       int // since the last warning
+	lastWarning     time.Time
+}
+
+// waitingPools holds unauthenticated connections.
+type waitingPools struct{ fresh, answered pool }
+
+// pool is a set of connections under one quota.
+type pool struct {
+	Quota
+	conns []*conn // oldest first
+}
+
+// withKey returns the connections of one source or user, oldest first.
+func (p *pool) withKey(key string) []*conn {
+	var list []*conn
+	for _, c := range p.conns {
+		if c.key == key {
+			list = append(list, c)
+		}
+	}
+	return list
+}
+
+// victim returns the connection that must go before the pool can take one more with this key, or nil if there is room.
+func (p *pool) victim(key string) *conn {
+	candidates := p.withKey(key)
+	if len(candidates) < p.PerSource {
+		if candidates = p.conns; len(candidates) < p.Total {
+			return nil
+		}
+	}
+	// A connection with unread input is waiting for the server, so it is not idle.
+	oldestIdle := slices.IndexFunc(candidates, func(c *conn) bool { return !hasUnreadInput(c.Conn) })
+	return candidates[max(0, oldestIdle)]
+}
+
+// New wraps a listener. The limits are scaled down if the process may open few files.
+func New(inner net.Listener, limits Limits, log *slog.Logger) *Listener {
+	limits = limits.within(descriptorLimit())
+	waiting := waitingPools{pool{Quota: limits.Unauthenticated}, pool{Quota: limits.Unauthenticated}}
+	return &Listener{Listener: inner, log: log, others: waiting, root: waiting,
+		user: pool{Quota: limits.User}, superuser: pool{Quota: limits.Superuser}}
+}
+
+// Accept returns the next connection. If a quota is exhausted, it closes an older unauthenticated connection.
+func (l *Listener) Accept() (net.Conn, error) {
+	// Let the server start on the previous connection. Otherwise a long backlog would evict itself unread.
+	runtime.Gosched()
+	inner, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	c := &conn{Conn: inner, listener: l, waiting: &l.others, source: sourceOf(inner)}
+	if c.source == rootSource {
+		c.waiting = &l.root
+	}
+	l.demote(c, &c.waiting.fresh, nil)
+	return c, nil
+}
+
+// demote moves a connection to a pool of unauthenticated connections if it is currently in one of the pools from.
+// It evicts another connection if the pool is full.
+func (l *Listener) demote(c *conn, to *pool, from ...*pool) {
+	l.mu.Lock()
+	if !slices.Contains(from, c.pool) {
+		l.mu.Unlock()
+		return
+	}
+	victim, evictions := to.victim(c.source), 0
+	c.moveLocked(to, c.source)
+	if victim != nil {
+		victim.moveLocked(nil, "")
+		victim.evicted.Store(true)
+		if l.evictions++; time.Since(l.lastWarning) >= warnInterval {
+			evictions, l.evictions, l.lastWarning = l.evictions, 0, time.Now()
+		}
+	}
+	l.mu.Unlock()
+	if victim != nil {
+		_ = victim.Conn.Close() // its owner gets an error and cleans up
+	}
+	if evictions > 0 {
+		l.log.Warn("too many unauthenticated connections; closing the oldest",
+			"listener", l.Addr().String(), "source", victim.source, "closed", evictions)
+	}
+}
