@@ -67,7 +67,8 @@ func runSetup(ctx context.Context, s setup, o options) error {
 		random: rand.New(rand.NewPCG(o.seed, uint64(crc32.ChecksumIEEE([]byte(s.name))))), stopBackground: func() {},
 	}
 	r.Add(history.Event{
-		Kind: history.Setup, Name: s.name, Fencing: s.fencing != noFencing, Text: time.Now().Format(time.RFC3339Nano),
+		Kind: history.Setup, Name: s.name, Fencing: s.fencing != noFencing, QuorumDevice: s.quorumDevice,
+		Text: time.Now().Format(time.RFC3339Nano),
 	})
 	r.printf("%d nodes, %v, seed %d, files in %s", s.nodes, o.duration, o.seed, dir)
 	if err = r.createCluster(name); err == nil {

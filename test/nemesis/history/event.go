@@ -76,6 +76,8 @@ type Event struct {
 	Text  string            `json:"text,omitempty"`
 	// Fencing is set in a Setup event if the cluster has fencing.
 	Fencing bool `json:"fencing,omitempty"`
+	// QuorumDevice is set in a Setup event if the cluster has a quorum device.
+	QuorumDevice bool `json:"quorum_device,omitempty"`
 	// Orderly is set in a Fault event if it is an administrative action rather than a failure.
 	Orderly bool `json:"orderly,omitempty"`
 }

@@ -13,6 +13,10 @@ var resourceNames = map[string]string{Hold: "virtual IP", Tenure: "promoted writ
 // detect the fault and to complete a demote that takes up to one second.
 const stopAllowance = 10 * time.Second
 
+// deviceConnectTimeout is the default connect_timeout of a quorum device. A partitioned node that is connecting to the
+// device begins to stop its resources only after this time.
+const deviceConnectTimeout = 8 * time.Second
+
 type interval struct{ from, to time.Duration }
 
 // overlap is a time during which a resource was active on two nodes.
@@ -45,6 +49,10 @@ func findOverlaps(events []Event, kind string) []overlap {
 // that, the virtual IP must not overlap. The writer may overlap after a failure, until its stop has completed.
 func checkOverlaps(events []Event) []string {
 	fencing := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.Fencing })
+	allowance := stopAllowance
+	if slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.QuorumDevice }) {
+		allowance += deviceConnectTimeout
+	}
 	var found []string
 	for _, kind := range []string{Hold, Tenure} {
 		for _, o := range findOverlaps(events, kind) {
@@ -53,7 +61,7 @@ func checkOverlaps(events []Event) []string {
 				excluded = subtract(excluded, filter(events, func(e Event) bool {
 					return e.Kind == DaemonDown && (e.Node == o.first || e.Node == o.second)
 				}))
-				if kind == Tenure && followsFailure(events, o.from) && totalLength(excluded) <= stopAllowance {
+				if kind == Tenure && followsFailure(events, o.from) && totalLength(excluded) <= allowance {
 					continue
 				}
 			}

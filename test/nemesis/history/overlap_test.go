@@ -23,6 +23,7 @@ func TestCheck_Overlaps(t *testing.T) {
 			Event{Kind: kind, Node: "node1", Ended: until}, Event{Kind: kind, Node: "node2", Begun: 10 * s, Ended: 60 * s})
 	}
 	fencing := Event{Kind: Setup, Fencing: true}
+	device := Event{Kind: Setup, QuorumDevice: true}
 	cut := Event{Kind: Fault, Name: "cut", Begun: 8 * s, Ended: 40 * s}
 	standby := Event{Kind: Fault, Name: "standby", Begun: 8 * s, Ended: 40 * s, Orderly: true}
 	paused := Event{Kind: DaemonDown, Node: "node1", Begun: 8 * s, Ended: 30 * s}
@@ -45,6 +46,9 @@ func TestCheck_Overlaps(t *testing.T) {
 		{"no fencing, IP kept after a pause", handover(Hold, 31*s, cut, paused), twoIPs + ", 30.000 s to 31.000 s"},
 		{"no fencing, writer is stopping", handover(Tenure, 12*s, cut), ""},
 		{"no fencing, writer stops after a pause", handover(Tenure, 32*s, cut, paused), ""},
+		{"quorum device, writer stops after the connect timeout", handover(Tenure, 22*s, device, cut), ""},
+		{"quorum device, writer is not stopped", handover(Tenure, 30*s, device, cut), twoWriters},
+		{"no fencing, writer is stopped late", handover(Tenure, 22*s, cut), twoWriters},
 		{"no fencing, writer is not stopped", handover(Tenure, 30*s, cut), twoWriters},
 		{"no fencing, writers overlap in an orderly move", handover(Tenure, 11*s, standby), twoWriters},
 		{"no fencing, writers overlap after the recovery", handover(Tenure, 11*s, earlierCut, recovered), twoWriters},
