@@ -3,7 +3,7 @@ package archtest
 // layers are the rooms by layer: each may import what stands above it. A room
 // below internal/ has to be in one of them.
 var layers = [][]string{
-	{"report", "paths", "charset", "durable", "queue", "pattern", "slab", "sourceaddr", "connlimit", "release", "script", "engine/builtin", "cib/value"},
+	{"report", "paths", "charset", "durable", "queue", "pattern", "getopt", "slab", "sourceaddr", "connlimit", "release", "script", "engine/builtin", "cib/value"},
 	{"cib", "redact", "cib/remote", "cib/rule", "cib/upgrade", "cib/option", "conf", "agentmeta", "engine/graph", "engine/digest", "effect"},
 	{"admin/edit", "admin/rules", "admin/constraint", "admin/migration", "admin", "helper", "status", "cluster/view", "cluster/lease", "cluster/quorum", "cluster/replica", "cluster/member", "cluster/qdevice", "cluster/group", "event",
 		"fence", "fence/disk", "engine/model", "engine/sched", "engine/simulate", "engine/explain", "engine/transition", "engine/history", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm", "engine/alert", "engine/attr", "engine/remote", "remote/wire", "remote/proxy", "remote/orders", "qnetd/wire", "qnetd/vote"},
@@ -11,7 +11,7 @@ var layers = [][]string{
 	{"cib/store", "cluster", "cluster/arbiter", "cluster/leasefile", "cluster/link", "cluster/lost", "cluster/roster", "engine/executor", "engine/agent", "engine/alerter", "engine/inputs",
 		"agents", "auth", "backup", "ocf", "units", "client", "rollout", "fence/device", "fence/disk/volume", "fence/ledger", "fence/selffence", "fence/service", "fence/watchdog", "event/book", "collect", "journal", "metrics", "remote/tls", "remote/router", "qnetd/certs", "web", "webui", "corosync/service", "corosync/ipc"},
 	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd", "engine/alert/dispatch", "cluster/warnings", "remote/proxyserver"},
-	{"console", "helper/program", "cli/verb", "cli/status", "cli/resource", "cli/constraint", "cli/cluster", "cli/stonith", "cli/past",
+	{"console", "helper/program", "cli/opt", "cli/verb", "cli/status", "cli/resource", "cli/constraint", "cli/cluster", "cli/stonith", "cli/past",
 		"daemon", "cli", "sandbox", "sim", "archtest"},
 }
 
@@ -68,14 +68,14 @@ var neighbours = map[string][]string{
 	"units":              {"client"},
 	"rollout":            {"auth", "client", "fence/watchdog", "qnetd/certs"},
 	"helper/program":     {"console"},
-	"cli/verb":           {"console"},
-	"cli/status":         {"cli/verb", "console", "helper/program"},
-	"cli/resource":       {"cli/status", "cli/verb", "console", "helper/program"},
-	"cli/constraint":     {"cli/verb", "console"},
-	"cli/cluster":        {"cli/resource", "cli/status", "cli/verb", "console", "helper/program"},
-	"cli/stonith":        {"cli/cluster", "cli/resource", "cli/status", "cli/verb", "console", "helper/program"},
-	"cli/past":           {"cli/verb", "console"},
-	"cli":                {"cli/cluster", "cli/constraint", "cli/past", "cli/resource", "cli/status", "cli/stonith", "cli/verb", "console", "helper/program", "sandbox"},
+	"cli/verb":           {"cli/opt", "console"},
+	"cli/status":         {"cli/opt", "cli/verb", "console", "helper/program"},
+	"cli/resource":       {"cli/opt", "cli/status", "cli/verb", "console", "helper/program"},
+	"cli/constraint":     {"cli/opt", "cli/verb", "console"},
+	"cli/cluster":        {"cli/opt", "cli/resource", "cli/status", "cli/verb", "console", "helper/program"},
+	"cli/stonith":        {"cli/opt", "cli/cluster", "cli/resource", "cli/status", "cli/verb", "console", "helper/program"},
+	"cli/past":           {"cli/opt", "cli/verb", "console"},
+	"cli":                {"cli/opt", "cli/cluster", "cli/constraint", "cli/past", "cli/resource", "cli/status", "cli/stonith", "cli/verb", "console", "helper/program", "sandbox"},
 }
 
 // strangers never import each other, whatever their layers; "cli/..." is cli with
@@ -91,7 +91,7 @@ var pure = []string{
 	"cib", "event", "cib/remote", "cib/rule", "cib/upgrade", "cib/option", "cib/value", "charset", "conf", "effect", "report", "admin", "admin/constraint", "admin/edit", "admin/migration", "admin/rules", "agentmeta", "helper", "fence", "fence/disk", "status", "cluster/view", "cluster/quorum", "cluster/replica",
 	"cluster/member", "engine/model", "engine/sched", "engine/simulate", "engine/explain", "engine/transition", "engine/controller", "engine/fencer", "engine/lrm", "engine/graph",
 	"engine/digest", "engine/history", "engine/builtin", "engine/attr", "engine/alert", "engine/remote", "metrics", "redact", "remote/wire", "remote/proxy", "remote/orders",
-	"qnetd/wire", "qnetd/vote", "cluster/qdevice", "webui", "slab", "corosync/service", "cluster/group",
+	"qnetd/wire", "qnetd/vote", "getopt", "cluster/qdevice", "webui", "slab", "corosync/service", "cluster/group",
 }
 
 // impure are the packages of the standard library that pure rooms do without.

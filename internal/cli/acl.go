@@ -7,34 +7,164 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newACL() *verb.Command {
-	return verb.Noun("acl", "Manage access control lists", verb.WithCIB(aclConfig), []string{"-f"},
-		verb.DefaultVerb(verb.New("config", "Show roles and who holds them", verb.WithoutArgs(verb.WithCIB(aclConfig)), "-f")),
-		verb.New("enable", "Turn access control on", verb.WithoutArgs(aclSwitch(true)), "-f"),
-		verb.New("disable", "Turn access control off", verb.WithoutArgs(aclSwitch(false)), "-f"),
-		verb.Noun("role", "Manage roles", nil, nil,
-			verb.New("create <role id> [description=<text>] [((read | write | deny) (xpath <query> | id <id>))...]", "Make a role",
-				verb.AtLeast(1, roleCreate), "-f", console.IfNotExists),
-			verb.New("delete <role id> [--autodelete]", "Remove a role", verb.Exactly(1, roleDelete), "--autodelete", "-f"),
-			verb.New("remove <role id> [--autodelete]", "Remove a role", verb.Exactly(1, roleDelete), "--autodelete", "-f"),
-			verb.New("assign <role id> [to] [user|group] <name>", "Give a role to a user or group", roleAssign, "-f"),
-			verb.New("unassign <role id> [from] [user|group] <name> [--autodelete]", "Take a role from a user or group", roleUnassign, "--autodelete", "-f"),
-		),
+	return verb.Group(verb.Spec{Use: "acl", Summary: "Manage access control lists (ACLs) for the CIB."},
+		newACLConfig(), newACLEnable(), newACLDisable(), newACLRole(),
 		aclHolders("user", admin.ACLUser),
 		aclHolders("group", admin.ACLGroup),
-		verb.Noun("permission", "Manage permissions of roles", nil, nil,
-			verb.New("add <role id> ((read | write | deny) (xpath <query> | id <id>))...", "Add permissions to a role",
-				verb.AtLeast(4, permissionAdd), "-f"),
-			verb.New("delete <permission id>", "Remove a permission", verb.Exactly(1, permissionDelete), "-f"),
-			verb.New("remove <permission id>", "Remove a permission", verb.Exactly(1, permissionDelete), "-f"),
-		),
-		verb.Replaced("show", "acl config", verb.WithoutArgs(verb.WithCIB(aclConfig)), "-f"),
+		newACLPermission(), newACLShow(),
 	)
+}
+
+func newACLConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config",
+		Summary:    "Show the ACL roles and the users and groups that have them.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        verb.WithoutArgs(verb.WithCIB(aclConfig)),
+	})
+}
+
+func newACLEnable() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "enable",
+		Summary:    "Enforce the ACLs.",
+		Details:    "Users other than root and hacluster can then access only what their roles allow.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(aclSwitch(true)),
+	})
+}
+
+func newACLDisable() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "disable",
+		Summary:    "Stop enforcing the ACLs.",
+		Details:    "The roles stay in the configuration.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(aclSwitch(false)),
+	})
+}
+
+func newACLRole() *verb.Command {
+	return verb.Group(verb.Spec{Use: "role", Summary: "Manage ACL roles."},
+		newACLRoleCreate(), newACLRoleDelete(), newACLRoleAssign(), newACLRoleUnassign(),
+	)
+}
+
+func newACLRoleCreate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "create <role id> [description=<text>] [((read | write | deny) (xpath <query> | id <id>))...]",
+		Summary:    "Create a role.",
+		Details:    "Each permission grants or denies access to the elements that an XPath query or an ID selects.",
+		Options:    opt.List{opt.File, opt.IfNotExists},
+		Examples:   []string{"observer description='Read-only access' read xpath /cib"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, roleCreate),
+	})
+}
+
+func newACLRoleDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "delete <role id> [--autodelete]",
+		Synonym: "remove",
+		Summary: "Delete a role and unassign it from all users and groups.",
+		Options: opt.List{
+			opt.AutoDelete.WithHelp("Also delete the users and groups that have no other role."),
+			opt.File,
+		},
+		Examples:   []string{"observer"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(1, roleDelete),
+	})
+}
+
+func newACLRoleAssign() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "assign <role id> [to] [user|group] <name>",
+		Summary:    "Assign a role to a user or a group.",
+		Details:    "Specify 'user' or 'group' if both have the same name.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"observer to user anna"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        roleAssign,
+	})
+}
+
+func newACLRoleUnassign() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "unassign <role id> [from] [user|group] <name> [--autodelete]",
+		Summary: "Unassign a role from a user or a group.",
+		Options: opt.List{
+			opt.AutoDelete.WithHelp("Also delete the user or group if it has no other role."),
+			opt.File,
+		},
+		Examples:   []string{"observer from user anna"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        roleUnassign,
+	})
+}
+
+func newACLPermission() *verb.Command {
+	return verb.Group(verb.Spec{Use: "permission", Summary: "Manage the permissions of ACL roles."},
+		newACLPermissionAdd(), newACLPermissionDelete(),
+	)
+}
+
+func newACLPermissionAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "add <role id> ((read | write | deny) (xpath <query> | id <id>))...",
+		Summary:    "Add permissions to a role.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"operator write id db"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(4, permissionAdd),
+	})
+}
+
+func newACLPermissionDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <permission id>",
+		Synonym:    "remove",
+		Summary:    "Delete a permission from its role.",
+		Details:    "'pcs acl config' shows the permission IDs.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"operator-write"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(1, permissionDelete),
+	})
+}
+
+func newACLShow() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "show",
+		ReplacedBy: "acl config",
+		Options:    opt.List{opt.File},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(verb.WithCIB(aclConfig)),
+	})
 }
 
 // aclHolders are the verbs for users or for groups.
@@ -47,10 +177,26 @@ func aclHolders(kind, tag string) *verb.Command {
 	remove := func(ctx context.Context, c *console.Call) error {
 		return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteACLTarget(doc, tag, c.Args[0]) })
 	}
-	return verb.Noun(kind, "Manage "+kind+"s that hold roles", nil, nil,
-		verb.New("create <name> [<role id>]...", "Add a "+kind+" with roles", verb.AtLeast(1, create), "-f", console.IfNotExists),
-		verb.New("delete <name>", "Remove a "+kind, verb.Exactly(1, remove), "-f"),
-		verb.New("remove <name>", "Remove a "+kind, verb.Exactly(1, remove), "-f"),
+	return verb.Group(verb.Spec{Use: kind, Summary: "Manage the " + kind + "s that have ACL roles."},
+		verb.New(verb.Spec{
+			Use:        "create <name> [<role id>]...",
+			Summary:    "Add a system " + kind + " to the ACLs, with the given roles.",
+			Options:    opt.List{opt.File, opt.IfNotExists},
+			Examples:   []string{"monitoring observer"},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        verb.AtLeast(1, create),
+		}),
+		verb.New(verb.Spec{
+			Use:        "delete <name>",
+			Synonym:    "remove",
+			Summary:    "Remove a " + kind + " from the ACLs.",
+			Options:    opt.List{opt.File},
+			Examples:   []string{"monitoring"},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        verb.Exactly(1, remove),
+		}),
 	)
 }
 

@@ -8,38 +8,155 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newAlert() *verb.Command {
-	show := []string{"-f", "--output-format"}
-	return verb.Noun("alert", "Manage alerts", verb.Shows(alertConfig), show,
-		verb.DefaultVerb(verb.New("config [--output-format text|cmd|json]", "Show alerts", verb.WithoutArgs(verb.Shows(alertConfig)), show...)),
-		verb.New("create path=<path> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta [<name>=<value>]...]",
-			"Let a program be told of events", verb.AtLeast(1, alertCreate), "-f", console.IfNotExists),
-		verb.New("update <alert id> [path=<path>] [description=<text>] [options [<name>=<value>]...] [meta [<name>=<value>]...]",
-			"Change an alert; empty values remove", verb.AtLeast(1, alertUpdate), "-f"),
-		verb.New("delete <alert id>...", "Remove alerts", verb.AtLeast(1, alertDelete), "-f"),
-		verb.New("remove <alert id>...", "Remove alerts", verb.AtLeast(1, alertDelete), "-f"),
-		verb.Noun("recipient", "Manage recipients of alerts", nil, nil,
-			verb.New("add <alert id> value=<value> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta [<name>=<value>]...]",
-				"Add a recipient to an alert", verb.AtLeast(2, recipientAdd), "--force", "-f", console.IfNotExists),
-			verb.New("update <recipient id> [value=<value>] [description=<text>] [options [<name>=<value>]...] [meta [<name>=<value>]...]",
-				"Change a recipient; empty values remove", verb.AtLeast(1, recipientUpdate), "--force", "-f"),
-			verb.New("delete <recipient id>...", "Remove recipients", verb.AtLeast(1, recipientDelete), "-f"),
-			verb.New("remove <recipient id>...", "Remove recipients", verb.AtLeast(1, recipientDelete), "-f"),
-		),
-		verb.Hidden(verb.New("get_all_alerts", "Print alerts as JSON", func(ctx context.Context, c *console.Call) error {
+	return verb.Group(verb.Spec{Use: "alert", Summary: "Manage alerts, which run a program on cluster events."},
+		newAlertConfig(), newAlertCreate(), newAlertUpdate(), newAlertDelete(), newAlertRecipient(),
+		newAlertGetAllAlerts(), newAlertShow(),
+	)
+}
+
+func newAlertConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config [--output-format text|cmd|json]",
+		Summary:    "Show the alerts and their recipients.",
+		Options:    opt.List{opt.File, opt.OutputFormat},
+		Examples:   []string{"", "--output-format cmd"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        verb.WithoutArgs(verb.Shows(alertConfig)),
+	})
+}
+
+func newAlertCreate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "create path=<path> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary: "Create an alert.",
+		Details: "The cluster runs the alert agent at the path for each node, fencing and resource event. The " +
+			"agent receives the options as environment variables.",
+		Options:    opt.List{opt.File, opt.IfNotExists},
+		Examples:   []string{"path=/usr/local/bin/alert_file.sh id=log meta timeout=15s"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, alertCreate),
+	})
+}
+
+func newAlertUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "update <alert id> [path=<path>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary:    "Change an alert.",
+		Details:    "An empty value removes an option.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"log meta timeout=30s"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, alertUpdate),
+	})
+}
+
+func newAlertDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <alert id>...",
+		Synonym:    "remove",
+		Summary:    "Delete alerts and their recipients.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"log"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, alertDelete),
+	})
+}
+
+func newAlertRecipient() *verb.Command {
+	return verb.Group(verb.Spec{Use: "recipient", Summary: "Manage the recipients of alerts."},
+		newAlertRecipientAdd(), newAlertRecipientUpdate(), newAlertRecipientDelete(),
+	)
+}
+
+func newAlertRecipientAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "add <alert id> value=<value> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary: "Add a recipient to an alert.",
+		Details: "The alert agent runs once for each recipient and receives its value, such as an address or a " +
+			"file name.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow a value that another recipient of the alert already has."),
+			opt.File, opt.IfNotExists,
+		},
+		Examples:   []string{"log value=/var/log/cluster-alerts.log id=log-file"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(2, recipientAdd),
+	})
+}
+
+func newAlertRecipientUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "update <recipient id> [value=<value>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary: "Change a recipient.",
+		Details: "An empty value removes an option.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow a value that another recipient of the alert already has."),
+			opt.File,
+		},
+		Examples:   []string{"log-file value=/var/log/alerts.log"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, recipientUpdate),
+	})
+}
+
+func newAlertRecipientDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <recipient id>...",
+		Synonym:    "remove",
+		Summary:    "Delete recipients.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"log-file"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, recipientDelete),
+	})
+}
+
+func newAlertGetAllAlerts() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "get_all_alerts",
+		Summary:    "Print the alerts as JSON.",
+		Options:    opt.List{opt.File},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Hidden:     true,
+		Run: func(ctx context.Context, c *console.Call) error {
 			doc, err := c.ReadCIB(ctx)
 			if err == nil {
 				fmt.Fprintln(c.Stdout, edit.JSONLine(admin.ReadAlerts(doc, c.Clock()).List))
 			}
 			return err
-		}, "-f")),
-		verb.Replaced("show", "alert config", verb.WithoutArgs(verb.Shows(alertConfig)), show...),
-	)
+		},
+	})
+}
+
+func newAlertShow() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "show",
+		ReplacedBy: "alert config",
+		Options:    opt.List{opt.File, opt.OutputFormat},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(verb.Shows(alertConfig)),
+	})
 }
 
 func alertConfig(c *console.Call, format string, doc *cib.Document) error {

@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
-	"github.com/spf13/cobra"
-
+	"gpcs/internal/api"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/constraint"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/past"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/status"
@@ -27,6 +26,9 @@ func Main(ctx context.Context, env console.Env, argv []string) int {
 	if len(argv) > 0 && argv[0] == "sandbox" {
 		return sandboxMain(ctx, env, argv[1:])
 	}
+	if len(argv) == 1 && argv[0] == api.RunPCSArgument {
+		return serveRunPCS(ctx, env)
+	}
 	out := &console.CheckedOutput{W: env.Stdout}
 	env.Stdout = out
 	return out.ExitStatus(carryOut(ctx, env.Typing("pcs", argv), argv), env.Stderr)
@@ -39,13 +41,12 @@ func RunTool(ctx context.Context, env console.Env, name string, argv []string) (
 }
 
 func carryOut(ctx context.Context, env console.Env, argv []string) int {
-	argv, old := oldOptions(argv)
-	words, err := console.ParseWords(argv)
 	root := newRoot()
 	if completes() {
 		complete(ctx, env, root)
 		return 0
 	}
+	words, err := parseCommandLine(root, argv)
 	if err != nil {
 		fmt.Fprintf(env.Stderr, "Error: %v\n", err)
 		if again := console.RepeatedOption(""); !errors.As(err, &again) {
@@ -53,12 +54,9 @@ func carryOut(ctx context.Context, env console.Env, argv []string) int {
 		}
 		return 1
 	}
-	modernize(words, old)
 	c := &console.Call{Env: env, Words: words, Cmd: root}
 	formerNames(ctx, c)
-	for _, note := range words.Notes {
-		fmt.Fprintf(env.Stderr, "Deprecation Warning: %s\n", note)
-	}
+	printNotes(c)
 	if c.Waits = console.NewProgress(env.Stderr); c.Waits != nil {
 		defer c.Waits.Close()
 		c.Stdout, c.Stderr = c.Waits.Over(env.Stdout), c.Waits.Over(env.Stderr)
@@ -73,15 +71,38 @@ func carryOut(ctx context.Context, env console.Env, argv []string) int {
 	if words.Has("-h") {
 		return finish(c, verb.Help(c, words.Args))
 	}
-	if status, done := handOver(ctx, c); done {
+	if status, done := delegate(ctx, c); done {
 		return status
 	}
-	root.SetArgs(append([]string{}, words.Args...))
-	status := finish(c, root.ExecuteContext(context.WithValue(context.WithValue(ctx, past.MainKey{}, past.Main(Main)), verb.CallKey{}, c)))
+	status := execute(context.WithValue(ctx, past.MainKey{}, past.Main(Main)), root, c)
 	if status == 0 {
 		c.IdleReason()
 	}
 	return status
+}
+
+// parseCommandLine parses argv and rewrites the syntax of older pcs versions.
+func parseCommandLine(root *verb.Command, argv []string) (*console.Words, error) {
+	options := verb.AllOptions(root)
+	argv, old := oldOptions(options, argv)
+	words, err := console.ParseWords(argv, options.Syntax()...)
+	if err != nil {
+		return nil, err
+	}
+	modernize(options, words, old)
+	return words, nil
+}
+
+func printNotes(c *console.Call) {
+	for _, note := range c.Notes {
+		fmt.Fprintf(c.Stderr, "Deprecation Warning: %s\n", note)
+	}
+}
+
+// execute runs the command that c.Args name and returns its exit status.
+func execute(ctx context.Context, root *verb.Command, c *console.Call) int {
+	cmd, args := verb.Resolve(root, c.Args)
+	return finish(c, verb.Run(ctx, c, cmd, args))
 }
 
 func finish(c *console.Call, err error) int {
@@ -119,14 +140,12 @@ func didYouMean(cmd *verb.Command, word string) string {
 }
 
 func newRoot() *verb.Command {
-	root := verb.Noun("pcs", "Control and configure pacemaker and corosync.", nil,
-		[]string{"-f", "--corosync_conf", "--request-timeout"}, nouns()...)
-	root.CompletionOptions.DisableDefaultCmd = true
-	root.Args = cobra.ArbitraryArgs // an unknown noun is a usage error
-	root.SetHelpCommand(&cobra.Command{Use: "no-help", Hidden: true})
-	root.SilenceErrors, root.SilenceUsage = true, true
-	root.SetOut(os.Stdout)
-	return root
+	return verb.Group(verb.Spec{
+		Use:     "pcs",
+		Summary: "Configure and control a high-availability cluster.",
+		Details: "Use 'pcs <command> --help' for the options and examples of a command.",
+		Options: opt.List{opt.File, opt.CorosyncConf, opt.RequestTimeout},
+	}, nouns()...)
 }
 
 // nouns lists the top-level commands; each stands in a file of its name.
@@ -147,14 +166,14 @@ func nouns() []*verb.Command {
 		newACL(),
 		newConfig(),
 		stonith.New(),
-		verb.NotInPcs(newPlan()),
-		verb.NotInPcs(newApply()),
-		verb.NotInPcs(newWhy()),
+		newPlan(),
+		newApply(),
+		newWhy(),
 		cluster.NewBooth(),
 		cluster.NewQdevice(),
 		cluster.NewClient(),
 		cluster.NewDR(),
-		verb.NotInPcs(newMigrate()),
-		verb.NotInPcs(newVersion()),
+		newMigrate(),
+		newVersion(),
 	}, past.Verbs()...)
 }

@@ -6,22 +6,28 @@ import (
 	"time"
 
 	"gpcs/internal/cib/value"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newApply() *verb.Command {
-	cmd := verb.New("apply --confirm-within <time> -- <command that changes the configuration> | --confirm",
-		"Run the command, and have the cluster take the change back unless 'pcs apply --confirm' comes within that time: also when\n"+
-			"nobody reaches this node any more. Example: pcs apply --confirm-within 5min -- node standby node1", nil, "--confirm-within", "--confirm", "--reason")
-	// The options belong to the command that is run.
-	cmd.RunE = func(cmd *verb.Command, args []string) error {
-		c := verb.CallOf(cmd.Context())
-		c.Cmd, c.Args = cmd, args
-		return apply(cmd.Context(), c)
-	}
-	return cmd
+	return verb.New(verb.Spec{
+		Use:     "apply --confirm-within <time> -- <command that changes the configuration> | --confirm",
+		Summary: "Make a change that is rolled back unless you confirm it in time.",
+		Details: "The cluster rolls the change back even if this node becomes unreachable. " +
+			"The command must change nothing but the CIB.",
+		Options: opt.List{
+			opt.ConfirmWithin.WithHelp("Roll the change back after this time, from 5s to 168h."),
+			opt.Confirm.WithHelp("Keep the change that is waiting for confirmation."),
+			opt.Reason,
+		},
+		Examples:   []string{"--confirm-within 5min -- node standby node1", "--confirm"},
+		Permission: verb.Write,
+		NotInPcs:   true, WrapsCommand: true,
+		Run: apply,
+	})
 }
 
 // The least is what a person needs to look and to type, the most what anybody remembers.
@@ -45,7 +51,7 @@ func apply(ctx context.Context, c *console.Call) error {
 	if !ok || ms > mostToConfirm.Milliseconds() || limit < leastToConfirm {
 		return console.Fail("'%s' is not a valid --confirm-within value, use a time from 5s to 7 days (168h), like 5min", text)
 	}
-	words, err := within(c)
+	words, err := innerCommand(c)
 	if err != nil {
 		return err
 	}
@@ -54,9 +60,9 @@ func apply(ctx context.Context, c *console.Call) error {
 			words.Values[option] = values
 		}
 	}
-	root := newRoot()
-	if path, only := editsOnly(root, words); !only && path != "pcs undo" {
-		return console.Fail("'%s' does more than change the configuration in the CIB, so the cluster could not take it back. Nothing was done.", path)
+	root := c.Cmd.Root()
+	if name, mode := planMode(root, words); mode != verb.PlanCIB {
+		return console.Fail("'%s' does more than change the configuration in the CIB, so the cluster could not take it back. Nothing was done.", name)
 	}
 	env := c.Env
 	env.Typed = ""
@@ -66,8 +72,7 @@ func apply(ctx context.Context, c *console.Call) error {
 	for _, note := range words.Notes {
 		c.Say(report.NewDeprecation("", note))
 	}
-	root.SetArgs(append([]string{}, words.Args...))
-	status := finish(call, root.ExecuteContext(context.WithValue(ctx, verb.CallKey{}, call)))
+	status := execute(ctx, root, call)
 	if c.Reason(); status == 0 {
 		call.IdleReason()
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,8 +16,10 @@ import (
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
+	"gpcs/internal/getopt"
 	"gpcs/internal/helper/program"
 )
 
@@ -34,7 +37,7 @@ func complete(ctx context.Context, env console.Env, root *verb.Command) {
 	if err != nil || at < 1 || at >= len(words) {
 		return
 	}
-	cmd := root
+	cmd, options := root, verb.AllOptions(root)
 	var typed []string
 	named := false // a word came that is no command
 	for i := 1; i < at; i++ {
@@ -43,7 +46,7 @@ func complete(ctx context.Context, env console.Env, root *verb.Command) {
 		switch {
 		case strings.HasPrefix(w, "-"):
 			typed = append(typed, w)
-			if valueFollows(w) {
+			if valueFollows(options, w) {
 				if i++; i == at {
 					return // it is being typed, and the shell knows files
 				}
@@ -60,7 +63,7 @@ func complete(ctx context.Context, env console.Env, root *verb.Command) {
 	}
 	names := verbNames(cmd, filepath.Base(words[0]) != "pcs")
 	if !cmd.HasSubCommands() {
-		names = candidates(ctx, env, cmd, typed, words[at])
+		names = candidates(ctx, env, options, cmd, typed, words[at])
 	}
 	for _, name := range names {
 		if strings.HasPrefix(name, words[at]) {
@@ -69,13 +72,11 @@ func complete(ctx context.Context, env console.Env, root *verb.Command) {
 	}
 }
 
-// valueFollows tells an option whose value is the next word.
-func valueFollows(word string) bool {
-	if name, long := strings.CutPrefix(word, "--"); long {
-		full, err := console.CompleteOption(name)
-		return err == nil && console.LongOptions[full] == console.NeedsValue
-	}
-	return len(word) == 2 && console.ShortOptions[word[1]] == console.NeedsValue
+// valueFollows reports whether word is an option that takes the next word as its value.
+func valueFollows(options opt.List, word string) bool {
+	_, err := console.ParseWords([]string{word}, options.Syntax()...)
+	var syntax *getopt.Error
+	return errors.As(err, &syntax) && syntax.Problem == getopt.MissingValue
 }
 
 // cutWords takes a line apart by the lengths of its words.
@@ -106,7 +107,7 @@ func child(cmd *verb.Command, name string) *verb.Command {
 func verbNames(cmd *verb.Command, all bool) []string {
 	var names []string
 	for _, c := range cmd.Commands() {
-		if !c.Hidden && c.Annotations[verb.DefaultVerbKey] == "" && (all || c.Annotations[verb.NotInPcsKey] == "") {
+		if spec := verb.SpecOf(c); !spec.Hidden && !spec.Default && (all || !spec.NotInPcs) {
 			names = append(names, c.Name())
 		}
 	}
@@ -119,11 +120,12 @@ const completionPatience = 500 * time.Millisecond
 
 // candidates lists what may stand where a word is being typed after a verb:
 // its options, or the names that its form asks for there.
-func candidates(ctx context.Context, env console.Env, cmd *verb.Command, typed []string, word string) []string {
+func candidates(ctx context.Context, env console.Env, options opt.List, cmd *verb.Command, typed []string, word string) []string {
+	spec := verb.SpecOf(cmd)
 	if strings.HasPrefix(word, "-") {
-		return append(strings.Fields(cmd.Annotations[verb.OptionsKey]), "--help", "--debug")
+		return append(spec.Options.Names(), "--help", "--debug")
 	}
-	words, err := console.ParseWords(typed)
+	words, err := console.ParseWords(typed, options.Syntax()...)
 	if err != nil {
 		return nil
 	}
@@ -140,9 +142,8 @@ func candidates(ctx context.Context, env console.Env, cmd *verb.Command, typed [
 		return nil
 	}
 	next := []string{placeholder(cmd.Use, len(words.Args))}
-	if cmd.ValidArgsFunction != nil {
-		cmd.SetContext(context.WithValue(ctx, verb.CallKey{}, c))
-		if follow, _ := cmd.ValidArgsFunction(cmd, words.Args, word); follow != nil {
+	if spec.Form != nil && len(words.Args) >= spec.FormAt {
+		if follow := spec.Form(c).Next(words.Args[spec.FormAt:]); follow != nil {
 			next = follow
 		}
 	}

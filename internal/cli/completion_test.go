@@ -77,7 +77,8 @@ func TestCompletionOfNames(t *testing.T) {
 func TestManPage(t *testing.T) {
 	var page bytes.Buffer
 	ManPage(&page)
-	for _, part := range []string{".SS resource\n", `\fBrelocate run [<resource id>]...`, `\fBcreate <resource id>`, ".SH FILES"} {
+	for _, part := range []string{".SS resource\n", `\fBresource relocate run [<resource id>]...`, `\fBresource create <resource id>`,
+		`\fB\-\-no\-stop\fR`, "Example: pcs resource move web node2", ".SH FILES"} {
 		if !strings.Contains(page.String(), part) {
 			t.Errorf("the manual lacks %q", part)
 		}

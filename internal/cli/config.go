@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/backup"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	verbs "gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
@@ -21,9 +22,17 @@ import (
 )
 
 func newConfig() *verb.Command {
-	options := []string{"-f", "--corosync_conf", "--show-secrets"}
-	return verb.Noun("config", "View and manage the configuration of the cluster", verb.WithCIB(configShow), options,
-		verb.DefaultVerb(verb.New("show", "Show the whole configuration of the cluster", verb.WithoutArgs(verb.WithCIB(configShow)), options...)),
+	return verb.Group(verb.Spec{Use: "config", Summary: "Show, back up and restore the cluster configuration."},
+		verb.New(verb.Spec{
+			Use:        "show",
+			Summary:    "Show the complete cluster configuration.",
+			Options:    opt.List{opt.File, opt.CorosyncConf, opt.ShowSecrets},
+			Examples:   []string{""},
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Default:    true,
+			Run:        verb.WithoutArgs(verb.WithCIB(configShow)),
+		}),
 		newConfigCheckpoint(), newConfigBackup(), newConfigRestore(),
 	)
 }
@@ -49,13 +58,29 @@ func configShow(_ context.Context, c *console.Call, doc *cib.Document) error {
 }
 
 func newConfigBackup() *verb.Command {
-	return verb.New("backup [filename]", "Save the configuration of the cluster as this node has it into an archive, or print that.",
-		verb.AtMost(1, configBackup), "--force")
+	return verb.New(verb.Spec{
+		Use:        "backup [filename]",
+		Summary:    "Save this node's cluster configuration to an archive.",
+		Details:    "Without a file name, the archive is written to standard output. It contains the cluster's keys.",
+		Options:    opt.List{opt.Force.WithHelp("Overwrite an existing file.")},
+		Examples:   []string{"/root/cluster-backup"},
+		Permission: verb.Root,
+		Run:        verb.AtMost(1, configBackup),
+	})
 }
 
 func newConfigRestore() *verb.Command {
-	return verb.New("restore [--local] [filename]", "Put the configuration of an archive back on all nodes that it names, or on this one "+
-		"alone. The cluster must be stopped.", verb.AtMost(1, configRestore), "--local", "--request-timeout")
+	return verb.New(verb.Spec{
+		Use:        "restore [--local] [filename]",
+		Summary:    "Restore the configuration from an archive on all nodes that it lists.",
+		Details:    "Without a file name, the archive is read from standard input. The cluster must be stopped.",
+		Options:    opt.List{opt.Local.WithHelp("Restore the files on this node only."), opt.RequestTimeout},
+		Examples:   []string{"/root/cluster-backup.tar.bz2"},
+		Permission: verb.Full,
+		Plan:       verb.PlanNodes,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.AtMost(1, configRestore),
+	})
 }
 
 func configBackup(ctx context.Context, c *console.Call) error {

@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/pattern"
@@ -18,13 +19,58 @@ import (
 )
 
 func newConfigCheckpoint() *verb.Command {
-	list := verb.DefaultVerb(verb.New("list", "List the earlier versions of the configuration that this node keeps.", verb.WithoutArgs(checkpointList)))
-	list.Hidden = true
-	return verb.Noun("checkpoint", "View and bring back earlier versions of the configuration.", checkpointList, nil, list,
-		verb.New("view <checkpoint_number>", "Show an earlier version of the configuration.", verb.Exactly(1, checkpointView)),
-		verb.New("diff <checkpoint_number> <checkpoint_number>", "Show how two versions differ; 'live' is the present one.",
-			verb.Exactly(2, checkpointDiff), "-f"),
-		verb.New("restore <checkpoint_number>", "Bring back an earlier version of the configuration.", verb.Exactly(1, checkpointRestore), "-f"))
+	list := verb.New(verb.Spec{
+		Use:        "list",
+		Summary:    "List the checkpoints on this node.",
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Hidden:     true,
+		Default:    true,
+		Run:        verb.WithoutArgs(checkpointList),
+	})
+	return verb.Group(verb.Spec{
+		Use:      "checkpoint",
+		Summary:  "List, compare and restore checkpoints, which are earlier versions of the CIB.",
+		Examples: []string{""},
+	},
+		list,
+		newConfigCheckpointView(), newConfigCheckpointDiff(), newConfigCheckpointRestore(),
+	)
+}
+
+func newConfigCheckpointView() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "view <checkpoint_number>",
+		Summary:    "Show the configuration in a checkpoint.",
+		Examples:   []string{"12"},
+		Permission: verb.Root,
+		Run:        verb.Exactly(1, checkpointView),
+	})
+}
+
+func newConfigCheckpointDiff() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "diff <checkpoint_number> <checkpoint_number>",
+		Summary:    "Show the differences between two checkpoints.",
+		Details:    "Use 'live' for the current configuration.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"12 live"},
+		Permission: verb.Root,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(2, checkpointDiff),
+	})
+}
+
+func newConfigCheckpointRestore() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "restore <checkpoint_number>",
+		Summary:    "Replace the current configuration with a checkpoint.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"12"},
+		Permission: verb.Root,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(1, checkpointRestore),
+	})
 }
 
 var checkpointName = pattern.Of(`^cib-([0-9]+)\.raw$`)

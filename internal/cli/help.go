@@ -17,16 +17,33 @@ func version(c *console.Call) error {
 	return nil
 }
 
-// fullHelp prints the usage of all verbs.
+// fullHelp prints the help of all commands.
 func fullHelp(c *console.Call) error {
-	fmt.Fprintf(c.Stdout, "Usage: %s\n", verb.UsageLine(c.Cmd))
-	verb.PrintForms(c.Stdout, c.Cmd)
-	for _, cmd := range c.Cmd.Commands() {
-		if !cmd.Hidden {
-			verb.PrintUsage(c.Stdout, cmd)
+	separator := ""
+	walkVisible(c.Cmd, func(cmd *verb.Command) {
+		fmt.Fprintf(c.Stdout, "%sUsage: %s\n", separator, fullUsageLine(cmd))
+		verb.PrintHelp(c.Stdout, cmd)
+		separator = "\n"
+	})
+	return nil
+}
+
+// fullUsageLine is like verb.UsageLine, but it always names a subcommand in full.
+func fullUsageLine(cmd *verb.Command) string {
+	if cmd.HasParent() && cmd.Parent().HasParent() {
+		return cmd.CommandPath() + "..."
+	}
+	return verb.UsageLine(cmd)
+}
+
+// walkVisible calls visit for cmd and for the commands below it that help shows.
+func walkVisible(cmd *verb.Command, visit func(*verb.Command)) {
+	visit(cmd)
+	for _, sub := range cmd.Commands() {
+		if !sub.Hidden {
+			walkVisible(sub, visit)
 		}
 	}
-	return nil
 }
 
 // capabilities are the names under which playbooks ask what a pcs can do, as

@@ -8,51 +8,50 @@ import (
 	"gpcs/internal/cli/verb"
 )
 
-// ManPage writes the manual page gpcs(8) from what help prints.
+// ManPage writes the manual page gpcs(8) from the declarations of the commands.
 func ManPage(w io.Writer) {
 	root := newRoot()
 	fmt.Fprint(w, ".TH GPCS 8 \"\" \"gpcs\" \"System Administration\"\n.SH NAME\ngpcs, pcs \\- configure and control a high-availability cluster\n")
 	fmt.Fprint(w, ".SH SYNOPSIS\n.B gpcs\n[\\fB\\-f\\fR \\fIfile\\fR] [\\fB\\-h\\fR] [\\fIcommands\\fR]...\n")
-	fmt.Fprintf(w, ".SH DESCRIPTION\n%s It is a drop\\-in for pcs and installed under that name too; under the names of the stack's helper "+
-		"programs it is those.\n", Roff(root.Short))
+	fmt.Fprintf(w, ".SH DESCRIPTION\n%s gpcs is a drop\\-in replacement for pcs and is also installed under that name. "+
+		"It provides the Pacemaker and Corosync command\\-line tools under their usual names.\n", Roff(verb.SpecOf(root).Summary))
 	fmt.Fprint(w, ".SH OPTIONS\n")
-	for _, o := range [][2]string{
-		{"-h, --help", "Show help; with a command before it, of that command."},
-		{"-f <file>", "Work on this CIB in a file instead of the running cluster's."},
-		{"--debug", "Say what is asked of which node."},
-		{"--version [--full]", "Print the version, with --full what pcs's capabilities.xml calls capabilities too."},
-		{"--request-timeout=<seconds>", "How long to wait for a node's answer."},
-		{"--fullhelp", "Show the help of all commands."},
-	} {
-		fmt.Fprintf(w, ".TP\n\\fB%s\\fR\n%s\n", Roff(o[0]), Roff(o[1]))
-	}
+	manOptions(w, root)
 	fmt.Fprint(w, ".SH COMMANDS\n")
-	for _, noun := range root.Commands() {
-		if !noun.Hidden {
-			fmt.Fprintf(w, ".SS %s\n%s\n", Roff(noun.Name()), Roff(noun.Short))
-			manVerbs(w, noun, "")
+	walkVisible(root, func(cmd *verb.Command) {
+		spec := verb.SpecOf(cmd)
+		if cmd.Parent() == root {
+			fmt.Fprintf(w, ".SS %s\n", Roff(cmd.Name()))
 		}
-	}
-	fmt.Fprint(w, ".SH FILES\n.TP\n/etc/corosync/corosync.conf\nThe nodes, their links and the rules of quorum.\n"+
+		switch {
+		case len(spec.Examples) > 0:
+			manCommand(w, cmd)
+		case cmd.Parent() == root:
+			fmt.Fprintln(w, Roff(strings.TrimSpace(spec.Summary+" "+spec.Details)))
+		}
+	})
+	fmt.Fprint(w, ".SH FILES\n.TP\n/etc/corosync/corosync.conf\nThe nodes, their links and the quorum settings.\n"+
 		".TP\n/var/lib/pacemaker/cib/cib.xml\nThe configuration and the status of the cluster.\n"+
-		".TP\n/usr/libexec/gpcs/bin\nThe names of the stack's helper programs; agents find them there.\n"+
+		".TP\n/usr/libexec/gpcs/bin\nThe Pacemaker and Corosync tools. Agents find them here.\n"+
 		".SH SEE ALSO\n.BR gpcsd (8)\n")
 }
 
-// manVerbs writes the verbs below a command; those of verbs stand with them.
-func manVerbs(w io.Writer, cmd *verb.Command, before string) {
-	for _, c := range cmd.Commands() {
-		switch {
-		case c.Hidden:
-		case c.HasSubCommands():
-			manVerbs(w, c, before+c.Name()+" ")
-		default:
-			text := c.Long
-			if text == "" {
-				text = c.Short
-			}
-			fmt.Fprintf(w, ".TP\n\\fB%s\\fR\n%s\n", Roff(before+c.Use), Roff(text))
-		}
+func manCommand(w io.Writer, cmd *verb.Command) {
+	spec := verb.SpecOf(cmd)
+	use := strings.TrimPrefix(cmd.Parent().CommandPath()+" "+spec.Use, "pcs ")
+	fmt.Fprintf(w, ".TP\n\\fB%s\\fR\n%s\n", Roff(use), Roff(strings.TrimSpace(spec.Summary+" "+spec.Details)))
+	fmt.Fprintf(w, "%s\n.RS\n", Roff(verb.Requirements(cmd)))
+	manOptions(w, cmd)
+	for _, example := range verb.Examples(cmd) {
+		// A plain apostrophe would be rendered as a typographic quote, which a shell does not accept.
+		fmt.Fprintf(w, ".PP\nExample: %s\n", strings.ReplaceAll(Roff(example), "'", `\(aq`))
+	}
+	fmt.Fprint(w, ".RE\n")
+}
+
+func manOptions(w io.Writer, cmd *verb.Command) {
+	for _, o := range verb.DocumentedOptions(cmd) {
+		fmt.Fprintf(w, ".TP\n\\fB%s\\fR\n%s\n", Roff(o.Synopsis()), Roff(o.Help))
 	}
 }
 

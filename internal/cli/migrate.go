@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/admin/migration"
 	"gpcs/internal/auth"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
@@ -20,13 +21,22 @@ import (
 )
 
 func newMigrate() *verb.Command {
-	return verb.Noun("migrate", "Take over a cluster of corosync and Pacemaker.", nil, nil,
-		verb.New("check [--output-format text|json] [--corosync_conf <path>]",
-			"Say what of this node's cluster is carried over when gpcs takes the place of corosync, Pacemaker and pcs, and\n"+
-				"what is not. It reads files and changes nothing; the stack may be running. With -f or --corosync_conf only the\n"+
-				"files that are given are looked at, which may come from another machine.\n"+
-				"Exit status: 0 everything is carried over, 2 something is not, 1 it could not be found out.",
-			verb.WithoutArgs(migrateCheck), "-f", "--corosync_conf", "--output-format"))
+	return verb.Group(verb.Spec{
+		Use:      "migrate",
+		Summary:  "Migrate a Corosync and Pacemaker cluster to gpcs.",
+		NotInPcs: true,
+	}, verb.New(verb.Spec{
+		Use:     "check [--output-format text|json] [--corosync_conf <path>]",
+		Summary: "Report which parts of this node's cluster gpcs can take over.",
+		Details: "The command only reads files, so the cluster may be running. With -f or --corosync_conf, it " +
+			"checks only those files, which may come from another machine. The exit status is 0 if " +
+			"everything is supported, 2 if something is not, and 1 on an error.",
+		Options:    opt.List{opt.File, opt.CorosyncConf, opt.TextOrJSON},
+		Examples:   []string{"", "-f cib.xml --corosync_conf corosync.conf"},
+		Permission: verb.Root,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(migrateCheck),
+	}))
 }
 
 // exitLost is the status of a check that found what is not carried over.

@@ -9,24 +9,104 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
+var nodeModeOptions = opt.List{opt.All.WithHelp("Apply to all nodes."), opt.Wait, opt.File}
+
 func newNode() *verb.Command {
-	modes := []string{"--all", "--wait", "-f"}
-	settings := []string{"-f", "--force", "--name", "--output-format"}
-	return verb.Noun("node", "Manage cluster nodes", nil, nil,
-		verb.New("attribute [[<node>] [--name <name>] | <node> <name>=<value>...]", "Show attributes of nodes, or set them",
-			nodeAttribute, settings...),
-		verb.New("utilization [[<node>] [--name <name>] | <node> <name>=<value>...]", "Show what nodes have to give, or set it",
-			nodeUtilization, settings...),
-		verb.New("standby [--all | <node>...] [--wait[=n]]", "Let nodes run no resources", nodeMode("standby", true), modes...),
-		verb.New("unstandby [--all | <node>...] [--wait[=n]]", "Let nodes run resources again", nodeMode("standby", false), modes...),
-		verb.New("maintenance [--all | <node>...] [--wait[=n]]", "Leave the resources of nodes alone", nodeMode("maintenance", true), modes...),
-		verb.New("unmaintenance [--all | <node>...] [--wait[=n]]", "Manage the resources of nodes again", nodeMode("maintenance", false), modes...),
+	return verb.Group(verb.Spec{Use: "node", Summary: "Manage the attributes and modes of nodes."},
+		newNodeAttribute(), newNodeUtilization(), newNodeStandby(), newNodeUnstandby(), newNodeMaintenance(),
+		newNodeUnmaintenance(),
 	)
+}
+
+func newNodeAttribute() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "attribute [[<node>] [--name <name>] | <node> <name>=<value>...]",
+		Summary: "Show or set node attributes.",
+		Details: "An empty value removes an attribute.",
+		Options: opt.List{
+			opt.Force.WithHelp("Do not fail if an attribute to remove does not exist."),
+			opt.Name.WithHelp("Show only this attribute."),
+			opt.File, opt.OutputFormat,
+		},
+		Examples:   []string{"node1 rack=2", "--name rack"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        nodeAttribute,
+	})
+}
+
+func newNodeUtilization() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "utilization [[<node>] [--name <name>] | <node> <name>=<value>...]",
+		Summary: "Show or set the capacity that nodes provide to resources.",
+		Details: "Values are integers. An empty value removes an attribute.",
+		Options: opt.List{
+			opt.Name.WithHelp("Show only this attribute."),
+			opt.File, opt.Force.Ignored(), opt.OutputFormat,
+		},
+		Examples:   []string{"node1 cpu=8 memory=16384"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        nodeUtilization,
+	})
+}
+
+func newNodeStandby() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "standby [--all | <node>...] [--wait[=n]]",
+		Summary:    "Move all resources off nodes and keep them off.",
+		Details:    "The default is this node. A node in standby still votes for quorum.",
+		Options:    nodeModeOptions,
+		Examples:   []string{"node1 --wait"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        nodeMode("standby", true),
+	})
+}
+
+func newNodeUnstandby() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "unstandby [--all | <node>...] [--wait[=n]]",
+		Summary:    "Allow nodes in standby to run resources again.",
+		Details:    "The default is this node.",
+		Options:    nodeModeOptions,
+		Examples:   []string{"node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        nodeMode("standby", false),
+	})
+}
+
+func newNodeMaintenance() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "maintenance [--all | <node>...] [--wait[=n]]",
+		Summary:    "Stop managing and monitoring the resources on nodes.",
+		Details:    "The default is this node. The resources keep running.",
+		Options:    nodeModeOptions,
+		Examples:   []string{"node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        nodeMode("maintenance", true),
+	})
+}
+
+func newNodeUnmaintenance() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "unmaintenance [--all | <node>...] [--wait[=n]]",
+		Summary:    "Resume managing the resources on nodes.",
+		Details:    "The default is this node.",
+		Options:    nodeModeOptions,
+		Examples:   []string{"--all"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        nodeMode("maintenance", false),
+	})
 }
 
 // nodeMode puts nodes into a mode or takes them out of it: the nodes named,

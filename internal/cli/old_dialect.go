@@ -8,10 +8,12 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cli/constraint"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/stonith"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
+	"gpcs/internal/getopt"
 )
 
 // oldForms are what pcs 0.9 to 0.11 took and 0.12 no longer does.
@@ -36,8 +38,8 @@ func oldForms() []verb.OldForm {
 
 // oldOptions rewrites options that no longer are, and says what was old; the words
 // come back as they were where there are none.
-func oldOptions(argv []string) (now []string, what string) {
-	if now = oldSetup(argv); now != nil {
+func oldOptions(options opt.List, argv []string) (now []string, what string) {
+	if now = oldSetup(options, argv); now != nil {
 		return now, "'pcs cluster setup' is written as in an earlier pcs"
 	}
 	if now = sbdWords(argv); now != nil {
@@ -68,7 +70,7 @@ func oldOptions(argv []string) (now []string, what string) {
 
 // modernize rewrites a command of an earlier pcs and notes its modern form; what
 // is that which oldOptions found to be old.
-func modernize(w *console.Words, what string) {
+func modernize(options opt.List, w *console.Words, what string) {
 	for _, f := range oldForms() {
 		head := strings.Fields(f.Words)
 		if len(w.Args) < len(head) || !slices.Equal(w.Args[:len(head)], head) {
@@ -84,18 +86,19 @@ func modernize(w *console.Words, what string) {
 		break
 	}
 	if what != "" {
-		w.Notes = append(w.Notes, what+", the modern form is: pcs "+admin.CommandLine(append(slices.Clone(w.Args), shown(w)...)))
+		w.Notes = append(w.Notes, what+", the modern form is: pcs "+admin.CommandLine(append(slices.Clone(w.Args), displayOptions(options, w)...)))
 	}
 }
 
-// shown are the options given, without the values of those that are secret.
-func shown(w *console.Words) []string {
+// displayOptions returns the given options for display, without the password.
+func displayOptions(options opt.List, w *console.Words) []string {
 	var list []string
 	for _, o := range w.Given() {
+		option, _ := options.Find(o)
 		switch v, _ := w.Value(o); {
 		case v == "" || o == "-p":
 			list = append(list, o)
-		case console.LongOptions[strings.TrimPrefix(o, "--")] == console.MayHaveValue:
+		case option.Kind == getopt.OptionalValue:
 			list = append(list, o+"="+v)
 		default:
 			list = append(list, o, v)

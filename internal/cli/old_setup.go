@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/console"
+	"gpcs/internal/cli/opt"
 )
 
 // oldTotem and oldQuorum are the options of "cluster setup" of pcs 0.9 and
@@ -30,7 +30,7 @@ type setupWords struct {
 // oldSetup rewrites "cluster setup --name": the name was an option, a node's
 // addresses were one word with a comma between, and all else were options that
 // no longer are. It returns nil where a command is no such one.
-func oldSetup(argv []string) []string {
+func oldSetup(options opt.List, argv []string) []string {
 	at := slices.Index(argv, "cluster")
 	isName := func(w string) bool { return w == "--name" || strings.HasPrefix(w, "--name=") }
 	if at < 0 || at+1 >= len(argv) || argv[at+1] != "setup" || !slices.ContainsFunc(argv, isName) {
@@ -41,7 +41,7 @@ func oldSetup(argv []string) []string {
 	for i := 0; i < len(rest); i++ {
 		option, isOption := strings.CutPrefix(rest[i], "--")
 		if !isOption && len(rest[i]) > 1 && rest[i][0] == '-' { // -u, -p, -f
-			if s.flags = append(s.flags, rest[i]); len(rest[i]) == 2 && console.ShortOptions[rest[i][1]] == console.NeedsValue && i+1 < len(rest) {
+			if s.flags = append(s.flags, rest[i]); valueFollows(options, rest[i]) && i+1 < len(rest) {
 				i++
 				s.flags = append(s.flags, rest[i])
 			}

@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/past"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -14,54 +15,21 @@ import (
 )
 
 func newPlan() *verb.Command {
-	cmd := verb.New("plan [--output-format text|json] -- <command that changes the configuration>",
-		"Say what the cluster would do if the command were run: what would stop, move, start, be promoted or fenced, in\n"+
-			"order; or, for a command on several nodes, who would do what. Nothing is changed. Example: pcs plan -- node standby node1", nil)
-	// The options belong to the command that is planned.
-	cmd.RunE = func(cmd *verb.Command, args []string) error {
-		c := verb.CallOf(cmd.Context())
-		c.Cmd, c.Args = cmd, args
-		return plan(cmd.Context(), c)
-	}
-	return cmd
+	return verb.New(verb.Spec{
+		Use:     "plan [--output-format text|json] -- <command that changes the configuration>",
+		Summary: "Show what a command would do, without changing anything.",
+		Details: "The plan lists, in order, what the cluster would stop, move, start, promote or fence. " +
+			"For a command that acts on several nodes, it lists the steps on each node.",
+		Options:    opt.List{opt.File, opt.TextOrJSON},
+		Examples:   []string{"-- node standby node1", "--output-format json -- resource disable db"},
+		Permission: verb.Read,
+		NotInPcs:   true, WrapsCommand: true,
+		Run: plan,
+	})
 }
-
-// plannable are verbs that edit nothing but the document though they take no
-// -f, which all others do that can be planned, and such that edit nothing: what
-// comes about is played on the copy.
-var plannable = verbSet(
-	"resource restart", "resource safe-disable", "resource relocate run", "resource cleanup", "resource refresh",
-	"stonith cleanup", "stonith refresh", "stonith fence", "stonith confirm", "stonith update-scsi-devices",
-	"booth ticket grant", "booth ticket revoke", "booth ticket standby", "booth ticket unstandby", "booth ticket cleanup",
-	"cluster start", "cluster stop", "cluster kill", "cluster node delete", "cluster node remove", "cluster lost-changes apply",
-	"quorum unblock", "undo")
-
-// onNodes are verbs that give nodes files and have them start or leave the cluster:
-// what is planned is who does what. Those that are plannable, too, are planned so
-// where the cluster is stopped.
-var onNodes = verbSet(
-	"cluster setup", "cluster start", "cluster stop", "cluster enable", "cluster disable", "cluster destroy", "cluster sync", "cluster sync corosync",
-	"cluster node add", "cluster node delete", "cluster node remove", "cluster node clear", "cluster node rename-corosync", "cluster remove_nodes_from_cib",
-	"cluster link add", "cluster link delete", "cluster link remove", "cluster link update", "cluster rename", "cluster reload corosync",
-	"cluster authkey corosync", "cluster config update", "cluster config uuid generate", "config restore",
-	"quorum update", "quorum expected-votes", "quorum device add", "quorum device update", "quorum device delete", "quorum device remove",
-	"quorum device heuristics delete", "quorum device heuristics remove",
-	"stonith sbd enable", "stonith sbd disable", "dr set-recovery-site", "dr destroy", "booth sync")
-
-// verbSet is a set of them.
-func verbSet(list ...string) map[string]bool {
-	set := map[string]bool{}
-	for _, name := range list {
-		set["pcs "+name] = true
-	}
-	return set
-}
-
-// unplannable are verbs that take -f and do more than edit the document.
-var unplannable = map[string]bool{"pcs cluster cib": true, "pcs cluster edit": true}
 
 func plan(ctx context.Context, c *console.Call) error {
-	words, err := within(c)
+	words, err := innerCommand(c)
 	if err != nil {
 		return err
 	}
@@ -69,13 +37,14 @@ func plan(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	root := newRoot()
-	if cmd, _, err := root.Find(words.Args); err == nil && onNodes[cmd.CommandPath()] && !plannable[cmd.CommandPath()] {
+	root := c.Cmd.Root()
+	name, mode := planMode(root, words)
+	if mode == verb.PlanNodes {
 		return planOnNodes(ctx, c, words, root, said)
 	}
 	maps.Copy(c.Values, words.Values) // -f may stand on either side of "--"
 	before, err := c.ReadCIB(ctx)
-	if err != nil && offline(root, words) {
+	if err != nil && mode&verb.PlanNodes != 0 && !words.Has("-f") {
 		return planOnNodes(ctx, c, words, root, said)
 	}
 	if err != nil {
@@ -93,12 +62,10 @@ func plan(ctx context.Context, c *console.Call) error {
 	for _, note := range words.Notes {
 		call.Say(report.NewDeprecation("", note))
 	}
-	call.Cmd = root
-	if path, only := editsOnly(root, words); !only && !plannable[path] {
-		return console.Fail("'%s' does more than change the configuration in the CIB, so it cannot be planned. Nothing was done.", path)
+	if mode == 0 {
+		return console.Fail("'%s' does more than change the configuration in the CIB, so it cannot be planned. Nothing was done.", name)
 	}
-	root.SetArgs(append([]string{}, words.Args...))
-	if status := finish(call, root.ExecuteContext(context.WithValue(ctx, verb.CallKey{}, call))); status != 0 {
+	if status := execute(ctx, root, call); status != 0 {
 		return said.wouldFail(c, status)
 	}
 	if err := p.Foresee(); err != nil {
@@ -117,24 +84,22 @@ func plan(ctx context.Context, c *console.Call) error {
 	return nil
 }
 
-// within is the command line that is an argument of another.
-func within(c *console.Call) (*console.Words, error) {
-	argv, old := oldOptions(c.Args)
-	words, err := console.ParseWords(argv)
-	if err != nil {
-		return nil, err
-	}
-	if len(words.Args) == 0 {
+// innerCommand parses the command line that forms the arguments of plan or apply.
+func innerCommand(c *console.Call) (*console.Words, error) {
+	words, err := parseCommandLine(c.Cmd.Root(), c.Args)
+	if err == nil && len(words.Args) == 0 {
 		return nil, console.ErrUsage
 	}
-	modernize(words, old)
-	return words, nil
+	return words, err
 }
 
-// offline tells whether a command can be planned where the cluster is stopped.
-func offline(root *verb.Command, words *console.Words) bool {
-	cmd, _, err := root.Find(words.Args)
-	return err == nil && onNodes[cmd.CommandPath()] && !words.Has("-f")
+// planMode returns the name of the command in words, and how it can be planned.
+func planMode(root *verb.Command, words *console.Words) (name string, mode verb.PlanMode) {
+	cmd, args := verb.Resolve(root, words.Args)
+	if verb.SpecOf(cmd).Dispatches(args) {
+		return cmd.CommandPath(), verb.PlanCIB // it only prints help or a usage error
+	}
+	return cmd.CommandPath(), verb.SpecOf(cmd).Plan
 }
 
 // planOnNodes says what a command would have nodes do, in order. They are asked
@@ -143,8 +108,7 @@ func planOnNodes(ctx context.Context, c *console.Call, words *console.Words, roo
 	call := &console.Call{Env: c.Env, Words: words, Cmd: root, Waits: c.Waits, Plan: &console.Planned{Now: c.Clock()}}
 	said.over(call)
 	defer call.HangUp()
-	root.SetArgs(append([]string{}, words.Args...))
-	if status := finish(call, root.ExecuteContext(context.WithValue(ctx, verb.CallKey{}, call))); status != 0 {
+	if status := execute(ctx, root, call); status != 0 {
 		return said.wouldFail(c, status)
 	}
 	if said != nil {
@@ -156,16 +120,6 @@ func planOnNodes(ctx context.Context, c *console.Call, words *console.Words, roo
 	}
 	fmt.Fprintf(c.Stdout, "In this order:\n%sNothing was changed.\n", call.Plan.Work)
 	return nil
-}
-
-// editsOnly tells whether a command does no more than edit the document, and its name.
-func editsOnly(root *verb.Command, words *console.Words) (path string, only bool) {
-	cmd, _, err := root.Find(words.Args)
-	if err != nil || cmd == root || cmd.HasSubCommands() {
-		return "", true // whoever carries it out knows what to say
-	}
-	path = cmd.CommandPath()
-	return path, verb.Takes(cmd, "-f") && !unplannable[path]
 }
 
 func printPlan(p *console.Planned, c *console.Call) {

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/fence"
@@ -18,19 +19,110 @@ import (
 	"gpcs/internal/report"
 )
 
+var propertyShowOptions = opt.List{
+	opt.All.WithHelp("Include the properties that are not set, with their defaults."),
+	opt.Defaults.WithHelp("Deprecated. Use 'pcs property defaults'."),
+	opt.File, opt.OutputFormat,
+}
+
 func newProperty() *verb.Command {
-	options := []string{"-f", "--all", "--defaults", "--output-format"}
-	return verb.Noun("property", "Manage properties of the cluster", propertyConfig, options,
-		verb.DefaultVerb(verb.New("config [<property>... | --all] [--output-format text|cmd|json]", "Show properties that are set; with --all also the others", propertyConfig, options...)),
-		verb.New("set <property>=[<value>]... [--force]", "Set properties; an empty value removes one",
-			verb.AtLeast(1, propertySet), "--force", "-f"),
-		verb.New("unset <property>... [--force]", "Remove properties", verb.AtLeast(1, propertyUnset), "--force", "-f"),
-		verb.New("defaults [<property>...] [--full]", "Show the defaults of properties", propertyDefaults, "--full"),
-		verb.New("describe [<property>...] [--full]", "Describe properties", propertyDescribe, "--full", "--output-format"),
-		verb.Hidden(verb.New("get_cluster_properties_definition", "Print what is known of properties as JSON", propertyDefinitions)),
-		verb.Replaced("list", "property config", propertyConfig, options...),
-		verb.Replaced("show", "property config", propertyConfig, options...),
+	return verb.Group(verb.Spec{Use: "property", Summary: "Manage cluster properties."},
+		newPropertyConfig(), newPropertySet(), newPropertyUnset(), newPropertyDefaults(),
+		newPropertyDescribe(), newPropertyGetClusterPropertiesDefinition(), newPropertyList(),
+		newPropertyShow(),
 	)
+}
+
+func newPropertyConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config [<property>... | --all] [--output-format text|cmd|json]",
+		Summary:    "Show the named cluster properties, or all that are set.",
+		Options:    propertyShowOptions,
+		Examples:   []string{"", "stonith-enabled"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        propertyConfig,
+	})
+}
+
+func newPropertySet() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "set <property>=[<value>]... [--force]",
+		Summary:    "Set cluster properties.",
+		Details:    "An empty value removes a property.",
+		Options:    opt.List{opt.Force.WithHelp("Allow unknown properties and invalid values."), opt.File},
+		Examples:   []string{"maintenance-mode=true"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, propertySet),
+	})
+}
+
+func newPropertyUnset() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "unset <property>... [--force]",
+		Summary:    "Remove cluster properties, so that their defaults apply.",
+		Options:    opt.List{opt.Force.WithHelp("Do not fail if a property is not set."), opt.File},
+		Examples:   []string{"maintenance-mode"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, propertyUnset),
+	})
+}
+
+func newPropertyDefaults() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "defaults [<property>...] [--full]",
+		Summary:    "Show the default values of cluster properties.",
+		Options:    opt.List{opt.Full.WithHelp("Include advanced properties.")},
+		Examples:   []string{"no-quorum-policy"},
+		Permission: verb.Anyone,
+		Run:        propertyDefaults,
+	})
+}
+
+func newPropertyDescribe() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "describe [<property>...] [--full]",
+		Summary:    "Describe cluster properties.",
+		Options:    opt.List{opt.Full.WithHelp("Include advanced properties."), opt.TextOrJSON},
+		Examples:   []string{"no-quorum-policy"},
+		Permission: verb.Anyone,
+		Run:        propertyDescribe,
+	})
+}
+
+func newPropertyGetClusterPropertiesDefinition() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "get_cluster_properties_definition",
+		Summary:    "Print the definitions of the cluster properties as JSON.",
+		Permission: verb.Anyone,
+		Hidden:     true,
+		Run:        propertyDefinitions,
+	})
+}
+
+func newPropertyList() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "list",
+		ReplacedBy: "property config",
+		Options:    propertyShowOptions,
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        propertyConfig,
+	})
+}
+
+func newPropertyShow() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "show",
+		ReplacedBy: "property config",
+		Options:    propertyShowOptions,
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        propertyConfig,
+	})
 }
 
 // atMostOne refuses more than one of the options.

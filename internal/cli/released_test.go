@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/spf13/cobra"
-
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/helper/program"
@@ -25,14 +23,7 @@ func TestReleasedCommands(t *testing.T) {
 			have = append(have, strings.TrimSpace(command+" "+option))
 		}
 	}
-	var walk func(cmd *cobra.Command)
-	walk = func(cmd *cobra.Command) {
-		add(cmd.CommandPath(), strings.Fields(cmd.Annotations[verb.OptionsKey]))
-		for _, child := range cmd.Commands() {
-			walk(child)
-		}
-	}
-	walk(newRoot())
+	verb.Walk(newRoot(), func(cmd *verb.Command) { add(cmd.CommandPath(), verb.SpecOf(cmd).Options.Names()) })
 	for name := range program.Tools() {
 		var help strings.Builder
 		env := console.Env{Stdin: strings.NewReader(""), Stdout: &help, Stderr: io.Discard, Root: paths.Root(t.TempDir())}

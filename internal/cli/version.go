@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -13,8 +14,17 @@ import (
 )
 
 func newVersion() *verb.Command {
-	return verb.New("version", "Say which gpcs this is, which one each node runs, and for which pcs, Pacemaker and Corosync it stands.",
-		verb.WithoutArgs(showVersion), "--request-timeout", "--output-format")
+	return verb.New(verb.Spec{
+		Use:        "version",
+		Summary:    "Show the gpcs version of this program and of each node.",
+		Details:    "The output also lists the compatible pcs, Pacemaker and Corosync versions.",
+		Options:    opt.List{opt.RequestTimeout, opt.TextOrJSON},
+		Examples:   []string{""},
+		Permission: verb.Anyone,
+		Delegate:   verb.ToDaemon,
+		NotInPcs:   true,
+		Run:        verb.WithoutArgs(showVersion),
+	})
 }
 
 // versions is what "version" says as JSON.

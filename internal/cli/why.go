@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/past"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -15,9 +16,18 @@ import (
 )
 
 func newWhy() *verb.Command {
-	return verb.New("why <resource id> [--output-format text|json]",
-		"Say why a resource is stopped, or where it is: failures, constraints, nodes that cannot run it, and what to type\n"+
-			"to change that.", verb.Exactly(1, verb.WithCIB(whyResource)), "-f", "--output-format")
+	return verb.New(verb.Spec{
+		Use:     "why <resource id> [--output-format text|json]",
+		Summary: "Explain why a resource is stopped, or why it runs where it does.",
+		Details: "The explanation covers failures, constraints and nodes that cannot run the resource. It " +
+			"suggests commands that change the result.",
+		Options:    opt.List{opt.File, opt.TextOrJSON},
+		Examples:   []string{"db"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		NotInPcs:   true,
+		Run:        verb.Exactly(1, verb.WithCIB(whyResource)),
+	})
 }
 
 func whyResource(ctx context.Context, c *console.Call, doc *cib.Document) error {

@@ -3,8 +3,8 @@ package console
 import (
 	"fmt"
 	"sort"
-	"strings"
 
+	"gpcs/internal/getopt"
 	"gpcs/internal/pattern"
 )
 
@@ -21,146 +21,37 @@ type Words struct {
 	HereOnly bool
 }
 
-// ValueKind is how an option takes its value.
-type ValueKind int
-
-const (
-	NoValue ValueKind = iota
-	NeedsValue
-	MayHaveValue // only as --wait=n
-)
-
-// LongOptions is every long option that pcs knows, without dashes. Which verb
-// takes which is the verb's business.
-var LongOptions = map[string]ValueKind{
-	"after": NeedsValue, "agent-validation": NoValue, "all": NoValue, "autodelete": NoValue,
-	"before": NeedsValue, "booth-conf": NeedsValue, "booth-key": NeedsValue, "brief": NoValue,
-	"config": NoValue, "corosync": NoValue, "corosync_conf": NeedsValue, "debug": NoValue,
-	"defaults": NoValue, "disabled": NoValue, "enable": NoValue, "expired": NoValue,
-	"force": NoValue, "from": NeedsValue, "full": NoValue, "fullhelp": NoValue,
-	"future": NoValue, "group": NeedsValue, "help": NoValue, "hide-inactive": NoValue,
-	"local": NoValue, "master": NoValue, "monitor": NoValue, "name": NeedsValue,
-	"if-not-exists": NoValue, "no-cluster-uuid": NoValue, "no-default-ops": NoValue, "no-expire-check": NoValue,
-	"no-keys-sync": NoValue, "no-stop": NoValue, "no-strict": NoValue,
-	"no-watchdog-validation": NoValue, "nodesc": NoValue, "off": NoValue,
-	"output-format": NeedsValue, "overwrite": NoValue, "pacemaker": NoValue, "promoted": NoValue,
-	"quiet": NoValue, "request-timeout": NeedsValue, "safe": NoValue, "show-secrets": NoValue,
-	"simulate": NoValue, "skip-offline": NoValue, "start": NoValue, "strict": NoValue,
-	"to": NeedsValue, "token": NeedsValue, "verify": NoValue, "version": NoValue, "wait": MayHaveValue, "yes": NoValue,
-	"node": NeedsValue, "interactive": NoValue,
-}
-
-// ShortOptions are the one-letter options and whether they take a value.
-var ShortOptions = map[byte]ValueKind{'f': NeedsValue, 'h': NoValue, 'p': NeedsValue, 'u': NeedsValue}
-
-// ownOptions are those that pcs does not have. They are never what a shortened one means.
-var ownOptions = map[string]ValueKind{"since": NeedsValue, "until": NeedsValue, "resource": NeedsValue, "user": NeedsValue,
-	"kind": NeedsValue, "reason": NeedsValue, "confirm-within": NeedsValue, "confirm": NoValue, "follow": NoValue}
-
-// kindOf is how an option takes its value, by its full name.
-func kindOf(option string) ValueKind {
-	if kind, own := ownOptions[option]; own {
-		return kind
-	}
-	return LongOptions[option]
-}
-
 var negativeNumber = pattern.Of(`^-([0-9.]+|(?i:infinity))$`)
 
-// ParseWords takes a command line apart. An error is a whole message such as
-// "option --bogus not recognized".
-func ParseWords(argv []string) (*Words, error) {
+// pcsDialect allows abbreviations and treats a negative number as an argument.
+var pcsDialect = getopt.Dialect{
+	Abbreviations: true,
+	StrictFlags:   true,
+	Reserved:      func(word string) bool { return negativeNumber().MatchString(word) },
+}
+
+// ParseWords parses a pcs command line that may contain the given options.
+// The error is a *getopt.Error or a RepeatedOption.
+func ParseWords(argv []string, options ...getopt.Option) (*Words, error) {
 	w := &Words{Values: map[string][]string{}, Stood: map[string]int{}}
-	for i := 0; i < len(argv); i++ {
-		word := argv[i]
-		var err error
-		switch {
-		case word == "--":
-			w.Args = append(w.Args, argv[i+1:]...)
-			return w, nil
-		case strings.HasPrefix(word, "--"):
-			i, err = w.long(argv, i)
-		case negativeNumber().MatchString(word):
-			w.Args = append(w.Args, word)
+	tokens, syntaxErr := pcsDialect.Parse(options, argv)
+	for _, token := range tokens {
+		if token.Option != nil {
+			if err := w.add(token.Option.Name(), token.Value); err != nil {
+				return nil, err
+			}
+			continue
+		}
+		w.Args = append(w.Args, token.Value)
+		if token.Reserved {
 			w.Notes = append(w.Notes, fmt.Sprintf("Using '%s' without '--' is deprecated, those parameters will be "+
-				"considered position independent options in future pcs versions", word))
-		case len(word) > 1 && word[0] == '-':
-			i, err = w.short(argv, i)
-		default:
-			w.Args = append(w.Args, word)
+				"considered position independent options in future pcs versions", token.Value))
 		}
-		if err != nil {
-			return nil, err
-		}
+	}
+	if syntaxErr != nil {
+		return nil, syntaxErr
 	}
 	return w, nil
-}
-
-func (w *Words) long(argv []string, i int) (int, error) {
-	name, value, hasValue := strings.Cut(argv[i][2:], "=")
-	full, err := CompleteOption(name)
-	if err != nil {
-		return i, err
-	}
-	switch kind := kindOf(full); {
-	case kind == NoValue && hasValue:
-		return i, fmt.Errorf("option --%s must not have an argument", full)
-	case kind == NeedsValue && !hasValue:
-		if i++; i == len(argv) {
-			return i, fmt.Errorf("option --%s requires argument", full)
-		}
-		value = argv[i]
-	}
-	return i, w.add("--"+full, value)
-}
-
-func (w *Words) short(argv []string, i int) (int, error) {
-	for letters := argv[i][1:]; letters != ""; {
-		c := letters[0]
-		letters = letters[1:]
-		kind, known := ShortOptions[c]
-		if !known {
-			return i, fmt.Errorf("option -%c not recognized", c)
-		}
-		value := ""
-		if kind == NeedsValue {
-			if value = letters; value == "" {
-				if i++; i == len(argv) {
-					return i, fmt.Errorf("option -%c requires argument", c)
-				}
-				value = argv[i]
-			}
-			letters = ""
-		}
-		if err := w.add("-"+string(c), value); err != nil {
-			return i, err
-		}
-	}
-	return i, nil
-}
-
-// CompleteOption finds the long option that an abbreviation stands for.
-func CompleteOption(name string) (string, error) {
-	if _, ok := LongOptions[name]; ok {
-		return name, nil
-	}
-	if _, ok := ownOptions[name]; ok {
-		return name, nil
-	}
-	var found []string
-	for o := range LongOptions {
-		if strings.HasPrefix(o, name) {
-			found = append(found, o)
-		}
-	}
-	sort.Strings(found)
-	switch len(found) {
-	case 0:
-		return "", fmt.Errorf("option --%s not recognized", name)
-	case 1:
-		return found[0], nil
-	}
-	return "", fmt.Errorf("option --%s not a unique prefix", name)
 }
 
 // RepeatedOption is the error of an option that was given again.
@@ -169,9 +60,6 @@ type RepeatedOption string
 func (o RepeatedOption) Error() string { return string(o) + " can only be used once" }
 
 func (w *Words) add(option, value string) error {
-	if option == "--help" {
-		option = "-h"
-	}
 	if len(w.Values[option]) > 0 && option != "-h" {
 		return RepeatedOption(option)
 	}

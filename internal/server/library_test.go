@@ -358,46 +358,6 @@ func TestTasksAreTheirOwners(t *testing.T) {
 	}
 }
 
-// A user who is not root may have some commands run, with the permission that
-// each needs, and without options that name files or show secrets.
-func TestCommandLineForUsers(t *testing.T) {
-	n := start(t, nil)
-	n.program.says = Output{Stdout: "out", Stderr: "err", Code: 2}
-	for _, c := range []struct{ who, command, options, status, runs string }{
-		{"amy", `["status"]`, `["--full"]`, "ok", "--full status"},
-		{"amy", `["status"]`, `["--output-format=json"]`, "ok", "--output-format=json status"},
-		{"amy", `["status","nodes"]`, `[]`, "bad_command", ""},
-		{"amy", `["status","pcsd","n1"]`, ``, "ok", "status pcsd n1"},
-		{"amy", `["cluster","start","n1"]`, `["--wait=5","--name","x"]`, "ok", "--wait=5 --name x cluster start n1"},
-		{"amy", `["cluster","destroy"]`, `["--all"]`, "access_denied", ""},
-		{"hacluster", `["cluster","destroy"]`, `["--all"]`, "ok", "--all cluster destroy"},
-		{"amy", `["host","auth","n1"]`, `["-u","hacluster","-p","pw"]`, "ok", "-u hacluster host auth n1"},
-		{"hacluster", `["resource","config"]`, `[]`, "bad_command", ""},
-		{"hacluster", `["cluster"]`, `[]`, "bad_command", ""},
-		{"hacluster", `[]`, `[]`, "bad_command", ""},
-		{"hacluster", `["status"]`, `["-f","/etc/shadow","--debug","--deb","--corosync_conf=/x","-f/x","--","x","--full"]`, "ok", "--full status"},
-		{"hacluster", `{`, `[]`, "error", ""},
-		{"hacluster", `["status"]`, `{}`, "error", ""},
-	} {
-		n.program.runs = nil
-		form := one("command", c.command)
-		form.Set("options", c.options)
-		form.Set("stdin", "in")
-		code, text := n.request("POST", "/run_pcs", form, n.login(c.who))
-		var a struct{ Status string }
-		if err := json.Unmarshal([]byte(text), &a); err != nil || code != 200 || a.Status != c.status {
-			t.Errorf("%+v: %d %s", c, code, text)
-		}
-		run := n.program.last()
-		if got := strings.ReplaceAll(strings.Join(run.Args, " "), "-- ", ""); got != c.runs || c.runs != "" && (run.Stdin != "in" || run.User.Name != c.who) {
-			t.Errorf("%+v: ran %q as %s", c, got, run.User.Name)
-		}
-		if given := strings.Contains(c.options, `"pw"`); given != (run.Password != nil) || given && *run.Password != "pw" {
-			t.Errorf("%+v: password %v", c, run.Password)
-		}
-	}
-}
-
 const fakeAgent = `#!/bin/sh
 [ "$1" = meta-data ] || exit 3
 echo '<resource-agent name="fake"><version>1.0</version><longdesc>Long.</longdesc><shortdesc>Short</shortdesc><parameters>

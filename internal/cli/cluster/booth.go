@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -20,37 +21,167 @@ import (
 
 // NewBooth is "pcs booth".
 func NewBooth() *verb.Command {
-	files := []string{"--booth-conf", "--booth-key", "--name"}
 	service := func(action, help string) *verb.Command {
-		return verb.New(action, help, verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothService(ctx, c, action) }), "--name")
+		return verb.New(verb.Spec{
+			Use:        action,
+			Summary:    help,
+			Options:    opt.List{boothName},
+			Examples:   []string{""},
+			Permission: verb.Root,
+			Run:        verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothService(ctx, c, action) }),
+		})
 	}
-	return verb.Noun("booth", "Manage booth, the ticket manager of clusters in several sites.", nil, nil,
-		verb.New("setup sites <address> <address> [<address>...] [arbitrators <address> ...] [--force]",
-			"Write a new configuration of booth and a new key. Booth takes an odd number of sites and arbitrators.",
-			boothSetup, append([]string{"--force"}, files...)...),
-		verb.New("destroy", "Remove the configuration of booth from this node.",
-			verb.WithoutArgs(verb.With(booth, boothDestroy)), "--force", "--name"),
-		newBoothTicket(files),
-		verb.New("config [<node>]", "Show the configuration of booth of this node or of another one.",
-			verb.AtMost(1, verb.With(booth, boothConfig)), "--name", "--request-timeout"),
-		verb.New("create ip <address>", "Let the cluster run booth with a floating address.", boothCreate, "--force", "-f", "--name"),
-		verb.New("enable-authfile", "Add the option enable-authfile to the configuration of booth.",
-			verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, true) }), files...),
-		verb.New("clean-enable-authfile", "Take the option enable-authfile out of the configuration of booth.",
-			verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, false) }), files...),
-		verb.New("delete", "Delete the resources that booth create made.", verb.WithoutArgs(boothDelete), "--force", "-f", "--name", "--no-stop", "--future"),
-		verb.New("remove", "Delete the resources that booth create made.", verb.WithoutArgs(boothDelete), "--force", "-f", "--name", "--no-stop", "--future"),
-		verb.New("restart", "Restart the resources that booth create made.", verb.WithoutArgs(boothRestart), "--force", "--name"),
-		verb.New("status", "Show tickets, peers and the state of booth on this node.", verb.WithoutArgs(BoothStatus), "--name"),
-		verb.New("pull <node>", "Fetch the configuration of booth from a node.",
-			verb.Exactly(1, verb.With(booth, boothPull)), "--name", "--request-timeout"),
-		verb.New("sync [--skip-offline]", "Send the configuration of booth from this node to all nodes of the cluster.",
-			verb.WithoutArgs(verb.With(booth, boothSync)), append([]string{"--skip-offline", "--request-timeout"}, files...)...),
-		service("enable", "Start booth at boot on this node, as an arbitrator does."),
-		service("disable", "Do not start booth at boot on this node."),
-		service("start", "Start booth on this node, as an arbitrator does."),
-		service("stop", "Stop booth on this node."),
+	return verb.Group(verb.Spec{
+		Use:     "booth",
+		Summary: "Manage booth, the ticket manager for multi-site clusters.",
+	},
+		newBoothSetup(), newBoothDestroy(), newBoothTicket(), newBoothConfig(), newBoothCreate(),
+		newBoothEnableAuthfile(), newBoothCleanEnableAuthfile(), newBoothDelete(), newBoothRestart(),
+		newBoothStatus(), newBoothPull(), newBoothSync(),
+		service("enable", "Start the booth daemon at boot on this node. Use this on arbitrators."),
+		service("disable", "Do not start the booth daemon at boot on this node."),
+		service("start", "Start the booth daemon on this node. Use this on arbitrators."),
+		service("stop", "Stop the booth daemon on this node."),
 	)
+}
+
+func newBoothSetup() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "setup sites <address> <address> [<address>...] [arbitrators <address> ...] [--force]",
+		Summary: "Create a booth configuration and key on this node.",
+		Details: "The total number of sites and arbitrators must be odd.",
+		Options: opt.List{
+			opt.Force.WithHelp("Overwrite an existing configuration and key."),
+			opt.BoothConf, opt.BoothKey, boothName,
+		},
+		Examples:   []string{"sites 192.0.2.10 198.51.100.10 arbitrators 203.0.113.10"},
+		Permission: verb.Root,
+		Run:        boothSetup,
+	})
+}
+
+func newBoothDestroy() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "destroy",
+		Summary:    "Delete the booth configuration and key from this node.",
+		Options:    opt.List{opt.Force.WithHelp("Continue even if the configuration cannot be read."), boothName},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(verb.With(booth, boothDestroy)),
+	})
+}
+
+func newBoothConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config [<node>]",
+		Summary:    "Show the booth configuration of this node or of another node.",
+		Options:    opt.List{boothName, opt.RequestTimeout},
+		Examples:   []string{"", "node2"},
+		Permission: verb.Root,
+		Run:        verb.AtMost(1, verb.With(booth, boothConfig)),
+	})
+}
+
+func newBoothCreate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "create ip <address>",
+		Summary: "Create the resources that run booth on a virtual IP in this cluster.",
+		Options: opt.List{
+			opt.Force.WithHelp("Continue even if a resource agent is not installed."),
+			opt.File, boothName,
+		},
+		Examples:   []string{"ip 192.0.2.10"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        boothCreate,
+	})
+}
+
+func newBoothEnableAuthfile() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "enable-authfile",
+		Summary:    "Add the option enable-authfile to the booth configuration.",
+		Options:    opt.List{opt.BoothConf, opt.BoothKey, boothName},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, true) }),
+	})
+}
+
+func newBoothCleanEnableAuthfile() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "clean-enable-authfile",
+		Summary:    "Remove the option enable-authfile from the booth configuration.",
+		Options:    opt.List{opt.BoothConf, opt.BoothKey, boothName},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, false) }),
+	})
+}
+
+func newBoothDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "delete",
+		Synonym: "remove",
+		Summary: "Delete the resources that 'pcs booth create' created.",
+		Options: opt.List{
+			opt.Force.WithHelp("Delete all resources of the instance if there are several, without stopping them " +
+				"first."),
+			opt.File, boothName, opt.NoStop, opt.Future.Ignored(),
+		},
+		Examples:   []string{""},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(boothDelete),
+	})
+}
+
+func newBoothRestart() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "restart",
+		Summary: "Restart the booth resource of this cluster.",
+		Options: opt.List{
+			opt.Force.WithHelp("Restart all resources of the instance if there are several."),
+			boothName,
+		},
+		Examples:   []string{""},
+		Permission: verb.Write,
+		Run:        verb.WithoutArgs(boothRestart),
+	})
+}
+
+func newBoothStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "status",
+		Summary:    "Show the tickets, the peers and the booth daemon on this node.",
+		Options:    opt.List{boothName},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(BoothStatus),
+	})
+}
+
+func newBoothPull() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "pull <node>",
+		Summary:    "Copy the booth configuration and key from another node to this node.",
+		Options:    opt.List{boothName, opt.RequestTimeout},
+		Examples:   []string{"node2"},
+		Permission: verb.Root,
+		Run:        verb.Exactly(1, verb.With(booth, boothPull)),
+	})
+}
+
+func newBoothSync() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "sync [--skip-offline]",
+		Summary:    "Copy the booth configuration and key from this node to all cluster nodes.",
+		Options:    opt.List{opt.SkipOffline, opt.RequestTimeout, opt.BoothConf, opt.BoothKey, boothName},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.WithoutArgs(verb.With(booth, boothSync)),
+	})
 }
 
 // boothFiles are the files of one instance of booth.

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -15,25 +16,87 @@ import (
 	"gpcs/internal/report"
 )
 
-func newBoothTicket(files []string) *verb.Command {
+func newBoothTicket() *verb.Command {
 	grant := func(action, help string) *verb.Command {
-		return verb.New(action+" <ticket> [<site address>]", help,
-			func(ctx context.Context, c *console.Call) error { return boothTicket(ctx, c, action) }, "--name")
+		return verb.New(verb.Spec{
+			Use:        action + " <ticket> [<site address>]",
+			Summary:    help,
+			Details:    "The site defaults to this cluster.",
+			Options:    opt.List{boothName},
+			Examples:   []string{"web", "web 198.51.100.10"},
+			Permission: verb.Root,
+			Plan:       verb.PlanEffects,
+			Run:        func(ctx context.Context, c *console.Call) error { return boothTicket(ctx, c, action) },
+		})
 	}
-	return verb.Noun("ticket", "Manage the tickets of booth.", nil, nil,
-		verb.New("add <ticket> [<name>=<value> ...]", "Add a ticket to the configuration of booth.", verb.AtLeast(1, boothTicketAdd),
-			append([]string{"--force"}, files...)...),
-		verb.New("delete <ticket>", "Take a ticket out of the configuration of booth.", verb.Exactly(1, boothTicketRemove), files...),
-		verb.New("remove <ticket>", "Take a ticket out of the configuration of booth.", verb.Exactly(1, boothTicketRemove), files...),
-		verb.New("cleanup [ticket]", "Take a ticket out of the CIB, or all tickets that booth's configuration does not have.",
-			verb.AtMost(1, boothTicketCleanup), "--name"),
-		verb.New("standby <ticket>", "Have this site act as if it had lost the ticket, without giving it back.",
-			verb.Exactly(1, func(ctx context.Context, c *console.Call) error { return ticketStandby(ctx, c, true) })),
-		verb.New("unstandby <ticket>", "Have this site use the ticket again.",
-			verb.Exactly(1, func(ctx context.Context, c *console.Call) error { return ticketStandby(ctx, c, false) })),
-		grant("grant", "Grant a ticket to this site, or to the one named."),
-		grant("revoke", "Take a ticket back from this site, or from the one named."),
+	return verb.Group(verb.Spec{Use: "ticket", Summary: "Manage booth tickets."},
+		newBoothTicketAdd(), newBoothTicketDelete(), newBoothTicketCleanup(), newBoothTicketStandby(),
+		newBoothTicketUnstandby(),
+		grant("grant", "Grant a ticket to a site."),
+		grant("revoke", "Revoke a ticket from a site."),
 	)
+}
+
+func newBoothTicketAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "add <ticket> [<name>=<value> ...]",
+		Summary: "Add a ticket to the booth configuration on this node.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow unknown ticket options."),
+			opt.BoothConf, opt.BoothKey, boothName,
+		},
+		Examples:   []string{"web expire=600"},
+		Permission: verb.Root,
+		Run:        verb.AtLeast(1, boothTicketAdd),
+	})
+}
+
+func newBoothTicketDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <ticket>",
+		Synonym:    "remove",
+		Summary:    "Remove a ticket from the booth configuration on this node.",
+		Options:    opt.List{opt.BoothConf, opt.BoothKey, boothName},
+		Examples:   []string{"web"},
+		Permission: verb.Root,
+		Run:        verb.Exactly(1, boothTicketRemove),
+	})
+}
+
+func newBoothTicketCleanup() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "cleanup [ticket]",
+		Summary:    "Remove a ticket from the CIB.",
+		Details:    "Without a name, remove all tickets that are not in the booth configuration.",
+		Options:    opt.List{boothName},
+		Examples:   []string{"", "web"},
+		Permission: verb.Root,
+		Plan:       verb.PlanEffects,
+		Run:        verb.AtMost(1, boothTicketCleanup),
+	})
+}
+
+func newBoothTicketStandby() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "standby <ticket>",
+		Summary:    "Put a ticket into standby at this site.",
+		Details:    "The site keeps the ticket, but stops the resources that depend on it.",
+		Examples:   []string{"web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        verb.Exactly(1, func(ctx context.Context, c *console.Call) error { return ticketStandby(ctx, c, true) }),
+	})
+}
+
+func newBoothTicketUnstandby() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "unstandby <ticket>",
+		Summary:    "Take a ticket out of standby at this site.",
+		Examples:   []string{"web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        verb.Exactly(1, func(ctx context.Context, c *console.Call) error { return ticketStandby(ctx, c, false) }),
+	})
 }
 
 func boothTicketAdd(_ context.Context, c *console.Call) error {

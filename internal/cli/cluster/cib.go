@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/upgrade"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -25,15 +26,73 @@ import (
 // configuration as a whole.
 func clusterCIBVerbs() []*verb.Command {
 	return []*verb.Command{
-		verb.New("cib [filename] [scope=<scope> | --config]", "Print the configuration and status of the cluster, or save them to a file.",
-			clusterCIB, "--config", "-f"),
-		verb.New("cib-push <filename> [--wait[=<n>]] [diff-against=<filename_original> | scope=<scope> | --config]",
-			"Put the configuration in a file in the place of the cluster's.", verb.AtMost(2, cibPush), "--config", "--wait", "-f"),
-		verb.New("cib-upgrade", "Upgrade the configuration to the latest schema.", verb.WithoutArgs(cibUpgrade), "-f"),
-		verb.New("edit [scope=<scope> | --config] [--wait[=<n>]]", "Edit the configuration with $EDITOR and push it.",
-			clusterEdit, "--config", "--wait", "-f"),
-		verb.New("verify [--full] [-f <filename>]", "Say what is wrong with the configuration.", verb.WithoutArgs(clusterVerify), "--full", "-f"),
+		newClusterCIB(),
+		newClusterCIBPush(),
+		newClusterCIBUpgrade(),
+		newClusterEdit(),
+		newClusterVerify(),
 	}
+}
+
+func newClusterCIB() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "cib [filename] [scope=<scope> | --config]",
+		Summary:    "Print the CIB as XML, or save it to a file.",
+		Details:    "The scope selects one section, such as resources or constraints.",
+		Options:    opt.List{configScope, opt.File},
+		Examples:   []string{"", "backup.xml --config"},
+		Permission: verb.Read,
+		Run:        clusterCIB,
+	})
+}
+
+func newClusterCIBPush() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "cib-push <filename> [--wait[=<n>]] [diff-against=<filename_original> | scope=<scope> | --config]",
+		Summary: "Replace the CIB with the contents of a file.",
+		Details: "With diff-against, apply only the differences from the original file, and keep other changes " +
+			"made since then.",
+		Options:    opt.List{configScope, opt.Wait, opt.File},
+		Examples:   []string{"new.xml --config", "new.xml diff-against=original.xml"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtMost(2, cibPush),
+	})
+}
+
+func newClusterCIBUpgrade() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "cib-upgrade",
+		Summary:    "Upgrade the CIB to the newest schema.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(cibUpgrade),
+	})
+}
+
+func newClusterEdit() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "edit [scope=<scope> | --config] [--wait[=<n>]]",
+		Summary:    "Edit the CIB in $EDITOR, then apply the result.",
+		Options:    opt.List{configScope, opt.Wait, opt.File},
+		Examples:   []string{"scope=resources"},
+		Permission: verb.Write,
+		Run:        clusterEdit,
+	})
+}
+
+func newClusterVerify() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "verify [--full] [-f <filename>]",
+		Summary:    "Check the CIB for errors.",
+		Options:    opt.List{opt.Full.WithHelp("Show more details."), opt.File},
+		Examples:   []string{"", "-f new.xml"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(clusterVerify),
+	})
 }
 
 // scopeOf reads "scope=..." and --config, which exclude each other.

@@ -5,16 +5,23 @@ import (
 	"strconv"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 // NewClient is "pcs client".
 func NewClient() *verb.Command {
-	return verb.Noun("client", "Manage the credentials of this user.", nil, nil,
-		verb.New("local-auth [<pcsd-port>] [-u <username>] [-p <password>]",
-			"Get a token from the daemon of this node, for users who may not use it otherwise.",
-			verb.AtMost(1, clientLocalAuth), "-u", "-p", "--request-timeout"))
+	return verb.Group(verb.Spec{Use: "client", Summary: "Manage the credentials of the current user."},
+		verb.New(verb.Spec{
+			Use:        "local-auth [<pcsd-port>] [-u <username>] [-p <password>]",
+			Summary:    "Log in to the daemon on this node and store the token for the current user.",
+			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout},
+			Examples:   []string{"-u hacluster"},
+			Permission: verb.Anyone,
+			Run:        verb.AtMost(1, clientLocalAuth),
+		}),
+	)
 }
 
 func clientLocalAuth(ctx context.Context, c *console.Call) error {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"gpcs/internal/charset"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
@@ -20,16 +21,54 @@ import (
 
 // NewDR is "pcs dr".
 func NewDR() *verb.Command {
-	return verb.Noun("dr", "Manage disaster recovery: a second cluster that stands by.", nil, nil,
-		verb.New("config", "Show the sites of disaster recovery.", verb.WithoutArgs(verb.With(readSites, drConfig))),
-		verb.New("status [--full] [--hide-inactive]", "Show the state of the clusters of all sites.",
-			verb.WithoutArgs(verb.With(readSites, drStatus)),
-			"--full", "--hide-inactive", "--request-timeout"),
-		verb.New("set-recovery-site <recovery site node>", "Make this cluster the primary site and the cluster of a node its recovery site.",
-			verb.Exactly(1, verb.With(LibCorosyncConf, drSetRecoverySite)), "--request-timeout"),
-		verb.New("destroy", "Remove the configuration of disaster recovery on all sites.", verb.WithoutArgs(verb.With(readSites, drDestroy)),
-			"--skip-offline", "--request-timeout"),
+	return verb.Group(verb.Spec{Use: "dr", Summary: "Manage disaster recovery with a second, standby cluster."},
+		newDRConfig(), newDRStatus(), newDRSetRecoverySite(), newDRDestroy(),
 	)
+}
+
+func newDRConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config",
+		Summary:    "Show the primary site and the recovery site.",
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(verb.With(readSites, drConfig)),
+	})
+}
+
+func newDRStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "status [--full] [--hide-inactive]",
+		Summary:    "Show the cluster status of all sites.",
+		Options:    opt.List{opt.Full.WithHelp("Show more details."), opt.HideInactive, opt.RequestTimeout},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(verb.With(readSites, drStatus)),
+	})
+}
+
+func newDRSetRecoverySite() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "set-recovery-site <recovery site node>",
+		Summary:    "Make this cluster the primary site, and the named node's cluster the recovery site.",
+		Options:    opt.List{opt.RequestTimeout},
+		Examples:   []string{"backup-node1"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.Exactly(1, verb.With(LibCorosyncConf, drSetRecoverySite)),
+	})
+}
+
+func newDRDestroy() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "destroy",
+		Summary:    "Delete the disaster recovery configuration from all sites.",
+		Options:    opt.List{opt.SkipOffline, opt.RequestTimeout},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.WithoutArgs(verb.With(readSites, drDestroy)),
+	})
 }
 
 // capital writes a role as pcs shows it.

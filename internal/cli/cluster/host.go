@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
 	"gpcs/internal/console"
@@ -19,13 +20,27 @@ import (
 
 // NewHost is "pcs host".
 func NewHost() *verb.Command {
-	return verb.Noun("host", "Manage hosts known to pcs/pcsd.", nil, nil,
-		verb.New("auth (<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
-			"Get a token from the daemons of hosts, so that they accept commands from this one. Without an address a "+
-				"host is looked for under its name. What is not given is asked for. The certificate that a host shows "+
-				"now is the only one accepted from it later.",
-			hostAuth, "-u", "-p", "--request-timeout", "--token"),
-		verb.New("deauth [<host name>]...", "Forget hosts, by default all of them.", hostDeauth, "--request-timeout"),
+	return verb.Group(verb.Spec{Use: "host", Summary: "Manage the hosts that this node can send commands to."},
+		verb.New(verb.Spec{
+			Use:     "auth (<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
+			Summary: "Log in to hosts and store their tokens.",
+			Details: "The address defaults to the host name. The certificate that a host presents now is pinned: " +
+				"later connections accept no other.",
+			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout, opt.Token},
+			Examples:   []string{"node1 node2 -u hacluster", "node3 addr=192.0.2.13:2224"},
+			Permission: verb.Full,
+			Delegate:   verb.ToDaemon,
+			Run:        hostAuth,
+		}),
+		verb.New(verb.Spec{
+			Use:        "deauth [<host name>]...",
+			Summary:    "Delete the stored tokens of the named hosts, or of all hosts.",
+			Options:    opt.List{opt.RequestTimeout},
+			Examples:   []string{"node3"},
+			Permission: verb.Full,
+			Delegate:   verb.ToDaemon,
+			Run:        hostDeauth,
+		}),
 	)
 }
 

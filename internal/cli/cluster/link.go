@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -10,18 +11,48 @@ import (
 )
 
 func newClusterLink() *verb.Command {
-	const removeForm, removeHelp = "<linknumber> [<linknumber>]...", "Remove links from the running cluster."
-	return verb.Noun("link", "Add, change and remove links between the nodes.", nil, nil,
-		verb.New("add <node_name>=<node_address>... [options <link options>]", "Add a link to the running cluster.",
-			verb.AtLeast(1, clusterLinkAdd), "--force", "--request-timeout", "--skip-offline"),
-		verb.New("delete "+removeForm, removeHelp,
-			verb.AtLeast(1, verb.With(LibCorosyncConf, clusterLinkRemove)), "--request-timeout", "--skip-offline"),
-		verb.New("remove "+removeForm, removeHelp,
-			verb.AtLeast(1, verb.With(LibCorosyncConf, clusterLinkRemove)), "--request-timeout", "--skip-offline"),
-		verb.New("update <linknumber> [<node_name>=<node_address>...] [options <link options>]",
-			"Change addresses or options of a link. The cluster must be stopped on all nodes.",
-			verb.AtLeast(2, clusterLinkUpdate), "--force", "--request-timeout", "--skip-offline"),
+	return verb.Group(verb.Spec{Use: "link", Summary: "Manage the network links between the nodes."},
+		newClusterLinkAdd(), newClusterLinkDelete(), newClusterLinkUpdate(),
 	)
+}
+
+func newClusterLinkAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "add <node_name>=<node_address>... [options <link options>]",
+		Summary:    "Add a link to the running cluster.",
+		Details:    "Specify an address for every node.",
+		Options:    opt.List{forceAddresses, opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"node1=198.51.100.11 node2=198.51.100.12 options linknumber=1"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.AtLeast(1, clusterLinkAdd),
+	})
+}
+
+func newClusterLinkDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <linknumber> [<linknumber>]...",
+		Synonym:    "remove",
+		Summary:    "Remove links from the running cluster.",
+		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"1"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.AtLeast(1, verb.With(LibCorosyncConf, clusterLinkRemove)),
+	})
+}
+
+func newClusterLinkUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "update <linknumber> [<node_name>=<node_address>...] [options <link options>]",
+		Summary:    "Change the addresses or the options of a link.",
+		Details:    "The cluster must be stopped on all nodes.",
+		Options:    opt.List{forceAddresses, opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"1 node2=198.51.100.22"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.AtLeast(2, clusterLinkUpdate),
+	})
 }
 
 // parseLink reads "NODE=ADDRESS... [options NAME=VALUE...]".

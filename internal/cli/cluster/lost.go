@@ -19,15 +19,58 @@ import (
 // newLostChanges is a verb of our own: what a node's configuration held when
 // it gave way to that of the others. With pcs such changes vanish.
 func newLostChanges() *verb.Command {
-	return verb.Noun("lost-changes", "Look after changes that this node made apart from the others, and that are not in force.",
-		verb.With(lostChanges, lostList), nil,
-		verb.New("[list]", "List them: each time at which this node's configuration gave way to that of the others.",
-			verb.WithoutArgs(verb.With(lostChanges, lostList))),
-		verb.New("show [<name>]...", "Print the changes as patches, or the whole CIB if patches do not cover them.", verb.With(lostChanges, lostShow)),
-		verb.New("apply [<name>]...", "Make the changes again in the running cluster, all of them or none, and forget them.",
-			verb.With(lostChanges, lostApply)),
-		verb.New("clear [<name>]...", "Forget the changes for good.", verb.With(lostChanges, forgetLost)),
+	return verb.Group(verb.Spec{
+		Use:      "lost-changes",
+		Summary:  "Manage changes that this node made during a partition and that were discarded afterwards.",
+		NotInPcs: true,
+	},
+		newClusterLostChangesList(), newClusterLostChangesShow(), newClusterLostChangesApply(),
+		newClusterLostChangesClear(),
 	)
+}
+
+func newClusterLostChangesList() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "[list]",
+		Summary:    "List the discarded changes, one entry for each time that this node's CIB was overwritten.",
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Default:    true,
+		Run:        verb.WithoutArgs(verb.With(lostChanges, lostList)),
+	})
+}
+
+func newClusterLostChangesShow() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "show [<name>]...",
+		Summary:    "Print the named entries, or all entries, as patches.",
+		Details:    "If the patches are incomplete, the whole discarded CIB is printed instead.",
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.With(lostChanges, lostShow),
+	})
+}
+
+func newClusterLostChangesApply() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "apply [<name>]...",
+		Summary:    "Apply the named entries, or all entries, to the running cluster.",
+		Details:    "Either all changes are applied or none. The entries are deleted afterwards.",
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Plan:       verb.PlanEffects,
+		Run:        verb.With(lostChanges, lostApply),
+	})
+}
+
+func newClusterLostChangesClear() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "clear [<name>]...",
+		Summary:    "Permanently delete the named entries, or all entries.",
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.With(lostChanges, forgetLost),
+	})
 }
 
 // lostChanges reads the named files, all where none is named.

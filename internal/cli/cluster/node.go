@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -19,22 +20,64 @@ import (
 )
 
 func newClusterNode() *verb.Command {
-	const removeForm, removeHelp = "<node name> [<node name>]...", "Take nodes out of the cluster while it runs: what they run is " +
-		"moved to the others, their cluster configuration is destroyed, and the others go on without them."
-	removeFlags := []string{"--force", "--skip-offline", "--request-timeout"}
-	cmd := verb.Noun("node", "Add nodes to the cluster and take them out.", nil, nil,
-		verb.New("add <node name> [addr=<node address>]... [watchdog=<watchdog path>] [device=<SBD device path>]... "+
-			"[--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]",
-			"Add a node to the cluster while it runs: all nodes get the new configuration or none. Without an address the node "+
-				"is reached under the one that it has in 'pcs host auth'.",
-			verb.AtLeast(1, clusterNodeAdd), "--force", "--skip-offline", "--wait", "--start", "--enable", "--no-watchdog-validation", "--request-timeout"),
-		verb.New("delete "+removeForm, removeHelp, verb.AtLeast(1, verb.With(LibCorosyncConf, clusterNodeRemove)), removeFlags...),
-		verb.New("remove "+removeForm, removeHelp, verb.AtLeast(1, verb.With(LibCorosyncConf, clusterNodeRemove)), removeFlags...),
-		verb.New("clear <node name>", "Make the cluster forget a node that was taken out of it.",
-			verb.Exactly(1, verb.With(LibCorosyncConf, clusterNodeClear)), "--force"),
+	cmd := verb.Group(verb.Spec{Use: "node", Summary: "Add, remove and rename cluster nodes."},
+		newClusterNodeAdd(), newClusterNodeDelete(), newClusterNodeClear(),
 	)
-	cmd.AddCommand(remoteNodeVerbs()...)
+	verb.Add(cmd, remoteNodeVerbs()...)
 	return cmd
+}
+
+func newClusterNodeAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "add <node name> [addr=<node address>]... [watchdog=<watchdog path>] [device=<SBD device " +
+			"path>]... [--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]",
+		Summary: "Add a node to the cluster.",
+		Details: "Either all nodes receive the new configuration or none. The address defaults to the one given " +
+			"to 'pcs host auth'.",
+		Options: opt.List{
+			opt.Force.WithHelp("Add the node even if it already has a cluster configuration, or its address cannot " +
+				"be resolved."),
+			opt.Start.WithHelp("Start cluster services on the new node."),
+			opt.Enable.WithHelp("Start cluster services at boot on the new node."),
+			opt.SkipOffline, waitForStart, opt.NoWatchdogValidation, opt.RequestTimeout,
+		},
+		Examples:   []string{"node3 addr=192.0.2.13 --start --enable"},
+		Permission: verb.Full,
+		Plan:       verb.PlanNodes,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.AtLeast(1, clusterNodeAdd),
+	})
+}
+
+func newClusterNodeDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "delete <node name> [<node name>]...",
+		Synonym: "remove",
+		Summary: "Remove nodes from the cluster.",
+		Details: "Their resources move to other nodes, and their cluster configuration is deleted.",
+		Options: opt.List{
+			opt.Force.WithHelp("Remove the nodes even if the cluster loses quorum."),
+			opt.SkipOffline, opt.RequestTimeout,
+		},
+		Examples:   []string{"node3"},
+		Permission: verb.Full,
+		Plan:       verb.PlanEffects | verb.PlanNodes,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.AtLeast(1, verb.With(LibCorosyncConf, clusterNodeRemove)),
+	})
+}
+
+func newClusterNodeClear() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "clear <node name>",
+		Summary:    "Delete the cluster's remaining records of a removed node.",
+		Options:    opt.List{opt.Force.WithHelp("Continue even if the node is still in the configuration.")},
+		Examples:   []string{"node3"},
+		Permission: verb.Full,
+		Plan:       verb.PlanNodes,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.Exactly(1, verb.With(LibCorosyncConf, clusterNodeClear)),
+	})
 }
 
 func clusterNodeClear(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/auth"
 	"gpcs/internal/charset"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -17,12 +18,27 @@ import (
 
 // NewPcsd is "pcs pcsd".
 func NewPcsd() *verb.Command {
-	cmd := verb.Noun("pcsd", "Manage pcs daemon.", nil, nil,
-		verb.New("status [<node>]...", "View whether the daemon answers on nodes, by default on all nodes of the cluster.",
-			status.PcsdStatus, "--request-timeout"),
-		verb.New("deauth [<token>]...", "Take back tokens that this node gave to others, by default all of them.", pcsdDeauth),
+	cmd := verb.Group(verb.Spec{Use: "pcsd", Summary: "Manage the daemon's tokens and certificate."},
+		verb.New(verb.Spec{
+			Use:        "status [<node>]...",
+			Summary:    "Check that the daemon responds on the named nodes, or on all cluster nodes.",
+			Options:    opt.List{opt.RequestTimeout},
+			Examples:   []string{"", "node1 node2"},
+			Permission: verb.Anyone,
+			Delegate:   verb.ToDaemon,
+			Run:        status.PcsdStatus,
+		}),
+		verb.New(verb.Spec{
+			Use:        "deauth [<token>]...",
+			Summary:    "Revoke the given tokens, or all tokens that this node has issued.",
+			Details:    "Hosts whose tokens are revoked must run 'pcs host auth' again.",
+			Examples:   []string{""},
+			Permission: verb.Full,
+			Delegate:   verb.ToDaemon,
+			Run:        pcsdDeauth,
+		}),
 	)
-	cmd.AddCommand(pcsdCertVerbs()...)
+	verb.Add(cmd, pcsdCertVerbs()...)
 	return cmd
 }
 
@@ -39,13 +55,33 @@ func pcsdDeauth(_ context.Context, c *console.Call) error {
 
 // pcsdCertVerbs are the verbs of "pcsd" for certificates and tokens.
 func pcsdCertVerbs() []*verb.Command {
-	accept := verb.New("accept_token <file>", "Let who has the token in a file use this node as hacluster.", pcsdAcceptToken)
-	accept.Hidden = true
+	accept := verb.New(verb.Spec{
+		Use:        "accept_token <file>",
+		Summary:    "Accept the token in a file as a login of hacluster.",
+		Permission: verb.Root,
+		Hidden:     true,
+		Run:        pcsdAcceptToken,
+	})
 	return []*verb.Command{
-		verb.New("certkey <certificate file> <key file>", "Put another certificate and key in the place of the daemon's. Nodes that know "+
-			"this one have to be told with 'pcs host auth'.", verb.Exactly(2, pcsdCertkey), "--force"),
-		verb.New("sync-certificates", "Give all nodes of the cluster one certificate. Nodes know each other by their own certificates here, "+
-			"so nothing is done.", verb.WithoutArgs(pcsdSyncCertificates), "--skip-offline"),
+		verb.New(verb.Spec{
+			Use:        "certkey <certificate file> <key file>",
+			Summary:    "Replace the daemon's TLS certificate and key.",
+			Details:    "Other nodes have pinned the old certificate. Run 'pcs host auth' for this node afterwards.",
+			Options:    opt.List{opt.Force.WithHelp("Overwrite the existing certificate and key.")},
+			Examples:   []string{"node1.crt node1.key --force"},
+			Permission: verb.Root,
+			Run:        verb.Exactly(2, pcsdCertkey),
+		}),
+		verb.New(verb.Spec{
+			Use:        "sync-certificates",
+			Summary:    "Not supported: each node keeps its own certificate.",
+			Details:    "The command changes nothing and fails.",
+			Options:    opt.List{opt.SkipOffline.Ignored()},
+			Examples:   []string{""},
+			Permission: verb.Full,
+			Delegate:   verb.ToDaemon,
+			Run:        verb.WithoutArgs(pcsdSyncCertificates),
+		}),
 		accept,
 	}
 }

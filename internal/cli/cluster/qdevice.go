@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/qnetd"
@@ -22,33 +23,87 @@ const qnetdUnit = "corosync-qnetd"
 
 // NewQdevice is "pcs qdevice".
 func NewQdevice() *verb.Command {
-	service := func(action, help string, options ...string) *verb.Command {
-		return verb.New(action+" <device model>", help, func(ctx context.Context, c *console.Call) error {
-			if err := qdeviceModel(c, 1); err != nil {
-				return err
-			}
-			if action == "stop" {
-				if err := qdeviceUnused(ctx, c); err != nil {
+	service := func(action, help string, options ...opt.Option) *verb.Command {
+		return verb.New(verb.Spec{
+			Use:        action + " <device model>",
+			Summary:    help,
+			Options:    options,
+			Examples:   []string{"net"},
+			Permission: verb.Root,
+			Run: func(ctx context.Context, c *console.Call) error {
+				if err := qdeviceModel(c, 1); err != nil {
 					return err
 				}
-			}
-			return manageQnetd(ctx, c, action)
-		}, options...)
+				if action == "stop" {
+					if err := qdeviceUnused(ctx, c); err != nil {
+						return err
+					}
+				}
+				return manageQnetd(ctx, c, action)
+			},
+		})
 	}
-	return verb.Noun("qdevice", "Manage the quorum device that this host gives to clusters.", nil, nil,
-		verb.New("status <device model> [--full] [<cluster name>]", "Show the state of the quorum device on this host.", QdeviceStatus, "--full"),
-		verb.New("setup model <device model> [--enable] [--start]", "Set this host up as a quorum device of model 'net'.",
-			qdeviceSetup, "--enable", "--start"),
-		verb.New("destroy <device model>", "Stop and disable the quorum device and remove its files.", qdeviceDestroy, "--force"),
-		service("start", "Start the quorum device."),
-		service("stop", "Stop the quorum device. Clusters that use it lose its vote.", "--force"),
-		service("kill", "End the quorum device at once."),
-		service("enable", "Start the quorum device at boot."),
-		service("disable", "Do not start the quorum device at boot."),
-		verb.Hidden(newQdeviceClient()),
-		verb.Hidden(verb.New("sign-net-cert-request", "Sign the certificate request of a cluster, given by --name; it comes on standard input.",
-			verb.WithoutArgs(qdeviceSign), "--name")),
+	return verb.Group(verb.Spec{
+		Use:     "qdevice",
+		Summary: "Manage the qnetd server on this host, which provides quorum devices to clusters.",
+	},
+		newQdeviceStatus(), newQdeviceSetup(), newQdeviceDestroy(),
+		service("start", "Start the qnetd server."),
+		service("stop", "Stop the qnetd server. Clusters that use it lose its vote.",
+			opt.Force.WithHelp("Stop the server even if clusters are using it.")),
+		service("kill", "Kill the qnetd server immediately."),
+		service("enable", "Start the qnetd server at boot."),
+		service("disable", "Do not start the qnetd server at boot."),
+		newQdeviceClient(), newQdeviceSignNetCertRequest(),
 	)
+}
+
+func newQdeviceStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "status <device model> [--full] [<cluster name>]",
+		Summary:    "Show the qnetd server and the clusters that are connected to it.",
+		Options:    opt.List{opt.Full.WithHelp("Show more details of each client.")},
+		Examples:   []string{"net", "net production"},
+		Permission: verb.Root,
+		Run:        QdeviceStatus,
+	})
+}
+
+func newQdeviceSetup() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "setup model <device model> [--enable] [--start]",
+		Summary: "Set up this host as a qnetd server.",
+		Details: "The only supported model is 'net'.",
+		Options: opt.List{
+			opt.Enable.WithHelp("Start the server at boot."),
+			opt.Start.WithHelp("Start the server now."),
+		},
+		Examples:   []string{"model net --enable --start"},
+		Permission: verb.Root,
+		Run:        qdeviceSetup,
+	})
+}
+
+func newQdeviceDestroy() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "destroy <device model>",
+		Summary:    "Stop and disable the qnetd server, and delete its certificates.",
+		Options:    opt.List{opt.Force.WithHelp("Continue even if clusters are using the server.")},
+		Examples:   []string{"net"},
+		Permission: verb.Root,
+		Run:        qdeviceDestroy,
+	})
+}
+
+func newQdeviceSignNetCertRequest() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "sign-net-cert-request",
+		Summary:    "Sign the certificate request on standard input.",
+		Options:    opt.List{opt.Name.WithHelp("The name of the requesting cluster.")},
+		Permission: verb.Root,
+		Hidden:     true,
+		Run:        verb.WithoutArgs(qdeviceSign),
+	})
 }
 
 // qdeviceModel checks the first word, of which at most so many may come.
@@ -206,11 +261,34 @@ func newQdeviceClient() *verb.Command {
 			return nil
 		})
 	}
-	return verb.Noun("net-client", "Manage this host's certificates for quorum devices", nil, nil,
-		verb.New("setup", "Begin with the certificate of the quorum device's authority.", store("Unable to initialize quorum device 'net'", certs.Node.Begin)),
-		verb.New("import-certificate", "Take this host's own certificate and its key.", store("Unable to import quorum device certificate", certs.Node.Import)),
-		verb.New("destroy", "Remove the certificates, if there are any.", verb.WithoutArgs(qdeviceClientDestroy)),
+	return verb.Group(verb.Spec{
+		Use:     "net-client",
+		Summary: "Manage this host's quorum device client certificates.",
+		Hidden:  true,
+	},
+		verb.New(verb.Spec{
+			Use:        "setup",
+			Summary:    "Create the certificate store from the CA certificate on standard input.",
+			Permission: verb.Root,
+			Run:        store("Unable to initialize quorum device 'net'", certs.Node.Begin),
+		}),
+		verb.New(verb.Spec{
+			Use:        "import-certificate",
+			Summary:    "Import this host's certificate and key from standard input.",
+			Permission: verb.Root,
+			Run:        store("Unable to import quorum device certificate", certs.Node.Import),
+		}),
+		newQdeviceNetClientDestroy(),
 	)
+}
+
+func newQdeviceNetClientDestroy() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "destroy",
+		Summary:    "Delete the certificate store if it exists.",
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(qdeviceClientDestroy),
+	})
 }
 
 func qdeviceClientDestroy(_ context.Context, c *console.Call) error {

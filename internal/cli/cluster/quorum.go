@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -17,18 +18,74 @@ import (
 
 // NewQuorum is "pcs quorum".
 func NewQuorum() *verb.Command {
-	return verb.Noun("quorum", "Manage cluster quorum settings.", verb.With((*console.Call).CorosyncConf, quorumConfig), []string{"--corosync_conf"},
-		verb.DefaultVerb(verb.New("config", "Show quorum configuration.",
-			verb.WithoutArgs(verb.With((*console.Call).CorosyncConf, quorumConfig)), "--corosync_conf")),
-		verb.New("update [auto_tie_breaker=[0|1]] [last_man_standing=[0|1]] [last_man_standing_window=[<time in ms>]] [wait_for_all=[0|1]]",
-			"Change quorum options; an empty value removes an option. The cluster must be stopped on all nodes.",
-			quorumUpdate, "--corosync_conf", "--force", "--request-timeout", "--skip-offline"),
-		newQuorumDevice(),
-		verb.New("expected-votes <votes>", "Set expected votes in the running cluster; no file is changed.", verb.Exactly(1, quorumExpectedVotes)),
-		verb.New("unblock [--yes]", "Cancel waiting for all nodes. Nodes that are waited for must be off, or have no access to shared resources.",
-			verb.WithoutArgs(quorumUnblock), "--force", "--yes"),
-		verb.New("status", "Show quorum runtime status.", verb.WithoutArgs(QuorumStatus)),
+	return verb.Group(verb.Spec{Use: "quorum", Summary: "Manage quorum settings and the quorum device."},
+		newQuorumConfig(), newQuorumUpdate(), newQuorumDevice(), newQuorumExpectedVotes(), newQuorumUnblock(),
+		newQuorumStatus(),
 	)
+}
+
+func newQuorumConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config",
+		Summary:    "Show the quorum options and the quorum device.",
+		Options:    opt.List{opt.CorosyncConf},
+		Examples:   []string{""},
+		Permission: verb.Anyone,
+		Default:    true,
+		Run:        verb.WithoutArgs(verb.With((*console.Call).CorosyncConf, quorumConfig)),
+	})
+}
+
+func newQuorumUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "update [auto_tie_breaker=[0|1]] [last_man_standing=[0|1]] [last_man_standing_window=[<time in " +
+			"ms>]] [wait_for_all=[0|1]]",
+		Summary:    "Change quorum options.",
+		Details:    "An empty value removes an option. The cluster must be stopped on all nodes.",
+		Options:    opt.List{opt.CorosyncConf, opt.Force.Ignored(), opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"wait_for_all=1"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        quorumUpdate,
+	})
+}
+
+func newQuorumExpectedVotes() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "expected-votes <votes>",
+		Summary: "Set the expected votes in the running cluster.",
+		Details: "corosync.conf is not changed. Warning: a value that is too low lets two partitions have quorum " +
+			"at once.",
+		Examples:   []string{"2"},
+		Permission: verb.Write,
+		Plan:       verb.PlanNodes,
+		Run:        verb.Exactly(1, quorumExpectedVotes),
+	})
+}
+
+func newQuorumUnblock() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "unblock [--yes]",
+		Summary: "Stop waiting for the missing nodes, so that this partition gains quorum.",
+		Details: "Warning: data can be corrupted unless the missing nodes are powered off or cut off from shared " +
+			"storage.",
+		Options:    opt.List{forceAsYes, opt.Yes},
+		Examples:   []string{""},
+		Permission: verb.Full,
+		Plan:       verb.PlanEffects,
+		Run:        verb.WithoutArgs(quorumUnblock),
+	})
+}
+
+func newQuorumStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "status",
+		Summary:    "Show the current votes and quorum.",
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.WithoutArgs(QuorumStatus),
+	})
 }
 
 func quorumConfig(_ context.Context, c *console.Call, conf *conf.Corosync) error {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -13,33 +14,107 @@ import (
 	"gpcs/internal/rollout"
 )
 
-func newQuorumDevice() *verb.Command {
-	live := []string{"--corosync_conf", "--request-timeout", "--skip-offline"}
-	forced := append([]string{"--force"}, live...)
-	remove := func(word string) *verb.Command {
-		return verb.New(word, "Have the cluster do without its quorum device.", editDevice((*conf.Corosync).RemoveDevice, (*rollout.Env).RemoveDevice), live...)
-	}
-	heuristics := func(word string) *verb.Command {
-		return verb.New(word, "Have the quorum device's client run no heuristics.", editDevice((*conf.Corosync).RemoveHeuristics,
+func newQuorumDeviceDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete",
+		Synonym:    "remove",
+		Summary:    "Remove the quorum device from the cluster.",
+		Options:    opt.List{opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        editDevice((*conf.Corosync).RemoveDevice, (*rollout.Env).RemoveDevice),
+	})
+}
+
+func newQuorumHeuristicsDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete",
+		Synonym:    "remove",
+		Summary:    "Remove all heuristics from the quorum device.",
+		Options:    opt.List{opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run: editDevice((*conf.Corosync).RemoveHeuristics,
 			func(e *rollout.Env, ctx context.Context, base []byte, next *conf.Corosync) (*rollout.Plan, error) {
 				return e.ChangeDevice(ctx, base, next, false)
-			}), live...)
-	}
-	return verb.Noun("device", "Manage the quorum device of the cluster.", nil, nil,
-		verb.New("add [<generic options>] model <device model> [<model options>] [heuristics <heuristics options>]",
-			"Have all nodes use a quorum device. Model 'net' takes algorithm=ffsplit|lms and host=<arbiter, known by 'pcs host auth'>, and optionally "+
-				"connect_timeout, force_ip_version, keep_active_partition_tie_breaker, port, tie_breaker, tls.", quorumDeviceAdd, forced...),
-		verb.Hidden(verb.New("check_local_qnetd_certs <qnetd host> <cluster name>", "Say whether this node has the cluster's certificate for that arbiter.",
-			checkArbiterCertificate)),
-		verb.Hidden(verb.New("setup_local_qnetd_certs <qnetd host> <cluster name>", "Get a certificate for that arbiter for this node alone.",
-			setupArbiterCertificate)),
-		verb.Noun("heuristics", "Manage the heuristics of the quorum device.", nil, nil, heuristics("delete"), heuristics("remove")),
-		remove("delete"), remove("remove"),
-		verb.New("status [--full]", "Show the state of the quorum device's client.",
-			verb.WithoutArgs(quorumDeviceStatus), "--full"),
-		verb.New("update [<generic options>] [model <model options>] [heuristics <heuristics options>]",
-			"Change options of the quorum device; an empty value removes an option.", quorumDeviceUpdate, forced...),
+			}),
+	})
+}
+
+func newQuorumDevice() *verb.Command {
+	return verb.Group(verb.Spec{Use: "device", Summary: "Manage the cluster's quorum device."},
+		newQuorumDeviceAdd(), newQuorumDeviceCheckLocalQnetdCerts(), newQuorumDeviceSetupLocalQnetdCerts(),
+		newQuorumDeviceHeuristics(), newQuorumDeviceDelete(), newQuorumDeviceStatus(),
+		newQuorumDeviceUpdate(),
 	)
+}
+
+func newQuorumDeviceAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "add [<generic options>] model <device model> [<model options>] [heuristics <heuristics options>]",
+		Summary: "Add a quorum device to the cluster.",
+		Details: "Model 'net' requires host (a qnetd server known from 'pcs host auth') and algorithm (ffsplit or " +
+			"lms). It also accepts connect_timeout, force_ip_version, keep_active_partition_tie_breaker, " +
+			"port, tie_breaker and tls.",
+		Options:    opt.List{forceOptions, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"model net host=qnetd1 algorithm=ffsplit"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        quorumDeviceAdd,
+	})
+}
+
+func newQuorumDeviceCheckLocalQnetdCerts() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "check_local_qnetd_certs <qnetd host> <cluster name>",
+		Summary:    "Check whether this node has the cluster's certificate for a qnetd server.",
+		Permission: verb.Root,
+		Hidden:     true,
+		Run:        checkArbiterCertificate,
+	})
+}
+
+func newQuorumDeviceSetupLocalQnetdCerts() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "setup_local_qnetd_certs <qnetd host> <cluster name>",
+		Summary:    "Get a certificate from a qnetd server for this node only.",
+		Permission: verb.Root,
+		Hidden:     true,
+		Run:        setupArbiterCertificate,
+	})
+}
+
+func newQuorumDeviceHeuristics() *verb.Command {
+	return verb.Group(verb.Spec{Use: "heuristics", Summary: "Manage the heuristics of the quorum device."},
+		newQuorumHeuristicsDelete(),
+	)
+}
+
+func newQuorumDeviceStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "status [--full]",
+		Summary:    "Show the state of the quorum device client on this node.",
+		Options:    opt.List{opt.Full.WithHelp("Show more details.")},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.WithoutArgs(quorumDeviceStatus),
+	})
+}
+
+func newQuorumDeviceUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "update [<generic options>] [model <model options>] [heuristics <heuristics options>]",
+		Summary:    "Change options of the quorum device.",
+		Details:    "An empty value removes an option.",
+		Options:    opt.List{forceOptions, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"model algorithm=lms"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        quorumDeviceUpdate,
+	})
 }
 
 // deviceWords sorts the words of "quorum device add" and "update".

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -18,35 +19,119 @@ import (
 	"gpcs/internal/rollout"
 )
 
+func newRemoveRemote() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "delete-remote <node identifier> [--no-stop] [--future]",
+		Synonym: "remove-remote",
+		Summary: "Remove a remote node from the cluster.",
+		Details: "Identify the node by its name or address. Its resources move to other nodes, and " +
+			"pacemaker_remote is stopped on it.",
+		Options: opt.List{
+			opt.Force.WithHelp("Remove all nodes that match, without stopping their resources first."),
+			opt.NoStop, opt.Future.Ignored(), opt.File, opt.CorosyncConf, opt.RequestTimeout,
+			opt.SkipOffline,
+		},
+		Examples:   []string{"remote1"},
+		Permission: verb.Full,
+		Plan:       verb.PlanCIB,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.Exactly(1, nodeRemoveRemote),
+	})
+}
+
+func newRemoveGuest() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "delete-guest <node identifier>",
+		Synonym: "remove-guest",
+		Summary: "Turn a guest node back into an ordinary resource.",
+		Details: "Identify the node by its name, address or resource ID. Its resources move to other nodes, and " +
+			"pacemaker_remote is stopped on it.",
+		Options: opt.List{
+			opt.Force.WithHelp("Remove all nodes that match."),
+			opt.Wait, opt.File, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline,
+		},
+		Examples:   []string{"guest1"},
+		Permission: verb.Full,
+		Plan:       verb.PlanCIB,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.Exactly(1, nodeRemoveGuest),
+	})
+}
+
 // remoteNodeVerbs make and remove nodes that run Pacemaker Remote alone, and
 // rename nodes in the CIB.
 func remoteNodeVerbs() []*verb.Command {
-	options := []string{"-f", "--corosync_conf", "--force", "--request-timeout", "--skip-offline"}
-	waits := append([]string{"--wait"}, options...)
-	deletes := append([]string{"--no-stop", "--future"}, options...)
-	removeRemote := func(word string) *verb.Command {
-		return verb.New(word+" <node identifier> [--no-stop] [--future]", "Take a remote node out of the cluster, by its name or address: what "+
-			"it runs is moved away, and pacemaker_remote is stopped there.",
-			verb.Exactly(1, nodeRemoveRemote), deletes...)
-	}
-	removeGuest := func(word string) *verb.Command {
-		return verb.New(word+" <node identifier>", "Make a guest node a resource like any other, by its name, address or resource: "+
-			"what it runs is moved away, and pacemaker_remote is stopped there.",
-			verb.Exactly(1, nodeRemoveGuest), waits...)
-	}
 	return []*verb.Command{
-		verb.New("add-remote <node name> [<node address>] [options] [op <operation action> <operation options> [<operation action> "+
-			"<operation options>]...] [meta <meta options>] [--wait[=<n>]]", "Add a node that is no member and runs resources all the same: "+
-			"its host gets the key of the cluster and runs pacemaker_remote. Without an address it is the one of 'pcs host auth'.", verb.AtLeast(1, nodeAddRemote), append([]string{"--no-default-ops"}, waits...)...),
-		removeRemote("delete-remote"), removeRemote("remove-remote"),
-		verb.New("add-guest <node name> <resource id> [options] [--wait[=<n>]]", "Make a guest node of a resource, a virtual machine "+
-			"or a container: it gets the key of the cluster and runs pacemaker_remote.", verb.AtLeast(2, nodeAddGuest), waits...),
-		removeGuest("delete-guest"), removeGuest("remove-guest"),
-		verb.New("rename-cib <old name> <new name>", "Rename a node in the constraints and fencing levels of the configuration.",
-			verb.Exactly(2, nodeRenameCIB), "-f", "--force"),
-		verb.New("rename-corosync <old name> <new name> [--skip-offline]", "Rename a node in corosync.conf on all nodes. The cluster must be "+
-			"stopped on all nodes.", verb.Exactly(2, verb.With(LibCorosyncConf, nodeRenameCorosync)), "--request-timeout", "--skip-offline"),
+		newClusterNodeAddRemote(),
+		newRemoveRemote(),
+		newClusterNodeAddGuest(),
+		newRemoveGuest(),
+		newClusterNodeRenameCIB(),
+		newClusterNodeRenameCorosync(),
 	}
+}
+
+func newClusterNodeAddRemote() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "add-remote <node name> [<node address>] [options] [op <operation action> <operation options> " +
+			"[<operation action> <operation options>]...] [meta <meta options>] [--wait[=<n>]]",
+		Summary: "Add a remote node, which runs resources without being a cluster member.",
+		Details: "The host receives the Pacemaker Remote key and starts pacemaker_remote. The address defaults to " +
+			"the one given to 'pcs host auth'.",
+		Options: opt.List{
+			opt.NoDefaultOps, opt.Wait, opt.File, opt.CorosyncConf, forceOptions,
+			opt.RequestTimeout, opt.SkipOffline,
+		},
+		Examples:   []string{"remote1 192.0.2.21"},
+		Permission: verb.Full,
+		Plan:       verb.PlanCIB,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.AtLeast(1, nodeAddRemote),
+	})
+}
+
+func newClusterNodeAddGuest() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "add-guest <node name> <resource id> [options] [--wait[=<n>]]",
+		Summary: "Turn a virtual machine or container resource into a guest node.",
+		Details: "The guest receives the Pacemaker Remote key and starts pacemaker_remote.",
+		Options: opt.List{
+			opt.Force.WithHelp("Continue even if the checks of the host fail."),
+			opt.Wait, opt.File, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline,
+		},
+		Examples:   []string{"guest1 vm1 remote-addr=192.0.2.31"},
+		Permission: verb.Full,
+		Plan:       verb.PlanCIB,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.AtLeast(2, nodeAddGuest),
+	})
+}
+
+func newClusterNodeRenameCIB() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "rename-cib <old name> <new name>",
+		Summary:    "Replace a node's name in constraints and fencing levels.",
+		Options:    opt.List{opt.File, opt.Force.WithHelp("Continue even if the names do not match corosync.conf.")},
+		Examples:   []string{"node3 node4"},
+		Permission: verb.Full,
+		Plan:       verb.PlanCIB,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.Exactly(2, nodeRenameCIB),
+	})
+}
+
+func newClusterNodeRenameCorosync() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "rename-corosync <old name> <new name> [--skip-offline]",
+		Summary:    "Rename a node in corosync.conf on all nodes.",
+		Details:    "The cluster must be stopped on all nodes.",
+		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"node3 node4"},
+		Permission: verb.Full,
+		Plan:       verb.PlanNodes,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.Exactly(2, verb.With(LibCorosyncConf, nodeRenameCorosync)),
+	})
 }
 
 // corosyncNodesFor lists the nodes of corosync.conf by all their addresses; of a

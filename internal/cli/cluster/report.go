@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/edit"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/helper/program"
@@ -16,10 +17,21 @@ import (
 )
 
 func newClusterReport() *verb.Command {
-	return verb.New(`report [--from "YYYY-M-D H:M:S" [--to "YYYY-M-D H:M:S"]] <dest> [--overwrite]`,
-		"Collect what helps to explain a failure from all nodes into the archive <dest>.tar.bz2: configuration, state, logs, versions, "+
-			"network. Passwords, keys and tokens are not in it. Without --from and --to the logs are those of the past 24 hours.",
-		verb.Exactly(1, clusterReport), "--force", "--from", "--overwrite", "--to")
+	return verb.New(verb.Spec{
+		Use:     `report [--from "YYYY-M-D H:M:S" [--to "YYYY-M-D H:M:S"]] <dest> [--overwrite]`,
+		Summary: "Collect diagnostic data from all nodes into <dest>.tar.bz2.",
+		Details: "The archive contains the configuration, status, logs, versions and network settings. Passwords, " +
+			"keys and tokens are removed.",
+		Options: opt.List{
+			opt.Force.WithHelp("Same as --overwrite."),
+			opt.From.WithHelp("Include logs from this time on. The default is 24 hours ago."),
+			opt.Overwrite.WithHelp("Replace an existing archive."),
+			opt.To.WithHelp("Include logs up to this time. Requires --from."),
+		},
+		Examples:   []string{"/tmp/outage --from '2026-11-23 08:00:00'"},
+		Permission: verb.Root,
+		Run:        verb.Exactly(1, clusterReport),
+	})
 }
 
 // clusterReport carries out "cluster report". What one node cannot give is said

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -15,14 +16,33 @@ import (
 )
 
 func clusterSetupVerb() *verb.Command {
-	return verb.New("setup <cluster name> (<node name> [addr=<node address>]...)... [transport knet|udp|udpu [<transport options>] "+
-		"[link <link options>]... [compression <compression options>] [crypto <crypto options>] ] [totem <totem options>] "+
-		"[quorum <quorum options>] [--no-cluster-uuid] ([--enable] [--start [--wait[=<n>]]] [--no-keys-sync]) | [--corosync_conf <path>]",
-		"Make a cluster of nodes and send its configuration to them: all of them get it or none. Without an address a node "+
-			"is reached under the one that it has in 'pcs host auth'. With --corosync_conf nobody is spoken to and the "+
-			"configuration is written to a file.",
-		clusterSetup, "--force", "--no-cluster-uuid", "--wait", "--start", "--enable", "--no-keys-sync", "--corosync_conf",
-		"--overwrite", "--request-timeout")
+	return verb.New(verb.Spec{
+		Use: "setup <cluster name> (<node name> [addr=<node address>]...)... [transport knet|udp|udpu " +
+			"[<transport options>] [link <link options>]... [compression <compression options>] [crypto " +
+			"<crypto options>] ] [totem <totem options>] [quorum <quorum options>] [--no-cluster-uuid] " +
+			"([--enable] [--start [--wait[=<n>]]] [--no-keys-sync]) | [--corosync_conf <path>]",
+		Summary: "Create a cluster from the named nodes.",
+		Details: "Either all nodes receive the configuration or none. A node's address defaults to the one given " +
+			"to 'pcs host auth'.",
+		Options: opt.List{
+			opt.Force.WithHelp("Overwrite existing cluster configurations, and allow addresses that cannot be " +
+				"resolved."),
+			opt.NoClusterUUID.WithHelp("Do not generate a cluster UUID."),
+			opt.Start.WithHelp("Start the cluster afterwards."),
+			opt.Enable.WithHelp("Start cluster services at boot on all nodes."),
+			opt.NoKeysSync.WithHelp("Do not create or distribute keys. The nodes keep the keys that they have."),
+			opt.CorosyncConf.WithHelp("Write the configuration to this file without contacting any node."),
+			opt.Overwrite.WithHelp("With --corosync_conf, replace an existing file."),
+			waitForStart, opt.RequestTimeout,
+		},
+		Examples: []string{
+			"production node1 node2 node3 --start --enable",
+			"production node1 addr=192.0.2.11 node2 addr=192.0.2.12 totem token=3000",
+		},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        clusterSetup,
+	})
 }
 
 func clusterSetup(ctx context.Context, c *console.Call) error {

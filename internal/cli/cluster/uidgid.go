@@ -17,12 +17,31 @@ import (
 
 func newClusterUIDGID() *verb.Command {
 	form := " [uid=<uid>] [gid=<gid>]"
-	remove := func(word string) *verb.Command {
-		return verb.New(word+form, "Take the leave to talk to corosync back from a user or group.", uidgidRemove)
-	}
-	return verb.OneUsage(verb.Noun("uidgid", "View and change who may talk to corosync on this node.", uidgidList, nil,
-		verb.New("add"+form, "Let a user or group talk to corosync on this node.", uidgidAdd),
-		remove("delete"), remove("remove")))
+	remove := verb.New(verb.Spec{
+		Use:        "delete" + form,
+		Synonym:    "remove",
+		Summary:    "Revoke a user's or group's access to Corosync on this node.",
+		Examples:   []string{"uid=monitor"},
+		Permission: verb.Root,
+		Run:        uidgidRemove,
+	})
+	return verb.Group(verb.Spec{
+		Use:         "uidgid",
+		Summary:     "Show or change the users and groups that can access Corosync on this node.",
+		Examples:    []string{""},
+		Permission:  verb.Root,
+		SharedUsage: true,
+		Run:         uidgidList,
+	},
+		verb.New(verb.Spec{
+			Use:        "add" + form,
+			Summary:    "Allow a user or group to access Corosync on this node.",
+			Examples:   []string{"uid=monitor gid=monitor"},
+			Permission: verb.Root,
+			Run:        uidgidAdd,
+		}),
+		remove,
+	)
 }
 
 // uidgidOf reads "uid=... gid=..." and names the file that holds them.

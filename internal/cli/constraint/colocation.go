@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/pattern"
@@ -16,18 +17,60 @@ import (
 
 func newColocation() *verb.Command {
 	show := showConstraints("colocation")
-	options := []string{"-f", "--all", "--full", "--output-format"}
-	return verb.Noun("colocation", "Manage which resources run on one node", show, options,
-		verb.DefaultVerb(verb.New("config", "Show colocation constraints", verb.WithoutArgs(show), options...)),
-		verb.New("add [<role>] <source resource id> with [<role>] <target resource id> [score=<score>] [influence=<boolean>] [id=<id>]",
-			"Let a resource run where another one runs", addColocation, "--force", "-f", console.IfNotExists),
-		setVerb("Make a colocation constraint of resource sets", constraint.AddColocationSet),
-		verb.New("delete <source resource id> <target resource id>", "Remove colocation constraints between resources",
-			verb.Exactly(2, deleteColocations), "-f"),
-		verb.New("remove <source resource id> <target resource id>", "Remove colocation constraints between resources",
-			verb.Exactly(2, deleteColocations), "-f"),
-		verb.Replaced("show", "constraint colocation config", show, options...),
+	return verb.Group(verb.Spec{
+		Use:     "colocation",
+		Summary: "Manage colocation constraints, which keep resources together or apart.",
+	},
+		verb.New(verb.Spec{
+			Use:        "config",
+			Summary:    "Show colocation constraints.",
+			Options:    showOptions,
+			Examples:   []string{"--full"},
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Default:    true,
+			Run:        verb.WithoutArgs(show),
+		}),
+		newColocationAdd(),
+		setVerb("Create a colocation constraint from resource sets.", "vip web db setoptions score=INFINITY",
+			constraint.AddColocationSet),
+		newColocationDelete(),
+		verb.New(verb.Spec{
+			Use:        "show",
+			ReplacedBy: "constraint colocation config",
+			Options:    showOptions,
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Run:        show,
+		}),
 	)
+}
+
+func newColocationAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "add [<role>] <source resource id> with [<role>] <target resource id> [score=<score>] " +
+			"[influence=<boolean>] [id=<id>]",
+		Summary:    "Place the source resource on the same node as the target.",
+		Details:    "A negative score keeps them apart. The default score is INFINITY.",
+		Options:    createOptions,
+		Examples:   []string{"web with vip", "vip with Promoted db-clone score=100"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        addColocation,
+	})
+}
+
+func newColocationDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <source resource id> <target resource id>",
+		Synonym:    "remove",
+		Summary:    "Delete the colocation constraints between two resources.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"web vip"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(2, deleteColocations),
+	})
 }
 
 const standaloneScore = "Specifying score as a standalone value is deprecated and might be removed in a future release, use score=value instead"

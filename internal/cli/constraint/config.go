@@ -49,7 +49,7 @@ func showConstraints(kind string) verb.Handler {
 // showOnly shows constraints where a command without words does so and one
 // with words makes a constraint.
 func showOnly(ctx context.Context, c *console.Call, show verb.Handler) error {
-	if err := verb.CheckOptions(c, []string{"-f", "--all", "--full", "--output-format"}); err != nil {
+	if err := verb.CheckOptions(c, showOptions.Names()); err != nil {
 		return err
 	}
 	return show(ctx, c)

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -13,19 +14,70 @@ import (
 
 func newLocation() *verb.Command {
 	show := showConstraints("location")
-	options := []string{"-f", "--all", "--full", "--output-format"}
-	cmd := verb.New("location <resource> prefers|avoids|rule ...", "Manage which nodes resources prefer", locationOrShow(show),
-		append(options, "--force", console.IfNotExists)...)
-	cmd.AddCommand(
-		verb.DefaultVerb(verb.New("config [resources [<resource>...] | nodes [<node>...]]", "Show location constraints, in all or by resource or node",
-			locationConfig(show), options...)),
-		verb.New("add <id> <resource> <node> [score=<score>] [resource-discovery=<option>]", "Make a location constraint of an id",
-			verb.AtLeast(4, addLocation), "--force", "-f", console.IfNotExists),
-		verb.New("delete <id>...", "Remove location constraints", deleteLocation, "-f"),
-		verb.New("remove <id>...", "Remove location constraints", deleteLocation, "-f"),
-		verb.Replaced("show", "constraint location config", locationConfig(show), options...),
+	cmd := verb.New(verb.Spec{
+		Use:     "location <resource> prefers|avoids|rule ...",
+		Summary: "Manage location constraints, which decide on which nodes a resource runs.",
+		Details: "'prefers' and 'avoids' take <node>[=<score>]..., with a default score of INFINITY. 'rule' takes " +
+			"options and an expression. Use regexp%<pattern> to match several resources. Without arguments, " +
+			"show the location constraints.",
+		Options: showOrCreateOptions,
+		Examples: []string{
+			"web prefers node1=100",
+			"web avoids node3",
+			"web rule score=-INFINITY 'not_defined pingd or pingd lt 1'",
+		},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        locationOrShow(show),
+	})
+	verb.Add(cmd,
+		verb.New(verb.Spec{
+			Use:        "config [resources [<resource>...] | nodes [<node>...]]",
+			Summary:    "Show location constraints, optionally grouped by resource or by node.",
+			Options:    showOptions,
+			Examples:   []string{"", "nodes node1"},
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Default:    true,
+			Run:        locationConfig(show),
+		}),
+		newLocationAdd(),
+		newLocationDelete(),
+		verb.New(verb.Spec{
+			Use:        "show",
+			ReplacedBy: "constraint location config",
+			Options:    showOptions,
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Run:        locationConfig(show),
+		}),
 	)
 	return cmd
+}
+
+func newLocationAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "add <id> <resource> <node> [score=<score>] [resource-discovery=<option>]",
+		Summary:    "Create a location constraint with a given ID.",
+		Options:    createOptions,
+		Examples:   []string{"web-on-node1 web node1 score=100"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(4, addLocation),
+	})
+}
+
+func newLocationDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <id>...",
+		Synonym:    "remove",
+		Summary:    "Delete location constraints by ID.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"web-on-node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        deleteLocation,
+	})
 }
 
 func locationOrShow(show verb.Handler) verb.Handler {
@@ -36,7 +88,7 @@ func locationOrShow(show verb.Handler) verb.Handler {
 		if len(c.Args) < 3 {
 			return console.ErrUsage
 		}
-		if err := verb.CheckOptions(c, []string{"-f", "--force", console.IfNotExists}); err != nil {
+		if err := verb.CheckOptions(c, createOptions.Names()); err != nil {
 			return err
 		}
 		resource, what := c.Args[0], c.Args[1]

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -15,17 +16,54 @@ import (
 
 func newOrder() *verb.Command {
 	show := showConstraints("order")
-	options := []string{"-f", "--all", "--full", "--output-format"}
-	cmd := verb.New("order [<action>] <resource id> then [<action>] <resource id> [<options>]", "Manage the order of actions",
-		orderOrShow(show), append(options, "--force", console.IfNotExists)...)
-	cmd.AddCommand(
-		verb.DefaultVerb(verb.New("config", "Show order constraints", verb.WithoutArgs(show), options...)),
-		setVerb("Make an order constraint of resource sets", constraint.AddOrderSet),
-		verb.New("delete <resource id>...", "Remove resources from all order constraints", verb.AtLeast(1, deleteOrders), "-f"),
-		verb.New("remove <resource id>...", "Remove resources from all order constraints", verb.AtLeast(1, deleteOrders), "-f"),
-		verb.Replaced("show", "constraint order config", show, options...),
+	cmd := verb.New(verb.Spec{
+		Use:     "order [<action>] <resource id> then [<action>] <resource id> [<options>]",
+		Summary: "Manage order constraints, which make one action wait for another.",
+		Details: "An action is start (the default), stop, promote or demote. The options include kind, " +
+			"symmetrical and id. Without arguments, show the order constraints.",
+		Options:    showOrCreateOptions,
+		Examples:   []string{"vip then web", "promote db-clone then start web kind=Optional"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        orderOrShow(show),
+	})
+	verb.Add(cmd,
+		verb.New(verb.Spec{
+			Use:        "config",
+			Summary:    "Show order constraints.",
+			Options:    showOptions,
+			Examples:   []string{"--full"},
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Default:    true,
+			Run:        verb.WithoutArgs(show),
+		}),
+		setVerb("Create an order constraint from resource sets.", "disk1 disk2 sequential=false set db",
+			constraint.AddOrderSet),
+		newOrderDelete(),
+		verb.New(verb.Spec{
+			Use:        "show",
+			ReplacedBy: "constraint order config",
+			Options:    showOptions,
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Run:        show,
+		}),
 	)
 	return cmd
+}
+
+func newOrderDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <resource id>...",
+		Synonym:    "remove",
+		Summary:    "Remove resources from all order constraints.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, deleteOrders),
+	})
 }
 
 // orderOrShow adds a constraint, or shows all where no words are given.
@@ -34,7 +72,7 @@ func orderOrShow(show verb.Handler) verb.Handler {
 		if len(c.Args) == 0 {
 			return showOnly(ctx, c, show)
 		}
-		if err := verb.CheckOptions(c, []string{"-f", "--force", console.IfNotExists}); err != nil {
+		if err := verb.CheckOptions(c, createOptions.Names()); err != nil {
 			return err
 		}
 		firstID, thenID, options, err := parseOrder(c.Args)

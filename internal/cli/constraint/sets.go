@@ -64,9 +64,17 @@ func parseSet(words []string) (constraint.SetArg, error) {
 }
 
 // setVerb is the verb "set" of a kind of constraint.
-func setVerb(short string, add func(*cib.Document, []constraint.SetArg, edit.Pairs, bool) report.List) *verb.Command {
-	return verb.New("set <resource>... [<options>] [set <resource>... [<options>]]... [setoptions <options>]", short,
-		func(ctx context.Context, c *console.Call) error {
+func setVerb(summary, example string, add func(*cib.Document, []constraint.SetArg, edit.Pairs, bool) report.List) *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "set <resource>... [<options>] [set <resource>... [<options>]]... [setoptions <options>]",
+		Summary: summary,
+		Details: "Options after the resources apply to that set. Options after 'setoptions' apply to the " +
+			"constraint.",
+		Options:    createOptions,
+		Examples:   []string{example},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run: func(ctx context.Context, c *console.Call) error {
 			sets, options, err := parseSets(c.Args)
 			if err != nil {
 				return err
@@ -74,5 +82,6 @@ func setVerb(short string, add func(*cib.Document, []constraint.SetArg, edit.Pai
 			return c.EditCIB(ctx, func(doc *cib.Document) report.List {
 				return add(doc, sets, options, c.Has("--force"))
 			})
-		}, "--force", "-f", console.IfNotExists)
+		},
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -14,16 +15,59 @@ import (
 
 func newTicket() *verb.Command {
 	show := showConstraints("ticket")
-	options := []string{"-f", "--all", "--full", "--output-format"}
-	return verb.Noun("ticket", "Manage which tickets resources need", show, options,
-		verb.DefaultVerb(verb.New("config", "Show ticket constraints", verb.WithoutArgs(show), options...)),
-		verb.New("add <ticket> [<role>] <resource id> [loss-policy=<policy>] [id=<id>]", "Let a resource depend on a ticket",
-			addTicket, "--force", "-f", console.IfNotExists),
-		setVerb("Make a ticket constraint of resource sets", constraint.AddTicketSet),
-		verb.New("delete <ticket> <resource id>", "Remove a resource from the constraints of a ticket", verb.Exactly(2, deleteTicket), "-f"),
-		verb.New("remove <ticket> <resource id>", "Remove a resource from the constraints of a ticket", verb.Exactly(2, deleteTicket), "-f"),
-		verb.Replaced("show", "constraint ticket config", show, options...),
+	return verb.Group(verb.Spec{
+		Use:     "ticket",
+		Summary: "Manage ticket constraints, which tie resources to a site of a multi-site cluster.",
+	},
+		verb.New(verb.Spec{
+			Use:        "config",
+			Summary:    "Show ticket constraints.",
+			Options:    showOptions,
+			Examples:   []string{"--full"},
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Default:    true,
+			Run:        verb.WithoutArgs(show),
+		}),
+		newTicketAdd(),
+		setVerb("Create a ticket constraint from resource sets.", "vip web setoptions ticket=site-a",
+			constraint.AddTicketSet),
+		newTicketDelete(),
+		verb.New(verb.Spec{
+			Use:        "show",
+			ReplacedBy: "constraint ticket config",
+			Options:    showOptions,
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Run:        show,
+		}),
 	)
+}
+
+func newTicketAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "add <ticket> [<role>] <resource id> [loss-policy=<policy>] [id=<id>]",
+		Summary:    "Allow a resource to run only while this site has a ticket.",
+		Details:    "The loss policy is stop, demote, freeze or fence.",
+		Options:    createOptions,
+		Examples:   []string{"site-a web loss-policy=stop"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        addTicket,
+	})
+}
+
+func newTicketDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <ticket> <resource id>",
+		Synonym:    "remove",
+		Summary:    "Remove a resource from the constraints of a ticket.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"site-a web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(2, deleteTicket),
+	})
 }
 
 func addTicket(ctx context.Context, c *console.Call) error {

@@ -21,16 +21,15 @@ type Main func(ctx context.Context, env console.Env, argv []string) int
 type MainKey struct{}
 
 func newAt() *verb.Command {
-	cmd := verb.NotInPcs(verb.New("at <time> <command that reads>",
-		"Carry a command out on the configuration and status of that time: pcs at 08:13 status, pcs at yesterday constraint,\n"+
-			"pcs at c41 why db. Commands that change something are refused.", nil))
-	// The options belong to the command.
-	cmd.RunE = func(cmd *verb.Command, args []string) error {
-		c := verb.CallOf(cmd.Context())
-		c.Cmd, c.Args = cmd, args
-		return at(cmd.Context(), c)
-	}
-	return cmd
+	return verb.New(verb.Spec{
+		Use:        "at <time> <command that reads>",
+		Summary:    "Run a read-only command on the configuration and status at an earlier time.",
+		Details:    "The time has the same format as in 'pcs history'. A command that makes a change is refused.",
+		Examples:   []string{"08:13 status", "yesterday constraint config", "c41 why db"},
+		Permission: verb.Root,
+		NotInPcs:   true, WrapsCommand: true,
+		Run: at,
+	})
 }
 
 // argv is the command after the time, with its options.

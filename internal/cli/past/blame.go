@@ -4,15 +4,24 @@ import (
 	"context"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/event"
 )
 
 func newBlame() *verb.Command {
-	return verb.NotInPcs(verb.New("blame [<id> | property <name>] [--output-format text|json]",
-		"Say who set each option of a resource, constraint or anything else with an id last, when, and with which command;\n"+
-			"of the whole configuration without an id.", verb.AtMost(2, blame), "-f", "--output-format"))
+	return verb.New(verb.Spec{
+		Use:        "blame [<id> | property <name>] [--output-format text|json]",
+		Summary:    "Show who last set each option, when, and with which command.",
+		Details:    "Name a CIB element or a property. The default is the whole configuration.",
+		Options:    opt.List{opt.File, opt.TextOrJSON},
+		Examples:   []string{"db", "property stonith-enabled"},
+		Permission: verb.Root,
+		Plan:       verb.PlanCIB,
+		NotInPcs:   true,
+		Run:        verb.AtMost(2, blame),
+	})
 }
 
 func blame(ctx context.Context, c *console.Call) error {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/event"
@@ -14,13 +15,29 @@ import (
 )
 
 func newHistory() *verb.Command {
-	return verb.NotInPcs(verb.New("history [<event id>] [--since <time>] [--until <time>] [--node <node>] [--resource <resource id>] [--user <user>] "+
-		"[--kind <kind>] [--full] [--follow] [--verify] [--output-format text|json]",
-		"Say what happened in the cluster, why, and for how long resources were away: a day of it unless --since says otherwise.\n"+
-			"A time is 09:14, 'yesterday 09:14', '2026-11-23 08:04:50', 30min or the id of an event; a kind is change, view,\n"+
-			"transition, action, fencing or command. With --full each event is a line of its own, with an id an event is shown\n"+
-			"with what it changed. --follow goes on with what happens, a line for each event. --verify looks for changes that were altered or taken out.", verb.AtMost(1, history),
-		"--since", "--until", "--node", "--resource", "--user", "--kind", "--full", "--follow", "--verify", "--output-format"))
+	return verb.New(verb.Spec{
+		Use: "history [<event id>] [--since <time>] [--until <time>] [--node <node>] [--resource <resource " +
+			"id>] [--user <user>] [--kind <kind>] [--full] [--follow] [--verify] [--output-format text|json]",
+		Summary: "Show what happened in the cluster, why, and how long resources were down.",
+		Details: "With an event ID, show that event and what it changed. A time is 09:14, 'yesterday 09:14', " +
+			"'2026-11-23 08:04:50', a duration before now such as 30min, or an event ID.",
+		Options: opt.List{
+			opt.Since.WithHelp("Start at this time. The default is 24 hours ago."),
+			opt.Until.WithHelp("End at this time."),
+			opt.Node.WithHelp("Show only events that involve this node."),
+			opt.Resource.WithHelp("Show only events that involve this resource."),
+			opt.User.WithHelp("Show only events that this user caused."),
+			opt.Kind.WithHelp("Show only one kind of event: change, view, transition, action, fencing or command."),
+			opt.Full.WithHelp("Print each event on its own line instead of grouping related events."),
+			opt.Follow.WithHelp("Keep printing events as they happen."),
+			opt.Verify.WithHelp("Check that no recorded change was altered or removed."),
+			opt.TextOrJSON,
+		},
+		Examples:   []string{"--since 2h --resource db", "c41"},
+		Permission: verb.Root,
+		NotInPcs:   true,
+		Run:        verb.AtMost(1, history),
+	})
 }
 
 func history(ctx context.Context, c *console.Call) error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/explain"
@@ -14,9 +15,18 @@ import (
 )
 
 func newUndo() *verb.Command {
-	return verb.NotInPcs(verb.New("undo [<change>] [--yes]",
-		"Take a change of the configuration back, the last one that a person made unless told otherwise. What has to be undone\n"+
-			"first is named. Changes of corosync.conf, of passwords and of what was fenced cannot be undone.", verb.AtMost(1, undo), "--yes"))
+	return verb.New(verb.Spec{
+		Use:     "undo [<change>] [--yes]",
+		Summary: "Revert a configuration change.",
+		Details: "The default is the last change that a user made. If later changes depend on it, they are listed " +
+			"and must be reverted first. Changes to corosync.conf, passwords and fencing cannot be reverted.",
+		Options:    opt.List{opt.Yes},
+		Examples:   []string{"", "c41 --yes"},
+		Permission: verb.Root,
+		Plan:       verb.PlanCIB,
+		NotInPcs:   true,
+		Run:        verb.AtMost(1, undo),
+	})
 }
 
 func undo(ctx context.Context, c *console.Call) error {

@@ -10,7 +10,13 @@ import (
 )
 
 func newAgents() *verb.Command {
-	return verb.New("agents [standard[:provider]]", "List the types of agents, of one standard or provider.", verb.AtMost(1, listTypes))
+	return verb.New(verb.Spec{
+		Use:        "agents [standard[:provider]]",
+		Summary:    "List the installed resource agents, optionally of one standard or provider.",
+		Examples:   []string{"ocf:heartbeat"},
+		Permission: verb.Anyone,
+		Run:        verb.AtMost(1, listTypes),
+	})
 }
 
 func listTypes(_ context.Context, c *console.Call) error {

@@ -10,29 +10,58 @@ import (
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/paths"
 	"gpcs/internal/report"
 )
 
-func newBundle() *verb.Command {
-	change := func(use, short string, create, reset bool, options ...string) *verb.Command {
-		do := func(ctx context.Context, c *console.Call) error { return bundle(ctx, c, create, reset) }
-		cmd := verb.New(use, short, verb.AtLeast(1, do), append(options, "-f", "--force", "--wait")...)
-		return verb.Follow(cmd, 1, func(*console.Call) verb.Form { return bundleForm(new(admin.BundleParts), create, create || reset) })
-	}
-	return verb.Noun("bundle", "Manage bundles of containers", nil, nil,
-		change("create <bundle id> container <container type> [<container options>] [network <network options>] "+
+// bundleCommand completes the declaration of a command that creates or changes a bundle.
+func bundleCommand(spec verb.Spec, create, reset bool) *verb.Command {
+	spec.Options = append(spec.Options, opt.File, opt.Force.WithHelp("Allow options that fail validation."), opt.Wait)
+	spec.Permission, spec.Plan = verb.Write, verb.PlanCIB
+	spec.FormAt = 1
+	spec.Form = func(*console.Call) verb.Form { return bundleForm(new(admin.BundleParts), create, create || reset) }
+	spec.Run = verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return bundle(ctx, c, create, reset) })
+	return verb.New(spec)
+}
+
+func newBundleCreate() *verb.Command {
+	return bundleCommand(verb.Spec{
+		Use: "create <bundle id> container <container type> [<container options>] [network <network options>] " +
 			"[port-map <port options>]... [storage-map <storage options>]... [meta <meta options>] [--disabled] [--wait[=n]]",
-			"Make a bundle, into which a resource may be put at any time.", true, false, "--disabled", console.IfNotExists),
-		change("reset <bundle id> [container <container options>] [network <network options>] [port-map <port options>]... "+
+		Summary:  "Create a bundle.",
+		Details:  "To run a resource inside it, use 'pcs resource create' with 'bundle <bundle id>'.",
+		Options:  opt.List{opt.Disabled, opt.IfNotExists},
+		Examples: []string{"web-bundle container podman image=nginx replicas=2 network control-port=3122"},
+	}, true, false)
+}
+
+func newBundleReset() *verb.Command {
+	return bundleCommand(verb.Spec{
+		Use: "reset <bundle id> [container <container options>] [network <network options>] [port-map <port options>]... " +
 			"[storage-map <storage options>]... [meta <meta options>] [--disabled] [--wait[=n]]",
-			"Give a bundle new options in the place of all that it has.", false, true, "--disabled"),
-		change("update <bundle id> [container <container options>] [network <network options>] "+
-			"[port-map (add <port options>) | (delete | remove <id>...)]... "+
+		Summary:  "Replace all options of a bundle.",
+		Options:  opt.List{opt.Disabled},
+		Examples: []string{"web-bundle container image=nginx network control-port=3122"},
+	}, false, true)
+}
+
+func newBundleUpdate() *verb.Command {
+	return bundleCommand(verb.Spec{
+		Use: "update <bundle id> [container <container options>] [network <network options>] " +
+			"[port-map (add <port options>) | (delete | remove <id>...)]... " +
 			"[storage-map (add <storage options>) | (delete | remove <id>...)]... [meta <meta options>] [--wait[=n]]",
-			"Change options of a bundle; an empty value removes one.", false, false),
+		Summary:  "Change options of a bundle.",
+		Details:  "An empty value removes an option.",
+		Examples: []string{"web-bundle container replicas=3 port-map add port=80"},
+	}, false, false)
+}
+
+func newBundle() *verb.Command {
+	return verb.Group(verb.Spec{Use: "bundle", Summary: "Manage bundles, which run resources in containers."},
+		newBundleCreate(), newBundleReset(), newBundleUpdate(),
 	)
 }
 

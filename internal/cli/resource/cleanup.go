@@ -4,16 +4,23 @@ import (
 	"context"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 // NewCleanup is "cleanup" below "resource" and "stonith".
 func NewCleanup() *verb.Command {
-	return verb.New("cleanup [<resource id>] [node=<node>] [operation=<operation> [interval=<interval>]] [--strict]",
-		"Forget failed operations of resources and look at their present state again; of all resources and nodes\n"+
-			"unless some are named. A member of a group or an instance of a clone stands for the whole group or clone\n"+
-			"unless --strict is given.", cleanup, "--strict", "--request-timeout")
+	return verb.New(verb.Spec{
+		Use:        "cleanup [<resource id>] [node=<node>] [operation=<operation> [interval=<interval>]] [--strict]",
+		Summary:    "Clear failed operations and fail counts, then probe the affected resources again.",
+		Details:    "The default is all resources on all nodes.",
+		Options:    opt.List{strictResource, opt.RequestTimeout},
+		Examples:   []string{"", "node=node1 operation=monitor"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        cleanup,
+	})
 }
 
 func cleanup(ctx context.Context, c *console.Call) error {

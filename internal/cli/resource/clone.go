@@ -7,19 +7,32 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newClone() *verb.Command {
-	return cloneVerb("clone", "Run a resource or group on several nodes at once.", false)
+	return cloneVerb("clone", "Run a resource or a group on several nodes at once.", false)
 }
 
-func cloneVerb(name, short string, promotable bool) *verb.Command {
-	cmd := verb.New(name+" <resource id | group id> [<clone id>] [meta <clone meta options>] [--wait[=n]]", short,
-		verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return makeClone(ctx, c, promotable) }), "-f", "--force", "--wait")
-	return verb.Follow(cmd, 1, func(*console.Call) verb.Form { return cloneForm(new(admin.Clone), new(bool)) })
+func cloneVerb(name, summary string, promotable bool) *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     name + " <resource id | group id> [<clone id>] [meta <clone meta options>] [--wait[=n]]",
+		Summary: summary,
+		Details: "The clone ID defaults to the resource ID followed by '-clone'.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow meta attributes that the agent does not support."),
+			opt.File, opt.Wait,
+		},
+		Examples:   []string{"db meta clone-max=2"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       func(*console.Call) verb.Form { return cloneForm(new(admin.Clone), new(bool)) },
+		FormAt:     1,
+		Run:        verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return makeClone(ctx, c, promotable) }),
+	})
 }
 
 func makeClone(ctx context.Context, c *console.Call, promotable bool) error {

@@ -7,15 +7,22 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newConfig() *verb.Command {
-	return verb.New("config [--show-secrets] [--output-format text|cmd|json] [<resource id>]...",
-		"Show how resources are configured: all of them or those named. 'cmd' prints the commands that make them "+
-			"again, 'json' a form for programs.", verb.Shows(config), "-f", "--output-format", "--show-secrets")
+	return verb.New(verb.Spec{
+		Use:        "config [--show-secrets] [--output-format text|cmd|json] [<resource id>]...",
+		Summary:    "Show the configuration of the named resources, or of all resources.",
+		Options:    opt.List{opt.File, opt.OutputFormat, opt.ShowSecrets},
+		Examples:   []string{"web", "--output-format cmd"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Shows(config),
+	})
 }
 
 func config(c *console.Call, format string, doc *cib.Document) error {

@@ -8,22 +8,42 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newCreate() *verb.Command {
-	cmd := verb.New("create <resource id> [<standard>:[<provider>:]]<type> [<resource options>] "+
-		"[op <operation action> <operation options> [<operation action> <operation options>]...] [meta <meta options>] "+
-		"[clone [<clone id>] [<clone meta options>] | promotable [<clone id>] [<promotable meta options>] | "+
-		"--group <group id> [--before <resource id> | --after <resource id>] | bundle <bundle id>] "+
-		"[--disabled] [--agent-validation] [--no-default-ops] [--if-not-exists] [--wait[=n]]",
-		"Create a resource, alone or in a new clone, a group or a bundle. With --future, clone options follow "+
-			"'meta' and a group is named with 'group <group id> [before <resource id> | after <resource id>]'.",
-		verb.AtLeast(2, create), "-f", "--after", "--agent-validation", "--before", "--disabled", "--force", "--future",
-		"--group", console.IfNotExists, "--no-default-ops", "--wait")
-	return verb.Follow(cmd, 2, func(c *console.Call) verb.Form { return new(creation).form(c) })
+	return verb.New(verb.Spec{
+		Use: "create <resource id> [<standard>:[<provider>:]]<type> [<resource options>] [op <operation " +
+			"action> <operation options> [<operation action> <operation options>]...] [meta <meta options>] " +
+			"[clone [<clone id>] [<clone meta options>] | promotable [<clone id>] [<promotable meta " +
+			"options>] | --group <group id> [--before <resource id> | --after <resource id>] | bundle " +
+			"<bundle id>] [--disabled] [--agent-validation] [--no-default-ops] [--if-not-exists] [--wait[=n]]",
+		Summary: "Create a resource.",
+		Details: "The resource can be placed in a new clone, in a group or in a bundle. 'pcs resource describe' " +
+			"lists the options of an agent.",
+		Options: opt.List{
+			opt.After.WithHelp("With --group, insert the resource after this member."),
+			opt.Before.WithHelp("With --group, insert the resource before this member."),
+			opt.Force.WithHelp("Allow an agent that is not installed, and options that fail validation."),
+			opt.Future.WithHelp("Use the newer syntax: 'meta' precedes clone options, and 'group <id> [before <id>, " +
+				"or after <id>]' replaces --group."),
+			opt.Group.WithHelp("Add the resource to this group. The group is created if necessary."),
+			opt.File, opt.AgentValidation, opt.Disabled, opt.IfNotExists, opt.NoDefaultOps,
+			opt.Wait,
+		},
+		Examples: []string{
+			"vip ocf:heartbeat:IPaddr2 ip=192.0.2.100 cidr_netmask=24 op monitor interval=10s",
+			"web systemd:nginx --group frontend",
+		},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       func(c *console.Call) verb.Form { return new(creation).form(c) },
+		FormAt:     2,
+		Run:        verb.AtLeast(2, create),
+	})
 }
 
 func create(ctx context.Context, c *console.Call) error {

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/agents"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/helper/program"
@@ -17,13 +18,21 @@ import (
 func debugVerbs() []*verb.Command {
 	var verbs []*verb.Command
 	for _, d := range program.DebugActions {
-		verbs = append(verbs, verb.New(d.New+" <resource id> [--full]",
-			"Have the agent "+d.What+" the resource on this node, whatever the cluster would do, and show what it says. "+
-				"This is for finding out why a resource does not run; the cluster is not told. "+
-				"--full also names the parameters that the agent gets.",
-			func(ctx context.Context, c *console.Call) error {
+		verbs = append(verbs, verb.New(verb.Spec{
+			Use:     d.New + " <resource id> [--full]",
+			Summary: "Run the agent's " + d.What + " action on this node and show its output.",
+			Details: "Use this to find out why a resource fails. The cluster is bypassed and does not record the " +
+				"result.",
+			Options: opt.List{
+				opt.Full.WithHelp("Also list the names of the parameters that the agent receives."),
+				opt.Force.Ignored(),
+			},
+			Examples:   []string{"web --full"},
+			Permission: verb.Root,
+			Run: func(ctx context.Context, c *console.Call) error {
 				return debug(ctx, c, d.New, d.Action, d.Force)
-			}, "--force", "--full"))
+			},
+		}))
 	}
 	return verbs
 }

@@ -8,35 +8,86 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
-// NewDefaults is the noun for default values of resources or of operations.
-func NewDefaults(of admin.DefaultsOf) *verb.Command {
-	show := []string{"-f", "--all", "--full", "--no-expire-check", "--output-format"}
-	config := func(ctx context.Context, c *console.Call) error { return showDefaults(ctx, c, of) }
+func newDefaultsSet(of admin.DefaultsOf, example string) *verb.Command {
 	remove := func(ctx context.Context, c *console.Call) error {
 		return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteDefaults(doc, of, c.Args) })
 	}
+	return verb.Group(verb.Spec{Use: "set", Summary: "Manage sets of default values."},
+		verb.New(verb.Spec{
+			Use:        "create [<set options>] [meta [<name>=<value>]...] [rule [<expression>]]",
+			Summary:    "Create a set of default values.",
+			Details:    "With a rule, the set applies only where the rule matches. The set options are id and score.",
+			Options:    opt.List{opt.File, opt.Force.WithHelp("Allow unknown set options."), opt.IfNotExists},
+			Examples:   []string{"id=site meta " + example},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        func(ctx context.Context, c *console.Call) error { return createDefaults(ctx, c, of) },
+		}),
+		verb.New(verb.Spec{
+			Use:        "delete [<set id>]...",
+			Synonym:    "remove",
+			Summary:    "Delete sets of default values.",
+			Options:    opt.List{opt.File},
+			Examples:   []string{"site"},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        remove,
+		}),
+		verb.New(verb.Spec{
+			Use:        "update <set id> [meta [<name>=<value>]...]",
+			Summary:    "Change the values in a set.",
+			Details:    "An empty value removes a default.",
+			Options:    opt.List{opt.File},
+			Examples:   []string{"site meta " + example},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return updateDefaultsSet(ctx, c, of) }),
+		}),
+	)
+}
+
+// NewDefaults is the noun for default values of resources or of operations.
+func NewDefaults(of admin.DefaultsOf) *verb.Command {
+	subject, example := "resource meta attributes", "resource-stickiness=100"
+	if of == admin.OperationDefaults {
+		subject, example = "operations", "timeout=60s"
+	}
+	config := func(ctx context.Context, c *console.Call) error { return showDefaults(ctx, c, of) }
 	update := func(ctx context.Context, c *console.Call) error { return updateDefaults(ctx, c, of) }
-	set := verb.Noun("set", "Manage sets of default values", nil, nil,
-		verb.New("create [<set options>] [meta [<name>=<value>]...] [rule [<expression>]]",
-			"Make a set of default values, for what a rule picks if one is given. Set options are: id, score.",
-			func(ctx context.Context, c *console.Call) error { return createDefaults(ctx, c, of) }, "-f", "--force", console.IfNotExists),
-		verb.New("delete [<set id>]...", "Remove sets.", remove, "-f"),
-		verb.New("remove [<set id>]...", "Remove sets.", remove, "-f"),
-		verb.New("update <set id> [meta [<name>=<value>]...]", "Change values of a set; an empty value removes one.",
-			verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return updateDefaultsSet(ctx, c, of) }), "-f"),
+	return verb.Group(verb.Spec{Use: "defaults", Summary: "Manage the default values for " + subject + "."},
+		verb.New(verb.Spec{
+			Use:     "config [--all] [--full] [--no-expire-check] [--output-format text|cmd|json]",
+			Summary: "Show the sets of default values.",
+			Options: opt.List{
+				opt.All.WithHelp("Include sets whose rules have expired."),
+				opt.Full.WithHelp("Include IDs."),
+				opt.NoExpireCheck.WithHelp("Do not evaluate rules, and show all sets."),
+				opt.File, opt.OutputFormat,
+			},
+			Examples:   []string{"--full"},
+			Permission: verb.Read,
+			Plan:       verb.PlanCIB,
+			Default:    true,
+			Run:        verb.WithoutArgs(config),
+		}),
+		newDefaultsSet(of, example),
+		verb.New(verb.Spec{
+			Use:        "update <name>=<value>...",
+			Summary:    "Change default values if there is at most one set.",
+			Details:    "An empty value removes a default.",
+			Options:    opt.List{opt.File},
+			Examples:   []string{example},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        update,
+		}),
 	)
-	defaults := verb.Noun("defaults", "Manage default values", config, show,
-		verb.DefaultVerb(verb.New("config [--all] [--full] [--no-expire-check] [--output-format text|cmd|json]",
-			"Show sets of default values; those whose time is over with --all only.", verb.WithoutArgs(config), show...)),
-		set,
-		verb.New("update <name>=<value>...", "Change values of the only set; an empty value removes one.", update, "-f"),
-	)
-	return defaults
 }
 
 func showDefaults(ctx context.Context, c *console.Call, of admin.DefaultsOf) error {

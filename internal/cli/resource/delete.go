@@ -10,17 +10,28 @@ import (
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/explain"
 	"gpcs/internal/report"
 )
 
-func newDelete(word string) *verb.Command {
-	return verb.New(word+" <resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
-		"Delete resources and what cannot be without them: groups and clones left empty, constraints. "+
-			"They are stopped first, unless --no-stop or --force is given.", verb.AtLeast(1, deleteNamed),
-		"-f", "--force", "--future", "--no-stop")
+func newDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "delete <resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
+		Synonym: "remove",
+		Summary: "Stop and delete resources.",
+		Details: "Constraints that refer to them are deleted too, as are groups and clones that become empty.",
+		Options: opt.List{
+			opt.Force.WithHelp("Do not stop the resources first, and override errors that can be overridden."),
+			opt.File, opt.Future.Ignored(), opt.NoStop,
+		},
+		Examples:   []string{"web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, deleteNamed),
+	})
 }
 
 func deleteNamed(ctx context.Context, c *console.Call) error {

@@ -5,14 +5,20 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/agentmeta"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newDescribe() *verb.Command {
-	return verb.New("describe [<standard>:[<provider>:]]<type> [--full]",
-		"Show what an agent does and which options it takes; with --full, advanced and deprecated ones too.",
-		verb.Exactly(1, describe), "--full")
+	return verb.New(verb.Spec{
+		Use:        "describe [<standard>:[<provider>:]]<type> [--full]",
+		Summary:    "Show the description and the options of a resource agent.",
+		Options:    opt.List{opt.Full.WithHelp("Include advanced and deprecated options.")},
+		Examples:   []string{"ocf:heartbeat:IPaddr2"},
+		Permission: verb.Anyone,
+		Run:        verb.Exactly(1, describe),
+	})
 }
 
 func describe(ctx context.Context, c *console.Call) error {

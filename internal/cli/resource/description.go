@@ -5,15 +5,24 @@ import (
 
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 // NewDescription is the verb for descriptions of resources or fence devices.
-func NewDescription(noun string) *verb.Command {
-	return verb.New("description <"+noun+" id> [<text>]", "Show the description, or set it; an empty text removes it.",
-		Description, "-f")
+func NewDescription(noun, example string) *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "description <" + noun + " id> [<text>]",
+		Summary:    "Show or set the description.",
+		Details:    "An empty text removes the description. Put '--' before a text that starts with a dash.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{example + " 'Managed by the storage team'"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        Description,
+	})
 }
 
 // Description shows the description of an element, or sets it.

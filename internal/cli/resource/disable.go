@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/sched"
@@ -14,10 +15,20 @@ import (
 )
 
 func newDisable() *verb.Command {
-	return verb.New("disable <resource id | tag id>... [--safe [--brief] [--no-strict]] [--simulate [--brief]] [--wait[=n]]",
-		"Stop resources and keep them stopped. With --safe nothing is done if others would be touched; with --no-strict, "+
-			"if others would be stopped or demoted. With --simulate nothing is done but told.", disable,
-		"-f", "--brief", "--no-strict", "--safe", "--simulate", "--wait")
+	return verb.New(verb.Spec{
+		Use: "disable <resource id | tag id>... [--safe [--brief] [--no-strict]] [--simulate [--brief]] " +
+			"[--wait[=n]]",
+		Summary: "Stop resources and keep them stopped.",
+		Options: opt.List{
+			opt.NoStrict.WithHelp("Like --safe, but allow other resources to move."),
+			opt.Safe.WithHelp("Fail without a change if any other resource would be affected."),
+			opt.File, briefEffects, simulateOnly, opt.Wait,
+		},
+		Examples:   []string{"web --wait=60", "db --safe"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        disable,
+	})
 }
 
 func disable(ctx context.Context, c *console.Call) error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/status"
@@ -12,11 +13,18 @@ import (
 
 // NewFailcount is "failcount" below "resource" and "stonith".
 func NewFailcount() *verb.Command {
-	options := []string{"--full", "-f"}
-	return verb.Noun("failcount", "Show how often operations of resources failed.", showFailcounts, options,
-		verb.DefaultVerb(verb.New("show [<resource id | stonith id>] [node=<node>] [operation=<operation> [interval=<interval>]] [--full]",
-			"Show fail counts, all or those of a resource, a node, an operation. With --full they are not summed "+
-				"up. 'pcs resource cleanup' and 'pcs resource refresh' reset them.", showFailcounts, options...)))
+	return verb.Group(verb.Spec{Use: "failcount", Summary: "Show how often operations have failed."}, verb.New(verb.Spec{
+		Use: "show [<resource id | stonith id>] [node=<node>] [operation=<operation> [interval=<interval>]] " +
+			"[--full]",
+		Summary:    "Show fail counts, optionally for one resource, node or operation.",
+		Details:    "'cleanup' and 'refresh' reset the counts.",
+		Options:    opt.List{opt.Full.WithHelp("Show each operation separately instead of the sum."), opt.File},
+		Examples:   []string{"node=node1 --full"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        showFailcounts,
+	}))
 }
 
 func showFailcounts(ctx context.Context, c *console.Call) error {

@@ -5,22 +5,61 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newGroup() *verb.Command {
-	return verb.Noun("group", "Manage groups of resources", nil, nil,
-		verb.New("list", "List groups with their members.", verb.WithoutArgs(verb.WithCIB(listGroups)), "-f"),
-		verb.New("add <group id> <resource id> [resource id]... [--before <resource id> | --after <resource id>] [--wait[=n]]",
-			"Put resources into a group, which is made if there is none of that id.", verb.AtLeast(2, addToGroup),
-			"-f", "--after", "--before", "--wait"),
-		verb.New("delete <group id> [<resource id>]... [--wait[=n]]",
-			"Dissolve a group, or take resources out of it.", verb.AtLeast(1, ungroup), "-f", "--wait"),
-		verb.New("remove <group id> [<resource id>]... [--wait[=n]]",
-			"Dissolve a group, or take resources out of it.", verb.AtLeast(1, ungroup), "-f", "--wait"),
-	)
+	return verb.Group(verb.Spec{
+		Use:     "group",
+		Summary: "Manage groups, whose members run on one node and start in order.",
+	}, newGroupList(), newGroupAdd(), newGroupDelete())
+}
+
+func newGroupList() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "list",
+		Summary:    "List the groups and their members.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(verb.WithCIB(listGroups)),
+	})
+}
+
+func newGroupAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "add <group id> <resource id> [resource id]... [--before <resource id> | --after <resource id>] " +
+			"[--wait[=n]]",
+		Summary: "Add resources to a group.",
+		Details: "The group is created if it does not exist.",
+		Options: opt.List{
+			opt.After.WithHelp("Insert the resources after this member."),
+			opt.Before.WithHelp("Insert the resources before this member."),
+			opt.File, opt.Wait,
+		},
+		Examples:   []string{"frontend vip web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(2, addToGroup),
+	})
+}
+
+func newGroupDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <group id> [<resource id>]... [--wait[=n]]",
+		Synonym:    "remove",
+		Summary:    "Remove the named resources, or all resources, from a group.",
+		Details:    "The resources are kept. An empty group is deleted.",
+		Options:    opt.List{opt.File, opt.Wait},
+		Examples:   []string{"frontend web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, ungroup),
+	})
 }
 
 func listGroups(_ context.Context, c *console.Call, doc *cib.Document) error {

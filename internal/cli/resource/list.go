@@ -5,16 +5,24 @@ import (
 	"strings"
 
 	"gpcs/internal/agentmeta"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/pattern"
 )
 
 func newList() *verb.Command {
-	return verb.New("list [filter] [--nodesc]", "List agents with what they are for, all or those whose name holds the filter.",
-		func(ctx context.Context, c *console.Call) error {
+	return verb.New(verb.Spec{
+		Use:        "list [filter] [--nodesc]",
+		Summary:    "List the installed resource agents with their descriptions.",
+		Details:    "With a filter, list only agents whose name contains it.",
+		Options:    opt.List{opt.NoDesc},
+		Examples:   []string{"ipaddr"},
+		Permission: verb.Anyone,
+		Run: func(ctx context.Context, c *console.Call) error {
 			return ListAgents(ctx, c, c.Agents().Resources(), "resource", agentmeta.Name.String)
-		}, "--nodesc")
+		},
+	})
 }
 
 // ListAgents lists agents by their names, with descriptions.

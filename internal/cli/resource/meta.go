@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -12,12 +13,20 @@ import (
 
 // NewMeta is the verb that sets meta attributes of resources or of fence devices.
 func NewMeta(stonith bool) *verb.Command {
-	use, what := "meta <resource id | group id | clone id> <meta options> [--wait[=n]]", "a resource"
+	use, what, example := "meta <resource id | group id | clone id> <meta options> [--wait[=n]]", "a resource", "web"
 	if stonith {
-		use, what = "meta <stonith id> <meta options> [--wait[=n]]", "a fence device"
+		use, what, example = "meta <stonith id> <meta options> [--wait[=n]]", "a fence device", "fence-node1"
 	}
-	return verb.New(use, "Set meta attributes of "+what+"; an empty value removes one.",
-		verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return setMeta(ctx, c, stonith) }), "-f", "--force", "--wait")
+	return verb.New(verb.Spec{
+		Use:        use,
+		Summary:    "Set the meta attributes of " + what + ".",
+		Details:    "An empty value removes an attribute.",
+		Options:    opt.List{opt.File, opt.Force.WithHelp("Allow changes that add or remove a guest node."), opt.Wait},
+		Examples:   []string{example + " failure-timeout=10min"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, func(ctx context.Context, c *console.Call) error { return setMeta(ctx, c, stonith) }),
+	})
 }
 
 func setMeta(ctx context.Context, c *console.Call, stonith bool) error {

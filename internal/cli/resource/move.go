@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/sched"
@@ -15,10 +16,19 @@ import (
 )
 
 func newMove() *verb.Command {
-	return verb.New("move <resource id> [destination node] [--promoted] [--strict] [--wait[=n]]",
-		"Move a resource off its node, or to the node named, and leave no constraint behind. With --strict only if no other "+
-			"resource is moved, started or stopped by it.", move,
-		"-f", "--promoted", "--strict", "--wait")
+	return verb.New(verb.Spec{
+		Use:     "move <resource id> [destination node] [--promoted] [--strict] [--wait[=n]]",
+		Summary: "Move a resource to another node without leaving a constraint behind.",
+		Details: "Without a destination, the cluster chooses the node.",
+		Options: opt.List{
+			opt.Strict.WithHelp("Fail if the move would affect any other resource."),
+			opt.File, opt.Promoted, opt.Wait,
+		},
+		Examples:   []string{"web node2"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        move,
+	})
 }
 
 // move moves a resource and takes the constraint back once it is

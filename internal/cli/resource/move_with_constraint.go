@@ -3,12 +3,22 @@ package resource
 import (
 	"context"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newMoveWithConstraint() *verb.Command {
-	return verb.New("move-with-constraint <resource id> [destination node] [lifetime=<lifetime>] [--promoted] [--wait[=n]]",
-		"Make a constraint that moves a resource off its node, or to the node named.",
-		func(ctx context.Context, c *console.Call) error { return moveOrBan(ctx, c, false) }, "-f", "--promoted", "--wait")
+	return verb.New(verb.Spec{
+		Use: "move-with-constraint <resource id> [destination node] [lifetime=<lifetime>] [--promoted] " +
+			"[--wait[=n]]",
+		Summary: "Move a resource to another node with a location constraint.",
+		Details: "Without a destination, the resource is banned from its current node. The lifetime is an ISO " +
+			"8601 duration. Use 'pcs resource clear' to remove the constraint.",
+		Options:    opt.List{opt.File, opt.Promoted, opt.Wait},
+		Examples:   []string{"web node2 lifetime=PT1H"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        func(ctx context.Context, c *console.Call) error { return moveOrBan(ctx, c, false) },
+	})
 }

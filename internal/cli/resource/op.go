@@ -8,25 +8,49 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newOp() *verb.Command {
-	return verb.Noun("op", "Manage operations of resources", nil, nil,
-		append(OpVerbs(false), NewDefaults(admin.OperationDefaults))...)
+	return verb.Group(verb.Spec{Use: "op", Summary: "Manage the operations of resources."},
+		append(OpVerbs(false), NewDefaults(admin.OperationDefaults))...,
+	)
 }
 
 // OpVerbs are the verbs for operations of resources or of fence devices.
 func OpVerbs(stonith bool) []*verb.Command {
 	remove := func(ctx context.Context, c *console.Call) error { return deleteOperation(ctx, c, stonith) }
-	removeHelp := "Remove operations: that of an id, or those of a name; with properties, those that have just these."
+	example := "web"
+	if stonith {
+		example = "fence-node1"
+	}
 	return []*verb.Command{
-		verb.New("add <resource id> <operation action> [operation properties]", "Add an operation.",
-			func(ctx context.Context, c *console.Call) error { return addOperation(ctx, c, stonith) }, "-f", "--force", console.IfNotExists),
-		verb.New("delete <operation id> | <resource id> <operation action> [<operation properties>...]", removeHelp, verb.AtLeast(1, remove), "-f"),
-		verb.New("remove <operation id> | <resource id> <operation action> [<operation properties>...]", removeHelp, verb.AtLeast(1, remove), "-f"),
+		verb.New(verb.Spec{
+			Use:     "add <resource id> <operation action> [operation properties]",
+			Summary: "Add an operation, such as a recurring monitor.",
+			Options: opt.List{
+				opt.Force.WithHelp("Allow a second operation with the same action and role."),
+				opt.File, opt.IfNotExists,
+			},
+			Examples:   []string{example + " monitor interval=30s timeout=20s"},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        func(ctx context.Context, c *console.Call) error { return addOperation(ctx, c, stonith) },
+		}),
+		verb.New(verb.Spec{
+			Use:        "delete <operation id> | <resource id> <operation action> [<operation properties>...]",
+			Synonym:    "remove",
+			Summary:    "Delete operations by ID or by action.",
+			Details:    "If properties are given, delete only the operation that has exactly these properties.",
+			Options:    opt.List{opt.File},
+			Examples:   []string{example + " monitor interval=30s timeout=20s"},
+			Permission: verb.Write,
+			Plan:       verb.PlanCIB,
+			Run:        verb.AtLeast(1, remove),
+		}),
 	}
 }
 

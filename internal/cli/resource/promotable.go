@@ -5,5 +5,5 @@ import (
 )
 
 func newPromotable() *verb.Command {
-	return cloneVerb("promotable", "Run a resource or group on several nodes at once, some of them promoted.", true)
+	return cloneVerb("promotable", "Run a resource or a group on several nodes, with some instances promoted.", true)
 }

@@ -8,12 +8,18 @@ import (
 )
 
 func newProviders() *verb.Command {
-	return verb.New("providers", "List the providers of OCF agents.", verb.WithoutArgs(func(_ context.Context, c *console.Call) error {
-		providers := c.Agents().Providers()
-		if len(providers) == 0 {
-			return console.Fail("No ocf providers")
-		}
-		c.PrintLines(providers)
-		return nil
-	}))
+	return verb.New(verb.Spec{
+		Use:        "providers",
+		Summary:    "List the installed OCF providers.",
+		Examples:   []string{""},
+		Permission: verb.Anyone,
+		Run: verb.WithoutArgs(func(_ context.Context, c *console.Call) error {
+			providers := c.Agents().Providers()
+			if len(providers) == 0 {
+				return console.Fail("No ocf providers")
+			}
+			c.PrintLines(providers)
+			return nil
+		}),
+	})
 }

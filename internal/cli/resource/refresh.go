@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -11,9 +12,20 @@ import (
 
 // NewRefresh is "refresh" below "resource" and "stonith".
 func NewRefresh() *verb.Command {
-	return verb.New("refresh [<resource id>] [node=<node>] [--strict]",
-		"Forget all that is known of resources, failed or not, and look at their present state again.",
-		refresh, "--strict", "--force", "--full", "--request-timeout")
+	return verb.New(verb.Spec{
+		Use:     "refresh [<resource id>] [node=<node>] [--strict]",
+		Summary: "Clear the whole operation history of resources, then probe them again.",
+		Details: "The default is all resources on all nodes. Use 'cleanup' to clear only failures.",
+		Options: opt.List{
+			opt.Force.WithHelp("Continue even if this causes a large number of probes."),
+			opt.Full.WithHelp("Deprecated. Has no effect."),
+			strictResource, opt.RequestTimeout,
+		},
+		Examples:   []string{"node=node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        refresh,
+	})
 }
 
 func refresh(ctx context.Context, c *console.Call) error {

@@ -5,14 +5,22 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newRelations() *verb.Command {
-	return verb.New("relations <resource id> [--full]",
-		"Show as a tree what is tied to a resource by orderings and by groups, clones and bundles; with --full, with types and ids.",
-		verb.Exactly(1, verb.WithCIB(relations)), "-f", "--full")
+	return verb.New(verb.Spec{
+		Use:        "relations <resource id> [--full]",
+		Summary:    "Show a tree of the resources that are related to a resource.",
+		Details:    "The tree follows order constraints, groups, clones and bundles.",
+		Options:    opt.List{opt.File, opt.Full.WithHelp("Include resource types and constraint IDs.")},
+		Examples:   []string{"web"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(1, verb.WithCIB(relations)),
+	})
 }
 
 func relations(_ context.Context, c *console.Call, doc *cib.Document) error {

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/sched"
@@ -16,13 +17,56 @@ import (
 )
 
 func newRelocate() *verb.Command {
-	return verb.Noun("relocate", "Move resources where they would best run", nil, nil,
-		verb.New("clear", "Remove the constraints that 'relocate run' made, should it have been broken off.", verb.WithoutArgs(relocateClear), "-f"),
-		verb.New("dry-run [<resource id>]...", "Show what 'relocate run' would do.", relocateDryRun, "-f"),
-		verb.New("run [<resource id>]...", "Move resources, all or those named, to the nodes where they would run if none was "+
-			"sticky: constraints are made, and removed once the resources have moved.", relocateRun),
-		verb.New("show", "Show resources and where they would best run.", verb.WithoutArgs(relocateShow)),
-	)
+	return verb.Group(verb.Spec{
+		Use:     "relocate",
+		Summary: "Move resources to their preferred nodes, ignoring stickiness.",
+	}, newRelocateClear(), newRelocateDryRun(), newRelocateRun(), newRelocateShow())
+}
+
+func newRelocateClear() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "clear",
+		Summary:    "Remove the constraints that an interrupted 'relocate run' left behind.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(relocateClear),
+	})
+}
+
+func newRelocateDryRun() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "dry-run [<resource id>]...",
+		Summary:    "Show what 'relocate run' would do.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"web"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        relocateDryRun,
+	})
+}
+
+func newRelocateRun() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "run [<resource id>]...",
+		Summary:    "Move the named resources, or all resources, to their preferred nodes.",
+		Details:    "The command creates temporary constraints and removes them after the resources have moved.",
+		Examples:   []string{"web"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        relocateRun,
+	})
+}
+
+func newRelocateShow() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "show",
+		Summary:    "Show the resources and where they would run without stickiness.",
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Run:        verb.WithoutArgs(relocateShow),
+	})
 }
 
 // unstuck returns a copy of the document in which resources do not stick to

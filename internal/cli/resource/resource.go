@@ -2,7 +2,6 @@ package resource
 
 import (
 	"gpcs/internal/admin"
-	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
 )
 
@@ -15,8 +14,8 @@ func New() *verb.Command {
 		NewFailcount(),
 		NewCleanup(),
 		NewRefresh(),
-		newDelete("delete"), newDelete("remove"),
-		newUpdate(), NewMeta(false), NewDescription("resource"), newRestart(), newOp(),
+		newDelete(),
+		newUpdate(), NewMeta(false), NewDescription("resource", "db"), newRestart(), newOp(),
 		newEnable(), newDisable(), newSafeDisable(), newManage(), newUnmanage(),
 		newGroup(), newUngroup(),
 		newMove(), newMoveWithConstraint(), newBan(), newClear(),
@@ -26,5 +25,5 @@ func New() *verb.Command {
 		newBundle(),
 		newClone(), newPromotable(), newUnclone(),
 	)
-	return verb.Noun("resource", "Manage cluster resources", status.ResourceStatus, []string{"-f", "--hide-inactive"}, verbs...)
+	return verb.Group(verb.Spec{Use: "resource", Summary: "Manage cluster resources."}, verbs...)
 }

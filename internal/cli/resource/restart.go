@@ -7,14 +7,23 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newRestart() *verb.Command {
-	return verb.New("restart <resource id> [node] [--wait=n]",
-		"Stop a resource and start it again. A clone or bundle can be restarted on one node only.", verb.AtLeast(1, verb.AtMost(2, Restart)), "--wait")
+	return verb.New(verb.Spec{
+		Use:        "restart <resource id> [node] [--wait=n]",
+		Summary:    "Stop a resource and start it again.",
+		Details:    "For a clone or a bundle, name a node to restart only the instance on that node.",
+		Options:    opt.List{opt.Wait.WithHelp("Wait at most this long for the restart.")},
+		Examples:   []string{"web", "db-clone node2 --wait=120"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        verb.AtLeast(1, verb.AtMost(2, Restart)),
+	})
 }
 
 // Restart stops and starts a resource, and lets it start again even

@@ -3,13 +3,25 @@ package resource
 import (
 	"context"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newSafeDisable() *verb.Command {
-	return verb.New("safe-disable <resource id | tag id>... [--brief] [--no-strict] [--simulate [--brief]] [--wait[=n]] [--force]",
-		"Stop resources and keep them stopped, unless others would be touched.", func(ctx context.Context, c *console.Call) error {
+	return verb.New(verb.Spec{
+		Use: "safe-disable <resource id | tag id>... [--brief] [--no-strict] [--simulate [--brief]] " +
+			"[--wait[=n]] [--force]",
+		Summary: "Stop resources and keep them stopped, unless other resources would be affected.",
+		Options: opt.List{
+			opt.Force.WithHelp("Stop the resources even if others are affected."),
+			briefEffects, opt.NoStrict, simulateOnly, opt.Wait,
+		},
+		Examples:   []string{"db"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run: func(ctx context.Context, c *console.Call) error {
 			return stop(ctx, c, !c.Has("--force"))
-		}, "--brief", "--force", "--no-strict", "--simulate", "--wait")
+		},
+	})
 }

@@ -8,8 +8,14 @@ import (
 )
 
 func newStandards() *verb.Command {
-	return verb.New("standards", "List the standards of which there are agents.", verb.WithoutArgs(func(_ context.Context, c *console.Call) error {
-		c.PrintLines(c.Agents().Standards())
-		return nil
-	}))
+	return verb.New(verb.Spec{
+		Use:        "standards",
+		Summary:    "List the supported resource agent standards.",
+		Examples:   []string{""},
+		Permission: verb.Anyone,
+		Run: verb.WithoutArgs(func(_ context.Context, c *console.Call) error {
+			c.PrintLines(c.Agents().Standards())
+			return nil
+		}),
+	})
 }

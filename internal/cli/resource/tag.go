@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -15,16 +16,77 @@ import (
 
 // NewTag is the noun "tag".
 func NewTag() *verb.Command {
-	options := []string{"-f", "--output-format"}
-	return verb.Noun("tag", "Manage tags", verb.Shows(tagConfig), options,
-		verb.DefaultVerb(verb.New("config [<tag id>...] [--output-format text|cmd|json]", "Show tags", verb.Shows(tagConfig), options...)),
-		verb.New("create <tag id> <id>...", "Make a tag of resources", verb.AtLeast(2, tagCreate), "-f", console.IfNotExists),
-		verb.New("delete <tag id>...", "Remove tags", verb.AtLeast(1, tagDelete), "-f"),
-		verb.New("remove <tag id>...", "Remove tags", verb.AtLeast(1, tagDelete), "-f"),
-		verb.Follow(verb.New("update <tag id> [add <id>... [--before <id> | --after <id>]] [remove <id>...]", "Change what a tag refers to",
-			verb.AtLeast(1, tagUpdate), "--after", "--before", "-f"), 1, func(*console.Call) verb.Form { return tagForm(new(admin.TagChange)) }),
-		verb.Replaced("list", "tag config", verb.Shows(tagConfig), options...),
+	return verb.Group(verb.Spec{Use: "tag", Summary: "Manage tags, which name a set of resources."},
+		newTagConfig(), newTagCreate(), newTagDelete(), newTagUpdate(), newTagList(),
 	)
+}
+
+func newTagConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config [<tag id>...] [--output-format text|cmd|json]",
+		Summary:    "Show the named tags, or all tags.",
+		Options:    opt.List{opt.File, opt.OutputFormat},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        verb.Shows(tagConfig),
+	})
+}
+
+func newTagCreate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "create <tag id> <id>...",
+		Summary:    "Create a tag for resources.",
+		Options:    opt.List{opt.File, opt.IfNotExists},
+		Examples:   []string{"shop web db"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(2, tagCreate),
+	})
+}
+
+func newTagDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <tag id>...",
+		Synonym:    "remove",
+		Summary:    "Delete tags.",
+		Details:    "The resources are kept.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"shop"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(1, tagDelete),
+	})
+}
+
+func newTagUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "update <tag id> [add <id>... [--before <id> | --after <id>]] [remove <id>...]",
+		Summary: "Add resources to a tag, reorder them, or remove them.",
+		Options: opt.List{
+			opt.After.WithHelp("Insert the resources after this one."),
+			opt.Before.WithHelp("Insert the resources before this one."),
+			opt.File,
+		},
+		Examples:   []string{"shop add cache --after web remove db"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       func(*console.Call) verb.Form { return tagForm(new(admin.TagChange)) },
+		FormAt:     1,
+		Run:        verb.AtLeast(1, tagUpdate),
+	})
+}
+
+func newTagList() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "list",
+		ReplacedBy: "tag config",
+		Options:    opt.List{opt.File, opt.OutputFormat},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Shows(tagConfig),
+	})
 }
 
 func tagConfig(c *console.Call, format string, doc *cib.Document) error {

@@ -5,14 +5,22 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newUnclone() *verb.Command {
-	return verb.New("unclone <clone id | resource id | group id> [--wait[=n]]",
-		"Take a resource or group out of its clone.", verb.Exactly(1, unclone), "-f", "--wait")
+	return verb.New(verb.Spec{
+		Use:        "unclone <clone id | resource id | group id> [--wait[=n]]",
+		Summary:    "Delete a clone, and keep its resource or group as a single instance.",
+		Options:    opt.List{opt.File, opt.Wait},
+		Examples:   []string{"db-clone"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Exactly(1, unclone),
+	})
 }
 
 func unclone(ctx context.Context, c *console.Call) error {

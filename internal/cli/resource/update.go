@@ -7,22 +7,35 @@ import (
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newUpdate() *verb.Command {
-	return FollowUpdate(verb.New("update <resource id> [resource options] [op [<operation action> <operation options>]...] "+
-		"[meta <meta options>...] [--agent-validation] [--wait[=n]]",
-		"Change options of a resource; an empty value removes one. An operation takes the place of the first of its "+
-			"name and role.", func(ctx context.Context, c *console.Call) error { return Update(ctx, c, false) },
-		"-f", "--agent-validation", "--force", "--wait"))
+	return verb.New(verb.Spec{
+		Use: "update <resource id> [resource options] [op [<operation action> <operation options>]...] [meta " +
+			"<meta options>...] [--agent-validation] [--wait[=n]]",
+		Summary: "Change the options, operations or meta attributes of a resource.",
+		Details: "An empty value removes an option. An operation replaces the first existing one with the same " +
+			"action and role.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow options that fail validation."),
+			opt.File, opt.AgentValidation, opt.Wait,
+		},
+		Examples:   []string{"vip ip=192.0.2.101 op monitor interval=5s"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       UpdateForm,
+		FormAt:     1,
+		Run:        func(ctx context.Context, c *console.Call) error { return Update(ctx, c, false) },
+	})
 }
 
-// FollowUpdate makes the words after the resource or fence device known.
-func FollowUpdate(cmd *verb.Command) *verb.Command {
-	return verb.Follow(cmd, 1, func(c *console.Call) verb.Form { return updateForm(c, new(admin.ResourceChange)) })
+// UpdateForm returns the keywords that may follow the ID in "update", for completion.
+func UpdateForm(c *console.Call) verb.Form {
+	return updateForm(c, new(admin.ResourceChange))
 }
 
 // Update changes a resource or a fence device.

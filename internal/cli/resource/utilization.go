@@ -5,14 +5,23 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newUtilization() *verb.Command {
-	return verb.New("utilization [<resource id> [<name>=<value> ...]]",
-		"Show what resources take of their nodes, or set it; an empty value removes a name.", utilization, "-f")
+	return verb.New(verb.Spec{
+		Use:        "utilization [<resource id> [<name>=<value> ...]]",
+		Summary:    "Show or set the node capacity that a resource needs.",
+		Details:    "Values are integers. An empty value removes an attribute.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"db cpu=2 memory=4096"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        utilization,
+	})
 }
 
 func utilization(ctx context.Context, c *console.Call) error {

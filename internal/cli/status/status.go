@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
@@ -19,28 +20,159 @@ type Elsewhere struct{ Quorum, Booth, Qdevice verb.Handler }
 
 // New is the noun "status" with its verbs.
 func New(of Elsewhere) *verb.Command {
-	options := []string{"--full", "--hide-inactive", "-f", "--corosync_conf", "--request-timeout", "--output-format"}
-	return verb.Noun("status", "View the state of the cluster.", FullStatus, options,
-		verb.DefaultVerb(verb.New("status [--full] [--hide-inactive]", "View the whole state of the cluster and its resources; --full adds "+
-			"details, --hide-inactive leaves out resources that run nowhere.", verb.WithoutArgs(FullStatus), options...)),
-		verb.New("resources [<resource id | tag id>] [node=<node>] [--hide-inactive]",
-			"View resources: all, one, those of a tag, or those of a node.", ResourceStatus, "--hide-inactive", "-f"),
-		verb.New("cluster", "View the state of the cluster without its resources.", verb.WithoutArgs(ClusterStatus),
-			"-f", "--request-timeout"),
-		verb.New("corosync", "View the members that corosync sees.", verb.WithoutArgs(corosync)),
-		verb.New("quorum", "View votes and quorum.", verb.WithoutArgs(of.Quorum)),
-		verb.New("nodes [corosync | both | config]", "View nodes as pacemaker has them, as corosync has them, as both "+
-			"have them, or as they are configured.", verb.AtMost(1, nodes), "-f", "--corosync_conf"),
-		verb.New("pcsd [<node>]...", "View whether the daemon answers on nodes, by default on all nodes of the cluster.",
-			PcsdStatus, "--request-timeout"),
-		verb.New("booth", "View tickets, peers and the state of booth on this node.", verb.WithoutArgs(of.Booth), "--name"),
-		verb.New("qdevice <device model> [--full] [<cluster name>]", "View the state of the quorum device on this host.", of.Qdevice, "--full"),
-		verb.New("xml", "View the state of the cluster as XML (crm_mon -r -1 -X).", verb.WithoutArgs(showXML), "-f"),
-		verb.New("wait [<timeout>]", "Wait until the cluster has nothing left to do, at most so many seconds.", wait,
-			"--request-timeout"),
-		verb.Noun("query", "Ask for the state of one thing, for scripts.", nil, nil,
-			verb.New("resource <resource id> <query> [...] [--quiet]", queryHelp, verb.AtLeast(2, queryResource), "--quiet", "-f")),
+	return verb.Group(verb.Spec{Use: "status", Summary: "Show the state of the cluster."},
+		newStatusStatus(), newStatusResources(), newStatusCluster(), newStatusCorosync(),
+		verb.New(verb.Spec{
+			Use:        "quorum",
+			Summary:    "Show the current votes and quorum.",
+			Examples:   []string{""},
+			Permission: verb.Read,
+			Delegate:   verb.ToDaemon,
+			Run:        verb.WithoutArgs(of.Quorum),
+		}),
+		newStatusNodes(), newStatusPcsd(),
+		verb.New(verb.Spec{
+			Use:        "booth",
+			Summary:    "Show the tickets, the peers and the booth daemon on this node.",
+			Options:    opt.List{opt.Name.WithHelp("Use this booth instance instead of 'booth'.")},
+			Examples:   []string{""},
+			Permission: verb.Root,
+			Run:        verb.WithoutArgs(of.Booth),
+		}),
+		verb.New(verb.Spec{
+			Use:        "qdevice <device model> [--full] [<cluster name>]",
+			Summary:    "Show the qnetd server on this host and the clusters that are connected to it.",
+			Options:    opt.List{opt.Full.WithHelp("Show more details of each client.")},
+			Examples:   []string{"net"},
+			Permission: verb.Root,
+			Run:        of.Qdevice,
+		}),
+		newStatusXml(), newStatusWait(), newStatusQuery(),
 	)
+}
+
+func newStatusStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "status [--full] [--hide-inactive]",
+		Summary: "Show the state of the cluster, its nodes and its resources.",
+		Options: opt.List{
+			opt.Full.WithHelp("Add details such as node attributes, fail counts and fencing history."),
+			opt.HideInactive, opt.File, opt.CorosyncConf, opt.RequestTimeout, opt.TextOrJSON,
+		},
+		Examples:   []string{"--full"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Delegate:   verb.ToDaemon,
+		Default:    true,
+		Run:        verb.WithoutArgs(FullStatus),
+	})
+}
+
+func newStatusResources() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "resources [<resource id | tag id>] [node=<node>] [--hide-inactive]",
+		Summary:    "Show the state of resources, optionally of one resource, tag or node.",
+		Options:    opt.List{opt.HideInactive, opt.File},
+		Examples:   []string{"node=node1"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        ResourceStatus,
+	})
+}
+
+func newStatusCluster() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "cluster",
+		Summary:    "Show the cluster summary and the nodes, without the resources.",
+		Options:    opt.List{opt.File, opt.RequestTimeout},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(ClusterStatus),
+	})
+}
+
+func newStatusCorosync() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "corosync",
+		Summary:    "Show the current cluster membership.",
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Delegate:   verb.ToDaemon,
+		Run:        verb.WithoutArgs(corosync),
+	})
+}
+
+func newStatusNodes() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "nodes [corosync | both | config]",
+		Summary: "Show the state of the nodes.",
+		Details: "By default, the state comes from the CIB. 'corosync' shows the membership, 'both' shows both, " +
+			"and 'config' lists the configured nodes.",
+		Options:    opt.List{opt.File, opt.CorosyncConf},
+		Examples:   []string{"", "config"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtMost(1, nodes),
+	})
+}
+
+func newStatusPcsd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "pcsd [<node>]...",
+		Summary:    "Check that the daemon responds on the named nodes, or on all cluster nodes.",
+		Options:    opt.List{opt.RequestTimeout},
+		Examples:   []string{"node1 node2"},
+		Permission: verb.Anyone,
+		Delegate:   verb.ToDaemon,
+		Run:        PcsdStatus,
+	})
+}
+
+func newStatusXml() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "xml",
+		Summary:    "Print the state of the cluster as XML, in the format of crm_mon.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(showXML),
+	})
+}
+
+func newStatusWait() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "wait [<timeout>]",
+		Summary:    "Wait until the cluster has no pending actions.",
+		Details:    "The timeout is in seconds.",
+		Options:    opt.List{opt.RequestTimeout},
+		Examples:   []string{"60"},
+		Permission: verb.Read,
+		Run:        wait,
+	})
+}
+
+func newStatusQuery() *verb.Command {
+	return verb.Group(verb.Spec{Use: "query", Summary: "Query the state of the cluster from scripts."},
+		newStatusQueryResource(),
+	)
+}
+
+func newStatusQueryResource() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "resource <resource id> <query> [...] [--quiet]",
+		Summary: "Query the type, state or placement of a resource.",
+		Details: queryHelp,
+		Options: opt.List{
+			opt.Quiet.WithHelp("Print nothing. Report the result only in the exit status."),
+			opt.File,
+		},
+		Examples:   []string{"web is-state started on-node node1", "web get-nodes"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(2, queryResource),
+	})
 }
 
 // show is what crm_mon shows with the options that pcs gives it.

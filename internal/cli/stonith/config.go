@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
@@ -14,8 +15,15 @@ import (
 )
 
 func newConfig() *verb.Command {
-	return verb.New("config [--show-secrets] [--output-format text|cmd|json] [<stonith id>]...", "Show how fence devices are configured.",
-		verb.Shows(config), "-f", "--output-format", "--show-secrets")
+	return verb.New(verb.Spec{
+		Use:        "config [--show-secrets] [--output-format text|cmd|json] [<stonith id>]...",
+		Summary:    "Show the configuration of the named fence devices, or of all fence devices.",
+		Options:    opt.List{opt.File, opt.OutputFormat, opt.ShowSecrets},
+		Examples:   []string{"fence-node1"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.Shows(config),
+	})
 }
 
 // config shows fence devices; as text, with the fencing levels.

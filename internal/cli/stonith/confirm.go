@@ -6,13 +6,22 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cli/cluster"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newConfirm() *verb.Command {
-	return verb.New("confirm <node> [--yes]", "Confirm that a node is switched off. If it is not, data may be lost: "+
-		"make sure by looking at the machine.", confirm, "--force", "--yes")
+	return verb.New(verb.Spec{
+		Use:        "confirm <node> [--yes]",
+		Summary:    "Tell the cluster that a node is powered off.",
+		Details:    "Warning: the cluster does not verify this. If the node is still running, data can be corrupted.",
+		Options:    opt.List{opt.Force.WithHelp("Deprecated. Use --yes."), opt.Yes},
+		Examples:   []string{"node2"},
+		Permission: verb.Full,
+		Plan:       verb.PlanEffects,
+		Run:        confirm,
+	})
 }
 
 func confirm(ctx context.Context, c *console.Call) error {

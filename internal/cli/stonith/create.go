@@ -8,18 +8,39 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
+// noGroups documents an option that older pcs versions accepted for fence devices.
+func noGroups(o opt.Option) opt.Option {
+	return o.WithHelp("Rejected, because a fence device cannot be in a group.")
+}
+
 func newCreate() *verb.Command {
-	cmd := verb.New("create <stonith id> <stonith device type> [stonith device options] [op <operation action> <operation options> "+
-		"[<operation action> <operation options>]...] [meta <meta options>] [--disabled] [--agent-validation] [--if-not-exists] [--wait[=n]]",
-		"Create a fence device.", create, "-f", "--after", "--agent-validation", "--before", "--disabled", "--force",
-		"--group", console.IfNotExists, "--no-default-ops", "--wait")
-	return verb.Follow(cmd, 2, func(*console.Call) verb.Form { return resource.PrimitiveForm(new(admin.NewResource)) })
+	return verb.New(verb.Spec{
+		Use: "create <stonith id> <stonith device type> [stonith device options] [op <operation action> " +
+			"<operation options> [<operation action> <operation options>]...] [meta <meta options>] " +
+			"[--disabled] [--agent-validation] [--if-not-exists] [--wait[=n]]",
+		Summary: "Create a fence device.",
+		Details: "'pcs stonith describe' lists the options of a fence agent.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow an agent that is not installed, and options that fail validation."),
+			opt.File, noGroups(opt.After), opt.AgentValidation, noGroups(opt.Before), opt.Disabled,
+			noGroups(opt.Group), opt.IfNotExists, opt.NoDefaultOps, opt.Wait,
+		},
+		Examples: []string{
+			"fence-node1 fence_ipmilan ip=192.0.2.201 username=admin password_script=/root/ipmi-password pcmk_host_list=node1",
+		},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       func(*console.Call) verb.Form { return resource.PrimitiveForm(new(admin.NewResource)) },
+		FormAt:     2,
+		Run:        create,
+	})
 }
 
 // agentNamed reads the name of a fence agent.

@@ -3,14 +3,21 @@ package stonith
 import (
 	"context"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newDescribe() *verb.Command {
-	return verb.New("describe <stonith agent> [--full]", "Show what a fence agent does and which options it takes.",
-		verb.Exactly(1, describe), "--full")
+	return verb.New(verb.Spec{
+		Use:        "describe <stonith agent> [--full]",
+		Summary:    "Show the description and the options of a fence agent.",
+		Options:    opt.List{opt.Full.WithHelp("Include advanced and deprecated options.")},
+		Examples:   []string{"fence_ipmilan"},
+		Permission: verb.Anyone,
+		Run:        verb.Exactly(1, describe),
+	})
 }
 
 func describe(ctx context.Context, c *console.Call) error {

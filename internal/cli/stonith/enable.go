@@ -3,11 +3,19 @@ package stonith
 import (
 	"context"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newEnable() *verb.Command {
-	return verb.New("enable <stonith id>... [--wait[=n]]", "Let the cluster use fence devices.",
-		func(ctx context.Context, c *console.Call) error { return changeState(ctx, c, "enable") }, "-f", "--wait")
+	return verb.New(verb.Spec{
+		Use:        "enable <stonith id>... [--wait[=n]]",
+		Summary:    "Allow the cluster to use fence devices.",
+		Options:    opt.List{opt.File, opt.Wait},
+		Examples:   []string{"fence-node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        func(ctx context.Context, c *console.Call) error { return changeState(ctx, c, "enable") },
+	})
 }

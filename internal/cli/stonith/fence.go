@@ -5,12 +5,22 @@ import (
 	"fmt"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newFence() *verb.Command {
-	return verb.New("fence <node> [--off]", "Fence a node: reboot it, or switch it off with --off.", fenceNode, "--off")
+	return verb.New(verb.Spec{
+		Use:        "fence <node> [--off]",
+		Summary:    "Fence a node now.",
+		Details:    "By default, the node is rebooted.",
+		Options:    opt.List{opt.Off.WithHelp("Power the node off instead of rebooting it.")},
+		Examples:   []string{"node2"},
+		Permission: verb.Full,
+		Plan:       verb.PlanEffects,
+		Run:        fenceNode,
+	})
 }
 
 func fenceNode(ctx context.Context, c *console.Call) error {

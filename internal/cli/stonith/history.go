@@ -12,10 +12,40 @@ import (
 )
 
 func newHistory() *verb.Command {
-	return verb.Noun("history", "Show and clean up the history of fencing.", verb.With(oneNodeAtMost, historyShow), nil,
-		verb.DefaultVerb(verb.New("show [<node>]", "Show what was fenced, on a node or all of them.", verb.With(oneNodeAtMost, historyShow))),
-		verb.New("cleanup [<node>]", "Forget what was fenced, of a node or all of them.", verb.With(oneNodeAtMost, historyCleanup)),
-		verb.New("update", "Bring this node's history up to date with that of the others.", verb.WithoutArgs(historyUpdate)))
+	return verb.Group(verb.Spec{Use: "history", Summary: "Show and clear the fencing history."},
+		newHistoryShow(), newHistoryCleanup(), newHistoryUpdate(),
+	)
+}
+
+func newHistoryShow() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "show [<node>]",
+		Summary:    "Show the fencing history of one node, or of all nodes.",
+		Examples:   []string{"node2"},
+		Permission: verb.Read,
+		Default:    true,
+		Run:        verb.With(oneNodeAtMost, historyShow),
+	})
+}
+
+func newHistoryCleanup() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "cleanup [<node>]",
+		Summary:    "Clear the fencing history of one node, or of all nodes.",
+		Examples:   []string{"node2"},
+		Permission: verb.Full,
+		Run:        verb.With(oneNodeAtMost, historyCleanup),
+	})
+}
+
+func newHistoryUpdate() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "update",
+		Summary:    "Do nothing, because all nodes already share one fencing history.",
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Run:        verb.WithoutArgs(historyUpdate),
+	})
 }
 
 // oneNodeAtMost reads the words after history's verbs.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/fence"
@@ -13,8 +14,15 @@ import (
 )
 
 func newLedger() *verb.Command {
-	return verb.NotInPcs(verb.New("ledger [--verify]", "Show each fencing with the proof on which the recovery rests; --verify checks that "+
-		"nothing was changed or taken out.", verb.WithoutArgs(showLedger), "--verify"))
+	return verb.New(verb.Spec{
+		Use:        "ledger [--verify]",
+		Summary:    "Show each fencing action with the proof that recovery relied on.",
+		Options:    opt.List{opt.Verify.WithHelp("Check that no record was altered or removed.")},
+		Examples:   []string{"--verify"},
+		Permission: verb.Root,
+		NotInPcs:   true,
+		Run:        verb.WithoutArgs(showLedger),
+	})
 }
 
 // ledgerHint says what a ledger that does not hold means.

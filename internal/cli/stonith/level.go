@@ -8,28 +8,90 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 	"gpcs/internal/status"
 )
 
+func completeLevel(*console.Call) verb.Form { return levelForm(new(admin.Level)) }
+
 func newLevel() *verb.Command {
-	form := func(*console.Call) verb.Form { return levelForm(new(admin.Level)) }
-	return verb.Noun("level", "Manage fencing levels", verb.Shows(levelConfig), []string{"-f", "--output-format"},
-		verb.DefaultVerb(verb.New("config [--output-format text|cmd|json]", "Show fencing levels.",
-			verb.WithoutArgs(verb.Shows(levelConfig)), "-f", "--output-format")),
-		verb.New("add <level> <target> <stonith id> [<stonith id>...] [id=<level id>]",
-			"Make a fencing level of devices for a node, for those that match regexp%<pattern>, or for those with attrib%<name>=<value>.",
-			verb.AtLeast(3, levelAdd), "-f", "--force", console.IfNotExists),
-		verb.Follow(verb.New("delete <level> [target <target>] [stonith <stonith id>...]", "Remove fencing levels.",
-			verb.AtLeast(1, levelDelete), "-f"), 1, form),
-		verb.Follow(verb.New("remove <level> [target <target>] [stonith <stonith id>...]", "Remove fencing levels.",
-			verb.AtLeast(1, levelDelete), "-f"), 1, form),
-		verb.Follow(verb.New("clear [target <target> | stonith <stonith id>...]",
-			"Remove all fencing levels, or those of a target or of devices.", levelClear, "-f"), 0, form),
-		verb.New("verify", "Check that the nodes and devices of fencing levels exist.", verb.WithoutArgs(verb.WithCIB(levelVerify)), "-f"),
-	)
+	return verb.Group(verb.Spec{
+		Use:     "level",
+		Summary: "Manage fencing levels, which set the order in which devices are tried.",
+	}, newLevelConfig(), newLevelAdd(), newLevelDelete(), newLevelClear(), newLevelVerify())
+}
+
+func newLevelConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config [--output-format text|cmd|json]",
+		Summary:    "Show the fencing levels.",
+		Options:    opt.List{opt.File, opt.OutputFormat},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        verb.WithoutArgs(verb.Shows(levelConfig)),
+	})
+}
+
+func newLevelAdd() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "add <level> <target> <stonith id> [<stonith id>...] [id=<level id>]",
+		Summary: "Add a fencing level.",
+		Details: "Levels are tried in ascending order, and all devices of a level must succeed. The target is a " +
+			"node name, regexp%<pattern> or attrib%<name>=<value>.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow nodes and devices that do not exist."),
+			opt.File, opt.IfNotExists,
+		},
+		Examples:   []string{"1 node1 fence-node1", "2 attrib%rack=2 pdu-a pdu-b"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Run:        verb.AtLeast(3, levelAdd),
+	})
+}
+
+func newLevelDelete() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "delete <level> [target <target>] [stonith <stonith id>...]",
+		Synonym:    "remove",
+		Summary:    "Delete the fencing levels that match.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"1 target node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       completeLevel,
+		FormAt:     1,
+		Run:        verb.AtLeast(1, levelDelete),
+	})
+}
+
+func newLevelClear() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "clear [target <target> | stonith <stonith id>...]",
+		Summary:    "Delete all fencing levels, or those of a target or of devices.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{"target node1"},
+		Permission: verb.Write,
+		Plan:       verb.PlanCIB,
+		Form:       completeLevel,
+		Run:        levelClear,
+	})
+}
+
+func newLevelVerify() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "verify",
+		Summary:    "Check that the nodes and devices in the fencing levels exist.",
+		Options:    opt.List{opt.File},
+		Examples:   []string{""},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Run:        verb.WithoutArgs(verb.WithCIB(levelVerify)),
+	})
 }
 
 func levelConfig(c *console.Call, format string, doc *cib.Document) error {

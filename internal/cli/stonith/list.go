@@ -4,13 +4,22 @@ import (
 	"context"
 
 	"gpcs/internal/agentmeta"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
 
 func newList() *verb.Command {
-	return verb.New("list [filter] [--nodesc]", "List fence agents with what they are for.", list, "--nodesc")
+	return verb.New(verb.Spec{
+		Use:        "list [filter] [--nodesc]",
+		Summary:    "List the installed fence agents with their descriptions.",
+		Details:    "With a filter, list only agents whose name contains it.",
+		Options:    opt.List{opt.NoDesc},
+		Examples:   []string{"ipmi"},
+		Permission: verb.Anyone,
+		Run:        list,
+	})
 }
 
 func list(ctx context.Context, c *console.Call) error {

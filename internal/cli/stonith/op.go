@@ -7,6 +7,7 @@ import (
 )
 
 func newOp() *verb.Command {
-	return verb.Noun("op", "Manage operations of fence devices", nil, nil,
-		append(resource.OpVerbs(true), resource.NewDefaults(admin.OperationDefaults))...)
+	return verb.Group(verb.Spec{Use: "op", Summary: "Manage the operations of fence devices."},
+		append(resource.OpVerbs(true), resource.NewDefaults(admin.OperationDefaults))...,
+	)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cli/cluster"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
@@ -19,29 +20,138 @@ import (
 )
 
 func newStonithSBD() *verb.Command {
-	local := verb.New("local_config_in_json", "Print the configuration of SBD on this node as JSON.", verb.WithoutArgs(sbdLocalConfig))
-	watchdogs := verb.New("list_json", "Print the watchdogs of this node as JSON.", verb.WithoutArgs(sbdWatchdogsJSON))
-	local.Hidden, watchdogs.Hidden = true, true
-	return verb.Noun("sbd", "Manage SBD: nodes without a fence device that reset themselves by a watchdog.", nil, nil,
-		verb.New("enable [watchdog=<path>[@<node>]]... [device=<path>[@<node>]]... [<SBD_OPTION>=<value>]... [--no-watchdog-validation]",
-			"Have all nodes fed their watchdogs, so that a node that is lost resets itself.", sbdEnable,
-			"--force", "--no-watchdog-validation", "--request-timeout", "--skip-offline"),
-		verb.New("disable", "Let watchdogs alone on all nodes.",
-			verb.WithoutArgs(verb.With((*console.Call).ClusterNodes, sbdDisable)), "--force", "--request-timeout", "--skip-offline"),
-		verb.Noun("device", "Manage the disks of SBD.", nil, nil,
-			verb.New("setup device=<path> [device=<path>]... [watchdog-timeout=<integer>] [allocate-timeout=<integer>] [loop-timeout=<integer>] "+
-				"[msgwait-timeout=<integer>] [--yes]", "Prepare disks for SBD; what is on them is lost.", sbdDeviceSetup, "--force", "--yes"),
-			verb.New("message <device-path> <node> <message-type>", "Leave a message for a node on a disk: test, reset, off, crashdump, exit or clear.",
-				verb.Exactly(3, sbdMessage))),
-		verb.New("status [--full]", "Show whether SBD is installed, enabled and running on the nodes, and the messages on this node's disks.",
-			verb.WithoutArgs(verb.With(sbdTargets, sbdStatus)),
-			"--full", "--request-timeout"),
-		verb.New("config", "Show the configuration of SBD.", verb.WithoutArgs(verb.With(sbdTargets, sbdConfig)), "--request-timeout"),
-		verb.Noun("watchdog", "View and test watchdogs.", nil, nil,
-			verb.New("list", "List the watchdogs of this node.", verb.WithoutArgs(sbdWatchdogList)),
-			verb.New("test [<watchdog-path>] [--yes]", "Test a watchdog: this node is reset.", verb.AtMost(1, sbdWatchdogTest), "--force", "--yes"),
-			watchdogs),
-		local)
+	local := verb.New(verb.Spec{
+		Use:        "local_config_in_json",
+		Summary:    "Print this node's SBD configuration as JSON.",
+		Permission: verb.Root,
+		Hidden:     true,
+		Run:        verb.WithoutArgs(sbdLocalConfig),
+	})
+	watchdogs := verb.New(verb.Spec{
+		Use:        "list_json",
+		Summary:    "Print this node's watchdog devices as JSON.",
+		Permission: verb.Anyone,
+		Hidden:     true,
+		Run:        verb.WithoutArgs(sbdWatchdogsJSON),
+	})
+	return verb.Group(verb.Spec{
+		Use:     "sbd",
+		Summary: "Manage SBD, which fences a node through its own watchdog.",
+	},
+		newSBDEnable(), newSBDDisable(), newSBDDevice(), newSBDStatus(), newSBDConfig(),
+		verb.Group(verb.Spec{Use: "watchdog", Summary: "List and test watchdog devices."},
+			newSBDWatchdogList(), newSBDWatchdogTest(),
+			watchdogs,
+		),
+		local,
+	)
+}
+
+func newSBDEnable() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "enable [watchdog=<path>[@<node>]]... [device=<path>[@<node>]]... [<SBD_OPTION>=<value>]... " +
+			"[--no-watchdog-validation]",
+		Summary: "Enable SBD on all nodes.",
+		Details: "Append @<node> to a watchdog or device to use it on that node only. The change takes effect " +
+			"when the cluster restarts.",
+		Options: opt.List{
+			opt.Force.WithHelp("Allow options and devices that fail validation."),
+			opt.NoWatchdogValidation, opt.RequestTimeout, opt.SkipOffline,
+		},
+		Examples:   []string{"watchdog=/dev/watchdog SBD_WATCHDOG_TIMEOUT=10"},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        sbdEnable,
+	})
+}
+
+func newSBDDisable() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:     "disable",
+		Summary: "Disable SBD on all nodes.",
+		Details: "The change takes effect when the cluster restarts.",
+		Options: opt.List{
+			opt.Force.WithHelp("Continue even if no means of fencing would remain."),
+			opt.RequestTimeout, opt.SkipOffline,
+		},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Plan:       verb.PlanNodes,
+		Run:        verb.WithoutArgs(verb.With((*console.Call).ClusterNodes, sbdDisable)),
+	})
+}
+
+func newSBDDevice() *verb.Command {
+	return verb.Group(verb.Spec{Use: "device", Summary: "Manage SBD disks."}, newSBDDeviceSetup(), newSBDDeviceMessage())
+}
+
+func newSBDDeviceSetup() *verb.Command {
+	return verb.New(verb.Spec{
+		Use: "setup device=<path> [device=<path>]... [watchdog-timeout=<integer>] " +
+			"[allocate-timeout=<integer>] [loop-timeout=<integer>] [msgwait-timeout=<integer>] [--yes]",
+		Summary:    "Initialize disks for SBD.",
+		Details:    "Warning: this overwrites the data on the disks. The timeouts are in seconds.",
+		Options:    opt.List{opt.Force.WithHelp("Deprecated. Use --yes."), opt.Yes},
+		Examples:   []string{"device=/dev/disk/by-id/scsi-sbd1"},
+		Permission: verb.Root,
+		Run:        sbdDeviceSetup,
+	})
+}
+
+func newSBDDeviceMessage() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "message <device-path> <node> <message-type>",
+		Summary:    "Write a message to a node's slot on an SBD disk.",
+		Details:    "The message is test, reset, off, crashdump, exit or clear.",
+		Examples:   []string{"/dev/disk/by-id/scsi-sbd1 node2 test"},
+		Permission: verb.Root,
+		Run:        verb.Exactly(3, sbdMessage),
+	})
+}
+
+func newSBDStatus() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "status [--full]",
+		Summary:    "Show whether SBD is installed, enabled and running on each node.",
+		Details:    "The messages on this node's SBD disks are listed too.",
+		Options:    opt.List{opt.Full.WithHelp("Also show the disk headers."), opt.RequestTimeout},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(verb.With(sbdTargets, sbdStatus)),
+	})
+}
+
+func newSBDConfig() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "config",
+		Summary:    "Show the SBD configuration.",
+		Options:    opt.List{opt.RequestTimeout},
+		Examples:   []string{""},
+		Permission: verb.Root,
+		Run:        verb.WithoutArgs(verb.With(sbdTargets, sbdConfig)),
+	})
+}
+
+func newSBDWatchdogList() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "list",
+		Summary:    "List the watchdog devices on this node.",
+		Examples:   []string{""},
+		Permission: verb.Anyone,
+		Run:        verb.WithoutArgs(sbdWatchdogList),
+	})
+}
+
+func newSBDWatchdogTest() *verb.Command {
+	return verb.New(verb.Spec{
+		Use:        "test [<watchdog-path>] [--yes]",
+		Summary:    "Test a watchdog device.",
+		Details:    "Warning: if the watchdog works, this node resets immediately without a shutdown.",
+		Options:    opt.List{opt.Force.WithHelp("Deprecated. Use --yes."), opt.Yes},
+		Examples:   []string{"/dev/watchdog"},
+		Permission: verb.Root,
+		Run:        verb.AtMost(1, sbdWatchdogTest),
+	})
 }
 
 // parseSBD reads the words of "stonith sbd enable".

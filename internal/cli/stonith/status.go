@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/cli/opt"
 	verbs "gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -11,11 +12,20 @@ import (
 	"gpcs/internal/status"
 )
 
-var statusOptions = []string{"--hide-inactive", "--full", "-f"}
-
 func newStatus() *verb.Command {
-	return verb.DefaultVerb(verb.New("status [<stonith id | tag id>] [node=<node>] [--hide-inactive] [--full]",
-		"View fence devices: all, one, those of a tag, or those of a node. With --full also from which nodes each of them works.", showStatus, statusOptions...))
+	return verb.New(verb.Spec{
+		Use:     "status [<stonith id | tag id>] [node=<node>] [--hide-inactive] [--full]",
+		Summary: "Show the state of fence devices, optionally of one device, tag or node.",
+		Options: opt.List{
+			opt.Full.WithHelp("Also show from which nodes each device works."),
+			opt.HideInactive, opt.File,
+		},
+		Examples:   []string{"--full"},
+		Permission: verb.Read,
+		Plan:       verb.PlanCIB,
+		Default:    true,
+		Run:        showStatus,
+	})
 }
 
 // showStatus carries out "stonith [status]": the devices and, where all are

@@ -8,10 +8,16 @@ import (
 
 // New is the noun "stonith" with its verbs.
 func New() *verb.Command {
-	return verb.Noun("stonith", "Manage fence devices.", showStatus, statusOptions,
-		newCreate(), newConfig(), newDelete("delete"), newDelete("remove"), newUpdate(), newEnable(), newDisable(), newList(), newDescribe(),
-		newOp(), resource.NewDefaults(admin.ResourceDefaults), resource.NewMeta(true), resource.NewDescription("stonith"),
-		newLevel(), newStonithSBD(), newUpdateScsiDevices(),
-		newStatus(), newFence(), newConfirm(), newHistory(), newLedger(),
-		resource.NewFailcount(), resource.NewCleanup(), resource.NewRefresh())
+	return verb.Group(verb.Spec{Use: "stonith", Summary: "Manage fence devices and fencing."},
+		newCreate(), newConfig(), newDelete(), newUpdate(), newEnable(), newDisable(), newList(),
+		newDescribe(), newOp(),
+		resource.NewDefaults(admin.ResourceDefaults),
+		resource.NewMeta(true),
+		resource.NewDescription("stonith", "fence-node1"),
+		newLevel(), newStonithSBD(), newUpdateScsiDevices(), newStatus(), newFence(), newConfirm(),
+		newHistory(), newLedger(),
+		resource.NewFailcount(),
+		resource.NewCleanup(),
+		resource.NewRefresh(),
+	)
 }

@@ -5,17 +5,25 @@ import (
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
+	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
 )
 
 func newUpdateScsiDevices() *verb.Command {
-	return verb.New("update-scsi-devices <stonith id> (set <device-path> [<device-path>...]) | "+
-		"(add <device-path> [<device-path>...] delete|remove <device-path> [<device-path>...])",
-		"Change the disks of a device of fence_scsi or fence_mpath. The nodes are unfenced with the new list by the cluster, "+
-			"and what needs that is started again: unlike with pcs, resources are not spared.",
-		verb.AtLeast(2, updateScsiDevices), "--request-timeout", "--skip-offline")
+	return verb.New(verb.Spec{
+		Use: "update-scsi-devices <stonith id> (set <device-path> [<device-path>...]) | (add <device-path> " +
+			"[<device-path>...] delete|remove <device-path> [<device-path>...])",
+		Summary: "Change the disks of a fence_scsi or fence_mpath device.",
+		Details: "The cluster unfences the nodes with the new list. Unlike with pcs, resources that require " +
+			"unfencing are restarted.",
+		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"scsi-fence add /dev/disk/by-id/scsi-data2"},
+		Permission: verb.Write,
+		Plan:       verb.PlanEffects,
+		Run:        verb.AtLeast(2, updateScsiDevices),
+	})
 }
 
 func updateScsiDevices(ctx context.Context, c *console.Call) error {

@@ -1,4 +1,4 @@
-// Package verb builds the commands of pcs: nouns and verbs with the options
-// that they take and their usage. A Form describes the words that follow a verb
-// (name=value, keywords with words of their own) and reads them.
+// Package verb builds the pcs command tree. Each command is declared once, as a
+// Spec, with its options, help, permission and dry-run support. A Form
+// describes and parses the arguments of a command: name=value pairs and keywords.
 package verb

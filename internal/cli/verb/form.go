@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/console"
 )
@@ -146,9 +144,9 @@ func (f Form) read(all *Said) error {
 	return nil
 }
 
-// next lists what may follow words: what the last keyword takes, as "<resource id>",
+// Next lists what may follow words: what the last keyword takes, as "<resource id>",
 // and other keywords, where it needs no name yet.
-func (f Form) next(words []string) []string {
+func (f Form) Next(words []string) []string {
 	all := f.sort(words)
 	last := all.innermost()
 	var keywords []string
@@ -185,18 +183,6 @@ func (f Form) Follows(words []string) []string {
 		list[i] = all.innermost().keyword.Name
 	}
 	return list
-}
-
-// Follow says which form the words have that follow the first n of a verb, so that
-// completion knows them.
-func Follow(cmd *cobra.Command, n int, form func(*console.Call) Form) *cobra.Command {
-	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		if len(args) < n {
-			return nil, cobra.ShellCompDirectiveDefault
-		}
-		return form(CallOf(cmd.Context())).next(args[n:]), cobra.ShellCompDirectiveDefault
-	}
-	return cmd
 }
 
 // Pairs reads words of the form name=value.

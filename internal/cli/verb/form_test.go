@@ -63,7 +63,7 @@ func TestNextWord(t *testing.T) {
 		"box b beside r":  {"meta", "beside"},
 		"box b meta x=1 ": {"<meta options>", "meta"},
 	} {
-		if got := form.next(strings.Fields(words)); !slices.Equal(got, want) {
+		if got := form.Next(strings.Fields(words)); !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", words, got, want)
 		}
 	}

@@ -5,27 +5,22 @@ import (
 	"io"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"gpcs/internal/console"
 )
 
-// Help prints the usage of the verb that words name.
-func Help(c *console.Call, words []string) error {
-	cmd, rest, err := c.Cmd.Find(words)
-	if err != nil || cmd == nil {
-		cmd = c.Cmd.Root()
-	}
+// Help prints the help of the command below c.Cmd that args name.
+func Help(c *console.Call, args []string) error {
+	cmd, rest := Resolve(c.Cmd, args)
 	if isNoun(cmd) && len(rest) > 0 {
-		PrintUsage(c.Stdout, cmd)
+		printUsageAs(c.Stdout, cmd, UsageLine(cmd), PrintHelp)
 	} else {
-		printBranch(c.Stdout, cmd)
+		printBranch(c.Stdout, cmd, PrintHelp)
 	}
 	return nil
 }
 
-// printBranch writes the usage of a command that no verb of its was given to.
-func printBranch(w io.Writer, cmd *cobra.Command) {
+// printBranch writes the usage of a command that was named without a subcommand.
+func printBranch(w io.Writer, cmd *Command, body func(io.Writer, *Command)) {
 	line := UsageLine(cmd)
 	if name := strings.TrimSuffix(line, " ..."); name != line && cmd.HasSubCommands() {
 		line = name + "..."
@@ -33,7 +28,7 @@ func printBranch(w io.Writer, cmd *cobra.Command) {
 			line = name + " [commands]..."
 		}
 	}
-	printUsageAs(w, cmd, line)
+	printUsageAs(w, cmd, line, body)
 }
 
 // usageForms are the first lines of usage that are the same for all that is
@@ -44,23 +39,23 @@ var usageForms = map[string]string{
 	"constraint": "[constraints]...",
 }
 
-func isNoun(cmd *cobra.Command) bool { return cmd.HasParent() && !cmd.Parent().HasParent() }
+func isNoun(cmd *Command) bool { return cmd.HasParent() && !cmd.Parent().HasParent() }
 
 // UsageLine is the first line of the usage of a command.
-func UsageLine(cmd *cobra.Command) string {
+func UsageLine(cmd *Command) string {
 	if !cmd.HasParent() {
 		return "pcs [-f file] [-h] [commands]..."
 	}
 	top := cmd
 	for ; !isNoun(top); top = top.Parent() {
-		if top.Annotations[oneUsageKey] != "" {
+		if SpecOf(top).SharedUsage {
 			return top.CommandPath() + "..."
 		}
 	}
 	switch form := usageForms[top.Name()]; {
 	case form != "":
 		return top.CommandPath() + " " + form
-	case cmd.HasSubCommands() || cmd.Hidden || cmd.Annotations[DefaultVerbKey] != "":
+	case cmd.HasSubCommands() || cmd.Hidden || SpecOf(cmd).Default:
 		if !isNoun(cmd) && !cmd.HasSubCommands() {
 			if cmd = cmd.Parent(); !isNoun(cmd) {
 				return cmd.CommandPath() + "..."
@@ -71,64 +66,10 @@ func UsageLine(cmd *cobra.Command) string {
 	return cmd.CommandPath() + "..."
 }
 
-// DefaultVerbKey marks the verb that a noun carries out where none is given; its
-// usage is that of the noun.
-const DefaultVerbKey = "unnamed"
+// PrintUsage writes the short usage that follows a usage error.
+func PrintUsage(w io.Writer, cmd *Command) { printUsageAs(w, cmd, UsageLine(cmd), PrintForms) }
 
-// oneUsageKey marks a command whose usage is that of all that is below it.
-const oneUsageKey = "one usage"
-
-// OneUsage has all verbs below a noun show its usage.
-func OneUsage(cmd *cobra.Command) *cobra.Command {
-	cmd.Annotations[oneUsageKey] = "yes"
-	return cmd
-}
-
-// NotInPcsKey marks a command that pcs has not.
-const NotInPcsKey = "addition"
-
-// NotInPcs marks a command that pcs has not.
-func NotInPcs(cmd *cobra.Command) *cobra.Command {
-	cmd.Annotations[NotInPcsKey] = "yes"
-	return cmd
-}
-
-// DefaultVerb marks the verb that its noun carries out where none is given.
-func DefaultVerb(cmd *cobra.Command) *cobra.Command {
-	cmd.Annotations[DefaultVerbKey] = "yes"
-	return cmd
-}
-
-// PrintUsage writes the usage of one command and of what is below it.
-func PrintUsage(w io.Writer, cmd *cobra.Command) { printUsageAs(w, cmd, UsageLine(cmd)) }
-
-func printUsageAs(w io.Writer, cmd *cobra.Command, line string) {
+func printUsageAs(w io.Writer, cmd *Command, line string, body func(io.Writer, *Command)) {
 	fmt.Fprintf(w, "\nUsage: %s\n", line)
-	if !cmd.HasSubCommands() {
-		printForm(w, cmd)
-		return
-	}
-	PrintForms(w, cmd)
-}
-
-// PrintForms writes what a noun is for and the forms of its verbs.
-func PrintForms(w io.Writer, cmd *cobra.Command) {
-	fmt.Fprintf(w, "%s\n", cmd.Short)
-	fmt.Fprint(w, "\nCommands:\n")
-	for _, sub := range cmd.Commands() {
-		if !sub.Hidden {
-			printForm(w, sub)
-		}
-	}
-}
-
-func printForm(w io.Writer, cmd *cobra.Command) {
-	fmt.Fprintf(w, "    %s\n", cmd.Use)
-	text := cmd.Long
-	if text == "" {
-		text = cmd.Short
-	}
-	for _, line := range strings.Split(text, "\n") {
-		fmt.Fprintf(w, "        %s\n", line)
-	}
+	body(w, cmd)
 }

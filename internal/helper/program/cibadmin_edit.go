@@ -53,11 +53,7 @@ func (t *toolCall) cibWhole(ctx context.Context) (status int, ok bool) {
 func (t *toolCall) cibUpgrade(ctx context.Context) int {
 	edit := *t.Call
 	if name := t.cibFile(); name != "" {
-		words, err := console.ParseWords([]string{"-f", name})
-		if err != nil {
-			return t.fails(exitUsage, "%v", err)
-		}
-		edit.Words = words
+		edit.Words = &console.Words{Values: map[string][]string{"-f": {name}}}
 	}
 	var faults []cib.Fault
 	err := edit.EditCIB(ctx, func(doc *cib.Document) report.List {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strings"
 
 	"gpcs/internal/console"
 )
@@ -152,136 +151,7 @@ type toolCall struct {
 	file     *os.File // where the answer goes, nil for the standard output
 }
 
-// toolOption is one option of a helper program; short is 0 if it has no letter.
-type toolOption struct {
-	short byte
-	long  string
-	kind  console.ValueKind
-}
-
 type toolWord struct{ name, value string }
-
-// errHelp says that the options were asked for, and were shown.
-var errHelp = errors.New("help was asked for")
-
-// help prints the options of a helper program.
-func (t *toolCall) help(options []toolOption) {
-	fmt.Fprintf(t.Stdout, "Usage: %s [OPTION]...\nOne of the stack's helper programs, for scripts and agents; people use: pcs help\n\nOptions:\n", t.name)
-	for _, o := range options {
-		short, value := "    ", ""
-		if o.short != 0 {
-			short = fmt.Sprintf("-%c, ", o.short)
-		}
-		if o.kind == console.NeedsValue {
-			value = "=VALUE"
-		}
-		fmt.Fprintf(t.Stdout, "  %s--%s%s\n", short, o.long, value)
-	}
-}
-
-// optionsOf reads options in the notation of Getopt::Long: "name|n=" needs a value,
-// "history|m:" may have one.
-func optionsOf(list string) []toolOption {
-	var options []toolOption
-	for _, word := range strings.Fields(list) {
-		o := toolOption{kind: console.NoValue}
-		switch word[len(word)-1] {
-		case '=':
-			o.kind = console.NeedsValue
-		case ':':
-			o.kind = console.MayHaveValue
-		}
-		long, short, _ := strings.Cut(strings.TrimRight(word, "=:"), "|")
-		if o.long = long; short != "" {
-			o.short = short[0]
-		}
-		options = append(options, o)
-	}
-	return options
-}
-
-// parse takes the words apart as getopt does, see optionsOf; errHelp if that was all.
-func (t *toolCall) parse(list string) error {
-	options := optionsOf(list)
-	for i := 0; i < len(t.argv); i++ {
-		word := t.argv[i]
-		if strings.HasPrefix(word, "--help") || word == "-?" ||
-			word == "-h" && !slices.ContainsFunc(options, func(o toolOption) bool { return o.short == 'h' }) {
-			t.help(options)
-			return errHelp
-		}
-		var err error
-		switch {
-		case word == "--":
-			t.rest = append(t.rest, t.argv[i+1:]...)
-			return nil
-		case strings.HasPrefix(word, "--"):
-			i, err = t.long(options, i)
-		case len(word) > 1 && word[0] == '-':
-			i, err = t.short(options, i)
-		default:
-			t.rest = append(t.rest, word)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (t *toolCall) long(options []toolOption, i int) (int, error) {
-	name, value, has := strings.Cut(t.argv[i][2:], "=")
-	for _, o := range options {
-		if o.long != name {
-			continue
-		}
-		if o.kind == console.NeedsValue && !has {
-			if i++; i == len(t.argv) {
-				return i, console.Fail("Missing argument for --%s", name)
-			}
-			value = t.argv[i]
-		}
-		t.given = append(t.given, toolWord{o.long, value})
-		return i, nil
-	}
-	return i, console.Fail("Unknown option %s", t.argv[i])
-}
-
-func (t *toolCall) short(options []toolOption, i int) (int, error) {
-	for letters := t.argv[i][1:]; letters != ""; {
-		var found *toolOption
-		for k := range options {
-			if options[k].short == letters[0] && found == nil {
-				found = &options[k] // a program's own options stand before those of all
-			}
-		}
-		if found == nil {
-			return i, console.Fail("Unknown option -%c", letters[0])
-		}
-		value := ""
-		letters = letters[1:]
-		switch {
-		case found.kind == console.MayHaveValue && letters == "":
-			if i+1 < len(t.argv) && !strings.HasPrefix(t.argv[i+1], "-") {
-				i++
-				value = t.argv[i]
-			}
-		case found.kind != console.NoValue && letters != "":
-			if t.name != "crm_ticket" { // booth calls it so, again and again
-				fmt.Fprintf(t.Stderr, "Deprecated argument format '-%[1]c%[2]s' used.\n"+
-					"Please use '-%[1]c %[2]s' instead.  Support will be removed in a future release.\n", found.short, letters)
-			}
-			value, letters = letters, ""
-		case found.kind == console.NeedsValue:
-			if i++; i == len(t.argv) {
-				return i, console.Fail("Missing argument for -%c", found.short)
-			}
-			value = t.argv[i]
-		}
-		t.given = append(t.given, toolWord{found.long, value})
-	}
-	return i, nil
-}
 
 // misused says what parse found wrong, if anything, and returns the exit status.
 func (t *toolCall) misused(err error) int { return t.misusedAs(exitUsage, err) }

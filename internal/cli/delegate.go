@@ -7,24 +7,31 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"slices"
-	"strings"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/cluster"
+	"gpcs/internal/cli/opt"
+	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
+	"gpcs/internal/getopt"
 )
 
-// handedOver are the nouns among whose verbs some ask other nodes.
-var handedOver = []string{"cluster", "config", "host", "pcsd", "quorum", "status", "version"}
-
-// handOver has this node's daemon run the command line for a user who is not
-// root and may not read the tokens of other nodes, as pcs does. The daemon says
-// which commands it runs so; others are carried out here.
-func handOver(ctx context.Context, c *console.Call) (status int, done bool) {
-	if len(c.Args) == 0 || !slices.Contains(handedOver, c.Args[0]) || c.Has("-f") || c.Has("--corosync_conf") {
+// delegate sends the command line to this node's daemon if the user cannot read
+// the tokens for other nodes, as pcs does. If done is false, the command must run
+// in this process.
+func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
+	cmd, args := verb.Resolve(c.Cmd, c.Args)
+	if verb.SpecOf(cmd).Delegate == 0 {
+		return 0, false
+	}
+	options, words := verb.AllOptions(c.Cmd), &console.Words{Values: maps.Clone(c.Values)}
+	delete(words.Values, opt.Debug.Name()) // it would print the daemon's tokens, and does not affect the result
+	if !delegable(options, words, verb.SpecOf(cmd), args) {
 		return 0, false
 	}
 	f, err := os.Open(c.Root.KnownHosts())
@@ -38,7 +45,7 @@ func handOver(ctx context.Context, c *console.Call) (status int, done bool) {
 	if err != nil {
 		return 0, false
 	}
-	for _, word := range slices.Concat(c.Args, typed(c.Words)) {
+	for _, word := range slices.Concat(c.Args, optionArgs(options, words)) {
 		if fault := cib.TextFault(word); fault != "" { // JSON would make another word of it
 			fmt.Fprintf(c.Stderr, "Error: a word that was typed has %s\n", fault)
 			return 1, true
@@ -50,8 +57,8 @@ func handOver(ctx context.Context, c *console.Call) (status int, done bool) {
 		}
 	}
 	command, _ := json.Marshal(c.Args) // strings always can be
-	options, _ := json.Marshal(typed(c.Words))
-	form := url.Values{"command": {string(command)}, "options": {string(options)}}
+	given, _ := json.Marshal(optionArgs(options, words))
+	form := url.Values{"command": {string(command)}, "options": {string(given)}}
 	if readsStdin(c) {
 		if input, err := io.ReadAll(c.Stdin); err == nil {
 			form.Set("stdin", string(input))
@@ -59,9 +66,9 @@ func handOver(ctx context.Context, c *console.Call) (status int, done bool) {
 	}
 	out, err := daemon.RunPCS(ctx, form)
 	switch {
-	case err != nil || out.Status == "bad_command" || out.Status == "error":
+	case err != nil || out.Status == api.RunPCSBadCommand || out.Status == api.RunPCSError:
 		return 0, false // what is in the way is found out here
-	case out.Status == "access_denied":
+	case out.Status == api.RunPCSAccessDenied:
 		fmt.Fprintln(c.Stderr, "Error: Access denied")
 		return 1, true
 	}
@@ -79,19 +86,18 @@ func readsStdin(c *console.Call) bool {
 	return c.Args[0] == "config" && c.Args[1] == "restore" || c.Args[1] == "auth" && !c.Has("-p")
 }
 
-// typed are the options as they were given.
-func typed(w *console.Words) []string {
+// optionArgs returns the options in w as command-line arguments.
+func optionArgs(options opt.List, w *console.Words) []string {
 	var list []string
-	for _, option := range w.Given() {
-		for _, value := range w.Values[option] {
-			switch {
-			case value == "":
-				list = append(list, option)
-			case strings.HasPrefix(option, "--"):
-				list = append(list, option+"="+value)
-			default:
-				list = append(list, option, value)
-			}
+	for _, name := range w.Given() {
+		option, _ := options.Find(name)
+		switch value, _ := w.Value(name); {
+		case value == "" && option.Kind != getopt.RequiredValue:
+			list = append(list, name)
+		case option.Short == 0:
+			list = append(list, name+"="+value)
+		default:
+			list = append(list, name, value)
 		}
 	}
 	return list

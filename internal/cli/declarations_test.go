@@ -1,0 +1,164 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gpcs/internal/cli/opt"
+	"gpcs/internal/cli/verb"
+	"gpcs/internal/console"
+	"gpcs/internal/paths"
+)
+
+// accessRow returns the columns of a command's row in testdata/commands.txt.
+func accessRow(spec *verb.Spec) string {
+	delegation := map[verb.Delegation]string{0: "-", verb.ToDaemon: "daemon", verb.ToNamedNodes: "nodes"}[spec.Delegate]
+	plan := map[verb.PlanMode]string{0: "-", verb.PlanCIB: "cib", verb.PlanEffects: "effects", verb.PlanNodes: "nodes",
+		verb.PlanEffects | verb.PlanNodes: "effects+nodes"}[spec.Plan]
+	return fmt.Sprintf("%s %s %s", spec.Permission, delegation, plan)
+}
+
+// accessTable reads testdata/commands.txt as a map from command name to the other columns.
+func accessTable(t *testing.T) map[string]string {
+	t.Helper()
+	text, err := os.ReadFile("testdata/commands.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		if fields := strings.Fields(line); len(fields) > 3 && fields[0] != "#" {
+			rows[strings.Join(fields[3:], " ")] = strings.Join(fields[:3], " ")
+		}
+	}
+	return rows
+}
+
+func TestDeclarations_MatchAccessTable(t *testing.T) {
+	rows := accessTable(t)
+	verb.Walk(newRoot(), func(cmd *verb.Command) {
+		spec, name := verb.SpecOf(cmd), cmd.CommandPath()
+		if spec.Run == nil {
+			if !cmd.HasSubCommands() {
+				t.Errorf("%s has neither a handler nor subcommands", name)
+			}
+			return
+		}
+		if got := accessRow(spec); got != rows[name] {
+			t.Errorf("%s is declared as %q, but testdata/commands.txt has %q", name, got, rows[name])
+		}
+		delete(rows, name)
+	})
+	for name := range rows {
+		t.Errorf("testdata/commands.txt lists %s, which is not a command", name)
+	}
+}
+
+func TestDeclarations_AreDocumented(t *testing.T) {
+	isSentence := regexp.MustCompile(`^[A-Z].*\.$`).MatchString
+	mentioned := regexp.MustCompile(`--[a-z][a-z_-]*`)
+	walkVisible(newRoot(), func(cmd *verb.Command) {
+		spec, name := verb.SpecOf(cmd), cmd.CommandPath()
+		if !isSentence(spec.Summary) {
+			t.Errorf("%s: summary = %q, want one line that is a sentence", name, spec.Summary)
+		}
+		for _, o := range verb.DocumentedOptions(cmd) {
+			if !isSentence(o.Help) {
+				t.Errorf("%s: help of %s = %q, want a sentence", name, o.Name(), o.Help)
+			}
+		}
+		for _, option := range mentioned.FindAllString(spec.Use, -1) {
+			if !verb.Takes(cmd, option) {
+				t.Errorf("%s: the syntax mentions %s, which is not declared", name, option)
+			}
+		}
+		if !cmd.HasSubCommands() && len(spec.Examples) == 0 {
+			t.Errorf("%s has no example", name)
+		}
+	})
+}
+
+func TestExamples_ParseAndNameTheirCommand(t *testing.T) {
+	root := newRoot()
+	walkVisible(root, func(cmd *verb.Command) {
+		for _, example := range verb.Examples(cmd) {
+			words, err := parseCommandLine(root, shellCommands(example)[0][1:])
+			if err != nil || len(words.Notes) > 0 {
+				t.Errorf("%s: parsed as %+v with error %v, want no error and no deprecated syntax", example, words, err)
+				continue
+			}
+			if found, _ := verb.Resolve(root, words.Args); found != cmd {
+				t.Errorf("%s runs %s, want %s", example, found.CommandPath(), cmd.CommandPath())
+			}
+			if err := verb.CheckOptions(&console.Call{Words: words}, verb.SpecOf(cmd).Options.Names()); err != nil {
+				t.Errorf("%s: %v", example, err)
+			}
+		}
+	})
+}
+
+// The examples that work on a CIB file are also run, which checks their arguments.
+// They may fail because the CIB lacks what they name, but not with a usage error.
+func TestExamples_HaveValidArguments(t *testing.T) {
+	dir := t.TempDir()
+	file := filepath.Join(dir, "cib.xml")
+	walkVisible(newRoot(), func(cmd *verb.Command) {
+		// The "cluster" commands read and write other files, and resolve host names.
+		if !verb.Takes(cmd, "-f") || strings.HasPrefix(cmd.CommandPath(), "pcs cluster") {
+			return
+		}
+		for _, example := range verb.Examples(cmd) {
+			argv := shellCommands(example)[0][1:]
+			if slices.Contains(argv, "-f") {
+				continue
+			}
+			if err := os.WriteFile(file, []byte(emptyConfiguration), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			var output bytes.Buffer
+			env := console.Env{Stdin: strings.NewReader(""), Stdout: &output, Stderr: &output, Root: paths.Root(dir)}
+			Main(context.Background(), env, append([]string{"-f", file}, argv...))
+			if text := output.String(); strings.Contains(text, "Usage: ") {
+				t.Errorf("%s is a usage error:\n%s", example, text)
+			}
+		}
+	})
+}
+
+// An option that is added without Exact, or one that no command declares any
+// more, changes what the abbreviations in existing scripts mean.
+func TestOptions_AbbreviationsAreStable(t *testing.T) {
+	want := strings.Fields(`after agent-validation all autodelete before booth-conf booth-key brief config corosync
+		corosync_conf debug defaults disabled enable expired force from full fullhelp future group help hide-inactive
+		if-not-exists interactive local master monitor name no-cluster-uuid no-default-ops no-expire-check no-keys-sync
+		no-stop no-strict no-watchdog-validation node nodesc off output-format overwrite pacemaker promoted quiet
+		request-timeout safe show-secrets simulate skip-offline start strict to token verify version wait yes`)
+	var got []string
+	seen := map[string]bool{}
+	for _, o := range verb.AllOptions(newRoot()) {
+		if seen[o.Name()] {
+			t.Errorf("%s has two different definitions", o.Name())
+		}
+		if seen[o.Name()] = true; o.Long != "" && !o.Exact {
+			got = append(got, o.Long)
+		}
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Errorf("options that can be abbreviated = %q, want %q", got, want)
+	}
+}
+
+func TestOptions_ThatNameFilesAreLocalOnly(t *testing.T) {
+	for _, o := range verb.AllOptions(newRoot()) {
+		if (o.Value == opt.File.Value || o.Name() == opt.Debug.Name()) && !o.LocalOnly {
+			t.Errorf("%s is accepted by /run_pcs, which runs as root", o.Name())
+		}
+	}
+}

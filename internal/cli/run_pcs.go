@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cli/opt"
+	"gpcs/internal/cli/verb"
+	"gpcs/internal/console"
+	"gpcs/internal/getopt"
+)
+
+// serveRunPCS serves one /run_pcs request for gpcsd. See api.RunPCSArgument.
+func serveRunPCS(ctx context.Context, env console.Env) int {
+	var request api.RunPCSRequest
+	err := json.NewDecoder(env.Stdin).Decode(&request)
+	if err == nil {
+		err = json.NewEncoder(env.Stdout).Encode(runDelegated(ctx, env, newRoot(), request))
+	}
+	if err != nil {
+		fmt.Fprintf(env.Stderr, "Error: serve /run_pcs request: %v\n", err)
+		return 1
+	}
+	return 0
+}
+
+// runDelegated runs a command on behalf of another user. It resolves the command
+// once, checks that command's declaration, and runs that same command.
+func runDelegated(ctx context.Context, env console.Env, root *verb.Command, request api.RunPCSRequest) api.RunPCSResponse {
+	options := verb.AllOptions(root)
+	words, parseErr := console.ParseWords(delegableOptions(options, request.Options), options.Syntax()...)
+	if parseErr != nil {
+		return api.RunPCSResponse{Status: api.RunPCSOK, Stderr: fmt.Sprintf("Error: %v\n", parseErr), Code: 1}
+	}
+	words.Args = request.Command
+	modernize(options, words, "")
+	cmd, args := verb.Resolve(root, words.Args)
+	spec, name := verb.SpecOf(cmd), cmd.CommandPath()
+	switch {
+	case !delegable(options, words, spec, args):
+		return api.RunPCSResponse{Status: api.RunPCSBadCommand, Name: name}
+	case !slices.Contains(request.Granted, string(spec.LocalPermission(args))):
+		return api.RunPCSResponse{Status: api.RunPCSAccessDenied, Name: name}
+	}
+	var stdout, stderr bytes.Buffer
+	env.Stdin, env.Stdout, env.Stderr = bytes.NewReader(request.Stdin), &stdout, &stderr
+	c := &console.Call{Env: env.Typing("pcs", slices.Concat(words.Args, displayOptions(options, words))), Words: words}
+	defer c.HangUp()
+	printNotes(c)
+	code := finish(c, verb.Run(ctx, c, cmd, args))
+	if code == 0 {
+		c.IdleReason()
+	}
+	return api.RunPCSResponse{Status: api.RunPCSOK, Name: name, Stdout: stdout.String(), Stderr: stderr.String(), Code: code}
+}
+
+// delegable reports whether gpcsd may run the command with these options and arguments.
+func delegable(options opt.List, words *console.Words, spec *verb.Spec, args []string) bool {
+	for _, name := range words.Given() {
+		if o, known := options.Find(name); !known || o.LocalOnly {
+			return false
+		}
+	}
+	return spec.Delegate != 0 && !spec.Dispatches(args)
+}
+
+// delegableOptions returns the options in argv that a delegated command may have.
+// Like pcsd, it drops all other words, including abbreviated options.
+func delegableOptions(options opt.List, argv []string) []string {
+	var kept []string
+	for i := 0; i < len(argv); i++ {
+		name, _, hasValue := strings.Cut(argv[i], "=")
+		o, known := options.Find(name)
+		switch {
+		case !known || o.LocalOnly:
+		case o.Kind != getopt.RequiredValue || hasValue:
+			kept = append(kept, argv[i])
+		case i+1 < len(argv):
+			kept = append(kept, argv[i], argv[i+1])
+			i++
+		}
+	}
+	return kept
+}
