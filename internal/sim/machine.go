@@ -132,6 +132,9 @@ func (m *machine) run(op history.Op) (out history.Outcome, after time.Duration, 
 		return out, after, nil
 	}
 	if out, finish, handled := m.runWorkload(op); handled {
+		if op.Operation == history.MigrateTo {
+			after += w.plan.workloads.migrationTime
+		}
 		return out, after, finish
 	}
 	after += m.slow(op)

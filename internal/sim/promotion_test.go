@@ -5,11 +5,7 @@ import "testing"
 // The restart erases the node's history. No instance starts there because of the maintenance, so only an ordering of
 // its own makes a promotion wait for the probe.
 func TestWorkloads_PromotionWaitsForProbeOfRestartedNode(t *testing.T) {
-	opt := Options{Workloads: true}
-	for newWorld(opt).fences == nil {
-		opt.Seed += 8
-	}
-	c := startScripted(t, newWorld(opt))
+	c := newWorkloadCluster(t)
 	promoted := c.hostOf(promotedRole)
 	c.modify(nodeMaintenanceXML(promoted))
 	c.wait(token)

@@ -22,6 +22,8 @@ const (
 // no-quorum-policy. Its methods do nothing on a nil receiver.
 type workloads struct {
 	policy string
+	// migrationTime is added to the duration of migrate_to.
+	migrationTime time.Duration
 }
 
 // newWorkloadPlan returns a plan with workloads. Three in four have fencing. The others use only the policies that

@@ -65,6 +65,8 @@ type Controller struct {
 	lastRefusal refusal
 
 	confirmation viewConfirmation
+	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
+	migrations map[migration]bool
 
 	syncing int // seq of the membership change under way, 0 = none
 
@@ -80,7 +82,8 @@ type Controller struct {
 
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
-	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{}}
+	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{},
+		migrations: map[migration]bool{}}
 	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.drop()
 	return c
@@ -93,6 +96,7 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 		c.compare(seen)
 	}
 	c.doc, c.seen = doc, seen
+	c.trackMigrations()
 	c.abandonDisconnected()
 	c.noteLeases(now, doc)
 	return c.advance(now)
@@ -189,6 +193,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.recheckAt = now.Add(c.options(now).recheck)
 		c.told("it is time to decide anew")
 	}
+	reprobes := c.reprobeTargets()
 	if c.fresh {
 		c.fresh, c.quiet = false, now.Add(c.options(now).Duration("transition-delay"))
 	}
@@ -199,7 +204,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.endLeases(now)
 	c.relieve(now)
 	if c.tr == nil && c.syncing == 0 && !now.Before(c.notBefore) {
-		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract()); len(ops) > 0 {
+		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract(), reprobes); len(ops) > 0 {
 			c.syncing = c.submitHere(append(ops, c.fencing.departures(now)...)...)
 		}
 	}

@@ -178,6 +178,7 @@ func (c *Controller) start(now time.Time, tr *transition.Transition, a *graph.Ac
 		c.fencing.fence(now, this, a)
 	default:
 		c.execute(tr, a)
+		c.trackCommand(a)
 		c.inFlight[tr.Key(a)] = &sentAction{step: this, act: a, digest: digestOf(a), began: now, deadline: now.Add(timeout(a) + c.options(now).delay)}
 	}
 }

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -33,12 +34,16 @@ type seen struct {
 	connected bool           // of a remote node
 	entries   []*cib.Element // of resources
 	histories []*results     // what each says, nil = nothing
+
+	migrations []migration // that have this node as their source
 }
 
 // results are those of a resource on a node.
 type results struct {
 	rsc string
 	ops map[string]opLine // by id
+
+	migratesTo string // see migrationTarget
 }
 
 type opLine struct {
@@ -120,6 +125,9 @@ func look(state *cib.Element, was *seen) *seen {
 		default:
 			n.histories[at] = linesOf(e)
 		}
+		if h := n.histories[at]; h != nil && h.migratesTo != "" {
+			n.migrations = append(n.migrations, migration{h.rsc, cib.ID(state), h.migratesTo})
+		}
 	}
 	return n
 }
@@ -170,8 +178,9 @@ func linesOf(rsc *cib.Element) *results {
 	if rsc.Tag != "lrm_resource" {
 		return nil
 	}
-	lines := map[string]opLine{}
+	lines, migratesTo := map[string]opLine{}, ""
 	for _, op := range cib.Operations(rsc) {
+		migratesTo = cmp.Or(migratesTo, migrationTarget(rsc, op))
 		at := func(name string) string { return op.SelectAttrValue(name, "") }
 		lines[at("id")] = opLine{
 			key:     at("transition-key"),
@@ -184,7 +193,7 @@ func linesOf(rsc *cib.Element) *results {
 	if len(lines) == 0 {
 		return nil
 	}
-	return &results{cib.ID(rsc), lines}
+	return &results{cib.ID(rsc), lines, migratesTo}
 }
 
 // without lists the lines, as node/resource/operation, that a snapshot has and another has

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -47,6 +48,11 @@ func (c *Controller) lostNodeOf(node string) lostNode {
 	for _, f := range c.inFlight {
 		if (f.act.NodeID == node || idText(c.view.performer(f.act).ID) == node) && f.act.Operation != "monitor" {
 			l.stopped[f.act.Rsc.ID] = false
+		}
+	}
+	for m := range c.migrations {
+		if m.target == cmp.Or(c.view.node(node).Name, node) {
+			l.stopped[m.rsc] = false
 		}
 	}
 	return l

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/digest"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/transition"
@@ -142,11 +143,19 @@ func endsConnection(a *graph.Action) bool {
 	return a.Rsc.RemoteConnection() && (a.Operation == "stop" || a.Operation == "migrate_to" || a.Operation == "migrate_from")
 }
 
+// migrationEnds are the history attributes that name the two nodes of a migration. The digest does not cover them.
+var migrationEnds = []string{"migrate_source", "migrate_target"}
+
 // like tells whether an action is the one that is under way, with the same
 // parameters. A notification is the same if it says the same.
 func (f *sentAction) like(a *graph.Action) bool {
 	if a.Operation == "notify" {
 		return slices.Equal(a.Attrs, f.act.Attrs)
+	}
+	for _, end := range migrationEnds {
+		if a.Attr("CRM_meta_"+end) != f.act.Attr("CRM_meta_"+end) {
+			return false
+		}
 	}
 	return a.Operation == f.act.Operation && digestOf(a) == f.digest
 }
@@ -203,6 +212,11 @@ func (c *Controller) findInherited(now time.Time) {
 		}
 		a := &graph.Action{Kind: graph.RscOp, Operation: op.SelectAttrValue("operation", ""), Key: op.SelectAttrValue("operation_key", ""),
 			Node: c.view.node(node).Name, NodeID: node, Rsc: &graph.Resource{ID: rsc}}
+		for _, end := range migrationEnds {
+			if name := cib.Value(op, end); name != "" {
+				a.Attrs = append(a.Attrs, value.Attr{Name: "CRM_meta_" + end, Value: name})
+			}
+		}
 		remote := c.seen.node(node).remote
 		if remote {
 			a.Node, a.Router = node, op.SelectAttrValue("on_node", "")

@@ -1,0 +1,86 @@
+package controller
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/engine/history"
+)
+
+// A migrate_to operation runs on the source, but it makes the resource active on the target. Until migrate_from has
+// run, the target's history still says that the resource is stopped, and only the source's history says otherwise.
+// That evidence disappears when the source stops the resource, rejoins, is fenced or is cleaned up. Every node
+// therefore remembers the migrations that it has seen, and the DC probes the target of each one that was not finished.
+
+// migration is a live migration that may have begun. source is a node ID, and target is a node name.
+type migration struct{ rsc, source, target string }
+
+// migrationTarget returns the target's name if the latest operation in a resource's history is migrate_to.
+// A remote connection has no target in this sense, because only migrate_from moves it.
+func migrationTarget(rsc, op *cib.Element) string {
+	if cib.Value(op, "operation") != history.MigrateTo || cib.ID(op) != history.OpKey(cib.ID(rsc), "last", 0) {
+		return ""
+	}
+	if agent := (graph.Resource{Class: cib.Value(rsc, "class"), Provider: cib.Value(rsc, "provider"), Type: cib.Value(rsc, "type")}); agent.RemoteConnection() {
+		return ""
+	}
+	return cib.Value(op, "migrate_target")
+}
+
+// trackCommand remembers a migration that this DC orders. The source may be lost before it can write to the CIB.
+func (c *Controller) trackCommand(a *graph.Action) {
+	if a.Operation == history.MigrateTo && !a.Rsc.RemoteConnection() {
+		c.migrations[migration{a.Rsc.ID, a.NodeID, destination(a)}] = true
+	}
+}
+
+// trackMigrations remembers the migrations in the current CIB, and forgets those that need no probe.
+func (c *Controller) trackMigrations() {
+	for _, n := range c.seen.nodes {
+		for _, m := range n.migrations {
+			c.migrations[m] = true
+		}
+	}
+	maps.DeleteFunc(c.migrations, func(m migration, _ bool) bool { return c.hasLeftSource(m) && c.staleTarget(m) == "" })
+}
+
+// hasLeftSource reports whether the source's history has no sign of the resource being active or migrating.
+func (c *Controller) hasLeftSource(m migration) bool {
+	state := cib.NodeState(c.doc, m.source)
+	if c.seen.node(m.source).history(m.rsc, 0) != nil {
+		return isStopped(state, m.rsc)
+	}
+	return !history.RecordAwaited(state)
+}
+
+// staleTarget returns the ID of the target if its history says that the resource is stopped, and "" otherwise.
+func (c *Controller) staleTarget(m migration) string {
+	for _, state := range cib.NodeStates(c.doc) {
+		if cib.Value(state, "uname") == m.target && isStopped(state, m.rsc) {
+			return cib.ID(state)
+		}
+	}
+	return ""
+}
+
+func isStopped(state *cib.Element, rsc string) bool {
+	return slices.ContainsFunc(cib.Histories(state), func(h *cib.Element) bool { return cib.ID(h) == rsc && cib.Stopped(h) })
+}
+
+// reprobeTargets aborts the current transition if a migration was left unfinished. It returns the operations that
+// delete the resource's history on the target, which makes the scheduler probe it there before any start.
+func (c *Controller) reprobeTargets() (ops []cib.Op) {
+	for m := range c.migrations {
+		if target := c.staleTarget(m); target != "" && c.hasLeftSource(m) {
+			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(target, m.rsc) + "/lrm_rsc_op"})
+		}
+	}
+	if len(ops) > 0 {
+		c.changed("a live migration was not finished")
+	}
+	slices.SortFunc(ops, func(a, b cib.Op) int { return cmp.Compare(a.Path, b.Path) })
+	return ops
+}
