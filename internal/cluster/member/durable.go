@@ -61,6 +61,15 @@ func (j *journal) request(counter uint64, entered *quorum.Memory, cfg quorum.Con
 	return j.last, true
 }
 
+// settledVotes returns the quorum memory to write once all members are known to have it, and nil at other times.
+// Without that write, the next daemon would still need a quorum of the previous view.
+func (j *journal) settledVotes(current quorum.Memory) *quorum.Memory {
+	if j.votes.Before == nil || current.Before != nil {
+		return nil
+	}
+	return new(j.votes.Settled())
+}
+
 func (j *journal) blocks(counter uint64) bool {
 	return j.written < j.votesN || counter > j.durableBallots
 }

@@ -39,6 +39,23 @@ func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
 	}
 }
 
+func TestJournal_WritesSettledVotesOnceWithoutHoldingMessages(t *testing.T) {
+	entered := quorum.Memory{Expected: 1, Round: 2, Last: []uint32{1}, Before: &quorum.Memory{Round: 1, Last: []uint32{1, 2}}}
+	j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
+	j.request(10, &entered, quorum.Config{})
+	j.written = j.last.N
+	if got := j.settledVotes(entered); got != nil {
+		t.Errorf("before the view is open: settledVotes() = %+v, want nil", got)
+	}
+	r, write := j.request(10, j.settledVotes(entered.Settled()), quorum.Config{})
+	if !write || r.Votes.Expected != 1 || r.Votes.Before != nil || j.blocks(10) {
+		t.Errorf("got write %v of %+v, blocking %v, want a settled memory without blocking", write, r.Votes, j.blocks(10))
+	}
+	if got := j.settledVotes(entered.Settled()); got != nil {
+		t.Errorf("after the write: settledVotes() = %+v, want nil", got)
+	}
+}
+
 func TestDiskHealth(t *testing.T) {
 	d := diskHealth{requested: 1}
 	if d.tick(2) {

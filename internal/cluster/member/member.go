@@ -194,6 +194,9 @@ func (c *Core) StepReplica(ev replica.Event, now time.Time) []Effect {
 }
 
 func (c *Core) take() []Effect {
+	if c.entered == nil {
+		c.entered = c.journal.settledVotes(c.Memory())
+	}
 	if r, needed := c.journal.request(c.Counter(), c.entered, c.votes); needed {
 		c.emit(r)
 	}

@@ -180,6 +180,7 @@ func (c Config) tied(members []uint32, m Memory, total, expected int) bool {
 // Evaluate judges a view of members, in the order of their ids. m is what they
 // remember (see Merge), order what was changed since.
 func (c Config) Evaluate(members []uint32, m Memory, device bool, order Order) Outcome {
+	remembered := m
 	if order.Expected > 0 {
 		m.Expected, m.Last, m.Booted = order.Expected, members, false
 	}
@@ -205,6 +206,9 @@ func (c Config) Evaluate(members []uint32, m Memory, device bool, order Order) O
 		if o.Shrinks >= expected {
 			o.Shrinks = 0
 		}
+	}
+	if o.Quorate && order.Expected > 0 {
+		before = remembered // a member that misses this view still expects the earlier number of votes
 	}
 	o.Memory = c.remember(o, before, members, seen)
 	o.Flags = c.flags(o)

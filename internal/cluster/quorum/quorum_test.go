@@ -116,6 +116,7 @@ func TestMemoryBinds(t *testing.T) {
 	last := Memory{Last: []uint32{1, 2, 3}, Round: 7}
 	lowered := Memory{Last: []uint32{1, 2, 3}, Round: 7, Expected: 3}
 	next := four.Evaluate([]uint32{2, 3, 4}, last, false, Order{}).Memory
+	shrunk := five.Evaluate([]uint32{1, 2, 3}, last, false, Order{Expected: 3}).Memory
 	for _, tc := range []struct {
 		name    string
 		cfg     Config
@@ -132,6 +133,8 @@ func TestMemoryBinds(t *testing.T) {
 		{"three of five, and two of three", five, []uint32{1, 2, 5}, lowered.AfterBoot(), true},
 		{"a half, where others may not know the last view", four, []uint32{2, 4}, next, false},
 		{"the same where all know it", four, []uint32{2, 4}, next.Settled(), true},
+		{"two of three, where the third may still expect five", five, []uint32{1, 2}, shrunk, false},
+		{"the same where all expect three", five, []uint32{1, 2}, shrunk.Settled(), true},
 	} {
 		if o := tc.cfg.Evaluate(tc.members, tc.m, false, Order{}); o.Quorate != tc.quorate {
 			t.Errorf("%s: %+v", tc.name, o)
