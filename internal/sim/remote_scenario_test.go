@@ -152,3 +152,20 @@ func TestRemote_InterruptedConnectionMoveFencesNobody(t *testing.T) {
 		})
 	}
 }
+
+// The old router does not report the loss of a connection that is being moved. gpcs's remote daemon has a name, and
+// Pacemaker's has none, so the rounds cover a change of the name and a restart without one.
+func TestRemote_RebootDuringConnectionMoveIsNoticed(t *testing.T) {
+	c := newRemoteCluster(t)
+	r1 := c.hostNamed("r1")
+	for _, named := range []bool{true, false, false} {
+		source := r1.router()
+		r1.plugged(false)
+		c.modify(fmt.Sprintf(`<constraints><rsc_location id="ban" rsc="r1" node="%s" score="-INFINITY"/></constraints>`, source.name))
+		c.wait(token / 2)
+		r1.plugged(true)
+		c.until(c.now+settling, func() bool { return r1.station != nil })
+		r1.station.named = named
+		c.settle(fmt.Sprintf("a reboot with named = %v", named))
+	}
+}

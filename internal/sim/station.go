@@ -21,6 +21,7 @@ type station struct {
 	executor *executor
 	results  []history.Result
 	callers  []*caller // in the order of their coming
+	named    bool      // it reports its history.Past, which Pacemaker's daemon does not
 }
 
 // caller is a cluster node's connection as the remote node has it.
@@ -31,7 +32,7 @@ type caller struct {
 }
 
 func newStation(h *host) *station {
-	s := &station{process: process{h: h, began: h.w.now}}
+	s := &station{process: process{h: h, began: h.w.now}, named: h.w.now/time.Microsecond%2 == 0}
 	s.executor = &executor{process: &s.process, core: lrm.New(0), aborted: map[int]bool{}, results: func(r history.Result) {
 		s.results = append(s.results, r)
 		s.in(0, timer, s.orders.Flush)
@@ -90,7 +91,7 @@ func (c *caller) take(_ *conn, f frame) {
 	case wire.Register:
 		c.registered, c.provider = true, true
 		attrs := []string{"lrmd_clientid", "c", wire.Version, wire.Protocol, "uptime", strconv.Itoa(int((c.s.h.w.now - c.s.began) / time.Second))}
-		if ours := c.s.began/time.Microsecond%2 == 0; ours { // Pacemaker's daemon does not say it
+		if c.s.named {
 			attrs = append(attrs, wire.Past, history.Past{Daemon: fmt.Sprint(int64(c.s.began)), Call: c.s.orders.LastCall()}.String())
 		}
 		c.send(wire.Reply(m, 0, attrs...))

@@ -206,7 +206,9 @@ func (c *Core) registered(now time.Time, l *link, m *cib.Element) {
 	out.Past = history.ReadPast(wire.Attr(m, wire.Past))
 	l.up, l.starting, l.broken, l.lostAt = true, nil, nil, time.Time{}
 	if t.op.Operation == history.MigrateFrom {
-		out.Standing = history.Unchanged
+		out.Standing = c.standingAfterMove(l.node, m, now.Sub(t.began))
+	}
+	if out.Standing == history.Unchanged {
 		l.adopting = true
 		c.recurring(now, l, func(now time.Time, op history.Op) { c.adopt(now, l, op) })
 	} else { // all is found out anew

@@ -4,10 +4,30 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/remote"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/remote/wire"
 )
+
+// standingAfterMove returns the standing of a node whose connection this node has taken over. reply is the response
+// to the registration, and elapsed is the duration of migrate_from.
+//
+// The old router reports no failures during a move. If the remote daemon restarted meanwhile, its monitors are gone
+// and the host may have rebooted, so the node is probed again. Pacemaker's daemon has no name and only tells its
+// uptime.
+func (c *Core) standingAfterMove(node string, reply *cib.Element, elapsed time.Duration) history.Standing {
+	name := history.ReadPast(wire.Attr(reply, wire.Past)).Daemon
+	uptime := time.Duration(wire.Int(reply, wire.Uptime)) * time.Second
+	switch {
+	case c.doc == nil:
+	case name != remote.Daemon(c.doc, node):
+		return history.Joined
+	case name == "" && wire.Attr(reply, wire.Uptime) != "" && uptime <= elapsed+slack:
+		return history.Kept
+	}
+	return history.Unchanged
+}
 
 // recurring asks what recurs on the remote node, and has each operation taken that
 // was not ordered through this connection. Only id, name and interval are told.
