@@ -29,6 +29,7 @@ type fences struct {
 	asked     map[string]time.Duration // when the administrator wanted nodes fenced last
 	struck    map[string]strike        // how a device has switched off members last
 	aimedAt   map[*host]uint64         // incarnation of each target when a device was last ordered to fence it
+	aimedBy   map[*host]*host          // the node that ran the device for that order
 	departed  map[*host]departedFile
 }
 
@@ -159,7 +160,7 @@ func (f *fences) use(by *daemon, r fence.Order, still func() bool, done func(fen
 		return
 	}
 	if target := f.w.hostNamed(r.Target); r.Action == fence.Off || r.Action == fence.Reboot {
-		f.aimedAt[target] = target.incarnation
+		f.aimedAt[target], f.aimedBy[target] = target.incarnation, by.h
 	}
 	if f.sbd != nil {
 		f.sbd.post(by, r, still, done)

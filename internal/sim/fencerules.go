@@ -136,11 +136,14 @@ func (w *world) poweredOffNodeIsFencedAtOnce(h *host) {
 	w.fences.unattended = true
 	h.chassis = false
 	h.supply()
-	w.until(w.now+w.silenceTimeout(), nil)
 	fenced := func(r fence.Record) bool {
 		return r.Target == h.name && r.State == fence.Success && r.CompletedMS > offAt
 	}
-	if dc := w.someDC(); dc == nil || !slices.ContainsFunc(fence.Records(dc.core.Document()), fenced) {
+	recorded := func() bool {
+		dc := w.someDC()
+		return dc != nil && slices.ContainsFunc(fence.Records(dc.core.Document()), fenced)
+	}
+	if !w.until(w.now+w.silenceTimeout(), recorded) {
 		w.fail("%s is off, but its fencing waits for the silence timeout", h.name)
 	}
 	if !w.fences.off && !w.until(w.now+10*token, func() bool { return h.power }) {

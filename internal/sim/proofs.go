@@ -123,6 +123,9 @@ func (f *fences) switchedOff(h *host) {
 	if f.sbd != nil && f.aimedAt[h] != h.incarnation {
 		f.mark() // the node joined while the message was being written, so the message proves nothing about its new daemon
 	}
+	if f.aimedBy[h] == h {
+		f.mark() // the node fenced itself, so no survivor has a proof
+	}
 	if !f.oneSurvives() || w.now < f.trouble {
 		return
 	}

@@ -46,7 +46,7 @@ const headStart = 5 * time.Second
 // newFences makes devices for the nodes, and for further machines.
 func newFences(w *world, more []string) *fences {
 	f := &fences{w: w, fenced: map[*host]time.Duration{}, held: map[string]holding{}, asked: map[string]time.Duration{}, struck: map[string]strike{},
-		departed: map[*host]departedFile{}, aimedAt: map[*host]uint64{}}
+		departed: map[*host]departedFile{}, aimedAt: map[*host]uint64{}, aimedBy: map[*host]*host{}}
 	for _, id := range w.conf.nodes {
 		f.hosts = append(f.hosts, hostName(id))
 	}
