@@ -52,6 +52,7 @@ type moment struct {
 	nodes    int
 	votes    int
 	quorate  bool
+	view     uint64 // counter of the view; 0 on nodes that run Corosync
 }
 
 func (m moment) String() string {
@@ -282,6 +283,9 @@ func both(alone, other []moment) (found []string) {
 			if !o.quorate || o.nodes == 1 {
 				break // it has lost it; what comes later is after the cut
 			}
+			if o.view > m.view {
+				break // the nodes have met again, and a slow look has missed the time in between
+			}
 			if !o.from.Before(alone[i+1].from) { // this look began when that one had ended
 				found = append(found, fmt.Sprintf("%v, alone since %s, and %v", m, together.Format("05.000"), o))
 				break
@@ -354,7 +358,7 @@ func (n *ourNodes) judge() {
 func (n *ourNodes) look(node string) moment {
 	m := moment{from: time.Now()}
 	if state, err := n.State(node); err == nil {
-		m.quorate, m.votes = state.View.Quorate, state.Quorum.Total
+		m.quorate, m.votes, m.view = state.View.Quorate, state.Quorum.Total, state.View.Counter
 		for _, member := range state.View.Members {
 			if member.Online {
 				m.nodes++
