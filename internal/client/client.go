@@ -136,7 +136,7 @@ func (c *Client) keep(t *Target) *Target {
 	return t
 }
 
-// tlsConfig trusts the pinned certificate alone. Daemons' certificates are
+// tlsConfig trusts only the pinned certificate and its renewals. Daemons' certificates are
 // self-signed and carry any name: names and authorities say nothing.
 func (t *Target) tlsConfig() *tls.Config {
 	return &tls.Config{
@@ -150,7 +150,11 @@ func (t *Target) tlsConfig() *tls.Config {
 			t.mu.Lock()
 			t.seen = seen
 			t.mu.Unlock()
-			if t.pin != "" && t.pin != seen {
+			var chain [][]byte
+			for _, c := range state.PeerCertificates {
+				chain = append(chain, c.Raw)
+			}
+			if t.pin != "" && auth.CurrentPin(chain, t.pin) != seen {
 				return errPin
 			}
 			return nil
