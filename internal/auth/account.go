@@ -77,14 +77,18 @@ func (e *shadowEntry) usable(now time.Time) error {
 	return nil
 }
 
-// groupsOf returns the names of a user's groups, the primary one included. The
-// name service is asked where the files do not make the user a member of haclient.
+// groupsOf returns the names of a user's groups, including the primary group. It skips the name service only if
+// the result cannot matter: a superuser needs no groups beyond haclient, but ACLs may deny others by any group.
 func groupsOf(root paths.Root, user string) ([]string, error) {
 	groups, err := localGroups(root, user)
-	if err != nil || user == "root" || slices.Contains(groups, Group) {
+	if err != nil || user == "root" || slices.Contains(groups, Group) && (user == Superuser || !hasDirectoryGroups(root)) {
 		return groups, err
 	}
-	for _, g := range outsideGroups(root, user) {
+	more, err := directoryGroups(root, user)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range more {
 		if !slices.Contains(groups, g) {
 			groups = append(groups, g)
 		}
@@ -130,7 +134,11 @@ func UserByID(root paths.Root, uid uint32) (string, []string, error) {
 		return "", nil, err
 	}
 	if name == "" {
-		if f := outsideAccount(root, want); f != nil && f[2] == want {
+		f, err := getent(root, "passwd", want)
+		if err != nil {
+			return "", nil, err
+		}
+		if len(f) > 2 && f[2] == want {
 			name = f[0]
 		}
 	}

@@ -152,8 +152,8 @@ func TestAttemptsAtOnceDoNotPassByEachOther(t *testing.T) {
 }
 
 func TestTokens(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "pcs_users.conf")
-	tokens := NewTokens(file)
+	a := NewAuthenticator(machine(t, ""), time.Now)
+	file, tokens := a.root.PcsUsers(), a.Tokens
 	token, err := tokens.Create("hacluster", today)
 	if err != nil {
 		t.Fatal(err)
@@ -167,18 +167,18 @@ func TestTokens(t *testing.T) {
 	if info, _ := os.Stat(file); info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v", info.Mode())
 	}
-	if user, ok, _ := tokens.User(token); !ok || user != "hacluster" {
-		t.Errorf("got %q %v", user, ok)
+	if c, err := a.Authenticate(t.Context(), token); err != nil || c.User.Name != "hacluster" || c.Scope != ScopeAll {
+		t.Errorf("Authenticate = %+v, %v, want hacluster with scope all", c, err)
 	}
 	for _, bad := range []string{"", "x", token[1:], strings.Repeat("x", 1000)} {
-		if _, ok, _ := tokens.User(bad); ok {
+		if _, err := a.Authenticate(t.Context(), bad); !errors.Is(err, ErrUnknownToken) {
 			t.Errorf("token %q let in", bad)
 		}
 	}
 	if missing, err := tokens.Remove(token, "other"); err != nil || len(missing) != 1 {
 		t.Errorf("missing %v, %v", missing, err)
 	}
-	if _, ok, _ := tokens.User(token); ok {
+	if _, err := a.Authenticate(t.Context(), token); !errors.Is(err, ErrUnknownToken) {
 		t.Error("a removed token lets in")
 	}
 }

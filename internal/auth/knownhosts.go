@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/charset"
 	"gpcs/internal/durable"
+	"gpcs/internal/paths"
 )
 
 // DefaultPort is pcsd's port.
@@ -57,6 +58,9 @@ type KnownHosts struct {
 	FormatVersion int             `json:"format_version"`
 	DataVersion   int             `json:"data_version"` // grows by one with each change
 	Hosts         map[string]Host `json:"known_hosts"`
+	// Removed records the hosts that were removed, so that Merge does not restore them from an older copy.
+	// It maps the host's name to the data version of the removal. pcs and earlier releases drop it.
+	Removed map[string]int `json:"gpcs_removed_hosts,omitempty"`
 }
 
 // ParseKnownHosts reads the file's content. No content means no hosts.
@@ -86,7 +90,7 @@ func (k KnownHosts) Bytes() []byte {
 
 // Copy returns a copy whose map can be changed.
 func (k KnownHosts) Copy() KnownHosts {
-	k.Hosts = maps.Clone(k.Hosts)
+	k.Hosts, k.Removed = maps.Clone(k.Hosts), maps.Clone(k.Removed)
 	return k
 }
 
@@ -102,12 +106,89 @@ func (k KnownHosts) Change(add map[string]Host, remove []string) KnownHosts {
 			h.Pin = old.Pin
 		}
 		k.Hosts[name] = h
-	}
-	for _, name := range remove {
-		delete(k.Hosts, name)
+		delete(k.Removed, name)
 	}
 	k.DataVersion++
+	for _, name := range remove {
+		delete(k.Hosts, name)
+		k.recordRemoval(name, k.DataVersion)
+	}
 	return k
+}
+
+// maxRemovedHosts is how many removals are remembered.
+const maxRemovedHosts = 256
+
+func (k *KnownHosts) recordRemoval(name string, version int) {
+	if k.Removed == nil {
+		k.Removed = map[string]int{}
+	}
+	k.Removed[name] = max(k.Removed[name], version)
+	if len(k.Removed) > maxRemovedHosts {
+		delete(k.Removed, slices.MinFunc(slices.Collect(maps.Keys(k.Removed)), func(a, b string) int {
+			return cmp.Or(cmp.Compare(k.Removed[a], k.Removed[b]), cmp.Compare(a, b))
+		}))
+	}
+}
+
+// SameHosts reports whether both files have the same hosts, with the same addresses, tokens and pins.
+func (k KnownHosts) SameHosts(other KnownHosts) bool {
+	return maps.EqualFunc(k.Hosts, other.Hosts, func(a, b Host) bool {
+		return a.Token == b.Token && a.Pin == b.Pin && slices.Equal(a.Dests, b.Dests)
+	})
+}
+
+// Merge combines the copies of several nodes. The result does not depend on their order.
+//
+// For each host, the copy with the highest version that has the host wins, unless the host was removed later.
+// A host that only an older copy has is kept, because nodes count versions independently before they form a
+// cluster. The version of the result is higher than that of every copy with different hosts.
+func (k KnownHosts) Merge(others []KnownHosts) KnownHosts {
+	copies := append([]KnownHosts{k}, others...)
+	slices.SortFunc(copies, func(a, b KnownHosts) int {
+		if a.DataVersion != b.DataVersion {
+			return cmp.Compare(b.DataVersion, a.DataVersion)
+		}
+		return bytes.Compare(a.Bytes(), b.Bytes())
+	})
+	merged := KnownHosts{FormatVersion: 1, DataVersion: copies[0].DataVersion, Hosts: map[string]Host{}}
+	for _, c := range copies {
+		for name, version := range c.Removed {
+			merged.recordRemoval(name, version)
+		}
+	}
+	for _, c := range copies {
+		for name, host := range c.Hosts {
+			newer, found := merged.Hosts[name]
+			if removedAt, removed := merged.Removed[name]; !found && (!removed || c.DataVersion > removedAt) {
+				merged.Hosts[name] = host
+				delete(merged.Removed, name)
+			} else if found && newer.Pin == "" && newer.Token == host.Token {
+				newer.Pin = host.Pin // pcs drops pins
+				merged.Hosts[name] = newer
+			}
+		}
+	}
+	if slices.ContainsFunc(copies, func(c KnownHosts) bool { return c.DataVersion == merged.DataVersion && !c.SameHosts(merged) }) {
+		merged.DataVersion++
+	}
+	return merged
+}
+
+// UpdateKnownHosts applies change to this node's known-hosts file under a lock, and returns the new content.
+// It saves the file only if the version has changed. change must not modify the token store.
+func UpdateKnownHosts(root paths.Root, change func(KnownHosts) (KnownHosts, error)) (next KnownHosts, err error) {
+	err = WithConfigLock(root, func() error {
+		old, err := LoadKnownHosts(root.KnownHosts())
+		if err != nil {
+			return err
+		}
+		if next, err = change(old); err != nil || next.DataVersion == old.DataVersion {
+			return err
+		}
+		return next.Save(root.KnownHosts())
+	})
+	return next, err
 }
 
 // LoadKnownHosts reads a known-hosts file; one that does not exist is empty.

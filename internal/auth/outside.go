@@ -1,110 +1,142 @@
 package auth
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"gpcs/internal/paths"
 )
 
 // Accounts that are not in the files of /etc (LDAP, Active Directory, ...) are
-// known to the C library's name service and to PAM, which a static program
-// cannot load. The system's own programs are asked: getent and id for names and
-// groups, su for passwords. All of them are in the base of Debian and Fedora.
+// known to the C library's name service, which a static program cannot load.
+// gpcs runs getent and id instead. For passwords, see pam.go.
 
 // outsideTime bounds one question; PAM holds a wrong password up for two seconds.
 const outsideTime = 20 * time.Second
 
-// nobody is who su is run as: root it would ask for no password.
-const nobody = 65534
+// systemEnv is the whole environment of the programs that check accounts.
+var systemEnv = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"}
 
-// ask runs a program of the system; "" where it is missing or fails.
-func ask(root paths.Root, program string, args ...string) string {
+// getentNotFound is getent's exit status for a key that does not exist.
+const getentNotFound = 2
+
+// runSystemTool runs a program from /usr/bin and returns its output. A missing program prints nothing.
+func runSystemTool(root paths.Root, program string, args ...string) (string, error) {
 	name := root.Join("/usr/bin/" + program)
-	if _, err := os.Stat(name); err != nil {
-		return ""
+	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
+		return "", nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), outsideTime)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Env = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"}
+	cmd.Env = systemEnv
 	out, err := cmd.Output()
 	if err != nil {
-		return ""
+		err = fmt.Errorf("run %s: %w", program, err)
 	}
-	return string(out)
+	return string(out), err
 }
 
-// outsideAccount returns the fields of passwd(5) that the name service has for a
-// name or a user id, nil if it knows none.
-func outsideAccount(root paths.Root, key string) []string {
-	f := strings.Split(strings.TrimSpace(ask(root, "getent", "passwd", "--", key)), ":")
-	if len(f) < 4 || f[0] != key && f[2] != key {
-		return nil
-	}
-	return f
+func exitedWith(err error, status int) bool {
+	var exit *exec.ExitError
+	return errors.As(err, &exit) && exit.ExitCode() == status
 }
 
-// outsideGroups are all groups of a user by the name service.
-func outsideGroups(root paths.Root, user string) []string {
-	if f := outsideAccount(root, user); f == nil || f[0] != user { // a number would name another one
-		return nil
+// getent returns the fields of an entry in a name service database, or nil if there is none.
+func getent(root paths.Root, database, key string) ([]string, error) {
+	out, err := runSystemTool(root, "getent", database, "--", key)
+	if exitedWith(err, getentNotFound) {
+		return nil, nil
 	}
-	return strings.FieldsFunc(ask(root, "id", "-Gnz", "--", user), func(c rune) bool { return c == 0 })
+	if err != nil || out == "" {
+		return nil, err
+	}
+	return strings.Split(strings.TrimSuffix(out, "\n"), ":"), nil
 }
 
-// outsideShadow is the shadow entry that the name service has of a user, nil
-// where it gives none with a password: then only PAM knows whether one is right.
-func outsideShadow(root paths.Root, user string) *shadowEntry {
-	if outsideAccount(root, user) == nil {
-		return nil
+// findUser returns the passwd(5) fields of a user from /etc/passwd or the name service. It returns errUnknownUser
+// unless the name matches exactly, so that a number or another spelling cannot stand for a user.
+func findUser(root paths.Root, name string) ([]string, error) {
+	entry, err := findLine(root.Join("/etc/passwd"), name)
+	if err == nil && entry == nil && name != "" && !strings.ContainsAny(name, ":\n\x00") {
+		entry, err = getent(root, "passwd", name)
 	}
-	f := strings.Split(strings.TrimSpace(ask(root, "getent", "shadow", "--", user)), ":")
-	if len(f) < 2 || f[0] != user || !strings.HasPrefix(f[1], "$") {
-		return nil
+	if err == nil && (len(entry) < 4 || entry[0] != name) {
+		return nil, errUnknownUser
 	}
-	return entryOf(f)
+	return entry, err
 }
 
-var errNoPAM = errors.New("PAM does not let the user in: wrong password, locked or expired account, or a shell that runs no command")
-
-// checkOutside lets PAM check the password of a user whom /etc/shadow does not
-// know. su runs a command as that user only once all of PAM has agreed, and what
-// the command prints proves it.
-func checkOutside(ctx context.Context, root paths.Root, user, password string) error {
-	if strings.HasPrefix(user, "-") || strings.ContainsAny(user, ":\n\x00") || strings.ContainsAny(password, "\n\x00") {
-		return errUnknownUser
+// directoryGroups returns all groups that the name service has for a user, or none if it does not know the user.
+func directoryGroups(root paths.Root, user string) ([]string, error) {
+	if _, err := findUser(root, user); errors.Is(err, errUnknownUser) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
 	}
-	groups := outsideGroups(root, user)
-	if groups == nil {
-		return errUnknownUser
+	out, err := runSystemTool(root, "id", "-Gnz", "--", user)
+	if err != nil && !exitedWith(err, 1) { // id also exits with 1 if one of the groups has no name
+		return nil, err
+	}
+	return strings.FieldsFunc(out, func(c rune) bool { return c == 0 }), nil
+}
+
+// hasDirectoryGroups reports whether nsswitch.conf names a source of groups other than local files.
+func hasDirectoryGroups(root paths.Root) bool {
+	found := false
+	err := eachLine(root.Join("/etc/nsswitch.conf"), func(f []string) {
+		if database := strings.TrimSpace(f[0]); len(f) < 2 || database != "group" && database != "initgroups" {
+			return
+		}
+		sources, _, _ := strings.Cut(f[1], "#")
+		for _, source := range strings.Fields(sources) {
+			found = found || source != "files" && source != "systemd" && source[0] != '['
+		}
+	})
+	return found || err != nil
+}
+
+// memberAccount returns the account of a user who exists and is in haclient.
+func memberAccount(root paths.Root, name string) (account, error) {
+	entry, err := findUser(root, name)
+	if err != nil {
+		return account{}, err
+	}
+	groups, err := groupsOf(root, name)
+	if err != nil {
+		return account{}, err
 	}
 	if !slices.Contains(groups, Group) {
-		return fmt.Errorf("user %s is not in group %s", user, Group)
+		return account{}, errNotInGroup
 	}
-	ctx, cancel := context.WithTimeout(ctx, outsideTime)
-	defer cancel()
-	proof := rand.Text()
-	cmd := exec.CommandContext(ctx, root.Join("/usr/bin/su"), "-s", "/bin/sh", "-c", "printf %s "+proof, "--", user)
-	cmd.Env, cmd.Dir = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"}, "/"
-	cmd.Stdin = strings.NewReader(password + "\n")
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // no terminal, so that the password is read from there
-	if os.Geteuid() == 0 {
-		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: nobody, Gid: nobody}
+	return account{User: User{Name: name, Groups: groups}, uid: entry[2]}, nil
+}
+
+// directoryAccount validates what the name service knows about a user who is not in /etc/shadow.
+// The caller must also ask PAM.
+func directoryAccount(root paths.Root, name string, now time.Time) (account, error) {
+	found, err := memberAccount(root, name)
+	if err != nil {
+		return account{}, err
 	}
-	var out bytes.Buffer
-	cmd.Stdout = &out
-	if err := cmd.Run(); err != nil || !strings.HasSuffix(out.String(), proof) {
-		return errNoPAM
+	// Most directories return no shadow entry, or one with a placeholder. If there is a real hash, it shows
+	// locks and password changes, which PAM's account check does not report.
+	f, err := getent(root, "shadow", name)
+	if err != nil {
+		return account{}, err
 	}
-	return nil
+	if len(f) >= 2 && f[0] == name && strings.HasPrefix(strings.TrimLeft(f[1], "!"), "$") {
+		if err := entryOf(f).usable(now); err != nil {
+			return account{}, err
+		}
+		found.hash = f[1]
+	}
+	return found, nil
 }

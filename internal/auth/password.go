@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"net"
 	"time"
 
 	"github.com/go-crypt/crypt"
@@ -56,31 +56,58 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// Check lets a member of haclient in whose password is right and whose account
-// is neither locked nor expired. source is the caller's address, "ip:port".
-// An error wraps ErrRefused with the reason, which is for the log only: the
-// caller must not be told whether it was the name or the password.
+// Refusal is the error that Check returns. It is for the log: a client must not learn whether the name or the
+// password was wrong. Its text never contains what the client sent.
+type Refusal struct {
+	// Account is the user name if such an account exists. Any other name may be a mistyped password.
+	Account string
+	// RetryAfter is set if the password was not checked, because the source had too many failed attempts.
+	// A client may be told this.
+	RetryAfter time.Duration
+	Reason     error
+}
+
+// Error returns the reason.
+func (r *Refusal) Error() string { return ErrRefused.Error() + ": " + r.Reason.Error() }
+
+// Unwrap returns ErrRefused and the reason.
+func (r *Refusal) Unwrap() []error { return []error{ErrRefused, r.Reason} }
+
+// Check returns nil if the user is in haclient, the password is correct, and the account is neither locked nor
+// expired. Otherwise it returns a *Refusal. source is the caller's address, "ip:port".
 func (p *Passwords) Check(ctx context.Context, user, password, source string) error {
-	source = sourceOf(source)
-	wait, ok := p.limiter.begin(source, p.now())
+	key := sourceOf(source)
+	wait, ok := p.limiter.begin(key, p.now())
 	if !ok {
-		return fmt.Errorf("%w: too many failed attempts from %s", ErrRefused, source)
+		return &Refusal{RetryAfter: max(time.Second, p.Wait(source)), Reason: errTooManyAttempts}
 	}
 	if wait > 0 {
 		if err := p.sleep(ctx, wait); err != nil {
-			return fmt.Errorf("%w: %w", ErrRefused, err)
+			return &Refusal{Reason: err}
 		}
 	}
 	select {
 	case p.slots <- struct{}{}:
 		defer func() { <-p.slots }()
 	case <-ctx.Done():
-		return fmt.Errorf("%w: %w", ErrRefused, ctx.Err())
+		return &Refusal{Reason: ctx.Err()}
 	}
-	if err := p.check(ctx, user, password); err != nil {
-		return fmt.Errorf("%w: %w", ErrRefused, err)
+	shadow, err := readShadow(p.root, user)
+	if err != nil {
+		return &Refusal{Reason: err}
 	}
-	p.limiter.succeeded(source)
+	if shadow != nil {
+		err = p.checkLocal(user, password, shadow)
+	} else {
+		err = p.checkDirectory(ctx, user, password, source)
+	}
+	switch {
+	case errors.Is(err, errUnknownUser):
+		return &Refusal{Reason: err}
+	case err != nil:
+		return &Refusal{Account: user, Reason: err}
+	}
+	p.limiter.succeeded(key)
 	return nil
 }
 
@@ -89,55 +116,64 @@ func (p *Passwords) Wait(source string) time.Duration {
 	return p.limiter.wait(sourceOf(source), p.now())
 }
 
-var errWrongPassword = errors.New("wrong password")
+var (
+	errWrongPassword   = errors.New("wrong password")
+	errTooManyAttempts = errors.New("too many failed attempts from this address")
+)
 
-func (p *Passwords) check(ctx context.Context, user, password string) error {
-	if password == "" || len(password) > MaxPassword {
+func plausible(password string) bool { return password != "" && len(password) <= MaxPassword }
+
+// checkLocal checks the password of a user who is in /etc/shadow.
+func (p *Passwords) checkLocal(user, password string, shadow *shadowEntry) error {
+	if !plausible(password) {
 		return errWrongPassword
 	}
-	entry, err := readShadow(p.root, user)
-	if err != nil {
+	if _, err := localAccount(p.root, user, shadow, p.now()); err != nil {
+		p.spendHashTime(password)
 		return err
 	}
-	if entry == nil {
-		entry = outsideShadow(p.root, user)
-	}
-	var unusable error
-	if entry == nil {
-		if unusable = checkOutside(ctx, p.root, user, password); unusable == nil {
-			return nil
+	return p.compare(shadow.hash, password)
+}
+
+// checkDirectory checks the password of any other user through PAM. Only members of haclient get that far,
+// so that nobody can use this port to test or lock out other accounts in the directory.
+func (p *Passwords) checkDirectory(ctx context.Context, user, password, source string) error {
+	if _, err := findUser(p.root, user); err != nil {
+		p.spendHashTime(password)
+		if !errors.Is(err, errUnknownUser) {
+			err = fmt.Errorf("%w: %w", errUnknownUser, err) // so that the name stays out of the log
 		}
-	} else {
-		unusable = entry.usable(p.now())
+		return err
 	}
-	// Whatever is wrong with the account, a hash is computed, so that the time
-	// taken tells nothing about which names exist.
-	hash := p.spareHash()
-	if unusable == nil {
-		hash = entry.hash
+	if _, err := directoryAccount(p.root, user, p.now()); err != nil {
+		p.spendHashTime(password)
+		return err
 	}
+	if !plausible(password) {
+		return errWrongPassword
+	}
+	host, _, _ := net.SplitHostPort(source) // empty on the local socket
+	return runPAM(ctx, p.root, pamRequest{user: user, password: password, remoteHost: host})
+}
+
+func (p *Passwords) compare(hash, password string) error {
 	digest, err := p.decoder.Decode(hash)
 	if err != nil {
-		return fmt.Errorf("the password of %s in /etc/shadow has a format that is not supported "+
-			"(yescrypt, sha512crypt, sha256crypt and bcrypt are); set it again with passwd: %w", user, err)
+		return errors.New("the password in /etc/shadow has a format that is not supported " +
+			"(yescrypt, sha512crypt, sha256crypt and bcrypt are). Set it again with passwd")
 	}
 	match, err := digest.MatchBytesAdvanced([]byte(password))
-	switch {
-	case unusable != nil:
-		return unusable
-	case err != nil:
-		return err
-	case !match:
+	if err == nil && !match {
 		return errWrongPassword
 	}
-	groups, err := groupsOf(p.root, user)
-	if err != nil {
-		return err
+	return err
+}
+
+// spendHashTime computes a hash, so that refusing an account takes as long as refusing a password.
+func (p *Passwords) spendHashTime(password string) {
+	if plausible(password) {
+		_ = p.compare(p.spareHash(), password)
 	}
-	if !slices.Contains(groups, Group) {
-		return fmt.Errorf("user %s is not in group %s", user, Group)
-	}
-	return nil
 }
 
 // spareHash is what a password is compared with where there is no account:

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -135,4 +136,23 @@ func (s Settings) Save(root paths.Root) error {
 		return err
 	}
 	return durable.Write(root.PcsSettings(), data, 0o600)
+}
+
+// SameContent reports whether both files differ in nothing but their version and formatting.
+func (s Settings) SameContent(other Settings) bool {
+	other.Version = s.Version
+	a, errA := s.Bytes()
+	b, errB := other.Bytes()
+	return errA == nil && errB == nil && bytes.Equal(a, b)
+}
+
+// UpdateSettings calls change with the result of LoadSettings under a lock, and saves what it returns unless that is nil.
+func UpdateSettings(root paths.Root, change func(Settings, error) (*Settings, error)) error {
+	return WithConfigLock(root, func() error {
+		next, err := change(LoadSettings(root))
+		if err != nil || next == nil {
+			return err
+		}
+		return next.Save(root)
+	})
 }

@@ -31,8 +31,8 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		"pcs_users.conf": {tokens, "amy", func(t *testing.T, text string) (string, error) {
 			file := filepath.Join(t.TempDir(), "pcs_users.conf")
 			filetest.Write(t, file, text, 0o600)
-			user, _, err := NewTokens(file).User("abc")
-			return user, err
+			record, err := NewTokens(file).find(digestOf("abc"))
+			return record.User, err
 		}},
 		"pcs_settings.conf": {settings, "user joe full", func(_ *testing.T, text string) (string, error) {
 			s, err := ParseSettings([]byte(text))

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
+	"maps"
 	"sync"
 	"time"
 )
@@ -29,6 +30,7 @@ type Sessions struct {
 
 type session struct {
 	user         string
+	stamp        string // see Authenticator.LoginStamp
 	opened, used time.Time
 }
 
@@ -39,7 +41,7 @@ func NewSessions(idle time.Duration, now func() time.Time) *Sessions {
 
 // Open begins a session and returns the key to it. Where a user, or all together, have too many
 // the one that was not used for longest ends.
-func (s *Sessions) Open(user string) string {
+func (s *Sessions) Open(user, stamp string) string {
 	secret := make([]byte, sessionKeyBytes)
 	_, _ = rand.Read(secret) // it never fails
 	key := base64.RawURLEncoding.EncodeToString(secret)
@@ -52,7 +54,7 @@ func (s *Sessions) Open(user string) string {
 	}
 	s.bound(sessionsAUser, func(k *session) bool { return k.user == user })
 	s.bound(sessionsAtAll, func(*session) bool { return true })
-	s.all[sha256.Sum256([]byte(key))] = &session{user: user, opened: s.now(), used: s.now()}
+	s.all[sha256.Sum256([]byte(key))] = &session{user: user, stamp: stamp, opened: s.now(), used: s.now()}
 	return key
 }
 
@@ -95,6 +97,25 @@ func (s *Sessions) User(key string, use bool) (user string, ok bool) {
 		k.used = s.now()
 	}
 	return k.user, true
+}
+
+// Stamp returns the account stamp that a session was opened with, or "" if there is no such session.
+func (s *Sessions) Stamp(key string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if k := s.all[sha256.Sum256([]byte(key))]; k != nil {
+		return k.stamp
+	}
+	return ""
+}
+
+// CloseUser ends all sessions of a user, and returns how many there were.
+func (s *Sessions) CloseUser(user string) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before := len(s.all)
+	maps.DeleteFunc(s.all, func(_ [sha256.Size]byte, k *session) bool { return k.user == user })
+	return before - len(s.all)
 }
 
 // Close ends a session.

@@ -13,7 +13,7 @@ func TestSessions(t *testing.T) {
 		_, ok := s.User(key, use)
 		return ok
 	}
-	key := s.Open("amy")
+	key := s.Open("amy", "")
 	if user, ok := s.User(key, true); !ok || user != "amy" || lasts(key[1:], true) || lasts("", true) {
 		t.Errorf("the session of %q, %v", user, ok)
 	}
@@ -24,7 +24,7 @@ func TestSessions(t *testing.T) {
 		}
 	}
 	now = today.Add(12*time.Hour - time.Minute)
-	other := s.Open("amy")
+	other := s.Open("amy", "")
 	if now = today.Add(12 * time.Hour); lasts(key, true) || !lasts(other, false) {
 		t.Error("12 hours after the login")
 	}
@@ -48,7 +48,7 @@ func TestSessionsAreBounded(t *testing.T) {
 	var keys []string
 	for range 30 {
 		for _, user := range []string{"amy", "joe"} {
-			keys = append(keys, s.Open(user))
+			keys = append(keys, s.Open(user, ""))
 		}
 		s.User(keys[0], true)
 	}
@@ -56,7 +56,7 @@ func TestSessionsAreBounded(t *testing.T) {
 		t.Errorf("%d of two users, the first of them %d times", open(keys), open(keys[:1]))
 	}
 	for i := range 300 {
-		keys = append(keys, s.Open(string(rune('a'+i))))
+		keys = append(keys, s.Open(string(rune('a'+i)), ""))
 	}
 	if open(keys) != 200 || open(keys[len(keys)-100:]) != 100 {
 		t.Errorf("%d of all", open(keys))

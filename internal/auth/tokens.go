@@ -1,130 +1,170 @@
 package auth
 
 import (
+	"cmp"
 	"crypto/rand"
-	"crypto/sha256"
-	"crypto/subtle"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"sync"
+	"slices"
 	"time"
-
-	"gpcs/internal/charset"
-	"gpcs/internal/durable"
 )
 
 // MaxToken bounds a token, in bytes, as pcsd does.
 const MaxToken = 512
 
-// Tokens is the list of tokens that this node gave out, kept in
-// pcs_users.conf. It is read from the file on every use: pcs and an
-// administrator may change it too.
-type Tokens struct {
-	file string
-	mu   sync.Mutex
+// maxLoginTokens is the number of login tokens per user from which each new one replaces an old one.
+const maxLoginTokens = 100
+
+// tokenIDLength is the number of hexadecimal digits of a token's digest that identify it in lists.
+const tokenIDLength = 12
+
+// Kinds of tokens.
+const (
+	KindLogin = "login" // issued for a password
+	KindNode  = "node"  // a login token that the cluster's nodes share in known-hosts
+	KindNamed = "named" // created with a name, a scope and an expiry time
+)
+
+// TokenInfo describes a token without revealing it.
+type TokenInfo struct {
+	ID, Kind, Name, User string
+	Scope                Scope
+	Source               string // the address that the login came from, if known
+	// Expires is zero for login tokens. LastUsed is rounded down to the hour, and zero if unknown.
+	Created, Expires, LastUsed time.Time
+
+	digest string
 }
 
-// NewTokens returns the list that is kept in file.
-func NewTokens(file string) *Tokens { return &Tokens{file: file} }
-
-// tokenEntry is one entry as pcsd writes it.
-type tokenEntry struct {
-	CreationDate string `json:"creation_date"`
-	Token        string `json:"token"`
-	Username     string `json:"username"`
-}
-
-// Create gives out a new token for a user and saves it.
+// Create issues a login token that is not tied to the user's password.
 func (t *Tokens) Create(user string, now time.Time) (string, error) {
 	token := NewUUID()
 	return token, t.Add(user, token, now)
 }
 
-// Add saves a token that somebody else made for a user.
+// Add saves a login token that was generated elsewhere.
 func (t *Tokens) Add(user, token string, now time.Time) error {
-	return t.change(func(list []tokenEntry) []tokenEntry {
-		return append(list, tokenEntry{now.UTC().Format("2006-01-02 15:04:05 -0700"), token, user})
+	return t.update(func(s *tokenSet) error {
+		s.addLogin(user, token, tokenRecord{}, now)
+		return nil
 	})
 }
 
-// User returns the user of a token. All entries are compared, in the same time. The
-// error says why the list cannot be read.
-func (t *Tokens) User(token string) (name string, known bool, err error) {
-	if token == "" || len(token) > MaxToken {
-		return "", false, nil
+// addLogin adds a login token, replacing an entry with the same token. If the user is at the limit, it revokes
+// exactly one other token. An oversized file from an earlier release therefore stops growing, but is not purged.
+func (s *tokenSet) addLogin(user, token string, record tokenRecord, now time.Time) {
+	digest := digestOf(token)
+	record.Node = record.Node || s.Tokens[digest].Node
+	s.logins = slices.DeleteFunc(s.logins, func(e loginEntry) bool { return e.Token == token })
+	own := slices.DeleteFunc(s.list(), func(i TokenInfo) bool { return i.User != user || i.Kind == KindNamed })
+	if len(own) >= maxLoginTokens {
+		victim := evictionCandidate(own)
+		s.revoke(func(i TokenInfo) bool { return i.digest == victim })
 	}
-	t.mu.Lock()
-	list, err := t.read()
-	t.mu.Unlock()
-	if err != nil {
-		return "", false, err
+	s.logins = append(s.logins, loginEntry{now.UTC().Format(creationDateLayout), token, user})
+	if record == (tokenRecord{}) {
+		delete(s.Tokens, digest)
+	} else {
+		s.Tokens[digest] = record
 	}
-	want := sha256.Sum256([]byte(token))
-	for _, e := range list {
-		have := sha256.Sum256([]byte(e.Token))
-		if subtle.ConstantTimeCompare(want[:], have[:]) == 1 {
-			name, known = e.Username, true
-		}
-	}
-	return name, known, nil
 }
 
-// Remove takes tokens back; all of them if none is named. It returns those
-// that were not there.
-func (t *Tokens) Remove(tokens ...string) (missing []string, err error) {
-	gone := map[string]bool{}
-	for _, x := range tokens {
-		gone[x] = true
-	}
-	err = t.change(func(list []tokenEntry) []tokenEntry {
-		kept := []tokenEntry{}
-		for _, e := range list {
-			if len(tokens) > 0 && !gone[e.Token] {
-				kept = append(kept, e)
-			}
-			delete(gone, e.Token)
+// evictionCandidate returns the digest of the least recently used token of the source that has the most tokens.
+// A script that logs in on every run thus replaces its own tokens. Node tokens count as one source, and the
+// current one is in use all the time, so it is the last of them to be evicted.
+func evictionCandidate(tokens []TokenInfo) string {
+	source := func(i TokenInfo) string {
+		if i.Kind == KindNode {
+			return KindNode
 		}
-		return kept
-	})
-	for _, x := range tokens {
-		if gone[x] {
-			missing = append(missing, x)
-		}
+		return i.Source
 	}
-	return missing, err
+	active := func(i TokenInfo) int64 {
+		if i.LastUsed.IsZero() {
+			return i.Created.Unix()
+		}
+		return i.LastUsed.Add(lastUsedResolution).Unix()
+	}
+	count := map[string]int{}
+	for _, i := range tokens {
+		count[source(i)]++
+	}
+	return slices.MinFunc(tokens, func(a, b TokenInfo) int {
+		return cmp.Or(cmp.Compare(count[source(b)], count[source(a)]), cmp.Compare(active(a), active(b)))
+	}).digest
 }
 
-func (t *Tokens) change(edit func([]tokenEntry) []tokenEntry) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	list, err := t.read()
-	if err != nil {
-		return err
-	}
-	data, err := json.MarshalIndent(edit(list), "", "    ")
-	if err != nil {
-		return err
-	}
-	return durable.Write(t.file, data, 0o600)
-}
-
-func (t *Tokens) read() ([]tokenEntry, error) {
-	data, err := os.ReadFile(t.file)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
-		return nil, nil
-	}
+// List returns all tokens, oldest first.
+func (t *Tokens) List() ([]TokenInfo, error) {
+	set, err := t.read()
 	if err != nil {
 		return nil, err
 	}
-	var list []tokenEntry
-	if err := charset.JSON(data, &list); err != nil {
-		return nil, fmt.Errorf("%s: %w", t.file, err)
-	}
-	return list, nil
+	return set.list(), nil
 }
+
+func (s *tokenSet) list() []TokenInfo {
+	var list []TokenInfo
+	for _, e := range s.logins {
+		digest := digestOf(e.Token)
+		r := s.Tokens[digest]
+		created, _ := time.Parse(creationDateLayout, e.CreationDate) // an unreadable date is shown as unknown
+		info := TokenInfo{ID: digest[:tokenIDLength], Kind: KindLogin, User: e.Username, Scope: ScopeAll, Source: r.Source,
+			Created: created.UTC(), LastUsed: r.LastUsed, digest: digest}
+		if r.Node {
+			info.Kind = KindNode
+		}
+		list = append(list, info)
+	}
+	for digest, r := range s.Tokens {
+		if r.Name != "" {
+			list = append(list, r.namedInfo(digest))
+		}
+	}
+	slices.SortStableFunc(list, func(a, b TokenInfo) int {
+		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
+	})
+	return list
+}
+
+// Revoke revokes the tokens that match, and returns them.
+func (t *Tokens) Revoke(match func(TokenInfo) bool) (revoked []TokenInfo, err error) {
+	err = t.update(func(s *tokenSet) error {
+		revoked = s.revoke(match)
+		return nil
+	})
+	return revoked, err
+}
+
+func (s *tokenSet) revoke(match func(TokenInfo) bool) (revoked []TokenInfo) {
+	digests := map[string]bool{}
+	for _, info := range s.list() {
+		if !match(info) {
+			continue
+		}
+		revoked, digests[info.digest] = append(revoked, info), true
+		if info.Kind == KindNamed {
+			delete(s.Tokens, info.digest)
+		}
+	}
+	s.logins = slices.DeleteFunc(s.logins, func(e loginEntry) bool { return digests[digestOf(e.Token)] })
+	return revoked
+}
+
+// Remove revokes the given tokens, or all tokens if none is given. It returns those that did not exist.
+func (t *Tokens) Remove(tokens ...string) (missing []string, err error) {
+	revoked, err := t.Revoke(func(i TokenInfo) bool { return len(tokens) == 0 || slices.ContainsFunc(tokens, i.describes) })
+	if err != nil {
+		return nil, err
+	}
+	for _, token := range tokens {
+		if !slices.ContainsFunc(revoked, func(i TokenInfo) bool { return i.describes(token) }) {
+			missing = append(missing, token)
+		}
+	}
+	return missing, nil
+}
+
+func (i TokenInfo) describes(token string) bool { return i.digest == digestOf(token) }
 
 // NewUUID returns a random UUID, version 4, in its text form. crypto/rand never
 // fails.

@@ -70,6 +70,7 @@ func (n *node) graded() map[string]string {
 		}
 	}
 	write(n.t, n.root.Join("/etc/passwd"), passwd)
+	write(n.t, n.root.Join("/etc/shadow"), shadow+"none:$x:::::::\nread:$x:::::::\nwrite:$x:::::::\ngrant:$x:::::::\nfull:$x:::::::\n")
 	write(n.t, n.root.Join("/etc/group"), "haclient:x:189:none,read,write,grant,full\nreaders:x:3001:read\n")
 	if err := (auth.Settings{}).WithPermissions(settings).Save(n.root); err != nil {
 		n.t.Fatal(err)

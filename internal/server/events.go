@@ -139,7 +139,7 @@ func (s *Server) holder(r *http.Request, user auth.User) (name string, page bool
 		}
 		return "user " + user.Name, false
 	}
-	if _, known, _ := s.tokens.User(token(r)); known {
+	if _, err := s.authn.Authenticate(r.Context(), token(r)); err == nil {
 		return "user " + user.Name, false
 	}
 	sum := sha256.Sum256([]byte(sessionKey(r)))

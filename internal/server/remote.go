@@ -193,18 +193,5 @@ func (s *Server) login(w http.ResponseWriter, r *http.Request) {
 		page(w, http.StatusBadRequest)
 		return
 	}
-	user := r.PostForm.Get("username")
-	if err := s.Passwords.Check(r.Context(), user, r.PostForm.Get("password"), r.RemoteAddr); err != nil {
-		s.refused(r, user, err)
-		text(w, http.StatusOK, "")
-		return
-	}
-	token, err := s.tokens.Create(user, s.Now())
-	if err != nil {
-		s.Log.Error("a token cannot be saved", "err", err)
-		text(w, http.StatusInternalServerError, "the token cannot be saved on this node: see the log of gpcsd")
-		return
-	}
-	s.Log.Info("authenticated", "user", user, "from", r.RemoteAddr)
-	text(w, http.StatusOK, token)
+	s.issueLoginToken(w, r, r.PostForm.Get("username"), r.PostForm.Get("password"))
 }

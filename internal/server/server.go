@@ -78,7 +78,7 @@ type Options struct {
 // Server answers requests; see New.
 type Server struct {
 	Options
-	tokens   *auth.Tokens
+	authn    *auth.Authenticator
 	sessions *auth.Sessions
 	files    sync.Mutex // held while configuration files are changed
 	latest   lineage    // under files: of corosync.conf
@@ -104,7 +104,7 @@ func New(o Options) *Server {
 	if o.RemoteNode == nil {
 		o.RemoteNode = units.NewRemoteNode(o.Root)
 	}
-	s := &Server{Options: o, tokens: auth.NewTokens(o.Root.PcsUsers()), started: o.Now(),
+	s := &Server{Options: o, authn: auth.NewAuthenticator(o.Root, o.Now), started: o.Now(),
 		sessions: auth.NewSessions(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Now)}
 	r := chi.NewRouter()
 	r.Use(s.guard)

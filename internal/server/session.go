@@ -1,9 +1,13 @@
 package server
 
 import (
+	"errors"
+	"fmt"
+	"math"
 	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -65,7 +69,8 @@ func sessionKey(r *http.Request) string {
 	return ""
 }
 
-// session tells whose session a request belongs to. The user has to be a member of haclient still.
+// session returns the user of the request's session. It ends the session if the user could no longer log in
+// with the same password.
 func (s *Server) session(r *http.Request) (user auth.User, ok bool) {
 	if !forSessions(r.URL.Path) || !ours(r) {
 		return auth.User{}, false
@@ -74,12 +79,13 @@ func (s *Server) session(r *http.Request) (user auth.User, ok bool) {
 	if !ok {
 		return auth.User{}, false
 	}
-	user, err := auth.LookUp(s.Root, name)
+	user, err := s.authn.ValidateLogin(r.Context(), name, s.sessions.Stamp(sessionKey(r)))
 	if err != nil {
-		s.Log.Error("the groups of a user cannot be read", "user", name, "err", err)
+		s.Log.Warn("session ended", "user", name, "from", r.RemoteAddr, "err", err)
+		s.sessions.Close(sessionKey(r))
 		return auth.User{}, false
 	}
-	return user, slices.Contains(user.Groups, auth.Group)
+	return user, true
 }
 
 // openSession lets a browser in whose user's password is right. The error is the same whatever
@@ -88,14 +94,21 @@ func (s *Server) openSession(w http.ResponseWriter, r *http.Request, user, passw
 	if foreign(r) {
 		return &api.Error{Code: api.CodeDenied, Message: "this login comes from another page than that of this node"}
 	}
-	if err := s.Passwords.Check(r.Context(), user, password, r.RemoteAddr); err != nil {
-		s.refused(r, user, err)
-		wait := s.Passwords.Wait(r.RemoteAddr)
-		return &api.Error{Code: api.CodeDenied, Message: "wrong user or password, or not a member of " + auth.Group, WaitMS: wait.Milliseconds()}
+	if refusal := s.checkPassword(r, user, password); refusal != nil {
+		message := "wrong user or password, or not a member of " + auth.Group
+		if refusal.RetryAfter > 0 {
+			message = tooManyAttempts(refusal)
+		}
+		return &api.Error{Code: api.CodeDenied, Message: message, WaitMS: s.Passwords.Wait(r.RemoteAddr).Milliseconds()}
+	}
+	stamp, err := s.authn.LoginStamp(r.Context(), user)
+	if err != nil {
+		s.Log.Error("failed to open session", "user", user, "err", err)
+		return &api.Error{Code: api.CodeDenied, Message: "cannot check the account. See the log of gpcsd"}
 	}
 	s.sessions.Close(sessionKey(r)) // the browser forgets it
 	s.Log.Info("authenticated", "user", user, "from", r.RemoteAddr)
-	setSession(w, s.sessions.Open(user), 0)
+	setSession(w, s.sessions.Open(user, stamp), 0)
 	return nil
 }
 
@@ -180,20 +193,50 @@ func (c *refusals) one(now time.Time) int {
 	return times
 }
 
-// refused logs a login that failed, and has the history tell of it. What is no account's name
-// stays out of that: it may be a password that was typed into the wrong field.
-func (s *Server) refused(r *http.Request, user string, err error) {
-	s.Log.Warn("authentication failed", "user", user, "from", r.RemoteAddr, "err", err)
-	times := s.refusals.one(s.Now())
-	if times == 0 {
+// checkPassword returns nil if the user may log in. Otherwise it writes the refusal to the log and the history.
+// A name that is not an account is left out of both, because it may be a password in the wrong field.
+func (s *Server) checkPassword(r *http.Request, user, password string) *auth.Refusal {
+	err := s.Passwords.Check(r.Context(), user, password, r.RemoteAddr)
+	if err == nil {
+		return nil
+	}
+	refusal := &auth.Refusal{Reason: err}
+	errors.As(err, &refusal)
+	s.Log.Warn("authentication failed", "user", refusal.Account, "from", r.RemoteAddr, "err", err)
+	if times := s.refusals.one(s.Now()); times > 0 {
+		source, _, err := net.SplitHostPort(r.RemoteAddr)
+		if err != nil {
+			source = "this node"
+		}
+		s.Cluster.Refused(refusal.Account, source, times)
+	}
+	return refusal
+}
+
+func retrySeconds(refusal *auth.Refusal) int { return int(math.Ceil(refusal.RetryAfter.Seconds())) }
+
+func tooManyAttempts(refusal *auth.Refusal) string {
+	return fmt.Sprintf("too many failed login attempts from this address, so the password was not checked. Try again in %d s",
+		retrySeconds(refusal))
+}
+
+// issueLoginToken responds to /remote/auth. Like pcsd, it responds to a wrong password with 200 and an empty body.
+func (s *Server) issueLoginToken(w http.ResponseWriter, r *http.Request, user, password string) {
+	if refusal := s.checkPassword(r, user, password); refusal != nil {
+		if refusal.RetryAfter > 0 {
+			w.Header().Set("Retry-After", strconv.Itoa(retrySeconds(refusal)))
+			text(w, http.StatusTooManyRequests, tooManyAttempts(refusal))
+		} else {
+			text(w, http.StatusOK, "")
+		}
 		return
 	}
-	if u, err := auth.LookUp(s.Root, user); err != nil || len(u.Groups) == 0 {
-		user = ""
-	}
-	source, _, err := net.SplitHostPort(r.RemoteAddr)
+	token, err := s.authn.IssueLoginToken(r.Context(), user, r.RemoteAddr)
 	if err != nil {
-		source = "this node"
+		s.Log.Error("failed to issue token", "user", user, "err", err)
+		text(w, http.StatusInternalServerError, "the token cannot be saved on this node: see the log of gpcsd")
+		return
 	}
-	s.Cluster.Refused(user, source, times)
+	s.Log.Info("authenticated", "user", user, "from", r.RemoteAddr)
+	text(w, http.StatusOK, token)
 }

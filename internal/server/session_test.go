@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -151,5 +152,19 @@ func TestRefusedLogin(t *testing.T) {
 	b.ask("POST", api.PathSession, `{"user":"Secret.123","password":""}`)
 	if got := strings.Join(n.cluster.refused, "; "); got != "amy from 127.0.0.1, 1;  from 127.0.0.1, 4" {
 		t.Errorf("the history is told: %s", got)
+	}
+	if log := n.log.String(); strings.Contains(log, "Secret.123") {
+		t.Errorf("the log contains a password that was typed as a user name:\n%s", log)
+	}
+	// Soon the address has too many failures for its passwords to be checked.
+	for range 5 {
+		b.ask("POST", api.PathSession, `{}`)
+	}
+	code, body := n.request("POST", "/remote/auth", url.Values{"username": {"amy"}, "password": {"Secret.123"}}, "")
+	if code != http.StatusTooManyRequests || !strings.Contains(body, "Try again in") {
+		t.Errorf("/remote/auth after ten failures = %d %q, want 429 and a delay", code, body)
+	}
+	if _, body := b.ask("POST", api.PathSession, `{"user":"amy","password":"Secret.123"}`); !strings.Contains(body, "Try again in") {
+		t.Errorf("web login after ten failures = %s, want a delay", body)
 	}
 }

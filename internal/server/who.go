@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 )
 
@@ -56,19 +58,21 @@ func (s *Server) who(r *http.Request) (user auth.User, ok bool) {
 			return auth.User{Name: name, Groups: groups}, true
 		}
 	}
-	name, ok, err := s.tokens.User(token(r))
+	credential, err := s.authn.Authenticate(r.Context(), token(r))
 	if err != nil {
-		s.Log.Error("the tokens of this node cannot be read, so that nobody is let in by one", "err", err)
-	}
-	if !ok {
+		if !errors.Is(err, auth.ErrUnknownToken) {
+			s.Log.Warn("token refused", "from", r.RemoteAddr, "err", err)
+		}
 		return s.session(r)
 	}
-	user, err = auth.LookUp(s.Root, name)
-	if err != nil {
-		s.Log.Error("the groups of a user cannot be read", "user", name, "err", err)
+	need := auth.ScopeAll
+	if r.URL.Path == api.PathMetrics {
+		need = auth.ScopeMetrics
+	}
+	if !credential.Scope.Covers(need) {
 		return auth.User{}, false
 	}
-	return lowered(r, user), true
+	return lowered(r, credential.User), true
 }
 
 // token is the one that a request brings: in pcs's cookie, or as a bearer token

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
 	"os"
 	"strconv"
@@ -127,6 +128,8 @@ func authProblem(node string, err error) string {
 		return node + ": Username and/or password is incorrect"
 	case !errors.As(err, &f):
 		return fmt.Sprintf("Unable to communicate with %s: %v", node, err)
+	case f.Status == http.StatusTooManyRequests:
+		return node + ": " + f.Reason
 	case f.Layer == client.LayerName:
 		return fmt.Sprintf("Unable to communicate with %s: %s; check the spelling, /etc/hosts and DNS, or name its address: "+
 			"pcs host auth %s addr=<address>", node, f.Reason, node)

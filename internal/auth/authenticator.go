@@ -1,0 +1,215 @@
+package auth
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"gpcs/internal/paths"
+)
+
+// Credential is what a valid token proves.
+type Credential struct {
+	User  User
+	Scope Scope
+}
+
+// ErrUnknownToken is returned for a token that this node has not issued, or has revoked.
+var ErrUnknownToken = errors.New("unknown token")
+
+var (
+	errTokenExpired   = errors.New("the token has expired")
+	errAccountChanged = errors.New("the password or the user ID has changed")
+	errNotInGroup     = errors.New("the user is not in group " + Group)
+)
+
+// directoryCacheTime is how long the state of a directory account is reused. Each check runs several programs.
+const directoryCacheTime = 5 * time.Second
+
+// Authenticator validates tokens and sessions against the current state of their users' accounts.
+type Authenticator struct {
+	Tokens *Tokens
+
+	root paths.Root
+	now  func() time.Time
+
+	lookups   singleflight.Group
+	mu        sync.Mutex
+	directory map[string]cachedAccount
+}
+
+type cachedAccount struct {
+	account account
+	err     error
+	at      time.Time
+}
+
+// NewAuthenticator returns an Authenticator for the tokens and accounts under root.
+func NewAuthenticator(root paths.Root, now func() time.Time) *Authenticator {
+	return &Authenticator{Tokens: NewTokens(root.PcsUsers()), root: root, now: now, directory: map[string]cachedAccount{}}
+}
+
+// Authenticate returns the user and the scope of a token. The token must be known and not expired. Its user must
+// exist, be in haclient and be neither locked nor expired. A login token also ends when the password changes.
+// See tokenOwner for the exception that applies to hacluster. Errors are for the log, not for the client.
+func (a *Authenticator) Authenticate(ctx context.Context, token string) (Credential, error) {
+	if token == "" || len(token) > MaxToken {
+		return Credential{}, ErrUnknownToken
+	}
+	digest := digestOf(token)
+	record, err := a.Tokens.find(digest)
+	if err != nil {
+		return Credential{}, err
+	}
+	named := record.Name != ""
+	owner, err := a.tokenOwner(ctx, record.User)
+	switch {
+	case err != nil:
+	case named && !a.now().Before(record.Expires):
+		err = errTokenExpired
+	case named && record.Stamp != owner.identityStamp(), !named && record.Stamp != "" && record.Stamp != owner.passwordStamp():
+		err = errAccountChanged
+	}
+	if err != nil {
+		return Credential{}, fmt.Errorf("token %s of user %q: %w", digest[:tokenIDLength], record.User, err)
+	}
+	a.Tokens.markUsed(digest, a.now())
+	return Credential{User: owner.User, Scope: record.Scope}, nil
+}
+
+// find returns the record of a token, with User and Scope set for login tokens too.
+func (t *Tokens) find(digest string) (tokenRecord, error) {
+	logins, err := t.logins.load()
+	if err != nil {
+		return tokenRecord{}, err
+	}
+	user, isLogin := logins.users[digest]
+	if user == Superuser { // has no stamp, so node tokens survive a damaged state file
+		return tokenRecord{User: user, Scope: ScopeAll}, nil
+	}
+	state, err := t.state.load()
+	if err != nil {
+		return tokenRecord{}, err
+	}
+	switch record := state.Tokens[digest]; {
+	case record.Name != "":
+		return record, nil
+	case isLogin:
+		return tokenRecord{User: user, Scope: ScopeAll, Stamp: record.Stamp}, nil
+	}
+	return tokenRecord{}, ErrUnknownToken
+}
+
+// IssueLoginToken issues a token to a user whose password has been checked. source is the client's "ip:port".
+func (a *Authenticator) IssueLoginToken(ctx context.Context, user, source string) (string, error) {
+	record := tokenRecord{Source: sourceOf(source)}
+	if user != Superuser {
+		var err error
+		if record.Stamp, err = a.LoginStamp(ctx, user); err != nil {
+			return "", err
+		}
+	}
+	token := NewUUID()
+	return token, a.Tokens.update(func(s *tokenSet) error {
+		s.addLogin(user, token, record, a.now())
+		return nil
+	})
+}
+
+// LoginStamp returns the value that ties a new login to the current state of the user's account.
+func (a *Authenticator) LoginStamp(ctx context.Context, user string) (string, error) {
+	a.mu.Lock()
+	delete(a.directory, user) // the password may have been changed a moment ago
+	a.mu.Unlock()
+	account, err := a.activeAccount(ctx, user)
+	return account.passwordStamp(), err
+}
+
+// ValidateLogin returns the user of a session if the user could still log in with the same password.
+// stamp is the result of LoginStamp at the time of the login. There is no exception for hacluster.
+func (a *Authenticator) ValidateLogin(ctx context.Context, user, stamp string) (User, error) {
+	account, err := a.activeAccount(ctx, user)
+	if err != nil {
+		return User{}, err
+	}
+	if account.passwordStamp() != stamp {
+		return User{}, errAccountChanged
+	}
+	return account.User, nil
+}
+
+// tokenOwner returns the account of a user who may use tokens.
+//
+// For hacluster, the shadow entry is ignored. Nodes manage each other with hacluster's tokens, and it is common
+// to reset its password on every automation run, or to lock the account after the cluster has been set up.
+func (a *Authenticator) tokenOwner(ctx context.Context, name string) (account, error) {
+	if name != Superuser {
+		return a.activeAccount(ctx, name)
+	}
+	return memberAccount(a.root, name)
+}
+
+// activeAccount returns the account of a user who may log in now.
+func (a *Authenticator) activeAccount(ctx context.Context, name string) (account, error) {
+	shadow, err := readShadow(a.root, name)
+	if err != nil {
+		return account{}, err
+	}
+	if shadow != nil {
+		return localAccount(a.root, name, shadow, a.now())
+	}
+	// The result is shared with other requests, so it must not depend on this request's cancellation.
+	result, _, _ := a.lookups.Do(name, func() (any, error) { return a.cachedDirectoryAccount(context.WithoutCancel(ctx), name), nil })
+	cached := result.(cachedAccount)
+	return cached.account, cached.err
+}
+
+func (a *Authenticator) cachedDirectoryAccount(ctx context.Context, name string) cachedAccount {
+	a.mu.Lock()
+	for user, c := range a.directory {
+		if a.now().Sub(c.at).Abs() >= directoryCacheTime {
+			delete(a.directory, user)
+		}
+	}
+	cached, ok := a.directory[name]
+	a.mu.Unlock()
+	if ok {
+		return cached
+	}
+	if cached.account, cached.err = directoryAccount(a.root, name, a.now()); cached.err == nil {
+		cached.err = runPAM(ctx, a.root, pamRequest{user: name})
+	}
+	cached.at = a.now()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.directory[name] = cached
+	return cached
+}
+
+// account is a user with the facts that tokens and sessions are tied to.
+type account struct {
+	User
+	uid  string
+	hash string // of the password; empty if the name service does not reveal it
+}
+
+// identityStamp changes if the name is given to another user ID.
+func (a account) identityStamp() string { return digestOf(a.uid) }
+
+// passwordStamp changes whenever the password is set. It is of no use for guessing the password,
+// because the salt of the hash cannot be recovered from it.
+func (a account) passwordStamp() string { return digestOf(a.uid + ":" + a.hash) }
+
+// localAccount validates a user who has an entry in /etc/shadow.
+func localAccount(root paths.Root, name string, shadow *shadowEntry, now time.Time) (account, error) {
+	if err := shadow.usable(now); err != nil {
+		return account{}, err
+	}
+	found, err := memberAccount(root, name)
+	found.hash = shadow.hash
+	return found, err
+}

@@ -1,0 +1,105 @@
+package auth
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/paths"
+	"gpcs/test/filetest"
+)
+
+// usePrivatePAM makes the PAM program run against the system's libpam, in a mount namespace in which
+// ROOT/pam.d replaces /etc/pam.d. Every service except pcsd accepts everybody there.
+func usePrivatePAM(t *testing.T, root paths.Root) {
+	t.Helper()
+	filetest.Write(t, root.Join("/pam.d/other"), "auth required pam_permit.so\naccount required pam_permit.so\n", 0o644)
+	filetest.Write(t, root.Join("/check"), `#!/bin/sh
+[ "$PAM_SERVICE $PAM_RHOST" = "pcsd 192.0.2.1" ] && [ "$(tr -d '\0')" = 'right päss' ]
+`, 0o755)
+	filetest.Write(t, root.Join(pamInterpreter), fmt.Sprintf(`#!/bin/sh
+exec unshare --map-root-user --mount --propagation private sh -c 'mount --bind "$0" /etc/pam.d && exec %s "$@"' '%s' "$@"
+`, pamInterpreter, root.Join("/pam.d")), 0o755)
+	probe := exec.Command(root.Join(pamInterpreter), "-I", "-S", "-c", "import ctypes; ctypes.CDLL('libpam.so.0')")
+	if out, err := probe.CombinedOutput(); err != nil {
+		t.Skipf("needs mount namespaces, python3 and libpam: %v: %s", err, out)
+	}
+	setPAMAccountRule(t, root, "pam_permit.so")
+}
+
+func setPAMAccountRule(t *testing.T, root paths.Root, rule string) {
+	t.Helper()
+	filetest.Write(t, root.Join("/pam.d/pcsd"),
+		"auth required pam_exec.so expose_authtok quiet "+root.Join("/check")+"\naccount required "+rule+"\n", 0o644)
+}
+
+func TestPasswords_DirectoryUsersUsePAMServicePcsd(t *testing.T) {
+	root := directoryMachine(t)
+	usePrivatePAM(t, root)
+	for _, c := range []struct {
+		user, password string
+		want           error
+	}{
+		{"dora", "right päss", nil},
+		{`CORP\jürgen`, "right päss", nil},
+		{"dora", "wrong", errPAMRefused},
+		{"dora", "right päss\x00x", errWrongPassword},
+		{"dora", "", errWrongPassword},
+		{"eve", "right päss", errNotInGroup},
+		{"5001", "right päss", errUnknownUser},
+		{"-dora", "right päss", errUnknownUser},
+		{"flo", "Secret.123", errPAMRefused}, // a hash from the name service does not bypass PAM
+		{"joe", "right päss", errWrongPassword},
+	} {
+		if err := passwords(t, root).Check(t.Context(), c.user, c.password, "192.0.2.1:1"); !errors.Is(err, c.want) {
+			t.Errorf("Check(%q, %q) = %v, want %v", c.user, c.password, err, c.want)
+		}
+	}
+}
+
+func TestAuthenticator_PAMAccountRuleEndsTokensAndLogins(t *testing.T) {
+	root := directoryMachine(t)
+	usePrivatePAM(t, root)
+	now := today
+	a := NewAuthenticator(root, func() time.Time { return now })
+	token, err := a.IssueLoginToken(t.Context(), "dora", "192.0.2.1:1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := a.Authenticate(t.Context(), token); err != nil {
+		t.Fatalf("Authenticate = %v, want nil", err)
+	}
+	setPAMAccountRule(t, root, "pam_succeed_if.so quiet user != dora")
+	now = now.Add(directoryCacheTime)
+	if _, err := a.Authenticate(t.Context(), token); !errors.Is(err, errPAMRefused) {
+		t.Errorf("Authenticate = %v, want %v", err, errPAMRefused)
+	}
+	if err := passwords(t, root).Check(t.Context(), "dora", "right päss", "192.0.2.1:1"); !errors.Is(err, errPAMRefused) {
+		t.Errorf("Check = %v, want %v", err, errPAMRefused)
+	}
+}
+
+func TestRunPAM_FailsClosed(t *testing.T) {
+	for name, script := range map[string]string{
+		"no result":             "exit 0",
+		"failure after success": "echo " + pamAccepted + "; exit 1",
+		"crash":                 "kill -KILL $$",
+		"no interpreter":        "",
+	} {
+		root := directoryMachine(t)
+		filetest.Write(t, root.Join(pamInterpreter), "#!/bin/sh\n"+script+"\n", 0o755)
+		if script == "" {
+			if err := os.Remove(root.Join(pamInterpreter)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		err := passwords(t, root).Check(t.Context(), "dora", "right päss", "192.0.2.1:1")
+		if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), "päss") {
+			t.Errorf("%s: Check = %v, want a refusal without the password", name, err)
+		}
+	}
+}
