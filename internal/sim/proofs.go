@@ -49,7 +49,11 @@ func (f *fences) proved(d *daemon, on *host, rsc string) {
 	if held.on == nil || held.on == on || held.on.outpost.by != "" || !f.w.plan.isSingle(rsc) || d.core.View().Has(held.on.id) {
 		return
 	}
-	for _, r := range fence.Records(d.core.Document()) {
+	records := fence.Records(d.core.Document())
+	if d.loopStalled { // commands still arrive, but this node's copy of the CIB lags behind the DC's
+		records = f.w.hosts[d.core.View().DC-1].ledger.list
+	}
+	for _, r := range records {
 		since := f.w.wall().Add(held.since - f.w.now).UnixMilli()
 		if r.Target == held.on.name && r.State == fence.Success && r.Action != fence.On && r.CompletedMS >= since && r.Proof != "" {
 			f.w.stats.Proofs++
