@@ -22,7 +22,7 @@ func membership(cfg Config, doc *cib.Document, v View) []cib.Op {
 	for _, n := range v.Nodes {
 		ops = append(ops, nodeState(cfg, doc, n, v.Records)...)
 	}
-	return ops
+	return append(ops, awaitResults(doc, v)...)
 }
 
 // lowestFeatureSet is what the document is written for while nodes are

@@ -13,11 +13,38 @@ import (
 // node. The record normally arrives within one round trip.
 const recordWait = 5 * time.Second
 
-// awaitsRecord reports whether a member has not yet submitted its operation record. That member may run any resource.
+// awaitResults returns the operations by which a new DC requests the queued results of the members that keep their
+// history. They are part of the request in which the DC first writes its own name or membership to the CIB.
+func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
+	keepsHistory := func(n Node) bool {
+		state := cib.NodeState(doc, idText(n.ID))
+		return n.Online && state != nil && cib.Value(state, "crmd") == "online" && cib.Value(state, "incarnation") == n.life()
+	}
+	self := idText(v.Self)
+	if !v.Records || cib.Value(doc.Root(), "dc-uuid") == self && keepsHistory(v.node(self)) {
+		return nil
+	}
+	for _, n := range v.Nodes {
+		if id := idText(n.ID); keepsHistory(n) {
+			state := cib.NewElement("node_state", "id", id)
+			state.AddChild(cib.NewTransient(id, history.AwaitResults(id, n.life())))
+			ops = append(ops, cib.ModifyStatus(state))
+		}
+	}
+	return ops
+}
+
+// awaitsRecord reports whether a member has not yet submitted its operation record or its queued results.
+// That member may run any resource.
 func (c *Controller) awaitsRecord() bool {
 	return slices.ContainsFunc(c.view.Nodes, func(n Node) bool {
-		return n.Online && history.RecordAwaited(cib.NodeState(c.doc, idText(n.ID)))
+		return n.Online && c.awaitsNode(idText(n.ID))
 	})
+}
+
+func (c *Controller) awaitsNode(id string) bool {
+	state := cib.NodeState(c.doc, id)
+	return history.RecordAwaited(state) || history.ResultsAwaited(state)
 }
 
 // recordDeadline returns the time until which decisions wait for operation records, or the zero time.
@@ -38,7 +65,7 @@ func (c *Controller) withholdUntilRecorded(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			activates := a.Kind == graph.RscOp && (a.Operation == history.Start || a.Operation == history.Promote)
-			if activates || (a.Kind == graph.RscOp || a.Operation == graph.Shutdown) && history.RecordAwaited(cib.NodeState(c.doc, a.NodeID)) {
+			if activates || (a.Kind == graph.RscOp || a.Operation == graph.Shutdown) && c.awaitsNode(a.NodeID) {
 				c.tr.Withhold(a.ID)
 			}
 		}

@@ -10,10 +10,16 @@ import (
 // life (see controller.View.Life). The node then submits its operation record and removes the attribute in one request.
 const recordAwaited = "#record-awaited"
 
+// A new DC sets resultsAwaited in the same way on the members that keep their history. Such a member may have executed
+// commands of the previous DC that the CIB does not show yet. It removes the attribute after its queued results.
+const resultsAwaited = "#results-awaited"
+
 // NodeRecord is the part of a node's operation record that probes would not find.
 type NodeRecord struct {
 	Life    string   // the membership of the node for which the record is submitted
 	Results []Result // failures and pending operations; those of one resource are ordered oldest first
+	// Update is true if the record responds to AwaitResults. It then holds only pending operations.
+	Update bool
 }
 
 // AwaitRecord returns the transient attribute by which the DC requests the operation record of a joining node.
@@ -21,10 +27,20 @@ func AwaitRecord(nodeID, life string) *cib.Element {
 	return cib.NewTransientPair(nodeID, recordAwaited, life)
 }
 
+// AwaitResults returns the transient attribute by which a new DC requests the queued results of a member.
+func AwaitResults(nodeID, life string) *cib.Element {
+	return cib.NewTransientPair(nodeID, resultsAwaited, life)
+}
+
 // RecordAwaited reports whether the DC is waiting for the operation record of the node with this node_state.
-func RecordAwaited(state *cib.Element) bool {
+func RecordAwaited(state *cib.Element) bool { return awaited(state, recordAwaited) }
+
+// ResultsAwaited reports whether the DC is waiting for the queued results of the node with this node_state.
+func ResultsAwaited(state *cib.Element) bool { return awaited(state, resultsAwaited) }
+
+func awaited(state *cib.Element, name string) bool {
 	return slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool {
-		return cib.Value(pair, "name") == recordAwaited && cib.Value(pair, "value") == cib.Value(state, "incarnation")
+		return cib.Value(pair, "name") == name && cib.Value(pair, "value") == cib.Value(state, "incarnation")
 	})
 }
 
@@ -36,8 +52,12 @@ func (r *NodeRecord) changes(n Node, agent func(Op) Agent) (ops []cib.Op) {
 			ops = append(ops, cib.ModifyStatus(nodeState(n, res.Op, entries)))
 		}
 	}
+	name := recordAwaited
+	if r.Update {
+		name = resultsAwaited
+	}
 	return append(ops, cib.Op{Kind: cib.Delete,
-		Path: cib.TransientPath(n.ID) + "[@name='" + recordAwaited + "' and @value='" + r.Life + "']"})
+		Path: cib.TransientPath(n.ID) + "[@name='" + name + "' and @value='" + r.Life + "']"})
 }
 
 // HasRecord reports whether a batch of results contains a node's operation record.

@@ -34,6 +34,7 @@ type Core struct {
 	// Submitted is called.
 	life       string
 	submitting bool
+	updating   bool // the response to history.AwaitResults is on its way to the cluster
 	nodeID     string
 	lastState  *cib.Element // the node_state that followCleanups read last
 }

@@ -28,10 +28,12 @@ func (c *Core) Document(now Now, doc *cib.Document, nodeID, life string) []Effec
 		return nil
 	}
 	switch {
-	case c.submitting:
+	case c.submitting || c.updating:
 	case c.life != life || history.RecordAwaited(state):
 		c.nodeID = nodeID
 		c.join(now, doc, state, life)
+	case history.ResultsAwaited(state):
+		c.submitUpdate(now)
 	default:
 		c.followCleanups(doc, state)
 	}
@@ -39,7 +41,7 @@ func (c *Core) Document(now Now, doc *cib.Document, nodeID, life string) []Effec
 }
 
 // Submitted tells the core that the cluster has applied the record. The caller must call Document next.
-func (c *Core) Submitted() { c.submitting = false }
+func (c *Core) Submitted() { c.submitting, c.updating = false, false }
 
 // Joined reports whether the cluster has received the record of this daemon.
 func (c *Core) Joined() bool { return c.life != "" && !c.submitting }
@@ -115,6 +117,18 @@ func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 		}
 	}
 	c.submitting = true
+	c.report(history.Result{Record: record})
+}
+
+// submitUpdate reports the unfinished operations to a new DC. The report is queued behind all earlier results.
+func (c *Core) submitUpdate(now Now) {
+	record := &history.NodeRecord{Life: c.life, Update: true}
+	for _, r := range c.sorted() {
+		if j := c.nextChange(r); j != nil {
+			record.Results = append(record.Results, history.PendingOp(j.op, j.callID, now.Unix()))
+		}
+	}
+	c.updating = true
 	c.report(history.Result{Record: record})
 }
 
