@@ -54,13 +54,12 @@ func (i *instance) begin(ctx context.Context, id string, orders []remoteOrder) (
 	}
 	err := i.insist(ctx, cib.Request{ID: id, View: orders[0].in.String(), Ops: history.Announced(before, i.node(), ops, time.Now().Unix())})
 	for n, o := range orders {
-		switch {
-		case err == nil && i.stands(o):
+		if err == nil && i.stands(o) {
 			i.router.Do(o.Op)
 			continue
-		case err == nil: // the next DC waits for it
-			_ = i.insist(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{history.TakenBack(before, o.Op)}})
 		}
+		// The DC would wait for the operation. An earlier attempt may have announced it even if the last one failed.
+		_ = i.insist(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{history.TakenBack(before, o.Op)}})
 		passed = append(passed, o)
 	}
 	return passed

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -96,16 +97,24 @@ func (r *router) order(op history.Op, in view.Ballot) {
 	e.sent++
 	id := fmt.Sprintf("%s-begin-%d", e.uuid, e.sent)
 	ops := history.Announced(before, history.Node{ID: e.d.h.idText(), Name: e.d.h.name}, []history.Op{op}, e.d.h.timeOfDay())
-	e.submit(cib.Request{ID: id, View: in.String(), Ops: ops}, func(err error) {
-		switch {
-		case err != nil:
-			end()
-		case e.d.viewOf(in.Node) != in.Counter:
-			e.submit(cib.Request{ID: id + "-not", Ops: []cib.Op{history.TakenBack(before, op)}}, func(error) { end() })
-		default:
-			r.beginning--
-			r.step(func(c *remote.Core, now time.Time) []remote.Effect { return c.Do(now, op) })
+	r.insist(cib.Request{ID: id, View: in.String(), Ops: ops}, func(err error) {
+		if err != nil || e.d.viewOf(in.Node) != in.Counter {
+			r.insist(cib.Request{ID: id + "-not", Ops: []cib.Op{history.TakenBack(before, op)}}, func(error) { end() })
+			return
 		}
+		r.beginning--
+		r.step(func(c *remote.Core, now time.Time) []remote.Effect { return c.Do(now, op) })
+	})
+}
+
+// insist submits a change until it is applied or can never be, as package daemon does.
+func (r *router) insist(request cib.Request, done func(error)) {
+	r.e.submit(request, func(err error) {
+		if err == nil || errors.Is(err, cib.ErrPassed) || errors.Is(err, cib.ErrNotFound) {
+			done(err)
+			return
+		}
+		r.e.d.in(500*time.Millisecond, timer, func() { r.insist(request, done) })
 	})
 }
 
