@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/cli"
 	"gpcs/internal/console"
+	"gpcs/internal/helper/program"
 	"gpcs/internal/ocf"
 	"gpcs/internal/paths"
 	"gpcs/internal/rollout"
@@ -29,6 +30,12 @@ func main() {
 		os.Exit(ocf.Main(ctx, ocf.Call{Type: typ, Root: paths.FromEnv(), Stdout: os.Stdout, Stderr: os.Stderr}, os.Args[1:], helper))
 	}
 	env := console.Env{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Root: paths.FromEnv()}
+	_, isTool := program.Tools()[filepath.Base(os.Args[0])]
+	if !isTool && len(os.Args) > 1 && os.Args[1] == "sandbox" { // it hands its arguments and streams to other programs
+		os.Exit(cli.Main(ctx, env, os.Args[1:]))
+	}
+	maskProcessArgs()
+	env = escapeOutput(env, isTool)
 	if status, ok := cli.RunTool(ctx, env, filepath.Base(os.Args[0]), os.Args[1:]); ok {
 		os.Exit(status)
 	}

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/admin/rules"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/printable"
 	"gpcs/internal/report"
 )
 
@@ -68,7 +69,7 @@ func ACLLines(doc *cib.Document) []string {
 			lines = append(lines, "  "+permissionLine(p))
 		}
 	}
-	return lines
+	return printable.Lines(lines)
 }
 
 func permissionLine(p *cib.Element) string {

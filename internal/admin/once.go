@@ -150,11 +150,8 @@ func (w asked) lacking(e, wanted *cib.Element) (texts []string) {
 		}
 		text := c.Tag
 		if c.Tag == "nvpair" {
-			value := c.SelectAttrValue("value", "")
-			if redact.IsName(c.SelectAttrValue("name", "")) {
-				value = redact.Mark
-			}
-			texts = append(texts, c.SelectAttrValue("name", "")+"="+value)
+			name := c.SelectAttrValue("name", "")
+			texts = append(texts, name+"="+redact.Value(name, c.SelectAttrValue("value", "")))
 			continue
 		}
 		for _, a := range c.Attr {

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/admin/rules"
+	"gpcs/internal/redact"
 )
 
 // View picks resources from a configuration and says how to show them.
@@ -17,7 +18,7 @@ type View struct {
 }
 
 // SecretValue stands in the CIB for a value kept in files of each node.
-const SecretValue = "lrm://"
+const SecretValue = redact.StashedValue
 
 func (r Resources) primitive(id string) *Primitive {
 	for i := range r.Primitives {

@@ -3,14 +3,14 @@ package archtest
 // layers are the rooms by layer: each may import what stands above it. A room
 // below internal/ has to be in one of them.
 var layers = [][]string{
-	{"report", "paths", "charset", "durable", "queue", "pattern", "getopt", "slab", "sourceaddr", "connlimit", "release", "script", "engine/builtin", "cib/value"},
+	{"report", "paths", "charset", "durable", "queue", "pattern", "printable", "getopt", "slab", "sourceaddr", "connlimit", "release", "script", "engine/builtin", "cib/value"},
 	{"cib", "redact", "cib/remote", "cib/rule", "cib/upgrade", "cib/option", "conf", "agentmeta", "engine/graph", "engine/digest", "effect"},
 	{"admin/edit", "admin/rules", "admin/constraint", "admin/migration", "admin", "helper", "status", "cluster/view", "cluster/lease", "cluster/quorum", "cluster/replica", "cluster/member", "cluster/qdevice", "cluster/group", "event",
 		"fence", "fence/disk", "engine/model", "engine/sched", "engine/simulate", "engine/explain", "engine/transition", "engine/history", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm", "engine/alert", "engine/attr", "engine/remote", "remote/wire", "remote/proxy", "remote/orders", "qnetd/wire", "qnetd/vote"},
 	{"api"},
 	{"cib/store", "cluster", "cluster/arbiter", "cluster/leasefile", "cluster/link", "cluster/lost", "cluster/roster", "engine/executor", "engine/agent", "engine/alerter", "engine/inputs",
 		"agents", "auth", "backup", "ocf", "units", "client", "rollout", "fence/device", "fence/disk/volume", "fence/ledger", "fence/selffence", "fence/service", "fence/watchdog", "event/book", "collect", "journal", "metrics", "remote/tls", "remote/router", "qnetd/certs", "web", "webui", "corosync/service", "corosync/ipc"},
-	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd", "engine/alert/dispatch", "cluster/warnings", "remote/proxyserver"},
+	{"server", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd", "engine/alert/dispatch", "cluster/warnings", "remote/proxyserver", "scrub"},
 	{"console", "helper/program", "cli/opt", "cli/verb", "cli/status", "cli/resource", "cli/constraint", "cli/cluster", "cli/stonith", "cli/past",
 		"daemon", "cli", "sandbox", "sim", "archtest"},
 }
@@ -64,6 +64,7 @@ var neighbours = map[string][]string{
 	"engine/agent":       {"agents", "fence/device"},
 	"client":             {"auth"},
 	"redact":             {"cib"},
+	"collect":            {"agents"},
 	"backup":             {"auth", "cib/store"},
 	"units":              {"client"},
 	"rollout":            {"auth", "client", "fence/watchdog", "qnetd/certs"},
@@ -90,7 +91,7 @@ var strangers = [][2]string{
 var pure = []string{
 	"cib", "event", "cib/remote", "cib/rule", "cib/upgrade", "cib/option", "cib/value", "charset", "conf", "effect", "report", "admin", "admin/constraint", "admin/edit", "admin/migration", "admin/rules", "agentmeta", "helper", "fence", "fence/disk", "status", "cluster/view", "cluster/quorum", "cluster/replica",
 	"cluster/member", "engine/model", "engine/sched", "engine/simulate", "engine/explain", "engine/transition", "engine/controller", "engine/fencer", "engine/lrm", "engine/graph",
-	"engine/digest", "engine/history", "engine/builtin", "engine/attr", "engine/alert", "engine/remote", "metrics", "redact", "remote/wire", "remote/proxy", "remote/orders",
+	"engine/digest", "engine/history", "engine/builtin", "engine/attr", "engine/alert", "engine/remote", "metrics", "printable", "redact", "remote/wire", "remote/proxy", "remote/orders",
 	"qnetd/wire", "qnetd/vote", "getopt", "cluster/qdevice", "webui", "slab", "corosync/service", "cluster/group",
 }
 

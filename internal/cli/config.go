@@ -101,8 +101,7 @@ func configBackup(ctx context.Context, c *console.Call) error {
 		return console.Fail("unable to create tarball: %v", err)
 	}
 	if name == "" {
-		_, err = c.Stdout.Write(data)
-		return err
+		return c.WriteBinary(data)
 	}
 	if err := durable.Write(name, data, 0o600); err != nil {
 		return console.Fail("unable to write '%s': %s", name, console.PathReason(err))

@@ -10,12 +10,14 @@ import (
 	"gpcs/internal/cli/past"
 	"gpcs/internal/console"
 	"gpcs/internal/event"
+	"gpcs/internal/redact"
 	"gpcs/internal/report"
 )
 
 // hearing keeps what a planned command says, for a plan as JSON; nil lets it be printed.
 type hearing struct {
 	line    string
+	private redact.PrivateParameters
 	reports report.List
 	text    bytes.Buffer
 }
@@ -34,7 +36,7 @@ func hear(c *console.Call, words *console.Words) (*hearing, error) {
 	case format != "json":
 		return nil, console.Fail("Unknown value '%s' for '%s' option. Supported values are: 'json', 'text'", format, option)
 	}
-	return &hearing{line: console.Env{}.Typing("pcs", c.Args).Typed}, nil
+	return &hearing{line: console.Env{}.Typing("pcs", c.Args).Typed, private: c.Agents().PrivateParameters}, nil
 }
 
 func (h *hearing) over(c *console.Call) {
@@ -75,7 +77,7 @@ func (h *hearing) plan(p *console.Planned) api.Plan {
 	}
 	if p.First != nil {
 		out.Version = p.First.Version().Configuration()
-		out.Diff = append(out.Diff, event.Compare(p.First, p.Doc)...)
+		out.Diff = append(out.Diff, event.Compare(p.First, p.Doc, h.private)...)
 	}
 	for i, o := range p.Outlooks {
 		if i == 0 {

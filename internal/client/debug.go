@@ -1,20 +1,28 @@
 package client
 
 import (
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/redact"
 )
 
 // harmless are the form fields whose values --debug may show. Every other
 // value could be a password, a token or a key.
 var harmless = []string{"username", "check_auth_only", "component", "force", "cluster_name", "version", "corosync_conf"}
 
-// secretAnswers are the requests whose answers hold tokens or passwords; the
-// CIB holds those of fence devices.
-var secretAnswers = []string{"/remote/auth", "/remote/get_configs", "/remote/get_cluster_known_hosts", api.PathCIB, api.PathReport}
+// harmlessResponses are the paths whose successful responses --debug may show. Every other response could hold a
+// password, a token or a key.
+var harmlessResponses = []string{api.PathChange, api.PathCluster, api.PathFence, api.PathIdle, api.PathRefresh,
+	"/remote/capabilities", "/remote/check_auth", "/remote/check_host", "/remote/check_sbd", "/remote/cluster_destroy",
+	"/remote/cluster_disable", "/remote/cluster_enable", "/remote/cluster_start", "/remote/cluster_stop",
+	"/remote/get_corosync_conf", "/remote/get_quorum_info", "/remote/get_sbd_config", "/remote/known_hosts_change",
+	"/remote/manage_services", "/remote/pacemaker_node_status", "/remote/put_file", "/remote/reload_corosync_conf",
+	"/remote/remove_file", "/remote/remove_nodes_from_cib", "/remote/sbd_disable", "/remote/sbd_enable",
+	"/remote/set_corosync_conf", "/remote/set_sbd_config", "/remote/status"}
 
 const hidden = "(not shown: may hold secrets)"
 
@@ -55,8 +63,9 @@ func (c *Client) debugAnswer(to, path string, status int, body string) {
 		return
 	}
 	path, _, _ = strings.Cut(path, "?")
-	if slices.Contains(secretAnswers, path) {
+	if status < http.StatusBadRequest && !slices.Contains(harmlessResponses, path) {
 		body = hidden
 	}
+	body = new(redact.Secrets).Text(body)
 	c.debugf("Finished calling: %s\nResponse Code: %d\n--Debug Response Start--\n%s\n--Debug Response End--\n", to, status, body)
 }

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/agents"
 	"gpcs/internal/cib"
 	"gpcs/internal/paths"
 	"gpcs/internal/pattern"
@@ -103,7 +104,8 @@ func (c *collector) document(secrets *redact.Secrets) {
 			return
 		}
 	}
-	c.files.Text["cib.xml"] = secrets.CIB(doc)
+	secrets.LearnCIB(doc.Root(), agents.Finder{Root: c.Root}.PrivateParameters)
+	c.files.Text["cib.xml"] = secrets.Document(doc).Bytes()
 }
 
 func (c *collector) file(name string) {

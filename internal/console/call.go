@@ -46,19 +46,13 @@ func (e Env) Typing(program string, argv []string) Env {
 				break
 			}
 		}
-		var secrets redact.Secrets
-		line := program
-		for _, word := range asTyped(argv) {
-			name, value, pair := strings.Cut(word, "=")
-			if pair && redact.IsSecret(name, value) { // which may have blanks and quotes
-				secrets.Add(value)
-				line += " " + admin.CommandLine([]string{name}) + "=" + redact.Mark
-				continue
+		e.Typed = program
+		for _, word := range redact.Args(program, asTyped(argv)) {
+			if rest := strings.ReplaceAll(word, redact.Mark, "x"); admin.CommandLine([]string{rest}) != rest {
+				word = admin.CommandLine([]string{word}) // a mask alone needs no quotes
 			}
-			line += " " + admin.CommandLine([]string{word})
+			e.Typed += " " + word
 		}
-		secrets.Learn([]byte(line))
-		e.Typed = string(secrets.Hide([]byte(line)))
 	}
 	return e
 }

@@ -65,6 +65,12 @@ func (d *CheckedOutput) Write(data []byte) (int, error) {
 	return n, err
 }
 
+// WriteBinary writes data that is not text to the standard output. It bypasses the escaping of control characters.
+func (c *Call) WriteBinary(data []byte) error {
+	_, err := Under(c.Stdout).Write(data)
+	return err
+}
+
 // ExitStatus is the exit status of a program that would end with status.
 func (d *CheckedOutput) ExitStatus(status int, stderr io.Writer) int {
 	d.mu.Lock()

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"gpcs/internal/printable"
 )
 
 // progress is the line on a terminal that tells what a command waits for once
@@ -33,7 +35,7 @@ const (
 
 // NewProgress returns the progress line of a terminal, nil if w is none.
 func NewProgress(w io.Writer) *progress {
-	if !IsTerminal(w) {
+	if w = Under(w); !IsTerminal(w) {
 		return nil
 	}
 	p := &progress{out: w, open: map[string]int{}, stop: make(chan struct{})}
@@ -110,7 +112,7 @@ func (p *progress) draw(now time.Time) {
 	p.erase()
 	nodes := strings.Join(slices.Sorted(maps.Keys(p.open)), ", ")
 	if len(p.what) > 0 {
-		nodes = "the cluster: " + short(p.what[0])
+		nodes = "the cluster: " + short(printable.Line(p.what[0]))
 		if more := len(p.what) - 1; more > 0 {
 			nodes += fmt.Sprintf(" and %d more", more)
 		}
@@ -136,6 +138,8 @@ func Under(w io.Writer) io.Writer {
 	case *overProgress:
 		return Under(o.w)
 	case *CheckedOutput:
+		return Under(o.W)
+	case printable.Writer:
 		return Under(o.W)
 	}
 	return w

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/engine/history"
+	"gpcs/internal/printable"
 )
 
 // Has tells whether a story has a record that is so.
@@ -128,7 +129,7 @@ func (h *History) Named(r *Record, now time.Time) string {
 	if r.User != "" {
 		text += " by " + r.User
 	}
-	return text + ": " + r.what()
+	return printable.Line(text + ": " + r.what())
 }
 
 // Broken names changes that do not begin with a configuration that another led to: one

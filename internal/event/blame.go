@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/printable"
 	"gpcs/internal/redact"
 )
 
@@ -25,12 +26,15 @@ type Blamed struct {
 
 // Blame says of each option of an element of the present configuration who set it last:
 // the newest first. The element is a resource, a constraint, a property's nvpair or
-// whatever else has an id.
+// whatever else has an id. Pass an element of a redacted CIB to mask the secrets that the element itself does not show.
 func (h *History) Blame(e *cib.Element) []Blamed {
+	var secrets redact.Secrets
+	secrets.LearnCIB(e, nil)
 	var list []Blamed
 	of := map[string]int{} // operations by the change that set more of them
-	for _, o := range options(e, "") {
+	for _, o := range options(e, "", &secrets) {
 		b := h.blame(o)
+		b.Command = secrets.Text(b.Command)
 		group := o.id + " " + b.Change
 		if first, more := of[group]; more && o.tag == "op" {
 			list[first].Option += " " + o.name + "=" + o.value
@@ -61,15 +65,15 @@ type set struct {
 	text                 string
 }
 
-func options(e *cib.Element, prefix string) []set {
+func options(e *cib.Element, prefix string, secrets *redact.Secrets) []set {
 	var list []set
 	add := func(name, text string) {
-		list = append(list, set{e.Tag, cib.ID(e), name, hidden(e, name, e.SelectAttrValue(name, "")), text})
+		list = append(list, set{e.Tag, cib.ID(e), name, secrets.Attribute(e, name), text})
 	}
 	inner := prefix
 	switch {
 	case e.Tag == "nvpair":
-		add("value", prefix+e.SelectAttrValue("name", "")+"="+hidden(e, "value", e.SelectAttrValue("value", "")))
+		add("value", prefix+e.SelectAttrValue("name", "")+"="+secrets.Attribute(e, "value"))
 		return list
 	case slices.Contains([]string{cib.InstanceAttributes, cib.MetaAttributes, cib.PropertySet, "operations"}, e.Tag):
 	case e.Tag == cib.Utilization:
@@ -78,7 +82,7 @@ func options(e *cib.Element, prefix string) []set {
 		add("type", prefix+agent(e))
 		for _, a := range e.Attr {
 			if !slices.Contains([]string{"id", "class", "provider", "type"}, a.FullKey()) {
-				add(a.FullKey(), prefix+a.FullKey()+"="+a.Value)
+				add(a.FullKey(), prefix+a.FullKey()+"="+secrets.Attribute(e, a.FullKey()))
 			}
 		}
 	default:
@@ -89,7 +93,7 @@ func options(e *cib.Element, prefix string) []set {
 		}
 		for _, a := range e.Attr {
 			if name := a.FullKey(); name != "id" && (e.Tag != "op" || name != "name") {
-				add(name, inner+name+"="+hidden(e, name, a.Value))
+				add(name, inner+name+"="+secrets.Attribute(e, name))
 			}
 		}
 	}
@@ -98,7 +102,7 @@ func options(e *cib.Element, prefix string) []set {
 			list = append(list, set{c.Tag, cib.ID(c), membership, cib.ID(e), prefix + "resource " + cib.ID(c)})
 			continue
 		}
-		list = append(list, options(c, inner)...)
+		list = append(list, options(c, inner, secrets)...)
 	}
 	return list
 }
@@ -123,7 +127,7 @@ func (h *History) blame(o set) Blamed {
 		if !changed {
 			continue
 		}
-		if is != o.value && !strings.Contains(is, redact.Mark) {
+		if is != o.value && !strings.Contains(is+o.value, redact.Mark) {
 			return Blamed{Option: o.text, At: r.At, Unrecorded: true}
 		}
 		b := Blamed{Option: o.text, Change: r.ID, At: r.At, User: r.User, Command: cmp.Or(r.Edit.Command, r.Client)}
@@ -208,7 +212,7 @@ func BlameLines(h *History, list []Blamed, now time.Time) []string {
 		if b.Cluster {
 			who = "cluster"
 		}
-		rows[i] = [3]string{h.Name(b.Change), day.Format("2006-01-02 15:04 ") + cmp.Or(who, "unknown"), b.Option}
+		rows[i] = [3]string{h.Name(b.Change), day.Format("2006-01-02 15:04 ") + cmp.Or(who, "unknown"), printable.Line(b.Option)}
 		switch {
 		case b.Unrecorded:
 			rows[i][0], rows[i][1] = "-", "after "+day.Format(time.DateOnly)
@@ -235,5 +239,5 @@ func BlameLines(h *History, list []Blamed, now time.Time) []string {
 		}
 		out = append(out, strings.TrimRight(text, " "))
 	}
-	return out
+	return printable.Lines(out)
 }

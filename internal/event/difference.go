@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/pattern"
+	"gpcs/internal/printable"
 )
 
 // Differences are lines that say what a change made another: "-" what was, "+" what is.
@@ -54,7 +55,7 @@ func (r *Record) differences(was, is string) (list []string) {
 	if r.More > 0 {
 		list = append(list, fmt.Sprintf("... and %d more differences", r.More))
 	}
-	return list
+	return printable.Lines(list)
 }
 
 // called is how people call elements whose tag says it otherwise.

@@ -48,7 +48,7 @@ func TestDifferencesAreWords(t *testing.T) {
 			}
 			docs[i] = doc
 		}
-		if got := Compare(docs[0], docs[1]); !slices.Equal(got, c.want) {
+		if got := Compare(docs[0], docs[1], nil); !slices.Equal(got, c.want) {
 			t.Errorf("%s:\n%q, want\n%q", c.name, got, c.want)
 		}
 	}

@@ -16,12 +16,9 @@ const (
 	maxPartBytes = 64 << 10
 )
 
-// told is what a record says of a change, without secrets. They are looked for in what is
-// kept alone: a change may have many megabytes.
+// told returns the parts of a change that its record holds, with secrets masked.
 func told(before, after *cib.Document, s *redact.Secrets) (kept []Part, more int) {
-	kept, more = bounded(parts(before, after, s))
-	clean(kept, s)
-	return kept, more
+	return bounded(parts(before, after, s))
 }
 
 func bounded(list []Part) (kept []Part, more int) {
@@ -39,7 +36,7 @@ func bounded(list []Part) (kept []Part, more int) {
 const root = "/cib"
 
 // parts lists how the configurations of two documents differ, in the order of the document.
-// Secrets are out of it only where a name says what they are.
+// Secrets are masked.
 func parts(before, after *cib.Document, s *redact.Secrets) []Part {
 	c := comparison{secrets: s}
 	c.attributes(root, outer(before), outer(after))
@@ -52,16 +49,6 @@ func parts(before, after *cib.Document, s *redact.Secrets) []Part {
 		c.elements(root+"/configuration", was, is)
 	}
 	return c.list
-}
-
-// clean takes known secrets out of values that have them in other words: a program's
-// options, an address.
-func clean(list []Part, s *redact.Secrets) {
-	var text []*string
-	for i := range list {
-		text = append(text, &list[i].Was, &list[i].Is)
-	}
-	s.HideIn(text)
 }
 
 // running are the attributes of <cib> that belong to no configuration.
@@ -119,25 +106,20 @@ func (c *comparison) elements(path string, was, is *cib.Element) {
 func (c *comparison) attributes(path string, was, is *cib.Element) {
 	for _, a := range was.Attr {
 		if name := a.FullKey(); is.SelectAttr(name) == nil {
-			c.add(Part{Path: path, Name: name, Was: hidden(was, name, a.Value)})
+			c.add(Part{Path: path, Name: name, Was: c.secrets.Attribute(was, name)})
 		}
 	}
 	for _, a := range is.Attr {
 		name := a.FullKey()
 		if had := was.SelectAttr(name); had == nil {
-			c.add(Part{Path: path, Name: name, Is: hidden(is, name, a.Value)})
+			c.add(Part{Path: path, Name: name, Is: c.secrets.Attribute(is, name)})
 		} else if had.Value != a.Value {
-			c.add(Part{Path: path, Name: name, Was: hidden(was, name, had.Value), Is: hidden(is, name, a.Value)})
+			if a.Value == redact.StashedValue {
+				c.secrets.AddPrivate(was.SelectAttrValue("name", ""), had.Value)
+			}
+			c.add(Part{Path: path, Name: name, Was: c.secrets.Attribute(was, name), Is: c.secrets.Attribute(is, name)})
 		}
 	}
-}
-
-// hidden is the value of an element's attribute, unless it is a secret.
-func hidden(e *cib.Element, name, value string) string {
-	if redact.IsName(name) || name == "value" && redact.IsName(e.SelectAttrValue("name", "")) {
-		return redact.Mark
-	}
-	return value
 }
 
 // text is an element on one line without secrets, "" for none.

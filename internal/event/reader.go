@@ -114,15 +114,12 @@ func (s *Story) Nodes() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// Compare says how the configurations of two documents differ, as Differences does.
-func Compare(before, after *cib.Document) []string {
-	var s redact.Secrets
-	for _, doc := range []*cib.Document{before, after} {
-		if conf := doc.Root().SelectElement("configuration"); conf != nil {
-			s.Element(conf.Copy())
-		}
-	}
+// Compare describes how the configurations of two CIBs differ, as Differences does. Secrets are masked. private may be
+// nil.
+func Compare(before, after *cib.Document, private redact.PrivateParameters) []string {
+	s := redact.FromCIB(before, private)
+	s.LearnCIB(after.Root(), private)
 	e := &Edit{}
-	e.Parts, e.More = told(before, after, &s)
+	e.Parts, e.More = told(before, after, s)
 	return (&Record{Edit: e}).Differences()
 }

@@ -26,6 +26,9 @@ type By struct {
 // Recorder makes records of what a member sees. The zero value is ready; one
 // goroutine uses it.
 type Recorder struct {
+	// Private looks up the private parameters of agents. It may be nil.
+	Private redact.PrivateParameters
+
 	seen    *cib.Document // whose configuration the two below are about
 	digest  string
 	secrets redact.Secrets
@@ -62,10 +65,10 @@ func (r *Recorder) change(before, after *cib.Document, by By) []Record {
 		return nil
 	}
 	if r.seen != before {
-		r.learn(before, nil)
+		r.learn(before)
 	}
 	digest := r.digest
-	r.learn(after, by.Diff)
+	r.learn(after)
 	if by.Whole {
 		return nil
 	}
@@ -76,16 +79,11 @@ func (r *Recorder) change(before, after *cib.Document, by By) []Record {
 		Text: e.words()})}
 }
 
-// learn notes a configuration's digest and the secrets in it, or in what led to it from the
-// one before. Those of earlier ones stay known: a password that was changed may be in use
-// elsewhere.
-func (r *Recorder) learn(doc *cib.Document, diff *cib.Element) {
+// learn notes the digest and the secrets of a configuration. The secrets of earlier ones stay known, because a password
+// that was changed may still be in use elsewhere.
+func (r *Recorder) learn(doc *cib.Document) {
 	r.seen, r.digest = doc, doc.Base().Digest
-	if conf := doc.Root().SelectElement("configuration"); diff != nil {
-		r.secrets.Know(diff)
-	} else if conf != nil {
-		r.secrets.Know(conf)
-	}
+	r.secrets.LearnCIB(doc.Root(), r.Private)
 }
 
 // clean takes secrets out of a text that somebody typed or an agent said.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/engine/history"
+	"gpcs/internal/printable"
 )
 
 // Since says how a resource came to where it is.
@@ -92,5 +93,5 @@ func (s *Since) Line(h *History, now time.Time) string {
 	if s.Away != nil && s.Away.To != 0 {
 		text += ";" + away([]Outage{*s.Away}, now)[1:]
 	}
-	return text
+	return printable.Line(text)
 }

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/fence"
 	"gpcs/internal/pattern"
+	"gpcs/internal/printable"
 )
 
 // width is where the ids of events end in texts.
@@ -28,12 +29,14 @@ func (s Story) Lines(now time.Time) []string {
 	}
 	list := []string{aligned(clock(s.Root.At, now)+"  "+s.Title(), s.all.Name(s.Root.ID))}
 	for _, line := range outcome {
-		list = append(list, indent+line)
+		list = append(list, indent+printable.Line(line))
 	}
 	return list
 }
 
+// aligned returns one line with the ID of an event at the right margin.
 func aligned(text, id string) string {
+	text = printable.Line(text)
 	return text + strings.Repeat(" ", max(2, width-utf8.RuneCountInString(text)-utf8.RuneCountInString(id))) + id
 }
 
@@ -195,5 +198,5 @@ func (g Gap) Line(now time.Time) string {
 	if g.Why != "" {
 		text += " (" + g.Why + ")"
 	}
-	return text
+	return printable.Line(text)
 }

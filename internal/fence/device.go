@@ -19,6 +19,9 @@ import (
 
 // Device is a configured fence device: a primitive of class stonith.
 type Device struct {
+	// Stashed holds the values that were read from cibsecret's files on this node. They never leave the node.
+	Stashed []string `json:"-"`
+
 	ID       string            `json:"id"`
 	Agent    string            `json:"agent"`  // "fence_ipmilan"
 	Params   map[string]string `json:"params"` // with those of Pacemaker (pcmk_*)
@@ -207,14 +210,14 @@ func ConfigOf(d Device) string {
 	return hex.EncodeToString(h.Sum(nil)[:8])
 }
 
-// Hide takes the device's secrets out of a text, such as what its agent said.
+// Hide masks the device's secrets in a text, such as the output of its agent.
 func (d Device) Hide(text string) string {
+	var secrets redact.Secrets
 	for name, value := range d.Params {
-		if len(value) > 2 && redact.IsName(name) {
-			text = strings.ReplaceAll(text, value, redact.Mark)
-		}
+		secrets.LearnParameter(name, value)
 	}
-	return text
+	secrets.Add(d.Stashed...)
+	return secrets.Text(text)
 }
 
 // Devices are the fence devices of a configuration at a time, as the scheduler

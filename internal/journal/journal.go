@@ -20,6 +20,8 @@ import (
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/journal"
+
+	"gpcs/internal/printable"
 )
 
 // Key is the attribute that says which part speaks.
@@ -116,7 +118,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 			continue
 		}
 		fields["GPCS_"+fieldName(a.Key)] = value
-		if strings.ContainsAny(value, " \"\n=") || value == "" {
+		if strings.ContainsAny(value, " \"\n=") || value == "" || strings.ContainsFunc(value, printable.IsControl) {
 			value = fmt.Sprintf("%q", value)
 		}
 		text += " " + a.Key + "=" + value
@@ -125,7 +127,7 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 	if unit := unitOf(part); unit != "" {
 		fields["OBJECT_SYSTEMD_UNIT"] = unit // journalctl -u shows it, as the unit's own
 	}
-	return h.send(text, priority(r.Level), fields)
+	return h.send(printable.Text(text), priority(r.Level), fields)
 }
 
 // unitOf is the unit in whose log a part stood.

@@ -1,19 +1,22 @@
 package metrics
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/redact"
 )
 
 // Facts are what metrics are made of.
 type Facts struct {
 	State           api.State
-	Doc             *cib.Document // nil while cluster services are stopped
-	Now             time.Time     // its zone is that of the times in the document
+	Doc             *cib.Document   // nil while cluster services are stopped
+	Secrets         *redact.Secrets // masked in labels; if nil, only names and syntax identify a secret
+	Now             time.Time       // its zone is that of the times in the document
 	CertificateEnds time.Time
 	Process         Process
 	// DRBD is what "drbdsetup status --json" printed, nil without DRBD;
@@ -42,7 +45,7 @@ func Families(f Facts) []*Family {
 		if f.Doc == nil {
 			return nil, false
 		}
-		families, err := pacemaker(f.Doc, f.Now)
+		families, err := pacemaker(f.Doc, cmp.Or(f.Secrets, &redact.Secrets{}), f.Now)
 		return families, err == nil
 	})
 	collect("corosync", func() ([]*Family, bool) {

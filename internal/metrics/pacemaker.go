@@ -8,17 +8,19 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/redact"
 	"gpcs/internal/status"
 )
 
 // infinity is the score that stands for it.
 const infinity = 1000000
 
-func pacemaker(doc *cib.Document, now time.Time) ([]*Family, error) {
+func pacemaker(doc *cib.Document, secrets *redact.Secrets, now time.Time) ([]*Family, error) {
 	view, err := status.New(doc, now)
 	if err != nil {
 		return nil, err
 	}
+	view.Redact(secrets)
 	fails, thresholds := histories(view)
 	enabled := gauge("ha_cluster_pacemaker_stonith_enabled", "Whether or not stonith is enabled").flag(view.Summary.Options.Stonith)
 	changed := gauge("ha_cluster_pacemaker_config_last_change", "The timestamp of the last change of the cluster configuration")

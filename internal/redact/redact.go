@@ -1,210 +1,183 @@
-// Package redact takes secrets out of what is to leave the cluster's hands: the
-// report that an administrator sends to somebody. A secret is known by the name
-// of what holds it (a parameter "passwd", a line "token: ..."), and once its value is
-// known it is taken out of every other text too, however it is written there.
+// Package redact masks secrets in everything that is not the configuration itself: reports, the history, logs,
+// metrics and the responses of the web UIs. docs/secrets.md describes the rules for administrators.
 //
-// It is pure. It stands for the part of crm_report that cleans the CIB.
+// A secret is recognized in three ways: by the name of its parameter (names.go), by the private flag in the metadata
+// of its agent (cib.go), or by the syntax around it inside an option list, connection string or URL (scan.go).
+// Secrets collects the recognized values, so that they are also masked in text that quotes them without a name.
 package redact
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
+	"maps"
 	"net/url"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/pattern"
 )
 
-// Mark stands in the place of a secret.
+// Mark replaces a secret.
 const Mark = "******"
 
-// words are parts of names of parameters, options and settings that hold secrets.
-var words = []string{"passw", "passphrase", "secret", "token", "community", "_key", "apikey", "hexadecimal_kg", "credential"}
+// minLength is the length of the shortest value that is searched for in other text. Shorter values occur by chance.
+const minLength = 4
 
-// IsName tells whether a parameter of this name holds a secret.
-func IsName(name string) bool {
-	name = strings.ReplaceAll(strings.ToLower(name), "-", "_")
-	if strings.HasSuffix(name, "_script") || strings.HasSuffix(name, "_file") || isTime(name) {
-		return false // the name of a program or file, or Corosync's token times
-	}
-	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(name, w) })
+// Secrets is a set of secret values. The zero value is empty and ready to use. It is not safe for concurrent use.
+type Secrets struct {
+	values map[string]bool
+	// private holds the parameters that are secret although their names do not show it.
+	private map[parameter]bool
+	// identifiers holds the resource IDs and node names of the CIB. A value that is part of an identifier is not
+	// searched for: it is visible anyway, and masking the identifier would reveal that it is a password.
+	identifiers map[string]bool
+	replacer    *strings.Replacer // nil if it has to be rebuilt
 }
 
-// isTime names the options of corosync.conf's totem section, which are not the
-// tokens that are meant here.
-func isTime(name string) bool {
-	return slices.Contains([]string{"token_retransmit", "token_coefficient", "token_warning", "token_retransmits_before_loss_const"}, name)
-}
+type parameter struct{ name, value string }
 
-// shortest is the length from which a value is looked for in other texts: a
-// shorter one stands everywhere.
-const shortest = 4
-
-// Secrets are values that must not be told. The zero value has none.
-type Secrets struct{ forms map[string]bool }
-
-// Add adds values, each in all the forms in which texts may have it.
+// Add adds secret values.
 func (s *Secrets) Add(values ...string) {
-	if s.forms == nil {
-		s.forms = map[string]bool{}
-	}
 	for _, v := range values {
-		if v = strings.TrimSpace(v); len(v) < shortest || v == Mark {
+		v = strings.TrimSpace(v)
+		if len(v) < minLength || s.values[v] || isPlaceholder(v) {
 			continue
 		}
-		quoted, _ := json.Marshal(v) // a string always has a form
-		for _, form := range []string{v, xmlText(v), strings.Trim(string(quoted), `"`), strings.Trim(strconv.Quote(v), `"`),
-			url.QueryEscape(v), url.PathEscape(v), base64.StdEncoding.EncodeToString([]byte(v)), base64.RawURLEncoding.EncodeToString([]byte(v)),
-			hex.EncodeToString([]byte(v)), strings.ToUpper(hex.EncodeToString([]byte(v)))} {
-			s.forms[form] = true
-		}
+		s.values, s.replacer = insert(s.values, v), nil
 	}
 }
 
-// xmlText is a value as it stands in an attribute of the CIB.
-func xmlText(v string) string {
-	text := string(cib.Print(cib.NewElement("a", "b", v)))
-	_, text, _ = strings.Cut(text, `b="`)
-	return text[:max(0, strings.LastIndexByte(text, '"'))]
+// isPlaceholder reports whether the value of a secret parameter is a switch or stands for a value stored elsewhere.
+func isPlaceholder(value string) bool {
+	return strings.Contains(value, Mark) || value == StashedValue || strings.EqualFold(value, "true") ||
+		strings.EqualFold(value, "false")
 }
 
-// Hide takes the secrets out of a text: the known values, and what stands
-// after a name that says it is one.
-func (s *Secrets) Hide(text []byte) []byte {
-	forms := make([]string, 0, len(s.forms))
-	for f := range s.forms {
-		forms = append(forms, f)
+func insert[K comparable](set map[K]bool, key K) map[K]bool {
+	if set == nil {
+		set = map[K]bool{}
 	}
-	// The longest first: one may be part of another.
-	sort.Slice(forms, func(i, j int) bool {
-		return len(forms[i]) > len(forms[j]) || len(forms[i]) == len(forms[j]) && forms[i] < forms[j]
-	})
-	pairs := make([]string, 0, 2*len(forms))
-	for _, f := range forms {
-		pairs = append(pairs, f, Mark)
-	}
-	if len(pairs) > 0 { // one pass, however many there are
-		text = []byte(strings.NewReplacer(pairs...).Replace(string(text)))
-	}
-	return hideNamed(text)
+	set[key] = true
+	return set
 }
 
-// HideIn takes the secrets out of many texts at once.
-func (s *Secrets) HideIn(list []*string) {
-	const between = "\n\x00\n" // in no value, and nothing that names a secret reaches over it
-	text := make([]string, len(list))
-	for i, t := range list {
-		text[i] = *t
-	}
-	for i, t := range strings.Split(string(s.Hide([]byte(strings.Join(text, between)))), between) {
-		if i < len(list) {
-			*list[i] = t
-		}
-	}
+// AddPrivate adds a parameter that is secret regardless of its name.
+func (s *Secrets) AddPrivate(name, value string) {
+	s.private = insert(s.private, parameter{name, value})
+	s.Add(value)
 }
 
-// assignment is NAME=VALUE, NAME: VALUE or "NAME": "VALUE".
-var assignment = pattern.Of(`([A-Za-z_][\w-]*)("?[ \t]*[=:][ \t]*)("(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'{\[][^\s"']*)`)
-
-// address is a URL with a password.
-var address = pattern.Of(`(://[^/\s:@]*:)([^/\s@]+)(@)`)
-
-// secret tells whether a match of assignment holds one.
-func secret(m [][]byte) bool { return IsSecret(string(m[1]), string(m[3])) }
-
-// IsSecret tells whether a value that stands behind a name is one: corosync.conf's token
-// is a time.
-func IsSecret(name, value string) bool {
-	_, err := strconv.Atoi(value)
-	return IsName(name) && (name != "token" || err != nil)
-}
-
-// plain tells that nothing in a text is named: such are most command lines, for which
-// no pattern need be compiled.
-func plain(text []byte) bool { return !bytes.ContainsAny(text, "=:") }
-
-// hideNamed hides what stands after names that say it is a secret.
-func hideNamed(text []byte) []byte {
-	if plain(text) {
-		return text
-	}
-	text = assignment().ReplaceAllFunc(text, func(all []byte) []byte {
-		m := assignment().FindSubmatch(all)
-		if !secret(m) {
-			return all
-		}
-		mark := Mark
-		if q := m[3][0]; q == '"' || q == '\'' {
-			mark = string(q) + Mark + string(q)
-		}
-		return slices.Concat(m[1], m[2], []byte(mark))
-	})
-	return address().ReplaceAll(text, []byte("${1}"+Mark+"${3}"))
-}
-
-// Learn adds the secrets that a text has by name, NAME=VALUE or "NAME": VALUE,
-// and the passwords in its addresses, so that they are hidden elsewhere too.
-// After "name: " in plain text often stands a word about it, and no secret.
-func (s *Secrets) Learn(text []byte) {
-	if plain(text) {
+// LearnParameter adds the value of a parameter if its name is secret, and otherwise the secrets inside the value.
+func (s *Secrets) LearnParameter(name, value string) {
+	if isSecretParameter(name, value) {
+		s.Add(value)
 		return
 	}
-	for _, m := range assignment().FindAllSubmatch(text, -1) {
-		if secret(m) && (bytes.ContainsRune(m[2], '=') || m[2][0] == '"') {
-			s.Add(strings.Trim(string(m[3]), `"'`))
-		}
-	}
-	for _, m := range address().FindAllSubmatch(text, -1) {
-		s.Add(string(m[2]))
-	}
+	s.learn(value, inValue)
 }
 
-// CIB returns a document's text with secrets hidden, and adds their values to s.
-func (s *Secrets) CIB(doc *cib.Document) []byte {
-	clean := doc.Copy()
-	s.Element(clean.Root())
-	return clean.Bytes()
-}
+// Learn adds the secrets that a file or log contains in assignments and URLs.
+func (s *Secrets) Learn(text []byte) { s.learn(string(text), inFile) }
 
-// Know adds the secrets of an element and of all below it to s.
-func (s *Secrets) Know(e *cib.Element) {
-	if e.Tag == "nvpair" && IsName(e.SelectAttrValue("name", "")) {
-		s.Add(e.SelectAttrValue("value", ""))
-	}
-	for i := range e.Attr {
-		if IsName(e.Attr[i].Key) {
-			s.Add(e.Attr[i].Value)
+func (s *Secrets) learn(text string, mode scanMode) {
+	for _, m := range s.scan(text, mode) {
+		if !m.certain {
+			continue
 		}
-	}
-	for _, t := range e.Child {
-		if c, ok := t.(*cib.Element); ok {
-			s.Know(c)
+		secret := text[m.start:m.end]
+		s.Add(secret, strings.ReplaceAll(secret, `\`, ""))
+		if decoded, err := url.PathUnescape(secret); err == nil {
+			s.Add(decoded)
+		}
+		// The scanner masks too much if it cannot tell where a value ends. The secret may be the first item only.
+		if end := strings.IndexAny(secret, separators+`"'`); end > 0 {
+			s.Add(secret[:end])
 		}
 	}
 }
 
-// Element hides the secrets of an element and of all below it, in place, and adds
-// their values to s.
-func (s *Secrets) Element(e *cib.Element) {
-	if name := e.SelectAttrValue("name", ""); e.Tag == "nvpair" && IsName(name) {
-		if a := e.SelectAttr("value"); a != nil {
-			s.Add(a.Value)
-			a.Value = Mark
+// IsSecret reports whether the whole value of a parameter is secret.
+func (s *Secrets) IsSecret(name, value string) bool {
+	return isSecretParameter(name, value) || s.private[parameter{name, value}]
+}
+
+// Value returns the value of a parameter with its secrets masked.
+func (s *Secrets) Value(name, value string) string {
+	if value != "" && s.IsSecret(name, value) {
+		return Mark
+	}
+	return s.mask(value, inValue)
+}
+
+// Value returns the value of a parameter with the secrets masked that its name or syntax shows.
+func Value(name, value string) string { return new(Secrets).Value(name, value) }
+
+// Text returns a message, exit reason or command line with its secrets masked.
+func (s *Secrets) Text(text string) string { return s.mask(text, inSentence) }
+
+// Hide returns the content of a file or log with its secrets masked. Unlike Text, it also masks "name: value".
+func (s *Secrets) Hide(text []byte) []byte { return []byte(s.mask(string(text), inFile)) }
+
+func (s *Secrets) mask(text string, mode scanMode) string {
+	text = s.ReplaceKnown(text)
+	matches := s.scan(text, mode)
+	if len(matches) == 0 {
+		return text
+	}
+	var out strings.Builder
+	done := 0
+	for _, m := range matches {
+		out.WriteString(text[done:m.start])
+		out.WriteString(Mark)
+		done = m.end
+	}
+	return out.String() + text[done:]
+}
+
+// ReplaceKnown masks only the values that were added to s, in all their encodings.
+func (s *Secrets) ReplaceKnown(text string) string {
+	if len(s.values) == 0 || len(text) < minLength {
+		return text
+	}
+	if s.replacer == nil {
+		s.replacer = s.newReplacer()
+	}
+	return s.replacer.Replace(text)
+}
+
+func (s *Secrets) newReplacer() *strings.Replacer {
+	identifiers := strings.Join(slices.Collect(maps.Keys(s.identifiers)), "\x00")
+	var forms []string
+	for v := range s.values {
+		if !strings.Contains(identifiers, v) {
+			forms = append(forms, encodings(v)...)
 		}
 	}
-	for i := range e.Attr {
-		if IsName(e.Attr[i].Key) {
-			s.Add(e.Attr[i].Value)
-			e.Attr[i].Value = Mark
-		}
+	// The longest comes first, because one secret may begin with another.
+	slices.SortFunc(forms, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	var pairs []string
+	for _, form := range slices.Compact(forms) {
+		pairs = append(pairs, form, Mark)
 	}
-	for _, c := range e.ChildElements() {
-		s.Element(c)
-	}
+	return strings.NewReplacer(pairs...)
+}
+
+// encodings returns the forms in which a value may appear in other text.
+func encodings(v string) []string {
+	unquote := func(s string) string { return s[1 : len(s)-1] }
+	asJSON, _ := json.Marshal(v) // cannot fail for a string
+	asHex := hex.EncodeToString([]byte(v))
+	return []string{v, xmlAttribute(v), unquote(string(asJSON)), unquote(strconv.Quote(v)),
+		strings.ReplaceAll(v, "'", `'"'"'`), url.QueryEscape(v), url.PathEscape(v),
+		base64.StdEncoding.EncodeToString([]byte(v)), base64.RawURLEncoding.EncodeToString([]byte(v)),
+		asHex, strings.ToUpper(asHex)}
+}
+
+// xmlAttribute returns a value as the CIB stores it in an attribute.
+func xmlAttribute(v string) string {
+	_, text, _ := strings.Cut(string(cib.Line(cib.NewElement("a", "b", v))), `b="`)
+	return text[:max(0, strings.LastIndexByte(text, '"'))]
 }

@@ -14,7 +14,8 @@ import (
 func TestNames(t *testing.T) {
 	for name, want := range map[string]bool{"passwd": true, "password": true, "snmp_priv_passwd": true, "api_key": true, "secret_key": true, "token": true,
 		"Token-Value": true, "community": true, "TOKEN_FILE": false, "passwd_script": false, "ip": false, "login": false, "key": false, "email_password": true,
-		"token_coefficient": false} {
+		"token_coefficient": false, "test_pass": true, "erlang_cookie": true, "erlang_cookie_file": false, "bindpw": true, "bypass": false,
+		"smb_passdb_backend": false, "fail-count-token-server#monitor_10000": false, "transition-key": false} {
 		if IsName(name) != want {
 			t.Errorf("%s: %v", name, !want)
 		}
@@ -57,7 +58,7 @@ func TestTheCIBIsCleanedAndItsSecretsAreKnown(t *testing.T) {
 		t.Fatal(err)
 	}
 	var s Secrets
-	clean := s.CIB(doc)
+	clean := s.Document(doc).Bytes()
 	if !bytes.Contains(clean, []byte(`name="passwd" value="******"`)) || !bytes.Contains(clean, []byte("10.0.0.1")) {
 		t.Errorf("%s", clean)
 	}
@@ -75,7 +76,7 @@ func TestTheCIBIsCleanedAndItsSecretsAreKnown(t *testing.T) {
 // Whatever the secret and the text round it are, the secret is not in what is left.
 func TestASecretThatIsKnownIsGone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		secret := rapid.StringMatching(`[a-zA-Z0-9&<>"'=:/+ %-]{6,20}`).Filter(func(s string) bool { return len(strings.TrimSpace(s)) >= shortest }).Draw(t, "secret")
+		secret := rapid.StringMatching(`[a-zA-Z0-9&<>"'=:/+ %-]{6,20}`).Filter(func(s string) bool { return len(strings.TrimSpace(s)) >= minLength }).Draw(t, "secret")
 		before, after := rapid.String().Draw(t, "before"), rapid.String().Draw(t, "after")
 		var s Secrets
 		s.Add(secret, rapid.StringN(4, 8, -1).Draw(t, "another"))

@@ -35,7 +35,7 @@ func (s *Server) writeMetrics(w http.ResponseWriter, r *http.Request) {
 		facts.CertificateEnds = s.Certificate.Leaf.NotAfter
 	}
 	if doc, err := s.Cluster.Document(r.Context(), true); err == nil {
-		facts.Doc = doc
+		facts.Doc, facts.Secrets = doc, s.secrets(r.Context(), doc)
 	} else if api.FaultCode(err) == "" && !notRunning(err) {
 		s.Log.Warn("the CIB cannot be read for metrics", "err", err)
 	}

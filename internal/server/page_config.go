@@ -1,12 +1,14 @@
 package server
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
 
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/rules"
+	"gpcs/internal/agents"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
@@ -28,7 +30,7 @@ func (s *Server) getConfig(w http.ResponseWriter, r *http.Request, user auth.Use
 		if err != nil {
 			return nil, err
 		}
-		return s.config(seen)
+		return s.config(s.secrets(r.Context(), doc).Document(seen))
 	})
 	if err == nil {
 		sendPrivate(a, w, r)
@@ -36,14 +38,12 @@ func (s *Server) getConfig(w http.ResponseWriter, r *http.Request, user auth.Use
 	return err
 }
 
-// configReader reads a document for the page.
+// configReader reads a redacted CIB for the web UI.
 type configReader struct {
 	*option.Reader
-	doc     *cib.Document
-	now     int64
-	holds   func(*cib.Element) bool
-	secrets redact.Secrets
-	values  []*string // of which it is not known yet whether there is a secret in them
+	doc   *cib.Document
+	now   int64
+	holds func(*cib.Element) bool
 }
 
 func (s *Server) config(doc *cib.Document) (*api.Config, error) {
@@ -79,7 +79,6 @@ func (s *Server) config(doc *cib.Document) (*api.Config, error) {
 			out.Constraints = append(out.Constraints, constraintOf(e, kind, strings.ReplaceAll(strings.Join(list, "; "), ":; ", ": "), pairs[cib.ID(e)]))
 		}
 	}
-	c.secrets.HideIn(c.values)
 	return out, nil
 }
 
@@ -107,15 +106,11 @@ func (c *configReader) pairs(e *cib.Element, kind string) []api.ConfigValue {
 			list = append(list, c.value(a))
 		}
 	}
-	for i := range list { // only here, as the list does not grow any more
-		c.values = append(c.values, &list[i].Value)
-	}
 	return list
 }
 
 func (c *configReader) value(a value.Attr) api.ConfigValue {
-	if redact.IsName(a.Name) {
-		c.secrets.Add(a.Value)
+	if a.Value == redact.Mark {
 		return api.ConfigValue{Name: a.Name, Secret: true}
 	}
 	return api.ConfigValue{Name: a.Name, Value: a.Value}
@@ -161,9 +156,6 @@ func (c *configReader) operation(op *cib.Element) api.ConfigOperation {
 		}
 	}
 	out.Options = slices.Concat(out.Options, c.pairs(op, cib.InstanceAttributes), c.pairs(op, cib.MetaAttributes))
-	for i := range out.Options {
-		c.values = append(c.values, &out.Options[i].Value)
-	}
 	return out
 }
 
@@ -213,4 +205,27 @@ func constraintOf(e *cib.Element, kind, text string, pairs [][2]string) api.Conf
 		}
 	}
 	return out
+}
+
+// secrets returns the secrets to mask in a response that is built from doc, which may be nil. doc may be an earlier
+// CIB or one that ACLs have filtered, so the secrets of this node's current CIB are included.
+func (s *Server) secrets(ctx context.Context, doc *cib.Document) *redact.Secrets {
+	private := agents.Finder{Root: s.Root}.PrivateParameters
+	secrets := redact.FromCIB(doc, private)
+	if current, err := s.Cluster.Document(ctx, true); err == nil && current != nil && current != doc {
+		secrets.LearnCIB(current.Root(), private)
+	}
+	return secrets
+}
+
+// maskAttributes returns a masked copy of node attributes, which are keyed by node and name.
+func maskAttributes(nodes map[string]map[string]string, secrets *redact.Secrets) map[string]map[string]string {
+	masked := map[string]map[string]string{}
+	for node, attributes := range nodes {
+		masked[node] = map[string]string{}
+		for name, value := range attributes {
+			masked[node][name] = secrets.Value(name, value)
+		}
+	}
+	return masked
 }

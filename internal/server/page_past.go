@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/agents"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
@@ -28,7 +28,8 @@ import (
 // past is what this node has recorded, as a user may see it.
 type past struct {
 	book.Shelf
-	now time.Time
+	now     time.Time
+	private redact.PrivateParameters
 	// present is this node's document, nil where the cluster is stopped. Its access control
 	// lists are those that count, whatever an older document has. bound is the user whom
 	// they bind, nil for one who may see all.
@@ -38,7 +39,7 @@ type past struct {
 }
 
 func (s *Server) past(ctx context.Context, user auth.User) (*past, error) {
-	p := &past{Shelf: book.On(s.Root), now: s.Now()}
+	p := &past{Shelf: book.On(s.Root), now: s.Now(), private: agents.Finder{Root: s.Root}.PrivateParameters}
 	doc, err := s.Cluster.Document(ctx, true)
 	if stopped(err) {
 		if user.Super() {
@@ -242,7 +243,7 @@ func (p *past) differences(change *event.Record) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return event.Compare(before, after), nil
+	return event.Compare(before, after, p.private), nil
 }
 
 // configuration is that of the time just after an event, without secrets.
@@ -260,11 +261,7 @@ func (p *past) configuration(r *event.Record) ([]string, error) {
 	if doc, err = p.readable(doc); err != nil {
 		return nil, err
 	}
-	var secrets redact.Secrets
-	clean := doc.Copy()
-	secrets.Element(clean.Root())
-	text := secrets.Hide([]byte(strings.Join(admin.ConfigLines(clean, false, p.now), "\n")))
-	return strings.Split(string(text), "\n"), nil
+	return admin.ConfigLines(redact.FromCIB(doc, p.private).Document(doc), false, p.now), nil
 }
 
 // getBlame says who set the options of an element, or of the whole configuration.
@@ -280,6 +277,7 @@ func (s *Server) getBlame(w http.ResponseWriter, r *http.Request, user auth.User
 	if err != nil {
 		return err
 	}
+	doc = redact.FromCIB(p.present, p.private).Document(doc)
 	e := doc.Root().SelectElement("configuration")
 	if id := r.URL.Query().Get("id"); id != "" {
 		if e = cib.ByID(doc, id); e == nil {

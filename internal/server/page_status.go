@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/client"
 	"gpcs/internal/engine/explain"
+	"gpcs/internal/redact"
 	"gpcs/internal/web"
 )
 
@@ -65,7 +66,15 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request, user auth.Use
 		return err
 	}
 	state := s.Cluster.State()
-	a, err := s.glances.get(moment(doc, state), reader(doc, user), func() (any, error) { return s.glance(doc, state, user) })
+	a, err := s.glances.get(moment(doc, state), reader(doc, user), func() (any, error) {
+		secrets := s.secrets(r.Context(), doc)
+		g, err := s.glance(doc, state, user, secrets)
+		if err != nil {
+			return nil, err
+		}
+		g.State.Private = maskAttributes(g.State.Private, secrets)
+		return redact.Sentences(secrets, g), nil
+	})
 	if err != nil {
 		return err
 	}
@@ -104,7 +113,7 @@ func moment(doc *cib.Document, state api.State) string {
 	return doc.Version().String() + string(text)
 }
 
-func (s *Server) glance(doc *cib.Document, state api.State, user auth.User) (*api.Glance, error) {
+func (s *Server) glance(doc *cib.Document, state api.State, user auth.User, secrets *redact.Secrets) (*api.Glance, error) {
 	now := s.Now()
 	g := &api.Glance{AtMS: now.UnixMilli(), State: state, Grid: map[string]map[string]api.Cell{}, Problems: []api.Problem{}}
 	if doc == nil {
@@ -125,6 +134,7 @@ func (s *Server) glance(doc *cib.Document, state api.State, user auth.User) (*ap
 		return nil, err
 	}
 	look.Status.Live = true
+	look.Status.Redact(secrets)
 	var status bytes.Buffer
 	if err := json.Compact(&status, look.Status.JSON()); err != nil {
 		return nil, err

@@ -63,7 +63,7 @@ func (s *Server) clusterStatus(c call) answer {
 	doc, err := s.readable(c.Context(), c.user, true)
 	switch {
 	case err == nil:
-		facts.Doc = doc
+		facts.Doc, facts.Secrets = doc, s.secrets(c.Context(), doc)
 	case !notRunning(err):
 		return answer{status: 500, text: "the status cannot be read: " + err.Error()}
 	case !c.Form.Has("direct"):

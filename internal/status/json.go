@@ -3,6 +3,8 @@ package status
 import (
 	"encoding/json"
 	"slices"
+
+	"gpcs/internal/redact"
 )
 
 // JSON prints the view as one object. Its names are those of the XML form;
@@ -24,7 +26,7 @@ func (v *View) JSON() []byte {
 	for _, n := range v.Nodes {
 		attributes := object{}
 		for _, a := range n.Attributes {
-			attributes[a.Name] = a.Value
+			attributes[a.Name] = redact.Value(a.Name, a.Value)
 		}
 		nodes = append(nodes, object{
 			"name": n.Name, "id": n.ID, "type": n.Kind, "state": n.state(), "online": n.Online, "standby": n.Standby,

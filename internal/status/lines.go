@@ -3,6 +3,8 @@ package status
 import (
 	"fmt"
 	"strings"
+
+	"gpcs/internal/printable"
 )
 
 // lines writes a nested list: titles at the top, bullets below.
@@ -15,7 +17,7 @@ type lines struct {
 // begin opens a list; its title ends with what the caller gives it.
 func (l *lines) begin(format string, args ...any) {
 	if l.depth == 0 {
-		fmt.Fprintf(&l.b, format+"\n", args...)
+		l.plain(fmt.Sprintf(format, args...))
 	} else {
 		l.item(format, args...)
 	}
@@ -26,16 +28,15 @@ func (l *lines) begin(format string, args ...any) {
 func (l *lines) end() { l.depth-- }
 
 func (l *lines) item(format string, args ...any) {
-	l.any = true
 	l.b.WriteString(strings.Repeat("  ", l.depth))
 	l.b.WriteString("* ")
-	fmt.Fprintf(&l.b, format+"\n", args...)
+	l.plain(fmt.Sprintf(format, args...))
 }
 
-// plain writes a line without bullet or indent.
+// plain writes a line without bullet or indent. Control characters and line breaks in it are escaped.
 func (l *lines) plain(text string) {
 	l.any = true
-	l.b.WriteString(text)
+	l.b.WriteString(printable.Line(text))
 	l.b.WriteByte('\n')
 }
 

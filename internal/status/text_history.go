@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gpcs/internal/printable"
+	"gpcs/internal/redact"
 )
 
 // attributes prints the node attributes of nodes that are online.
@@ -21,7 +24,7 @@ func (p *printer) attributes() {
 		}
 		p.begin("Node: %s:", p.nodeName(n))
 		for _, a := range n.Attributes {
-			p.item("%-32s\t: %-10s%s", a.Name, a.Value, a.connectivity())
+			p.item("%-32s\t: %-10s%s", a.Name, redact.Value(a.Name, a.Value), a.connectivity())
 		}
 		p.end()
 	}
@@ -272,7 +275,7 @@ func (v *View) TicketLines(indent string) string {
 			if a.Name == "id" {
 				continue
 			}
-			value := a.Value
+			value := redact.Value(a.Name, a.Value)
 			if at, err := strconv.ParseInt(a.Value, 10, 64); err == nil && (a.Name == "last-granted" || a.Name == "expires") {
 				value = "'" + p.date(at) + "'"
 			}
@@ -280,7 +283,7 @@ func (v *View) TicketLines(indent string) string {
 		}
 		fmt.Fprintf(&b, "%s%s\t%s %s", indent, t.ID, choose(t.Granted, "granted", "revoked"), choose(t.Standby, "[standby]", "         "))
 		if len(details) > 0 {
-			b.WriteString(" (" + strings.Join(details, ", ") + ")")
+			b.WriteString(" (" + printable.Line(strings.Join(details, ", ")) + ")")
 		}
 		b.WriteByte('\n')
 	}

@@ -195,7 +195,8 @@ func (r *reader) pairsIn(e *cib.Element, kind string) []NV {
 	return found
 }
 
-// pairsOf reads the pairs of a set, with secrets hidden.
+// pairsOf reads the pairs of a set in a redacted CIB. A value that contains a secret is masked as a whole, because
+// pcs-web-ui would save an edited value together with its mask.
 func (r *reader) pairsOf(set *cib.Element) []NV {
 	var found []NV
 	if set == nil {
@@ -206,7 +207,7 @@ func (r *reader) pairsOf(set *cib.Element) []NV {
 			continue
 		}
 		pair := NV{ID: cib.ID(e), Name: e.SelectAttrValue("name", ""), Value: e.SelectAttrValue("value", "")}
-		if redact.IsName(pair.Name) && pair.Value != "" {
+		if strings.Contains(pair.Value, redact.Mark) {
 			pair.Value = redact.Mark
 		}
 		found = append(found, pair)

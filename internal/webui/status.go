@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
+	"gpcs/internal/redact"
 	"gpcs/internal/status"
 )
 
@@ -16,6 +17,8 @@ type Facts struct {
 	Doc   *cib.Document // as far as the user may read it; nil while cluster services are stopped
 	Now   time.Time     // its zone is that of the times in texts
 	User  string
+	// Secrets are masked in the status. If it is nil, they are taken from Doc, without agent metadata.
+	Secrets *redact.Secrets
 	// Nodes are the names in corosync.conf, Hosts what the daemons of those that answered say.
 	Nodes []string
 	Hosts map[string]Host
@@ -94,16 +97,21 @@ func New(f Facts) (Status, error) {
 	if f.State.Running {
 		s.Quorate = &f.State.View.Quorate
 	}
+	if f.Secrets == nil {
+		f.Secrets = redact.FromCIB(f.Doc, nil)
+	}
 	var view *status.View
 	if f.Doc != nil {
 		var err error
 		if view, err = status.New(f.Doc, f.Now); err != nil {
 			return s, err
 		}
-		s.configuration(f.Doc, view)
+		view.Redact(f.Secrets)
+		s.configuration(f.Secrets.Document(f.Doc), view)
 	}
 	s.nodes(f, view)
 	s.issues(f, view)
+	s.Errors, s.Warnings = redact.Sentences(f.Secrets, s.Errors), redact.Sentences(f.Secrets, s.Warnings)
 	s.Status = s.judge()
 	return s, nil
 }

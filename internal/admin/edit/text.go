@@ -1,10 +1,12 @@
 package edit
 
 import (
+	"fmt"
 	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/printable"
 )
 
 // QuoteFor puts quotes around text that holds one of the characters.
@@ -40,13 +42,13 @@ func IDSuffix(id string, withIDs bool) string {
 	return " (id: " + id + ")"
 }
 
-// Indent moves lines two blanks to the right.
+// Indent indents lines by two spaces. It escapes line breaks, so that a value cannot pass for further lines.
 func Indent(lines []string) []string {
 	moved := make([]string, len(lines))
 	for i, line := range lines {
 		moved[i] = line
 		if line != "" {
-			moved[i] = "  " + line
+			moved[i] = "  " + printable.Line(line)
 		}
 	}
 	return moved
@@ -55,12 +57,23 @@ func Indent(lines []string) []string {
 // safeInShell are characters that mean nothing to a shell.
 const safeInShell = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_@%+=:,./-"
 
-// ShellQuote writes a word so that a POSIX shell reads it back as it is.
+// ShellQuote writes a word so that a POSIX shell reads it back as it is. The shell produces control characters with
+// printf, so that the text is safe to display.
 func ShellQuote(word string) string {
 	if word != "" && strings.Trim(word, safeInShell) == "" {
 		return word
 	}
-	return "'" + strings.ReplaceAll(word, "'", `'"'"'`) + "'"
+	quoted := "'" + strings.ReplaceAll(word, "'", `'"'"'`) + "'"
+	for _, r := range word {
+		if printable.IsControl(r) && strings.ContainsRune(quoted, r) {
+			octal := ""
+			for _, b := range []byte(string(r)) {
+				octal += fmt.Sprintf(`\%03o`, b)
+			}
+			quoted = strings.ReplaceAll(quoted, string(r), `'"$(printf '`+octal+`')"'`)
+		}
+	}
+	return quoted
 }
 
 // ShellPairs writes pairs as words of a command line: "a=1", "'b=x y'".

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/event"
+	"gpcs/internal/redact"
 )
 
 func newBlame() *verb.Command {
@@ -33,6 +34,7 @@ func blame(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
+	doc = redact.FromCIB(doc, c.Agents().PrivateParameters).Document(doc)
 	e := doc.Configuration()
 	switch {
 	case len(c.Args) == 2 && c.Args[0] == "property":

@@ -143,7 +143,12 @@ func (r *Runner) makeDirs() error {
 // Run runs the action and returns its outcome. It returns when the agent has
 // ended or, after Request.Timeout, when it and its process group were killed.
 // When ctx ends first the agent is left running and the outcome is Cancelled.
+// The resource's secrets are masked in the outcome's Reason and Stderr.
 func (r *Runner) Run(ctx context.Context, req Request) history.Outcome {
+	return r.maskSecrets(req, r.runAction(ctx, req))
+}
+
+func (r *Runner) runAction(ctx context.Context, req Request) history.Outcome {
 	if req.Timeout <= 0 {
 		req.Timeout = option.DefaultTimeout
 	}

@@ -23,6 +23,7 @@ import (
 
 	"gpcs/internal/engine/alert"
 	"gpcs/internal/paths"
+	"gpcs/internal/redact"
 	"gpcs/internal/script"
 )
 
@@ -134,7 +135,7 @@ func (r *Runner) put(c call) {
 	l := lane{c.target.Alert, c.target.Recipient}
 	waiting, busy := r.lanes[l]
 	if len(waiting) >= longest {
-		r.opts.Log.Warn("alert dropped: too many wait for its recipient", "alert", l.alert, "recipient", l.recipient)
+		r.opts.Log.Warn("alert dropped: too many wait for its recipient", "alert", l.alert, "recipient", secretsOf(c.target).Recipient(l.recipient))
 		return
 	}
 	r.lanes[l] = append(waiting, c)
@@ -174,13 +175,25 @@ const keepOutput = 2 << 10
 
 // run runs one agent to its end, or to the end of its time.
 func (r *Runner) run(c call) {
-	log := r.opts.Log.With("alert", c.target.Alert, "kind", string(c.kind), "recipient", c.target.Recipient)
+	secrets := secretsOf(c.target)
+	log := r.opts.Log.With("alert", c.target.Alert, "kind", string(c.kind), "recipient", secrets.Recipient(c.target.Recipient))
 	said, err := r.runProcess(c)
+	said = secrets.Text(said)
 	if err != nil {
 		log.Warn("alert agent failed", "path", c.target.Path, "err", err, "output", said)
 		return
 	}
 	log.Debug("alert sent", "output", said)
+}
+
+// secretsOf returns the secrets that an alert agent receives.
+func secretsOf(t alert.Target) *redact.Secrets {
+	secrets := &redact.Secrets{}
+	secrets.LearnRecipient(t.Recipient)
+	for _, o := range t.Options {
+		secrets.LearnParameter(o.Name, o.Value)
+	}
+	return secrets
 }
 
 func (r *Runner) runProcess(c call) (said string, err error) {

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/pattern"
+	"gpcs/internal/redact"
 )
 
 // Cause is something that made this DC decide: one of its fields is set.
@@ -89,7 +90,7 @@ func (c *Controller) stateChange(id, state string) string {
 	was, is := attributesOf(c.seen.node(id).state), attributesOf(state)
 	for _, attribute := range slices.Sorted(maps.Keys(is)) {
 		if old, had := was[attribute]; !had || old != is[attribute] {
-			return fmt.Sprintf("attribute %s of node %s became %s", attribute, name, is[attribute])
+			return fmt.Sprintf("attribute %s of node %s became %s", attribute, name, redact.Value(attribute, is[attribute]))
 		}
 	}
 	for _, attribute := range slices.Sorted(maps.Keys(was)) {

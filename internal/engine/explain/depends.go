@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/model"
+	"gpcs/internal/printable"
 )
 
 // first is a resource that another one starts after.
@@ -244,7 +245,7 @@ func (c *Chain) Lines() []string {
 			}
 		}
 	}
-	return out
+	return printable.Lines(out)
 }
 
 // loop says that a resource has, in the end, to wait for itself: the cluster does

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/model"
 	"gpcs/internal/engine/sched"
+	"gpcs/internal/redact"
 )
 
 // Cause is one link of a chain of causes.
@@ -63,7 +64,7 @@ func WhyWith(doc *cib.Document, votes Votes, id string, now time.Time) (*Chain, 
 	if chain == nil {
 		return nil, fmt.Errorf("%w: %s", ErrNoResource, id)
 	}
-	return chain, nil
+	return redact.Sentences(redact.FromCIB(doc, nil), chain), nil
 }
 
 type explainer struct {

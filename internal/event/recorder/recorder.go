@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/agents"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/replica"
@@ -83,7 +84,8 @@ type Recorder struct {
 
 // New returns a recorder. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Recorder {
-	return &Recorder{ctx: ctx, opts: opts, store: book.Open(opts.Root, opts.Limit), views: queue.New[*view.View]()}
+	return &Recorder{ctx: ctx, opts: opts, builder: event.Recorder{Private: agents.Finder{Root: opts.Root}.PrivateParameters},
+		store: book.Open(opts.Root, opts.Limit), views: queue.New[*view.View]()}
 }
 
 // Follow returns a reader for the events after the event with the ID since.

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/event"
+	"gpcs/internal/redact"
 )
 
 // pendingRollback tracks the changes that are rolled back unless they are confirmed in time.
@@ -98,7 +99,8 @@ func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapsh
 		req.Ops = u.Stays(err.Error())
 		return req
 	}
-	r.opts.Log.Warn("rolling back unconfirmed changes", "changes", u.Changes, "command", u.Command)
+	r.opts.Log.Warn("rolling back unconfirmed changes", "changes", u.Changes, "command",
+		redact.FromCIB(doc, r.builder.Private).Text(u.Command))
 	req.Command = "pcs undo " + u.Numbers(" ")
 	req.Ops = append([]cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, reverted)))}}, cib.Settled()...)
 	return req

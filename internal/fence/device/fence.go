@@ -181,6 +181,9 @@ func (r *Runner) withSecrets(d fence.Device) (fence.Device, error) {
 			return d, err
 		}
 		params[name] = plain
+		if plain != value {
+			d.Stashed = append(slices.Clip(d.Stashed), plain)
+		}
 	}
 	d.Params = params
 	return d, nil

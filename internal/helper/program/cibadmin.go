@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/console"
 	"gpcs/internal/helper"
+	"gpcs/internal/printable"
 )
 
 const cibadminOptions = "query|Q xpath|A= scope|o= no-children|n node-path|e local|l sync-call|s force|f modify|M create|C replace|R delete|D " +
@@ -99,8 +100,7 @@ func (t *toolCall) cibQuery(ctx context.Context) int {
 		}
 	}
 	if t.has("show-access") {
-		_, _ = t.Stdout.Write(doc.ShowAccess(answer, *t.actingUser(), t.accessStyle()))
-		return exitOK
+		return t.showAccess(doc, answer)
 	}
 	if answer.Tag == "cib" && t.cibFile() == "" {
 		slices.SortStableFunc(answer.Attr, func(a, b cib.Attr) int { return place(a) - place(b) })
@@ -135,6 +135,20 @@ func (t *toolCall) cibFound(doc *cib.Document) ([]*cib.Element, error) {
 		}
 	}
 	return found, err
+}
+
+// showAccess prints a part of the CIB with the acting user's access to it.
+func (t *toolCall) showAccess(doc *cib.Document, part *cib.Element) int {
+	text, out := string(doc.ShowAccess(part, *t.actingUser(), t.accessStyle())), t.Stdout
+	if terminal := console.Under(out); console.IsTerminal(terminal) {
+		pieces := strings.Split(text, "\x1b") // XML cannot hold ESC, so each one begins a color of ShowAccess
+		for i := range pieces {
+			pieces[i] = printable.Text(pieces[i])
+		}
+		text, out = strings.Join(pieces, "\x1b"), terminal
+	}
+	fmt.Fprint(out, text)
+	return exitOK
 }
 
 // accessStyle is the form of --show-access: colors for people at a terminal

@@ -150,7 +150,7 @@ func (s *shadow) edit(ctx context.Context, file string) int {
 		return s.end(exitError, "No value for EDITOR defined")
 	}
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", editor+` "$0"`, file)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = s.Stdin, console.Under(s.Stdout), s.Stderr
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = s.Stdin, console.Under(s.Stdout), console.Under(s.Stderr)
 	if err := cmd.Run(); err != nil {
 		return s.end(exitError, "Could not invoke EDITOR (%s %s): %v", editor, file, err)
 	}

@@ -24,7 +24,7 @@ export function parameters(agent, { common = [], set = [] } = {}) {
   const values = new Map(set.map((v) => [v.name, v]));
   const known = [...agent.parameters, ...set.filter((v) => !agent.parameters.some((p) => p.name === v.name)).map((v) => ({ name: v.name, secret: v.secret }))];
   const make = (p) => {
-    const now = values.get(p.name), kept = now?.secret;
+    const now = values.get(p.name), kept = now?.secret || now?.value?.includes("******"); // a mask must not be saved
     return field(p.name, { value: kept ? "" : now?.value, values: p.values, type: p.type, secret: p.secret || kept, required: p.required && !kept,
       placeholder: kept ? "is set; type a new one to change it" : p.default, short: p.shortdesc, long: p.longdesc });
   };

@@ -1,0 +1,174 @@
+package redact
+
+import (
+	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+)
+
+// PrivateParameters returns the names of the parameters that the metadata of an agent marks as private.
+type PrivateParameters func(class, provider, agentType string) []string
+
+// FromCIB returns the secrets of a CIB. doc and private may be nil.
+func FromCIB(doc *cib.Document, private PrivateParameters) *Secrets {
+	s := &Secrets{}
+	if doc != nil {
+		s.LearnCIB(doc.Root(), private)
+	}
+	return s
+}
+
+// LearnCIB adds the secrets of an element and its descendants. private may be nil.
+func (s *Secrets) LearnCIB(e *cib.Element, private PrivateParameters) {
+	w := cibWalker{secrets: s, private: private, names: map[[3]string][]string{}}
+	w.walk(e, nil)
+}
+
+type cibWalker struct {
+	secrets   *Secrets
+	private   PrivateParameters
+	names     map[[3]string][]string  // results of private
+	templates map[string]*cib.Element // by ID
+}
+
+// walk visits e. privateNames are the private parameters of the resource that e belongs to.
+func (w *cibWalker) walk(e *cib.Element, privateNames []string) {
+	s := w.secrets
+	switch e.Tag {
+	case "lrm": // the operation history is large and holds no parameters
+		return
+	case "resources":
+		w.templates = map[string]*cib.Element{}
+		for _, t := range e.SelectElements("template") {
+			w.templates[cib.ID(t)] = t
+		}
+	case "node":
+		s.AddIdentifier(e.SelectAttrValue("uname", ""))
+	case "group", "clone", "master", "bundle":
+		s.AddIdentifier(cib.ID(e))
+	case "primitive", "template":
+		s.AddIdentifier(cib.ID(e))
+		privateNames = w.privateNames(e)
+	case "recipient":
+		s.LearnRecipient(e.SelectAttrValue("value", ""))
+	}
+	for _, a := range e.Attr {
+		switch name, isData := dataName(e, a.Key); {
+		case !isData:
+		case e.Tag == "nvpair" && slices.Contains(privateNames, name):
+			s.AddPrivate(name, a.Value)
+		default:
+			s.LearnParameter(name, a.Value)
+		}
+	}
+	for _, t := range e.Child {
+		if child, ok := t.(*cib.Element); ok {
+			w.walk(child, privateNames)
+		}
+	}
+}
+
+func (w *cibWalker) privateNames(e *cib.Element) []string {
+	if w.private == nil {
+		return nil
+	}
+	if t := w.templates[e.SelectAttrValue("template", "")]; t != nil {
+		e = t
+	}
+	agent := [3]string{e.SelectAttrValue("class", ""), e.SelectAttrValue("provider", ""), e.SelectAttrValue("type", "")}
+	names, known := w.names[agent]
+	if !known {
+		names = w.private(agent[0], agent[1], agent[2])
+		w.names[agent] = names
+	}
+	return names
+}
+
+// AddIdentifier adds a resource ID or node name. A secret that is part of it is masked only next to its name.
+func (s *Secrets) AddIdentifier(id string) {
+	if !s.identifiers[id] {
+		s.identifiers, s.replacer = insert(s.identifiers, id), nil
+	}
+}
+
+// structuralAttributes identify or refer to elements. They never hold a secret, and masking them would break the
+// references.
+var structuralAttributes = []string{"id", "id-ref", "name", "class", "provider", "type", "template", "uname", "node",
+	"rsc", "with-rsc", "first", "then", "score", "role", "interval", "timeout", "attribute", "operation"}
+
+// dataName returns the name that decides whether an XML attribute is secret. isData is false for a structural one.
+func dataName(e *cib.Element, key string) (name string, isData bool) {
+	switch {
+	case key == "value" && e.Tag == "nvpair":
+		return e.SelectAttrValue("name", ""), true
+	case e.Tag == "lrm_rsc_op":
+		return key, key == "exit-reason"
+	case key == "value" && e.Tag == "expression":
+		return e.SelectAttrValue("attribute", ""), true
+	}
+	return key, !slices.Contains(structuralAttributes, key)
+}
+
+// Attribute returns the value of an XML attribute of e with its secrets masked.
+func (s *Secrets) Attribute(e *cib.Element, key string) string {
+	value := e.SelectAttrValue(key, "")
+	name, isData := dataName(e, key)
+	switch {
+	case !isData:
+		return value
+	case e.Tag == "recipient" && key == "value":
+		return s.Recipient(value)
+	}
+	return s.Value(name, value)
+}
+
+// Element adds the secrets of an element and its descendants to s, and masks them in place.
+func (s *Secrets) Element(e *cib.Element) {
+	s.LearnCIB(e, nil)
+	s.maskElement(e)
+}
+
+func (s *Secrets) maskElement(e *cib.Element) {
+	for i := range e.Attr {
+		e.Attr[i].Value = s.Attribute(e, e.Attr[i].FullKey())
+	}
+	for _, child := range e.ChildElements() {
+		s.maskElement(child)
+	}
+}
+
+// Document returns a copy of a CIB with its secrets masked, and adds them to s. The copy is for display only: the
+// scheduler would take the masked values for changed parameters.
+func (s *Secrets) Document(doc *cib.Document) *cib.Document {
+	masked := doc.Copy()
+	s.Element(masked.Root())
+	return masked
+}
+
+// LearnRecipient adds the secrets in the value of an alert recipient.
+func (s *Secrets) LearnRecipient(value string) {
+	s.learn(value, inValue)
+	const minTokenLength = 12 // a shorter path, such as /alerts, is too common to be searched for
+	if _, path := cutWebhook(value); len(path) >= minTokenLength {
+		s.Add(path)
+	}
+}
+
+// Recipient returns the value of an alert recipient with its secrets masked. Of an HTTP URL, only the scheme, user
+// and host are shown, because the path of a webhook is usually its credential.
+func (s *Secrets) Recipient(value string) string {
+	value = s.mask(value, inValue)
+	if origin, path := cutWebhook(value); path != "" {
+		return origin + Mark
+	}
+	return value
+}
+
+// cutWebhook splits an HTTP URL after the slash that follows the host. path is empty for any other value.
+func cutWebhook(value string) (origin, path string) {
+	if scheme, rest, _ := strings.Cut(value, "://"); scheme == "http" || scheme == "https" {
+		_, path, _ = strings.Cut(rest, "/")
+	}
+	return value[:len(value)-len(path)], path
+}

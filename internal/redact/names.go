@@ -1,0 +1,67 @@
+package redact
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+var (
+	// secretParts make a name secret wherever they occur in it.
+	secretParts = []string{"passw", "passphrase", "passcode", "secret", "token", "community", "cookie", "credential",
+		"authorization", "webhook", "_key", "apikey", "accesskey", "authkey", "privkey", "privatekey", "hexadecimal_kg"}
+	// secretEndings make a name secret if one of its words ends with them: test_pass, bindpw.
+	secretEndings = []string{"pass", "pw", "pwd", "psk"}
+
+	// publicSuffixes mark the name of a file or program that holds or prints a secret.
+	publicSuffixes = []string{"script", "file", "_path", "_dir"}
+	// publicPrefixes begin node attributes whose name continues with an arbitrary resource ID.
+	publicPrefixes = []string{"fail_count_", "last_failure_"}
+	// publicNames are options of corosync.conf and attributes of the operation history.
+	publicNames = []string{"token_retransmit", "token_coefficient", "token_warning", "token_retransmits_before_loss_const",
+		"operation_key", "transition_key"}
+)
+
+// IsName reports whether a parameter, option or node attribute of this name holds a secret.
+func IsName(name string) bool {
+	name = strings.ReplaceAll(strings.ToLower(name), "-", "_")
+	if !slices.ContainsFunc(secretParts, func(part string) bool { return strings.Contains(name, part) }) &&
+		!hasSecretWord(name) {
+		return false
+	}
+	return !slices.Contains(publicNames, name) && !hasAnySuffix(name, publicSuffixes) &&
+		!slices.ContainsFunc(publicPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// isSecretParameter is IsName without promotion scores, whose name continues with an arbitrary resource ID.
+func isSecretParameter(name, value string) bool {
+	isScore := strings.HasPrefix(name, "master-") && !strings.HasPrefix(name, "master-pass") &&
+		strings.Trim(strings.TrimSuffix(value, "INFINITY"), "+-0123456789") == ""
+	return !isScore && IsName(name)
+}
+
+func hasSecretWord(name string) bool {
+	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r < 'a' || r > 'z' }) {
+		if hasAnySuffix(word, secretEndings) && word != "bypass" {
+			return true
+		}
+	}
+	return false
+}
+
+func hasAnySuffix(text string, suffixes []string) bool {
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(text, suffix) })
+}
+
+// IsSecret reports whether an assignment in a command line or file sets a secret. Unlike IsName, it excludes Corosync's
+// token timeout and the shell's working directory.
+func IsSecret(name, value string) bool {
+	switch name {
+	case "token":
+		_, err := strconv.Atoi(value)
+		return err != nil
+	case "PWD", "OLDPWD":
+		return !strings.HasPrefix(value, "/")
+	}
+	return IsName(name)
+}

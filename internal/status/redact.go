@@ -1,0 +1,37 @@
+package status
+
+import (
+	"gpcs/internal/fence"
+	"gpcs/internal/redact"
+)
+
+// Redact masks secrets in the node attributes, ticket attributes and failure reasons of the view.
+func (v *View) Redact(secrets *redact.Secrets) {
+	attributes := func(list []Attribute) {
+		for i, a := range list {
+			list[i].Value = secrets.Value(a.Name, a.Value)
+		}
+	}
+	operations := func(list []Operation) {
+		for i := range list {
+			list[i].Reason = secrets.Text(list[i].Reason)
+		}
+	}
+	for _, n := range v.Nodes {
+		attributes(n.Attributes)
+	}
+	for _, t := range v.Tickets {
+		attributes(t.Attributes)
+	}
+	operations(v.Failed)
+	for _, h := range v.History {
+		for _, r := range h.Resources {
+			operations(r.Operations)
+		}
+	}
+	for _, records := range [][]fence.Record{v.Fencing, v.Underway} {
+		for i := range records {
+			records[i].Reason = secrets.Text(records[i].Reason)
+		}
+	}
+}
