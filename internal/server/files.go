@@ -30,6 +30,7 @@ type fileType struct {
 	hacluster bool // the owner is hacluster:haclient
 	remove    bool // may be removed
 	put       bool // may be written
+	secret    bool // it belongs to cibsecret, and only root may list its directory
 }
 
 func fileTypes(root paths.Root) map[string]fileType {
@@ -64,7 +65,8 @@ func boothType(root paths.Root, f api.File) (fileType, bool) {
 // secretType is a value that cibsecret keeps, or its checksum: RESOURCE/PARAMETER.
 func secretType(root paths.Root, f api.File) (fileType, bool) {
 	resource, parameter, _ := strings.Cut(f.Name, "/")
-	return fileType{path: root.Join(filepath.Join(agents.SecretsDir, resource, parameter)), mode: 0o600, base64: true, put: true, remove: true},
+	return fileType{path: root.Join(filepath.Join(agents.SecretsDir, resource, parameter)), mode: 0o600, base64: true, put: true, remove: true,
+			secret: true},
 		f.Type == "pacemaker_secret" && plainName(&resource, "") && plainName(&parameter, "")
 }
 
@@ -117,6 +119,11 @@ func (s *Server) put(t fileType, f api.File) (code string, err error) {
 	if t.base64 {
 		if data, err = base64.StdEncoding.DecodeString(f.Data); err != nil {
 			return "", errors.New("the content is not base64")
+		}
+	}
+	if t.secret {
+		if err := agents.ProtectSecretDir(filepath.Dir(t.path)); err != nil {
+			return "", err
 		}
 	}
 	old, err := os.ReadFile(t.path)

@@ -65,7 +65,11 @@ func (t *toolCall) redirect() error {
 	if name == "" || name == "-" || t.ownFile {
 		return nil
 	}
-	file, err := os.Create(name)
+	mode := os.FileMode(0o600) // the output may hold the passwords of the CIB
+	if t.name == "crm_mon" {
+		mode = 0o666 // web servers and monitoring systems read it
+	}
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
 		return errors.Unwrap(err) // the name is no part of what is said
 	}
