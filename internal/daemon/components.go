@@ -85,6 +85,7 @@ func (i *instance) components() []component {
 		{"warnings", i.warnings.Run},
 		{"history", i.recorder.Run},
 		{"scheduler input writer", i.engine.inputs.run},
+		{"secret scrubber", i.scrubSecrets},
 
 		// The daemon process.
 		{"crash counter", i.awaitSettled},

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/redact"
 )
 
 // Reverse takes a change back in a document, which is changed in place: what led from
@@ -19,6 +20,10 @@ func (h *History) Reverse(doc, before, after *cib.Document, change *Record) erro
 	}
 	if _, back := h.standing(change, true); back != nil {
 		return Undone(h.change(change) + " was undone already by " + h.change(back))
+	}
+	if len(redact.StashedIn(after)) > 0 && same(before.Configuration(), after.Configuration()) && same(outer(before), outer(after)) {
+		return fmt.Errorf("%s cannot be undone: cibsecret has removed its values from the history. "+
+			"Use 'cibsecret set' or 'cibsecret unstash'", h.change(change))
 	}
 	next := doc.Copy()
 	r := reversal{next: next}

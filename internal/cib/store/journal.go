@@ -128,8 +128,12 @@ func (j *journal) add(r record) error {
 
 // settled begins the journal anew. That it must not be read any more need not
 // be on the disk: what is read is what was settled, or does not fit to it.
-func (j *journal) settled() error {
+// With erase, the old records are removed too, because they may hold a value that has since been stashed.
+func (j *journal) settled(erase bool) error {
 	j.last, j.end = nil, 0
+	if erase {
+		return os.Truncate(j.name, 0)
+	}
 	if j.file == nil {
 		return nil
 	}

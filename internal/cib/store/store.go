@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/durable"
+	"gpcs/internal/redact"
 )
 
 // Keep is how many earlier versions stay on disk.
@@ -275,7 +277,7 @@ func (s *Store) settle() error {
 		}
 	}
 	s.base, s.known = cib.DigestBytes(data), true
-	return errors.Join(s.journal.settled(), s.own())
+	return errors.Join(s.journal.settled(bytes.Contains(data, []byte(`"`+redact.StashedValue+`"`))), s.own())
 }
 
 // write replaces a file durably.
