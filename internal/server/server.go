@@ -271,3 +271,16 @@ func ListenLocal(name string) (net.Listener, error) {
 	}
 	return l, nil
 }
+
+// Patterns returns the sorted path patterns of all routes that accept a method, for tests that must visit every route.
+func (s *Server) Patterns(method string) []string {
+	var patterns []string
+	_ = chi.Walk(s.routes.(chi.Routes), func(m, pattern string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
+		if m == method {
+			patterns = append(patterns, pattern)
+		}
+		return nil // so Walk cannot fail
+	})
+	slices.Sort(patterns)
+	return patterns
+}
