@@ -51,7 +51,7 @@ func Apply(doc *Document, r Request, now string) (*Document, error) {
 			return nil, err
 		}
 	}
-	next.forgetConfirmed(doc)
+	next.guardUnconfirmed(doc, r)
 	config := next.Follow(doc)
 	if config {
 		next.stamp(r, now)

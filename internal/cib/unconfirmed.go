@@ -44,28 +44,37 @@ func (d *Document) Unconfirmed() *Unconfirmed {
 		Until: time.Unix(number("until"), 0), Command: e.SelectAttrValue("command", ""), Failed: e.SelectAttrValue("failed", "")}
 }
 
-// SetUnconfirmed replaces what has to be confirmed.
+// SetUnconfirmed replaces the record of unconfirmed changes. A nil u removes it.
 func (d *Document) SetUnconfirmed(u *Unconfirmed) {
 	status := d.Section("status")
-	if old := status.SelectElement(UnconfirmedTag); old != nil {
+	for _, old := range status.SelectElements(UnconfirmedTag) {
 		status.RemoveChild(old)
 	}
-	status.AddChild(u.element())
+	if u != nil {
+		status.AddChild(u.element())
+	}
 }
 
-// forgetConfirmed takes out what had to be confirmed at another time, and has come with a
-// document that was saved then: the cluster would take changes back that a person wants.
-func (d *Document) forgetConfirmed(old *Document) {
+// guardUnconfirmed restores old's record of unconfirmed changes unless r may replace it.
+//
+// The cluster rolls the listed changes back as hacluster, so a request can list only the change that it makes itself,
+// in addition to those that are still pending. This also discards a stale record in a restored CIB.
+func (d *Document) guardUnconfirmed(old *Document, r Request) {
 	u, was := d.Unconfirmed(), old.Unconfirmed()
-	if u == nil || was != nil && slices.Equal(u.Changes, was.Changes) || slices.Contains(u.Changes, fmt.Sprintf("c%d", old.Version().Epoch+1)) {
+	if u == nil {
 		return
 	}
-	if was != nil {
+	if was != nil && slices.Equal(u.Changes, was.Changes) {
+		if r.As != nil && !slices.Equal(u.attributes(), was.attributes()) { // only the cluster updates a record
+			d.SetUnconfirmed(was)
+		}
+		return
+	}
+	own := []string{fmt.Sprintf("c%d", old.Version().Epoch+1)}
+	extends := was != nil && was.Failed == "" && slices.Equal(u.Changes, slices.Concat(was.Changes, own))
+	if config, _ := changed(old, d); !config || !extends && !slices.Equal(u.Changes, own) {
 		d.SetUnconfirmed(was)
-		return
 	}
-	status := d.Section("status")
-	status.RemoveChild(status.SelectElement(UnconfirmedTag))
 }
 
 // String is how texts call them: "Change 42 (pcs node standby node1)".
@@ -82,10 +91,15 @@ func (u *Unconfirmed) Numbers(between string) string {
 	return strings.ReplaceAll(strings.Join(u.Changes, between), "c", "")
 }
 
+// attributes returns the names and values of the record's XML attributes.
+func (u *Unconfirmed) attributes() [][2]string {
+	return [][2]string{{"changes", strings.Join(u.Changes, " ")}, {"within", strconv.FormatInt(int64(u.Within/time.Second), 10)},
+		{"until", strconv.FormatInt(u.Until.Unix(), 10)}, {"command", u.Command}, {"failed", u.Failed}}
+}
+
 func (u *Unconfirmed) element() *Element {
 	e := NewElement(UnconfirmedTag, "id", UnconfirmedTag)
-	for _, a := range [][2]string{{"changes", strings.Join(u.Changes, " ")}, {"within", strconv.FormatInt(int64(u.Within/time.Second), 10)},
-		{"until", strconv.FormatInt(u.Until.Unix(), 10)}, {"command", u.Command}, {"failed", u.Failed}} {
+	for _, a := range u.attributes() {
 		if a[1] != "" {
 			e.CreateAttr(a[0], a[1])
 		}

@@ -3,6 +3,7 @@ package cib
 import (
 	"fmt"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -69,5 +70,44 @@ func TestConfirmedStaysConfirmed(t *testing.T) {
 	restore(saved)
 	if u := doc.Unconfirmed(); !reflect.DeepEqual(u, waits) {
 		t.Errorf("%v has to be confirmed, not %v", u, waits)
+	}
+}
+
+func TestApply_RequestCanScheduleOnlyItsOwnRollback(t *testing.T) {
+	const edit = `<crm_config description="changed"/>`
+	record := func(attributes string) string { return `<unconfirmed id="unconfirmed" ` + attributes + `/>` }
+	for _, c := range []struct{ name, before, config, after, want string }{
+		{"own change", "", edit, record(`changes="c8"`), "c8"},
+		{"own change after a pending one", record(`changes="c7"`), edit, record(`changes="c7 c8"`), "c7 c8"},
+		{"earlier change", "", edit, record(`changes="c5"`), "none"},
+		{"earlier change next to its own", "", edit, record(`changes="c5 c8"`), "none"},
+		{"next change of somebody else", "", "", record(`changes="c8"`), "none"},
+		{"second record", "", "", record(`changes="c4"`) + `<unconfirmed id="b" changes="c5"/>`, "none"},
+		{"retry of a failed rollback", record(`changes="c7" failed="x"`), "", record(`changes="c7"`), "c7 failed"},
+		{"own change after a failed rollback", record(`changes="c7" failed="x"`), edit, record(`changes="c7 c8"`), "c7 failed"},
+	} {
+		doc, err := Parse([]byte(`<cib epoch="7"><configuration><crm_config/><acls><acl_target id="amy"><role id="r"/></acl_target>
+<acl_role id="r"><acl_permission id="p" kind="write" xpath="/cib/status | //crm_config"/></acl_role></acls></configuration>
+<status>` + c.before + `</status></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		ops := []Op{{Kind: Replace, XML: "<status>" + c.after + "</status>"}}
+		if c.config != "" {
+			ops = append(ops, Op{Kind: Modify, XML: c.config})
+		}
+		next, err := Apply(doc, Request{As: &Caller{User: "amy"}, Ops: ops}, "")
+		if err != nil {
+			t.Fatalf("%s: %v", c.name, err)
+		}
+		got := "none"
+		if u := next.Unconfirmed(); u != nil {
+			if got = strings.Join(u.Changes, " "); u.Failed != "" {
+				got += " failed"
+			}
+		}
+		if got != c.want {
+			t.Errorf("%s: unconfirmed changes = %q, want %q", c.name, got, c.want)
+		}
 	}
 }
