@@ -55,3 +55,29 @@ func anywhere(doc *cib.Document, name string) bool {
 		return slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool { return pair.SelectAttrValue("name", "") == name })
 	})
 }
+
+// Readable returns the attributes that c could read if they were transient attributes in doc.
+// It returns all of them if c is nil.
+func (p PrivateAttributes) Readable(doc *cib.Document, c *cib.Caller) PrivateAttributes {
+	if c == nil || len(p) == 0 {
+		return p
+	}
+	visible, err := p.In(doc).Readable(c)
+	if err != nil {
+		return nil
+	}
+	out := PrivateAttributes{}
+	for _, state := range cib.NodeStates(visible) {
+		id := cib.ID(state)
+		for _, pair := range cib.Transient(state) {
+			name := cib.Value(pair, "name")
+			if value, ok := p[id][name]; ok {
+				if out[id] == nil {
+					out[id] = map[string]string{}
+				}
+				out[id][name] = value
+			}
+		}
+	}
+	return out
+}

@@ -29,7 +29,11 @@ func (c *Cluster) Refresh(ctx context.Context, r api.RefreshRequest) error {
 		return err
 	}
 	for _, g := range gone {
-		if _, err := c.attrd(ctx, "root", wire.ClearFailures(g.Node, g.Resource, r.Operation, r.Interval)); err != nil {
+		reply, err := c.attrd(ctx, "root", wire.ClearFailures(g.Node, g.Resource, r.Operation, r.Interval))
+		if err == nil {
+			_, err = wire.CIBAnswer(reply)
+		}
+		if err != nil {
 			return err
 		}
 		if err := c.forget(ctx, orderToForget(cluster, g)); err != nil {
@@ -76,10 +80,19 @@ func (c *Cluster) forget(ctx context.Context, order *cib.Element) error {
 		return err
 	}
 	defer s.close()
-	done := func(m *cib.Element) bool { return wire.Attr(m, "crm_task") == "lrm_invoke" }
-	early := false
-	if _, err := s.ask(ctx, "root", order, func(m *cib.Element) { early = early || done(m) }); err != nil || early {
-		return err
+	var reply *cib.Element
+	done := func(m *cib.Element) bool {
+		if reply == nil && wire.Attr(m, "crm_task") == "lrm_invoke" {
+			reply = m
+		}
+		return reply != nil
 	}
-	return s.await(ctx, done)
+	_, err = s.ask(ctx, "root", order, func(m *cib.Element) { done(m) })
+	if err == nil && reply == nil {
+		err = s.await(ctx, done)
+	}
+	if err == nil {
+		_, err = wire.CIBAnswer(reply)
+	}
+	return err
 }

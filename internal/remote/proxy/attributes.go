@@ -6,6 +6,7 @@ import (
 	"regexp"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/helper"
 	"gpcs/internal/remote/wire"
@@ -86,10 +87,14 @@ func (s *session) setAttribute(f Facts, name string, said *cib.Element) cib.Requ
 
 // attributeValues says what nodes have as the value of an attribute.
 func attributeValues(f Facts, node string, said *cib.Element) *cib.Element {
-	name, doc := wire.Attr(said, "attr_name"), f.Private.In(f.Doc)
+	name := wire.Attr(said, "attr_name")
 	reply, only, known := cib.NewElement("message", "t", "attrd", "subt", "query", "attr_version", "4"), "", false
 	if said.SelectAttr("attr_host") != nil {
 		only = host(node, said)
+	}
+	doc, err := f.Private.In(f.Doc).Readable(option.Restricted(f.Doc, &cib.Caller{User: node}))
+	if err != nil { // the ACLs hide everything from the remote node
+		return reply
 	}
 	for _, state := range cib.NodeStates(doc) {
 		uname := wire.Attr(state, "uname")

@@ -34,6 +34,10 @@ func (p *Proxy) controller(now time.Time, f Facts, r request, said *cib.Element)
 
 // reply answers in the name of a daemon of a node.
 func (p *Proxy) reply(r request, said *cib.Element, daemon, node string, data *cib.Element) {
+	p.event(r.session, controllerReply(r, said, daemon, node, data))
+}
+
+func controllerReply(r request, said *cib.Element, daemon, node string, data *cib.Element) *cib.Element {
 	kind, task := "response", wire.Attr(said, "crm_task")
 	if daemon == "lrmd" {
 		kind, task = "request", "lrm_invoke"
@@ -45,7 +49,7 @@ func (p *Proxy) reply(r request, said *cib.Element, daemon, node string, data *c
 		xml.AddChild(data)
 		m.AddChild(xml)
 	}
-	p.event(r.session, m)
+	return m
 }
 
 // nodeInfo says of a node who it is, of who asks if none is named.
@@ -123,9 +127,9 @@ func (p *Proxy) forget(now time.Time, f Facts, r request, said *cib.Element) {
 			return cib.Request{}, nil
 		}
 		return r.change(f, ops), err
-	}, func(f Facts, _ error) {
+	}, func(f Facts, err error) {
 		if p.open(r.session) {
-			p.reply(r, said, "lrmd", f.Node, nil)
+			p.event(r.session, wire.WithResult(controllerReply(r, said, "lrmd", f.Node, nil), err))
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/engine/attr"
 	"gpcs/internal/helper"
 	"gpcs/internal/remote/wire"
 )
@@ -44,6 +45,9 @@ func (b *bed) carry(effects []Effect) (told []*cib.Element) {
 		case Submit:
 			e.Request.As = option.Restricted(b.f.Doc, e.Request.As)
 			next, err := cib.Apply(b.f.Doc, e.Request, "")
+			if d := e.Request.Dampen; d != nil && err == nil { // as attrd does
+				err = attr.CheckWrite(b.f.Doc, d, e.Request.As)
+			}
 			if err == nil {
 				b.f.Doc = next
 			}

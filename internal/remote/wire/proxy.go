@@ -215,7 +215,11 @@ func (a Attribute) Update() *cib.Element {
 // AttributeAnswer answers an Update. Pacemaker's programs do not learn from it that the
 // change was refused, ours do.
 func AttributeAnswer(err error) *cib.Element {
-	e := cib.NewElement("ack", "status", "112", "ipc-protocol-version", "4")
+	return WithResult(cib.NewElement("ack", "status", "112", "ipc-protocol-version", "4"), err)
+}
+
+// WithResult adds the result of a CIB change to a reply, and returns the reply. CIBAnswer reads the result.
+func WithResult(e *cib.Element, err error) *cib.Element {
 	if err != nil {
 		e.CreateAttr("cib_rc", strconv.Itoa(cibCode(err)))
 	}

@@ -71,6 +71,11 @@ func New(ctx context.Context, opts Options) *Service {
 // Submit applies a CIB request. A private or dampened attribute change does not reach the CIB right away, so Submit
 // returns the zero version for it. All other requests are passed to the cluster.
 func (s *Service) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
+	if r.Dampen != nil && r.As != nil {
+		if err := attr.CheckWrite(s.opts.Cluster.Document(), r.Dampen, r.As); err != nil {
+			return cib.Version{}, err
+		}
+	}
 	switch d := r.Dampen; {
 	case d == nil:
 	case d.Private:

@@ -1,0 +1,26 @@
+package attr
+
+import (
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+)
+
+// CheckWrite returns an error unless the ACLs of doc let c change the transient attribute that d names.
+//
+// The DC checks ACLs when it applies a change to the CIB. That is too late for a dampened change, whose author has
+// received a response by then, and it never happens for a private attribute.
+func CheckWrite(doc *cib.Document, d *cib.Dampen, c *cib.Caller) error {
+	if c = option.Restricted(doc, c); c == nil {
+		return nil
+	}
+	// ACLs do not refuse a request that changes nothing, so the trial value must differ from the present one.
+	value := "trial"
+	for _, pair := range cib.Transient(cib.NodeState(doc, d.Node)) {
+		if cib.Value(pair, "name") == d.Attribute {
+			value += cib.Value(pair, "value")
+		}
+	}
+	trial := cib.Request{As: c, Ops: []cib.Op{Unset(d.Node, d.Attribute), Set(d.Node, d.Attribute, value)}}
+	_, err := cib.Apply(doc, trial, "")
+	return err
+}
