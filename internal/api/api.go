@@ -5,6 +5,7 @@
 package api
 
 import (
+	"gpcs/internal/cib"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/release"
 )
@@ -173,6 +174,8 @@ type ClusterCommand struct {
 	// Node is whom KillNode is for, and Reason what is logged there.
 	Node   uint32 `json:"node,omitempty"`
 	Reason string `json:"reason,omitempty"`
+	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
+	As *cib.Caller `json:"-"`
 }
 
 // KillNode has a member end its cluster services as if it had crashed, so that it is fenced.
@@ -192,6 +195,8 @@ type RefreshRequest struct {
 	Command string `json:"command,omitempty"`
 	Reason  string `json:"reason,omitempty"`
 	User    string `json:"user,omitempty"`
+	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
+	As *cib.Caller `json:"-"`
 }
 
 // What a FenceRequest may ask for.
@@ -209,6 +214,8 @@ type FenceRequest struct {
 	User string `json:"user,omitempty"` // set by the server
 	// Client is the program that wants it, "" = stonith_admin.
 	Client string `json:"client,omitempty"`
+	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
+	As *cib.Caller `json:"-"`
 }
 
 // Action is the fence action that a request stands for.

@@ -6,9 +6,12 @@ import "gpcs/internal/report"
 // asked it over the network. That is how pcsd's ways in share their code with
 // the commands that a person types.
 const (
-	EnvReports = "GPCS_REPORTS"    // "json": each report is a ReportLine on standard error
-	EnvUser    = "CIB_user"        // on whose behalf
-	EnvGroups  = "CIB_user_groups" // that user's groups, parted by blanks
+	EnvReports = "GPCS_REPORTS" // "json": each report is a ReportLine on standard error
+	// EnvCaller names the user on whose behalf the CLI acts; see client.CallerEnviron.
+	// EnvUser and EnvGroups are pcs's variables for the same purpose, and apply if EnvCaller is not set.
+	EnvCaller = "GPCS_CALLER"
+	EnvUser   = "CIB_user"
+	EnvGroups = "CIB_user_groups" // separated by spaces
 	// EnvPassword is the value of -p: everybody can read a process's arguments,
 	// its environment root alone.
 	EnvPassword = "GPCS_PASSWORD"

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // ErrDenied says that access control lists keep a user from a change or a reading.
@@ -14,6 +15,16 @@ var ErrDenied = errors.New("permission denied by the access control lists of the
 type Caller struct {
 	User   string   `json:"user"`
 	Groups []string `json:"groups,omitempty"`
+}
+
+// Author returns the user's name for update-user. It replaces the bytes and characters that XML cannot hold.
+func (c Caller) Author() string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsGraphic(r) {
+			return unicode.ReplacementChar
+		}
+		return r
+	}, c.User)
 }
 
 // access is what one user may do with one element. A denial outweighs

@@ -14,10 +14,21 @@ func (d *Document) Readable(c *Caller) (*Document, error) {
 	if c == nil {
 		return d, nil
 	}
+	return d.ReadableUnder(*c, d)
+}
+
+// ReadableUnder returns a copy of d with only the elements that the ACLs of every given CIB let c read.
+// It returns ErrDenied if no element is left.
+func (d *Document) ReadableUnder(c Caller, withACLs ...*Document) (*Document, error) {
 	out := d.Copy()
-	words := said(out, d.accessRules(*c))
-	if !conceal(out.Root(), unsaid, words) {
-		return nil, ErrDenied
+	var evaluated []map[*Element]access
+	for _, source := range withACLs { // evaluate all rules first: a path may test an element that is then removed
+		evaluated = append(evaluated, said(out, source.accessRules(c)))
+	}
+	for _, accesses := range evaluated {
+		if !conceal(out.Root(), unsaid, accesses) {
+			return nil, ErrDenied
+		}
 	}
 	return out, nil
 }

@@ -136,3 +136,21 @@ func refuse(what string, e *Element) error {
 	}
 	return fmt.Errorf("%w: you may not %s <%s%s>", ErrDenied, what, e.Tag, id)
 }
+
+// Writable reports whether the ACLs let c change a resource and everything in it. If there is no such resource,
+// it reports whether they let c change the whole configuration. It does not check whether ACLs are enabled.
+func (d *Document) Writable(c Caller, resource string) bool {
+	doc := d.Copy()
+	target := FindResource(doc, resource)
+	if target == nil {
+		target = doc.Configuration()
+	}
+	accesses := said(doc, d.accessRules(c))
+	own := unsaid
+	for e := target; e != nil && own == unsaid; e = e.Parent() {
+		own = accesses[e]
+	}
+	return own == mayWrite && !slices.ContainsFunc(target.FindElements(".//*"), func(e *Element) bool {
+		return narrowed(accesses[e], mayWrite) != mayWrite
+	})
+}

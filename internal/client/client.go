@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -36,10 +35,9 @@ type Options struct {
 	Root    paths.Root
 	Socket  string        // of the local daemon; "" = Root.Socket
 	Timeout time.Duration // of one request; 0 = DefaultTimeout
-	// As is the user on whose behalf root asks, "" = its own; daemons let
-	// nobody but hacluster become another user.
-	As       string
-	AsGroups []string
+	// As is the user on whose behalf requests are sent, or nil for the caller's own identity.
+	// Daemons let only root and hacluster act as another user.
+	As *auth.User
 	// ReadOnly refuses all that could change something.
 	ReadOnly bool
 	Debug    io.Writer // where requests are printed, nil = nowhere
@@ -230,9 +228,8 @@ func (t *Target) cookies() string {
 	if t.token != "" {
 		list = append(list, "token="+t.token)
 	}
-	if as := t.client.As; as != "" {
-		groups := base64.StdEncoding.EncodeToString([]byte(strings.Join(t.client.AsGroups, " ")))
-		list = append(list, "CIB_user="+as, "CIB_user_groups="+groups)
+	if as := t.client.As; as != nil {
+		list = append(list, callerCookies(*as)...)
 	}
 	return strings.Join(list, ";")
 }

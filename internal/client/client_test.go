@@ -79,7 +79,7 @@ func TestOnBehalfOfAUser(t *testing.T) {
 	})
 	h.Token = "t"
 	c := newClient(t, nil)
-	c.As, c.AsGroups = "joe", []string{"haclient", "ops"}
+	c.As = &auth.User{Name: "joe", Groups: []string{"haclient", "ops"}}
 	if _, err := c.Host("a", h).Remote(context.Background(), "check_auth", nil); err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -48,7 +49,7 @@ func (f *Failure) Error() string {
 	case LayerToken:
 		return fmt.Sprintf("Unable to authenticate to %s (HTTP error: 401), try running 'pcs host auth %s'", f.Node, f.Node)
 	case LayerPermission:
-		return fmt.Sprintf("%s: Permission denied (HTTP error: 403)", f.Node)
+		return fmt.Sprintf("%s: Permission denied (HTTP error: 403)%s", f.Node, f.denialReason())
 	case LayerTimeout:
 		return fmt.Sprintf("%s: Connection timeout (%s)", f.Node, f.Reason)
 	case LayerRequest:
@@ -64,7 +65,7 @@ func (f *Failure) Legacy() string {
 	case LayerToken:
 		return fmt.Sprintf("Unable to authenticate to %s - (HTTP error: 401), try running 'pcs host auth %s'", f.Node, f.Node)
 	case LayerPermission:
-		return fmt.Sprintf("%s: Permission denied - (HTTP error: 403)", f.Node)
+		return fmt.Sprintf("%s: Permission denied - (HTTP error: 403)%s", f.Node, f.denialReason())
 	case LayerRequest:
 		if f.Reason == "" {
 			return fmt.Sprintf("Error connecting to %s - (HTTP error: %d)", f.Node, f.Status)
@@ -73,6 +74,14 @@ func (f *Failure) Legacy() string {
 	}
 	return fmt.Sprintf("Unable to connect to %s, check if pcsd is running there or try setting higher timeout with "+
 		"--request-timeout option (%s)", f.Node, f.Reason)
+}
+
+// denialReason returns ": " and the explanation that follows "Permission denied" in a /remote response, if there is one.
+func (f *Failure) denialReason() string {
+	if reason, ok := strings.CutPrefix(f.Body, "Permission denied\n"); ok && reason != "" {
+		return ": " + firstLine(reason)
+	}
+	return ""
 }
 
 // Unwrap returns the cause.

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/user"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -27,7 +26,11 @@ func (c *Call) Daemons() (*client.Client, error) {
 	if c.daemons != nil {
 		return c.daemons, nil
 	}
-	o := client.Options{Root: c.Root, Socket: c.Socket, As: os.Getenv(api.EnvUser), AsGroups: strings.Fields(os.Getenv(api.EnvGroups))}
+	as, err := client.CallerFromEnv(os.Getenv)
+	if err != nil {
+		return nil, Fail("%s", err)
+	}
+	o := client.Options{Root: c.Root, Socket: c.Socket, As: as}
 	if v, given := c.Value("--request-timeout"); given {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
@@ -188,8 +191,8 @@ func RandomID() string {
 // UserName is who is noted as the author of a change: whom the daemon runs the command
 // for, else who typed it.
 func UserName() string {
-	if name := os.Getenv(api.EnvUser); name != "" {
-		return name
+	if as, err := client.CallerFromEnv(os.Getenv); err == nil && as != nil {
+		return as.Name
 	}
 	if os.Geteuid() == 0 {
 		return "root"

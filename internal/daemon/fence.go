@@ -67,7 +67,7 @@ func (d *Daemon) Fence(ctx context.Context, r api.FenceRequest) error {
 		if len(ops) == 0 {
 			return nil
 		}
-		_, err := i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "stonith_admin", User: r.User, Ops: ops})
+		_, err := i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "stonith_admin", User: r.User, As: r.As, Ops: ops})
 		return err
 	}
 	r.Client = cmp.Or(r.Client, "stonith_admin")

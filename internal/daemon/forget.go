@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
@@ -18,8 +20,11 @@ import (
 // forget removes what the CIB says of nodes that have left the cluster for
 // good, and the history of their fencing: as crm_node(8) --remove, where the cluster
 // is stopped from the file.
-func (d *Daemon) forget(ctx context.Context, nodes []string) error {
-	var r cib.Request
+func (d *Daemon) forget(ctx context.Context, nodes []string, as *cib.Caller) error {
+	r := cib.Request{Origin: d.name, Client: "crm_node", User: "hacluster", As: as}
+	if as != nil {
+		r.User = as.Author()
+	}
 	for _, name := range nodes {
 		if name == "" || strings.ContainsRune(name, '\'') {
 			return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("%q is no name of a node", name)}
@@ -28,7 +33,6 @@ func (d *Daemon) forget(ctx context.Context, nodes []string) error {
 			r.Ops = append(r.Ops, cib.Op{Kind: cib.Delete, Path: fmt.Sprintf(path, name)})
 		}
 	}
-	r.Origin, r.Client, r.User = d.name, "crm_node", "hacluster"
 	if i := d.current(); i != nil {
 		for _, name := range nodes {
 			r.Ops = append(r.Ops, fence.Forget(i.cluster.Document(), name)...)
@@ -54,6 +58,7 @@ func (d *Daemon) forgetInFile(r cib.Request) error {
 	if loaded.Trouble != "" {
 		return errors.New(loaded.Trouble)
 	}
+	r.As = option.Restricted(loaded.Doc, r.As)
 	changed, err := cib.Apply(loaded.Doc, r, time.Now().Format(time.ANSIC))
 	if err != nil {
 		return err
@@ -79,6 +84,10 @@ func (i *instance) refresh(ctx context.Context, r api.RefreshRequest) error {
 	if err != nil {
 		return err
 	}
+	visible, err := doc.Readable(option.Restricted(doc, r.As))
+	if err != nil {
+		return err
+	}
 	gone, ops, err := controller.Forget(doc, time.Now().Unix(), controller.Refresh{Resource: r.Resource, Node: r.Node,
 		Operation: r.Operation, Interval: r.Interval, Failed: r.Failed})
 	if err != nil {
@@ -87,10 +96,22 @@ func (i *instance) refresh(ctx context.Context, r api.RefreshRequest) error {
 	if len(ops) == 0 {
 		return nil
 	}
+	if visible != doc && slices.ContainsFunc(gone, func(g controller.Forgotten) bool { return isHidden(doc, visible, g.Resource) }) {
+		return cib.ErrDenied
+	}
+	_, err = i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "crm_resource", User: cmp.Or(r.User, "root"), As: r.As,
+		Command: r.Command, Reason: r.Reason, Ops: ops})
+	if err != nil {
+		return err
+	}
 	for _, g := range gone {
 		i.log.Info("history is forgotten on request", "rsc", g.Resource, "node", g.Node)
 	}
-	_, err = i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "crm_resource", User: cmp.Or(r.User, "root"), Command: r.Command,
-		Reason: r.Reason, Ops: ops})
-	return err
+	return nil
+}
+
+// isHidden reports whether a resource or clone instance is configured in doc, but missing from a user's view of doc.
+func isHidden(doc, visible *cib.Document, instance string) bool {
+	id, _, _ := strings.Cut(instance, ":")
+	return cib.FindResource(doc, id) != nil && cib.FindResource(visible, id) == nil
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/client"
 	"gpcs/internal/paths"
 	"gpcs/internal/server"
 )
@@ -28,7 +29,8 @@ func (d *Daemon) program(ctx context.Context, run server.Invocation) (server.Out
 	cmd := exec.CommandContext(ctx, filepath.Join(filepath.Dir(self), "gpcs"), run.Args...)
 	cmd.Args[0] = "pcs"
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root",
-		paths.Env + "=" + os.Getenv(paths.Env), api.EnvUser + "=" + run.User.Name, api.EnvGroups + "=" + strings.Join(run.User.Groups, " ")}
+		paths.Env + "=" + os.Getenv(paths.Env)}
+	cmd.Env = append(cmd.Env, client.CallerEnviron(run.User)...)
 	if run.Reports {
 		cmd.Env = append(cmd.Env, api.EnvReports+"=json")
 	}

@@ -67,11 +67,11 @@ func (d *Daemon) carryOut(ctx context.Context, c api.ClusterCommand) error {
 	case "destroy":
 		return d.destroy(ctx)
 	case "forget":
-		return d.forget(ctx, c.Nodes)
+		return d.forget(ctx, c.Nodes, c.As)
 	case "expected-votes":
 		return d.expectVotes(ctx, c.Votes)
 	case "unblock":
-		return d.unblock(ctx, c.Nodes)
+		return d.unblock(ctx, c.Nodes, c.As)
 	case api.KillNode:
 		return d.killNode(ctx, c.Node, c.Reason)
 	}

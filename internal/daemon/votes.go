@@ -60,7 +60,7 @@ func (d *Daemon) expectVotes(ctx context.Context, votes int) error {
 
 // unblock ends the waiting for all nodes. The absent ones are noted as off
 // first: otherwise the cluster would fence them as soon as it has its quorum.
-func (d *Daemon) unblock(ctx context.Context, absent []string) error {
+func (d *Daemon) unblock(ctx context.Context, absent []string, as *cib.Caller) error {
 	i, err := d.running()
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (d *Daemon) unblock(ctx context.Context, absent []string) error {
 			"in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down")))
 	}
 	if len(ops) > 0 {
-		if _, err := d.Submit(ctx, cib.Request{Client: "gpcsd", Ops: ops}); err != nil {
+		if _, err := d.Submit(ctx, cib.Request{Client: "gpcsd", As: as, Ops: ops}); err != nil {
 			return err
 		}
 	}

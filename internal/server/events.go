@@ -127,8 +127,7 @@ func (s *Server) goesOn(r *http.Request, page bool, checked *time.Time) bool {
 		return true
 	}
 	*checked = time.Now()
-	user, ok := s.who(r)
-	return ok && s.allowed(user, auth.Read)
+	return s.stillAdmitted(r)
 }
 
 // holder tells whose stream a request opens, see stream, and whether a page of ours reads it.

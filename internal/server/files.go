@@ -31,6 +31,8 @@ type fileType struct {
 	remove    bool // may be removed
 	put       bool // may be written
 	secret    bool // it belongs to cibsecret, and only root may list its directory
+	// resource is set for a secret. It is the resource whose ACLs apply to the file.
+	resource string
 }
 
 func fileTypes(root paths.Root) map[string]fileType {
@@ -66,7 +68,7 @@ func boothType(root paths.Root, f api.File) (fileType, bool) {
 func secretType(root paths.Root, f api.File) (fileType, bool) {
 	resource, parameter, _ := strings.Cut(f.Name, "/")
 	return fileType{path: root.Join(filepath.Join(agents.SecretsDir, resource, parameter)), mode: 0o600, base64: true, put: true, remove: true,
-			secret: true},
+			secret: true, resource: resource},
 		f.Type == "pacemaker_secret" && plainName(&resource, "") && plainName(&parameter, "")
 }
 
@@ -95,6 +97,11 @@ func (s *Server) putFile(c call, files map[string]api.File) answer {
 	for key, f := range files {
 		if !types[f.Type].put {
 			return unsupported(key, f.Type, putTypes)
+		}
+		if resource := types[f.Type].resource; resource != "" {
+			if err := s.requireWriteAccess(c.Context(), c.user, resource); err != nil {
+				return forbidden(err)
+			}
 		}
 	}
 	s.files.Lock()
@@ -144,12 +151,19 @@ func (s *Server) write(t fileType, data []byte) error {
 	return auth.WriteFile(s.Root, t.path, data, t.mode, t.hacluster)
 }
 
-func (s *Server) removeFile(_ call, files map[string]api.File) answer {
+func (s *Server) removeFile(c call, files map[string]api.File) answer {
 	types := fileTypes(s.Root)
 	named(s.Root, types, files)
 	for key, f := range files {
 		if !types[f.Type].remove {
 			return unsupported(key, f.Type, removeTypes)
+		}
+		err := s.requireWriteAccess(c.Context(), c.user, types[f.Type].resource)
+		if f.Type == "pcsd_settings" { // removing the file replaces all permissions with the defaults
+			err = s.authorize(c.user, auth.Full)
+		}
+		if err != nil {
+			return forbidden(err)
 		}
 	}
 	s.files.Lock()
@@ -268,6 +282,9 @@ func RemoveClusterFiles(root paths.Root) error {
 func (s *Server) configRestore(c call) answer {
 	if s.Cluster.State().Running || s.remoteService(c.Context()).Running {
 		return failed("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.")
+	}
+	if err := s.requireWriteAccess(c.Context(), c.user, ""); err != nil {
+		return forbidden(err)
 	}
 	archive, err := backup.Open([]byte(c.Form.Get("tarball")))
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
-	"gpcs/internal/cib/option"
 )
 
 // libraryCommand is one of the commands that API v1 and v2 carry out: what it
@@ -126,8 +125,7 @@ func (s *Server) carryOut(ctx context.Context, u auth.User, c libraryCommand, va
 
 // bound tells whether access control lists hide a part of the document from a user.
 func (s *Server) bound(ctx context.Context, u auth.User) bool {
-	doc, err := s.Cluster.Document(ctx, true)
-	return err == nil && option.Restricted(doc, caller(u)) != nil
+	return s.requireWholeCIB(ctx, u) != nil
 }
 
 func invalidPayload(err error) outcome {

@@ -28,7 +28,7 @@ func (s *Server) carryOutPlan(ctx context.Context, u auth.User, plan makePlan, p
 		s.Log.Error("known-hosts cannot be read", "err", err)
 		return outcome{finish: finishException, reports: []reportDTO{}}
 	}
-	peers := client.New(client.Options{Root: s.Root, Timeout: timeout, As: u.Name, AsGroups: u.Groups})
+	peers := client.New(client.Options{Root: s.Root, Timeout: timeout, As: &u})
 	defer peers.Close()
 	done := outcome{finish: finishSuccess, reports: []reportDTO{}}
 	say := func(reports ...report.Report) {

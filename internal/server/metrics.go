@@ -24,25 +24,23 @@ import (
 
 // getMetrics answers Prometheus. A cluster that is stopped is no error: the
 // metrics say so.
-func (s *Server) getMetrics(w http.ResponseWriter, r *http.Request, _ auth.User) error {
-	s.writeMetrics(w, r)
-	return nil
-}
-
-func (s *Server) writeMetrics(w http.ResponseWriter, r *http.Request) {
-	facts := metrics.Facts{State: s.Cluster.State(), Now: s.Now(), Process: s.process(), Clock: s.Now}
+func (s *Server) getMetrics(w http.ResponseWriter, r *http.Request, user auth.User) error {
+	state, doc, err := s.readableState(r.Context(), user)
+	if err != nil {
+		return err
+	}
+	facts := metrics.Facts{State: state, Doc: doc, Now: s.Now(), Process: s.process(), Clock: s.Now}
 	if s.Certificate.Leaf != nil {
 		facts.CertificateEnds = s.Certificate.Leaf.NotAfter
 	}
-	if doc, err := s.Cluster.Document(r.Context(), true); err == nil {
-		facts.Doc, facts.Secrets = doc, s.secrets(r.Context(), doc)
-	} else if api.FaultCode(err) == "" && !notRunning(err) {
-		s.Log.Warn("the CIB cannot be read for metrics", "err", err)
+	if doc != nil {
+		facts.Secrets = s.secrets(r.Context(), doc)
 	}
 	facts.DRBD, facts.SplitBrains = s.drbd(r.Context())
 	facts.SBD = s.sbdDisks()
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	_, _ = w.Write(metrics.Print(metrics.Families(facts))) // a client that went away needs no answer
+	return nil
 }
 
 func notRunning(err error) bool {
@@ -54,7 +52,9 @@ func notRunning(err error) bool {
 // TLS and without asking who it is, until ctx is done.
 func (s *Server) ServeMetrics(ctx context.Context, l net.Listener) error {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+api.PathMetrics, s.writeMetrics)
+	mux.HandleFunc("GET "+api.PathMetrics, func(w http.ResponseWriter, r *http.Request) {
+		s.native(s.getMetrics)(w, r, auth.User{Name: auth.Superuser}) // the administrator has published all metrics
+	})
 	h := s.httpServer(false)
 	h.Handler, h.ReadTimeout, h.WriteTimeout = mux, headerTimeout, headerTimeout
 	return s.serve(ctx, h, connlimit.New(l, connlimit.Metrics, s.Log))

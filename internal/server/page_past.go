@@ -71,15 +71,7 @@ func (p *past) readable(doc *cib.Document) (*cib.Document, error) {
 	if p.bound == nil || doc == nil {
 		return doc, nil
 	}
-	old := doc.Copy()
-	conf := old.Configuration()
-	if lists := conf.SelectElement("acls"); lists != nil {
-		conf.RemoveChild(lists)
-	}
-	if lists := p.present.Find("acls"); lists != nil {
-		conf.AddChild(lists.Copy())
-	}
-	return old.Readable(p.bound)
+	return option.ReadableVersion(doc, p.present, p.bound)
 }
 
 // recorded reads what happened from one time to another.

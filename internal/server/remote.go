@@ -6,8 +6,6 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/go-chi/chi/v5"
-
 	"gpcs/internal/auth"
 )
 
@@ -40,6 +38,11 @@ func taking[T any](run func(*Server, call, T) answer) func(*Server, call) answer
 
 func said(text string) answer   { return answer{text: text} }
 func failed(text string) answer { return answer{status: http.StatusBadRequest, text: text} }
+
+// forbidden is the response to a request that a permission or the CIB ACLs deny.
+func forbidden(err error) answer {
+	return answer{status: http.StatusForbidden, text: "Permission denied\n" + err.Error()}
+}
 
 // remoteCommand is one of pcsd's endpoints: who may and what it does.
 type remoteCommand struct {
@@ -104,39 +107,28 @@ func remoteCommands() map[string]remoteCommand {
 	return list
 }
 
-func (s *Server) remote(w http.ResponseWriter, r *http.Request) {
-	user, ok := s.who(r)
-	if !ok {
-		s.notAuthorized(w)
-		return
-	}
+// unknownRemoteCommand responds to the requests below /remote that match no command.
+func (s *Server) unknownRemoteCommand(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodPost {
 		page(w, http.StatusMethodNotAllowed)
 		return
 	}
-	command, known := remoteCommands()[chi.URLParam(r, "command")]
-	if !known {
-		text(w, http.StatusNotFound, "Unknown Request")
-		return
-	}
-	s.command(w, r, user, command)
+	s.notFound(w, r)
 }
 
-// command carries a command out for a user, if the user may.
-func (s *Server) command(w http.ResponseWriter, r *http.Request, user auth.User, command remoteCommand) {
-	if !s.allowed(user, command.need) {
-		text(w, http.StatusForbidden, "Permission denied")
-		return
+// form returns the handler for a command that takes form parameters.
+func (s *Server) form(run func(*Server, call) answer) handler {
+	return func(w http.ResponseWriter, r *http.Request, user auth.User) {
+		if err := parseForm(r); err != nil {
+			unread(w, err)
+			return
+		}
+		a := run(s, call{r, user})
+		if a.status >= 400 {
+			s.Log.Warn("remote command failed", "command", r.URL.Path, "user", user.Name, "from", r.RemoteAddr, "err", a.text)
+		}
+		s.send(w, a)
 	}
-	if err := parseForm(r); err != nil {
-		unread(w, err)
-		return
-	}
-	a := command.run(s, call{r, user})
-	if a.status >= 400 {
-		s.Log.Warn("remote command failed", "command", r.URL.Path, "user", user.Name, "from", r.RemoteAddr, "err", a.text)
-	}
-	s.send(w, a)
 }
 
 func (s *Server) send(w http.ResponseWriter, a answer) {
@@ -167,18 +159,11 @@ func page(w http.ResponseWriter, status int) {
 	text(w, status, "<html><title>"+line+"</title><body>"+line+"</body></html>")
 }
 
-// notFound says so to who is known; others learn nothing of what is there.
-func (s *Server) notFound(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.who(r); !ok {
-		s.notAuthorized(w)
-		return
-	}
+func (s *Server) notFound(w http.ResponseWriter, _ *http.Request) {
 	text(w, http.StatusNotFound, "Unknown Request")
 }
 
-func (s *Server) notAuthorized(w http.ResponseWriter) {
-	text(w, http.StatusUnauthorized, `{"notauthorized":"true"}`)
-}
+func (s *Server) notAuthorized(w http.ResponseWriter) { formatPcsd.writeUnauthenticated(w) }
 
 // login gives a token to a member of haclient whose password is right, and
 // nothing to anybody else: pcsd answers 200 with an empty body.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,24 +16,14 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/collect"
 	"gpcs/internal/status"
 )
 
-// own wraps a handler of our API: permission first, errors as JSON.
-func (s *Server) own(need auth.Level, h func(http.ResponseWriter, *http.Request, auth.User) error) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		user, ok := s.who(r)
-		if !ok {
-			s.notAuthorized(w)
-			return
-		}
-		err := error(&api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission for this"})
-		if s.allowed(user, need) {
-			err = h(w, r, user)
-		}
-		if err != nil {
+// native returns the handler for an endpoint of the native API, which reports errors as JSON.
+func (s *Server) native(h func(http.ResponseWriter, *http.Request, auth.User) error) handler {
+	return func(w http.ResponseWriter, r *http.Request, user auth.User) {
+		if err := h(w, r, user); err != nil {
 			s.answerError(w, r, err)
 		}
 	}
@@ -116,16 +107,6 @@ func asked[T any](h func(*http.Request, auth.User, T) (any, error)) func(http.Re
 	}
 }
 
-// readable is the document as far as the access control lists let a user read it:
-// this node's copy, or the DC's. Whatever tells a user of the cluster starts from it.
-func (s *Server) readable(ctx context.Context, user auth.User, local bool) (*cib.Document, error) {
-	doc, err := s.Cluster.Document(ctx, local)
-	if err != nil {
-		return nil, err
-	}
-	return doc.Readable(option.Restricted(doc, caller(user)))
-}
-
 func (s *Server) getCIB(w http.ResponseWriter, r *http.Request, user auth.User) error {
 	doc, err := s.readable(r.Context(), user, r.URL.Query().Get("local") == "1")
 	if err != nil {
@@ -136,46 +117,28 @@ func (s *Server) getCIB(w http.ResponseWriter, r *http.Request, user auth.User) 
 	return nil
 }
 
-// caller is a user as the document's access control lists see one.
-func caller(u auth.User) *cib.Caller { return &cib.Caller{User: u.Name, Groups: u.Groups} }
-
 func (s *Server) changeCIB(r *http.Request, user auth.User, request cib.Request) (any, error) {
-	if request.User == "" || !user.Super() {
-		request.User = user.Name
-	}
-	// Root and hacluster may act as somebody else (cibadmin --user).
-	if !user.Super() {
-		request.As = caller(user)
-	}
-	if request.Origin == "" {
-		request.Origin = s.Cluster.State().Node
-	}
 	var before cib.Version
 	if doc, err := s.Cluster.Document(r.Context(), true); err == nil {
 		before = doc.Version()
 	}
-	version, err := s.Cluster.Submit(r.Context(), request)
+	version, err := s.submit(r.Context(), user, request)
 	if err == nil && version.Compare(before) > 0 { // agents set attributes at each monitor to what they are
-		s.Log.Info("CIB changed", "user", request.User, "client", request.Client, "version", version.String())
+		author := user.Name
+		if user.Super() {
+			author = cmp.Or(request.User, author)
+		}
+		s.Log.Info("CIB changed", "user", author, "client", request.Client, "version", version.String())
 	}
 	return api.ChangeResult{Version: version.String()}, err
 }
 
 func (s *Server) getState(w http.ResponseWriter, r *http.Request, user auth.User) error {
-	state := s.Cluster.State()
-	if doc, err := s.Cluster.Document(r.Context(), true); err == nil {
-		seen, err := doc.Readable(option.Restricted(doc, caller(user)))
-		if err != nil {
-			return err
-		}
-		if seen != doc {
-			private := state.Private // they are in no document that the lists could be about
-			state = asSeen(state, doc, seen)
-			state.Private = private
-		}
+	state, _, err := s.readableState(r.Context(), user)
+	if err == nil {
+		answerJSON(w, http.StatusOK, state)
 	}
-	answerJSON(w, http.StatusOK, state)
-	return nil
+	return err
 }
 
 func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCommand) (any, error) {
@@ -183,11 +146,11 @@ func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCo
 		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission to destroy the cluster"}
 	}
 	s.Log.Info("cluster command", "do", c.Do, "component", c.Component, "user", user.Name, "from", r.RemoteAddr)
-	return struct{}{}, s.Cluster.Do(r.Context(), c)
+	return struct{}{}, s.clusterDo(r.Context(), user, c)
 }
 
 func (s *Server) refresh(r *http.Request, user auth.User, request api.RefreshRequest) (any, error) {
-	request.User = user.Name
+	request.User, request.As = caller(user).Author(), actingAs(user)
 	return struct{}{}, s.Cluster.Refresh(r.Context(), request)
 }
 
@@ -197,7 +160,7 @@ func (s *Server) fence(r *http.Request, user auth.User, request api.FenceRequest
 	default:
 		return nil, &api.Error{Code: api.CodeInvalid, Message: "unknown fencing command " + strconv.Quote(request.Do)}
 	}
-	request.User = user.Name
+	request.User, request.As = caller(user).Author(), actingAs(user)
 	return struct{}{}, s.Cluster.Fence(r.Context(), request)
 }
 
@@ -223,7 +186,10 @@ func (s *Server) idle(w http.ResponseWriter, r *http.Request, _ auth.User) error
 	return nil
 }
 
-func (s *Server) getReport(w http.ResponseWriter, r *http.Request, _ auth.User) error {
+func (s *Server) getReport(w http.ResponseWriter, r *http.Request, user auth.User) error {
+	if err := s.requireWholeCIB(r.Context(), user); err != nil {
+		return err
+	}
 	var bounds [2]time.Time
 	for i, name := range []string{"from", "to"} {
 		seconds, err := strconv.ParseInt(r.URL.Query().Get(name), 10, 64)

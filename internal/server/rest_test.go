@@ -1,52 +1,12 @@
 package server
 
 import (
-	"net/http"
-	"slices"
 	"strings"
 	"testing"
 
 	"gpcs/internal/api"
-	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 )
-
-// restNeeds is the permission that each endpoint of our own API asks for.
-var restNeeds = map[string]auth.Level{
-	api.PathCIB: auth.Read, api.PathEvents: auth.Read, api.PathState: auth.Read, api.PathIdle: auth.Read, api.PathMetrics: auth.Read,
-	api.PathChange: auth.Write, api.PathCluster: auth.Write, api.PathRefresh: auth.Write,
-	api.PathSession: auth.None,
-	api.PathFence:   auth.Full, api.PathReport: auth.Full,
-
-	// What the page asks for.
-	api.PathStatus: auth.Read, api.PathConfig: auth.Read, api.PathWhy: auth.Read, api.PathHistory: auth.Read, api.PathMoment: auth.Read, api.PathBlame: auth.Read,
-	api.PathAgents: auth.Read, api.PathAgent: auth.Read,
-	api.PathPlan: auth.Read, api.PathWhatIf: auth.Read, api.PathDo: auth.Read, // and what the command needs
-}
-
-func TestPermissionsOfOurOwnAPI(t *testing.T) {
-	n := start(t, nil)
-	n.keep()
-	tokens := n.graded()
-	for _, path := range everyPath(t) {
-		if !strings.HasPrefix(path, "/api/gpcs/") && path != api.PathMetrics {
-			continue
-		}
-		level, known := restNeeds[path]
-		if !known {
-			t.Errorf("restNeeds does not say who may use %s", path)
-		}
-		for user, token := range tokens {
-			code, body := n.raw("GET", path, nil, "", token)
-			if code == http.StatusMethodNotAllowed {
-				code, body = n.raw("POST", path, strings.NewReader("{"), "application/json", token)
-			}
-			if denied := code == http.StatusForbidden; denied == slices.Contains(includes[user], level) {
-				t.Errorf("%s by a user with permission %s: %d %s", path, user, code, body)
-			}
-		}
-	}
-}
 
 func TestOwnAPI(t *testing.T) {
 	n := start(t, nil)

@@ -101,8 +101,10 @@ func watchdogTimeout(value string) func(*Server, call) answer {
 		}
 		doc, err := s.Cluster.Document(c.Context(), false)
 		if err == nil {
-			_, err = s.Cluster.Submit(c.Context(), cib.Request{User: c.user.Name, Client: "pcsd", Origin: s.Cluster.State().Node,
-				Ops: watchdogTimeoutOps(doc, value)})
+			_, err = s.submit(c.Context(), c.user, cib.Request{Client: "pcsd", Ops: watchdogTimeoutOps(doc, value)})
+		}
+		if errors.Is(err, cib.ErrDenied) {
+			return forbidden(err)
 		}
 		if err != nil {
 			return failed("ERROR: " + err.Error())

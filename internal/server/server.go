@@ -106,30 +106,7 @@ func New(o Options) *Server {
 	}
 	s := &Server{Options: o, authn: auth.NewAuthenticator(o.Root, o.Now), started: o.Now(),
 		sessions: auth.NewSessions(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Now)}
-	r := chi.NewRouter()
-	r.Use(s.guard)
-	r.HandleFunc("/remote/auth", s.login)
-	r.HandleFunc("/remote/{command}", s.remote)
-	r.HandleFunc("/run_pcs", s.runPCS)
-	r.HandleFunc("/api/v1/*", s.apiV1)
-	r.HandleFunc("/api/v2/task/{verb}", s.apiV2)
-	r.Get(api.PathCIB, s.own(auth.Read, s.getCIB))
-	r.Post(api.PathChange, s.own(auth.Write, asked(s.changeCIB)))
-	r.Get(api.PathState, s.own(auth.Read, s.getState))
-	r.Post(api.PathCluster, s.own(auth.Write, asked(s.clusterCommand)))
-	r.Post(api.PathRefresh, s.own(auth.Write, asked(s.refresh)))
-	r.Post(api.PathFence, s.own(auth.Full, asked(s.fence)))
-	r.Get(api.PathIdle, s.own(auth.Read, s.idle))
-	r.Get(api.PathEvents, s.own(auth.Read, s.events))
-	r.Get(api.PathReport, s.own(auth.Full, s.getReport))
-	r.Get(api.PathMetrics, s.own(auth.Read, s.getMetrics))
-	s.pageAnswers(r)
-	if !o.NoPage {
-		s.pageRoutes(r)
-		s.webUIRoutes(r)
-	}
-	r.NotFound(s.notFound)
-	s.routes = r
+	s.routes = s.newRouter()
 	return s
 }
 

@@ -65,7 +65,7 @@ func clusterSwitch(do, done string) func(*Server, call) answer {
 // do carries a command out and answers in pcsd's words.
 func (s *Server) do(c call, command api.ClusterCommand, done string) answer {
 	s.Log.Info("cluster command", "do", command.Do, "component", command.Component, "user", c.user.Name, "from", c.RemoteAddr)
-	if err := s.Cluster.Do(c.Context(), command); err != nil {
+	if err := s.clusterDo(c.Context(), c.user, command); err != nil {
 		return failed("Error: " + err.Error() + "\n")
 	}
 	return said(done)
@@ -83,7 +83,7 @@ func (s *Server) reloadCorosyncConf(c call) answer {
 	code, message := "reloaded", ""
 	if !s.Cluster.State().Running {
 		code = "not_running"
-	} else if err := s.Cluster.Do(c.Context(), api.ClusterCommand{Do: "reload"}); err != nil {
+	} else if err := s.clusterDo(c.Context(), c.user, api.ClusterCommand{Do: "reload"}); err != nil {
 		code, message = "failed", err.Error()
 	}
 	return answer{json: map[string]string{"code": code, "message": message}}
@@ -94,7 +94,7 @@ func (s *Server) removeNodesFromCIB(c call, request struct {
 	Nodes []string `json:"node_list"`
 }) answer {
 	code, message := "success", ""
-	if err := s.Cluster.Do(c.Context(), api.ClusterCommand{Do: "forget", Nodes: request.Nodes}); err != nil {
+	if err := s.clusterDo(c.Context(), c.user, api.ClusterCommand{Do: "forget", Nodes: request.Nodes}); err != nil {
 		code, message = "failed", err.Error()
 	}
 	s.Log.Info("nodes removed from the CIB", "nodes", request.Nodes, "result", code, "user", c.user.Name, "from", c.RemoteAddr)
@@ -121,7 +121,10 @@ type nodeState struct {
 // nodeStatus says whether this node is online; pcs asks until it is.
 func (s *Server) nodeStatus(c call) answer {
 	state := s.Cluster.State()
-	doc, err := s.Cluster.Document(c.Context(), true)
+	doc, err := s.readable(c.Context(), c.user, true)
+	if errors.Is(err, cib.ErrDenied) {
+		return forbidden(err)
+	}
 	if !state.Running || err != nil {
 		return answer{json: map[string]bool{"pacemaker_not_running": true}}
 	}

@@ -8,42 +8,19 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/go-chi/chi/v5"
-
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
-	"gpcs/internal/web"
 )
 
 // pagePath is where our own page is.
 const pagePath = "/gpcs/"
 
-// pageRoutes are the page and its login.
-func (s *Server) pageRoutes(r chi.Router) {
-	r.Get("/", http.RedirectHandler(pagePath, http.StatusFound).ServeHTTP)
-	r.Get("/gpcs", http.RedirectHandler(pagePath, http.StatusFound).ServeHTTP)
-	r.Get(api.PathSession, s.getSession)
-	r.Post(api.PathSession, s.postSession)
-	r.Delete(api.PathSession, s.deleteSession)
-	r.Handle(pagePath+"*", web.Handler(pagePath))
-}
-
 // sessionCookie is what a browser keeps of a login, for our page and for pcs-web-ui. The prefix
 // has browsers take it from this host alone, over TLS.
 const sessionCookie = "__Host-gpcs"
-
-// forSessions tells whether a session opens a path. Browsers send a cookie to all ports of a
-// host, and call a page on another port the same site: what pcs asks for with a token, where a
-// GET can destroy a cluster, is never open to a session. Nor is the whole document, which has
-// passwords.
-func forSessions(path string) bool {
-	return strings.HasPrefix(path, "/api/gpcs/v1/") && !strings.HasPrefix(path, api.PathCIB) || strings.HasPrefix(path, "/manage/") || strings.HasPrefix(path, "/managec/") ||
-		path == "/imported-cluster-list"
-}
 
 // byItself are paths that an open page asks for while nobody sits before it.
 var byItself = []string{api.PathEvents, api.PathStatus, api.PathConfig, api.PathHistory}
@@ -72,7 +49,7 @@ func sessionKey(r *http.Request) string {
 // session returns the user of the request's session. It ends the session if the user could no longer log in
 // with the same password.
 func (s *Server) session(r *http.Request) (user auth.User, ok bool) {
-	if !forSessions(r.URL.Path) || !ours(r) {
+	if !ours(r) {
 		return auth.User{}, false
 	}
 	name, ok := s.sessions.User(sessionKey(r), !slices.Contains(byItself, r.URL.Path))
@@ -161,10 +138,6 @@ func (s *Server) postSession(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) deleteSession(w http.ResponseWriter, r *http.Request) {
-	if _, ok := s.session(r); !ok {
-		s.notAuthorized(w)
-		return
-	}
 	s.closeSession(w, r)
 	answerJSON(w, http.StatusOK, struct{}{})
 }

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/go-chi/chi/v5"
@@ -24,18 +23,6 @@ const webUIPath = "/ui/"
 // webUIDirs are where the build of pcs-web-ui puts its files: Debian's place, and
 // that of Fedora and SUSE.
 var webUIDirs = []string{"/usr/share/pcsd/public/ui", "/usr/lib/pcsd/public/ui"}
-
-func (s *Server) webUIRoutes(r chi.Router) {
-	r.Get("/ui", http.RedirectHandler(webUIPath, http.StatusFound).ServeHTTP)
-	r.Get(webUIPath+"*", s.webUIFiles)
-	r.Post(webUIPath+"login", s.webUILogin)
-	r.Get(webUIPath+"logout", s.webUILogout)
-	r.Get("/imported-cluster-list", s.known(auth.None, (*Server).importedClusters))
-	s.manageRoutes(r)
-	r.HandleFunc("/managec/{cluster}/{command}", s.managed)
-	r.Post("/managec/{cluster}/api/v1/{command}", s.managedAPI)
-	r.Post("/managec/{cluster}/api/v1/{command}/v1", s.managedAPI)
-}
 
 // webUIFiles serves the files of the build. The page has paths of its own, so that
 // what is no file is the page.
@@ -72,18 +59,6 @@ func (s *Server) webUILogin(w http.ResponseWriter, r *http.Request) {
 func (s *Server) webUILogout(w http.ResponseWriter, r *http.Request) {
 	s.closeSession(w, r)
 	text(w, http.StatusOK, "OK")
-}
-
-// known wraps a command that is not about a cluster by its name.
-func (s *Server) known(need auth.Level, run func(*Server, call) answer) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		user, ok := s.who(r)
-		if !ok {
-			s.notAuthorized(w)
-			return
-		}
-		s.command(w, r, user, remoteCommand{need, run})
-	}
 }
 
 func (s *Server) importedClusters(call) answer {
@@ -148,41 +123,29 @@ func (s *Server) permissionsSave(c call) answer {
 	return s.setPermissions(c)
 }
 
-// ofOurs lets in who is known and asks for this node's cluster: there is no other.
-func (s *Server) ofOurs(w http.ResponseWriter, r *http.Request) (user auth.User, ok bool) {
-	user, ok = s.who(r)
-	switch name := s.Cluster.State().ClusterName; {
-	case !ok:
-		s.notAuthorized(w)
-	case name == "" || chi.URLParam(r, "cluster") != name:
-		text(w, http.StatusNotFound, "Unknown cluster")
-		ok = false
+// inOwnCluster wraps a handler below /managec/{cluster}. A node manages only its own cluster.
+func (s *Server) inOwnCluster(next handler) handler {
+	return func(w http.ResponseWriter, r *http.Request, user auth.User) {
+		if name := s.Cluster.State().ClusterName; name == "" || chi.URLParam(r, "cluster") != name {
+			text(w, http.StatusNotFound, "Unknown cluster")
+			return
+		}
+		next(w, r, user)
 	}
-	return user, ok
 }
 
-func (s *Server) managed(w http.ResponseWriter, r *http.Request) {
-	user, ok := s.ofOurs(w, r)
-	if !ok {
+// unknownManagedCommand responds to the requests below /managec/{cluster} that match no command and method.
+func (s *Server) unknownManagedCommand(w http.ResponseWriter, r *http.Request) {
+	if _, known := managedCommands()[chi.URLParam(r, "command")]; known {
+		page(w, http.StatusMethodNotAllowed)
 		return
 	}
-	name := chi.URLParam(r, "command")
-	command, known := managedCommands()[name]
-	switch {
-	case !known:
-		text(w, http.StatusNotFound, "Unknown Request")
-	case r.Method != http.MethodPost && (r.Method != http.MethodGet || !slices.Contains(managedReads, name)):
-		page(w, http.StatusMethodNotAllowed)
-	default:
-		s.command(w, r, user, command)
-	}
+	s.notFound(w, r)
 }
 
-// managedAPI is API v1 for the page.
-func (s *Server) managedAPI(w http.ResponseWriter, r *http.Request) {
-	if user, ok := s.ofOurs(w, r); ok {
-		s.commandV1(w, r, user, chi.URLParam(r, "command")+"/v1")
-	}
+// managedAPI serves API v1 to pcs-web-ui.
+func (s *Server) managedAPI(w http.ResponseWriter, r *http.Request, user auth.User) {
+	s.commandV1(w, r, user, chi.URLParam(r, "command")+"/v1")
 }
 
 // webUICommands are those that pcsd has for its page. Another pcsd, whose page has

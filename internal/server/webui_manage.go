@@ -6,12 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-
-	"github.com/go-chi/chi/v5"
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -20,28 +17,10 @@ import (
 	"gpcs/internal/rollout"
 )
 
-// manageRoutes are what pcs-web-ui asks for beside a cluster: the hosts that this
-// node knows, and new clusters. Several clusters in one page there are not.
-func (s *Server) manageRoutes(r chi.Router) {
-	for _, c := range []struct {
-		method, name string
-		need         auth.Level
-		run          func(*Server, call) answer
-	}{
-		{http.MethodGet, "check_auth_against_nodes", auth.None, (*Server).checkNodes},
-		{http.MethodGet, "can-add-cluster-or-nodes", auth.Super, (*Server).canAdd},
-		{http.MethodPost, "auth_gui_against_nodes", auth.Full, taking((*Server).authNodes)},
-		{http.MethodPost, "send-known-hosts-to-node", auth.Super, (*Server).sendHostsTo},
-		{http.MethodPost, "api/v1/cluster-setup", auth.Super, (*Server).setupByPage},
-		{http.MethodPost, "api/v1/cluster-setup/v1", auth.Super, (*Server).setupByPage},
-		{http.MethodPost, "existingcluster", auth.Super, (*Server).rememberCluster},
-		{http.MethodPost, "remember-cluster", auth.Super, (*Server).rememberCluster},
-		{http.MethodPost, "removecluster", auth.Super, func(*Server, call) answer {
-			return failed("The page of a node always shows the node's own cluster, and no other")
-		}},
-	} {
-		r.Method(c.method, "/manage/"+c.name, s.known(c.need, c.run))
-	}
+// This file has the commands below /manage, with which pcs-web-ui authenticates hosts and creates a cluster.
+
+func (s *Server) removeCluster(call) answer {
+	return failed("The page of a node always shows the node's own cluster, and no other")
 }
 
 // checkNodes tells which daemons are there and take this node's token.
@@ -142,7 +121,7 @@ func (s *Server) canAdd(c call) answer {
 }
 
 func (s *Server) peersFor(c call) *client.Client {
-	return client.New(client.Options{Root: s.Root, Timeout: pageTime, As: c.user.Name, AsGroups: c.user.Groups})
+	return client.New(client.Options{Root: s.Root, Timeout: pageTime, As: &c.user})
 }
 
 // knownAmong are those of some nodes that this one has a token for.

@@ -55,18 +55,18 @@ func uptime() time.Duration {
 // clusterStatus is the answer that the page is made of. A node whose cluster services
 // are stopped hands the question on to one that runs, which knows more.
 func (s *Server) clusterStatus(c call) answer {
-	facts := webui.Facts{State: s.Cluster.State(), Now: s.Now(), User: c.user.Name, Capabilities: Capabilities()}
+	state, doc, err := s.readableState(c.Context(), c.user)
+	if err != nil {
+		return answer{status: 500, text: "the status cannot be read: " + err.Error()}
+	}
+	facts := webui.Facts{State: state, Doc: doc, Now: s.Now(), User: c.user.Name, Capabilities: Capabilities()}
 	facts.Hosts = map[string]webui.Host{facts.State.Node: s.hostNow(c.Context())}
 	peers := s.peersFor(c)
 	defer peers.Close()
 	others := s.askOthers(c.Context(), peers, &facts)
-	doc, err := s.readable(c.Context(), c.user, true)
-	switch {
-	case err == nil:
-		facts.Doc, facts.Secrets = doc, s.secrets(c.Context(), doc)
-	case !notRunning(err):
-		return answer{status: 500, text: "the status cannot be read: " + err.Error()}
-	case !c.Form.Has("direct"):
+	if doc != nil {
+		facts.Secrets = s.secrets(c.Context(), doc)
+	} else if !c.Form.Has("direct") {
 		for _, t := range others {
 			if text, err := t.Remote(c.Context(), "cluster_status", map[string][]string{"direct": {"1"}}); err == nil {
 				return said(text)

@@ -1,8 +1,8 @@
 package server
 
 import (
+	"cmp"
 	"context"
-	"encoding/base64"
 	"errors"
 	"io"
 	"net"
@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/client"
 )
 
 // peerKey finds the kernel's word on who holds the other end of the local socket.
@@ -41,38 +41,39 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, peerKey{}, cred.Uid)
 }
 
-// who tells who sent a request: on the local socket root or a member of
-// haclient, else the user of the token or of the session. ok is false for everybody else.
-func (s *Server) who(r *http.Request) (user auth.User, ok bool) {
-	defer func() {
-		if ok {
-			holdConn(r, user)
-		}
-	}()
+// errUnauthenticated is returned for a request without valid credentials.
+var errUnauthenticated = errors.New("not authenticated")
+
+// authenticate returns the caller of a request. It tries the peer of the local socket, then a token, and then a session
+// if the route accepts sessions.
+func (s *Server) authenticate(r *http.Request, rt *route) (auth.User, error) {
 	if uid, local := r.Context().Value(peerKey{}).(uint32); local {
 		if uid == 0 {
-			return lowered(r, auth.User{Name: auth.Superuser, Groups: []string{auth.Group}}), true
+			return onBehalfOf(r, auth.User{Name: auth.Superuser, Groups: []string{auth.Group}})
 		}
 		name, groups, err := auth.UserByID(s.Root, uid)
-		if err == nil && slices.Contains(groups, auth.Group) {
-			return auth.User{Name: name, Groups: groups}, true
+		if user := (auth.User{Name: name, Groups: groups}); err == nil && slices.Contains(groups, auth.Group) {
+			if user.Super() {
+				return onBehalfOf(r, user)
+			}
+			return user, nil // Pacemaker also ignores CIB_user in the environment of an unprivileged user
 		}
 	}
 	credential, err := s.authn.Authenticate(r.Context(), token(r))
-	if err != nil {
-		if !errors.Is(err, auth.ErrUnknownToken) {
-			s.Log.Warn("token refused", "from", r.RemoteAddr, "err", err)
+	switch {
+	case err == nil && !credential.Scope.Covers(cmp.Or(rt.scope, auth.ScopeAll)):
+		return auth.User{}, &denial{reason: "the token's scope " + string(credential.Scope) + " does not include this request"}
+	case err == nil:
+		return onBehalfOf(r, credential.User)
+	case !errors.Is(err, auth.ErrUnknownToken):
+		s.Log.Warn("token refused", "from", r.RemoteAddr, "err", err)
+	}
+	if rt.session {
+		if user, ok := s.session(r); ok {
+			return user, nil
 		}
-		return s.session(r)
 	}
-	need := auth.ScopeAll
-	if r.URL.Path == api.PathMetrics {
-		need = auth.ScopeMetrics
-	}
-	if !credential.Scope.Covers(need) {
-		return auth.User{}, false
-	}
-	return lowered(r, credential.User), true
+	return auth.User{}, errUnauthenticated
 }
 
 // token is the one that a request brings: in pcs's cookie, or as a bearer token
@@ -85,28 +86,20 @@ func token(r *http.Request) string {
 	return bearer
 }
 
-// lowered lets hacluster act as a lesser user, whom the cookies name.
-func lowered(r *http.Request, u auth.User) auth.User {
-	c, err := r.Cookie("CIB_user")
-	if err != nil || !u.Super() || c.Value == "" || c.Value == auth.Superuser {
-		return u
+// onBehalfOf returns the user that a request from sender acts as. A superuser can name any user in the cookies.
+// Other senders act as themselves, and are refused if they would thereby lend their permissions to another user.
+func onBehalfOf(r *http.Request, sender auth.User) (auth.User, error) {
+	named, err := client.CallerFromHeader(r.Header)
+	switch {
+	case err != nil:
+		return auth.User{}, &denial{user: sender.Name, reason: "cannot determine on whose behalf the request was sent: " + err.Error()}
+	case named == nil, named.Name == sender.Name, named.Super() && !sender.Super():
+		return sender, nil
+	case !sender.Super():
+		return auth.User{}, &denial{user: sender.Name, reason: "the token of user " + sender.Name + " cannot act on behalf of " +
+			"another user. Run 'pcs host auth' as hacluster on the node that sent the request"}
 	}
-	lesser := auth.User{Name: c.Value}
-	if g, err := r.Cookie("CIB_user_groups"); err == nil {
-		if words, err := base64.StdEncoding.DecodeString(g.Value); err == nil {
-			lesser.Groups = strings.Fields(string(words))
-		}
-	}
-	return lesser
-}
-
-// allowed tells whether a user may, and logs what stands in the way.
-func (s *Server) allowed(u auth.User, need auth.Level) bool {
-	ok, err := auth.Allowed(s.Root, u, need)
-	if err != nil {
-		s.Log.Error("the permissions cannot be read", "err", err)
-	}
-	return ok && err == nil
+	return *named, nil
 }
 
 // guard sets pcsd's headers, bounds the body and logs the request: never its

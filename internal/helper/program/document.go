@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/client"
 	"gpcs/internal/console"
 	"gpcs/internal/effect"
 	"gpcs/internal/helper"
@@ -43,7 +44,10 @@ func (t *toolCall) document(ctx context.Context) (*cib.Document, error) {
 func (t *toolCall) actingUser() *cib.Caller {
 	name, ok := t.value("user")
 	if !ok {
-		name = os.Getenv("CIB_user")
+		if as, err := client.CallerFromEnv(os.Getenv); err == nil && os.Getenv(api.EnvCaller) != "" {
+			return &cib.Caller{User: as.Name, Groups: as.Groups} // gpcsd has already looked up the groups
+		}
+		name = os.Getenv(api.EnvUser)
 	}
 	if name == "" {
 		return nil
