@@ -17,7 +17,7 @@ func TestProxy_ACLsApplyToRemoteNode(t *testing.T) {
 		private  = `<m task="update" attr_name="b" attr_value="1" attr_is_private="1"/>`
 		dampened = `<m task="update" attr_name="a" attr_value="1" attr_dampening="5s"/>`
 		clear    = `<m task="clear-failure" attr_resource="app"/>`
-		refresh  = `<m crm_task="lrm_delete"><crm_xml><rsc_op on_node="r1"><primitive id="app"/></rsc_op></crm_xml></m>`
+		refresh  = `<m crm_task="lrm_delete"><crm_xml><rsc_op on_node="node1"><primitive id="app"/></rsc_op></crm_xml></m>`
 	)
 	for _, role := range []struct {
 		kind        string
@@ -25,9 +25,9 @@ func TestProxy_ACLsApplyToRemoteNode(t *testing.T) {
 	}{{"deny", false, false}, {"read", true, false}, {"write", true, true}} {
 		document := strings.NewReplacer(`<constraints/>`, `<constraints/><acls><acl_target id="t" name="r1"><role id="r"/></acl_target>
 <acl_role id="r"><acl_permission id="p" kind="`+role.kind+`" xpath="/cib"/></acl_role></acls>`,
-			`in_ccm="true"/>`, `in_ccm="true"><transient_attributes id="r1"><instance_attributes id="status-r1">
+			`expected="member"/>`, `expected="member"><transient_attributes id="1"><instance_attributes id="status-1">
 <nvpair id="f" name="fail-count-app#start_0" value="1"/></instance_attributes></transient_attributes>
-<lrm id="r1"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy"/></lrm_resources></lrm></node_state>`,
+<lrm id="1"><lrm_resources><lrm_resource id="app" class="ocf" provider="pacemaker" type="Dummy"/></lrm_resources></lrm></node_state>`,
 		).Replace(twoNodes)
 		newRestricted := func() *bed {
 			b := newBed(t, document)

@@ -126,7 +126,10 @@ func (p *Proxy) forget(now time.Time, f Facts, r request, said *cib.Element) {
 		if errors.Is(err, cib.ErrNotFound) {
 			return cib.Request{}, nil
 		}
-		return r.change(f, ops), err
+		if err != nil {
+			return cib.Request{}, errors.Join(cib.ErrInvalid, err)
+		}
+		return r.change(f, ops), nil
 	}, func(f Facts, err error) {
 		if p.open(r.session) {
 			p.event(r.session, wire.WithResult(controllerReply(r, said, "lrmd", f.Node, nil), err))
