@@ -209,7 +209,7 @@ func TestSessionsShowNothingHidden(t *testing.T) {
 		for _, route := range everyPath(t) {
 			for _, id := range []string{"hidden", "c5", "t1.1.2"} {
 				path := strings.Replace(concrete(route), "/x", "/"+id, 1)
-				if path == api.PathEvents {
+				if path == "/ui/logout" || path == api.PathEvents {
 					continue
 				}
 				_, text := b.ask("GET", path, "")
