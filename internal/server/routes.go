@@ -3,6 +3,7 @@ package server
 import (
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/go-chi/chi/v5"
@@ -148,4 +149,16 @@ func (s *Server) pcsWebUIRoutes() []route {
 
 func ignoringUser(h http.HandlerFunc) handler {
 	return func(w http.ResponseWriter, r *http.Request, _ auth.User) { h(w, r) }
+}
+
+// part is a part of a path as it was meant: what stands in it may hold any character.
+func part(r *http.Request, name string) string {
+	text := chi.URLParam(r, name)
+	if r.URL.RawPath == "" {
+		return text
+	}
+	if plain, err := url.PathUnescape(text); err == nil {
+		return plain
+	}
+	return text
 }
