@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-chi/chi/v5"
 
@@ -186,6 +187,11 @@ func newAccessNode(t *testing.T) *accessNode {
 
 func (n *accessNode) callers() []testCaller {
 	const all = "login read write grant full super"
+	scoped, _, err := auth.NewAuthenticator(n.root, time.Now).IssueNamedToken(n.t.Context(),
+		auth.TokenSpec{Name: "prometheus", User: "hacluster", Scope: auth.ScopeMetrics, Lifetime: time.Hour})
+	if err != nil {
+		n.t.Fatal(err)
+	}
 	peer := n.tokens["hacluster"] + ";"
 	groups := ";CIB_user_groups=" + base64.StdEncoding.EncodeToString([]byte("haclient readers"))
 	return []testCaller{
@@ -212,6 +218,7 @@ func (n *accessNode) callers() []testCaller {
 		{name: "peer node with unreadable groups", may: "-", cookie: peer + "CIB_user=reader;CIB_user_groups=%"},
 		{name: "reader's session", may: "login read", login: "reader"},
 		{name: "superuser's session", may: all, login: "hacluster"},
+		{name: "metrics token", may: all, cookie: "token=" + scoped, scoped: true},
 	}
 }
 
