@@ -59,7 +59,7 @@ type KnownHosts struct {
 	DataVersion   int             `json:"data_version"` // grows by one with each change
 	Hosts         map[string]Host `json:"known_hosts"`
 	// Removed records the hosts that were removed, so that Merge does not restore them from an older copy.
-	// It maps the host's name to the data version of the removal. pcs and earlier releases drop it.
+	// It maps removalKey(name) to the data version of the removal. pcs and earlier releases drop it.
 	Removed map[string]int `json:"gpcs_removed_hosts,omitempty"`
 }
 
@@ -106,12 +106,12 @@ func (k KnownHosts) Change(add map[string]Host, remove []string) KnownHosts {
 			h.Pin = old.Pin
 		}
 		k.Hosts[name] = h
-		delete(k.Removed, name)
+		delete(k.Removed, removalKey(name))
 	}
 	k.DataVersion++
 	for _, name := range remove {
 		delete(k.Hosts, name)
-		k.recordRemoval(name, k.DataVersion)
+		k.recordRemoval(removalKey(name), k.DataVersion)
 	}
 	return k
 }
@@ -119,11 +119,14 @@ func (k KnownHosts) Change(add map[string]Host, remove []string) KnownHosts {
 // maxRemovedHosts is how many removals are remembered.
 const maxRemovedHosts = 256
 
-func (k *KnownHosts) recordRemoval(name string, version int) {
+// removalKey returns a digest of a host's name. Scripts search the file for a name to see whether the host is known.
+func removalKey(name string) string { return digestOf(name)[:16] }
+
+func (k *KnownHosts) recordRemoval(key string, version int) {
 	if k.Removed == nil {
 		k.Removed = map[string]int{}
 	}
-	k.Removed[name] = max(k.Removed[name], version)
+	k.Removed[key] = max(k.Removed[key], version)
 	if len(k.Removed) > maxRemovedHosts {
 		delete(k.Removed, slices.MinFunc(slices.Collect(maps.Keys(k.Removed)), func(a, b string) int {
 			return cmp.Or(cmp.Compare(k.Removed[a], k.Removed[b]), cmp.Compare(a, b))
@@ -153,16 +156,16 @@ func (k KnownHosts) Merge(others []KnownHosts) KnownHosts {
 	})
 	merged := KnownHosts{FormatVersion: 1, DataVersion: copies[0].DataVersion, Hosts: map[string]Host{}}
 	for _, c := range copies {
-		for name, version := range c.Removed {
-			merged.recordRemoval(name, version)
+		for key, version := range c.Removed {
+			merged.recordRemoval(key, version)
 		}
 	}
 	for _, c := range copies {
 		for name, host := range c.Hosts {
 			newer, found := merged.Hosts[name]
-			if removedAt, removed := merged.Removed[name]; !found && (!removed || c.DataVersion > removedAt) {
+			if removedAt, removed := merged.Removed[removalKey(name)]; !found && (!removed || c.DataVersion > removedAt) {
 				merged.Hosts[name] = host
-				delete(merged.Removed, name)
+				delete(merged.Removed, removalKey(name))
 			} else if found && newer.Pin == "" && newer.Token == host.Token {
 				newer.Pin = host.Pin // pcs drops pins
 				merged.Hosts[name] = newer
