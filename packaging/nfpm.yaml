@@ -42,12 +42,14 @@ contents:
   - {dst: /var/log/pacemaker, type: dir, packager: rpm, file_info: {mode: 0750, owner: hacluster, group: haclient}}
   - {src: packaging/default, dst: /etc/default/gpcsd, type: config, packager: deb, file_info: {mode: 0644}}
   - {src: packaging/default, dst: /etc/sysconfig/gpcsd, type: config|noreplace, packager: rpm, file_info: {mode: 0644}}
+  - {src: packaging/pam/deb, dst: /etc/pam.d/pcsd, type: config, packager: deb, file_info: {mode: 0644}}
+  - {src: packaging/pam/rpm, dst: /etc/pam.d/pcsd, type: config|noreplace, packager: rpm, file_info: {mode: 0644}}
 
 overrides:
   deb:
     depends: [adduser]
     # pacemaker-common has the examples of alert agents that guides copy, the MIB for traps, and the schemas that crmsh reads.
-    recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common]
+    recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common, python3]
     suggests: [booth, booth-pacemaker]
     # Versions are those of the stack whose behaviour gpcs has.
     provides:
@@ -68,7 +70,7 @@ overrides:
       postremove: packaging/deb/postrm
   rpm:
     depends: [shadow-utils, systemd]
-    recommends: [resource-agents, fence-agents-all, iproute, bzip2]
+    recommends: [resource-agents, fence-agents-all, iproute, bzip2, python3]
     suggests: [booth]
     provides:
       - pcs = 0.12.3
