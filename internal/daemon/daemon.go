@@ -119,6 +119,7 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.ctx = ctx
 	group.Go(func() error { return srv.Serve(ctx, tcp, local) })
 	group.Go(func() error { return d.units.Run(ctx) })
+	group.Go(func() error { srv.MaintainCredentials(ctx); return nil })
 	if d.opts.Metrics != "" {
 		group.Go(func() error { return d.serveMetrics(ctx, srv) })
 	}
@@ -223,7 +224,7 @@ func (d *Daemon) newServer() (*server.Server, error) {
 	}
 	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords, Certificate: certificate,
 		Program: d.program, Streams: d.stream, RemoteNode: d.remote, NoPage: d.opts.NoPage,
-		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now}), nil
+		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.set}), nil
 }
 
 func (d *Daemon) current() *instance {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/api"
+	"gpcs/internal/charset"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
@@ -122,7 +124,7 @@ func (a *nodeAdd) clusterFiles() ([]file, error) {
 	for _, f := range []struct {
 		path string
 		of   func([]byte) file
-	}{{a.Root.CorosyncAuthkey(), corosyncKey}, {a.Root.PacemakerAuthkey(), pacemakerKey}} {
+	}{{a.Root.CorosyncAuthkey(), corosyncKey}, {a.Root.PacemakerAuthkey(), pacemakerKey}, {a.Root.PcsSettings(), pcsdSettings}} {
 		data, err := os.ReadFile(f.path)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -138,10 +140,30 @@ func (a *nodeAdd) clusterFiles() ([]file, error) {
 // clean removes what earlier clusters left on the new node. Where it is in
 // one now, Force has asked for that and it is said.
 func (a *nodeAdd) clean(ctx context.Context) error {
+	var err error
 	if a.busy {
-		return a.destroy(ctx)
+		err = a.destroy(ctx)
+	} else {
+		err = a.all(ctx, "cluster_destroy", nil, nil)
 	}
-	return a.all(ctx, "cluster_destroy", nil, nil)
+	if err != nil {
+		return err
+	}
+	// The node's old permissions would spread to the cluster if they had a higher version.
+	return a.all(ctx, "remove_file", dataJSON(map[string]api.File{"pcsd settings": {Type: "pcsd_settings"}}), func(node, text string) report.List {
+		results, err := fileResults(text)
+		if err != nil {
+			return badAnswer(node)
+		}
+		if r := removeResult(node, "pcsd settings", results["pcsd settings"]); r.Severity == report.Error {
+			return report.List{r}
+		}
+		return nil
+	})
+}
+
+func pcsdSettings(data []byte) file {
+	return file{"pcs_settings.conf", "pcs_settings.conf", api.File{Type: "pcs_settings_conf", Data: string(charset.Text(data)), Rewrite: true}}
 }
 
 // takeBack removes from the new node what it got.

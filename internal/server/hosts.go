@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/authsync"
 	"gpcs/internal/conf"
 )
 
@@ -33,12 +34,9 @@ func (s *Server) knownHostsChange(c call) answer {
 	if err := json.Unmarshal([]byte(c.Form.Get("data_json")), &edit); err != nil {
 		return failed("Incorrect format of request data: " + err.Error())
 	}
-	s.files.Lock()
-	defer s.files.Unlock()
-	known, err := auth.LoadKnownHosts(s.Root.KnownHosts())
-	if err == nil {
-		err = known.Change(edit.Add, edit.removed()).Save(s.Root.KnownHosts())
-	}
+	_, err := auth.UpdateKnownHosts(s.Root, func(known auth.KnownHosts) (auth.KnownHosts, error) {
+		return known.Change(edit.Add, edit.removed()), nil
+	})
 	if err != nil {
 		return failed("Cannot save known-hosts: " + err.Error())
 	}
@@ -87,8 +85,12 @@ func (s *Server) sameCluster(name string) (*conf.Corosync, string) {
 
 func (s *Server) getConfigs(c call) answer {
 	name := c.Form.Get("cluster_name")
-	if _, problem := s.sameCluster(name); problem != "" {
+	cluster, problem := s.sameCluster(name)
+	if problem != "" {
 		return onlyStatus(problem)
+	}
+	if node := c.Form.Get(authsync.RequesterField); node != "" && !slices.Contains(cluster.NodeNames(), node) {
+		return onlyStatus("not_in_cluster")
 	}
 	read := func(file string) configFile {
 		data, err := os.ReadFile(file)
@@ -116,8 +118,6 @@ func (s *Server) setConfigs(c call) answer {
 	if _, problem := s.sameCluster(request.ClusterName); problem != "" {
 		return onlyStatus(problem)
 	}
-	s.files.Lock()
-	defer s.files.Unlock()
 	result := map[string]string{}
 	for name, file := range request.Configs {
 		switch {
@@ -125,7 +125,11 @@ func (s *Server) setConfigs(c call) answer {
 			result[name] = "not_supported"
 			continue
 		case name == "known-hosts":
-			result[name] = s.takeKnownHosts(*file.Text, request.Force)
+			result[name] = "error" // unless the lock is acquired
+			_ = auth.WithConfigLock(s.Root, func() error {
+				result[name] = s.takeKnownHosts(*file.Text, request.Force)
+				return nil
+			})
 		case name == "pcs_settings.conf":
 			result[name] = s.takeSettings(*file.Text, request.Force)
 		default:

@@ -30,8 +30,8 @@ func (s *Server) getMetrics(w http.ResponseWriter, r *http.Request, user auth.Us
 		return err
 	}
 	facts := metrics.Facts{State: state, Doc: doc, Now: s.Now(), Process: s.process(), Clock: s.Now}
-	if s.Certificate.Leaf != nil {
-		facts.CertificateEnds = s.Certificate.Leaf.NotAfter
+	if leaf := s.certificate.Load().Leaf; leaf != nil {
+		facts.CertificateEnds = leaf.NotAfter
 	}
 	if doc != nil {
 		facts.Secrets = s.secrets(r.Context(), doc)

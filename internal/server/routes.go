@@ -53,6 +53,11 @@ func (s *Server) nativeRoutes() []route {
 		{methods: methodGet, pattern: api.PathCIB, need: auth.Read, handle: s.native(s.getCIB)},
 		{methods: methodPost, pattern: api.PathChange, need: auth.Write, handle: s.native(asked(s.changeCIB))},
 		{methods: methodGet, pattern: api.PathMetrics, need: auth.Read, scope: auth.ScopeMetrics, handle: s.native(s.getMetrics)},
+		// Without the full permission, users can list and revoke only their own tokens.
+		{methods: methodGet, pattern: api.PathTokens, need: auth.None, handle: s.native(s.listTokens)},
+		{methods: methodPost, pattern: api.PathRevokeTokens, need: auth.None, handle: s.native(asked(s.revokeTokens))},
+		{methods: methodPost, pattern: api.PathTokens, need: auth.Super, handle: s.native(asked(s.createToken))},
+		{methods: methodPost, pattern: api.PathRotateToken, need: auth.Full, handle: s.native(s.rotateToken)},
 
 		{methods: methodGet, pattern: api.PathState, need: auth.Read, session: true, handle: s.native(s.getState)},
 		{methods: methodPost, pattern: api.PathCluster, need: auth.Write, session: true, handle: s.native(asked(s.clusterCommand))},

@@ -33,6 +33,10 @@ POST     read  session /api/gpcs/v1/plan whatif do
 POST     write session /api/gpcs/v1/cluster /api/gpcs/v1/lrm/refresh
 POST     full  session /api/gpcs/v1/fence
 GET      full  session /api/gpcs/v1/report
+GET      login -       /api/gpcs/v1/tokens
+POST     super -       /api/gpcs/v1/tokens
+POST     login -       /api/gpcs/v1/tokens/revoke
+POST     full  -       /api/gpcs/v1/tokens/rotate
 GET,POST open  -       /api/gpcs/v1/session
 DELETE   login session /api/gpcs/v1/session
 

@@ -13,6 +13,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -20,6 +21,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/authsync"
 	"gpcs/internal/cib"
 	"gpcs/internal/connlimit"
 	"gpcs/internal/event/book"
@@ -59,6 +61,8 @@ type Options struct {
 	Passwords *auth.Passwords
 	// Certificate is the node's. If it is empty, the TCP listener accepts only cluster streams.
 	Certificate tls.Certificate
+	// Warn sets the warning about a topic that 'pcs status' shows. An empty text clears it. It may be nil.
+	Warn func(topic, text string)
 	// Program runs the command line; nil where there is none.
 	Program Program
 	// RemoteNode is the service by which this host is a remote node; systemd's
@@ -90,6 +94,10 @@ type Server struct {
 
 	glances, configs answers // see getStatus and getConfig
 
+	syncer *authsync.Syncer
+	// certificate is Options.Certificate or its latest renewal.
+	certificate atomic.Pointer[tls.Certificate]
+
 	started time.Time
 }
 
@@ -106,6 +114,7 @@ func New(o Options) *Server {
 	}
 	s := &Server{Options: o, authn: auth.NewAuthenticator(o.Root, o.Now), started: o.Now(),
 		sessions: auth.NewSessions(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Now)}
+	s.initCredentials()
 	s.routes = s.newRouter()
 	return s
 }
@@ -193,7 +202,7 @@ func (s *Server) httpServer(secure bool) *http.Server {
 func (s *Server) tlsConfig() (*tls.Config, error) {
 	plain := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
 	if len(s.Certificate.Certificate) > 0 {
-		plain.Certificates = []tls.Certificate{s.Certificate}
+		plain.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.certificate.Load(), nil }
 	}
 	if s.Streams == nil {
 		return plain, nil

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
@@ -98,6 +99,9 @@ func (s *Server) removeNodesFromCIB(c call, request struct {
 	code, message := "success", ""
 	if err := s.clusterDo(c.Context(), c.user, api.ClusterCommand{Do: "forget", Nodes: request.Nodes}); err != nil {
 		code, message = "failed", err.Error()
+	}
+	if err := s.syncer.NodesRemoved(c.Context(), request.Nodes); err != nil {
+		code, message = "failed", strings.TrimPrefix(message+"; cannot revoke the tokens of the removed nodes: "+err.Error(), "; ")
 	}
 	s.Log.Info("nodes removed from the CIB", "nodes", request.Nodes, "result", code, "user", c.user.Name, "from", c.RemoteAddr)
 	return answer{json: map[string]string{"code": code, "message": message}}

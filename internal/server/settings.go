@@ -7,13 +7,10 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"gpcs/internal/auth"
-	"gpcs/internal/client"
 )
 
 // choice is a value that pcsd's web interface offers.
@@ -114,76 +111,47 @@ func withFull(list []auth.Permission) []string {
 }
 
 func (s *Server) savePermissions(c call, list []auth.Permission) answer {
-	s.files.Lock()
-	settings, err := auth.LoadSettings(s.Root)
-	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		settings = settings.WithPermissions(list)
-		err = settings.Save(s.Root)
-	}
-	s.files.Unlock()
-	if err != nil {
-		return failed("Unable to save permissions: " + reasonOf(err))
+	saveErr, sendErr := s.syncer.PublishSettings(context.WithoutCancel(c.Context()), func() error {
+		return auth.UpdateSettings(s.Root, func(ours auth.Settings, err error) (*auth.Settings, error) {
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				return nil, err
+			}
+			return new(ours.WithPermissions(list)), nil
+		})
+	})
+	if saveErr != nil {
+		return failed("Unable to save permissions: " + reasonOf(saveErr))
 	}
 	s.Log.Info("permissions changed", "user", c.user.Name, "from", c.RemoteAddr)
-	s.spreadSettings(c.Context(), settings)
+	if sendErr != nil {
+		s.Log.Warn("failed to send permissions to all nodes; retrying in the background", "err", sendErr)
+	}
 	return said("Permissions saved")
 }
 
-// spreadTime bounds how long other nodes are waited for.
-const spreadTime = 10 * time.Second
-
-// spreadSettings gives the other nodes of the cluster the settings. One that is
-// away keeps its own until somebody changes them again.
-func (s *Server) spreadSettings(ctx context.Context, settings auth.Settings) {
-	conf, err := s.corosyncConf()
-	if err != nil {
-		return // in no cluster
-	}
-	known, err := auth.LoadKnownHosts(s.Root.KnownHosts())
-	data, bad := settings.Bytes()
-	if err = errors.Join(err, bad); err != nil {
-		s.Log.Error("permissions are not sent to the other nodes", "err", err)
-		return
-	}
-	text := string(data)
-	body, _ := json.Marshal(map[string]any{"cluster_name": conf.ClusterName(), "force": false,
-		"configs": map[string]configFile{"pcs_settings.conf": {"file", &text}}}) // strings always can be
-	calls := client.New(client.Options{Root: s.Root, Timeout: spreadTime})
-	defer calls.Close()
-	var others []*client.Target
-	for _, name := range conf.NodeNames() {
-		if h, ok := known.Hosts[name]; ok && name != s.Cluster.State().Node {
-			others = append(others, calls.Host(name, h))
-		}
-	}
-	client.Each(ctx, others, func(ctx context.Context, t *client.Target) (string, error) {
-		return t.Remote(ctx, "set_configs", url.Values{"configs": {string(body)}})
-	}, func(t *client.Target, answer string, err error) {
-		if err != nil {
-			s.Log.Warn("a node did not take the permissions", "node", t.Name, "err", err)
-		}
-	})
-}
-
-// takeSettings takes another node's permissions, if they are newer.
+// takeSettings saves another node's permissions if they are newer, and returns pcsd's result code.
 func (s *Server) takeSettings(text string, force bool) string {
 	theirs, err := auth.ParseSettings([]byte(text))
 	if err != nil {
 		return "error"
 	}
-	ours, err := auth.LoadSettings(s.Root)
-	if err == nil && !force && theirs.Version <= ours.Version {
-		return "rejected"
-	}
-	if err := theirs.Save(s.Root); err != nil {
-		s.Log.Error("permissions cannot be saved", "err", err)
+	result := "accepted"
+	err = auth.UpdateSettings(s.Root, func(ours auth.Settings, err error) (*auth.Settings, error) {
+		if err == nil && !force && theirs.Version <= ours.Version {
+			result = "rejected"
+			return nil, nil
+		}
+		return &theirs, nil
+	})
+	if err != nil {
+		s.Log.Error("failed to save permissions", "err", err)
 		return "error"
 	}
-	return "accepted"
+	return result
 }
 
-// setSyncOptions answers what pcs asks of pcsd's thread that keeps files equal.
-// There is none here: files are sent when they change.
+// setSyncOptions acknowledges the requests with which pcs controls pcsd's sync thread. They have no effect:
+// a pause would let a node keep permissions that were revoked.
 func (s *Server) setSyncOptions(c call) answer {
 	options := map[string]string{"sync_thread_pause": "paused", "sync_thread_resume": "resumed", "sync_thread_disable": "disabled",
 		"sync_thread_enable": "enabled"}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/fetch"
 	"github.com/chromedp/cdproto/network"
@@ -16,16 +17,23 @@ import (
 // user at the end.
 func user(t *testing.T, name, allow string) {
 	t.Helper()
-	const settings = "/var/lib/pcsd/pcs_settings.conf"
-	file, err := json.Marshal(map[string]any{"format_version": 2, "data_version": 1, "clusters": []any{},
-		"permissions": map[string]any{"local_cluster": []any{map[string]any{"type": "user", "name": name, "allow": strings.Split(allow, " ")}}}})
+	sh(t, "node1", "useradd -M -G haclient "+name+" && echo "+name+":pw | chpasswd")
+	permit(t, "user", name, allow)
+	t.Cleanup(func() {
+		sh(t, "node1", "userdel "+name)
+		permit(t, "group", "haclient", "grant read write") // the default
+	})
+}
+
+// permit replaces the permissions on node1. Each call uses a higher version, so that the other nodes follow.
+func permit(t *testing.T, kind, name, allow string) {
+	t.Helper()
+	file, err := json.Marshal(map[string]any{"format_version": 2, "data_version": time.Now().UnixMilli(), "clusters": []any{},
+		"permissions": map[string]any{"local_cluster": []any{map[string]any{"type": kind, "name": name, "allow": strings.Split(allow, " ")}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	sh(t, "node1", "useradd -M -G haclient "+name+" && echo "+name+":pw | chpasswd; touch "+settings+"; mv "+settings+" /root/settings; echo "+quoted(string(file))+" > "+settings)
-	t.Cleanup(func() {
-		sh(t, "node1", "userdel "+name+"; mv /root/settings "+settings+"; find "+settings+" -empty -delete")
-	})
+	sh(t, "node1", "echo "+quoted(string(file))+" >/var/lib/pcsd/new && mv /var/lib/pcsd/new /var/lib/pcsd/pcs_settings.conf")
 }
 
 // answer is what a request of the page's own kind comes to.

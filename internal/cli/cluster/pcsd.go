@@ -38,6 +38,7 @@ func NewPcsd() *verb.Command {
 			Run:        pcsdDeauth,
 		}),
 	)
+	verb.Add(cmd, newToken())
 	verb.Add(cmd, pcsdCertVerbs()...)
 	return cmd
 }
@@ -95,7 +96,8 @@ func pcsdCertkey(_ context.Context, c *console.Call) error {
 		}
 		files[i] = charset.Text(data)
 	}
-	if _, err := tls.X509KeyPair(files[0], files[1]); err != nil {
+	pair, err := tls.X509KeyPair(files[0], files[1])
+	if err != nil {
 		return console.Fail("Certificate does not match the key: %v\nNothing was changed.", err)
 	}
 	if !c.Has("--force") {
@@ -104,6 +106,9 @@ func pcsdCertkey(_ context.Context, c *console.Call) error {
 				return console.Fail("certificate and/or key already exists, use --force to overwrite")
 			}
 		}
+	}
+	if err := auth.MarkInstalled(c.Root, pair.Certificate[0]); err != nil {
+		return console.Fail("Unable to write to '%s': %s", c.Root.PcsdDir(), console.PathReason(err))
 	}
 	// The key first: a certificate with another's key disables the remote API,
 	// and is reported, in both orders.
