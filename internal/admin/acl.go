@@ -94,7 +94,7 @@ func checkPermissions(doc *cib.Document, permissions []Permission) report.List {
 		out = append(out, edit.CheckValues(edit.Pairs{{Name: "permission", Value: p.Kind}}, report.Never, false, edit.OneOf("permission", "deny", "read", "write"))...)
 		out = append(out, edit.CheckValues(edit.Pairs{{Name: "scope type", Value: p.Scope}}, report.Never, false, edit.OneOf("scope type", "id", "xpath"))...)
 		if p.Scope == "id" && !edit.IDExists(doc, p.Value) {
-			out = append(out, report.NewError("ID_NOT_FOUND", fmt.Sprintf("id '%s' does not exist", p.Value)))
+			out = append(out, report.NewError("ID_NOT_FOUND", fmt.Sprintf("id '%s' does not exist", p.Value)).With(report.Payload{"id": p.Value}))
 		}
 	}
 	return out
@@ -244,7 +244,7 @@ func UnassignRole(doc *cib.Document, role, tag, id string, autodelete bool) repo
 // CreateACLTarget makes a user or group that holds roles.
 func CreateACLTarget(doc *cib.Document, tag, id string, roles []string) report.List {
 	if findACL(doc, tag, id) != nil || tag == ACLGroup && edit.IDExists(doc, id) {
-		return report.List{report.Stop("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", id))}
+		return report.List{report.Stop("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", id)).With(report.Payload{"id": id})}
 	}
 	var out report.List
 	if tag == ACLGroup {

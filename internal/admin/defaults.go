@@ -209,7 +209,7 @@ func DeleteDefaults(doc *cib.Document, of DefaultsOf, ids []string) report.List 
 func noSuchSet(doc *cib.Document, of DefaultsOf, id string) report.Report {
 	switch e := cib.ByID(doc, id); {
 	case e == nil:
-		return report.NewError("ID_NOT_FOUND", fmt.Sprintf("options set '%s' does not exist", id))
+		return report.NewError("ID_NOT_FOUND", fmt.Sprintf("options set '%s' does not exist", id)).With(report.Payload{"id": id})
 	case cib.IsTag(e, "meta_attributes", "instance_attributes"):
 		return report.NewError("OBJECT_WITH_ID_IN_UNEXPECTED_CONTEXT", fmt.Sprintf("%s '%s' exists but does not belong to '%s'", e.Tag, id, of))
 	}

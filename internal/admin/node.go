@@ -63,7 +63,7 @@ func SetNodeMode(doc *cib.Document, mode string, on bool, names []string, all bo
 	}
 	for _, n := range names {
 		if !known[n] {
-			out = append(out, report.Stop("NODE_NOT_FOUND", fmt.Sprintf("Node '%s' does not appear to exist in configuration", n)))
+			out = append(out, report.List{edit.NodeNotFound(n, report.Never, false)}.Alone()...)
 		}
 	}
 	if out != nil {
@@ -111,7 +111,7 @@ func SetNodeAttributes(doc *cib.Document, name string, values edit.Pairs, force 
 }
 
 func noNode(name string) report.List {
-	return report.List{report.Stop("NODE_NOT_FOUND", "Unable to find a node: "+name)}
+	return report.List{report.Stop("NODE_NOT_FOUND", "Unable to find a node: "+name).With(report.Payload{"node": name})}
 }
 
 // SetNodeUtilization sets what a node has to give; an empty value removes a name.

@@ -84,7 +84,7 @@ func AddRemote(doc *cib.Document, r NewResource, addr string, nodes []edit.Remot
 	}
 	nodes = append(slices.Clone(nodes), edit.RemoteNodes(doc)...)
 	exists := func(name string) {
-		out = append(out, report.NewError("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", name)))
+		out = append(out, edit.AlreadyExists(name))
 	}
 	used := slices.ContainsFunc(nodes, func(n edit.RemoteNode) bool { return n.Addr == addr })
 	if used {
@@ -105,7 +105,7 @@ func AddRemote(doc *cib.Document, r NewResource, addr string, nodes []edit.Remot
 	}
 	ids := edit.NewIDs(doc)
 	ids.Take(r.ID)
-	ops, _ := newOperations(r.Operations, r.Agent, r.MonitorsOnly, r.Force) // checked above
+	ops, _ := newOperations(r.Operations, r.Agent, r.MonitorsOnly, r.Allow.InvalidOperation) // checked above
 	r.Attributes = r.Attributes.With("server", addr)
 	e, more := primitive(ids, doc, r, ops, r.Disabled)
 	if out = append(out, more...); out.Failed() {

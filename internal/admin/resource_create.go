@@ -21,13 +21,28 @@ type NewResource struct {
 	Operations      []edit.Pairs // each has a "name"
 	MonitorsOnly    bool         // of the operations that the agent advises, take monitors only
 	Disabled        bool
-	Force           bool
+	Allow           CreateOverrides
 	AgentValidation report.List // what the agent itself said about the attributes
 	NodeCommand     bool        // asked by the command for remote nodes
 	// What it is put into: one of these, or none.
 	Clone  *Clone
 	Group  *Member
 	Bundle *string
+}
+
+// CreateOverrides selects the checks of a new resource that only warn. Each field applies to one check.
+type CreateOverrides struct {
+	AbsentAgent           bool // the agent is not installed or has no valid metadata
+	InvalidOperation      bool // the agent does not advertise an operation
+	InvalidAttributes     bool // the agent's metadata or the agent itself rejects the instance attributes
+	UnsuitableCommand     bool // the resource defines a remote or guest node
+	IncompatibleCloneMeta bool // the agent does not support the clone's meta attributes
+	UnreachableBundle     bool // the bundle has no network for Pacemaker Remote
+}
+
+// ForceCreate returns the overrides that --force stands for: all of them if force is true, otherwise none.
+func ForceCreate(force bool) CreateOverrides {
+	return CreateOverrides{force, force, force, force, force, force}
 }
 
 // Clone says that a resource is put into a clone.
@@ -113,7 +128,7 @@ func createInClone(doc *cib.Document, r NewResource, c Clone) report.List {
 	if len(c.Meta) > 0 {
 		out = append(out, metaNotChecked("clone"))
 	}
-	out = append(out, cloneFits(c.Meta, "", r.Agent.Name, r.Agent, r.Force)...)
+	out = append(out, cloneFits(c.Meta, "", r.Agent.Name, r.Agent, r.Allow.IncompatibleCloneMeta)...)
 	if out.Failed() {
 		return out
 	}
@@ -189,7 +204,7 @@ func memberPlace(doc *cib.Document, id string, m Member) (group, beside *cib.Ele
 	beside = cib.ByID(doc, m.Beside)
 	switch {
 	case beside == nil:
-		out = append(out, report.NewError("ID_NOT_FOUND", fmt.Sprintf("'%s' does not exist", m.Beside)))
+		out = append(out, edit.NotFound(m.Beside))
 	case group == nil || beside.Parent() != group:
 		out = append(out, notInGroup(m.Beside, m.Group))
 	}
@@ -225,7 +240,7 @@ func createInBundle(doc *cib.Document, r NewResource, bundleID string) report.Li
 		return out
 	}
 	if !bundleReachable(bundle) {
-		out = append(out, notReachable(r.ID, bundleID, r.Force))
+		out = append(out, notReachable(r.ID, bundleID, r.Allow.UnreachableBundle))
 	}
 	bundle.AddChild(e)
 	return out
@@ -254,17 +269,17 @@ func makePrimitive(b *edit.IDs, doc *cib.Document, r NewResource, disabled bool)
 		return nil, out
 	}
 	if b.Has(r.ID) {
-		return nil, append(out, report.Stop("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", r.ID)))
+		return nil, append(out, report.Stop("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", r.ID)).With(report.Payload{"id": r.ID}))
 	}
 	if bad := edit.CheckID(r.ID, kind+" name"); bad != nil {
 		return nil, append(out, bad.Alone()...)
 	}
 	b.Take(r.ID)
-	ops, more := newOperations(r.Operations, r.Agent, r.MonitorsOnly, r.Force)
+	ops, more := newOperations(r.Operations, r.Agent, r.MonitorsOnly, r.Allow.InvalidOperation)
 	if out = append(out, more...); out.Failed() {
 		return nil, out
 	}
-	out = append(out, attrCheck{doc: doc, agent: r.Agent, force: r.Force}.created(r.Attributes)...)
+	out = append(out, attrCheck{doc: doc, agent: r.Agent, force: r.Allow.InvalidAttributes}.created(r.Attributes)...)
 	out = append(out, r.AgentValidation...)
 	if out = append(out, checkMeta(r.Meta, kind == "stonith")...); out.Failed() {
 		return nil, out

@@ -16,7 +16,7 @@ func AddToGroup(doc *cib.Document, ids []string, m Member) report.List {
 	group := cib.ByID(doc, m.Group)
 	var out report.List
 	if m.Beside != "" && cib.ByID(doc, m.Beside) == nil {
-		return report.List{report.NewError("ID_NOT_FOUND", fmt.Sprintf("'%s' does not exist", m.Beside))}
+		return report.List{edit.NotFound(m.Beside)}
 	}
 	if group == nil {
 		out = edit.CheckID(m.Group, "group name")
@@ -59,7 +59,7 @@ func newMembers(doc *cib.Document, ids []string, group string) ([]*cib.Element, 
 		case e == nil && id == group:
 			out = append(out, report.NewError("CANNOT_GROUP_RESOURCE_WRONG_TYPE", kindNotGroupable(id, "group")))
 		case e == nil:
-			out = append(out, report.NewError("ID_NOT_FOUND", fmt.Sprintf("'%s' does not exist", id)))
+			out = append(out, edit.NotFound(id))
 		case notGroupable(e) != "":
 			out = append(out, report.NewError("CANNOT_GROUP_RESOURCE_WRONG_TYPE", notGroupable(e)))
 		default:

@@ -35,7 +35,7 @@ const moveEndForm = "2006-01-02 15:04:05Z"
 func CheckMove(doc *cib.Document, s MoveConstraint) report.List {
 	out := s.checkResource(doc)
 	if s.Node != "" && !nodeKnown(doc, s.Node) {
-		out = append(out, report.NewError("NODE_NOT_FOUND", fmt.Sprintf("Node '%s' does not appear to exist in configuration", s.Node)))
+		out = append(out, edit.NodeNotFound(s.Node, report.Never, false))
 	}
 	return out
 }

@@ -21,7 +21,7 @@ func remoteInsufficient(doc *cib.Document, r NewResource) report.List {
 		return nil
 	}
 	if r.Agent.Name.String() == "ocf:pacemaker:remote" {
-		out := report.List{notSufficient("creating a remote connection", "add-remote", r.Force)}
+		out := report.List{notSufficient("creating a remote connection", "add-remote", r.Allow.UnsuitableCommand)}
 		addr, given := r.Attributes.Get("server")
 		if !given {
 			addr = r.ID
@@ -29,7 +29,7 @@ func remoteInsufficient(doc *cib.Document, r NewResource) report.List {
 		return append(out, addressFree(doc, addr, "")...)
 	}
 	if node, given := r.Meta.Get("remote-node"); given && node != "" {
-		return guestChange(doc, r.ID, r.Meta, r.Force)
+		return guestChange(doc, r.ID, r.Meta, r.Allow.UnsuitableCommand)
 	}
 	return nil
 }

@@ -153,7 +153,7 @@ func TestCreateResourceRefuses(t *testing.T) {
 			for _, force := range []bool{false, true} {
 				doc := with(t, `<primitive id="old" class="ocf" provider="acme" type="web"><instance_attributes id="o">`+
 					`<nvpair id="o1" name="dir" value="/srv"/></instance_attributes></primitive>`, "")
-				r := NewResource{ID: "new", Agent: testAgent(t), Attributes: edit.Pairs{{Name: "port", Value: "80"}}, MonitorsOnly: true, Force: force,
+				r := NewResource{ID: "new", Agent: testAgent(t), Attributes: edit.Pairs{{Name: "port", Value: "80"}}, MonitorsOnly: true, Allow: ForceCreate(force),
 					Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "7"}}}}
 				test.change(&r)
 				out := CreateResource(doc, r)

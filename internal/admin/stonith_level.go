@@ -76,8 +76,11 @@ func (l Level) text() string {
 
 var levelForm = pattern.Of(`^0*[1-9]$`)
 
-// AddLevel makes a fencing level.
-func AddLevel(doc *cib.Document, l Level, force bool) report.List {
+// LevelOverrides selects the checks of a new fencing level that only warn.
+type LevelOverrides struct{ UnknownNode, UnknownDevice bool }
+
+// AddLevel creates a fencing level.
+func AddLevel(doc *cib.Document, l Level, allow LevelOverrides) report.List {
 	var out report.List
 	ids := edit.NewIDs(doc)
 	if l.ID != "" {
@@ -87,8 +90,7 @@ func AddLevel(doc *cib.Document, l Level, force bool) report.List {
 		out = append(out, edit.InvalidValue("level", l.Index, "1..9", report.Never, false))
 	}
 	if l.Target.Kind == "node" && !nodeKnown(doc, l.Target.Value) {
-		out = append(out, report.Passed("NODE_NOT_FOUND",
-			fmt.Sprintf("Node '%s' does not appear to exist in configuration", l.Target.Value), report.Force, force))
+		out = append(out, edit.NodeNotFound(l.Target.Value, report.Force, allow.UnknownNode))
 	}
 	var missing []string
 	for _, d := range l.Devices {
@@ -104,7 +106,8 @@ func AddLevel(doc *cib.Document, l Level, force bool) report.List {
 	}
 	if missing != nil {
 		out = append(out, report.Passed("STONITH_RESOURCES_DO_NOT_EXIST",
-			fmt.Sprintf("Stonith resource(s) %s do not exist", report.Quote(slices.Sorted(slices.Values(missing)))), report.Force, force))
+			fmt.Sprintf("Stonith resource(s) %s do not exist", report.Quote(slices.Sorted(slices.Values(missing)))), report.Force, allow.UnknownDevice).
+			With(report.Payload{"stonith_ids": missing}))
 	}
 	if !out.Failed() && len(findLevels(doc, l)) > 0 {
 		out = append(out, report.NewError("CIB_FENCING_LEVEL_ALREADY_EXISTS", l.text()+" already exists"))
@@ -204,7 +207,7 @@ func VerifyLevels(doc *cib.Document) report.List {
 		out = append(out, report.NewError("STONITH_RESOURCES_DO_NOT_EXIST", fmt.Sprintf("Stonith resource(s) %s do not exist", edit.QuoteSorted(devices))))
 	}
 	for _, n := range nodes {
-		out = append(out, report.NewError("NODE_NOT_FOUND", fmt.Sprintf("Node '%s' does not appear to exist in configuration", n)))
+		out = append(out, edit.NodeNotFound(n, report.Never, false))
 	}
 	return out
 }

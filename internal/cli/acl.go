@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -170,12 +171,10 @@ func newACLShow() *verb.Command {
 // aclHolders are the verbs for users or for groups.
 func aclHolders(kind, tag string) *verb.Command {
 	create := func(ctx context.Context, c *console.Call) error {
-		return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-			return admin.CreateACLTarget(doc, tag, c.Args[0], c.Args[1:])
-		})
+		return command.CreateACLTarget{Target: command.ACLTarget{Kind: tag, Name: c.Args[0]}, Roles: c.Args[1:]}.Run(ctx, c)
 	}
 	remove := func(ctx context.Context, c *console.Call) error {
-		return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteACLTarget(doc, tag, c.Args[0]) })
+		return command.DeleteACLTarget{Target: command.ACLTarget{Kind: tag, Name: c.Args[0]}}.Run(ctx, c)
 	}
 	return verb.Group(verb.Spec{Use: kind, Summary: "Manage the " + kind + "s that have ACL roles."},
 		verb.New(verb.Spec{
@@ -234,16 +233,12 @@ func roleCreate(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.CreateRole(doc, c.Args[0], description, permissions)
-	})
+	return command.CreateRole{ID: c.Args[0], Description: description, Permissions: permissions}.Run(ctx, c)
 }
 
 func roleDelete(ctx context.Context, c *console.Call) error {
 	deprecatedAutodelete(c)
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.DeleteRole(doc, c.Args[0], c.Has("--autodelete"))
-	})
+	return command.DeleteRole{ID: c.Args[0], Autodelete: c.Has("--autodelete")}.Run(ctx, c)
 }
 
 func deprecatedAutodelete(c *console.Call) {
@@ -292,7 +287,7 @@ func roleAssign(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	untyped(c, tag)
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.AssignRole(doc, role, tag, name) })
+	return command.AssignRole{Role: role, Target: command.ACLTarget{Kind: tag, Name: name}}.Run(ctx, c)
 }
 
 func roleUnassign(ctx context.Context, c *console.Call) error {
@@ -302,9 +297,7 @@ func roleUnassign(ctx context.Context, c *console.Call) error {
 	}
 	untyped(c, tag)
 	deprecatedAutodelete(c)
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.UnassignRole(doc, role, tag, name, c.Has("--autodelete"))
-	})
+	return command.UnassignRole{Role: role, Target: command.ACLTarget{Kind: tag, Name: name}, Autodelete: c.Has("--autodelete")}.Run(ctx, c)
 }
 
 func permissionAdd(ctx context.Context, c *console.Call) error {
@@ -312,11 +305,9 @@ func permissionAdd(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.AddPermissions(doc, c.Args[0], permissions)
-	})
+	return command.AddPermissions{Role: c.Args[0], Permissions: permissions}.Run(ctx, c)
 }
 
 func permissionDelete(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeletePermission(doc, c.Args[0]) })
+	return command.DeletePermission{ID: c.Args[0]}.Run(ctx, c)
 }

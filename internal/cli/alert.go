@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newAlert() *verb.Command {
@@ -195,7 +195,7 @@ func alertCreate(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.CreateAlert(doc, a) })
+	return command.CreateAlert{Alert: a}.Run(ctx, c)
 }
 
 func alertUpdate(ctx context.Context, c *console.Call) error {
@@ -203,11 +203,11 @@ func alertUpdate(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateAlert(doc, c.Args[0], a) })
+	return command.UpdateAlert{ID: c.Args[0], Alert: a}.Run(ctx, c)
 }
 
 func alertDelete(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteAlerts(doc, c.Args) })
+	return command.DeleteAlerts{IDs: c.Args}.Run(ctx, c)
 }
 
 func recipientAdd(ctx context.Context, c *console.Call) error {
@@ -215,9 +215,7 @@ func recipientAdd(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.AddRecipient(doc, c.Args[0], a, c.Has("--force"))
-	})
+	return command.AddRecipient{AlertID: c.Args[0], Recipient: a, AllowSameValue: c.Has("--force")}.Run(ctx, c)
 }
 
 func recipientUpdate(ctx context.Context, c *console.Call) error {
@@ -225,11 +223,9 @@ func recipientUpdate(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.UpdateRecipient(doc, c.Args[0], a, c.Has("--force"))
-	})
+	return command.UpdateRecipient{ID: c.Args[0], Recipient: a, AllowSameValue: c.Has("--force")}.Run(ctx, c)
 }
 
 func recipientDelete(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteRecipients(doc, c.Args) })
+	return command.DeleteRecipients{IDs: c.Args}.Run(ctx, c)
 }

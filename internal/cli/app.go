@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/constraint"
@@ -28,6 +29,9 @@ func Main(ctx context.Context, env console.Env, argv []string) int {
 	}
 	if len(argv) == 1 && argv[0] == api.RunPCSArgument {
 		return serveRunPCS(ctx, env)
+	}
+	if len(argv) == 1 && argv[0] == command.WorkerFlag {
+		return serveJob(ctx, env)
 	}
 	out := &console.CheckedOutput{W: env.Stdout}
 	env.Stdout = out

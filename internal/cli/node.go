@@ -2,17 +2,17 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/edit"
-	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 var nodeModeOptions = opt.List{opt.All.WithHelp("Apply to all nodes."), opt.Wait, opt.File}
@@ -131,9 +131,7 @@ func nodeMode(mode string, on bool) verb.Handler {
 			}
 			names = []string{state.Node}
 		}
-		return c.EditCIBAndWait(ctx, wait, nil, func(doc *cib.Document) report.List {
-			return admin.SetNodeMode(doc, mode, on, names, all)
-		})
+		return command.SetNodeMode{Mode: mode, On: on, Nodes: names, All: all, Wait: command.WaitFor(wait)}.Run(ctx, c)
 	}
 }
 
@@ -172,13 +170,8 @@ func nodeAttribute(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	missing := false
-	err = c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		out := admin.SetNodeAttributes(doc, node, values, c.Has("--force"))
-		missing = len(out) > 0 && out[0].Code == admin.ErrNoAttribute
-		return out
-	})
-	if err != nil && missing {
+	err = command.SetNodeAttributes{Node: node, Values: values, AllowMissing: c.Has("--force")}.Run(ctx, c)
+	if errors.As(err, new(command.MissingAttributeError)) {
 		return console.ExitError{Code: 2}
 	}
 	return err
@@ -192,16 +185,16 @@ func nodeUtilization(ctx context.Context, c *console.Call) error {
 	if !set {
 		return showNodes(ctx, c, node, name, format, true)
 	}
+	values, syntaxErr := verb.ParsePairs(c.Args[1:])
+	if syntaxErr == nil {
+		return command.SetNodeUtilization{Node: node, Values: values}.Run(ctx, c)
+	}
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err
 	}
-	c.Say(admin.UtilizationWarning(doc)...)
-	values, err := verb.ParsePairs(c.Args[1:])
-	if err != nil {
-		return err
-	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.SetNodeUtilization(doc, node, values) })
+	c.Say(admin.UtilizationWarning(doc)...) // pcs warns before it reports the syntax
+	return syntaxErr
 }
 
 func showNodes(ctx context.Context, c *console.Call, node, name, format string, utilization bool) error {

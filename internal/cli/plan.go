@@ -10,7 +10,6 @@ import (
 	"gpcs/internal/cli/past"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/engine/explain"
 	"gpcs/internal/report"
 )
 
@@ -68,14 +67,8 @@ func plan(ctx context.Context, c *console.Call) error {
 	if status := execute(ctx, root, call); status != 0 {
 		return said.wouldFail(c, status)
 	}
-	if err := p.Foresee(); err != nil {
+	if err := completePlan(c, p); err != nil {
 		return err
-	}
-	if p.Stopped, err = explain.LeftStopped(p.First, p.Doc, p.Now); err != nil {
-		return console.Fail("cannot work out what the cluster would do: %v", err)
-	}
-	if !p.File {
-		p.Away = past.Expect(c, p.Outlooks)
 	}
 	if said != nil {
 		return past.PrintJSON(c, said.plan(p))

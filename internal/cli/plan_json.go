@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cli/past"
 	"gpcs/internal/console"
+	"gpcs/internal/engine/explain"
 	"gpcs/internal/event"
 	"gpcs/internal/redact"
 	"gpcs/internal/report"
@@ -36,7 +37,12 @@ func hear(c *console.Call, words *console.Words) (*hearing, error) {
 	case format != "json":
 		return nil, console.Fail("Unknown value '%s' for '%s' option. Supported values are: 'json', 'text'", format, option)
 	}
-	return &hearing{line: console.Env{}.Typing("pcs", c.Args).Typed, private: c.Agents().PrivateParameters}, nil
+	return newHearing(c, c.Args), nil
+}
+
+// newHearing returns the collector for the plan of a command line.
+func newHearing(c *console.Call, argv []string) *hearing {
+	return &hearing{line: console.Env{Root: c.Root}.Typing("pcs", argv).Typed, private: c.Agents().PrivateParameters}
 }
 
 func (h *hearing) over(c *console.Call) {
@@ -91,4 +97,18 @@ func (h *hearing) plan(p *console.Planned) api.Plan {
 		}
 	}
 	return out
+}
+
+// completePlan computes what the cluster would do after the command has run on the copy of the CIB.
+func completePlan(c *console.Call, p *console.Planned) (err error) {
+	if err := p.Foresee(); err != nil {
+		return err
+	}
+	if p.Stopped, err = explain.LeftStopped(p.First, p.Doc, p.Now); err != nil {
+		return console.Fail("cannot work out what the cluster would do: %v", err)
+	}
+	if !p.File {
+		p.Away = past.Expect(c, p.Outlooks)
+	}
+	return nil
 }

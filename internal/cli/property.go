@@ -3,19 +3,15 @@ package cli
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/edit"
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/fence"
-	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/report"
 )
 
@@ -173,37 +169,12 @@ func propertyConfig(ctx context.Context, c *console.Call) error {
 	return nil
 }
 
-// propertyOptions: on the running cluster the names of Pacemaker 2 are as
-// good as the newer ones, so nothing is said about them.
-func propertyOptions(c *console.Call) admin.PropertyOptions {
-	o := admin.PropertyOptions{Force: c.Has("--force"), Quiet: !c.Has("-f")}
-	if s, err := watchdog.Load(c.Root); err == nil && s.Enabled {
-		o.WatchdogS, o.SharedDisks = int64(s.Timeout/time.Second), len(s.Disks) > 0
-	}
-	return o
-}
-
 func propertySet(ctx context.Context, c *console.Call) error {
 	values, err := verb.ParsePairs(c.Args)
 	if err != nil {
 		return err
 	}
-	return setProperties(ctx, c, values)
-}
-
-// setProperties also checks the self-fencing timeouts if the command changes one of them.
-func setProperties(ctx context.Context, c *console.Call, values edit.Pairs) error {
-	var timeouts fence.Timeouts
-	if slices.ContainsFunc([]string{edit.FenceDelayOpt, edit.OldFenceDelay, "fencing-timeout", "stonith-timeout"}, values.Has) {
-		timeouts = watchdog.WithLocalCorosync(c.Root, watchdog.LocalTimeouts(c.Root))
-	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		reports := admin.SetProperties(doc, values, propertyOptions(c))
-		if reports.Failed() {
-			return reports
-		}
-		return append(reports, timeouts.WithCIB(doc, c.Clock().Unix()).Check()...)
-	})
+	return command.SetProperties{Values: values, Force: c.Has("--force")}.Run(ctx, c)
 }
 
 func propertyUnset(ctx context.Context, c *console.Call) error {
@@ -214,7 +185,7 @@ func propertyUnset(ctx context.Context, c *console.Call) error {
 	for _, name := range c.Args {
 		values = values.With(name, "")
 	}
-	return setProperties(ctx, c, values)
+	return command.SetProperties{Values: values, Force: c.Has("--force")}.Run(ctx, c)
 }
 
 func propertyDefaults(_ context.Context, c *console.Call) error {

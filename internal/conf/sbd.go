@@ -19,6 +19,8 @@ type SBD struct {
 	Watchdogs map[string]string   // by node
 	Devices   []string            // where a node has none of its own
 	NodeDevs  map[string][]string // by node
+	// AllowUnknownOptions and AllowInvalidValues each turn one check of Options into a warning.
+	AllowUnknownOptions, AllowInvalidValues bool
 }
 
 // MaxSBDDevices is how many disks sbd takes for one node.
@@ -79,13 +81,13 @@ func (s SBD) checkDevices(node string) report.List {
 }
 
 func (s SBD) options(force bool) report.List {
-	out := refuse(s.Options, sbdNames, sbdBanned, "", "", force)
+	out := refuse(s.Options, sbdNames, sbdBanned, "", "", force || s.AllowUnknownOptions)
 	if v, ok := s.Options["SBD_WATCHDOG_TIMEOUT"]; ok {
 		out = append(out, nonNegative("SBD_WATCHDOG_TIMEOUT", v)...)
 	}
 	if v, ok := s.Options["SBD_TIMEOUT_ACTION"]; ok && !slices.Contains(sbdTimeoutActions(), v) {
 		out = append(out, report.Passed("INVALID_OPTION_VALUE", fmt.Sprintf(
-			"'%s' is not a valid SBD_TIMEOUT_ACTION value, use %s", v, report.Quote(sbdTimeoutActions())), report.Force, force))
+			"'%s' is not a valid SBD_TIMEOUT_ACTION value, use %s", v, report.Quote(sbdTimeoutActions())), report.Force, force || s.AllowInvalidValues))
 	}
 	return out
 }

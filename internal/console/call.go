@@ -1,10 +1,8 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -12,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/agents"
-	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/client"
 	"gpcs/internal/paths"
@@ -92,14 +90,12 @@ type Call struct {
 	Base       []byte           // corosync.conf as the verb read it, to change it
 	// Hear gets what Say would print, nil = it is printed.
 	Hear func(report.Report)
+	// Job holds the conditions of a request that gpcsd sent to this process. It is zero for a typed command.
+	Job command.Job
 }
 
-// Done tells on stderr what the command has done; under plan it has done nothing.
-func (c *Call) Done(text string) {
-	if c.Plan == nil {
-		fmt.Fprintln(c.Stderr, text)
-	}
-}
+// Done reports what the command has done. It reports nothing in a plan.
+func (c *Call) Done(text string) { c.Say(report.NewInfo("", text)) }
 
 // Say prints reports on stderr, each on its own line.
 func (c *Call) Say(reports ...report.Report) {
@@ -111,21 +107,8 @@ func (c *Call) Say(reports ...report.Report) {
 			c.Hear(r)
 			continue
 		}
-		if os.Getenv(api.EnvReports) == "json" {
-			c.sayJSON(r)
-			continue
-		}
 		fmt.Fprintln(c.Stderr, r.String())
 	}
-}
-
-// sayJSON is say for the daemon, which passes reports on.
-func (c *Call) sayJSON(r report.Report) {
-	line, err := json.Marshal(api.ReportLine{Report: api.Item(r)})
-	if err != nil { // strings always can be
-		line = []byte(r.String())
-	}
-	fmt.Fprintln(c.Stderr, string(line))
 }
 
 // Conclude prints reports and returns the error that a verb ends with: nil if

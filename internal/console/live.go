@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/client"
@@ -30,7 +32,7 @@ func (c *Call) Daemons() (*client.Client, error) {
 	if err != nil {
 		return nil, Fail("%s", err)
 	}
-	o := client.Options{Root: c.Root, Socket: c.Socket, As: as}
+	o := client.Options{Root: c.Root, Socket: c.Socket, As: as, Timeout: c.Job.RequestTimeout}
 	if v, given := c.Value("--request-timeout"); given {
 		n, err := strconv.Atoi(v)
 		if err != nil || n < 1 {
@@ -99,7 +101,14 @@ func LiveCIB(ctx context.Context, c *Call) (*cib.Document, error) {
 	}
 	doc, err := daemon.CIB(ctx, false)
 	if err != nil {
-		return nil, Fail("unable to get cib: %s", Why(err))
+		return nil, command.Errorf("CIB_LOAD_ERROR", report.Payload{"reason": Why(err)}, "unable to get cib: %s", Why(err))
+	}
+	// Until the command has written, every CIB that it reads must have the expected version. The write names the CIB
+	// that was read as its base, and the DC rejects it if another change came first. After the first write the version
+	// is used up, and later writes (such as removing a temporary constraint) must succeed on any version.
+	expected, actual := c.Job.Version, doc.Version().Configuration()
+	if expected != "" && expected != actual && !c.edits.applied && !c.edits.uncertain {
+		return nil, command.VersionConflict(expected, actual)
 	}
 	return doc, nil
 }
@@ -134,9 +143,9 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 		return err
 	}
 	for range conflictRetries {
-		old, err := daemon.CIB(ctx, false)
+		old, err := LiveCIB(ctx, c)
 		if err != nil {
-			return Fail("unable to get cib: %s", Why(err))
+			return err
 		}
 		edited := old.Copy()
 		reports := edit(edited)
@@ -157,7 +166,7 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			continue
 		}
 		if err != nil {
-			return Fail("Unable to update cib\n%s\n%s", Why(err), c.edits.summary())
+			return command.Errorf("CIB_PUSH_ERROR", report.Payload{"reason": Why(err)}, "Unable to update cib\n%s\n%s", Why(err), c.edits.summary())
 		}
 		c.mine = edited.Unconfirmed()
 		c.Say(admin.ChangeWarnings(old, edited, true)...)
@@ -171,12 +180,12 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 func (c *Call) Reason() string {
 	c.reasonKept = true
 	text, _ := c.Value("--reason")
-	return text
+	return cmp.Or(text, c.Job.Reason)
 }
 
 // IdleReason warns where a reason was given for what changes no configuration.
 func (c *Call) IdleReason() {
-	if c.Has("--reason") && !c.reasonKept && c.Plan == nil {
+	if (c.Has("--reason") || c.Job.Reason != "") && !c.reasonKept && c.Plan == nil {
 		c.Say(report.NewWarning("", "The reason was not recorded: this command changed nothing that the history keeps"))
 	}
 }
@@ -227,7 +236,7 @@ func (c *Call) WaitIdle(ctx context.Context, limit time.Duration) (bool, error) 
 }
 
 // ErrNoDaemon says that no gpcsd answers on this node.
-var ErrNoDaemon = errors.New("the local gpcsd cannot be reached")
+var ErrNoDaemon = command.ErrNoDaemon
 
 // LocalState asks this node's daemon what it knows.
 func (c *Call) LocalState(ctx context.Context) (api.State, error) {
@@ -262,16 +271,16 @@ func (c *Call) Fence(ctx context.Context, ask api.FenceRequest) error {
 }
 
 // DoHere has this node's daemon carry a command out.
-func (c *Call) DoHere(ctx context.Context, command api.ClusterCommand, what string) error {
+func (c *Call) DoHere(ctx context.Context, order api.ClusterCommand, failure string) error {
 	if c.Plan != nil {
-		return c.Plan.here(ctx, c, command)
+		return c.Plan.here(ctx, c, order)
 	}
 	daemon, err := c.Local()
 	if err != nil {
 		return err
 	}
-	if err := daemon.Do(ctx, command); err != nil {
-		return Fail("%s: %s", what, Why(err))
+	if err := daemon.Do(ctx, order); err != nil {
+		return Fail("%s: %s", failure, Why(err))
 	}
 	return nil
 }

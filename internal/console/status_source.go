@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/client"
@@ -20,7 +21,7 @@ var NotConnected = []string{
 }
 
 // StartHint tells what to type where the cluster is stopped.
-const StartHint = "the cluster is stopped on this node, to start it type: pcs cluster start"
+const StartHint = command.StartHint
 
 // ErrMonStopped is pcs's text where the cluster is stopped on this node.
 var ErrMonStopped = Fail("error running crm_mon, is pacemaker running?\n  %s\n  %s", strings.Join(NotConnected, "\n  "), StartHint)

@@ -2,22 +2,22 @@ package console
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"os/exec"
 	"syscall"
 
-	"gpcs/internal/cib"
-	"gpcs/internal/report"
+	"gpcs/internal/admin/command"
 )
 
 // Temporarily changes the configuration for as long as during takes: however
 // that ends, and also at a signal, the change is taken back. Where this process
 // has no chance to do so (it is killed, the daemon does not answer), another one
-// runs the command undo ("resource", "clear", ...) in its place.
+// runs undo in its place.
 //
 // The error of during, if there is one, comes after the change is taken back.
-func Temporarily(ctx context.Context, c *Call, set, unset func(*cib.Document) report.List, undo []string, during func()) error {
+func (c *Call) Temporarily(ctx context.Context, set, unset command.Edit, undo command.Change, during func()) error {
 	other, err := startFallback(c, undo)
 	if err != nil {
 		return Fail("unable to make sure that the change is taken back in the end, nothing was changed: %v", err)
@@ -35,7 +35,12 @@ func Temporarily(ctx context.Context, c *Call, set, unset func(*cib.Document) re
 	}
 	// A change whose answer was not awaited may have been made.
 	if err := c.EditCIB(context.WithoutCancel(ctx), unset); err != nil {
-		other.takeOver()
+		// A version conflict means that this command has not written anything, so there is nothing to undo.
+		if coded := new(command.Error); errors.As(err, &coded) && coded.Report.Code == command.CodeVersionConflict {
+			other.cancel()
+		} else {
+			other.takeOver()
+		}
 		return err
 	}
 	other.cancel()
@@ -50,12 +55,16 @@ func Temporarily(ctx context.Context, c *Call, set, unset func(*cib.Document) re
 type fallback struct{ line io.WriteCloser }
 
 // fallbackScript tries for some minutes, as the cluster may be looking for a DC.
+// The job is in the environment, which only its owner can read, and printf is built into the shell.
 const fallbackScript = `read done && exit
-for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do "$0" "$@" && exit; sleep 10; done`
+for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
+	printf %s "$GPCS_UNDO_JOB" | "$0" ` + command.WorkerFlag + ` && exit
+	sleep 10
+done`
 
 // startFallback starts a fallback in a session of its own, where no signal for this
 // process reaches it. A plan needs none.
-func startFallback(c *Call, words []string) (*fallback, error) {
+func startFallback(c *Call, undo command.Change) (*fallback, error) {
 	if c.Plan != nil {
 		return &fallback{}, nil
 	}
@@ -63,7 +72,12 @@ func startFallback(c *Call, words []string) (*fallback, error) {
 	if err != nil {
 		return nil, err
 	}
-	cmd := exec.Command("/bin/sh", append([]string{"-c", fallbackScript, self}, words...)...)
+	job, err := command.Job{Request: undo}.Encode()
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command("/bin/sh", "-c", fallbackScript, self)
+	cmd.Env = append(os.Environ(), "GPCS_UNDO_JOB="+string(job))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	line, err := cmd.StdinPipe()
 	if err != nil {

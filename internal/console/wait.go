@@ -2,19 +2,17 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/explain"
 	"gpcs/internal/report"
-	"gpcs/internal/status"
 )
 
 // LongestWait is how long --wait without a value waits.
-const LongestWait = time.Hour
+const LongestWait = command.LongestWait
 
 // WaitSeconds reads --wait: how long to wait, 0 for longestWait, negative for
 // not at all.
@@ -47,16 +45,6 @@ func (c *Call) ResourceWait() (time.Duration, error) {
 	return c.WaitSeconds()
 }
 
-// EditResources is EditCIB for verbs on resources: with --wait it waits until the
-// cluster has done what follows, and tells where the resources of ids run.
-func (c *Call) EditResources(ctx context.Context, ids []string, edit func(*cib.Document) report.List) error {
-	wait, err := c.ResourceWait()
-	if err != nil {
-		return err
-	}
-	return c.EditCIBAndWait(ctx, wait, ids, edit)
-}
-
 // EditCIBAndWait is editCIB for verbs with --wait (see waitSeconds): it waits
 // until the cluster has done what follows from the change and then tells
 // where the resources of ids run.
@@ -71,68 +59,18 @@ func (c *Call) EditCIBAndExpect(ctx context.Context, wait time.Duration, ids *[]
 	if err := c.EditCIB(ctx, edit); err != nil {
 		return err
 	}
-	return c.Expect(ctx, wait, *ids, expect)
+	return command.WaitFor(wait).Await(ctx, c, *ids, expect)
 }
 
-// Expect is the part of EditCIBAndExpect that comes after the change.
-func (c *Call) Expect(ctx context.Context, wait time.Duration, ids []string, expect *bool) error {
-	if wait < 0 {
-		return nil
-	}
-	if err := c.Applied(ctx, wait); err != nil {
-		return err
-	}
-	if len(ids) == 0 {
-		return nil
-	}
-	all, err := c.AllPlaces(ctx, ids)
-	if err != nil {
-		return err
-	}
-	var reports report.List
-	for _, id := range ids {
-		where := all[id]
-		r := report.NewInfo("RESOURCE_RUNNING_ON_NODES", where.Text(id))
-		if running := len(where.Nodes(false)) > 0; expect != nil && running != *expect {
-			r.Severity = report.Error
-		}
-		reports = append(reports, r)
-	}
-	return c.Conclude(reports)
+// Applied waits until the cluster is idle. A timeout of zero selects LongestWait.
+func (c *Call) Applied(ctx context.Context, timeout time.Duration) error {
+	return command.WaitApplied(ctx, c, timeout)
 }
 
-// Applied waits until the cluster has nothing left to do; see waitSeconds for
-// the limit.
-func (c *Call) Applied(ctx context.Context, limit time.Duration) error {
-	note := ""
-	if limit > 0 {
-		note = fmt.Sprintf(" (timeout: %d %s)", limit/time.Second, PluralWord("second", int(limit/time.Second)))
-	} else {
-		limit = LongestWait
-	}
-	c.Say(report.NewInfo("WAIT_FOR_IDLE_STARTED", "Waiting for the cluster to apply configuration changes"+note+"..."))
-	idle, err := c.WaitIdle(ctx, limit)
-	if err != nil {
-		return err
-	}
-	if !idle {
-		return Fail("waiting timeout: the cluster still has something to do after %d seconds, see 'pcs status'%s", int(limit/time.Second), c.NotDone(ctx))
-	}
-	return nil
-}
-
-// NotDone says what a wait that was too short waited for, on a line of its own, as
-// far as that can be told.
-func (c *Call) NotDone(ctx context.Context) string {
-	doc, err := LiveCIB(ctx, c)
-	if err != nil {
-		return ""
-	}
-	list := explain.Underway(doc, c.Clock())
-	if len(list) == 0 {
-		return ""
-	}
-	return "\nNot done yet: " + strings.Join(list, "; ")
+// ResourceWaitOption is ResourceWait for a request of package command.
+func (c *Call) ResourceWaitOption() (command.Wait, error) {
+	timeout, err := c.ResourceWait()
+	return command.WaitFor(timeout), err
 }
 
 // sayUnderway has the line on a terminal tell what the cluster does, until ctx ends.
@@ -147,27 +85,4 @@ func (c *Call) sayUnderway(ctx context.Context) {
 			c.Waits.about(explain.Underway(doc, c.Clock()))
 		}
 	}
-}
-
-// PlacesOf looks where a resource is active in the running cluster.
-func (c *Call) PlacesOf(ctx context.Context, id string) (status.ByRole, error) {
-	all, err := c.AllPlaces(ctx, []string{id})
-	return all[id], err
-}
-
-// AllPlaces does so for several resources at one time.
-func (c *Call) AllPlaces(ctx context.Context, ids []string) (map[string]status.ByRole, error) {
-	doc, err := c.ReadCIB(ctx)
-	if err != nil {
-		return nil, err
-	}
-	view, err := status.New(doc, c.Clock())
-	if err != nil {
-		return nil, err
-	}
-	all := map[string]status.ByRole{}
-	for _, id := range ids {
-		all[id] = view.ByRole(id)
-	}
-	return all, nil
 }

@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"time"
 
-	"gpcs/internal/api"
 	"gpcs/internal/client"
 	"gpcs/internal/paths"
 	"gpcs/internal/server"
@@ -31,12 +30,6 @@ func (d *Daemon) program(ctx context.Context, run server.Invocation) (server.Out
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root",
 		paths.Env + "=" + os.Getenv(paths.Env)}
 	cmd.Env = append(cmd.Env, client.CallerEnviron(run.User)...)
-	if run.Reports {
-		cmd.Env = append(cmd.Env, api.EnvReports+"=json")
-	}
-	if run.Password != nil {
-		cmd.Env = append(cmd.Env, api.EnvPassword+"="+*run.Password)
-	}
 	var out, errs bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = "/", strings.NewReader(run.Stdin), &out, &errs
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

@@ -60,7 +60,7 @@ func dummy(name agentmeta.Name) agentmeta.Agent { return agentmeta.Agent{Name: n
 func (e *editor) verbs() map[string]func(*cib.Document) report.List {
 	return map[string]func(*cib.Document) report.List{
 		"create": func(d *cib.Document) report.List {
-			r := admin.NewResource{ID: e.resource(), Agent: dummy(agentName), Force: true,
+			r := admin.NewResource{ID: e.resource(), Agent: dummy(agentName), Allow: admin.ForceCreate(true),
 				Attributes: e.pairs("state", "fake", "password"), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: e.one("10s", "20s")}}}}
 			switch e.one("plain", "clone", "group") {
 			case "clone":
@@ -137,14 +137,14 @@ func (e *editor) verbs() map[string]func(*cib.Document) report.List {
 		},
 		"order": func(d *cib.Document) report.List { return constraint.AddOrder(d, e.any(), e.any(), nil, true) },
 		"order set": func(d *cib.Document) report.List {
-			return constraint.AddOrderSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}}, nil, true)
+			return constraint.AddOrderSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}}, nil, constraint.Force(true))
 		},
 		"no order": func(d *cib.Document) report.List { return constraint.DeleteOrders(d, e.some("a", "b")) },
 		"move": func(d *cib.Document) report.List {
 			return admin.AddMoveConstraint(d, admin.MoveConstraint{Resource: e.any(), Node: e.node(), Ban: e.one("", "x") == ""})
 		},
 		"level": func(d *cib.Document) report.List {
-			return admin.AddLevel(d, admin.Level{Index: e.one("1", "2"), Target: &admin.LevelTarget{Kind: "node", Value: e.node()}, Devices: e.some("a", "b")}, true)
+			return admin.AddLevel(d, admin.Level{Index: e.one("1", "2"), Target: &admin.LevelTarget{Kind: "node", Value: e.node()}, Devices: e.some("a", "b")}, admin.LevelOverrides{UnknownNode: true, UnknownDevice: true})
 		},
 	}
 }

@@ -41,7 +41,7 @@ func (e *editor) rarer() map[string]func(*cib.Document) report.List {
 			return admin.ResetBundle(d, e.one("k", "l"), admin.BundleParts{Container: edit.Pairs{{Name: "image", Value: "z"}}, Force: true})
 		},
 		"bundled": func(d *cib.Document) report.List {
-			return admin.CreateResource(d, admin.NewResource{ID: e.resource(), Agent: dummy(agentName), Force: true, Bundle: new(e.one("k", "l"))})
+			return admin.CreateResource(d, admin.NewResource{ID: e.resource(), Agent: dummy(agentName), Allow: admin.ForceCreate(true), Bundle: new(e.one("k", "l"))})
 		},
 		"delete bundle": func(d *cib.Document) report.List {
 			return admin.DeleteResources(d, e.some("k", "l"), admin.Deletion{Offline: true, Force: true})
@@ -89,7 +89,7 @@ func (e *editor) rarer() map[string]func(*cib.Document) report.List {
 		"no user":  func(d *cib.Document) report.List { return admin.DeleteACLTarget(d, "acl_target", e.one("joe", "ann")) },
 		"no level": func(d *cib.Document) report.List { return admin.DeleteLevels(d, admin.Level{Index: e.one("1", "2")}) },
 		"ticket": func(d *cib.Document) report.List {
-			return constraint.AddTicket(d, e.one("T", "U"), e.any(), "", edit.Pairs{{Name: "loss-policy", Value: e.one("stop", "fence")}}, true)
+			return constraint.AddTicket(d, e.one("T", "U"), e.any(), "", edit.Pairs{{Name: "loss-policy", Value: e.one("stop", "fence")}}, constraint.Force(true))
 		},
 		"no ticket": func(d *cib.Document) report.List { return constraint.DeleteTicket(d, e.one("T", "U"), e.any()) },
 		"rule": func(d *cib.Document) report.List {
@@ -100,7 +100,7 @@ func (e *editor) rarer() map[string]func(*cib.Document) report.List {
 			return constraint.AddRule(d, e.one("location-a", "l"), nil, "rack eq 2", true)
 		},
 		"colocation set": func(d *cib.Document) report.List {
-			return constraint.AddColocationSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}, {Resources: e.some("d")}}, nil, true)
+			return constraint.AddColocationSet(d, []constraint.SetArg{{Resources: e.some("a", "b", "c")}, {Resources: e.some("d")}}, nil, constraint.Force(true))
 		},
 		"no colocation": func(d *cib.Document) report.List { return constraint.DeleteColocations(d, e.any(), e.any()) },
 		"no constraint": func(d *cib.Document) report.List {

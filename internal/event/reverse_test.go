@@ -16,7 +16,7 @@ import (
 func TestUndoIsRefused(t *testing.T) {
 	create := func(id string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return admin.CreateResource(d, admin.NewResource{ID: id, Agent: dummy(agentName), Force: true, Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "10s"}}}})
+			return admin.CreateResource(d, admin.NewResource{ID: id, Agent: dummy(agentName), Allow: admin.ForceCreate(true), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "10s"}}}})
 		}
 	}
 	timeout := func(value string) func(*cib.Document) report.List {

@@ -5,7 +5,10 @@
 // It stands for pcs's report items and their texts.
 package report
 
-import "strings"
+import (
+	"encoding/json"
+	"strings"
+)
 
 // Severity orders reports; only Error stops an operation.
 type Severity int
@@ -37,6 +40,26 @@ type Report struct {
 	Node     string // the node it speaks of, if the text itself does not say
 	Pass     Passable
 	Alone    bool // an error that ends the operation on the spot: no closing line follows it
+	// PayloadJSON is the encoded Payload, or empty. It is a string so that reports stay comparable.
+	PayloadJSON string
+}
+
+// Payload holds the facts of a report for programs, under the keys that pcs uses for the report's code.
+type Payload map[string]any
+
+// With returns the report with a payload.
+func (r Report) With(p Payload) Report {
+	if data, err := json.Marshal(p); err == nil && len(p) > 0 {
+		r.PayloadJSON = string(data)
+	}
+	return r
+}
+
+// Payload returns the payload of the report. It is never nil.
+func (r Report) Payload() Payload {
+	p := Payload{}
+	_ = json.Unmarshal([]byte(r.PayloadJSON), &p) // an empty string leaves p empty
+	return p
 }
 
 // String renders the report as pcs prints it on stderr, without the newline.

@@ -10,7 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/auth"
+	"gpcs/internal/server/library"
 )
 
 // needed is the permission that pcsd asks for at each of its endpoints.
@@ -113,20 +115,20 @@ func TestPermissionsOfEveryLibraryCommand(t *testing.T) {
 	n := start(t, nil)
 	n.keep()
 	tokens := n.graded()
-	for _, c := range libraryCommands() {
+	for _, c := range library.Commands() {
 		for user, token := range tokens {
 			n.token = token
-			may := slices.Contains(includes[user], neededBy(c.name))
-			if !c.old {
-				reports := n.v2(c.name, `{"nonesuch":1}`).Reports
-				if denied := reports[0].Message.Code == codeNotAuthorized; denied == may {
-					t.Errorf("%s by a user with permission %s: %+v", c.name, user, reports)
+			may := slices.Contains(includes[user], neededBy(c.Name))
+			if !c.OnlyV1 {
+				reports := n.v2(c.Name, `{"nonesuch":1}`).Reports
+				if denied := reports[0].Message.Code == library.CodeNotAuthorized; denied == may {
+					t.Errorf("%s by a user with permission %s: %+v", c.Name, user, reports)
 				}
 			}
-			if c.v1 != "" {
-				_, text := n.raw("POST", "/api/v1/"+c.v1, strings.NewReader(`{"nonesuch":1}`), "", token)
+			if c.PathV1 != "" {
+				_, text := n.raw("POST", "/api/v1/"+c.PathV1, strings.NewReader(`{"nonesuch":1}`), "", token)
 				if denied := text == `{"notauthorized": "true"}`; denied == may {
-					t.Errorf("%s by a user with permission %s: %s", c.v1, user, text)
+					t.Errorf("%s by a user with permission %s: %s", c.PathV1, user, text)
 				}
 			}
 		}
@@ -214,7 +216,7 @@ func TestRefusalsOfTheAPIs(t *testing.T) {
 	if code, text := n.raw("POST", v2+"run", strings.NewReader("{}"), "text/plain", n.token); code != 400 || !strings.Contains(text, "Request body is missing") {
 		t.Errorf("a body that is not called JSON: %d %s", code, text)
 	}
-	if dto := n.v2("nope", "{}"); dto.Reports[0].Message.Code != "COMMAND_UNKNOWN" || dto.Finish != finishFail {
+	if dto := n.v2("nope", "{}"); dto.Reports[0].Message.Code != "COMMAND_UNKNOWN" || dto.Finish != library.Fail {
 		t.Errorf("%+v", dto)
 	}
 }
@@ -271,7 +273,7 @@ func TestSettingsOfPcsd(t *testing.T) {
 	n.want("POST", "/remote/set_certs", one("ssl_cert", "x"), 400, "cannot save ssl certificate without ssl key")
 	n.want("POST", "/remote/manage_services", one("data_json", `{"x":{"type":"service_command","service":"foo","command":"start"}}`), 400,
 		`Invalid input data format: action (key: x): unsupported 'service' ('foo') supported are ["pacemaker_remote"]`)
-	n.program.says = Output{Stdout: "Cluster name: c\n"}
+	n.program.result = command.Result{Data: []byte(`"Cluster name: c"`)}
 	n.want("POST", "/remote/cluster_status_plaintext", one("data_json", "{}"), 200,
 		`{"data":"Cluster name: c","report_list":[],"status":"success","status_msg":null}`)
 }

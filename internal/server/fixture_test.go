@@ -1,8 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
@@ -10,11 +12,13 @@ import (
 	"net/http"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
@@ -107,17 +111,24 @@ type node struct {
 
 // fakeProgram records how the command line was run, and says what it is told.
 type fakeProgram struct {
-	mu   sync.Mutex
-	runs []Invocation
-	says Output
-	err  error
-	hold chan struct{} // if set, runs last until it is closed, or nobody wants them
+	mu     sync.Mutex
+	runs   []Invocation
+	says   Output
+	result command.Result // the response of a worker
+	err    error
+	hold   chan struct{} // if set, runs last until it is closed, or nobody wants them
 }
 
 func (f *fakeProgram) run(ctx context.Context, i Invocation) (Output, error) {
 	f.mu.Lock()
 	f.runs = append(f.runs, i)
 	says, err, hold := f.says, f.err, f.hold
+	if slices.Equal(i.Args, []string{command.WorkerFlag}) {
+		result := f.result
+		result.Plan = cmp.Or(result.Plan, &api.Plan{})
+		data, _ := json.Marshal(result)
+		says = Output{Stdout: string(data)}
+	}
 	f.mu.Unlock()
 	if hold != nil {
 		select {

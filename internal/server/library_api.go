@@ -6,25 +6,29 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
+	"time"
+	"unicode"
 
 	"github.com/go-chi/chi/v5"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/server/library"
 )
 
 // answerV1 is the shape of API v1; it is sent with status 200 whatever it says.
 type answerV1 struct {
-	Status  string      `json:"status"`
-	Message *string     `json:"status_msg"`
-	Reports []reportDTO `json:"report_list"`
-	Data    any         `json:"data"`
+	Status  string           `json:"status"`
+	Message *string          `json:"status_msg"`
+	Reports []library.Report `json:"report_list"`
+	Data    any              `json:"data"`
 }
 
 func faultV1(status, message string) answerV1 {
-	return answerV1{Status: status, Message: &message, Reports: []reportDTO{}}
+	return answerV1{Status: status, Message: &message, Reports: []library.Report{}}
 }
 
 const badJSON = "Input is not valid JSON object"
@@ -47,7 +51,7 @@ func jsonText(w http.ResponseWriter, status int, good bool, v any) {
 // apiV1 carries out a command and answers when it is done.
 func (s *Server) apiV1(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet && r.Method != http.MethodPost {
-		jsonText(w, http.StatusMethodNotAllowed, false, answerV1{Status: "exception", Reports: []reportDTO{}})
+		jsonText(w, http.StatusMethodNotAllowed, false, answerV1{Status: "exception", Reports: []library.Report{}})
 		return
 	}
 	user, ok := s.who(r)
@@ -69,7 +73,7 @@ func (s *Server) commandV1(w http.ResponseWriter, r *http.Request, user auth.Use
 		jsonText(w, http.StatusOK, false, faultV1("input_error", badJSON))
 		return
 	}
-	command, known := findCommand(path, true)
+	command, known := library.FindV1(path)
 	if !known {
 		jsonText(w, http.StatusOK, false, faultV1("unknown_cmd", "Unknown command '"+path+"'"))
 		return
@@ -85,16 +89,16 @@ func (s *Server) commandV1(w http.ResponseWriter, r *http.Request, user auth.Use
 }
 
 // runV1 is good unless the user may not.
-func (s *Server) runV1(ctx context.Context, u auth.User, c libraryCommand, params map[string]json.RawMessage) (a answerV1, good bool) {
-	done := s.carryOut(ctx, u, c, params, 0, func(reportDTO) {})
-	if done.finish == finishFail && done.reports[0].Message.Code == codeNotAuthorized {
+func (s *Server) runV1(ctx context.Context, u auth.User, c library.Command, params map[string]json.RawMessage) (a answerV1, good bool) {
+	done := s.library.Run(ctx, s.libraryCaller(u), c, library.Call{Params: params})
+	if _, denied := done.Error(library.CodeNotAuthorized); denied {
 		return a, false
 	}
-	a = answerV1{Status: "exception", Reports: done.reports, Data: done.result}
-	switch done.finish {
-	case finishSuccess:
+	a = answerV1{Status: "exception", Reports: done.Reports, Data: done.Result}
+	switch done.Finish {
+	case library.Success:
 		a.Status = "success"
-	case finishFail:
+	case library.Fail:
 		a.Status = "error"
 	}
 	return a, true
@@ -208,16 +212,16 @@ func (s *Server) taskStart(w http.ResponseWriter, r *http.Request, user auth.Use
 		return
 	}
 	as := effective(user, command.Options)
-	k, ok := s.tasks.start(user, command, s.Now(), func(ctx context.Context, tell func(reportDTO)) outcome {
-		c, known := findCommand(command.Name, false)
+	k, ok := s.tasks.start(user, command, s.Now(), func(ctx context.Context, tell func(library.Report)) library.Outcome {
+		c, known := library.Find(command.Name)
 		if !known {
-			return unknownCommand(command.Name)
+			return library.UnknownCommand(command.Name)
 		}
-		timeout := 0
+		call := library.Call{Params: params, Progress: tell}
 		if t := command.Options.Timeout; t != nil {
-			timeout = max(0, *t)
+			call.RequestTimeout = time.Duration(min(max(0, *t), math.MaxInt32)) * time.Second
 		}
-		return s.carryOut(ctx, as, c, params, timeout, tell)
+		return s.library.Run(ctx, s.libraryCaller(as), c, call)
 	})
 	switch {
 	case !ok:
@@ -250,9 +254,10 @@ func readCommand(body []byte) (c commandDTO, params map[string]json.RawMessage, 
 	if fault = strictly(raw.Options, &c.Options, "request_timeout?", "effective_username?", "effective_groups?"); fault != "" {
 		return c, nil, fault
 	}
-	if u := c.Options.User; u != nil && strings.ContainsFunc(*u, func(r rune) bool { return r <= ' ' || strings.ContainsRune(";,\"\\", r) || r > '~' }) {
-		return c, nil, malformed // it goes into a cookie
+	if u := c.Options.User; u != nil && (*u == "" || strings.ContainsFunc(*u, unicode.IsControl)) {
+		return c, nil, malformed
 	}
+	c.Params = library.MaskParams("", c.Params) // the task shows them
 	return c, raw.Params, ""
 }
 
@@ -287,7 +292,7 @@ func strictly(body []byte, into any, keys ...string) string {
 
 // effective is the user that hacluster wants to be for a task.
 func effective(user auth.User, o optionsDTO) auth.User {
-	if !user.Super() || o.User == nil || *o.User == "" || *o.User == auth.Superuser {
+	if !user.Super() || o.User == nil || *o.User == auth.Superuser {
 		return user
 	}
 	lesser := auth.User{Name: *o.User}

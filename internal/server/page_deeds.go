@@ -6,110 +6,100 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/explain"
+	"gpcs/internal/report"
+	"gpcs/internal/server/library"
 )
 
-// passing are the options by which errors may be passed.
-var passing = []string{"--force", "--skip-offline"}
-
-// deed finds the command of a deed.
-func (s *Server) deed(d api.Deed) (libraryCommand, error) {
-	c, known := findCommand(d.Command, false)
+// parseDeed returns the command and the call that the body of "plan" or "do" describes.
+func parseDeed(d api.Deed) (library.Command, library.Call, error) {
+	call := library.Call{Params: d.Params, Reason: d.Reason, Version: d.Version}
+	c, known := library.Find(d.Command)
 	if !known {
-		return c, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("there is no command '%s'", d.Command)}
+		return c, call, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("there is no command '%s'", d.Command)}
 	}
 	for _, option := range d.Force {
-		if !slices.Contains(passing, option) {
-			return c, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("'%s' passes no errors", option)}
+		switch report.Passable(option) {
+		case report.Force:
+			call.Force = true
+		case report.SkipOffline:
+			call.SkipOffline = true
+		default:
+			return c, call, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("invalid force option %q: use --force or --skip-offline", option)}
 		}
 	}
-	return c, nil
+	return c, call, nil
 }
 
-// plan says what would come of a deed, as pcs plan does. Whoever may read may ask.
+// plan returns what a command would do, as "pcs plan" does.
 func (s *Server) plan(r *http.Request, user auth.User, d api.Deed) (any, error) {
-	c, err := s.deed(d)
+	c, call, err := parseDeed(d)
 	if err != nil {
 		return nil, err
 	}
-	if c.words == nil {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("'%s' cannot be planned", d.Command)}
-	}
-	if c.whole && s.bound(r.Context(), user) {
-		return nil, &api.Error{Code: api.CodeDenied, Message: "access control lists do not let user " + user.Name + " read what this goes by"}
-	}
-	p, err := readParams(c.fields, d.Params)
-	var argv []string
-	if err == nil {
-		argv, err = c.argv(p, d.Force...)
-	}
-	if err != nil {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
-	}
-	if !s.allowed(user, c.need) { // it has an agent run with parameters of the user
-		argv = slices.DeleteFunc(argv, func(word string) bool { return word == "--agent-validation" })
-	}
-	out, err := s.Program(r.Context(), Invocation{User: user, Args: slices.Concat([]string{"plan", "--output-format=json", "--"}, argv)})
-	if err != nil {
-		return nil, err
-	}
-	var plan api.Plan
-	if json.Unmarshal([]byte(out.Stdout), &plan) == nil {
-		plan.Warnings = slices.DeleteFunc(plan.Warnings, aboutOptions) // which nobody typed
-		return plan, nil
-	}
-	return nil, &api.Error{Code: api.CodeInvalid, Message: strings.TrimPrefix(strings.TrimSpace(out.Stderr), "Error: ")}
+	return s.library.Preview(r.Context(), s.libraryCaller(user), c, call)
 }
 
-// perform carries a deed out, if the configuration is still that of the plan which the user has seen.
-// It goes on where nobody waits for the answer any more.
+// perform runs a command. If the request names a version, the command's first write must be made on that version.
+// The command continues if the client disconnects.
 func (s *Server) perform(r *http.Request, user auth.User, d api.Deed) (any, error) {
-	c, err := s.deed(d)
+	c, call, err := parseDeed(d)
 	if err != nil {
 		return nil, err
 	}
-	if !s.allowed(user, c.need) {
+	if !s.allowed(user, c.Need) {
 		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission for this"}
 	}
-	if d.Version != "" {
+	if d.Version != "" { // The write checks the version again. This check covers commands that do not write the CIB.
 		doc, err := s.Cluster.Document(r.Context(), false)
 		if err != nil {
 			return nil, err
 		}
-		if now := doc.Version().Configuration(); now != d.Version {
-			return nil, &api.Error{Code: api.CodeConflict, Message: fmt.Sprintf("the configuration was changed since this was planned: it was %s and is %s. Nothing was done", d.Version, now)}
+		if current := doc.Version().Configuration(); current != d.Version {
+			return nil, &api.Error{Code: api.CodeConflict, Message: command.VersionConflict(d.Version, current).Error()}
 		}
 	}
-	more := slices.Clone(d.Force)
-	if d.Reason != "" {
-		more = append(more, "--reason="+d.Reason)
-	}
-	var done outcome
-	k, ok := s.tasks.start(user, commandDTO{Name: d.Command, Params: d.Params}, s.Now(), func(ctx context.Context, tell func(reportDTO)) outcome {
-		done = s.carryOut(ctx, user, c, d.Params, 0, tell, more...)
-		return done
+	var outcome library.Outcome
+	k, ok := s.tasks.start(user, commandDTO{Name: d.Command}, s.Now(), func(ctx context.Context, _ func(library.Report)) library.Outcome {
+		outcome = s.library.Run(ctx, s.libraryCaller(user), c, call)
+		return outcome
 	})
 	if !ok {
-		return nil, &api.Error{Code: api.CodeNotRunning, Message: "too many commands are under way"}
+		return nil, &api.Error{Code: api.CodeNotRunning, Message: "too many commands are in progress"}
 	}
 	select {
 	case <-k.done:
+		return deedResponse(outcome)
 	case <-r.Context().Done():
 		return nil, r.Context().Err()
 	}
-	answer := api.Done{OK: done.finish == finishSuccess, Lines: []string{}}
-	for _, report := range done.reports {
-		answer.Lines = append(answer.Lines, report.Message.Message)
+}
+
+// deedResponse returns the response of "do".
+func deedResponse(outcome library.Outcome) (any, error) {
+	if message, found := outcome.Error(command.CodeVersionConflict); found {
+		return nil, &api.Error{Code: api.CodeConflict, Message: message}
 	}
-	if text, ok := done.result.([]string); ok {
-		answer.Lines = append(answer.Lines, text...)
+	if message, found := outcome.Error(library.CodeBusy); found {
+		return nil, &api.Error{Code: api.CodeBusy, Message: message}
 	}
-	return answer, nil
+	done := api.Done{OK: outcome.Finish == library.Success, Lines: []string{}}
+	for _, r := range outcome.Reports {
+		done.Lines = append(done.Lines, r.Message.Message)
+	}
+	if outcome.Finish == library.Exception {
+		done.Lines = append(done.Lines, "The command ended unexpectedly and may have been applied. See the history and the log of gpcsd.")
+	}
+	var lines []string
+	if data, ok := outcome.Result.(json.RawMessage); ok && json.Unmarshal(data, &lines) == nil {
+		done.Lines = append(done.Lines, lines...)
+	}
+	return done, nil
 }
 
 // whatIf says what would follow from the loss of a node.

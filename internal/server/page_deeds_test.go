@@ -6,8 +6,10 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/report"
 )
 
 // send posts JSON as the page does.
@@ -18,23 +20,22 @@ func (n *node) send(path, body, token string) (int, string) {
 
 func TestPlanOfADeed(t *testing.T) {
 	n := pageNode(t, false)
-	n.program.says = Output{Stdout: `{"line":"pcs resource disable web --force","version":"0.5","diff":["+ x"],"stages":[],"warnings":["Using '--group' is deprecated","it is slow"]}`}
+	n.program.result = command.Result{Plan: &api.Plan{Version: "0.5", Diff: []string{"+ x"}, Warnings: []string{"it is slow"}}}
 	const deed = `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--force"]}`
 	code, text := n.send(api.PathPlan, deed, n.token)
 	var plan api.Plan
 	if err := json.Unmarshal([]byte(text), &plan); err != nil || code != http.StatusOK || plan.Version != "0.5" || plan.Diff[0] != "+ x" || len(plan.Warnings) != 1 {
 		t.Errorf("%d %s", code, text)
 	}
-	if run := n.program.last(); strings.Join(run.Args, " ") != "plan --output-format=json -- --force -- resource disable web" || run.User.Name != "hacluster" {
-		t.Errorf("ran %q", run.Args)
+	if run := n.program.last(); !n.program.lastJob().Preview || n.program.lastLine() != "-- resource disable web" || run.User.Name != "hacluster" {
+		t.Errorf("ran %+v, want a preview as hacluster", run)
 	}
-	n.program.says = Output{Stderr: "Error: that does more\n", Code: 1}
 	for body, want := range map[string]string{
-		deed:                             "that does more",
-		`{"command":"resource.explode"}`: "there is no command 'resource.explode'",
-		`{"command":"cluster.setup"}`:    "cannot be planned",
-		`{"command":"resource.disable"}`: `missing value for field`,
-		`{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--corosync_conf=/etc/shadow"]}`: "passes no errors",
+		`{"command":"fencing_topology.verify"}`: "cannot be planned",
+		`{"command":"resource.explode"}`:        "there is no command 'resource.explode'",
+		`{"command":"cluster.setup"}`:           "cannot be planned",
+		`{"command":"resource.disable"}`:        `missing value for field`,
+		`{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--corosync_conf=/etc/shadow"]}`: "invalid force option",
 	} {
 		if code, text := n.send(api.PathPlan, body, n.token); code != http.StatusBadRequest || !strings.Contains(text, want) {
 			t.Errorf("%s: %d %s", body, code, text)
@@ -44,15 +45,19 @@ func TestPlanOfADeed(t *testing.T) {
 
 func TestDeeds(t *testing.T) {
 	n := pageNode(t, false)
-	n.program.says = Output{Stderr: `{"gpcs_report":{"severity":"INFO","code":"X","text":"web was disabled"}}` + "\n"}
+	n.program.result = command.Result{Reports: report.List{report.NewInfo("X", "web was disabled")}}
 	const deed = `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"reason":"it is -- slow","version":"0.5"}`
 	if code, text := n.send(api.PathDo, deed, n.token); code != http.StatusOK || text != `{"ok":true,"lines":["web was disabled"]}` {
 		t.Errorf("%d %s", code, text)
 	}
-	if got := strings.Join(n.program.last().Args, "|"); got != "--reason=it is -- slow|--|resource|disable|web" {
-		t.Errorf("ran %s", got)
+	if job := n.program.lastJob(); job.Reason != "it is -- slow" || job.Version != "0.5" || n.program.lastLine() != "-- resource disable web" {
+		t.Errorf("job = %+v, want the command with its reason and version", job)
 	}
-	n.program.says = Output{Stderr: "Error: no quorum\n", Code: 1}
+	n.program.result = command.Result{Reports: report.List{report.Stop(command.CodeVersionConflict, "changed")}}
+	if code, text := n.send(api.PathDo, deed, n.token); code != http.StatusConflict {
+		t.Errorf("response to a conflict at the write = %d %s, want 409", code, text)
+	}
+	n.program.result = command.Result{Reports: report.List{report.NewError("", "no quorum")}}
 	if code, text := n.send(api.PathDo, deed, n.token); code != http.StatusOK || text != `{"ok":false,"lines":["no quorum"]}` {
 		t.Errorf("it fails: %d %s", code, text)
 	}
@@ -67,7 +72,6 @@ func TestDeeds(t *testing.T) {
 // Who may only read plans, and does nothing; what lists hide from a user is in no plan.
 func TestWhoMayDoDeeds(t *testing.T) {
 	n := pageNode(t, true)
-	n.program.says = Output{Stdout: `{"line":"pcs x"}`}
 	tokens := n.graded()
 	for _, c := range []struct {
 		user, path, command string

@@ -3,6 +3,7 @@ package server
 import (
 	"gpcs/internal/api"
 	"gpcs/internal/qnetd/certs"
+	"gpcs/internal/server/library"
 )
 
 // What "pcs quorum device" does on each node of a cluster that gets an arbiter.
@@ -18,7 +19,7 @@ func (s *Server) qdeviceService(state api.State) api.Service {
 }
 
 func (s *Server) qdeviceBegin(c call) answer {
-	ca, err := unwrap(c.Form.Get("ca_certificate"))
+	ca, err := library.DecodeBase64(c.Form.Get("ca_certificate"))
 	if err == nil {
 		err = certs.Node(s.Root.QdeviceStore()).Begin(ca)
 	}
@@ -30,7 +31,7 @@ func (s *Server) qdeviceBegin(c call) answer {
 }
 
 func (s *Server) qdeviceImport(c call) answer {
-	file, err := unwrap(c.Form.Get("certificate"))
+	file, err := library.DecodeBase64(c.Form.Get("certificate"))
 	if err == nil {
 		err = certs.Node(s.Root.QdeviceStore()).Import(file)
 	}

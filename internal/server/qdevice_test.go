@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/qnetd/certs"
+	"gpcs/internal/server/library"
 )
 
 // A node gets its cluster's certificate by pcsd's routes, or by the library's commands
@@ -35,7 +36,7 @@ func TestCertificateOfANode(t *testing.T) {
 	if !ok || err != nil {
 		t.Fatalf("%+v", signed)
 	}
-	if refused := n.v2(sign, fmt.Sprintf(`{"certificate_request":%q,"cluster_name":"other"}`, text(request))); refused.Finish != finishFail ||
+	if refused := n.v2(sign, fmt.Sprintf(`{"certificate_request":%q,"cluster_name":"other"}`, text(request))); refused.Finish != library.Fail ||
 		refused.Reports[0].Message.Code != "QDEVICE_CERTIFICATE_SIGN_ERROR" {
 		t.Errorf("for another cluster: %+v", refused)
 	}
@@ -69,7 +70,7 @@ func TestCertificateOfANode(t *testing.T) {
 	if node.Initialized() {
 		t.Error("something is left")
 	}
-	if taken := n.v2("qdevice.client_net_import_certificate", fmt.Sprintf(`{"certificate":%q}`, text(file))); taken.Finish != finishSuccess || !node.Ready() {
+	if taken := n.v2("qdevice.client_net_import_certificate", fmt.Sprintf(`{"certificate":%q}`, text(file))); taken.Finish != library.Success || !node.Ready() {
 		t.Errorf("%+v", taken)
 	}
 	for command, want := range map[string]string{"enable": "corosync is not enabled, skipping", "start": "corosync is not running, skipping",

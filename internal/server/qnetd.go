@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/qnetd/certs"
+	"gpcs/internal/server/library"
 )
 
 // The two endpoints of an arbiter's host that "pcs quorum device add" calls from a
@@ -21,7 +22,7 @@ func (s *Server) qnetdCA(call) answer {
 
 func (s *Server) qnetdSign(c call) answer {
 	cluster := c.Form.Get("cluster_name")
-	request, err := unwrap(c.Form.Get("certificate_request"))
+	request, err := library.DecodeBase64(c.Form.Get("certificate_request"))
 	switch {
 	case len(request) == 0 && err == nil:
 		return failed("no certificate request")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"gpcs/internal/server/library"
 	"gpcs/test/filetest"
 )
 
@@ -25,10 +26,10 @@ func TestReleasedRoutes(t *testing.T) {
 	for name := range remoteCommands() {
 		have = append(have, "/remote/"+name)
 	}
-	for _, c := range libraryCommands() {
-		command := strings.TrimSpace("API " + c.name + " " + c.v1)
+	for _, c := range library.Commands() {
+		command := strings.TrimSpace("API " + c.Name + " " + c.PathV1)
 		have = append(have, command)
-		for _, field := range strings.Fields(c.fields) {
+		for _, field := range strings.Fields(c.Params) {
 			// What may be left out may be sent, too: a parameter that was needed need not stay so.
 			have = append(have, command+": "+field, command+": "+strings.TrimSuffix(field, "?"))
 		}

@@ -26,6 +26,7 @@ import (
 	"gpcs/internal/connlimit"
 	"gpcs/internal/event/book"
 	"gpcs/internal/paths"
+	"gpcs/internal/server/library"
 	"gpcs/internal/units"
 )
 
@@ -87,6 +88,7 @@ type Server struct {
 	files    sync.Mutex // held while configuration files are changed
 	latest   lineage    // under files: of corosync.conf
 	routes   http.Handler
+	library  *library.Runner
 	tasks    tasks
 	streams  streams
 	glimpse  glimpse
@@ -115,6 +117,7 @@ func New(o Options) *Server {
 	s := &Server{Options: o, authn: auth.NewAuthenticator(o.Root, o.Now), started: o.Now(),
 		sessions: auth.NewSessions(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Now)}
 	s.initCredentials()
+	s.library = library.NewRunner(o.Root, o.Log, o.Program.runWorker)
 	s.routes = s.newRouter()
 	return s
 }

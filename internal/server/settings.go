@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/server/library"
 )
 
 // choice is a value that pcsd's web interface offers.
@@ -202,8 +203,8 @@ func legacyV1(name string) func(*Server, call) answer {
 			return answer{json: faultV1("input_error", badJSON)}
 		}
 		_ = json.Unmarshal([]byte(data), &params) // what is no object has no parameters
-		i := slices.IndexFunc(libraryCommands(), func(c libraryCommand) bool { return c.name == name })
-		a, good := s.runV1(c.Context(), c.user, libraryCommands()[i], params)
+		command, _ := library.FindV1(library.PathV1(name))
+		a, good := s.runV1(c.Context(), c.user, command, params)
 		if !good {
 			return answer{status: 403, text: "Permission denied"}
 		}

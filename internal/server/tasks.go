@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/server/library"
 )
 
 // Bounds of what is kept of tasks: nobody may come for the answer.
@@ -18,6 +19,12 @@ const (
 const (
 	taskExecuted = "EXECUTED"
 	taskFinished = "FINISHED"
+)
+
+// The values of task_finish_type in addition to those of library.Outcome.
+const (
+	finishNone = "UNFINISHED"
+	finishKill = "KILL"
 )
 
 type commandDTO struct {
@@ -33,13 +40,13 @@ type optionsDTO struct {
 }
 
 type taskDTO struct {
-	Ident   string      `json:"task_ident"`
-	Command commandDTO  `json:"command"`
-	Reports []reportDTO `json:"reports"`
-	State   string      `json:"state"`
-	Finish  string      `json:"task_finish_type"`
-	Killed  *string     `json:"kill_reason"`
-	Result  any         `json:"result"`
+	Ident   string           `json:"task_ident"`
+	Command commandDTO       `json:"command"`
+	Reports []library.Report `json:"reports"`
+	State   string           `json:"state"`
+	Finish  string           `json:"task_finish_type"`
+	Killed  *string          `json:"kill_reason"`
+	Result  any              `json:"result"`
 }
 
 // task is a command that is, or was, carried out for somebody who asks again.
@@ -60,7 +67,7 @@ type tasks struct {
 }
 
 // start begins a task; false if there are too many.
-func (t *tasks) start(u auth.User, command commandDTO, now time.Time, run func(context.Context, func(reportDTO)) outcome) (*task, bool) {
+func (t *tasks) start(u auth.User, command commandDTO, now time.Time, run func(context.Context, func(library.Report)) library.Outcome) (*task, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.forget(now)
@@ -72,17 +79,17 @@ func (t *tasks) start(u auth.User, command commandDTO, now time.Time, run func(c
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	k := &task{owner: u.Name, done: make(chan struct{}), cancel: cancel,
-		dto: taskDTO{Ident: auth.NewUUID(), Command: command, Reports: []reportDTO{}, State: taskExecuted, Finish: finishNone}}
+		dto: taskDTO{Ident: auth.NewUUID(), Command: command, Reports: []library.Report{}, State: taskExecuted, Finish: finishNone}}
 	t.all[k.dto.Ident] = k
 	t.running.Go(func() {
 		defer cancel()
-		t.finish(k, run(ctx, func(r reportDTO) { t.tell(k, r) }))
+		t.finish(k, run(ctx, func(r library.Report) { t.tell(k, r) }))
 	})
 	return k, true
 }
 
 // tell adds a report to a task that is under way.
-func (t *tasks) tell(k *task, r reportDTO) {
+func (t *tasks) tell(k *task, r library.Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	k.dto.Reports = append(k.dto.Reports, r)
@@ -106,12 +113,12 @@ func (t *tasks) forget(now time.Time) {
 	}
 }
 
-func (t *tasks) finish(k *task, o outcome) {
+func (t *tasks) finish(k *task, o library.Outcome) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	k.dto.State, k.ended = taskFinished, time.Now()
 	if k.dto.Killed == nil {
-		k.dto.Finish, k.dto.Reports, k.dto.Result = o.finish, o.reports, o.result
+		k.dto.Finish, k.dto.Reports, k.dto.Result = o.Finish, o.Reports, o.Result
 	} else {
 		k.dto.Finish = finishKill
 	}

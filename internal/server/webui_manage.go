@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -10,11 +11,13 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/client"
 	"gpcs/internal/report"
 	"gpcs/internal/rollout"
+	"gpcs/internal/server/library"
 )
 
 // This file has the commands below /manage, with which pcs-web-ui authenticates hosts and creates a cluster.
@@ -30,18 +33,14 @@ func (s *Server) checkNodes(c call) answer {
 	if len(nodes) == 0 {
 		return answer{json: found}
 	}
-	out, err := s.Program(c.Context(), Invocation{User: c.user, Args: append([]string{"--", "pcsd", "status"}, nodes...)})
-	if err != nil {
-		s.Log.Error("the command line cannot be run", "err", err)
-	}
 	for _, name := range nodes {
 		found[name] = "Offline"
 	}
-	for _, line := range strings.Split(out.Stdout, "\n") {
-		if name, state, ok := strings.Cut(strings.TrimSpace(line), ": "); ok && found[name] != "" {
-			found[name] = state
-		}
+	result, err := s.library.Execute(c.Context(), s.libraryCaller(c.user), command.Job{Request: command.CheckDaemons{Nodes: nodes}})
+	if err != nil {
+		return failed("Error: " + err.Error())
 	}
+	_ = json.Unmarshal(result.Data, &found) // without a result, all nodes are offline
 	return answer{json: found}
 }
 
@@ -54,23 +53,16 @@ type nodeLogin struct {
 	} `json:"dest_list"`
 }
 
-// words name the node with its address as "pcs host auth" takes it.
-func (l nodeLogin) words(name string) []string {
+// address returns the address of a node as "pcs host auth" accepts it, or "" for the default.
+func (l nodeLogin) address(name string) string {
 	if len(l.Dests) == 0 {
-		return []string{name}
+		return ""
 	}
-	address, port := l.Dests[0].Addr, fmt.Sprint(l.Dests[0].Port)
-	switch {
-	case l.Dests[0].Port == nil || port == "":
-		if address == "" {
-			return []string{name}
-		}
-	case address == "":
-		address = net.JoinHostPort(name, port)
-	default:
-		address = net.JoinHostPort(address, port)
+	dest := l.Dests[0]
+	if dest.Port == nil || dest.Port == "" {
+		return dest.Addr
 	}
-	return []string{name, "addr=" + address}
+	return net.JoinHostPort(cmp.Or(dest.Addr, name), fmt.Sprint(dest.Port))
 }
 
 // authNodes gets tokens from nodes, each of which may have a password of its own.
@@ -80,12 +72,15 @@ func (s *Server) authNodes(c call, request struct {
 	refused, said := map[string]int{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(request.Nodes)) {
 		login := request.Nodes[name]
-		out, err := s.Program(c.Context(), Invocation{User: c.user, Password: &login.Password,
-			Args: slices.Concat([]string{"-u", auth.Superuser, "--", "host", "auth"}, login.words(name))})
+		job := command.Job{Request: command.AuthenticateHost{Host: name, Address: login.address(name), User: auth.Superuser, Password: login.Password}}
+		result, err := s.library.Execute(c.Context(), s.libraryCaller(c.user), job)
+		if err != nil {
+			result.Reports = report.List{report.NewError("", err.Error())}
+		}
 		refused[name] = 0
-		if err != nil || out.Code != 0 {
+		if result.Reports.Failed() {
 			refused[name] = 1
-			said = append(said, strings.TrimSpace(out.Stderr))
+			said = append(said, strings.TrimSpace(reportText(result.Reports)))
 		}
 	}
 	return answer{json: map[string]any{"plaintext_error": strings.Join(said, "\n"), "node_auth_error": refused}}
@@ -200,8 +195,8 @@ func (s *Server) setupByPage(c call) answer {
 	if json.Unmarshal([]byte(c.Form.Get("setup_data")), &params) != nil {
 		return answer{json: faultV1("input_error", badJSON)}
 	}
-	command, _ := findCommand("cluster-setup/v1", true)
-	a, _ := s.runV1(c.Context(), c.user, command, params) // who may not is not here
+	setup, _ := library.Find("cluster.setup")
+	a, _ := s.runV1(c.Context(), c.user, setup, params) // who may not is not here
 	return answer{json: a}
 }
 

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/report"
 )
 
 // knows lets a node know another one, under a name.
@@ -75,16 +77,17 @@ func TestManageOfTheirPage(t *testing.T) {
 	n, other := start(t, nil), start(t, nil)
 	n.knows("node2", other)
 	n.token = n.login("hacluster")
-	n.program.says = Output{Stdout: "  node1: Online\n  node2: Unable to authenticate\n"}
+	n.program.result = command.Result{Data: []byte(`{"node1":"Online","node2":"Unable to authenticate"}`)}
 	n.want("GET", "/manage/check_auth_against_nodes?node_list[]=node1&node_list[]=node2&node_list[]=node3", nil, 200,
 		`{"node1":"Online","node2":"Unable to authenticate","node3":"Offline"}`)
-	n.program.says = Output{}
+	n.program.result = command.Result{}
 	n.want("POST", "/manage/auth_gui_against_nodes", one("data_json", `{"nodes":{"node1":{"password":"a","dest_list":[{"addr":"","port":""}]},
 		"node2":{"password":"b","dest_list":[{"addr":"fe80::1","port":"2225"}]}}}`), 200, `{"node_auth_error":{"node1":0,"node2":0},"plaintext_error":""}`)
-	if got := n.program.last(); *got.Password != "b" || strings.Join(got.Args, " ") != "-u hacluster -- host auth node2 addr=[fe80::1]:2225" {
-		t.Errorf("%+v", got)
+	want := command.AuthenticateHost{Host: "node2", Address: "[fe80::1]:2225", User: "hacluster", Password: "b"}
+	if got := n.program.lastJob().Request; got != want {
+		t.Errorf("request = %+v, want %+v", got, want)
 	}
-	n.program.says = Output{Code: 1, Stderr: "Error: node1: Username and/or password is incorrect\n"}
+	n.program.result = command.Result{Reports: report.List{report.NewError("X", "node1: Username and/or password is incorrect")}}
 	n.want("POST", "/manage/auth_gui_against_nodes", one("data_json", `{"nodes":{"node1":{"password":"a"}}}`), 200,
 		`{"node_auth_error":{"node1":1},"plaintext_error":"Error: node1: Username and/or password is incorrect"}`)
 

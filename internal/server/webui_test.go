@@ -8,8 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/redact"
+	"gpcs/internal/report"
 )
 
 // inCluster gives a node a cluster with a resource and an option.
@@ -61,12 +63,12 @@ func TestStatusForThePage(t *testing.T) {
 		t.Errorf("%d %.200s", code, body)
 	}
 	if code, body := n.raw("POST", "/managec/c/api/v1/resource-disable", strings.NewReader(`{"resource_or_tag_ids":["db"]}`), "application/json", n.token); code != 200 ||
-		!strings.HasPrefix(body, `{"status":"success"`) || strings.Join(n.program.last().Args, " ") != "-- resource disable db" {
+		!strings.HasPrefix(body, `{"status":"success"`) || n.program.lastLine() != "-- resource disable db" {
 		t.Errorf("%d %s %v", code, body, n.program.last())
 	}
 }
 
-// Each thing that the page changes is a command line.
+// Each form of pcs-web-ui becomes a request, which this test compares by its description.
 func TestDeedsOfThePage(t *testing.T) {
 	n := start(t, nil)
 	n.keep()
@@ -94,10 +96,10 @@ func TestDeedsOfThePage(t *testing.T) {
 		{"add_constraint_remote", "c_type=loc&res_id=regexp%25d.*&node_id=node1&score=-INFINITY", "-- constraint location regexp%d.* prefers node1=-INFINITY"},
 		{"add_constraint_remote", "c_type=col&res_id=db&target_res_id=ip&score=&colocation_type=&force=true", "--force -- constraint colocation add db with ip score=INFINITY"},
 		{"add_constraint_remote", "c_type=ord&res_id=db&res_action=promote&target_res_id=ip&target_action=start&score=&order=after", "-- constraint order promote db then start ip"},
-		{"add_constraint_remote", "c_type=ord&res_id=db&target_res_id=ip&score=5&order=before", "-- constraint order start ip then start db score=5"},
+		{"add_constraint_remote", "c_type=ord&res_id=db&target_res_id=ip&score=5&order=before", "-- constraint order ip then db score=5"},
 		{"add_constraint_rule_remote", "c_type=loc&res_id=db&rule=%23uname+eq+node1&score=5", "-- constraint location db rule score=5 #uname eq node1"},
 		{"remove_constraint_remote", "constraint_id=x", "-- constraint delete x"},
-		{"remove_constraint_rule_remote", "rule_id=x", "-- constraint rule delete x"},
+		{"remove_constraint_rule_remote", "rule_id=x", "-- constraint delete x"},
 		{"update_cluster_settings", "config[no-quorum-policy]=stop&config[batch-limit]=3&config[enable-acl]=&hidden[hidden_input]=", "-- property set batch-limit=3"},
 		{"update_cluster_settings", "config[no-quorum-policy]=stop&force=true", ""},
 		{"cluster_start", "name=node2", "-- cluster start node2"},
@@ -113,7 +115,7 @@ func TestDeedsOfThePage(t *testing.T) {
 		}
 		n.program.runs = nil
 		code, body := n.request("POST", "/managec/c/"+c.path, form, n.token)
-		if got := strings.Join(n.program.last().Args, " "); code != 200 || got != c.want {
+		if got := n.program.lastLine(); code != 200 || got != c.want {
 			t.Errorf("%s %s: %d %s\n%s, want\n%s", c.path, c.form, code, body, got, c.want)
 		}
 	}
@@ -127,7 +129,7 @@ func TestDeedsOfThePage(t *testing.T) {
 		}
 	}
 	// What went wrong is text for the person, with the word by which the page offers force.
-	n.program.says = Output{Code: 1, Stderr: "Error: in use, use --force to override\n"}
+	n.program.result = command.Result{Reports: report.List{report.Passed("X", "in use", report.Force, false)}}
 	n.want("POST", "/managec/c/remove_resource", one("resid-db", "true"), 400, "Error: in use, use --force to override\n")
 	n.want("POST", "/managec/c/update_resource", url.Values{"resource_id": {"db"}, "_res_paramne_a": {"1"}}, 200,
 		`{"error":"true","stderr":"Error: in use, use --force to override\n","stdout":""}`)

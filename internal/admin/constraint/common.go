@@ -39,7 +39,7 @@ func checkPlainResource(doc *cib.Document, id string, force bool) report.List {
 	e := cib.FindResource(doc, id)
 	switch {
 	case e == nil:
-		return report.List{report.Stop("ID_NOT_FOUND", fmt.Sprintf("Resource '%s' does not exist", id))}
+		return report.List{report.Stop("ID_NOT_FOUND", fmt.Sprintf("Resource '%s' does not exist", id)).With(report.Payload{"id": id})}
 	case holder(e) != nil && !force:
 		return report.List{report.Stop(codeMultiInstance, multiInstance(id, holder(e))+". Use --force to override.")}
 	}
@@ -74,7 +74,7 @@ func checkOwnID(b *edit.IDs, id string) report.List {
 		return bad[:1].Alone()
 	}
 	if b.Has(id) {
-		return report.List{report.Stop("ID_ALREADY_EXISTS", fmt.Sprintf("id '%s' is already in use, please specify another one", id))}
+		return report.List{report.Stop("ID_ALREADY_EXISTS", fmt.Sprintf("id '%s' is already in use, please specify another one", id)).With(report.Payload{"id": id})}
 	}
 	return nil
 }

@@ -174,7 +174,7 @@ func checkLocationRule(doc *cib.Document, b *edit.IDs, target Target, options ed
 	if id, given := options.Get("id"); given {
 		bad := edit.CheckID(id, "rule id")
 		if bad == nil && b.Has(id) {
-			bad = report.List{report.NewError("ID_ALREADY_EXISTS", "'"+id+"' already exists")}
+			bad = report.List{edit.AlreadyExists(id)}
 		}
 		out = append(out, bad...)
 	}

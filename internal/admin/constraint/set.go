@@ -15,8 +15,17 @@ type SetArg struct {
 	Options   edit.Pairs
 }
 
+// Overrides selects the checks of a new constraint that only warn.
+type Overrides struct {
+	InClone   bool // a resource is inside a clone or bundle
+	Duplicate bool // an equal constraint exists
+}
+
+// Force returns the overrides that --force stands for: all of them if force is true, otherwise none.
+func Force(force bool) Overrides { return Overrides{InClone: force, Duplicate: force} }
+
 // AddColocationSet adds a colocation constraint of resource sets.
-func AddColocationSet(doc *cib.Document, sets []SetArg, options edit.Pairs, force bool) report.List {
+func AddColocationSet(doc *cib.Document, sets []SetArg, options edit.Pairs, allow Overrides) report.List {
 	var out report.List
 	if options.Has("influence") {
 		out = append(out, upgrade.EnsureSchemaNew(doc, 3, 6)...)
@@ -33,11 +42,11 @@ func AddColocationSet(doc *cib.Document, sets []SetArg, options edit.Pairs, forc
 	if !options.Has("score") {
 		e.CreateAttr("score", "INFINITY")
 	}
-	return append(out, addSets(b, doc, e, sets, force, sameSets)...)
+	return append(out, addSets(b, doc, e, sets, allow, sameSets)...)
 }
 
 // AddOrderSet adds an order constraint of resource sets.
-func AddOrderSet(doc *cib.Document, sets []SetArg, options edit.Pairs, force bool) report.List {
+func AddOrderSet(doc *cib.Document, sets []SetArg, options edit.Pairs, allow Overrides) report.List {
 	b := edit.NewIDs(doc)
 	if bad := setOptions(b, options, "id", "kind", "symmetrical"); bad != nil {
 		return bad
@@ -61,11 +70,11 @@ func AddOrderSet(doc *cib.Document, sets []SetArg, options edit.Pairs, force boo
 	if out != nil {
 		return out.Alone()
 	}
-	return addSets(b, doc, setElement(b, "rsc_order", "order", sets, options), sets, force, sameSets)
+	return addSets(b, doc, setElement(b, "rsc_order", "order", sets, options), sets, allow, sameSets)
 }
 
 // AddTicketSet adds a ticket constraint of resource sets.
-func AddTicketSet(doc *cib.Document, sets []SetArg, options edit.Pairs, force bool) report.List {
+func AddTicketSet(doc *cib.Document, sets []SetArg, options edit.Pairs, allow Overrides) report.List {
 	b := edit.NewIDs(doc)
 	var out report.List
 	for _, s := range sets {
@@ -84,7 +93,7 @@ func AddTicketSet(doc *cib.Document, sets []SetArg, options edit.Pairs, force bo
 			sets[i].Options = s.Options.With("role", edit.Capitalized(role))
 		}
 		for _, id := range s.Resources {
-			out = append(out, checkSetResource(doc, id, force)...)
+			out = append(out, checkSetResource(doc, id, allow.InClone)...)
 		}
 		out = append(out, checkSetOptions(sets[i])...)
 	}
@@ -104,7 +113,7 @@ func AddTicketSet(doc *cib.Document, sets []SetArg, options edit.Pairs, force bo
 	same := func(a, b *cib.Element) bool {
 		return a.SelectAttrValue("ticket", "") == b.SelectAttrValue("ticket", "") && sameSets(a, b)
 	}
-	return append(out, addChecked(b, doc, setElement(b, "rsc_ticket", "ticket", sets, lowerPolicy(options)), sets, force, same)...)
+	return append(out, addChecked(b, doc, setElement(b, "rsc_ticket", "ticket", sets, lowerPolicy(options)), sets, allow, same)...)
 }
 
 // setOptions checks the names of a constraint's options and its id.
@@ -127,7 +136,7 @@ func checkConstraintID(b *edit.IDs, id string) report.List {
 		return bad
 	}
 	if b.Has(id) {
-		return report.List{report.NewError("ID_ALREADY_EXISTS", "'"+id+"' already exists")}
+		return report.List{edit.AlreadyExists(id)}
 	}
 	return nil
 }
@@ -156,18 +165,18 @@ func setElement(b *edit.IDs, tag, kind string, sets []SetArg, options edit.Pairs
 }
 
 // addSets checks the sets one after the other, adds them and the constraint.
-func addSets(b *edit.IDs, doc *cib.Document, e *cib.Element, sets []SetArg, force bool, same func(a, b *cib.Element) bool) report.List {
+func addSets(b *edit.IDs, doc *cib.Document, e *cib.Element, sets []SetArg, allow Overrides, same func(a, b *cib.Element) bool) report.List {
 	var out report.List
 	for _, s := range sets {
-		out = append(out, checkSet(doc, s, force)...)
+		out = append(out, checkSet(doc, s, allow)...)
 		if out.Failed() {
 			return out
 		}
 	}
-	return append(out, addChecked(b, doc, e, sets, force, same)...)
+	return append(out, addChecked(b, doc, e, sets, allow, same)...)
 }
 
-func addChecked(b *edit.IDs, doc *cib.Document, e *cib.Element, sets []SetArg, force bool, same func(a, b *cib.Element) bool) report.List {
+func addChecked(b *edit.IDs, doc *cib.Document, e *cib.Element, sets []SetArg, allow Overrides, same func(a, b *cib.Element) bool) report.List {
 	for _, s := range sets {
 		set := cib.NewElement("resource_set")
 		for _, o := range s.Options {
@@ -190,16 +199,16 @@ func addChecked(b *edit.IDs, doc *cib.Document, e *cib.Element, sets []SetArg, f
 		}
 	}
 	section.AddChild(e)
-	return duplicates(constraintLines(existing), force)
+	return duplicates(constraintLines(existing), allow.Duplicate)
 }
 
-func checkSet(doc *cib.Document, s SetArg, force bool) report.List {
+func checkSet(doc *cib.Document, s SetArg, allow Overrides) report.List {
 	out := checkSetOptions(s)
 	if out != nil {
 		return out
 	}
 	for _, id := range s.Resources {
-		out = append(out, checkSetResource(doc, id, force)...)
+		out = append(out, checkSetResource(doc, id, allow.InClone)...)
 		if out.Failed() {
 			break
 		}

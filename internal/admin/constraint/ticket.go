@@ -27,9 +27,9 @@ func checkTicketName(name string) report.List {
 }
 
 // AddTicket adds a ticket constraint for a resource in a role ("" is any).
-func AddTicket(doc *cib.Document, ticket, resource, role string, options edit.Pairs, force bool) report.List {
+func AddTicket(doc *cib.Document, ticket, resource, role string, options edit.Pairs, allow Overrides) report.List {
 	b := edit.NewIDs(doc)
-	out := checkSetResource(doc, resource, force)
+	out := checkSetResource(doc, resource, allow.InClone)
 	out = append(out, checkTicketName(ticket)...)
 	out = append(out, edit.CheckNames("", options, []string{"id", "loss-policy"}, report.Never, false)...)
 	id, ownID := options.Get("id")
@@ -47,7 +47,7 @@ func AddTicket(doc *cib.Document, ticket, resource, role string, options edit.Pa
 	section := constraintSection(doc)
 	same := sameTickets(section, e)
 	section.AddChild(e)
-	return append(out, duplicates(constraintLines(same), force)...)
+	return append(out, duplicates(constraintLines(same), allow.Duplicate)...)
 }
 
 func lossPolicy() edit.ValueRule {

@@ -49,7 +49,27 @@ func NotFound(id string, tags ...string) report.Report {
 	if kinds != "" {
 		kinds += " "
 	}
-	return report.NewError("ID_NOT_FOUND", fmt.Sprintf("%s'%s' does not exist", kinds, id))
+	return report.NewError("ID_NOT_FOUND", fmt.Sprintf("%s'%s' does not exist", kinds, id)).
+		With(report.Payload{"id": id, "expected_types": sortedNames(tags), "context_type": "", "context_id": ""})
+}
+
+// AlreadyExists reports that an ID is in use.
+func AlreadyExists(id string) report.Report {
+	return report.NewError("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", id)).With(report.Payload{"id": id})
+}
+
+// NodeNotFound reports an unknown node. If override is not report.Never and overridden is true, the report is a warning.
+func NodeNotFound(node string, override report.Passable, overridden bool) report.Report {
+	text := fmt.Sprintf("Node '%s' does not appear to exist in configuration", node)
+	return report.Passed("NODE_NOT_FOUND", text, override, overridden).
+		With(report.Payload{"node": node, "searched_types": []string{}})
+}
+
+// sortedNames returns a sorted copy of names that is never nil, so that it is a list in JSON.
+func sortedNames(names []string) []string {
+	sorted := append([]string{}, names...)
+	sort.Strings(sorted)
+	return sorted
 }
 
 // WrongKind says that the id belongs to an element of another tag.
@@ -59,7 +79,8 @@ func WrongKind(id string, tags ...string) report.Report {
 	if strings.HasPrefix(kinds, "ACL") || strings.HasPrefix(kinds, "options set") {
 		article = "an" // pcs has it for these alone, not for alerts
 	}
-	return report.NewError("ID_BELONGS_TO_UNEXPECTED_TYPE", fmt.Sprintf("'%s' is not %s %s", id, article, kinds))
+	return report.NewError("ID_BELONGS_TO_UNEXPECTED_TYPE", fmt.Sprintf("'%s' is not %s %s", id, article, kinds)).
+		With(report.Payload{"id": id, "expected_types": sortedNames(tags)})
 }
 
 // LookUp finds an element of one of the tags; otherwise it says whether the

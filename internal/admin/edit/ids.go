@@ -120,7 +120,7 @@ func (b *IDs) CheckNewID(id, what string) report.List {
 		return bad
 	}
 	if !b.Take(id) {
-		return report.List{report.NewError("ID_ALREADY_EXISTS", fmt.Sprintf("'%s' already exists", id))}
+		return report.List{AlreadyExists(id)}
 	}
 	return nil
 }

@@ -24,6 +24,24 @@ func (p Pairs) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
+// UnmarshalJSON reads what MarshalJSON wrote and keeps the order. An empty object yields nil.
+func (p *Pairs) UnmarshalJSON(data []byte) error {
+	var values map[string]string
+	if err := json.Unmarshal(data, &values); err != nil {
+		return err
+	}
+	*p = nil
+	d := json.NewDecoder(bytes.NewReader(data))
+	_, _ = d.Token() // the opening brace; data is valid, as checked above
+	for len(values) > 0 && d.More() {
+		name, _ := d.Token()
+		value, _ := d.Token()
+		text, _ := value.(string)
+		*p = append(*p, Pair{Name: name.(string), Value: text})
+	}
+	return nil
+}
+
 // jsonText writes one string; strings cannot fail to encode.
 func jsonText(s string) []byte {
 	var b bytes.Buffer

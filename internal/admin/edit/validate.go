@@ -53,7 +53,9 @@ func InvalidOptions(kind string, bad, allowed []string, by report.Passable, pass
 		colon = ":"
 	}
 	text := fmt.Sprintf("invalid %s%s%s %s, %s", optionKind(kind), report.Plural(len(bad), "option"), colon, QuoteSorted(bad), list)
-	return report.Passed("INVALID_OPTIONS", text, by, passed)
+	return report.Passed("INVALID_OPTIONS", text, by, passed).With(report.Payload{
+		"option_names": sortedNames(bad), "allowed": sortedNames(allowed), "option_type": kind, "allowed_patterns": []string{},
+	})
 }
 
 // CheckNames reports the names of pairs that are not among the allowed ones.
@@ -77,13 +79,15 @@ func CheckNames(kind string, pairs Pairs, allowed []string, by report.Passable, 
 // MissingOptions says which options have to be given.
 func MissingOptions(kind string, missing []string, by report.Passable, passed bool) report.Report {
 	text := fmt.Sprintf("required %s%s %s %s missing", optionKind(kind), report.Plural(len(missing), "option"), QuoteSorted(missing), IsAre(len(missing)))
-	return report.Passed("REQUIRED_OPTIONS_ARE_MISSING", text, by, passed)
+	return report.Passed("REQUIRED_OPTIONS_ARE_MISSING", text, by, passed).
+		With(report.Payload{"option_names": sortedNames(missing), "option_type": kind})
 }
 
 // ExclusiveOptions says that only one of the options can be used.
 func ExclusiveOptions(kind string, names []string) report.Report {
 	return report.NewError("MUTUALLY_EXCLUSIVE_OPTIONS",
-		fmt.Sprintf("Only one of %soptions %s can be used", optionKind(kind), andQuoted(names)))
+		fmt.Sprintf("Only one of %soptions %s can be used", optionKind(kind), andQuoted(names))).
+		With(report.Payload{"option_names": sortedNames(names), "option_type": kind})
 }
 
 // andQuoted lists words quoted and sorted with "and" before the last.
@@ -98,7 +102,8 @@ func andQuoted(names []string) string {
 
 // InvalidValue says that a value is not of the form that hint describes.
 func InvalidValue(name, value, hint string, by report.Passable, passed bool) report.Report {
-	return report.Passed("INVALID_OPTION_VALUE", fmt.Sprintf("'%s' is not a valid %s value, use %s", value, name, hint), by, passed)
+	return report.Passed("INVALID_OPTION_VALUE", fmt.Sprintf("'%s' is not a valid %s value, use %s", value, name, hint), by, passed).
+		With(report.Payload{"option_name": name, "option_value": value, "allowed_values": hint, "cannot_be_empty": false})
 }
 
 // EmptyValue says that a value must not be empty.
@@ -107,7 +112,8 @@ func EmptyValue(name, hint string, by report.Passable, passed bool) report.Repor
 	if hint != "" {
 		text += ", use " + hint
 	}
-	return report.Passed("INVALID_OPTION_VALUE", text, by, passed)
+	return report.Passed("INVALID_OPTION_VALUE", text, by, passed).
+		With(report.Payload{"option_name": name, "option_value": "", "allowed_values": hint, "cannot_be_empty": true})
 }
 
 // The forms of values in pcs's words.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/resource"
@@ -56,8 +57,10 @@ func boothCreate(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	c.Say(config.Refused()...)
-	address, reports := resource.AgentMetadata(ctx, c, agentmeta.Name{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"}, true)
-	service, more := resource.AgentMetadata(ctx, c, agentmeta.Name{Standard: "ocf", Provider: "pacemaker", Type: "booth-site"}, true)
+	address, reports := command.LoadAgent(ctx, c, agentmeta.Name{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"},
+		report.Force, c.Has("--force"))
+	service, more := command.LoadAgent(ctx, c, agentmeta.Name{Standard: "ocf", Provider: "pacemaker", Type: "booth-site"},
+		report.Force, c.Has("--force"))
 	if err := c.Conclude(append(reports, more...)); err != nil {
 		return err
 	}

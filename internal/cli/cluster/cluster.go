@@ -66,7 +66,7 @@ func newClusterConfigUUIDGenerate() *verb.Command {
 		Examples:   []string{""},
 		Permission: verb.Root,
 		Plan:       verb.PlanNodes,
-		Run:        verb.WithoutArgs(verb.With(LibCorosyncConf, clusterUUIDGenerate)),
+		Run:        verb.WithoutArgs(clusterUUIDGenerate),
 	})
 }
 

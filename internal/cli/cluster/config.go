@@ -2,12 +2,12 @@ package cluster
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -15,26 +15,15 @@ import (
 	"gpcs/internal/console"
 	"gpcs/internal/durable"
 	"gpcs/internal/effect"
-	"gpcs/internal/report"
 	"gpcs/internal/rollout"
 )
 
 // LibCorosyncConf reads corosync.conf, or the file of --corosync_conf, with
 // the messages of pcs's newer commands.
 func LibCorosyncConf(c *console.Call) (*conf.Corosync, error) {
-	name, data, err := c.CorosyncConfFile()
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return nil, console.Fail("Unable to read Corosync configuration '%s': No such file or directory: '%s'", name, name)
-	case err != nil:
-		return nil, console.Fail("Unable to read Corosync configuration '%s': %v", name, err)
-	}
-	parsed, err := conf.ParseCorosync(data)
-	if err != nil {
-		return nil, c.Conclude(report.List{report.NewError("PARSE_ERROR_COROSYNC_CONF", "Unable to parse corosync config: "+err.Error())})
-	}
+	data, parsed, err := command.ReadCorosyncConf(c)
 	c.Base = data
-	return parsed, nil
+	return parsed, err
 }
 
 // StoreCorosyncConf writes a changed corosync.conf to the file of
@@ -128,19 +117,20 @@ func clusterConfigUpdate(ctx context.Context, c *console.Call) error {
 	return StoreCorosyncConf(ctx, c, cluster, stopped)
 }
 
-func clusterUUIDGenerate(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {
-	if uuid, _ := cluster.UUID(); uuid != "" {
-		already := report.Passed("CLUSTER_UUID_ALREADY_SET", "Cluster UUID has already been set", report.Force, c.Has("--force"))
-		if err := c.Conclude(report.List{already}); err != nil {
-			return err
-		}
+func clusterUUIDGenerate(ctx context.Context, c *console.Call) error {
+	r := command.GenerateUUID{NodeOverrides: c.NodeOverrides()}
+	file, given := c.Value("--corosync_conf")
+	if !given {
+		return r.Run(ctx, c)
 	}
-	uuid, err := conf.NewUUID(rand.Reader)
+	cluster, err := LibCorosyncConf(c)
 	if err != nil {
 		return err
 	}
-	cluster.SetUUID(uuid)
-	return StoreCorosyncConf(ctx, c, cluster, false)
+	if err := r.Apply(c, cluster); err != nil {
+		return err
+	}
+	return writeCorosyncConf(c, file, cluster)
 }
 
 func clusterSync(ctx context.Context, c *console.Call, nodes []string) error {

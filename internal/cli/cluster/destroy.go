@@ -2,14 +2,12 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
-	"gpcs/internal/admin/edit"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/console"
 	"gpcs/internal/report"
-	"gpcs/internal/rollout"
 )
 
 const destroyWarning = "This would kill all cluster processes and then PERMANENTLY remove cluster state and configuration"
@@ -21,18 +19,7 @@ func clusterDestroy(ctx context.Context, c *console.Call) error {
 	if !c.Has("--all") {
 		return destroyHere(ctx, c)
 	}
-	var remote []string
-	doc, err := console.LiveCIB(ctx, c)
-	if state, unknown := c.LocalState(ctx); errors.Join(err, unknown) == nil && state.Running {
-		remote = edit.RemoteNodeNames(doc)
-	} else {
-		fmt.Fprintln(c.Stderr, "Warning: Unable to load CIB to get guest and remote nodes from it, those nodes will not be deconfigured.")
-	}
-	nodes, err := c.ClusterNodes()
-	if err != nil {
-		return err
-	}
-	return c.CarryOut(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.Destroy(ctx, nodes, remote), nil })
+	return command.DestroyCluster{Force: c.Has("--force")}.Run(ctx, c)
 }
 
 // MayDestroy asks who sits at a terminal, once.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -12,11 +13,13 @@ import (
 	"strconv"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/auth"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
 	"gpcs/internal/console"
+	"gpcs/internal/report"
 )
 
 // NewHost is "pcs host".
@@ -85,6 +88,15 @@ func hostAuth(ctx context.Context, c *console.Call) error {
 	return authenticate(ctx, c, hosts, order, user, password)
 }
 
+// AuthenticateHost runs a request that gpcsd sent to a worker.
+func AuthenticateHost(ctx context.Context, c *console.Call, r command.AuthenticateHost) error {
+	dest, err := parseAddress(cmp.Or(r.Address, r.Host))
+	if err != nil {
+		return err
+	}
+	return authenticate(ctx, c, map[string]auth.Host{r.Host: {Dests: []auth.Dest{dest}}}, []string{r.Host}, r.User, r.Password)
+}
+
 // authenticate gets tokens from hosts and saves them, here and on all nodes of
 // this node's cluster. Hosts that refused are said, the others are saved.
 func authenticate(ctx context.Context, c *console.Call, hosts map[string]auth.Host, order []string, user, password string) error {
@@ -106,10 +118,10 @@ func authenticate(ctx context.Context, c *console.Call, hosts map[string]auth.Ho
 	}, func(t *client.Target, token string, err error) {
 		if err != nil {
 			failed = true
-			fmt.Fprintln(c.Stderr, "Error: "+authProblem(t.Name, err))
+			c.Say(report.NewError("HOST_AUTHENTICATION_FAILED", authProblem(t.Name, err)))
 			return
 		}
-		fmt.Fprintf(c.Stderr, "%s: Authorized\n", t.Name)
+		c.Say(report.NewInfo("AUTHORIZATION_SUCCESSFUL", t.Name+": Authorized"))
 		added[t.Name] = auth.Host{Dests: hosts[t.Name].Dests, Token: token, Pin: t.SeenPin()}
 	})
 	if len(added) > 0 {

@@ -3,12 +3,10 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/admin/edit"
-	"gpcs/internal/api"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -76,28 +74,12 @@ func newClusterNodeClear() *verb.Command {
 		Permission: verb.Full,
 		Plan:       verb.PlanNodes,
 		Delegate:   verb.ToDaemon,
-		Run:        verb.Exactly(1, verb.With(LibCorosyncConf, clusterNodeClear)),
+		Run:        verb.Exactly(1, clusterNodeClear),
 	})
 }
 
-func clusterNodeClear(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {
-	doc, err := console.LiveCIB(ctx, c)
-	if err != nil {
-		return err
-	}
-	known := cluster.NodeNames()
-	for _, n := range edit.RemoteNodes(doc) {
-		known = append(known, n.Name)
-	}
-	if slices.Contains(known, c.Args[0]) {
-		still := report.Passed("NODE_TO_CLEAR_IS_STILL_IN_CLUSTER", fmt.Sprintf("node '%s' seems to be still in the cluster; this "+
-			"command should be used only with nodes that have been removed from the cluster", c.Args[0]), report.Force, c.Has("--force"))
-		if err := c.Conclude(report.List{still}); err != nil {
-			return err
-		}
-	}
-	return c.DoHere(ctx, api.ClusterCommand{Do: "forget", Nodes: c.Args},
-		fmt.Sprintf("Unable to remove node(s) '%s' from pacemaker", c.Args[0]))
+func clusterNodeClear(ctx context.Context, c *console.Call) error {
+	return command.ClearNode{Node: c.Args[0], AllowMember: c.Has("--force")}.Run(ctx, c)
 }
 
 func clusterNodeAdd(ctx context.Context, c *console.Call) error {

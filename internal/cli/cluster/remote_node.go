@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cib"
@@ -200,7 +201,7 @@ func (n newRemote) add(ctx context.Context, c *console.Call) error {
 		node.Wrong = wrong
 	}
 	if n.wait >= 0 {
-		node.Then = []rollout.Step{rollout.NewStep("wait for the cluster", members, func(ctx context.Context) error { return c.Expect(ctx, n.wait, ids, &running) }, nil)}
+		node.Then = []rollout.Step{rollout.NewStep("wait for the cluster", members, func(ctx context.Context) error { return command.WaitFor(n.wait).Await(ctx, c, ids, &running) }, nil)}
 	}
 	return carryOutAndEdit(ctx, c, n.edit, func(e *rollout.Env) (*rollout.Plan, error) { return e.AddRemoteNode(ctx, node) })
 }
@@ -234,7 +235,7 @@ func nodeAddRemote(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	agent, reports := resource.AgentMetadata(ctx, c, agentmeta.Name{Standard: "ocf", Provider: "pacemaker", Type: "remote"}, false)
+	agent, reports := command.LoadAgent(ctx, c, agentmeta.Name{Standard: "ocf", Provider: "pacemaker", Type: "remote"}, report.Never, false)
 	if err := c.Conclude(reports); err != nil {
 		return err
 	}
@@ -314,11 +315,11 @@ func nodeRemoveRemote(ctx context.Context, c *console.Call) error {
 	if !c.Has("--no-stop") && !c.Has("--force") {
 		var stopped []string
 		work.Before = []rollout.Step{rollout.NewStep("stop the connection to "+report.Quote(o.names), o.members, func(ctx context.Context) (err error) {
-			stopped, err = resource.StopBeforeDelete(ctx, c, o.names)
+			stopped, err = command.StopBeforeDelete(ctx, c, o.names)
 			return err
 		}, func(ctx context.Context) {
 			if len(stopped) > 0 {
-				orByHand(c, resource.EnableAgain(ctx, c, stopped), "To have the nodes back run 'pcs resource enable "+strings.Join(stopped, " ")+"'")
+				orByHand(c, command.Reenable(ctx, c, stopped), "To have the nodes back run 'pcs resource enable "+strings.Join(stopped, " ")+"'")
 			}
 		})}
 	}
@@ -386,7 +387,7 @@ func (o oldRemote) evacuate(c *console.Call) rollout.Step {
 		if c.Has("--force") {
 			return nil
 		}
-		return resource.NothingStays(ctx, c, o.names)
+		return command.CheckNodesEmpty(ctx, c, o.names)
 	}, func(ctx context.Context) {
 		orByHand(c, c.EditCIB(ctx, mode(false)), "To have the nodes run resources again run 'pcs node unstandby "+strings.Join(put, " ")+"'")
 	})

@@ -2,15 +2,13 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/engine/explain"
 	"gpcs/internal/rollout"
 )
 
@@ -18,22 +16,12 @@ import (
 // none means this node, without a word to any other.
 func chosenNodes(c *console.Call) ([]string, error) {
 	if !c.Has("--all") {
-		return unique(c.Args), nil
+		return c.Args, nil
 	}
 	if len(c.Args) > 0 {
 		return nil, console.Fail("Cannot specify both --all and a list of nodes.")
 	}
 	return c.ClusterNodes()
-}
-
-func unique(words []string) []string {
-	var kept []string
-	for _, w := range words {
-		if !slices.Contains(kept, w) {
-			kept = append(kept, w)
-		}
-	}
-	return kept
 }
 
 func clusterStart(ctx context.Context, c *console.Call) error {
@@ -48,14 +36,7 @@ func clusterStart(ctx context.Context, c *console.Call) error {
 	if len(nodes) == 0 {
 		return startHere(ctx, c, wait)
 	}
-	if c.Plan != nil {
-		all, err := c.ClusterNodes()
-		if err := errors.Join(err, strangers(all, nodes)); err != nil {
-			return err
-		}
-		c.Plan.Happen(explain.NodesStart(nodes))
-	}
-	return c.CarryOut(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.Start(nodes, wait), nil })
+	return command.StartCluster{NodeSelection: command.NodeSelection{Nodes: nodes}, Wait: command.WaitFor(wait)}.Run(ctx, c)
 }
 
 // startWait reads --wait of start and setup; negative = do not wait.
@@ -94,7 +75,7 @@ func switchBoot(do string) verb.Handler {
 		if len(nodes) == 0 {
 			return c.DoHere(ctx, api.ClusterCommand{Do: do}, "unable to "+do+" cluster")
 		}
-		return c.CarryOut(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.Boot(nodes, do == "enable"), nil })
+		return command.SetClusterAutostart{NodeSelection: command.NodeSelection{Nodes: nodes}, Enabled: do == "enable"}.Run(ctx, c)
 	})
 }
 

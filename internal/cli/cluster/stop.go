@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/console"
-	"gpcs/internal/engine/explain"
 	"gpcs/internal/rollout"
 )
 
@@ -17,35 +15,7 @@ func clusterStop(ctx context.Context, c *console.Call, nodes []string) error {
 	if len(nodes) == 0 {
 		return stopHere(ctx, c)
 	}
-	all, err := c.ClusterNodes()
-	if err != nil {
-		return err
-	}
-	if err := strangers(all, nodes); err != nil {
-		return err
-	}
-	if c.Plan != nil {
-		c.Plan.Happen(explain.NodesStop(nodes))
-		if state, err := c.LocalState(ctx); err == nil && !c.Plan.File && len(nodes) < len(all) && rollout.LosesQuorum(state, nodes) {
-			c.Plan.Happen(explain.Quorum(false))
-		}
-	}
-	return c.CarryOut(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.Stop(ctx, all, nodes) })
-}
-
-// strangers is the error for nodes that the cluster does not have.
-func strangers(all, nodes []string) error {
-	var unknown []string
-	for _, n := range nodes {
-		if !slices.Contains(all, n) {
-			unknown = append(unknown, n)
-		}
-	}
-	if len(unknown) == 0 {
-		return nil
-	}
-	slices.Sort(unknown)
-	return console.Fail("nodes '%s' do not appear to exist in configuration", strings.Join(unknown, "', '"))
+	return command.StopCluster{NodeSelection: command.NodeSelection{Nodes: nodes}, AllowQuorumLoss: c.Has("--force")}.Run(ctx, c)
 }
 
 // stopPart stops one part of cluster services on this node, and says what that

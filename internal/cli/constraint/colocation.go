@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
@@ -33,7 +34,7 @@ func newColocation() *verb.Command {
 		}),
 		newColocationAdd(),
 		setVerb("Create a colocation constraint from resource sets.", "vip web db setoptions score=INFINITY",
-			constraint.AddColocationSet),
+			command.ColocationSet),
 		newColocationDelete(),
 		verb.New(verb.Spec{
 			Use:        "show",
@@ -93,9 +94,7 @@ func addColocation(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return constraint.AddColocation(doc, wanted, c.Has("--force"))
-	})
+	return command.AddColocation{Colocation: wanted, Force: c.Has("--force")}.Run(ctx, c)
 }
 
 // rewritten is a colocation with the word "with".

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
@@ -104,30 +105,20 @@ func locationOrShow(show verb.Handler) verb.Handler {
 }
 
 func preferNodes(ctx context.Context, c *console.Call, resource string, avoid bool) error {
-	target, err := parseTarget(resource)
+	target, err := command.ParseLocationTarget(resource)
 	if err != nil {
 		return err
 	}
 	var nodes []constraint.NodeScore
-	var names []string
 	for _, word := range c.Args {
 		node, score, given := strings.Cut(word, "=")
 		nodes = append(nodes, constraint.NodeScore{Node: node, Score: score, Given: given})
-		names = append(names, node)
 	}
-	check := !nodesUnchecked(c)
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if check {
-			if bad := constraint.CheckNodes(doc, names); bad != nil {
-				return bad
-			}
-		}
-		return constraint.PreferNodes(doc, target, nodes, avoid, c.Has("--force"))
-	})
+	return command.PreferNodes{Target: target, Nodes: nodes, Avoid: avoid, Force: c.Has("--force")}.Run(ctx, c)
 }
 
 func addLocation(ctx context.Context, c *console.Call) error {
-	target, err := parseTarget(c.Args[1])
+	target, err := command.ParseLocationTarget(c.Args[1])
 	if err != nil {
 		return err
 	}
@@ -142,13 +133,7 @@ func addLocation(ctx context.Context, c *console.Call) error {
 			return err
 		}
 	}
-	check := !nodesUnchecked(c)
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if check {
-			if bad := constraint.CheckNodes(doc, []string{l.Node}); bad != nil {
-				return bad
-			}
-		}
+	return command.EditLocation(ctx, c, []string{l.Node}, c.Has("--force"), func(doc *cib.Document) report.List {
 		return constraint.AddLocation(doc, l.NewLocation, c.Has("--force"))
 	})
 }
@@ -222,7 +207,7 @@ func locationConfig(show verb.Handler) verb.Handler {
 		} else {
 			var targets []constraint.Target
 			for _, word := range c.Args[1:] {
-				target, err := parseTarget(word)
+				target, err := command.ParseLocationTarget(word)
 				if err != nil {
 					return err
 				}
@@ -233,28 +218,4 @@ func locationConfig(show verb.Handler) verb.Handler {
 		c.Print(strings.Join(lines, "\n"))
 		return nil
 	}
-}
-
-// parseTarget reads "<id>", "%<id>", "resource%<id>" or "regexp%<pattern>".
-func parseTarget(word string) (constraint.Target, error) {
-	kind, name, typed := strings.Cut(word, "%")
-	switch {
-	case !typed:
-		return constraint.Target{Name: word}, nil
-	case kind == "" || kind == "resource":
-		return constraint.Target{Name: name}, nil
-	case kind == "regexp":
-		return constraint.Target{Name: name, Pattern: true}, nil
-	}
-	return constraint.Target{}, console.Fail("'%s' is not an allowed type for '%s', use regexp, resource", kind, word)
-}
-
-// nodesUnchecked says that nodes are not looked up, in a file or by force, and
-// tells whether it did.
-func nodesUnchecked(c *console.Call) bool {
-	if !c.Has("-f") && !c.Has("--force") {
-		return false
-	}
-	c.Say(report.NewWarning("NODE_VALIDATION_SKIPPED", "Validation for node existence in the cluster will be skipped"))
-	return true
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
-	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -39,7 +39,7 @@ func newOrder() *verb.Command {
 			Run:        verb.WithoutArgs(show),
 		}),
 		setVerb("Create an order constraint from resource sets.", "disk1 disk2 sequential=false set db",
-			constraint.AddOrderSet),
+			command.OrderSet),
 		newOrderDelete(),
 		verb.New(verb.Spec{
 			Use:        "show",
@@ -75,42 +75,44 @@ func orderOrShow(show verb.Handler) verb.Handler {
 		if err := verb.CheckOptions(c, createOptions.Names()); err != nil {
 			return err
 		}
-		firstID, thenID, options, err := parseOrder(c.Args)
-		if err != nil && thenID == "" {
+		r, syntaxErr := parseOrder(c.Args)
+		r.Force = c.Has("--force")
+		switch {
+		case syntaxErr == nil:
+			return r.Run(ctx, c)
+		case r.Then == "":
+			return syntaxErr
+		}
+		doc, err := c.ReadCIB(ctx) // pcs reports unsuitable resources before invalid options
+		if err != nil {
 			return err
 		}
-		return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-			if out := constraint.Orderable(doc, firstID, thenID, c.Has("--force")); err != nil && !out.Failed() {
-				return console.Stop(err)
-			}
-			return constraint.AddOrder(doc, firstID, thenID, options, c.Has("--force"))
-		})
+		if out := constraint.Orderable(doc, r.First, r.Then, r.Force); out.Failed() {
+			return c.Conclude(out)
+		}
+		return syntaxErr
 	}
 }
 
-// parseOrder reads "[action] a then [action] b [name=value]...". Options that
-// cannot be read are an error that comes with the two ids. The options
-// returned hold the actions, "start" where none was given.
-func parseOrder(words []string) (firstID, thenID string, options edit.Pairs, err error) {
-	if len(words) < 3 {
-		return "", "", nil, console.ErrUsage
+// parseOrder parses "[action] a then [action] b [name=value]...". If only the options are invalid, it returns the
+// resources together with the error.
+func parseOrder(args []string) (r command.AddOrder, err error) {
+	if len(args) < 3 {
+		return r, console.ErrUsage
 	}
-	firstAction, rest := cutAction(words)
-	if len(rest) < 3 || rest[1] != "then" {
-		return "", "", nil, console.ErrUsage
+	if r.FirstAction, args = cutAction(args); len(args) < 3 || args[1] != "then" {
+		return r, console.ErrUsage
 	}
-	first := rest[0]
-	thenAction, rest := cutAction(rest[2:])
-	if len(rest) == 0 {
-		return "", "", nil, console.ErrUsage
+	r.First = args[0]
+	if r.ThenAction, args = cutAction(args[2:]); len(args) == 0 {
+		return r, console.ErrUsage
 	}
-	if slices.Contains(rest[1:], "then") {
-		return "", "", nil, onlyTwo("then", "order")
+	if slices.Contains(args[1:], "then") {
+		return r, onlyTwo("then", "order")
 	}
-	if options, err = verb.ParseFilled(symmetryWords(rest[1:])); err != nil {
-		return first, rest[0], nil, err
-	}
-	return first, rest[0], append(options, edit.Pair{Name: "first-action", Value: firstAction}, edit.Pair{Name: "then-action", Value: thenAction}), nil
+	r.Then = args[0]
+	r.Options, err = verb.ParseFilled(symmetryWords(args[1:]))
+	return r, err
 }
 
 // cutAction takes the action that may stand before a resource.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
@@ -22,7 +23,7 @@ func locationRule(ctx context.Context, c *console.Call, resource string) error {
 	if len(c.Args) == 0 {
 		return console.ErrUsage
 	}
-	target, err := parseTarget(resource)
+	target, err := command.ParseLocationTarget(resource)
 	if err != nil {
 		return err
 	}
@@ -30,10 +31,7 @@ func locationRule(ctx context.Context, c *console.Call, resource string) error {
 	if err != nil {
 		return err
 	}
-	now := c.Clock()
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return constraint.AddLocationRule(doc, target, options, expression, c.Has("--force"), now)
-	})
+	return command.AddLocationRule{Target: target, Options: options, Expression: expression, Force: c.Has("--force")}.Run(ctx, c)
 }
 
 // ruleWords reads the options of a rule and the expression after them.
@@ -48,23 +46,11 @@ func ruleWords(c *console.Call, words []string) (options edit.Pairs, expression 
 	if options, err = verb.ParsePairs(words[:at]); err != nil {
 		return nil, "", err
 	}
-	options = scoreOfAttribute(options, words[at:])
 	if len(words) > at+1 {
 		c.Say(report.NewDeprecation("DEPRECATED_ARGUMENT", "Specifying a rule as multiple arguments is deprecated and might be "+
 			"removed in a future release, specify the rule as a single string instead"))
 	}
 	return options, strings.Join(words[at:], " "), nil
-}
-
-// scoreOfAttribute understands "score=pingd defined pingd", as guides on
-// connectivity have it: the attribute that is asked for is the score.
-func scoreOfAttribute(options edit.Pairs, expression []string) edit.Pairs {
-	score, given := options.Get("score")
-	words := strings.Fields(strings.Join(expression, " "))
-	if at := slices.Index(words, "defined"); !given || at < 0 || at+1 == len(words) || words[at+1] != score {
-		return options
-	}
-	return options.Without("score").With("score-attribute", score)
 }
 
 func addRule(ctx context.Context, c *console.Call) error {
@@ -73,6 +59,6 @@ func addRule(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return constraint.AddRule(doc, c.Args[0], options, expression, c.Has("--force"))
+		return constraint.AddRule(doc, c.Args[0], command.ScoreAttribute(options, expression), expression, c.Has("--force"))
 	})
 }

@@ -4,12 +4,11 @@ import (
 	"context"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/edit"
-	"gpcs/internal/cib"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 // parseSets reads "<id>... [options] [set <id>... [options]]... [setoptions
@@ -64,7 +63,7 @@ func parseSet(words []string) (constraint.SetArg, error) {
 }
 
 // setVerb is the verb "set" of a kind of constraint.
-func setVerb(summary, example string, add func(*cib.Document, []constraint.SetArg, edit.Pairs, bool) report.List) *verb.Command {
+func setVerb(summary, example string, kind command.SetKind) *verb.Command {
 	return verb.New(verb.Spec{
 		Use:     "set <resource>... [<options>] [set <resource>... [<options>]]... [setoptions <options>]",
 		Summary: summary,
@@ -79,9 +78,7 @@ func setVerb(summary, example string, add func(*cib.Document, []constraint.SetAr
 			if err != nil {
 				return err
 			}
-			return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-				return add(doc, sets, options, c.Has("--force"))
-			})
+			return command.AddSetConstraint{Kind: kind, Sets: sets, Options: options, Allow: constraint.Force(c.Has("--force"))}.Run(ctx, c)
 		},
 	})
 }

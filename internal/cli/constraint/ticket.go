@@ -5,12 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
-	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newTicket() *verb.Command {
@@ -31,7 +30,7 @@ func newTicket() *verb.Command {
 		}),
 		newTicketAdd(),
 		setVerb("Create a ticket constraint from resource sets.", "vip web setoptions ticket=site-a",
-			constraint.AddTicketSet),
+			command.TicketSet),
 		newTicketDelete(),
 		verb.New(verb.Spec{
 			Use:        "show",
@@ -95,11 +94,10 @@ func addTicket(ctx context.Context, c *console.Call) error {
 	if _, given := options.Get("rsc-role"); given {
 		return console.Fail("Resource role must not be specified among options, specify it before resource id")
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return constraint.AddTicket(doc, ticket, resource, role, options, c.Has("--force"))
-	})
+	return command.AddTicket{Ticket: ticket, Resource: resource, Role: role, Options: options,
+		Allow: constraint.Force(c.Has("--force"))}.Run(ctx, c)
 }
 
 func deleteTicket(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return constraint.DeleteTicket(doc, c.Args[0], c.Args[1]) })
+	return command.DeleteTicket{Ticket: c.Args[0], Resource: c.Args[1]}.Run(ctx, c)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -30,11 +31,22 @@ func newUndo() *verb.Command {
 }
 
 func undo(ctx context.Context, c *console.Call) error {
+	r := command.Undo{Confirmed: c.Has("--yes")}
+	if len(c.Args) == 1 {
+		if r.Change = c.Args[0]; r.Change == "" {
+			return console.ErrUsage
+		}
+	}
+	return Undo(ctx, c, r)
+}
+
+// Undo reverts a change. Unless the request is confirmed, it shows the effect and prompts first.
+func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 	h, err := everything(c, event.Change)
 	if err != nil {
 		return err
 	}
-	change, err := undoable(&h, c.Args)
+	change, err := undoable(&h, request.Change)
 	if err != nil {
 		return err
 	}
@@ -43,7 +55,7 @@ func undo(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	changes := []*event.Record{change}
-	if len(c.Args) == 0 {
+	if request.Change == "" {
 		changes = h.Together(change)
 	}
 	fmt.Fprintf(c.Stdout, "Undo %s\n", h.Named(change, c.Clock()))
@@ -65,7 +77,7 @@ func undo(ctx context.Context, c *console.Call) error {
 		return nil
 	}
 	if c.Plan == nil {
-		if yes, err := agreed(ctx, c, reverse); err != nil || !yes {
+		if yes, err := agreed(ctx, c, reverse, request.Confirmed); err != nil || !yes {
 			return err
 		}
 	}
@@ -82,14 +94,14 @@ func undo(ctx context.Context, c *console.Call) error {
 }
 
 // undoable is the change that is meant.
-func undoable(h *event.History, args []string) (*event.Record, error) {
-	if len(args) == 1 {
-		r, err := h.Find(args[0])
+func undoable(h *event.History, id string) (*event.Record, error) {
+	if id != "" {
+		r, err := h.Find(id)
 		switch {
 		case err != nil:
 			return nil, console.Fail("%v", err)
 		case r.Kind != event.Change:
-			return nil, console.Fail("%s is no change of the configuration, which alone can be undone", args[0])
+			return nil, console.Fail("%s is no change of the configuration, which alone can be undone", id)
 		}
 		return r, nil
 	}
@@ -107,7 +119,7 @@ func undoable(h *event.History, args []string) (*event.Record, error) {
 }
 
 // agreed says what the cluster would do, and asks.
-func agreed(ctx context.Context, c *console.Call, reverse func(*cib.Document) error) (bool, error) {
+func agreed(ctx context.Context, c *console.Call, reverse func(*cib.Document) error, confirmed bool) (bool, error) {
 	now, err := c.ReadCIB(ctx)
 	if err != nil {
 		return false, err
@@ -124,7 +136,7 @@ func agreed(ctx context.Context, c *console.Call, reverse func(*cib.Document) er
 	if len(outlook.Changes) == 0 {
 		fmt.Fprintln(c.Stdout, "No resource would be started, stopped or moved.")
 	}
-	if c.Has("--yes") {
+	if confirmed {
 		return true, nil
 	}
 	if !c.Interactive() {

@@ -2,9 +2,8 @@ package resource
 
 import (
 	"context"
-	"slices"
-	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
@@ -19,25 +18,19 @@ func newAgents() *verb.Command {
 	})
 }
 
-func listTypes(_ context.Context, c *console.Call) error {
-	of := ""
+func listTypes(ctx context.Context, c *console.Call) error {
+	var r command.ListAgentTypes
 	if len(c.Args) == 1 {
-		of = c.Args[0]
+		r.Filter = c.Args[0]
 	}
-	var types []string
-	for _, n := range c.Agents().Resources() {
-		if of == "" || n.Standard == of || n.Standard+":"+n.Provider == of {
-			types = append(types, n.Type)
-		}
+	return printQuery(ctx, c, r)
+}
+
+// printQuery runs a query whose result is a list of lines, and prints them.
+func printQuery(ctx context.Context, c *console.Call, query command.Query) error {
+	result, err := query.Query(ctx, c)
+	if err == nil {
+		c.PrintLines(result.([]string))
 	}
-	if len(types) == 0 {
-		suffix := ""
-		if of != "" {
-			suffix = " for " + of
-		}
-		return console.Fail("No agents found%s", suffix)
-	}
-	slices.SortFunc(types, func(a, b string) int { return strings.Compare(strings.ToLower(a), strings.ToLower(b)) })
-	c.PrintLines(types)
-	return nil
+	return err
 }

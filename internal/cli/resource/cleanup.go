@@ -3,7 +3,7 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/api"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -28,10 +28,6 @@ func cleanup(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return forget(ctx, c, forgetting{
-		id: id, what: "forget failed operations",
-		ask: api.RefreshRequest{
-			Resource: id, Node: options["node"], Operation: options["operation"], Interval: options["interval"], Failed: true,
-		},
-	})
+	return command.ForgetHistory{Resource: id, Node: options["node"], Operation: options["operation"], Interval: options["interval"],
+		OnlyFailed: true, Strict: c.Has("--strict")}.Run(ctx, c)
 }

@@ -3,12 +3,10 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newClear() *verb.Command {
@@ -28,12 +26,13 @@ func newClear() *verb.Command {
 }
 
 func clearConstraints(ctx context.Context, c *console.Call) error {
-	s, err := moveWords(c, "clear")
+	placement, err := parsePlacement(c, "clear")
 	if err != nil {
 		return err
 	}
-	now := c.Clock()
-	return c.EditResources(ctx, []string{s.Resource}, func(doc *cib.Document) report.List {
-		return admin.ClearMoveConstraints(doc, s, c.Has("--expired"), now)
-	})
+	wait, err := c.ResourceWaitOption()
+	if err != nil {
+		return err
+	}
+	return command.ClearResource{Placement: placement, OnlyExpired: c.Has("--expired"), Wait: wait}.Run(ctx, c)
 }

@@ -5,8 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/agentmeta"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -36,37 +35,30 @@ func cloneVerb(name, summary string, promotable bool) *verb.Command {
 }
 
 func makeClone(ctx context.Context, c *console.Call, promotable bool) error {
-	clone := admin.Clone{Promotable: promotable}
-	bare := false // meta attributes stand without their keyword
-	wrong := cloneForm(&clone, &bare).Read(c.Args[1:])
-	wait, err := c.ResourceWait()
-	if err != nil {
+	r := command.CloneResource{ID: c.Args[0], Clone: admin.Clone{Promotable: promotable}, Force: c.Has("--force")}
+	bare := false // meta attributes are given without their keyword
+	syntaxErr := cloneForm(&r.Clone, &bare).Read(c.Args[1:])
+	var err error
+	if r.Wait, err = c.ResourceWaitOption(); err != nil {
 		return err
 	}
-	var asked report.List
-	agents := func(name agentmeta.Name) agentmeta.Agent {
-		agent, reports := AgentMetadata(ctx, c, name, true)
-		asked = append(asked, reports...)
-		return agent
+	if bare || syntaxErr != nil { // pcs reports an unsuitable resource before the syntax
+		doc, err := c.ReadCIB(ctx)
+		if err != nil {
+			return err
+		}
+		if out := admin.Cloneable(doc, r.ID); out.Failed() {
+			return c.Conclude(out)
+		}
 	}
-	return c.EditCIBAndWait(ctx, wait, c.Args[:1], func(doc *cib.Document) report.List {
-		if out := admin.Cloneable(doc, c.Args[0]); out.Failed() {
-			return out
-		}
-		asked = nil
-		if bare {
-			asked = append(asked, report.NewDeprecation("DEPRECATED_SYNTAX", "configuring meta attributes without specifying the 'meta' "+
-				"keyword is deprecated and will be removed in a future release"))
-		}
-		if wrong != nil {
-			return append(asked, console.Stop(wrong)...)
-		}
-		out := admin.CloneResource(doc, c.Args[0], clone, agents, c.Has("--force"))
-		if asked.Failed() {
-			return asked.Alone()
-		}
-		return append(asked, out...)
-	})
+	if bare {
+		c.Say(report.NewDeprecation("DEPRECATED_SYNTAX", "configuring meta attributes without specifying the 'meta' "+
+			"keyword is deprecated and will be removed in a future release"))
+	}
+	if syntaxErr != nil {
+		return syntaxErr
+	}
+	return r.Run(ctx, c)
 }
 
 // cloneForm is what may follow the resource that is cloned.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -51,24 +51,11 @@ func create(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	wait, err := c.ResourceWait()
+	wait, err := c.ResourceWaitOption()
 	if err != nil {
 		return err
 	}
-	name, reports := agentNamed(c, c.Args[1])
-	if reports.Failed() {
-		return c.Conclude(reports)
-	}
-	agent, more := AgentMetadata(ctx, c, name, true)
-	if reports = append(reports, more...); reports.Failed() {
-		return c.Conclude(reports)
-	}
-	c.Say(reports...)
-	if r.Agent = agent; c.Has("--agent-validation") {
-		r.AgentValidation = ValidateByAgent(ctx, c, agent, r.Attributes)
-	}
-	running := r.Starts()
-	return c.EditCIBAndExpect(ctx, wait, &[]string{r.ID}, &running, func(doc *cib.Document) report.List { return admin.CreateResource(doc, r) })
+	return command.CreateResource{Resource: r, AgentName: c.Args[1], RunAgentValidation: c.Has("--agent-validation"), Wait: wait}.Run(ctx, c)
 }
 
 // creation is a new resource while its words are read.

@@ -4,10 +4,12 @@ import (
 	"context"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
+	"gpcs/internal/report"
 )
 
 func newDescribe() *verb.Command {
@@ -22,7 +24,7 @@ func newDescribe() *verb.Command {
 }
 
 func describe(ctx context.Context, c *console.Call) error {
-	name, reports := agentNamed(c, c.Args[0])
+	name, reports := command.ResolveAgent(c, c.Args[0])
 	if reports.Failed() {
 		return c.Conclude(reports.Alone())
 	}
@@ -32,7 +34,7 @@ func describe(ctx context.Context, c *console.Call) error {
 
 // DescribeAgent shows an agent.
 func DescribeAgent(ctx context.Context, c *console.Call, name agentmeta.Name) error {
-	agent, reports := AgentMetadata(ctx, c, name, false)
+	agent, reports := command.LoadAgent(ctx, c, name, report.Never, false)
 	if reports.Failed() {
 		return c.Conclude(reports)
 	}

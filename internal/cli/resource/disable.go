@@ -3,15 +3,13 @@ package resource
 import (
 	"context"
 	"fmt"
-	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/engine/sched"
 	"gpcs/internal/helper/program"
-	"gpcs/internal/report"
 )
 
 func newDisable() *verb.Command {
@@ -45,71 +43,47 @@ func disable(ctx context.Context, c *console.Call) error {
 	return stop(ctx, c, c.Has("--safe") || c.Has("--no-strict"))
 }
 
-// stop stops resources. If safe is set it asks the scheduler first what
-// would come of it, and does nothing if that touches others.
+// stop disables resources, or only shows the effect if --simulate is given.
 func stop(ctx context.Context, c *console.Call, safe bool) error {
-	if len(c.Args) > 0 && (safe || c.Has("--simulate")) {
-		plan, err := simulateDisable(ctx, c)
-		if err != nil {
-			return err
-		}
-		others := plan.others(c.Has("--no-strict"))
-		if c.Has("--simulate") {
-			if c.Has("--brief") {
-				c.PrintLines(others)
-			} else {
-				fmt.Fprint(c.Stdout, plan.text)
-			}
-			return nil
-		}
-		if len(others) > 0 {
-			return refuseDisable(c, plan, others)
-		}
-	}
-	return changeState(ctx, c, "disable", admin.DisableResources)
-}
-
-func refuseDisable(c *console.Call, plan sideEffects, others []string) error {
+	r := command.DisableResources{IDs: c.Args, Safe: safe, AllowMoves: c.Has("--no-strict")}
 	if !c.Has("--brief") {
-		c.Say(report.NewInfo("PACEMAKER_SIMULATION_RESULT", "\nSimulation result:\n"+strings.TrimRight(plan.text, "\n")))
+		r.Simulate = Simulator(c)
 	}
-	this := "this"
-	if len(others) > 1 {
-		this = "these"
+	if len(c.Args) > 0 && c.Has("--simulate") {
+		return simulateDisable(ctx, c, r)
 	}
-	return c.Conclude(report.List{report.NewError("RESOURCE_DISABLE_AFFECTS_OTHER_RESOURCES", fmt.Sprintf(
-		"Disabling specified %s would have an effect on %s %s: %s", console.PluralWord("resource", len(plan.disabled)), this,
-		console.PluralWord("resource", len(others)), report.Quote(others)))})
+	var err error
+	if r.Wait, err = StateArguments(ctx, c, false, "disable"); err != nil {
+		return err
+	}
+	return r.Run(ctx, c)
 }
 
-// simulateDisable disables resources on paper and lets the scheduler say what the
-// cluster would do.
-func simulateDisable(ctx context.Context, c *console.Call) (sideEffects, error) {
-	plan := sideEffects{own: map[string]bool{}, actions: map[string][]string{}}
-	if err := refuseStonith(ctx, c, c.Args, "stonith disable"); err != nil {
-		return plan, err
+func simulateDisable(ctx context.Context, c *console.Call, r command.DisableResources) error {
+	if err := command.CheckKind(ctx, c, r.IDs, false, "disable"); err != nil {
+		return err
 	}
-	live, err := c.ReadCIB(ctx)
+	doc, others, err := r.SideEffects(ctx, c)
 	if err != nil {
-		return plan, err
+		return err
 	}
-	doc := live.Copy()
-	if reports := admin.DisableResources(doc, c.Args); reports.Failed() {
-		return plan, c.Conclude(reports)
+	if r.Simulate == nil {
+		c.PrintLines(others)
+		return nil
 	}
-	plan.disabled = admin.ExpandTags(doc, c.Args)
-	for _, id := range admin.WithMembers(doc, plan.disabled) {
-		plan.own[id] = true
-	}
-	s := program.NewSimulation(c, doc, "simulate")
-	result, err := sched.Schedule(doc, sched.Options{Now: s.Now.Unix(), Sanitized: true})
+	text, err := r.Simulate(doc)
 	if err != nil {
-		return plan, console.Fail("unable to simulate changes in CIB: %v", err)
+		return console.Fail("unable to simulate changes in CIB: %v", err)
 	}
-	plan.collect(result)
-	if err := s.Run(); err != nil {
-		return plan, console.Fail("unable to simulate changes in CIB: %v", err)
+	fmt.Fprint(c.Stdout, text)
+	return nil
+}
+
+// Simulator returns a function that returns the output of "crm_simulate --simulate" for a CIB.
+func Simulator(c *console.Call) func(*cib.Document) (string, error) {
+	return func(doc *cib.Document) (string, error) {
+		s := program.NewSimulation(c, doc, "simulate")
+		err := s.Run()
+		return s.Text.String(), err
 	}
-	plan.text = s.Text.String()
-	return plan, nil
 }

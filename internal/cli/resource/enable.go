@@ -3,7 +3,7 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -17,8 +17,15 @@ func newEnable() *verb.Command {
 		Examples:   []string{"web"},
 		Permission: verb.Write,
 		Plan:       verb.PlanCIB,
-		Run: func(ctx context.Context, c *console.Call) error {
-			return changeState(ctx, c, "enable", admin.EnableResources)
-		},
+		Run:        func(ctx context.Context, c *console.Call) error { return Enable(ctx, c, false) },
 	})
+}
+
+// Enable enables resources or fence devices.
+func Enable(ctx context.Context, c *console.Call, stonith bool) error {
+	wait, err := StateArguments(ctx, c, stonith, "enable")
+	if err != nil {
+		return err
+	}
+	return command.EnableResources{IDs: c.Args, Stonith: stonith, Wait: wait}.Run(ctx, c)
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newGroup() *verb.Command {
@@ -80,7 +80,9 @@ func addToGroup(ctx context.Context, c *console.Call) error {
 	case isBefore:
 		m.Beside = before
 	}
-	return c.EditResources(ctx, c.Args[1:], func(doc *cib.Document) report.List {
-		return admin.AddToGroup(doc, c.Args[1:], m)
-	})
+	wait, err := c.ResourceWaitOption()
+	if err != nil {
+		return err
+	}
+	return command.AddToGroup{IDs: c.Args[1:], Position: m, Wait: wait}.Run(ctx, c)
 }

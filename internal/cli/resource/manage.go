@@ -3,12 +3,10 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newManage() *verb.Command {
@@ -19,11 +17,7 @@ func newManage() *verb.Command {
 		Examples:   []string{"web --monitor"},
 		Permission: verb.Write,
 		Plan:       verb.PlanCIB,
-		Run: func(ctx context.Context, c *console.Call) error {
-			return changeState(ctx, c, "manage", func(doc *cib.Document, ids []string) report.List {
-				return admin.ManageResources(doc, ids, c.Has("--monitor"))
-			})
-		},
+		Run:        setManaged("manage"),
 	})
 }
 
@@ -35,10 +29,16 @@ func newUnmanage() *verb.Command {
 		Examples:   []string{"web --monitor"},
 		Permission: verb.Write,
 		Plan:       verb.PlanCIB,
-		Run: func(ctx context.Context, c *console.Call) error {
-			return changeState(ctx, c, "unmanage", func(doc *cib.Document, ids []string) report.List {
-				return admin.UnmanageResources(doc, ids, c.Has("--monitor"))
-			})
-		},
+		Run:        setManaged("unmanage"),
 	})
+}
+
+// setManaged returns the handler of the subcommand "manage" or "unmanage".
+func setManaged(subcommand string) verb.Handler {
+	return func(ctx context.Context, c *console.Call) error {
+		if len(c.Args) == 0 {
+			return console.Fail("You must specify resource(s) to %s", subcommand)
+		}
+		return command.ManageResources{IDs: c.Args, Managed: subcommand == "manage", Monitors: c.Has("--monitor")}.Run(ctx, c)
+	}
 }

@@ -1,14 +1,13 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 // NewMeta is the verb that sets meta attributes of resources or of fence devices.
@@ -30,20 +29,15 @@ func NewMeta(stonith bool) *verb.Command {
 }
 
 func setMeta(ctx context.Context, c *console.Call, stonith bool) error {
-	var err error
-	if stonith {
-		err = RefuseResources(ctx, c, c.Args[:1], "meta")
-	} else {
-		err = refuseStonith(ctx, c, c.Args[:1], "stonith meta")
+	pairs, syntaxErr := verb.ParsePairs(c.Args[1:])
+	if syntaxErr != nil || c.Has("--wait") { // pcs reports the wrong kind of resource first
+		if err := cmp.Or(command.CheckKind(ctx, c, c.Args[:1], stonith, "meta"), syntaxErr); err != nil {
+			return err
+		}
 	}
+	wait, err := c.ResourceWaitOption()
 	if err != nil {
 		return err
 	}
-	pairs, err := verb.ParsePairs(c.Args[1:])
-	if err != nil {
-		return err
-	}
-	return c.EditResources(ctx, c.Args[:1], func(doc *cib.Document) report.List {
-		return admin.UpdateMeta(doc, c.Args[0], pairs, c.Has("--force"))
-	})
+	return command.SetMeta{ID: c.Args[0], Stonith: stonith, Meta: pairs, Force: c.Has("--force"), Wait: wait}.Run(ctx, c)
 }

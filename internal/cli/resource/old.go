@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
@@ -101,7 +101,7 @@ func masterWord(form verb.Form, rest []string) int {
 
 // oldUpdate: the roles of operations had their former names.
 func oldUpdate(_ *console.Words, rest []string) []string {
-	if !renameOpRoles(updateForm(nil, new(admin.ResourceChange)), rest, 1) {
+	if !renameOpRoles(updateForm(nil, new(command.UpdateResource)), rest, 1) {
 		return nil
 	}
 	return append([]string{"resource", "update"}, rest...)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/agentmeta"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -56,7 +56,7 @@ func OpVerbs(stonith bool) []*verb.Command {
 
 func addOperation(ctx context.Context, c *console.Call, stonith bool) error {
 	if stonith && len(c.Args) > 0 {
-		if err := RefuseResources(ctx, c, c.Args[:1], "op add"); err != nil {
+		if err := command.CheckKind(ctx, c, c.Args[:1], true, "op add"); err != nil {
 			return err
 		}
 	}
@@ -72,17 +72,16 @@ func addOperation(ctx context.Context, c *console.Call, stonith bool) error {
 	if err != nil {
 		return err
 	}
-	agents := func(name agentmeta.Name) agentmeta.Agent { return agentOrVoid(ctx, c, name) }
+	agents := command.OptionalAgents(ctx, c)
 	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
 		return admin.AddOperation(doc, c.Args[0], op, agents, stonith, c.Has("--force"))
 	})
 }
 
 func deleteOperation(ctx context.Context, c *console.Call, stonith bool) error {
-	if stonith {
-		if err := RefuseResources(ctx, c, c.Args[:1], "op delete"); err != nil {
-			return err
-		}
+	r := command.RemoveOperation{ID: c.Args[0], Stonith: stonith}
+	if len(c.Args) > 1 {
+		r.Action, r.Options = c.Args[1], c.Args[2:]
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteOperation(doc, c.Args, stonith) })
+	return r.Run(ctx, c)
 }

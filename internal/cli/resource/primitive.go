@@ -13,7 +13,8 @@ import (
 
 // NewPrimitive is a new resource or fence device with its id and what options say.
 func NewPrimitive(c *console.Call) admin.NewResource {
-	return admin.NewResource{ID: c.Args[0], MonitorsOnly: c.Has("--no-default-ops"), Disabled: c.Has("--disabled"), Force: c.Has("--force")}
+	return admin.NewResource{ID: c.Args[0], MonitorsOnly: c.Has("--no-default-ops"), Disabled: c.Has("--disabled"),
+		Allow: admin.ForceCreate(c.Has("--force"))}
 }
 
 // PrimitiveForm is what may be said of a new resource or fence device itself.

@@ -3,6 +3,7 @@ package resource
 import (
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
@@ -13,13 +14,6 @@ func newProviders() *verb.Command {
 		Summary:    "List the installed OCF providers.",
 		Examples:   []string{""},
 		Permission: verb.Anyone,
-		Run: verb.WithoutArgs(func(_ context.Context, c *console.Call) error {
-			providers := c.Agents().Providers()
-			if len(providers) == 0 {
-				return console.Fail("No ocf providers")
-			}
-			c.PrintLines(providers)
-			return nil
-		}),
+		Run:        verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return printQuery(ctx, c, command.ListProviders{}) }),
 	})
 }

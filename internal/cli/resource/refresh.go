@@ -3,7 +3,7 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/api"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -37,7 +37,5 @@ func refresh(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return forget(ctx, c, forgetting{
-		id: id, what: "delete history", ask: api.RefreshRequest{Resource: id, Node: options["node"]},
-	})
+	return command.ForgetHistory{Resource: id, Node: options["node"], Strict: c.Has("--strict"), AllowManyProbes: c.Has("--force")}.Run(ctx, c)
 }

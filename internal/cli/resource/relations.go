@@ -3,8 +3,7 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
@@ -19,15 +18,10 @@ func newRelations() *verb.Command {
 		Examples:   []string{"web"},
 		Permission: verb.Read,
 		Plan:       verb.PlanCIB,
-		Run:        verb.Exactly(1, verb.WithCIB(relations)),
+		Run:        verb.Exactly(1, relations),
 	})
 }
 
-func relations(_ context.Context, c *console.Call, doc *cib.Document) error {
-	lines, reports := admin.ResourceRelations(doc, c.Args[0], c.Has("--full"))
-	if reports.Failed() {
-		return c.Conclude(reports)
-	}
-	c.PrintLines(lines)
-	return nil
+func relations(ctx context.Context, c *console.Call) error {
+	return printQuery(ctx, c, command.ResourceRelations{ID: c.Args[0], Full: c.Has("--full")})
 }

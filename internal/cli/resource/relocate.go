@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -86,7 +87,7 @@ func unstuck(ctx context.Context, c *console.Call, ids []string) (doc *cib.Docum
 
 // wishes finds out where resources would go if they did not stick.
 func wishes(ctx context.Context, c *console.Call) ([]admin.BestNode, error) {
-	if err := refuseStonith(ctx, c, c.Args, ""); err != nil {
+	if err := command.CheckKind(ctx, c, c.Args, false, ""); err != nil {
 		return nil, err
 	}
 	doc, touched, err := unstuck(ctx, c, c.Args)
@@ -161,12 +162,12 @@ func relocateRun(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	var waitErr error
-	err = console.Temporarily(ctx, c, func(doc *cib.Document) report.List { return admin.Relocate(doc, wishes) }, admin.ClearRelocation,
-		[]string{"resource", "relocate", "clear"}, func() {
+	err = c.Temporarily(ctx, func(doc *cib.Document) report.List { return admin.Relocate(doc, wishes) }, admin.ClearRelocation,
+		command.ClearRelocation{}, func() {
 			c.Done(waitingToMove)
 			idle, err := c.WaitIdle(ctx, console.LongestWait)
 			if waitErr = err; err == nil && !idle {
-				waitErr = console.Fail("waiting timeout%s", c.NotDone(ctx))
+				waitErr = console.Fail("waiting timeout%s", command.PendingActions(ctx, c))
 			}
 		})
 	if err != nil {

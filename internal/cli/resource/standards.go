@@ -3,6 +3,7 @@ package resource
 import (
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
@@ -13,9 +14,6 @@ func newStandards() *verb.Command {
 		Summary:    "List the supported resource agent standards.",
 		Examples:   []string{""},
 		Permission: verb.Anyone,
-		Run: verb.WithoutArgs(func(_ context.Context, c *console.Call) error {
-			c.PrintLines(c.Agents().Standards())
-			return nil
-		}),
+		Run:        verb.WithoutArgs(func(ctx context.Context, c *console.Call) error { return printQuery(ctx, c, command.ListStandards{}) }),
 	})
 }

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 // NewTag is the noun "tag".
@@ -106,11 +106,11 @@ func tagConfig(c *console.Call, format string, doc *cib.Document) error {
 }
 
 func tagCreate(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.CreateTag(doc, c.Args[0], c.Args[1:]) })
+	return command.CreateTag{ID: c.Args[0], References: c.Args[1:]}.Run(ctx, c)
 }
 
 func tagDelete(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteTags(doc, c.Args) })
+	return command.DeleteTags{IDs: c.Args}.Run(ctx, c)
 }
 
 var errNoIDs = console.UsageError{Hint: "Specify at least one id for 'add' or 'remove' arguments."}
@@ -138,5 +138,5 @@ func tagUpdate(ctx context.Context, c *console.Call) error {
 	if after, given := c.Value("--after"); given {
 		change.Beside = after
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateTag(doc, c.Args[0], change) })
+	return command.UpdateTag{ID: c.Args[0], Change: change}.Run(ctx, c)
 }

@@ -3,12 +3,10 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newUnclone() *verb.Command {
@@ -24,7 +22,9 @@ func newUnclone() *verb.Command {
 }
 
 func unclone(ctx context.Context, c *console.Call) error {
-	return c.EditResources(ctx, c.Args[:1], func(doc *cib.Document) report.List {
-		return admin.Unclone(doc, c.Args[0])
-	})
+	wait, err := c.ResourceWaitOption()
+	if err != nil {
+		return err
+	}
+	return command.UncloneResource{ID: c.Args[0], Wait: wait}.Run(ctx, c)
 }

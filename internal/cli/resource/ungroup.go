@@ -3,12 +3,10 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newUngroup() *verb.Command {
@@ -25,7 +23,9 @@ func newUngroup() *verb.Command {
 }
 
 func ungroup(ctx context.Context, c *console.Call) error {
-	return c.EditResources(ctx, nil, func(doc *cib.Document) report.List {
-		return admin.Ungroup(doc, c.Args[0], c.Args[1:])
-	})
+	wait, err := c.ResourceWaitOption()
+	if err != nil {
+		return err
+	}
+	return command.RemoveFromGroup{Group: c.Args[0], IDs: c.Args[1:], Wait: wait}.Run(ctx, c)
 }

@@ -1,16 +1,13 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 
-	"gpcs/internal/admin"
-	"gpcs/internal/admin/edit"
-	"gpcs/internal/agentmeta"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newUpdate() *verb.Command {
@@ -35,7 +32,7 @@ func newUpdate() *verb.Command {
 
 // UpdateForm returns the keywords that may follow the ID in "update", for completion.
 func UpdateForm(c *console.Call) verb.Form {
-	return updateForm(c, new(admin.ResourceChange))
+	return updateForm(c, new(command.UpdateResource))
 }
 
 // Update changes a resource or a fence device.
@@ -43,17 +40,19 @@ func Update(ctx context.Context, c *console.Call, stonith bool) error {
 	if len(c.Args) < 2 {
 		return updateNothing(ctx, c, stonith)
 	}
-	change := admin.ResourceChange{Stonith: stonith, Force: c.Has("--force")}
-	if err := updateForm(c, &change).Read(c.Args[1:]); err != nil {
+	r := command.UpdateResource{ID: c.Args[0], Stonith: stonith, RunAgentValidation: c.Has("--agent-validation"), Force: c.Has("--force")}
+	err := updateForm(c, &r).Read(c.Args[1:])
+	if err != nil {
 		return err
 	}
-	return c.EditResources(ctx, c.Args[:1], func(doc *cib.Document) report.List {
-		return updateIn(ctx, c, doc, change)
-	})
+	if r.Wait, err = c.ResourceWaitOption(); err != nil {
+		return err
+	}
+	return r.Run(ctx, c)
 }
 
 // updateForm is what may follow the resource that is changed.
-func updateForm(c *console.Call, change *admin.ResourceChange) verb.Form {
+func updateForm(c *console.Call, change *command.UpdateResource) verb.Form {
 	return verb.Form{
 		{Takes: "agent options...", Read: verb.LoosePairs(&change.Attributes)},
 		{Name: "meta", Takes: "meta options...", Read: verb.LoosePairs(&change.Meta)},
@@ -73,31 +72,8 @@ func updateForm(c *console.Call, change *admin.ResourceChange) verb.Form {
 // updateNothing is what update does without a change: it tells where a
 // resource belongs to the other command before it shows its usage.
 func updateNothing(ctx context.Context, c *console.Call, stonith bool) error {
-	var err error
-	if len(c.Args) == 1 && stonith {
-		err = RefuseResources(ctx, c, c.Args, "update")
-	} else if len(c.Args) == 1 {
-		err = refuseStonith(ctx, c, c.Args, "stonith update")
+	if len(c.Args) == 0 {
+		return console.ErrUsage
 	}
-	if err != nil {
-		return err
-	}
-	return console.ErrUsage
-}
-
-// updateIn changes a resource. Its agent is asked here, for the document says
-// which one it is.
-func updateIn(ctx context.Context, c *console.Call, doc *cib.Document, change admin.ResourceChange) report.List {
-	var asked report.List
-	if name, found := admin.AgentOf(doc, c.Args[0]); found && name.IsStonith() == change.Stonith {
-		var agent agentmeta.Agent
-		if agent, asked = AgentMetadata(ctx, c, name, true); asked.Failed() {
-			return asked.Alone()
-		}
-		if c.Has("--agent-validation") {
-			change.AgentValidation = func(p edit.Pairs) report.List { return ValidateByAgent(ctx, c, agent, p) }
-		}
-	}
-	agents := func(name agentmeta.Name) agentmeta.Agent { return agentOrVoid(ctx, c, name) }
-	return append(asked, admin.UpdateResource(doc, c.Args[0], change, agents)...)
+	return cmp.Or(command.CheckKind(ctx, c, c.Args, stonith, "update"), console.ErrUsage)
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/edit"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 func newUtilization() *verb.Command {
@@ -25,8 +25,15 @@ func newUtilization() *verb.Command {
 }
 
 func utilization(ctx context.Context, c *console.Call) error {
+	var syntaxErr error
+	if len(c.Args) > 1 {
+		var values edit.Pairs
+		if values, syntaxErr = verb.ParsePairs(c.Args[1:]); syntaxErr == nil {
+			return command.SetResourceUtilization{ID: c.Args[0], Values: values}.Run(ctx, c)
+		}
+	}
 	if len(c.Args) > 0 {
-		if err := refuseStonith(ctx, c, c.Args[:1], ""); err != nil {
+		if err := command.CheckKind(ctx, c, c.Args[:1], false, ""); err != nil {
 			return err
 		}
 	}
@@ -48,12 +55,8 @@ func utilization(ctx context.Context, c *console.Call) error {
 		c.PrintLines(lines)
 		return nil
 	}
-	values, wrong := verb.ParsePairs(c.Args[1:])
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		out := admin.SetResourceUtilization(doc, c.Args[0], values)
-		if wrong != nil && !out.Failed() {
-			return console.Stop(wrong)
-		}
-		return out
-	})
+	if out := admin.SetResourceUtilization(doc, c.Args[0], nil); out.Failed() { // pcs reports an unknown resource first
+		return c.Conclude(out)
+	}
+	return syntaxErr
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/console"
 )
 
@@ -24,4 +25,13 @@ func PcsdStatus(ctx context.Context, c *console.Call) error {
 		return console.ExitError{Code: 2}
 	}
 	return nil
+}
+
+// CheckDaemons returns the state of the daemon on each node.
+func CheckDaemons(ctx context.Context, c *console.Call, r command.CheckDaemons) map[string]string {
+	states := map[string]string{}
+	for _, a := range askDaemons(ctx, c, r.Nodes) {
+		states[a.Node] = a.State
+	}
+	return states
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -176,9 +177,9 @@ func newStatusQueryResource() *verb.Command {
 }
 
 // show is what crm_mon shows with the options that pcs gives it.
-func show(c *console.Call) status.Show {
-	show := status.Show{Sections: status.Default, Inactive: !c.Has("--hide-inactive")}
-	if c.Has("--full") {
+func show(r command.ShowStatus) status.Show {
+	show := status.Show{Sections: status.Default, Inactive: !r.HideInactive}
+	if r.Full {
 		show.Sections |= status.Attributes | status.Failcounts | status.Fencing
 		show.Detail = true
 	}
@@ -190,6 +191,11 @@ func FullStatus(ctx context.Context, c *console.Call) error {
 	if err := bothOrNone(c, "-f", "--corosync_conf"); err != nil {
 		return err
 	}
+	return Show(ctx, c, command.ShowStatus{Full: c.Has("--full"), HideInactive: c.Has("--hide-inactive")})
+}
+
+// Show prints the status of the cluster.
+func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
 	s, err := c.ReadStatus(ctx, console.ErrMonStopped)
 	if err == console.ErrMonStopped {
 		sayTroubles(ctx, c)
@@ -227,17 +233,17 @@ func FullStatus(ctx context.Context, c *console.Call) error {
 	if text := effect.Summary(console.OptionsWithoutEffect(s.Doc, cluster)); text != "" {
 		warnings = append(warnings, text)
 	}
-	if c.Has("--full") {
+	if r.Full {
 		warnings = append(warnings, linkTroubles(s)...)
 	}
 	if len(warnings) > 0 {
 		fmt.Fprintf(&b, "\nWARNINGS:\n%s\n\n", strings.Join(warnings, "\n"))
 	}
-	b.WriteString(view.Text(show(c)))
-	if c.Has("--full") {
+	b.WriteString(view.Text(show(r)))
+	if r.Full {
 		fmt.Fprintf(&b, "\nTickets:\n%s", view.TicketLines("  "))
 	}
-	if s.Live && c.Has("--full") && !remote {
+	if s.Live && r.Full && !remote {
 		answers := AskBuilds(ctx, c, cluster.NodeNames())
 		fmt.Fprintf(&b, "\ngpcs Version:\n%s\nPCSD Status:\n%s", BuildLines(answers), daemonLines(answers))
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/api"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -34,8 +34,8 @@ func confirm(ctx context.Context, c *console.Call) error {
 	if err != nil || !sure {
 		return err
 	}
-	if err := c.Fence(ctx, api.FenceRequest{Do: api.FenceConfirm, Node: node}); err != nil {
-		return console.Fail("unable to confirm fencing of node '%s'\n%s", node, err)
+	if err := (command.ConfirmFencing{Node: node}).Run(ctx, c); err != nil {
+		return err
 	}
 	fmt.Fprintf(c.Stdout, "Node: %s confirmed fenced\n", node)
 	return nil

@@ -2,17 +2,13 @@ package stonith
 
 import (
 	"context"
-	"fmt"
-	"strings"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/agentmeta"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
-	"gpcs/internal/report"
 )
 
 // noGroups documents an option that older pcs versions accepted for fence devices.
@@ -43,16 +39,6 @@ func newCreate() *verb.Command {
 	})
 }
 
-// agentNamed reads the name of a fence agent.
-func agentNamed(word string) (agentmeta.Name, report.List) {
-	if strings.Contains(word, ":") {
-		return agentmeta.Name{}, report.List{report.NewError("INVALID_STONITH_AGENT_NAME", fmt.Sprintf(
-			"Invalid stonith agent name '%s'. Agent name cannot contain the ':' character, do not use the 'stonith:' prefix. "+
-				"List of agents can be obtained by using command 'pcs stonith list'.", word))}
-	}
-	return agentmeta.Name{Standard: "stonith", Type: word}, nil
-}
-
 func create(ctx context.Context, c *console.Call) error {
 	if err := resource.ChangedSyntax(c, "--after", "--before", "--group"); err != nil {
 		return err
@@ -64,22 +50,10 @@ func create(ctx context.Context, c *console.Call) error {
 	if err := resource.PrimitiveForm(&device).Read(c.Args[2:]); err != nil {
 		return err
 	}
-	wait, err := c.ResourceWait()
+	wait, err := c.ResourceWaitOption()
 	if err != nil {
 		return err
 	}
-	name, reports := agentNamed(c.Args[1])
-	if reports.Failed() {
-		return c.Conclude(reports)
-	}
-	agent, reports := resource.AgentMetadata(ctx, c, name, true)
-	if reports.Failed() {
-		return c.Conclude(reports)
-	}
-	c.Say(reports...)
-	if device.Agent = agent; c.Has("--agent-validation") {
-		device.AgentValidation = resource.ValidateByAgent(ctx, c, agent, device.Attributes)
-	}
-	running := device.Starts()
-	return c.EditCIBAndExpect(ctx, wait, &[]string{device.ID}, &running, func(doc *cib.Document) report.List { return admin.CreateStonith(doc, device) })
+	return command.CreateResource{Resource: device, AgentName: c.Args[1], Stonith: true,
+		RunAgentValidation: c.Has("--agent-validation"), Wait: wait}.Run(ctx, c)
 }

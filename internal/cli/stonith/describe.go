@@ -3,6 +3,7 @@ package stonith
 import (
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
@@ -21,7 +22,7 @@ func newDescribe() *verb.Command {
 }
 
 func describe(ctx context.Context, c *console.Call) error {
-	name, reports := agentNamed(c.Args[0])
+	name, reports := command.ResolveFenceAgent(c.Args[0])
 	if reports.Failed() {
 		return c.Conclude(reports)
 	}

@@ -3,7 +3,9 @@ package stonith
 import (
 	"context"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
+	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
@@ -19,6 +21,14 @@ func newDisable() *verb.Command {
 		Examples:   []string{"fence-node1"},
 		Permission: verb.Write,
 		Plan:       verb.PlanCIB,
-		Run:        func(ctx context.Context, c *console.Call) error { return changeState(ctx, c, "disable") },
+		Run:        disable,
 	})
+}
+
+func disable(ctx context.Context, c *console.Call) error {
+	wait, err := resource.StateArguments(ctx, c, true, "disable")
+	if err != nil {
+		return err
+	}
+	return command.DisableResources{IDs: c.Args, Stonith: true, AllowNoFencing: c.Has("--force"), Wait: wait}.Run(ctx, c)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"gpcs/internal/cli/opt"
+	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 )
@@ -16,6 +17,6 @@ func newEnable() *verb.Command {
 		Examples:   []string{"fence-node1"},
 		Permission: verb.Write,
 		Plan:       verb.PlanCIB,
-		Run:        func(ctx context.Context, c *console.Call) error { return changeState(ctx, c, "enable") },
+		Run:        func(ctx context.Context, c *console.Call) error { return resource.Enable(ctx, c, true) },
 	})
 }

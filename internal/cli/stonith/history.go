@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/api"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/console"
 	"gpcs/internal/helper/program"
@@ -69,15 +69,7 @@ func historyShow(ctx context.Context, c *console.Call, node string) error {
 }
 
 func historyCleanup(ctx context.Context, c *console.Call, node string) error {
-	if err := c.Fence(ctx, api.FenceRequest{Do: api.FenceForget, Node: node}); err != nil {
-		return console.Fail("unable to cleanup fence history\n%s", err)
-	}
-	if node == "" {
-		fmt.Fprintln(c.Stderr, "cleaning up fencing-history for node *")
-	} else {
-		fmt.Fprintf(c.Stderr, "cleaning up fencing-history for node %s\n", node)
-	}
-	return nil
+	return command.CleanFenceHistory{Node: node}.Run(ctx, c)
 }
 
 // historyUpdate has nothing to gather: all nodes hold the same history.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
@@ -90,7 +91,7 @@ func newLevelVerify() *verb.Command {
 		Examples:   []string{""},
 		Permission: verb.Read,
 		Plan:       verb.PlanCIB,
-		Run:        verb.WithoutArgs(verb.WithCIB(levelVerify)),
+		Run:        verb.WithoutArgs(levelVerify),
 	})
 }
 
@@ -139,7 +140,8 @@ func levelAdd(ctx context.Context, c *console.Call) error {
 	if len(level.Devices) == 0 {
 		return console.ErrUsage
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.AddLevel(doc, level, c.Has("--force")) })
+	force := c.Has("--force")
+	return command.AddLevel{Level: level, Allow: admin.LevelOverrides{UnknownNode: force, UnknownDevice: force}}.Run(ctx, c)
 }
 
 // levelForm is "target" and "stonith" with what follows them.
@@ -179,7 +181,7 @@ func levelDelete(ctx context.Context, c *console.Call) error {
 	if err := levelForm(&level).Read(c.Args[1:]); err != nil {
 		return err
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteLevels(doc, level) })
+	return command.DeleteLevels{Filter: level}.Run(ctx, c)
 }
 
 func levelClear(ctx context.Context, c *console.Call) error {
@@ -193,7 +195,7 @@ func levelClear(ctx context.Context, c *console.Call) error {
 	if level.Target != nil && len(level.Devices) > 0 {
 		return console.Fail("Only one of 'target' and 'stonith' can be used")
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteLevels(doc, level) })
+	return command.DeleteLevels{Filter: level}.Run(ctx, c)
 }
 
 // clearLevelsOf takes one word, which is a target or devices with commas between.
@@ -207,6 +209,7 @@ func clearLevelsOf(ctx context.Context, c *console.Call, word string) error {
 	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.ClearLevels(doc, *target, word) })
 }
 
-func levelVerify(_ context.Context, c *console.Call, doc *cib.Document) error {
-	return c.Conclude(admin.VerifyLevels(doc))
+func levelVerify(ctx context.Context, c *console.Call) error {
+	_, err := command.VerifyLevels{}.Query(ctx, c)
+	return err
 }

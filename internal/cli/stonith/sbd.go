@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/cli/cluster"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -77,7 +77,7 @@ func newSBDDisable() *verb.Command {
 		Examples:   []string{""},
 		Permission: verb.Root,
 		Plan:       verb.PlanNodes,
-		Run:        verb.WithoutArgs(verb.With((*console.Call).ClusterNodes, sbdDisable)),
+		Run:        verb.WithoutArgs(sbdDisable),
 	})
 }
 
@@ -276,20 +276,11 @@ func sbdEnable(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.ClusterNodes(); err != nil {
-		return err
-	}
-	corosync, err := cluster.LibCorosyncConf(c)
-	if err != nil {
-		return err
-	}
-	return c.CarryOut(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) {
-		return nodes.EnableSBD(ctx, c.Base, corosync, s, c.Has("--no-watchdog-validation"))
-	})
+	return command.EnableSBD{SBD: s, NoWatchdogValidation: c.Has("--no-watchdog-validation"), NodeOverrides: c.NodeOverrides()}.Run(ctx, c)
 }
 
-func sbdDisable(ctx context.Context, c *console.Call, names []string) error {
-	return c.CarryOut(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) { return nodes.DisableSBD(ctx, names) })
+func sbdDisable(ctx context.Context, c *console.Call) error {
+	return command.DisableSBD{NodeOverrides: c.NodeOverrides()}.Run(ctx, c)
 }
 
 // sbdConfig carries out "stonith sbd config": the options of the first node

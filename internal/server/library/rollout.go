@@ -1,15 +1,13 @@
-package server
+package library
 
 import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"os"
-	"slices"
-	"strings"
 	"time"
 
-	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
@@ -17,30 +15,30 @@ import (
 	"gpcs/internal/rollout"
 )
 
-// makePlan plans work on several nodes.
-type makePlan func(context.Context, *rollout.Env, *params) (*rollout.Plan, error)
+// planFunc creates the plan of a command that involves several nodes.
+type planFunc func(context.Context, *rollout.Env, *params) (*rollout.Plan, error)
 
-// carryOutPlan has a plan made and carried out for a user. Each report is told as it
-// comes.
-func (s *Server) carryOutPlan(ctx context.Context, u auth.User, plan makePlan, p *params, timeout time.Duration, tell func(reportDTO)) outcome {
-	known, err := auth.LoadKnownHosts(s.Root.KnownHosts())
+// runRollout runs a command that involves several nodes, and passes each report to call.Progress as it arrives.
+// The command runs in gpcsd: it mostly waits for other nodes, and must be able to roll back when it is cancelled.
+func (r *Runner) runRollout(ctx context.Context, user auth.User, plan planFunc, p *params, call Call) Outcome {
+	known, err := auth.LoadKnownHosts(r.root.KnownHosts())
 	if err != nil {
-		s.Log.Error("known-hosts cannot be read", "err", err)
-		return outcome{finish: finishException, reports: []reportDTO{}}
+		r.log.Error("failed to read known-hosts", "err", err)
+		return exception()
 	}
-	peers := client.New(client.Options{Root: s.Root, Timeout: timeout, As: &u})
+	peers := client.New(client.Options{Root: r.root, Timeout: call.RequestTimeout, As: &user})
 	defer peers.Close()
-	done := outcome{finish: finishSuccess, reports: []reportDTO{}}
+	outcome := Outcome{Finish: Success, Reports: []Report{}}
 	say := func(reports ...report.Report) {
-		for _, r := range reports {
-			dto := itemDTO(api.Item(r))
-			done.reports = append(done.reports, dto)
-			tell(dto)
+		for _, converted := range convertReports(reports) {
+			outcome.Reports = append(outcome.Reports, converted)
+			if call.Progress != nil {
+				call.Progress(converted)
+			}
 		}
 	}
-	forced := p.list("force_flags")
-	env := &rollout.Env{Root: s.Root, Peers: peers, Known: known, Say: say,
-		Force: slices.Contains(forced, forceCodes["--force"]), SkipOffline: slices.Contains(forced, forceCodes["--skip-offline"])}
+	allow := p.nodeOverrides()
+	env := &rollout.Env{Root: r.root, Peers: peers, Known: known, Say: say, Force: allow.Force, SkipOffline: allow.SkipOffline}
 	work, err := plan(ctx, env, p)
 	if p.err != nil {
 		return invalidPayload(p.err)
@@ -49,25 +47,25 @@ func (s *Server) carryOutPlan(ctx context.Context, u auth.User, plan makePlan, p
 		err = work.Run(ctx)
 	}
 	if err == nil {
-		return done
+		return outcome
 	}
 	if !errors.Is(err, rollout.ErrFailed) {
 		say(report.NewError("COMMAND_FAILED", err.Error()))
 	}
-	done.finish = finishFail
-	return done
+	outcome.Finish = Fail
+	return outcome
 }
 
 func setup(ctx context.Context, e *rollout.Env, p *params) (*rollout.Plan, error) {
 	s := rollout.Setup{KeepKeys: p.on("no_keys_sync"), Startup: p.startup(), Setup: conf.Setup{Name: p.id("cluster_name"),
-		Transport: p.text("transport_type"), TransportOp: p.texts("transport_options"), Compression: p.texts("compression_options"),
-		Crypto: p.texts("crypto_options"), Totem: p.texts("totem_options"), Quorum: p.texts("quorum_options")}}
+		Transport: p.text("transport_type"), TransportOp: p.stringMap("transport_options"), Compression: p.stringMap("compression_options"),
+		Crypto: p.stringMap("crypto_options"), Totem: p.stringMap("totem_options"), Quorum: p.stringMap("quorum_options")}}
 	for _, n := range p.nodes() {
 		s.Nodes = append(s.Nodes, n.NewNode)
 	}
 	for _, item := range p.items("link_list") {
 		link, _ := item.(map[string]any)
-		s.Links = append(s.Links, textsOf(p.pairsOf("link_list", link)))
+		s.Links = append(s.Links, pairMap(p.pairsOf("link_list", link)))
 	}
 	if !p.on("no_cluster_uuid") {
 		var err error
@@ -113,7 +111,7 @@ func removeNodes(ctx context.Context, e *rollout.Env, p *params) (*rollout.Plan,
 func ownCluster(e *rollout.Env) ([]byte, *conf.Corosync, error) {
 	data, err := os.ReadFile(e.Root.CorosyncConf())
 	if err != nil {
-		return nil, nil, errors.New("Unable to read Corosync configuration: " + reasonOf(err))
+		return nil, nil, fmt.Errorf("read Corosync configuration: %w", err)
 	}
 	cluster, err := conf.ParseCorosync(data)
 	return data, cluster, err
@@ -137,18 +135,6 @@ func (p *params) startup() rollout.Startup {
 		p.wrong("wait", "bool or int")
 	}
 	return s
-}
-
-// texts are the values of an object by their names.
-func (p *params) texts(name string) map[string]string { return textsOf(p.pairs(name)) }
-
-func textsOf(pairs []string) map[string]string {
-	texts := map[string]string{}
-	for _, pair := range pairs {
-		name, value, _ := strings.Cut(pair, "=")
-		texts[name] = value
-	}
-	return texts
 }
 
 // nodes are new nodes with their addresses and what they need for SBD.

@@ -1,0 +1,114 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"gpcs/internal/agents"
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/explain"
+	"gpcs/internal/paths"
+	"gpcs/internal/report"
+	"gpcs/internal/rollout"
+	"gpcs/internal/status"
+)
+
+// Edit changes a CIB. It can be called again on a newer CIB, so it must not have other side effects.
+type Edit = func(*cib.Document) report.List
+
+// Env is the environment of an operation. Every read and write is made as the user who requested the operation.
+type Env interface {
+	Reporter
+	CIBAccess
+	NodeAccess
+
+	Clock() time.Time
+	// Agents returns the agents that are installed on this node.
+	Agents() agents.Finder
+	// RootDir returns the directory under which this node's files are stored.
+	RootDir() paths.Root
+	// DryRun reports whether the operation is only previewed.
+	DryRun() bool
+	// DryRunOnFile reports whether the preview is of a CIB file, to which the state of the local node does not apply.
+	DryRunOnFile() bool
+	// Assume applies an event to the CIB of a preview. It does nothing unless DryRun is true.
+	Assume(explain.Event)
+}
+
+// Reporter delivers reports to the user.
+type Reporter interface {
+	Say(...report.Report)
+	// Conclude delivers reports and returns an error if one of them is an error.
+	Conclude(report.List) error
+}
+
+// CIBAccess reads and writes the CIB of a running cluster, a file or a preview.
+type CIBAccess interface {
+	// Offline reports whether the CIB is a file that no cluster acts on.
+	Offline() bool
+	ReadCIB(context.Context) (*cib.Document, error)
+	// LiveCIB returns the CIB of the running cluster, even in a preview.
+	LiveCIB(context.Context) (*cib.Document, error)
+	// EditCIB applies edit and delivers its reports. It stores nothing if one of them is an error.
+	EditCIB(context.Context, Edit) error
+	// Temporarily applies set, calls during, and applies unset even if the context is cancelled.
+	// If this process dies or cannot apply unset, another process runs undo.
+	Temporarily(ctx context.Context, set, unset Edit, undo Change, during func()) error
+	// WaitIdle reports whether the cluster finished all actions within the timeout.
+	WaitIdle(ctx context.Context, timeout time.Duration) (bool, error)
+	// ClusterView returns the status of the cluster, or the error stopped if the cluster is stopped on this node.
+	ClusterView(ctx context.Context, stopped error) (*status.View, error)
+}
+
+// NodeAccess reaches the daemons of this node and of other nodes.
+type NodeAccess interface {
+	// LocalState returns the state of the local daemon, or ErrNoDaemon.
+	LocalState(context.Context) (api.State, error)
+	// DoHere sends a command to the local daemon. An error message starts with failure.
+	DoHere(ctx context.Context, command api.ClusterCommand, failure string) error
+	Fence(context.Context, api.FenceRequest) error
+	Refresh(context.Context, api.RefreshRequest) error
+	// ClusterNodes returns the names of the cluster's members.
+	ClusterNodes() ([]string, error)
+	CorosyncConfFile() (name string, data []byte, err error)
+	Rollout() (*rollout.Env, error)
+	// CarryOut creates a plan for several nodes and runs it. In a preview it only records the plan.
+	CarryOut(context.Context, func(*rollout.Env) (*rollout.Plan, error)) error
+}
+
+// ErrNoDaemon means that no gpcsd responds on this node.
+var ErrNoDaemon = errors.New("the local gpcsd cannot be reached")
+
+// Error is an error with a report code. Unlike the errors of Conclude, it has not been delivered yet.
+type Error struct{ Report report.Report }
+
+// Error returns the message as the CLI prints it after "Error: ".
+func (e *Error) Error() string {
+	if e.Report.Pass != report.Never {
+		return fmt.Sprintf("%s, use %s to override", e.Report.Text, e.Report.Pass)
+	}
+	return e.Report.Text
+}
+
+// Errorf returns an error with a report code and a payload, which may be nil.
+func Errorf(code string, payload report.Payload, format string, args ...any) error {
+	return &Error{report.Stop(code, fmt.Sprintf(format, args...)).With(payload)}
+}
+
+// forceable returns an error that --force overrides.
+func forceable(code, text string) error {
+	return &Error{report.Passed(code, text, report.Force, false)}
+}
+
+// quietly returns an edit that drops its reports unless it fails.
+func quietly(edit Edit) Edit {
+	return func(doc *cib.Document) report.List {
+		if reports := edit(doc); reports.Failed() {
+			return reports
+		}
+		return nil
+	}
+}

@@ -1,0 +1,118 @@
+package command
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/admin/edit"
+	"gpcs/internal/cib"
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/watchdog"
+	"gpcs/internal/report"
+)
+
+// SetNodeMode puts nodes into standby or maintenance mode, or takes them out of it.
+type SetNodeMode struct {
+	Mode  string // "standby" or "maintenance"
+	On    bool
+	Nodes []string
+	All   bool // all nodes instead of Nodes
+	Wait  Wait
+}
+
+// Run implements Change.
+func (r SetNodeMode) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, nil, func(doc *cib.Document) report.List {
+		return admin.SetNodeMode(doc, r.Mode, r.On, r.Nodes, r.All)
+	})
+}
+
+// CommandLine implements Described.
+func (r SetNodeMode) CommandLine() Line {
+	return pcs("node", choose(r.On, "", "un")+r.Mode).arg(r.Nodes...).flag("--all", r.All).wait(r.Wait)
+}
+
+// SetNodeAttributes sets permanent attributes of a node. An empty value removes an attribute.
+type SetNodeAttributes struct {
+	Node         string
+	Values       edit.Pairs
+	AllowMissing bool // allow removing an attribute that is not set
+}
+
+// MissingAttributeError means that SetNodeAttributes was to remove an attribute that is not set.
+// The report has been delivered.
+type MissingAttributeError struct{ error }
+
+// Unwrap returns the error of the edit.
+func (e MissingAttributeError) Unwrap() error { return e.error }
+
+// Run implements Change.
+func (r SetNodeAttributes) Run(ctx context.Context, env Env) error {
+	missing := false
+	err := env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		out := admin.SetNodeAttributes(doc, r.Node, r.Values, r.AllowMissing)
+		missing = len(out) > 0 && out[0].Code == admin.ErrNoAttribute
+		return out
+	})
+	if err != nil && missing {
+		return MissingAttributeError{err}
+	}
+	return err
+}
+
+// CommandLine implements Described.
+func (r SetNodeAttributes) CommandLine() Line {
+	return pcs("node", "attribute", r.Node).pairs("", r.Values).flag("--force", r.AllowMissing)
+}
+
+// SetNodeUtilization sets utilization attributes of a node. An empty value removes an attribute.
+type SetNodeUtilization struct {
+	Node   string
+	Values edit.Pairs
+}
+
+// Run implements Change.
+func (r SetNodeUtilization) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		return append(admin.UtilizationWarning(doc), admin.SetNodeUtilization(doc, r.Node, r.Values)...)
+	})
+}
+
+// CommandLine implements Described.
+func (r SetNodeUtilization) CommandLine() Line {
+	return pcs("node", "utilization", r.Node).pairs("", r.Values)
+}
+
+// SetProperties sets cluster properties. An empty value removes a property.
+type SetProperties struct {
+	Values edit.Pairs
+	Force  bool
+}
+
+// Run implements Change. It also checks the self-fencing timeouts if the request changes one of them.
+func (r SetProperties) Run(ctx context.Context, env Env) error {
+	root := env.RootDir()
+	var timeouts fence.Timeouts
+	if slices.ContainsFunc([]string{edit.FenceDelayOpt, edit.OldFenceDelay, "fencing-timeout", "stonith-timeout"}, r.Values.Has) {
+		timeouts = watchdog.WithLocalCorosync(root, watchdog.LocalTimeouts(root))
+	}
+	// A running cluster accepts the property names of Pacemaker 2, so they cause no warning there.
+	options := admin.PropertyOptions{Force: r.Force, Quiet: !env.Offline()}
+	if s, err := watchdog.Load(root); err == nil && s.Enabled {
+		options.WatchdogS, options.SharedDisks = int64(s.Timeout/time.Second), len(s.Disks) > 0
+	}
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		reports := admin.SetProperties(doc, r.Values, options)
+		if reports.Failed() {
+			return reports
+		}
+		return append(reports, timeouts.WithCIB(doc, env.Clock().Unix()).Check()...)
+	})
+}
+
+// CommandLine implements Described.
+func (r SetProperties) CommandLine() Line {
+	return pcs("property", "set").pairs("", r.Values).flag("--force", r.Force)
+}

@@ -1,0 +1,72 @@
+package command
+
+import (
+	"context"
+
+	"gpcs/internal/client"
+	"gpcs/internal/qnetd/certs"
+	"gpcs/internal/report"
+	"gpcs/internal/rollout"
+)
+
+// The requests in this file are for programs that set up one host at a time, such as the Ansible role ha_cluster.
+
+// CheckQnetdCertificate checks whether this node has a certificate for a cluster from a qnetd server.
+type CheckQnetdCertificate struct{ Host, Cluster string }
+
+// Query implements Query. The result is a bool.
+func (r CheckQnetdCertificate) Query(ctx context.Context, env Env) (any, error) {
+	return r.Present(ctx, env)
+}
+
+// Present reports whether the certificate exists.
+func (r CheckQnetdCertificate) Present(ctx context.Context, env Env) (bool, error) {
+	e, server, err := qnetdServer(env, r.Host)
+	if err != nil {
+		return false, err
+	}
+	ca, err := e.ArbiterCA(ctx, server)
+	if err != nil {
+		return false, err
+	}
+	present, err := certs.Node(env.RootDir().QdeviceStore()).Same(ca, r.Cluster)
+	return present, CertificateError("QDEVICE_CERTIFICATE_READ_ERROR", "Unable to read quorum device certificate", err)
+}
+
+// SetUpQnetdCertificate obtains a certificate for a cluster from a qnetd server and stores it on this node.
+// It is a Query because it cannot be previewed.
+type SetUpQnetdCertificate struct{ Host, Cluster string }
+
+// Query implements Query. The result is nil.
+func (r SetUpQnetdCertificate) Query(ctx context.Context, env Env) (any, error) {
+	e, server, err := qnetdServer(env, r.Host)
+	if err != nil {
+		return nil, err
+	}
+	certificate, err := e.Certify(ctx, server, r.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	store := certs.Node(env.RootDir().QdeviceStore())
+	if err := store.Begin(certificate.CA); err != nil {
+		return nil, CertificateError("QDEVICE_INITIALIZATION_ERROR", "Unable to initialize quorum device 'net'", err)
+	}
+	return nil, CertificateError("QDEVICE_CERTIFICATE_IMPORT_ERROR", "Unable to import quorum device certificate", store.Import(certificate.Own))
+}
+
+func qnetdServer(env Env, host string) (*rollout.Env, *client.Target, error) {
+	e, err := env.Rollout()
+	if err != nil {
+		return nil, nil, err
+	}
+	server, unknown := e.Arbiter(host)
+	return e, server, e.Conclude(unknown)
+}
+
+// CertificateError wraps err in an Error, and returns nil if err is nil.
+func CertificateError(code, problem string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return Errorf(code, report.Payload{"reason": err.Error()}, "%s: %v", problem, err)
+}

@@ -1,0 +1,202 @@
+package command
+
+import (
+	"context"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/admin/edit"
+	"gpcs/internal/agentmeta"
+	"gpcs/internal/cib"
+	"gpcs/internal/report"
+)
+
+// CreateResource creates a resource or a fence device.
+type CreateResource struct {
+	// Resource describes the resource. Run sets its fields Agent and AgentValidation.
+	Resource  admin.NewResource
+	AgentName string
+	Stonith   bool
+	// RunAgentValidation runs the agent with the instance attributes to validate them.
+	RunAgentValidation bool
+	Wait               Wait
+}
+
+// Run implements Change.
+func (r CreateResource) Run(ctx context.Context, env Env) error {
+	resource, create := r.Resource, admin.CreateResource
+	name, reports := ResolveFenceAgent(r.AgentName)
+	switch {
+	case !r.Stonith:
+		name, reports = ResolveAgent(env, r.AgentName)
+	case resource.Group != nil || resource.Clone != nil || resource.Bundle != nil:
+		return Errorf(codeWrongKind, nil, "A fence device cannot be in a group, clone or bundle. Create it on its own.")
+	default:
+		create = admin.CreateStonith
+	}
+	if reports.Failed() {
+		return env.Conclude(reports)
+	}
+	agent, more := LoadAgent(ctx, env, name, report.Force, resource.Allow.AbsentAgent)
+	if err := env.Conclude(append(reports, more...)); err != nil {
+		return err
+	}
+	resource.Agent = agent
+	if r.RunAgentValidation {
+		resource.AgentValidation = validateWithAgent(ctx, env, agent, resource.Attributes, resource.Allow.InvalidAttributes)
+	}
+	if err := env.EditCIB(ctx, func(doc *cib.Document) report.List { return create(doc, resource) }); err != nil {
+		return err
+	}
+	return r.Wait.Await(ctx, env, []string{resource.ID}, new(resource.Starts()))
+}
+
+// CommandLine implements Described.
+func (r CreateResource) CommandLine() Line {
+	n := r.Resource
+	l := pcs(commandGroup(r.Stonith), "create", n.ID, r.AgentName).
+		pairs("", n.Attributes).operations(n.Operations).pairs("meta", n.Meta).
+		flag("--force", n.Allow != admin.CreateOverrides{}).flag("--disabled", n.Disabled).
+		flag("--no-default-ops", n.MonitorsOnly).flag("--agent-validation", r.RunAgentValidation).wait(r.Wait)
+	switch {
+	case n.Clone != nil:
+		return l.arg(choose(n.Clone.Promotable, "promotable", "clone"), n.Clone.ID).pairs("", n.Clone.Meta)
+	case n.Group != nil:
+		return l.option("--group", n.Group.Group).beside(n.Group.Beside, n.Group.After)
+	case n.Bundle != nil:
+		return l.arg("bundle", *n.Bundle)
+	}
+	return l
+}
+
+// UpdateResource changes a resource or a fence device. An empty value removes an attribute.
+type UpdateResource struct {
+	ID               string
+	Stonith          bool
+	Attributes, Meta edit.Pairs
+	Operations       []edit.Pairs // each has a "name"
+	// RunAgentValidation runs the agent with the new instance attributes to validate them.
+	RunAgentValidation bool
+	Force              bool
+	Wait               Wait
+}
+
+// Run implements Change.
+func (r UpdateResource) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+		change := admin.ResourceChange{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
+		var loaded report.List
+		// The agent is loaded inside the edit, because its name comes from the CIB.
+		if name, found := admin.AgentOf(doc, r.ID); found && name.IsStonith() == r.Stonith {
+			var agent agentmeta.Agent
+			if agent, loaded = LoadAgent(ctx, env, name, report.Force, r.Force); loaded.Failed() {
+				return loaded.Alone()
+			}
+			if r.RunAgentValidation {
+				change.AgentValidation = func(p edit.Pairs) report.List { return validateWithAgent(ctx, env, agent, p, r.Force) }
+			}
+		}
+		return append(loaded, admin.UpdateResource(doc, r.ID, change, OptionalAgents(ctx, env))...)
+	})
+}
+
+// CommandLine implements Described.
+func (r UpdateResource) CommandLine() Line {
+	return pcs(commandGroup(r.Stonith), "update", r.ID).pairs("", r.Attributes).operations(r.Operations).pairs("meta", r.Meta).
+		flag("--agent-validation", r.RunAgentValidation).flag("--force", r.Force).wait(r.Wait)
+}
+
+// SetMeta sets meta attributes of a resource or a fence device. An empty value removes an attribute.
+type SetMeta struct {
+	ID      string
+	Stonith bool
+	Meta    edit.Pairs
+	Force   bool // allow attributes that create or remove a guest node
+	Wait    Wait
+}
+
+// Run implements Change.
+func (r SetMeta) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, []string{r.ID}, r.Stonith, "meta"); err != nil {
+		return err
+	}
+	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+		return admin.UpdateMeta(doc, r.ID, r.Meta, r.Force)
+	})
+}
+
+// CommandLine implements Described.
+func (r SetMeta) CommandLine() Line {
+	return pcs(commandGroup(r.Stonith), "meta", r.ID).pairs("", r.Meta).flag("--force", r.Force).wait(r.Wait)
+}
+
+// SetResourceUtilization sets utilization attributes of a resource. An empty value removes an attribute.
+type SetResourceUtilization struct {
+	ID     string
+	Values edit.Pairs
+}
+
+// Run implements Change.
+func (r SetResourceUtilization) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, []string{r.ID}, false, ""); err != nil {
+		return err
+	}
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		return append(admin.UtilizationWarning(doc), admin.SetResourceUtilization(doc, r.ID, r.Values)...)
+	})
+}
+
+// CommandLine implements Described.
+func (r SetResourceUtilization) CommandLine() Line {
+	return pcs("resource", "utilization", r.ID).pairs("", r.Values)
+}
+
+// RemoveOperation removes operations of a resource or a fence device.
+type RemoveOperation struct {
+	// ID is the ID of the operation if Action is empty, otherwise the ID of the resource.
+	ID      string
+	Action  string
+	Options []string // name=value; if any are given, an operation must have exactly these
+	Stonith bool
+}
+
+// Run implements Change.
+func (r RemoveOperation) Run(ctx context.Context, env Env) error {
+	if r.Stonith {
+		if err := CheckKind(ctx, env, []string{r.ID}, true, "op delete"); err != nil {
+			return err
+		}
+	}
+	selector := []string{r.ID}
+	if r.Action != "" {
+		selector = append([]string{r.ID, r.Action}, r.Options...)
+	}
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteOperation(doc, selector, r.Stonith) })
+}
+
+// CommandLine implements Described.
+func (r RemoveOperation) CommandLine() Line {
+	return pcs(commandGroup(r.Stonith), "op", "remove", r.ID, r.Action).arg(r.Options...)
+}
+
+const codeWrongKind = "COMMAND_ARGUMENT_TYPE_MISMATCH"
+
+// CheckKind returns an error if one of the IDs is a fence device and stonith is false, or an ordinary resource and
+// stonith is true. The error suggests the subcommand of the other command group, unless subcommand is empty.
+func CheckKind(ctx context.Context, env Env, ids []string, stonith bool, subcommand string) error {
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		agent, found := admin.AgentOf(doc, id)
+		if stonith && !admin.IsPlainResource(doc, id) || !stonith && (!found || !agent.IsStonith()) {
+			continue
+		}
+		rejected, hint := choose(stonith, "resources", "stonith resources"), ""
+		if subcommand != "" {
+			hint = " Please use 'pcs " + commandGroup(!stonith) + " " + subcommand + "' instead."
+		}
+		return Errorf(codeWrongKind, report.Payload{"not_accepted_type": rejected}, "This command does not accept %s.%s", rejected, hint)
+	}
+	return nil
+}

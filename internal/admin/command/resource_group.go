@@ -1,0 +1,133 @@
+package command
+
+import (
+	"context"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/agentmeta"
+	"gpcs/internal/cib"
+	"gpcs/internal/report"
+)
+
+// AddToGroup moves resources into a group, and creates the group if necessary.
+type AddToGroup struct {
+	IDs      []string
+	Position admin.Member
+	Wait     Wait
+}
+
+// Run implements Change.
+func (r AddToGroup) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, r.IDs, func(doc *cib.Document) report.List { return admin.AddToGroup(doc, r.IDs, r.Position) })
+}
+
+// CommandLine implements Described.
+func (r AddToGroup) CommandLine() Line {
+	return pcs("resource", "group", "add", r.Position.Group).arg(r.IDs...).beside(r.Position.Beside, r.Position.After).wait(r.Wait)
+}
+
+// RemoveFromGroup moves resources out of a group. If IDs is empty, it dissolves the group.
+type RemoveFromGroup struct {
+	Group string
+	IDs   []string
+	Wait  Wait
+}
+
+// Run implements Change.
+func (r RemoveFromGroup) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, nil, func(doc *cib.Document) report.List { return admin.Ungroup(doc, r.Group, r.IDs) })
+}
+
+// CommandLine implements Described.
+func (r RemoveFromGroup) CommandLine() Line {
+	return pcs("resource", "group", "remove", r.Group).arg(r.IDs...).wait(r.Wait)
+}
+
+// CloneResource puts a resource or a group into a clone.
+type CloneResource struct {
+	ID    string
+	Clone admin.Clone
+	Force bool
+	Wait  Wait
+}
+
+// Run implements Change.
+func (r CloneResource) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+		if out := admin.Cloneable(doc, r.ID); out.Failed() {
+			return out
+		}
+		var loaded report.List
+		out := admin.CloneResource(doc, r.ID, r.Clone, func(name agentmeta.Name) agentmeta.Agent {
+			agent, reports := LoadAgent(ctx, env, name, report.Force, r.Force)
+			loaded = append(loaded, reports...)
+			return agent
+		}, r.Force)
+		if loaded.Failed() {
+			return loaded.Alone()
+		}
+		return append(loaded, out...)
+	})
+}
+
+// CommandLine implements Described.
+func (r CloneResource) CommandLine() Line {
+	return pcs("resource", choose(r.Clone.Promotable, "promotable", "clone"), r.ID, r.Clone.ID).
+		pairs("meta", r.Clone.Meta).flag("--force", r.Force).wait(r.Wait)
+}
+
+// UncloneResource removes the clone around a resource or a group.
+type UncloneResource struct {
+	ID   string
+	Wait Wait
+}
+
+// Run implements Change.
+func (r UncloneResource) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List { return admin.Unclone(doc, r.ID) })
+}
+
+// CommandLine implements Described.
+func (r UncloneResource) CommandLine() Line { return pcs("resource", "unclone", r.ID).wait(r.Wait) }
+
+// CreateTag creates a tag.
+type CreateTag struct {
+	ID         string
+	References []string
+}
+
+// Run implements Change.
+func (r CreateTag) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.CreateTag(doc, r.ID, r.References) })
+}
+
+// CommandLine implements Described.
+func (r CreateTag) CommandLine() Line { return pcs("tag", "create", r.ID).arg(r.References...) }
+
+// DeleteTags deletes tags.
+type DeleteTags struct{ IDs []string }
+
+// Run implements Change.
+func (r DeleteTags) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteTags(doc, r.IDs) })
+}
+
+// CommandLine implements Described.
+func (r DeleteTags) CommandLine() Line { return pcs("tag", "remove").arg(r.IDs...) }
+
+// UpdateTag changes the references of a tag.
+type UpdateTag struct {
+	ID     string
+	Change admin.TagChange
+}
+
+// Run implements Change.
+func (r UpdateTag) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateTag(doc, r.ID, r.Change) })
+}
+
+// CommandLine implements Described.
+func (r UpdateTag) CommandLine() Line {
+	c := r.Change
+	return pcs("tag", "update", r.ID).section("add", c.Add...).section("remove", c.Remove...).beside(c.Beside, !c.Before)
+}

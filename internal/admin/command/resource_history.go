@@ -1,0 +1,131 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"gpcs/internal/api"
+	"gpcs/internal/engine/explain"
+	"gpcs/internal/report"
+	"gpcs/internal/status"
+)
+
+// ForgetHistory deletes operation history, so that the cluster probes the resources again.
+// Its messages and their order are those of crm_resource, because scripts parse them.
+type ForgetHistory struct {
+	// Resource, Node, Operation and Interval select the history. An empty field selects everything.
+	Resource, Node, Operation, Interval string
+	// OnlyFailed selects failed operations ("cleanup") instead of all operations ("refresh").
+	OnlyFailed bool
+	// Strict does not extend Resource to its group or clone.
+	Strict bool
+	// AllowManyProbes allows a refresh that causes more than maxRefreshProbes probes.
+	AllowManyProbes bool
+	// Stonith affects only the command line in the history.
+	Stonith bool
+}
+
+const maxRefreshProbes = 100
+
+// StartHint tells the user how to start a stopped cluster.
+const StartHint = "the cluster is stopped on this node, to start it type: pcs cluster start"
+
+// Run implements Change.
+func (r ForgetHistory) Run(ctx context.Context, env Env) error {
+	view, err := env.ClusterView(ctx, r.failure("crm_resource: Could not connect to the CIB: Transport endpoint is not connected\n"+
+		"Error performing operation: Not connected\n"+StartHint))
+	if err != nil {
+		return err
+	}
+	const notFound = "crm_resource: %s '%s' not found\nError performing operation: No such object"
+	switch {
+	case r.Node != "" && !slices.ContainsFunc(view.Nodes, func(n *status.Node) bool { return n.Name == r.Node }):
+		return r.failure(fmt.Sprintf(notFound, "Node", r.Node))
+	case r.Resource != "" && view.Resource(r.Resource) == nil:
+		return r.failure(fmt.Sprintf(notFound, "Resource", r.Resource))
+	case env.DryRun():
+		env.Assume(explain.Cleaned(r.Resource, r.Node, !r.OnlyFailed))
+		return nil
+	case r.Resource == "":
+		return r.forgetAll(ctx, env, view)
+	}
+	return r.forgetResource(ctx, env, view)
+}
+
+func (r ForgetHistory) code() string {
+	return choose(r.OnlyFailed, "RESOURCE_CLEANUP", "RESOURCE_REFRESH")
+}
+
+func (r ForgetHistory) failure(reason string) error {
+	return Errorf(r.code()+"_ERROR", report.Payload{"reason": reason, "resource": r.Resource, "node": r.Node}, "Unable to %s %s\n%s",
+		choose(r.OnlyFailed, "forget failed operations", "delete history"),
+		choose(r.Resource == "", "of resources", "of resource: "+r.Resource), reason)
+}
+
+func (r ForgetHistory) send(ctx context.Context, env Env, resource, node string) error {
+	request := api.RefreshRequest{Resource: resource, Node: node, Operation: r.Operation, Interval: r.Interval, Failed: r.OnlyFailed}
+	if err := env.Refresh(ctx, request); err != nil {
+		return r.failure(err.Error())
+	}
+	return nil
+}
+
+func (r ForgetHistory) progress(env Env, text string) {
+	env.Say(report.NewInfo(r.code()+"_PROGRESS", text))
+}
+
+const lastReply = "Waiting for 1 reply from the controller\n... got reply (done)"
+
+func (r ForgetHistory) forgetAll(ctx context.Context, env Env, view *status.View) error {
+	if !r.OnlyFailed && r.Node == "" && view.Summary.Instances*len(view.Nodes) > maxRefreshProbes && !r.AllowManyProbes {
+		return forceable("RESOURCE_REFRESH_TOO_TIME_CONSUMING", fmt.Sprintf("Deleting history of all resources on all nodes will "+
+			"execute more than %d operations in the cluster, which may negatively impact the responsiveness of the cluster. "+
+			"Consider specifying resource and/or node", maxRefreshProbes))
+	}
+	if err := r.send(ctx, env, "", r.Node); err != nil {
+		return err
+	}
+	if r.OnlyFailed {
+		r.progress(env, "Cleaned up all resources on "+cmp.Or(r.Node, "all nodes"))
+		if len(view.Failed) == 0 {
+			return nil
+		}
+	}
+	r.progress(env, lastReply)
+	return nil
+}
+
+// forgetResource deletes the history on each node that has history of the resource.
+func (r ForgetHistory) forgetResource(ctx context.Context, env Env, view *status.View) error {
+	type target struct {
+		resource, node string
+		expectsReply   bool
+	}
+	var targets []target
+	for _, primitive := range view.Resource(r.Resource).HistoryOwners(r.Strict) {
+		for _, n := range slices.Backward(view.NodesKnowing(primitive)) {
+			if r.Node == "" || r.Node == n.Name {
+				targets = append(targets, target{primitive.ID, n.Name, !r.OnlyFailed || view.HasFailed(primitive, n)})
+			}
+		}
+	}
+	for i, t := range targets {
+		if err := r.send(ctx, env, t.resource, t.node); err != nil {
+			return err
+		}
+		r.progress(env, fmt.Sprintf("Cleaned up %s on %s", t.resource, t.node))
+		if t.expectsReply {
+			r.progress(env, choose(i == len(targets)-1, lastReply, "... got reply"))
+		}
+	}
+	return nil
+}
+
+// CommandLine implements Described.
+func (r ForgetHistory) CommandLine() Line {
+	return pcs(commandGroup(r.Stonith), choose(r.OnlyFailed, "cleanup", "refresh"), r.Resource).
+		pair("node", r.Node).pair("operation", r.Operation).pair("interval", r.Interval).
+		flag("--strict", r.Strict).flag("--force", r.AllowManyProbes && !r.OnlyFailed)
+}

@@ -1,0 +1,225 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/cib"
+	"gpcs/internal/report"
+	"gpcs/internal/status"
+)
+
+// Placement selects a resource and a node for a move, ban or clear.
+type Placement struct {
+	Resource string
+	Node     string // optional
+	Promoted bool   // apply to the promoted role only
+	Lifetime string // optional; an ISO 8601 duration, of which the leading "P" may be omitted
+}
+
+// constraint returns the constraint for the placement. action is the verb for the error about an invalid lifetime.
+func (p Placement) constraint(action string, now time.Time) admin.MoveConstraint {
+	c := admin.MoveConstraint{Resource: p.Resource, Node: p.Node, Promoted: p.Promoted}
+	lifetime := strings.TrimSpace(p.Lifetime)
+	if lifetime == "" {
+		return c
+	}
+	if lifetime[0] >= '0' && lifetime[0] <= '9' {
+		lifetime = "P" + lifetime
+	}
+	var ok bool
+	if c.Until, ok = admin.LifetimeEnd(lifetime, now); !ok {
+		c.WrongLifetime = fmt.Sprintf("cannot %s resource '%s'\nInvalid duration specified: %s\nPlease refer to "+
+			"https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", action, p.Resource, lifetime)
+	}
+	return c
+}
+
+func (p Placement) line(subcommand string) Line {
+	return pcs("resource", subcommand, p.Resource, p.Node).pair("lifetime", p.Lifetime).flag("--promoted", p.Promoted)
+}
+
+func (p Placement) payload() report.Payload { return report.Payload{"resource_id": p.Resource} }
+
+// locateMovable checks that a resource can be moved and returns where it runs.
+func locateMovable(ctx context.Context, env Env, c admin.MoveConstraint) (status.ByRole, error) {
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if reports := admin.CheckMove(doc, c); reports.Failed() {
+		return nil, env.Conclude(reports)
+	}
+	return locate(ctx, env, c.Resource)
+}
+
+const codeMoveError = "RESOURCE_MOVE_PCMK_ERROR"
+
+// ConstrainResource creates a constraint that moves a resource to a node or bans it from a node. Without a node, it
+// bans the resource from the node on which it runs.
+type ConstrainResource struct {
+	Placement
+	Ban  bool
+	Wait Wait
+}
+
+// Run implements Change.
+func (r ConstrainResource) Run(ctx context.Context, env Env) error {
+	c := r.constraint(choose(r.Ban, "ban", "move"), env.Clock())
+	c.Ban = r.Ban
+	if c.Node == "" {
+		where, err := locateMovable(ctx, env, c)
+		if err != nil {
+			return err
+		}
+		nodes := where.Nodes(r.Promoted)
+		switch {
+		case len(nodes) == 0:
+			return Errorf(choose(r.Ban, "CANNOT_BAN_RESOURCE_STOPPED_NO_NODE_SPECIFIED", "CANNOT_MOVE_RESOURCE_STOPPED_NO_NODE_SPECIFIED"),
+				r.payload(), "You must specify a node when moving/banning a stopped resource")
+		case len(nodes) > 1:
+			return Errorf(codeMoveError, r.payload(), "cannot move resource '%[1]s'\ncrm_resource: Resource '%[1]s' not moved: "+
+				"active in %[2]d locations.\nTo prevent '%[1]s' from running on a specific location, specify a node.", r.Resource, len(nodes))
+		}
+		c.Ban, c.Node = true, nodes[0]
+	}
+	return r.Wait.afterEdit(ctx, env, []string{r.Resource}, func(doc *cib.Document) report.List { return admin.AddMoveConstraint(doc, c) })
+}
+
+// CommandLine implements Described.
+func (r ConstrainResource) CommandLine() Line {
+	return r.line(choose(r.Ban, "ban", "move-with-constraint")).wait(r.Wait)
+}
+
+// ClearResource removes the constraints that ConstrainResource created.
+type ClearResource struct {
+	Placement
+	OnlyExpired bool
+	Wait        Wait
+}
+
+// Run implements Change.
+func (r ClearResource) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, []string{r.Resource}, r.edit(env))
+}
+
+func (r ClearResource) edit(env Env) Edit {
+	c := admin.MoveConstraint{Resource: r.Resource, Node: r.Node, Promoted: r.Promoted}
+	return func(doc *cib.Document) report.List {
+		return admin.ClearMoveConstraints(doc, c, r.OnlyExpired, env.Clock())
+	}
+}
+
+// CommandLine implements Described.
+func (r ClearResource) CommandLine() Line {
+	return r.line("clear").flag("--expired", r.OnlyExpired).wait(r.Wait)
+}
+
+// ClearRelocation removes the constraints of "pcs resource relocate run".
+type ClearRelocation struct{}
+
+// Run implements Change.
+func (ClearRelocation) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, admin.ClearRelocation)
+}
+
+// CommandLine implements Described.
+func (ClearRelocation) CommandLine() Line { return pcs("resource", "relocate", "clear") }
+
+// MoveResource moves a resource with a temporary constraint. It fails if the resource ends up on the same nodes.
+type MoveResource struct {
+	Placement
+	Strict  bool          // reject the move if it would affect other resources
+	Timeout time.Duration // for each of the two waits; zero selects LongestWait
+}
+
+// Run implements Change.
+func (r MoveResource) Run(ctx context.Context, env Env) error {
+	c := r.constraint("move", env.Clock())
+	before, err := r.resolveSource(ctx, env, &c)
+	if err != nil {
+		return err
+	}
+	constrain := func(doc *cib.Document) report.List { return admin.AddMoveConstraint(doc, c) }
+	if r.Strict {
+		if err := r.checkStrict(ctx, env, constrain); err != nil {
+			return err
+		}
+	}
+	undo := ClearResource{Placement: Placement{Resource: c.Resource, Node: c.Node, Promoted: c.Promoted}}
+	var waitErr error
+	err = env.Temporarily(ctx, quietly(constrain), quietly(undo.edit(env)), undo, func() {
+		env.Say(report.NewInfo("RESOURCE_MOVE_CONSTRAINT_CREATED",
+			fmt.Sprintf("Location constraint to move resource '%s' has been created", r.Resource)).With(r.payload()))
+		waitErr = WaitApplied(ctx, env, r.Timeout)
+	})
+	if err != nil {
+		return err
+	}
+	env.Say(report.NewInfo("RESOURCE_MOVE_CONSTRAINT_REMOVED",
+		fmt.Sprintf("Location constraint created to move resource '%s' has been removed", r.Resource)).With(r.payload()))
+	if waitErr != nil {
+		return waitErr
+	}
+	if err := WaitApplied(ctx, env, r.Timeout); err != nil {
+		return err
+	}
+	after, err := locate(ctx, env, r.Resource)
+	if err != nil {
+		return err
+	}
+	outcome := runningReport(r.Resource, after)
+	if len(after.Nodes(false)) == 0 || slices.Equal(before, after.Nodes(r.Promoted)) {
+		outcome.Severity = report.Error
+	}
+	return env.Conclude(report.List{outcome})
+}
+
+// resolveSource returns the nodes on which the resource runs. If c has no node, it turns c into a ban from that node.
+func (r MoveResource) resolveSource(ctx context.Context, env Env, c *admin.MoveConstraint) ([]string, error) {
+	where, err := locateMovable(ctx, env, *c)
+	if err != nil {
+		return nil, err
+	}
+	nodes := where.Nodes(r.Promoted)
+	switch {
+	case len(nodes) == 0:
+		return nil, env.Conclude(report.List{report.NewError("CANNOT_MOVE_RESOURCE_NOT_RUNNING", where.Text(r.Resource)).With(r.payload())})
+	case slices.Contains(nodes, r.Node):
+		return nil, Errorf(codeMoveError, r.payload(),
+			"cannot move resource '%s'\ncrm_resource: Error performing operation: Requested item already exists", r.Resource)
+	case r.Node == "":
+		if nodes = where.Nodes(len(where["Promoted"]) > 0); len(nodes) > 1 {
+			return nil, Errorf(codeMoveError, r.payload(), "resource '%s' is running on several nodes, name the node to move it to", r.Resource)
+		}
+		c.Ban, c.Node = true, nodes[0]
+	}
+	return nodes, nil
+}
+
+func (r MoveResource) checkStrict(ctx context.Context, env Env, constrain Edit) error {
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return err
+	}
+	doc = doc.Copy()
+	if reports := constrain(doc); reports.Failed() {
+		return env.Conclude(reports)
+	}
+	others, err := affectedOthers(doc, []string{r.Resource}, env.Clock().Unix(), false)
+	if err != nil || len(others) == 0 {
+		return err
+	}
+	text := fmt.Sprintf("Moving resource '%s' affects %s: %s", r.Resource, report.Plural(len(others), "resource"), report.Quote(others))
+	return env.Conclude(report.List{report.NewError("RESOURCE_MOVE_AFFECTS_OTHER_RESOURCES", text).
+		With(report.Payload{"resource_id": r.Resource, "affected_resources": others})})
+}
+
+// CommandLine implements Described.
+func (r MoveResource) CommandLine() Line {
+	return r.line("move").flag("--strict", r.Strict).wait(Wait{Timeout: r.Timeout})
+}

@@ -1,0 +1,233 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/cib"
+	"gpcs/internal/report"
+)
+
+// EnableResources allows the cluster to start resources or to use fence devices.
+type EnableResources struct {
+	IDs     []string // resources or tags
+	Stonith bool
+	Wait    Wait
+}
+
+// Run implements Change.
+func (r EnableResources) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, r.IDs, r.Stonith, "enable"); err != nil {
+		return err
+	}
+	return setTargetRole(ctx, env, r.IDs, true, r.Wait, func(doc *cib.Document) report.List { return admin.EnableResources(doc, r.IDs) })
+}
+
+// CommandLine implements Described.
+func (r EnableResources) CommandLine() Line {
+	return pcs(commandGroup(r.Stonith), "enable").arg(r.IDs...).wait(r.Wait)
+}
+
+// setTargetRole applies an edit and waits until the resources, and the members of tags, are running or stopped.
+func setTargetRole(ctx context.Context, env Env, ids []string, running bool, wait Wait, edit Edit) error {
+	var expanded []string
+	err := env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		expanded = admin.ExpandTags(doc, ids)
+		return edit(doc)
+	})
+	if err != nil {
+		return err
+	}
+	return wait.Await(ctx, env, expanded, &running)
+}
+
+// DisableResources stops resources or fence devices and keeps them stopped.
+type DisableResources struct {
+	IDs     []string // resources or tags
+	Stonith bool
+	// Safe rejects the request if it would affect other resources. With AllowMoves, only resources that would stay
+	// stopped or demoted are considered.
+	Safe, AllowMoves bool
+	// AllowNoFencing allows disabling the last fence device.
+	AllowNoFencing bool
+	Wait           Wait
+	// Simulate, if not nil, returns the crm_simulate output that is reported when Safe rejects the request.
+	Simulate func(*cib.Document) (string, error) `json:"-"`
+}
+
+// Run implements Change.
+func (r DisableResources) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, r.IDs, r.Stonith, "disable"); err != nil {
+		return err
+	}
+	if r.Safe {
+		if err := r.checkSafe(ctx, env); err != nil {
+			return err
+		}
+	}
+	return setTargetRole(ctx, env, r.IDs, false, r.Wait, func(doc *cib.Document) report.List {
+		if r.Stonith {
+			return admin.DisableStonith(doc, r.IDs, r.AllowNoFencing)
+		}
+		return admin.DisableResources(doc, r.IDs)
+	})
+}
+
+// SideEffects returns a copy of the CIB with the resources disabled, and the other resources that this would affect.
+func (r DisableResources) SideEffects(ctx context.Context, env Env) (*cib.Document, []string, error) {
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	doc = doc.Copy()
+	if reports := admin.DisableResources(doc, r.IDs); reports.Failed() {
+		return nil, nil, env.Conclude(reports)
+	}
+	others, err := affectedOthers(doc, admin.ExpandTags(doc, r.IDs), simulationTime(env, doc), r.AllowMoves)
+	return doc, others, err
+}
+
+func (r DisableResources) checkSafe(ctx context.Context, env Env) error {
+	doc, others, err := r.SideEffects(ctx, env)
+	if err != nil || len(others) == 0 {
+		return err
+	}
+	disabled := admin.ExpandTags(doc, r.IDs)
+	if r.Simulate != nil {
+		text, err := r.Simulate(doc)
+		if err != nil {
+			return simulationError(err)
+		}
+		env.Say(report.NewInfo("PACEMAKER_SIMULATION_RESULT", "\nSimulation result:\n"+strings.TrimRight(text, "\n")).
+			With(report.Payload{"plaintext_output": text}))
+	}
+	text := fmt.Sprintf("Disabling specified %s would have an effect on %s %s: %s", report.Plural(len(disabled), "resource"),
+		choose(len(others) > 1, "these", "this"), report.Plural(len(others), "resource"), report.Quote(others))
+	return env.Conclude(report.List{report.NewError("RESOURCE_DISABLE_AFFECTS_OTHER_RESOURCES", text).
+		With(report.Payload{"disabled_resource_list": disabled, "affected_resource_list": others})})
+}
+
+// CommandLine implements Described.
+func (r DisableResources) CommandLine() Line {
+	return pcs(commandGroup(r.Stonith), choose(r.Safe, "safe-disable", "disable")).arg(r.IDs...).
+		flag("--no-strict", r.Safe && r.AllowMoves).flag("--force", r.AllowNoFencing).wait(r.Wait)
+}
+
+// ManageResources sets whether the cluster may start and stop resources.
+type ManageResources struct {
+	IDs      []string // resources or tags
+	Managed  bool
+	Monitors bool // also enable or disable the monitor operations
+}
+
+// Run implements Change.
+func (r ManageResources) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, r.IDs, false, ""); err != nil {
+		return err
+	}
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		if r.Managed {
+			return admin.ManageResources(doc, r.IDs, r.Monitors)
+		}
+		return admin.UnmanageResources(doc, r.IDs, r.Monitors)
+	})
+}
+
+// CommandLine implements Described.
+func (r ManageResources) CommandLine() Line {
+	return pcs("resource", choose(r.Managed, "manage", "unmanage")).arg(r.IDs...).flag("--monitor", r.Monitors)
+}
+
+// RestartResource stops a resource and starts it again. It enables the resource again even if the stop times out.
+// A resource in a clone or bundle stands for the whole clone or bundle.
+type RestartResource struct {
+	ID      string
+	Node    string        // restart only the instance on this node
+	Timeout time.Duration // for the stop and for the start; zero selects LongestWait
+}
+
+const codeRestartError = "RESOURCE_RESTART_ERROR"
+
+// Run implements Change.
+func (r RestartResource) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, []string{r.ID}, false, ""); err != nil {
+		return err
+	}
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return err
+	}
+	if outer := admin.CloneOrBundleOf(doc, r.ID); outer != "" {
+		env.Say(report.NewWarning("RESOURCE_IN_CLONE", fmt.Sprintf(
+			"using %s... (if a resource is a clone or bundle you must use the clone or bundle name)", outer)))
+		r.ID = outer
+	}
+	if err := r.checkRunning(ctx, env, doc); err != nil {
+		return err
+	}
+	stop, start, undo := r.steps()
+	timeout := cmp.Or(r.Timeout, LongestWait)
+	var stopped bool
+	var waitErr error
+	err = env.Temporarily(ctx, quietly(stop), quietly(start), undo, func() { stopped, waitErr = env.WaitIdle(ctx, timeout) })
+	if err := cmp.Or(err, waitErr); err != nil {
+		return err
+	}
+	started, err := env.WaitIdle(ctx, timeout)
+	if err != nil {
+		return err
+	}
+	if !stopped || !started {
+		return Errorf(codeRestartError, r.payload(), "Error restarting resource: waiting timeout%s", PendingActions(ctx, env))
+	}
+	env.Say(report.NewInfo("RESOURCE_RESTARTED", r.ID+" successfully restarted").With(r.payload()))
+	return nil
+}
+
+func (r RestartResource) payload() report.Payload {
+	return report.Payload{"resource": r.ID, "node": r.Node}
+}
+
+func (r RestartResource) checkRunning(ctx context.Context, env Env, doc *cib.Document) error {
+	where, err := locate(ctx, env, r.ID)
+	if err != nil {
+		return err
+	}
+	if r.Node == "" {
+		if len(where.Nodes(false)) == 0 {
+			return Errorf(codeRestartError, r.payload(), "Error restarting resource: %s", where.Text(r.ID))
+		}
+		return nil
+	}
+	if reports := admin.KeepAwayForNow(doc.Copy(), r.ID, r.Node); reports.Failed() {
+		return env.Conclude(reports)
+	}
+	if !slices.Contains(where.Nodes(false), r.Node) {
+		return Errorf(codeRestartError, r.payload(), "%s is not running on %s and so cannot be restarted there: %s",
+			r.ID, r.Node, where.Text(r.ID))
+	}
+	return nil
+}
+
+// steps returns the edits that stop and start the resource, and a request that is equivalent to start.
+func (r RestartResource) steps() (stop, start Edit, undo Change) {
+	if r.Node == "" {
+		ids := []string{r.ID}
+		return func(doc *cib.Document) report.List { return admin.DisableResources(doc, ids) },
+			func(doc *cib.Document) report.List { return admin.EnableResources(doc, ids) },
+			EnableResources{IDs: ids}
+	}
+	return func(doc *cib.Document) report.List { return admin.KeepAwayForNow(doc, r.ID, r.Node) },
+		func(doc *cib.Document) report.List { return admin.LetBack(doc, r.ID, r.Node) },
+		DeleteConstraints{IDs: []string{admin.BanID(r.ID, r.Node)}}
+}
+
+// CommandLine implements Described.
+func (r RestartResource) CommandLine() Line {
+	return pcs("resource", "restart", r.ID, r.Node).wait(Wait{Timeout: r.Timeout})
+}

@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+
+	"gpcs/internal/admin/command"
+	"gpcs/internal/api"
+	"gpcs/internal/cli/cluster"
+	"gpcs/internal/cli/past"
+	"gpcs/internal/cli/resource"
+	"gpcs/internal/cli/status"
+	"gpcs/internal/console"
+	"gpcs/internal/report"
+	"gpcs/internal/rollout"
+)
+
+// serveJob reads a command.Job from standard input, runs it, and writes its command.Result to standard output.
+// The exit status is 1 if the job failed. The worker has the privileges of whoever started it and checks none itself.
+func serveJob(ctx context.Context, env console.Env) int {
+	var job command.Job
+	var result command.Result
+	input, err := io.ReadAll(env.Stdin)
+	if err == nil {
+		job, err = command.DecodeJob(input)
+	}
+	if err == nil {
+		result = runJob(ctx, env, job)
+	} else {
+		result.Reports = withError(nil, err)
+	}
+	if err := json.NewEncoder(env.Stdout).Encode(result); err != nil || result.Reports.Failed() {
+		return 1
+	}
+	return 0
+}
+
+// worker runs one job and collects its reports.
+type worker struct {
+	call    *console.Call
+	mu      sync.Mutex
+	reports report.List
+}
+
+func runJob(ctx context.Context, env console.Env, job command.Job) command.Result {
+	env.Stdin, env.Stdout = strings.NewReader(""), io.Discard
+	if described, ok := job.Request.(command.Described); ok {
+		env = env.Typing("pcs", described.CommandLine().Argv())
+	}
+	w := &worker{}
+	w.call = &console.Call{Env: env, Words: &console.Words{}, Job: job, Hear: w.collect}
+	defer w.call.HangUp()
+	if job.Preview {
+		plan, err := w.preview(ctx)
+		return command.Result{Plan: plan, Reports: withError(nil, err)}
+	}
+	var result command.Result
+	data, err := w.run(ctx)
+	if err == nil {
+		w.call.IdleReason()
+		result.Data, err = json.Marshal(data)
+	}
+	result.Reports = withError(w.reports, err)
+	return result
+}
+
+func (w *worker) collect(r report.Report) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.reports = append(w.reports, r)
+}
+
+// run runs the job's request and returns its result, which is nil for a change.
+func (w *worker) run(ctx context.Context) (any, error) {
+	c := w.call
+	switch r := c.Job.Request.(type) {
+	case command.DisableResources:
+		r.Simulate = resource.Simulator(c)
+		return nil, r.Run(ctx, c)
+	case command.Change:
+		return nil, r.Run(ctx, c)
+	case command.Query:
+		return r.Query(ctx, c)
+	case command.Undo:
+		return nil, past.Undo(ctx, c, r)
+	case command.AuthenticateHost:
+		return nil, cluster.AuthenticateHost(ctx, c, r)
+	case command.CheckDaemons:
+		return status.CheckDaemons(ctx, c, r), nil
+	case command.ShowStatus:
+		var text strings.Builder
+		c.Stdout = &text
+		err := status.Show(ctx, c, r)
+		return strings.TrimSuffix(text.String(), "\n"), err
+	}
+	return nil, fmt.Errorf("request type %T has no implementation", c.Job.Request)
+}
+
+// preview runs the job's request on a copy of the CIB. If the request would fail, the plan contains the errors.
+func (w *worker) preview(ctx context.Context) (*api.Plan, error) {
+	c := w.call
+	described, ok := c.Job.Request.(command.Described)
+	if !ok {
+		return nil, fmt.Errorf("request type %T cannot be planned", c.Job.Request)
+	}
+	p := &console.Planned{Now: c.Clock()}
+	c.Plan = p // set before the first request to a daemon, so that the client is read-only
+	if onNodes, ok := c.Job.Request.(command.NodeChange); !ok || onNodes.AffectsResources() {
+		doc, err := c.LiveCIB(ctx)
+		switch {
+		case err == nil:
+			p.Doc, p.First, p.Before = doc.Copy(), doc, doc
+		case !ok:
+			return nil, err
+		}
+	}
+	if _, err := w.run(ctx); err != nil {
+		w.reports, p = withError(w.reports, err), &console.Planned{}
+	} else if p.Doc != nil {
+		if err := completePlan(c, p); err != nil {
+			return nil, err
+		}
+	}
+	h := newHearing(c, described.CommandLine().Argv())
+	h.reports = w.reports
+	return new(h.plan(p)), nil
+}
+
+// withError appends a report for the error that ended a request, unless the reports already explain it.
+func withError(reports report.List, err error) report.List {
+	var coded *command.Error
+	delivered := errors.Is(err, console.ErrUnable) || errors.Is(err, rollout.ErrFailed) || errors.As(err, new(console.ExitError))
+	switch {
+	case err == nil || delivered && reports.Failed():
+		return reports
+	case errors.As(err, &coded):
+		return append(reports, coded.Report)
+	}
+	return append(reports, report.Stop("", err.Error()))
+}

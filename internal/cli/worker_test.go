@@ -1,0 +1,215 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/edit"
+	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/console"
+	"gpcs/internal/paths"
+	"gpcs/internal/report"
+)
+
+const workerCIB = `<cib validate-with="pacemaker-3.9" crm_feature_set="3.19.0" admin_epoch="0" epoch="5" num_updates="0" have-quorum="1">
+<configuration><crm_config/><nodes><node id="1" uname="n1"/></nodes>
+<resources><clone id="c"><primitive id="inner" class="ocf" provider="pacemaker" type="Dummy"/></clone></resources>
+<constraints/></configuration><status/></cib>`
+
+// cibDaemon serves a CIB on a local socket and applies changes as the DC does.
+type cibDaemon struct {
+	env console.Env
+
+	mu       sync.Mutex
+	doc      *cib.Document
+	commands []string // of the applied changes
+	// rivalBefore lists the change requests, counted from 1, before which somebody else changes the configuration.
+	rivalBefore []int
+	requests    int
+}
+
+func startCIBDaemon(t *testing.T) *cibDaemon {
+	t.Helper()
+	doc, err := cib.Parse([]byte(workerCIB))
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	d := &cibDaemon{doc: doc, env: console.Env{Root: paths.Root(dir), Socket: filepath.Join(dir, "s"), Stderr: io.Discard}}
+	listener, err := net.Listen("unix", d.env.Socket)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: d}}
+	server.Start()
+	t.Cleanup(server.Close)
+	return d
+}
+
+func (d *cibDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if r.URL.Path == api.PathCIB {
+		_, _ = w.Write(d.doc.Bytes())
+		return
+	}
+	if d.requests++; slices.Contains(d.rivalBefore, d.requests) {
+		d.doc = d.doc.Copy()
+		d.doc.SetVersion(cib.Version{Epoch: d.doc.Version().Epoch + 1})
+	}
+	var request cib.Request
+	_ = json.NewDecoder(r.Body).Decode(&request)
+	switch next, err := cib.Apply(d.doc, request, "now"); {
+	case errors.Is(err, cib.ErrConflict):
+		w.WriteHeader(http.StatusConflict)
+		_ = json.NewEncoder(w).Encode(api.Error{Code: api.CodeConflict, Message: err.Error()})
+	case err != nil:
+		http.Error(w, err.Error(), http.StatusBadRequest)
+	default:
+		d.doc, d.commands = next, append(d.commands, request.Command)
+		_, _ = io.WriteString(w, "{}")
+	}
+}
+
+func (d *cibDaemon) runWorker(t *testing.T, job command.Job) (result command.Result) {
+	t.Helper()
+	input, err := job.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var output bytes.Buffer
+	env := d.env
+	env.Stdin, env.Stdout = bytes.NewReader(input), &output
+	status := Main(t.Context(), env, []string{command.WorkerFlag})
+	if err := json.Unmarshal(output.Bytes(), &result); err != nil || (status != 0) != result.Reports.Failed() {
+		t.Fatalf("worker exited with status %d and output %s: %v", status, &output, err)
+	}
+	return result
+}
+
+func errorCodes(reports report.List) string {
+	var codes []string
+	for _, r := range reports {
+		if r.Severity == report.Error {
+			codes = append(codes, r.Code)
+		}
+	}
+	return strings.Join(codes, " ")
+}
+
+var setRack = command.SetNodeAttributes{Node: "n1", Values: edit.Pairs{{Name: "rack", Value: "7"}}}
+
+func TestWorker_VersionIsPartOfTheWrite(t *testing.T) {
+	for _, test := range []struct {
+		name, version string
+		rivalBefore   []int
+		wantError     string
+		wantWrites    int
+	}{
+		{"current version", "0.5", nil, "", 1},
+		{"old version", "0.4", nil, command.CodeVersionConflict, 0},
+		{"change between read and write", "0.5", []int{1}, command.CodeVersionConflict, 0},
+		{"no version", "", []int{1}, "", 1},
+	} {
+		d := startCIBDaemon(t)
+		d.rivalBefore = test.rivalBefore
+		result := d.runWorker(t, command.Job{Request: setRack, Version: test.version})
+		if got := errorCodes(result.Reports); got != test.wantError || len(d.commands) != test.wantWrites {
+			t.Errorf("%s: reports %v and %d writes, want error %q and %d", test.name, result.Reports, len(d.commands), test.wantError, test.wantWrites)
+		}
+	}
+}
+
+// A move must remove its constraint even if somebody else changes the configuration in the meantime.
+func TestWorker_VersionAppliesOnlyToTheFirstWrite(t *testing.T) {
+	d := startCIBDaemon(t)
+	d.rivalBefore = []int{2}
+	c := &console.Call{Env: d.env, Words: &console.Words{}, Job: command.Job{Version: "0.5"}}
+	defer c.HangUp()
+	for _, request := range []command.Change{setRack, command.SetNodeMode{Mode: "standby", On: true, All: true}} {
+		if err := request.Run(t.Context(), c); err != nil {
+			t.Fatalf("%T.Run() = %v, want success", request, err)
+		}
+	}
+	if len(d.commands) != 2 {
+		t.Errorf("%d writes were applied, want 2", len(d.commands))
+	}
+}
+
+func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
+	create := func(agent string, allow admin.CreateOverrides, operation string, attributes, meta edit.Pairs) command.Request {
+		return command.CreateResource{AgentName: agent, Resource: admin.NewResource{ID: "r", Allow: allow, Attributes: attributes, Meta: meta,
+			Operations: []edit.Pairs{{{Name: "name", Value: operation}, {Name: "interval", Value: "0s"}}}}}
+	}
+	const dummy, absent = "ocf:pacemaker:Dummy", "ocf:none:none"
+	typo, guest := edit.Pairs{{Name: "fkae", Value: "1"}}, edit.Pairs{{Name: "remote-node", Value: "g"}}
+	level := admin.Level{Index: "1", Target: &admin.LevelTarget{Kind: "node", Value: "n9"}, Devices: []string{"none"}}
+	type allow = admin.CreateOverrides
+	for _, test := range []struct {
+		request   command.Request
+		wantError string
+	}{
+		{create(dummy, allow{AbsentAgent: true, InvalidOperation: true}, "start", typo, nil), "INVALID_OPTIONS"},
+		{create(dummy, allow{InvalidAttributes: true}, "start", typo, nil), ""},
+		{create(dummy, allow{InvalidAttributes: true}, "jump", nil, nil), "INVALID_OPTION_VALUE"},
+		{create(dummy, allow{InvalidOperation: true}, "jump", nil, nil), ""},
+		{create(absent, allow{InvalidAttributes: true}, "start", nil, nil), "UNABLE_TO_GET_AGENT_METADATA"},
+		{create(absent, allow{AbsentAgent: true}, "start", nil, nil), ""},
+		{create(dummy, allow{UnsuitableCommand: true}, "start", nil, guest), ""},
+		{command.AddLevel{Level: level, Allow: admin.LevelOverrides{UnknownNode: true}}, "STONITH_RESOURCES_DO_NOT_EXIST"},
+		{command.AddLevel{Level: level, Allow: admin.LevelOverrides{UnknownDevice: true}}, "NODE_NOT_FOUND"},
+	} {
+		result := startCIBDaemon(t).runWorker(t, command.Job{Request: test.request})
+		if got := errorCodes(result.Reports); got != test.wantError {
+			t.Errorf("%+v: reports %v, want error %q", test.request, result.Reports, test.wantError)
+		}
+	}
+	d := startCIBDaemon(t)
+	for i, step := range []struct {
+		allow constraint.Overrides
+		fails bool
+	}{
+		{constraint.Overrides{Duplicate: true}, true}, {constraint.Overrides{InClone: true}, false},
+		{constraint.Overrides{InClone: true}, true}, {constraint.Force(true), false},
+	} {
+		result := d.runWorker(t, command.Job{Request: command.AddTicket{Ticket: "t", Resource: "inner", Allow: step.allow}})
+		if result.Reports.Failed() != step.fails {
+			t.Errorf("ticket constraint %d with %+v: reports %v, want failure %v", i, step.allow, result.Reports, step.fails)
+		}
+	}
+}
+
+func TestWorker_PlanAndHistoryShowTheSameLineWithoutSecrets(t *testing.T) {
+	d := startCIBDaemon(t)
+	request := command.UpdateResource{ID: "inner", Attributes: edit.Pairs{{Name: "passwd", Value: "Tulip-4711"}}}
+	plan := d.runWorker(t, command.Job{Request: request, Preview: true}).Plan
+	if plan == nil || plan.Version != "0.5" || len(plan.Diff) == 0 || len(d.commands) != 0 {
+		t.Fatalf("plan = %+v after %d writes, want a difference to version 0.5 and no write", plan, len(d.commands))
+	}
+	d.runWorker(t, command.Job{Request: request})
+	if !slices.Equal(d.commands, []string{plan.Line}) || !strings.HasPrefix(plan.Line, "pcs resource update inner passwd=") ||
+		strings.Contains(plan.Line, "Tulip") {
+		t.Errorf("history has %q and the plan has %q, want one line without the password", d.commands, plan.Line)
+	}
+}
+
+func TestWorker_ErrorsHavePayloads(t *testing.T) {
+	result := startCIBDaemon(t).runWorker(t, command.Job{Request: command.ConstrainResource{Placement: command.Placement{Resource: "gone", Node: "n1"}}})
+	if errorCodes(result.Reports) != "ID_NOT_FOUND" || result.Reports[0].Payload()["id"] != "gone" {
+		t.Errorf("reports = %#v, want ID_NOT_FOUND with the ID in its payload", result.Reports)
+	}
+}

@@ -1,0 +1,219 @@
+package library
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"reflect"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/constraint"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
+)
+
+func callerWith(allowed func(auth.Level) bool) Caller {
+	return Caller{User: auth.User{Name: "amy"}, Allowed: allowed, Restricted: func(context.Context) bool { return false }}
+}
+
+var (
+	writer = callerWith(func(auth.Level) bool { return true })
+	reader = callerWith(func(need auth.Level) bool { return need == auth.Read })
+)
+
+func parseCall(t *testing.T, name, params string) (Command, Call) {
+	t.Helper()
+	c, found := find(func(c Command) bool { return c.Name == name })
+	var call Call
+	if err := json.Unmarshal([]byte(params), &call.Params); err != nil || !found {
+		t.Fatalf("%s %s: found %v, error %v", name, params, found, err)
+	}
+	return c, call
+}
+
+// recordingRunner returns a runner that stores in job what a worker would decode.
+func recordingRunner(job *command.Job) *Runner {
+	return NewRunner("", slog.New(slog.DiscardHandler), func(_ context.Context, _ auth.User, input []byte) (output []byte, err error) {
+		*job, err = command.DecodeJob(input)
+		return []byte(`{"Plan":{}}`), err
+	})
+}
+
+func requestFor(t *testing.T, c Command, call Call) command.Request {
+	t.Helper()
+	var job command.Job
+	if outcome := recordingRunner(&job).Run(t.Context(), writer, c, call); outcome.Finish != Success {
+		t.Fatalf("Run(%s, %s) = %+v, want success", c.Name, call.Params, outcome)
+	}
+	return job.Request
+}
+
+// describe returns the command line of a change, or the type and the fields of a query.
+func describe(request command.Request) string {
+	described, ok := request.(command.Described)
+	if !ok {
+		return fmt.Sprintf("%s%v", reflect.TypeOf(request).Name(), request)
+	}
+	var args []string
+	for _, arg := range described.CommandLine().Argv() {
+		if strings.Contains(arg, " ") {
+			arg = fmt.Sprintf("%q", arg)
+		}
+		if arg != "--" {
+			args = append(args, arg)
+		}
+	}
+	return strings.Join(args, " ")
+}
+
+// Each line of testdata/requests.txt is "COMMAND PARAMETERS => DESCRIPTION".
+func TestRun_DecodesEveryCommand(t *testing.T) {
+	data, err := os.ReadFile("testdata/requests.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tested := map[string]bool{}
+	for line := range strings.Lines(string(data)) {
+		sent, want, _ := strings.Cut(strings.TrimSpace(line), " => ")
+		name, params, _ := strings.Cut(sent, " ")
+		tested[name] = true
+		c, call := parseCall(t, name, params)
+		received := requestFor(t, c, call)
+		if got := describe(received); got != want {
+			t.Errorf("%s is described as %s, want %s", sent, got, want)
+		}
+		if _, decoded, _ := decode(c, call, true); !reflect.DeepEqual(received, decoded) {
+			t.Errorf("%s: the worker received %+v, want %+v", sent, received, decoded)
+		}
+	}
+	for _, c := range Commands() {
+		if c.decode != nil && !tested[c.Name] {
+			t.Errorf("testdata/requests.txt has no line for %s", c.Name)
+		}
+	}
+}
+
+func TestRun_RejectsWrongTypes(t *testing.T) {
+	for _, c := range Commands() {
+		if c.decode == nil || c.Params == "" || c.Need == auth.Read {
+			continue
+		}
+		for _, value := range []string{`[[]]`, `{"a":[]}`, `{"a=b":"c"}`, `[{"name":[]}]`} {
+			call := Call{Params: map[string]json.RawMessage{}}
+			for name := range strings.FieldsSeq(c.Params) {
+				call.Params[strings.TrimSuffix(name, "?")] = json.RawMessage(value)
+			}
+			var job command.Job
+			outcome := recordingRunner(&job).Run(t.Context(), writer, c, call)
+			if _, rejected := outcome.Error("COMMAND_INVALID_PAYLOAD"); !rejected || job.Request != nil {
+				t.Errorf("%s with %s for every parameter ran %+v, want an invalid payload", c.Name, value, job.Request)
+			}
+		}
+	}
+}
+
+func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
+	for _, test := range []struct {
+		name, params string
+		overrides    func(command.Request) any
+		want         map[string]any // by parameter
+		forced       any
+	}{{
+		"resource.create_as_clone",
+		`{"resource_id":"r","resource_agent_name":"a","operation_list":[],"meta_attributes":{},"instance_attributes":{},"clone_meta_options":{}}`,
+		func(r command.Request) any { return r.(command.CreateResource).Resource.Allow },
+		map[string]any{
+			"allow_absent_agent":                       admin.CreateOverrides{AbsentAgent: true},
+			"allow_invalid_operation":                  admin.CreateOverrides{InvalidOperation: true},
+			"allow_invalid_instance_attributes":        admin.CreateOverrides{InvalidAttributes: true},
+			"allow_not_suitable_command":               admin.CreateOverrides{UnsuitableCommand: true},
+			"allow_incompatible_clone_meta_attributes": admin.CreateOverrides{IncompatibleCloneMeta: true},
+		},
+		admin.CreateOverrides{AbsentAgent: true, InvalidOperation: true, InvalidAttributes: true, UnsuitableCommand: true, IncompatibleCloneMeta: true},
+	}, {
+		"constraint.order.create_with_set", `{"resource_set_list":[{"ids":["a"]}],"constraint_options":{}}`,
+		func(r command.Request) any { return r.(command.AddSetConstraint).Allow },
+		map[string]any{"resource_in_clone_alowed": constraint.Overrides{InClone: true}, "duplication_alowed": constraint.Overrides{Duplicate: true}},
+		constraint.Force(true),
+	}, {
+		"fencing_topology.add_level", `{"level":1,"target_type":"node","target_value":"n","devices":["d"]}`,
+		func(r command.Request) any { return r.(command.AddLevel).Allow },
+		map[string]any{"force_node": admin.LevelOverrides{UnknownNode: true}, "force_device": admin.LevelOverrides{UnknownDevice: true}},
+		admin.LevelOverrides{UnknownNode: true, UnknownDevice: true},
+	}, {
+		"sbd.enable_sbd", `{"default_watchdog":null,"watchdog_dict":{},"sbd_options":{}}`,
+		func(r command.Request) any {
+			sbd := r.(command.EnableSBD)
+			return [4]bool{sbd.SBD.AllowUnknownOptions, sbd.SBD.AllowInvalidValues, sbd.SkipOffline, sbd.Force}
+		},
+		map[string]any{"allow_unknown_opts": [4]bool{0: true}, "allow_invalid_option_values": [4]bool{1: true}, "ignore_offline_nodes": [4]bool{2: true}},
+		[4]bool{true, true, false, true},
+	}} {
+		for parameter, want := range test.want {
+			c, call := parseCall(t, test.name, test.params)
+			call.Params[parameter] = json.RawMessage("true")
+			if got := test.overrides(requestFor(t, c, call)); got != want {
+				t.Errorf("%s with %s has overrides %+v, want %+v", test.name, parameter, got, want)
+			}
+		}
+		c, call := parseCall(t, test.name, test.params)
+		call.Force = true
+		if got := test.overrides(requestFor(t, c, call)); got != test.forced {
+			t.Errorf("%s with --force has overrides %+v, want %+v", test.name, got, test.forced)
+		}
+	}
+}
+
+func TestPreview_RunsAgentsOnlyForWriters(t *testing.T) {
+	c, call := parseCall(t, "resource.create", `{"resource_id":"r","resource_agent_name":"a","operation_list":[],"meta_attributes":{},
+		"instance_attributes":{},"enable_agent_self_validation":true}`)
+	for want, caller := range map[bool]Caller{false: reader, true: writer} {
+		var job command.Job
+		if _, err := recordingRunner(&job).Preview(t.Context(), caller, c, call); err != nil {
+			t.Fatal(err)
+		}
+		if got := job.Request.(command.CreateResource).RunAgentValidation; got != want || !job.Preview {
+			t.Errorf("preview with write permission %v: RunAgentValidation = %v, Preview = %v", want, got, job.Preview)
+		}
+	}
+}
+
+func TestPreview_ReadersCannotExhaustWorkers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		finish := make(chan struct{})
+		r := NewRunner("", slog.New(slog.DiscardHandler), func(_ context.Context, user auth.User, _ []byte) ([]byte, error) {
+			if user.Name == reader.User.Name {
+				<-finish
+			}
+			return []byte(`{"Plan":{}}`), nil
+		})
+		c, call := parseCall(t, "resource.enable", `{"resource_or_tag_ids":["r"]}`)
+		var previews sync.WaitGroup
+		for range MaxReaderQueries {
+			previews.Go(func() { _, _ = r.Preview(t.Context(), reader, c, call) })
+		}
+		synctest.Wait()
+		var refusal *api.Error
+		if _, err := r.Preview(t.Context(), reader, c, call); !errors.As(err, &refusal) || refusal.Code != api.CodeBusy {
+			t.Errorf("Preview beyond the limit = %v, want %s", err, api.CodeBusy)
+		}
+		other := writer
+		other.User.Name = "joe"
+		if _, err := r.Preview(t.Context(), other, c, call); err != nil {
+			t.Errorf("Preview of a writer = %v, want success", err)
+		}
+		close(finish)
+		previews.Wait()
+		if _, err := r.Preview(t.Context(), reader, c, call); err != nil {
+			t.Errorf("Preview after the others have finished = %v, want success", err)
+		}
+	})
+}
