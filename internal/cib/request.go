@@ -43,6 +43,8 @@ type Request struct {
 	// Command is what was typed, without secrets, Reason why, as it was said there.
 	Command string `json:"command,omitempty"`
 	Reason  string `json:"reason,omitempty"`
+	// Undoes lists the IDs of the changes that the request reverts, for the history. See event.Edit.
+	Undoes []string `json:"undoes,omitzero"`
 	// As, if set, is who asks: access control lists that bind this user bind
 	// the request. The cluster's own requests have none.
 	As *Caller `json:"as,omitempty"`

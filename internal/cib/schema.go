@@ -17,7 +17,11 @@ type Fault struct {
 	ID      string // of the element or the nearest one around it that has one; may be empty
 	Text    string
 	Terse   []string // the same as libxml2 says it
-	at      *Element
+	// DuplicateID is set if an earlier element has the same ID. MissingID is set if the
+	// element refers to an ID that does not exist.
+	DuplicateID, MissingID string
+
+	at *Element
 }
 
 // String is the fault as one line: where, what.

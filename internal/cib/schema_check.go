@@ -30,6 +30,7 @@ func validate(root *Element, schema string) []Fault {
 	for _, r := range v.refs {
 		if !v.ids[r.id] {
 			v.fault(r.at, "%s refers to '%s', which no element has for its id", r.attr, r.id)
+			v.faults[len(v.faults)-1].MissingID = r.id
 		}
 	}
 	return v.faults
@@ -219,6 +220,7 @@ func (v *validator) value(e *Element, r *attrRule, value string) {
 			v.fault(e, "'%s' cannot be an id: it begins with a letter and holds letters, digits, '.', '-' and '_'", value)
 		case v.ids[trimmed]:
 			v.fault(e, "the id '%s' is taken by an element before", value)
+			v.faults[len(v.faults)-1].DuplicateID = value
 		}
 		v.ids[trimmed] = true
 	case "ref":

@@ -88,6 +88,8 @@ type Call struct {
 	mine       *cib.Unconfirmed // what this command has changed and a person has to confirm
 	reasonKept bool             // a change went out with what --reason says
 	Base       []byte           // corosync.conf as the verb read it, to change it
+	// Undoes lists the IDs of the changes that the command reverts. The history records them with its edit.
+	Undoes []string
 	// Hear gets what Say would print, nil = it is printed.
 	Hear func(report.Report)
 	// Job holds the conditions of a request that gpcsd sent to this process. It is zero for a typed command.

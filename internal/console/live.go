@@ -160,7 +160,8 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			diff = cib.Diff(old, edited)
 		}
 		_, err = daemon.Change(ctx, cib.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.Typed, Reason: c.Reason(), Base: old.Base(),
-			Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
+			Undoes: append([]string{}, c.Undoes...), // never nil, which would mean "unknown"
+			Ops:    []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
 		c.edits.record(err)
 		if errors.Is(err, cib.ErrConflict) {
 			continue

@@ -95,7 +95,7 @@ func (h *History) CameToNothing(change *Record) bool {
 	at := slices.IndexFunc(h.Records, func(r Record) bool { return r.ID == change.ID })
 	for i := at - 1; i >= 0; i-- {
 		if r := &h.Records[i]; r.Kind == Change && r.byPerson() {
-			return r.Command == change.Command && r.User == change.User && r.Origin == change.Origin && !undone().MatchString(change.Command) &&
+			return r.Command == change.Command && r.User == change.User && r.Origin == change.Origin && !change.isUndo() &&
 				change.undoes(r, nil, true)
 		}
 	}
@@ -107,7 +107,7 @@ func (h *History) CameToNothing(change *Record) bool {
 func (h *History) Together(change *Record) []*Record {
 	list := []*Record{change}
 	at := slices.IndexFunc(h.Records, func(r Record) bool { return r.ID == change.ID })
-	for i := at - 1; i >= 0 && change.Command != "" && !undone().MatchString(change.Command); i-- {
+	for i := at - 1; i >= 0 && change.Command != "" && !change.isUndo(); i-- {
 		r := &h.Records[i]
 		if r.Kind != Change || !r.byPerson() {
 			continue

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/pattern"
 	"gpcs/internal/redact"
 )
 
@@ -63,8 +62,8 @@ func (h *History) change(r *Record) string { return "change " + strings.TrimPref
 func (h *History) standing(change *Record, turned bool) (later []*Record, back *Record) {
 	type state struct {
 		record *Record
-		holds  bool   // it was not undone
-		undid  *state // what it took back
+		holds  bool     // it was not undone
+		undid  []*state // what it took back
 	}
 	list := []*state{{record: change, holds: true}}
 	found := false
@@ -79,17 +78,20 @@ func (h *History) standing(change *Record, turned bool) (later []*Record, back *
 			continue
 		}
 		s := &state{record: r, holds: true}
+		matched := 0
 		for _, other := range slices.Backward(list) {
-			if !other.holds || !r.undoes(other.record, last, turned) {
+			if matched == r.undoCount() || !other.holds || !r.undoes(other.record, last, turned) {
 				continue
 			}
+			matched++
 			if other.holds = false; other.undid == nil {
-				s.undid = other
-			} else { // an undo that is undone: what it took back is there again
-				other.undid.holds, s.holds = true, false
+				s.undid = append(s.undid, other)
 			}
-			break
+			for _, restored := range other.undid { // undoing an undo restores what it reverted
+				restored.holds = true
+			}
 		}
+		s.holds = matched == 0 || s.undid != nil
 		list = append(list, s)
 	}
 	for _, s := range list[1:] {
@@ -97,26 +99,33 @@ func (h *History) standing(change *Record, turned bool) (later []*Record, back *
 		case !s.holds:
 		case s.undid == nil:
 			later = append(later, s.record)
-		case s.undid == list[0]:
+		case slices.Contains(s.undid, list[0]):
 			back = s.record
 		}
 	}
 	return later, back
 }
 
-// undone finds the change that a command takes back; without one that is the last.
-var undone = pattern.Of(`^(?:\S*/)?pcs (?:--?\S+ )*undo\b(?: --?\S+)*(?: c?([0-9][0-9a-f.]*))?`)
+// isUndo reports whether "pcs undo" or a rollback made the change.
+func (e *Edit) isUndo() bool {
+	_, legacy := e.legacyUndo()
+	return len(e.Undoes) > 0 || legacy
+}
 
-// undoes tells whether a change took another one back: its command says so, or it is
-// the other turned round. last is the one that a person made before it.
+// undoCount returns the maximum number of changes that this change reverts.
+func (e *Edit) undoCount() int { return max(1, len(e.Undoes)) }
+
+// undoes reports whether r reverted other. If turned is true, that includes a change that is
+// not an undo but has exactly the opposite effect. last is the last change by a user before r.
 func (r *Record) undoes(other, last *Record, turned bool) bool {
-	m := undone().FindStringSubmatch(r.Command)
-	if m != nil && m[1] == "" {
+	ids := r.Undoes
+	if id, legacy := r.legacyUndo(); legacy && id == "" {
 		return last != nil && last.ID == other.ID
+	} else if legacy {
+		ids = []string{id}
 	}
-	if m != nil {
-		id := "c" + m[1]
-		return id == other.ID || id == Short(other.ID)
+	if len(ids) > 0 {
+		return slices.Contains(ids, other.ID) || slices.Contains(ids, Short(other.ID))
 	}
 	if !turned || len(r.Parts) == 0 || len(r.Parts) != len(other.Parts) || r.More+other.More > 0 {
 		return false

@@ -27,11 +27,12 @@ const someResources = `<configuration><crm_config/><nodes><node id="1" uname="no
 
 // editor makes changes as people do: through the functions behind the commands.
 type editor struct {
-	t     interface{ Fatalf(string, ...any) }
-	draw  *rapid.T
-	past  *past
-	first *cib.Document               // that the changes begin with
-	docs  map[string][2]*cib.Document // before and after, by the id of the change
+	undoes []string // the changes that the change in progress reverts
+	t      interface{ Fatalf(string, ...any) }
+	draw   *rapid.T
+	past   *past
+	first  *cib.Document               // that the changes begin with
+	docs   map[string][2]*cib.Document // before and after, by the id of the change
 }
 
 func (e *editor) one(of ...string) string { return rapid.SampledFrom(of).Draw(e.draw, "word") }
@@ -164,6 +165,7 @@ func (e *editor) change(what string, do func(*cib.Document) error) bool {
 	e.past.now += 1000
 	by := e.past.by()
 	by.User, by.Command = "root", what
+	by.Undoes = e.undoes
 	next, err := cib.Apply(before, cib.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}, Base: before.Base()}, "")
 	if err != nil {
 		e.t.Fatalf("%s: %v", what, err)
@@ -192,6 +194,8 @@ func (e *editor) undoAs(command, id string) error {
 	if err != nil {
 		return err
 	}
+	e.undoes = []string{r.ID}
+	defer func() { e.undoes = nil }()
 	e.change(command, func(d *cib.Document) error {
 		err = h.Reverse(d, e.docs[id][0], e.docs[id][1], r)
 		return err

@@ -18,7 +18,7 @@ func (r Record) For(sees func(resource string) bool) (Record, bool) {
 		return r, r.Resource == "" || sees(instance().ReplaceAllString(r.Resource, ""))
 	case r.Decision != nil:
 		d := *r.Decision
-		d.Trigger, d.Moves = "", nil // which may name any resource
+		d.Trigger, d.TriggerKind, d.TriggerNode, d.Moves = "", "", "", nil // which may name any resource
 		for _, m := range r.Moves {
 			if m.Why = ""; m.Change == "fence" || sees(instance().ReplaceAllString(m.Resource, "")) {
 				d.Moves = append(d.Moves, m)
@@ -40,11 +40,12 @@ var instance = pattern.Of(`:\d+$`)
 
 // TakenBack are the changes, by id, that pcs undo took back and that are not there again.
 func (h *History) TakenBack() map[string]bool {
-	gone, undid := map[string]bool{}, map[string]string{} // by the undo: what it took back
+	gone, undid := map[string]bool{}, map[string][]string{} // by the undo: what it took back
 	var turn func(id string, is bool)
 	turn = func(id string, is bool) { // with an undo that goes comes back what it took back
-		if gone[id] = is; undid[id] != "" {
-			turn(undid[id], !is)
+		gone[id] = is
+		for _, reverted := range undid[id] {
+			turn(reverted, !is)
 		}
 	}
 	var list []*Record
@@ -53,15 +54,17 @@ func (h *History) TakenBack() map[string]bool {
 		if r.Kind != Change || r.Edit == nil || r.Lost != "" {
 			continue
 		}
-		if undone().MatchString(r.Command) {
+		if r.isUndo() {
 			var last *Record // that a person made
 			for _, other := range slices.Backward(list) {
 				if last == nil && other.Undoable() {
 					last = other
 				}
 				if last != nil && r.undoes(other, last, false) {
-					undid[r.ID] = other.ID
+					undid[r.ID] = append(undid[r.ID], other.ID)
 					turn(other.ID, true)
+				}
+				if len(undid[r.ID]) == r.undoCount() {
 					break
 				}
 			}

@@ -49,6 +49,9 @@ type Edit struct {
 	Origin  string `json:"origin,omitempty"`  // node that was asked
 	Command string `json:"command,omitempty"` // line that was typed, without secrets
 	Reason  string `json:"reason,omitempty"`  // that was given with --reason
+	// Undoes lists the IDs, possibly short ones, of the changes that this change reverts. It is
+	// empty for a command that is not an undo, and nil if the sender did not supply the field.
+	Undoes []string `json:"undoes,omitzero"`
 	// Before and After are digests of the configuration, as cib.Base has them.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
@@ -89,11 +92,29 @@ type Decision struct {
 	// Trigger is what made the cluster decide where that is no record, as a sentence:
 	// "attribute pingd of node node1 became 0".
 	Trigger string `json:"trigger,omitempty"`
-	Moves   []Move `json:"decisions,omitempty"`
-	Ended   int64  `json:"ended,omitempty"` // epoch, ms; 0 = under way, or the DC was lost
+	// TriggerKind classifies Trigger for programs. TriggerNode is set for TriggerShutdown.
+	TriggerKind TriggerKind `json:"trigger_kind,omitempty"`
+	TriggerNode string      `json:"trigger_node,omitempty"`
+
+	Moves []Move `json:"decisions,omitempty"`
+	Ended int64  `json:"ended,omitempty"` // epoch, ms; 0 = under way, or the DC was lost
 	// Complete: all was done. Else others came between, or an action failed.
 	Complete bool `json:"complete,omitempty"`
 }
+
+// TriggerKind is the kind of event that caused a transition, if that event has no record.
+type TriggerKind string
+
+// The kinds of triggers.
+const (
+	TriggerElection TriggerKind = "election" // the node became the DC
+	TriggerFailure  TriggerKind = "failure"  // a fail count or a last-failure time changed
+	TriggerShutdown TriggerKind = "shutdown" // a node requested its shutdown
+	TriggerOther    TriggerKind = "other"
+)
+
+// isConsequence reports whether the trigger results from an earlier event: a new view or a failed action.
+func (k TriggerKind) isConsequence() bool { return k == TriggerElection || k == TriggerFailure }
 
 // Move is what becomes of one resource or node.
 type Move struct {
@@ -149,6 +170,7 @@ func (r *Record) complete() {
 		r.Members = filled(r.Members)
 	case Transition:
 		r.Decision = filled(r.Decision)
+		r.classifyLegacyTrigger()
 	case Action:
 		r.Result = filled(r.Result)
 	case Fencing:

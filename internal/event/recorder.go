@@ -16,6 +16,8 @@ type By struct {
 	Order int64  // number of the change in it
 	// Who asked, with what and why; "" = not known, or the cluster did.
 	User, Client, Origin, Command, Reason string
+	// Undoes is copied to Edit.Undoes.
+	Undoes []string
 	// Diff is what led to the document, as cib.Diff has it; nil = work it out.
 	Diff *cib.Element
 	// Whole: the document was taken from others as it is. Who changed the
@@ -72,7 +74,7 @@ func (r *Recorder) change(before, after *cib.Document, by By) []Record {
 	if by.Whole {
 		return nil
 	}
-	e := &Edit{User: by.User, Client: by.Client, Origin: by.Origin, Before: digest, After: r.digest}
+	e := &Edit{User: by.User, Client: by.Client, Origin: by.Origin, Undoes: by.Undoes, Before: digest, After: r.digest}
 	e.Parts, e.More = told(before, after, &r.secrets)
 	e.Command, e.Reason = r.clean(by.Command), r.clean(by.Reason)
 	return []Record{by.stamped(Record{ID: changeID(is.Epoch, r.digest), Kind: Change, Node: by.Origin, Version: is.String(), Edit: e,

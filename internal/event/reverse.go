@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -312,11 +313,8 @@ func (r *reversal) dangling(next, doc, before *cib.Document) {
 func faults(doc *cib.Document) []clash {
 	var list []clash
 	for _, f := range doc.Faults() {
-		c := clash{path: fmt.Sprintf("/%s[@id='%s']", f.Element, f.ID), uses: f.Text, taken: strings.HasPrefix(f.Text, "the id ")}
-		if _, id, quoted := strings.Cut(f.Text, "'"); quoted {
-			c.uses, _, _ = strings.Cut(id, "'")
-		}
-		list = append(list, c)
+		path := fmt.Sprintf("/%s[@id='%s']", f.Element, f.ID)
+		list = append(list, clash{path: path, uses: cmp.Or(f.DuplicateID, f.MissingID, f.Text), taken: f.DuplicateID != ""})
 	}
 	for _, path := range []string{"fencing-topology/fencing-level", "tags/tag"} { // the schema does not say what these name
 		for _, e := range doc.Configuration().FindElements(path) {

@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"gpcs/internal/fence"
-	"gpcs/internal/pattern"
 	"gpcs/internal/printable"
 )
 
@@ -55,8 +54,10 @@ func (s *Story) Title() string {
 		return r.who() + r.what()
 	case r.Kind == Action && r.Result != nil && !r.OK && !r.found():
 		return r.Resource + " failed on " + r.Node + ": " + r.Operation + " " + r.verdict()
+	case r.Kind == Transition && r.Decision != nil && r.TriggerKind == TriggerShutdown:
+		return r.TriggerNode + " is shutting down"
 	case r.Kind == Transition && r.Decision != nil && r.Trigger != "":
-		return leaving().ReplaceAllString(r.Trigger, "$1 is shutting down")
+		return r.Trigger
 	case r.Kind == Transition, r.Kind == Action && r.Result != nil && r.OK:
 		return "the cluster acted, why is not recorded"
 	case r.Text != "":
@@ -64,9 +65,6 @@ func (s *Story) Title() string {
 	}
 	return string(s.Root.Kind)
 }
-
-// leaving is how a node tells the DC that it wants to go.
-var leaving = pattern.Of(`^attribute shutdown of node (\S+) became [1-9]\d*$`)
 
 // who is the person who gave a command, and where.
 func (e *Edit) who() string {

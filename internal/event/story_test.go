@@ -219,6 +219,7 @@ func TestStoriesOfAllKinds(t *testing.T) {
 			p.result(2, "db", "start", 0, 100, 0)
 			p.members(0, 2, 3)
 			p.decide("attribute fail-count-db#monitor_1000 of node node3 became 1", nil, "Move db node2 node3")
+			p.list[len(p.list)-1].TriggerKind = TriggerFailure
 			p.result(2, "db", "stop", 0, 100, 0)
 			p.result(3, "db", "start", 0, 100, 0)
 			p.fenced(fence.Record{ID: "f", Target: "node1", Action: fence.Leave, State: fence.Success, Client: "pacemaker-controld"})

@@ -14,16 +14,19 @@ type Decided struct {
 	Number   int
 	Document cib.Version
 	// Causes are the ids of the records that made the DC decide, Trigger says what else did.
-	Causes    []string
-	Trigger   string
-	Decisions []sched.Decision
-	Ended     int64 // epoch, ms; 0 = it has only begun
-	Complete  bool
+	Causes      []string
+	Trigger     string
+	TriggerKind TriggerKind
+	TriggerNode string
+	Decisions   []sched.Decision
+	Ended       int64 // epoch, ms; 0 = it has only begun
+	Complete    bool
 }
 
 // Transition returns the record of a transition. By is that of its beginning.
 func (r *Recorder) Transition(d Decided, by By) Record {
-	e := &Decision{Trigger: r.clean(d.Trigger), Ended: d.Ended, Complete: d.Complete}
+	e := &Decision{Trigger: r.clean(d.Trigger), TriggerKind: d.TriggerKind, TriggerNode: d.TriggerNode,
+		Ended: d.Ended, Complete: d.Complete}
 	for _, x := range d.Decisions {
 		if !x.Blocked {
 			e.Moves = append(e.Moves, move(x))

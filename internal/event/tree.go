@@ -6,7 +6,6 @@ import (
 
 	"gpcs/internal/engine/history"
 	"gpcs/internal/fence"
-	"gpcs/internal/pattern"
 )
 
 // Story is a root cause with all that followed from it.
@@ -41,9 +40,6 @@ func (h *History) tree() []int {
 	return above
 }
 
-// follows are triggers that something else led to: another view, or a failure.
-var follows = pattern.Of(`is the DC$|^attribute (fail-count|last-failure)-`)
-
 type lineage struct {
 	list  []Record
 	known index
@@ -63,13 +59,13 @@ func (t *lineage) guess(i int) int {
 		}
 		t.orphans[r.Cause[0]] = i
 		return t.before(i, (*Record).moves)
-	case r.Kind == Transition && (r.Trigger == "" || follows().MatchString(r.Trigger)):
+	case r.Kind == Transition && (r.Trigger == "" || r.TriggerKind.isConsequence()):
 		return t.before(i, (*Record).moves)
 	case r.Kind == Fencing && !person(r.Asked):
 		return t.before(i, func(c *Record) bool { return c.leadsToFencing(r.Target) })
 	case r.Kind == Change && !r.byPerson():
 		return t.before(i, (*Record).moves)
-	case r.Kind == Change && r.Command != "" && !undone().MatchString(r.Command):
+	case r.Kind == Change && r.Command != "" && !r.isUndo():
 		return t.begun(i)
 	}
 	return -1

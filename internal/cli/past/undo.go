@@ -66,6 +66,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 			return console.Fail("%v", err)
 		}
 		c.PrintLines(change.Reversed())
+		c.Undoes = append(c.Undoes, change.ID)
 		steps = append(steps, func(doc *cib.Document) error { return h.Reverse(doc, before, after, change) })
 	}
 	reverse := func(doc *cib.Document) error {

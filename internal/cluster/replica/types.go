@@ -117,11 +117,12 @@ type Changed struct {
 type By struct {
 	At int64 `json:"at"` // epoch, ms, by the clock of the DC
 	// As in cib.Request.
-	User    string `json:"user,omitempty"`
-	Client  string `json:"client,omitempty"`
-	Origin  string `json:"origin,omitempty"`
-	Command string `json:"command,omitempty"`
-	Reason  string `json:"reason,omitempty"`
+	User    string   `json:"user,omitempty"`
+	Client  string   `json:"client,omitempty"`
+	Origin  string   `json:"origin,omitempty"`
+	Command string   `json:"command,omitempty"`
+	Reason  string   `json:"reason,omitempty"`
+	Undoes  []string `json:"undoes,omitzero"`
 }
 
 // Reply answers a Submit or Read.

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/pattern"
@@ -20,7 +21,22 @@ type Cause struct {
 	Result     *cib.HistoryEntry // that was not expected
 	Transition int               // one before, which could not end
 	Text       string            // anything else: "it is time to decide anew"
+
+	// Kind classifies a cause that has a Text. Node is set for CauseShutdown.
+	Kind CauseKind
+	Node string
 }
+
+// CauseKind lets programs distinguish causes without reading their text.
+type CauseKind int
+
+// The kinds of causes.
+const (
+	CauseOther    CauseKind = iota
+	CauseElection           // this node became the DC
+	CauseFailure            // a fail count or a last-failure time changed
+	CauseShutdown           // a node requested its shutdown
+)
 
 // reason is a Cause as it is noted, before anybody decides.
 type reason struct {
@@ -54,7 +70,7 @@ func (c *Controller) causes() []Cause {
 	case c.number > 0:
 		return []Cause{{Transition: c.number}}
 	}
-	return []Cause{{Text: "this node is the DC"}}
+	return []Cause{{Text: "this node is the DC", Kind: CauseElection}}
 }
 
 // entry is a line of history by its place.
@@ -84,21 +100,33 @@ func attributesOf(state string) map[string]string {
 	return all
 }
 
-// stateChange says what is another in the state of a node: an attribute, if it is one.
-func (c *Controller) stateChange(id, state string) string {
+// stateChange describes how the state of a node changed. It names the first attribute that differs.
+func (c *Controller) stateChange(id, state string) Cause {
 	name := cmp.Or(c.view.node(id).Name, id)
 	was, is := attributesOf(c.seen.node(id).state), attributesOf(state)
 	for _, attribute := range slices.Sorted(maps.Keys(is)) {
 		if old, had := was[attribute]; !had || old != is[attribute] {
-			return fmt.Sprintf("attribute %s of node %s became %s", attribute, name, redact.Value(attribute, is[attribute]))
+			return attributeCause(name, attribute, is[attribute], "became "+redact.Value(attribute, is[attribute]))
 		}
 	}
 	for _, attribute := range slices.Sorted(maps.Keys(was)) {
 		if _, has := is[attribute]; !has {
-			return fmt.Sprintf("attribute %s of node %s was removed", attribute, name)
+			return attributeCause(name, attribute, "", "was removed")
 		}
 	}
-	return "the state of node " + name + " changed"
+	return Cause{Text: "the state of node " + name + " changed"}
+}
+
+// attributeCause returns the cause for a node attribute that now has the given value.
+func attributeCause(node, attribute, value, change string) Cause {
+	cause := Cause{Text: fmt.Sprintf("attribute %s of node %s %s", attribute, node, change)}
+	switch {
+	case attribute == "shutdown" && value != "" && value != "0":
+		cause.Kind, cause.Node = CauseShutdown, node
+	case strings.HasPrefix(attribute, "fail-count-"), strings.HasPrefix(attribute, "last-failure-"):
+		cause.Kind = CauseFailure
+	}
+	return cause
 }
 
 // forgottenAt says that a line of history is gone, by its place.

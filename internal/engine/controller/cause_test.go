@@ -62,3 +62,22 @@ func TestWhyItDecides(t *testing.T) {
 		})
 	}
 }
+
+func TestAttributeCause_Kind(t *testing.T) {
+	for _, c := range []struct {
+		attribute, value string
+		kind             CauseKind
+		node             string
+	}{
+		{"shutdown", "1790000000", CauseShutdown, "n1"},
+		{"shutdown", "0", CauseOther, ""},
+		{"shutdown", "", CauseOther, ""},
+		{"fail-count-db#monitor_10000", "1", CauseFailure, ""},
+		{"last-failure-db#monitor_10000", "", CauseFailure, ""},
+		{"pingd", "this node is the DC", CauseOther, ""},
+	} {
+		if got := attributeCause("n1", c.attribute, c.value, "changed"); got.Kind != c.kind || got.Node != c.node {
+			t.Errorf("attributeCause(%s=%s) = %+v, want kind %d and node %q", c.attribute, c.value, got, c.kind, c.node)
+		}
+	}
+}

@@ -273,7 +273,9 @@ func (c *Controller) compare(now snapshot) {
 			}
 		}
 		if was.state != n.state {
-			c.told(c.stateChange(id, n.state))
+			cause := c.stateChange(id, n.state)
+			c.because(reason{Cause: cause})
+			c.changed(cause.Text)
 			if m := c.view.node(id); m.Online && n.life != m.life() && n.life != was.life {
 				c.overwritten(id)
 			}

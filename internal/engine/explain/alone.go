@@ -22,7 +22,8 @@ func (e *explainer) leftAlone(r *model.Resource) *Cause {
 		}
 		return cause
 	case !r.Managed && len(r.RunningOn) > 0 && r.RunningOn[0].Maintenance:
-		return &Cause{Where: r.RunningOn[0].Name, Text: "the node is in maintenance mode", Undo: "pcs node unmaintenance " + r.RunningOn[0].Name}
+		return &Cause{Where: r.RunningOn[0].Name, Text: "the node is in maintenance mode", Undo: "pcs node unmaintenance " + r.RunningOn[0].Name,
+			Kind: causeNodeState}
 	case r.Maintenance:
 		return e.setBy(r, "maintenance", "false", "is in maintenance and left alone", func(id string) string { return "pcs resource meta " + id + " maintenance=" })
 	case !r.Managed:

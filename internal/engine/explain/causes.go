@@ -96,10 +96,11 @@ func (e *explainer) failed(r *model.Resource, n *model.Node) *Cause {
 	case count >= model.Infinity:
 		text = "a failure keeps it away until it is cleaned up"
 	}
+	cause := &Cause{Text: text, Undo: "pcs resource cleanup " + configured(r)}
 	if f := e.lastFailure(r, n); f != nil {
-		text = e.failure(f) + "; " + text
+		cause.Text, cause.Kind = e.failure(f)+"; "+text, causeFailure
 	}
-	return &Cause{Text: text, Undo: "pcs resource cleanup " + configured(r)}
+	return cause
 }
 
 // lastFailure is the newest failure of a resource on a node, nil for any node.

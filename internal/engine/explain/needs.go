@@ -73,14 +73,17 @@ func (e *explainer) refused(r *model.Resource, n *model.Node) *Cause {
 	}
 	switch {
 	case h.ExecStatus == noAgent:
-		return &Cause{Text: "its agent " + agentOf(r) + " is not installed there" + reason, Undo: "install " + agentFile(r) + " there" + retry}
+		return &Cause{Kind: causeFailure, Text: "its agent " + agentOf(r) + " is not installed there" + reason,
+			Undo: "install " + agentFile(r) + " there" + retry}
 	case h.ExitStatus == notInstalled:
-		return &Cause{Text: "what its agent " + agentOf(r) + " needs is not installed there" + reason, Undo: "install it there" + retry}
+		return &Cause{Kind: causeFailure, Text: "what its agent " + agentOf(r) + " needs is not installed there" + reason,
+			Undo: "install it there" + retry}
 	case h.ExitStatus == notConfigured || h.ExitStatus == badArguments:
-		return &Cause{Text: fmt.Sprintf("its agent %s refuses its parameters (%s)%s", agentOf(r), status.ExitText(h.ExitStatus), reason),
+		return &Cause{Kind: causeFailure, Text: fmt.Sprintf("its agent %s refuses its parameters (%s)%s", agentOf(r), status.ExitText(h.ExitStatus), reason),
 			Undo: fmt.Sprintf("pcs resource update %s ...", r.Defined()) + retry}
 	case h.ExitStatus == noPermission || h.ExitStatus == unimplemented:
-		return &Cause{Text: fmt.Sprintf("its agent %s cannot work there (%s)%s", agentOf(r), status.ExitText(h.ExitStatus), reason), Undo: "mend it there" + retry}
+		return &Cause{Kind: causeFailure, Text: fmt.Sprintf("its agent %s cannot work there (%s)%s", agentOf(r), status.ExitText(h.ExitStatus), reason),
+			Undo: "mend it there" + retry}
 	}
 	return nil
 }

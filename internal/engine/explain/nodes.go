@@ -32,13 +32,15 @@ func (e *explainer) notOn(r *model.Resource, n *model.Node) *Cause {
 				return cause
 			}
 		}
-		return &Cause{Where: n.Name, Text: "its score there is " + model.ScoreText(score)}
+		return &Cause{Where: n.Name, Text: "its score there is " + model.ScoreText(score), Kind: causeScore}
 	}
 	return nil
 }
 
 func (e *explainer) unavailable(n *model.Node) *Cause {
-	at := func(text, undo string) *Cause { return &Cause{Where: n.Name, Text: text, Undo: undo} }
+	at := func(text, undo string) *Cause {
+		return &Cause{Where: n.Name, Text: text, Undo: undo, Kind: causeNodeState}
+	}
 	switch {
 	case n.Unclean:
 		text, undo := e.toFence(n)
@@ -102,7 +104,8 @@ func (e *explainer) unhealthy(r *model.Resource, n *model.Node) *Cause {
 		}
 	}
 	return &Cause{Text: fmt.Sprintf("the node is not healthy (%s; node-health-strategy=%s)", strings.Join(bad, ", "), e.c.Config.HealthStrategy),
-		Undo: fmt.Sprintf("mend what is wrong there, or: pcs resource meta %s allow-unhealthy-nodes=true", r.Defined())}
+		Undo: fmt.Sprintf("mend what is wrong there, or: pcs resource meta %s allow-unhealthy-nodes=true", r.Defined()),
+		Kind: causeNodeState}
 }
 
 // tooSmall says that a node has less to give than a resource takes, or that others

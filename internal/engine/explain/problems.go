@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -105,20 +106,9 @@ func (e *explainer) stopped() []Problem {
 // telltale are the causes that somebody should know of, failures first: that a node is in
 // standby is news only where there is no other cause.
 func telltale(list []Cause) []Cause {
-	rank := func(c Cause) int {
-		switch {
-		case strings.HasPrefix(c.Text, "its score there is"):
-			return 3
-		case strings.HasPrefix(c.Text, "the node is"):
-			return 2
-		case strings.HasPrefix(c.Text, "its "):
-			return 0 // an operation failed, or the agent finds fault
-		}
-		return 1
-	}
-	slices.SortStableFunc(list, func(a, b Cause) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(list, func(a, b Cause) int { return cmp.Compare(a.Kind, b.Kind) })
 	for i, c := range list {
-		if i > 0 && rank(c) > 1 && rank(c) > rank(list[0]) {
+		if c.Kind > causeOther && c.Kind > list[0].Kind {
 			return list[:i]
 		}
 	}

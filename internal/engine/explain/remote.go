@@ -79,7 +79,7 @@ func (e *explainer) hostStopped(r *model.Resource) *Cause {
 	if bundleOf(host) != nil {
 		what = "its container "
 	}
-	return &Cause{Text: what + host.ID + " is stopped", From: e.chainOf(host.ID)}
+	return &Cause{Text: what + host.ID + " is stopped", From: e.chainOf(host.ID), Kind: causeFailure}
 }
 
 // connection says how a connection is: its resource is active from its start on,
@@ -103,7 +103,7 @@ func reached(n *model.Node) bool {
 
 // unseen says why nobody knows what runs on a node.
 func (e *explainer) unseen(n *model.Node) Cause {
-	cause := Cause{Where: n.Name, Text: "the node is offline"}
+	cause := Cause{Where: n.Name, Text: "the node is offline", Kind: causeNodeState}
 	if n.Kind != model.Member {
 		cause = *e.notConnected(n)
 		if n.Kind == model.RemoteNode && !n.Unclean && !e.c.Config.Fencing {
@@ -155,7 +155,7 @@ func (e *explainer) connecting(r *model.Resource) []Cause {
 	if n := e.c.Node(r.ID); !r.IsRemoteConnection || f == nil || n != nil && reached(n) {
 		return nil
 	}
-	cause := Cause{Text: e.failure(f), Undo: "pcs resource cleanup " + configured(r)}
+	cause := Cause{Text: e.failure(f), Undo: "pcs resource cleanup " + configured(r), Kind: causeFailure}
 	if next := time.Unix(f.Entry.LastChange, 0).Add(time.Duration(r.ReconnectMS) * time.Millisecond); next.After(e.now) && len(e.plans([]*model.Resource{r})) == 0 {
 		cause.Text += "; the next attempt is at " + next.In(e.now.Location()).Format("15:04:05") + " (reconnect_interval)"
 	}

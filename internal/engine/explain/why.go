@@ -15,11 +15,22 @@ import (
 
 // Cause is one link of a chain of causes.
 type Cause struct {
-	Where string   `json:"node,omitempty"` // a node, "" where it is the same on all
-	Text  string   `json:"text"`           // without a full stop
-	Undo  string   `json:"undo,omitempty"` // the command that removes the cause, "" where there is none
-	From  []*Chain `json:"from,omitempty"` // what this comes from
+	Where string    `json:"node,omitempty"` // a node, "" where it is the same on all
+	Text  string    `json:"text"`           // without a full stop
+	Undo  string    `json:"undo,omitempty"` // the command that removes the cause, "" where there is none
+	From  []*Chain  `json:"from,omitempty"` // what this comes from
+	Kind  CauseKind `json:"-"`
 }
+
+// CauseKind orders causes by relevance: a lower value is more important.
+type CauseKind int
+
+const (
+	causeFailure   CauseKind = iota - 1 // an operation failed, or the resource's agent or host is unusable
+	causeOther                          // the zero value
+	causeNodeState                      // the node is offline, in standby or otherwise unavailable
+	causeScore                          // nothing is known but a negative score
+)
 
 // Chain is why a resource is where it is.
 type Chain struct {

@@ -188,6 +188,7 @@ func (r *Recorder) recordChange(c replica.Changed) {
 	by := r.attribution(c.By.At)
 	by.Order, by.Diff, by.Whole = c.Seq, c.Diff, c.Diff == nil
 	by.User, by.Client, by.Origin, by.Command, by.Reason = c.By.User, c.By.Client, c.By.Origin, c.By.Command, c.By.Reason
+	by.Undoes = c.By.Undoes
 	records := r.builder.Document(r.doc, c.Doc, by)
 	r.store.Note(records...)
 	r.updateRollback(r.doc, c.Doc, records)
@@ -307,6 +308,13 @@ type transition struct {
 	event.Decided
 }
 
+var triggerKinds = map[controller.CauseKind]event.TriggerKind{
+	controller.CauseOther:    event.TriggerOther,
+	controller.CauseElection: event.TriggerElection,
+	controller.CauseFailure:  event.TriggerFailure,
+	controller.CauseShutdown: event.TriggerShutdown,
+}
+
 // TransitionBegan records a transition and its causes. It does not block.
 // Only the controller's goroutine may call it.
 func (r *Recorder) TransitionBegan(b controller.Began, decisions []sched.Decision) {
@@ -323,11 +331,11 @@ func (r *Recorder) TransitionBegan(b controller.Began, decisions []sched.Decisio
 		case c.Transition > 0:
 			t.Causes = append(t.Causes, event.TransitionID(r.opts.UUID, c.Transition))
 		case t.Trigger == "":
-			t.Trigger = c.Text
+			t.Trigger, t.TriggerKind, t.TriggerNode = c.Text, triggerKinds[c.Kind], c.Node
 		}
 	}
 	if len(t.Causes) > 0 {
-		t.Trigger = "" // the causes already cover the trigger
+		t.Trigger, t.TriggerKind, t.TriggerNode = "", "", "" // the causes already cover the trigger
 	}
 	r.running = &t
 	r.opts.Inbox.Put(t)
