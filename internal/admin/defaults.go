@@ -95,14 +95,18 @@ func (s Nvset) defaultsLines(title string, withIDs bool) []string {
 	return append([]string{head}, edit.Indent(body)...)
 }
 
-// Commands writes the commands that make the sets again.
-func (d Defaults) Commands(of DefaultsOf) []string {
+// Commands returns the commands that recreate the sets, and a warning for each set that no command can create.
+func (d Defaults) Commands(of DefaultsOf) (commands []string, warnings report.List) {
 	noun := "resource defaults"
 	if of == OperationDefaults {
 		noun = "resource op defaults"
 	}
-	var commands []string
 	for _, s := range d.Meta {
+		if s.Rule != nil && !s.Rule.Expressible() {
+			warnings = append(warnings, report.NewWarning("RULE_NOT_EXPRESSIBLE", fmt.Sprintf(
+				"The rule of set '%s' has a value that the rule syntax cannot express. The set is omitted.", s.ID)))
+			continue
+		}
 		options := append(edit.Pairs{{Name: "id", Value: s.ID}}, s.Options...)
 		parts := []string{"pcs -- " + noun + " set create " + strings.Join(edit.ShellPairs(options), " ")}
 		if pairs := firstPairs([]Nvset{s}); len(pairs) > 0 {
@@ -113,7 +117,7 @@ func (d Defaults) Commands(of DefaultsOf) []string {
 		}
 		commands = append(commands, continued(parts...))
 	}
-	return commands
+	return commands, warnings
 }
 
 // overridden warns of what defaults do not do.

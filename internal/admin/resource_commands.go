@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -11,6 +12,15 @@ import (
 
 // continued joins the parts of one command line, each on a line of its own.
 func continued(parts ...string) string { return strings.Join(parts, " \\\n") }
+
+// pairCommand returns the command prefix for a command line that contains these pairs. The
+// prefix ends the options with "--" if a name starts with a dash.
+func pairCommand(command string, pairs edit.Pairs) string {
+	if slices.ContainsFunc(pairs, func(p edit.Pair) bool { return strings.HasPrefix(p.Name, "-") }) {
+		return "pcs -- " + command + " "
+	}
+	return "pcs " + command + " "
+}
 
 // omitted warns that a resource is left out because of fence devices in it.
 func omitted(kind, id string, devices []string, what string) report.Report {
@@ -155,13 +165,15 @@ func (r Resources) Commands() []string {
 	for _, g := range r.Groups {
 		commands = append(commands, continued("pcs resource group add "+edit.ShellQuote(g.ID), "  "+strings.Join(quoteAll(g.Members), " ")))
 		if pairs := firstPairs(g.Meta); len(pairs) > 0 {
-			commands = append(commands, continued("pcs resource meta "+edit.ShellQuote(g.ID), "  "+strings.Join(edit.ShellPairs(pairs), " ")))
+			commands = append(commands, continued(pairCommand("resource meta", pairs)+edit.ShellQuote(g.ID),
+				"  "+strings.Join(edit.ShellPairs(pairs), " ")))
 		}
 		commands = append(commands, descriptionCommand(g.ID, g.Description)...)
 	}
 	for _, c := range r.Clones {
-		parts := []string{"pcs resource clone " + edit.ShellQuote(c.Member) + " " + edit.ShellQuote(c.ID)}
-		if pairs := firstPairs(c.Meta); len(pairs) > 0 {
+		pairs := firstPairs(c.Meta)
+		parts := []string{pairCommand("resource clone", pairs) + edit.ShellQuote(c.Member) + " " + edit.ShellQuote(c.ID)}
+		if len(pairs) > 0 {
 			parts = append(parts, "  meta "+strings.Join(edit.ShellPairs(pairs), " "))
 		}
 		commands = append(commands, continued(parts...))
@@ -185,7 +197,11 @@ func descriptionCommand(id string, text *string) []string {
 	if text == nil || *text == "" {
 		return nil
 	}
-	return []string{"pcs cib element description " + edit.ShellQuote(id) + " " + edit.ShellQuote(*text)}
+	args := []string{id, *text}
+	if strings.HasPrefix(*text, "-") {
+		args = []string{id, "--", *text}
+	}
+	return []string{"pcs cib element description " + CommandLine(args)}
 }
 
 // firstPairs are the pairs of the first set, the only one that commands make.
@@ -216,7 +232,7 @@ func primitiveCommands(p Primitive, bundle string) []string {
 	if len(p.Operations) > 0 {
 		parts = append(parts, "  op")
 		for _, op := range p.Operations {
-			pairs := op.pairs()
+			pairs := append(op.pairs(), edit.Given("description", op.Description)...)
 			words := append(edit.Pairs{pairs[0], {Name: "id", Value: op.ID}}, pairs[1:]...)
 			parts = append(parts, "    "+edit.ShellQuote(op.Name)+" "+strings.Join(edit.ShellPairs(words), " "))
 		}
@@ -229,13 +245,14 @@ func primitiveCommands(p Primitive, bundle string) []string {
 	}
 	commands := []string{continued(parts...)}
 	if pairs := firstPairs(p.Utilization); len(pairs) > 0 {
-		commands = append(commands, continued("pcs resource utilization "+edit.ShellQuote(p.ID), "  "+strings.Join(edit.ShellPairs(pairs), " ")))
+		commands = append(commands, continued(pairCommand("resource utilization", pairs)+edit.ShellQuote(p.ID),
+			"  "+strings.Join(edit.ShellPairs(pairs), " ")))
 	}
 	return append(commands, descriptionCommand(p.ID, p.Description)...)
 }
 
 func bundleCommand(b Bundle) string {
-	parts := []string{"pcs resource bundle create " + edit.ShellQuote(b.ID), "  container " + *b.Type}
+	parts := []string{pairCommand("resource bundle create", firstPairs(b.Meta)) + edit.ShellQuote(b.ID), "  container " + *b.Type}
 	parts = append(parts, "    "+strings.Join(edit.ShellPairs(b.Container.pairs()), " "))
 	if b.Network != nil {
 		if pairs := b.Network.pairs(); len(pairs) > 0 {

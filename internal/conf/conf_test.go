@@ -288,7 +288,7 @@ func TestKeys(t *testing.T) {
 func TestShow(t *testing.T) {
 	c := parse(t, twoNodes)
 	want := "pcs cluster setup my_cluster \\\n  node1 addr=node1 \\\n  node2 addr=node2 \\\n  transport \\\n  knet \\\n    crypto \\\n      cipher=aes256 \\\n      hash=sha256\n"
-	if diff := cmp.Diff(want, c.Command()); diff != "" {
+	if diff := cmp.Diff(want, c.Command(func(word string) string { return word })); diff != "" {
 		t.Error(diff)
 	}
 	if !strings.HasSuffix(c.JSON(), `"links_options": {}, "quorum_options": {}, "quorum_device": null}`+"\n") {

@@ -90,40 +90,56 @@ func indent(lines []string) []string {
 	return out
 }
 
-// Command prints the configuration as the command that would make it.
-func (c *Corosync) Command() string {
-	lines := []string{"pcs cluster setup " + c.ClusterName()}
+// Command returns the command that would create the configuration. quote must
+// protect one argument from the shell.
+func (c *Corosync) Command(quote func(string) string) string {
+	hasDash := false
+	arg := func(word string) string {
+		hasDash = hasDash || strings.HasPrefix(word, "-")
+		return quote(word)
+	}
+	section := func(keyword string, options map[string]string) []string {
+		if len(options) == 0 {
+			return nil
+		}
+		return indent(append([]string{keyword}, indent(mapWords(pairs(options, "="), arg))...))
+	}
+	lines := []string{arg(c.ClusterName())}
 	nodes := c.Nodes()
 	slices.SortStableFunc(nodes, func(a, b Node) int { return strings.Compare(strconv.Itoa(int(a.ID)), strconv.Itoa(int(b.ID))) })
 	for _, n := range nodes {
-		words := []string{n.Name}
+		words := []string{arg(n.Name)}
 		for _, a := range n.Addrs {
-			words = append(words, "addr="+a.Addr)
+			words = append(words, arg("addr="+a.Addr))
 		}
 		lines = append(lines, "  "+strings.Join(words, " "))
 	}
-	transport := []string{"transport", c.Transport()}
-	transport = append(transport, indent(indent(pairs(c.TransportOptions(), "=")))...)
+	transport := []string{"transport", arg(c.Transport())}
+	transport = append(transport, indent(indent(mapWords(pairs(c.TransportOptions(), "="), arg)))...)
 	links := c.LinkOptions()
 	for _, n := range slices.Sorted(maps.Keys(links)) {
-		transport = append(transport, keyword("link", links[n])...)
+		transport = append(transport, section("link", links[n])...)
 	}
-	transport = append(transport, keyword("compression", c.CompressionOptions())...)
-	transport = append(transport, keyword("crypto", c.CryptoOptions())...)
-	lines = append(lines, indent(transport)...)
-	lines = append(lines, keyword("totem", c.TotemOptions())...)
-	lines = append(lines, keyword("quorum", c.QuorumOptions())...)
-	if uuid, _ := c.UUID(); uuid == "" {
+	transport = slices.Concat(transport, section("compression", c.CompressionOptions()), section("crypto", c.CryptoOptions()))
+	lines = slices.Concat(lines, indent(transport), section("totem", c.TotemOptions()), section("quorum", c.QuorumOptions()))
+	command := "pcs cluster setup "
+	switch uuid, _ := c.UUID(); {
+	case hasDash && uuid == "":
+		command += "--no-cluster-uuid -- "
+	case hasDash:
+		command += "-- "
+	case uuid == "":
 		lines = append(lines, "  --no-cluster-uuid")
 	}
-	return strings.Join(lines, " \\\n") + "\n"
+	return command + strings.Join(lines, " \\\n") + "\n"
 }
 
-func keyword(word string, options map[string]string) []string {
-	if len(options) == 0 {
-		return nil
+// mapWords replaces each word with the result of change.
+func mapWords(words []string, change func(string) string) []string {
+	for i, word := range words {
+		words[i] = change(word)
 	}
-	return indent(append([]string{word}, indent(pairs(options, "="))...))
+	return words
 }
 
 // JSON prints the configuration on one line, with pcs's keys in pcs's order.

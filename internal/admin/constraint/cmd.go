@@ -94,6 +94,8 @@ func (l Location) obstacle() string {
 		return fmt.Sprintf("Resource role detected in constraint '%s'", a.ID)
 	case len(a.Rules) > 1:
 		return fmt.Sprintf("Multiple rules detected in constraint '%s'", a.ID)
+	case len(a.Rules) == 1 && !a.Rules[0].Expressible():
+		return fmt.Sprintf("Rule value that needs quoting detected in constraint '%s'", a.ID)
 	}
 	return lifetimeObstacle(a.ID, a.Lifetime)
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -43,6 +44,21 @@ func Read(e *cib.Element, now time.Time) Condition {
 	c := readCondition(e)
 	c.Effect = rule.EffectAt(e, now)
 	return c
+}
+
+// Expressible reports whether Text parses back to this condition. The rule language has no
+// quoting, so it cannot express a name or value that is empty or contains white space or parentheses.
+func (c Condition) Expressible() bool {
+	if c.Kind == conditionKinds["expression"] {
+		_, typed := c.Options.Get("type")
+		for _, p := range c.Options {
+			isType := p.Name == "value" && !typed && slices.Contains(valueTypes, strings.ToLower(p.Value))
+			if isType || p.Value == "" || ruleWord().FindString(p.Value) != p.Value {
+				return false
+			}
+		}
+	}
+	return !slices.ContainsFunc(c.Parts, func(part Condition) bool { return !part.Expressible() })
 }
 
 func readCondition(e *cib.Element) Condition {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/edit"
 	"gpcs/internal/api"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -64,7 +65,7 @@ func clusterConfigShow(ctx context.Context, c *console.Call) error {
 		if cluster.Device() != nil {
 			fmt.Fprintln(c.Stderr, "Warning: Quorum device configuration detected but not yet supported by this command.")
 		}
-		fmt.Fprint(c.Stdout, cluster.Command())
+		fmt.Fprint(c.Stdout, cluster.Command(edit.ShellQuote))
 	case "json":
 		fmt.Fprint(c.Stdout, cluster.JSON())
 	default:

@@ -111,7 +111,9 @@ func showDefaults(ctx context.Context, c *console.Call, of admin.DefaultsOf) err
 	case "json":
 		fmt.Fprintln(c.Stdout, edit.JSONLine(defaults))
 	case "cmd":
-		c.PrintLines([]string{strings.Join(defaults.Commands(of), ";\n")})
+		commands, warnings := defaults.Commands(of)
+		c.Say(warnings...)
+		c.PrintLines([]string{strings.Join(commands, ";\n")})
 	default:
 		lines := defaults.Lines(c.Has("--full"))
 		if lines == nil {
