@@ -10,11 +10,29 @@ import (
 	"gpcs/internal/helper"
 )
 
-const attrdUpdaterOptions = "name|n= node|N= update|U= update|v= update-both|B= update-delay|Y delete|D query|Q all|A delay|d= private|p " +
-	"set-name|S= set|s= refresh|R quiet|q verbose|V pattern|P= utilization|z " +
-	"wait|W= " + // no change returns before it is made
-	"version|$ " +
-	"lifetime|l=" // which has no effect in the program that this stands for, either
+const attrdUpdaterOptions = `
+name|n=NAME          The name of the attribute.
+node|N=NODE          The node. The default is this node.
+update|U=VALUE       Set the attribute to this value.
+update|v=VALUE       Same as --update.
+update-both|B=VALUE  Set the value, and the delay that --delay gives.
+update-delay|Y       Set only the delay. Without a value to set, this has no effect.
+delete|D             Delete the attribute.
+query|Q              Print the value of the attribute.
+all|A                With --query, print the value on every node.
+delay|d=TIME         Wait this long for further changes before writing the value to the CIB.
+private|p            Do not write the attribute to the CIB.
+set-name|S=NAME      Accepted for compatibility. Has no effect.
+set|s=NAME           Accepted for compatibility. Has no effect.
+refresh|R            Do nothing, because the CIB already has the current values.
+quiet|q              Accepted for compatibility. Has no effect.
+verbose|V            Accepted for compatibility. Has no effect.
+pattern|P=REGEXP     Apply to all attributes whose names match.
+utilization|z        Set a utilization attribute.
+wait|W=UNTIL         Accepted for compatibility. Has no effect.
+version|$            Print the version.
+lifetime|l=LIFETIME  Accepted for compatibility. Has no effect.
+`
 
 // attrdUpdater reads and writes attributes that last until the node leaves.
 // With a delay they are written once that long no other node has changed its own.

@@ -13,9 +13,39 @@ import (
 	"gpcs/internal/printable"
 )
 
-const cibadminOptions = "query|Q xpath|A= scope|o= no-children|n node-path|e local|l sync-call|s force|f modify|M create|C replace|R delete|D " +
-	"delete-all|d patch|P xml-text|X= xml-file|x= xml-pipe|p allow-create|c verbose|V timeout|t= version|$ upgrade|u " +
-	"erase|E bump|B score empty|a md5-sum|5 user|U= node|N= show-access|S: md5-sum-versioned|6"
+const cibadminOptions = `
+query|Q              Print the CIB, or the part that --scope or --xpath selects.
+xpath|A=XPATH        Apply to the elements that match this expression.
+scope|o=SECTION      Apply to this section, such as resources or constraints.
+no-children|n        With --query, omit the children of the element.
+node-path|e          With --xpath, print the paths of the matches instead of their XML.
+local|l              Accepted for compatibility. Has no effect.
+sync-call|s          Accepted for compatibility. Has no effect.
+force|f              Allow --erase, --upgrade and --delete-all.
+modify|M             Merge the input into the element with the same tag and ID.
+create|C             Add the input to the CIB.
+replace|R            Replace the matching element with the input.
+delete|D             Delete the first element that matches the input or --xpath.
+delete-all|d         Delete all elements that match --xpath.
+patch|P              Apply the input as a patch in the format of crm_diff.
+xml-text|X=XML       Use this text as the input.
+xml-file|x=FILE      Read the input from this file.
+xml-pipe|p           Read the input from standard input.
+allow-create|c       With --modify, create the element if it does not exist.
+verbose|V            Print more details.
+timeout|t=SECONDS    Accepted for compatibility. Has no effect.
+version|$            Print the version.
+upgrade|u            Upgrade the CIB to the newest schema.
+erase|E              Delete the whole configuration.
+bump|B               Increase the epoch of the CIB by one.
+score                Accepted for compatibility. Has no effect.
+empty|a              Print an empty CIB.
+md5-sum|5            Print the on-disk digest of the input.
+user|U=USER          Apply the ACLs of this user.
+node|N=NODE          Accepted for compatibility. Has no effect.
+show-access|S:STYLE  Mark the user's access to each element: namespace, text or color.
+md5-sum-versioned|6  Print the versioned digest of the input.
+`
 
 // cibadmin reads the document and changes it by the field's operations.
 func cibadmin(ctx context.Context, a *answer) int {

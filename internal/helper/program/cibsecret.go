@@ -22,7 +22,10 @@ import (
 	"gpcs/internal/helper"
 )
 
-const cibsecretOptions = "no-cib|C version"
+const cibsecretOptions = `
+no-cib|C  Use only the secret files. Do not read or change the CIB.
+version   Print the version.
+`
 
 // cibsecretWords is how many words each command has.
 var cibsecretWords = map[string]int{"set": 4, "get": 3, "check": 3, "stash": 3, "unstash": 3, "delete": 3, "sync": 1}

@@ -20,11 +20,18 @@ import (
 // exitNotQuorate is how corosync-quorumtool -s tells that there is no quorum.
 const exitNotQuorate = 2
 
+const cmapctlOptions = `
+binary|b   Accepted for compatibility. Has no effect.
+get|g      Print only the keys with exactly the given names, instead of treating them as prefixes.
+map|m=MAP  Read the map icmap (the default) or stats.
+quiet|q    Print the values without their names and types.
+`
+
 // cmapctl prints keys of the running cluster's configuration, and of its
 // state as far as programs ask for it: corosync-cmapctl(8). Keys are read
 // only; to change the configuration there are the verbs of pcs.
 func cmapctl(ctx context.Context, t *toolCall) int {
-	if err := t.parse("binary|b get|g map|m= quiet|q"); err != nil {
+	if err := t.parse(cmapctlOptions); err != nil {
 		if !errors.Is(err, errHelp) {
 			err = fmt.Errorf("%w; keys can be read, to change the configuration use pcs cluster config update", err)
 		}
@@ -76,9 +83,22 @@ func cmapctl(ctx context.Context, t *toolCall) int {
 	return code
 }
 
+const cfgtoolOptions = `
+interface|i=ADDRESS  Accepted for compatibility. Has no effect.
+status|s             Show the status of the links on this node.
+nodes|n              Show the links to each node.
+brief|b              With --status, print one character for each node.
+reload|R             Reload corosync.conf.
+reopen|L             Do nothing, because gpcsd logs to the journal.
+kill|k=NODEID        Stop cluster services on this node ID immediately. The node may then be fenced.
+addresses|a=NODEID   Print the addresses of this node ID.
+shutdown|H           Move the resources away and stop cluster services on this node.
+force                Accepted for compatibility. Has no effect.
+`
+
 // cfgtool shows the links and has corosync.conf read again: corosync-cfgtool(8).
 func cfgtool(ctx context.Context, t *toolCall) int {
-	if err := t.parse("interface|i= status|s nodes|n brief|b reload|R reopen|L kill|k= addresses|a= shutdown|H force"); err != nil {
+	if err := t.parse(cfgtoolOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	if t.has("reopen") {
@@ -249,9 +269,25 @@ func (t *toolCall) peersByLink(state api.State) {
 	}
 }
 
+const quorumtoolOptions = `
+status|s          Show the quorum status. This is the default.
+monitor|m         Show the quorum status once. Continuous monitoring is not supported.
+list|l            List the members.
+all|a             Accepted for compatibility. Has no effect.
+parsable|p        Print the status in a format for scripts.
+votes|v=VOTES     Not supported. Set quorum_votes in corosync.conf.
+nodeid|n=NODEID   Accepted for compatibility. Has no effect.
+expected|e=VOTES  Set the expected votes.
+hex|H             Print node IDs in hexadecimal.
+ip|i              Print addresses instead of node names.
+order|o=KEY       Accepted for compatibility. Has no effect.
+forget|f          Not supported. Use 'pcs quorum device remove'.
+version|V         Print the version.
+`
+
 // quorumtool shows votes and members: corosync-quorumtool(8).
 func quorumtool(ctx context.Context, t *toolCall) int {
-	if err := t.parse("status|s monitor|m list|l all|a parsable|p votes|v= nodeid|n= expected|e= hex|H ip|i order|o= forget|f version|V"); err != nil {
+	if err := t.parse(quorumtoolOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	switch {

@@ -16,10 +16,17 @@ import (
 // exitBadConf is how corosync tells that it cannot run with its configuration.
 const exitBadConf = 8
 
+const corosyncOptions = `
+config|c=FILE  With --test, check this file instead of the installed corosync.conf.
+foreground|f   Accepted for compatibility. Has no effect.
+test|t         Check the configuration and exit.
+version|v      Print the version.
+`
+
 // corosync tells its version and tests a configuration: corosync(8). The daemon itself is
 // gpcsd.
 func corosync(_ context.Context, t *toolCall) int {
-	if err := t.parse("config|c= foreground|f test|t version|v"); err != nil {
+	if err := t.parse(corosyncOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	switch {
@@ -51,9 +58,16 @@ func corosync(_ context.Context, t *toolCall) int {
 	return exitOK
 }
 
+const keygenOptions = `
+key-file|k=FILE     Write the key to this file instead of /etc/corosync/authkey.
+random-file|r=FILE  Read the random bytes from this file.
+size|s=BYTES        The length of the key.
+less-secure|l       Accepted for compatibility. Has no effect.
+`
+
 // keygen writes a new key of the cluster: corosync-keygen(8).
 func keygen(_ context.Context, t *toolCall) int {
-	if err := t.parse("key-file|k= random-file|r= size|s= less-secure|l"); err != nil {
+	if err := t.parse(keygenOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	size := conf.KeySize

@@ -12,9 +12,15 @@ import (
 	"gpcs/internal/corosync/service"
 )
 
+const cpgtoolOptions = `
+delimiter|d=CHARACTER  Separate the fields with this character.
+raw|e                  Do not escape unprintable characters in group names.
+names|n                Print only the names of the groups.
+`
+
 // cpgtool shows the process groups and who is in them: corosync-cpgtool(8).
 func cpgtool(ctx context.Context, t *toolCall) int {
-	if err := t.parse("delimiter|d= raw|e names|n"); err != nil {
+	if err := t.parse(cpgtoolOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	state, err := t.running(ctx)

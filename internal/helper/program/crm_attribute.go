@@ -15,11 +15,41 @@ import (
 	"gpcs/internal/helper"
 )
 
-const crmAttributeOptions = "name|n= attr-name= node|N= uname|U= node-uname= node-uuid|u= pattern|P= lifetime|l= update|v= attr-value= query|G " +
-	"get-value delete|D delete-attr quiet|q type|t= utilization|z default|d= promotion|p: set-name|s= id|i= attr-id= score " +
-	"list-options|L= all|a wait|W="
+const crmAttributeOptions = `
+name|n=NAME           The name of the attribute or cluster property.
+attr-name=NAME        Same as --name.
+node|N=NODE           Apply to an attribute of this node.
+uname|U=NODE          Same as --node.
+node-uname=NODE       Same as --node.
+node-uuid|u=NODE      Same as --node.
+pattern|P=REGEXP      Apply to all attributes whose names match.
+lifetime|l=LIFETIME   Use a transient (reboot) or a permanent (forever) node attribute.
+update|v=VALUE        Set the attribute to this value.
+attr-value=VALUE      Same as --update.
+query|G               Print the value. This is the default.
+get-value             Same as --query.
+delete|D              Delete the attribute.
+delete-attr           Same as --delete.
+quiet|q               Print only the value.
+type|t=SECTION        Use the section crm_config, nodes, status, rsc_defaults or op_defaults.
+utilization|z         Apply to a utilization attribute of the node.
+default|d=VALUE       With --query, print this value if the attribute is not set.
+promotion|p:RESOURCE  Apply to the promotion score of this resource, or of the calling agent's resource.
+set-name|s=ID         Use the attribute set with this ID.
+id|i=ID               Use the attribute with this XML ID.
+attr-id=ID            Same as --id.
+score                 Accepted for compatibility. Has no effect.
+list-options|L=TYPE   Describe the available options of this type: cluster.
+all|a                 With --list-options, include advanced and deprecated options.
+wait|W=UNTIL          Accepted for compatibility. Has no effect.
+`
 
-const crmMasterOptions = "resource|r= version|$ verbose|V quiet-old|Q " + crmAttributeOptions
+const crmMasterOptions = `
+resource|r=RESOURCE  The resource. The default is the calling agent's resource.
+version|$            Print the version.
+verbose|V            Accepted for compatibility. Has no effect.
+quiet-old|Q          Same as --quiet.
+` + crmAttributeOptions
 
 // oldAttributeOptions are options of old and their present names.
 var oldAttributeOptions = map[string]string{"attr-name": "name", "attr-value": "update", "get-value": "query", "delete-attr": "delete",

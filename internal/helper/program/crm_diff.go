@@ -7,7 +7,16 @@ import (
 	"gpcs/internal/cib"
 )
 
-const crmDiffOptions = "original|o= original-string|O= new|n= new-string|N= patch|p= cib|c stdin|s no-version|u"
+const crmDiffOptions = `
+original|o=FILE        Read the original XML from this file.
+original-string|O=XML  Use this text as the original XML.
+new|n=FILE             Read the new XML from this file.
+new-string|N=XML       Use this text as the new XML.
+patch|p=FILE           Apply the patch in this file to the original XML.
+cib|c                  Treat the input as CIBs, and include their versions in the patch.
+stdin|s                Read both inputs from standard input.
+no-version|u           Omit the versions from the patch.
+`
 
 // crmDiff compares two configurations or applies a patch to one: crm_diff(8).
 // The exit status is 1 where the two differ.

@@ -12,7 +12,12 @@ import (
 	"gpcs/internal/cib"
 )
 
-const crmErrorOptions = "name|n list|l exit|X rc|r"
+const crmErrorOptions = `
+name|n  Also print the symbolic name of each code.
+list|l  List all known codes.
+exit|X  Treat the codes as exit statuses.
+rc|r    Treat the codes as Pacemaker return codes.
+`
 
 // crmError explains result codes: crm_error(8).
 func crmError(_ context.Context, a *answer) int {

@@ -10,8 +10,25 @@ import (
 	"gpcs/internal/helper"
 )
 
-const crmFailcountOptions = "query|G get-value delete|D delete-attr resource|r= resource-id= operation|n= interval|I= node|N= uname|U= quiet|q " +
-	"quiet-old|Q attr-value|v= attr-id|i= lifetime|l= verbose|V version"
+const crmFailcountOptions = `
+query|G               Print the fail count.
+get-value             Same as --query.
+delete|D              Clear the failures.
+delete-attr           Same as --delete.
+resource|r=RESOURCE   The resource. This option is required.
+resource-id=RESOURCE  Same as --resource.
+operation|n=ACTION    Apply only to this operation.
+interval|I=TIME       With --operation, apply only to this interval.
+node|N=NODE           The node. The default is this node.
+uname|U=NODE          Same as --node.
+quiet|q               Print only the value.
+quiet-old|Q           Same as --quiet.
+attr-value|v=VALUE    With the value 0, same as --delete.
+attr-id|i=ID          Accepted for compatibility. Has no effect.
+lifetime|l=LIFETIME   Accepted for compatibility. Has no effect.
+verbose|V             Accepted for compatibility. Has no effect.
+version               Print the version.
+`
 
 // infinity is where counts of failures end.
 const infinity = 1000000

@@ -14,10 +14,42 @@ import (
 	"gpcs/internal/status"
 )
 
-const crmMonOptions = "one-shot|1 inactive|r show-node-attributes|A failcounts|f group-by-node|n as-xml|X operations|o timing-details|t " +
-	"tickets|c fence-history|m: neg-locations|L: hide-headers|D show-detail|R brief|b simple-status|s include|I= exclude|U= " +
-	"node= resource= disable-ncurses|N pending|j interval|i= html-title= html-cgi html-stylesheet= show-description " +
-	"xml-file|x= daemonize|d pid-file|p= external-agent|E= external-recipient|e= watch-fencing|W web-cgi|w as-html|h="
+const crmMonOptions = `
+one-shot|1                Print the status once and exit. This is the default.
+inactive|r                Include resources that are not running.
+show-node-attributes|A    Show node attributes.
+failcounts|f              Show fail counts.
+group-by-node|n           Group the resources by node.
+as-xml|X                  Print XML in the deprecated format. Use --output-as=xml.
+operations|o              Show the operation history.
+timing-details|t          Show the operation history with times.
+tickets|c                 Show tickets.
+fence-history|m:LEVEL     Show the fencing history, from level 0 (none) to 3 (all).
+neg-locations|L:PREFIX    Show bans, optionally only those whose IDs have this prefix.
+hide-headers|D            Omit the cluster summary.
+show-detail|R             Show more details, such as node IDs and clone instances.
+brief|b                   Summarize the resources by agent.
+simple-status|s           Print one line for monitoring systems.
+include|I=SECTIONS        Add these comma-separated sections.
+exclude|U=SECTIONS        Omit these comma-separated sections.
+node=NODE                 Show only this node or tag.
+resource=RESOURCE         Show only this resource or tag.
+disable-ncurses|N         Accepted for compatibility. Has no effect.
+pending|j                 Accepted for compatibility. Has no effect.
+interval|i=TIME           With --daemonize, update the file at this interval.
+html-title=TEXT           The title of the HTML page.
+html-cgi                  Print CGI headers before the HTML page.
+html-stylesheet=URL       Link this style sheet from the HTML page.
+show-description          Show the descriptions of resources.
+xml-file|x=FILE           Read the CIB from this file.
+daemonize|d               Run in the background and keep the file of --output-to up to date.
+pid-file|p=FILE           With --daemonize, write the process ID to this file.
+external-agent|E=PROGRAM  Not supported. Use 'pcs alert create'.
+external-recipient|e=RECIPIENT  Not supported. Use 'pcs alert recipient add'.
+watch-fencing|W           Accepted for compatibility. Has no effect.
+web-cgi|w                 Same as --output-as=html --html-cgi.
+as-html|h=FILE            Same as --output-as=html --output-to=FILE.
+`
 
 // oldPages are the earlier spellings of a page: "-h FILE" and "-w".
 func (t *toolCall) oldPages() {

@@ -22,7 +22,7 @@ const inBackground = "GPCS_CRM_MON_DAEMON=1"
 // crmMon shows the cluster once, or keeps a page of it with --daemonize, as
 // ocf:pacemaker:ClusterMon has it do.
 func crmMon(ctx context.Context, t *toolCall) int {
-	words := &toolCall{Call: t.Call, argv: t.argv}
+	words := &toolCall{Call: t.Call, name: t.name, argv: t.argv}
 	err := words.parse(crmMonOptions + " " + outputOptions)
 	if errors.Is(err, errHelp) {
 		return exitOK

@@ -9,7 +9,19 @@ import (
 	"gpcs/internal/api"
 )
 
-const crmNodeOptions = "name|n name-for-id|N= cluster-id|i list|l partition|p quorum|q quiet|Q verbose|V remove|R= force|f version|$"
+const crmNodeOptions = `
+name|n                Print the name of this node.
+name-for-id|N=NODEID  Print the name of the node with this ID.
+cluster-id|i          Print the ID of this node.
+list|l                List all known nodes.
+partition|p           List the members of this partition.
+quorum|q              Print 1 if this partition has quorum, and 0 otherwise.
+quiet|Q               Accepted for compatibility. Has no effect.
+verbose|V             Accepted for compatibility. Has no effect.
+remove|R=NODE         Delete the cluster's records of a node that has been removed. Requires --force.
+force|f               Confirm --remove.
+version|$             Print the version.
+`
 
 // crmNode tells what this node knows of the nodes, and makes the cluster forget
 // one that was taken out of it: crm_node(8).

@@ -18,11 +18,27 @@ import (
 	"gpcs/internal/report"
 )
 
-const crmReportOptions = "from|f= to|t= dest= nodes|n= single-node|S as-directory|d sos-mode " +
-	// The daemons find the logs, hide what is secret and need no ssh: these are
-	// taken, as scripts give them, and change nothing.
-	"no-search|M logfile|l= log-pattern|L= sanitize|p= rsh|e= user|u= cluster|c= corosync|C max-depth|D= verbose|V " +
-	"version|v features"
+const crmReportOptions = `
+from|f=TIME           Include logs from this time on. The default is 24 hours ago.
+to|t=TIME             Include logs up to this time.
+dest=PATH             The name of the archive or directory.
+nodes|n=NODES         Collect from these nodes instead of all nodes.
+single-node|S         Collect from this node only.
+as-directory|d        Write a directory instead of an archive.
+sos-mode              Collect from this node only, for sos.
+no-search|M           Accepted for compatibility. Has no effect.
+logfile|l=FILE        Accepted for compatibility. Has no effect.
+log-pattern|L=REGEXP  Accepted for compatibility. Has no effect.
+sanitize|p=REGEXP     Has no effect, because secrets are always removed.
+rsh|e=COMMAND         Has no effect, because gpcsd collects the data without ssh.
+user|u=USER           Has no effect, because gpcsd collects the data without ssh.
+cluster|c=TYPE        Accepted for compatibility. Has no effect.
+corosync|C            Accepted for compatibility. Has no effect.
+max-depth|D=DEPTH     Accepted for compatibility. Has no effect.
+verbose|V             Accepted for compatibility. Has no effect.
+version|v             Print the version.
+features              Same as --version.
+`
 
 // crmReport collects what explains a failure, as "pcs cluster report" does, for
 // those that know it by its old name: crm_report(8), sos's plugin for Pacemaker.

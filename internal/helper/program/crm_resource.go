@@ -18,13 +18,69 @@ import (
 	"gpcs/internal/status"
 )
 
-const crmResourceOptions = "resource|r= list-raw|l list|L locate|W query-xml|q query-xml-raw|w get-parameter|g= set-parameter|p= " +
-	"parameter-value|v= delete-parameter|d= meta|m utilization|z node|N= host|H= list-operations|O list-all-operations|o " +
-	"list-options= all element force|f recursive resource-type|t= constraints|a stack|A why|Y digests delete|D fail|F " +
-	"validate: option= class= provider= agent= cleanup|C refresh|R move|M ban|B clear|U lifetime|u= promoted master " +
-	"expired|e force-start force-stop force-promote force-demote force-check: wait restart timeout|T= operation|n= " +
-	"interval|I= list-ocf-alternatives= list-agents= list-standards list-ocf-providers show-metadata= set-name|s= nvpair|i= " +
-	"get-property|G= set-property|S="
+const crmResourceOptions = `
+resource|r=RESOURCE       The resource to which the command applies.
+list-raw|l                List the IDs of all primitive resources.
+list|L                    List the resources with their states.
+locate|W                  Print the nodes on which the resource is running.
+query-xml|q               Print the resource's XML with its template expanded.
+query-xml-raw|w           Print the resource's XML as it is stored.
+get-parameter|g=NAME      Print the value of a parameter.
+set-parameter|p=NAME      Set a parameter to the value of --parameter-value.
+parameter-value|v=VALUE   The value for --set-parameter or --set-property.
+delete-parameter|d=NAME   Delete a parameter.
+meta|m                    Apply to a meta attribute instead of a parameter.
+utilization|z             Apply to a utilization attribute instead of a parameter.
+node|N=NODE               The node to which the command applies.
+host|H=NODE               Same as --node.
+list-operations|O         List the recorded operations of active resources.
+list-all-operations|o     List the recorded operations of all resources.
+list-options=TYPE         Describe the available options of this type: primitive or fencing.
+all                       With --list-options, include advanced and deprecated options.
+element                   Apply to an XML attribute of the resource instead of a parameter.
+force|f                   Apply to exactly the named resource, and skip safety checks.
+recursive                 With --set-parameter --meta, also apply to colocated resources.
+resource-type|t=TYPE      The XML tag of the resource, such as primitive or group.
+constraints|a             Show the location and colocation constraints of the resource.
+stack|A                   Like --constraints, but follow colocations recursively.
+why|Y                     Explain why resources are not running.
+digests                   Print the parameter digests of the resource on a node.
+delete|D                  Delete the resource from the CIB. Requires --resource-type.
+fail|F                    Tell the cluster that the resource has failed on a node.
+validate:LEVEL            Run the agent's validate-all action on this node.
+option=NAME=VALUE         Accepted for compatibility. Has no effect.
+class=STANDARD            With --validate or a --force action, the standard of the agent.
+provider=PROVIDER         With --class, the provider of the agent.
+agent=AGENT               With --class, the name of the agent.
+cleanup|C                 Clear failed operations and fail counts.
+refresh|R                 Clear the operation history and probe again.
+move|M                    Move the resource with a location constraint.
+ban|B                     Keep the resource off a node with a location constraint.
+clear|U                   Remove the constraints that --move and --ban created.
+lifetime|u=DURATION       With --move or --ban, let the constraint expire after this ISO 8601 duration.
+promoted                  With --move or --ban, apply only to the promoted role.
+master                    Same as --promoted.
+expired|e                 With --clear, remove only expired constraints.
+force-start               Run the agent's start action on this node, bypassing the cluster.
+force-stop                Run the agent's stop action on this node, bypassing the cluster.
+force-promote             Run the agent's promote action on this node, bypassing the cluster.
+force-demote              Run the agent's demote action on this node, bypassing the cluster.
+force-check:LEVEL         Run the agent's monitor action on this node, bypassing the cluster.
+wait                      Wait until the cluster has no pending actions.
+restart                   Stop the resource and start it again.
+timeout|T=TIME            The timeout of --wait, --restart or an agent action.
+operation|n=ACTION        With --cleanup, apply only to this operation.
+interval|I=TIME           With --operation, apply only to this interval.
+list-ocf-alternatives=AGENT  List the providers that have this agent.
+list-agents=STANDARD      List the agents of a standard, or of STANDARD:PROVIDER.
+list-standards            List the supported agent standards.
+list-ocf-providers        List the installed OCF providers.
+show-metadata=AGENT       Print the metadata of an agent.
+set-name|s=ID             Use the attribute set with this ID.
+nvpair|i=ID               Use the attribute with this XML ID.
+get-property|G=NAME       Print an XML attribute of the resource, such as its class.
+set-property|S=NAME       Set an XML attribute of the resource. Requires --resource-type.
+`
 
 // resourceTool is one call of crm_resource.
 type resourceTool struct {

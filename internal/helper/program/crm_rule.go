@@ -11,7 +11,12 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-const crmRuleOptions = "check|c xml-text|X= date|d= rule|r="
+const crmRuleOptions = `
+check|c         Check whether the rules are in effect.
+xml-text|X=XML  Use this text as the CIB. With '-', read standard input.
+date|d=DATE     Evaluate the rules at this time instead of now.
+rule|r=ID       The rule to check. This option can be repeated.
+`
 
 // Exit statuses that tell how a rule or a document stands (crm_error(8)).
 const (

@@ -14,8 +14,23 @@ import (
 	"gpcs/internal/release"
 )
 
-const crmShadowOptions = "which|w display|p edit|E diff|d file|F create|c= create-empty|e= commit|C= delete|D= reset|r= switch|s= force|f " +
-	"batch|b all|a validate-with|v="
+const crmShadowOptions = `
+which|w                 Print the name of the active shadow copy.
+display|p               Print the active shadow copy.
+edit|E                  Edit the active shadow copy in $EDITOR.
+diff|d                  Show how the active shadow copy differs from the live CIB.
+file|F                  Print the path of the active shadow copy.
+create|c=NAME           Create a shadow copy of the live CIB.
+create-empty|e=NAME     Create a shadow copy with an empty configuration.
+commit|C=NAME           Replace the live configuration with a shadow copy. Requires --force.
+delete|D=NAME           Delete a shadow copy. Requires --force.
+reset|r=NAME            Replace a shadow copy with the live CIB.
+switch|s=NAME           Print how to make a shadow copy the active one.
+force|f                 Confirm a command that overwrites or deletes data.
+batch|b                 Has no effect, because crm_shadow never starts a shell.
+all|a                   With --commit, replace the status section too.
+validate-with|v=SCHEMA  With --create-empty, use this schema.
+`
 
 // shadowFile is where the shadow copy of that name lies.
 func (t *toolCall) shadowFile(name string) string {

@@ -20,10 +20,38 @@ import (
 	"gpcs/internal/release"
 )
 
-const crmSimulateOptions = "xml-file|x= xml-pipe|p live-check|L run|R simulate|S in-place|X show-scores|s save-graph|G= save-dotfile|D= " +
-	"save-input|I= save-output|O= set-datetime|t= all-actions|a profile|P= repeat|N= text-fancy show-utilization|U " +
-	"show-attrs|A show-failcounts|c node-up|u= node-down|d= node-fail|f= op-inject|i= op-fail|F= quorum|q= watchdog|w= " +
-	"ticket-grant|g= ticket-revoke|r= ticket-standby|b= ticket-activate|e="
+const crmSimulateOptions = `
+xml-file|x=FILE           Read the CIB from this file.
+xml-pipe|p                Read the CIB from standard input.
+live-check|L              Use the CIB of the running cluster.
+run|R                     Show the actions that the cluster would take.
+simulate|S                Also simulate the actions and show the resulting status.
+in-place|X                Like --simulate, but write the result back to the input file.
+show-scores|s             Show the placement scores.
+save-graph|G=FILE         Save the transition graph as XML.
+save-dotfile|D=FILE       Save the transition graph in the DOT format.
+save-input|I=FILE         Save the input CIB.
+save-output|O=FILE        Save the resulting CIB.
+set-datetime|t=DATE       Simulate at this time instead of now.
+all-actions|a             Accepted for compatibility. Has no effect.
+profile|P=DIRECTORY       Measure the scheduler on each CIB in this directory.
+repeat|N=COUNT            With --profile, schedule each CIB this many times.
+text-fancy                Accepted for compatibility. Has no effect.
+show-utilization|U        Show the utilization of the nodes.
+show-attrs|A              Show node attributes.
+show-failcounts|c         Show fail counts.
+node-up|u=NODE            Simulate that a node joins.
+node-down|d=NODE          Simulate that a node leaves cleanly.
+node-fail|f=NODE          Simulate that a node fails.
+op-inject|i=SPEC          Simulate an operation result, given as RESOURCE_ACTION_INTERVAL@NODE=RC.
+op-fail|F=SPEC            Make an action fail if it is scheduled. The format is that of --op-inject.
+quorum|q=BOOLEAN          Simulate that the cluster has quorum, or has none.
+watchdog|w=BOOLEAN        Simulate that the nodes have a watchdog, or have none.
+ticket-grant|g=TICKET     Simulate that a ticket is granted.
+ticket-revoke|r=TICKET    Simulate that a ticket is revoked.
+ticket-standby|b=TICKET   Simulate that a ticket is put into standby.
+ticket-activate|e=TICKET  Simulate that a ticket is taken out of standby.
+`
 
 // crmSimulate shows what the cluster would do about a document, and, with
 // --simulate, what would come of it, as crm_simulate does.

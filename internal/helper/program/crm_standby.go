@@ -6,8 +6,24 @@ import (
 	"gpcs/internal/helper"
 )
 
-const crmStandbyOptions = "query|G get-value update|v= attr-value= delete|D delete-attr node|N= uname= uname-old|U= lifetime|l= id|i= attr-id= " +
-	"quiet|q quiet-old|Q verbose|V version|$"
+const crmStandbyOptions = `
+query|G              Print whether the node is in standby. This is the default.
+get-value            Same as --query.
+update|v=VALUE       Set the standby attribute to on or off.
+attr-value=VALUE     Same as --update.
+delete|D             Delete the standby attribute.
+delete-attr          Same as --delete.
+node|N=NODE          The node. The default is this node.
+uname=NODE           Same as --node.
+uname-old|U=NODE     Same as --node.
+lifetime|l=LIFETIME  Use the transient (reboot) or the permanent (forever) attribute.
+id|i=ID              Use the attribute with this XML ID.
+attr-id=ID           Same as --id.
+quiet|q              Print only the value.
+quiet-old|Q          Same as --quiet.
+verbose|V            Accepted for compatibility. Has no effect.
+version|$            Print the version.
+`
 
 // crmStandby reads and sets whether a node may run resources: crm_standby(8).
 func crmStandby(ctx context.Context, t *toolCall) int {

@@ -12,8 +12,27 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-const crmTicketOptions = "info|l details|L raw|w query-xml|q constraints|c grant|g revoke|r standby|s activate|a get-attr|G= set-attr|S= " +
-	"delete-attr|D= cleanup|C attr-value|v= default|d= force|f ticket|t= set-name|n= nvpair|i="
+const crmTicketOptions = `
+info|l              Show the state of tickets.
+details|L           Show the state of tickets with all their attributes.
+raw|w               List the names of tickets.
+query-xml|q         Print the state of tickets as XML.
+constraints|c       Print the constraints that refer to the ticket.
+grant|g             Grant the ticket to this site. Requires --force.
+revoke|r            Revoke the ticket from this site. Requires --force.
+standby|s           Put the ticket into standby.
+activate|a          Take the ticket out of standby.
+get-attr|G=NAME     Print an attribute of the ticket.
+set-attr|S=NAME     Set an attribute of the ticket to the value of --attr-value.
+delete-attr|D=NAME  Delete an attribute of the ticket.
+cleanup|C           Delete the state of the ticket from the CIB.
+attr-value|v=VALUE  The value for --set-attr.
+default|d=VALUE     With --get-attr, print this value if the attribute is not set.
+force|f             Confirm a change to whether the ticket is granted.
+ticket|t=TICKET     The ticket to which the command applies.
+set-name|n=ID       Accepted for compatibility. Has no effect.
+nvpair|i=ID         Accepted for compatibility. Has no effect.
+`
 
 // ticketPatience is how long a call waits for the cluster: a change of DC is over
 // by then, and booth's daemon, which does nothing else in the meantime, gives its

@@ -12,7 +12,13 @@ import (
 	"gpcs/internal/engine/model"
 )
 
-const crmVerifyOptions = "live-check|L xml-file|x= xml-pipe|p xml-text|X= save-xml|S="
+const crmVerifyOptions = `
+live-check|L     Use the CIB of the running cluster.
+xml-file|x=FILE  Read the CIB from this file.
+xml-pipe|p       Read the CIB from standard input.
+xml-text|X=XML   Use this text as the CIB.
+save-xml|S=FILE  Also save the CIB to this file.
+`
 
 // crmVerify says whether a configuration is valid: crm_verify(8).
 func crmVerify(ctx context.Context, a *answer) int {

@@ -11,10 +11,22 @@ import (
 	"gpcs/internal/cib/value"
 )
 
+const crmadminOptions = `
+ipc-name|i=NAME  Accepted for compatibility. Has no effect.
+pacemakerd|P     Show whether cluster services are running on this node.
+status|S=NODE    Show the state of the controller on a node.
+dc_lookup|D      Print the name of the DC.
+health|H         Show the state of the controller on this node.
+nodes|N:TYPES    List the nodes, optionally only of these types: member, remote, guest.
+bash-export|B    With --nodes, print shell variable assignments.
+quiet-old|q      Same as --quiet.
+timeout|t=TIME   Wait at most this long for a node to respond.
+`
+
 // crmadmin lists the nodes of the configuration and tells how the daemons do:
 // crmadmin(8).
 func crmadmin(ctx context.Context, t *toolCall) int {
-	a, code, done := t.start("ipc-name|i= pacemakerd|P status|S= dc_lookup|D health|H nodes|N: bash-export|B quiet-old|q timeout|t=")
+	a, code, done := t.start(crmadminOptions)
 	if done {
 		return code
 	}

@@ -23,10 +23,15 @@ const (
 	askAgain     = 15 * time.Second
 )
 
+const dlmStonithOptions = `
+node|n=NODEID   The node to fence. Without options, it is read from standard input.
+time|t=SECONDS  When the node failed, in seconds since 1970.
+`
+
 // dlmStonith is what the lock manager's daemon has a lost node fenced with, see dlm_stonith(8). It ends with
 // 0 when the node was fenced since it failed, by whomever: the daemon gives the node's locks away then.
 func dlmStonith(ctx context.Context, t *toolCall) int {
-	if err := t.parse("node|n= time|t="); err != nil {
+	if err := t.parse(dlmStonithOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	node, failed := t.last("node"), t.last("time")

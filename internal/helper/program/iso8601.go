@@ -11,7 +11,18 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-const isoOptions = "now|n date|d= period|p= duration|D= expected|E= seconds|s epoch|S local|L ordinal|O week|W"
+const isoOptions = `
+now|n                Print the current time.
+date|d=DATE          Parse and print this date.
+period|p=PERIOD      Parse and print this period.
+duration|D=DURATION  Parse and print this duration. With a date, add it to the date.
+expected|E=TEXT      Fail if the result differs from this text.
+seconds|s            Print seconds since the year 1.
+epoch|S              Print seconds since 1970.
+local|L              Print local time instead of UTC.
+ordinal|O            Print the date as year and day of the year.
+week|W               Print the date as year, week and weekday.
+`
 
 // exitInvalid is the exit status for a value that is none (crm_error(8)).
 const exitInvalid = 2

@@ -13,40 +13,70 @@ import (
 // errHelp reports that the command line requested help, and that help was printed.
 var errHelp = errors.New("help requested")
 
-// help prints the options of a tool.
-func (t *toolCall) help(options []getopt.Option) {
-	fmt.Fprintf(t.Stdout, "Usage: %s [OPTION]...\nOne of the stack's helper programs, for scripts and agents; people use: pcs help\n\nOptions:\n", t.name)
-	for _, o := range options {
-		short, value := "    ", ""
-		if o.Short != 0 {
-			short = fmt.Sprintf("-%c, ", o.Short)
-		}
-		if o.Kind == getopt.RequiredValue {
-			value = "=VALUE"
-		}
-		fmt.Fprintf(t.Stdout, "  %s--%s%s\n", short, o.Long, value)
-	}
+// toolOption is an option of a tool, with its documentation.
+type toolOption struct {
+	getopt.Option
+	value string // placeholder for the value
+	help  string
 }
 
-// optionsOf reads options in the notation of Getopt::Long: "name|n=" requires a
-// value, and "history|m:" accepts one.
-func optionsOf(list string) []getopt.Option {
-	var options []getopt.Option
-	for _, word := range strings.Fields(list) {
-		var o getopt.Option
-		switch word[len(word)-1] {
-		case '=':
-			o.Kind = getopt.RequiredValue
-		case ':':
-			o.Kind = getopt.OptionalValue
+// synopsis returns the option as help shows it, such as "-N, --node=NODE".
+func (o toolOption) synopsis() string {
+	text := "--" + o.Long
+	if o.Short != 0 {
+		text = fmt.Sprintf("-%c, %s", o.Short, text)
+	}
+	switch o.Kind {
+	case getopt.RequiredValue:
+		return text + "=" + o.value
+	case getopt.OptionalValue:
+		return text + "[=" + o.value + "]"
+	}
+	return text
+}
+
+// optionsOf reads an option table. Each line has one option and its help text. The
+// option is "long" or "long|s", followed by "=VALUE" if it requires a value, or
+// by ":VALUE" if it accepts one.
+func optionsOf(table string) []toolOption {
+	var options []toolOption
+	for line := range strings.Lines(table) {
+		syntax, help, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if syntax == "" {
+			continue
 		}
-		long, short, _ := strings.Cut(strings.TrimRight(word, "=:"), "|")
+		o := toolOption{help: strings.TrimSpace(help)}
+		if i := strings.IndexAny(syntax, "=:"); i >= 0 {
+			if o.Kind = getopt.RequiredValue; syntax[i] == ':' {
+				o.Kind = getopt.OptionalValue
+			}
+			syntax, o.value = syntax[:i], syntax[i+1:]
+		}
+		long, short, _ := strings.Cut(syntax, "|")
 		if o.Long = long; short != "" {
 			o.Short = short[0]
 		}
 		options = append(options, o)
 	}
 	return options
+}
+
+// help prints the help of a tool. The manual pages are generated from this output.
+func (t *toolCall) help(options []toolOption) {
+	tool := Tools()[t.name]
+	fmt.Fprintf(t.Stdout, "Usage: %s [OPTION]...\n%s\n\nOptions:\n", t.name, tool.Summary)
+	var shown []getopt.Option
+	for _, o := range options {
+		// An earlier option takes precedence over a later one with the same name.
+		if slices.ContainsFunc(shown, func(earlier getopt.Option) bool { return earlier.Short == o.Short }) {
+			o.Short = 0
+		}
+		sameLong := slices.ContainsFunc(shown, func(earlier getopt.Option) bool { return earlier.Long == o.Long })
+		if shown = append(shown, o.Option); o.Short != 0 || !sameLong {
+			fmt.Fprintf(t.Stdout, "  %s\n      %s\n", o.synopsis(), o.help)
+		}
+	}
+	fmt.Fprintf(t.Stdout, "\nExample:\n  %s %s\n", t.name, tool.Example)
 }
 
 // toolDialect returns the syntax of the Pacemaker tools. It reserves the words
@@ -59,10 +89,14 @@ func toolDialect(options []getopt.Option) getopt.Dialect {
 }
 
 // parse parses the command line into t.given and t.rest. See optionsOf for the
-// format of list. It returns errHelp if it printed help instead.
-func (t *toolCall) parse(list string) error {
-	options := optionsOf(list)
-	tokens, err := toolDialect(options).Parse(options, t.argv)
+// format of table. It returns errHelp if it printed help instead.
+func (t *toolCall) parse(table string) error {
+	options := optionsOf(table)
+	syntax := make([]getopt.Option, len(options))
+	for i, o := range options {
+		syntax[i] = o.Option
+	}
+	tokens, err := toolDialect(syntax).Parse(syntax, t.argv)
 	for _, token := range tokens {
 		switch {
 		case token.Reserved:
@@ -78,14 +112,14 @@ func (t *toolCall) parse(list string) error {
 				"Please use '-%[1]c %[2]s' instead.  Support will be removed in a future release.\n", token.Option.Short, token.Value)
 		}
 	}
-	var syntax *getopt.Error
+	var syntaxErr *getopt.Error
 	switch {
-	case !errors.As(err, &syntax):
+	case !errors.As(err, &syntaxErr):
 		return err
-	case syntax.Problem == getopt.MissingValue:
-		return console.Fail("Missing argument for %s", syntax.Option)
-	case strings.HasPrefix(syntax.Word, "--"):
-		return console.Fail("Unknown option %s", syntax.Word)
+	case syntaxErr.Problem == getopt.MissingValue:
+		return console.Fail("Missing argument for %s", syntaxErr.Option)
+	case strings.HasPrefix(syntaxErr.Word, "--"):
+		return console.Fail("Unknown option %s", syntaxErr.Word)
 	}
-	return console.Fail("Unknown option %s", syntax.Option)
+	return console.Fail("Unknown option %s", syntaxErr.Option)
 }

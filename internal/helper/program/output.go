@@ -13,7 +13,14 @@ import (
 )
 
 // outputOptions are taken by all helper programs that can print XML.
-const outputOptions = "output-as= output-to= version|$ verbose|V quiet|Q text-fancy"
+const outputOptions = `
+output-as=FORMAT  Print text (the default), xml or none.
+output-to=FILE    Write the output to this file.
+version|$         Print the version.
+verbose|V         Print more details, if the command has any.
+quiet|Q           Print only the essential result.
+text-fancy        Accepted for compatibility. Has no effect.
+`
 
 // answer is what a helper program prints: lines of text, or the same as XML
 // that says at its end how it went.

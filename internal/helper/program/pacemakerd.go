@@ -8,10 +8,20 @@ import (
 	"gpcs/internal/release"
 )
 
+const pacemakerdOptions = `
+version|$        Print the version.
+features|F       Print the version and the supported features.
+shutdown|S       Stop cluster services on this node.
+standby|s        Accepted for compatibility. Has no effect.
+foreground|f     Accepted for compatibility. Has no effect.
+pid-file|p=FILE  Accepted for compatibility. Has no effect.
+verbose|V        Accepted for compatibility. Has no effect.
+`
+
 // pacemakerd tells its version, which agents ask for, and stops the cluster on
 // this node.
 func pacemakerd(ctx context.Context, t *toolCall) int {
-	if err := t.parse("version|$ features|F shutdown|S standby|s foreground|f pid-file|p= verbose|V"); err != nil {
+	if err := t.parse(pacemakerdOptions); err != nil {
 		return t.misused(err)
 	}
 	if t.has("shutdown") {

@@ -15,10 +15,17 @@ import (
 	"gpcs/internal/qnetd/certs"
 )
 
+const qdeviceToolOptions = `
+shutdown|H     Stop the quorum device client on this node.
+status|s       Show the state of the quorum device client.
+verbose|v      Show more details.
+socket|p=PATH  Query the corosync-qdevice that listens on this socket.
+`
+
 // qdeviceTool asks this node's client of an arbiter: corosync-qdevice-tool(8). With -p
 // it asks a corosync-qdevice that listens there.
 func qdeviceTool(ctx context.Context, t *toolCall) int {
-	if err := t.parse("shutdown|H status|s verbose|v socket|p="); err != nil {
+	if err := t.parse(qdeviceToolOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	do := t.lastOf("shutdown", "status")
@@ -63,10 +70,20 @@ func qdeviceTool(ctx context.Context, t *toolCall) int {
 // exitNoFile is corosync-qdevice-net-certutil's status where a file or a name is missing.
 const exitNoFile = 2
 
+const qdeviceCertutilOptions = `
+init|i              Create the certificate store from the qnetd server's CA certificate.
+request|r           Create a certificate request for the cluster.
+complete|M          Import the signed certificate, and export it with its key for the other nodes.
+import|m            Import the certificate and key that another node exported.
+quick|Q             Run all steps over ssh. The arguments are the qnetd server and the nodes.
+certificate|c=FILE  The input file.
+name|n=CLUSTER      The name of the cluster.
+`
+
 // qdeviceCertutil keeps the certificate that a cluster's nodes show to their arbiter:
 // corosync-qdevice-net-certutil(8).
 func qdeviceCertutil(ctx context.Context, t *toolCall) int {
-	if err := t.parse("init|i request|r complete|M import|m quick|Q certificate|c= name|n="); err != nil {
+	if err := t.parse(qdeviceCertutilOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	node := certs.Node(t.Root.QdeviceStore())

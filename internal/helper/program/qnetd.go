@@ -20,9 +20,18 @@ const (
 	exitNotCarried = 4
 )
 
+const qnetdToolOptions = `
+shutdown|H         Stop the qnetd server.
+list|l             List the connected clusters and nodes.
+status|s           Show the state of the qnetd server.
+verbose|v          Show more details.
+cluster|c=CLUSTER  With --list, show only this cluster.
+socket|p=PATH      Connect to the qnetd server through this socket.
+`
+
 // qnetdTool asks the arbiter on this host: corosync-qnetd-tool(8).
 func qnetdTool(ctx context.Context, t *toolCall) int {
-	if err := t.parse("shutdown|H list|l status|s verbose|v cluster|c= socket|p="); err != nil {
+	if err := t.parse(qnetdToolOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	question := ""
@@ -57,10 +66,18 @@ func qnetdTool(ctx context.Context, t *toolCall) int {
 	return exitOK
 }
 
+const qnetdCertutilOptions = `
+init|i          Create the CA and the server certificate.
+sign|s          Sign a cluster's certificate request.
+request|c=FILE  The certificate request to sign.
+name|n=CLUSTER  The name of the cluster.
+no-group|G      Accepted for compatibility. Has no effect.
+`
+
 // qnetdCertutil keeps the certificates of the arbiter on this host:
 // corosync-qnetd-certutil(8).
 func qnetdCertutil(ctx context.Context, t *toolCall) int {
-	if err := t.parse("init|i sign|s request|c= name|n= no-group|G"); err != nil {
+	if err := t.parse(qnetdCertutilOptions); err != nil {
 		return t.misusedAs(exitError, err)
 	}
 	store := certs.Store(t.Root.QnetdStore())

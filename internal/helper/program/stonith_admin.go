@@ -15,10 +15,41 @@ import (
 	"gpcs/internal/status"
 )
 
-const stonithAdminOptions = "register|R= deregister|D= register-level|r= deregister-level|d= list|l= list-registered|L list-installed|I " +
-	"list-targets|s= metadata|M query|Q= history|H= last|h= validate|K fence|F= unfence|U= reboot|B= confirm|C= cleanup|c " +
-	"broadcast|b agent|a= option|o= env-option|e= tag|T= device|v= index|i= timeout|t= delay|y= as-node-id|n tolerance= " +
-	"quiet-old|q html-cgi html-stylesheet= html-title="
+const stonithAdminOptions = `
+register|R=DEVICE        Not supported. Use 'pcs stonith create'.
+deregister|D=DEVICE      Not supported. Use 'pcs stonith delete'.
+register-level|r=NODE    Not supported. Use 'pcs stonith level add'.
+deregister-level|d=NODE  Not supported. Use 'pcs stonith level delete'.
+list|l=NODE              List the configured fence devices. The list is not filtered by the node.
+list-registered|L        List the configured fence devices.
+list-installed|I         List the installed fence agents.
+list-targets|s=DEVICE    Not supported.
+metadata|M               Print the metadata of the agent that --agent names.
+query|Q=DEVICE           Not supported. Use 'pcs stonith status --full'.
+history|H=NODE           Show the fencing history of a node, or of all nodes with '*'.
+last|h=NODE              Print when a node was last fenced.
+validate|K               Not supported.
+fence|F=NODE             Power a node off.
+unfence|U=NODE           Not supported. The cluster unfences nodes by itself.
+reboot|B=NODE            Reboot a node.
+confirm|C=NODE           Tell the cluster that a node is powered off. If it is not, data can be corrupted.
+cleanup|c                With --history, clear the history.
+broadcast|b              Has no effect, because all nodes share one fencing history.
+agent|a=AGENT            The fence agent for --metadata.
+option|o=NAME=VALUE      Accepted for compatibility. Has no effect.
+env-option|e=NAME        Accepted for compatibility. Has no effect.
+tag|T=TAG                Accepted for compatibility. Has no effect.
+device|v=DEVICE          Accepted for compatibility. Has no effect.
+index|i=LEVEL            Accepted for compatibility. Has no effect.
+timeout|t=SECONDS        Accepted for compatibility. Has no effect.
+delay|y=SECONDS          Accepted for compatibility. Has no effect.
+as-node-id|n             Accepted for compatibility. Has no effect.
+tolerance=SECONDS        Accepted for compatibility. Has no effect.
+quiet-old|q              Accepted for compatibility. Has no effect.
+html-cgi                 Accepted for compatibility. Has no effect.
+html-stylesheet=URL      Accepted for compatibility. Has no effect.
+html-title=TEXT          Accepted for compatibility. Has no effect.
+`
 
 // stonithAdmin fences and shows what was fenced: stonith_admin(8). Devices are
 // resources of the configuration, so it registers none.

@@ -15,51 +15,70 @@ import (
 // by name; they are this program under another name.
 type tool func(ctx context.Context, t *toolCall) int
 
-// Tools lists the helper programs.
-func Tools() map[string]tool {
-	return map[string]tool{
-		"attrd_updater": answering(attrdUpdaterOptions, attrdUpdater),
-		"cibadmin":      answering(cibadminOptions, cibadmin),
-		"cibsecret":     plain(cibsecretOptions, cibsecret),
-		"crm_attribute": crmAttribute,
-		"crm_diff":      answering(crmDiffOptions, crmDiff),
-		"crm_error":     answering(crmErrorOptions, crmError),
-		"crm_failcount": plain(crmFailcountOptions, crmFailcount),
-		"crm_report":    crmReport,
-		"crm_rule":      crmRule,
-		"crm_shadow":    answering(crmShadowOptions, crmShadow),
-		"crm_standby":   plain(crmStandbyOptions, crmStandby),
-		"crm_ticket":    answering(crmTicketOptions, crmTicket),
-		"crm_verify":    answering(crmVerifyOptions, crmVerify),
-		"crmadmin":      crmadmin,
-		"crm_master":    crmMaster,
-		"crm_mon":       crmMon,
-		"crm_node":      plain(crmNodeOptions, crmNode),
-		"crm_resource":  answering(crmResourceOptions, crmResource),
-		"crm_simulate":  answering(crmSimulateOptions, crmSimulate),
-		"dlm_stonith":   dlmStonith,
-		"iso8601":       answering(isoOptions, iso8601),
-		"sbd":           sbd,
-		"stonith_admin": answering(stonithAdminOptions, stonithAdmin),
+// Tool declares a Pacemaker or Corosync tool. Its options are in a table next to its implementation.
+type Tool struct {
+	Summary string
+	Example string // the arguments of a typical call
+	run     tool
+}
 
-		"corosync":            corosync,
-		"corosync-cfgtool":    cfgtool,
-		"corosync-cmapctl":    cmapctl,
-		"corosync-cpgtool":    cpgtool,
-		"corosync-keygen":     keygen,
-		"corosync-quorumtool": quorumtool,
-
-		"corosync-qdevice-net-certutil": qdeviceCertutil,
-		"corosync-qdevice-tool":         qdeviceTool,
-		"corosync-qnetd-certutil":       qnetdCertutil,
-		"corosync-qnetd-tool":           qnetdTool,
-
-		"pacemakerd": pacemakerd,
-
-		"pacemaker-based":      stackDaemon,
-		"pacemaker-controld":   stackDaemon,
-		"pacemaker-fenced":     stackDaemon,
-		"pacemaker-schedulerd": stackDaemon,
+// Tools returns the tools by name.
+func Tools() map[string]Tool {
+	return map[string]Tool{
+		"attrd_updater": {"Set, query or delete a transient node attribute.",
+			"--name pingd --update 1000", answering(attrdUpdaterOptions, attrdUpdater)},
+		"cibadmin": {"Query or change the CIB as XML.",
+			"--query --scope resources", answering(cibadminOptions, cibadmin)},
+		"cibsecret": {"Keep secret resource parameters out of the CIB.",
+			"stash fence-node1 password", plain(cibsecretOptions, cibsecret)},
+		"crm_attribute": {"Set, query or delete a node attribute or a cluster property.",
+			"--node node1 --name rack --update 2", crmAttribute},
+		"crm_diff": {"Compare two CIBs, or apply a patch.",
+			"--original old.xml --new new.xml", answering(crmDiffOptions, crmDiff)},
+		"crm_error": {"Describe a Pacemaker return code or exit status.",
+			"--exit 102", answering(crmErrorOptions, crmError)},
+		"crm_failcount": {"Query or clear the fail count of a resource.",
+			"--query --resource db", plain(crmFailcountOptions, crmFailcount)},
+		"crm_report": {"Collect diagnostic data from the cluster.", "--dest /tmp/outage", crmReport},
+		"crm_rule":   {"Check whether a rule in the CIB is in effect.", "--check --rule office-hours", crmRule},
+		"crm_shadow": {"Edit a copy of the CIB and commit it later.",
+			"--create test", answering(crmShadowOptions, crmShadow)},
+		"crm_standby": {"Query or set the standby mode of a node.",
+			"--node node1 --update on", plain(crmStandbyOptions, crmStandby)},
+		"crm_ticket": {"Show and change tickets.", "--info", answering(crmTicketOptions, crmTicket)},
+		"crm_verify": {"Check a CIB for errors.", "--live-check --verbose", answering(crmVerifyOptions, crmVerify)},
+		"crmadmin":   {"Query the state of the cluster's controllers.", "--dc_lookup", crmadmin},
+		"crm_master": {"Set, query or delete a promotion score.", "--resource db --update 100", crmMaster},
+		"crm_mon":    {"Show the status of the cluster.", "--one-shot --inactive", crmMon},
+		"crm_node": {"Show the nodes of the cluster, or delete the records of a removed node.",
+			"--list", plain(crmNodeOptions, crmNode)},
+		"crm_resource": {"Query and change resources.",
+			"--resource db --locate", answering(crmResourceOptions, crmResource)},
+		"crm_simulate": {"Show what the cluster would do.",
+			"--live-check --simulate --node-fail node2", answering(crmSimulateOptions, crmSimulate)},
+		"dlm_stonith": {"Fence a node on behalf of the distributed lock manager.", "--node 2", dlmStonith},
+		"iso8601": {"Convert and add ISO 8601 dates and durations.",
+			"--now --duration P1D", answering(isoOptions, iso8601)},
+		"sbd": {"Initialize, read and write SBD disks.", "-d /dev/disk/by-id/scsi-sbd1 list", sbd},
+		"stonith_admin": {"Fence nodes, and show fence devices and the fencing history.",
+			"--history node2", answering(stonithAdminOptions, stonithAdmin)},
+		"corosync":            {"Check a Corosync configuration file.", "--test --config new.conf", corosync},
+		"corosync-cfgtool":    {"Show the cluster's links, or reload corosync.conf.", "--status", cfgtool},
+		"corosync-cmapctl":    {"Show Corosync's configuration and runtime keys.", "--get totem.cluster_name", cmapctl},
+		"corosync-cpgtool":    {"Show the process groups and their members.", "--names", cpgtool},
+		"corosync-keygen":     {"Generate the key that the nodes of a cluster share.", "--key-file new.key", keygen},
+		"corosync-quorumtool": {"Show the quorum status, or set the expected votes.", "--status", quorumtool},
+		"corosync-qdevice-net-certutil": {"Manage the certificate that this node presents to its qnetd server.",
+			"--init --certificate qnetd-cacert.crt", qdeviceCertutil},
+		"corosync-qdevice-tool": {"Show or stop the quorum device client on this node.", "--status", qdeviceTool},
+		"corosync-qnetd-certutil": {"Create the certificates of a qnetd server, and sign those of clusters.",
+			"--init", qnetdCertutil},
+		"corosync-qnetd-tool":  {"Show the qnetd server on this host and its clusters.", "--list", qnetdTool},
+		"pacemakerd":           {"Print the Pacemaker version, or stop cluster services.", "--features", pacemakerd},
+		"pacemaker-based":      {"Print the metadata of the CIB manager's options.", "metadata", stackDaemon},
+		"pacemaker-controld":   {"Print the metadata of the controller's options.", "metadata", stackDaemon},
+		"pacemaker-fenced":     {"Print the metadata of the fencer's options.", "metadata", stackDaemon},
+		"pacemaker-schedulerd": {"Print the metadata of the scheduler's options.", "metadata", stackDaemon},
 	}
 }
 
@@ -109,7 +128,7 @@ func Run(ctx context.Context, pcs pcs, env console.Env, name string, argv []stri
 		env.Socket = socket
 	}
 	t := &toolCall{Call: &console.Call{Env: env.Typing(name, argv), Words: words}, name: name, argv: argv, pcs: pcs}
-	status = program(ctx, t)
+	status = program.run(ctx, t)
 	if t.file != nil {
 		if err := t.file.Close(); err != nil && status == exitOK {
 			status = t.fails(exitError, "%v", err)
