@@ -12,13 +12,13 @@ import (
 
 // NewClient is "pcs client".
 func NewClient() *verb.Command {
-	return verb.Group(verb.Spec{Use: "client", Summary: "Manage the credentials of the current user."},
+	return verb.Group(verb.Spec{Use: "client", Summary: "Manage the login to the daemon on this node."},
 		verb.New(verb.Spec{
 			Use:        "local-auth [<pcsd-port>] [-u <username>] [-p <password>]",
-			Summary:    "Log in to the daemon on this node and store the token for the current user.",
+			Summary:    "Log in to the daemon on this node and store the token.",
 			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout},
 			Examples:   []string{"-u hacluster"},
-			Permission: verb.Anyone,
+			Permission: verb.Root,
 			Run:        verb.AtMost(1, clientLocalAuth),
 		}),
 	)

@@ -112,7 +112,7 @@ func newClusterNodeRenameCIB() *verb.Command {
 	return verb.New(verb.Spec{
 		Use:        "rename-cib <old name> <new name>",
 		Summary:    "Replace a node's name in constraints and fencing levels.",
-		Options:    opt.List{opt.File, opt.Force.WithHelp("Continue even if the names do not match corosync.conf.")},
+		Options:    opt.List{opt.File, opt.Force.Ignored()},
 		Examples:   []string{"node3 node4"},
 		Permission: verb.Full,
 		Plan:       verb.PlanCIB,

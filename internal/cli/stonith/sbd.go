@@ -71,7 +71,7 @@ func newSBDDisable() *verb.Command {
 		Summary: "Disable SBD on all nodes.",
 		Details: "The change takes effect when the cluster restarts.",
 		Options: opt.List{
-			opt.Force.WithHelp("Continue even if no means of fencing would remain."),
+			opt.Force.Ignored(),
 			opt.RequestTimeout, opt.SkipOffline,
 		},
 		Examples:   []string{""},
