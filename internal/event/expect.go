@@ -13,6 +13,11 @@ const lastTimes = 10
 // lost, whose node is lost, going by the last times. Of one to which that never happened it
 // says nothing.
 func (h *History) Expect(resources []string, lost bool) []string {
+	return h.ExpectAmong(resources, lost, func(string) bool { return true })
+}
+
+// ExpectAmong is Expect for only those outages that began with a record whose ID satisfies counts.
+func (h *History) ExpectAmong(resources []string, lost bool, counts func(id string) bool) []string {
 	above, place := h.tree(), map[string]int{}
 	for i := range h.Records {
 		place[h.Records[i].ID] = i
@@ -29,7 +34,7 @@ func (h *History) Expect(resources []string, lost bool) []string {
 		cause, known := place[o.Cause]
 		// What was turned off by one command and on by another says nothing, nor does a failure
 		// that somebody had to notice first.
-		if !known || o.To == 0 || o.AtMost || root(o.Cause) != root(o.End) || lost != (h.Records[cause].Kind == View) {
+		if !known || !counts(o.Cause) || o.To == 0 || o.AtMost || root(o.Cause) != root(o.End) || lost != (h.Records[cause].Kind == View) {
 			continue
 		}
 		id, _, _ := strings.Cut(o.Resource, ":")

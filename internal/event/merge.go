@@ -13,9 +13,9 @@ import (
 // no record stands before one that led to it, whatever the clocks of their DCs said.
 // In whichever order records come together, the outcome is the same.
 func Merge(lists ...[]Record) []Record {
-	by := map[string]int{}
-	var all []Record
-	for _, r := range slices.Concat(lists...) {
+	joined := slices.Concat(lists...)
+	by, all := make(map[string]int, len(joined)), joined[:0]
+	for _, r := range joined {
 		if i, known := by[r.ID]; known {
 			all[i] = fuller(all[i], r)
 			continue

@@ -20,6 +20,9 @@ type Story struct {
 // why belongs to the last thing before it that can have led to it.
 const soon = 30_000
 
+// ReactionMS is the maximum time between a record and a cause that the record does not name.
+const ReactionMS = soon
+
 // tree returns for each record the place of the one that it followed from, -1 for a root.
 func (h *History) tree() []int {
 	known := newIndex(h.Records)
@@ -201,6 +204,9 @@ func (h *History) Stories() []Story {
 	}
 	return list
 }
+
+// Each calls do for all records of a story, causes first.
+func (s *Story) Each(do func(*Record)) { s.each(do) }
 
 // each gives all records of a story, causes first.
 func (s *Story) each(do func(*Record)) {

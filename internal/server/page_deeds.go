@@ -126,9 +126,7 @@ func (s *Server) whatIf(r *http.Request, user auth.User, ask api.WhatIf) (any, e
 	}
 	var away []string
 	if p, err := s.past(r.Context(), user); err == nil {
-		if h, err := p.recorded(now.Add(-remembered), now); err == nil {
-			away = h.Expect(outlook.Away, true)
-		}
+		away = p.query(now.Add(-remembered), now).Expect(outlook.Away, true)
 	}
 	return api.Plan{Away: away, Version: doc.Version().Configuration(), Diff: []string{}, Anyway: outlook.Anyway, Stopped: stopped,
 		Stages: []api.PlanStage{{Changes: outlook.Changes, Steps: outlook.Steps, Endless: outlook.Endless}}}, nil

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -74,25 +75,22 @@ func (p *past) readable(doc *cib.Document) (*cib.Document, error) {
 	return option.ReadableVersion(doc, p.present, p.bound)
 }
 
-// recorded reads what happened from one time to another.
-func (p *past) recorded(from, to time.Time, kinds ...event.Kind) (event.History, error) {
-	h, err := p.History(from, to, kinds...)
-	if err != nil || p.bound == nil {
-		return h, err
+// query starts a query for the records of a time range that the user may see.
+func (p *past) query(from, to time.Time) *book.Query {
+	q := p.Query(from, to)
+	if p.bound != nil {
+		q.Visible = func(r event.Record) (event.Record, bool) { return r.For(p.sees) }
 	}
-	var list []event.Record
-	for _, r := range h.Records {
-		if seen, ok := r.For(p.sees); ok {
-			list = append(list, seen)
-		}
-	}
-	h.Records = list
-	return h, nil
+	return q
 }
 
-func (p *past) everything(kinds ...event.Kind) (event.History, error) {
-	return p.recorded(time.UnixMilli(0), p.now.AddDate(1, 0, 0), kinds...)
-}
+func (p *past) everything() *book.Query { return p.query(time.UnixMilli(0), p.now.AddDate(1, 0, 0)) }
+
+// Bounds of the number of stories in one response; docs/limits.md has them.
+const (
+	defaultStories = 1000
+	maxStories     = 10_000
+)
 
 // moment reads a time, or the id of an event, of a request.
 func (p *past) moment(text string, otherwise time.Time) (time.Time, error) {
@@ -103,8 +101,9 @@ func (p *past) moment(text string, otherwise time.Time) (time.Time, error) {
 	if err == nil {
 		return at, nil
 	}
-	h, failed := p.everything()
-	if failed != nil {
+	q := p.everything()
+	h := q.Lookup(text)
+	if failed := q.Err(); failed != nil {
 		return at, failed
 	}
 	if at, found := h.Time(text, p.now); found == nil {
@@ -129,38 +128,52 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 	}
 	last := 0
 	if text := q.Get("last"); text != "" {
-		if last, err = strconv.Atoi(text); err != nil || last < 1 {
-			return &api.Error{Code: api.CodeInvalid, Message: "last must be a number of stories"}
+		if last, err = strconv.Atoi(text); err != nil || last < 1 || last > maxStories {
+			return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("last must be a number of stories from 1 to %d", maxStories)}
 		}
 	}
-	h, err := p.recorded(from.Add(-book.Lead), to)
-	if err != nil {
-		return err
-	}
-	out := api.Past{Stories: []api.Story{}, Oldest: h.Oldest}
 	given := func(name string) []string { // forms send empty values, too
 		return slices.DeleteFunc(slices.Clone(q[name]), func(v string) bool { return v == "" })
 	}
-	wanted := event.Filter{Nodes: given("node"), Resources: given("resource"), Users: given("user"), Kinds: given("kind")}.Fits
-	names, gone := shortNames(&h), h.TakenBack()
-	for _, story := range slices.Backward(h.Stories()) {
-		if last > 0 && len(out.Stories) == last {
-			break
-		}
-		if story.Root.At < from.UnixMilli() || len(story.Lines(p.now)) == 0 || !story.Has(wanted) {
-			continue
-		}
-		out.Stories = append(out.Stories, p.story(&story, names, gone))
-	}
-	slices.Reverse(out.Stories)
-	for _, g := range h.Gaps {
-		out.Gaps = append(out.Gaps, api.Gap{FromMS: g.From, ToMS: g.To, Text: g.Line(p.now)})
+	filter := event.Filter{Nodes: given("node"), Resources: given("resource"), Users: given("user"), Kinds: given("kind")}
+	out, err := p.stories(from, to, filter, last)
+	if err != nil {
+		return err
 	}
 	body, err := json.Marshal(out)
 	if err == nil {
 		web.NewAnswer("application/json; charset=utf-8", body, gzip.BestSpeed).Send(w, r)
 	}
 	return err
+}
+
+// stories returns the newest stories of a time range: last of them, or defaultStories if last is 0.
+// In the latter case a gap stands for the stories that are left out.
+func (p *past) stories(from, to time.Time, filter event.Filter, last int) (api.Past, error) {
+	q := p.query(from.Add(-book.Lead), to)
+	var current *book.Excerpt
+	var names func(string) string
+	var gone map[string]bool
+	list := book.Stories(q, filter, cmp.Or(last, defaultStories+1), func(e *book.Excerpt, s *event.Story) (api.Story, bool) {
+		if e != current {
+			current, names, gone = e, shortNames(&e.History), e.TakenBack()
+		}
+		if s.Root.At < from.UnixMilli() {
+			return api.Story{}, false
+		}
+		story := p.story(s, names, gone)
+		return story, s.Root.Kind != event.Transition || len(story.Lines) > 0
+	})
+	out := api.Past{Stories: list, Oldest: q.Oldest()}
+	if last == 0 && len(list) > defaultStories {
+		out.Stories = list[1:]
+		out.Gaps = append(out.Gaps, api.Gap{FromMS: max(from.UnixMilli(), out.Oldest), ToMS: list[0].AtMS, Text: fmt.Sprintf(
+			"Only the newest %d entries are shown. Choose an earlier end time to see older ones.", defaultStories)})
+	}
+	for _, g := range q.Gaps() {
+		out.Gaps = append(out.Gaps, api.Gap{FromMS: g.From, ToMS: g.To, Text: g.Line(p.now)})
+	}
+	return out, q.Err()
 }
 
 // shortNames gives the short ids of records where they are no other's.
@@ -195,19 +208,19 @@ func (s *Server) getMoment(w http.ResponseWriter, r *http.Request, user auth.Use
 	if err != nil {
 		return err
 	}
-	h, err := p.everything()
+	q := p.everything()
+	found, err := q.Lookup(part(r, "id")).Find(part(r, "id"))
 	if err != nil {
-		return err
+		return cmp.Or[error](q.Err(), &api.Error{Code: api.CodeNotFound, Message: err.Error()})
 	}
-	found, err := h.Find(part(r, "id"))
-	if err != nil {
-		return &api.Error{Code: api.CodeNotFound, Message: err.Error()}
-	}
-	out := api.Moment{Diff: found.Differences()}
-	for _, story := range h.Stories() {
+	out, e := api.Moment{Diff: found.Differences()}, q.StoryOf(found)
+	for _, story := range e.Stories {
 		if story.Has(func(other *event.Record) bool { return other.ID == found.ID }) {
-			out.Story = p.story(&story, shortNames(&h), h.TakenBack())
+			out.Story = p.story(&story, shortNames(&e.History), e.TakenBack())
 		}
+	}
+	if err := q.Err(); err != nil {
+		return err
 	}
 	if p.bound != nil {
 		if out.Diff, err = p.differences(found); err != nil {
@@ -324,10 +337,9 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 		return err
 	}
 	out := api.Why{Lines: chain.Lines(), Chain: chain}
-	if h, err := p.recorded(at.Add(-remembered), at); err == nil {
-		if since := h.Since(id, chain.Node()); since != nil {
-			out.Since = []string{since.Line(&h, p.now)}
-		}
+	q := p.query(at.Add(-remembered), at)
+	if since := q.Since(id, chain.Node(), p.now); q.Err() == nil {
+		out.Since = since
 	}
 	answerJSON(w, http.StatusOK, out)
 	return nil

@@ -81,7 +81,7 @@ func follow(ctx context.Context, c *console.Call, format string) error {
 	if c.Has("--until") || c.Has("--full") {
 		return console.Fail("--follow tells of what happens from now on, or since a time: it cannot be used with --until or --full")
 	}
-	f := &follower{Call: c, json: format == "json", wanted: filter(c), printed: map[string]bool{}}
+	f := &follower{Call: c, json: format == "json", wanted: filter(c).Fits, printed: map[string]bool{}}
 	if c.Has("--since") {
 		if err := f.earlier(); err != nil {
 			return err

@@ -67,47 +67,59 @@ func history(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	// What led to the first events may have been before them.
-	h, err := recorded(c, from.Add(-book.Lead), to)
+	if format == "json" {
+		h, err := recorded(c, from.Add(-book.Lead), to)
+		if err != nil {
+			return err
+		}
+		wanted := filter(c)
+		h.Records = slices.DeleteFunc(h.Records, func(r event.Record) bool { return r.At < from.UnixMilli() || !wanted.Fits(&r) })
+		return PrintJSON(c, h)
+	}
+	return printStories(c, from, to)
+}
+
+// printStories prints the stories that began in a time range, and the gaps.
+func printStories(c *console.Call, from, to time.Time) error {
+	store, err := shelf(c)
 	if err != nil {
 		return err
 	}
-	wanted := filter(c)
-	if format == "json" {
-		h.Records = slices.DeleteFunc(h.Records, func(r event.Record) bool { return r.At < from.UnixMilli() || !wanted(&r) })
-		return PrintJSON(c, h)
+	now, q := c.Clock(), store.Query(from.Add(-book.Lead), to) // the causes of the first events may be earlier
+	stories := book.Stories(q, filter(c), 0, func(_ *book.Excerpt, s *event.Story) ([]string, bool) {
+		switch {
+		case s.Root.At < from.UnixMilli():
+			return nil, false
+		case c.Has("--full"):
+			return s.Full(now), true
+		}
+		return s.Lines(now), true
+	})
+	gaps := q.Gaps()
+	if err := queryError(q); err != nil {
+		return err
 	}
-	none := true
-	for _, s := range h.Stories() {
-		if s.Root.At < from.UnixMilli() || !s.Has(wanted) {
-			continue
-		}
-		lines := s.Lines(now)
-		if c.Has("--full") {
-			lines = s.Full(now)
-		}
+	for _, lines := range stories {
 		c.PrintLines(lines)
-		none = false
 	}
-	for _, g := range h.Gaps {
+	for _, g := range gaps {
 		fmt.Fprintln(c.Stdout, g.Line(now))
-		none = false
 	}
-	if none {
+	if len(stories)+len(gaps) == 0 {
 		fmt.Fprintf(c.Stderr, "Nothing is recorded from %s to %s\n", from.Format(time.DateTime), to.Format(time.DateTime))
 	}
 	return nil
 }
 
-// filter tells whether an event is one that was asked for.
-func filter(c *console.Call) func(*event.Record) bool {
+// filter returns the filter that the options describe.
+func filter(c *console.Call) event.Filter {
 	values := func(option string) []string {
 		if v, some := c.Value(option); some {
 			return []string{v}
 		}
 		return nil
 	}
-	return event.Filter{Nodes: values("--node"), Resources: values("--resource"), Users: values("--user"), Kinds: values("--kind")}.Fits
+	return event.Filter{Nodes: values("--node"), Resources: values("--resource"), Users: values("--user"), Kinds: values("--kind")}
 }
 
 // PrintJSON prints a value as a line.
@@ -121,7 +133,7 @@ func PrintJSON(c *console.Call, what any) error {
 
 // one shows an event with what led to it and what it changed.
 func one(c *console.Call, format, id string) error {
-	h, err := everything(c)
+	q, h, err := lookup(c, id)
 	if err != nil {
 		return err
 	}
@@ -132,13 +144,13 @@ func one(c *console.Call, format, id string) error {
 	if format == "json" {
 		return PrintJSON(c, r)
 	}
-	for _, s := range h.Stories() {
+	for _, s := range q.StoryOf(r).Stories {
 		if s.Root.ID == r.ID || s.Has(func(other *event.Record) bool { return other.ID == r.ID }) {
 			c.PrintLines(s.Full(c.Clock()))
 		}
 	}
 	c.PrintLines(r.Differences())
-	return nil
+	return queryError(q)
 }
 
 // verify checks that each change begins with the configuration that the one before led to.

@@ -43,13 +43,32 @@ func everything(c *console.Call, kinds ...event.Kind) (event.History, error) {
 	return recorded(c, time.UnixMilli(0), c.Clock().AddDate(1, 0, 0), kinds...)
 }
 
+// lookup searches the whole history for an event ID. See book.Query.Lookup.
+func lookup(c *console.Call, id string) (*book.Query, *event.History, error) {
+	s, err := shelf(c)
+	if err != nil {
+		return nil, nil, err
+	}
+	q := s.Query(time.UnixMilli(0), c.Clock().AddDate(1, 0, 0))
+	h := q.Lookup(id)
+	return q, h, queryError(q)
+}
+
+// queryError returns the error of a query as a message for the user.
+func queryError(q *book.Query) error {
+	if err := q.Err(); err != nil {
+		return console.Fail("%v", err)
+	}
+	return nil
+}
+
 // moment reads a time that was typed, or the id of an event.
 func moment(c *console.Call, text string) (time.Time, error) {
 	at, err := event.Time(text, c.Clock())
 	if err == nil {
 		return at, nil
 	}
-	h, failed := everything(c)
+	_, h, failed := lookup(c, text)
 	if failed != nil {
 		return at, failed
 	}

@@ -16,18 +16,12 @@ const remembered = 30 * 24 * time.Hour
 // one; nothing where this node has no record of it.
 func Since(c *console.Call, resource, node string) []string {
 	now := c.Clock()
-	h, err := book.On(c.Root).History(now.Add(-remembered), now)
-	if errors.Is(err, book.ErrSilent) {
+	q := book.On(c.Root).Query(now.Add(-remembered), now)
+	since := q.Since(resource, node, now)
+	if err := q.Err(); errors.Is(err, book.ErrSilent) {
 		return []string{"since when is not known: " + err.Error()}
 	}
-	if err != nil {
-		return nil
-	}
-	since := h.Since(resource, node)
-	if since == nil {
-		return nil
-	}
-	return []string{since.Line(&h, now)}
+	return since
 }
 
 // Expect says for how long resources would be away by what is planned, going by the past;
@@ -41,9 +35,5 @@ func Expect(c *console.Call, outlooks []*explain.Outlook) []string {
 		return nil
 	}
 	now := c.Clock()
-	h, err := book.On(c.Root).History(now.Add(-remembered), now)
-	if err != nil {
-		return nil
-	}
-	return h.Expect(away, false)
+	return book.On(c.Root).Query(now.Add(-remembered), now).Expect(away, false)
 }

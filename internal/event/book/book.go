@@ -43,11 +43,12 @@ type Book struct {
 	gap     event.Gap // what was lost and is in no file yet
 	dropped int       // records lost since Open
 
-	last    string // what the moment kept last was
-	written int64  // bytes since it was last seen to what has to go
-	most    int64  // that the disk allowed then
-	dirty   map[string]bool
-	packer  *gzip.Writer // of documents; a new one for each would take a MiB
+	last      string // what the moment kept last was
+	written   int64  // bytes since it was last seen to what has to go
+	most      int64  // that the disk allowed then
+	dirty     map[string]bool
+	unchecked []string     // files of records that may lack an index; see addIndexes
+	packer    *gzip.Writer // of documents; a new one for each would take a MiB
 
 	stream stream
 }
@@ -191,6 +192,7 @@ func (b *Book) Run(ctx context.Context) {
 		case <-second.C:
 			b.keepPassing()
 			b.sync()
+			b.addIndexes()
 			if b.written > min(maxFile, b.limit.Bytes, b.most)/4 {
 				b.tidy(time.Now())
 			}

@@ -416,7 +416,7 @@ func TestDocumentsAreExchanged(t *testing.T) {
 		})
 		return got
 	}
-	if got := fmt.Sprint(give(3 * block)); got != "[0.49.0 0.48.0 0.47.0]" {
+	if got := fmt.Sprint(give(3 * diskBlock)); got != "[0.49.0 0.48.0 0.47.0]" {
 		t.Errorf("where there is room for three: %s", got)
 	}
 	if got := fmt.Sprint(give(b.Room("20261123"))); got != "[0.46.0 0.45.0 0.43.0 0.42.0 0.41.0]" {
@@ -429,13 +429,13 @@ func TestDocumentsAreExchanged(t *testing.T) {
 
 // Old documents make room for newer ones, never the other way round.
 func TestRoomOfADay(t *testing.T) {
-	b := Open(paths.Root(t.TempDir()), event.Limit{Bytes: 10 * block, Days: 400})
+	b := Open(paths.Root(t.TempDir()), event.Limit{Bytes: 10 * diskBlock, Days: 400})
 	for i := range int64(8) {
 		b.Keep(document(t, i+1), day.AddDate(0, 0, int(i)/4).UnixMilli())
 		written(b) // each alone
 	}
 	for day, want := range map[string]int64{"20261122": 2, "20261123": 2, "20261124": 6, "20261125": 10} {
-		if got := b.Room(day); got != want*block {
+		if got := b.Room(day); got != want*diskBlock {
 			t.Errorf("%s: %d bytes", day, got)
 		}
 	}

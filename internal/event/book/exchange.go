@@ -96,7 +96,7 @@ func (s Shelf) Copies(day string, held []string, room int64, to func(Copy) bool)
 		if err != nil {
 			continue // dropped in the meantime
 		}
-		if room -= max(int64(len(text)), block); room < 0 || !to(Copy{At: m.At.UnixMilli(), Text: text}) {
+		if room -= max(int64(len(text)), diskBlock); room < 0 || !to(Copy{At: m.At.UnixMilli(), Text: text}) {
 			return
 		}
 	}

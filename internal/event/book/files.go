@@ -2,7 +2,6 @@ package book
 
 import (
 	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"os"
@@ -116,18 +115,24 @@ func (b *Book) shelve(list ...printed) {
 	if err := os.WriteFile(name+".new", data, 0o600); err != nil || os.Rename(name+".new", name) != nil {
 		_ = os.Remove(name + ".new")
 	}
-	b.written += max(int64(len(data)), block)
+	b.written += max(int64(len(data)), diskBlock)
 }
 
 // tidy packs the files of days that are over and removes what is too much or too old.
 func (b *Book) tidy(now time.Time) {
 	b.written = 0
 	files, _ := b.files()
+	if len(b.unchecked) == 0 {
+		b.unchecked = files
+	}
 	today := dayOf(now.UnixMilli())
 	for i, name := range files {
 		full := filepath.Join(b.dir, name)
 		over := !strings.HasPrefix(name, today) || slices.ContainsFunc(files[i+1:], func(n string) bool { return strings.HasPrefix(n, today) })
-		if data, err := os.ReadFile(full); err == nil && over {
+		if !over {
+			continue
+		}
+		if data, err := os.ReadFile(full); err == nil {
 			pack(full, data)
 		}
 	}
@@ -142,13 +147,37 @@ func (b *Book) tidy(now time.Time) {
 	}
 }
 
+// pack replaces an uncompressed file of records with a compressed and indexed one.
 func pack(name string, data []byte) {
-	var text bytes.Buffer
-	z := gzip.NewWriter(&text)
-	_, _ = z.Write(data) // a buffer takes all
-	_ = z.Close()
-	if durable.Write(name+packed, text.Bytes(), 0o600) == nil {
+	if durable.Write(name+packed, compressIndexed(data), 0o600) == nil {
 		_ = os.Remove(name) // else both are there, which is as good
+	}
+}
+
+// indexBudget is how much of each second the writer may spend on indexing the files of older releases.
+const indexBudget = 400 * time.Millisecond
+
+// addIndexes rewrites files that were compressed without an index, newest first. It examines each file in b.unchecked
+// once, and returns when indexBudget is used up.
+func (b *Book) addIndexes() {
+	var reader indexReader
+	for start := time.Now(); len(b.unchecked) > 0 && time.Since(start) < indexBudget && !b.crowded(); {
+		last := len(b.unchecked) - 1
+		name := filepath.Join(b.dir, b.unchecked[last]+packed)
+		b.unchecked = b.unchecked[:last]
+		if _, err := reader.read(name); !errors.Is(err, errNoIndex) {
+			continue
+		}
+		before, statErr := os.Stat(name)
+		text, err := unpack(name)
+		if statErr != nil || err != nil || len(text) >= maxText {
+			continue // a damaged file stays as it is
+		}
+		data := compressIndexed(text)
+		// Do not overwrite a file that was replaced or removed in the meantime.
+		if now, err := os.Stat(name); err == nil && os.SameFile(before, now) && durable.Write(name, data, 0o600) == nil {
+			b.written += max(0, int64(len(data))-before.Size())
+		}
 	}
 }
 
@@ -165,7 +194,7 @@ func (b *Book) kept() []event.Kept {
 			k := event.Kept{Name: filepath.Join(dir, e.Name()), Bytes: info.Size(), Document: dir != "", Day: info.ModTime()}
 			stem, _, _ := strings.Cut(e.Name(), "_")
 			if k.Document {
-				k.Bytes = max(k.Bytes, block)
+				k.Bytes = max(k.Bytes, diskBlock)
 			}
 			if ms, err := strconv.ParseInt(stem, 10, 64); err == nil && dir != "" {
 				k.Day = time.UnixMilli(ms)

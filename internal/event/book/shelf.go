@@ -2,11 +2,9 @@ package book
 
 import (
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path/filepath"
@@ -92,55 +90,30 @@ func unpacked(from io.Reader) ([]byte, error) {
 // maxText bounds what is unpacked of one file: a document, or records of a day.
 const maxText = 256 << 20
 
-// History returns what was recorded from one time to another, of these kinds only if
-// there are any. Lines that are torn or no records are skipped. What followed from
-// something just before from lacks its cause: ask from Lead earlier for stories.
+// History returns all records from one time to another, or those of the given kinds. It skips damaged lines. Its
+// memory use grows with the result, so use a Query for anything but a short range or a rare kind.
+//
+// The cause of a record may lie before from. Start Lead earlier to get whole stories.
 func (s Shelf) History(from, to time.Time, kinds ...event.Kind) (event.History, error) {
-	var h event.History
-	files, err := s.files()
-	if err != nil {
-		return h, fmt.Errorf("the history in %s cannot be read: %w", s.dir, err)
+	q := s.Query(from, to)
+	h := event.History{Records: q.Records(kinds...), Gaps: q.Gaps(), Oldest: q.firstDay()}
+	if len(kinds) == 0 {
+		h.Oldest = q.Oldest()
 	}
-	var list []event.Record
-	for i, name := range files {
-		if day, err := time.Parse(DayFormat, name[:len(DayFormat)]); err == nil && i == 0 {
-			h.Oldest = day.UnixMilli()
-		}
-		if day := name[:len(DayFormat)]; day < dayOf(from.UnixMilli()) || day > dayOf(to.UnixMilli()) {
-			continue
-		}
-		data, err := s.read(name)
-		if errors.Is(err, ErrSilent) {
-			return h, fmt.Errorf("the history in %s cannot be read: %w", s.dir, err)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // dropped in the meantime
-			h.Gaps = append(h.Gaps, event.Gap{From: from.UnixMilli(), To: to.UnixMilli(), Why: name + " cannot be read"})
-		}
-		records, gaps := parse(data, kinds)
-		if i == 0 && len(kinds) == 0 && len(records) > 0 { // the first day need not be a whole one
-			h.Oldest = slices.MinFunc(records, func(a, b event.Record) int { return cmp.Compare(a.At, b.At) }).At
-		}
-		list, h.Gaps = append(list, records...), append(h.Gaps, gaps...)
-	}
-	within := func(ms int64) bool { return ms >= from.UnixMilli() && ms <= to.UnixMilli() }
-	h.Records = event.Merge(slices.DeleteFunc(list, func(r event.Record) bool { return !within(r.At) }))
-	h.Gaps = slices.DeleteFunc(h.Gaps, func(g event.Gap) bool { return g.To < from.UnixMilli() || g.From > to.UnixMilli() })
-	return h, nil
+	return h, q.Err()
 }
 
 // Lead is the time within which nearly all follows from its cause.
 const Lead = 10 * time.Minute
 
-func parse(data []byte, kinds []event.Kind) (list []event.Record, gaps []event.Gap) {
+// parse returns the records and gaps in some lines.
+func parse(data []byte) (list []event.Record, gaps []event.Gap) {
 	for text := range bytes.Lines(data) {
-		if bytes.HasPrefix(text, []byte(`{"gap":`)) {
+		if isGap(text) {
 			var l line
 			if json.Unmarshal(text, &l) == nil && l.Gap != nil {
 				gaps = append(gaps, *l.Gap)
 			}
-			continue
-		}
-		if len(kinds) > 0 && !slices.ContainsFunc(kinds, func(k event.Kind) bool { return bytes.Contains(text, []byte(`"kind":"`+string(k)+`"`)) }) {
 			continue
 		}
 		var r event.Record

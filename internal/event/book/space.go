@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/event"
 )
 
-// block is what a small file takes on a disk.
-const block = 4096
+// diskBlock is what a small file takes on a disk.
+const diskBlock = 4096
 
 // space tells how large the disk of a directory is, and what is free for everybody.
 func space(dir string) (size, free int64) {

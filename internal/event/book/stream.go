@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"iter"
 	"slices"
 	"sync"
 	"time"
@@ -149,28 +150,38 @@ func after(id string, list []event.Record) (missed []News, found bool) {
 	return missed, true
 }
 
+// maxReplay is how many bytes of the newest records are searched for the event after which a reader resumes.
+const maxReplay = 2 << 20
+
 // missed reads from the disk what came after an event. late are the last records, which
 // need not be there yet.
 func (b *Book) missed(since string, late []event.Record) []News {
-	days, _ := b.Days()
 	var list []event.Record
 	var gaps []event.Gap
-	for _, day := range slices.Backward(days) {
-		records, holes := b.came(day)
-		list, gaps = append(records, list...), append(holes, gaps...)
-		if _, found := after(since, records); found {
+	size, foundOn := 0, ""
+	for day, text := range b.newestLines() {
+		if size += len(text); foundOn != "" && day != foundOn || size > maxReplay && len(list) > 0 {
 			break
 		}
+		records, holes := parse(text)
+		list, gaps = append(records, list...), append(holes, gaps...)
+		if _, found := after(since, records); found {
+			foundOn = day
+		}
+	}
+	stored := map[string]bool{}
+	for i := range list {
+		stored[string(list[i].Line())] = true
 	}
 	for _, r := range late {
-		if !slices.ContainsFunc(list, func(known event.Record) bool { return known.ID == r.ID && bytes.Equal(known.Line(), r.Line()) }) {
+		if !stored[string(r.Line())] {
 			list = append(list, r)
 		}
 	}
 	missed, found := after(since, list)
 	if !found { // it is older than all that is kept, or was never here: who asks starts anew
 		now := time.Now().UnixMilli()
-		gap := event.Gap{From: now, To: now, Why: "the event " + since + " is not kept on this node"}
+		gap := event.Gap{From: now, To: now, Why: "the event " + since + " is not among the recent events of this node"}
 		return []News{{Gap: &gap}}
 	}
 	var out []News
@@ -180,24 +191,25 @@ func (b *Book) missed(since string, late []event.Record) []News {
 	return append(out, missed...)
 }
 
-// came returns the records of a day in the order in which they came.
-func (s Shelf) came(day string) (list []event.Record, gaps []event.Gap) {
-	files, _ := s.files()
-	for _, name := range files {
-		if name[:len(DayFormat)] == day {
-			data, _ := s.read(name) // one that cannot be read is missing
-			records, holes := parse(data, nil)
-			list, gaps = append(list, records...), append(gaps, holes...)
+// newestLines returns the day and the text of each block, newest first. It skips what cannot be read.
+func (s Shelf) newestLines() iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		q := s.Query(time.UnixMilli(0), time.Now().AddDate(100, 0, 0))
+		for _, name := range slices.Backward(q.files) {
+			blocks := q.blocksOf(name)
+			for i := range slices.Backward(blocks) {
+				if !yield(name[:len(DayFormat)], q.text(&blocks[i])) {
+					return
+				}
+			}
 		}
 	}
-	return list, gaps
 }
 
 // Last is the id of the record that came last, "" where there is none.
 func (s Shelf) Last() string {
-	days, _ := s.Days()
-	for _, day := range slices.Backward(days) {
-		if list, _ := s.came(day); len(list) > 0 {
+	for _, text := range s.newestLines() {
+		if list, _ := parse(text); len(list) > 0 {
 			return list[len(list)-1].ID
 		}
 	}
