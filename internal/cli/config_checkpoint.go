@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sergi/go-diff/diffmatchpatch"
+
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
@@ -159,31 +161,16 @@ func checkpointDiff(ctx context.Context, c *console.Call) error {
 
 // diffLines compares texts line by line: "- " was, "+ " is, "  " both.
 func diffLines(a, b []string) []string {
-	// common[i][j] is the length of what a[i:] and b[j:] have in common.
-	common := make([][]int, len(a)+1)
-	for i := range common {
-		common[i] = make([]int, len(b)+1)
-	}
-	for i := len(a) - 1; i >= 0; i-- {
-		for j := len(b) - 1; j >= 0; j-- {
-			if common[i][j] = max(common[i+1][j], common[i][j+1]); a[i] == b[j] {
-				common[i][j] = common[i+1][j+1] + 1
-			}
-		}
-	}
+	text := func(lines []string) string { return strings.Join(append(slices.Clip(lines), ""), "\n") }
+	differ := diffmatchpatch.New()
+	differ.DiffTimeout = 0 // the result must not depend on the machine's speed
+	runesA, runesB, lines := differ.DiffLinesToRunes(text(a), text(b))
+	marks := map[diffmatchpatch.Operation]string{diffmatchpatch.DiffDelete: "- ", diffmatchpatch.DiffInsert: "+ ", diffmatchpatch.DiffEqual: "  "}
 	var out []string
-	i, j := 0, 0
-	for i < len(a) || j < len(b) {
-		var line string
-		switch {
-		case i < len(a) && j < len(b) && a[i] == b[j]:
-			line, i, j = "  "+a[i], i+1, j+1
-		case j == len(b) || i < len(a) && common[i+1][j] >= common[i][j+1]:
-			line, i = "- "+a[i], i+1
-		default:
-			line, j = "+ "+b[j], j+1
+	for _, d := range differ.DiffCharsToLines(differ.DiffMainRunes(runesA, runesB, false), lines) {
+		for line := range strings.Lines(d.Text) {
+			out = append(out, strings.TrimRight(marks[d.Type]+line, " \n"))
 		}
-		out = append(out, strings.TrimRight(line, " "))
 	}
 	return out
 }
