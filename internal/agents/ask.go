@@ -1,7 +1,6 @@
 package agents
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/agentmeta"
+	"gpcs/internal/bounded"
 	"gpcs/internal/release"
 	"gpcs/internal/script"
 )
@@ -85,9 +85,12 @@ func (f Finder) run(ctx context.Context, name agentmeta.Name, path string, args,
 	cmd := exec.CommandContext(ctx, program, words...)
 	cmd.Env = append(f.environ(name), env...)
 	cmd.WaitDelay = time.Second
-	var out, errs bytes.Buffer
+	out, errs := bounded.Buffer{Limit: bounded.SmallFile}, bounded.Buffer{Limit: bounded.SmallFile}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &errs
 	err := cmd.Run()
+	if out.Exceeded || errs.Exceeded {
+		return nil, fmt.Errorf("the output of %s is %w", path, bounded.TooLargeError{Limit: out.Limit})
+	}
 	if ctx.Err() == context.DeadlineExceeded {
 		return nil, fmt.Errorf("%s %s did not end within %s", path, strings.Join(args, " "), askTimeout)
 	}
@@ -95,9 +98,9 @@ func (f Finder) run(ctx context.Context, name agentmeta.Name, path string, args,
 		err = fmt.Errorf("%s cannot be run: %s", path, fault)
 	}
 	if err != nil {
-		return out.Bytes(), &runError{name: name, action: strings.Join(args, " "), output: strings.TrimSpace(errs.String()), err: err}
+		return out.Bytes, &runError{name: name, action: strings.Join(args, " "), output: strings.TrimSpace(string(errs.Bytes)), err: err}
 	}
-	return out.Bytes(), nil
+	return out.Bytes, nil
 }
 
 // environ is the environment of an agent that is asked, not run as a resource.

@@ -79,12 +79,29 @@ func (f Finder) MissingPackage(name agentmeta.Name) string {
 	return ""
 }
 
-// Fence lists fence agents, sorted. fence_ack_manual is a tool of people,
-// fence_legacy one of Pacemaker that is no agent by itself.
+// maxFileName is NAME_MAX of Linux.
+const maxFileName = 255
+
+// isFileName reports whether a part of an agent's name can only refer to an entry of the directory it is looked up in.
+func isFileName(part string) bool {
+	return part != "" && part != "." && part != ".." && len(part) <= maxFileName && !strings.ContainsRune(part, '/')
+}
+
+// fenceTools are daemons and utilities that are named like fence agents.
+var fenceTools = []string{"fence_ack_manual", "fence_check", "fence_kdump_send", "fence_node", "fence_nss_wrapper",
+	"fence_sanlockd", "fence_tool", "fence_virtd", "fence_vmware_helper"}
+
+// isFenceAgent reports whether a program in fenceDir may be run to get its metadata. Any reader can ask for that, and
+// the directory also holds the system's administration commands.
+func isFenceAgent(program string) bool {
+	return strings.HasPrefix(program, "fence_") && !slices.Contains(fenceTools, program)
+}
+
+// Fence lists fence agents, sorted. It omits fence_legacy, which is Pacemaker's wrapper for other agents.
 func (f Finder) Fence() []string {
 	var names []string
 	for _, n := range programs(f.Root.Join(fenceDir)) {
-		if strings.HasPrefix(n, "fence_") && n != "fence_ack_manual" && n != "fence_legacy" {
+		if isFenceAgent(n) && n != "fence_legacy" {
 			names = append(names, n)
 		}
 	}

@@ -49,6 +49,9 @@ type found struct {
 
 // find tells where an agent is: the installed one or, if there is none, that of gpcs.
 func (f Finder) find(name agentmeta.Name) (found, error) {
+	if name.IsStonith() && !isFenceAgent(name.Type) || strings.HasPrefix(name.Type, ".") {
+		return found{}, fmt.Errorf("%w: %s", ErrNotInstalled, name)
+	}
 	path, err := f.Program(name)
 	if err == nil {
 		return found{path: path}, nil
@@ -67,7 +70,7 @@ func (f Finder) Program(name agentmeta.Name) (path string, err error) {
 		dir, parts = f.Root.Join(fenceDir), parts[1:]
 	}
 	for _, part := range parts {
-		if part == "" || part == "." || part == ".." || strings.ContainsRune(part, '/') {
+		if !isFileName(part) {
 			return "", fmt.Errorf("%w: %s", ErrNotInstalled, name)
 		}
 		dir = filepath.Join(dir, part)

@@ -3,21 +3,21 @@ package agents
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"gpcs/internal/agentmeta"
+	"gpcs/internal/bounded"
 )
 
 // lsbMetadata makes metadata of an init script's INIT INFO comment (LSB 3.1,
 // 20.2). Scripts take no parameters.
 func (f Finder) lsbMetadata(name agentmeta.Name) (agentmeta.Agent, error) {
-	path := filepath.Join(f.Root.Join(lsbDir), name.Type)
-	text, err := os.ReadFile(path)
-	if err != nil || strings.ContainsRune(name.Type, '/') {
-		return agentmeta.Agent{}, fmt.Errorf("%w: %s", ErrNotInstalled, name)
+	text, err := readDescription(f.Root.Join(lsbDir), name.Type)
+	if err != nil {
+		return agentmeta.Agent{}, unreadable(name, err)
 	}
 	a := agentmeta.Agent{Name: name, OCFVersion: "1.0"}
 	a.ShortDesc, a.LongDesc = initInfo(text)
@@ -27,6 +27,22 @@ func (f Finder) lsbMetadata(name agentmeta.Name) (agentmeta.Agent, error) {
 	a.Actions = append([]agentmeta.Action{{Name: "meta-data", Timeout: "5"}}, a.Actions...)
 	a.Actions = append(a.Actions, agentmeta.Action{Name: "monitor", Timeout: "15", Interval: "15"})
 	return a, nil
+}
+
+// readDescription reads an init script or a unit file from a directory.
+func readDescription(dir, name string) ([]byte, error) {
+	if !isFileName(name) {
+		return nil, ErrNotInstalled
+	}
+	return bounded.ReadFile(filepath.Join(dir, name), bounded.SmallFile)
+}
+
+// unreadable returns the error for an agent whose file cannot be read.
+func unreadable(name agentmeta.Name, err error) error {
+	if errors.As(err, new(bounded.TooLargeError)) {
+		return err
+	}
+	return fmt.Errorf("%w: %s", ErrNotInstalled, name)
 }
 
 // initInfo reads the short and the long description of an init script; the
@@ -60,7 +76,7 @@ func initInfo(text []byte) (short, long string) {
 func (f Finder) unitMetadata(name agentmeta.Name) (agentmeta.Agent, error) {
 	text, err := f.unitFile(name.Type)
 	if err != nil {
-		return agentmeta.Agent{}, fmt.Errorf("%w: %s", ErrNotInstalled, name)
+		return agentmeta.Agent{}, unreadable(name, err)
 	}
 	a := agentmeta.Agent{Name: name, OCFVersion: "1.1", ShortDesc: "systemd unit file for " + name.Type}
 	for _, line := range strings.Split(string(text), "\n") {
@@ -79,6 +95,9 @@ func (f Finder) unitMetadata(name agentmeta.Name) (agentmeta.Agent, error) {
 
 // unitFile reads the file of a service; an instance has that of its template.
 func (f Finder) unitFile(unit string) ([]byte, error) {
+	if !isFileName(unit) {
+		return nil, ErrNotInstalled
+	}
 	file := unit
 	if at := strings.IndexByte(unit, '@'); at >= 0 {
 		file = unit[:at+1]
@@ -87,7 +106,7 @@ func (f Finder) unitFile(unit string) ([]byte, error) {
 	for _, dir := range f.Root.UnitDirs() {
 		for _, n := range []string{unit, file} {
 			var text []byte
-			if text, err = os.ReadFile(filepath.Join(dir, filepath.Base(n)+".service")); err == nil {
+			if text, err = readDescription(dir, n+".service"); err == nil {
 				return text, nil
 			}
 		}

@@ -3,7 +3,7 @@ package archtest
 // layers are the rooms by layer: each may import what stands above it. A room
 // below internal/ has to be in one of them.
 var layers = [][]string{
-	{"report", "paths", "charset", "durable", "queue", "pattern", "printable", "getopt", "slab", "sourceaddr", "connlimit", "release", "script", "engine/builtin", "cib/value"},
+	{"report", "paths", "charset", "durable", "queue", "pattern", "printable", "getopt", "slab", "sourceaddr", "connlimit", "bounded", "release", "script", "engine/builtin", "cib/value"},
 	{"cib", "redact", "cib/remote", "cib/rule", "cib/upgrade", "cib/option", "conf", "agentmeta", "engine/graph", "engine/digest", "effect"},
 	{"admin/edit", "admin/rules", "admin/constraint", "admin/migration", "admin", "helper", "status", "cluster/view", "cluster/lease", "cluster/quorum", "cluster/replica", "cluster/member", "cluster/qdevice", "cluster/group", "event",
 		"fence", "fence/disk", "engine/model", "engine/sched", "engine/simulate", "engine/explain", "engine/transition", "engine/history", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm", "engine/alert", "engine/attr", "engine/remote", "remote/wire", "remote/proxy", "remote/orders", "qnetd/wire", "qnetd/vote"},
@@ -130,6 +130,7 @@ var owners = map[string][]string{
 	"github.com/quic-go/quic-go":               {"internal/cluster/link"},
 	"github.com/rogpeppe/go-internal/txtar":    {"test/record", "test/mutants"},
 	"software.sslmate.com/src/go-pkcs12":       {"internal/qnetd/certs"},
+	"github.com/sergi/go-diff":                 {"internal/cli"},
 	"github.com/spf13/cobra":                   {"internal/cli", "internal/cli/verb", "internal/console"},
 	"github.com/vishvananda/netlink":           {"internal/engine/agent", "internal/sandbox"},
 	"github.com/vishvananda/netns":             {"internal/engine/agent", "internal/sandbox"},

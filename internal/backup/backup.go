@@ -25,15 +25,24 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/store"
+	"gpcs/internal/conf"
 	"gpcs/internal/paths"
 )
 
 // Version is that of the archive's layout.
 const Version = 1
 
-// largest is how large one file of an archive may be, in bytes.
-const largest = 64 << 20
+// Limits of archives. Sizes are in bytes.
+const (
+	// MaxSize is the limit for a backup, both compressed and unpacked: the largest CIB and room for the other files.
+	MaxSize = cib.MaxSize + 16<<20
+	// MaxReportSize is the limit for one node's unpacked part of a cluster report.
+	MaxReportSize = 1 << 30
+	maxFileSize   = cib.MaxSize
+	maxEntries    = 20_000
+)
 
 // file is a file of a node by its name in the archive; dir means all files in
 // a directory.
@@ -107,9 +116,11 @@ func read(root paths.Root, name string) ([]byte, error) {
 // Archive is what an archive holds, by the names in it.
 type Archive map[string][]byte
 
-// Open reads an archive, compressed with bzip2 or gzip or not at all. Names
-// that lead out of it are refused.
-func Open(data []byte) (Archive, error) {
+// Open reads a backup, which may be compressed with bzip2 or gzip. It refuses names that lead out of the archive.
+func Open(data []byte) (Archive, error) { return OpenLimited(data, MaxSize) }
+
+// OpenLimited is Open for an archive whose files may have limit bytes in total.
+func OpenLimited(data []byte, limit int64) (Archive, error) {
 	var in io.Reader = bytes.NewReader(data)
 	switch {
 	case bytes.HasPrefix(data, []byte("BZh")):
@@ -121,8 +132,10 @@ func Open(data []byte) (Archive, error) {
 		}
 		in = z
 	}
-	a := Archive{}
-	for r := tar.NewReader(in); ; {
+	// The second bound applies to headers, which the tar reader may consume without returning an entry.
+	r := tar.NewReader(io.LimitReader(in, 2*limit))
+	a, total := Archive{}, int64(0)
+	for entries := 1; ; entries++ {
 		h, err := r.Next()
 		if errors.Is(err, io.EOF) {
 			return a, nil
@@ -130,21 +143,24 @@ func Open(data []byte) (Archive, error) {
 		if err != nil {
 			return nil, err
 		}
-		if h.Typeflag != tar.TypeReg {
+		switch total += h.Size; {
+		case h.Size > maxFileSize:
+			return nil, fmt.Errorf("%.100q is larger than the limit of %d bytes", h.Name, maxFileSize)
+		case total > limit:
+			return nil, fmt.Errorf("the unpacked archive is larger than the limit of %d bytes", limit)
+		case entries > maxEntries:
+			return nil, fmt.Errorf("the archive has more than the limit of %d entries", maxEntries)
+		case h.Typeflag != tar.TypeReg:
 			continue
 		}
 		name := path.Clean(h.Name)
 		if path.IsAbs(name) || strings.HasPrefix(name, "..") {
 			return nil, fmt.Errorf("the archive holds a file outside of itself: %q", h.Name)
 		}
-		content, err := io.ReadAll(io.LimitReader(r, largest+1))
-		if err != nil {
+		a[name] = make([]byte, h.Size)
+		if _, err := io.ReadFull(r, a[name]); err != nil {
 			return nil, err
 		}
-		if len(content) > largest {
-			return nil, fmt.Errorf("%s is larger than %d bytes", name, largest)
-		}
-		a[name] = content
 	}
 }
 
@@ -169,6 +185,14 @@ func (a Archive) Check() (warning string, err error) {
 		return "", Problem(fmt.Sprintf("Unsupported version of the backup, supported version is %d, backup version is %d", Version, version))
 	case version < Version:
 		warning = fmt.Sprintf("Restoring from the backup version %d, current supported version is %d", version, Version)
+	}
+	if root, err := cib.ParseElement(a["cib.xml"]); err != nil {
+		return "", fmt.Errorf("unable to restore the cluster, cib.xml in the backup is not valid XML: %w", err)
+	} else if root.Tag != "cib" {
+		return "", errors.New("unable to restore the cluster, cib.xml in the backup is not a CIB")
+	}
+	if _, err := conf.ParseCorosync(a["corosync.conf"]); err != nil {
+		return "", fmt.Errorf("unable to restore the cluster, corosync.conf in the backup is not valid: %w", err)
 	}
 	return warning, nil
 }

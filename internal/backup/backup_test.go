@@ -120,7 +120,7 @@ func TestPackWantsTheConfiguration(t *testing.T) {
 
 func TestCheck(t *testing.T) {
 	full := func(version string) Archive {
-		return Archive{"cib.xml": nil, "corosync.conf": nil, "version.txt": []byte(version)}
+		return Archive{"cib.xml": []byte("<cib/>"), "corosync.conf": []byte("totem {\n}\n"), "version.txt": []byte(version)}
 	}
 	for version, want := range map[string]string{
 		"1": "", "x": "Cannot determine version of the backup",
@@ -128,6 +128,13 @@ func TestCheck(t *testing.T) {
 		_, err := full(version).Check()
 		if got := errText(err); got != want {
 			t.Errorf("version %s: got %q, want %q", version, got, want)
+		}
+	}
+	for _, damage := range [][2]string{{"cib.xml", "not XML"}, {"cib.xml", ""}, {"cib.xml", "<html/>"}, {"corosync.conf", "# nothing\n"}} {
+		a := full("1")
+		a[damage[0]] = []byte(damage[1])
+		if _, err := a.Check(); !strings.Contains(errText(err), damage[0]) {
+			t.Errorf("Check with %s = %q returned %v, want an error about that file", damage[0], damage[1], err)
 		}
 	}
 	if _, err := (Archive{"cib.xml": nil}).Check(); err == nil {
@@ -140,4 +147,20 @@ func errText(err error) string {
 		return ""
 	}
 	return err.Error()
+}
+
+func TestOpenLimited_BoundsTheSumOfAllFiles(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	write(t, root.CIB(), "<cib/>")
+	write(t, root.CorosyncConf(), strings.Repeat("#", 30_000))
+	write(t, root.PcsSettings(), strings.Repeat(" ", 30_000))
+	data, err := Pack(root, time.Unix(0, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for limit, want := range map[int64]string{50_000: "the unpacked archive is larger than the limit of 50000 bytes", 70_000: ""} {
+		if _, err := OpenLimited(data, limit); errText(err) != want {
+			t.Errorf("OpenLimited(%d) = %v, want %q", limit, err, want)
+		}
+	}
 }

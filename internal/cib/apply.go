@@ -41,6 +41,11 @@ func Apply(doc *Document, r Request, now string) (*Document, error) {
 	if err := next.fits(r.Ops); err != nil {
 		return nil, refusal{err}
 	}
+	if slices.ContainsFunc(r.Ops, mayAddLongResourceID) {
+		if err := checkNewResourceIDs(doc, next); err != nil {
+			return nil, refusal{err}
+		}
+	}
 	if slices.ContainsFunc(r.Ops, func(op Op) bool { return len(op.XML) > spare }) {
 		if err := next.handable(doc); err != nil {
 			return nil, refusal{err}

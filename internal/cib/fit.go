@@ -133,6 +133,9 @@ func Fit(before, after *Document) error {
 	if err := writable(after.Root()); err != nil {
 		return err
 	}
+	if err := checkNewResourceIDs(before, after); err != nil {
+		return err
+	}
 	return after.handable(before)
 }
 

@@ -3,12 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 
 	"gpcs/internal/admin"
 	"gpcs/internal/backup"
+	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	verbs "gpcs/internal/cli/status"
@@ -113,9 +113,9 @@ func configRestore(ctx context.Context, c *console.Call) error {
 	var data []byte
 	var err error
 	if len(c.Args) == 1 {
-		data, err = os.ReadFile(c.Args[0])
+		data, err = bounded.ReadFile(c.Args[0], backup.MaxSize)
 	} else {
-		data, err = io.ReadAll(c.Stdin)
+		data, err = bounded.ReadAll(c.Stdin, backup.MaxSize)
 	}
 	if err != nil {
 		return console.Fail("unable to read the tarball: %s", console.PathReason(err))

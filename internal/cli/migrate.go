@@ -12,6 +12,8 @@ import (
 
 	"gpcs/internal/admin/migration"
 	"gpcs/internal/auth"
+	"gpcs/internal/bounded"
+	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -95,7 +97,7 @@ func migrationFacts(c *console.Call) (f migration.MigrationFacts, err error) {
 
 // readFact reads a file that may be absent only where nobody named it.
 func readFact(name string, mayBeAbsent bool) (*migration.FileFact, error) {
-	text, err := os.ReadFile(name)
+	text, err := bounded.ReadFile(name, cib.MaxSize)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && mayBeAbsent:
 		return &migration.FileFact{Name: name, Absent: true}, nil

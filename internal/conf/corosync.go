@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -36,6 +37,9 @@ func ParseCorosync(data []byte) (*Corosync, error) {
 	root, err := ParseSections(data)
 	if err != nil {
 		return nil, err
+	}
+	if len(root.Sections) == 0 {
+		return nil, errors.New("the file is empty or has no sections")
 	}
 	return &Corosync{root: root}, nil
 }

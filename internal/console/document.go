@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/release"
 	"gpcs/internal/report"
@@ -99,7 +100,7 @@ func SchemaFaults(faults []cib.Fault) []string {
 
 // ReadCIBFile reads the document of -f; one that is not there yet is empty.
 func ReadCIBFile(name string) (*cib.Document, error) {
-	data, err := os.ReadFile(name)
+	data, err := bounded.ReadFile(name, cib.MaxSize)
 	if errors.Is(err, os.ErrNotExist) {
 		return cib.New(release.FileSchema, release.FileFeatures), nil
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
@@ -102,7 +103,7 @@ func (c *Call) CorosyncConfFile() (name string, data []byte, err error) {
 	if !given {
 		name = c.Root.CorosyncConf()
 	}
-	data, err = os.ReadFile(name)
+	data, err = bounded.ReadFile(name, bounded.SmallFile)
 	return name, data, err
 }
 

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ const (
 	changeLimit = 2 * cib.MaxSize
 	loginLimit  = 16 << 10
 	headerLimit = 64 << 10
+	reasonLimit = 4 << 10 // every member stores a reason in its history
 )
 
 func maxBody(path string) int64 {
@@ -26,6 +28,46 @@ func maxBody(path string) int64 {
 		return changeLimit
 	}
 	return bodyLimit
+}
+
+// checkFields refuses a decoded request that has a field beyond its limit.
+func checkFields(request any) error {
+	reason := ""
+	switch r := request.(type) {
+	case *cib.Request:
+		reason = r.Reason
+	case *api.RefreshRequest:
+		reason = r.Reason
+	case *api.ClusterCommand:
+		reason = r.Reason
+	case *api.Deed:
+		reason = r.Reason
+	}
+	if len(reason) > reasonLimit {
+		return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf(
+			"the reason has %d bytes, and the limit is %d. Give a shorter reason", len(reason), reasonLimit)}
+	}
+	return nil
+}
+
+// slots bounds how many requests of one kind run at the same time in this process. Further requests wait.
+type slots chan struct{}
+
+// Slots for the expensive requests that any reader may send.
+var (
+	historySlots  = make(slots, 2)
+	metadataSlots = make(slots, 4)
+)
+
+// run calls work when a slot is free. work must not wait for the client, which could hold the slot forever.
+func (s slots) run(ctx context.Context, work func() error) error {
+	select {
+	case s <- struct{}{}:
+		defer func() { <-s }()
+		return work()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // tooLarge words the refusal of a body that is past its bound, "" for other errors.

@@ -25,6 +25,8 @@ func TestRequestsPastALimitAreToldTheLimit(t *testing.T) {
 		{"/api/v1/status-full-cluster-status-plaintext/v1", "application/json", `"` + large + `"`, 413, bodyLimit},
 		{"/api/v2/task/create", "application/json", `"` + large + `"`, 413, bodyLimit},
 		{"/remote/auth", "application/x-www-form-urlencoded", "username=" + large[:loginLimit], 400, loginLimit},
+		{api.PathChange, "application/json", `{"reason":"` + large[:reasonLimit+1] + `"}`, 400, reasonLimit},
+		{api.PathRefresh, "application/json", `{"reason":"` + large[:reasonLimit+1] + `"}`, 400, reasonLimit},
 		{api.PathRefresh, "application/json", `"` + large + `"`, 400, bodyLimit},
 	} {
 		code, body := n.raw("POST", c.path, strings.NewReader(c.body), c.kind, n.token)

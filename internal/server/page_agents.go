@@ -33,7 +33,11 @@ func (s *Server) getAgent(w http.ResponseWriter, r *http.Request, _ auth.User) e
 	if err != nil {
 		return &api.Error{Code: api.CodeInvalid, Message: "'" + text + "' is no name of an agent"}
 	}
-	m, err := agents.Finder{Root: s.Root}.Metadata(r.Context(), name)
+	var m agentmeta.Agent
+	err = metadataSlots.run(r.Context(), func() (err error) {
+		m, err = agents.Finder{Root: s.Root}.Metadata(r.Context(), name)
+		return err
+	})
 	if err != nil {
 		return &api.Error{Code: api.CodeNotFound, Message: "agent '" + text + "' is not installed on this node or does not say what it takes: " + err.Error()}
 	}

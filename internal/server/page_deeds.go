@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/engine/explain"
 	"gpcs/internal/report"
 	"gpcs/internal/server/library"
+	"gpcs/internal/event/book"
 )
 
 // parseDeed returns the command and the call that the body of "plan" or "do" describes.
@@ -126,7 +127,8 @@ func (s *Server) whatIf(r *http.Request, user auth.User, ask api.WhatIf) (any, e
 	}
 	var away []string
 	if p, err := s.past(r.Context(), user); err == nil {
-		away = p.query(now.Add(-remembered), now).Expect(outlook.Away, true)
+		// The plan is useful without the estimate.
+		_ = p.query(now.Add(-remembered), now, func(q *book.Query) { away = q.Expect(outlook.Away, true) })
 	}
 	return api.Plan{Away: away, Version: doc.Version().Configuration(), Diff: []string{}, Anyway: outlook.Anyway, Stopped: stopped,
 		Stages: []api.PlanStage{{Changes: outlook.Changes, Steps: outlook.Steps, Endless: outlook.Endless}}}, nil

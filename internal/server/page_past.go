@@ -29,6 +29,7 @@ import (
 // past is what this node has recorded, as a user may see it.
 type past struct {
 	book.Shelf
+	ctx     context.Context // of the request
 	now     time.Time
 	private redact.PrivateParameters
 	// present is this node's document, nil where the cluster is stopped. Its access control
@@ -40,7 +41,7 @@ type past struct {
 }
 
 func (s *Server) past(ctx context.Context, user auth.User) (*past, error) {
-	p := &past{Shelf: book.On(s.Root), now: s.Now(), private: agents.Finder{Root: s.Root}.PrivateParameters}
+	p := &past{Shelf: book.On(s.Root), ctx: ctx, now: s.Now(), private: agents.Finder{Root: s.Root}.PrivateParameters}
 	doc, err := s.Cluster.Document(ctx, true)
 	if stopped(err) {
 		if user.Super() {
@@ -75,16 +76,22 @@ func (p *past) readable(doc *cib.Document) (*cib.Document, error) {
 	return option.ReadableVersion(doc, p.present, p.bound)
 }
 
-// query starts a query for the records of a time range that the user may see.
-func (p *past) query(from, to time.Time) *book.Query {
-	q := p.Query(from, to)
-	if p.bound != nil {
-		q.Visible = func(r event.Record) (event.Record, bool) { return r.For(p.sees) }
-	}
-	return q
+// query calls ask with a query for the records of a time range that the user may see, and returns the query's error.
+func (p *past) query(from, to time.Time, ask func(*book.Query)) error {
+	return historySlots.run(p.ctx, func() error {
+		q := p.Query(from, to)
+		if p.bound != nil {
+			q.Visible = func(r event.Record) (event.Record, bool) { return r.For(p.sees) }
+		}
+		ask(q)
+		return q.Err()
+	})
 }
 
-func (p *past) everything() *book.Query { return p.query(time.UnixMilli(0), p.now.AddDate(1, 0, 0)) }
+// queryAll is query for the whole history.
+func (p *past) queryAll(ask func(*book.Query)) error {
+	return p.query(time.UnixMilli(0), p.now.AddDate(1, 0, 0), ask)
+}
 
 // Bounds of the number of stories in one response; docs/limits.md has them.
 const (
@@ -101,9 +108,8 @@ func (p *past) moment(text string, otherwise time.Time) (time.Time, error) {
 	if err == nil {
 		return at, nil
 	}
-	q := p.everything()
-	h := q.Lookup(text)
-	if failed := q.Err(); failed != nil {
+	var h *event.History
+	if failed := p.queryAll(func(q *book.Query) { h = q.Lookup(text) }); failed != nil {
 		return at, failed
 	}
 	if at, found := h.Time(text, p.now); found == nil {
@@ -136,7 +142,8 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 		return slices.DeleteFunc(slices.Clone(q[name]), func(v string) bool { return v == "" })
 	}
 	filter := event.Filter{Nodes: given("node"), Resources: given("resource"), Users: given("user"), Kinds: given("kind")}
-	out, err := p.stories(from, to, filter, last)
+	var out api.Past
+	err = p.query(from.Add(-book.Lead), to, func(q *book.Query) { out = p.stories(q, from, filter, last) })
 	if err != nil {
 		return err
 	}
@@ -149,8 +156,7 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 
 // stories returns the newest stories of a time range: last of them, or defaultStories if last is 0.
 // In the latter case a gap stands for the stories that are left out.
-func (p *past) stories(from, to time.Time, filter event.Filter, last int) (api.Past, error) {
-	q := p.query(from.Add(-book.Lead), to)
+func (p *past) stories(q *book.Query, from time.Time, filter event.Filter, last int) api.Past {
 	var current *book.Excerpt
 	var names func(string) string
 	var gone map[string]bool
@@ -173,7 +179,7 @@ func (p *past) stories(from, to time.Time, filter event.Filter, last int) (api.P
 	for _, g := range q.Gaps() {
 		out.Gaps = append(out.Gaps, api.Gap{FromMS: g.From, ToMS: g.To, Text: g.Line(p.now)})
 	}
-	return out, q.Err()
+	return out
 }
 
 // shortNames gives the short ids of records where they are no other's.
@@ -208,20 +214,27 @@ func (s *Server) getMoment(w http.ResponseWriter, r *http.Request, user auth.Use
 	if err != nil {
 		return err
 	}
-	q := p.everything()
-	found, err := q.Lookup(part(r, "id")).Find(part(r, "id"))
-	if err != nil {
-		return cmp.Or[error](q.Err(), &api.Error{Code: api.CodeNotFound, Message: err.Error()})
-	}
-	out, e := api.Moment{Diff: found.Differences()}, q.StoryOf(found)
-	for _, story := range e.Stories {
-		if story.Has(func(other *event.Record) bool { return other.ID == found.ID }) {
-			out.Story = p.story(&story, shortNames(&e.History), e.TakenBack())
+	var out api.Moment
+	var found *event.Record
+	var missing error
+	err = p.queryAll(func(q *book.Query) {
+		if found, missing = q.Lookup(part(r, "id")).Find(part(r, "id")); missing != nil {
+			return
 		}
-	}
-	if err := q.Err(); err != nil {
+		e := q.StoryOf(found)
+		for _, story := range e.Stories {
+			if story.Has(func(other *event.Record) bool { return other.ID == found.ID }) {
+				out.Story = p.story(&story, shortNames(&e.History), e.TakenBack())
+			}
+		}
+	})
+	if err != nil {
 		return err
 	}
+	if missing != nil {
+		return &api.Error{Code: api.CodeNotFound, Message: missing.Error()}
+	}
+	out.Diff = found.Differences()
 	if p.bound != nil {
 		if out.Diff, err = p.differences(found); err != nil {
 			return err
@@ -289,7 +302,11 @@ func (s *Server) getBlame(w http.ResponseWriter, r *http.Request, user auth.User
 			return &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("there is nothing with the id '%s' in the configuration", id)}
 		}
 	}
-	h, err := p.History(time.UnixMilli(0), p.now.AddDate(1, 0, 0), event.Change)
+	var h event.History
+	err = p.queryAll(func(q *book.Query) {
+		q.Visible = nil // blame needs the differences; e has only what the user may see
+		h.Records, h.Oldest = q.Records(event.Change), q.FirstDay()
+	})
 	if err != nil {
 		return err
 	}
@@ -337,9 +354,8 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 		return err
 	}
 	out := api.Why{Lines: chain.Lines(), Chain: chain}
-	q := p.query(at.Add(-remembered), at)
-	if since := q.Since(id, chain.Node(), p.now); q.Err() == nil {
-		out.Since = since
+	if p.query(at.Add(-remembered), at, func(q *book.Query) { out.Since = q.Since(id, chain.Node(), p.now) }) != nil {
+		out.Since = nil // the explanation is useful without it
 	}
 	answerJSON(w, http.StatusOK, out)
 	return nil

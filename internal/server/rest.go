@@ -89,7 +89,7 @@ func decode(r *http.Request, v any) error {
 		}
 		return &api.Error{Code: api.CodeInvalid, Message: "the request is not the JSON that is expected: " + err.Error()}
 	}
-	return nil
+	return checkFields(v)
 }
 
 // asked takes the JSON of a request and answers with that of what comes of it.

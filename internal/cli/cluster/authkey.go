@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 
+	"gpcs/internal/bounded"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
 	"gpcs/internal/rollout"
@@ -28,7 +29,7 @@ func newAuthkey(c *console.Call) ([]byte, error) {
 	if len(c.Args) == 0 {
 		return conf.NewKey(rand.Reader)
 	}
-	key, err := os.ReadFile(c.Args[0])
+	key, err := bounded.ReadFile(c.Args[0], bounded.SmallFile)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, console.Fail("Unable to read file '%[1]s': No such file or directory: '%[1]s'", c.Args[0])

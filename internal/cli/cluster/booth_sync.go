@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/bounded"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
@@ -114,7 +115,7 @@ func packBooth(c *console.Call, b boothFiles, booth *conf.Booth) (api.BoothFiles
 		}
 		file = filepath.Join(c.Root.BoothDir(), filepath.Base(key))
 	}
-	data, err := os.ReadFile(file)
+	data, err := bounded.ReadFile(file, bounded.SmallFile)
 	if err != nil {
 		return files, nil, console.Fail("Unable to read Booth key '%s': %s", file, console.PathReason(err))
 	}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cli/opt"
@@ -242,7 +243,7 @@ func cibPush(ctx context.Context, c *console.Call) error {
 // readGiven reads a file of the administrator's, in the words that pcs has for
 // files that it cannot read.
 func readGiven(which, name string) ([]byte, error) {
-	data, err := os.ReadFile(name)
+	data, err := bounded.ReadFile(name, cib.MaxSize)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, console.Fail("unable to parse %s cib: [Errno 2] No such file or directory: '%s'", which, name)

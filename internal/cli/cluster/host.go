@@ -9,12 +9,12 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"strconv"
 	"strings"
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/auth"
+	"gpcs/internal/bounded"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/client"
@@ -151,7 +151,7 @@ func authProblem(node string, err error) string {
 
 // readToken reads a token that was made elsewhere, as pcs keeps it.
 func readToken(file string) (string, error) {
-	data, err := os.ReadFile(file)
+	data, err := bounded.ReadFile(file, bounded.SmallFile)
 	switch {
 	case err != nil:
 		return "", console.Fail("Unable to read file '%s': %v", file, err)

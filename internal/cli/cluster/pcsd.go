@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/bounded"
 	"gpcs/internal/charset"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
@@ -90,7 +91,7 @@ func pcsdCertVerbs() []*verb.Command {
 func pcsdCertkey(_ context.Context, c *console.Call) error {
 	var files [2][]byte
 	for i, name := range c.Args {
-		data, err := os.ReadFile(name)
+		data, err := bounded.ReadFile(name, bounded.SmallFile)
 		if err != nil {
 			return console.Fail("%s: '%s'", console.PathReason(err), name)
 		}

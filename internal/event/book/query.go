@@ -284,12 +284,13 @@ func (q *Query) Oldest() int64 {
 		}
 	}
 	if oldest == 0 {
-		return q.firstDay()
+		return q.FirstDay()
 	}
 	return oldest
 }
 
-func (q *Query) firstDay() int64 {
+// FirstDay returns the start of the first day of the history in milliseconds, or 0 if the history is empty.
+func (q *Query) FirstDay() int64 {
 	day, err := time.Parse(DayFormat, q.first[:min(len(q.first), len(DayFormat))])
 	if err != nil {
 		return 0

@@ -96,7 +96,7 @@ const maxText = 256 << 20
 // The cause of a record may lie before from. Start Lead earlier to get whole stories.
 func (s Shelf) History(from, to time.Time, kinds ...event.Kind) (event.History, error) {
 	q := s.Query(from, to)
-	h := event.History{Records: q.Records(kinds...), Gaps: q.Gaps(), Oldest: q.firstDay()}
+	h := event.History{Records: q.Records(kinds...), Gaps: q.Gaps(), Oldest: q.FirstDay()}
 	if len(kinds) == 0 {
 		h.Oldest = q.Oldest()
 	}

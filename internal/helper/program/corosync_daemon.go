@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 
+	"gpcs/internal/bounded"
 	"gpcs/internal/conf"
 	"gpcs/internal/durable"
 	"gpcs/internal/release"
@@ -40,7 +41,7 @@ func corosync(_ context.Context, t *toolCall) int {
 	if !given {
 		name = t.Root.CorosyncConf()
 	}
-	data, err := os.ReadFile(name)
+	data, err := bounded.ReadFile(name, bounded.SmallFile)
 	if err != nil {
 		return t.fails(exitBadConf, "%v", err)
 	}

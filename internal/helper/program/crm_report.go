@@ -205,7 +205,7 @@ func ReportOf(ctx context.Context, c *console.Call, nodes []string, from, to tim
 		if err != nil {
 			return nil, err
 		}
-		return backup.Open(data)
+		return backup.OpenLimited(data, backup.MaxReportSize)
 	}, func(t *client.Target, part backup.Archive, err error) {
 		if err == nil {
 			add(t.Name, part)

@@ -2,13 +2,13 @@ package program
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"sort"
 	"strconv"
 	"strings"
 	"time"
 
+	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/model"
 	"gpcs/internal/engine/sched"
@@ -159,7 +159,7 @@ func (a *answer) profile(dir string) int {
 
 // timed is how long it takes to decide so many times on the document in a file.
 func timed(name string, times int) (time.Duration, error) {
-	data, err := os.ReadFile(name)
+	data, err := bounded.ReadFile(name, cib.MaxSize)
 	if err != nil {
 		return 0, err
 	}

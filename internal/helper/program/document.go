@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"gpcs/internal/api"
+	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/client"
@@ -156,7 +157,7 @@ func (t *toolCall) failed(err error) int {
 
 // input reads a file that an option names; "-" is the standard input.
 func (t *toolCall) input(name string) ([]byte, error) {
-	read := func() ([]byte, error) { return os.ReadFile(name) }
+	read := func() ([]byte, error) { return bounded.ReadFile(name, cib.MaxSize) }
 	if name == "-" {
 		read = func() ([]byte, error) { return io.ReadAll(io.LimitReader(t.Stdin, cib.MaxSize+1)) }
 	}

@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/bounded"
 	"gpcs/internal/console"
 	"gpcs/internal/qnetd"
 	"gpcs/internal/qnetd/certs"
@@ -100,7 +100,7 @@ func qdeviceCertutil(ctx context.Context, t *toolCall) int {
 		}
 	default:
 		var err error
-		if data, err = os.ReadFile(t.last("certificate")); err != nil {
+		if data, err = bounded.ReadFile(t.last("certificate"), bounded.SmallFile); err != nil {
 			return t.fails(exitNoFile, "Can't open certificate file %s", t.last("certificate"))
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"time"
 
+	"gpcs/internal/bounded"
 	"gpcs/internal/durable"
 	"gpcs/internal/qnetd"
 	"gpcs/internal/qnetd/certs"
@@ -96,7 +96,7 @@ func qnetdCertutil(ctx context.Context, t *toolCall) int {
 		if !named || !known {
 			return t.fails(exitError, "name the request and its cluster: -s -c FILE -n CLUSTER")
 		}
-		request, err := os.ReadFile(file)
+		request, err := bounded.ReadFile(file, bounded.SmallFile)
 		if err != nil {
 			return t.fails(exitError, "%v", err)
 		}
