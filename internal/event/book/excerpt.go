@@ -70,26 +70,35 @@ func (e *Excerpt) isComplete(id string) bool { return e.whole || e.complete[id] 
 // extend loads the stories of more seeds.
 func (e *Excerpt) extend(seeds []event.Record) {
 	for len(seeds) > 0 {
-		for i := range seeds {
-			e.complete[seeds[i].ID] = true
+		var added []event.Record
+		for ; len(seeds) > 0; seeds = e.regroup() {
+			for i := range seeds {
+				e.complete[seeds[i].ID] = true
+			}
+			e.loadRelated(seeds, periodsAround(seeds, event.ReactionMS))
+			added = append(added, seeds...)
 		}
-		periods := periodsAround(seeds, event.ReactionMS)
-		e.loadRelated(seeds, periods)
-		topics := topicsOf(seeds)
+		topics, periods := topicsOf(added), periodsAround(added, event.ReactionMS)
 		e.loadContext(topics, periods, newestFirst)
 		e.loadContext(topics, periods, oldestFirst)
-		e.Records, seeds = event.Merge(e.Records), nil
-		e.Stories = slices.DeleteFunc(e.History.Stories(), func(s event.Story) bool {
-			return !s.Has(func(r *event.Record) bool { return e.complete[r.ID] })
-		})
-		for i := range e.Stories {
-			e.Stories[i].Each(func(r *event.Record) {
-				if !e.complete[r.ID] {
-					seeds = append(seeds, *r)
-				}
-			})
-		}
+		seeds = e.regroup() // an earlier change of the same command joins its story
 	}
+}
+
+// regroup updates Stories after records were loaded, and returns the records in them that are not complete yet.
+func (e *Excerpt) regroup() (incomplete []event.Record) {
+	e.Records = event.Merge(e.Records)
+	e.Stories = slices.DeleteFunc(e.History.Stories(), func(s event.Story) bool {
+		return !s.Has(func(r *event.Record) bool { return e.complete[r.ID] })
+	})
+	for i := range e.Stories {
+		e.Stories[i].Each(func(r *event.Record) {
+			if !e.complete[r.ID] {
+				incomplete = append(incomplete, *r)
+			}
+		})
+	}
+	return incomplete
 }
 
 // load adds the record in a line if it is not there yet and if accept, which may be nil, agrees.

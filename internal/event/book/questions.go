@@ -49,7 +49,7 @@ func (q *Query) StoryOf(r *event.Record) *Excerpt {
 const (
 	firstPageSeeds = 32
 	pageSeeds      = 1024
-	pagePeriods    = 16
+	pagePeriods    = 24
 )
 
 // pages returns excerpts for the records that satisfy wanted, each with the time of its oldest seed. The records must
