@@ -119,11 +119,19 @@ func TestNodesAndQuorum(t *testing.T) {
 	}
 }
 
+func TestParseCorosync_EmptyFileIsAnError(t *testing.T) {
+	for _, text := range []string{"", "\n", "# only a comment\n"} {
+		if _, err := ParseCorosync([]byte(text)); err == nil {
+			t.Errorf("ParseCorosync(%q) succeeded, want an error", text)
+		}
+	}
+}
+
 func TestToken(t *testing.T) {
 	node := func(n string) string { return "node {\nname: n" + n + "\nnodeid: " + n + "\n}\n" }
 	three := "nodelist {\n" + node("1") + node("2") + node("3") + "}\n"
 	for text, want := range map[string]time.Duration{
-		"":                                  DefaultToken,
+		"totem {\n}\n":                      DefaultToken,
 		three:                               DefaultToken,
 		"totem {\ntoken: 5000\n}\n":         5 * time.Second,
 		"totem {\ntoken: 0\n}\n":            DefaultToken,
