@@ -24,7 +24,7 @@ func wordKeys(line []byte, yield func(key uint32) bool) {
 		for i < len(line) && wordBytes[line[i]] {
 			i++
 		}
-		isFieldName := i+1 < len(line) && line[i] == '"' && line[i+1] == ':'
+		isFieldName := i+1 < len(line) && line[i] == '"' && line[i+1] == ':' && string(line[start:i]) != undoesField
 		if isFieldName || line[start] <= '9' && isNumber(line[start:i]) ||
 			line[start] == 'v' && bytes.HasSuffix(line[:start], []byte(`"view":"`)) {
 			continue
@@ -34,6 +34,9 @@ func wordKeys(line []byte, yield func(key uint32) bool) {
 		}
 	}
 }
+
+// undoesField is the only field name that is indexed. It marks the changes that revert others.
+const undoesField = "undoes"
 
 var wordBytes = func() (table [256]bool) {
 	for _, c := range "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-" {

@@ -212,7 +212,7 @@ const maxUndos = 256
 func (q *Query) undoContext() []event.Record {
 	if q.undos == nil {
 		q.undos = &Excerpt{query: q, lines: map[linePlace]bool{}}
-		for r := range q.search(newestFirst, keysOf("undo"), kindKeys(event.Change)) {
+		for r := range q.search(newestFirst, keysOf("undo", undoesField), kindKeys(event.Change)) {
 			if q.undos.Records = append(q.undos.Records, r); len(q.undos.Records) == maxUndos {
 				break
 			}
