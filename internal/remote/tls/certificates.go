@@ -47,7 +47,7 @@ func ByCertificates(f Certificates) Security {
 		}
 	}
 	_, err := f.config()
-	return Security{secure(std.Client, clientPatience), secure(std.Server, serverPatience), err}
+	return Security{secure(std.Client, clientTimeout), secure(std.Server, serverTimeout), err}
 }
 
 func (f Certificates) config() (*std.Config, error) {

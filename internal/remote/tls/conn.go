@@ -3,219 +3,226 @@ package tls
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
 
-// Types of records.
 const (
-	typeCipher    = 20 // change_cipher_spec: for the sake of firewalls, means nothing
-	typeAlert     = 21
-	typeHandshake = 22
-	typeData      = 23
-)
-
-const (
-	headerSize = 5
-	maxText    = 1 << 14 // bytes in a record
+	// maxMessage is the maximum size of a handshake message in bytes.
+	maxMessage = 1 << 14
+	// maxChangeCipherSpecs is the number of change_cipher_spec records that a handshake ignores.
+	// A peer sends one, or one for each of its hello messages.
+	maxChangeCipherSpecs = 2
+	// closeTimeout is the maximum time that Close waits for a peer that does not read.
+	closeTimeout = time.Second
 )
 
 // Conn is a secured connection. One goroutine may read while others write.
 type Conn struct {
 	net.Conn
-	head [headerSize]byte // of the record that is being read
-	in   *half            // nil until there are keys
-	text []byte           // came and was not read
-	// messages of the handshake that came and were not taken
-	pending []byte
-	ready   bool // the handshake is over
+
+	in                *recordCipher // nil until the handshake has keys
+	unread            []byte        // application data that Read has not returned yet
+	pending           []byte        // handshake bytes that readMessage has not returned yet
+	changeCipherSpecs int           // records ignored so far
+	established       bool
+	readErr           error
 
 	mu  sync.Mutex
-	out *half // under mu; nil until there are keys
+	out *recordCipher // guarded by mu; nil until the handshake has keys
 }
 
-// record reads one record.
-func (c *Conn) record() (kind byte, text []byte, err error) {
+// readRecord returns the content type and payload of the next record.
+func (c *Conn) readRecord() (kind byte, payload []byte, err error) {
 	for {
-		h := c.head[:]
-		if _, err := io.ReadFull(c.Conn, h); err != nil {
-			return 0, nil, cut(err)
+		header := make([]byte, headerSize)
+		if err := c.readFull(header); err != nil {
+			return 0, nil, err
 		}
-		size := int(binary.BigEndian.Uint16(h[3:]))
-		if size > maxText+256 {
-			return 0, nil, errors.New("a record that is too long")
+		kind, size := header[0], int(binary.BigEndian.Uint16(header[3:]))
+		if kind < recordChangeCipherSpec || kind > recordData {
+			return 0, nil, abort(alertUnexpectedMessage, "the peer does not use TLS")
+		}
+		if size > maxCiphertext {
+			return 0, nil, abort(alertRecordOverflow, "TLS record is too long")
 		}
 		body := make([]byte, size)
-		if _, err := io.ReadFull(c.Conn, body); err != nil {
-			return 0, nil, cut(err)
+		if err := c.readFull(body); err != nil {
+			return 0, nil, err
 		}
 		switch {
-		case h[0] == typeCipher && !c.ready:
+		case kind == recordChangeCipherSpec && !c.established:
+			if c.changeCipherSpecs++; c.changeCipherSpecs > maxChangeCipherSpecs || string(body) != "\x01" {
+				return 0, nil, unexpectedRecord(kind, body)
+			}
 		case c.in == nil:
-			return h[0], body, nil
-		case h[0] != typeData:
-			return 0, nil, fmt.Errorf("a record of type %d that nothing protects", h[0])
+			return kind, body, nil
+		case kind != recordData:
+			return 0, nil, abort(alertUnexpectedMessage, "unencrypted TLS record of type %d", kind)
 		default:
-			return c.in.open(h, body)
+			return c.in.open(header, body)
 		}
 	}
 }
 
-// cut says that a connection ended without its orderly end.
-func cut(err error) error {
+// readFull fills p. Only close_notify ends a connection cleanly, so it never returns io.EOF.
+func (c *Conn) readFull(p []byte) error {
+	_, err := io.ReadFull(c.Conn, p)
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err
 }
 
-// message reads the next message of the handshake, with its header.
-func (c *Conn) message() ([]byte, error) {
+// readMessage returns the next handshake message, including its header.
+func (c *Conn) readMessage() ([]byte, error) {
 	for {
 		if p := c.pending; len(p) >= 4 {
 			size := 4 + int(p[1])<<16 + int(p[2])<<8 + int(p[3])
-			if size > maxText {
-				return nil, errors.New("a message of the handshake that is too long")
+			if size > maxMessage {
+				return nil, abort(alertIllegalParameter, "TLS handshake message is too long")
 			}
 			if len(p) >= size {
 				c.pending = p[size:]
 				return p[:size:size], nil
 			}
 		}
-		kind, text, err := c.record()
+		kind, payload, err := c.readRecord()
 		if err != nil {
 			return nil, err
 		}
-		if kind != typeHandshake {
-			return nil, unexpected(kind, text)
+		if kind != recordHandshake || len(payload) == 0 {
+			return nil, unexpectedRecord(kind, payload)
 		}
-		c.pending = append(c.pending, text...)
+		c.pending = append(c.pending, payload...)
 	}
 }
 
-// alert is what the other side gave up with.
-type alert byte
-
-func (a alert) Error() string {
-	return fmt.Sprintf("the other side gave up with TLS alert %d", byte(a))
-}
-
-// Alerts that speak of the key, and those of a side that wants certificates, or a key,
-// from one that has the other.
-const (
-	decryptError = 51
-	unknownKey   = 115
-
-	handshakeFailure = 40
-	missingExtension = 109
-)
-
-// unexpected is io.EOF for the orderly end of a connection.
-func unexpected(kind byte, text []byte) error {
-	switch {
-	case kind == typeAlert && len(text) == 2 && text[1] == 0:
-		return io.EOF
-	case kind == typeAlert && len(text) == 2:
-		return alert(text[1])
+// setReadCipher changes the key for incoming records. Handshake bytes must not span a key change.
+func (c *Conn) setReadCipher(r *recordCipher) error {
+	if len(c.pending) > 0 {
+		return abort(alertUnexpectedMessage, "unexpected TLS handshake data before a key change")
 	}
-	return fmt.Errorf("a record of type %d at the wrong time", kind)
+	c.in = r
+	return nil
 }
 
-// Read reads what the other side wrote. io.EOF is its orderly end.
+// Read reads application data. It returns io.EOF if the peer closed the connection cleanly.
+// Every error is permanent, including a timeout, because a record may have been lost.
 func (c *Conn) Read(p []byte) (int, error) {
-	for len(c.text) == 0 {
-		kind, text, err := c.record()
-		switch {
-		case err != nil:
-			return 0, err
-		case kind == typeData:
-			c.text = text
-		case kind == typeHandshake:
-			c.pending = append(c.pending, text...)
-			if err := c.later(); err != nil {
-				return 0, err
-			}
-		default:
-			return 0, unexpected(kind, text)
-		}
+	for len(c.unread) == 0 && c.readErr == nil {
+		c.readErr = c.receive()
 	}
-	n := copy(p, c.text)
-	c.text = c.text[n:]
+	if c.readErr != nil {
+		return 0, c.readErr
+	}
+	n := copy(p, c.unread)
+	c.unread = c.unread[n:]
 	return n, nil
 }
 
-const (
-	newTicket = 4
-	keyUpdate = 24
-)
-
-// later takes the messages that may come after the handshake: tickets are of no
-// use here, new keys are taken and given.
-func (c *Conn) later() error {
-	for len(c.pending) >= 4 {
-		m, err := c.message()
-		if err != nil {
+// receive processes the next record of an established connection.
+func (c *Conn) receive() error {
+	kind, payload, err := c.readRecord()
+	switch {
+	case err != nil:
+		return err
+	case kind == recordData:
+		c.unread = payload
+		return nil
+	case kind != recordHandshake || len(payload) == 0:
+		return unexpectedRecord(kind, payload)
+	}
+	for c.pending = payload; len(c.pending) > 0; {
+		if err := c.receivePostHandshake(); err != nil {
 			return err
-		}
-		switch {
-		case m[0] == newTicket:
-		case m[0] == keyUpdate && len(m) == 5:
-			c.in = c.in.renewed()
-			if m[4] == 1 {
-				if err := c.renew(0); err != nil {
-					return err
-				}
-			}
-		default:
-			return fmt.Errorf("message %d of the handshake at the wrong time", m[0])
 		}
 	}
 	return nil
 }
 
-// renew takes a new key for what is written from now on; ask = 1 wants the
-// other side to do the same.
-func (c *Conn) renew(ask byte) error {
+// Values of a KeyUpdate message.
+const (
+	updateNotRequested = 0
+	updateRequested    = 1
+)
+
+// receivePostHandshake processes one handshake message of an established connection.
+func (c *Conn) receivePostHandshake() error {
+	m, err := c.readMessage()
+	switch {
+	case err != nil:
+		return err
+	case m[0] == messageNewSessionTicket: // sessions are never resumed
+		return nil
+	case m[0] != messageKeyUpdate || len(m) != 5 || m[4] > updateRequested:
+		return abort(alertUnexpectedMessage, "unexpected TLS handshake message of type %d", m[0])
+	}
+	if err := c.setReadCipher(c.in.updated()); err != nil || m[4] == updateNotRequested {
+		return err
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	err := c.send(typeHandshake, []byte{keyUpdate, 0, 0, 1, ask})
-	c.out = c.out.renewed()
+	return c.updateKeyLocked(updateNotRequested)
+}
+
+// updateKeyLocked sends a KeyUpdate and changes the key for outgoing records.
+func (c *Conn) updateKeyLocked(request byte) error {
+	err := c.writeRecord(recordHandshake, []byte{messageKeyUpdate, 0, 0, 1, request})
+	c.out = c.out.updated()
 	return err
 }
 
-// Write writes p in records of its own: none holds parts of two writes.
-func (c *Conn) Write(p []byte) (int, error) {
+// Write writes application data. A record never contains data from two calls.
+func (c *Conn) Write(p []byte) (n int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for at := 0; at < len(p); at += maxText {
-		if err := c.send(typeData, p[at:min(len(p), at+maxText)]); err != nil {
-			return at, err
+	for payload := range slices.Chunk(p, maxPlaintext) {
+		if c.out.sequence >= maxRecordsPerKey {
+			if err := c.updateKeyLocked(updateNotRequested); err != nil {
+				return n, err
+			}
 		}
+		if err := c.writeRecord(recordData, payload); err != nil {
+			return n, err
+		}
+		n += len(payload)
 	}
-	return len(p), nil
+	return n, nil
 }
 
-// send writes one record. It needs mu once the handshake is over.
-func (c *Conn) send(kind byte, text []byte) error {
-	record := append([]byte{kind, 3, 3, byte(len(text) >> 8), byte(len(text))}, text...)
+// writeMessages sends handshake messages during the handshake.
+func (c *Conn) writeMessages(messages ...[]byte) error {
+	for payload := range slices.Chunk(slices.Concat(messages...), maxPlaintext) {
+		if err := c.writeRecord(recordHandshake, payload); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeRecord sends one record. After the handshake, the caller must hold c.mu.
+func (c *Conn) writeRecord(kind byte, payload []byte) error {
+	var record []byte
 	if c.out != nil {
-		record = c.out.seal(kind, text)
+		record = c.out.seal(kind, payload)
+	} else {
+		record = append(recordHeader(kind, len(payload)), payload...)
 	}
 	_, err := c.Conn.Write(record)
 	return err
 }
 
-// farewell is how long Close waits for a side that takes nothing.
-const farewell = time.Second
+// Close sends close_notify and closes the connection.
+func (c *Conn) Close() error { return c.closeWithAlert(levelWarning, alertCloseNotify) }
 
-// Close ends the connection in an orderly way.
-func (c *Conn) Close() error {
-	_ = c.SetWriteDeadline(time.Now().Add(farewell))
+func (c *Conn) closeWithAlert(level byte, a alert) error {
+	_ = c.SetWriteDeadline(time.Now().Add(closeTimeout))
 	c.mu.Lock()
-	_ = c.send(typeAlert, []byte{1, 0})
+	_ = c.writeRecord(recordAlert, []byte{level, byte(a)})
 	c.mu.Unlock()
 	return c.Conn.Close()
 }

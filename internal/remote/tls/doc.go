@@ -1,8 +1,9 @@
-// Package tls secures the connections of Pacemaker Remote: TLS 1.3 (RFC 8446)
-// with a key that both sides know beforehand, in the one form in which GnuTLS,
-// and with it Pacemaker, speaks it by default: identity "lrmd", (EC)DHE on P-256,
-// AES-128-GCM with SHA-256. The standard library takes no such keys.
-// Where certificates are set up instead, it is used.
+// Package tls secures Pacemaker Remote connections.
 //
-// What is said on a connection is remote/wire's.
+// The standard library does not support external pre-shared keys (PSK), so this package implements the part of
+// TLS 1.3 (RFC 8446) that they need: the identity "lrmd", an ephemeral key exchange (psk_dhe_ke) and
+// HelloRetryRequest. suites.go lists the cipher suites and groups. Session resumption, early data and older
+// TLS versions are not supported. Connections that are authenticated by certificates use crypto/tls.
+//
+// Package remote/wire defines the messages on a connection.
 package tls

@@ -2,7 +2,6 @@ package tls
 
 import (
 	"bytes"
-	"crypto/ecdh"
 	"encoding/hex"
 	"errors"
 	"io"
@@ -50,11 +49,7 @@ func TestWhatPacemakersDaemonSaidIsUnderstood(t *testing.T) {
 			p.in.Write(data)
 		}
 	}
-	private, err := ecdh.P256().NewPrivateKey(count(0x20))
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := within(&p, time.Minute, func(c *Conn) error { return c.client(key, entropy{count(0), private}) })
+	c, err := fixedConfig(0, []*cipherSuite{aes128GCM}, p256).client(&p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +120,9 @@ func TestKeysAreRenewed(t *testing.T) {
 	old := c.out.secret
 	go func() {
 		_, _ = c.Write([]byte("a"))
-		_ = c.renew(1)
+		c.mu.Lock()
+		_ = c.updateKeyLocked(updateRequested)
+		c.mu.Unlock()
 		_, _ = c.Write([]byte("b"))
 	}()
 	answered := make(chan error)
@@ -164,7 +161,7 @@ func (e *edited) Write(p []byte) (int, error) {
 }
 
 func TestAnotherNameOfTheKeyIsRefused(t *testing.T) {
-	rename := func(p []byte) []byte { return bytes.Replace(p, []byte(identity), []byte("root"), 1) }
+	rename := func(p []byte) []byte { return bytes.ReplaceAll(p, []byte(identity), []byte("root")) }
 	_, _, err1, err2 := pair(t, func(c net.Conn) (*Conn, error) { return Client(&edited{c, rename}, key) }, with(Server, string(key)))
 	if err1 == nil || err2 == nil || !strings.Contains(err2.Error(), `does not offer the key "lrmd"`) {
 		t.Error(err1, err2)
@@ -191,7 +188,7 @@ func (l *limited) Write(p []byte) (int, error) {
 // up, and none takes it for a connection.
 func TestADisturbedHandshakeGivesNoConnection(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
-	const byClient, byServer = 199 + 58, 134 + 64 // bytes
+	const byClient, byServer = 268 + 74, 134 + 80 // bytes
 	for n := range 300 {
 		at, bit := r.IntN(byClient), byte(1)<<r.IntN(8)
 		side, other := Client, Server
