@@ -1,8 +1,11 @@
 package wire
 
 import (
+	"strconv"
 	"strings"
+	"unicode/utf8"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/pattern"
 )
 
@@ -11,7 +14,7 @@ import (
 // message is saved.
 
 var (
-	entity = pattern.Of(`^&(#[0-9]+|#x[0-9a-fA-F]+|amp|lt|gt|quot|apos);`)
+	entity = pattern.Of(`^&(?:#([0-9]+)|#x([0-9a-fA-F]+)|amp|lt|gt|quot|apos);`)
 	// after is what can follow the end of a value.
 	after = pattern.Of(`^(\s+[A-Za-z_][\w.:-]*="|\s*/?>(<|$))`)
 )
@@ -45,10 +48,25 @@ func escape(b *strings.Builder, text string) {
 			b.WriteString("&quot;")
 		case c == '<':
 			b.WriteString("&lt;")
-		case c == '&' && !entity().MatchString(text[i:]):
+		case c == '&' && !startsWithReference(text[i:]):
 			b.WriteString("&amp;")
 		default:
 			b.WriteRune(c)
 		}
 	}
+}
+
+// startsWithReference reports whether text starts with a predefined entity, or with a reference to a
+// character that XML allows.
+func startsWithReference(text string) bool {
+	m := entity().FindStringSubmatch(text)
+	if m == nil || m[1]+m[2] == "" {
+		return m != nil
+	}
+	base := 10
+	if m[2] != "" {
+		base = 16
+	}
+	code, err := strconv.ParseInt(m[1]+m[2], base, 32)
+	return err == nil && utf8.ValidRune(rune(code)) && cib.TextFault(string(rune(code))) == ""
 }

@@ -87,6 +87,7 @@ func TestOtherFormsOfMessages(t *testing.T) {
 func TestValuesThatPacemakerDoesNotEscape(t *testing.T) {
 	for came, want := range map[string]string{
 		`é&`: `é&`, `é"`: `é"`, `é" b`: `é" b`, `é<b c="d`: `é<b c="d`, `&quot;é&&amp;&lt;`: `"é&&<`, "Ger\xe4t\x01 \"x\"": `Gert "x"`, `é"/>`: `é"/>`,
+		`é&#0;&#x41;&#99999999999;`: `é&#0;A&#99999999999;`,
 	} {
 		text := `<n lrmd_op="x" out="` + came + `" z="1"><attributes CRM_meta_timeout="20000" x="` + came + `"><param name="0day" value="z"/></attributes></n>` + "\x00"
 		h := header(binary.LittleEndian, uint32(40+len(text)), 40, 0, uint32(len(text)))
