@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"os"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -50,36 +48,11 @@ func (c *Client) greet() error {
 	for i, r := range []**ring{&c.requests, &c.answers, &c.events} {
 		name, _, _ := bytes.Cut(answer[40+4096*i:40+4096*(i+1)], []byte{0})
 		var err error
-		if *r, err = openRing(string(name)); err != nil {
+		if *r, err = openRing(string(name), anyOwner); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// openRing maps the files of a ring that the daemon made; they are the daemon's to delete.
-func openRing(name string) (*ring, error) {
-	r := &ring{}
-	for _, part := range []struct {
-		memory *[]byte
-		suffix string
-		size   int
-	}{{&r.header, "-header", ringHeader}, {&r.data, "-data", ringDataSize(os.Getpagesize())}} {
-		f, err := os.OpenFile(name+part.suffix, os.O_RDWR, 0)
-		if err != nil {
-			return nil, errors.Join(err, r.close())
-		}
-		// The ring of an older daemon has another size if pages are larger than 4 KiB, and cannot be used.
-		// The size of the header file varies, because a libqb client resizes that file when it connects.
-		if info, err := f.Stat(); err != nil || part.memory == &r.data && info.Size() != int64(part.size) {
-			return nil, errors.Join(fmt.Errorf("%s does not have %d bytes", f.Name(), part.size), err, f.Close(), r.close())
-		}
-		*part.memory, err = unix.Mmap(int(f.Fd()), 0, part.size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
-		if err = errors.Join(err, f.Close()); err != nil {
-			return nil, errors.Join(err, r.close())
-		}
-	}
-	return r, nil
 }
 
 // Close ends the connection.

@@ -111,10 +111,15 @@ func (k Kept) open() (*Conn, error) {
 	for _, e := range k.Waiting {
 		c.bytes += len(e)
 	}
+	owner := k.Peer.UID
+	if os.Geteuid() != 0 { // only root can give the files to the client
+		owner = os.Geteuid()
+	}
 	for i, r := range []**ring{&c.requests, &c.answers, &c.events} {
 		name := ringName(k.Dir, i, k.Service)
-		if *r, err = openRing(name); err != nil {
-			return nil, errors.Join(err, socket.Close())
+		if *r, err = openRing(name, owner); err != nil {
+			c.dir = "" // Drop removes the directory
+			return nil, errors.Join(err, c.release(), socket.Close())
 		}
 		(*r).files = []string{name + "-header", name + "-data"}
 	}

@@ -82,6 +82,45 @@ func (r *ring) file(name string, size int64, uid, gid int) ([]byte, error) {
 	return unix.Mmap(int(f.Fd()), 0, int(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 }
 
+// anyOwner makes openRing accept the files of every user.
+const anyOwner = -1
+
+// openRing maps the files of an existing ring. Closing the ring does not delete them.
+//
+// The directory belongs to the client, who can replace the files while no daemon has them open. The daemon
+// passes the client's user ID as owner, so that it never writes to a file that the client could not write itself.
+func openRing(name string, owner int) (*ring, error) {
+	r := &ring{}
+	var err error
+	// The size of the header file varies, because a libqb client resizes that file when it connects.
+	if r.header, err = mapExisting(name+"-header", owner, ringHeader, false); err == nil {
+		// The ring of an older daemon has another size if pages are larger than 4 KiB, and cannot be used.
+		r.data, err = mapExisting(name+"-data", owner, ringDataSize(os.Getpagesize()), true)
+	}
+	if err != nil {
+		return nil, errors.Join(err, r.close())
+	}
+	return r, nil
+}
+
+func mapExisting(name string, owner, size int, exactSize bool) ([]byte, error) {
+	f, err := os.OpenFile(name, os.O_RDWR|unix.O_NOFOLLOW, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	var info unix.Stat_t
+	switch err := unix.Fstat(int(f.Fd()), &info); {
+	case err != nil:
+		return nil, fmt.Errorf("stat %s: %w", name, err)
+	case owner != anyOwner && int(info.Uid) != owner:
+		return nil, fmt.Errorf("%s does not belong to user %d", name, owner)
+	case exactSize && info.Size != int64(size):
+		return nil, fmt.Errorf("%s does not have %d bytes", name, size)
+	}
+	return unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+}
+
 // close gives the memory back and deletes the files.
 func (r *ring) close() error {
 	var err error
