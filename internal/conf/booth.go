@@ -120,16 +120,35 @@ func boothLine(line string) (BoothItem, bool) {
 func (b *Booth) Bytes() []byte {
 	var text strings.Builder
 	for _, item := range b.items {
-		value := item.Value
-		if item.Name == "ticket" {
-			value = `"` + value + `"`
-		}
-		fmt.Fprintf(&text, "%s = %s\n", item.Name, value)
+		fmt.Fprintf(&text, "%s\n", item.line())
 		for _, o := range item.Options {
-			fmt.Fprintf(&text, "  %s = %s\n", o.Name, o.Value)
+			fmt.Fprintf(&text, "  %s\n", o.line())
 		}
 	}
 	return []byte(text.String())
+}
+
+// line returns the item without its options. It quotes a ticket's name, as pcs does, and any value that
+// would otherwise be parsed differently.
+func (i BoothItem) line() string {
+	quote := ""
+	switch {
+	case strings.Contains(i.Value, `"`):
+		quote = "'"
+	case i.Name == "ticket", i.Value == "", strings.Contains(i.Value, "'"), i.Value != strings.TrimSpace(i.Value):
+		quote = `"`
+	}
+	return i.Name + " = " + quote + i.Value + quote
+}
+
+// validateBoothItem refuses a name or value that cannot be written as one line of the configuration.
+func validateBoothItem(name, value string) report.List {
+	line := BoothItem{Name: name, Value: value}.line()
+	if parsed, ok := boothLine(line); ok && parsed.Name == name && parsed.Value == value && !strings.ContainsAny(line, "\r\n") {
+		return nil
+	}
+	return report.List{report.NewError("INVALID_OPTION_VALUE", fmt.Sprintf("cannot write %q to the booth configuration. "+
+		"Use only letters, digits, - and _ in the name, and no line break or mixed quotes in the value", name+"="+value))}
 }
 
 // set gives a global option one value, in the first line; an empty value
@@ -185,6 +204,12 @@ func ValidateBoothPeers(sites, arbitrators []string) report.List {
 		out = append(out, report.NewError("BOOTH_EVEN_PEERS_NUM",
 			fmt.Sprintf("odd number of peers is required (entered %d peers)", len(peers))))
 	}
+	for _, address := range sites {
+		out = append(out, validateBoothItem("site", address)...)
+	}
+	for _, address := range arbitrators {
+		out = append(out, validateBoothItem("arbitrator", address)...)
+	}
 	count := map[string]int{}
 	for _, p := range peers {
 		count[p]++
@@ -219,6 +244,7 @@ func (b *Booth) ValidateAddTicket(name string, options map[string]string, force 
 		if o != "mode" && strings.TrimSpace(options[o]) == "" {
 			out = append(out, report.NewError("INVALID_OPTION_VALUE", o+" cannot be empty"))
 		}
+		out = append(out, validateBoothItem(o, strings.TrimSpace(options[o]))...)
 	}
 	if mode, ok := options["mode"]; ok && !slices.Contains([]string{"auto", "manual"}, strings.ToLower(strings.TrimSpace(mode))) {
 		text := fmt.Sprintf("'%s' is not a valid mode value, use 'auto', 'manual'", mode)
