@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"gpcs/internal/charset"
@@ -144,15 +145,14 @@ func (x xmlParameter) parameter(version string) Parameter {
 // obsolete applies the fence agents' way of deprecation: the new parameter
 // names the one that it replaces.
 func obsolete(params []Parameter, xs []xmlParameter) {
+	byName := map[string]*Parameter{}
+	for i := range slices.Backward(params) { // the first of a name applies, as in Agent.Parameter
+		byName[params[i].Name] = &params[i]
+	}
 	for _, x := range xs {
-		if x.Obsoletes == "" || x.Obsoletes == x.Name {
-			continue
-		}
-		for i := range params {
-			if params[i].Name == x.Obsoletes {
-				params[i].Deprecated = true
-				params[i].DeprecatedBy = append(params[i].DeprecatedBy, x.Name)
-			}
+		if old := byName[x.Obsoletes]; old != nil && x.Obsoletes != "" && x.Obsoletes != x.Name {
+			old.Deprecated = true
+			old.DeprecatedBy = append(old.DeprecatedBy, x.Name)
 		}
 	}
 }
