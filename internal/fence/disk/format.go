@@ -47,11 +47,18 @@ type Timeouts struct {
 // DefaultTimeouts are sbd's.
 var DefaultTimeouts = Timeouts{Watchdog: 5 * time.Second, Allocate: 2 * time.Second, Loop: time.Second, MsgWait: 10 * time.Second}
 
+// MaxTimeout is the maximum of an SBD timeout. A header can hold 136 years, but safety margins that are
+// computed from such a value overflow time.Duration.
+const MaxTimeout = 365 * 24 * time.Hour
+
 // Safe tells what is wrong with time limits: a node that lost the disk just before
 // a message came may live for another watchdog time, and one more to notice.
 func (t Timeouts) Safe() error {
 	if t.Watchdog < time.Second || t.Loop < time.Second {
 		return errors.New("watchdog-timeout and loop-timeout must be at least 1")
+	}
+	if max(t.Watchdog, t.MsgWait) > MaxTimeout {
+		return fmt.Errorf("watchdog-timeout and msgwait-timeout must be at most %d", MaxTimeout/time.Second)
 	}
 	if t.MsgWait < 2*t.Watchdog {
 		return fmt.Errorf("msgwait-timeout must be at least %d, twice watchdog-timeout: a node that cannot read the disk any more "+

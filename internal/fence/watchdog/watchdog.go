@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/cib/value"
 	"gpcs/internal/conf"
 	"gpcs/internal/durable"
+	"gpcs/internal/fence/disk"
 	"gpcs/internal/paths"
 )
 
@@ -100,6 +101,8 @@ func (s *Settings) take(a conf.Attr) error {
 	case "SBD_DELAY_START":
 		ms, isTime := value.Milliseconds(word)
 		switch {
+		case isTime && ms > disk.MaxTimeout.Milliseconds():
+			return fmt.Errorf("invalid SBD_DELAY_START '%s': the maximum is one year", a.Value)
 		case isTime && ms > 1000:
 			s.Delay = time.Duration(ms) * time.Millisecond
 		case word != "" && !conf.No(word):
@@ -113,6 +116,9 @@ func (s *Settings) take(a conf.Attr) error {
 		ms, ok := value.Milliseconds(a.Value)
 		if !ok || ms < 1000 {
 			return fmt.Errorf("invalid SBD_WATCHDOG_TIMEOUT '%s': expected at least 1 second, such as 5 or 5s", a.Value)
+		}
+		if ms > disk.MaxTimeout.Milliseconds() {
+			return fmt.Errorf("invalid SBD_WATCHDOG_TIMEOUT '%s': the maximum is one year", a.Value)
 		}
 		s.Timeout = time.Duration(ms/1000) * time.Second
 	}
