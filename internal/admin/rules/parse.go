@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"gpcs/internal/admin/edit"
@@ -48,7 +49,13 @@ const (
 type ruleParser struct {
 	text string
 	far  int
+
+	openParentheses int
+	tooDeep         bool
 }
+
+// maxNesting is the maximum depth of a rule. Reading a rule is recursive, and a CIB allows only 256 levels.
+const maxNesting = 100
 
 var (
 	ruleWord    = pattern.Of(`^[^()\s]+`)
@@ -68,6 +75,10 @@ func Parse(text string) (*Node, report.List) {
 	}
 	p := &ruleParser{text: text}
 	node, pos, ok := p.expression(0)
+	if p.tooDeep || ok && node.deeperThan(maxNesting) {
+		return nil, report.List{report.NewError("RULE_EXPRESSION_PARSE_ERROR",
+			fmt.Sprintf("the rule expression is nested deeper than %d levels. Simplify the rule", maxNesting))}
+	}
 	if ok {
 		if pos = p.skip(pos); pos == len(text) {
 			return node, nil
@@ -75,6 +86,10 @@ func Parse(text string) (*Node, report.List) {
 		p.far = pos
 	}
 	return nil, report.List{ruleSyntax(text, p.far)}
+}
+
+func (n *Node) deeperThan(levels int) bool {
+	return levels == 0 || slices.ContainsFunc(n.parts, func(part *Node) bool { return part.deeperThan(levels - 1) })
 }
 
 // ruleSyntax says where a rule expression cannot be read.
@@ -119,7 +134,7 @@ func (p *ruleParser) keyword(pos int, words ...string) (string, int, bool) {
 	found := ruleWord().FindString(p.text[pos:])
 	for _, w := range words {
 		if strings.EqualFold(found, w) {
-			return w, pos + len(w), true
+			return w, pos + len(found), true
 		}
 	}
 	p.fail(pos)
@@ -159,7 +174,13 @@ func (p *ruleParser) expression(pos int) (*Node, int, bool) {
 func (p *ruleParser) operand(pos int) (*Node, int, bool) {
 	pos = p.skip(pos)
 	if pos < len(p.text) && p.text[pos] == '(' {
+		if p.openParentheses == maxNesting {
+			p.tooDeep = true
+			return nil, pos, false
+		}
+		p.openParentheses++
 		node, next, ok := p.expression(pos + 1)
+		p.openParentheses--
 		if !ok {
 			return nil, next, false
 		}
