@@ -65,7 +65,7 @@ func (s Shelf) bundle(name string) (list []Moment) {
 	for line := range strings.Lines(string(index)) {
 		var ms int64
 		m := Moment{file: name, from: from}
-		if _, err := fmt.Sscan(line, &ms, &m.Version, &m.Digest, &m.size); err != nil {
+		if _, err := fmt.Sscan(line, &ms, &m.Version, &m.Digest, &m.size); err != nil || m.size <= 0 || m.size > maxText {
 			return nil
 		}
 		m.At = time.UnixMilli(ms)
