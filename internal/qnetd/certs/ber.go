@@ -41,7 +41,7 @@ func readBER(data []byte, depth int) (e element, rest []byte, err error) {
 		data = data[n:]
 	}
 	switch {
-	case unsaid && !e.made, !unsaid && length > len(data):
+	case unsaid && !e.made, !unsaid && uint(length) > uint(len(data)): // a 32-bit int can overflow
 		return e, nil, errBER
 	case unsaid:
 		for {
