@@ -115,7 +115,7 @@ vqsim:
 # Each reader of the network and of files is given garbage for FUZZTIME; an input
 # that breaks one is kept in its package's testdata.
 fuzz:
-	@for f in $$(grep -rl --include='*_test.go' '^func Fuzz' internal); do \
+	@for f in $$(grep -rl --include='*_test.go' '^func Fuzz' internal test); do \
 		for name in $$(sed -n 's/^func \(Fuzz[A-Za-z]*\).*/\1/p' $$f); do \
 			echo "$$name ($$(dirname $$f))"; \
 			$(GO) test -run '^$$' -fuzz "^$$name\$$" -fuzztime $(FUZZTIME) ./$$(dirname $$f) || exit 1; \
