@@ -23,10 +23,10 @@ type reprieve struct {
 	boots int // of the target; a reprieve ends when the target goes down
 }
 
-// trackMembers records when this daemon last had each node in its view.
+// trackMembers records when each node last dropped out of this daemon's view.
 func (f *fencing) trackMembers(v controller.View) {
 	for _, n := range v.Nodes {
-		if n.Online || f.wasMember[n.Name] {
+		if !n.Online && f.wasMember[n.Name] {
 			f.lastMember[n.Name] = f.e.d.h.w.now
 		}
 		f.wasMember[n.Name] = n.Online
@@ -34,10 +34,12 @@ func (f *fencing) trackMembers(v controller.View) {
 }
 
 // grantReprieve is called when this daemon, as the DC, begins to fence a node.
-// A node drops out of the view at most one token after it was last heard.
+// A node drops out of the view at most one token after it was last heard. If it has rejoined in a view that is not
+// open yet, the controller does not know of that, and the earlier silence counts.
 func (f *fencing) grantReprieve(target string) {
 	w := f.e.d.h.w
 	delete(f.reprieves, target)
+	f.trackMembers(f.e.viewNow())
 	if _, requested := w.fences.asked[target]; requested && f.wasMember[target] {
 		return // the target has rejoined in a view that is not open yet, and a member is fenced on request at once
 	}
