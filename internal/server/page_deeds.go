@@ -12,9 +12,9 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/explain"
+	"gpcs/internal/event/book"
 	"gpcs/internal/report"
 	"gpcs/internal/server/library"
-	"gpcs/internal/event/book"
 )
 
 // parseDeed returns the command and the call that the body of "plan" or "do" describes.

@@ -97,6 +97,7 @@ func TestANewDCCountsWhatIsUnderWay(t *testing.T) {
 		<lrm id="1"><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0"
 		transition-key="5:6:0:former" op-status="-1"/></lrm_resource></lrm_resources></lrm></node_state></status>`})
 	b.do(b.c.View(b.now, view(1, node(1))))
+	b.endPause()
 	if len(b.sent) != 1 {
 		t.Errorf("%d agents beside one, not 1", len(b.sent))
 	}

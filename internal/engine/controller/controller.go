@@ -203,6 +203,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.fencing.takeOverFencing(now)
 	c.endLeases(now)
 	c.relieve(now)
+	c.pauseForResults()
 	if c.tr == nil && c.syncing == 0 && !now.Before(c.notBefore) {
 		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract(), reprobes); len(ops) > 0 {
 			c.syncing = c.submitHere(append(ops, c.fencing.departures(now)...)...)

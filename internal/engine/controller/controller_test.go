@@ -89,6 +89,13 @@ func (b *bench) do(effects []Effect) {
 	}
 }
 
+// endPause lets the time pass for which a new DC waits in a view without Records.
+func (b *bench) endPause() {
+	b.t.Helper()
+	b.now = b.now.Add(b.c.cfg.Token / 4)
+	b.do(b.c.Tick(b.now))
+}
+
 // change edits the document as somebody else would.
 func (b *bench) change(ops ...cib.Op) {
 	b.t.Helper()
@@ -332,6 +339,7 @@ func TestClearFailcountAndDelete(t *testing.T) {
 		<lrm id="1"><lrm_resources><lrm_resource id="r" class="ocf" provider="p" type="t"><lrm_rsc_op id="r_last_failure_0"/><lrm_rsc_op id="r_last_0"/></lrm_resource>
 		<lrm_resource id="r2" class="ocf" provider="p" type="t"><lrm_rsc_op id="r2_last_failure_0"/></lrm_resource></lrm_resources></lrm></node_state></status>`})
 	b.do(b.c.View(b.now, view(1, node(1))))
+	b.endPause()
 	text := string(b.doc.Bytes())
 	gone := func(id string) bool { return !strings.Contains(text, `"`+id+`"`) }
 	if !gone("f1") || !gone("f2") || gone("f3") || !gone("r_last_failure_0") || gone("r_last_0") || gone("r2_last_failure_0") {

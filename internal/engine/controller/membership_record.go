@@ -13,25 +13,40 @@ import (
 // node. The record normally arrives within one round trip.
 const recordWait = 5 * time.Second
 
-// awaitResults returns the operations by which a new DC requests the queued results of the members that keep their
-// history. They are part of the request in which the DC first writes its own name or membership to the CIB.
-func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
+// continuingMembers returns the members that keep their history, if this DC has not yet written its own name and
+// membership to the CIB. These members may have executed commands of the previous DC.
+func continuingMembers(doc *cib.Document, v View) []Node {
 	keepsHistory := func(n Node) bool {
 		state := cib.NodeState(doc, idText(n.ID))
 		return n.Online && state != nil && cib.Value(state, "crmd") == "online" && cib.Value(state, "incarnation") == n.life()
 	}
-	self := idText(v.Self)
-	if !v.Records || cib.Value(doc.Root(), "dc-uuid") == self && keepsHistory(v.node(self)) {
+	if self := idText(v.Self); cib.Value(doc.Root(), "dc-uuid") == self && keepsHistory(v.node(self)) {
 		return nil
 	}
-	for _, n := range v.Nodes {
-		if id := idText(n.ID); keepsHistory(n) {
-			state := cib.NewElement("node_state", "id", id)
-			state.AddChild(cib.NewTransient(id, history.AwaitResults(id, n.life())))
-			ops = append(ops, cib.ModifyStatus(state))
-		}
+	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return !keepsHistory(n) })
+}
+
+// awaitResults returns the operations by which a new DC requests the queued results of the continuing members.
+func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
+	if !v.Records {
+		return nil
+	}
+	for _, n := range continuingMembers(doc, v) {
+		id := idText(n.ID)
+		state := cib.NewElement("node_state", "id", id)
+		state.AddChild(cib.NewTransient(id, history.AwaitResults(id, n.life())))
+		ops = append(ops, cib.ModifyStatus(state))
 	}
 	return ops
+}
+
+// pauseForResults replaces awaitResults during a rolling upgrade, because an older release does not respond.
+// It postpones the first decision of a new DC by a quarter of the token timeout.
+func (c *Controller) pauseForResults() {
+	at := c.viewed.Add(c.cfg.Token / 4)
+	if !c.view.Records && at.After(c.notBefore) && len(continuingMembers(c.doc, c.view)) > 0 {
+		c.notBefore = at
+	}
 }
 
 // awaitsRecord reports whether a member has not yet submitted its operation record or its queued results.

@@ -3,6 +3,7 @@ package controller
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
@@ -66,5 +67,22 @@ func TestController_SchedulesWhenOwnChangeHasNoEffect(t *testing.T) {
 		if _, written := option.Read(b.doc, 0).Lookup("dc-version"); written || len(b.sent) != 1 {
 			t.Errorf("after a change that returned %v: repeated = %v, starts = %d; want false, 1", err, written, len(b.sent))
 		}
+	}
+}
+
+func TestController_NewDCPausesForResultsDuringUpgrade(t *testing.T) {
+	b := newBench(t, starts(), starts("1"))
+	b.c.Retime(time.Second)
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	b.do(b.c.View(b.now, View{}))
+	b.change(cib.Op{Kind: cib.Modify, XML: `<cib dc-uuid="3"/>`})
+	b.do(b.c.View(b.now, view(3, node(1), node(2))))
+	if wait := b.wake.Sub(b.now); len(b.sent) != 0 || wait != time.Second/4 {
+		t.Fatalf("got %d starts and a wait of %v, want none and 250ms", len(b.sent), wait)
+	}
+	b.now = b.wake
+	b.do(b.c.Tick(b.now))
+	if len(b.sent) != 1 {
+		t.Errorf("starts after the pause = %d, want 1", len(b.sent))
 	}
 }

@@ -125,6 +125,7 @@ func TestAFormerDCTakesResultsAway(t *testing.T) {
 	}
 	asked := b.asked
 	b.change(cib.Op{Kind: cib.Modify, XML: `<status><node_state id="1" incarnation="10-7"/></status>`})
+	b.endPause()
 	if b.asked == asked || !b.c.Idle() {
 		t.Error("it waits for a result that may be gone")
 	}
@@ -143,6 +144,7 @@ func TestAFormerDCWritesTheSameMembership(t *testing.T) {
 	restarted.Incarnation = 11
 	late := nodeState(b.c.cfg, b.doc, restarted, false)
 	b.do(b.c.View(b.now, view(2, restarted, node(2))))
+	b.endPause()
 	b.hold = true
 	b.result(0, 0)
 	b.change(late...)

@@ -167,6 +167,7 @@ func TestANewDCDoesNotBeginAnewWhatIsUnderWay(t *testing.T) {
 		b.change(cib.Op{Kind: cib.Modify, XML: connected})
 		b.change(begun)
 		b.do(b.c.View(b.now, view(1, node(1), node(2))))
+		b.endPause()
 		if got := b.orders(0); got != "vip_start_0@1" || b.c.Idle() {
 			t.Fatalf("%s: ordered %q", c.name, got)
 		}
@@ -188,6 +189,7 @@ func TestANewDCDoesNotWaitForEverForWhatTheFormerOrdered(t *testing.T) {
 		<lrm id="2"><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0"
 		transition-key="5:6:0:former" op-status="-1"/></lrm_resource></lrm_resources></lrm></node_state></status>`})
 	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	b.endPause()
 	if want := b.now.Add(150 * time.Second); len(b.sent) != 0 || !b.wake.Equal(want) {
 		t.Fatalf("ordered %q, looks again in %v", b.orders(0), b.wake.Sub(b.now))
 	}
