@@ -28,7 +28,8 @@ func TestTakenBack_UsesUndoesBeforeCommandText(t *testing.T) {
 	} {
 		var h History
 		for i, id := range []string{"c4.aaaa", "c5.bbbb", "c6.cccc"} {
-			fields := []string{`"undoes":[]`, `"undoes":[]`, c.fields}[i]
+			const edit = `"command":"pcs node standby","undoes":[]`
+			fields := []string{edit, edit, c.fields}[i]
 			stored, err := json.Marshal(decodeRecord(t, fmt.Sprintf(`{"id":%q,"kind":"change","user":"amy","diff":[{"path":"/x"}],%s}`, id, fields)))
 			if err != nil {
 				t.Fatal(err)
