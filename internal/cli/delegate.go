@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strings"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
@@ -69,7 +70,7 @@ func delegate(ctx context.Context, c *console.Call) (status int, done bool) {
 	case err != nil || out.Status == api.RunPCSBadCommand || out.Status == api.RunPCSError:
 		return 0, false // what is in the way is found out here
 	case out.Status == api.RunPCSAccessDenied:
-		fmt.Fprintln(c.Stderr, "Error: Access denied")
+		fmt.Fprintln(c.Stderr, strings.TrimSuffix("Error: Access denied: "+out.Data.Stderr, ": "))
 		return 1, true
 	}
 	fmt.Fprint(c.Stdout, out.Data.Stdout)
