@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/server/library"
 )
 
 // wantAccess says who may call each route. A line has the methods ("*" for all), the required permission, the
@@ -414,5 +415,78 @@ func TestRoutes_UnreadablePermissionsAreExplained(t *testing.T) {
 		if w := n.do(testCaller{cookie: n.tokens["hacluster"]}, "POST", path, ""); verdict(w) != "admitted" {
 			t.Errorf("POST %s by hacluster = %d %s, want it to be admitted", path, w.Code, w.Body)
 		}
+	}
+}
+
+// wantCommandAccess lists the commands of API v1, API v2 and the native API by the permission that they require.
+// A name without a dot belongs to the same group as the name before it.
+var wantCommandAccess = map[string]string{
+	"read": `alert.get_config_dto cluster.get_corosync_conf_struct cluster_property.get_properties constraint.get_config
+		fencing_topology.get_config_dto node.get_config_dto resource.get_configured_resources relations tag.get_config_dto
+		status.full_cluster_status_plaintext quorum.device_net_certificate_check_local stonith_agent.list_agents describe_agent
+		resource_agent.get_agents_list get_agent_metadata list_agents describe_agent list_standards list_ocf_providers
+		list_agents_for_standard_and_provider`,
+	"write": `alert.create_alert update_alert remove_alert add_recipient update_recipient remove_recipient
+		cluster.node_clear start stop enable disable cluster_property.set_properties history.undo
+		constraint.colocation.create constraint.colocation.create_with_set constraint.order.create constraint.order.create_with_set
+		constraint.location.create constraint.location.create_with_rule constraint.delete
+		constraint.ticket.create constraint.ticket.create_with_set constraint.ticket.remove
+		fencing_topology.add_level remove_all_levels remove_levels_by_params verify sbd.enable_sbd disable_sbd
+		node.maintenance_unmaintenance_all maintenance_unmaintenance_list standby_unstandby_all standby_unstandby_list attribute utilization
+		qdevice.qdevice_net_sign_certificate_request quorum.device_net_certificate_setup_local tag.create remove update
+		resource.create create_in_group create_as_clone ban move unmove_unban move_autoclean disable enable disable_safe group_add
+		manage unmanage cleanup refresh restart update meta delete remove_operation utilization group_remove clone unclone
+		stonith.create create_in_group update delete enable disable cleanup refresh`,
+	"grant": `acl.add_permission remove_permission create_role remove_role create_target remove_target create_group remove_group
+		assign_role_to_target assign_role_to_group unassign_role_from_target unassign_role_from_group`,
+	"full":  `cluster.add_nodes remove_nodes qdevice.client_net_import_certificate stonith.fence confirm history_cleanup`,
+	"super": `cluster.setup generate_cluster_uuid`,
+}
+
+func TestCommands_EveryCaller(t *testing.T) {
+	needs := map[string]string{}
+	for need, list := range wantCommandAccess {
+		group := ""
+		for _, name := range strings.Fields(list) {
+			if i := strings.Index(name, "."); i >= 0 {
+				group, name = name[:i+1], name[i+1:]
+			}
+			needs[group+name] = need
+		}
+	}
+	n := newAccessNode(t)
+	callers := n.callers()
+	for _, command := range library.Commands() {
+		need, ok := needs[command.Name]
+		if !ok {
+			t.Errorf("wantCommandAccess does not list %s", command.Name)
+			continue
+		}
+		delete(needs, command.Name)
+		// The parameters are invalid, so that an admitted command does not run.
+		const params = `{"nonesuch":1}`
+		for _, c := range callers {
+			check := func(path, body string, row accessRow) {
+				w := n.do(c, "POST", path, body)
+				if got, want := verdict(w), c.want(row); got != want {
+					t.Errorf("%s at %s by %s: %s (%d %.80s), want %s", command.Name, path, c.name, got, w.Code, w.Body, want)
+				}
+			}
+			if command.PathV1 != "" {
+				check("/api/v1/"+command.PathV1, params, accessRow{need, "-"})
+				check("/managec/c/api/v1/"+command.PathV1, params, accessRow{need, "session"})
+			}
+			if !command.OnlyV1 {
+				check("/api/v2/task/run", `{"command_name":"`+command.Name+`","params":`+params+`,"options":{}}`, accessRow{need, "-"})
+				if !strings.Contains(c.may, "read") { // the route itself needs this permission
+					check(api.PathDo, `{"command":"`+command.Name+`"}`, accessRow{"read", "session"})
+					continue
+				}
+				check(api.PathDo, `{"command":"`+command.Name+`","params":`+params+`}`, accessRow{need, "session"})
+			}
+		}
+	}
+	for name := range needs {
+		t.Errorf("wantCommandAccess lists %s, which is not a command", name)
 	}
 }
