@@ -59,6 +59,7 @@ func (s *Server) nativeRoutes() []route {
 		{methods: methodPost, pattern: api.PathTokens, need: auth.Super, handle: s.native(asked(s.createToken))},
 		{methods: methodPost, pattern: api.PathRotateToken, need: auth.Full, handle: s.native(s.rotateToken)},
 
+		{methods: methodGet, pattern: openAPIPath, need: auth.None, session: true, handle: serveOpenAPI},
 		{methods: methodGet, pattern: api.PathState, need: auth.Read, session: true, handle: s.native(s.getState)},
 		{methods: methodPost, pattern: api.PathCluster, need: auth.Write, session: true, handle: s.native(asked(s.clusterCommand))},
 		{methods: methodPost, pattern: api.PathRefresh, need: auth.Write, session: true, handle: s.native(asked(s.refresh))},

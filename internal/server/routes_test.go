@@ -38,6 +38,7 @@ GET      login -       /api/gpcs/v1/tokens
 POST     super -       /api/gpcs/v1/tokens
 POST     login -       /api/gpcs/v1/tokens/revoke
 POST     full  -       /api/gpcs/v1/tokens/rotate
+GET      login session /api/gpcs/v1/openapi.json
 GET,POST open  -       /api/gpcs/v1/session
 DELETE   login session /api/gpcs/v1/session
 
