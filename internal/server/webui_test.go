@@ -128,6 +128,8 @@ func TestDeedsOfThePage(t *testing.T) {
 			t.Errorf("%s without parameters: %d %s %v", name, code, body, n.program.runs)
 		}
 	}
+	n.want("POST", "/managec/c/update_resource", url.Values{"resource_id": {"db"}, "_res_paramne_url": {"db://u:" + redact.Mark + "@h"}}, 400,
+		"Parameter 'url' is partly masked: enter the whole value, including the password")
 	// What went wrong is text for the person, with the word by which the page offers force.
 	n.program.result = command.Result{Reports: report.List{report.Passed("X", "in use", report.Force, false)}}
 	n.want("POST", "/managec/c/remove_resource", one("resid-db", "true"), 400, "Error: in use, use --force to override\n")

@@ -86,6 +86,11 @@ func (f *Form) UpdateFenceDevice() command.Request { return f.update(true) }
 func (f *Form) update(stonith bool) command.Request {
 	r := command.UpdateResource{ID: f.required("resource_id"), Stonith: stonith}
 	r.Attributes = slices.DeleteFunc(f.matching("_res_paramne_", ""), func(p edit.Pair) bool { return p.Value == redact.Mark })
+	for _, p := range r.Attributes {
+		if strings.Contains(p.Value, redact.Mark) { // storing it would replace the password inside the value
+			f.reject(p.Name, "partly masked: enter the whole value, including the password")
+		}
+	}
 	if len(r.Attributes) == 0 {
 		return nil
 	}

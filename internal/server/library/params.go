@@ -228,8 +228,9 @@ func MaskParams(name string, value any) any {
 			v[i] = MaskParams(name, item)
 		}
 	default:
-		if text, ok := asText(v); ok && redact.IsSecret(name, text) {
-			return redact.Mark
+		text, _ := asText(v)
+		if masked := redact.Value(name, text); text != "" && masked != text {
+			return masked
 		}
 	}
 	return value
