@@ -86,7 +86,32 @@ func (e *Excerpt) extend(seeds []event.Record) {
 }
 
 // regroup updates Stories after records were loaded, and returns the records in them that are not complete yet.
-func (e *Excerpt) regroup() (incomplete []event.Record) {
+//
+// A record at the edge of the excerpt may seem to belong to a story only because its real cause is missing. Following
+// such records could load the whole history, so their causes are loaded first.
+func (e *Excerpt) regroup() []event.Record {
+	searched := map[string]bool{}
+	for {
+		incomplete := e.group()
+		present := make(map[string]bool, len(e.Records))
+		for i := range e.Records {
+			present[event.Short(e.Records[i].ID)] = true
+		}
+		var orphans []event.Record
+		for _, r := range incomplete {
+			if !searched[r.ID] && slices.ContainsFunc(r.Cause, func(id string) bool { return !present[event.Short(id)] }) {
+				searched[r.ID], orphans = true, append(orphans, r)
+			}
+		}
+		if len(orphans) == 0 {
+			return incomplete
+		}
+		e.loadRelated(orphans, nil)
+	}
+}
+
+// group is regroup without loading anything.
+func (e *Excerpt) group() (incomplete []event.Record) {
 	e.Records = event.Merge(e.Records)
 	e.Stories = slices.DeleteFunc(e.History.Stories(), func(s event.Story) bool {
 		return !s.Has(func(r *event.Record) bool { return e.complete[r.ID] })

@@ -225,6 +225,26 @@ func compareStories(whole *Excerpt, q *Query, compare func(question string, got,
 	}
 }
 
+// After the clock was set back, a change precedes records with earlier times. Any of them may seem to follow from it.
+func TestQuery_ExcerptStaysSmallAfterClockWasSetBack(t *testing.T) {
+	g, s := newGenerator(1), On(paths.Root(t.TempDir()))
+	g.records = nil
+	g.change("pcs resource create db")
+	for range 500 {
+		g.at += 20_000
+		failure := g.action(fmt.Sprintf("t0a0a.%d.9.x", g.transition), "db", "monitor", "node3", false)
+		g.move(failure, "db", "recover", "node3", "node3")
+		g.action(fmt.Sprintf("t0a0a.%d.3", g.transition), "db", "start", "node3", true, event.TransitionID("0a0a", g.transition))
+		g.action(fmt.Sprintf("t0a0a.%d.4", g.transition), "db", "start", "node3", true, event.TransitionID("0a0a", g.transition))
+	}
+	g.records[0].At = g.at + time.Hour.Milliseconds()
+	seeds := []event.Record{g.records[0], g.records[len(g.records)-1]}
+	g.save(t, s, 0, plain, bytes.Clone)
+	if e := everything(s).excerpt(seeds); len(e.Records) > 100 || len(e.Stories) != 2 {
+		t.Errorf("excerpt has %d records and %d stories, want at most 100 records and 2 stories", len(e.Records), len(e.Stories))
+	}
+}
+
 func TestBook_IndexesOlderFilesWithoutChangingTheirText(t *testing.T) {
 	g, b := newGenerator(1), Open(paths.Root(t.TempDir()), event.DefaultLimit)
 	for range 200 {
