@@ -3,6 +3,7 @@ package auth
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -69,7 +70,7 @@ func TestPasswords(t *testing.T) {
 		{"must be changed", "hacluster:" + bcryptHash + ":0:0:99999:7:::", "hacluster", "Secret.123", errPasswordAged},
 		{"unknown user", "hacluster:" + bcryptHash + ":20000:0:99999:7:::", "nobody", "Secret.123", errUnknownUser},
 		{"primary group", "hacluster:" + bcryptHash + ":20000:0:99999:7:::", "amy", "Secret.123", nil},
-		{"no accounts at all", "", "hacluster", "Secret.123", errUnknownUser},
+		{"no shadow entry, and no way to call PAM", "", "hacluster", "Secret.123", fs.ErrNotExist},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			err := passwords(t, machine(t, tc.shadow)).Check(t.Context(), tc.user, tc.password, "192.0.2.1:5")
