@@ -185,6 +185,9 @@ func (c *fenceCoordinator) selfName() string { return c.view.node(idText(c.view.
 // nothing was done, the wish may be handed in again.
 const NotDC = "the DC changed meanwhile; try again"
 
+// outcomeUnknown is the response to a repeated request whose target has returned.
+const outcomeUnknown = "the DC was lost meanwhile; see 'pcs stonith history' for what was done"
+
 // handleRequest accepts an administrator's request and returns nil, or returns the refusal.
 func (c *fenceCoordinator) handleRequest(now time.Time, ask Ask) []Effect {
 	id := idText(c.view.named(ask.Target).ID)
@@ -259,7 +262,7 @@ func (c *fenceCoordinator) asked(now time.Time, f *fencing) {
 			c.out = append(c.out, answer)
 			return
 		case c.view.node(f.id).Online:
-			answer.Error = "the DC was lost meanwhile; see 'pcs stonith history' for what was done"
+			answer.Error = outcomeUnknown
 			c.out = append(c.out, answer)
 			return
 		}
@@ -342,11 +345,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 		c.note(c.number, text)
 	}
 	if e.Spared {
-		c.decider.decideAgain()
-		f.step.confirm(false)
-		for _, ask := range f.asks { // who asked for fencing meanwhile gets it
-			c.asked(now, &fencing{ask: ask, asks: []Ask{ask}, id: f.id})
-		}
+		c.planSpared(now, f)
 		return
 	}
 	if f.proven {

@@ -96,3 +96,22 @@ func (c *Controller) unseenUntil(now time.Time) time.Time {
 	}
 	return time.Time{}
 }
+
+// planSpared handles the end of a Fence whose target has returned.
+//
+// The fencer may see the return before the view opens. A new order at that moment would reset the returning node,
+// and a node that reboots faster than the watchdog wait would be reset for ever. Only a new request is executed at once.
+func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
+	if n := c.view.node(f.id); n.ID != 0 && !n.Online {
+		c.fenceAgain[f.ask.Target] = now.Add(fenceRetry)
+	}
+	c.decider.decideAgain()
+	f.step.confirm(false)
+	for _, ask := range f.asks {
+		if ask.Again {
+			c.out = append(c.out, FenceAnswer{ID: ask.ID, Error: outcomeUnknown})
+			continue
+		}
+		c.asked(now, &fencing{ask: ask, asks: []Ask{ask}, id: f.id})
+	}
+}

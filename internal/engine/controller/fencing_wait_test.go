@@ -121,3 +121,26 @@ func TestController_RepeatedRequestDoesNotFenceReturnedNode(t *testing.T) {
 		}
 	}
 }
+
+// The plan ends because the target has returned in a view that is not open yet.
+func TestController_SparedNodeIsNotFencedFromStaleView(t *testing.T) {
+	fences := func() *graph.Graph {
+		g := starts("2")
+		a := g.Synapses[0].Actions[0]
+		a.Kind, a.Operation, a.Rsc = graph.Cluster, graph.Fence, nil
+		return g
+	}
+	b := newBench(t, fences(), fences(), fences())
+	b.change(cib.Op{Kind: cib.Modify, XML: `<status><node_state id="2" uname="n2" in_ccm="false" expected="member"/></status>`})
+	b.do(b.c.View(b.now, view(1, node(1), Node{ID: 2, Name: "n2"})))
+	b.do(b.c.Asked(b.now, Ask{ID: "a", Target: "n2", Action: fence.Reboot, Again: true}))
+	b.do(b.c.Ended(b.now, b.fenced[0].Seq, fence.Ended{Spared: true}))
+	if len(b.fenced) != 1 || b.answers["a"] != outcomeUnknown {
+		t.Fatalf("got %d plans and the response %q, want 1 and %q", len(b.fenced), b.answers["a"], outcomeUnknown)
+	}
+	b.now = b.now.Add(fenceRetry)
+	b.do(b.c.Tick(b.now))
+	if len(b.fenced) != 2 {
+		t.Errorf("plans after the pause for a node that stays away = %d, want 2", len(b.fenced))
+	}
+}
