@@ -118,13 +118,13 @@ func (a *absences) describe(id uint32, open bool) Absence {
 		return out
 	}
 	token, end := a.heartbeats.Token(), later(a.grantEnds[0], a.grantEnds[id])
-	out.LeaseEnd, out.ReleasedBy = end, end.Add(lease.Guard(token, a.level))
 	if q := a.installed.Quorum; q.Device && !q.Majority {
 		// The node may have had the quorum device's vote until this view received it.
-		// A running daemon has released its addresses by then, but the stored lease of
-		// a daemon that died lasts for up to a token.
-		out.LeaseEnd = later(end, a.entered.Add(token))
+		// The device passes the vote on as soon as that node's daemon exits, but the stored
+		// lease lasts for up to a token, and a restarted daemon keeps its addresses that long.
+		end = later(end, a.entered.Add(token))
 	}
+	out.LeaseEnd, out.ReleasedBy = end, end.Add(lease.Guard(token, a.level))
 	return out
 }
 

@@ -32,7 +32,7 @@ func TestAbsences_ReleaseTime(t *testing.T) {
 		{"another member's daemon has just started", grants{0: 700 * ms}, LeaseLevel, quorum.Outcome{}, 700 * ms, 825 * ms},
 		{"another member has no leases", nil, LeaseLevel - 1, quorum.Outcome{}, 1000 * ms, 1250 * ms},
 		{"the lost node may have no leases", grants{0: -time.Hour}, LeaseLevel - 1, quorum.Outcome{}, 0, 250 * ms},
-		{"the quorum device decided", grants{0: -time.Hour}, LeaseLevel, quorum.Outcome{Device: true}, 1000 * ms, 125 * ms},
+		{"the quorum device decided", grants{0: -time.Hour}, LeaseLevel, quorum.Outcome{Device: true}, 1000 * ms, 1125 * ms},
 	} {
 		a := absences{heartbeats: &fakeHeartbeats{grants{0: -time.Hour, 3: 0}}, lost: map[uint32]Absence{}}
 		members := []view.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
