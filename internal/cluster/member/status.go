@@ -57,12 +57,16 @@ type Absence struct {
 	// time by which it has removed its virtual IPs, unless it is stalled or its daemon is down.
 	// Both are known only on the DC of an open view.
 	LeaseEnd, ReleasedBy time.Time
+	// LastView is the counter of the last installed view that contained the node, or 0. It reveals
+	// a membership in a view that never opened, or that a reader has skipped.
+	LastView uint64
 }
 
 // absences tracks the nodes outside the view.
 type absences struct {
 	heartbeats Heartbeats
-	lost       map[uint32]Absence // without LeaseEnd and ReleasedBy
+	lost       map[uint32]Absence // without LeaseEnd, ReleasedBy and LastView
+	lastViews  map[uint32]uint64
 	installed  *view.View
 	entered    time.Time
 	// level is the lower feature level of the installed view and the one before it.
@@ -92,8 +96,12 @@ func (a *absences) noteEntered(v *view.View, self uint32, now time.Time) {
 			a.noteLost(id, now)
 		}
 	}
+	if a.lastViews == nil {
+		a.lastViews = map[uint32]uint64{}
+	}
 	for _, m := range v.Members {
 		delete(a.lost, m.ID)
+		a.lastViews[m.ID] = v.Ballot.Counter
 	}
 	a.installed, a.entered, a.grantEnds = v, now, nil
 	if v.DC == self {
@@ -114,6 +122,7 @@ func (a *absences) noteGrants(left map[uint32]time.Duration, now time.Time) {
 
 func (a *absences) describe(id uint32, open bool) Absence {
 	out := a.lost[id]
+	out.LastView = a.lastViews[id]
 	if a.grantEnds == nil || !open {
 		return out
 	}

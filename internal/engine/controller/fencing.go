@@ -29,19 +29,20 @@ type Ask struct {
 
 // fencing is one that is under way.
 type fencing struct {
-	seq     int
-	step    step // of the transition that wants it, if one does
-	orphan  bool // the transition that wanted it was stopped
-	ask     Ask
-	asks    []Ask  // that wait for it
-	id      string // of the target, "" where it is not known
-	node    fence.Request
-	life    string    // of the target as a member when it began, "" if it was none
-	last    string    // the same, or that of the target when it was a member last
-	digests [2]string // of the devices that the target is unfenced with: all, secure
-	proven  bool
-	on      bool // it is off, and is switched on now
-	submit  int  // seq of the Submit of its success, 0 before
+	seq       int
+	step      step // of the transition that wants it, if one does
+	orphan    bool // the transition that wanted it was stopped
+	ask       Ask
+	asks      []Ask  // that wait for it
+	id        string // of the target, "" where it is not known
+	node      fence.Request
+	life      string    // of the target as a member when it began, "" if it was none
+	last      string    // the same, or that of the target when it was a member last
+	lostAfter uint64    // Node.LastView when the fencing began, if the target was not a member
+	digests   [2]string // of the devices that the target is unfenced with: all, secure
+	proven    bool
+	on        bool // it is off, and is switched on now
+	submit    int  // seq of the Submit of its success, 0 before
 }
 
 // What a retry waits, and what an unseen node is given to join.
@@ -98,7 +99,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 		f.node.NotBefore, f.node.LeaseEnd = c.fenceNotBefore(c.view.node(f.id)), c.view.node(f.id).LeaseEnd
 	}
 	c.fencings[f.seq] = f
-	f.last = c.lastLife(f.id)
+	f.last, f.lostAfter = c.lastLife(f.id), c.view.node(f.id).LastView
 	if n := c.view.node(f.id); n.Online {
 		f.life = n.life()
 		f.node.Member = len(f.asks) == 0 && f.ask.Action != fence.On && c.needsQuorum(now)
@@ -125,10 +126,18 @@ func (c *fenceCoordinator) spare() {
 		f := c.fencings[seq]
 		// An earlier DC may already have executed a repeated request, so only a new request insists on fencing.
 		requested := slices.ContainsFunc(f.asks, func(a Ask) bool { return !a.Again })
-		if n := c.view.node(f.id); !f.proven && !requested && f.ask.Action != fence.On && n.Online && n.life() != f.life {
+		if n := c.view.node(f.id); !f.proven && !requested && f.ask.Action != fence.On &&
+			(n.Online && n.life() != f.life || c.cameAndWent(f)) {
 			c.out = append(c.out, Spare{Seq: seq})
 		}
 	}
+}
+
+// cameAndWent reports whether a target that was lost when its fencing began has been a member since, and is lost again.
+// The controller may never have seen that view. The target may nevertheless have gained a lease or a quorum in it.
+func (c *fenceCoordinator) cameAndWent(f *fencing) bool {
+	n := c.view.node(f.id)
+	return f.life == "" && !n.Online && n.LastView != f.lostAfter
 }
 
 // lose tells the plans under way which members that had a part in them are
@@ -322,7 +331,8 @@ func (c *fenceCoordinator) prove(now time.Time, f *fencing, p fence.Proven) {
 // of a daemon that came after the message it proves nothing.
 func (c *fenceCoordinator) outlived(now time.Time, f *fencing, p fence.Proven) bool {
 	last := c.lastLife(f.id)
-	if struck, _, _ := strings.Cut(last, "-"); last == f.last || p.Struck != 0 && struck == strconv.FormatUint(p.Struck, 10) {
+	struck, _, _ := strings.Cut(last, "-")
+	if last == f.last && !c.cameAndWent(f) || last != f.last && p.Struck != 0 && struck == strconv.FormatUint(p.Struck, 10) {
 		return false
 	}
 	for _, d := range fence.DevicesOf(c.doc, now.Unix()).On("") {

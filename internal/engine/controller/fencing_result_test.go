@@ -100,6 +100,26 @@ func TestWhoBootsWhileItsFencingByDiskIsAwaited(t *testing.T) {
 	}
 }
 
+// The controller is not told about a view that is replaced before it opens.
+func TestController_ReturnInUnseenViewVoidsProofByDisk(t *testing.T) {
+	for _, returned := range []bool{false, true} {
+		b, f := fenceBench(t, fenceThenStart())
+		b.change(cib.Op{Kind: cib.Modify, XML: `<resources><primitive id="d" class="stonith" type="fence_sbd"/></resources>`})
+		target := lost(2)
+		if returned {
+			target.LastView = 3
+		}
+		b.do(b.c.View(b.now, view(4, node(1), target)))
+		if got := b.spared == f.Seq; got != returned {
+			t.Errorf("target returned = %v: fencing cancelled = %v, want %v", returned, got, returned)
+		}
+		b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p", Devices: []string{"d"}}))
+		if got := cib.Value(cib.NodeState(b.doc, "2"), "expected") == "down"; got == returned {
+			t.Errorf("target returned = %v: recorded as down = %v, want %v", returned, got, !returned)
+		}
+	}
+}
+
 // A lost node that comes back is spared; one that an administrator wants fenced
 // is not, nor one that is a member all the time.
 func TestWhoComesBackIsSpared(t *testing.T) {

@@ -19,8 +19,9 @@ type Node struct {
 	FeatureSet  string // crm_feature_set of its engine, "" = as Config says
 	Since       uint64 // view since which it is a member without a gap
 	Left        bool   // not online because it left on purpose
-	// LastHeard, LeaseEnd and ReleasedBy describe a node that is not online; see member.Absence.
+	// LastHeard, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see member.Absence.
 	LastHeard, LeaseEnd, ReleasedBy time.Time
+	LastView                        uint64
 }
 
 // View is the installed view.

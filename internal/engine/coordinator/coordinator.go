@@ -75,7 +75,7 @@ func View(s member.Status, nodes []Node) controller.View {
 	for _, node := range nodes {
 		absent := s.Absent[node.ID]
 		n := controller.Node{ID: node.ID, Name: node.Name, Left: absent.Left, LastHeard: absent.LastHeard,
-			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy}
+			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView}
 		if s.View != nil {
 			for _, m := range s.View.Members {
 				if m.ID == n.ID {
