@@ -266,7 +266,7 @@ func (c *fenceCoordinator) asked(now time.Time, f *fencing) {
 		}
 		answer := FenceAnswer{ID: f.ask.ID}
 		switch state := cib.NodeState(c.doc, f.id); {
-		case state != nil && (state.SelectAttrValue("fenced", "") != "" || isRemote(state) && remote.Incarnation(c.doc, f.id) == 0) &&
+		case state != nil && (fence.LastLifeFenced(state) || isRemote(state) && remote.Incarnation(c.doc, f.id) == 0) &&
 			state.SelectAttrValue("in_ccm", "") == "false":
 			c.out = append(c.out, answer)
 			return

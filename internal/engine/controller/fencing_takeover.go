@@ -70,8 +70,7 @@ func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 func (c *fenceCoordinator) othersOff() bool {
 	return !slices.ContainsFunc(c.view.Nodes, func(n Node) bool {
 		state := cib.NodeState(c.doc, idText(n.ID))
-		return !n.Online && (state == nil || state.SelectAttrValue("fenced", "") == "" ||
-			state.SelectAttrValue("fenced", "") != state.SelectAttrValue("incarnation", ""))
+		return !n.Online && (state == nil || !fence.LastLifeFenced(state))
 	})
 }
 

@@ -286,6 +286,21 @@ func TestAskingTwiceFencesOnce(t *testing.T) {
 	}
 }
 
+func TestController_RepeatedRequestIgnoresEarlierFencing(t *testing.T) {
+	for _, target := range []Node{lost(2), node(2)} {
+		b := newBench(t)
+		b.do(b.c.View(b.now, view(2, node(1), target)))
+		// The CIB of the target's peer, which had lost the target after it had returned from a fencing.
+		b.hold = true
+		b.change(cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "uname", "n2", "in_ccm", "false", "crmd", "offline",
+			"expected", "member", "incarnation", "10-0", "fenced", "7-1")))
+		b.do(b.c.Asked(b.now, Ask{ID: "a", Target: "n2", Action: fence.Reboot, Again: true}))
+		if text, answered := b.answers["a"]; answered && text == "" {
+			t.Errorf("target online = %v: the request succeeded without a fencing", target.Online)
+		}
+	}
+}
+
 // The DC is another one when the node is off and not yet on again: that one
 // switches it on, and only that.
 func TestTheNextDCGoesOnWithAReboot(t *testing.T) {
