@@ -156,11 +156,17 @@ const (
 )
 
 func (f refusalFormat) writeUnauthenticated(w http.ResponseWriter) {
-	if f == formatV2 {
+	const body = `{"notauthorized":"true"}`
+	switch f {
+	case formatV2:
 		refuseV2(w, http.StatusUnauthorized, "")
-		return
+	case formatNative:
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusUnauthorized)
+		_, _ = w.Write([]byte(body)) // a client that has disconnected needs no response
+	default:
+		text(w, http.StatusUnauthorized, body)
 	}
-	text(w, http.StatusUnauthorized, `{"notauthorized":"true"}`)
 }
 
 func (f refusalFormat) writeDenied(w http.ResponseWriter, d *denial) {

@@ -104,7 +104,7 @@ func compareSchema(t *testing.T, at string, schema *openapi3.Schema, goType refl
 		goType = goType.Elem()
 	}
 	want := map[reflect.Kind]string{reflect.String: "string", reflect.Bool: "boolean", reflect.Slice: "array",
-		reflect.Map: "object", reflect.Struct: "object"}[goType.Kind()]
+		reflect.Array: "array", reflect.Map: "object", reflect.Struct: "object"}[goType.Kind()]
 	switch {
 	case goType == reflect.TypeFor[time.Time]():
 		want = "string"
