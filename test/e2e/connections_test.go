@@ -90,9 +90,14 @@ func TestIdleConnections(t *testing.T) {
 	openIdleConnections(t, c.Cluster, "node1", node3+":3121", 0)
 	openIdleConnections(t, c.Cluster, "node2", node3+":5403", 0)
 
-	if log := run("node3", "cat /var/log/qnetd.log"); !strings.Contains(log, "too many unauthenticated") || strings.Contains(log, "a node is lost") {
-		t.Errorf("qnetd must evict idle connections and keep the nodes:\n%s", log)
-	}
+	// qnetd may still be accepting the connections, and it writes its log in the background.
+	eventually(t, func() error {
+		log := run("node3", "cat /var/log/qnetd.log")
+		if !strings.Contains(log, "too many unauthenticated") || strings.Contains(log, "a node is lost") {
+			return fmt.Errorf("qnetd must evict idle connections and keep the nodes:\n%s", log)
+		}
+		return nil
+	})
 	run("node2", scrape)
 	run("node1", "pcs resource disable on-node1 on-node3 --wait; pcs resource disable node3 --wait")
 	run("node1", "pcs resource enable node3 on-node1 on-node3 --wait")
