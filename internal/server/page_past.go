@@ -261,7 +261,16 @@ func (p *past) differences(change *event.Record) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return event.Compare(before, after, p.private), nil
+	return event.Compare(withoutACLs(before), withoutACLs(after), p.private), nil
+}
+
+// withoutACLs returns a copy of doc without its ACLs, whose permissions name the elements that they hide.
+func withoutACLs(doc *cib.Document) *cib.Document {
+	doc = doc.Copy()
+	if acls := doc.Find("acls"); acls != nil {
+		acls.Parent().RemoveChild(acls)
+	}
+	return doc
 }
 
 // configuration is that of the time just after an event, without secrets.
