@@ -293,7 +293,8 @@ func (c *Core) onHello(p *peer, m *Message) {
 	}
 	p.conf = m.Conf
 	if m.Opened && c.view != nil && m.Ballot == c.view.Ballot && c.memory.Before != nil {
-		c.memory, c.calm = c.memory.Settled(), 0
+		c.settleMemory()
+		c.calm = 0
 	}
 	switch {
 	case c.closed || !slices.Contains(c.view.Members, p.Peer):

@@ -171,7 +171,7 @@ func (c *Core) decide() {
 			return
 		}
 		c.open, c.opened = true, c.now
-		c.memory = c.memory.Settled()
+		c.settleMemory()
 		c.emit(Opened{View: c.view})
 		c.vouch()
 		c.helloAll()

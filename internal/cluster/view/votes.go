@@ -111,3 +111,11 @@ func (c *Core) since(pr *proposal) map[uint32]uint64 {
 	}
 	return since
 }
+
+// settleMemory is called when the installed view has opened, so all its members have stored its quorum memory.
+// A view without quorum proves nothing about the members of the last quorate view that are absent.
+func (c *Core) settleMemory() {
+	if c.view.Quorum.Quorate {
+		c.memory = c.memory.Settled()
+	}
+}
