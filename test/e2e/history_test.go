@@ -19,6 +19,7 @@ import (
 func TestHistory(t *testing.T) {
 	c := members(t, 3)
 	must(t, c, "node1", "pcs", "resource", "create", "vip", "ocf:heartbeat:IPaddr2", "ip=192.168.1.100", "--reason", "the site moves in")
+	must(t, c, "node1", "pcs", "status", "wait", "30") // otherwise one transition may cover both changes
 	must(t, c, "node1", "pcs", "stonith", "create", "spare", "fence_ipmilan", "ip=192.168.2.99", "username=admin", "password=tr0ub4dor", "--force")
 	must(t, c, "node1", "pcs", "status", "wait", "30")
 	if _, err := c.Kill("node1"); err != nil {
