@@ -23,6 +23,11 @@ type Since struct {
 // Since finds the last start, promotion or move of a resource to a node or, without a
 // node, its last stop or loss; nil where the history does not have it.
 func (h *History) Since(resource, node string) *Since {
+	return h.SinceAmong(resource, node, func(*Since) bool { return true })
+}
+
+// SinceAmong is like Since, but skips the results that accept rejects.
+func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *Since {
 	stories := h.Stories()
 	for i := range slices.Backward(stories) {
 		s := &stories[i]
@@ -46,7 +51,9 @@ func (h *History) Since(resource, node string) *Since {
 		if since.At == 0 {
 			since.At = s.Root.At
 		}
-		return since
+		if accept(since) {
+			return since
+		}
 	}
 	return nil
 }

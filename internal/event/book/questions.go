@@ -130,11 +130,13 @@ func (q *Query) Since(resource, node string, now time.Time) []string {
 		candidates = q.actions(resource, node)
 	}
 	for e, oldestSeed := range q.pages(candidates, func(r *event.Record) bool { return r.Edit == nil && r.Touches(resource) }) {
-		since := e.Since(resource, node)
+		// If the clock was set back, a fragment from the old edge of the excerpt can sort last. It must not hide the result.
+		notOldFragment := func(s *event.Since) bool { return s.At >= oldestSeed || e.isComplete(s.Cause) }
+		since := e.SinceAmong(resource, node, notOldFragment)
 		for since != nil && since.At >= oldestSeed && !e.isComplete(since.Cause) {
 			root, _ := e.Find(since.Cause) // the ID is from this excerpt
 			e.extend([]event.Record{*root})
-			since = e.Since(resource, node)
+			since = e.SinceAmong(resource, node, notOldFragment)
 		}
 		if since != nil && since.At >= oldestSeed {
 			return []string{since.Line(&e.History, now)}
