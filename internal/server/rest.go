@@ -145,6 +145,9 @@ func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCo
 	if c.Do == "destroy" && !s.allowed(user, auth.Full) {
 		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission to destroy the cluster"}
 	}
+	if c.Do == api.KillNode && !s.allowed(user, auth.Full) { // the node is then fenced
+		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission to kill a node"}
+	}
 	s.Log.Info("cluster command", "do", c.Do, "component", c.Component, "user", user.Name, "from", r.RemoteAddr)
 	return struct{}{}, s.clusterDo(r.Context(), user, c)
 }

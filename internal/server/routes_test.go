@@ -380,6 +380,16 @@ func TestRoutes_ChangesAreSubmittedAsTheCaller(t *testing.T) {
 	}
 }
 
+func TestRoutes_KillingANodeNeedsFullPermission(t *testing.T) {
+	n := newAccessNode(t)
+	for user, want := range map[string]string{"writer": "denied", "admin": "admitted"} {
+		w := n.do(testCaller{cookie: n.tokens[user]}, "POST", api.PathCluster, `{"do":"`+api.KillNode+`","node":2}`)
+		if got := verdict(w); got != want {
+			t.Errorf("kill-node as %s: %s, want %s", user, got, want)
+		}
+	}
+}
+
 func TestRoutes_FilesOfTheConfigurationNeedWriteAccess(t *testing.T) {
 	n, restricted := restrictedNode(t)
 	writer := testCaller{cookie: n.tokens["writer"]}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/client"
 	"gpcs/internal/conf"
@@ -100,8 +101,11 @@ func (s *Server) removeNodesFromCIB(c call, request struct {
 	if err := s.clusterDo(c.Context(), c.user, api.ClusterCommand{Do: "forget", Nodes: request.Nodes}); err != nil {
 		code, message = "failed", err.Error()
 	}
-	if err := s.syncer.NodesRemoved(c.Context(), request.Nodes); err != nil {
-		code, message = "failed", strings.TrimPrefix(message+"; cannot revoke the tokens of the removed nodes: "+err.Error(), "; ")
+	// Rotating the node's token needs the full permission, as does removing a node from corosync.conf.
+	if s.allowed(c.user, auth.Full) {
+		if err := s.syncer.NodesRemoved(c.Context(), request.Nodes); err != nil {
+			code, message = "failed", strings.TrimPrefix(message+"; cannot revoke the tokens of the removed nodes: "+err.Error(), "; ")
+		}
 	}
 	s.Log.Info("nodes removed from the CIB", "nodes", request.Nodes, "result", code, "user", c.user.Name, "from", c.RemoteAddr)
 	return answer{json: map[string]string{"code": code, "message": message}}
