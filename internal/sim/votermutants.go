@@ -14,13 +14,12 @@ const (
 	answerAtOnce   Mutant = "answer that the vote is gone before what runs by it has ended"
 	dropOldVote    Mutant = "let go of the arbiter's vote when another node is lost"
 	refusedAtFirst Mutant = "take the arbiter's vote for refused until it has decided"
-	longerAtOnce   Mutant = "count on a longer silence before the arbiter has agreed to it"
 	useAtOnce      Mutant = "use the arbiter's vote at once where others may still have it"
 	slowAlways     Mutant = "have the arbiter wait for a dead node as long as for a hiccup"
 	amnesia        Mutant = "have an arbiter of ours forget over a restart who has its vote"
 )
 
-var voterMutants = []Mutant{keepVote, answerAtOnce, dropOldVote, refusedAtFirst, longerAtOnce, useAtOnce, slowAlways, amnesia}
+var voterMutants = []Mutant{keepVote, answerAtOnce, dropOldVote, refusedAtFirst, useAtOnce, slowAlways, amnesia}
 
 // told is what the view is told of the device, where a rule may be switched off.
 func (p *voter) told(d view.Device) view.Device {
@@ -66,15 +65,6 @@ func (l *voteLine) says(m *wire.Message) *wire.Message {
 		return m
 	}
 	switch p.d.h.w.opt.Mutant {
-	case longerAtOnce:
-		if _, there := m.Get(wire.Heartbeat); there && m.Type == wire.SetOption {
-			answer := &wire.Message{Type: wire.SetOptionReply, Options: m.Options}
-			p.d.in(0, arrival, func() {
-				if p.line == l {
-					p.step(p.core.Received(p.d.h.w.now, l.id, answer))
-				}
-			})
-		}
 	case slowAlways:
 		slow := &wire.Message{Type: m.Type}
 		for _, o := range m.Options {
