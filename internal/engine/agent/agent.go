@@ -145,10 +145,13 @@ func (r *Runner) makeDirs() error {
 // When ctx ends first the agent is left running and the outcome is Cancelled.
 // The resource's secrets are masked in the outcome's Reason and Stderr.
 func (r *Runner) Run(ctx context.Context, req Request) history.Outcome {
-	return r.maskSecrets(req, r.runAction(ctx, req))
+	// The stashed values are read first. Afterwards, a disk that has hung the agent must not hold up its outcome.
+	attrs, secretErr := r.withSecrets(req)
+	return r.maskSecrets(req, attrs, r.runAction(ctx, req, attrs, secretErr))
 }
 
-func (r *Runner) runAction(ctx context.Context, req Request) history.Outcome {
+// runAction is Run without the masking. attrs and secretErr are the results of withSecrets.
+func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr, secretErr error) history.Outcome {
 	if req.Timeout <= 0 {
 		req.Timeout = option.DefaultTimeout
 	}
@@ -188,9 +191,8 @@ func (r *Runner) runAction(ctx context.Context, req Request) history.Outcome {
 			return leftoversSurvived()
 		}
 	}
-	attrs, err := r.withSecrets(req)
-	if err != nil && req.Action != history.Stop { // what has to go can mostly go without
-		return history.Outcome{RC: history.RCArgs, Status: cib.ExecNoSecrets, Reason: err.Error()}
+	if secretErr != nil && req.Action != history.Stop { // most agents can stop without their secrets
+		return history.Outcome{RC: history.RCArgs, Status: cib.ExecNoSecrets, Reason: secretErr.Error()}
 	}
 	req.Attrs = attrs
 	return r.after(req, run(ctx, req))

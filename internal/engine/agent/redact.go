@@ -2,30 +2,32 @@ package agent
 
 import (
 	"slices"
+	"time"
 
 	"gpcs/internal/agents"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/redact"
 )
 
+// privateLookupLimit is the maximum delay of an outcome for the lookup of its agent's private parameters. The outcome
+// may be a failed stop, for which the node must be fenced even if its disk hangs.
+const privateLookupLimit = 500 * time.Millisecond
+
 // maskSecrets masks the resource's secrets in the exit reason and the error output of an action. Both go on to the
-// CIB, the log and alert agents. Only this node can mask the values that cibsecret has stashed.
-func (r *Runner) maskSecrets(req Request, out history.Outcome) history.Outcome {
+// CIB, the log and alert agents. Only this node can mask the values that cibsecret has stashed. attrs is req.Attrs
+// with those values.
+func (r *Runner) maskSecrets(req Request, attrs []value.Attr, out history.Outcome) history.Outcome {
 	if out.Reason == "" && out.Stderr == "" {
 		return out
 	}
 	finder := agents.Finder{Root: r.opts.Root}
-	private := finder.PrivateParameters(req.Rsc.Class, req.Rsc.Provider, req.Rsc.Type)
+	private := finder.PrivateParametersWithin(privateLookupLimit, req.Rsc.Class, req.Rsc.Provider, req.Rsc.Type)
 	var secrets redact.Secrets
-	for _, a := range req.Attrs {
-		switch {
-		case a.Value == redact.StashedValue:
-			if value, err := finder.Secret(req.Rsc.ID, a.Name, a.Value); err == nil { // otherwise the agent did not get it
-				secrets.AddPrivate(a.Name, value)
-			}
-		case slices.Contains(private, a.Name):
+	for i, a := range attrs {
+		if req.Attrs[i].Value == redact.StashedValue || slices.Contains(private, a.Name) {
 			secrets.AddPrivate(a.Name, a.Value)
-		default:
+		} else {
 			secrets.LearnParameter(a.Name, a.Value)
 		}
 	}
