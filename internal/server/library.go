@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/auth"
 	"gpcs/internal/server/library"
@@ -15,6 +16,15 @@ func (s *Server) libraryCaller(u auth.User) library.Caller {
 		User:       u,
 		Allowed:    func(need auth.Level) bool { return s.allowed(u, need) },
 		Restricted: func(ctx context.Context) bool { return s.requireWholeCIB(ctx, u) != nil },
+		PresentID: func(ctx context.Context, name string) string {
+			// If the CIB cannot be read, the command reports that.
+			if doc, err := s.readable(ctx, u, true); err == nil {
+				if id, ok := admin.FormerMaster(doc, name); ok {
+					return id
+				}
+			}
+			return name
+		},
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/auth"
+	"gpcs/internal/cib"
 )
 
 func aclCommands() []Command {
@@ -104,7 +105,7 @@ func constraintCommands() []Command {
 		{Name: "constraint.ticket.create", Params: "ticket_key resource_id options" + overrides, decode: func(p *params) command.Request {
 			options := p.pairs("options")
 			role, _ := options.Get("rsc-role")
-			return command.AddTicket{Ticket: p.id("ticket_key"), Resource: p.id("resource_id"), Role: role,
+			return command.AddTicket{Ticket: p.id("ticket_key"), Resource: p.id("resource_id"), Role: cib.PresentRole(role),
 				Options: options.Without("rsc-role"), Allow: allow(p)}
 		}},
 		{Name: "constraint.ticket.remove", Params: "ticket_key resource_id", decode: func(p *params) command.Request {
@@ -125,7 +126,7 @@ func (p *params) resourceSets() []constraint.SetArg {
 	for _, item := range p.items("resource_set_list") {
 		object, _ := item.(map[string]any)
 		nested := &params{values: object}
-		sets = append(sets, constraint.SetArg{Resources: nested.ids("ids"), Options: nested.pairs("options")})
+		sets = append(sets, constraint.SetArg{Resources: nested.ids("ids"), Options: presentRole(nested.pairs("options"))})
 		if nested.err != nil {
 			p.wrong("resource_set_list", "list of ids and options")
 		}
@@ -144,12 +145,13 @@ func pairConstraintCommands() []Command {
 		}},
 		{Name: "constraint.location.create_with_rule", Params: "resource_id rule score? role? constraint_id?", decode: func(p *params) command.Request {
 			return command.AddLocationRule{Target: p.locationTarget(), Expression: p.id("rule"), Force: p.force,
-				Options: slices.Concat(p.pair("constraint-id", "constraint_id"), p.pair("role", "role"), p.pair("score", "score"))}
+				Options: slices.Concat(p.pair("constraint-id", "constraint_id"), presentRole(p.pair("role", "role")), p.pair("score", "score"))}
 		}},
 		{Name: "constraint.colocation.create", Params: "resource_id with_resource_id score? resource_role? with_resource_role?",
 			decode: func(p *params) command.Request {
 				return command.AddColocation{Force: p.force, Colocation: constraint.NewColocation{
-					Resource: p.id("resource_id"), Role: p.text("resource_role"), With: p.id("with_resource_id"), WithRole: p.text("with_resource_role"),
+					Resource: p.id("resource_id"), Role: cib.PresentRole(p.text("resource_role")),
+					With: p.id("with_resource_id"), WithRole: cib.PresentRole(p.text("with_resource_role")),
 					Score: "INFINITY", Options: optionalPair("score", p.text("score"))}}
 			}},
 		{Name: "constraint.order.create", Params: "first_resource_id then_resource_id first_action? then_action? kind? symmetrical?",

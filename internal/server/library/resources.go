@@ -98,7 +98,7 @@ func (p *params) operations(name string) []edit.Pairs {
 	var operations []edit.Pairs
 	for _, item := range p.items(name) {
 		object, _ := item.(map[string]any)
-		op := p.pairsOf(name, object)
+		op := presentRole(p.pairsOf(name, object))
 		action, _ := op.Get("name")
 		if !validName(action) {
 			p.wrong(name, "list of operations with names")

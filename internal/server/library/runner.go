@@ -26,6 +26,8 @@ type Caller struct {
 	Allowed func(auth.Level) bool
 	// Restricted reports whether ACLs may hide a part of the CIB from the user.
 	Restricted func(context.Context) bool
+	// PresentID returns the ID of the clone that a name such as "db-master" stands for, and otherwise the name itself.
+	PresentID func(ctx context.Context, name string) string
 }
 
 // Call holds the parameters of a command and the conditions under which it runs.
@@ -66,7 +68,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 	if c.NeedsWholeCIB && caller.Restricted(ctx) {
 		return failure(report.NewError(CodeNotAuthorized, needsWholeCIB(caller)))
 	}
-	p, request, err := decode(c, call, true)
+	p, request, err := decode(c, withPresentCloneIDs(ctx, caller, c, call), true)
 	if err != nil {
 		return invalidPayload(err)
 	}
@@ -103,7 +105,7 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 	if c.NeedsWholeCIB && caller.Restricted(ctx) {
 		return nil, &api.Error{Code: api.CodeDenied, Message: needsWholeCIB(caller)}
 	}
-	_, request, err := decode(c, call, caller.Allowed(c.Need))
+	_, request, err := decode(c, withPresentCloneIDs(ctx, caller, c, call), caller.Allowed(c.Need))
 	if err != nil {
 		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}

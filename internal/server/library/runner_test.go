@@ -21,7 +21,8 @@ import (
 )
 
 func callerWith(allowed func(auth.Level) bool) Caller {
-	return Caller{User: auth.User{Name: "amy"}, Allowed: allowed, Restricted: func(context.Context) bool { return false }}
+	return Caller{User: auth.User{Name: "amy"}, Allowed: allowed, Restricted: func(context.Context) bool { return false },
+		PresentID: func(_ context.Context, name string) string { return strings.Replace(name, "db-master", "db-clone", 1) }}
 }
 
 var (
@@ -97,6 +98,28 @@ func TestRun_DecodesEveryCommand(t *testing.T) {
 	for _, c := range Commands() {
 		if c.decode != nil && !tested[c.Name] {
 			t.Errorf("testdata/requests.txt has no line for %s", c.Name)
+		}
+	}
+}
+
+func TestRun_AcceptsFormerRolesAndCloneNames(t *testing.T) {
+	const create = `"resource_agent_name":"a","meta_attributes":{},`
+	for _, tc := range []struct{ name, params, want string }{
+		{"resource.disable", `{"resource_or_tag_ids":["db-master"]}`, "disable db-clone"},
+		{"resource.ban", `{"resource_id":"db-master","node":"db-master"}`, "db-clone db-master"},
+		{"tag.create", `{"tag_id":"db-master","idref_list":["db-master"]}`, "db-master db-clone"},
+		{"acl.add_permission", `{"role_id":"r","permission_info_list":[["read","id","db-master"]]}`, "read id db-clone"},
+		{"constraint.order.create_with_set", `{"resource_set_list":[{"ids":["db-master"],"options":{"role":"Master"}}],"constraint_options":{}}`,
+			"db-clone role=Promoted"},
+		{"constraint.ticket.create", `{"ticket_key":"t","resource_id":"db-master","options":{"rsc-role":"Slave"}}`, "Unpromoted db-clone"},
+		{"constraint.colocation.create", `{"resource_id":"ip","with_resource_id":"db-master","with_resource_role":"master"}`, "Promoted db-clone"},
+		{"constraint.location.create_with_rule", `{"resource_id":"db","rule":"defined x","role":"Master"}`, "role=Promoted"},
+		{"resource.create", `{"resource_id":"db-master",` + create + `"instance_attributes":{"role":"master"},
+			"operation_list":[{"name":"monitor","role":"Master"}]}`, "db-master a role=master op monitor role=Promoted"},
+	} {
+		c, call := parseCall(t, tc.name, tc.params)
+		if got := describe(requestFor(t, c, call)); !strings.Contains(got, tc.want) {
+			t.Errorf("%s %s is described as %q, want it to contain %q", tc.name, tc.params, got, tc.want)
 		}
 	}
 }
