@@ -73,9 +73,9 @@ func TestLimitsAreDocumented(t *testing.T) {
 	for what, figure := range map[string]bool{
 		"4 MiB (4,194,304 bytes)": bodyLimit == 4194304, "128 MiB, as JSON": changeLimit == 128<<20, "| 16 KiB | status 400": loginLimit == 16<<10,
 		"| 64 KiB | status 431": headerLimit == 64<<10, "67,108,864": cib.MaxSize == 67108864, "131,072 bytes": cib.MaxString == 131072,
-		"16 changes; 8 plans and queries of users with write permission; 4 of": library.MaxChanges == 16 &&
-			library.MaxWriterQueries == 8 && library.MaxReaderQueries == 4,
-		"| 256 | status 503": tasksKept == 256, "| 8 for a login or a user with a token, 32 in all": streamsASession == 8 && streamsAtAll == 32,
+		"16 changes; 8 further commands":                           library.MaxChanges == 16 && library.MaxRecovery == 8,
+		"8 plans and queries of users with write permission; 4 of": library.MaxWriterQueries == 8 && library.MaxReaderQueries == 4,
+		"| 256 | status 503":                                       tasksKept == 256, "| 8 for a login or a user with a token, 32 in all": streamsASession == 8 && streamsAtAll == 32,
 	} {
 		if !figure || !strings.Contains(string(page), what) {
 			t.Errorf("docs/limits.md and the program differ: %s", what)

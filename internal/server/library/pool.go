@@ -9,6 +9,7 @@ import (
 // The maximum numbers of concurrent commands on one node.
 const (
 	MaxChanges       = 16 // a change mostly waits for the cluster
+	MaxRecovery      = 8  // fencing, its confirmation, and stopping cluster services
 	MaxWriterQueries = 8  // plans and queries of users with the write permission
 	MaxReaderQueries = 4  // plans and queries of other users
 )

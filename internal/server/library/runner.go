@@ -48,13 +48,15 @@ type Runner struct {
 	log    *slog.Logger
 	worker Worker
 	// The pools are separate, so that readers cannot block writers, and previews cannot block changes.
-	changes, writerQueries, readerQueries pool
+	// Changes wait for the cluster, so they must not keep out the recovery commands that would let it continue.
+	changes, recovery, writerQueries, readerQueries pool
 }
 
 // NewRunner returns a runner for the node whose files are under root.
 func NewRunner(root paths.Root, log *slog.Logger, worker Worker) *Runner {
 	return &Runner{root: root, log: log, worker: worker,
 		changes:       newPool("changes", MaxChanges),
+		recovery:      newPool("fencing and stop commands", MaxRecovery),
 		writerQueries: newPool("plans and queries", MaxWriterQueries),
 		readerQueries: newPool("plans and queries of read-only users", MaxReaderQueries),
 	}
@@ -72,7 +74,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 	if err != nil {
 		return invalidPayload(err)
 	}
-	release, err := r.poolFor(caller, c.Need != auth.Read).acquire(ctx)
+	release, err := r.poolFor(caller, request, c.Need != auth.Read).acquire(ctx)
 	if err != nil {
 		return failure(report.NewError(CodeBusy, err.Error()))
 	}
@@ -127,7 +129,7 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 // If too many jobs are in progress, the error is an *api.Error with the code api.CodeBusy.
 func (r *Runner) Execute(ctx context.Context, caller Caller, job command.Job) (command.Result, error) {
 	_, changes := job.Request.(command.Described)
-	release, err := r.poolFor(caller, changes && !job.Preview).acquire(ctx)
+	release, err := r.poolFor(caller, job.Request, changes && !job.Preview).acquire(ctx)
 	if err != nil {
 		return command.Result{}, &api.Error{Code: api.CodeBusy, Message: err.Error()}
 	}
@@ -153,14 +155,24 @@ func decode(c Command, call Call, mayRunAgents bool) (*params, command.Request, 
 	return p, request, p.err
 }
 
-func (r *Runner) poolFor(caller Caller, change bool) pool {
+func (r *Runner) poolFor(caller Caller, request command.Request, change bool) pool {
 	switch {
+	case change && isRecovery(request):
+		return r.recovery
 	case change:
 		return r.changes
 	case caller.Allowed(auth.Write):
 		return r.writerQueries
 	}
 	return r.readerQueries
+}
+
+func isRecovery(request command.Request) bool {
+	switch request.(type) {
+	case command.FenceNode, command.ConfirmFencing, command.StopCluster:
+		return true
+	}
+	return false
 }
 
 func (r *Runner) runWorker(ctx context.Context, user auth.User, job command.Job) (result command.Result, err error) {

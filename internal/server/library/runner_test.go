@@ -240,3 +240,30 @@ func TestPreview_ReadersCannotExhaustWorkers(t *testing.T) {
 		}
 	})
 }
+
+func TestRun_WaitingChangesDoNotBlockFencing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		finish := make(chan struct{})
+		r := NewRunner("", slog.New(slog.DiscardHandler), func(_ context.Context, _ auth.User, input []byte) ([]byte, error) {
+			if strings.Contains(string(input), "EnableResources") {
+				<-finish
+			}
+			return []byte(`{}`), nil
+		})
+		c, call := parseCall(t, "resource.enable", `{"resource_or_tag_ids":["r"]}`)
+		var changes sync.WaitGroup
+		for range MaxChanges {
+			changes.Go(func() { r.Run(t.Context(), writer, c, call) })
+		}
+		synctest.Wait()
+		if _, busy := r.Run(t.Context(), writer, c, call).Error(CodeBusy); !busy {
+			t.Errorf("a change beyond the limit was not refused with %s", CodeBusy)
+		}
+		confirm, params := parseCall(t, "stonith.confirm", `{"node":"n"}`)
+		if outcome := r.Run(t.Context(), writer, confirm, params); outcome.Finish != Success {
+			t.Errorf("Run(stonith.confirm) = %+v, want success", outcome)
+		}
+		close(finish)
+		changes.Wait()
+	})
+}
