@@ -7,7 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -93,12 +95,6 @@ func (p *past) queryAll(ask func(*book.Query)) error {
 	return p.query(time.UnixMilli(0), p.now.AddDate(1, 0, 0), ask)
 }
 
-// Bounds of the number of stories in one response; docs/limits.md has them.
-const (
-	defaultStories = 1000
-	maxStories     = 10_000
-)
-
 // moment reads a time, or the id of an event, of a request.
 func (p *past) moment(text string, otherwise time.Time) (time.Time, error) {
 	if text == "" {
@@ -132,18 +128,17 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 	if err != nil {
 		return err
 	}
-	last := 0
-	if text := q.Get("last"); text != "" {
-		if last, err = strconv.Atoi(text); err != nil || last < 1 || last > maxStories {
-			return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("last must be a number of stories from 1 to %d", maxStories)}
-		}
+	last, lastErr := positiveParameter(q, "last")
+	limit, limitErr := positiveParameter(q, "limit")
+	if err := cmp.Or(lastErr, limitErr); err != nil {
+		return err
 	}
 	given := func(name string) []string { // forms send empty values, too
 		return slices.DeleteFunc(slices.Clone(q[name]), func(v string) bool { return v == "" })
 	}
 	filter := event.Filter{Nodes: given("node"), Resources: given("resource"), Users: given("user"), Kinds: given("kind")}
 	var out api.Past
-	err = p.query(from.Add(-book.Lead), to, func(q *book.Query) { out = p.stories(q, from, filter, last) })
+	err = p.query(from.Add(-book.Lead), to, func(q *book.Query) { out = p.stories(q, from, filter, last, limit) })
 	if err != nil {
 		return err
 	}
@@ -154,13 +149,30 @@ func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.Us
 	return err
 }
 
-// stories returns the newest stories of a time range: last of them, or defaultStories if last is 0.
-// In the latter case a gap stands for the stories that are left out.
-func (p *past) stories(q *book.Query, from time.Time, filter event.Filter, last int) api.Past {
+// positiveParameter returns a numeric query parameter, or 0 if it is absent.
+func positiveParameter(query url.Values, name string) (int, error) {
+	text := query.Get(name)
+	if text == "" {
+		return 0, nil
+	}
+	n, err := strconv.Atoi(text)
+	if err != nil || n < 1 {
+		return 0, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("invalid %s value %q: expected a positive number", name, text)}
+	}
+	return min(n, math.MaxInt32-1), nil
+}
+
+// stories returns the stories of a time range. If last or else limit is positive, it returns only that many of the
+// newest. With limit, a gap stands for the stories that are left out.
+func (p *past) stories(q *book.Query, from time.Time, filter event.Filter, last, limit int) api.Past {
+	count := last
+	if last == 0 && limit > 0 {
+		count = limit + 1
+	}
 	var current *book.Excerpt
 	var names func(string) string
 	var gone map[string]bool
-	list := book.Stories(q, filter, cmp.Or(last, defaultStories+1), func(e *book.Excerpt, s *event.Story) (api.Story, bool) {
+	list := book.Stories(q, filter, count, func(e *book.Excerpt, s *event.Story) (api.Story, bool) {
 		if e != current {
 			current, names, gone = e, shortNames(&e.History), e.TakenBack()
 		}
@@ -171,10 +183,10 @@ func (p *past) stories(q *book.Query, from time.Time, filter event.Filter, last 
 		return story, s.Root.Kind != event.Transition || len(story.Lines) > 0
 	})
 	out := api.Past{Stories: list, Oldest: q.Oldest()}
-	if last == 0 && len(list) > defaultStories {
+	if last == 0 && limit > 0 && len(list) > limit {
 		out.Stories = list[1:]
 		out.Gaps = append(out.Gaps, api.Gap{FromMS: max(from.UnixMilli(), out.Oldest), ToMS: list[0].AtMS, Text: fmt.Sprintf(
-			"Only the newest %d entries are shown. Choose an earlier end time to see older ones.", defaultStories)})
+			"Only the newest %d entries are shown. Choose an earlier end time to see older ones.", limit)})
 	}
 	for _, g := range q.Gaps() {
 		out.Gaps = append(out.Gaps, api.Gap{FromMS: g.From, ToMS: g.To, Text: g.Line(p.now)})

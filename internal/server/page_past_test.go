@@ -53,6 +53,12 @@ func TestHistoryOfThePage(t *testing.T) {
 		!past.Stories[0].Undoable || strings.Join(past.Stories[0].Resources, " ") != "ip" || len(past.Stories[0].Events) == 0 {
 		t.Errorf("%+v", past)
 	}
+	if all := fetch[api.Past](n, api.PathHistory+"?last=20000&kind=change", n.token); len(all.Stories) != len(past.Stories) {
+		t.Errorf("last=20000 returned %d stories, want %d", len(all.Stories), len(past.Stories))
+	}
+	if cut := fetch[api.Past](n, api.PathHistory+"?limit=1", n.token); len(cut.Stories) != 1 || len(cut.Gaps) != len(past.Gaps)+1 {
+		t.Errorf("limit=1 returned %d stories and %d gaps, want 1 and %d", len(cut.Stories), len(cut.Gaps), len(past.Gaps)+1)
+	}
 	if last := fetch[api.Past](n, api.PathHistory+"?last=1&kind=change", n.token); len(last.Stories) != 1 || last.Stories[0].ID != past.Stories[1].ID {
 		t.Errorf("the last one: %+v", last)
 	}

@@ -89,7 +89,7 @@ export async function follow(f) {
 
 // past gives stories and gaps in one list, the newest first.
 export async function past(query) {
-  const answer = await get("history?" + new URLSearchParams(Object.entries(query).filter(([, value]) => value)));
+  const answer = await get("history?" + new URLSearchParams(Object.entries({ limit: 1000, ...query }).filter(([, value]) => value)));
   return { ...answer, all: [...(answer.stories ?? []), ...(answer.gaps ?? [])].sort((a, b) => (b.at ?? b.from) - (a.at ?? a.from)) };
 }
 
