@@ -207,6 +207,9 @@ func (s *Server) taskKill(w http.ResponseWriter, user auth.User, body []byte) {
 
 func (s *Server) taskStart(w http.ResponseWriter, r *http.Request, user auth.User, body []byte, wait bool) {
 	command, params, fault := readCommand(body)
+	if name := command.Options.User; fault == "" && user.Super() && name != nil && *name == "" {
+		fault = malformed // a lost user name must not give the task hacluster's permissions
+	}
 	if fault != "" {
 		refuseV2(w, http.StatusBadRequest, fault)
 		return
@@ -254,7 +257,7 @@ func readCommand(body []byte) (c commandDTO, params map[string]json.RawMessage, 
 	if fault = strictly(raw.Options, &c.Options, "request_timeout?", "effective_username?", "effective_groups?"); fault != "" {
 		return c, nil, fault
 	}
-	if u := c.Options.User; u != nil && (*u == "" || strings.ContainsFunc(*u, unicode.IsControl)) {
+	if u := c.Options.User; u != nil && strings.ContainsFunc(*u, unicode.IsControl) {
 		return c, nil, malformed
 	}
 	c.Params = library.MaskParams("", c.Params) // the task shows them
