@@ -15,6 +15,8 @@ var (
 
 	// publicSuffixes mark the name of a file or program that holds or prints a secret.
 	publicSuffixes = []string{"script", "file", "_path", "_dir"}
+	// stateSuffixes end node attributes in which database agents publish their state, after an arbitrary resource ID.
+	stateSuffixes = []string{"_status", "_state", "_xlog_loc", "_master_baseline"}
 	// publicPrefixes begin node attributes whose name continues with an arbitrary resource ID.
 	publicPrefixes = []string{"fail_count_", "last_failure_"}
 	// publicNames are options of corosync.conf and attributes of the operation history.
@@ -22,14 +24,20 @@ var (
 		"operation_key", "transition_key"}
 )
 
+// sapIDLength is the length of the system ID in the node attributes of the SAP HANA agents.
+const sapIDLength = 3
+
 // IsName reports whether a parameter, option or node attribute of this name holds a secret.
 func IsName(name string) bool {
 	name = strings.ReplaceAll(strings.ToLower(name), "-", "_")
+	if rest, ok := strings.CutPrefix(name, "hana_"); ok && len(rest) > sapIDLength && rest[sapIDLength] == '_' {
+		name = rest[sapIDLength:] // the ID may look like a secret word: hana_ppw_roles
+	}
 	if !slices.ContainsFunc(secretParts, func(part string) bool { return strings.Contains(name, part) }) &&
 		!hasSecretWord(name) {
 		return false
 	}
-	return !slices.Contains(publicNames, name) && !hasAnySuffix(name, publicSuffixes) &&
+	return !slices.Contains(publicNames, name) && !hasAnySuffix(name, publicSuffixes) && !hasAnySuffix(name, stateSuffixes) &&
 		!slices.ContainsFunc(publicPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 

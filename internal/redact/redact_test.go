@@ -15,7 +15,8 @@ func TestNames(t *testing.T) {
 	for name, want := range map[string]bool{"passwd": true, "password": true, "snmp_priv_passwd": true, "api_key": true, "secret_key": true, "token": true,
 		"Token-Value": true, "community": true, "TOKEN_FILE": false, "passwd_script": false, "ip": false, "login": false, "key": false, "email_password": true,
 		"token_coefficient": false, "test_pass": true, "erlang_cookie": true, "erlang_cookie_file": false, "bindpw": true, "bypass": false,
-		"smb_passdb_backend": false, "fail-count-token-server#monitor_10000": false, "transition-key": false} {
+		"smb_passdb_backend": false, "fail-count-token-server#monitor_10000": false, "transition-key": false,
+		"hana_ppw_roles": false, "hana_ppw_password": true, "tokendb-data-status": false, "tokendb-xlog-loc": false} {
 		if IsName(name) != want {
 			t.Errorf("%s: %v", name, !want)
 		}
