@@ -86,7 +86,8 @@ func (s *Syncer) rotateIfPending(ctx context.Context, c cluster, unreachable err
 	}
 	if err != nil {
 		s.Warn(topicRotation, fmt.Sprintf("Removed nodes (%s) still have a valid token for this node. "+
-			"Bring all nodes online, or run 'pcs pcsd token rotate' on this node", strings.Join(former, ", ")))
+			"Bring all nodes online, or run 'pcs pcsd token rotate' on this node. "+
+			"If you run it on nodes that cannot reach each other, run 'pcs host auth' afterwards", strings.Join(former, ", ")))
 	}
 	return err
 }

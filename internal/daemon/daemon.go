@@ -119,7 +119,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	d.ctx = ctx
 	group.Go(func() error { return srv.Serve(ctx, tcp, local) })
 	group.Go(func() error { return d.units.Run(ctx) })
-	group.Go(func() error { srv.MaintainCredentials(ctx); return nil })
+	// The exit does not wait for this. A slow peer or disk would prolong a restart until the node is fenced. Each file
+	// is replaced atomically, and the next daemon continues.
+	go srv.MaintainCredentials(ctx)
 	if d.opts.Metrics != "" {
 		group.Go(func() error { return d.serveMetrics(ctx, srv) })
 	}
