@@ -41,8 +41,18 @@ type file struct {
 	stat unix.Stat_t
 }
 
-// scrubAll handles the records last, because the CIBs reveal the earlier values of a parameter.
+// scrubAll masks the records before it rewrites the CIBs. Only the CIBs reveal the earlier values of a parameter, and
+// an interrupted pass must still find them there.
 func (p *pass) scrubAll() {
+	stash := p.stash
+	p.stash = func(text []byte) []byte { stash(text); return text } // only learn the values
+	p.scrubCIBs()
+	p.stash = stash
+	p.scrubRecords()
+	p.scrubCIBs()
+}
+
+func (p *pass) scrubCIBs() {
 	glob := func(dir, pattern string) []string {
 		names, _ := filepath.Glob(filepath.Join(dir, pattern)) // the patterns are valid
 		return names
@@ -50,17 +60,29 @@ func (p *pass) scrubAll() {
 	history := book.On(p.root)
 	p.each(glob(p.root.CIBDir(), "cib-*.raw"), p.checkpoint)
 	p.each(history.DocumentFiles(), func(f file) error {
-		data, _ := history.RewriteDocuments(f.path, p.stash) // a damaged file would fail in every pass
-		return p.replace(f, data)
+		data, err := history.RewriteDocuments(f.path, p.stash)
+		return errors.Join(readFailure(err), p.replace(f, data))
 	})
 	p.each(glob(p.root.SchedulerInputs(), "pe-*.xml"), p.schedulerInput)
 	p.each(glob(p.root.SchedulerInputs(), "pe-*.bz2"), p.schedulerInput)
-	uncompressed, compressed := history.RecordFiles()
+}
+
+func (p *pass) scrubRecords() {
+	uncompressed, compressed := book.On(p.root).RecordFiles()
 	p.each(uncompressed, p.openRecords)
 	p.each(compressed, func(f file) error {
-		data, _ := book.RewriteCompressed(f.path, func(text []byte) []byte { return book.MaskRecords(text, p.secrets) })
-		return p.replace(f, data)
+		data, err := book.RewriteCompressed(f.path, func(text []byte) []byte { return book.MaskRecords(text, p.secrets) })
+		return errors.Join(readFailure(err), p.replace(f, data))
 	})
+}
+
+// readFailure returns err if the disk has failed, so that the pass is repeated. It returns nil for damaged content,
+// which would fail in every pass.
+func readFailure(err error) error {
+	if errors.Is(err, book.ErrSilent) || errors.As(err, new(*fs.PathError)) {
+		return err
+	}
+	return nil
 }
 
 // each calls scrub for the files that have changed. It rests as long as it works, to leave the CPU and the disk to the

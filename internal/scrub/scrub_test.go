@@ -2,7 +2,9 @@ package scrub
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -16,6 +18,7 @@ import (
 	"gpcs/internal/event/book"
 	"gpcs/internal/paths"
 	"gpcs/internal/redact"
+	"gpcs/test/filetest"
 )
 
 func check(t *testing.T, err error) {
@@ -91,5 +94,42 @@ func TestPass_LeavesUsableFilesWithoutTheValues(t *testing.T) {
 	check(t, os.WriteFile(root.CIB(), []byte("damaged"), 0o600))
 	if loaded, err := disk.Load(); err != nil || !strings.Contains(loaded.Trouble, "from cib-2.raw") {
 		t.Errorf("Load() = %q, %v, want the CIB from cib-2.raw", loaded.Trouble, err)
+	}
+}
+
+// A pass is interrupted while it rewrites the CIBs. The next one runs in a new daemon, which has not learned any value.
+func TestPass_InterruptionLeavesNoValueInCompressedRecords(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	stashed := cibWith(t, "3", redact.StashedValue)
+	checkpoint := filepath.Join(root.CIBDir(), "cib-1.raw")
+	filetest.Write(t, checkpoint, string(cibWith(t, "1", "Tulip-1").Bytes()), 0o600)
+	filetest.Write(t, filepath.Join(root.SchedulerInputs(), "pe-input-0.xml"), string(stashed.Bytes()), 0o600)
+	record := event.Record{ID: "c1.1", At: time.Now().UnixMilli(), Kind: event.Change, Edit: &event.Edit{Command: "pin=Tulip-1"}}
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
+	_, err := z.Write(record.Line())
+	check(t, errors.Join(err, z.Close()))
+	day := time.UnixMilli(record.At).UTC().Format(book.DayFormat)
+	filetest.Write(t, filepath.Join(book.Dir(root), day+"-0.jsonl.gz"), compressed.String(), 0o600)
+
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	var secrets redact.Secrets
+	first := pass{ctx: ctx, root: root, secrets: &secrets, stash: func(text []byte) []byte {
+		if data, _ := os.ReadFile(checkpoint); !bytes.Contains(data, []byte("Tulip")) {
+			interrupt()
+		}
+		return secrets.Stash(text, redact.StashedIn(stashed))
+	}}
+	first.scrubAll()
+	if ctx.Err() == nil {
+		t.Fatal("the first pass was not interrupted")
+	}
+	s := New(root, slog.New(slog.DiscardHandler))
+	s.Update(stashed)
+	check(t, s.pass(t.Context()))
+	h, err := book.On(root).History(time.UnixMilli(record.At), time.UnixMilli(record.At))
+	if err != nil || len(h.Records) != 1 || h.Records[0].Edit.Command != "pin="+redact.Mark {
+		t.Errorf("History() = %+v, %v, want one masked command", h, err)
 	}
 }
