@@ -58,7 +58,17 @@ type entry struct {
 	record *event.Record
 	doc    *cib.Document
 	at     int64
-	given  bool // by another member, of a time that is over
+	given  bool   // by another member, of a time that is over
+	digest string // Copy.Digest of a given document
+}
+
+// moment returns the moment under which the entry's document is stored.
+func (e entry) moment() Moment {
+	m := momentOf(e.doc, e.at)
+	if len(e.digest) == len(m.Digest) && strings.Trim(e.digest, "0123456789abcdef") == "" { // it becomes part of a file name
+		m.Digest = e.digest
+	}
+	return m
 }
 
 // Open returns a node's book. Nothing is read or written before Run.

@@ -65,6 +65,9 @@ func (s Shelf) day(day string) ([]event.Record, error) {
 type Copy struct {
 	At   int64  `json:"at"`   // epoch, ms: when it came to be
 	Text []byte `json:"text"` // as it is kept
+	// Digest is the digest by which records name the CIB. It differs from that of Text if a secret has been removed.
+	// Older releases do not send it.
+	Digest string `json:"digest,omitempty"`
 }
 
 // Held names the documents of a day, whatever the time at which each member kept them.
@@ -96,7 +99,7 @@ func (s Shelf) Copies(day string, held []string, room int64, to func(Copy) bool)
 		if err != nil {
 			continue // dropped in the meantime
 		}
-		if room -= max(int64(len(text)), diskBlock); room < 0 || !to(Copy{At: m.At.UnixMilli(), Text: text}) {
+		if room -= max(int64(len(text)), diskBlock); room < 0 || !to(Copy{At: m.At.UnixMilli(), Text: text, Digest: m.Digest}) {
 			return
 		}
 	}
@@ -147,10 +150,11 @@ func (b *Book) Take(list []Copy) (taken []Copy, err error) {
 				return taken, err
 			}
 		}
-		if name := momentOf(doc, c.At).what(); !slices.Contains(held[day], name) {
+		e := entry{doc: doc, at: c.At, given: true, digest: c.Digest}
+		if name := e.moment().what(); !slices.Contains(held[day], name) {
 			held[day] = append(held[day], name)
 			taken = append(taken, c)
-			b.wait(entry{doc: doc, at: c.At, given: true})
+			b.wait(e)
 		}
 	}
 	return taken, nil

@@ -85,7 +85,7 @@ func (b *Book) keep(list ...entry) {
 	}
 	var together []printed
 	for _, e := range list {
-		p := printed{Moment: momentOf(e.doc, e.at)}
+		p := printed{Moment: e.moment()}
 		switch {
 		case e.given:
 			p.text = e.doc.Bytes()
