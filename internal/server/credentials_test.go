@@ -211,6 +211,20 @@ func TestSync_RemovedNodeLosesAccess(t *testing.T) {
 	}
 }
 
+func TestRemoveNodesFromCIB_RotatesTokenOnlyForFullPermission(t *testing.T) {
+	for user, want := range map[string]bool{"writer": false, auth.Superuser: true} {
+		n := startSyncCluster(t, 1)[0]
+		before := n.knownHosts(t).Hosts[n.name].Token
+		c := call{Request: httptest.NewRequestWithContext(t.Context(), "POST", "/", nil), user: auth.User{Name: user, Groups: []string{auth.Group}}}
+		n.removeNodesFromCIB(c, struct {
+			Nodes []string `json:"node_list"`
+		}{[]string{"stranger"}})
+		if got := n.knownHosts(t).Hosts[n.name].Token != before; got != want {
+			t.Errorf("token rotated for %s = %v, want %v", user, got, want)
+		}
+	}
+}
+
 func TestRenewCertificate_PinnedClientsKeepWorking(t *testing.T) {
 	n := startSyncCluster(t, 1)[0]
 	pair, err := certificate()
