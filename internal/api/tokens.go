@@ -52,7 +52,7 @@ type RevokeTokensRequest struct {
 	User string `json:"user,omitempty"`
 }
 
-// RevokedTokens lists what was revoked.
+// RevokedTokens lists the revoked tokens.
 type RevokedTokens struct {
 	Tokens   []Token `json:"tokens"`
 	Sessions int     `json:"sessions"`

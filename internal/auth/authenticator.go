@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/paths"
 )
 
-// Credential is what a valid token proves.
+// Credential is the user and scope of a valid token.
 type Credential struct {
 	User  User
 	Scope Scope

@@ -25,7 +25,7 @@ var pamProgram string
 const (
 	pamService     = "pcsd"
 	pamInterpreter = "/usr/bin/python3"
-	// pamAccepted is what the program prints after every PAM call has succeeded.
+	// pamAccepted is the output of the program after every PAM call has succeeded.
 	pamAccepted = "gpcs-pam: accepted"
 )
 

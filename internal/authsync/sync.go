@@ -102,7 +102,7 @@ func (s *Syncer) Sync(ctx context.Context) error {
 // ErrNotInCluster is returned by Rotate on a node without corosync.conf.
 var ErrNotInCluster = errors.New("this node is not in a cluster")
 
-// cluster is what corosync.conf says about the cluster.
+// cluster describes the cluster in corosync.conf.
 type cluster struct {
 	name string
 	// id distinguishes the cluster from an earlier one with the same name.

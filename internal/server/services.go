@@ -202,12 +202,12 @@ func (s *Server) capabilities(call) answer {
 // RemoteNode is the service pacemaker_remote of this host.
 type RemoteNode interface {
 	Service(ctx context.Context) (api.Service, error)
-	// Do carries out one of remoteNodeCommands.
+	// Do runs one of remoteNodeCommands.
 	Do(ctx context.Context, command string) error
 }
 
-// remoteNodeCommands are what pcs may have done to it, and whether a member of a
-// cluster may, too: it is no remote node.
+// remoteNodeCommands lists the commands for the remote node service. The value is true if the
+// command is also allowed on a cluster node.
 var remoteNodeCommands = map[string]bool{"disable": true, "enable": false, "start": false, "stop": true}
 
 var errMember = errors.New("this host is a member of a cluster, and a member is no remote node; nothing was changed. To take it out of its " +

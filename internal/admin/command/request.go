@@ -97,8 +97,8 @@ func (l Line) flag(option string, set bool) Line {
 
 func (l Line) option(option, value string) Line { return l.flag(option+"="+value, value != "") }
 
-// beside appends --before or --after, if there is an adjacent element.
-func (l Line) beside(id string, after bool) Line {
+// adjacentTo appends --before or --after, if there is an adjacent element.
+func (l Line) adjacentTo(id string, after bool) Line {
 	return l.option(choose(after, "--after", "--before"), id)
 }
 

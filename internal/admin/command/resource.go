@@ -61,7 +61,7 @@ func (r CreateResource) CommandLine() Line {
 	case n.Clone != nil:
 		return l.arg(choose(n.Clone.Promotable, "promotable", "clone"), n.Clone.ID).pairs("", n.Clone.Meta)
 	case n.Group != nil:
-		return l.option("--group", n.Group.Group).beside(n.Group.Beside, n.Group.After)
+		return l.option("--group", n.Group.Group).adjacentTo(n.Group.Beside, n.Group.After)
 	case n.Bundle != nil:
 		return l.arg("bundle", *n.Bundle)
 	}

@@ -23,7 +23,7 @@ func (r AddToGroup) Run(ctx context.Context, env Env) error {
 
 // CommandLine implements Described.
 func (r AddToGroup) CommandLine() Line {
-	return pcs("resource", "group", "add", r.Position.Group).arg(r.IDs...).beside(r.Position.Beside, r.Position.After).wait(r.Wait)
+	return pcs("resource", "group", "add", r.Position.Group).arg(r.IDs...).adjacentTo(r.Position.Beside, r.Position.After).wait(r.Wait)
 }
 
 // RemoveFromGroup moves resources out of a group. If IDs is empty, it dissolves the group.
@@ -129,5 +129,5 @@ func (r UpdateTag) Run(ctx context.Context, env Env) error {
 // CommandLine implements Described.
 func (r UpdateTag) CommandLine() Line {
 	c := r.Change
-	return pcs("tag", "update", r.ID).section("add", c.Add...).section("remove", c.Remove...).beside(c.Beside, !c.Before)
+	return pcs("tag", "update", r.ID).section("add", c.Add...).section("remove", c.Remove...).adjacentTo(c.Beside, !c.Before)
 }

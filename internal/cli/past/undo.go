@@ -102,7 +102,7 @@ func undoable(h *event.History, id string) (*event.Record, error) {
 		case err != nil:
 			return nil, console.Fail("%v", err)
 		case r.Kind != event.Change:
-			return nil, console.Fail("%s is no change of the configuration, which alone can be undone", id)
+			return nil, console.Fail("%s is not a configuration change. Only configuration changes can be undone", id)
 		}
 		return r, nil
 	}

@@ -32,7 +32,7 @@ type Spec struct {
 	// Examples holds, in shell syntax, what follows the command's name in each example.
 	Examples []string
 
-	// Permission is what a caller other than root needs. gpcsd enforces it: in
+	// Permission is required of callers other than root. gpcsd enforces it: in
 	// /run_pcs from this field, and otherwise on the routes that the command calls.
 	Permission auth.Level
 	Plan       PlanMode

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/event"
 )
 
-// diskBlock is what a small file takes on a disk.
+// diskBlock is the disk space that a small file occupies.
 const diskBlock = 4096
 
 // space tells how large the disk of a directory is, and what is free for everybody.

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// serverChoice is what the server selects from an authenticated ClientHello.
+// serverChoice holds the parameters that the server selects from an authenticated ClientHello.
 type serverChoice struct {
 	hello    *clientHello
 	suite    *cipherSuite
