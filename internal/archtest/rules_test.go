@@ -10,7 +10,7 @@ var layers = [][]string{
 	{"api"},
 	{"cib/store", "cluster", "cluster/arbiter", "cluster/leasefile", "cluster/link", "cluster/lost", "cluster/roster", "engine/executor", "engine/agent", "engine/alerter", "engine/inputs",
 		"agents", "auth", "authsync", "backup", "ocf", "units", "client", "rollout", "admin/command", "fence/device", "fence/disk/volume", "fence/ledger", "fence/selffence", "fence/service", "fence/watchdog", "event/book", "collect", "journal", "metrics", "remote/tls", "remote/router", "qnetd/certs", "web", "webui", "corosync/service", "corosync/ipc"},
-	{"server", "server/library", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd", "engine/alert/dispatch", "cluster/warnings", "remote/proxyserver", "scrub"},
+	{"server", "server/core", "server/library", "server/pcsd", "server/pcswebui", "server/rest", "remoted", "qnetd", "corosync/ipcserver", "event/recorder", "engine/attr/attrd", "engine/alert/dispatch", "cluster/warnings", "remote/proxyserver", "scrub"},
 	{"console", "helper/program", "cli/opt", "cli/verb", "cli/status", "cli/resource", "cli/constraint", "cli/cluster", "cli/stonith", "cli/past",
 		"daemon", "cli", "sandbox", "sim", "archtest"},
 }
@@ -70,7 +70,11 @@ var neighbours = map[string][]string{
 	"units":              {"client"},
 	"rollout":            {"auth", "client", "fence/watchdog", "qnetd/certs"},
 	"admin/command":      {"agents", "client", "fence/watchdog", "qnetd/certs", "rollout"},
-	"server":             {"server/library"},
+	"server":             {"server/core", "server/pcsd", "server/pcswebui", "server/rest"},
+	"server/core":        {"server/library"},
+	"server/pcsd":        {"server/core", "server/library"},
+	"server/pcswebui":    {"server/core", "server/library", "server/pcsd"},
+	"server/rest":        {"server/core", "server/library"},
 	"helper/program":     {"console"},
 	"cli/verb":           {"cli/opt", "console"},
 	"cli/status":         {"cli/opt", "cli/verb", "console", "helper/program"},
@@ -86,7 +90,7 @@ var neighbours = map[string][]string{
 // all rooms below it.
 var strangers = [][2]string{
 	{"cli/...", "engine/executor"}, {"cli/...", "engine/agent"}, {"cli/...", "engine/controller"}, {"cli/...", "cluster"},
-	{"cli/...", "daemon"}, {"cli/...", "server"}, {"console", "server"}, {"helper/...", "server"}, {"helper/...", "daemon"},
+	{"cli/...", "daemon"}, {"cli/...", "server/..."}, {"console", "server/..."}, {"helper/...", "server/..."}, {"helper/...", "daemon"},
 	{"daemon", "cli/..."}, {"daemon", "console"},
 }
 
@@ -124,7 +128,7 @@ var owners = map[string][]string{
 	"github.com/coreos/go-systemd/v22/journal": {"internal/journal"},
 	"github.com/coreos/go-systemd/v22/dbus":    {"internal/engine/agent", "internal/units"},
 	"github.com/godbus/dbus/v5":                {"internal/engine/agent"},
-	"github.com/go-chi/chi/v5":                 {"internal/server"},
+	"github.com/go-chi/chi/v5":                 {"internal/server", "internal/server/pcsd", "internal/server/pcswebui", "internal/server/rest"},
 	"github.com/go-crypt/crypt":                {"internal/auth"},
 	"github.com/hashicorp/memberlist":          {"internal/cluster/roster"},
 	"github.com/quic-go/quic-go":               {"internal/cluster/link"},

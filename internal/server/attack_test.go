@@ -18,6 +18,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
+	"gpcs/internal/server/core"
 )
 
 // tree is what lies under a node's root: names, modes and contents.
@@ -42,7 +43,7 @@ func (n *node) tree() string {
 func everyPath(t *testing.T) []string {
 	t.Helper()
 	var paths []string
-	for name := range remoteCommands() {
+	for _, name := range remoteCommands() {
 		paths = append(paths, "/remote/"+name)
 	}
 	routes := New(Options{Root: "/nowhere"}).Handler().(chi.Routes)
@@ -160,7 +161,7 @@ func TestSizesAreBounded(t *testing.T) {
 		t.Errorf("a path of 128 kB: %d", code)
 	}
 	n.token = n.login("hacluster")
-	for path, limit := range map[string]int{api.PathCluster: bodyLimit, api.PathRefresh: bodyLimit, api.PathChange: changeLimit} {
+	for path, limit := range map[string]int{api.PathCluster: core.BodyLimit, api.PathRefresh: core.BodyLimit, api.PathChange: core.ChangeLimit} {
 		code, _ := n.raw("POST", path, strings.NewReader(`{"x": "`+strings.Repeat("x", limit)+`"}`), "application/json", n.token)
 		if code != 400 {
 			t.Errorf("%s: %d", path, code)

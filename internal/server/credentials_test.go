@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -59,7 +60,7 @@ func startSyncCluster(t *testing.T, count int) []*syncNode {
 			n.Handler().ServeHTTP(w, r)
 		}))
 		t.Cleanup(listener.Close)
-		token, err := n.authn.Tokens.Create(auth.Superuser, time.Now())
+		token, err := n.backend.Authn.Tokens.Create(auth.Superuser, time.Now())
 		check(t, err)
 		addr := netip.MustParseAddrPort(listener.Listener.Addr().String())
 		hosts[n.name] = auth.Host{Dests: []auth.Dest{{Addr: addr.Addr().String(), Port: int(addr.Port())}}, Token: token}
@@ -88,15 +89,30 @@ func (n *syncNode) knownHosts(t *testing.T) auth.KnownHosts {
 
 // hasTokenFor reports whether other accepts the token that n has for it.
 func (n *syncNode) hasTokenFor(t *testing.T, other *syncNode) bool {
-	_, err := other.authn.Authenticate(t.Context(), n.knownHosts(t).Hosts[other.name].Token)
+	_, err := other.backend.Authn.Authenticate(t.Context(), n.knownHosts(t).Hosts[other.name].Token)
 	return err == nil
+}
+
+// post sends a form on behalf of a member of haclient, and returns the body of the response.
+func (n *syncNode) post(t *testing.T, user, path string, form url.Values) string {
+	token, err := n.backend.Authn.Tokens.Create(auth.Superuser, time.Now())
+	check(t, err)
+	r := httptest.NewRequestWithContext(t.Context(), "POST", path, strings.NewReader(form.Encode()))
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	r.Header.Set("Cookie", "token="+token+";gpcs_caller=group=haclient&user="+user)
+	w := httptest.NewRecorder()
+	n.Handler().ServeHTTP(w, r)
+	return w.Body.String()
+}
+
+func permissionsForm(user, level string) url.Values {
+	return one("json_data", fmt.Sprintf(`{"permissions":{"0":{"type":"user","name":%q,"allow":{%q:"1"}}}}`, user, level))
 }
 
 func (n *syncNode) permit(t *testing.T, user string) {
 	t.Helper()
-	c := call{Request: httptest.NewRequestWithContext(t.Context(), "POST", "/", nil)}
-	if a := n.savePermissions(c, []auth.Permission{{Type: "user", Name: user, Allow: []string{"read"}}}); a.text != "Permissions saved" {
-		t.Fatalf("savePermissions = %q", a.text)
+	if got := n.post(t, auth.Superuser, "/remote/set_permissions", permissionsForm(user, "read")); got != "Permissions saved" {
+		t.Fatalf("set_permissions = %q", got)
 	}
 }
 
@@ -121,13 +137,13 @@ func TestSync_OfflineNodeCatchesUp(t *testing.T) {
 	a.permit(t, "kim")
 	b.wantPermitted(t, "kim")
 	changeHosts(map[string]auth.Host{"old": {Token: "t"}})
-	check(t, a.syncer.Sync(t.Context()))
+	check(t, a.backend.Syncer.Sync(t.Context()))
 
 	b.down.Store(true)
 	a.permit(t, "lee")
 	changeHosts(map[string]auth.Host{"new": {Token: "t"}}, "old")
 	b.down.Store(false)
-	check(t, b.syncer.Sync(t.Context()))
+	check(t, b.backend.Syncer.Sync(t.Context()))
 	b.wantPermitted(t, "lee")
 	if got, want := b.knownHosts(t).Names(), []string{"new", "node1", "node2"}; !slices.Equal(got, want) {
 		t.Errorf("known hosts on node2 = %q, want %q", got, want)
@@ -150,14 +166,14 @@ func TestSync_ConflictingPermissionsAreReportedAndKept(t *testing.T) {
 	a.permit(t, "kim")
 	b.permit(t, "lee")
 	b.down.Store(false)
-	check(t, a.syncer.Sync(t.Context()))
+	check(t, a.backend.Syncer.Sync(t.Context()))
 	a.wantPermitted(t, "kim")
 	b.wantPermitted(t, "lee")
 	if got := a.warning("permissions"); !strings.Contains(got, "node2") {
 		t.Errorf("warning = %q, want one that names node2", got)
 	}
 	write(t, a.Root.PcsSettings(), "{")
-	if err := a.syncer.Sync(t.Context()); err == nil || !strings.Contains(a.warning("permissions"), "cannot be read") {
+	if err := a.backend.Syncer.Sync(t.Context()); err == nil || !strings.Contains(a.warning("permissions"), "cannot be read") {
 		t.Errorf("Sync with a damaged file = %v with warning %q, want an error and a warning", err, a.warning("permissions"))
 	}
 }
@@ -165,7 +181,7 @@ func TestSync_ConflictingPermissionsAreReportedAndKept(t *testing.T) {
 func TestSync_RemovedNodeLosesAccess(t *testing.T) {
 	nodes := startSyncCluster(t, 4)
 	staying, offline, removed := nodes[:3], nodes[2], nodes[3]
-	check(t, offline.syncer.Sync(t.Context()))
+	check(t, offline.backend.Syncer.Sync(t.Context()))
 	offline.down.Store(true)
 	var removal sync.WaitGroup
 	for _, n := range staying[:2] {
@@ -173,7 +189,7 @@ func TestSync_RemovedNodeLosesAccess(t *testing.T) {
 	}
 	for _, n := range staying[:2] {
 		removal.Go(func() {
-			if err := n.syncer.NodesRemoved(t.Context(), []string{removed.name}); err != nil {
+			if err := n.backend.Syncer.NodesRemoved(t.Context(), []string{removed.name}); err != nil {
 				t.Error(err)
 			}
 		})
@@ -183,13 +199,13 @@ func TestSync_RemovedNodeLosesAccess(t *testing.T) {
 	// The offline node returns, gets corosync.conf and the new tokens, and then rotates its own.
 	offline.down.Store(false)
 	offline.setMembers(t, staying)
-	check(t, nodes[0].syncer.Sync(t.Context()))
-	if err := removed.syncer.Sync(t.Context()); err == nil {
+	check(t, nodes[0].backend.Syncer.Sync(t.Context()))
+	if err := removed.backend.Syncer.Sync(t.Context()); err == nil {
 		t.Error("the removed node could synchronize")
 	}
-	_ = offline.syncer.Sync(t.Context()) // starts the grace period
+	_ = offline.backend.Syncer.Sync(t.Context()) // starts the grace period
 	offline.later.Store(int64(time.Hour))
-	check(t, offline.syncer.Sync(t.Context()))
+	check(t, offline.backend.Syncer.Sync(t.Context()))
 	for _, n := range staying {
 		if removed.hasTokenFor(t, n) {
 			t.Errorf("the removed node still has a token for %s", n.name)
@@ -205,7 +221,7 @@ func TestSync_RemovedNodeLosesAccess(t *testing.T) {
 	stale := nodes[1].knownHosts(t).Change(map[string]auth.Host{"node1": removed.knownHosts(t).Hosts["node1"]}, nil)
 	stale.DataVersion += 10
 	check(t, stale.Save(nodes[1].Root.KnownHosts()))
-	check(t, nodes[0].syncer.Sync(t.Context()))
+	check(t, nodes[0].backend.Syncer.Sync(t.Context()))
 	if !nodes[1].hasTokenFor(t, nodes[0]) {
 		t.Error("node2 has no token for node1 after a stale file won the merge")
 	}
@@ -215,10 +231,9 @@ func TestRemoveNodesFromCIB_RotatesTokenOnlyForFullPermission(t *testing.T) {
 	for user, want := range map[string]bool{"writer": false, auth.Superuser: true} {
 		n := startSyncCluster(t, 1)[0]
 		before := n.knownHosts(t).Hosts[n.name].Token
-		c := call{Request: httptest.NewRequestWithContext(t.Context(), "POST", "/", nil), user: auth.User{Name: user, Groups: []string{auth.Group}}}
-		n.removeNodesFromCIB(c, struct {
-			Nodes []string `json:"node_list"`
-		}{[]string{"stranger"}})
+		if got := n.post(t, user, "/remote/remove_nodes_from_cib", one("data_json", `{"node_list":["stranger"]}`)); !strings.Contains(got, "success") {
+			t.Errorf("remove_nodes_from_cib by %s = %s, want success", user, got)
+		}
 		if got := n.knownHosts(t).Hosts[n.name].Token != before; got != want {
 			t.Errorf("token rotated for %s = %v, want %v", user, got, want)
 		}
@@ -250,7 +265,7 @@ func TestRenewCertificate_PinnedClientsKeepWorking(t *testing.T) {
 		t.Errorf("request with the old pin = %v, saw pin %s, want success with a new certificate", err, target.SeenPin())
 	}
 	// Earlier releases accept only the exact pin, so known-hosts must get the new one.
-	check(t, n.syncer.Sync(t.Context()))
+	check(t, n.backend.Syncer.Sync(t.Context()))
 	if got := n.knownHosts(t).Hosts[n.name].Pin; got != target.SeenPin() {
 		t.Errorf("pin in known-hosts = %s, want %s", got, target.SeenPin())
 	}

@@ -1,14 +1,7 @@
-// Package server answers requests: pcsd's /remote endpoints in pcsd's shapes,
-// for pcs and for our own command line, and our own REST API. It listens with
-// TLS 1.3 on port 2224, where a token says who asks, and on a local socket,
-// where the kernel does; connections between daemons for the cluster's own
-// streams (ALPN gpcs-cluster/1) are handed on.
+// Package server serves the HTTP APIs of gpcsd. It listens with TLS 1.3 on port 2224 and on a local socket, and passes
+// the cluster's own streams (ALPN gpcs-cluster/1) to the daemon. It replaces pcsd.
 //
-// Commands of pcs's library (API v1 and v2) and what pcs hands over for users
-// who are not root are carried out by this node's command line, on behalf of
-// who asks, or by package rollout where they take several nodes: there is one
-// way to do a thing, and the tables here say only who may and what it takes.
-//
-// It holds no state of the cluster: that is behind the Cluster interface. It
-// stands for pcsd.
+// This package has the listeners and joins the route tables of the APIs: pcsd has the routes that pcs uses, pcswebui has
+// those of pcs-web-ui, and rest has the native API. All of them authenticate and authorize callers through core.
+// The tests of this package send requests to the complete server.
 package server

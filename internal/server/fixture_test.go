@@ -290,3 +290,13 @@ func (n *node) want(method, path string, form url.Values, code int, text string)
 }
 
 func one(key, value string) url.Values { return url.Values{key: {value}} }
+
+// remoteCommands returns the names of all commands below /remote, except the login.
+func remoteCommands() (names []string) {
+	for _, pattern := range New(Options{}).Patterns(http.MethodGet) {
+		if name, ok := strings.CutPrefix(pattern, "/remote/"); ok && name != "auth" && name != "{command}" {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -112,11 +112,13 @@ func TestNoSessionChangesAnythingByGET(t *testing.T) {
 	n.cluster.state.ClusterName = "c"
 	b := n.browser().enter("hacluster")
 	reads := []string{"cluster_status", "get_cluster_properties_definition", "get_permissions"}
-	names := managedCommands()
-	for name, command := range remoteCommands() {
-		names[name] = command
+	names := remoteCommands()
+	for _, pattern := range New(Options{}).Patterns(http.MethodPost) {
+		if name, ok := strings.CutPrefix(pattern, "/managec/{cluster}/"); ok {
+			names = append(names, examplePath(name))
+		}
 	}
-	for name := range names {
+	for _, name := range names {
 		if code := b.code("GET", "/managec/c/"+name+"?all=1&force=1"); code < 400 && !slices.Contains(reads, name) {
 			t.Errorf("%s: %d", name, code)
 		}

@@ -14,13 +14,14 @@ import (
 	"gpcs/internal/agentmeta"
 	"gpcs/internal/report"
 	"gpcs/internal/server/library"
+	"gpcs/internal/server/pcsd"
 )
 
-func (n *node) v2(name, params string) taskDTO {
+func (n *node) v2(name, params string) library.TaskStatus {
 	n.t.Helper()
 	body := fmt.Sprintf(`{"command_name":%q,"params":%s,"options":{}}`, name, params)
 	code, text := n.raw("POST", "/api/v2/task/run", strings.NewReader(body), "application/json", n.token)
-	var dto taskDTO
+	var dto library.TaskStatus
 	if err := json.Unmarshal([]byte(text), &dto); err != nil || code != 200 {
 		n.t.Fatalf("%s: %d %s", name, code, text)
 	}
@@ -30,7 +31,7 @@ func (n *node) v2(name, params string) taskDTO {
 func (n *node) v1(path, params string) string {
 	n.t.Helper()
 	code, text := n.raw("POST", "/api/v1/"+path, strings.NewReader(params), "", n.token)
-	var a answerV1
+	var a pcsd.ResponseV1
 	if err := json.Unmarshal([]byte(text), &a); err != nil || code != 200 {
 		n.t.Fatalf("%s: %d %s", path, code, text)
 	}
@@ -151,14 +152,14 @@ func TestTasksAreTheirOwners(t *testing.T) {
 		}
 		return k.Ident
 	}
-	look := func(id, token string) (int, taskDTO) {
+	look := func(id, token string) (int, library.TaskStatus) {
 		code, text := n.raw("GET", "/api/v2/task/result?task_ident="+id, nil, "", token)
-		var dto taskDTO
+		var dto library.TaskStatus
 		_ = json.Unmarshal([]byte(text), &dto) // a refusal is none
 		return code, dto
 	}
 	one, two := begin(), begin()
-	if code, dto := look(one, amy); code != 200 || dto.State != taskExecuted || dto.Finish != finishNone || dto.Killed != nil {
+	if code, dto := look(one, amy); code != 200 || dto.State != "EXECUTED" || dto.Finish != "UNFINISHED" || dto.Killed != nil {
 		t.Errorf("%d %+v", code, dto)
 	}
 	if code, _ := look(one, super); code != 404 {
@@ -171,10 +172,10 @@ func TestTasksAreTheirOwners(t *testing.T) {
 		t.Errorf("%d %s", code, text)
 	}
 	close(n.program.hold)
-	for id, want := range map[string]string{one: finishKill, two: library.Success} {
+	for id, want := range map[string]string{one: "KILL", two: library.Success} {
 		for begun := time.Now(); ; time.Sleep(time.Millisecond) {
 			_, dto := look(id, amy)
-			if dto.State == taskFinished {
+			if dto.State == "FINISHED" {
 				if dto.Finish != want {
 					t.Errorf("%+v, not %s", dto, want)
 				}

@@ -9,25 +9,27 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/server/core"
 	"gpcs/internal/server/library"
+	"gpcs/internal/server/rest"
 )
 
 func TestRequestsPastALimitAreToldTheLimit(t *testing.T) {
 	n := start(t, nil)
 	n.token = n.login("hacluster")
-	large := strings.Repeat("x", bodyLimit)
+	large := strings.Repeat("x", core.BodyLimit)
 	for _, c := range []struct {
 		path, kind, body string
 		status, limit    int
 	}{
-		{"/remote/put_file", "application/x-www-form-urlencoded", "data_json=" + large, 413, bodyLimit},
-		{"/run_pcs", "application/x-www-form-urlencoded", "command=" + large, 413, bodyLimit},
-		{"/api/v1/status-full-cluster-status-plaintext/v1", "application/json", `"` + large + `"`, 413, bodyLimit},
-		{"/api/v2/task/create", "application/json", `"` + large + `"`, 413, bodyLimit},
-		{"/remote/auth", "application/x-www-form-urlencoded", "username=" + large[:loginLimit], 400, loginLimit},
-		{api.PathChange, "application/json", `{"reason":"` + large[:reasonLimit+1] + `"}`, 400, reasonLimit},
-		{api.PathRefresh, "application/json", `{"reason":"` + large[:reasonLimit+1] + `"}`, 400, reasonLimit},
-		{api.PathRefresh, "application/json", `"` + large + `"`, 400, bodyLimit},
+		{"/remote/put_file", "application/x-www-form-urlencoded", "data_json=" + large, 413, core.BodyLimit},
+		{"/run_pcs", "application/x-www-form-urlencoded", "command=" + large, 413, core.BodyLimit},
+		{"/api/v1/status-full-cluster-status-plaintext/v1", "application/json", `"` + large + `"`, 413, core.BodyLimit},
+		{"/api/v2/task/create", "application/json", `"` + large + `"`, 413, core.BodyLimit},
+		{"/remote/auth", "application/x-www-form-urlencoded", "username=" + large[:core.LoginLimit], 400, core.LoginLimit},
+		{api.PathChange, "application/json", `{"reason":"` + large[:core.ReasonLimit+1] + `"}`, 400, core.ReasonLimit},
+		{api.PathRefresh, "application/json", `{"reason":"` + large[:core.ReasonLimit+1] + `"}`, 400, core.ReasonLimit},
+		{api.PathRefresh, "application/json", `"` + large + `"`, 400, core.BodyLimit},
 	} {
 		code, body := n.raw("POST", c.path, strings.NewReader(c.body), c.kind, n.token)
 		if code != c.status || !strings.Contains(body, strconv.Itoa(c.limit)) {
@@ -71,11 +73,11 @@ func TestLimitsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, figure := range map[string]bool{
-		"4 MiB (4,194,304 bytes)": bodyLimit == 4194304, "128 MiB, as JSON": changeLimit == 128<<20, "| 16 KiB | status 400": loginLimit == 16<<10,
-		"| 64 KiB | status 431": headerLimit == 64<<10, "67,108,864": cib.MaxSize == 67108864, "131,072 bytes": cib.MaxString == 131072,
+		"4 MiB (4,194,304 bytes)": core.BodyLimit == 4194304, "128 MiB, as JSON": core.ChangeLimit == 128<<20, "| 16 KiB | status 400": core.LoginLimit == 16<<10,
+		"| 64 KiB | status 431": core.HeaderLimit == 64<<10, "67,108,864": cib.MaxSize == 67108864, "131,072 bytes": cib.MaxString == 131072,
 		"16 changes; 8 further commands":                           library.MaxChanges == 16 && library.MaxRecovery == 8,
 		"8 plans and queries of users with write permission; 4 of": library.MaxWriterQueries == 8 && library.MaxReaderQueries == 4,
-		"| 256 | status 503":                                       tasksKept == 256, "| 8 for a login or a user with a token, 32 in all": streamsASession == 8 && streamsAtAll == 32,
+		"| 256 | status 503":                                       library.MaxTasks == 256, "| 8 for a login or a user with a token, 32 in all": rest.MaxStreamsPerSession == 8 && rest.MaxStreams == 32,
 	} {
 		if !figure || !strings.Contains(string(page), what) {
 			t.Errorf("docs/limits.md and the program differ: %s", what)

@@ -23,7 +23,7 @@ func TestReleasedRoutes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range remoteCommands() {
+	for _, name := range remoteCommands() {
 		have = append(have, "/remote/"+name)
 	}
 	for _, c := range library.Commands() {

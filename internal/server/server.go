@@ -13,7 +13,6 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -21,39 +20,19 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
-	"gpcs/internal/authsync"
-	"gpcs/internal/cib"
 	"gpcs/internal/connlimit"
-	"gpcs/internal/event/book"
 	"gpcs/internal/paths"
-	"gpcs/internal/server/library"
+	"gpcs/internal/server/core"
+	"gpcs/internal/server/pcsd"
+	"gpcs/internal/server/rest"
 	"gpcs/internal/units"
 )
 
+// limited applies the connection limits of the API to a listener.
+func (s *Server) limited(l net.Listener) net.Listener { return connlimit.New(l, connlimit.API, s.Log) }
+
 // StreamProtocol is the ALPN name of streams between daemons.
 const StreamProtocol = "gpcs-cluster/1"
-
-// Cluster is what the endpoints are about. An error that is, or wraps, an
-// *api.Error or cib.ErrConflict is passed on with its code.
-type Cluster interface {
-	// Document returns the CIB: this node's copy, or the DC's.
-	Document(ctx context.Context, local bool) (*cib.Document, error)
-	// Submit changes the CIB and returns its version afterwards.
-	Submit(ctx context.Context, r cib.Request) (cib.Version, error)
-	State() api.State
-	// Do carries out a command on this node's cluster services.
-	Do(ctx context.Context, c api.ClusterCommand) error
-	Refresh(ctx context.Context, r api.RefreshRequest) error
-	// Fence fences a node by hand.
-	Fence(ctx context.Context, r api.FenceRequest) error
-	// Idle returns nil as soon as no action is pending or running.
-	Idle(ctx context.Context) error
-	// Refused has the history say that somebody was not let in; user is "" for who has no
-	// account here.
-	Refused(user, source string, times int)
-	// Follow tells of what happens from now on, or after the event of an id.
-	Follow(since string) (*book.Reader, error)
-}
 
 // Options is what a server is made of.
 type Options struct {
@@ -65,10 +44,10 @@ type Options struct {
 	// Warn sets the warning about a topic that 'pcs status' shows. An empty text clears it. It may be nil.
 	Warn func(topic, text string)
 	// Program runs the command line; nil where there is none.
-	Program Program
+	Program core.Program
 	// RemoteNode is the service by which this host is a remote node; systemd's
 	// where it is nil.
-	RemoteNode RemoteNode
+	RemoteNode pcsd.RemoteNode
 	// Streams takes over connections of StreamProtocol; it may return before
 	// the connection is closed. nil refuses them.
 	Streams func(net.Conn)
@@ -80,49 +59,45 @@ type Options struct {
 	Now         func() time.Time // time.Now where it is nil
 }
 
-// Server answers requests; see New.
+// Types of the values in Options.
+type (
+	// Cluster is the cluster that the APIs read and change.
+	Cluster = core.Cluster
+	// Invocation is one run of gpcs.
+	Invocation = core.Invocation
+	// Output is the result of an Invocation.
+	Output = core.Output
+)
+
+// Server serves all APIs of a node; see New.
 type Server struct {
 	Options
-	authn    *auth.Authenticator
-	sessions *auth.Sessions
-	files    sync.Mutex // held while configuration files are changed
-	latest   lineage    // under files: of corosync.conf
-	routes   http.Handler
-	library  *library.Runner
-	tasks    tasks
-	streams  streams
-	glimpse  glimpse
-	refusals refusals
-
-	glances, configs answers // see getStatus and getConfig
-
-	syncer *authsync.Syncer
-	// certificate is Options.Certificate or its latest renewal.
-	certificate atomic.Pointer[tls.Certificate]
-
-	started time.Time
+	backend *core.Backend
+	rest    *rest.Server
+	routes  http.Handler
 }
 
-// New makes a server. Serve starts it.
+// New creates a server. Serve starts it.
 func New(o Options) *Server {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	if o.Program == nil {
-		o.Program = func(context.Context, Invocation) (Output, error) { return Output{}, errNoProgram }
+	if o.Warn == nil {
+		o.Warn = func(string, string) {}
 	}
 	if o.RemoteNode == nil {
 		o.RemoteNode = units.NewRemoteNode(o.Root)
 	}
-	s := &Server{Options: o, authn: auth.NewAuthenticator(o.Root, o.Now), started: o.Now(),
-		sessions: auth.NewSessions(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Now)}
-	s.initCredentials()
-	s.library = library.NewRunner(o.Root, o.Log, o.Program.runWorker)
+	backend := &core.Backend{Root: o.Root, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log, Now: o.Now}
+	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
+	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
+	backend.Certificate.Store(&s.Certificate)
 	s.routes = s.newRouter()
 	return s
 }
 
-var errNoProgram = errors.New("there is no command line to run")
+// Capabilities returns the pcsd capabilities that the server implements.
+func Capabilities() []string { return pcsd.Capabilities() }
 
 // Handler returns the routes without any listener, for tests.
 func (s *Server) Handler() http.Handler { return s.routes }
@@ -141,7 +116,7 @@ const (
 // listener may be nil; both are closed.
 func (s *Server) Serve(ctx context.Context, tcp, unix net.Listener) error {
 	g, ctx := errgroup.WithContext(ctx)
-	defer context.AfterFunc(ctx, s.streams.end)()
+	defer context.AfterFunc(ctx, s.rest.EndStreams)()
 	if tcp != nil {
 		secured, err := s.tlsConfig()
 		if err != nil {
@@ -153,7 +128,7 @@ func (s *Server) Serve(ctx context.Context, tcp, unix net.Listener) error {
 		g.Go(func() error { return s.serve(ctx, s.httpServer(false), s.limited(unix)) })
 	}
 	err := g.Wait()
-	s.tasks.stop()
+	s.backend.Tasks.Stop()
 	return err
 }
 
@@ -181,9 +156,9 @@ func (s *Server) httpServer(secure bool) *http.Server {
 		Handler:           s.routes,
 		ReadHeaderTimeout: headerTimeout,
 		IdleTimeout:       idleTimeout,
-		MaxHeaderBytes:    headerLimit,
-		ConnContext:       connContext,
-		ConnState:         releaseIdleConn,
+		MaxHeaderBytes:    core.HeaderLimit,
+		ConnContext:       core.ConnContext,
+		ConnState:         core.ReleaseIdleConn,
 		ErrorLog:          slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug),
 		TLSNextProto:      map[string]func(*http.Server, *tls.Conn, http.Handler){},
 	}
@@ -205,7 +180,7 @@ func (s *Server) httpServer(secure bool) *http.Server {
 func (s *Server) tlsConfig() (*tls.Config, error) {
 	plain := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
 	if len(s.Certificate.Certificate) > 0 {
-		plain.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.certificate.Load(), nil }
+		plain.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.backend.Certificate.Load(), nil }
 	}
 	if s.Streams == nil {
 		return plain, nil
@@ -272,4 +247,14 @@ func (s *Server) Patterns(method string) []string {
 	})
 	slices.Sort(patterns)
 	return patterns
+}
+
+// ServeMetrics answers GET /metrics, and nothing else, on a listener without
+// TLS and without asking who it is, until ctx is done.
+func (s *Server) ServeMetrics(ctx context.Context, l net.Listener) error {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+api.PathMetrics, s.rest.ServePublicMetrics)
+	h := s.httpServer(false)
+	h.Handler, h.ReadTimeout, h.WriteTimeout = mux, headerTimeout, headerTimeout
+	return s.serve(ctx, h, connlimit.New(l, connlimit.Metrics, s.Log))
 }

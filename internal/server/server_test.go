@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
 	"gpcs/internal/paths"
+	"gpcs/internal/server/core"
 )
 
 func TestAuthentication(t *testing.T) {
@@ -172,7 +173,7 @@ func TestNodeStatus(t *testing.T) {
 		}
 		status.AddChild(cib.NewElement("node_state", append([]string{"id", "1", "uname", "node1"}, tc.attributes...)...))
 		_, text := n.request("GET", "/remote/pacemaker_node_status", nil, n.token)
-		var got nodeState
+		var got struct{ Online, Pending bool }
 		if err := json.Unmarshal([]byte(text), &got); err != nil || got.Online != tc.online || got.Pending != tc.pending {
 			t.Errorf("%v: %s %v", tc.attributes, text, err)
 		}
@@ -182,7 +183,7 @@ func TestNodeStatus(t *testing.T) {
 func TestLargeBodiesAreRefused(t *testing.T) {
 	n := start(t, nil)
 	n.token = n.login("hacluster")
-	code, _ := n.request("POST", "/remote/put_file", one("data_json", strings.Repeat("x", bodyLimit)), n.token)
+	code, _ := n.request("POST", "/remote/put_file", one("data_json", strings.Repeat("x", core.BodyLimit)), n.token)
 	if code != 413 {
 		t.Errorf("got %d", code)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/server/core"
 )
 
 // browser is one that is at a node's page.
@@ -148,7 +149,7 @@ func TestRefusedLogin(t *testing.T) {
 		}
 	}
 	// Nobody fills the history by guessing, and no password that was typed as a user's name gets into it.
-	later.Store(int64(refusalPause))
+	later.Store(int64(core.RefusalPause))
 	b.ask("POST", api.PathSession, `{"user":"Secret.123","password":""}`)
 	if got := strings.Join(n.cluster.refused, "; "); got != "amy from 127.0.0.1, 1;  from 127.0.0.1, 4" {
 		t.Errorf("the history is told: %s", got)

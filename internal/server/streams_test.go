@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/event"
 	"gpcs/internal/event/book"
 	"gpcs/internal/paths"
+	"gpcs/internal/server/rest"
 )
 
 // follow opens the page's stream. What it says comes frame by frame; at its end the channel is closed.
@@ -87,7 +88,7 @@ func TestStreamOfAPage(t *testing.T) {
 		time.Sleep(20 * time.Millisecond)
 	}
 	kept.Note(lostNode(2))
-	if told := len(await(t, frames, "id: v2.1")); told > int(time.Since(began)/newsPause)+2 {
+	if told := len(await(t, frames, "id: v2.1")); told > int(time.Since(began)/rest.StatusInterval)+2 {
 		t.Errorf("%d times in %s", told, time.Since(began))
 	}
 	if code, body := b.ask("DELETE", api.PathSession, ""); code != http.StatusOK {
@@ -101,14 +102,14 @@ func TestStreamsAreBounded(t *testing.T) {
 	n := start(t, nil)
 	first := n.browser().enter("amy")
 	var streams []<-chan string
-	for range streamsASession + 1 {
+	for range rest.MaxStreamsPerSession + 1 {
 		streams = append(streams, first.follow(""))
 	}
 	await(t, streams[0], "") // gave way to the last
 	await(t, streams[1], ": alive")
-	for range streamsAtAll/streamsASession - 1 {
+	for range rest.MaxStreams/rest.MaxStreamsPerSession - 1 {
 		b := n.browser().enter("amy")
-		for range streamsASession {
+		for range rest.MaxStreamsPerSession {
 			await(t, b.follow(""), "retry")
 		}
 	}
@@ -130,7 +131,7 @@ func TestSlowReaders(t *testing.T) {
 	kept := book.Open(paths.Root(t.TempDir()), event.DefaultLimit)
 	n.cluster.book = kept
 	slow := n.browser().enter("amy")
-	for range streamsASession {
+	for range rest.MaxStreamsPerSession {
 		answer := slow.request("GET", api.PathEvents, "")
 		t.Cleanup(func() { answer.Body.Close() })
 	}
@@ -143,7 +144,7 @@ func TestSlowReaders(t *testing.T) {
 		began := time.Now()
 		kept.Note(long)
 		await(t, frames, "id: "+long.ID)
-		if took := time.Since(began); took > patientFor/2 {
+		if took := time.Since(began); took > rest.WriteTimeout/2 {
 			t.Fatalf("it took %s", took)
 		}
 	}
