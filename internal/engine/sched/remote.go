@@ -163,6 +163,8 @@ func (p *planner) orderOnRemote(a *action, conn *resource) {
 
 func (p *planner) orderRemoteStop(a *action, conn *resource, state connectionState) {
 	switch {
+	case p.isStranded(a.node):
+		// The stop cannot run, and must not block the recovery of the connection.
 	case state == connAlive:
 		p.beforeStop(a, conn, thenImpliesFirst)
 	case state == connFailed:
@@ -172,5 +174,21 @@ func (p *planner) orderRemoteStop(a *action, conn *resource, state connectionSta
 		p.beforeStop(a, conn, thenImpliesFirst)
 	default:
 		p.afterStart(conn, a, 0)
+	}
+}
+
+// isStranded reports whether n is an unclean remote node that cannot be fenced. Nothing runs on such a node until it
+// is connected again or confirmed to be off.
+func (p *planner) isStranded(n *node) bool {
+	return p.opts.OwnRemote && n.Kind == model.RemoteNode && n.Unclean && !p.canFence(n)
+}
+
+// blockStrandedStops marks the stops and demotes on stranded nodes as unrunnable. The graph omits every action on an
+// unclean node. If such a stop still counted as runnable, the start on another node would not wait for it.
+func (p *planner) blockStrandedStops() {
+	for _, a := range p.actions {
+		if (a.task == history.Stop || a.task == history.Demote) && a.node != nil && !a.is(pseudo) && p.isStranded(a.node) {
+			a.clear(runnable)
+		}
 	}
 }

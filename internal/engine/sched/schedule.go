@@ -76,6 +76,7 @@ func (p *planner) plan() {
 	}
 	p.orderRemote()
 	p.scheduleFencing()
+	p.blockStrandedStops()
 	p.applyOrderings()
 }
 
