@@ -216,7 +216,13 @@ func (c *Cluster) historyReadable(n *Node, _ *cib.Element) bool {
 		return conn != nil && (c.Config.ShutdownLock || conn.Role == RoleStarted)
 	}
 	// Where nothing can be fenced, what an absent node ran is of no interest.
-	return c.Config.Fencing || c.Config.ShutdownLock || n.Online
+	return c.Config.Fencing || c.Config.ShutdownLock || n.Online || n.leftInMaintenance()
+}
+
+// leftInMaintenance reports whether an offline member stopped its cluster services while it was in maintenance. Its
+// resources were not stopped, so its history still applies. Only gpcs writes the attribute "incarnation".
+func (n *Node) leftInMaintenance() bool {
+	return n.Maintenance && n.State != nil && n.State.SelectAttr("incarnation") != nil && cib.Value(n.State, "expected") == "down"
 }
 
 // fenceNode marks a node as unclean and remembers that it has to be fenced.
