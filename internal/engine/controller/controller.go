@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/remote"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
@@ -205,7 +206,8 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.relieve(now)
 	c.pauseForResults()
 	if c.tr == nil && c.syncing == 0 && !now.Before(c.notBefore) {
-		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract(), reprobes); len(ops) > 0 {
+		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract(),
+			remote.ForgetRemoved(c.doc), reprobes); len(ops) > 0 {
 			c.syncing = c.submitHere(append(ops, c.fencing.departures(now)...)...)
 		}
 	}

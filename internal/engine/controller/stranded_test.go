@@ -90,3 +90,43 @@ func TestController_NodeLeftInMaintenanceKeepsItsResources(t *testing.T) {
 		})
 	}
 }
+
+// However a connection is deleted, the records of its node follow once nothing can run there.
+func TestController_ForgetsRemovedRemoteNodes(t *testing.T) {
+	deleteFar := cib.Op{Kind: cib.Delete, Path: "//resources/primitive[@id='far']"}
+	for name, c := range map[string]struct {
+		begin     func(*testing.T) *paper
+		node      string
+		deletion  cib.Op
+		forgotten bool
+	}{
+		"connected": {func(t *testing.T) *paper { return far(t) }, "far", deleteFar, true},
+		"never answered": {func(t *testing.T) *paper {
+			p := newPaper(t, 3, fenceDevice+primitive("far", "remote")+primitive("web", "Dummy"), "")
+			p.view()
+			p.pass(time.Minute)
+			return p
+		}, "far", deleteFar, true},
+		"guest": {func(t *testing.T) *paper { return inner(t) }, "inner", cib.Op{Kind: cib.Delete, Path: "//nvpair[@name='remote-node']"}, true},
+		"partitioned with a resource": {func(t *testing.T) *paper {
+			p := far(t, noFencing)
+			p.up["far"] = false
+			p.cut("far")
+			p.pass(time.Minute)
+			return p
+		}, "far", deleteFar, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := c.begin(t)
+			p.change(cib.Op{Kind: cib.Delete, Path: "//rsc_location[@rsc='" + c.node + "' or @node='" + c.node + "']"}, c.deletion)
+			p.pass(time.Hour)
+			text := string(p.doc.Bytes())
+			if forgotten := !strings.Contains(text, `id="`+c.node+`"`); forgotten != c.forgotten {
+				t.Errorf("forgotten = %t, want %t; done: %s\n%s", forgotten, c.forgotten, p.did(), text)
+			}
+			if web := p.where("web"); len(strings.Fields(web)) != 1 || (web != c.node) != c.forgotten || !p.c.Idle() {
+				t.Errorf("web is on %q, idle = %t; done: %s", web, p.c.Idle(), p.did())
+			}
+		})
+	}
+}
