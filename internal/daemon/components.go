@@ -78,6 +78,7 @@ func (i *instance) components() []component {
 		// Node attributes and tickets.
 		{"attribute dampening", i.attributes.RunDampening},
 		{"attribute restore", i.attributes.RunRestore},
+		{"promotion score restore", i.restorePromotionScores},
 		{"ticket writer", i.saveTickets},
 
 		// Reporting.

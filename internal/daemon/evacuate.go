@@ -43,6 +43,7 @@ func (i *instance) evacuate() *evacuation {
 		defer close(e.exited)
 		defer cancel(nil)
 		if e.err = i.runEvacuation(ctx); e.err == nil {
+			i.savePromotionScores()
 			i.evacuated.Store(true)
 			close(e.done)
 			i.renewShutdownRequest(ctx)
@@ -193,6 +194,7 @@ func (i *instance) resume() error {
 	}
 	e.cancel(errStarted)
 	<-e.exited
+	i.discardPromotionScores()
 	wasEvacuated := i.evacuated.Swap(false) // before the DC can order a start
 	if err := i.stay(); err != nil {
 		i.evacuated.Store(wasEvacuated && len(i.activeManaged()) == 0)

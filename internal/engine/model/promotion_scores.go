@@ -1,0 +1,44 @@
+package model
+
+import "slices"
+
+// PromotionScore is the promotion score of an unmanaged instance, with the role that the instance had on its node.
+type PromotionScore struct {
+	Resource  string `json:"resource"` // as named in the operation history
+	Promoted  bool   `json:"promoted"`
+	Attribute string `json:"attribute"`
+	Value     string `json:"value"`
+}
+
+// UnmanagedPromotionScores returns the scores of the promotable instances that keep running if a node leaves.
+func (c *Cluster) UnmanagedPromotionScores(node string) (scores []PromotionScore) {
+	n := c.Node(node)
+	if n == nil {
+		return nil
+	}
+	for _, r := range n.Active {
+		if !r.Top().Promotable || r.Managed || r.Failed {
+			continue
+		}
+		for _, name := range []string{"master-" + r.NameInHistory(), "master-" + BaseName(r.ID)} {
+			if score, set := n.Attributes.Lookup(name); set {
+				scores = append(scores, PromotionScore{r.NameInHistory(), r.Role == RolePromoted, name, score})
+				break
+			}
+		}
+	}
+	return scores
+}
+
+// ScoreStillApplies reports whether a score from before a node left may be set again. The instance must have been
+// probed. It must still be unmanaged and in the same role, and its agent must not have set a new score.
+func (c *Cluster) ScoreStillApplies(node string, s PromotionScore) bool {
+	n := c.Node(node)
+	if n == nil {
+		return false
+	}
+	_, set := n.Attributes.Lookup(s.Attribute)
+	return !set && slices.ContainsFunc(n.Active, func(r *Resource) bool {
+		return r.NameInHistory() == s.Resource && !r.Managed && !r.Failed && (r.Role == RolePromoted) == s.Promoted
+	})
+}
