@@ -26,8 +26,11 @@ const reloadTimeout = 10 * time.Second
 // do the same with their files, as corosync does: they should change at the
 // same time.
 func (d *Daemon) reload(pass bool) error {
-	i := d.current()
-	if i == nil {
+	i, err := d.running()
+	switch {
+	case err != nil && pass: // an administrator asked for the reload
+		return err
+	case err != nil:
 		return nil
 	}
 	file, err := readConf(d.opts.Root)
