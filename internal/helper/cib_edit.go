@@ -85,7 +85,7 @@ func PatchBase(diff *cib.Element) *cib.Base {
 
 // EmptyCIB is the document that the helper programs make where there is none.
 func EmptyCIB(schema string) *cib.Document {
-	doc := cib.New(schema, release.Features3)
+	doc := cib.New(schema, release.Features)
 	for _, name := range []string{"admin_epoch", "epoch", "num_updates"} {
 		doc.Root().RemoveAttr(name) // in the order in which the field has them
 		doc.Root().CreateAttr(name, "0")

@@ -5,7 +5,7 @@ package release
 import "runtime/debug"
 
 // Version is that of gpcs; scripts/build puts a package's own in its place.
-var Version = "0.1.0"
+var Version = "0.2.0"
 
 // commit is what scripts/build has made the program from.
 var commit string
@@ -17,21 +17,15 @@ const (
 	Corosync = "3.1.9"
 )
 
-// What is said of Pacemaker in the form of release 2.1, which the engine decides
-// by: in dc-version, 'pcs status', the environment of agents and the history.
+// The Pacemaker release that gpcs stands for. The package, the tools, the CIB, agents and pcsd's API all report it.
 const (
-	Pacemaker = "2.1.5"
+	Pacemaker = "3.0.2"
 	DC        = Pacemaker + "-gpcs" // dc-version
-	Features  = "3.16.1"            // crm_feature_set
-	Output    = "2.25"              // of crm_mon's XML
-)
+	Output    = "2.38"              // api-version of XML output
 
-// The same in the form of release 3, which pcsd tells other nodes, packages
-// provide and the helper programs print.
-const (
-	Pacemaker3 = "3.0.2"
-	Features3  = "3.20.5"
-	Output3    = "2.38"
+	// Features is the crm_feature_set. It is the oldest one of Pacemaker 3.0, because
+	// Pacemaker refuses a CIB with a feature set that is newer than its own.
+	Features = "3.20.0"
 )
 
 // Schemas of the configuration: that of a new cluster, and the newest one known;

@@ -44,8 +44,8 @@ func TestPackagesProvide(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	versions := map[string]string{"pcs": PCS, "corosync": Corosync, "pacemaker": Pacemaker3, "pacemaker-cli": Pacemaker3,
-		"pacemaker-cli-utils": Pacemaker3, "pacemaker-resource-agents": Pacemaker3, "pcmk-cluster-manager": Pacemaker3}
+	versions := map[string]string{"pcs": PCS, "corosync": Corosync, "pacemaker": Pacemaker, "pacemaker-cli": Pacemaker,
+		"pacemaker-cli-utils": Pacemaker, "pacemaker-resource-agents": Pacemaker, "pcmk-cluster-manager": Pacemaker}
 	found := map[string]bool{}
 	for _, m := range regexp.MustCompile(`- ([\w-]+) \(?= ([\d.]+)`).FindAllStringSubmatch(string(text), -1) {
 		if want := versions[m[1]]; want != "" && want != m[2] {

@@ -26,7 +26,7 @@ func (h hostInfo) version(service string) string {
 // foreign tells that another stack runs there. Daemons of earlier releases of
 // ours do not say what they are, but name the versions that ours name.
 func (h hostInfo) foreign() bool {
-	return !h.GPCS && (h.version("pacemaker") != release.Pacemaker3 || h.version("corosync") != release.Corosync || h.version("pcsd") != release.PCS)
+	return !h.GPCS && (h.version("pacemaker") != release.Pacemaker || h.version("corosync") != release.Corosync || h.version("pcsd") != release.PCS)
 }
 
 // hostCheck gathers what nodes say of themselves before a setup.

@@ -11,11 +11,7 @@ import (
 // XML prints the view as crm_mon --output-as=xml does. request is the command
 // line that asked for it.
 func (v *View) XML(request string, show Show) string {
-	version := release.Output
-	if show.Release3 {
-		version = release.Output3
-	}
-	return Result{Version: version, Request: request, Body: v.Elements(show), Message: "OK"}.XML()
+	return Result{Version: release.Output, Request: request, Body: v.Elements(show), Message: "OK"}.XML()
 }
 
 // Elements are the parts of the view as crm_mon --output-as=xml has them.

@@ -117,7 +117,7 @@ func TestEnvironment(t *testing.T) {
 		"OCF_RESOURCE_INSTANCE=r-env", "OCF_RESOURCE_TYPE=env", "OCF_RESOURCE_PROVIDER=test",
 		"OCF_EXIT_REASON_PREFIX=ocf-exit-reason:", "OCF_CHECK_LEVEL=10", "OCF_RESKEY_state=/run/x y",
 		"OCF_RESKEY_CRM_meta_clone_max=2", "OCF_RESKEY_CRM_meta_interval=0", "OCF_RESKEY_CRM_meta_timeout=15000",
-		"OCF_RESKEY_CRM_meta_on_node=node1", "OCF_RESKEY_crm_feature_set=3.16.1",
+		"OCF_RESKEY_CRM_meta_on_node=node1", "OCF_RESKEY_crm_feature_set=3.20.0",
 		"HA_LOGFACILITY=daemon", "HA_debug=0", "LC_ALL=C", "PCMK_debug=yes", "action=monitor",
 	} {
 		if !strings.Contains(env, "\n"+want+"\n") {

@@ -98,7 +98,7 @@ func TestEnvironmentIsPacemakers(t *testing.T) {
 func TestOptionsRecipientAndTime(t *testing.T) {
 	two, one := Targets(document(t, configured, ""), at)[0], Targets(document(t, configured, ""), at)[1]
 	env := func(target Target) []string { return target.Env(NodeChanged("n", "1", true), at, 12) }
-	for _, want := range []string{"opt_one=a b'c", "opt_two=2", "over=2", "CRM_alert_recipient=one", "CRM_alert_version=2.1.5",
+	for _, want := range []string{"opt_one=a b'c", "opt_two=2", "over=2", "CRM_alert_recipient=one", "CRM_alert_version=3.0.2",
 		"CRM_alert_node_sequence=12", "CRM_alert_timestamp=2026-11-23 13:49:42.351 1795441782 327 Mon",
 		"CRM_alert_timestamp_epoch=1795441782", "CRM_alert_timestamp_usec=351058"} {
 		if !slices.Contains(env(one), want) {

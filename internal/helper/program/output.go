@@ -158,7 +158,7 @@ func (a *answer) end(code int, format string, args ...any) int {
 		fmt.Fprint(a.Stdout, a.Text.String())
 		return code
 	}
-	fmt.Fprint(a.Stdout, status.Result{Version: release.Output3, Request: a.request(), Body: a.body,
+	fmt.Fprint(a.Stdout, status.Result{Version: release.Output, Request: a.request(), Body: a.body,
 		Code: code, Message: exitText(code), Errors: a.errs}.XML())
 	return code
 }

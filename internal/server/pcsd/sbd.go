@@ -21,7 +21,7 @@ import (
 // always installed.
 func (s *Server) sbdService() api.Service {
 	settings, err := watchdog.Load(s.Root)
-	version := release.Pacemaker3
+	version := release.Pacemaker
 	return api.Service{Installed: true, Enabled: err == nil && settings.Enabled, Running: s.Cluster.State().Watchdog != "", Version: &version}
 }
 

@@ -30,7 +30,7 @@ func (s *Server) services(ctx context.Context) map[string]api.Service {
 		return api.Service{Installed: true, Enabled: enabled, Running: running, Version: &version}
 	}
 	return map[string]api.Service{
-		"pacemaker":        of(release.Pacemaker3, state.Enabled, state.Running),
+		"pacemaker":        of(release.Pacemaker, state.Enabled, state.Running),
 		"corosync":         of(release.Corosync, state.Enabled, state.Running),
 		"pcsd":             of(release.PCS, true, true),
 		"pacemaker_remote": s.remoteService(ctx), "sbd": s.sbdService(), "qdevice": s.qdeviceService(state), "booth": {},
