@@ -2,6 +2,7 @@ package event
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -24,16 +25,33 @@ type Blamed struct {
 	Unrecorded bool `json:"unrecorded,omitempty"`
 }
 
-// Blame says of each option of an element of the present configuration who set it last:
-// the newest first. The element is a resource, a constraint, a property's nvpair or
-// whatever else has an id. Pass an element of a redacted CIB to mask the secrets that the element itself does not show.
+// Blame is the function Blame for the changes of h.
 func (h *History) Blame(e *cib.Element) []Blamed {
+	oldest := h.Oldest
+	if oldest == 0 && len(h.Records) > 0 {
+		oldest = h.Records[0].At
+	}
+	return Blame(e, oldest, func(yield func(*Record) bool) {
+		for i := range slices.Backward(h.Records) {
+			if !yield(&h.Records[i]) {
+				return
+			}
+		}
+	})
+}
+
+// Blame returns who last set each option of an element of the current configuration, the newest first. The element is
+// anything with an ID. Pass an element of a redacted CIB to mask the secrets that the element itself does not show.
+//
+// The changes must come newest first; oldest is the time in milliseconds at which the history begins.
+func Blame(e *cib.Element, oldest int64, changes iter.Seq[*Record]) []Blamed {
 	var secrets redact.Secrets
 	secrets.LearnCIB(e, nil)
+	all := options(e, "", &secrets)
 	var list []Blamed
 	of := map[string]int{} // operations by the change that set more of them
-	for _, o := range options(e, "", &secrets) {
-		b := h.blame(o)
+	for i, b := range blameOptions(all, oldest, changes) {
+		o := all[i]
 		b.Command = secrets.Text(b.Command)
 		group := o.id + " " + b.Change
 		if first, more := of[group]; more && o.tag == "op" {
@@ -117,28 +135,38 @@ func agent(e *cib.Element) string {
 	return strings.Join(words, ":")
 }
 
-// blame finds the last change in force that gave an option its value.
-func (h *History) blame(o set) Blamed {
-	for _, r := range slices.Backward(h.Records) {
+// blameOptions returns, for each option, the last change in force that set it. It stops reading when all are found.
+func blameOptions(all []set, oldest int64, changes iter.Seq[*Record]) []Blamed {
+	list, open := make([]Blamed, len(all)), make([]int, len(all))
+	for i, o := range all {
+		list[i], open[i] = Blamed{Option: o.text, At: oldest}, i
+	}
+	for r := range changes {
 		if r.Kind != Change || r.Edit == nil || r.Lost != "" {
 			continue
 		}
-		is, changed := r.effect(o)
-		if !changed {
-			continue
+		open = slices.DeleteFunc(open, func(i int) bool {
+			is, changed := r.effect(all[i])
+			if changed {
+				list[i] = r.blame(all[i], is)
+			}
+			return changed
+		})
+		if len(open) == 0 {
+			break
 		}
-		if is != o.value && !strings.Contains(is+o.value, redact.Mark) {
-			return Blamed{Option: o.text, At: r.At, Unrecorded: true}
-		}
-		b := Blamed{Option: o.text, Change: r.ID, At: r.At, User: r.User, Command: cmp.Or(r.Edit.Command, r.Client)}
-		if !r.byPerson() {
-			b.User, b.Cluster = "", true
-		}
-		return b
 	}
-	b := Blamed{Option: o.text, At: h.Oldest}
-	if b.At == 0 && len(h.Records) > 0 {
-		b.At = h.Records[0].At
+	return list
+}
+
+// blame describes the change r, which is the last recorded one to set an option, to the value is.
+func (r *Record) blame(o set, is string) Blamed {
+	if is != o.value && !strings.Contains(is+o.value, redact.Mark) {
+		return Blamed{Option: o.text, At: r.At, Unrecorded: true}
+	}
+	b := Blamed{Option: o.text, Change: r.ID, At: r.At, User: r.User, Command: cmp.Or(r.Edit.Command, r.Client)}
+	if !r.byPerson() {
+		b.User, b.Cluster = "", true
 	}
 	return b
 }

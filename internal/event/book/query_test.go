@@ -166,6 +166,7 @@ func TestQuery_ExcerptsGiveTheAnswersOfTheWholeHistory(t *testing.T) {
 		g, s := newGenerator(seed), On(paths.Root(t.TempDir()))
 		var all []event.Record
 		for number, encode := range []func([]byte) []byte{compressPlain, compressIndexed, bytes.Clone} {
+			g.at += int64(number) * 12 * time.Hour.Milliseconds() // the records span several days
 			for range 130 {
 				g.step(20)
 			}
@@ -182,6 +183,11 @@ func TestQuery_ExcerptsGiveTheAnswersOfTheWholeHistory(t *testing.T) {
 			}
 		}
 		compareStories(whole, q, compare)
+		var changes []event.Record
+		for r := range q.Changes() {
+			changes = slices.Insert(changes, 0, *r)
+		}
+		compare("changes", changes, q.Records(event.Change))
 		for _, resource := range []string{"db", "web", "ping", "quiet", "unknown"} {
 			for _, node := range []string{"", "node1", "node2", "node3"} {
 				var want []string
@@ -221,6 +227,12 @@ func compareStories(whole *Excerpt, q *Query, compare func(question string, got,
 			}
 		}
 		compare(fmt.Sprint("stories ", filter), Stories(q, filter, 0, storyText), want)
+		streamed := []string{}
+		for e, s := range q.EachStory(filter) {
+			text, _ := storyText(e, s)
+			streamed = append(streamed, text)
+		}
+		compare(fmt.Sprint("each story ", filter), streamed, want)
 		compare(fmt.Sprint("last stories ", filter), Stories(q, filter, 5, storyText), want[max(0, len(want)-5):])
 	}
 }

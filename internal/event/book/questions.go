@@ -3,6 +3,7 @@ package book
 import (
 	"cmp"
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -52,8 +53,8 @@ const (
 	pagePeriods    = 24
 )
 
-// pages returns excerpts for the records that satisfy wanted, each with the time of its oldest seed. The records must
-// come newest first. A story may be in more than one excerpt.
+// pages returns excerpts for the records that satisfy wanted, each with the time of its last seed, or 0 for the
+// last excerpt. The records must come in order, newest or oldest first. A story may be in more than one excerpt.
 func (q *Query) pages(records iter.Seq[event.Record], wanted func(*event.Record) bool) iter.Seq2[*Excerpt, int64] {
 	return func(yield func(*Excerpt, int64) bool) {
 		if q.isSmall() {
@@ -66,7 +67,7 @@ func (q *Query) pages(records iter.Seq[event.Record], wanted func(*event.Record)
 			if !wanted(&r) {
 				continue
 			}
-			if len(seeds) > 0 && seeds[len(seeds)-1].At-r.At > 2*event.ReactionMS {
+			if n := len(seeds); n > 0 && max(seeds[n-1].At-r.At, r.At-seeds[n-1].At) > 2*event.ReactionMS {
 				periods++
 			}
 			if seeds = append(seeds, r); len(seeds) < size && periods < pagePeriods {
@@ -90,9 +91,7 @@ func Stories[T any](q *Query, filter event.Filter, last int, render func(*Excerp
 	}
 	var results []result // newest first
 	seen, pages := map[string]bool{}, 0
-	candidates := q.search(newestFirst, keysOf(filter.Nodes...), keysOf(filter.Resources...), keysOf(filter.Users...),
-		keysOf(filter.Kinds...))
-	for e, oldestSeed := range q.pages(candidates, filter.Fits) {
+	for e, oldestSeed := range q.pages(q.candidates(newestFirst, filter), filter.Fits) {
 		added := 0
 		for _, story := range slices.Backward(e.Stories) {
 			if last > 0 && added == last {
@@ -120,6 +119,61 @@ func Stories[T any](q *Query, filter event.Filter, last int, render func(*Excerp
 		values = append(values, r.value)
 	}
 	return values
+}
+
+// candidates returns the records that fit a filter, and possibly others.
+func (q *Query) candidates(d direction, filter event.Filter) iter.Seq[event.Record] {
+	return q.search(d, keysOf(filter.Nodes...), keysOf(filter.Resources...), keysOf(filter.Users...), keysOf(filter.Kinds...))
+}
+
+// EachStory returns the stories that have a record which fits the filter, each with its excerpt. Its memory use does not
+// grow with their number. They come in the order in which their first such record was written, which is nearly
+// oldest first.
+func (q *Query) EachStory(filter event.Filter) iter.Seq2[*Excerpt, *event.Story] {
+	return func(yield func(*Excerpt, *event.Story) bool) {
+		// A story cannot come again once the day of its last record has been read. seen holds that record's time.
+		seen := map[string]int64{}
+		for e, newestSeed := range q.pages(q.candidates(oldestFirst, filter), filter.Fits) {
+			for i := range e.Stories {
+				story := &e.Stories[i]
+				if _, done := seen[story.Root.ID]; done || !story.Has(filter.Fits) {
+					continue
+				}
+				story.Each(func(r *event.Record) { seen[story.Root.ID] = max(seen[story.Root.ID], r.At) })
+				if !yield(e, story) {
+					return
+				}
+			}
+			dayStart := time.UnixMilli(newestSeed).Truncate(24 * time.Hour).UnixMilli()
+			maps.DeleteFunc(seen, func(_ string, end int64) bool { return end < dayStart })
+		}
+	}
+}
+
+// Changes returns the configuration changes of the range, newest first. It holds one day of them in memory.
+func (q *Query) Changes() iter.Seq[*event.Record] {
+	return func(yield func(*event.Record) bool) {
+		var ofDay []event.Record
+		flush := func() bool {
+			merged := event.Merge(ofDay)
+			ofDay = nil
+			for i := range slices.Backward(merged) {
+				if !yield(&merged[i]) {
+					return false
+				}
+			}
+			return true
+		}
+		for r := range q.search(newestFirst, kindKeys(event.Change)) {
+			if len(ofDay) > 0 && dayOf(r.At) != dayOf(ofDay[0].At) && !flush() {
+				return
+			}
+			if r.Kind == event.Change {
+				ofDay = append(ofDay, r)
+			}
+		}
+		flush()
+	}
 }
 
 // Since returns the sentence that says how a resource came to a node, or how it stopped if node is empty. The result is
