@@ -36,6 +36,7 @@
 
 typedef CIB {
     byte ballot;  /* lineage: counter * N + the DC's number */
+    bool survivor;  /* lineage: just above that ballot */
     byte agreed;  /* lineage: the epoch that a quorate view agreed on */
     byte epoch;
     byte edits
@@ -58,7 +59,8 @@ bool diverged;     /* an edit was made on a CIB that lacked a durable edit, so o
 hidden byte i, best, top, holders;
 
 #define BLANK(n) (cib[n].ballot == 0 && cib[n].agreed == 0)
-#define BETTER(a, b) (cib[a].ballot > cib[b].ballot || (cib[a].ballot == cib[b].ballot && \
+#define RANK(n) (2 * cib[n].ballot + cib[n].survivor)
+#define BETTER(a, b) (RANK(a) > RANK(b) || (RANK(a) == RANK(b) && \
     (cib[a].agreed > cib[b].agreed || (cib[a].agreed == cib[b].agreed && cib[a].epoch > cib[b].epoch))))
 
 #if defined(TWO_NODE) && !defined(NO_WAIT)
@@ -80,11 +82,11 @@ hidden byte i, best, top, holders;
 #endif
 
 inline copyCIB(to, from) {
-    cib[to].ballot = cib[from].ballot; cib[to].agreed = cib[from].agreed;
+    cib[to].ballot = cib[from].ballot; cib[to].survivor = cib[from].survivor; cib[to].agreed = cib[from].agreed;
     cib[to].epoch = cib[from].epoch; cib[to].edits = cib[from].edits
 }
 
-inline takeBallot(n) { cib[n].ballot = view[n]; cib[n].agreed = cib[n].epoch; deferred[n] = false }
+inline takeBallot(n) { cib[n].ballot = view[n]; cib[n].survivor = false; cib[n].agreed = cib[n].epoch; deferred[n] = false }
 
 /* formView makes dc the DC of the nodes in set. Only the nodes in installed enter the view. */
 inline formView(dc, set, installed, deviceVote) {
@@ -198,10 +200,12 @@ end:
     :: d_step { view[_pid] != 0 && quorate[_pid] && members[_pid] == SELF && !fencedPeer[_pid] ->
         boot(1 - _pid); fencedPeer[_pid] = true;
         if :: deferred[_pid] -> takeBallot(_pid) :: else -> skip fi }
+    /* The node hears that its peer has rebooted, although no fencing is confirmed. */
+    :: d_step { deferred[_pid] && view[_pid] != 0 && !seenAll[1 - _pid] -> cib[_pid].survivor = true }
 #endif
 #ifdef WIPE
     :: d_step { boots < MAX_BOOTS -> boots++; boot(_pid); counter[_pid] = 0;
-        cib[_pid].ballot = 0; cib[_pid].agreed = 0; cib[_pid].epoch = 0; cib[_pid].edits = 0 }
+        cib[_pid].ballot = 0; cib[_pid].survivor = false; cib[_pid].agreed = 0; cib[_pid].epoch = 0; cib[_pid].edits = 0 }
 #endif
     od
 }

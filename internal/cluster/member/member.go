@@ -165,6 +165,9 @@ func (c *Core) Configure(nodes []uint32, votes quorum.Config, window int, conf u
 func (c *Core) Receive(from view.Peer, m Message, now time.Time) []Effect {
 	c.now = now
 	if m.View != nil {
+		if m.View.Rebooted() { // before the hello can start a proposal, which compares the CIBs
+			c.stepReplica(replica.PeerRebooted{})
+		}
 		c.stepView(view.Receive{From: from, Message: m.View})
 	}
 	if m.Replica != nil {

@@ -34,6 +34,8 @@ type Core struct {
 	// ballotDeferred is true if the CIB was edited while this node was waiting to fence its peer. The CIB takes
 	// the view's ballot when the fencing is recorded. Taking a ballot or loading another CIB clears it.
 	ballotDeferred bool
+	// peerRebooted is true if PeerRebooted was received in the current view.
+	peerRebooted bool
 
 	unshared Unshared
 	base     *cib.Document // what the unshared changes since the last patch began with; nil = none
@@ -138,6 +140,11 @@ func (c *Core) Step(ev Event, now time.Time) []Effect {
 		c.view, c.duty, c.opened, c.broken = nil, nil, false, false
 	case Adopt:
 		c.load(ev.Document)
+	case PeerRebooted:
+		c.peerRebooted = c.view != nil
+		if c.raiseAsSurvivor() {
+			c.store()
+		}
 	case Receive:
 		c.receive(ev.From, ev.Message, now)
 	case Stored:
@@ -161,6 +168,7 @@ func (c *Core) isDC() bool { return c.view != nil && c.view.DC == c.cfg.Self }
 
 func (c *Core) enter(ev Enter) {
 	c.view, c.duty, c.opened, c.broken, c.seq, c.config = ev.View, nil, false, false, 0, 0
+	c.peerRebooted = false
 	if ev.Document != nil && !c.load(ev.Document) {
 		c.fetch()
 	}

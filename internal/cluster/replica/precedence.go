@@ -2,6 +2,7 @@ package replica
 
 import (
 	"maps"
+	"math"
 	"strconv"
 
 	"gpcs/internal/cib"
@@ -69,8 +70,8 @@ func (c *Core) raiseOnEntry() bool {
 	return true
 }
 
-// raiseOnChange updates the lineage after a change in the current view. It reports whether the CIB has taken the
-// view's ballot with this change, in which case the caller must store it.
+// raiseOnChange updates the lineage after a change in the current view. It reports whether the CIB has taken
+// another ballot with this change, in which case the caller must store it.
 func (c *Core) raiseOnChange(edit bool) bool {
 	switch {
 	case c.isBlank() && (!edit || len(settingsOf(c.doc)) == 0):
@@ -85,6 +86,7 @@ func (c *Core) raiseOnChange(edit bool) bool {
 		return true
 	case edit:
 		c.lineage.Agreed, c.ballotDeferred = c.doc.Version(), true
+		return c.raiseAsSurvivor()
 	default:
 		// Among copies of one configuration, prefer the status that was kept up to date with quorum.
 		c.lineage.Agreed.NumUpdates++
@@ -94,6 +96,22 @@ func (c *Core) raiseOnChange(edit bool) bool {
 
 func (c *Core) takeBallot() {
 	c.lineage, c.ballotDeferred = view.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}, false
+}
+
+// survivorNode replaces the node in the ballot of a CIB whose node has outlived its peer. The result is above the
+// ballot that both nodes had, and below that of any later view.
+const survivorNode = math.MaxUint32
+
+// raiseAsSurvivor lets deferred edits win against those of a peer that is back before its fencing was confirmed. SBD
+// confirms only after msgwait, and a reboot can be faster. It reports whether the lineage has changed.
+//
+// The view's ballot would be too high: with fabric fencing, this node may be the fenced one and still run.
+func (c *Core) raiseAsSurvivor() bool {
+	if !c.ballotDeferred || !c.peerRebooted || c.lineage.Ballot.Node == survivorNode {
+		return false
+	}
+	c.lineage.Ballot.Node = survivorNode
+	return true
 }
 
 // awaitsFencing reports whether this is a lone node of two that may still lose the fencing race: fencing is

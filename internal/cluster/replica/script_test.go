@@ -155,6 +155,8 @@ func (s *stage) run(d *datadriven.TestData) {
 		for id := range uint32(len(s.cores)) {
 			fmt.Fprintf(&s.log, "%d: %s\n", id+1, s.cores[id+1].Stamp().Lineage)
 		}
+	case "peer-rebooted":
+		s.step(s.node(d.CmdArgs[0].Key), PeerRebooted{})
 	case "read":
 		s.step(s.node(d.CmdArgs[0].Key), Read{d.CmdArgs[1].Key})
 	case "deliver":

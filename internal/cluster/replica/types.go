@@ -54,6 +54,9 @@ type Close struct{}
 // Adopt replaces this node's document with a member's better one.
 type Adopt struct{ Document []byte }
 
+// PeerRebooted says that another node has announced that it runs without quorum or has just booted.
+type PeerRebooted struct{}
+
 // Receive is a message from a member.
 type Receive struct {
 	From    uint32
@@ -69,16 +72,17 @@ type Stored struct {
 // Tick is one step of time.
 type Tick struct{}
 
-func (Submit) event()  {}
-func (Read) event()    {}
-func (Cancel) event()  {}
-func (Enter) event()   {}
-func (Open) event()    {}
-func (Close) event()   {}
-func (Adopt) event()   {}
-func (Receive) event() {}
-func (Stored) event()  {}
-func (Tick) event()    {}
+func (Submit) event()       {}
+func (Read) event()         {}
+func (Cancel) event()       {}
+func (Enter) event()        {}
+func (Open) event()         {}
+func (Close) event()        {}
+func (Adopt) event()        {}
+func (Receive) event()      {}
+func (PeerRebooted) event() {}
+func (Stored) event()       {}
+func (Tick) event()         {}
 
 // Effect is one output of the core; they are to be done in order.
 type Effect interface{ effect() }

@@ -236,6 +236,12 @@ func (c *Core) standing() Message {
 	return m
 }
 
+// Rebooted reports whether a message is a hello from a node that has no quorum in its view, or that has been in no view
+// since it booted. Under two_node, such a node waits for its peer and cannot fence it.
+func (m *Message) Rebooted() bool {
+	return m.Kind == Hello && (m.DC != 0 && !m.Quorate || !m.Seasoned && !m.Returns)
+}
+
 // forgive says that a peer that was kept apart is not any longer: what is known
 // of it is about to be forgotten.
 func (c *Core) forgive(p *peer) {
