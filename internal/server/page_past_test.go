@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -81,6 +82,31 @@ func TestHistoryOfThePage(t *testing.T) {
 		api.PathBlame + "?id=nobody": http.StatusNotFound, "/api/gpcs/v1/why/nobody": http.StatusNotFound} {
 		if code, text := n.request("GET", path, nil, n.token); code != want {
 			t.Errorf("%s: %d %s", path, code, text)
+		}
+	}
+}
+
+func TestHistory_LongResponseIsStreamed(t *testing.T) {
+	const total = 2010
+	n := pageNode(t, false)
+	b, start := book.Open(n.root, event.DefaultLimit), time.Now().Add(-20*time.Hour).UnixMilli()
+	for i := range total {
+		b.Note(event.Record{ID: fmt.Sprintf("k%04d", i), At: start + int64(i)*30_000, Kind: event.Command, Text: "pcs resource cleanup"})
+	}
+	done, end := context.WithCancel(context.Background())
+	end()
+	b.Run(done)
+	for query, want := range map[string]struct{ stories, gaps int }{
+		"": {total, 0}, "last=2005": {2005, 0}, "limit=2005": {2005, 1}, "limit=3000": {total, 0}, "limit=2000": {2000, 1},
+	} {
+		got := fetch[api.Past](n, api.PathHistory+"?"+query, n.token)
+		if len(got.Stories) != want.stories || len(got.Gaps) != want.gaps || got.Oldest == 0 {
+			t.Fatalf("%q: %d stories, gaps %v, oldest %d; want %+v", query, len(got.Stories), got.Gaps, got.Oldest, want)
+		}
+		for i, story := range got.Stories {
+			if id := fmt.Sprintf("k%04d", total-want.stories+i); story.ID != id {
+				t.Fatalf("%q: story %d is %s, want %s", query, i, story.ID, id)
+			}
 		}
 	}
 }

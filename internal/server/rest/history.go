@@ -1,17 +1,10 @@
 package rest
 
 import (
-	"cmp"
-	"compress/gzip"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"net/http"
-	"net/url"
-	"slices"
-	"strconv"
 	"time"
 
 	"gpcs/internal/admin"
@@ -26,7 +19,6 @@ import (
 	"gpcs/internal/event/book"
 	"gpcs/internal/redact"
 	"gpcs/internal/server/core"
-	"gpcs/internal/web"
 )
 
 // past is what this node has recorded, as a user may see it.
@@ -79,13 +71,19 @@ func (p *past) readable(doc *cib.Document) (*cib.Document, error) {
 	return option.ReadableVersion(doc, p.present, p.bound)
 }
 
+// open starts a query for the records of a time range that the user may see.
+func (p *past) open(from, to time.Time) *book.Query {
+	q := p.Query(from, to)
+	if p.bound != nil {
+		q.Visible = func(r event.Record) (event.Record, bool) { return r.For(p.sees) }
+	}
+	return q
+}
+
 // query calls ask with a query for the records of a time range that the user may see, and returns the query's error.
 func (p *past) query(from, to time.Time, ask func(*book.Query)) error {
 	return historySlots.run(p.ctx, func() error {
-		q := p.Query(from, to)
-		if p.bound != nil {
-			q.Visible = func(r event.Record) (event.Record, bool) { return r.For(p.sees) }
-		}
+		q := p.open(from, to)
 		ask(q)
 		return q.Err()
 	})
@@ -113,86 +111,6 @@ func (p *past) moment(text string, otherwise time.Time) (time.Time, error) {
 		return at, nil
 	}
 	return at, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
-}
-
-func (s *Server) getHistory(w http.ResponseWriter, r *http.Request, user auth.User) error {
-	p, err := s.past(r.Context(), user)
-	if err != nil {
-		return err
-	}
-	q := r.URL.Query()
-	from, err := p.moment(q.Get("since"), p.now.AddDate(0, 0, -1))
-	if err != nil {
-		return err
-	}
-	to, err := p.moment(q.Get("until"), p.now)
-	if err != nil {
-		return err
-	}
-	last, lastErr := positiveParameter(q, "last")
-	limit, limitErr := positiveParameter(q, "limit")
-	if err := cmp.Or(lastErr, limitErr); err != nil {
-		return err
-	}
-	given := func(name string) []string { // forms send empty values, too
-		return slices.DeleteFunc(slices.Clone(q[name]), func(v string) bool { return v == "" })
-	}
-	filter := event.Filter{Nodes: given("node"), Resources: given("resource"), Users: given("user"), Kinds: given("kind")}
-	var out api.Past
-	err = p.query(from.Add(-book.Lead), to, func(q *book.Query) { out = p.stories(q, from, filter, last, limit) })
-	if err != nil {
-		return err
-	}
-	body, err := json.Marshal(out)
-	if err == nil {
-		web.NewAnswer("application/json; charset=utf-8", body, gzip.BestSpeed).Send(w, r)
-	}
-	return err
-}
-
-// positiveParameter returns a numeric query parameter, or 0 if it is absent.
-func positiveParameter(query url.Values, name string) (int, error) {
-	text := query.Get(name)
-	if text == "" {
-		return 0, nil
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		return 0, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("invalid %s value %q: expected a positive number", name, text)}
-	}
-	return min(n, math.MaxInt32-1), nil
-}
-
-// stories returns the stories of a time range. If last or else limit is positive, it returns only that many of the
-// newest. With limit, a gap stands for the stories that are left out.
-func (p *past) stories(q *book.Query, from time.Time, filter event.Filter, last, limit int) api.Past {
-	count := last
-	if last == 0 && limit > 0 {
-		count = limit + 1
-	}
-	var current *book.Excerpt
-	var names func(string) string
-	var gone map[string]bool
-	list := book.Stories(q, filter, count, func(e *book.Excerpt, s *event.Story) (api.Story, bool) {
-		if e != current {
-			current, names, gone = e, shortNames(&e.History), e.TakenBack()
-		}
-		if s.Root.At < from.UnixMilli() {
-			return api.Story{}, false
-		}
-		story := p.story(s, names, gone)
-		return story, s.Root.Kind != event.Transition || len(story.Lines) > 0
-	})
-	out := api.Past{Stories: list, Oldest: q.Oldest()}
-	if last == 0 && limit > 0 && len(list) > limit {
-		out.Stories = list[1:]
-		out.Gaps = append(out.Gaps, api.Gap{FromMS: max(from.UnixMilli(), out.Oldest), ToMS: list[0].AtMS, Text: fmt.Sprintf(
-			"Only the newest %d entries are shown. Choose an earlier end time to see older ones.", limit)})
-	}
-	for _, g := range q.Gaps() {
-		out.Gaps = append(out.Gaps, api.Gap{FromMS: g.From, ToMS: g.To, Text: g.Line(p.now)})
-	}
-	return out
 }
 
 // shortNames gives the short ids of records where they are no other's.
@@ -324,15 +242,14 @@ func (s *Server) getBlame(w http.ResponseWriter, r *http.Request, user auth.User
 			return &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("there is nothing with the id '%s' in the configuration", id)}
 		}
 	}
-	var h event.History
+	var list []event.Blamed
 	err = p.queryAll(func(q *book.Query) {
 		q.Visible = nil // blame needs the differences; e has only what the user may see
-		h.Records, h.Oldest = q.Records(event.Change), q.FirstDay()
+		list = event.Blame(e, q.FirstDay(), q.Changes())
 	})
 	if err != nil {
 		return err
 	}
-	list := h.Blame(e)
 	if p.bound != nil {
 		for i := range list {
 			list[i].Command = "" // it may name what the user may not see

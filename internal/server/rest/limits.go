@@ -36,6 +36,8 @@ type slots chan struct{}
 var (
 	historySlots  = make(slots, 2)
 	metadataSlots = make(slots, 4)
+	// historyStreamSlots is held while the client reads, with a write timeout. It delays only other such responses.
+	historyStreamSlots = make(slots, 1)
 )
 
 // run calls work when a slot is free. work must not wait for the client, which could hold the slot forever.
