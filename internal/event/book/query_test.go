@@ -323,8 +323,8 @@ func BenchmarkFullHistory(b *testing.B) {
 		{"whatif", func() int { return len(days(30).Expect([]string{"web", "db"}, true)) }},
 		{"ui-overview", func() int { return list(days(30), event.Filter{}, 5) }},
 		{"ui-resource", func() int { return list(days(30), event.Filter{Resources: []string{"web"}}, 5) }},
-		{"ui-events", func() int { return list(days(1), event.Filter{}, 1001) }},
-		{"ui-changes", func() int { return list(everything(s), event.Filter{Kinds: []string{"change"}}, 1001) }},
+		{"ui-events", func() int { return list(days(1), event.Filter{}, 101) }},
+		{"ui-changes", func() int { return list(everything(s), event.Filter{Kinds: []string{"change"}}, 51) }},
 	} {
 		b.Run(question.name, func(b *testing.B) {
 			peak, start, answers := watchHeap(), cpuTime(), 0

@@ -8,18 +8,32 @@ import { button } from "./plan.js";
 
 export const title = () => "Changes";
 
+const page = 50;
+
 export async function show(root, { id: wanted }) {
   const said = h("p", { class: "quiet", role: "status" }), list = h("ol", { class: "timeline undoing" });
-  put(root, h("h1", null, "Changes of the configuration"), said, list);
-  return follow(async () => {
-    const { stories, oldest } = await past({ kind: "change", since: "1970-01-01" });
-    const changes = (stories ?? []).filter((s) => s.kind === "change").reverse();
+  const more = h("button", { type: "button", hidden: true, onclick: () => {
+    limit += page;
+    load().catch((error) => put(said, error.message));
+  } }, "Show older changes");
+  let limit = page;
+  put(root, h("h1", null, "Changes of the configuration"), said, list, more);
+  return follow(load);
+
+  async function load() {
+    const { stories, oldest } = await past({ kind: "change", since: "1970-01-01", last: limit + 1 });
+    const changes = (stories ?? []).slice(-limit).filter((s) => s.kind === "change").reverse();
+    more.hidden = (stories ?? []).length <= limit;
+    if (wanted && !more.hidden && limit < 1000 && !changes.some((s) => s.id === wanted)) { // a link to an older change
+      limit *= 4;
+      return load();
+    }
     put(said, changes.length > 0 ? "Each can be looked at and, as long as nothing else has come to need it, undone." : "Nothing was changed.",
       oldest > 0 && [" The history begins ", clock(oldest), "."]);
     rows(list, changes, (s) => s.id, (s) => make(s, s.id === wanted));
     if (wanted) list.querySelector("details[open]")?.scrollIntoView({ block: "center" });
     wanted = null;
-  });
+  }
 }
 
 function make(s, open) {

@@ -79,10 +79,10 @@ export async function show(root, { id, ...query }) {
   const said = h("p", { role: "status", class: "quiet" }), list = h("ol", { class: "timeline" });
   const more = h("button", { type: "button", hidden: true, onclick: () => {
     limit += page;
-    draw();
+    load().catch((error) => put(said, error.message));
   } }, "Show older ones");
   let limit = page, found = { all: [] };
-  put(root, h("div", { class: "head" }, h("h1", null, "Events"), copyButton(() => text(found.all.toReversed()), "Copy as text")), form, said, list, more);
+  put(root, h("div", { class: "head" }, h("h1", null, "Events"), copyButton(() => text(found.all.slice(0, limit).toReversed()), "Copy as text")), form, said, list, more);
 
   function draw() {
     rows(list, found.all.slice(0, limit), storyItem.key, storyItem.make, storyItem.update);
@@ -93,7 +93,7 @@ export async function show(root, { id, ...query }) {
   }
   async function load() {
     const until = query.until && new Date(query.until).toISOString(), asked = query;
-    const answer = await past({ since: "1d", ...query, until });
+    const answer = await past({ since: "1d", ...query, until, last: limit + 1 });
     if (asked !== query) return; // the filter has changed meanwhile
     found = answer;
     draw();

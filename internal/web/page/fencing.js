@@ -40,7 +40,7 @@ export async function show(root) {
   const stop = live.on("glance", () => draw().catch(() => {}));
   await draw();
   const unfollow = await follow(async () => {
-    const { all, oldest } = await past({ kind: "fencing", since: "1970-01-01" });
+    const { all, oldest } = await past({ kind: "fencing", since: "1970-01-01", last: 100 });
     rows(ledger, all.slice(0, 100), storyItem.key, storyItem.make, storyItem.update);
     put(none, all.length === 0 && ["No node was fenced", oldest > 0 && [" since ", clock(oldest)], "."]);
   });

@@ -87,9 +87,9 @@ export async function follow(f) {
   };
 }
 
-// past gives stories and gaps in one list, the newest first.
+// past returns stories and gaps in one list, the newest first. Set query.last, because the cost grows with the number of stories.
 export async function past(query) {
-  const answer = await get("history?" + new URLSearchParams(Object.entries({ limit: 1000, ...query }).filter(([, value]) => value)));
+  const answer = await get("history?" + new URLSearchParams(Object.entries(query).filter(([, value]) => value)));
   return { ...answer, all: [...(answer.stories ?? []), ...(answer.gaps ?? [])].sort((a, b) => (b.at ?? b.from) - (a.at ?? a.from)) };
 }
 
