@@ -27,7 +27,6 @@ import (
 	"gpcs/internal/paths"
 	"gpcs/internal/release"
 	"gpcs/internal/server"
-	"gpcs/internal/units"
 )
 
 func main() {
@@ -74,8 +73,7 @@ func exitOnError(err error) {
 
 // begin is the daemon, with "remote" that of a remote node, with "qnetd" that of
 // an arbiter, or with "unit
-// start|stop corosync|pacemaker|corosync-qdevice" the command of a systemd unit that stands for a
-// part of it.
+// start|stop COMPONENT" the command of a systemd unit that stands for a part of it.
 func begin(debug bool, args []string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -89,30 +87,9 @@ func begin(debug bool, args []string) error {
 	case args[0] == "qnetd":
 		return arbiter(ctx, debug, args[1:])
 	case len(args) == 3 && args[0] == "unit":
-		if err := units.Control(ctx, paths.FromEnv(), args[1], args[2]); err != nil || args[1] == "stop" || os.Getenv("NOTIFY_SOCKET") == "" {
-			return err
-		}
-		stand(args[2])
-		return nil
+		return runUnit(ctx, args[1], args[2])
 	}
 	return fmt.Errorf("gpcsd does not understand %q; see man gpcsd", args)
-}
-
-// stand has the unit be "running" while its part of the daemon runs: the process
-// waits for the signal that systemd gives once the part is stopped. Any other
-// would have systemd stop the part, so they are not heard. pgrep, ps -C and the checks of
-// monitoring find it by the name of the daemon that it stands for.
-func stand(component string) {
-	name := component
-	if component == "pacemaker" {
-		name = "pacemakerd"
-	}
-	_ = os.WriteFile("/proc/self/comm", []byte(name), 0) // at most it keeps its own name
-	signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	stopped := make(chan os.Signal, 1)
-	signal.Notify(stopped, syscall.SIGUSR1)
-	notify(daemon.SdNotifyReady)
-	<-stopped
 }
 
 func run(ctx context.Context, debug bool) error {
@@ -123,7 +100,7 @@ func run(ctx context.Context, debug bool) error {
 		log.Warn("GPCS_HISTORY_SIZE or GPCS_HISTORY_DAYS is not heeded", "err", err)
 	}
 	d, err := gpcsd.New(gpcsd.Options{Root: paths.FromEnv(), Log: log, Metrics: os.Getenv("GPCS_METRICS_LISTEN"), History: history,
-		NoPage: isSet("PCSD_DISABLE_GUI"), SessionIdle: sessionIdle(log),
+		NoPage: isSet("PCSD_DISABLE_GUI"), SessionIdle: sessionIdle(log), SettingsChanged: watchSettings(paths.FromEnv()),
 		Ready: func() { notify(daemon.SdNotifyReady) }})
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"gpcs/internal/paths"
 )
 
-// settingsFiles are those that pcsd.service gives to systemd; what a later one says counts.
+// settingsFiles are those that gpcsd.service gives to systemd; what a later one says counts.
 var settingsFiles = []string{"/etc/default/pacemaker", "/etc/sysconfig/pacemaker", "/etc/default/pcsd", "/etc/sysconfig/pcsd",
 	"/etc/default/gpcsd", "/etc/sysconfig/gpcsd"}
 
@@ -33,6 +34,23 @@ func readSettings(root paths.Root) {
 			}
 		}
 	}
+}
+
+// watchSettings returns a function that reports whether the variables in the settings files have changed since this
+// call.
+func watchSettings(root paths.Root) func() bool {
+	read := func() map[string]string {
+		values := map[string]string{}
+		for _, name := range settingsFiles {
+			text, _ := os.ReadFile(root.Join(name)) // a missing file sets nothing
+			for _, a := range conf.ParseEnvironment(text) {
+				values[a.Name] = a.Value
+			}
+		}
+		return values
+	}
+	initial := read()
+	return func() bool { return !maps.Equal(initial, read()) }
 }
 
 // isSet tells whether a variable says yes.

@@ -29,7 +29,7 @@ func TestSettingsAsPeopleSaveThem(t *testing.T) {
 
 // The files are those of the unit.
 func TestSettingsAreThoseOfTheUnit(t *testing.T) {
-	unit, err := os.ReadFile("../../packaging/systemd/pcsd.service")
+	unit, err := os.ReadFile("../../packaging/systemd/gpcsd.service")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,5 +45,18 @@ func TestSettingsAreThoseOfTheUnit(t *testing.T) {
 	}
 	if got != want {
 		t.Errorf("the unit has\n%sand the daemon reads\n%s", got, want)
+	}
+}
+
+func TestWatchSettings_ReportsChangedVariablesOnly(t *testing.T) {
+	root := t.TempDir()
+	file := filepath.Join(root, "etc/default/pcsd")
+	filetest.Write(t, file, "PCSD_DEBUG=false\n", 0o644)
+	changed := watchSettings(paths.Root(root))
+	for text, want := range map[string]bool{"# a comment\nPCSD_DEBUG=false\n": false, "PCSD_DEBUG=true\n": true, "": true} {
+		filetest.Write(t, file, text, 0o644)
+		if got := changed(); got != want {
+			t.Errorf("after writing %q: changed() = %v, want %v", text, got, want)
+		}
 	}
 }

@@ -123,6 +123,8 @@ func diagnose(node, addr string, port int, limit time.Duration, err error) *Fail
 		f.sent = true
 		return set(LayerTimeout, "Operation timed out after %d s: %s accepted the connection but did not answer",
 			int(limit.Seconds()), where)
+	case errors.As(err, &op) && op.Op == "remote error" && op.Err.Error() == "tls: internal error": // gpcsd's refusal
+		return set(LayerPort, "connection to %s refused: the management API is stopped; on %s run 'systemctl start pcsd'", where, node)
 	case errors.As(err, &record):
 		return set(LayerTLS, "TLS failed: what answers at %s is neither gpcsd nor pcsd", where)
 	case errors.Is(err, context.Canceled):

@@ -87,7 +87,7 @@ func (d *Daemon) startAtBoot() error {
 		d.log.Error("crash loop detected; this node stays out of the cluster", "crashes", crashes, "retry_in", crashLoopPause)
 		d.mu.Lock()
 		d.unstart = fmt.Sprintf("gpcsd on %s crashed %d times in a row, so the node counts as failed. It rejoins when gpcsd has run for %s. "+
-			"Check 'journalctl -u pcsd' for the cause", d.name, crashes, crashLoopPause)
+			"Check 'journalctl -u gpcsd' for the cause", d.name, crashes, crashLoopPause)
 		d.mu.Unlock()
 		if err := d.stopRecorded(); err != nil {
 			d.log.Error("failed to stop the resources of a crash-looping node", "err", err)

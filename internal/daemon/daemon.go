@@ -44,6 +44,8 @@ type Options struct {
 	// without use, 0 = as usual.
 	NoPage      bool
 	SessionIdle time.Duration
+	// SettingsChanged reports whether the daemon would start with other settings now. It may be nil.
+	SettingsChanged func() bool
 	// Ready is called once requests are answered; the service manager is told.
 	Ready func()
 }
@@ -55,6 +57,7 @@ type Daemon struct {
 	name string // host name
 
 	hostWarnings *hostWarnings
+	management   *managementAPI // set by Run
 
 	ctx       context.Context // of Run; instances live in it
 	noCgroups bool            // for tests, which leave no trace on the machine
@@ -117,11 +120,12 @@ func (d *Daemon) Run(ctx context.Context) error {
 	label(ctx, d.opts.Root, d.log)
 	group, ctx := errgroup.WithContext(ctx)
 	d.ctx = ctx
+	d.management = &managementAPI{opts: d.opts, server: srv, warnings: d.hostWarnings}
+	if d.management.apply(ctx) == nil { // a failure has become a warning
+		go d.units.StartAPIUnit(ctx)
+	}
 	group.Go(func() error { return srv.Serve(ctx, tcp, local) })
 	group.Go(func() error { return d.units.Run(ctx) })
-	// The exit does not wait for this. A slow peer or disk would prolong a restart until the node is fenced. Each file
-	// is replaced atomically, and the next daemon continues.
-	go srv.MaintainCredentials(ctx)
 	if d.opts.Metrics != "" {
 		group.Go(func() error { return d.serveMetrics(ctx, srv) })
 	}
@@ -215,16 +219,11 @@ func (d *Daemon) serveMetrics(ctx context.Context, srv *server.Server) error {
 }
 
 func (d *Daemon) newServer() (*server.Server, error) {
-	certificate, err := auth.LoadCertificate(d.opts.Root, d.name, time.Now())
-	if err != nil {
-		d.hostWarnings.set("certificate", fmt.Sprintf("The management API of this node refuses remote connections: %v. "+
-			"Cluster services are not affected. After fixing the certificate, run 'systemctl restart pcsd'", err))
-	}
 	passwords, err := auth.NewPasswords(d.opts.Root, time.Now, auth.Sleep)
 	if err != nil {
 		return nil, err
 	}
-	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords, Certificate: certificate,
+	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords,
 		Program: d.program, Streams: d.stream, RemoteNode: d.remote, NoPage: d.opts.NoPage,
 		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.set}), nil
 }

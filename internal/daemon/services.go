@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/fence/service"
 	"gpcs/internal/report"
 	"gpcs/internal/server"
+	"gpcs/internal/units"
 )
 
 // destroyStallTimeout is how long destroy keeps waiting for resources to stop while no action runs in the cluster.
@@ -28,6 +29,9 @@ const destroyStallTimeout = 30 * time.Second
 // Do carries out a command on this node's cluster services, and has the units
 // of systemd show what became of it.
 func (d *Daemon) Do(ctx context.Context, c api.ClusterCommand) error {
+	if c.Do == units.SyncAPI {
+		return d.management.sync(d.ctx, c)
+	}
 	if c.Unit && d.units.Echo(c.Do, c.Component) {
 		return nil
 	}

@@ -133,6 +133,8 @@ func (h *handler) Handle(_ context.Context, r slog.Record) error {
 // unitOf is the unit in whose log a part stood.
 func unitOf(part string) string {
 	switch {
+	case part == Pcsd:
+		return "pcsd.service"
 	case part == Corosync:
 		return "corosync.service"
 	case part == Remoted:

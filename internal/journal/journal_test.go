@@ -35,7 +35,7 @@ func TestEntriesHaveFieldsAndTheOldNames(t *testing.T) {
 		{func() { log.With(Key, Corosync).Error("view installed") },
 			entry{"view installed", systemd.PriErr, map[string]string{"SYSLOG_IDENTIFIER": "corosync", "OBJECT_SYSTEMD_UNIT": "corosync.service"}}},
 		{func() { log.WithGroup("a").Info("x", "b-c", "") },
-			entry{`x a_b-c=""`, systemd.PriInfo, map[string]string{"SYSLOG_IDENTIFIER": "pcsd", "GPCS_A_B_C": ""}}},
+			entry{`x a_b-c=""`, systemd.PriInfo, map[string]string{"SYSLOG_IDENTIFIER": "pcsd", "OBJECT_SYSTEMD_UNIT": "pcsd.service", "GPCS_A_B_C": ""}}},
 	} {
 		got = entry{}
 		c.log()

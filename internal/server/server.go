@@ -39,7 +39,7 @@ type Options struct {
 	Root      paths.Root
 	Cluster   Cluster
 	Passwords *auth.Passwords
-	// Certificate is the node's. If it is empty, the TCP listener accepts only cluster streams.
+	// Certificate is the node's. If it is empty, the TCP listener accepts only cluster streams until StartAPI.
 	Certificate tls.Certificate
 	// Warn sets the warning about a topic that 'pcs status' shows. An empty text clears it. It may be nil.
 	Warn func(topic, text string)
@@ -75,6 +75,7 @@ type Server struct {
 	backend *core.Backend
 	rest    *rest.Server
 	routes  http.Handler
+	gate    gate
 }
 
 // New creates a server. Serve starts it.
@@ -92,6 +93,9 @@ func New(o Options) *Server {
 	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
 	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
 	backend.Certificate.Store(&s.Certificate)
+	if len(o.Certificate.Certificate) > 0 {
+		s.gate.open()
+	}
 	s.routes = s.newRouter()
 	return s
 }
@@ -158,7 +162,7 @@ func (s *Server) httpServer(secure bool) *http.Server {
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    core.HeaderLimit,
 		ConnContext:       core.ConnContext,
-		ConnState:         core.ReleaseIdleConn,
+		ConnState:         s.connStateChanged,
 		ErrorLog:          slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug),
 		TLSNextProto:      map[string]func(*http.Server, *tls.Conn, http.Handler){},
 	}
@@ -179,12 +183,7 @@ func (s *Server) httpServer(secure bool) *http.Server {
 // they do not look at it.
 func (s *Server) tlsConfig() (*tls.Config, error) {
 	plain := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"http/1.1"}}
-	if len(s.Certificate.Certificate) > 0 {
-		plain.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.backend.Certificate.Load(), nil }
-	}
-	if s.Streams == nil {
-		return plain, nil
-	}
+	plain.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return s.backend.Certificate.Load(), nil }
 	cheap, err := auth.StreamCertificate(s.Now())
 	if err != nil {
 		return nil, fmt.Errorf("a certificate for the cluster's streams cannot be made: %w", err)
@@ -192,10 +191,10 @@ func (s *Server) tlsConfig() (*tls.Config, error) {
 	streams := &tls.Config{Certificates: []tls.Certificate{cheap}, MinVersion: tls.VersionTLS13, NextProtos: []string{StreamProtocol},
 		SessionTicketsDisabled: true}
 	plain.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if slices.Contains(hello.SupportedProtos, StreamProtocol) {
+		if s.Streams != nil && slices.Contains(hello.SupportedProtos, StreamProtocol) {
 			return streams, nil
 		}
-		return nil, nil
+		return nil, s.gate.admit(hello.Conn)
 	}
 	return plain, nil
 }

@@ -9,6 +9,8 @@
 // command of a unit is the daemon's to carry out. Where systemd or the units
 // are missing it does nothing.
 //
+// pcsd.service switches the management API alone; see APIStarted.
+//
 // RemoteNode is another unit, pacemaker_remote.service: pcs sets up remote nodes
 // through it.
 package units

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -44,6 +45,7 @@ type Options struct {
 // manager is what is needed of systemd's D-Bus interface.
 type manager interface {
 	StartUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
+	RestartUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
 	StopUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
 	GetUnitPropertiesContext(ctx context.Context, unit string) (map[string]any, error)
 	EnableUnitFilesContext(ctx context.Context, files []string, runtime, force bool) (bool, []dbus.EnableUnitFileChange, error)
@@ -87,18 +89,17 @@ func managed(root paths.Root) bool {
 	return err == nil
 }
 
-// command is what the units of this package run; those of the real corosync and
-// Pacemaker run something else and are left alone.
-var command = []byte("gpcsd unit ")
+// installed reports whether systemd manages this machine and has the gpcs units.
+func (k *Keeper) installed() bool { return managed(k.opts.Root) && hasOwnUnit(k.opts.Root, Pacemaker) }
 
-// installed tells whether systemd manages this machine and has our units.
-func (k *Keeper) installed() bool {
-	if !managed(k.opts.Root) {
+// hasOwnUnit reports whether systemd runs below root, and the unit of a component is the one from gpcs.
+func hasOwnUnit(root paths.Root, component string) bool {
+	if _, err := os.Stat(root.Join("/run/systemd/system")); err != nil {
 		return false
 	}
-	for _, dir := range k.opts.Root.UnitDirs() {
-		if text, err := os.ReadFile(filepath.Join(dir, unitOf(Pacemaker))); err == nil {
-			return bytes.Contains(text, command)
+	for _, dir := range root.UnitDirs() {
+		if text, err := os.ReadFile(filepath.Join(dir, unitOf(component))); err == nil {
+			return bytes.Contains(text, []byte(" unit start "+component))
 		}
 	}
 	return false
@@ -170,23 +171,32 @@ const (
 	awaitDaemon = 10 * time.Second
 )
 
-// Control is what the units run: it has this node's daemon start or stop a
-// component. There is nothing to stop where no daemon runs.
+// Control is what the units run. It tells this node's daemon to start or stop a component. A stop succeeds if no
+// daemon is running.
 func Control(ctx context.Context, root paths.Root, do, component string) error {
-	if do != "start" && do != "stop" || !slices.Contains([]string{Corosync, Pacemaker, Qdevice}, component) {
-		return fmt.Errorf("'%s %s' is no command of a unit: it is start or stop, and %s, %s or %s", do, component, Corosync, Pacemaker, Qdevice)
+	components := []string{Pcsd, Corosync, Pacemaker, Qdevice}
+	switch {
+	case do != "start" && do != "stop" || !slices.Contains(components, component):
+		return fmt.Errorf("invalid unit command '%s %s': expected start or stop, and one of %s", do, component, strings.Join(components, ", "))
+	case component == Pcsd && do == "start":
+		return StartAPI(ctx, root)
+	case component == Pcsd:
+		return StopAPI(ctx, root)
 	}
+	err := sendWhenListening(ctx, root, api.ClusterCommand{Do: do, Component: component, Unit: true})
+	if do == "stop" && isDaemonAbsent(err) {
+		return nil
+	}
+	return err
+}
+
+// sendWhenListening sends a command to this node's daemon. It waits for a daemon that is restarting.
+func sendWhenListening(ctx context.Context, root paths.Root, command api.ClusterCommand) error {
 	c := client.New(client.Options{Root: root, Timeout: stopPatience})
 	defer c.Close()
-	until := time.Now().Add(awaitDaemon)
+	deadline := time.Now().Add(awaitDaemon)
 	for {
-		err := c.Local().Do(ctx, api.ClusterCommand{Do: do, Component: component, Unit: true})
-		switch absent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED); {
-		case !absent:
-			return err
-		case time.Now().After(until) && do == "stop":
-			return nil
-		case time.Now().After(until):
+		if err := c.Local().Do(ctx, command); !isDaemonAbsent(err) || time.Now().After(deadline) {
 			return err
 		}
 		select {
@@ -195,4 +205,8 @@ func Control(ctx context.Context, root paths.Root, do, component string) error {
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
+}
+
+func isDaemonAbsent(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
 }

@@ -42,6 +42,10 @@ func (s *systemd) StartUnitContext(_ context.Context, unit, mode string, ch chan
 	return s.job("start", unit, mode, "active", ch)
 }
 
+func (s *systemd) RestartUnitContext(_ context.Context, unit, mode string, ch chan<- string) (int, error) {
+	return s.job("restart", unit, mode, "active", ch)
+}
+
 func (s *systemd) StopUnitContext(_ context.Context, unit, mode string, ch chan<- string) (int, error) {
 	return s.job("stop", unit, mode, "inactive", ch)
 }
@@ -211,7 +215,7 @@ func TestEnable(t *testing.T) {
 }
 
 func TestControlKnowsItsWords(t *testing.T) {
-	for _, words := range [][2]string{{"reload", Corosync}, {"start", "pcsd"}} {
+	for _, words := range [][2]string{{"reload", Corosync}, {"start", "sbd"}} {
 		if err := Control(t.Context(), "/nowhere", words[0], words[1]); err == nil || !strings.Contains(err.Error(), words[1]) {
 			t.Errorf("%v: %v", words, err)
 		}

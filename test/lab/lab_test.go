@@ -37,9 +37,22 @@ type nodes struct {
 func up(t *testing.T, count int) *nodes {
 	t.Helper()
 	t.Setenv("LAB_PKGS", "resource-agents fence-agents pacemaker-common") // which the package recommends
-	l := boot(t, count, "recommended")
+	return boot(t, count, "recommended").install()
+}
+
+// bootWithAutomation boots nodes that have rpm and Ansible, and not yet gpcs.
+func bootWithAutomation(t *testing.T, count int) *nodes {
+	t.Helper()
+	t.Setenv("LAB_PKGS", "resource-agents pacemaker-common rpm ansible-core python3-apt libxml2-utils")
+	t.Setenv("LAB_APT_OPTS", "--no-install-recommends")
+	return boot(t, count, "automation")
+}
+
+// install installs the package on all nodes.
+func (l *nodes) install() *nodes {
+	l.t.Helper()
 	for _, n := range l.names {
-		l.on(n, "apt-get install -y -o Dpkg::Use-Pty=0 /root/gpcs.deb")
+		l.on(n, "apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 /root/gpcs.deb")
 		l.on(n, "echo hacluster:hacluster | chpasswd")
 	}
 	return l
@@ -81,7 +94,7 @@ func boot(t *testing.T, count int, profile string) *nodes {
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, n := range l.names {
-				out, _ := l.try(n, "journalctl -b -u pcsd -u corosync -u pacemaker --no-pager | tail -60")
+				out, _ := l.try(n, "journalctl -b -u gpcsd -u pcsd -u corosync -u pacemaker --no-pager | tail -60")
 				t.Logf("%s:\n%s", n, out)
 			}
 		}

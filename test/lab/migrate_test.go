@@ -52,7 +52,7 @@ type requests struct {
 func (l *nodes) watch(name string) *requests {
 	l.t.Helper()
 	r := &requests{l: l, name: name}
-	r.cmd = exec.Command("nsenter", "--net=/run/netns/"+os.Getenv("LAB_NS"), "--", "nice", "-n", "-10",
+	r.cmd = exec.Command("nsenter", "--net=/run/netns/"+os.Getenv("LAB_NS"), "--",
 		filepath.Join(filepath.Dir(l.path), "httpwatch"), "http://192.168.1.100/", "20", "3000")
 	r.cmd.Stdout, r.cmd.Stderr = &r.out, os.Stderr
 	if err := r.cmd.Start(); err != nil {

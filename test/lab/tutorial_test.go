@@ -26,8 +26,8 @@ func TestTutorial(t *testing.T) {
 	l.reboot(active)
 	l.awaitWeb(l.names...)
 	l.states(active, "is-active", "active active active")
-	l.ordered(active, "Stopping pacemaker.service", "rsc=virtual_ip op=stop", "Stopped pacemaker.service", "Stopped corosync.service",
-		"Stopped pcsd.service", "Stopping networking.service")
+	l.ordered(active, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop", "Stopped pacemaker.service", "Stopped corosync.service",
+		"Stopped pcsd.service", "Stopped gpcsd.service", "Stopping networking.service")
 }
 
 // What systemctl does to the units is done to the cluster, and what pcs does to
@@ -86,15 +86,15 @@ func TestRestart(t *testing.T) {
 	active := l.web()
 	master := l.on(active, "cat /run/nginx.pid")
 	for _, line := range []string{
-		"systemctl restart pcsd",
+		"echo PCSD_SESSION_LIFETIME=60 >>/etc/default/pcsd; systemctl restart pcsd",
 		"systemctl restart gpcsd",
-		"kill -9 $(systemctl show -P MainPID pcsd); until systemctl -q is-active pcsd; do sleep 0.1; done",
+		"kill -9 $(systemctl show -P MainPID gpcsd); until systemctl -q is-active gpcsd; do sleep 0.1; done",
 		"dpkg -i /root/gpcs.deb",
 	} {
-		before := l.on(active, "systemctl show -P MainPID pcsd")
+		before := l.on(active, "systemctl show -P MainPID gpcsd")
 		l.on(active, line)
 		l.await("pcs status after "+line, func() bool { _, err := l.try(active, "pcs status"); return err == nil })
-		if after := l.on(active, "systemctl show -P MainPID pcsd"); after == before {
+		if after := l.on(active, "systemctl show -P MainPID gpcsd"); after == before {
 			t.Errorf("%s: the daemon is the same", line)
 		}
 		if web := l.web(); web != active {
@@ -103,9 +103,9 @@ func TestRestart(t *testing.T) {
 		l.says(active, "cat /run/nginx.pid", master)
 		l.states(active, "is-active", "active active active")
 	}
-	fed := l.on(active, "systemctl show -P WatchdogTimestampMonotonic pcsd")
+	fed := l.on(active, "systemctl show -P WatchdogTimestampMonotonic gpcsd")
 	l.await("the daemon to feed its watchdog", func() bool {
-		return l.on(active, "systemctl show -P WatchdogTimestampMonotonic pcsd") != fed
+		return l.on(active, "systemctl show -P WatchdogTimestampMonotonic gpcsd") != fed
 	})
 	l.says(active, "cat /proc/$(cat /run/nginx.pid)/oom_score_adj", "0")
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"gpcs/internal/console"
 	"gpcs/internal/paths"
 	"gpcs/internal/release"
+	"gpcs/internal/units"
 )
 
 // daemonPatience bounds the wait for one node's daemon: a status must come
@@ -108,13 +108,15 @@ func BuildLines(answers []DaemonAnswer) string {
 	return b.String()
 }
 
-// services words the state of the stack's services on this node. They are one
-// daemon; "pcsd" is the part that is always there.
+// services returns the state of the cluster's services on this node.
 func services(l *console.StatusSource, root paths.Root) string {
-	atBoot := map[bool]string{true: "enabled", false: "disabled"}
-	cluster := atBoot[l.State.Enabled]
-	return fmt.Sprintf("  corosync: active/%s\n  pacemaker: active/%s\n  pcsd: active/%s\n",
-		cluster, cluster, atBoot[daemonAtBoot(root)])
+	return serviceLine("corosync", true, l.State.Enabled) + serviceLine("pacemaker", true, l.State.Enabled) +
+		serviceLine("pcsd", units.APIStarted(root), units.APIEnabled(root))
+}
+
+func serviceLine(name string, active, enabled bool) string {
+	return fmt.Sprintf("  %s: %s/%s\n", name, map[bool]string{true: "active", false: "inactive"}[active],
+		map[bool]string{true: "enabled", false: "disabled"}[enabled])
 }
 
 // remoteServices are the services of a host that is a remote node, as its gpcsd knows them.
@@ -126,21 +128,7 @@ func remoteServices(ctx context.Context, c *console.Call) string {
 	var b strings.Builder
 	for _, name := range []string{"corosync", "pacemaker", "pacemaker_remote", "pcsd"} {
 		s := host.Services[name]
-		fmt.Fprintf(&b, "  %s: %s/%s\n", name, map[bool]string{true: "active", false: "inactive"}[s.Running], map[bool]string{true: "enabled", false: "disabled"}[s.Enabled])
+		b.WriteString(serviceLine(name, s.Running, s.Enabled))
 	}
 	return b.String()
-}
-
-// daemonAtBoot tells whether systemd starts the daemon at boot. Where there is
-// no systemd, whatever starts the node starts the daemon.
-func daemonAtBoot(root paths.Root) bool {
-	if _, err := os.Stat(root.Join("/run/systemd/system")); err != nil {
-		return true
-	}
-	for _, unit := range []string{"pcsd.service", "gpcsd.service"} {
-		if _, err := os.Lstat(root.StartedAtBoot(unit)); err == nil {
-			return true
-		}
-	}
-	return false
 }

@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/release"
 	"gpcs/internal/status"
+	"gpcs/internal/units"
 	"gpcs/internal/webui"
 )
 
@@ -32,7 +33,7 @@ func (s *Server) services(ctx context.Context) map[string]api.Service {
 	return map[string]api.Service{
 		"pacemaker":        of(release.Pacemaker, state.Enabled, state.Running),
 		"corosync":         of(release.Corosync, state.Enabled, state.Running),
-		"pcsd":             of(release.PCS, true, true),
+		"pcsd":             of(release.PCS, units.APIEnabled(s.Root), units.APIStarted(s.Root)),
 		"pacemaker_remote": s.remoteService(ctx), "sbd": s.sbdService(), "qdevice": s.qdeviceService(state), "booth": {},
 	}
 }
