@@ -21,7 +21,11 @@ func Milliseconds(text string) (int64, bool) {
 	text = strings.TrimSpace(text)
 	if strings.HasPrefix(text, "P") {
 		d, ok := readDuration(text)
-		return (int64(d.Seconds) + 86400*(int64(d.Days)+30*int64(d.Months)+365*int64(d.Years))) * 1000, ok
+		seconds := int64(d.Seconds) + 86400*(int64(d.Days)+30*int64(d.Months)+365*int64(d.Years))
+		if !ok || seconds > math.MaxInt64/1000 || seconds < -math.MaxInt64/1000 {
+			return 0, false
+		}
+		return seconds * 1000, true
 	}
 	n, ok := Int(text)
 	if !ok {

@@ -12,7 +12,7 @@ func TestMilliseconds(t *testing.T) {
 			t.Errorf("%q: %d, %v, want %d", text, got, ok, want)
 		}
 	}
-	for _, text := range []string{"", "1d", "7x", "s", "P", "Pxx", "99999999999999999h"} {
+	for _, text := range []string{"", "1d", "7x", "s", "P", "Pxx", "99999999999999999h", "P2147483647Y", "P-2147483647Y"} {
 		if got, ok := Milliseconds(text); ok {
 			t.Errorf("%q is read as %d", text, got)
 		}
