@@ -121,6 +121,9 @@ func plainBag(data []byte) ([]byte, error) {
 	if file.Safe.Content, err = derOf(file.Safe.Content); err != nil {
 		return nil, err
 	}
+	if file.Safe.Content, err = limitKeyDerivation(file.Safe.Content); err != nil {
+		return nil, err
+	}
 	return asn1.Marshal(file)
 }
 
