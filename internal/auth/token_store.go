@@ -116,6 +116,11 @@ func parseTokenState(data []byte) (tokenState, error) {
 	if state.Tokens == nil {
 		state.Tokens = map[string]tokenRecord{}
 	}
+	for digest := range state.Tokens {
+		if len(digest) != 2*sha256.Size {
+			return state, fmt.Errorf("a key of \"tokens\" has %d characters: expected a SHA-256 digest", len(digest))
+		}
+	}
 	return state, nil
 }
 

@@ -24,16 +24,36 @@ func LoadEnvironment(file string) error {
 	if err != nil {
 		return err
 	}
-	for i, line := range strings.Split(string(charset.Text(text)), "\n") {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-			continue
-		}
-		m := setting().FindStringSubmatch(line)
-		if m == nil {
-			err = errors.Join(err, fmt.Errorf("%s: line %d does not count, it is not NAME=value: %q", file, i+1, line))
-		} else if _, set := os.LookupEnv(m[1]); !set {
-			err = errors.Join(err, os.Setenv(m[1], m[2]+m[3]+m[4]))
+	variables, badLines := parseEnvironment(text)
+	for _, line := range badLines {
+		err = errors.Join(err, fmt.Errorf("%s: line %d does not count, it is not NAME=value: %q", file, line.number, line.text))
+	}
+	for _, v := range variables {
+		if _, set := os.LookupEnv(v.name); !set {
+			err = errors.Join(err, os.Setenv(v.name, v.value))
 		}
 	}
 	return err
+}
+
+type variable struct{ name, value string }
+
+type badLine struct {
+	number int
+	text   string
+}
+
+// parseEnvironment returns the assignments of a pcmk-init.env file, and the lines that it cannot parse.
+func parseEnvironment(data []byte) (variables []variable, bad []badLine) {
+	for i, line := range strings.Split(string(charset.Text(data)), "\n") {
+		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
+			continue
+		}
+		if m := setting().FindStringSubmatch(line); m != nil {
+			variables = append(variables, variable{m[1], m[2] + m[3] + m[4]})
+		} else {
+			bad = append(bad, badLine{i + 1, line})
+		}
+	}
+	return variables, bad
 }
