@@ -69,10 +69,18 @@ func (e *shadowEntry) usable(now time.Time) error {
 		return errNoPassword
 	case e.hash[0] == '!' || e.hash[0] == '*':
 		return errLocked
-	case e.expiresOn >= 0 && today >= e.expiresOn:
+	case e.checkExpiry(now) != nil:
 		return errExpired
 	case e.changed == 0, e.changed > 0 && e.maxAge >= 0 && e.maxAge < 99999 && today > e.changed+e.maxAge:
 		return errPasswordAged
+	}
+	return nil
+}
+
+// checkExpiry returns errExpired if the account, as opposed to its password, has expired.
+func (e *shadowEntry) checkExpiry(now time.Time) error {
+	if e.expiresOn >= 0 && int(now.Unix()/86400) >= e.expiresOn {
+		return errExpired
 	}
 	return nil
 }
