@@ -48,6 +48,9 @@ type Request struct {
 	// As, if set, is who asks: access control lists that bind this user bind
 	// the request. The cluster's own requests have none.
 	As *Caller `json:"as,omitempty"`
+	// KeepACLs is set if the author lacks the grant permission. The DC then refuses
+	// the request if it changes the ACLs or enable-acl.
+	KeepACLs bool `json:"keep_acls,omitempty"`
 	// Base, if set, is the configuration the change was made on: where the
 	// present one is another the request is refused with ErrConflict.
 	Base *Base `json:"base,omitempty"`

@@ -43,7 +43,7 @@ func newACLEnable() *verb.Command {
 		Details:    "Users other than root and hacluster can then access only what their roles allow.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{""},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        verb.WithoutArgs(aclSwitch(true)),
 	})
@@ -56,7 +56,7 @@ func newACLDisable() *verb.Command {
 		Details:    "The roles stay in the configuration.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{""},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        verb.WithoutArgs(aclSwitch(false)),
 	})
@@ -75,7 +75,7 @@ func newACLRoleCreate() *verb.Command {
 		Details:    "Each permission grants or denies access to the elements that an XPath query or an ID selects.",
 		Options:    opt.List{opt.File, opt.IfNotExists},
 		Examples:   []string{"observer description='Read-only access' read xpath /cib"},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        verb.AtLeast(1, roleCreate),
 	})
@@ -91,7 +91,7 @@ func newACLRoleDelete() *verb.Command {
 			opt.File,
 		},
 		Examples:   []string{"observer"},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        verb.Exactly(1, roleDelete),
 	})
@@ -104,7 +104,7 @@ func newACLRoleAssign() *verb.Command {
 		Details:    "Specify 'user' or 'group' if both have the same name.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{"observer to user anna"},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        roleAssign,
 	})
@@ -119,7 +119,7 @@ func newACLRoleUnassign() *verb.Command {
 			opt.File,
 		},
 		Examples:   []string{"observer from user anna"},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        roleUnassign,
 	})
@@ -137,7 +137,7 @@ func newACLPermissionAdd() *verb.Command {
 		Summary:    "Add permissions to a role.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{"operator write id db"},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        verb.AtLeast(4, permissionAdd),
 	})
@@ -151,7 +151,7 @@ func newACLPermissionDelete() *verb.Command {
 		Details:    "'pcs acl config' shows the permission IDs.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{"operator-write"},
-		Permission: verb.Write,
+		Permission: verb.Grant,
 		Plan:       verb.PlanCIB,
 		Run:        verb.Exactly(1, permissionDelete),
 	})
@@ -182,7 +182,7 @@ func aclHolders(kind, tag string) *verb.Command {
 			Summary:    "Add a system " + kind + " to the ACLs, with the given roles.",
 			Options:    opt.List{opt.File, opt.IfNotExists},
 			Examples:   []string{"monitoring observer"},
-			Permission: verb.Write,
+			Permission: verb.Grant,
 			Plan:       verb.PlanCIB,
 			Run:        verb.AtLeast(1, create),
 		}),
@@ -192,7 +192,7 @@ func aclHolders(kind, tag string) *verb.Command {
 			Summary:    "Remove a " + kind + " from the ACLs.",
 			Options:    opt.List{opt.File},
 			Examples:   []string{"monitoring"},
-			Permission: verb.Write,
+			Permission: verb.Grant,
 			Plan:       verb.PlanCIB,
 			Run:        verb.Exactly(1, remove),
 		}),

@@ -124,6 +124,8 @@ type accessNode struct {
 	handler http.Handler
 	tokens  map[string]string // by user
 	actors  []string          // the ACL subject of each change that reached the cluster; "" for none
+
+	submitted []cib.Request
 }
 
 // recordingCluster records on whose behalf the server changes the cluster.
@@ -138,6 +140,7 @@ func (c recordingCluster) record(as *cib.Caller) {
 
 func (c recordingCluster) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
 	c.record(r.As)
+	c.n.submitted = append(c.n.submitted, r)
 	return cib.Version{}, nil
 }
 

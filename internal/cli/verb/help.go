@@ -78,6 +78,8 @@ func Requirements(cmd *Command) string {
 	switch spec.Permission {
 	case Anyone:
 		text = "Requires no permission."
+	case Grant:
+		text = "Requires the 'write' and 'grant' permissions."
 	case Root:
 		text = "Requires root."
 	}

@@ -66,7 +66,9 @@ const (
 	Anyone = auth.None
 	Read   = auth.Read
 	Write  = auth.Write
-	Full   = auth.Full
+	// Grant is for commands that change the ACLs. They need Write too.
+	Grant = auth.Grant
+	Full  = auth.Full
 	// Root is for commands that use files on this node that only root can access,
 	// including the tokens for other nodes.
 	Root = auth.Super

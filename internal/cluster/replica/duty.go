@@ -111,9 +111,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 	}
 	next, err := c.doc, error(cib.ErrPassed)
 	if change.View == "" || change.View == c.view.Ballot.String() {
-		asked := *change
-		asked.As = option.Restricted(c.doc, change.As)
-		next, err = cib.Apply(c.doc, asked, now.Format(time.ANSIC))
+		next, err = option.Apply(c.doc, *change, now.Format(time.ANSIC))
 	}
 	if err == nil && configChanged(c.doc, next) {
 		err = c.storable()

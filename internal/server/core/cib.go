@@ -78,6 +78,17 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request cib.Reques
 	if request.Origin == "" {
 		request.Origin = b.Cluster.State().Node
 	}
+	if request.KeepACLs = request.KeepACLs || !b.Allowed(user, auth.Grant); request.KeepACLs {
+		// The DC enforces KeepACLs. This check covers a DC that runs an earlier release, and remote nodes.
+		doc, err := b.Cluster.Document(ctx, false)
+		if err != nil {
+			return cib.Version{}, err
+		}
+		// Other errors are left to the DC, which knows whether it has applied this request before.
+		if _, err := option.Apply(doc, request, ""); errors.Is(err, option.ErrNeedsGrant) {
+			return cib.Version{}, err
+		}
+	}
 	return b.Cluster.Submit(ctx, request)
 }
 
