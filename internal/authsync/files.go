@@ -77,6 +77,35 @@ func (s *Syncer) PublishSettings(ctx context.Context, change func() error) (save
 	return nil, errors.Join(err, s.syncSettings(ctx, c, copies, true))
 }
 
+// RequireCurrentSettings updates this node's permissions from its peers. It returns an error unless every peer has
+// confirmed that it has no newer or conflicting copy.
+func (s *Syncer) RequireCurrentSettings(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c, err := s.loadCluster()
+	if errors.Is(err, ErrNotInCluster) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	copies, fetchErr := s.fetchCopies(ctx, c)
+	if err := errors.Join(fetchErr, s.syncSettings(ctx, c, copies, false)); err != nil {
+		return err
+	}
+	ours, err := auth.LoadSettings(s.Root)
+	if errors.Is(err, fs.ErrNotExist) {
+		ours, err = auth.Settings{Version: -1}, nil // older than any copy
+	}
+	theirs, _ := parseSettings(copies)
+	for node, other := range theirs {
+		if err == nil && other.Version >= ours.Version && !other.SameContent(ours) {
+			err = fmt.Errorf("%s has different permissions", node)
+		}
+	}
+	return err
+}
+
 // syncSettings makes the copy of pcs_settings.conf with the highest version the current one, or this node's copy
 // if oursWins is set. It does not choose between different copies with the same version, because either of them
 // may revoke a permission. It warns instead.

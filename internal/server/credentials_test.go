@@ -307,3 +307,30 @@ func TestTokens_UsersManageOnlyTheirOwn(t *testing.T) {
 		t.Errorf("the log contains a token:\n%s", log)
 	}
 }
+
+func TestSetPermissions_RevokedGrantCannotBeRestoredOnAStaleNode(t *testing.T) {
+	nodes := startSyncCluster(t, 2)
+	a, stale := nodes[0], nodes[1]
+	saveGrant := func(as string) string {
+		return stale.post(t, as, "/remote/set_permissions", permissionsForm("eve", "grant"))
+	}
+	for _, user := range []string{auth.Superuser, "eve"} {
+		if got := saveGrant(user); got != "Permissions saved" {
+			t.Fatalf("set_permissions by %s = %q, want success", user, got)
+		}
+	}
+	stale.down.Store(true)
+	a.permit(t, "kim")
+	stale.down.Store(false)
+
+	a.down.Store(true)
+	if got := saveGrant("eve"); !strings.Contains(got, "cannot verify") || !strings.Contains(got, a.name) {
+		t.Errorf("set_permissions while %s is down = %q, want a refusal that names the node", a.name, got)
+	}
+	a.down.Store(false)
+	if got := saveGrant("eve"); !strings.HasPrefix(got, "Permission denied") {
+		t.Errorf("set_permissions after the revocation = %q, want a denial", got)
+	}
+	a.wantPermitted(t, "kim")
+	stale.wantPermitted(t, "kim")
+}

@@ -70,6 +70,15 @@ func (s *Server) SetPermissions(c Call) Response {
 		}
 		list = append(list, p)
 	}
+	if !c.User.Super() { // this node may have missed the change that revoked the user's permission
+		if err := s.Syncer.RequireCurrentSettings(c.Context()); err != nil {
+			return Failure("Unable to save permissions: cannot verify that this node has the current permissions: " + err.Error() +
+				". Try again when all nodes are reachable and agree, or save the permissions as hacluster")
+		}
+		if err := s.Authorize(c.User, auth.Grant); err != nil {
+			return forbidden(err)
+		}
+	}
 	if !s.Allowed(c.User, auth.Full) && s.changesFull(list) {
 		return Response{Status: 403, Text: "Permission denied\nOnly hacluster and users with Full permission can grant or revoke Full permission."}
 	}
