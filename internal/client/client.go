@@ -101,14 +101,21 @@ type Target struct {
 // Local returns this node's daemon, reached over the local socket.
 func (c *Client) Local() *Target { return c.At(cmp.Or(c.Socket, c.Root.Socket())) }
 
-// At returns the daemon that listens on a local socket.
+// At returns the daemon that listens on a local socket. All calls for a socket return the same target, so that
+// they share its connections.
 func (c *Client) At(socket string) *Target {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if i := slices.IndexFunc(c.targets, func(t *Target) bool { return t.socket == socket }); i >= 0 && socket != "" {
+		return c.targets[i]
+	}
 	t := &Target{Name: "localhost", socket: socket, client: c}
 	t.transport = &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", t.socket)
 		}}
-	return c.keep(t)
+	c.targets = append(c.targets, t)
+	return t
 }
 
 // Host returns a daemon by what known-hosts says of it. A host without

@@ -40,7 +40,7 @@ func (c *conn) leavePools() {
 // Write sends data. The first call moves a new connection to the pool of answered connections.
 func (c *conn) Write(p []byte) (int, error) {
 	if !c.answered.Swap(true) {
-		c.listener.demote(c, &c.waiting.answered, &c.waiting.fresh)
+		c.listener.demote(c, c.waiting.answered, c.waiting.fresh)
 	}
 	return c.Conn.Write(p)
 }
@@ -114,7 +114,7 @@ func Hold(c net.Conn, user string, superuser bool) {
 func Release(c net.Conn) {
 	if limited := find(c); limited != nil {
 		l := limited.listener
-		l.demote(limited, &limited.waiting.answered, &l.user, &l.superuser)
+		l.demote(limited, limited.waiting.answered, &l.user, &l.superuser)
 	}
 }
 

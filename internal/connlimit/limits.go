@@ -11,17 +11,19 @@ type Quota struct {
 
 // Limits holds the quotas of a listener.
 type Limits struct {
-	// Unauthenticated applies to the new and to the answered connections separately. On a Unix socket, root has a
-	// second pair of these pools, so that other users cannot evict the connections of agents.
+	// Unauthenticated applies to the new and to the answered connections separately.
 	Unauthenticated Quota
-	User            Quota
-	Superuser       Quota
+	// Root applies to the connections of root on a Unix socket while they have no request in progress.
+	// Other users cannot evict them.
+	Root      Quota
+	User      Quota
+	Superuser Quota
 }
 
 // The limits of gpcsd's listeners. docs/limits.md lists them.
 var (
 	// API is for port 2224 and the local sockets.
-	API = Limits{Unauthenticated: Quota{256, 512}, User: Quota{128, 512}, Superuser: Quota{1024, 1024}}
+	API = Limits{Unauthenticated: Quota{256, 512}, Root: Quota{1024, 1024}, User: Quota{128, 512}, Superuser: Quota{1024, 1024}}
 	// Metrics is for port 9664.
 	Metrics = Limits{Unauthenticated: Quota{32, 64}}
 	// Remote is for port 3121.
@@ -36,7 +38,7 @@ const descriptorShare = 6
 
 // capacity returns the largest number of connections that the limits permit.
 func (l Limits) capacity() int {
-	return 2*(l.Unauthenticated.Total+l.Unauthenticated.PerSource) + l.User.Total + l.Superuser.Total
+	return 2*l.Unauthenticated.Total + l.Root.Total + l.User.Total + l.Superuser.Total
 }
 
 // within returns the limits, scaled down if they would exceed a listener's share of the descriptors.
@@ -45,7 +47,7 @@ func (l Limits) within(descriptors uint64) Limits {
 	if budget >= capacity {
 		return l
 	}
-	for _, q := range []*Quota{&l.Unauthenticated, &l.User, &l.Superuser} {
+	for _, q := range []*Quota{&l.Unauthenticated, &l.Root, &l.User, &l.Superuser} {
 		for _, n := range []*int{&q.PerSource, &q.Total} {
 			*n = min(*n, max(1, int(uint64(*n)*budget/capacity)))
 		}

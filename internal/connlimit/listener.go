@@ -25,7 +25,7 @@ type Listener struct {
 }
 
 // waitingPools holds unauthenticated connections.
-type waitingPools struct{ fresh, answered pool }
+type waitingPools struct{ fresh, answered *pool }
 
 // pool is a set of connections under one quota.
 type pool struct {
@@ -44,13 +44,28 @@ func (p *pool) withKey(key string) []*conn {
 	return list
 }
 
+// busiestKey returns the source that has the most connections. Among equals, it prefers the oldest connection.
+func (p *pool) busiestKey() (key string) {
+	counts := map[string]int{}
+	for _, c := range p.conns {
+		counts[c.key]++
+	}
+	for _, c := range p.conns {
+		if counts[c.key] > counts[key] {
+			key = c.key
+		}
+	}
+	return key
+}
+
 // victim returns the connection that must go before the pool can take one more with this key, or nil if there is room.
 func (p *pool) victim(key string) *conn {
 	candidates := p.withKey(key)
 	if len(candidates) < p.PerSource {
-		if candidates = p.conns; len(candidates) < p.Total {
+		if len(p.conns) < p.Total {
 			return nil
 		}
+		candidates = p.withKey(p.busiestKey())
 	}
 	// A connection with unread input is waiting for the server, so it is not idle.
 	oldestIdle := slices.IndexFunc(candidates, func(c *conn) bool { return !hasUnreadInput(c.Conn) })
@@ -60,8 +75,8 @@ func (p *pool) victim(key string) *conn {
 // New wraps a listener. The limits are scaled down if the process may open few files.
 func New(inner net.Listener, limits Limits, log *slog.Logger) *Listener {
 	limits = limits.within(descriptorLimit())
-	waiting := waitingPools{pool{Quota: limits.Unauthenticated}, pool{Quota: limits.Unauthenticated}}
-	return &Listener{Listener: inner, log: log, others: waiting, root: waiting,
+	others, root := waitingPools{&pool{Quota: limits.Unauthenticated}, &pool{Quota: limits.Unauthenticated}}, &pool{Quota: limits.Root}
+	return &Listener{Listener: inner, log: log, others: others, root: waitingPools{root, root},
 		user: pool{Quota: limits.User}, superuser: pool{Quota: limits.Superuser}}
 }
 
@@ -74,10 +89,10 @@ func (l *Listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &conn{Conn: inner, listener: l, waiting: &l.others, source: sourceOf(inner)}
-	if c.source == rootSource {
+	if c.source == rootSource && l.root.fresh.Total > 0 {
 		c.waiting = &l.root
 	}
-	l.demote(c, &c.waiting.fresh, nil)
+	l.demote(c, c.waiting.fresh, nil)
 	return c, nil
 }
 
@@ -85,7 +100,7 @@ func (l *Listener) Accept() (net.Conn, error) {
 // It evicts another connection if the pool is full.
 func (l *Listener) demote(c *conn, to *pool, from ...*pool) {
 	l.mu.Lock()
-	if !slices.Contains(from, c.pool) {
+	if c.pool == to || !slices.Contains(from, c.pool) {
 		l.mu.Unlock()
 		return
 	}

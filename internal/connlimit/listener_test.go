@@ -74,9 +74,10 @@ func TestListener_Eviction(t *testing.T) {
 		run     func(f *fixture)
 		evicted []int
 	}{
-		"a source evicts its own oldest": {func(f *fixture) { f.connect(1, 2, 2, 2, 2) }, []int{1, 2}},
-		"the total evicts the oldest":    {func(f *fixture) { f.connect(1, 2, 3, 4, 5) }, []int{0, 1}},
-		"closing frees a place":          {func(f *fixture) { f.connect(1, 1).Close(); f.connect(1) }, nil},
+		"a source evicts its own oldest":  {func(f *fixture) { f.connect(1, 2, 2, 2, 2) }, []int{1, 2}},
+		"the total evicts the oldest":     {func(f *fixture) { f.connect(1, 2, 3, 4, 5) }, []int{0, 1}},
+		"the total spares a quiet source": {func(f *fixture) { f.connect(1, 2, 2, 3) }, []int{1}},
+		"closing frees a place":           {func(f *fixture) { f.connect(1, 1).Close(); f.connect(1) }, nil},
 		"silent connections spare a handshake": {func(f *fixture) {
 			answer(f.connect(1))
 			f.connect(1, 1, 1)
@@ -132,6 +133,26 @@ func TestListener_UnixSocketSparesUnreadRequest(t *testing.T) {
 	}
 	f.connect(0, 0, 0)
 	f.wantEvicted(1, 2)
+}
+
+func TestListener_RootHasItsOwnQuota(t *testing.T) {
+	if os.Getuid() != 0 {
+		t.Skip("NOT RUN: the test must connect as root")
+	}
+	f := newFixture(t, "unix", filepath.Join(t.TempDir(), "socket"))
+	limits := small
+	limits.Root = Quota{6, 6}
+	f.listener = New(f.listener.Listener, limits, f.listener.log)
+	for i := range limits.Root.Total {
+		if c := f.connect(0); i > 1 {
+			Hold(c, "hacluster", true)
+			_, _ = c.Write([]byte("response"))
+			Release(c)
+		}
+	}
+	f.wantEvicted()
+	f.connect(0)
+	f.wantEvicted(0)
 }
 
 func TestLimits_LeaveHalfOfTheDescriptors(t *testing.T) {
