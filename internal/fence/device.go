@@ -217,7 +217,7 @@ func (d Device) Hide(text string) string {
 		secrets.LearnParameter(name, value)
 	}
 	secrets.Add(d.Stashed...)
-	return secrets.Text(text)
+	return secrets.AgentOutput(text)
 }
 
 // Devices are the fence devices of a configuration at a time, as the scheduler

@@ -12,6 +12,9 @@ var (
 		"authorization", "webhook", "_key", "apikey", "accesskey", "authkey", "privkey", "privatekey", "hexadecimal_kg"}
 	// secretEndings make a name secret if one of its words ends with them: test_pass, bindpw.
 	secretEndings = []string{"pass", "pw", "pwd", "psk"}
+	// ordinaryWords have one of these endings by chance.
+	ordinaryWords = []string{"bypass", "compass", "encompass", "surpass", "trespass", "overpass", "underpass", "multipass",
+		"lowpass", "highpass", "bandpass"}
 
 	// publicSuffixes mark the name of a file or program that holds or prints a secret.
 	publicSuffixes = []string{"script", "file", "_path", "_dir"}
@@ -50,7 +53,7 @@ func isSecretParameter(name, value string) bool {
 
 func hasSecretWord(name string) bool {
 	for word := range strings.FieldsFuncSeq(name, func(r rune) bool { return r < 'a' || r > 'z' }) {
-		if hasAnySuffix(word, secretEndings) && word != "bypass" {
+		if hasAnySuffix(word, secretEndings) && !slices.Contains(ordinaryWords, word) {
 			return true
 		}
 	}

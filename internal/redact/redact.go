@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"gpcs/internal/cib"
 )
@@ -29,6 +31,8 @@ const minLength = 4
 // Secrets is a set of secret values. The zero value is empty and ready to use. It is not safe for concurrent use.
 type Secrets struct {
 	values map[string]bool
+	// short holds the values that are shorter than minLength. Only AgentOutput searches for them.
+	short map[string]bool
 	// private holds the parameters that are secret although their names do not show it.
 	private map[parameter]bool
 	// identifiers holds the resource IDs and node names of the CIB. A value that is part of an identifier is not
@@ -43,12 +47,18 @@ type parameter struct{ name, value string }
 func (s *Secrets) Add(values ...string) {
 	for _, v := range values {
 		v = strings.TrimSpace(v)
-		if len(v) < minLength || s.values[v] || isPlaceholder(v) {
-			continue
+		switch {
+		case s.values[v] || isPlaceholder(v):
+		case len(v) >= minLength:
+			s.values, s.replacer = insert(s.values, v), nil
+		case v != "" && !slices.Contains(switches, strings.ToLower(v)):
+			s.short = insert(s.short, v)
 		}
-		s.values, s.replacer = insert(s.values, v), nil
 	}
 }
+
+// switches are the short values of boolean parameters whose names look secret.
+var switches = []string{"0", "1", "y", "n", "yes", "no", "on", "off"}
 
 // isPlaceholder reports whether the value of a secret parameter is a switch or stands for a value stored elsewhere.
 func isPlaceholder(value string) bool {
@@ -117,6 +127,35 @@ func Value(name, value string) string { return new(Secrets).Value(name, value) }
 
 // Text returns a message, exit reason or command line with its secrets masked.
 func (s *Secrets) Text(text string) string { return s.mask(text, inSentence) }
+
+// AgentOutput is Text for the output of the one agent whose secrets s holds. It also masks secrets that are too short
+// to search for in other text, if they appear as whole words.
+func (s *Secrets) AgentOutput(text string) string {
+	text = s.Text(text)
+	for _, v := range slices.Sorted(maps.Keys(s.short)) {
+		if !s.identifiers[v] && strings.Trim(v, "*") != "" {
+			text = maskWord(text, v)
+		}
+	}
+	return text
+}
+
+// maskWord masks each occurrence of word that is not next to a letter or a digit.
+func maskWord(text, word string) string {
+	isWordRune := func(r rune, _ int) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	var out strings.Builder
+	for i := 0; i < len(text); {
+		if rest, found := strings.CutPrefix(text[i:], word); found && !isWordRune(utf8.DecodeLastRuneInString(text[:i])) &&
+			!isWordRune(utf8.DecodeRuneInString(rest)) {
+			out.WriteString(Mark)
+			i += len(word)
+		} else {
+			out.WriteByte(text[i])
+			i++
+		}
+	}
+	return out.String()
+}
 
 // Hide returns the content of a file or log with its secrets masked. Unlike Text, it also masks "name: value".
 func (s *Secrets) Hide(text []byte) []byte { return []byte(s.mask(string(text), inFile)) }

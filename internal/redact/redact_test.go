@@ -15,6 +15,7 @@ func TestNames(t *testing.T) {
 	for name, want := range map[string]bool{"passwd": true, "password": true, "snmp_priv_passwd": true, "api_key": true, "secret_key": true, "token": true,
 		"Token-Value": true, "community": true, "TOKEN_FILE": false, "passwd_script": false, "ip": false, "login": false, "key": false, "email_password": true,
 		"token_coefficient": false, "test_pass": true, "erlang_cookie": true, "erlang_cookie_file": false, "bindpw": true, "bypass": false,
+		"compass": false, "compass_pass": true, "dbpass": true, "ssd_key": true,
 		"smb_passdb_backend": false, "fail-count-token-server#monitor_10000": false, "transition-key": false,
 		"hana_ppw_roles": false, "hana_ppw_password": true, "tokendb-data-status": false, "tokendb-xlog-loc": false} {
 		if IsName(name) != want {
@@ -85,4 +86,17 @@ func TestASecretThatIsKnownIsGone(t *testing.T) {
 			t.Fatalf("%q is in %q", secret, got)
 		}
 	})
+}
+
+func TestAgentOutput_MasksShortSecretsAsWords(t *testing.T) {
+	var s Secrets
+	s.LearnParameter("password", "abc")
+	s.LearnParameter("ask_pass", "1")
+	const text = "ipmitool -P abc: login 'abc' to abcd and xabc failed with status 1"
+	if got, want := s.AgentOutput(text), "ipmitool -P ******: login '******' to abcd and xabc failed with status 1"; got != want {
+		t.Errorf("AgentOutput(%q) = %q, want %q", text, got, want)
+	}
+	if got := s.Text(text); got != text {
+		t.Errorf("Text(%q) = %q, want it unchanged", text, got)
+	}
 }

@@ -32,6 +32,6 @@ func (r *Runner) maskSecrets(req Request, attrs []value.Attr, out history.Outcom
 		}
 	}
 	secrets.AddIdentifier(req.Rsc.ID)
-	out.Reason, out.Stderr = secrets.Text(out.Reason), secrets.Text(out.Stderr)
+	out.Reason, out.Stderr = secrets.AgentOutput(out.Reason), secrets.AgentOutput(out.Stderr)
 	return out
 }
