@@ -52,6 +52,11 @@ func (s Shelf) bundle(name string) (list []Moment) {
 	if err != nil {
 		return nil
 	}
+	return bundleIndex(name, data)
+}
+
+// bundleIndex lists the documents in the compressed content of a bundle. A damaged bundle has none.
+func bundleIndex(name string, data []byte) (list []Moment) {
 	z, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return nil

@@ -31,13 +31,17 @@ func (s Shelf) RewriteDocuments(path string, rewrite func([]byte) []byte) ([]byt
 	if !strings.HasSuffix(path, bundled) {
 		return RewriteCompressed(path, rewrite)
 	}
-	data, err := unpack(path)
+	compressed, err := readFile(path) // only once: a second read that fails would look like an empty bundle
+	if err != nil {
+		return nil, err
+	}
+	data, err := unpacked(bytes.NewReader(compressed))
 	if err != nil {
 		return nil, err
 	}
 	var list []printed
 	changed := false
-	for _, m := range s.bundle(filepath.Base(path)) {
+	for _, m := range bundleIndex(filepath.Base(path), compressed) {
 		if len(data) < m.from+m.size {
 			return nil, io.ErrUnexpectedEOF
 		}
