@@ -36,7 +36,8 @@ func (i *instance) beginOnRemotes(ctx context.Context) error {
 			return nil
 		}
 		if len(orders) > 0 {
-			passed = append(passed, i.begin(ctx, fmt.Sprintf("%s-begin-%d", i.uuid, sent), orders)...)
+			a := announcer{node: i.node(), document: i.cluster.Document, submit: i.insist, stands: i.stands, run: i.router.Do}
+			passed = append(passed, a.begin(ctx, fmt.Sprintf("%s-begin-%d", i.uuid, sent), orders)...)
 		}
 		for _, o := range passed { // the DC, if it is still the same, decides anew
 			i.log.Warn("operation of an earlier view is not begun", "op", o.Key(), "node", o.Node)
@@ -45,21 +46,30 @@ func (i *instance) beginOnRemotes(ctx context.Context) error {
 	}
 }
 
+// announcer records operations in the CIB before they run on remote nodes.
+type announcer struct {
+	node     history.Node
+	document func() *cib.Document
+	submit   func(context.Context, cib.Request) error
+	stands   func(remoteOrder) bool
+	run      func(history.Op)
+}
+
 // begin announces operations and has them done, and returns those whose view has passed.
-func (i *instance) begin(ctx context.Context, id string, orders []remoteOrder) (passed []remoteOrder) {
-	before := i.cluster.Document()
+func (a announcer) begin(ctx context.Context, id string, orders []remoteOrder) (passed []remoteOrder) {
+	before := a.document()
 	ops := make([]history.Op, len(orders))
 	for n, o := range orders {
 		ops[n] = o.Op
 	}
-	err := i.insist(ctx, cib.Request{ID: id, View: orders[0].in.String(), Ops: history.Announced(before, i.node(), ops, time.Now().Unix())})
+	err := a.submit(ctx, cib.Request{ID: id, View: orders[0].in.String(), Ops: history.Announced(before, a.node, ops, time.Now().Unix())})
 	for n, o := range orders {
-		if err == nil && i.stands(o) {
-			i.router.Do(o.Op)
+		if err == nil && a.stands(o) {
+			a.run(o.Op)
 			continue
 		}
 		// The DC would wait for the operation. An earlier attempt may have announced it even if the last one failed.
-		_ = i.insist(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{history.TakenBack(before, o.Op)}})
+		_ = a.submit(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{history.TakenBack(before, o.Op)}})
 		passed = append(passed, o)
 	}
 	return passed

@@ -1,0 +1,42 @@
+package daemon
+
+import (
+	"context"
+	"testing"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/history"
+)
+
+func TestAnnouncer_WithdrawsAnOperationThatDoesNotBegin(t *testing.T) {
+	const pending = "//node_state[@id='r1']//lrm_rsc_op[@op-status='-1']"
+	for name, test := range map[string]struct {
+		err              error // of the announcement, which is applied nevertheless
+		sameView, begins bool
+	}{
+		"announced":                     {nil, true, true},
+		"the view changes afterwards":   {nil, false, false},
+		"a repeated announcement fails": {cib.ErrPassed, true, false},
+	} {
+		doc, began := cib.New("pacemaker-3.9", "3.19.0"), false
+		a := announcer{node: history.Node{ID: "1", Name: "alone"}, document: func() *cib.Document { return doc },
+			stands: func(remoteOrder) bool { return test.sameView }, run: func(history.Op) { began = true },
+			submit: func(_ context.Context, r cib.Request) (err error) {
+				doc, err = cib.Apply(doc, r, "")
+				must(t, err)
+				if r.View == "" {
+					return nil
+				}
+				if doc.Root().FindElement(pending) == nil {
+					t.Errorf("%s: the operation was not announced", name)
+				}
+				return test.err
+			}}
+		op := history.Op{Node: "r1", Operation: history.Start, TransitionKey: "1:2:0:uuid"}
+		op.Rsc.ID = "app"
+		passed := a.begin(t.Context(), "id", []remoteOrder{{Op: op}})
+		if isPending := doc.Root().FindElement(pending) != nil; began != test.begins || isPending != test.begins || (len(passed) == 0) != test.begins {
+			t.Errorf("%s: began = %t, pending = %t, returned orders = %d, want the operation to begin = %t", name, began, isPending, len(passed), test.begins)
+		}
+	}
+}
