@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"strings"
 
@@ -13,6 +14,7 @@ import (
 	"gpcs/internal/cli/opt"
 	verbs "gpcs/internal/cli/status"
 	"gpcs/internal/cli/verb"
+	"gpcs/internal/client"
 	"gpcs/internal/conf"
 	"gpcs/internal/console"
 	"gpcs/internal/durable"
@@ -138,7 +140,7 @@ func configRestore(ctx context.Context, c *console.Call) error {
 		if state, err := c.LocalState(ctx); err == nil && state.Running {
 			return console.Fail("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.")
 		}
-		return archive.Restore(c.Root)
+		return restoreLocally(ctx, c, archive, data)
 	}
 	cluster, err := conf.ParseCorosync(archive["corosync.conf"])
 	if err != nil {
@@ -148,4 +150,20 @@ func configRestore(ctx context.Context, c *console.Call) error {
 		return console.Fail("no nodes found in the tarball")
 	}
 	return c.CarryOut(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) { return nodes.Restore(ctx, cluster.NodeNames(), data) })
+}
+
+// restoreLocally restores the files of this node. If the command runs on behalf of another user, gpcsd restores them,
+// so that the user's ACLs apply.
+func restoreLocally(ctx context.Context, c *console.Call, archive backup.Archive, tarball []byte) error {
+	daemons, err := c.Daemons()
+	if err != nil {
+		return err
+	}
+	if daemons.As == nil || daemons.As.Super() {
+		return archive.Restore(c.Root)
+	}
+	if _, err := daemons.Local().Remote(ctx, "config_restore", url.Values{"tarball": {string(tarball)}}); err != nil {
+		return console.Fail("unable to restore the configuration: %s", client.Reason(err))
+	}
+	return nil
 }
