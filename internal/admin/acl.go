@@ -83,11 +83,6 @@ func permissionLine(p *cib.Element) string {
 	return strings.Join(append(words, "("+cib.ID(p)+")"), " ")
 }
 
-// EnableACL turns access control on or off.
-func EnableACL(doc *cib.Document, on bool) report.List {
-	return SetProperties(doc, edit.Pairs{{Name: "enable-acl", Value: fmt.Sprint(on)}}, PropertyOptions{})
-}
-
 func checkPermissions(doc *cib.Document, permissions []Permission) report.List {
 	var out report.List
 	for _, p := range permissions {

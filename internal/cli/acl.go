@@ -3,10 +3,12 @@ package cli
 import (
 	"context"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
@@ -206,7 +208,7 @@ func aclConfig(_ context.Context, c *console.Call, doc *cib.Document) error {
 
 func aclSwitch(on bool) verb.Handler {
 	return func(ctx context.Context, c *console.Call) error {
-		return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.EnableACL(doc, on) })
+		return command.SetProperties{Values: edit.Pairs{{Name: "enable-acl", Value: strconv.FormatBool(on)}}}.Run(ctx, c)
 	}
 }
 

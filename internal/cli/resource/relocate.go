@@ -177,7 +177,7 @@ func relocateRun(ctx context.Context, c *console.Call) error {
 }
 
 func relocateClear(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, admin.ClearRelocation)
+	return command.ClearRelocation{}.Run(ctx, c)
 }
 
 // relocateShow prints the present state and what would change.
