@@ -216,7 +216,8 @@ func AssignRole(doc *cib.Document, role, tag, id string) report.List {
 	for _, r := range holder.SelectElements("role") {
 		if cib.ID(r) == role {
 			return report.List{report.Stop("CIB_ACL_ROLE_IS_ALREADY_ASSIGNED_TO_TARGET",
-				fmt.Sprintf("Role '%s' is already assigned to '%s'", role, id))}
+				fmt.Sprintf("Role '%s' is already assigned to '%s'", role, id)).
+				With(report.Payload{"role_id": role, "target_id": id})}
 		}
 	}
 	holder.AddChild(cib.NewElement("role", "id", role))
@@ -231,7 +232,8 @@ func UnassignRole(doc *cib.Document, role, tag, id string, autodelete bool) repo
 		return bad
 	}
 	if !dropRole(holder, role, autodelete) {
-		return report.List{report.Stop("CIB_ACL_ROLE_IS_NOT_ASSIGNED_TO_TARGET", fmt.Sprintf("Role '%s' is not assigned to '%s'", role, id))}
+		return report.List{report.Stop("CIB_ACL_ROLE_IS_NOT_ASSIGNED_TO_TARGET", fmt.Sprintf("Role '%s' is not assigned to '%s'", role, id)).
+			With(report.Payload{"role_id": role, "target_id": id})}
 	}
 	return nil
 }
@@ -254,7 +256,8 @@ func CreateACLTarget(doc *cib.Document, tag, id string, roles []string) report.L
 			_, bad := edit.LookUp(doc, r, "acl_role")
 			out = append(out, bad...)
 		case slices.Contains(roles[:i], r):
-			out = append(out, report.NewError("CIB_ACL_ROLE_IS_ALREADY_ASSIGNED_TO_TARGET", fmt.Sprintf("Role '%s' is already assigned to '%s'", r, id)))
+			out = append(out, report.NewError("CIB_ACL_ROLE_IS_ALREADY_ASSIGNED_TO_TARGET", fmt.Sprintf("Role '%s' is already assigned to '%s'", r, id)).
+				With(report.Payload{"role_id": r, "target_id": id}))
 		}
 		e.AddChild(cib.NewElement("role", "id", r))
 	}

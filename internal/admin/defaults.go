@@ -151,7 +151,8 @@ func CreateDefaults(doc *cib.Document, of DefaultsOf, options, meta edit.Pairs, 
 		out = append(out, ids.CheckNewID(id, "id")...)
 	}
 	if score, given := options.Get("score"); given && !edit.IsScore(score) {
-		out = append(out, report.NewError("INVALID_SCORE", fmt.Sprintf("invalid score '%s', use integer or INFINITY or -INFINITY", score)))
+		out = append(out, report.NewError("INVALID_SCORE", fmt.Sprintf("invalid score '%s', use integer or INFINITY or -INFINITY", score)).
+			With(report.Payload{"score": score}))
 	}
 	var node *rules.Node
 	used := map[string]bool{}

@@ -123,7 +123,8 @@ func SetNodeUtilization(doc *cib.Document, name string, values edit.Pairs) repor
 	for _, p := range values {
 		if p.Value != "" && !rules.IntegerForm().MatchString(p.Value) {
 			return report.List{report.Stop("INVALID_OPTION_VALUE",
-				fmt.Sprintf("Value of utilization attribute must be integer: '%s=%s'", p.Name, p.Value))}
+				fmt.Sprintf("Value of utilization attribute must be integer: '%s=%s'", p.Name, p.Value)).
+				With(report.Payload{"option_name": p.Name, "option_value": p.Value, "allowed_values": "an integer", "cannot_be_empty": false})}
 		}
 	}
 	b := edit.NewIDs(doc)

@@ -99,7 +99,8 @@ func DisableResources(doc *cib.Document, ids []string) report.List {
 // unmanagedHint warns that the cluster leaves a resource alone whatever is
 // wished for it; once for each resource.
 func unmanagedHint(doc *cib.Document, e *cib.Element, said report.List) report.List {
-	hint := report.NewWarning("RESOURCE_IS_UNMANAGED", fmt.Sprintf("'%s' is unmanaged", cib.ID(e)))
+	hint := report.NewWarning("RESOURCE_IS_UNMANAGED", fmt.Sprintf("'%s' is unmanaged", cib.ID(e))).
+		With(report.Payload{"resource_id": cib.ID(e)})
 	if !slices.ContainsFunc(cib.Primitives(e), func(p *cib.Element) bool { return !managed(doc, p) }) || slices.Contains(said, hint) {
 		return nil
 	}

@@ -63,7 +63,8 @@ func invalidOptions(unknown, allowed []string, kind string) report.Report {
 		are = "allowed options are:"
 	}
 	return report.NewError("INVALID_OPTIONS", fmt.Sprintf("invalid %s %s, %s %s",
-		strings.TrimSpace(kind+" "+option), report.Quote(unknown), are, report.Quote(allowed)))
+		strings.TrimSpace(kind+" "+option), report.Quote(unknown), are, report.Quote(allowed))).
+		With(report.Payload{"option_names": unknown, "allowed": allowed, "option_type": kind, "allowed_patterns": []string{}})
 }
 
 // refuse refuses names that are not allowed, which force lets through, and
@@ -73,7 +74,8 @@ func refuse(options map[string]string, allowed, banned []string, kind, hint stri
 	never := those(options, func(n string) bool { return slices.Contains(banned, n) })
 	unknown := those(options, func(n string) bool { return !slices.Contains(allowed, n) && !slices.Contains(banned, n) })
 	if len(unknown) > 0 {
-		out = append(out, report.Passed("INVALID_OPTIONS", invalidOptions(unknown, allowed, kind).Text+hint, report.Force, force))
+		out = append(out, report.Passed("INVALID_OPTIONS", invalidOptions(unknown, allowed, kind).Text+hint, report.Force, force).
+			With(report.Payload{"option_names": unknown, "allowed": allowed, "option_type": kind, "allowed_patterns": []string{}}))
 	}
 	if len(never) > 0 {
 		out = append(out, invalidOptions(never, allowed, kind))
@@ -107,7 +109,8 @@ func fileSafe(options map[string]string, kind string) report.List {
 // cleanValue refuses characters that would break the file's structure.
 func cleanValue(name, value string) report.List {
 	if strings.ContainsAny(value, "{}\n\r") {
-		return report.List{report.NewError("INVALID_OPTION_VALUE", name+` cannot contain {}\n\r characters`)}
+		return report.List{report.NewError("INVALID_OPTION_VALUE", name+` cannot contain {}\n\r characters`).
+			With(report.Payload{"option_name": name, "option_value": value, "allowed_values": nil, "cannot_be_empty": false, "forbidden_characters": "{}\n\r"})}
 	}
 	return nil
 }
@@ -115,7 +118,8 @@ func cleanValue(name, value string) report.List {
 // invalidValue words a wrong value; hint says what is right.
 func invalidValue(name, value, hint string) report.List {
 	return report.List{report.NewError("INVALID_OPTION_VALUE",
-		fmt.Sprintf("'%s' is not a valid %s value, use %s", value, name, hint))}
+		fmt.Sprintf("'%s' is not a valid %s value, use %s", value, name, hint)).
+		With(report.Payload{"option_name": name, "option_value": value, "allowed_values": hint, "cannot_be_empty": false})}
 }
 
 func oneOf(values ...string) check {
@@ -156,7 +160,8 @@ func notEmpty(hint string) check {
 		if value != "" {
 			return nil
 		}
-		return report.List{report.NewError("INVALID_OPTION_VALUE", name+" cannot be empty, use "+hint)}
+		return report.List{report.NewError("INVALID_OPTION_VALUE", name+" cannot be empty, use "+hint).
+			With(report.Payload{"option_name": name, "option_value": "", "allowed_values": hint, "cannot_be_empty": true})}
 	}
 }
 

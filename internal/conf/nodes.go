@@ -151,7 +151,7 @@ func alreadyUsed(code, what string, have map[string]bool, asked map[string]int) 
 		are = "are"
 	}
 	return report.List{report.NewError(code, fmt.Sprintf("Node %[1]s %[2]s %[3]s already used by existing nodes; please, use other %[1]s",
-		report.Plural(len(both), what), report.Quote(both), are))}
+		report.Plural(len(both), what), report.Quote(both), are)).With(report.Payload{what + "_list": both})}
 }
 
 // ValidateRemoveNodes checks nodes that are to be taken out of the file.
@@ -183,7 +183,8 @@ func (c *Corosync) ValidateRemoveNodes(names []string) report.List {
 }
 
 func nodeNotFound(name string) report.Report {
-	return report.NewError("NODE_NOT_FOUND", fmt.Sprintf("Node '%s' does not appear to exist in configuration", name))
+	return report.NewError("NODE_NOT_FOUND", fmt.Sprintf("Node '%s' does not appear to exist in configuration", name)).
+		With(report.Payload{"node": name, "searched_types": []string{}})
 }
 
 // RenameNode gives a node another name, or reports why not.

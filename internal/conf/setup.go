@@ -67,7 +67,8 @@ var gfs2Name = pattern.Of(`^[a-zA-Z0-9_-]{0,32}$`)
 func ValidateClusterName(name string, force bool) report.List {
 	var out report.List
 	if name == "" {
-		out = append(out, report.NewError("INVALID_OPTION_VALUE", "cluster name cannot be empty"))
+		out = append(out, report.NewError("INVALID_OPTION_VALUE", "cluster name cannot be empty").
+			With(report.Payload{"option_name": "cluster name", "option_value": "", "allowed_values": nil, "cannot_be_empty": true}))
 	}
 	if !gfs2Name().MatchString(name) {
 		out = append(out, report.Passed("COROSYNC_CLUSTER_NAME_INVALID_FOR_GFS2", fmt.Sprintf(
@@ -134,7 +135,8 @@ func nodeName(index int, name string) report.List {
 	var out report.List
 	label := fmt.Sprintf("node %d name", index)
 	if name == "" {
-		out = append(out, report.NewError("INVALID_OPTION_VALUE", label+" cannot be empty"))
+		out = append(out, report.NewError("INVALID_OPTION_VALUE", label+" cannot be empty").
+			With(report.Payload{"option_name": label, "option_value": "", "allowed_values": nil, "cannot_be_empty": true}))
 	}
 	return append(out, cleanValue(label, name)...)
 }
@@ -184,7 +186,8 @@ func unresolvableReport(addrs map[string]bool, force bool) report.List {
 		return nil
 	}
 	return report.List{report.Passed("NODE_ADDRESSES_UNRESOLVABLE",
-		"Unable to resolve addresses: "+report.Quote(slices.Sorted(maps.Keys(addrs))), report.Force, force)}
+		"Unable to resolve addresses: "+report.Quote(slices.Sorted(maps.Keys(addrs))), report.Force, force).
+		With(report.Payload{"address_list": slices.Sorted(maps.Keys(addrs))})}
 }
 
 // sameAddressCount reports nodes that have more or fewer links than others,

@@ -91,11 +91,13 @@ func (h *hostCheck) host(name string, info hostInfo) {
 	}
 	if len(running) > 0 {
 		h.busy = true
-		h.reports = append(h.reports, report.Passed("HOST_ALREADY_IN_CLUSTER_SERVICES", servicesRun(name, running), report.Force, h.force))
+		h.reports = append(h.reports, report.Passed("HOST_ALREADY_IN_CLUSTER_SERVICES", servicesRun(name, running), report.Force, h.force).
+			With(report.Payload{"host_name": name, "service_list": running}))
 	}
 	if info.InCluster {
 		h.busy = true
-		h.reports = append(h.reports, report.Passed("HOST_ALREADY_IN_CLUSTER_CONFIG", configurationExists(name), report.Force, h.force))
+		h.reports = append(h.reports, report.Passed("HOST_ALREADY_IN_CLUSTER_CONFIG", configurationExists(name), report.Force, h.force).
+			With(report.Payload{"host_name": name}))
 	}
 }
 

@@ -65,7 +65,8 @@ const codeMultiInstance = "RESOURCE_FOR_CONSTRAINT_IS_MULTIINSTANCE"
 
 // badScore says that a value is no score.
 func badScore(value string) report.Report {
-	return report.Stop("INVALID_SCORE", fmt.Sprintf("invalid score '%s', use integer or INFINITY or -INFINITY", value))
+	return report.Stop("INVALID_SCORE", fmt.Sprintf("invalid score '%s', use integer or INFINITY or -INFINITY", value)).
+		With(report.Payload{"score": value})
 }
 
 // checkOwnID checks an id that the administrator chose for a plain constraint.
@@ -82,7 +83,8 @@ func checkOwnID(b *edit.IDs, id string) report.List {
 // badWord says that a word of a plain constraint is not one of those allowed.
 func badWord(name, value string, allowed ...string) report.Report {
 	return report.Stop("INVALID_OPTION_VALUE",
-		fmt.Sprintf("invalid %s value '%s', allowed values are: %s", name, value, edit.QuoteSorted(allowed)))
+		fmt.Sprintf("invalid %s value '%s', allowed values are: %s", name, value, edit.QuoteSorted(allowed))).
+		With(report.Payload{"option_name": name, "option_value": value, "allowed_values": allowed, "cannot_be_empty": false})
 }
 
 // duplicatePlain says that plain constraints as good as the new one exist.

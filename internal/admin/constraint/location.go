@@ -117,7 +117,8 @@ func CheckNodes(doc *cib.Document, nodes []string) report.List {
 	for _, n := range nodes {
 		if !known[n] {
 			out = append(out, report.Stop("NODE_NOT_FOUND",
-				fmt.Sprintf("Node '%s' does not appear to exist in configuration, use --force to override", n)))
+				fmt.Sprintf("Node '%s' does not appear to exist in configuration, use --force to override", n)).
+				With(report.Payload{"node": n, "searched_types": []string{}}))
 		}
 	}
 	return out
@@ -179,7 +180,8 @@ func checkLocationRule(doc *cib.Document, b *edit.IDs, target Target, options ed
 		out = append(out, bad...)
 	}
 	if v, given := options.Get("score"); given && !edit.IsScore(v) {
-		out = append(out, report.NewError("INVALID_SCORE", fmt.Sprintf("invalid score '%s', use integer or INFINITY or -INFINITY", v)))
+		out = append(out, report.NewError("INVALID_SCORE", fmt.Sprintf("invalid score '%s', use integer or INFINITY or -INFINITY", v)).
+			With(report.Payload{"score": v}))
 	}
 	if v, given := options.Get("role"); given && !edit.OneOf("role", "Promoted", "Unpromoted").Ok(edit.Capitalized(v)) {
 		out = append(out, edit.InvalidValue("role", v, edit.QuoteSorted([]string{"Promoted", "Unpromoted"}), report.Never, false))

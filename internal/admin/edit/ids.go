@@ -96,22 +96,28 @@ func SanitizeID(s string) string {
 // names it in the message: "resource name", "operation id".
 func CheckID(id, what string) report.List {
 	if id == "" {
-		return report.List{report.NewError("INVALID_ID_IS_EMPTY", what+" cannot be empty")}
+		return report.List{report.NewError("INVALID_ID_IS_EMPTY", what+" cannot be empty").
+			With(report.Payload{"id_description": what})}
 	}
 	var out report.List
 	for i, c := range id {
 		switch {
 		case i == 0 && !validFirst(c):
-			out = append(out, badIDChar(id, what, c, "first character"))
+			out = append(out, badIDChar(id, what, c, true))
 		case i > 0 && !validNext(c):
-			out = append(out, badIDChar(id, what, c, "character"))
+			out = append(out, badIDChar(id, what, c, false))
 		}
 	}
 	return out
 }
 
-func badIDChar(id, what string, c rune, where string) report.Report {
-	return report.NewError("INVALID_ID_BAD_CHAR", fmt.Sprintf("invalid %s '%s', '%c' is not a valid %s for a %s", what, id, c, where, what))
+func badIDChar(id, what string, c rune, first bool) report.Report {
+	where := "character"
+	if first {
+		where = "first character"
+	}
+	return report.NewError("INVALID_ID_BAD_CHAR", fmt.Sprintf("invalid %s '%s', '%c' is not a valid %s for a %s", what, id, c, where, what)).
+		With(report.Payload{"id": id, "id_description": what, "invalid_character": string(c), "is_first_char": first})
 }
 
 // CheckNewID is checkID for an id that must be free; it takes the id.
