@@ -227,7 +227,10 @@ func (s *trio) await(what string) {
 	eventually(s.t, func() error {
 		one, other := s.look("node1"), s.look("node2")
 		got = [2]bool{one.quorate, other.quorate}
-		if s.together() && s.reaches(0) && s.reaches(1) && (one.votes != 3 || other.votes != 3) || got != want && got != or {
+		lacksVote := s.together() && s.reaches(0) && s.reaches(1) && (one.votes != 3 || other.votes != 3)
+		// A node that has not noticed the partition yet is still quorate, but has not won the vote.
+		outdated := !s.together() && (one.quorate && one.nodes != 1 || other.quorate && other.nodes != 1)
+		if lacksVote || outdated || got != want && got != or {
 			return fmt.Errorf("%s: %v; %v; want %v or %v\n%s\n%s", what, one, other, want, or, strings.Join(s.log, "\n"),
 				sh(s.t, s.Cluster, "node3", "tail -n 30 /var/log/qnetd.log"))
 		}
