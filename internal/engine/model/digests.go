@@ -81,13 +81,23 @@ func covered(params []value.Attr, intervalMS int64, want func(string) bool) []va
 	return list
 }
 
-// tellingEntry is the newest entry of the history that has a restart digest,
-// or else the newest of all; nil if there is none.
+// tellingEntry returns the history entry whose digests the scheduler relies on most, or nil if there is
+// no history. In descending order, it prefers an operation that leaves the resource active, one with a
+// restart digest, and a newer one.
 func (c *Cluster) tellingEntry(r *Resource, n *Node) *cib.HistoryEntry {
+	rank := func(h *cib.HistoryEntry) []int {
+		activates, hasDigest := 0, 0
+		if h.IntervalMS == 0 && slices.Contains([]string{"monitor", "start", "promote", "migrate_from"}, h.Task) {
+			activates = 1
+		}
+		if cib.Value(h.XML, "op-restart-digest") != "" {
+			hasDigest = 1
+		}
+		return []int{activates, hasDigest, h.CallID}
+	}
 	var best *cib.HistoryEntry
 	for _, h := range c.entries(r.NameInHistory(), n.Name) {
-		telling := func(e *cib.HistoryEntry) bool { return cib.Value(e.XML, "op-restart-digest") != "" }
-		if best == nil || telling(h) && !telling(best) || telling(h) == telling(best) && h.CallID > best.CallID {
+		if best == nil || slices.Compare(rank(h), rank(best)) > 0 {
 			best = h
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
 )
 
@@ -225,6 +226,9 @@ func (r *runner) failCount(state *cib.Element, s Spec) {
 			"Injecting attribute %s=%s into /node_state '%s'", attr, text, id)
 	}
 	add("fail-count-"+op, func(old string) string {
+		if s.IntervalMS == 0 && (s.Task == "stop" || s.Task == "start" && option.Read(r.doc, r.now).Flag("start-failure-is-fatal")) {
+			return "INFINITY"
+		}
 		n, err := strconv.Atoi(old)
 		if err != nil && old != "" {
 			return old // INFINITY

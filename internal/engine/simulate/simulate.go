@@ -44,7 +44,8 @@ func RunFailing(doc *cib.Document, g *graph.Graph, known func(id string) bool, n
 	for progress := true; progress; {
 		progress = false
 		for i, s := range g.Synapses {
-			if fired[i] || !r.ready(s) {
+			// After a failure, only pseudo actions still run.
+			if fired[i] || !r.ready(s) || r.failed && s.Actions[0].Kind != graph.Pseudo {
 				continue
 			}
 			fired[i], progress = true, true
@@ -52,14 +53,14 @@ func RunFailing(doc *cib.Document, g *graph.Graph, known func(id string) bool, n
 			for _, a := range s.Actions {
 				r.carryOut(a)
 				r.done = append(r.done, a)
-				if r.failed {
-					return Report{Steps: r.steps, Actions: r.done, Complete: true}
+				if r.failed && a.Kind != graph.Pseudo {
+					break
 				}
 				r.confirmed[a.ID] = true
 			}
 		}
 	}
-	return Report{Steps: r.steps, Actions: r.done, Complete: left == 0}
+	return Report{Steps: r.steps, Actions: r.done, Complete: left == 0 || r.failed}
 }
 
 type runner struct {
