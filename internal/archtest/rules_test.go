@@ -27,7 +27,7 @@ var neighbours = map[string][]string{
 	"admin/constraint":   {"admin/edit", "admin/rules"},
 	"admin/migration":    {"admin", "admin/edit"},
 	"admin/rules":        {"admin/edit"},
-	"helper":             {"admin/constraint", "admin/edit", "admin", "engine/model", "engine/sched", "status"},
+	"helper":             {"admin/constraint", "admin/edit", "admin", "engine/model", "engine/sched", "fence", "status"},
 	"fence":              {"engine/model", "fence/disk"},
 	"status":             {"engine/model", "fence"},
 	"cluster/view":       {"cluster/quorum"},

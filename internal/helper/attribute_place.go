@@ -86,6 +86,16 @@ func (p AttributePlace) Find(doc *cib.Document, name string) *cib.Element {
 	return p.WithID(doc, name, "")
 }
 
+// Value returns the value of an attribute, or nil if the attribute is not set.
+func (p AttributePlace) Value(doc *cib.Document, name string) *string {
+	pair := p.Find(doc, name)
+	if pair == nil {
+		return nil
+	}
+	value := cib.Value(pair, "value")
+	return &value
+}
+
 // WithID finds an attribute by its name and, if that is given, its id.
 func (p AttributePlace) WithID(doc *cib.Document, name, id string) *cib.Element {
 	for _, pair := range p.Pairs(doc) {
@@ -161,7 +171,7 @@ func (p AttributePlace) Put(doc *cib.Document, name, id, value string) cib.Op {
 func (p AttributePlace) Named(doc *cib.Document, names *regexp.Regexp) []string {
 	var found []string
 	for _, pair := range p.Pairs(doc) {
-		if name := pair.SelectAttrValue("name", ""); names.MatchString(name) {
+		if name := pair.SelectAttrValue("name", ""); names.MatchString(name) && !strings.HasPrefix(name, delayPrefix) {
 			found = append(found, name)
 		}
 	}

@@ -90,3 +90,17 @@ func ofDaemon(o agentmeta.Parameter) agentmeta.Parameter {
 	}
 	return o
 }
+
+// ServiceMetadata returns the metadata of an init script or a systemd unit in the form of an OCF agent's.
+func ServiceMetadata(service agentmeta.Agent) *cib.Element {
+	agent := OptionList{Name: service.Name.Type, Title: service.ShortDesc, Text: service.LongDesc}.XML("0.1")
+	actions := agent.CreateElement("actions")
+	for _, a := range service.Actions {
+		e := cib.NewElement("action", "name", a.Name, "timeout", a.Timeout)
+		if a.Interval != "" {
+			e.CreateAttr("interval", a.Interval)
+		}
+		actions.AddChild(e)
+	}
+	return agent
+}

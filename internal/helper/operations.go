@@ -2,6 +2,7 @@ package helper
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -29,7 +30,7 @@ func (o Operations) list() []done {
 	var all []done
 	for _, state := range cib.NodeStates(o.Doc) {
 		node := state.SelectAttrValue("uname", "")
-		if o.Node != "" && o.Node != node {
+		if o.Node != "" && o.Node != node || !o.historyApplies(node) {
 			continue
 		}
 		for _, e := range cib.Histories(state) {
@@ -44,6 +45,14 @@ func (o Operations) list() []done {
 		}
 	}
 	return all
+}
+
+// historyApplies reports whether the cluster still relies on the history of a node. With fencing, it does
+// so until the node is fenced, which erases the history. Without fencing, it does so while the node is online.
+func (o Operations) historyApplies(name string) bool {
+	return slices.ContainsFunc(o.View.Nodes, func(n *status.Node) bool {
+		return n.Name == name && (n.Online || o.View.Summary.Options.Stonith)
+	})
 }
 
 // history is that of one resource on a node, in the order in which it was made.

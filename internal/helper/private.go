@@ -3,6 +3,7 @@ package helper
 import (
 	"maps"
 	"slices"
+	"strconv"
 
 	"gpcs/internal/cib"
 )
@@ -80,4 +81,22 @@ func (p PrivateAttributes) Readable(doc *cib.Document, c *cib.Caller) PrivateAtt
 		}
 	}
 	return out
+}
+
+// delayPrefix starts the name of the private attribute that holds another attribute's default delay.
+const delayPrefix = "#delay-"
+
+// SetDelay returns the request that sets the default delay of an attribute. A delay of 0 removes it.
+func (p AttributePlace) SetDelay(name string, delayMS int64) cib.Request {
+	d := &cib.Dampen{Attribute: delayPrefix + name, Node: p.NodeID, Private: true}
+	if text := strconv.FormatInt(delayMS, 10); delayMS > 0 {
+		d.Value = &text
+	}
+	return cib.Request{Dampen: d}
+}
+
+// DelayMS returns the default delay of an attribute on a node, or 0 if it has none.
+func (p PrivateAttributes) DelayMS(nodeID, name string) int64 {
+	ms, _ := strconv.ParseInt(p[nodeID][delayPrefix+name], 10, 64)
+	return ms
 }

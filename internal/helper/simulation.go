@@ -1,6 +1,8 @@
 package helper
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 
 	"gpcs/internal/cib"
@@ -85,4 +87,21 @@ func ScoreXML(r sched.ScoreLine) *cib.Element {
 		e.CreateAttr(a.Name, a.Value)
 	}
 	return e
+}
+
+// DotWithOmitted returns the transition graph in the DOT format, with a dashed vertex for each action
+// that is not part of the transition. Such a vertex is blue if the action is optional, and red if it is blocked.
+func DotWithOmitted(result *sched.Result) []byte {
+	dot := bytes.TrimSuffix(result.Graph.Dot(), []byte("}\n"))
+	for _, a := range result.OmittedActions() {
+		color, font := "red", "black"
+		if a.Optional {
+			color = "blue"
+		}
+		if a.Pseudo {
+			font = "orange"
+		}
+		dot = fmt.Appendf(dot, "%q [ style=dashed color=%q fontcolor=%q]\n", strings.TrimSpace(a.Key+" "+a.Node), color, font)
+	}
+	return append(dot, "}\n"...)
 }

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -94,13 +93,15 @@ func (v *View) One(id string, to *cib.Element) string {
 	if r == nil {
 		return ""
 	}
-	p := printer{Show: Show{Inactive: true, Release3: true}, view: v, inNode: true}
+	p := printer{Show: Show{Inactive: true, Release3: true}, view: v}
 	(&xmlDoc{p}).resource(to, r)
 	p.depth = 1
 	p.resource(r)
 	var b strings.Builder
 	for _, line := range strings.SplitAfter(p.String(), "\n") {
-		b.WriteString(strings.TrimPrefix(strings.TrimPrefix(line, "  "), "* "))
+		if !strings.HasSuffix(line, ":\n") { // the titles of groups and clones are omitted
+			b.WriteString(strings.TrimPrefix(strings.TrimLeft(line, " "), "* "))
+		}
 	}
 	return b.String()
 }
@@ -112,7 +113,8 @@ func (v *View) Line(id string) string {
 	if r == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s\t(%s):\t %s", id, r.Agent(), r.state())
+	p := printer{Show: Show{Release3: true, Describe: true}, view: v}
+	return p.line(id, r, nil, false)
 }
 
 // StateText words the execution status of an operation as Pacemaker 3 does.

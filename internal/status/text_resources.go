@@ -208,10 +208,14 @@ func (p *printer) notes(r *Resource, first ...string) string {
 	if disabled && !p.Release3 {
 		notes = append(notes, "disabled")
 	}
-	if len(notes) == 0 {
-		return ""
+	text := ""
+	if len(notes) > 0 {
+		text = " (" + strings.Join(notes, ", ") + ")"
 	}
-	return " (" + strings.Join(notes, ", ") + ")"
+	if r.Description != "" && p.describes() {
+		text += " (" + r.Description + ")"
+	}
+	return text
 }
 
 // group prints a group and its members; without inactive only those that are

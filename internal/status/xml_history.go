@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
+	"gpcs/internal/redact"
 )
 
 func (x *xmlDoc) history(root *cib.Element) {
@@ -44,6 +45,9 @@ func (x *xmlDoc) resourceHistory(node *cib.Element, r ResourceHistory) {
 		if r.LastFailure != 0 {
 			e.CreateAttr("last-failure", x.date(r.LastFailure))
 		}
+	}
+	if !x.has(Operations) {
+		return
 	}
 	for _, o := range r.Operations {
 		op := add(e, "operation_history", "call", o.Call, "task", o.Task, "rc", number(o.RC), "rc_text", x.exitText(o.RC))
@@ -125,6 +129,11 @@ func (x *xmlDoc) tickets(root *cib.Element) {
 		e := add(list, "ticket", "id", t.ID, "status", choose(t.Granted, "granted", "revoked"), "standby", yes(t.Standby))
 		if at, err := strconv.ParseInt(t.LastGrant, 10, 64); err == nil {
 			e.CreateAttr("last-granted", x.date(at))
+		}
+		for _, a := range t.Attributes {
+			if x.Release3 && e.SelectAttr(a.Name) == nil {
+				e.CreateAttr(a.Name, redact.Value(a.Name, a.Value))
+			}
 		}
 	}
 }

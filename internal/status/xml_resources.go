@@ -46,9 +46,7 @@ func (x *xmlDoc) primitive(parent *cib.Element, r *Resource) {
 	if r.LockedTo != nil {
 		e.CreateAttr("locked_to", r.LockedTo.Name)
 	}
-	if r.Description != "" && x.describes() {
-		e.CreateAttr("description", r.Description)
-	}
+	x.description(e, r)
 	for _, n := range r.Active {
 		add(e, "node", "name", n.Name, "id", n.ID, "cached", yes(n.Online))
 	}
@@ -64,6 +62,7 @@ func (x *xmlDoc) group(parent *cib.Element, r *Resource) {
 	e := add(parent, "group", "id", r.Instance, "number_resources", number(shown))
 	x.upkeep(e, r)
 	e.CreateAttr("disabled", yes(r.Disabled()))
+	x.description(e, r)
 	for _, m := range r.Children {
 		if x.onlyResource(m) {
 			x.primitive(e, m)
@@ -78,6 +77,7 @@ func (x *xmlDoc) clone(parent *cib.Element, r *Resource) {
 	if r.TargetRole != "" {
 		e.CreateAttr("target_role", r.TargetRole)
 	}
+	x.description(e, r)
 	for _, c := range r.Children {
 		if !x.elsewhere(c) && x.onlyResource(c) {
 			x.resource(e, c)
@@ -89,6 +89,7 @@ func (x *xmlDoc) bundle(parent *cib.Element, r *Resource) {
 	e := add(parent, "bundle", "id", r.ID, "type", r.Container, "image", r.Image, "unique", yes(r.Unique))
 	x.upkeep(e, r)
 	e.CreateAttr("failed", yes(r.Failed))
+	x.description(e, r)
 	for _, rep := range r.Replicas {
 		if x.OnlyNode != nil && x.elsewhere(rep.Container) {
 			continue
@@ -110,4 +111,11 @@ func (x *xmlDoc) upkeep(e *cib.Element, r *Resource) {
 		e.CreateAttr("maintenance", yes(r.Maintenance))
 	}
 	e.CreateAttr("managed", yes(r.Managed))
+}
+
+// description adds the description of a resource, if descriptions are shown.
+func (x *xmlDoc) description(e *cib.Element, r *Resource) {
+	if r.Description != "" && x.describes() {
+		e.CreateAttr("description", r.Description)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/console"
 	"gpcs/internal/helper"
@@ -19,8 +20,8 @@ xpath|A=XPATH        Apply to the elements that match this expression.
 scope|o=SECTION      Apply to this section, such as resources or constraints.
 no-children|n        With --query, omit the children of the element.
 node-path|e          With --xpath, print the paths of the matches instead of their XML.
-local|l              Accepted for compatibility. Has no effect.
-sync-call|s          Accepted for compatibility. Has no effect.
+local|l              An option of Pacemaker 2.1. Queries always read this node's copy of the CIB.
+sync-call|s          Wait for the call to complete. This is the default.
 force|f              Allow --erase, --upgrade and --delete-all.
 modify|M             Merge the input into the element with the same tag and ID.
 create|C             Add the input to the CIB.
@@ -33,22 +34,44 @@ xml-file|x=FILE      Read the input from this file.
 xml-pipe|p           Read the input from standard input.
 allow-create|c       With --modify, create the element if it does not exist.
 verbose|V            Print more details.
-timeout|t=SECONDS    Accepted for compatibility. Has no effect.
+timeout|t=SECONDS    Fail if the cluster has not responded within this time.
 version|$            Print the version.
 upgrade|u            Upgrade the CIB to the newest schema.
 erase|E              Delete the whole configuration.
 bump|B               Increase the epoch of the CIB by one.
-score                Accepted for compatibility. Has no effect.
-empty|a              Print an empty CIB.
+score                With --modify, treat the values NAME++ and NAME+=N as additions. This is the default.
+empty|a:SCHEMA       Print an empty CIB that uses this schema, or the newest one.
+features|!           Print the version and the supported features.
 md5-sum|5            Print the on-disk digest of the input.
 user|U=USER          Apply the ACLs of this user.
-node|N=NODE          Accepted for compatibility. Has no effect.
+node|N=NODE          Fail unless this node is online. All online nodes share one CIB.
 show-access|S:STYLE  Mark the user's access to each element: namespace, text or color.
 md5-sum-versioned|6  Print the versioned digest of the input.
 `
 
 // cibadmin reads the document and changes it by the field's operations.
 func cibadmin(ctx context.Context, a *answer) int {
+	if len(a.rest) > 0 {
+		return a.end(exitUsage, "non-option ARGV-elements: %s", strings.Join(a.rest, " "))
+	}
+	timeout, ok := a.timeout()
+	if !ok && a.last("timeout") != "0" {
+		return a.invalidOption(invalidTimeout, a.last("timeout"))
+	}
+	if timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, timeout)
+		defer cancel()
+	}
+	if a.lastOf("scope", "xpath") == "scope" && a.has("xpath") {
+		a.given = slices.DeleteFunc(a.given, func(w toolWord) bool { return w.name == "xpath" }) // the last one applies
+	}
+	if node := a.last("node"); node != "" && a.cibFile() == "" {
+		state, err := a.running(ctx)
+		if err == nil && !slices.ContainsFunc(state.View.Members, func(m api.Member) bool { return m.Online && m.Name == node }) {
+			return a.end(exitNoSuch, "Node %s is not an online member of the cluster", node)
+		}
+	}
 	if !a.xml {
 		return a.cibCommand(ctx)
 	}
@@ -68,7 +91,7 @@ func cibadmin(ctx context.Context, a *answer) int {
 		a.put(output, "")
 	}
 	for _, line := range strings.Split(strings.TrimSpace(errs.String()), "\n") {
-		if line != "" {
+		if line != "" && line != strings.TrimSpace(digestLabel) {
 			a.addError("%s", line)
 		}
 	}
@@ -133,7 +156,7 @@ func (t *toolCall) cibQuery(ctx context.Context) int {
 		return t.showAccess(doc, answer)
 	}
 	if answer.Tag == "cib" && t.cibFile() == "" {
-		slices.SortStableFunc(answer.Attr, func(a, b cib.Attr) int { return place(a) - place(b) })
+		sortRootAttributes(answer)
 	}
 	fmt.Fprint(t.Stdout, string(cib.Print(answer)))
 	return exitOK
@@ -143,6 +166,11 @@ func (t *toolCall) cibQuery(ctx context.Context) int {
 // Performance Co-Pilot's agent takes the time of the last change from its place among them.
 var firstAttributes = strings.Fields("crm_feature_set validate-with epoch num_updates admin_epoch " +
 	"cib-last-written update-origin update-client update-user have-quorum dc-uuid")
+
+// sortRootAttributes puts the attributes of a <cib> element into the order of firstAttributes.
+func sortRootAttributes(root *cib.Element) {
+	slices.SortStableFunc(root.Attr, func(a, b cib.Attr) int { return place(a) - place(b) })
+}
 
 func place(a cib.Attr) int {
 	if i := slices.Index(firstAttributes, a.Key); i >= 0 {

@@ -18,7 +18,6 @@ import (
 
 // Exit statuses of changes that were refused (crm_error(8)).
 const (
-	exitData     = 65
 	exitSoftware = 70
 	exitOlder    = 103
 	exitExists   = 108
@@ -32,7 +31,12 @@ const dangerous = "The supplied command is considered dangerous. To prevent acci
 func (t *toolCall) cibWhole(ctx context.Context) (status int, ok bool) {
 	switch {
 	case t.has("empty"):
-		fmt.Fprint(t.Stdout, string(helper.EmptyCIB(release.NewestSchema).Bytes()))
+		doc := helper.EmptyCIB(cmp.Or(t.last("empty"), release.NewestSchema))
+		sortRootAttributes(doc.Root())
+		fmt.Fprint(t.Stdout, string(doc.Bytes()))
+		return exitOK, true
+	case t.has("features"):
+		fmt.Fprintf(t.Stdout, "Pacemaker %s (Build: gpcs): %s\n", release.Pacemaker, features)
 		return exitOK, true
 	case t.has("md5-sum"):
 		return t.cibDigest(cib.FileDigest), true
@@ -71,15 +75,20 @@ func (t *toolCall) cibUpgrade(ctx context.Context) int {
 	return exitOK
 }
 
+// digestLabel goes to standard error, so that scripts capture only the digest.
+const digestLabel = "Digest: "
+
 func (t *toolCall) cibDigest(digest func(*cib.Element) string) int {
 	text, err := t.givenXML()
 	if err != nil {
-		fmt.Fprintln(t.Stderr, "Please supply XML to process with -X, -x or -p")
-		return exitUsage
+		return t.fails(exitUsage, "Please supply XML to process with -X, -x, or -p")
 	}
 	e, err := cib.ParseElement([]byte(text))
 	if err != nil {
-		return t.fails(exitData, "Couldn't parse input from %s: %v", t.source(), err)
+		return t.fails(exitConfig, "Couldn't parse input from %s: %v", t.source(), err)
+	}
+	if t.has("md5-sum") {
+		fmt.Fprint(t.Stderr, digestLabel)
 	}
 	fmt.Fprintln(t.Stdout, digest(e))
 	return exitOK
@@ -122,12 +131,16 @@ func (t *toolCall) cibEdit(ctx context.Context, e helper.Edit) int {
 	return t.cibChange(ctx, doc, r)
 }
 
-// cibStatus is the status in a whole document that is put in the place of another.
+// cibStatus returns the status section that an edit of the whole CIB leaves in a file, or nil if the
+// edit does not replace the status section.
 func cibStatus(e helper.Edit) *cib.Element {
-	if e.Do != "replace" || e.Path != "" || e.Data.Tag != "cib" {
-		return nil
+	switch {
+	case e.Do == "erase":
+		return cib.NewElement("status")
+	case e.Do == "replace" && e.Path == "" && e.Data.Tag == "cib":
+		return e.Data.SelectElement("status")
 	}
-	return e.Data.SelectElement("status")
+	return nil
 }
 
 // cibDelete removes the first element that is as the one given.
@@ -176,11 +189,11 @@ func (t *toolCall) givenElement() (*cib.Element, int) {
 		}
 		return nil, t.fails(exitUsage, "The supplied command requires %sinput via --xml-file, --xml-text, or --xml-pipe", either)
 	case err != nil:
-		return nil, t.fails(exitSoftware, "%v", err)
+		return nil, t.fails(exitConfig, "Couldn't parse input from %s: %s", t.source(), console.SystemReason(err))
 	}
 	e, err := cib.ParseElement([]byte(text))
 	if err != nil {
-		return nil, t.fails(exitData, "Couldn't parse input from %s: %v", t.source(), err)
+		return nil, t.fails(exitConfig, "Couldn't parse input from %s: %v", t.source(), err)
 	}
 	t.warnOfScope()
 	return e, exitOK
@@ -255,7 +268,7 @@ func (t *toolCall) conforms(doc *cib.Document, r cib.Request) (status int, ok bo
 	next, err := cib.Apply(doc, r, "")
 	switch {
 	case errors.Is(err, cib.ErrConflict) && doc.Version().Compare(r.Base.Version) < 0:
-		return t.fails(exitError, "CIB API call failed: Application of update diff failed, requesting full refresh"), false
+		return t.refuseCall(exitError, "Application of update diff failed, requesting full refresh"), false
 	case errors.Is(err, cib.ErrPatch), errors.Is(err, cib.ErrNotFound), errors.Is(err, cib.ErrExists), errors.Is(err, cib.ErrConflict):
 		return t.callFailed(err), false
 	case err != nil:
@@ -277,7 +290,7 @@ func (t *toolCall) nonconforming(faults []cib.Fault) int {
 			fmt.Fprintln(t.Stderr, f)
 		}
 	}
-	return t.fails(exitConfig, "CIB API call failed: Update does not conform to the configured schema")
+	return t.refuseCall(exitConfig, "Update does not conform to the configured schema")
 }
 
 // refusals are the errors of changes, in the words and with the exit statuses
@@ -294,6 +307,7 @@ var refusals = []struct {
 	{cib.ErrOlder, exitOlder, "Update was older than existing configuration"},
 	{cib.ErrConflict, exitOlder, "Update was older than existing configuration"}, // the edit names the version that it was made on
 	{errNonconforming, exitConfig, "Update does not conform to the configured schema"},
+	{context.DeadlineExceeded, exitTimeout, "Timer expired"},
 	{errToolStopped, ExitDisconnected, "Transport endpoint is not connected"},
 }
 
@@ -313,5 +327,11 @@ func (t *toolCall) callFailed(err error) int {
 		return t.failed(err)
 	}
 	status, text := refusal(err)
-	return t.fails(status, "CIB API call failed: %s", text)
+	return t.refuseCall(status, text)
+}
+
+// refuseCall prints why the CIB manager refused a call, and returns status.
+func (t *toolCall) refuseCall(status int, reason string) int {
+	fmt.Fprintf(t.Stderr, "Call failed: %s\n", reason)
+	return status
 }

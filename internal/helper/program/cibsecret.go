@@ -24,7 +24,6 @@ import (
 
 const cibsecretOptions = `
 no-cib|C  Use only the secret files. Do not read or change the CIB.
-version   Print the version.
 `
 
 // cibsecretWords is how many words each command has.
@@ -33,32 +32,32 @@ var cibsecretWords = map[string]int{"set": 4, "get": 3, "check": 3, "stash": 3, 
 // secretTool is one call of cibsecret(8), which keeps values of parameters in files of
 // each node: the configuration only says that there is one.
 type secretTool struct {
-	*toolCall
+	*answer
 	resource, parameter string
 }
 
-func cibsecret(ctx context.Context, t *toolCall) int {
+func cibsecret(ctx context.Context, t *answer) int {
 	if len(t.rest) == 0 || cibsecretWords[t.rest[0]] != len(t.rest) {
-		return t.fails(exitUsage, "use: cibsecret [-C] set RESOURCE PARAMETER VALUE | get|check|stash|unstash|delete RESOURCE PARAMETER | sync")
+		return t.end(exitUsage, "use: cibsecret [-C] set RESOURCE PARAMETER VALUE | get|check|stash|unstash|delete RESOURCE PARAMETER | sync")
 	}
 	t.Typed = strings.Join(append([]string{t.name}, t.rest[:min(3, len(t.rest))]...), " ") // the value is nothing for the history
-	s := &secretTool{toolCall: t}
+	s := &secretTool{answer: t}
 	if t.rest[0] == "sync" {
 		return s.done(s.sync(ctx))
 	}
 	s.resource, s.parameter = t.rest[1], t.rest[2]
 	configured, err := s.configured(ctx)
 	if err != nil {
-		return t.failed(err)
+		return t.cibError(err)
 	}
 	return s.done(s.carryOut(ctx, t.rest[0], configured))
 }
 
 func (s *secretTool) done(err error) int {
 	if err != nil {
-		return s.fails(exitError, "%v", err)
+		return s.end(exitError, "%v", err)
 	}
-	return exitOK
+	return s.end(exitOK, "")
 }
 
 // configured is the parameter as the configuration has it, "" where it has none or is
@@ -107,7 +106,7 @@ func (s *secretTool) carryOut(ctx context.Context, command, configured string) e
 		return err
 	}
 	if command == "get" {
-		fmt.Fprintln(s.Stdout, value)
+		s.put(textElement("output", value), "%s\n", value)
 		return nil
 	}
 	if err := s.configure(ctx, value); err != nil {

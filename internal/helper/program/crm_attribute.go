@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
 	"gpcs/internal/admin"
@@ -38,16 +39,16 @@ promotion|p:RESOURCE  Apply to the promotion score of this resource, or of the c
 set-name|s=ID         Use the attribute set with this ID.
 id|i=ID               Use the attribute with this XML ID.
 attr-id=ID            Same as --id.
-score                 Accepted for compatibility. Has no effect.
+score                 Treat the values value++ and value+=N as additions. This is the default.
 list-options|L=TYPE   Describe the available options of this type: cluster.
 all|a                 With --list-options, include advanced and deprecated options.
-wait|W=UNTIL          Accepted for compatibility. Has no effect.
+wait|W=UNTIL          Accepts no, local or cluster. The tool always waits until the cluster has the change.
 `
 
 const crmMasterOptions = `
 resource|r=RESOURCE  The resource. The default is the calling agent's resource.
 version|$            Print the version.
-verbose|V            Accepted for compatibility. Has no effect.
+verbose|V            Has no effect, because the tools have no debug log.
 quiet-old|Q          Same as --quiet.
 ` + crmAttributeOptions
 
@@ -55,16 +56,18 @@ quiet-old|Q          Same as --quiet.
 var oldAttributeOptions = map[string]string{"attr-name": "name", "attr-value": "update", "get-value": "query", "delete-attr": "delete",
 	"attr-id": "id", "uname": "node", "node-uname": "node", "node-uuid": "node"}
 
+// attributeTypes are the valid values of --type.
+var attributeTypes = []string{"", "crm_config", "nodes", "status", "tickets", "rsc_defaults", "rsc-defaults", "op_defaults",
+	"op-defaults", "forever", "reboot"}
+
 // exitNoMessage is the exit status for a lifetime that is none (crm_error(8)).
 const exitNoMessage = 76
 
 // crmAttribute reads and writes node attributes and cluster properties:
 // crm_attribute(8).
-func crmAttribute(ctx context.Context, t *toolCall) int {
-	t.promotionArgument()
-	a, code, done := t.start(crmAttributeOptions)
-	if done {
-		return code
+func crmAttribute(ctx context.Context, a *answer) int {
+	if !a.validWait() {
+		return a.invalidOption(invalidWait)
 	}
 	a.rename(oldAttributeOptions)
 	if kind, ok := a.value("list-options"); ok {
@@ -87,17 +90,6 @@ func crmAttribute(ctx context.Context, t *toolCall) int {
 		name = "master-" + rsc
 	}
 	return (&attributeTool{answer: a, name: name}).run(ctx)
-}
-
-// promotionArgument lets -p take the next word, if that is no option, as
-// getopt's optional arguments cannot: agents write "-p RSC".
-func (t *toolCall) promotionArgument() {
-	for i, w := range t.argv {
-		if (w == "-p" || w == "--promotion") && i+1 < len(t.argv) && !strings.HasPrefix(t.argv[i+1], "-") {
-			t.argv = append(append(append([]string{}, t.argv[:i]...), "--promotion="+t.argv[i+1]), t.argv[i+2:]...)
-			break
-		}
-	}
 }
 
 // crmMaster reads and writes the promotion score of the resource whose agent
@@ -144,20 +136,17 @@ func (a *attributeTool) run(ctx context.Context) int {
 	if _, err := regexp.Compile(a.last("pattern")); err != nil {
 		return a.end(exitUsage, "Error: --pattern is no regular expression: %v", err)
 	}
-	if command != "query" && a.has("pattern") && a.lasts() {
-		return a.end(exitUsage, "Error: --pattern with --%s is for attributes until reboot: use --lifetime reboot, or --name for each attribute", command)
-	}
 	var err error
 	if a.doc, err = a.document(ctx); err != nil {
 		if errors.Is(err, cib.ErrDenied) {
 			return a.end(exitDenied, "Error performing operation: Permission denied")
 		}
-		return a.failed(err)
+		return a.cibError(err)
 	}
 	if a.place, err = a.attributePlace(ctx, a.doc); err != nil {
 		return a.end(exitNoSuch, "%v", err)
 	}
-	if life, ok := a.value("lifetime"); ok && life != "reboot" && life != "forever" {
+	if life, ok := a.value("lifetime"); ok && life != "reboot" && life != "forever" || !slices.Contains(attributeTypes, a.last("type")) {
 		return a.end(exitNoMessage, "Error performing operation: No message of desired type")
 	}
 	a.place.Set, _ = a.value("set-name")
@@ -169,13 +158,6 @@ func (a *attributeTool) run(ctx context.Context) int {
 		return a.remove(ctx, found)
 	}
 	return a.update(ctx, found)
-}
-
-// lasts tells whether attributes are meant that last, which a pattern does not
-// change unawares: only with "--type nodes" beside it are they meant.
-func (a *attributeTool) lasts() bool {
-	kind, life := a.last("type"), a.last("lifetime")
-	return kind != "status" && life != "reboot" && (kind != "nodes" || life != "")
 }
 
 // matches are the attributes that the options mean.
@@ -204,6 +186,9 @@ func (a *attributeTool) query(found []*cib.Element) int {
 	}
 	say := func(name, value string) {
 		e := cib.NewElement("attribute", "name", name, "value", value, "scope", a.place.Section())
+		if id != "" {
+			e.CreateAttr("id", a.last("id"))
+		}
 		if a.has("quiet") {
 			a.put(e, "%s\n", value)
 		} else {
@@ -241,7 +226,7 @@ func (a *attributeTool) remove(ctx context.Context, found []*cib.Element) int {
 		if a.has("id") {
 			id = "(null)" // so does the program that this stands for
 		}
-		if a.has("quiet") || a.place.Scope == "status" && a.cibFile() == "" {
+		if a.has("quiet") || a.place.Section() == "status" && a.cibFile() == "" {
 			continue // of what the running cluster forgets by itself nothing is said
 		}
 		what, in := "attribute", ""
@@ -276,7 +261,7 @@ func (a *attributeTool) update(ctx context.Context, found []*cib.Element) int {
 
 func (a *attributeTool) apply(ctx context.Context, ops []cib.Op) int {
 	var d *cib.Dampen
-	if a.place.Scope == "status" && a.name != "" { // what attrd_updater has wait for this attribute is out of date
+	if a.place.Section() == "status" && a.name != "" { // what attrd_updater has wait for this attribute is out of date
 		d = &cib.Dampen{Attribute: a.name, Node: a.place.NodeID}
 		if value, ok := a.value("update"); ok && a.lastOf("update", "delete") == "update" {
 			d.Value = &value
@@ -302,12 +287,15 @@ func (t *toolCall) attributePlace(ctx context.Context, doc *cib.Document) (helpe
 	life, _ := t.value("lifetime")
 	node, _ := t.value("node")
 	place := helper.AttributePlace{Scope: "nodes"}
+	transient := kind == "status" || kind == "reboot" || life == "reboot"
 	switch {
+	case t.has("utilization") && transient:
+		place.Scope = "room"
 	case t.has("utilization"):
 		place.Scope = "utilization"
 	case kind == "rsc_defaults", kind == "rsc-defaults", kind == "op_defaults", kind == "op-defaults":
 		return helper.AttributePlace{Scope: strings.ReplaceAll(kind, "-", "_")}, nil
-	case kind == "status", life == "reboot", kind == "" && life == "" && t.has("promotion"):
+	case transient, kind == "" && life == "" && t.has("promotion"):
 		place.Scope = "status"
 	case kind == "crm_config", kind == "" && life == "" && node == "":
 		return helper.AttributePlace{Scope: "crm_config"}, nil

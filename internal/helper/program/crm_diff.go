@@ -3,8 +3,10 @@ package program
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/helper"
 )
 
 const crmDiffOptions = `
@@ -14,94 +16,81 @@ new|n=FILE             Read the new XML from this file.
 new-string|N=XML       Use this text as the new XML.
 patch|p=FILE           Apply the patch in this file to the original XML.
 cib|c                  Treat the input as CIBs, and include their versions in the patch.
-stdin|s                Read both inputs from standard input.
+stdin|s                Read the input that no other option names from standard input.
 no-version|u           Omit the versions from the patch.
 `
 
-// crmDiff compares two configurations or applies a patch to one: crm_diff(8).
-// The exit status is 1 where the two differ.
+// crmDiff compares two XML documents, or applies a patch to one: crm_diff(8).
+// The exit status is 1 if the documents differ.
 func crmDiff(_ context.Context, a *answer) int {
 	if a.has("cib") && a.has("no-version") {
-		return a.end(exitUsage, "-u/--no-version incompatible with -c/--cib")
+		a.addError("error: -u/--no-version incompatible with -c/--cib")
+		return a.end(exitUsage, "")
 	}
-	patch := a.has("patch")
-	if patch && a.has("no-version") {
+	if a.has("patch") && a.has("no-version") {
 		a.addError("Warning: -u/--no-version ignored with -p/--patch")
 	}
-	old, err := a.oneOf("original", "original-string")
+	first, err := a.diffInput("original", "original-string")
 	if err != nil {
-		return a.end(exitNoInput, "Could not parse the first XML fragment: %v", err)
+		return a.end(exitDataError, "Could not parse the first XML fragment: %v", err)
 	}
-	second, err := a.oneOf("new", "new-string", "patch")
+	second, err := a.diffInput("new", "new-string", "patch")
 	if err != nil {
-		return a.end(exitNoInput, "Could not parse the second XML fragment: %v", err)
+		return a.end(exitDataError, "Could not parse the second XML fragment: %v", err)
 	}
-	before, err := cib.Parse(old)
+	if !a.has("patch") {
+		return a.printDiff(first, second)
+	}
+	patched, err := helper.Patch(first, second)
 	if err != nil {
-		return a.end(exitDataError, "Could not parse the first XML fragment: %s%v", a.fileOf("original"), err)
+		return a.end(exitError, "Could not apply patch: Application of update diff failed")
 	}
-	if patch {
-		return a.patch(before, second)
+	a.putXML("updated", patched)
+	return a.end(exitOK, "")
+}
+
+func (a *answer) printDiff(before, after *cib.Element) int {
+	for _, name := range []string{"admin_epoch", "epoch", "num_updates"} {
+		if old := before.SelectAttr(name); old != nil && a.has("no-version") {
+			after.CreateAttr(name, old.Value)
+		}
 	}
-	after, err := cib.Parse(second)
-	if err != nil {
-		return a.end(exitDataError, "Could not parse the second XML fragment: %s%v", a.fileOf("new"), err)
-	}
-	if a.has("no-version") {
-		after.SetVersion(before.Version())
-	}
-	diff := cib.FieldDiff(before, after, !a.has("cib"))
-	if cib.DiffEmpty(diff) {
+	diff, err := helper.Diff(before, after, !a.has("cib"))
+	switch {
+	case err != nil:
+		return a.end(exitDataError, "Could not compare the XML fragments: %v", err)
+	case cib.DiffEmpty(diff):
 		return a.end(exitOK, "")
-	}
-	if a.has("no-version") {
+	case a.has("no-version"):
 		diff.RemoveChild(diff.SelectElement("version"))
-	}
-	if a.has("cib") {
-		diff.CreateAttr("digest", cib.PatchDigest(after.Root()))
+	case a.has("cib"):
+		diff.CreateAttr("digest", cib.PatchDigest(after))
 	}
 	a.putXML("patchset", diff)
 	return a.end(exitError, "")
 }
 
-// oneOf reads what one of several options names: a file, or the text itself
-// where the option's name ends in "string".
-func (a *answer) oneOf(options ...string) ([]byte, error) {
-	for _, o := range options {
-		value, ok := a.value(o)
-		switch {
-		case !ok:
-		case o == options[0] || o == "patch":
-			return a.input(value)
-		default:
-			return []byte(value), nil
-		}
+// diffInput parses the XML that the last of these options gives. An option whose name ends in
+// "-string" gives the text, and the others name a file.
+func (a *answer) diffInput(options ...string) (*cib.Element, error) {
+	option, file := a.lastOf(options...), "-"
+	switch {
+	case strings.HasSuffix(option, "-string"):
+		return cib.ParseElement([]byte(a.last(option)))
+	case option != "":
+		file = a.last(option)
+	case !a.has("stdin"):
+		return nil, fmt.Errorf("no --%s given", options[0])
 	}
-	if a.has("stdin") {
-		return a.input("-")
-	}
-	return nil, fmt.Errorf("no --%s given", options[0])
-}
-
-// fileOf begins a message with the file that an option names, if it does.
-func (a *answer) fileOf(option string) string {
-	if name, ok := a.value(option); ok {
-		return name + ": "
-	}
-	return ""
-}
-
-func (a *answer) patch(doc *cib.Document, text []byte) int {
-	diff, err := cib.ParseElement(text)
+	data, err := a.input(file)
 	if err != nil {
-		return a.end(exitDataError, "Could not parse the second XML fragment: %s%v", a.fileOf("patch"), err)
+		return nil, err
 	}
-	patched, err := cib.FieldPatch(doc, diff)
+	e, err := cib.ParseElement(data)
 	if err != nil {
-		return a.end(exitError, "Could not apply patch: Application of update diff failed")
+		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	a.putXML("updated", patched.Root())
-	return a.end(exitOK, "")
+	return e, nil
 }
 
 // putXML adds a document to the answer; within XML it stands as text.

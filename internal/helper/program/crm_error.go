@@ -1,20 +1,22 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/helper"
 )
 
 const crmErrorOptions = `
 name|n  Also print the symbolic name of each code.
-list|l  List all known codes.
+list|l  List all known codes. This is the default if no code is given.
 exit|X  Treat the codes as exit statuses.
 rc|r    Treat the codes as Pacemaker return codes.
 `
@@ -22,14 +24,11 @@ rc|r    Treat the codes as Pacemaker return codes.
 // crmError explains result codes: crm_error(8).
 func crmError(_ context.Context, a *answer) int {
 	known, unknown := codeTable(a)
-	if a.has("list") {
+	if a.has("list") || len(a.rest) == 0 {
 		for _, c := range known {
 			a.putCode(c, true)
 		}
 		return a.end(exitOK, "")
-	}
-	if len(a.rest) == 0 {
-		return a.end(exitUsage, "Requires one or more error codes")
 	}
 	for _, word := range a.rest {
 		n, err := strconv.Atoi(word)
@@ -37,188 +36,70 @@ func crmError(_ context.Context, a *answer) int {
 			return a.end(exitInvalid, "Invalid error code '%s'", word)
 		}
 		found := unknown
-		found.code = n
+		found.Code = n
+		if !a.has("exit") && n > 0 {
+			found.Text = fmt.Sprintf("Unknown error %d", n)
+		}
 		for _, c := range known {
-			if c.code == n || c.code == -n && c.code > 0 && !a.has("exit") {
-				found.name, found.text = c.name, c.text
+			if c.Code == n || c.Code == -n && c.Code > 0 && !a.has("exit") {
+				found.Name, found.Text = c.Name, c.Text
 			}
 		}
-		a.putCode(found, false)
+		a.putCode(found, a.has("verbose"))
 	}
 	return a.end(exitOK, "")
 }
 
-// codeTable returns the codes of the kind asked for, and what any other is called.
-func codeTable(a *answer) (known []errorCode, unknown errorCode) {
+// codeTable returns the codes of the requested kind, and the name and text of any other code.
+func codeTable(a *answer) (known []helper.ResultCode, unknown helper.ResultCode) {
 	switch {
 	case a.has("exit"):
-		return exitCodes, errorCode{0, "CRM_EX_UNKNOWN", "Unknown exit status"}
+		return helper.ExitCodes, helper.ResultCode{Name: "CRM_EX_UNKNOWN", Text: "Unknown exit status"}
 	case a.has("rc"):
-		return append(append([]errorCode{}, returnCodes...), systemCodes()...), errorCode{0, "Unknown", "Error"}
+		return slices.Concat(helper.ReturnCodes, systemCodes()), helper.ResultCode{Name: "Unknown", Text: "Error"}
 	}
-	list := append([]errorCode{{0, "pcmk_rc_ok", "OK"}}, systemCodes()...)
-	return append(list, legacyCodes...), errorCode{0, "Unknown", "Unknown error"}
+	ok := []helper.ResultCode{{Name: "pcmk_rc_ok", Text: "OK"}}
+	return slices.Concat(ok, systemCodes(), helper.LegacyCodes), helper.ResultCode{Name: "Unknown", Text: "Unknown error"}
 }
 
-func (a *answer) putCode(c errorCode, listed bool) {
-	e := cib.NewElement("result-code", "code", strconv.Itoa(c.code))
+func (a *answer) putCode(c helper.ResultCode, listed bool) {
+	e := cib.NewElement("result-code", "code", strconv.Itoa(c.Code))
 	if a.has("name") {
-		e.CreateAttr("name", c.name)
+		e.CreateAttr("name", c.Name)
 	}
-	e.CreateAttr("description", c.text)
-	text := c.text
+	e.CreateAttr("description", c.Text)
+	text := c.Text
 	switch {
 	case a.has("name") && listed:
-		text = fmt.Sprintf("%5d: %-26s  %s", c.code, c.name, c.text)
+		text = fmt.Sprintf("%5d: %-26s  %s", c.Code, c.Name, c.Text)
 	case a.has("name"):
-		text = c.name + " - " + c.text
+		text = c.Name + " - " + c.Text
 	case listed:
-		text = fmt.Sprintf("%5d: %s", c.code, c.text)
+		text = fmt.Sprintf("%5d: %s", c.Code, c.Text)
 	}
 	a.put(e, "%s\n", text)
 }
 
-// errorCode is one code that programs of the stack return or print.
-type errorCode struct {
-	code       int
-	name, text string
-}
-
-// exitCodes are the exit statuses of the helper programs (crm_error(8), -X).
-var exitCodes = []errorCode{
-	{0, "CRM_EX_OK", "OK"},
-	{1, "CRM_EX_ERROR", "Error occurred"},
-	{2, "CRM_EX_INVALID_PARAM", "Invalid parameter"},
-	{3, "CRM_EX_UNIMPLEMENT_FEATURE", "Unimplemented"},
-	{4, "CRM_EX_INSUFFICIENT_PRIV", "Insufficient privileges"},
-	{5, "CRM_EX_NOT_INSTALLED", "Not installed"},
-	{6, "CRM_EX_NOT_CONFIGURED", "Not configured"},
-	{7, "CRM_EX_NOT_RUNNING", "Not running"},
-	{8, "CRM_EX_PROMOTED", "Promoted"},
-	{9, "CRM_EX_FAILED_PROMOTED", "Failed in promoted role"},
-	{64, "CRM_EX_USAGE", "Incorrect usage"},
-	{65, "CRM_EX_DATAERR", "Invalid data given"},
-	{66, "CRM_EX_NOINPUT", "Input file not available"},
-	{67, "CRM_EX_NOUSER", "User does not exist"},
-	{68, "CRM_EX_NOHOST", "Host does not exist"},
-	{69, "CRM_EX_UNAVAILABLE", "Necessary service unavailable"},
-	{70, "CRM_EX_SOFTWARE", "Internal software bug"},
-	{71, "CRM_EX_OSERR", "Operating system error occurred"},
-	{72, "CRM_EX_OSFILE", "System file not available"},
-	{73, "CRM_EX_CANTCREAT", "Cannot create output file"},
-	{74, "CRM_EX_IOERR", "I/O error occurred"},
-	{75, "CRM_EX_TEMPFAIL", "Temporary failure, try again"},
-	{76, "CRM_EX_PROTOCOL", "Protocol violated"},
-	{77, "CRM_EX_NOPERM", "Insufficient privileges"},
-	{78, "CRM_EX_CONFIG", "Invalid configuration"},
-	{100, "CRM_EX_FATAL", "Fatal error occurred, will not respawn"},
-	{101, "CRM_EX_PANIC", "System panic required"},
-	{102, "CRM_EX_DISCONNECT", "Not connected"},
-	{103, "CRM_EX_OLD", "Update was older than existing configuration"},
-	{104, "CRM_EX_DIGEST", "Digest mismatch"},
-	{105, "CRM_EX_NOSUCH", "No such object"},
-	{106, "CRM_EX_QUORUM", "Quorum required"},
-	{107, "CRM_EX_UNSAFE", "Operation not safe"},
-	{108, "CRM_EX_EXISTS", "Requested item already exists"},
-	{109, "CRM_EX_MULTIPLE", "Multiple items match request"},
-	{110, "CRM_EX_EXPIRED", "Requested item has expired"},
-	{111, "CRM_EX_NOT_YET_IN_EFFECT", "Requested item is not yet in effect"},
-	{112, "CRM_EX_INDETERMINATE", "Could not determine status"},
-	{113, "CRM_EX_UNSATISFIED", "Not applicable under current conditions"},
-	{114, "CRM_EX_NO_DC", "DC is not yet elected"},
-	{124, "CRM_EX_TIMEOUT", "Timeout occurred"},
-	{190, "CRM_EX_DEGRADED", "Service is active but might fail soon"},
-	{191, "CRM_EX_DEGRADED_PROMOTED", "Service is promoted but might fail soon"},
-	{193, "CRM_EX_NONE", "No exit status available"},
-}
-
-// returnCodes are the results of functions of the stack (crm_error(8), -r);
-// those above zero are the system's.
-var returnCodes = []errorCode{
-	{-1043, "pcmk_rc_digest_mismatch", "Digest does not match expected value"},
-	{-1042, "pcmk_rc_cs_internal", "Internal corosync error"},
-	{-1041, "pcmk_rc_ipc_more", "More IPC message fragments to send"},
-	{-1040, "pcmk_rc_no_dc", "DC is not yet elected"},
-	{-1039, "pcmk_rc_compression", "Compression/decompression error"},
-	{-1038, "pcmk_rc_ns_resolution", "Nameserver resolution error"},
-	{-1037, "pcmk_rc_no_transaction", "No active transaction found"},
-	{-1036, "pcmk_rc_bad_xml_patch", "Bad XML patch format"},
-	{-1035, "pcmk_rc_bad_input", "Bad input value provided"},
-	{-1034, "pcmk_rc_disabled", "Disabled"},
-	{-1033, "pcmk_rc_duplicate_id", "Two or more XML elements have the same ID"},
-	{-1032, "pcmk_rc_unpack_error", "Unable to parse CIB XML"},
-	{-1031, "pcmk_rc_invalid_transition", "Cluster simulation produced invalid transition"},
-	{-1030, "pcmk_rc_graph_error", "Error writing graph file"},
-	{-1029, "pcmk_rc_dot_error", "Error writing dot(1) file"},
-	{-1028, "pcmk_rc_underflow", "Value too small to be stored in data type"},
-	{-1027, "pcmk_rc_no_input", "Input file not available"},
-	{-1026, "pcmk_rc_no_output", "Output message produced no output"},
-	{-1025, "pcmk_rc_after_range", "Result occurs after given range"},
-	{-1024, "pcmk_rc_within_range", "Result occurs within given range"},
-	{-1023, "pcmk_rc_before_range", "Result occurs before given range"},
-	{-1022, "pcmk_rc_undetermined", "Result undetermined"},
-	{-1021, "pcmk_rc_op_unsatisfied", "Not applicable under current conditions"},
-	{-1020, "pcmk_rc_ipc_pid_only", "IPC server process is active but not accepting connections"},
-	{-1019, "pcmk_rc_ipc_unresponsive", "IPC server is unresponsive"},
-	{-1018, "pcmk_rc_ipc_unauthorized", "IPC server is blocked by unauthorized process"},
-	{-1017, "pcmk_rc_no_quorum", "Operation requires quorum"},
-	{-1016, "pcmk_rc_schema_validation", "Update does not conform to the configured schema"},
-	{-1015, "pcmk_rc_schema_unchanged", "Schema is already the latest available"},
-	{-1014, "pcmk_rc_transform_failed", "Schema transform failed"},
-	{-1013, "pcmk_rc_old_data", "Update was older than existing configuration"},
-	{-1012, "pcmk_rc_diff_failed", "Application of update diff failed"},
-	{-1011, "pcmk_rc_diff_resync", "Application of update diff failed, requesting full refresh"},
-	{-1010, "pcmk_rc_cib_modified", "On-disk configuration was manually modified"},
-	{-1009, "pcmk_rc_cib_backup", "Could not archive previous configuration"},
-	{-1008, "pcmk_rc_cib_save", "Could not save new configuration to disk"},
-	{-1007, "pcmk_rc_cib_corrupt", "Could not parse on-disk configuration"},
-	{-1006, "pcmk_rc_multiple", "Resource active on multiple nodes"},
-	{-1005, "pcmk_rc_node_unknown", "Node not found"},
-	{-1004, "pcmk_rc_already", "Already in requested state"},
-	{-1003, "pcmk_rc_bad_nvpair", "Bad name/value pair given"},
-	{-1002, "pcmk_rc_unknown_format", "Unknown output format"},
-	{-1001, "pcmk_rc_error", "Error"},
-	{0, "pcmk_rc_ok", "OK"},
-}
-
-// legacyCodes are results as they were before returnCodes.
-var legacyCodes = []errorCode{
-	{201, "pcmk_err_generic", "Error"},
-	{202, "pcmk_err_no_quorum", "Operation requires quorum"},
-	{203, "pcmk_err_schema_validation", "Update does not conform to the configured schema"},
-	{204, "pcmk_err_transform_failed", "Schema transform failed"},
-	{205, "pcmk_err_old_data", "Update was older than existing configuration"},
-	{206, "pcmk_err_diff_failed", "Application of update diff failed"},
-	{207, "pcmk_err_diff_resync", "Application of update diff failed, requesting full refresh"},
-	{208, "pcmk_err_cib_modified", "On-disk configuration was manually modified"},
-	{209, "pcmk_err_cib_backup", "Could not archive previous configuration"},
-	{210, "pcmk_err_cib_save", "Could not save new configuration to disk"},
-	{212, "pcmk_err_cib_corrupt", "Could not parse on-disk configuration"},
-	{213, "pcmk_err_multiple", "Resource active on multiple nodes"},
-	{214, "pcmk_err_node_unknown", "Node not found"},
-	{215, "pcmk_err_already", "Already in requested state"},
-	{216, "pcmk_err_bad_nvpair", "Bad name/value pair given"},
-	{217, "pcmk_err_unknown_format", "Unknown output format"},
-}
-
-// systemCodes are the system's errors by number.
-func systemCodes() []errorCode {
-	var list []errorCode
-	for n := syscall.Errno(1); n < 134; n++ {
-		if name := unix.ErrnoName(n); name != "" {
-			text := n.Error()
-			list = append(list, errorCode{int(n), name, strings.ToUpper(text[:1]) + text[1:]})
-		}
-	}
-	return list
-}
-
-// exitText is what an exit status means.
+// exitText returns the description of an exit status.
 func exitText(status int) string {
-	for _, c := range exitCodes {
-		if c.code == status {
-			return c.text
+	for _, c := range helper.ExitCodes {
+		if c.Code == status {
+			return c.Text
 		}
 	}
 	return "Unknown exit status"
+}
+
+// systemCodes returns the errno values that Pacemaker knows.
+func systemCodes() []helper.ResultCode {
+	unknown := []syscall.Errno{unix.ELNRNG, unix.ENOCSI, unix.ENOANO, unix.EBFONT, unix.EADV, unix.ESRMNT, unix.EDOTDOT,
+		unix.ETOOMANYREFS, unix.ENOTNAM, unix.ENAVAIL}
+	aliases := map[string]string{"EDEADLK": "EDEADLOCK", "ENOTSUP": "EOPNOTSUPP", "EFSCORRUPTED": "EUCLEAN"}
+	var list []helper.ResultCode
+	for n := syscall.Errno(1); n <= unix.EKEYREJECTED; n++ {
+		if name := unix.ErrnoName(n); name != "" && !slices.Contains(unknown, n) {
+			list = append(list, helper.ResultCode{Code: int(n), Name: cmp.Or(aliases[name], name), Text: sentence(n.Error())})
+		}
+	}
+	return list
 }

@@ -24,9 +24,9 @@ uname|U=NODE          Same as --node.
 quiet|q               Print only the value.
 quiet-old|Q           Same as --quiet.
 attr-value|v=VALUE    With the value 0, same as --delete.
-attr-id|i=ID          Accepted for compatibility. Has no effect.
-lifetime|l=LIFETIME   Accepted for compatibility. Has no effect.
-verbose|V             Accepted for compatibility. Has no effect.
+attr-id|i=ID          Ignored, as in Pacemaker.
+lifetime|l=LIFETIME   Ignored, as in Pacemaker.
+verbose|V             Has no effect, because the tools have no debug log.
 version               Print the version.
 `
 
@@ -75,7 +75,7 @@ func crmFailcount(ctx context.Context, t *toolCall) int {
 		t.given = append(t.given, toolWord{"operation", operation}, toolWord{"interval", fmt.Sprint(interval) + "ms"})
 	}
 	t.name = "crm_resource"
-	return t.cleanup(ctx)
+	return (&answer{toolCall: t}).cleanup(ctx)
 }
 
 // failcount returns the name and the value of the count that is meant.

@@ -5,17 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"html"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
 
-	"gpcs/internal/cib/value"
 	"gpcs/internal/console"
+	"gpcs/internal/fence"
+	"gpcs/internal/helper"
 	"gpcs/internal/status"
 )
 
 const crmMonOptions = `
-one-shot|1                Print the status once and exit. This is the default.
+one-shot|1                Print the status once and exit. This is the default without --interval.
 inactive|r                Include resources that are not running.
 show-node-attributes|A    Show node attributes.
 failcounts|f              Show fail counts.
@@ -24,7 +26,7 @@ as-xml|X                  Print XML in the deprecated format. Use --output-as=xm
 operations|o              Show the operation history.
 timing-details|t          Show the operation history with times.
 tickets|c                 Show tickets.
-fence-history|m:LEVEL     Show the fencing history, from level 0 (none) to 3 (all).
+fence-history|m:LEVEL     Show the fencing history, by level: 0 none, 1 failed and pending, 2 also the last successes, 3 all.
 neg-locations|L:PREFIX    Show bans, optionally only those whose IDs have this prefix.
 hide-headers|D            Omit the cluster summary.
 show-detail|R             Show more details, such as node IDs and clone instances.
@@ -34,9 +36,9 @@ include|I=SECTIONS        Add these comma-separated sections.
 exclude|U=SECTIONS        Omit these comma-separated sections.
 node=NODE                 Show only this node or tag.
 resource=RESOURCE         Show only this resource or tag.
-disable-ncurses|N         Accepted for compatibility. Has no effect.
-pending|j                 Accepted for compatibility. Has no effect.
-interval|i=TIME           With --daemonize, update the file at this interval.
+disable-ncurses|N         Same as --output-as=text.
+pending|j                 Show pending operations. This is the default.
+interval|i=TIME           Update the terminal, or with --daemonize the file, at this interval.
 html-title=TEXT           The title of the HTML page.
 html-cgi                  Print CGI headers before the HTML page.
 html-stylesheet=URL       Link this style sheet from the HTML page.
@@ -44,9 +46,9 @@ show-description          Show the descriptions of resources.
 xml-file|x=FILE           Read the CIB from this file.
 daemonize|d               Run in the background and keep the file of --output-to up to date.
 pid-file|p=FILE           With --daemonize, write the process ID to this file.
-external-agent|E=PROGRAM  Not supported. Use 'pcs alert create'.
-external-recipient|e=RECIPIENT  Not supported. Use 'pcs alert recipient add'.
-watch-fencing|W           Accepted for compatibility. Has no effect.
+external-agent|E=PROGRAM  With --daemonize, run this program for each new operation result.
+external-recipient|e=RECIPIENT  Pass this value to the program in CRM_notify_recipient.
+watch-fencing|W           Also run the program of --external-agent for each fencing result.
 web-cgi|w                 Same as --output-as=html --html-cgi.
 as-html|h=FILE            Same as --output-as=html --output-to=FILE.
 `
@@ -70,7 +72,7 @@ func (t *toolCall) showCluster(ctx context.Context) int {
 		return code
 	}
 	if text := a.monMisuse(); text != "" {
-		return a.end(exitUsage, "%s", text)
+		return a.invalidOption("%s", text)
 	}
 	show, err := a.monShow(a.xml || a.has("as-xml"))
 	if err != nil {
@@ -98,7 +100,41 @@ func (t *toolCall) showCluster(ctx context.Context) int {
 			show.OnlyResource = []string{}
 		}
 	}
+	a.filterHistory(view)
 	return a.monitor(view, show)
+}
+
+// filterHistory removes the bans and the fencing events that the options exclude from a view.
+func (t *toolCall) filterHistory(view *status.View) {
+	banPrefix := t.last("neg-locations")
+	hidden := map[string]bool{} // by the state of a fencing event
+	for _, o := range t.given {
+		for name := range strings.SplitSeq(o.value, ",") {
+			if prefix, ok := strings.CutPrefix(name, "bans:"); ok && o.name == "include" {
+				banPrefix = prefix
+			}
+			if o.name == "include" || o.name == "exclude" {
+				for _, state := range fencingSections[name] {
+					hidden[state] = o.name == "exclude"
+				}
+			}
+		}
+	}
+	view.Bans = slices.DeleteFunc(view.Bans, func(b status.Ban) bool { return !strings.HasPrefix(b.ID, banPrefix) })
+	level := t.last("fence-history")
+	isHidden := func(r fence.Record) bool {
+		return hidden[r.State] || level == "0" || level == "1" && r.State == fence.Success
+	}
+	view.Fencing, view.Underway = slices.DeleteFunc(view.Fencing, isHidden), slices.DeleteFunc(view.Underway, isHidden)
+	if level == "2" {
+		view.Fencing = helper.LastFencingOfEachKind(view.Fencing)
+	}
+}
+
+// fencingSections maps the sections of --include and --exclude to the states of the fencing events in them.
+var fencingSections = map[string][]string{
+	"fencing": {fence.Failed, fence.Under, fence.Success}, "fencing-failed": {fence.Failed},
+	"fencing-pending": {fence.Under}, "fencing-succeeded": {fence.Success},
 }
 
 // monMisuse says what is wrong with the values of options, "" if nothing is.
@@ -107,7 +143,7 @@ func (a *answer) monMisuse() string {
 		return "Fence history must be 0-3"
 	}
 	if span, given := a.value("interval"); given {
-		if _, ok := value.Milliseconds(span); !ok {
+		if _, ok := durationMS(span); !ok {
 			return "Invalid value for -i: " + span
 		}
 	}
@@ -185,9 +221,9 @@ func (t *toolCall) monShow(xml bool) (status.Show, error) {
 	}
 	if xml {
 		show.Sections = status.All
-		if t.has("quiet") {
-			show.Sections &^= status.Times
-		}
+	}
+	if t.has("quiet") {
+		show.Sections &^= status.Times
 	}
 	usual := show.Sections
 	for _, o := range t.given {
@@ -203,7 +239,7 @@ func (t *toolCall) monShow(xml bool) (status.Show, error) {
 		case "neg-locations":
 			show.Sections |= status.Bans
 		case "fence-history":
-			if o.value != "0" {
+			if o.value != "0" && o.value != "1" {
 				show.Sections |= status.Fencing
 			}
 		case "hide-headers":
@@ -222,6 +258,9 @@ func (t *toolCall) monShow(xml bool) (status.Show, error) {
 func (t *toolCall) selectSections(show *status.Show, o toolWord, usual status.Section) error {
 	include := o.name == "include"
 	for _, name := range strings.Split(o.value, ",") {
+		if strings.HasPrefix(name, "bans:") {
+			name = "bans"
+		}
 		section, ok := monSections[name]
 		switch {
 		case name == "": // as from a list that is empty

@@ -2,6 +2,7 @@ package program
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,11 +10,13 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
-	"gpcs/internal/cib/value"
+	"gpcs/internal/console"
 	"gpcs/internal/durable"
+	"gpcs/internal/helper"
 )
 
 // inBackground says in the environment that crm_mon is its own daemon.
@@ -27,31 +30,81 @@ func crmMon(ctx context.Context, t *toolCall) int {
 	if errors.Is(err, errHelp) {
 		return exitOK
 	}
-	if err != nil || !words.has("daemonize") || words.has("version") {
-		return t.showCluster(ctx)
-	}
 	words.oldPages()
-	file, _ := words.value("output-to")
-	pid, _ := words.value("pid-file")
-	every, known := int64(5000), true
-	if span, given := words.value("interval"); given {
-		every, known = value.Milliseconds(span)
+	file := words.last("output-to")
+	if file == "-" {
+		file = ""
 	}
-	if every == 0 {
-		every = 5000 // as ocf:heartbeat:ClusterMon has it for less than a second
-	}
+	intervalMS, valid := durationMS(cmp.Or(words.last("interval"), "0"))
+	interval := time.Duration(cmp.Or(intervalMS, 5000)) * time.Millisecond
+	hasWork := file != "" || words.has("external-agent")
 	switch {
-	case file == "" || file == "-":
+	case err != nil || words.has("version") || !valid:
+		return t.showCluster(ctx) // which reports the error
+	case interval < 0:
+		return t.fails(exitUsage, "Invalid value for -i: %s", words.last("interval"))
+	case !words.has("daemonize") && words.redraws():
+		return t.redraw(ctx, interval)
+	case !words.has("daemonize"), !hasWork && words.cibFile() != "":
+		return t.showCluster(ctx)
+	case !hasWork:
 		return t.fails(exitUsage, "--daemonize requires at least one of --output-to (with value not set to '-') and --external-agent")
-	case !known || every < 0:
-		return t.fails(exitUsage, "--interval needs a length of time")
-	case words.has("external-agent") && !slices.Contains(os.Environ(), inBackground):
-		t.fails(exitOK, "%s is not called, to be told of events use: pcs alert create path=%s", words.last("external-agent"), words.last("external-agent"))
+	case !slices.Contains(os.Environ(), inBackground):
+		return t.detach(words.last("pid-file"))
 	}
-	if slices.Contains(os.Environ(), inBackground) {
-		return t.keepPage(ctx, file, pid, time.Duration(every)*time.Millisecond)
+	var notifier sync.WaitGroup
+	defer notifier.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if words.has("external-agent") {
+		notifier.Go(func() { words.notifyAgent(ctx) })
 	}
-	return t.detach(pid)
+	return t.keepPage(ctx, file, words.last("pid-file"), interval)
+}
+
+// redraws reports whether the options request a status that is updated on a terminal.
+func (t *toolCall) redraws() bool {
+	return t.has("interval") && t.lastOf("one-shot", "disable-ncurses", "as-xml", "simple-status", "output-to", "xml-file") == "" &&
+		cmp.Or(t.last("output-as"), "console") == "console" && console.IsTerminal(console.Under(t.Stdout))
+}
+
+// redraw shows the status on the terminal at an interval, until ctx ends.
+func (t *toolCall) redraw(ctx context.Context, interval time.Duration) int {
+	for {
+		fmt.Fprint(console.Under(t.Stdout), "\x1b[H\x1b[2J")
+		if code := (&toolCall{Call: t.Call, name: t.name, argv: t.argv}).showCluster(ctx); code == exitUsage {
+			return code
+		}
+		select {
+		case <-ctx.Done():
+			return exitOK
+		case <-time.After(interval):
+		}
+	}
+}
+
+// notifyAgent runs the program of --external-agent for each result that appears in the CIB, until ctx ends.
+func (t *toolCall) notifyAgent(ctx context.Context) {
+	const pollInterval, agentTimeout = 500 * time.Millisecond, time.Minute
+	notifier := helper.Notifier{Fencing: t.has("watch-fencing")}
+	for {
+		// While the CIB cannot be read, there is nothing to report.
+		if doc, err := t.document(ctx); err == nil {
+			for _, env := range notifier.NewResults(doc) {
+				agentCtx, cancel := context.WithTimeout(ctx, agentTimeout)
+				cmd := exec.CommandContext(agentCtx, t.last("external-agent"))
+				cmd.Env = append(append(os.Environ(), env...), "CRM_notify_recipient="+t.last("external-recipient"))
+				cmd.Env = slices.DeleteFunc(cmd.Env, func(v string) bool { return v == inBackground })
+				_ = cmd.Run() // Pacemaker ignores the result too
+				cancel()
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pollInterval):
+		}
+	}
 }
 
 // detach starts this program once more, in a session of its own, under the
@@ -79,6 +132,10 @@ func (t *toolCall) detach(pid string) int {
 func (t *toolCall) keepPage(ctx context.Context, file, pid string, every time.Duration) int {
 	if pid != "" {
 		defer os.Remove(pid)
+	}
+	if file == "" { // only --external-agent was given
+		<-ctx.Done()
+		return exitOK
 	}
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()

@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib"
+	"gpcs/internal/console"
 )
 
 const crmNodeOptions = `
@@ -16,64 +17,76 @@ cluster-id|i          Print the ID of this node.
 list|l                List all known nodes.
 partition|p           List the members of this partition.
 quorum|q              Print 1 if this partition has quorum, and 0 otherwise.
-quiet|Q               Accepted for compatibility. Has no effect.
-verbose|V             Accepted for compatibility. Has no effect.
 remove|R=NODE         Delete the cluster's records of a node that has been removed. Requires --force.
 force|f               Confirm --remove.
-version|$             Print the version.
 `
 
-// crmNode tells what this node knows of the nodes, and makes the cluster forget
-// one that was taken out of it: crm_node(8).
-func crmNode(ctx context.Context, t *toolCall) int {
-	gone, remove := t.value("remove")
-	if remove && !t.has("force") {
-		fmt.Fprintln(t.Stderr, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+
-			"the --force flag is required in order to proceed.")
-		return exitUsage
-	}
-	state, err := t.running(ctx)
+// crmNode shows what this node knows about the nodes, or deletes the records of a removed node: crm_node(8).
+func crmNode(ctx context.Context, a *answer) int {
+	command := a.lastOf("remove", "name", "cluster-id", "quorum", "list", "partition", "name-for-id")
 	switch {
-	case err == errToolStopped:
-		fmt.Fprintln(t.Stderr, "error: Could not connect to controller: Connection refused")
-		return ExitDisconnected
-	case err != nil:
-		return t.failed(err)
+	case command == "":
+		return a.end(exitUsage, "Must specify a command option")
+	case command == "remove" && !a.has("force"):
+		return a.end(exitUsage, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+
+			"the --force flag is required in order to proceed.")
 	}
-	switch t.lastOf("remove", "name", "cluster-id", "quorum", "list", "partition", "name-for-id") {
+	state, err := a.running(ctx)
+	switch {
+	case err == errToolStopped && command == "remove":
+		return a.end(ExitDisconnected, "Could not purge node %s from controller: Connection refused", a.last("remove"))
+	case err == errToolStopped && (command == "list" || command == "partition" || console.IsTerminal(console.Under(a.Stderr))):
+		return a.end(ExitDisconnected, "Could not connect to controller: Connection refused")
+	case err == errToolStopped:
+		return a.end(ExitDisconnected, "") // Pacemaker gives scripts only the exit status
+	case err != nil:
+		return a.cibError(err)
+	}
+	local := cib.NewElement("node-info", "nodeid", fmt.Sprint(state.NodeID))
+	switch command {
 	case "remove":
-		if err := t.DoHere(ctx, api.ClusterCommand{Do: "forget", Nodes: []string{gone}}, "Could not remove node"); err != nil {
-			return t.failed(err)
+		if err := a.DoHere(ctx, api.ClusterCommand{Do: "forget", Nodes: []string{a.last("remove")}}, "Could not remove node"); err != nil {
+			return a.cibError(err)
 		}
+		return a.end(exitOK, "")
 	case "name":
-		fmt.Fprintln(t.Stdout, state.Node)
+		local.CreateAttr("uname", state.Node)
+		return a.print(local, "%s\n", state.Node)
 	case "cluster-id":
-		fmt.Fprintln(t.Stdout, state.NodeID)
+		return a.print(local, "%d\n", state.NodeID)
 	case "quorum":
-		fmt.Fprintln(t.Stdout, map[bool]int{true: 1, false: 0}[state.View.Quorate])
-	case "list":
-		for _, m := range state.View.Members {
-			fmt.Fprintf(t.Stdout, "%d %s %s\n", m.ID, m.Name, map[bool]string{true: "member", false: "lost"}[m.Online])
-		}
-	case "partition":
-		var names []string
-		for _, m := range state.View.Members {
-			if m.Online {
-				names = append(names, m.Name)
-			}
-		}
-		fmt.Fprintln(t.Stdout, strings.Join(names, " ")+" ")
+		e := cib.NewElement("cluster-info", "quorum", fmt.Sprint(state.View.Quorate))
+		return a.print(e, "%d\n", map[bool]int{true: 1, false: 0}[state.View.Quorate])
 	case "name-for-id":
-		id := t.last("name-for-id")
+		id := a.last("name-for-id")
 		m, known := memberOf(state, id)
 		if !known {
-			return t.fails(exitNoSuch, "Node %s is not known to cluster", id)
+			return a.end(exitNoSuch, "Node %s is not known to cluster", id)
 		}
-		fmt.Fprintln(t.Stdout, m.Name)
-	default:
-		return t.fails(exitUsage, "Must specify a command option")
+		return a.print(cib.NewElement("node-info", "nodeid", id, "uname", m.Name), "%s\n", m.Name)
 	}
-	return exitOK
+	return a.listMembers(state.View.Members, command == "partition")
+}
+
+// listMembers prints all nodes, or only the names of those in this partition.
+func (a *answer) listMembers(members []api.Member, partition bool) int {
+	list := cib.NewElement("nodes")
+	for _, m := range members {
+		state := map[bool]string{true: "member", false: "lost"}[m.Online]
+		switch {
+		case !partition:
+			a.put(nil, "%d %s %s\n", m.ID, m.Name, state)
+		case m.Online:
+			a.put(nil, "%s ", m.Name)
+		default:
+			continue
+		}
+		list.AddChild(cib.NewElement("node", "id", fmt.Sprint(m.ID), "name", m.Name, "state", state))
+	}
+	if partition {
+		a.put(nil, "\n")
+	}
+	return a.print(list, "")
 }
 
 // memberOf is the node with that id.

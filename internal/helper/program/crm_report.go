@@ -1,20 +1,26 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
 	"gpcs/internal/backup"
+	"gpcs/internal/bounded"
 	"gpcs/internal/client"
 	"gpcs/internal/collect"
 	"gpcs/internal/console"
 	"gpcs/internal/durable"
+	"gpcs/internal/helper"
+	"gpcs/internal/redact"
 	"gpcs/internal/report"
 )
 
@@ -26,16 +32,16 @@ nodes|n=NODES         Collect from these nodes instead of all nodes.
 single-node|S         Collect from this node only.
 as-directory|d        Write a directory instead of an archive.
 sos-mode              Collect from this node only, for sos.
-no-search|M           Accepted for compatibility. Has no effect.
-logfile|l=FILE        Accepted for compatibility. Has no effect.
-log-pattern|L=REGEXP  Accepted for compatibility. Has no effect.
-sanitize|p=REGEXP     Has no effect, because secrets are always removed.
+no-search|M           Has no effect, because gpcsd knows where its log is.
+logfile|l=FILE        Also include this file from this node, without secrets. This option can be repeated.
+log-pattern|L=REGEXP  Copy the log lines that match into analysis.txt. This option can be repeated.
+sanitize|p=REGEXP     Also mask the values of the CIB attributes whose names match. This option can be repeated.
 rsh|e=COMMAND         Has no effect, because gpcsd collects the data without ssh.
 user|u=USER           Has no effect, because gpcsd collects the data without ssh.
-cluster|c=TYPE        Accepted for compatibility. Has no effect.
-corosync|C            Accepted for compatibility. Has no effect.
-max-depth|D=DEPTH     Accepted for compatibility. Has no effect.
-verbose|V             Accepted for compatibility. Has no effect.
+cluster|c=TYPE        The cluster type. Only corosync is valid.
+corosync|C            Same as --cluster=corosync.
+max-depth|D=DEPTH     Has no effect, because gpcsd does not search for files.
+verbose|V             Has no effect, because the tools have no debug log.
 version|v             Print the version.
 features              Same as --version.
 `
@@ -48,6 +54,9 @@ func crmReport(ctx context.Context, t *toolCall) int {
 	}
 	if t.has("version") || t.has("features") {
 		return t.version()
+	}
+	if kind := cmp.Or(t.last("cluster"), "corosync"); kind != "corosync" {
+		return t.fails(exitUsage, "unknown cluster type %q: only corosync is supported", kind)
 	}
 	now := t.Clock()
 	from, to := now.AddDate(0, 0, -1), now.Add(time.Minute) // clocks of nodes differ
@@ -75,6 +84,9 @@ func crmReport(ctx context.Context, t *toolCall) int {
 		}
 	}
 	files, err := t.reportFiles(ctx, from, to)
+	if err == nil {
+		err = t.amendReport(ctx, files)
+	}
 	if err != nil {
 		return t.fails(exitError, "%v", console.Why(err))
 	}
@@ -125,6 +137,33 @@ func (t *toolCall) reportFiles(ctx context.Context, from, to time.Time) (map[str
 		files[filepath.Join(own, collect.LacksFile)] = []byte(strings.Join(part.Lacks, "\n") + "\n")
 	}
 	return files, nil
+}
+
+// amendReport applies --logfile, --sanitize and --log-pattern to the files of a report.
+func (t *toolCall) amendReport(ctx context.Context, files map[string][]byte) error {
+	secretNames, errNames := regexp.Compile(strings.Join(t.values("sanitize"), "|"))
+	interesting, errLines := regexp.Compile(strings.Join(t.values("log-pattern"), "|"))
+	if err := errors.Join(errNames, errLines); err != nil {
+		return err
+	}
+	secrets := new(redact.Secrets)
+	if doc, err := t.wholeDocument(ctx); err == nil {
+		secrets = redact.FromCIB(doc, t.Agents().PrivateParameters)
+	}
+	for i, name := range t.values("logfile") {
+		data, err := bounded.ReadFile(name, backup.MaxReportSize)
+		if err != nil {
+			return err
+		}
+		files[fmt.Sprintf("logfile%d-%s.log", i+1, filepath.Base(name))] = secrets.Hide(data)
+	}
+	if t.has("sanitize") {
+		helper.MaskAttributes(files, secretNames)
+	}
+	if t.has("log-pattern") {
+		files["analysis.txt"] = helper.MatchingLogLines(files, interesting)
+	}
+	return nil
 }
 
 // writeReport leaves the files below a directory, which is made.

@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/value"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/model"
 	"gpcs/internal/helper"
@@ -21,6 +20,8 @@ import (
 const crmResourceOptions = `
 resource|r=RESOURCE       The resource to which the command applies.
 list-raw|l                List the IDs of all primitive resources.
+list-cts|c                List the resources and colocations in the format of Pacemaker's test suite.
+xml-file|x=FILE           Use the CIB in this file.
 list|L                    List the resources with their states.
 locate|W                  Print the nodes on which the resource is running.
 query-xml|q               Print the resource's XML with its template expanded.
@@ -39,7 +40,7 @@ list-options=TYPE         Describe the available options of this type: primitive
 all                       With --list-options, include advanced and deprecated options.
 element                   Apply to an XML attribute of the resource instead of a parameter.
 force|f                   Apply to exactly the named resource, and skip safety checks.
-recursive                 With --set-parameter --meta, also apply to colocated resources.
+recursive                 With --constraints or --set-parameter --meta, follow colocations.
 resource-type|t=TYPE      The XML tag of the resource, such as primitive or group.
 constraints|a             Show the location and colocation constraints of the resource.
 stack|A                   Like --constraints, but follow colocations recursively.
@@ -47,8 +48,8 @@ why|Y                     Explain why resources are not running.
 digests                   Print the parameter digests of the resource on a node.
 delete|D                  Delete the resource from the CIB. Requires --resource-type.
 fail|F                    Tell the cluster that the resource has failed on a node.
-validate:LEVEL            Run the agent's validate-all action on this node.
-option=NAME=VALUE         Accepted for compatibility. Has no effect.
+validate:LEVEL            Run the agent's validate-all action on this node, with this OCF_CHECK_LEVEL.
+option=NAME=VALUE         With --class, a parameter for the agent. This option can be repeated.
 class=STANDARD            With --validate or a --force action, the standard of the agent.
 provider=PROVIDER         With --class, the provider of the agent.
 agent=AGENT               With --class, the name of the agent.
@@ -58,7 +59,7 @@ move|M                    Move the resource with a location constraint.
 ban|B                     Keep the resource off a node with a location constraint.
 clear|U                   Remove the constraints that --move and --ban created.
 lifetime|u=DURATION       With --move or --ban, let the constraint expire after this ISO 8601 duration.
-promoted                  With --move or --ban, apply only to the promoted role.
+promoted                  With --move, --ban or --clear --expired, apply only to the promoted role.
 master                    Same as --promoted.
 expired|e                 With --clear, remove only expired constraints.
 force-start               Run the agent's start action on this node, bypassing the cluster.
@@ -104,6 +105,7 @@ type resourceCommand struct {
 func resourceCommands() []resourceCommand {
 	return []resourceCommand{
 		{"list", false, false, (*resourceTool).list}, {"list-raw", false, false, (*resourceTool).listRaw},
+		{"list-cts", false, false, (*resourceTool).listCTS},
 		{"list-operations", false, false, (*resourceTool).operations}, {"list-all-operations", false, false, (*resourceTool).operations},
 		{"why", false, false, (*resourceTool).why}, {"locate", true, false, (*resourceTool).locate},
 		{"query-xml", true, false, (*resourceTool).queryXML}, {"query-xml-raw", true, false, (*resourceTool).queryXML},
@@ -117,11 +119,18 @@ func resourceCommands() []resourceCommand {
 	}
 }
 
-const needsResource = "Must supply a resource ID with -r/--resource"
+const needsResource = "Must supply a resource id with -r"
 
 // crmResource shows and changes resources: crm_resource(8).
 func crmResource(ctx context.Context, a *answer) int {
 	a.rename(map[string]string{"host": "node", "master": "promoted"})
+	a.xmlFile = a.last("xml-file")
+	if slices.ContainsFunc(a.values("option"), func(o string) bool { return !strings.Contains(o, "=") }) {
+		return a.invalidOption("Error parsing option --option")
+	}
+	if _, ok := a.timeout(); !ok {
+		return a.end(exitInvalid, invalidTimeout, a.last("timeout"))
+	}
 	if text := a.resourceMisuse(); text != "" {
 		return a.end(exitUsage, "%s", text)
 	}
@@ -132,8 +141,7 @@ func crmResource(ctx context.Context, a *answer) int {
 		case "fencing":
 			return a.listOptions(helper.FencingOptions())
 		}
-		a.xml = false
-		return a.end(exitUsage, "Error parsing option --list-options")
+		return a.invalidOption("Error parsing option --list-options")
 	}
 	if code, ok := a.resourceVerb(ctx); ok {
 		return code
@@ -183,14 +191,14 @@ func (a *answer) resourceMisuse() string {
 		for i, word := range a.rest {
 			text += fmt.Sprintf("\n[%d of %d] %s", i+1, len(a.rest), word)
 		}
-		return text
+		return text + "\n"
 	}
 	if !a.has("class") && !a.has("provider") && !a.has("agent") {
 		return ""
 	}
 	switch {
 	case a.has("resource"):
-		return "--class, --agent, and --provider cannot be used with -r/--resource"
+		return "--resource cannot be used with --class, --agent, and --provider"
 	case !a.has("validate") && a.forced() == "":
 		return "--class, --agent, and --provider can only be used with --validate and --force-*"
 	}
@@ -219,7 +227,7 @@ func (r *resourceTool) open(ctx context.Context, command resourceCommand) int {
 		r.addError("%s", console.FormerName(r.id, id))
 		r.id = id
 	}
-	if r.has("resource") && command.option != "list" && command.option != "list-operations" && command.option != "list-all-operations" {
+	if r.has("resource") && !strings.HasPrefix(command.option, "list") && command.option != "delete" {
 		if r.rsc = r.cluster.Find(r.id); r.rsc == nil || r.id == "" {
 			return r.end(exitNoSuch, "Resource '%s' not found\nError performing operation: No such object", r.id)
 		}
@@ -239,24 +247,6 @@ func (r *resourceTool) failsWith(code int) int {
 
 // definition is what the configuration has of the resource named.
 func (r *resourceTool) definition() *cib.Element { return definition(r.Doc, r.id) }
-
-// cleanup makes the cluster forget failures, or with refresh all that is
-// known of a resource, as the verbs of pcs do.
-func (t *toolCall) cleanup(ctx context.Context) int {
-	words := []string{"resource", "cleanup"}
-	if t.has("refresh") {
-		words[1] = "refresh"
-		if t.has("force") {
-			words = append(words, "--force")
-		}
-	}
-	for _, o := range []struct{ option, prefix string }{{"resource", ""}, {"node", "node="}, {"operation", "operation="}, {"interval", "interval="}} {
-		if value, ok := t.value(o.option); ok {
-			words = append(words, o.prefix+value)
-		}
-	}
-	return t.saying(ctx, words...)
-}
 
 // resourceVerb carries out what needs no document or is done as pcs does it;
 // ok is false for anything else.
@@ -278,6 +268,8 @@ func (a *answer) resourceVerb(ctx context.Context) (status int, ok bool) {
 	return exitOK, false
 }
 
+const invalidTimeout = "invalid --timeout value %q: expected a duration such as 30s"
+
 // exitTimeout is the status of what was not over in time (crm_error(8)).
 const exitTimeout = 124
 
@@ -287,49 +279,8 @@ func (t *toolCall) timeout() (time.Duration, bool) {
 	if !given {
 		return 0, true
 	}
-	ms, ok := value.Milliseconds(text)
+	ms, ok := durationMS(text)
 	return time.Duration(ms) * time.Millisecond, ok && ms > 0
-}
-
-// waitIdle waits until the cluster has nothing left to do.
-func (t *toolCall) waitIdle(ctx context.Context) int {
-	limit, ok := t.timeout()
-	if !ok {
-		return t.fails(exitInvalid, "--timeout is no length of time")
-	}
-	if limit == 0 {
-		limit = console.LongestWait
-	}
-	if _, err := t.running(ctx); err != nil {
-		return t.failed(err)
-	}
-	idle, err := t.WaitIdle(ctx, limit)
-	switch {
-	case err != nil:
-		return t.failed(err)
-	case !idle:
-		return t.fails(exitTimeout, "Error performing operation: Timer expired: the cluster still has actions to do after %v", limit)
-	}
-	return exitOK
-}
-
-func (t *toolCall) restart(ctx context.Context) int {
-	rsc, ok := t.value("resource")
-	if !ok {
-		return t.fails(exitUsage, needsResource)
-	}
-	words := []string{"resource", "restart", rsc}
-	if node, ok := t.value("node"); ok {
-		words = append(words, node)
-	}
-	limit, ok := t.timeout()
-	if !ok {
-		return t.fails(exitInvalid, "--timeout is no length of time")
-	}
-	if limit > 0 {
-		words = append(words, "--wait="+strconv.Itoa(int((limit+time.Second-1)/time.Second)))
-	}
-	return t.asPcs(ctx, words...)
 }
 
 // intervalMS reads an interval in milliseconds; "" is 0.
@@ -337,6 +288,6 @@ func intervalMS(text string) (int64, bool) {
 	if strings.TrimSpace(text) == "" {
 		return 0, true
 	}
-	ms, ok := value.Milliseconds(text)
+	ms, ok := durationMS(text)
 	return ms, ok && ms >= 0
 }

@@ -3,6 +3,7 @@ package program
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"gpcs/internal/agents"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/helper"
 	"gpcs/internal/status"
 )
 
@@ -45,11 +47,12 @@ func (a *answer) agentAction(ctx context.Context) int {
 		if target, code = a.forceable(ctx, id, asked, action); code != exitOK {
 			return code
 		}
-	} else if target.Agent.Type == "" {
+	} else if target.Agent == (agentmeta.Name{}) {
 		return a.end(exitUsage, needsResource)
 	} else {
 		target.Env = []string{"OCF_RESOURCE_INSTANCE=test"} // agents ask for one
 	}
+	a.applyAgentOptions(&target, a.last(asked))
 	overrides := cib.NewElement("overrides")
 	for _, word := range a.rest {
 		name, value, _ := strings.Cut(word, "=")
@@ -67,6 +70,8 @@ func (a *answer) agentAction(ctx context.Context) int {
 	}
 	outcome, err := a.Agents().Run(ctx, target.Agent, action, target.Env, target.Timeout)
 	switch {
+	case target.Agent.Type == "":
+		return a.end(exitUsage, "%s:%s: is not a known resource", target.Agent.Standard, target.Agent.Provider)
 	case errors.Is(err, agents.ErrNotInstalled):
 		return a.end(exitUsage, "%s is not a known resource", target.Agent)
 	case err != nil:
@@ -75,18 +80,52 @@ func (a *answer) agentAction(ctx context.Context) int {
 	return a.agentOutcome(asked, id, target.Agent, overrides, outcome)
 }
 
+// applyAgentOptions passes --option, --timeout and the check level on to the agent.
+func (a *answer) applyAgentOptions(target *admin.DebugTarget, checkLevel string) {
+	for _, parameter := range a.values("option") {
+		target.Env = append(target.Env, "OCF_RESKEY_"+parameter)
+	}
+	if checkLevel != "" {
+		target.Env = append(target.Env, "OCF_CHECK_LEVEL="+checkLevel)
+	}
+	if timeout, _ := a.timeout(); timeout > 0 {
+		target.Timeout = timeout
+		target.Env = append(target.Env, fmt.Sprintf("OCF_RESKEY_CRM_meta_timeout=%d", timeout.Milliseconds()))
+	}
+}
+
+// checkCloneInactive refuses to change the role of a clone instance while the cluster runs the clone.
+func (a *answer) checkCloneInactive(doc *cib.Document, id, action string) int {
+	if a.has("force") || action != "start" && action != "promote" && action != "demote" {
+		return exitOK
+	}
+	view, err := status.New(doc, a.Clock())
+	if err != nil {
+		return a.cibError(err)
+	}
+	if len(view.Places(id)) == 0 {
+		return exitOK
+	}
+	a.addError("It is not safe to force-%s %s here: the cluster claims it is already active", action, id)
+	a.addError("Try setting target-role=Stopped first or specifying the force option")
+	return a.end(exitUnsafe, "Error performing operation: %s", exitText(exitUnsafe))
+}
+
 // forceable finds the agent of a resource, if it is one that can be told to do
 // something past the cluster.
 func (a *answer) forceable(ctx context.Context, id, option, action string) (admin.DebugTarget, int) {
 	doc, err := a.document(ctx)
 	if err != nil {
-		return admin.DebugTarget{}, a.failed(err)
+		return admin.DebugTarget{}, a.cibError(err)
 	}
 	e := definition(doc, id)
 	if e == nil {
 		return admin.DebugTarget{}, a.end(exitNoSuch, "Resource '%s' not found\nError performing operation: No such object", id)
 	}
 	if isCloneTag(e.Tag) {
+		if code := a.checkCloneInactive(doc, id, action); code != exitOK {
+			return admin.DebugTarget{}, code
+		}
 		for _, tag := range []string{"primitive", "group"} {
 			if inner := e.SelectElement(tag); inner != nil {
 				e = inner
@@ -96,7 +135,7 @@ func (a *answer) forceable(ctx context.Context, id, option, action string) (admi
 	}
 	unable := func(what string) (admin.DebugTarget, int) {
 		a.addError("Sorry, the %s option doesn't support %s resources", option, what)
-		return admin.DebugTarget{}, a.end(exitUnimplemented, "")
+		return admin.DebugTarget{}, a.end(exitUnimplemented, "Error performing operation: %s", exitText(exitUnimplemented))
 	}
 	switch {
 	case e.Tag == "group":
@@ -105,7 +144,7 @@ func (a *answer) forceable(ctx context.Context, id, option, action string) (admi
 		return unable("bundled")
 	case e.SelectAttrValue("class", "") == "stonith" && option != "validate":
 		a.addError("Sorry, the %s option doesn't support %s resources yet", option, "stonith")
-		return admin.DebugTarget{}, a.end(exitUnimplemented, "")
+		return admin.DebugTarget{}, a.end(exitUnimplemented, "Error performing operation: %s", exitText(exitUnimplemented))
 	}
 	target, reports := admin.Debuggable(doc, e.SelectAttrValue("id", ""), "", action, a.Clock())
 	if reports.Failed() {
@@ -135,6 +174,9 @@ func (a *answer) agentOutcome(option, id string, agent agentmeta.Name, overrides
 		e.AddChild(command)
 	}
 	a.put(e, "Operation %s %s(%s) returned %d (%s)\n", option, of, agent, o.Code, text)
+	if a.has("verbose") {
+		a.put(nil, "%s", o.Output)
+	}
 	if o.Code == 0 {
 		return a.end(exitOK, "")
 	}
@@ -150,11 +192,15 @@ func (a *answer) listAgents() int {
 		if len(finder.Fence()) > 0 {
 			have = append(have, "stonith")
 		}
-		order := []string{"ocf", "lsb", "service", "systemd", "stonith"}
+		order := []string{"ocf", "lsb", "systemd", "service", "stonith"}
 		slices.SortFunc(have, func(x, y string) int { return slices.Index(order, x) - slices.Index(order, y) })
 		return a.putNames(namedList("standards"), have)
 	case a.has("list-ocf-providers"):
-		return a.putNames(namedList("providers"), finder.Providers())
+		e := cib.NewElement("providers", "standard", "ocf")
+		for _, p := range finder.Providers() {
+			e.AddChild(textElement("provider", p))
+		}
+		return a.print(e, "%s", wordLines(finder.Providers()))
 	}
 	if agent, ok := a.value("list-ocf-alternatives"); ok {
 		e := cib.NewElement("providers", "for", agent)
@@ -165,11 +211,11 @@ func (a *answer) listAgents() int {
 				e.AddChild(textElement("provider", p))
 			}
 		}
-		a.put(e, "%s", wordLines(have))
 		if have == nil {
-			return a.end(exitError, "No OCF providers found for agent %s\nError performing operation: Error occurred", agent)
+			a.addError("No OCF providers found for %s", agent)
+			return a.end(exitNoSuch, "Error performing operation: No such object")
 		}
-		return a.end(exitOK, "")
+		return a.print(e, "%s", wordLines(have))
 	}
 	return a.agentsOf(a.last("list-agents"))
 }
@@ -204,7 +250,8 @@ func (a *answer) agentsOf(spec string) int {
 		if provider != "" {
 			of = " and provider '" + provider + "'"
 		}
-		return a.end(exitError, "No agents found for standard '%s'%s\nError performing operation: Error occurred", standard, of)
+		a.addError("No agents found for standard '%s'%s", standard, of)
+		return a.end(exitError, "Error performing operation: Error occurred")
 	}
 	for _, n := range names {
 		e.AddChild(textElement("agent", n))
@@ -218,18 +265,29 @@ func (a *answer) metadata(ctx context.Context, spec string) int {
 	if err != nil {
 		return a.end(exitNoSuch, "'%s' is not a valid agent specification\nError performing operation: No such object", spec)
 	}
-	text, err := a.Agents().Raw(ctx, name)
+	text, err := a.metadataXML(ctx, name)
 	switch {
 	case errors.Is(err, agents.ErrNotInstalled):
 		return a.end(exitNoSuch, "Metadata query for %s failed: No such device or address\nError performing operation: No such object", spec)
 	case err != nil:
 		return a.end(exitError, "Metadata query for %s failed: %v", spec, err)
 	}
-	var xml *cib.Element
-	if a.xml {
-		xml, _ = cib.ParseElement(text) // an agent that prints none has none to be shown
-	}
+	xml := cib.NewElement("metadata")
+	xml.CreateCData(string(text))
 	return a.print(xml, "%s", text)
+}
+
+// metadataXML returns the metadata that an agent prints. Init scripts and systemd units print none, so
+// their metadata is generated.
+func (a *answer) metadataXML(ctx context.Context, name agentmeta.Name) ([]byte, error) {
+	if name.IsOCF() || name.IsStonith() {
+		return a.Agents().Raw(ctx, name)
+	}
+	agent, err := a.Agents().Metadata(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return append([]byte("<?xml version=\"1.0\"?>\n"), cib.Print(helper.ServiceMetadata(agent))...), nil
 }
 
 // DebugActions are the verbs, what they have the agent do, and the options of

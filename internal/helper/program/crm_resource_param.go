@@ -38,10 +38,7 @@ func (r *resourceTool) effective(name string) (string, bool) {
 	e := r.definition()
 	switch {
 	case r.has("element"):
-		if e == nil || e.SelectAttr(name) == nil {
-			return "", false
-		}
-		return e.SelectAttrValue(name, ""), true
+		return r.elementAttribute(name)
 	case r.has("meta"):
 		return r.rsc.Meta.Lookup(name)
 	case r.has("utilization"):

@@ -68,8 +68,7 @@ const (
 // moveAway keeps a resource off the node where it is.
 func (r *resourceTool) moveAway(ctx context.Context) int {
 	current, count := r.activeOn(false)
-	promoted := r.has("promoted")
-	if count != 1 && r.rsc.Promotable {
+	if count != 1 && r.rsc.Top().Promotable {
 		on, instances := r.activeOn(true)
 		if instances != 1 {
 			return r.end(exitUsage, "Resource '%s' not moved: active in %d locations (promoted in %d).\n"+
@@ -77,15 +76,17 @@ func (r *resourceTool) moveAway(ctx context.Context) int {
 				"To prevent '%s' from being promoted at a specific location, specify a node and the --promoted option.",
 				r.id, count, instances, r.id, r.id)
 		}
-		current, count, promoted = on, 1, true
+		current, count = on, 1
 	}
 	if count != 1 {
 		return r.end(exitUsage, "Resource '%s' not moved: active in %d locations.\nTo prevent '%s' from running on a specific location, specify a node.",
 			r.id, count, r.id)
 	}
+	if top := r.rsc.Top(); top != r.rsc && top.Promotable {
+		r.addError("warning: The cluster ignores constraints on '%s', which is part of a clone. Use --resource %s.", r.id, top.ID)
+	}
 	r.node = current
-	s := r.moveOptions(promoted)
-	return r.banOn(ctx, s)
+	return r.banOn(ctx, r.moveOptions(r.has("promoted")))
 }
 
 // activeOn finds where a resource is active, or promoted, and on how many nodes.
@@ -131,7 +132,8 @@ func (r *resourceTool) setEnd(s *admin.MoveConstraint) int {
 	}
 	var known bool
 	if s.Until, known = admin.LifetimeEnd(life, r.Now); !known {
-		return r.end(exitUsage, "Invalid duration specified: %s\nPlease refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", life)
+		r.addError("Invalid duration specified: %s\nPlease refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", life)
+		return r.end(exitUsage, "")
 	}
 	r.put(nil, "Migration will take effect until: %s\n", s.Until.UTC().Format("2006-01-02 15:04:05Z"))
 	return exitOK
@@ -183,7 +185,14 @@ func (r *resourceTool) clear(ctx context.Context) int {
 		s.Node = r.node.Name
 	}
 	var ops []cib.Op
-	for _, id := range admin.MoveConstraints(r.Doc, s, r.has("expired"), r.Clock()) {
+	ids := admin.MoveConstraints(r.Doc, s, r.has("expired"), r.Clock())
+	if prefer := "cli-prefer-" + r.id; r.has("force") && !r.has("expired") && !slices.Contains(ids, prefer) && r.location(prefer) != nil {
+		ids = append(ids, prefer) // even if it names another node
+	}
+	for _, id := range ids {
+		if r.has("expired") && r.has("promoted") && !isForPromoted(r.location(id)) {
+			continue
+		}
 		ops = append(ops, dropLocation(id))
 		if !r.has("quiet") {
 			r.put(nil, "Removing constraint: %s\n", id)
@@ -197,6 +206,23 @@ func (r *resourceTool) clear(ctx context.Context) int {
 	return r.end(exitOK, "")
 }
 
+// location returns the location constraint with this ID, or nil.
+func (r *resourceTool) location(id string) *cib.Element {
+	for _, c := range r.Doc.Section("constraints").SelectElements("rsc_location") {
+		if cib.ID(c) == id {
+			return c
+		}
+	}
+	return nil
+}
+
+// isForPromoted reports whether a location constraint applies only to the promoted role.
+func isForPromoted(location *cib.Element) bool {
+	return slices.ContainsFunc(append(location.SelectElements("rule"), location), func(e *cib.Element) bool {
+		return strings.EqualFold(cib.PresentRole(cib.Value(e, "role")), "Promoted")
+	})
+}
+
 func dropLocation(id string) cib.Op {
 	return cib.Op{Kind: cib.Delete, Path: "/cib/configuration/constraints/rsc_location[@id='" + id + "']"}
 }
@@ -208,7 +234,7 @@ func constraintXML(e *cib.Element) string {
 // fail has the cluster believe that a resource failed on a node.
 func (r *resourceTool) fail(ctx context.Context) int {
 	if r.cibFile() != "" {
-		return r.end(ExitDisconnected, "Error connecting to the controller: Connection refused\nError performing operation: Not connected")
+		return r.end(ExitDisconnected, "Error connecting to controller: Connection refused\nError performing operation: Not connected")
 	}
 	if r.rsc.Kind != model.Primitive {
 		return r.end(exitInvalidParameter, "Only a primitive can fail, and '%s' is none: name one of its members\nError performing operation: %s",
@@ -249,11 +275,15 @@ func (r *resourceTool) historyName() string {
 // elementName is the id of a resource without the number of an instance.
 func elementName(id string) string { name, _, _ := strings.Cut(id, ":"); return name }
 
-// remove deletes a resource from the configuration.
+// remove deletes a resource from the configuration. It succeeds if the resource does not exist.
 func (r *resourceTool) remove(ctx context.Context) int {
 	e := r.definition()
 	if e == nil || e.Tag != r.last("resource-type") {
 		return r.end(exitOK, "")
 	}
-	return r.apply(ctx, cib.Op{Kind: cib.Delete, Path: helper.Path(e)})
+	if err := r.change(ctx, cib.Op{Kind: cib.Delete, Path: helper.Path(e)}); err != nil {
+		status, reason := refusal(err)
+		return r.end(status, "Could not delete resource %s: %s\nError performing operation: %s", r.id, reason, exitText(status))
+	}
+	return r.end(exitOK, "")
 }

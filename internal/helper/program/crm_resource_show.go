@@ -86,8 +86,8 @@ func (r *resourceTool) locate(context.Context) int {
 			text += "resource " + r.id + " is running on: " + p.Node + promoted + "\n"
 		}
 	}
-	if len(places) == 0 && !r.has("quiet") {
-		text = "resource " + r.id + " is NOT running\n"
+	if len(places) == 0 && !r.has("quiet") && !r.xml {
+		r.addError("resource %s is NOT running", r.id)
 	}
 	return r.print(nodes, "%s", text)
 }
@@ -121,13 +121,25 @@ func (r *resourceTool) getProperty(context.Context) int {
 	list := namedList("properties")
 	name := r.last("get-property")
 	text := ""
-	if e := r.definition(); e != nil {
-		if a := e.SelectAttr(name); a != nil {
-			list.add(a.Value, "name", name)
-			text = a.Value + "\n"
-		}
+	if value, ok := r.elementAttribute(name); ok {
+		list.add(value, "name", name)
+		text = value + "\n"
 	}
 	return r.print(list.element(), "%s", text)
+}
+
+// elementAttribute returns an XML attribute of the resource, or else of its template.
+func (r *resourceTool) elementAttribute(name string) (string, bool) {
+	for _, e := range []*cib.Element{r.definition(), r.rsc.XML} {
+		if e != nil && e.SelectAttr(name) != nil {
+			return cib.Value(e, name), true
+		}
+	}
+	return "", false
+}
+
+func (r *resourceTool) listCTS(context.Context) int {
+	return r.print(nil, "%s", helper.CTSList(r.Doc, r.cluster))
 }
 
 func (r *resourceTool) constraints(context.Context) int {
@@ -135,7 +147,7 @@ func (r *resourceTool) constraints(context.Context) int {
 	if err != nil {
 		return r.end(exitError, "%v", err)
 	}
-	c := helper.Constraints{Cluster: cluster, Colocations: sched.ReadColocations(cluster), Resource: cluster.Find(r.id), All: r.has("stack")}
+	c := helper.Constraints{Cluster: cluster, Colocations: sched.ReadColocations(cluster), Resource: cluster.Find(r.id), All: r.has("stack") || r.has("recursive")}
 	if !r.has("force") {
 		c.Resource = c.Resource.Top() // constraints are about groups and clones as wholes
 	}

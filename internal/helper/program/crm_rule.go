@@ -69,7 +69,7 @@ func (a *answer) ruleDocument(ctx context.Context) (*cib.Document, int) {
 	if !given {
 		doc, err := a.document(ctx)
 		if err != nil {
-			return nil, a.failed(err)
+			return nil, a.cibError(err)
 		}
 		return doc, exitOK
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"gpcs/internal/engine/model"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/engine/simulate"
+	"gpcs/internal/helper"
 	"gpcs/internal/release"
 )
 
@@ -33,10 +33,10 @@ save-dotfile|D=FILE       Save the transition graph in the DOT format.
 save-input|I=FILE         Save the input CIB.
 save-output|O=FILE        Save the resulting CIB.
 set-datetime|t=DATE       Simulate at this time instead of now.
-all-actions|a             Accepted for compatibility. Has no effect.
+all-actions|a             With --save-dotfile, include the actions that are optional or blocked.
 profile|P=DIRECTORY       Measure the scheduler on each CIB in this directory.
 repeat|N=COUNT            With --profile, schedule each CIB this many times.
-text-fancy                Accepted for compatibility. Has no effect.
+pending|j                 Show pending operations. This is the default.
 show-utilization|U        Show the utilization of the nodes.
 show-attrs|A              Show node attributes.
 show-failcounts|c         Show fail counts.
@@ -62,12 +62,15 @@ func crmSimulate(ctx context.Context, a *answer) int {
 		return a.profile(dir)
 	}
 	data, err := a.simulated(ctx)
+	if err != nil && a.has("xml-file") {
+		return a.end(exitDataError, "%s", console.Why(err))
+	}
 	if err != nil {
-		return a.documentMissing(err)
+		return a.cibError(err)
 	}
 	doc, err := cib.Parse(data)
 	if err != nil {
-		return a.end(exitError, "%s: %v", a.source(), err)
+		return a.end(exitDataError, "%s: %v", a.source(), err)
 	}
 	if !a.upgradable(doc) {
 		return a.end(exitConfig, "")
@@ -114,14 +117,6 @@ func inputGiven(stdin io.Reader) bool {
 	}
 	info, err := f.Stat()
 	return err == nil && (info.Mode().IsRegular() || info.Mode()&os.ModeNamedPipe != 0)
-}
-
-// documentMissing says why there is no document.
-func (a *answer) documentMissing(err error) int {
-	if errors.Is(err, errToolStopped) {
-		return a.end(ExitDisconnected, "Could not connect to the CIB: Transport endpoint is not connected")
-	}
-	return a.end(exitError, "%s", console.Why(err))
 }
 
 // upgradable tells whether a document is valid in the schema that it names or
@@ -217,7 +212,11 @@ func (s *simulation) Run() error {
 		}
 	}
 	if name, ok := s.value("save-dotfile"); ok {
-		if err := console.Overwrite(name, result.Graph.Dot()); err != nil {
+		dot := result.Graph.Dot()
+		if s.has("all-actions") {
+			dot = helper.DotWithOmitted(result)
+		}
+		if err := console.Overwrite(name, dot); err != nil {
 			return err
 		}
 	}

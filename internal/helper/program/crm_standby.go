@@ -21,7 +21,7 @@ id|i=ID              Use the attribute with this XML ID.
 attr-id=ID           Same as --id.
 quiet|q              Print only the value.
 quiet-old|Q          Same as --quiet.
-verbose|V            Accepted for compatibility. Has no effect.
+verbose|V            Has no effect, because the tools have no debug log.
 version|$            Print the version.
 `
 

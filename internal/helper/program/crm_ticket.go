@@ -30,8 +30,9 @@ attr-value|v=VALUE  The value for --set-attr.
 default|d=VALUE     With --get-attr, print this value if the attribute is not set.
 force|f             Confirm a change to whether the ticket is granted.
 ticket|t=TICKET     The ticket to which the command applies.
-set-name|n=ID       Accepted for compatibility. Has no effect.
-nvpair|i=ID         Accepted for compatibility. Has no effect.
+xml-file|x=FILE     Use the CIB in this file.
+set-name|n=ID       Ignored, as in Pacemaker.
+nvpair|i=ID         Ignored, as in Pacemaker.
 `
 
 // ticketPatience is how long a call waits for the cluster: a change of DC is over
@@ -51,6 +52,7 @@ type ticketTool struct {
 func crmTicket(ctx context.Context, a *answer) int {
 	ctx, cancel := context.WithTimeout(ctx, ticketPatience)
 	defer cancel()
+	a.xmlFile = a.last("xml-file")
 	k := &ticketTool{answer: a}
 	var named bool
 	k.id, named = a.value("ticket")
@@ -70,7 +72,7 @@ func crmTicket(ctx context.Context, a *answer) int {
 		return k.edit(ctx)
 	}
 	if err := k.read(ctx); err != nil {
-		return k.failed(err)
+		return k.cibError(err)
 	}
 	switch query {
 	case "info", "details", "raw":
@@ -169,7 +171,7 @@ func (k *ticketTool) line(s *cib.Element, form string) (e *cib.Element, line str
 	if form == "details" && details != nil {
 		line += "\t(" + strings.Join(details, ", ") + ")"
 	} else if last := s.SelectAttr("last-granted"); last != nil {
-		line += " last-granted=" + k.valueText(*last)
+		line += " last-granted=" + strings.ReplaceAll(k.valueText(*last), "'", `"`)
 	}
 	return e, line
 }

@@ -145,7 +145,7 @@ func (k *ticketTool) notChanged(err error) int {
 		return k.end(exitTimeout, "Could not modify ticket: the cluster did not answer within %v; see what it knows of the ticket: crm_ticket -t %s -q",
 			ticketPatience, k.id)
 	}
-	return k.failed(err)
+	return k.cibError(err)
 }
 
 func (k *ticketTool) refuseGrant() int {

@@ -2,14 +2,14 @@ package program
 
 import (
 	"context"
-	"fmt"
-	"strings"
+	"errors"
 	"time"
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/model"
+	"gpcs/internal/helper"
 )
 
 const crmVerifyOptions = `
@@ -18,13 +18,20 @@ xml-file|x=FILE  Read the CIB from this file.
 xml-pipe|p       Read the CIB from standard input.
 xml-text|X=XML   Use this text as the CIB.
 save-xml|S=FILE  Also save the CIB to this file.
+quiet|q          Print nothing. The exit status has the result.
 `
 
 // crmVerify says whether a configuration is valid: crm_verify(8).
 func crmVerify(ctx context.Context, a *answer) int {
+	if a.lastOf("live-check", "xml-file", "xml-text", "xml-pipe") == "" {
+		return a.end(exitError, "No input specified")
+	}
 	data, err := a.toVerify(ctx)
+	if errors.Is(err, errToolStopped) {
+		return a.cibError(err)
+	}
 	if err != nil {
-		return a.end(exitDataError, "Couldn't parse input: %v", console.Why(err))
+		return a.end(exitConfig, "Couldn't parse input: %v", console.Why(err))
 	}
 	doc, err := cib.Parse(data)
 	if err != nil {
@@ -43,24 +50,27 @@ func crmVerify(ctx context.Context, a *answer) int {
 		}
 	}
 	faults := admin.VerifyCIB(doc)
+	warnings, verdict := helper.FencingLevelWarnings(doc), "Configuration invalid"
 	switch {
 	case len(faults) > 0:
 		faults = withUnclean(doc, a.Clock(), faults[:len(faults)-1]) // the verdict comes last, in words of its own
 	case len(wrong) > 0:
 		faults = []string{"error: CIB did not pass schema validation"}
+	case len(warnings) > 0:
+		verdict = "Configuration may need attention"
 	default:
 		return a.end(exitOK, "")
 	}
 	if a.xml || verbose && !a.has("quiet") {
-		for _, f := range faults {
+		for _, f := range append(warnings, faults...) {
 			a.addError("%s", f)
 		}
 	}
 	switch {
 	case (a.xml || verbose) && !a.has("quiet"):
-		a.addError("Configuration invalid")
+		a.addError("%s", verdict)
 	case !a.has("quiet"):
-		a.addError("Configuration invalid (-V may provide more detail)")
+		a.addError("%s (-V may provide more detail)", verdict)
 	}
 	return a.end(exitConfig, "")
 }
@@ -92,9 +102,6 @@ func (a *answer) toVerify(ctx context.Context) ([]byte, error) {
 	}
 	if a.has("xml-pipe") {
 		return a.input("-")
-	}
-	if !a.has("live-check") {
-		return nil, fmt.Errorf("no configuration source specified, use %s", strings.Join([]string{"-L", "-x", "-X or -p"}, ", "))
 	}
 	doc, err := a.document(ctx)
 	if err != nil {

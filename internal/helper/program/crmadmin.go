@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -8,74 +9,98 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/value"
 )
 
 const crmadminOptions = `
-ipc-name|i=NAME  Accepted for compatibility. Has no effect.
+ipc-name|i=NAME  The client name that Pacemaker logs for --pacemakerd. gpcsd does not log queries.
 pacemakerd|P     Show whether cluster services are running on this node.
 status|S=NODE    Show the state of the controller on a node.
 dc_lookup|D      Print the name of the DC.
 health|H         Show the state of the controller on this node.
-nodes|N:TYPES    List the nodes, optionally only of these types: member, remote, guest.
+nodes|N:TYPES    List the nodes, optionally only of these types: cluster, remote, guest.
 bash-export|B    With --nodes, print shell variable assignments.
 quiet-old|q      Same as --quiet.
-timeout|t=TIME   Wait at most this long for a node to respond.
+timeout|t=TIME   Wait at most this long for a node to respond. The default is 30s, and 0 disables the timeout.
 `
 
-// crmadmin lists the nodes of the configuration and tells how the daemons do:
-// crmadmin(8).
+// crmadmin lists the configured nodes and shows the state of the daemons: crmadmin(8).
 func crmadmin(ctx context.Context, t *toolCall) int {
 	a, code, done := t.start(crmadminOptions)
 	if done {
 		return code
 	}
-	if a.has("nodes") {
+	a.rename(map[string]string{"quiet-old": "quiet"})
+	timeoutMS, ok := durationMS(cmp.Or(a.last("timeout"), "30s"))
+	if !ok || timeoutMS < 0 {
+		return a.invalidOption("invalid --timeout value %q: expected a duration such as 30s", a.last("timeout"))
+	}
+	command := a.lastOf("nodes", "pacemakerd", "dc_lookup", "status", "health")
+	switch command {
+	case "":
+		return a.end(exitUsage, "Must specify a command option")
+	case "nodes":
 		return a.nodes(ctx)
 	}
 	state, err := a.running(ctx)
-	member, _ := memberOf(state, fmt.Sprint(state.View.DC))
-	dc := member.Name
 	switch {
 	case err == errToolStopped:
-		return a.end(ExitDisconnected, "error: Could not connect to controller: Connection refused")
+		a.addError("error: Command failed: Connection refused")
+		return a.end(ExitDisconnected, "")
 	case err != nil:
-		return a.failed(err)
-	case a.has("pacemakerd"):
-		a.put(cib.NewElement("pacemakerd", "sys_from", "pacemakerd", "state", "running"), "Status of pacemakerd: 'Pacemaker is running'\n")
-	case a.has("dc_lookup"):
-		text := "Designated Controller is: %s\n"
-		if a.has("quiet") || a.has("quiet-old") {
-			text = "%s\n"
-		}
-		a.put(cib.NewElement("dc", "node_name", dc), text, dc)
-	case a.has("status"), a.has("health"):
-		node, _ := a.value("status")
-		if node == "" {
-			node = state.Node
-		}
-		if why := a.awaitAnswer(ctx, node); why != "" {
-			return a.end(exitTimeout, "error: No controller answers on %s: %s", node, why)
-		}
-		role := "S_NOT_DC"
-		if node == dc {
-			role = "S_IDLE"
-		}
-		a.put(cib.NewElement("crmd", "node_name", node, "state", role, "result", "ok"), "Controller on %s in state %s: ok\n", node, role)
-	default:
-		return a.end(exitUsage, "Must specify a command option")
+		return a.cibError(err)
 	}
-	return a.end(exitOK, "")
+	dc, _ := memberOf(state, fmt.Sprint(state.View.DC))
+	switch command {
+	case "pacemakerd":
+		now := a.Clock().Format("2006-01-02 15:04:05Z07:00")
+		e := cib.NewElement("pacemakerd", "sys_from", "pacemakerd", "state", "running", "last_updated", now)
+		return a.printValue(e, "running", "Status of pacemakerd: 'Pacemaker is running' (last updated "+now+")")
+	case "dc_lookup":
+		return a.printValue(cib.NewElement("dc", "node_name", dc.Name), dc.Name, "Designated Controller is: "+dc.Name)
+	}
+	node := cmp.Or(a.last("status"), state.Node)
+	if why := a.awaitAnswer(ctx, node, timeoutMS); why != "" {
+		return a.end(exitTimeout, "error: No controller answers on %s: %s", node, why)
+	}
+	role, err := a.controllerState(ctx, node, dc.Name)
+	if err != nil {
+		return a.cibError(err)
+	}
+	return a.printValue(cib.NewElement("crmd", "node_name", node, "state", role, "result", "ok"), role,
+		fmt.Sprintf("Controller on %s in state %s: ok", node, role))
+}
+
+// printValue prints a sentence, or with --quiet only the value that the sentence is about.
+func (a *answer) printValue(xml *cib.Element, value, sentence string) int {
+	if a.has("quiet") {
+		sentence = value
+	}
+	return a.print(xml, "%s\n", sentence)
+}
+
+// controllerState returns the state of a node's controller under Pacemaker's name for it. The DC is
+// S_IDLE only if it confirms that no action is planned or in progress.
+func (a *answer) controllerState(ctx context.Context, node, dc string) (string, error) {
+	switch {
+	case dc == "":
+		return "S_ELECTION", nil
+	case node != dc:
+		return "S_NOT_DC", nil
+	}
+	daemon, err := a.Local()
+	if err != nil {
+		return "", err
+	}
+	if idle, err := daemon.Idle(ctx, time.Second); err != nil || !idle {
+		return "S_TRANSITION_ENGINE", err
+	}
+	return "S_IDLE", nil
 }
 
 // awaitAnswer waits until a member answers what it is sent from now on, and says why it does
 // not. One that died a moment ago is a member still; who asks decides by this whether data
 // may be written (DRBD's fence-peer handler).
-func (a *answer) awaitAnswer(ctx context.Context, node string) string {
-	limit, ok := value.Milliseconds(a.last("timeout"))
-	if !ok || limit <= 0 {
-		limit = 30000
-	}
+func (a *answer) awaitAnswer(ctx context.Context, node string, timeoutMS int64) string {
 	for begin := time.Now(); ; {
 		asked := time.Since(begin)
 		state, err := a.running(ctx)
@@ -87,7 +112,7 @@ func (a *answer) awaitAnswer(ctx context.Context, node string) string {
 			return "it is no member of the cluster that is online"
 		case state.View.Members[i].SilentMS <= asked.Milliseconds():
 			return ""
-		case asked.Milliseconds() > limit:
+		case timeoutMS > 0 && asked.Milliseconds() > timeoutMS:
 			return fmt.Sprintf("it has been silent for %d ms", state.View.Members[i].SilentMS)
 		}
 		time.Sleep(20 * time.Millisecond)
@@ -97,23 +122,22 @@ func (a *answer) awaitAnswer(ctx context.Context, node string) string {
 func (a *answer) nodes(ctx context.Context) int {
 	doc, err := a.document(ctx)
 	if err != nil {
-		return a.failed(err)
-	}
-	kinds, _ := a.value("nodes")
-	if kinds == "" && len(a.rest) > 0 {
-		kinds = a.rest[0]
+		return a.cibError(err)
 	}
 	list, text := cib.NewElement("nodes"), ""
-	for _, n := range NodesByKind(doc, kinds) {
+	for _, n := range NodesByKind(doc, a.last("nodes")) {
 		list.AddChild(cib.NewElement("node", "type", n.kind, "name", n.Name, "id", n.id))
 		switch {
 		case a.has("bash-export"):
 			text += fmt.Sprintf("export %s=%s\n", n.Name, n.id)
-		case a.has("quiet"), a.has("quiet-old"):
+		case a.has("quiet"):
 			text += n.Name + "\n"
 		default:
 			text += fmt.Sprintf("%s node: %s (%s)\n", n.kind, n.Name, n.id)
 		}
+	}
+	if text == "" && !a.has("quiet") && !a.has("bash-export") {
+		text = "No nodes configured\n"
 	}
 	return a.print(list, "%s", text)
 }

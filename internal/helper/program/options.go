@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"gpcs/internal/cib/value"
 	"gpcs/internal/console"
 	"gpcs/internal/getopt"
 )
@@ -97,7 +99,7 @@ func (t *toolCall) parse(table string) error {
 		syntax[i] = o.Option
 	}
 	tokens, err := toolDialect(syntax).Parse(syntax, t.argv)
-	for _, token := range tokens {
+	for _, token := range attachOptionalValues(tokens) {
 		switch {
 		case token.Reserved:
 			t.help(options)
@@ -122,4 +124,46 @@ func (t *toolCall) parse(table string) error {
 		return console.Fail("Unknown option %s", syntaxErr.Word)
 	}
 	return console.Fail("Unknown option %s", syntaxErr.Option)
+}
+
+// attachOptionalValues makes an argument the value of the preceding option if that option accepts a
+// value and has none, as in "--empty pacemaker-3.9". An argument of the form NAME=VALUE stays an argument.
+func attachOptionalValues(tokens []getopt.Token) []getopt.Token {
+	var out []getopt.Token
+	for _, token := range tokens {
+		if n := len(out); n > 0 && token.Option == nil && !token.Reserved && !strings.Contains(token.Value, "=") {
+			if last := &out[n-1]; last.Option != nil && last.Option.Kind == getopt.OptionalValue && last.Value == "" {
+				last.Value = token.Value
+				continue
+			}
+		}
+		out = append(out, token)
+	}
+	return out
+}
+
+// values returns all values of an option that can be repeated.
+func (t *toolCall) values(long string) []string {
+	var values []string
+	for _, w := range t.given {
+		if w.name == long {
+			values = append(values, w.value)
+		}
+	}
+	return values
+}
+
+// invalidOption reports an invalid option. The message is text even if XML was requested, because
+// Pacemaker selects the output format only after it has parsed the command line.
+func (a *answer) invalidOption(format string, args ...any) int {
+	a.xml, a.format = false, "text"
+	return a.end(exitUsage, format, args...)
+}
+
+// durationMS parses a timeout or an interval such as "30", "500ms" or "PT1M", and returns milliseconds.
+func durationMS(text string) (int64, bool) {
+	if d, ok := value.ReadDuration(text); ok {
+		return d.After(time.Unix(0, 0).UTC()).UnixMilli(), true
+	}
+	return value.Milliseconds(text)
 }

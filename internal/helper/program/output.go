@@ -1,6 +1,7 @@
 package program
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/console"
 	"gpcs/internal/release"
 	"gpcs/internal/status"
 )
@@ -17,9 +19,9 @@ const outputOptions = `
 output-as=FORMAT  Print text (the default), xml or none.
 output-to=FILE    Write the output to this file.
 version|$         Print the version.
-verbose|V         Print more details, if the command has any.
+verbose|V         Print more details, if the command has any. The tools have no debug log.
 quiet|Q           Print only the essential result.
-text-fancy        Accepted for compatibility. Has no effect.
+text-fancy        An option of Pacemaker 2.1. Has no effect.
 `
 
 // answer is what a helper program prints: lines of text, or the same as XML
@@ -51,7 +53,7 @@ func (t *toolCall) start(options string, more ...string) (a *answer, status int,
 	case errors.Is(err, errHelp):
 		return a, exitOK, true
 	case err != nil:
-		return a, a.end(exitUsage, "%v", err), true
+		return a, a.invalidOption("%v", err), true
 	case !slices.Contains(append(more, "text", "xml", "none"), a.format):
 		a.format = "text"
 		return a, a.noFormat(t.last("output-as"), errors.New("unknown output format")), true
@@ -61,7 +63,7 @@ func (t *toolCall) start(options string, more ...string) (a *answer, status int,
 		return a, a.noFormat(a.format, err), true
 	}
 	if t.has("version") {
-		return a, t.version(), true
+		return a, a.printVersion(), true
 	}
 	return a, exitOK, false
 }
@@ -163,14 +165,36 @@ func (a *answer) end(code int, format string, args ...any) int {
 	return code
 }
 
-// request is the command line as a shell would take it again.
+// request returns the command line as Pacemaker records it: only arguments with a space are quoted.
 func (t *toolCall) request() string {
 	words := []string{t.name}
 	for _, w := range t.argv {
-		if w == "" || strings.ContainsAny(w, " \t\n'\"\\$`&|;<>()*?[]#~!{}") {
-			w = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
+		if strings.Contains(w, " ") {
+			w = "'" + strings.ReplaceAll(w, "'", `\'`) + "'"
 		}
 		words = append(words, w)
 	}
 	return strings.Join(words, " ")
+}
+
+// runPcs runs a pcs command that does the work of the tool. The command's messages become the tool's
+// text output if it succeeds, and the tool's errors if it fails.
+func (a *answer) runPcs(ctx context.Context, args ...string) int {
+	var messages strings.Builder
+	env := a.Env
+	env.Stdout, env.Stderr = &messages, &messages
+	code := a.pcs(ctx, env, args)
+	if code == exitOK {
+		return a.print(nil, "%s", messages.String())
+	}
+	a.addError("%s", strings.TrimSuffix(messages.String(), "\n"))
+	return a.end(code, "")
+}
+
+// cibError reports that the CIB could not be read or changed, in the requested format.
+func (a *answer) cibError(err error) int {
+	if errors.Is(err, errToolStopped) {
+		return a.end(ExitDisconnected, "Could not connect to the CIB: Transport endpoint is not connected")
+	}
+	return a.end(exitError, "%s", console.Why(err))
 }

@@ -2,47 +2,49 @@ package program
 
 import (
 	"context"
-	"fmt"
+	"strings"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib"
 	"gpcs/internal/release"
 )
 
 const pacemakerdOptions = `
-version|$        Print the version.
 features|F       Print the version and the supported features.
 shutdown|S       Stop cluster services on this node.
-standby|s        Accepted for compatibility. Has no effect.
-foreground|f     Accepted for compatibility. Has no effect.
-pid-file|p=FILE  Accepted for compatibility. Has no effect.
-verbose|V        Accepted for compatibility. Has no effect.
+standby|s        Refused. Run 'pcs node standby' and 'pcs cluster start' instead.
+foreground|f     Ignored, as in Pacemaker.
+pid-file|p=FILE  Ignored, as in Pacemaker.
 `
 
-// pacemakerd tells its version, which agents ask for, and stops the cluster on
-// this node.
-func pacemakerd(ctx context.Context, t *toolCall) int {
-	if err := t.parse(pacemakerdOptions); err != nil {
-		return t.misused(err)
-	}
-	if t.has("shutdown") {
-		if err := t.DoHere(ctx, api.ClusterCommand{Do: "stop"}, "Could not shut down"); err != nil {
-			return t.failed(err)
+// features are the optional parts of Pacemaker that gpcs implements.
+const features = "agent-manpages cibsecrets corosync-ge-2 lsb monotonic remote service systemd"
+
+// pacemakerd prints the version and the features, which agents query, or stops cluster services on this node.
+func pacemakerd(ctx context.Context, a *answer) int {
+	switch {
+	case a.has("features"):
+		list := cib.NewElement("features")
+		for _, name := range strings.Fields(features) {
+			list.AddChild(textElement("feature", name))
 		}
-		return exitOK
+		e := cib.NewElement("pacemakerd", "version", release.Pacemaker, "build", "gpcs", "feature_set", release.Features)
+		return a.print(within(e, list), "Pacemaker %s (Build: gpcs)\n Supporting v%s: %s\n", release.Pacemaker, release.Features, features)
+	case a.has("shutdown"):
+		if err := a.DoHere(ctx, api.ClusterCommand{Do: "stop"}, "Could not shut down"); err != nil {
+			return a.cibError(err)
+		}
+		return a.end(exitOK, "")
 	}
-	if !t.has("version") && !t.has("features") {
-		return t.fails(exitUsage, "the cluster is one service here, to start it type: pcs cluster start")
-	}
-	if t.has("features") {
-		fmt.Fprintf(t.Stdout, "Pacemaker %s (Build: gpcs)\n Supporting v%s: agent-manpages cibsecrets corosync-ge-2 monotonic remote systemd\n",
-			release.Pacemaker, release.Features)
-		return exitOK
-	}
-	return t.version()
+	return a.end(exitUsage, "the cluster is one service here, to start it type: pcs cluster start")
 }
 
-// version prints the release whose behaviour the helper programs have.
-func (t *toolCall) version() int {
-	fmt.Fprintf(t.Stdout, "Pacemaker %s\n", release.Pacemaker)
-	return exitOK
+// printVersion prints the Pacemaker release that the tools stand for.
+func (a *answer) printVersion() int {
+	e := cib.NewElement("version", "program", "Pacemaker", "version", release.Pacemaker, "author", "the gpcs contributors",
+		"build", "gpcs", "features", features)
+	return a.print(e, "Pacemaker %s\n", release.Pacemaker)
 }
+
+// version is printVersion for a tool that has only text output.
+func (t *toolCall) version() int { return (&answer{toolCall: t}).printVersion() }
