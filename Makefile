@@ -16,7 +16,7 @@ SCRIPTS ?= 660
 INPUTS ?= 300
 FUZZTIME ?= 1m
 
-.PHONY: build setup demo bench-beside test compat sim sim-fencing sim-mutants vqsim models nemesis vmlab fuzz record lint parity bench bench-engine bench-failover bench-fencing clean install man packages lint-packages lab beside parity-cli bench-cli salads grammar variants shots picture bench-page left-open
+.PHONY: build setup demo bench-beside test compat sim sim-fencing sim-mutants vqsim models nemesis vmlab fuzz record lint parity bench bench-engine bench-failover bench-fencing clean install man packages lint-packages lab beside parity-cli compare-tools bench-cli salads grammar variants shots picture bench-page left-open
 
 build:
 	scripts/build bin
@@ -177,6 +177,10 @@ lab:
 # the recordings lie beside the repository.
 parity-cli:
 	$(GO) test -count=1 -v -run '^TestRecordedCalls$$' ./test/pcscorpus ./test/clicorpus
+
+# Compares the options of the Pacemaker tools with Pacemaker 3.0 below GPCS_STACK_ROOT. Needs root.
+compare-tools: build
+	$(GO) run ./test/toolcompare $(ARGS)
 
 # The installed pcs beside ours on the same calls: how much faster, and whether
 # jumbled words end with the same exit status.
