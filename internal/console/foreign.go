@@ -67,18 +67,27 @@ func Reason(out, errs string) string {
 
 var systemctl = Foreign{"systemd", "/usr/bin/systemctl"}
 
-// ManageUnit has systemd start, stop, kill, enable or disable a unit; service
-// is how messages call it.
+// ManageUnit tells systemd to start, stop, kill, enable or disable a unit. service is its name in messages. A unit that
+// is not installed counts as stopped and disabled.
 func (c *Call) ManageUnit(ctx context.Context, action, service, unit string) error {
 	done := map[string]string{"start": "started", "stop": "stopped", "enable": "enabled", "disable": "disabled", "kill": "killed"}[action]
-	if !c.unitInstalled(unit) {
+	if c.unitInstalled(unit) {
+		_, err := c.Foreign(ctx, systemctl, action, unit+".service")
+		if err != nil && (action != "kill" || !c.unitIsDown(ctx, unit)) { // systemctl fails if there is no process to kill
+			return Fail("Unable to %s %s: %v", action, service, err)
+		}
+	} else if action == "start" || action == "enable" {
 		return Fail("Unable to %s %s: there is no unit %s on this node, %s is not installed", action, service, unit, service)
-	}
-	if _, err := c.Foreign(ctx, systemctl, action, unit+".service"); err != nil {
-		return Fail("Unable to %s %s: %v", action, service, err)
 	}
 	c.Say(report.NewInfo("SERVICE_ACTION_SUCCEEDED", service+" "+done))
 	return nil
+}
+
+// unitIsDown reports whether systemd confirms that a unit is not running.
+func (c *Call) unitIsDown(ctx context.Context, unit string) bool {
+	out, _, _, err := c.RunForeign(ctx, systemctl, "is-active", unit+".service")
+	state := strings.TrimSpace(out)
+	return err == nil && (state == "inactive" || state == "failed")
 }
 
 // unitInstalled looks for a unit where packages and administrators put them.

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/client"
 	"gpcs/internal/report"
+	"gpcs/internal/units"
 )
 
 // Daemons returns what talks to daemons, with --request-timeout and --debug of
@@ -280,7 +281,7 @@ func (c *Call) DoHere(ctx context.Context, order api.ClusterCommand, failure str
 	if err != nil {
 		return err
 	}
-	if err := daemon.Do(ctx, order); err != nil {
+	if err := daemon.Do(ctx, order); err != nil && !units.DoneWithoutDaemon(c.Root, order.Do, err) {
 		return Fail("%s: %s", failure, Why(err))
 	}
 	return nil

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"time"
 
 	"gpcs/internal/api"
@@ -329,8 +328,8 @@ func (d *Daemon) awaitCommand(ctx context.Context) {
 
 // The two marks on disk that say when cluster services are to run.
 
-func (d *Daemon) enabledFile() string { return filepath.Join(d.opts.Root.StateDir(), "enabled") }
-func (d *Daemon) runningFile() string { return filepath.Join(d.opts.Root.RunDir(), "running") }
+func (d *Daemon) enabledFile() string { return units.EnabledMarker(d.opts.Root) }
+func (d *Daemon) runningFile() string { return units.RunningMarker(d.opts.Root) }
 
 func exists(name string) bool {
 	_, err := os.Stat(name)

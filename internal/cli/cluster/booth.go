@@ -318,6 +318,9 @@ func boothAuthfile(c *console.Call, on bool) error {
 
 func boothDestroy(ctx context.Context, c *console.Call, b boothFiles) error {
 	doc, err := c.ReadCIB(ctx)
+	if _, missing := os.Stat(c.Root.CorosyncConf()); err != nil && errors.Is(missing, os.ErrNotExist) && !c.OnRemoteNode() {
+		doc, err = nil, nil // an arbitrator is not in a cluster
+	}
 	if err != nil {
 		return err
 	}

@@ -23,8 +23,10 @@ func boothUses(ctx context.Context, c *console.Call, b boothFiles, doc *cib.Docu
 	used := func(how string) {
 		out = append(out, report.NewError("BOOTH_CONFIG_IS_USED", fmt.Sprintf("booth instance '%s' is used %s", b.instance, how)))
 	}
-	if ids := admin.BoothResources(doc, b.onNode); len(ids) > 0 {
-		used("in cluster resource '" + ids[0] + "'")
+	if doc != nil {
+		if ids := admin.BoothResources(doc, b.onNode); len(ids) > 0 {
+			used("in cluster resource '" + ids[0] + "'")
+		}
 	}
 	unit := "booth@" + b.instance
 	if c.UnitIs(ctx, "is-active", unit) {

@@ -117,8 +117,13 @@ func qdeviceModel(c *console.Call, most int) error {
 	return nil
 }
 
-// manageQnetd has systemd do something with the daemon.
+// manageQnetd tells systemd to start, stop, kill, enable or disable the qnetd server.
 func manageQnetd(ctx context.Context, c *console.Call, action string) error {
+	if action == "stop" || action == "kill" {
+		if _, err := qnetd.Ask(ctx, c.Root.QnetdSocket(), "status"); err == nil && !c.UnitIs(ctx, "is-active", qnetdUnit) {
+			return console.Fail("Unable to %s quorum device: it was not started by systemd. Terminate the process 'gpcsd qnetd'", action)
+		}
+	}
 	return c.ManageUnit(ctx, action, "quorum device", qnetdUnit)
 }
 
@@ -153,9 +158,6 @@ func qdeviceDestroy(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	store := c.Root.QnetdStore()
-	if !certs.Store(store).Initialized() {
-		return console.Fail("Quorum device 'net' has not been initialized yet")
-	}
 	if err := qdeviceUnused(ctx, c); err != nil {
 		return err
 	}
