@@ -113,7 +113,7 @@ func (f *Form) RemoveResources(exists func(id string) bool) command.Request {
 
 // Cleanup decodes resource_cleanup.
 func (f *Form) Cleanup() command.Request {
-	return command.ForgetHistory{Resource: f.required("resource"), OnlyFailed: true}
+	return command.ForgetHistory{Resource: f.required("resource"), OnlyFailed: true, Strict: f.Flag("strict")}
 }
 
 // Refresh decodes resource_refresh.
