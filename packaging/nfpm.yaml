@@ -62,8 +62,18 @@ overrides:
       - corosync-qdevice (= 3.0.3)
       - corosync-qnetd (= 3.0.3)
       - sbd (= 1.5.2)
-    conflicts: [pcs, pacemaker, pacemaker-cli-utils, pacemaker-remote, pacemaker-resource-agents, corosync, corosync-qdevice, corosync-qnetd, sbd]
-    replaces: [pcs, pacemaker, pacemaker-cli-utils, pacemaker-remote, pacemaker-resource-agents, corosync, corosync-qdevice, corosync-qnetd, sbd]
+    # Version 0~gpcs is the empty package from packaging/deb/apt-names.
+    conflicts: &replaced
+      - pcs (>> 0~gpcs)
+      - pacemaker (>> 0~gpcs)
+      - pacemaker-cli-utils (>> 0~gpcs)
+      - pacemaker-remote (>> 0~gpcs)
+      - pacemaker-resource-agents (>> 0~gpcs)
+      - corosync (>> 0~gpcs)
+      - corosync-qdevice (>> 0~gpcs)
+      - corosync-qnetd (>> 0~gpcs)
+      - sbd (>> 0~gpcs)
+    replaces: *replaced
     scripts:
       postinstall: packaging/deb/postinst
       preremove: packaging/deb/prerm
