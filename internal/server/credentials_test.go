@@ -245,7 +245,7 @@ func TestRenewCertificate_PinnedClientsKeepWorking(t *testing.T) {
 	pair, err := certificate()
 	check(t, err)
 	write(t, n.Root.Certificate(), string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Leaf.Raw})))
-	n.Certificate = pair
+	n.StartAPI(pair)
 	config, err := n.tlsConfig()
 	check(t, err)
 	listener := httptest.NewUnstartedServer(n.Handler())
