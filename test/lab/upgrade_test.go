@@ -10,7 +10,7 @@ import (
 // packageFormats has the commands that install or upgrade /root/package.FORMAT.
 var packageFormats = []struct{ name, pattern, install string }{
 	{"deb", "gpcs_*.deb", "apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 /root/package.deb"},
-	{"rpm", "gpcs-*.rpm", "rpm -U --nodeps --force-debian /root/package.rpm"},
+	{"rpm", "gpcs-*.rpm", "rpm -U --nodeps /root/package.rpm"},
 }
 
 // releasePackages returns the directory with the packages of a release, which it builds on first use.
