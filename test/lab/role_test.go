@@ -26,7 +26,7 @@ const (
 		edit() { pcs -f new.xml -- "$@" >/dev/null 2>&1; }
 		edit property set stonith-enabled=false
 		edit resource create virtual_ip ocf:heartbeat:IPaddr2 ip=192.168.1.100 cidr_netmask=24
-		edit resource create web_server ocf:heartbeat:nginx configfile=/etc/nginx/nginx.conf
+		edit resource create web_server ocf:heartbeat:nginx configfile=/etc/nginx/nginx.conf op monitor interval=10s timeout=20s
 		edit resource group add site virtual_ip web_server
 		if crm_diff --no-version --original old.xml --new new.xml >diff.xml; then echo unchanged; exit; fi
 		cibadmin --verbose --patch --xml-file diff.xml >/dev/null 2>&1; echo changed`
