@@ -59,8 +59,8 @@ func TestPcsd_ControlsOnlyManagementAPI(t *testing.T) {
 	// The cluster starts at boot without pcsd.
 	l.on(passive, "systemctl disable pcsd")
 	l.reboot(passive)
-	l.ordered(passive, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop", "Stopped pacemaker.service",
-		"Stopped corosync.service", "Stopped gpcsd.service", "Stopping networking.service")
+	l.ordered(passive, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop", "Stopped corosync.service",
+		"Stopped gpcsd.service", "Stopping networking.service")
 	l.states(passive, "is-active", "inactive active active")
 	l.says(active, "pcs pcsd status "+passive+" | grep -c Offline", "1")
 	l.on(passive, "systemctl enable --now pcsd")

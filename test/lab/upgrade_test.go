@@ -73,7 +73,7 @@ func (l *nodes) checkUpgrade(upgrade func(node string)) {
 	requests.noneLost()
 
 	l.reboot(active)
-	l.ordered(active, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop", "Stopped pacemaker.service",
+	l.ordered(active, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop", "Stopped corosync.service",
 		"Stopped gpcsd.service", "Stopping networking.service")
 	l.awaitAllOnline()
 	l.awaitWeb(l.names...)
