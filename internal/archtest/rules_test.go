@@ -60,6 +60,7 @@ var neighbours = map[string][]string{
 	"cluster/link":       {"cluster/leasefile"},
 	"cluster/roster":     {"cluster/link"},
 	"engine/executor":    {"engine/agent"},
+	"engine/alerter":     {"agents"},
 	"agents":             {"ocf"},
 	"engine/agent":       {"agents", "fence/device"},
 	"client":             {"auth"},

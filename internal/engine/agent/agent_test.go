@@ -103,7 +103,10 @@ exit $OCF_RESKEY_code`)
 
 func TestEnvironment(t *testing.T) {
 	t.Setenv("PCMK_debug", "yes")
-	t.Setenv("SECRET_OF_THE_DAEMON", "x")
+	t.Setenv("https_proxy", "http://proxy.example:3128")
+	t.Setenv("NOTIFY_SOCKET", "/run/systemd/notify")
+	t.Setenv("OCF_RESKEY_stray", "x")
+	t.Setenv("CIB_user", "alice")
 	n := newNode(t)
 	n.agent("env", "env > $HA_RSCTMP/env; echo action=$1 >> $HA_RSCTMP/env")
 	req := ocf("env", "monitor", "state", "/run/x y", "CRM_meta_clone-max", "2", "OCF_CHECK_LEVEL", "10")
@@ -119,12 +122,13 @@ func TestEnvironment(t *testing.T) {
 		"OCF_RESKEY_CRM_meta_clone_max=2", "OCF_RESKEY_CRM_meta_interval=0", "OCF_RESKEY_CRM_meta_timeout=15000",
 		"OCF_RESKEY_CRM_meta_on_node=node1", "OCF_RESKEY_crm_feature_set=3.20.0",
 		"HA_LOGFACILITY=daemon", "HA_debug=0", "LC_ALL=C", "PCMK_debug=yes", "action=monitor",
+		"https_proxy=http://proxy.example:3128",
 	} {
 		if !strings.Contains(env, "\n"+want+"\n") {
 			t.Errorf("no %q in the agent's environment", want)
 		}
 	}
-	for _, bad := range []string{"SECRET_OF_THE_DAEMON", "OCF_RESKEY_OCF_CHECK_LEVEL", "SHELL", "HOME", "USER", "LOGNAME"} {
+	for _, bad := range []string{"NOTIFY_SOCKET", "OCF_RESKEY_stray", "CIB_user", "OCF_RESKEY_OCF_CHECK_LEVEL", "SHELL", "HOME", "USER", "LOGNAME"} {
 		if strings.Contains(env, "\n"+bad+"=") {
 			t.Errorf("%s must not reach the agent", bad)
 		}

@@ -21,8 +21,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/agents"
 	"gpcs/internal/engine/alert"
-	"gpcs/internal/paths"
 	"gpcs/internal/redact"
 	"gpcs/internal/script"
 )
@@ -209,8 +209,8 @@ func (r *Runner) runProcess(c call) (said string, err error) {
 	defer cancel()
 	program, words := script.Command(c.target.Path)
 	cmd := exec.CommandContext(ctx, program, words...)
-	cmd.Env = append([]string{"PATH=" + paths.AgentPath, "LC_ALL=C", "SHELL=/bin/sh", "HOME=/var/lib/pacemaker", "HA_LOGFACILITY=daemon",
-		"USER=hacluster", "LOGNAME=hacluster"}, c.env...)
+	cmd.Env = append(agents.Environment("pacemaker-execd"), "SHELL=/bin/sh", "HOME=/var/lib/pacemaker", "USER=hacluster", "LOGNAME=hacluster")
+	cmd.Env = append(cmd.Env, c.env...)
 	if c.cause != nil {
 		if text := c.cause(); text != "" {
 			cmd.Env = append(cmd.Env, alert.Environ(alert.Var{Name: "cause", Value: text})...)
