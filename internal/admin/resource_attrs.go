@@ -45,7 +45,7 @@ func (c attrCheck) updated(current, change edit.Pairs) report.List {
 		return nil
 	}
 	final := current
-	var removed, set edit.Pairs
+	var removed, added, set edit.Pairs
 	for _, p := range change {
 		if p.Value == "" {
 			final = final.Without(p.Name)
@@ -53,11 +53,12 @@ func (c attrCheck) updated(current, change edit.Pairs) report.List {
 			continue
 		}
 		final = final.With(p.Name, p.Value)
+		set = append(set, p)
 		if _, had := current.Get(p.Name); !had {
-			set = append(set, p)
+			added = append(added, p)
 		}
 	}
-	out := c.names(set)
+	out := c.names(added)
 	out = append(out, c.deprecated(set)...)
 	if len(removed) > 0 {
 		out = append(out, c.required(final, removed)...)
