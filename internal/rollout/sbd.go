@@ -75,7 +75,8 @@ func (e *Env) EnableSBD(ctx context.Context, base []byte, cluster *conf.Corosync
 			return c.each(ctx, "sbd enabled", Remote("sbd_enable", 0, nil))
 		}, nil))
 	p.Done = append(p.Done, sbdRestart)
-	p.Then = []Step{c.watchdogTimeout("let the cluster work out stonith-watchdog-timeout", "remove_stonith_watchdog_timeout")}
+	remove := c.watchdogTimeout("let the cluster work out stonith-watchdog-timeout", "remove_stonith_watchdog_timeout")
+	p.Then = []Step{remove.Surely("pcs property set stonith-watchdog-timeout=")}
 	return p, nil
 }
 
@@ -109,8 +110,8 @@ func (e *Env) DisableSBD(ctx context.Context, nodes []string) (*Plan, error) {
 			e.Say(report.NewInfo("SERVICE_ACTION_STARTED", "Disabling sbd..."))
 			return g.each(ctx, "sbd disabled", Remote("sbd_disable", 0, nil))
 		}, func(context.Context) {
-			e.Say(report.NewError("", "SBD is not disabled on all nodes. The running cluster is unharmed; run 'pcs stonith sbd disable' again "+
-				"before cluster services of "+strings.Join(g.names, ", ")+" are restarted"))
+			e.Say(report.NewError("", "SBD is not disabled on all nodes, and a running cluster no longer fences by watchdog. "+
+				"Run 'pcs stonith sbd disable' again before cluster services of "+strings.Join(g.names, ", ")+" are restarted"))
 		}),
 	}}, nil
 }
@@ -241,18 +242,32 @@ func (c *sbdChange) restore(ctx context.Context) {
 	})
 }
 
-// watchdogTimeout has the first node that can change stonith-watchdog-timeout;
-// as with pcs nothing ends for that none could.
+// watchdogTimeout changes stonith-watchdog-timeout through a node on which the cluster runs, and fails if no such node
+// can do that. The CIB of a stopped cluster is not changed; the nodes only warn if it has the property.
 func (g *group) watchdogTimeout(what, command string) Step {
 	return g.step(what, func(ctx context.Context) error {
-		for _, t := range g.targets {
+		var running []*client.Target
+		client.Each(ctx, g.targets, func(ctx context.Context, t *client.Target) (api.State, error) { return t.State(ctx) },
+			func(t *client.Target, state api.State, err error) {
+				if err == nil && state.Running {
+					running = append(running, t)
+				}
+			})
+		targets := running
+		if running == nil {
+			targets = g.targets
+		}
+		for _, t := range targets {
 			_, err := t.Remote(ctx, command, nil)
 			if err == nil {
-				break
+				return nil
 			}
 			r := CallFailed(err)
 			g.Say(report.NewWarning(r.Code, r.Text))
 		}
-		return nil
+		if running == nil {
+			return nil
+		}
+		return g.Conclude(report.List{report.NewError("CIB_PUSH_ERROR", "Unable to "+what)})
 	}, nil)
 }
