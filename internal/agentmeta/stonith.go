@@ -2,6 +2,13 @@ package agentmeta
 
 import "slices"
 
+// ClusterActions are the actions that the cluster itself performs for a fence device. Every fence agent has them,
+// whether or not its metadata says so.
+var ClusterActions = []string{"stop", "start"}
+
+// ClusterActionTimeout is the suggested timeout of the ClusterActions.
+const ClusterActionTimeout = "20s"
+
 // asStonith makes a fence agent's parameters those of a fence device: the
 // cluster itself says which action to run, and Pacemaker finds the port.
 func asStonith(a *Agent) {
@@ -16,6 +23,11 @@ func asStonith(a *Agent) {
 			p.DeprecatedBy = []string{"pcmk_off_action", "pcmk_reboot_action"}
 		case "port", "plug", "method":
 			p.Required = false
+		}
+	}
+	for _, name := range ClusterActions {
+		if !slices.Contains(a.ActionNames(), name) {
+			a.Actions = append(a.Actions, Action{Name: name, Timeout: ClusterActionTimeout})
 		}
 	}
 	for _, p := range deviceParameters {

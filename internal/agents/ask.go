@@ -1,6 +1,7 @@
 package agents
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,9 @@ import (
 
 // ErrNotInstalled is returned for an agent that is not there.
 var ErrNotInstalled = errors.New("no such agent")
+
+// ErrTimeout is returned for an agent that does not exit in time.
+var ErrTimeout = errors.New("did not end")
 
 // askTimeout is how long an agent may take to print its metadata.
 const askTimeout = 20 * time.Second
@@ -42,9 +46,13 @@ func (f Finder) Metadata(ctx context.Context, name agentmeta.Name) (agentmeta.Ag
 	return agentmeta.Parse(name, text)
 }
 
-// Raw returns an agent's metadata as the agent prints it.
+// Raw returns an agent's metadata as the agent prints it. A fence agent's metadata is completed as Pacemaker does.
 func (f Finder) Raw(ctx context.Context, name agentmeta.Name) ([]byte, error) {
-	return f.ask(ctx, name)
+	text, err := f.ask(ctx, name)
+	if err == nil && name.IsStonith() {
+		text = completeFenceMetadata(text)
+	}
+	return text, err
 }
 
 // ask returns what an OCF or fence agent prints about itself.
@@ -79,7 +87,8 @@ func (f Finder) Installed(name agentmeta.Name) bool {
 // run runs an agent with the environment that OCF 1.1 promises and returns
 // its standard output. Its error output is in the error only.
 func (f Finder) run(ctx context.Context, name agentmeta.Name, path string, args, env []string, input string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	timeout := cmp.Or(f.Timeout, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	program, words := script.Command(path, args...)
 	cmd := exec.CommandContext(ctx, program, words...)
@@ -92,7 +101,7 @@ func (f Finder) run(ctx context.Context, name agentmeta.Name, path string, args,
 		return nil, fmt.Errorf("the output of %s is %w", path, bounded.TooLargeError{Limit: out.Limit})
 	}
 	if ctx.Err() == context.DeadlineExceeded {
-		return nil, fmt.Errorf("%s %s did not end within %s", path, strings.Join(args, " "), askTimeout)
+		return nil, fmt.Errorf("%s %w within %s", strings.Join(append([]string{path}, args...), " "), ErrTimeout, timeout)
 	}
 	if fault := script.Fault(path); err != nil && fault != "" {
 		err = fmt.Errorf("%s cannot be run: %s", path, fault)

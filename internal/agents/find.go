@@ -5,14 +5,18 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"gpcs/internal/agentmeta"
+	"gpcs/internal/engine/builtin"
 	"gpcs/internal/paths"
 )
 
 // Finder finds and asks the agents under one root.
 type Finder struct {
 	Root paths.Root
+	// Timeout limits an agent's metadata and validation actions. 0 selects a default.
+	Timeout time.Duration
 }
 
 // The places of agents other than OCF's.
@@ -73,7 +77,9 @@ func (f Finder) MissingPackage(name agentmeta.Name) string {
 	switch {
 	case name.IsOCF() && name.Provider == "heartbeat" && len(programs(filepath.Join(f.ocfDir(), name.Provider))) == 0:
 		return "resource-agents"
-	case name.IsStonith() && !slices.ContainsFunc(programs(f.Root.Join(fenceDir)), func(n string) bool { return strings.HasPrefix(n, "fence_") }):
+	case name.IsStonith() && !slices.ContainsFunc(programs(f.Root.Join(fenceDir)), func(n string) bool {
+		return strings.HasPrefix(n, "fence_") && n != builtin.WatchdogAgent // gpcs installs that one
+	}):
 		return "fence-agents (Debian) or fence-agents-all (Fedora)"
 	}
 	return ""

@@ -53,7 +53,7 @@ func (f Finder) find(name agentmeta.Name) (found, error) {
 		return found{}, fmt.Errorf("%w: %s", ErrNotInstalled, name)
 	}
 	path, err := f.Program(name)
-	if err == nil {
+	if err == nil && !(name.IsStonith() && name.Type == builtin.WatchdogAgent) { // the cluster never runs that program
 		return found{path: path}, nil
 	}
 	if own := f.ownMetadata(name); own != nil {

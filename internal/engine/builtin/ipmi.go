@@ -8,7 +8,7 @@ import (
 
 // FenceAgents are the fence agents that are built in.
 func FenceAgents() []string {
-	return []string{"fence_idrac", "fence_ilo3", "fence_ilo4", "fence_ilo5", "fence_imm", "fence_ipmilan", "fence_ipmilanplus", SBDAgent}
+	return []string{"fence_idrac", "fence_ilo3", "fence_ilo4", "fence_ilo5", "fence_imm", "fence_ipmilan", "fence_ipmilanplus", SBDAgent, WatchdogAgent}
 }
 
 // fenceParameter is a parameter of a built-in fence agent.

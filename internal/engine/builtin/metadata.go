@@ -41,6 +41,9 @@ func Metadata(class, provider, typ string) string {
 	if typ == SBDAgent && class == "stonith" {
 		return sbdMetadata()
 	}
+	if typ == WatchdogAgent && class == "stonith" {
+		return watchdogMetadata()
+	}
 	return ""
 }
 
