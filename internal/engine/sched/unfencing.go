@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/engine/digest"
 	"gpcs/internal/engine/history"
 	"gpcs/internal/engine/model"
 )
@@ -37,18 +36,23 @@ func (p *planner) unfenceNode(n *node, reason string) {
 }
 
 // unfenceAnew has a node, or with n nil all nodes, unfenced again because a
-// device has changed.
+// device has changed. It skips a node that is already unfenced with the new parameters.
 func (p *planner) unfenceAnew(r *resource, n *node, reason string) {
 	if !p.Unfencing || !r.IsFenceDevice {
 		return
 	}
+	unfence := func(n *node) {
+		if !p.UnfencedWith(r.Resource, n.fact()) {
+			p.unfenceNode(n, reason)
+		}
+	}
 	if n != nil && n.Online && !n.Unclean && !n.ShuttingDown {
-		p.unfenceNode(n, reason)
+		unfence(n)
 		return
 	}
 	for _, m := range p.Nodes {
 		if r.Allowed[m.Index].In {
-			p.unfenceNode(m, reason)
+			unfence(m)
 		}
 	}
 }
@@ -91,12 +95,10 @@ func (p *planner) deviceDigests(a *action) bool {
 		})
 	}
 	for _, d := range slices.Backward(devices) {
-		values := p.OpParams(a.node.fact(), p.FindOp(d.Resource, "on", 0, true))
-		values.SetDefaults(p.Params(d.Resource, a.node.fact()))
-		whole, public := digest.Operation(values, 0), digest.Secure(model.WithoutFencerParams(values), model.SecretParams)
-		changed = changed || p.deviceChanged(d, a.node, whole, public)
-		all.WriteString(d.ID + ":" + d.Type + ":" + whole + ",")
-		secure.WriteString(d.ID + ":" + d.Type + ":" + public + ",")
+		whole, public := p.UnfencingDigests(d.Resource, a.node.fact())
+		changed = changed || deviceChanged(a.node, whole, public)
+		all.WriteString(whole + ",")
+		secure.WriteString(public + ",")
 	}
 	a.meta.Set("digests-all", all.String())
 	a.meta.Set("digests-secure", secure.String())
@@ -105,11 +107,7 @@ func (p *planner) deviceDigests(a *action) bool {
 
 // deviceChanged compares a device with what the node's attributes say that it
 // was unfenced with, if they do.
-func (p *planner) deviceChanged(d *resource, n *node, whole, public string) bool {
-	known, ok := n.Attributes.Lookup("#digests-all")
-	if !ok {
-		return false
-	}
-	entry := func(digest string) string { return d.ID + ":" + d.Type + ":" + digest }
-	return !strings.Contains(known, entry(whole)) && !strings.Contains(n.Attributes.Get("#digests-secure"), entry(public))
+func deviceChanged(n *node, whole, public string) bool {
+	known, ok := n.Attributes.Lookup(model.AllDigestsAttribute)
+	return ok && !strings.Contains(known, whole) && !strings.Contains(n.Attributes.Get(model.SecureDigestsAttribute), public)
 }
