@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/migration"
+	"gpcs/internal/agents"
 	"gpcs/internal/auth"
 	"gpcs/internal/bounded"
 	"gpcs/internal/cib"
@@ -218,6 +219,10 @@ func stackSettings(c *console.Call) []migration.Setting {
 	for _, dir := range []string{"/etc/sysconfig", "/etc/default"} {
 		for _, file := range []string{"corosync", "pacemaker", "pcsd"} {
 			for _, a := range settings(c, dir+"/"+file) {
+				// gpcsd hands proxies and other variables that are not Pacemaker's own to the agents.
+				if a.Name == "PCMK_panic_action" || file == "pacemaker" && !strings.HasPrefix(a.Name, "PCMK_") && agents.IsInherited(a.Name) {
+					continue
+				}
 				if a.Value != "" && !slices.Contains(quiet, a.Name) && !slices.Contains(forRemote, a.Name) {
 					list = append(list, migration.Setting{File: dir + "/" + file, Name: a.Name})
 				}

@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"os"
 	"time"
 
 	"gpcs/internal/api"
@@ -29,9 +31,10 @@ func (i *instance) wasFenced(doc *cib.Document) bool {
 		i.shutOut = fence.ShutOut(doc, i.name)
 		reaction := controller.Reaction(doc, time.Now())
 		if reaction == controller.Panic {
-			i.log.Error("fencing-reaction is panic: this machine restarts now")
-			if err := watchdog.Restart(); err != nil {
-				i.log.Error("this machine cannot be restarted, it leaves the cluster instead", "err", err)
+			action := cmp.Or(os.Getenv("PCMK_panic_action"), "reboot")
+			i.log.Error("fencing-reaction is panic: bringing this machine down", "action", action)
+			if err := watchdog.OpenMachine(i.root).End(watchdog.PanicEnding(action), nil); err != nil {
+				i.log.Error("failed to bring this machine down; leaving the cluster instead", "err", err)
 			}
 		}
 		i.restart(i, reaction != controller.Rejoin)

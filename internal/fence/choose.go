@@ -19,7 +19,7 @@ func (p *Plan) run(d Device) (Run, bool) {
 	if !ok {
 		return Run{}, false
 	}
-	d = p.devices.From(m.Name, d)
+	d = p.deviceOn(m, d)
 	p.seq++
 	r := Run{Seq: p.seq, Node: m, Order: Order{Device: d, Action: p.req.Action, Target: p.req.Target, Ask: d.CanFence(p.req.Target) == Ask && !p.on}}
 	limits := []string{r.Action}
@@ -66,7 +66,7 @@ func (p *Plan) delay(d Device) int64 {
 		ms = p.req.DelayMS
 	}
 	p.delayed = true
-	if p.waited != d.ID {
+	if p.waited != d.ID && !p.req.NoDelay {
 		ms += d.DelayMS(p.req.Target, p.req.Random)
 	}
 	p.waited = d.ID
@@ -93,7 +93,7 @@ func (p *Plan) executor(d Device) (Member, bool) {
 		if p.tried[m.Name] || d.Banned[m.Name] {
 			continue
 		}
-		seen := p.devices.From(m.Name, d)
+		seen := p.deviceOn(m, d)
 		if seen.CanFence(p.req.Target) == No {
 			continue
 		}
@@ -115,4 +115,13 @@ func (p *Plan) executor(d Device) (Member, bool) {
 		}
 	}
 	return best, rank > 0
+}
+
+// deviceOn returns a device of the plan with the parameters that it has on a member.
+// The watchdog has none, and must not be confused with a configured device of the same ID.
+func (p *Plan) deviceOn(m Member, d Device) Device {
+	if d.Agent == WatchdogAgent {
+		return d
+	}
+	return p.devices.From(m.Name, d)
 }

@@ -46,13 +46,19 @@ const (
 // static-list where targets are named, else "" - the agent has to be asked in
 // the way that it knows.
 func (d Device) HostCheck() string {
-	if c := d.Params["pcmk_host_check"]; c != "" {
-		return c
-	}
-	if d.Params["pcmk_host_list"] != "" || d.Params["pcmk_host_map"] != "" {
+	switch check := d.Params["pcmk_host_check"]; {
+	case check != "" && d.Agent != WatchdogAgent:
+		return check
+	case d.namesTargets():
 		return CheckStatic
+	case d.Agent == WatchdogAgent:
+		return CheckNone
 	}
 	return ""
+}
+
+func (d Device) namesTargets() bool {
+	return d.Params["pcmk_host_list"] != "" || d.Params["pcmk_host_map"] != ""
 }
 
 // Answer to the question whether a device can fence a node.
@@ -82,8 +88,12 @@ func (d Device) CanFence(target string) Answer {
 // Listed tells whether a name stands in a list parted by commas, semicolons
 // or blanks.
 func Listed(list, name string) bool {
-	names := strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(",; \t\r\n", r) })
-	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+	return slices.ContainsFunc(SplitList(list), func(n string) bool { return strings.EqualFold(n, name) })
+}
+
+// SplitList splits a list of hosts at commas, semicolons and white space.
+func SplitList(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(",; \t\r\n", r) })
 }
 
 // mapped is the name that pcmk_host_map has for a node, "" if it has none; the
@@ -228,19 +238,26 @@ type Devices struct {
 	list  []model.FenceDevice
 	seen  map[string][]Device // by node
 	Ruled bool                // what they are like depends on the node, the time, or its attributes
+
+	// watchdogIDs are the configured fence_watchdog devices, including disabled ones.
+	watchdogIDs []string
+	// adjust, if set, changes each device before On returns it. It must be set before the first call of On.
+	adjust func(*Device)
 }
 
 // DevicesOf reads the devices of a document at a time, s since 1970. One that is
 // disabled is left out.
 func DevicesOf(doc *cib.Document, now int64) *Devices {
 	var list []model.FenceDevice
+	var watchdogIDs []string
 	if section := doc.Find("resources"); section != nil && namesStonith(section) {
 		if cluster, err := model.Unpack(doc, now); err == nil { // else there is no configuration
-			list = cluster.FenceDevices()
+			list, watchdogIDs = cluster.FenceDevices(), watchdogDevices(cluster)
 		}
 	}
 	slices.SortStableFunc(list, func(a, b model.FenceDevice) int { return b.Priority - a.Priority })
-	return &Devices{list, map[string][]Device{}, slices.ContainsFunc(list, func(d model.FenceDevice) bool { return d.Ruled })}
+	return &Devices{list: list, seen: map[string][]Device{}, watchdogIDs: watchdogIDs,
+		Ruled: slices.ContainsFunc(list, func(d model.FenceDevice) bool { return d.Ruled })}
 }
 
 // namesStonith tells whether anything below an element is of class stonith. Every
@@ -270,6 +287,9 @@ func (s *Devices) On(node string) []Device {
 			Unfences: d.Unfences, IntervalMS: d.MonitorMS}
 		for _, name := range d.Banned {
 			seen.Banned[name] = true
+		}
+		if s.adjust != nil {
+			s.adjust(&seen)
 		}
 		list = append(list, seen)
 	}

@@ -57,7 +57,18 @@ type Ended struct {
 	Unfinished bool
 	// Spared: the target came back in time.
 	Spared bool
+	// Cause classifies the failure.
+	Cause Cause
 }
+
+// Cause classifies a failed fencing for programs. It is empty for all other failures.
+type Cause string
+
+// The causes.
+const (
+	NoDevice Cause = "no-device" // no device can fence the target
+	TimedOut Cause = "timeout"   // the last device that can fence the target did not respond in time
+)
 
 // ProvedBy is what a reply makes of an order's claim; false where it proves
 // nothing of a daemon that is known.
@@ -85,6 +96,8 @@ type Reply struct {
 	PoweredOff bool `json:"powered_off,omitempty"`
 	// Slow: it took too long to find out whether the device fences the target.
 	Slow bool `json:"slow,omitempty"`
+	// TimedOut is true if the order failed because its time was over.
+	TimedOut bool `json:"timed_out,omitempty"`
 	// Stays: the device has no reboot, so that the target is not switched on
 	// again with it. What cuts a node off from its storage or network is such.
 	Stays bool `json:"stays,omitempty"`

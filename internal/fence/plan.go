@@ -56,6 +56,12 @@ type Request struct {
 	// SwitchOn: the target is off already, by these devices; what is left of a
 	// reboot that another DC began is to switch it on.
 	SwitchOn []string
+	// NoDelay disables pcmk_delay_base and pcmk_delay_max.
+	NoDelay bool
+	// External is true if the target is not a node of the cluster. Only devices that list the target are used.
+	External bool
+	// Device and Disks limit an unfencing to one SCSI device, and to these comma-separated disks instead of its own.
+	Device, Disks string
 }
 
 // Holds tells whether an order still holds that was given with a quorum, or
@@ -101,14 +107,15 @@ type Plan struct {
 	done     []string
 	stays    map[string]bool // devices by which the target is not switched on again
 	failures []string
-	spared   bool // the target came back while a device was at work
-	undone   bool // it did so after others had done their part: somebody may have switched it on
+	cause    Cause // of the failure, if the plan ends with one
+	spared   bool  // the target came back while a device was at work
+	undone   bool  // it did so after others had done their part: somebody may have switched it on
 	ended    bool
 }
 
 // NewPlan makes a plan from the document as it is now. Begin starts it.
 func NewPlan(doc *cib.Document, req Request) *Plan {
-	p := &Plan{req: req, doc: doc, devices: DevicesOf(doc, req.Now), tried: map[string]bool{}, slow: map[string]bool{}, stays: map[string]bool{}, verified: true}
+	p := &Plan{req: req, doc: doc, devices: devicesFor(doc, req), tried: map[string]bool{}, slow: map[string]bool{}, stays: map[string]bool{}, verified: true, cause: NoDevice}
 	if at := slices.IndexFunc(req.Members, func(m Member) bool { return m.Name == req.Target }); at >= 0 {
 		p.target = req.Members[at]
 	}
@@ -116,45 +123,61 @@ func NewPlan(doc *cib.Document, req Request) *Plan {
 	if len(p.req.Members) == 0 && p.target != (Member{}) {
 		p.req.Members = []Member{p.target} // the last one does it itself: what it runs must end, as with a lost ticket
 	}
-	devices := p.devices.On("")
+	devices := slices.DeleteFunc(slices.Clone(p.devices.On("")), func(d Device) bool { return d.Agent == WatchdogAgent })
 	if len(req.SwitchOn) > 0 {
 		p.resume(devices)
 		return p
 	}
-	if p.unfence(devices) {
-		return p
+	if req.Action == On && p.target != (Member{}) && p.req.Members[0] != p.target {
+		p.req.Members = slices.Insert(p.req.Members, 0, p.target) // some agents can unfence only the node that runs them
 	}
-	levels := Levels(doc, req.Target)
-	watchdog := Device{ID: watchdogDevice, Agent: WatchdogAgent, Params: map[string]string{"pcmk_host_check": CheckNone}}
-	selfFencing := req.WatchdogMS > 0 && req.Action != On
-	for _, level := range levels {
-		var list []Device
-		for _, id := range level {
-			if id == watchdogDevice && selfFencing {
-				list = append(list, watchdog)
-				continue
-			}
-			at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id })
-			if at < 0 {
-				p.failures = append(p.failures, fmt.Sprintf("device %s of the fencing topology does not exist or is disabled", id))
-				list = nil
-				break
-			}
-			list = append(list, devices[at])
+	if !p.unfence(devices) && req.Device == "" {
+		p.chooseLevels(devices)
+	}
+	return p
+}
+
+// chooseLevels takes the usable levels of the target's topology. Without a topology, each device that can fence the
+// target is a level, and the target's watchdog is the last one.
+func (p *Plan) chooseLevels(devices []Device) {
+	levels := Levels(p.doc, p.req.Target)
+	for _, ids := range levels {
+		if level, err := p.resolveLevel(ids, devices); err != nil {
+			p.failures = append(p.failures, err.Error())
+		} else {
+			p.levels = append(p.levels, level)
 		}
-		if list != nil {
-			p.levels = append(p.levels, list)
-		}
+	}
+	if len(levels) > 0 {
+		return
 	}
 	for _, d := range devices {
-		if len(levels) == 0 && p.canFence(d) {
+		if p.canFence(d) {
 			p.levels = append(p.levels, []Device{d})
 		}
 	}
-	if len(levels) == 0 && selfFencing {
-		p.levels = append(p.levels, []Device{watchdog})
+	if p.watchdogRefusal() == "" {
+		p.levels = append(p.levels, []Device{{ID: watchdogDevice, Agent: WatchdogAgent}})
 	}
-	return p
+}
+
+// resolveLevel returns the devices of a topology level, or the reason why the level cannot be used.
+func (p *Plan) resolveLevel(ids []string, devices []Device) ([]Device, error) {
+	var level []Device
+	for _, id := range ids {
+		at := slices.IndexFunc(devices, func(d Device) bool { return d.ID == id })
+		switch {
+		case at >= 0:
+			level = append(level, devices[at])
+		case !p.devices.isWatchdog(id):
+			return nil, fmt.Errorf("device %s of the fencing topology does not exist or is disabled", id)
+		case p.watchdogRefusal() != "":
+			return nil, fmt.Errorf("device %s of the fencing topology cannot be used: %s", id, p.watchdogRefusal())
+		default:
+			level = append(level, Device{ID: watchdogDevice, Agent: WatchdogAgent})
+		}
+	}
+	return level, nil
 }
 
 // unfence makes the plan to let the target at its storage, where devices are
@@ -170,6 +193,10 @@ func (p *Plan) unfence(devices []Device) bool {
 		return false
 	}
 	p.levels = [][]Device{level}
+	if p.target == (Member{}) {
+		p.failures = append(p.failures, fmt.Sprintf("device %s unfences only the node that runs it, and %s is not a member. "+
+			"The cluster unfences the node when it joins", level[0].ID, p.req.Target))
+	}
 	return true
 }
 
@@ -190,8 +217,9 @@ func (p *Plan) resume(devices []Device) {
 func (p *Plan) Begin(now time.Time) []Effect {
 	if len(p.levels) == 0 {
 		reason := "no usable fence device is configured for " + p.req.Target
-		if p.req.Action != On && ByWatchdogs(p.doc, p.req.Now) {
-			reason += ", and only members of the cluster that feed a watchdog are fenced by it"
+		inUse := ByWatchdogs(p.doc, p.req.Now) || len(p.devices.watchdogIDs) > 0
+		if refusal := p.watchdogRefusal(); p.req.Action != On && inUse && refusal != "" {
+			reason += ", and " + refusal
 		}
 		p.failures = append(p.failures, reason)
 		return p.end(false)
@@ -224,10 +252,15 @@ func (p *Plan) Answered(now time.Time, seq int, r Reply) []Effect {
 		return p.next(now)
 	}
 	p.failures = append(p.failures, fmt.Sprintf("%s of %s with device %s on %s: %s", run.Action, run.Target, run.Device.ID, run.Node.Name, r.Reason))
-	if r.Unfit {
+	switch {
+	case r.Unfit:
 		for _, m := range p.req.Members {
 			p.tried[m.Name] = true
 		}
+	case r.TimedOut:
+		p.cause = TimedOut
+	default:
+		p.cause = ""
 	}
 	p.tried[run.Node.Name] = true
 	if r.Slow && !p.fullTime {
@@ -264,7 +297,7 @@ func (p *Plan) Tick(now time.Time) []Effect {
 	case p.phase == awaitingSilence:
 		return p.next(now)
 	}
-	return p.Answered(now, p.running.Seq, Reply{Reason: "no answer in time"})
+	return p.Answered(now, p.running.Seq, Reply{Reason: "no answer in time", TimedOut: true})
 }
 
 // next runs the next device, or draws the conclusion.
@@ -377,5 +410,8 @@ func (p *Plan) end(ok bool) []Effect {
 	if !ok && len(p.failures) == 0 {
 		p.failures = []string{"no other member of the cluster may run a fence device for " + p.req.Target}
 	}
-	return []Effect{Ended{OK: ok, Failures: p.failures, Unfinished: p.on && p.stale}}
+	if ok {
+		p.cause = ""
+	}
+	return []Effect{Ended{OK: ok, Failures: p.failures, Unfinished: p.on && p.stale, Cause: p.cause}}
 }

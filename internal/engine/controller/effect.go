@@ -64,7 +64,8 @@ type StopFencing struct{ Seq int }
 // FenceAnswer is the answer to an Ask.
 type FenceAnswer struct {
 	ID    string
-	Error string // "" = done
+	Error string      // "" = done
+	Cause fence.Cause `json:",omitempty"`
 }
 
 // Spare ends the plan of a Fence whose target is a member again, if no device

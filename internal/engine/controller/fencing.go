@@ -9,23 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/remote"
 	"gpcs/internal/engine/graph"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
-
-// Ask is fencing that an administrator wants.
-type Ask struct {
-	ID      string `json:"id"`
-	Target  string `json:"target"`
-	Action  string `json:"action"`
-	Origin  string `json:"origin"` // node
-	Client  string `json:"client"` // program and user
-	Confirm bool   `json:"confirm"`
-	Again   bool   `json:"again"` // the DC was lost meanwhile: what is done already is not done again
-}
 
 // fencing is one that is under way.
 type fencing struct {
@@ -43,6 +31,11 @@ type fencing struct {
 	proven    bool
 	on        bool // it is off, and is switched on now
 	submit    int  // seq of the Submit of its success, 0 before
+	// external is true if the target is not a node of the cluster.
+	external bool
+	// recordOnly is true for an external target, and for an unfencing that an administrator requested. The result goes
+	// into the history, but does not change the state of any node. No transition may therefore wait for it.
+	recordOnly bool
 }
 
 // What a retry waits, and what an unseen node is given to join.
@@ -57,7 +50,7 @@ func (c *fenceCoordinator) fence(now time.Time, this step, a *graph.Action) {
 	op := cmp.Or(a.Attr("CRM_meta_stonith_action"), fence.Reboot)
 	other := false // what is under way with the node is the opposite
 	if f := c.fencingOf(a.Node); f != nil && f.step.tr == nil {
-		if other = (f.ask.Action == fence.On) != (op == fence.On); !other {
+		if other = f.recordOnly || (f.ask.Action == fence.On) != (op == fence.On); !other {
 			f.step, f.orphan = this, false // an administrator was faster, or a transition before
 			return
 		}
@@ -93,8 +86,10 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	c.overrule(f.ask.Target)
 	c.seq++
 	f.seq = c.seq
-	f.node = fence.Request{Target: f.ask.Target, Action: f.ask.Action, TimeoutMS: c.options(now).fenceTimeoutMS, DelayMS: delayMS, Now: now.Unix(), Quorate: c.view.Quorate,
-		WatchdogMS: c.watchdogWaitMS(now, f.ask.Target), TokenMS: c.cfg.Token.Milliseconds()}
+	f.node = fence.Request{Target: f.ask.Target, Action: f.ask.Action, DelayMS: delayMS, Now: now.Unix(), Quorate: c.view.Quorate,
+		TimeoutMS: cmp.Or(f.ask.TimeoutMS, c.options(now).fenceTimeoutMS), TokenMS: c.cfg.Token.Milliseconds(),
+		WatchdogMS: c.watchdogWaitMS(now, f.ask.Target), NoDelay: f.ask.NoDelay, External: f.external,
+		Device: f.ask.Device, Disks: f.ask.Disks}
 	if f.ask.Action != fence.On {
 		f.node.NotBefore, f.node.LeaseEnd = c.fenceNotBefore(c.view.node(f.id)), c.view.node(f.id).LeaseEnd
 	}
@@ -190,53 +185,16 @@ func (c *fenceCoordinator) needsQuorum(now time.Time) bool {
 
 func (c *fenceCoordinator) selfName() string { return c.view.node(idText(c.view.Self)).Name }
 
-// NotDC is the answer of a node that is not the DC, or does not know it yet:
-// nothing was done, the wish may be handed in again.
-const NotDC = "the DC changed meanwhile; try again"
-
-// outcomeUnknown is the response to a repeated request whose target has returned.
-const outcomeUnknown = "the DC was lost meanwhile; see 'pcs stonith history' for what was done"
-
-// handleRequest accepts an administrator's request and returns nil, or returns the refusal.
-func (c *fenceCoordinator) handleRequest(now time.Time, ask Ask) []Effect {
-	id := idText(c.view.named(ask.Target).ID)
-	switch {
-	case !c.view.DC || c.doc == nil:
-		return refuse(ask, NotDC)
-	case id == idText(0):
-		r, known := fence.FindRemote(c.doc, ask.Target, now.Unix())
-		switch {
-		case !known:
-			return refuse(ask, "there is no node '%s'", ask.Target)
-		case r.Guest:
-			return c.askedGuest(now, ask, r)
-		case ask.Confirm && r.Up && c.fencingOf(r.Name) == nil:
-			return refuse(ask, "node %s is connected to the cluster at this moment: it is not off", ask.Target)
-		}
-		id = r.Name
-	case ask.Confirm && c.view.node(id).Online:
-		return refuse(ask, "node %s is a member of the cluster at this moment: it is not off", ask.Target)
-	}
-	f := &fencing{ask: ask, id: id}
-	if ask.ID != "" {
-		f.asks = []Ask{ask}
-	}
-	if ask.Confirm {
-		c.settle(now, f, fence.Proven{Proof: "confirmed by a human", Delegate: "a human"})
-	} else {
-		c.asked(now, f)
-	}
-	return nil
-}
-
-func refuse(ask Ask, why string, args ...any) []Effect {
-	return []Effect{FenceAnswer{ID: ask.ID, Error: fmt.Sprintf(why, args...)}}
-}
-
 // settle takes a proof that is not a plan's own; a plan that is under way ends.
 func (c *fenceCoordinator) settle(now time.Time, f *fencing, p fence.Proven) {
 	if running := c.fencingOf(f.ask.Target); running != nil {
-		f.step, f.asks = running.step, append(f.asks, running.asks...)
+		if f.step = running.step; running.ask.Action != fence.On {
+			f.asks = append(f.asks, running.asks...)
+		} else {
+			for _, ask := range running.asks {
+				c.out = append(c.out, refuse(ask, "node %s was fenced during its unfencing", ask.Target)...)
+			}
+		}
 		delete(c.fencings, running.seq)
 		c.out = append(c.out, StopFencing{Seq: running.seq})
 	}
@@ -251,32 +209,6 @@ func (c *fenceCoordinator) settle(now time.Time, f *fencing, p fence.Proven) {
 	c.fencings[f.seq] = f
 	c.prove(now, f, p)
 	delete(c.fencings, f.seq) // what is left of a reboot is done as for a DC that is lost
-}
-
-// asked begins what an administrator wants; what is under way is joined.
-func (c *fenceCoordinator) asked(now time.Time, f *fencing) {
-	if running := c.fencingOf(f.ask.Target); running != nil && f.ask.Action != fence.On && running.ask.Action != fence.On {
-		running.asks = append(running.asks, f.asks...)
-		return
-	}
-	if f.ask.Again {
-		if seq, known := c.proving[f.id]; known {
-			c.answers[seq] = append(c.answers[seq], f.asks...)
-			return
-		}
-		answer := FenceAnswer{ID: f.ask.ID}
-		switch state := cib.NodeState(c.doc, f.id); {
-		case state != nil && (fence.LastLifeFenced(state) || isRemote(state) && remote.Incarnation(c.doc, f.id) == 0) &&
-			state.SelectAttrValue("in_ccm", "") == "false":
-			c.out = append(c.out, answer)
-			return
-		case c.view.node(f.id).Online:
-			answer.Error = outcomeUnknown
-			c.out = append(c.out, answer)
-			return
-		}
-	}
-	c.begin(now, f, 0)
 }
 
 // planProven records the success of a Fence.
@@ -296,6 +228,7 @@ func (c *fenceCoordinator) prove(now time.Time, f *fencing, p fence.Proven) {
 	r.State, r.Delegate, r.Device, r.Proof = fence.Success, p.Delegate, strings.Join(p.Devices, ","), p.Proof
 	ops := append(c.addRecord(r), fence.Done(c.doc, r)...)
 	switch {
+	case f.recordOnly:
 	case f.ask.Action == fence.On:
 		ops = append(ops, unfenced(f.id, now, f.digests))
 	case c.view.node(f.id).ID == 0:
@@ -321,7 +254,7 @@ func (c *fenceCoordinator) prove(now time.Time, f *fencing, p fence.Proven) {
 	}
 	f.submit = c.submit(f.step, ops...)
 	c.answers[f.submit] = f.asks
-	if f.ask.Action != fence.On {
+	if f.ask.Action != fence.On && !f.recordOnly {
 		c.proving[f.id] = f.submit
 	}
 }
@@ -366,12 +299,14 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	if len(e.Failures) > 0 {
 		reason = e.Failures[len(e.Failures)-1]
 	}
-	c.fenceFails[f.ask.Target]++
+	if !f.recordOnly {
+		c.fenceFails[f.ask.Target]++
+	}
 	r := c.record(now, f)
 	r.State, r.Reason = fence.Failed, reason
 	c.submit(step{}, append(c.addRecord(r), fence.Done(c.doc, r)...)...)
 	for _, ask := range f.asks {
-		c.out = append(c.out, FenceAnswer{ID: ask.ID, Error: reason})
+		c.out = append(c.out, FenceAnswer{ID: ask.ID, Error: reason, Cause: e.Cause})
 	}
 	if f.step.tr != nil || f.orphan {
 		c.fenceLater(now, f)
@@ -401,6 +336,7 @@ func (c *fenceCoordinator) fenceLater(now time.Time, f *fencing) {
 
 // fencePostponed begins what waited after a failure, or for something else to end.
 func (c *fenceCoordinator) fencePostponed(now time.Time) {
+	c.resumeRequests(now)
 	steps := slices.SortedFunc(maps.Keys(c.postponed), func(a, b step) int { return a.id - b.id }) // all of one transition
 	for _, this := range steps {
 		if a := c.postponed[this]; !now.Before(c.fenceAgain[a.Node]) {

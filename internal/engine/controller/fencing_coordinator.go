@@ -38,6 +38,7 @@ type fenceCoordinator struct {
 	fencings  map[int]*fencing       // in progress, by seq
 	postponed map[step]*graph.Action // actions that wait for a retry, or for the opposite action to end
 	answers   map[int][]Ask          // requests to answer when the Submit with this seq is done
+	queued    []Ask                  // requests that wait until their target is no longer being fenced or unfenced
 	guests    map[string][]Ask       // requests to fence a guest node, by its name
 	proving   map[string]int         // seq of the Submit that stores a node's proof, by node ID
 	lastHash  string                 // hash of the last fencing record
@@ -54,6 +55,7 @@ func (c *fenceCoordinator) reset() {
 	}
 	c.fencings, c.postponed, c.answers = map[int]*fencing{}, map[step]*graph.Action{}, map[int][]Ask{}
 	c.guests, c.proving, c.lastHash = map[string][]Ask{}, map[string]int{}, ""
+	c.queued = nil
 }
 
 // viewChanged adapts the fencing in progress to a new view in which this node is the DC.

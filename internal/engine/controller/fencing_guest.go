@@ -15,6 +15,8 @@ import (
 // askedGuest is handleRequest for a guest node.
 func (c *fenceCoordinator) askedGuest(now time.Time, ask Ask, r fence.Remote) []Effect {
 	switch {
+	case ask.Action == fence.On:
+		return refuse(ask, "guest node '%s' cannot be unfenced, because no device fences it", r.Name)
 	case r.Host == "" || c.view.named(r.Router).ID == 0:
 		return refuse(ask, "guest node '%s' is off: nothing is to be done", r.Name)
 	case ask.Confirm || ask.Action != fence.Reboot:

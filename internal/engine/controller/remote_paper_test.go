@@ -232,7 +232,7 @@ func TestAskedToFenceRemoteNodes(t *testing.T) {
 			"guest node 'inner' is off when resource 'vm' is stopped: run 'pcs resource disable vm'", ""},
 		{"a container", boxed, nil, "box-0", "reboot", false, "", "n1 box-0_stop_0, n1 box-podman-0_stop_0, box-podman-0 takes [app] with it, n1 box-podman-0_start_0"},
 		{"a container is to stay off", boxed, nil, "box-0", "off", false, "guest node 'box-0' is off when resource 'box' is stopped: run 'pcs resource disable box'", ""},
-		{"nobody", far, nil, "nobody", "off", false, "there is no node 'nobody'", ""},
+		{"nobody", far, nil, "nobody", "off", true, "there is no node 'nobody'", ""},
 	} {
 		p := c.begin(t)
 		if c.before != nil {

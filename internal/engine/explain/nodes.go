@@ -78,15 +78,16 @@ func (e *explainer) toFence(n *model.Node) (text, undo string) {
 		return fmt.Sprintf("%s, and the last attempt failed at %s: %s", text, e.at(last.CompletedMS/1000), last.Reason), "mend the fence device, or: " + confirm
 	}
 	var devices []string
-	for _, d := range fence.DevicesOf(e.doc, e.c.Now).On("") {
-		if d.CanFence(n.Name) != fence.No {
+	configured := fence.DevicesOf(e.doc, e.c.Now)
+	for _, d := range configured.On("") {
+		if d.Agent != fence.WatchdogAgent && d.CanFence(n.Name) != fence.No {
 			devices = append(devices, d.ID)
 		}
 	}
 	switch {
 	case devices != nil:
 		return fmt.Sprintf("%s (by %s)", text, strings.Join(devices, " or ")), confirm
-	case fence.ByWatchdogs(e.doc, e.c.Now):
+	case fence.ByWatchdogs(e.doc, e.c.Now) && configured.WatchdogCovers(n.Name):
 		return text + "; its watchdog does that", confirm
 	}
 	return text + ", and no fence device is for it", "name it in pcmk_host_list of a fence device, or: " + confirm

@@ -44,7 +44,8 @@ type Report struct {
 type Answer struct {
 	ID    string
 	Error string // "" = done
-	Lost  error  // why the DC cannot be asked
+	Cause fence.Cause
+	Lost  error // why the DC cannot be asked
 }
 
 // Wake asks for a Tick at a time; a later Wake replaces an earlier one.

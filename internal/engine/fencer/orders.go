@@ -36,6 +36,10 @@ func (c *Core) ordered(now time.Time, from uint32, m orderMessage) {
 		c.reply(now, o, fence.Reply{Stale: true, Reason: "the order came from a node that is not the DC"})
 		return
 	}
+	if o.byWatchdog() && (o.Order.TimeoutMS <= 0 || o.Order.Action == fence.On) { // release cd97f134 can send such orders
+		c.reply(now, o, fence.Reply{Reason: "the node's watchdog cannot be relied on for this action"})
+		return
+	}
 	c.orders = append(c.orders, o)
 	c.awaitReset(now, o)
 }

@@ -70,7 +70,7 @@ func (c *Core) answered(now time.Time, a controller.FenceAnswer) {
 		c.requests[i].again = now.Add(askPause)
 	case i >= 0:
 		c.Withdraw(a.ID)
-		c.out = append(c.out, Answer{ID: a.ID, Error: a.Error})
+		c.out = append(c.out, Answer{ID: a.ID, Error: a.Error, Cause: a.Cause})
 	default:
 		if _, err := fmt.Sscanf(a.ID, "%d-", &node); err == nil && node != c.cfg.Self {
 			c.send(Send{To: node, Kind: kindAnswer}, a)

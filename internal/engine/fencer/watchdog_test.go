@@ -22,3 +22,15 @@ func TestAwaitReset_CoversTheLeaseOfAFormerMember(t *testing.T) {
 		}
 	}
 }
+
+func TestOrdered_RefusesAWatchdogOrderWithoutAWait(t *testing.T) {
+	c := New(Config{Self: 1, Name: "n1"})
+	c.cluster = Cluster{DC: 2, View: controller.View{Quorate: true, Nodes: []controller.Node{{ID: 2, Name: "n2", Online: true}, {ID: 3, Name: "n3"}}}}
+	now := time.Unix(1000, 0)
+	c.ordered(now, 2, orderMessage{ID: "o", Order: fence.Order{Device: fence.Device{Agent: fence.WatchdogAgent}, Action: fence.Off, Target: "n3"}})
+	c.useDevices(now)
+	m, err := read[orderMessage](c.out[0].(Send).Payload)
+	if err != nil || m.Reply == nil || m.Reply.OK {
+		t.Errorf("reply = %+v, %v, want a failure", m.Reply, err)
+	}
+}

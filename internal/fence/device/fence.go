@@ -71,6 +71,7 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 	}
 	begun := time.Now()
 	reply := u.carryOut(ctx, o)
+	reply.TimedOut = !reply.OK && errors.Is(ctx.Err(), context.DeadlineExceeded)
 	r.log.Info("fence device was used", "device", o.Device.ID, "op", o.Action, "target", o.Target, "ok", reply.OK,
 		"verified", reply.Verified, "reason", reply.Reason, "ms", time.Since(begun).Milliseconds())
 	return reply
@@ -110,6 +111,9 @@ func (u *use) carryOut(ctx context.Context, o Order) fence.Reply {
 	if o.Reboot && o.Action == fence.On && (err != nil || !switchesOn) {
 		return r.staysOff(o, err)
 	}
+	if o.Action == fence.On && !o.Reboot && r.Node != "" && r.Node != o.Target && !d.Unfences && r.unfencesOnlyItself(ctx, d) {
+		return fence.Reply{Reason: fmt.Sprintf("agent %s can unfence only the node that runs it", d.Agent)}
+	}
 	action := o.Action
 	switch {
 	case action == fence.Off && d.Action(fence.Off) == fence.Off && !r.knows(ctx, d, fence.Off):
@@ -144,6 +148,12 @@ func (r *Runner) reboots(ctx context.Context, d fence.Device) (bool, error) {
 		return false, err
 	}
 	return slices.ContainsFunc(m.Actions, func(a agentmeta.Action) bool { return a.Name == fence.Reboot }), nil
+}
+
+// unfencesOnlyItself reports whether the agent's on action must run on the target. It is true if that is unknown.
+func (r *Runner) unfencesOnlyItself(ctx context.Context, d fence.Device) bool {
+	m, err := r.metadata(ctx, d.Agent)
+	return err != nil || slices.ContainsFunc(m.Actions, func(a agentmeta.Action) bool { return a.Name == fence.On && a.OnTarget })
 }
 
 // staysOff is the reply to an order to end a reboot with a device that does not
@@ -206,11 +216,7 @@ func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout time.Durat
 	defer leave()
 	u := r.use(d, "")
 	defer u.end()
-	res := u.ask(ctx, "monitor", "")
-	err = nil
-	if !res.ok() {
-		err = errors.New(res.reason)
-	}
+	err = u.ask(ctx, "monitor", "").err()
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		r.Tested(d, err)
 	}
@@ -241,12 +247,17 @@ func (r *Runner) Test(ctx context.Context, d fence.Device, timeout time.Duration
 	delete(r.asks, d.ID)
 }
 
-// forgo ends a Test of a device.
+// forgo cancels the Test and the queries of a device.
 func (r *Runner) forgo(device string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if cancel := r.asks[device]; cancel != nil {
 		cancel()
+	}
+	for cancel, id := range r.queries {
+		if id == device {
+			(*cancel)(errNeededForFencing)
+		}
 	}
 }
 

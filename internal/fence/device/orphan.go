@@ -21,7 +21,10 @@ import (
 
 // serviceVariable is in the environment of every fence agent.
 // With it, agents leave their timeouts to the caller.
-const serviceVariable = "PCMK_service=pacemaker-fenced"
+const (
+	serviceName     = "pacemaker-fenced"
+	serviceVariable = "PCMK_service=" + serviceName
+)
 
 // orphanTimeout limits the wait for killed agents. A process that lasts longer is stuck in
 // the kernel, and its pending SIGKILL keeps it from running any more of its own code.

@@ -38,14 +38,18 @@ type Runner struct {
 	root paths.Root
 	log  *slog.Logger
 
+	// Node is the name of this cluster node, or "" on a remote node. Set it before the first use.
+	Node string
 	// Tested is told the outcome of each test of a device that came to an end,
 	// nil = the device works; by many goroutines. Set before the first use.
 	Tested func(d fence.Device, err error)
 
 	mu   sync.Mutex
 	asks map[string]context.CancelFunc // by device: tests that fencing need not wait for
-	meta map[string]agentmeta.Agent    // by agent
-	busy map[string]chan struct{}      // by device: places for actions at once
+	// queries are the administrators' queries in progress, by device. Fencing cancels them.
+	queries map[*context.CancelCauseFunc]string
+	meta    map[string]agentmeta.Agent // by agent
+	busy    map[string]chan struct{}   // by device: places for actions at once
 
 	suites map[string]types.CipherSuiteID // by BMC: the one that worked last
 }
@@ -56,8 +60,8 @@ func New(root paths.Root, log *slog.Logger) *Runner {
 		log = slog.New(slog.DiscardHandler)
 	}
 	return &Runner{root: root, log: log, meta: map[string]agentmeta.Agent{}, busy: map[string]chan struct{}{},
-		suites: map[string]types.CipherSuiteID{},
-		asks:   map[string]context.CancelFunc{}, Tested: func(fence.Device, error) {}}
+		suites: map[string]types.CipherSuiteID{}, queries: map[*context.CancelCauseFunc]string{},
+		asks: map[string]context.CancelFunc{}, Tested: func(fence.Device, error) {}}
 }
 
 type result struct {
@@ -96,11 +100,12 @@ func (r *Runner) use(d fence.Device, target string) *use {
 	return u
 }
 
-// builtIn returns the BMC of a device that needs no installed agent. That is
-// run for IPMI 1.5 where it is there.
+// builtIn returns the BMC of a device that needs no installed agent. If the agent is installed,
+// it is preferred for IPMI 1.5 and for a device that uses an action which is not built in, such as diag.
 func (r *Runner) builtIn(d fence.Device, target string) (ipmi, bool) {
 	b, ok := ipmiOf(d, target)
-	if ok && !b.lanplus {
+	isMissing := func(action string) bool { return !slices.Contains(ipmiActions, d.Action(action)) }
+	if ok && (!b.lanplus || slices.ContainsFunc([]string{fence.Reboot, fence.Off, fence.On, fence.Status, "monitor"}, isMissing)) {
 		if _, err := r.program(d); err == nil {
 			return ipmi{}, false
 		}
@@ -136,6 +141,9 @@ func (r *Runner) program(d fence.Device) (path string, missing error) {
 }
 
 func (r *Runner) run(ctx context.Context, d fence.Device, action, target string) result {
+	if d.Agent == fence.WatchdogAgent {
+		return r.queryWatchdog(d, action)
+	}
 	path, missing := r.program(d) // what cannot be run says so below
 	if missing != nil && d.Agent == builtin.SBDAgent {
 		return r.bySBD(ctx, d, action, target)
@@ -147,7 +155,7 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 	cmd := exec.CommandContext(ctx, program, words...)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root", serviceVariable}
+	cmd.Env = append(agents.Environment(serviceName), "HOME=/root")
 	if d.Agent == builtin.SBDAgent {
 		if disks, err := r.sbdDisks(d); err == nil {
 			cmd.Env = append(cmd.Env, "SBD_DEVICE="+strings.Join(disks, ";"))

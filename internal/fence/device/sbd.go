@@ -44,6 +44,9 @@ func (r *Runner) bySBD(ctx context.Context, d fence.Device, action, target strin
 		plug = d.Plug(target)
 	}
 	if m, writes := message[action]; writes {
+		if m.Fatal() && truth(d.Params["crashdump"]) {
+			m = disk.Crashdump
+		}
 		if !wait(ctx, seconds(d, "delay", 0)) {
 			return failed(ctx.Err())
 		}

@@ -80,6 +80,7 @@ func New(opt Options) *Service {
 		departed: departedFile{root: opt.Root, log: opt.Log}, asked: map[string]chan fencer.Answer{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+	s.Devices.Node = opt.Fencer.Name
 	s.Devices.KillOrphans()
 	s.Devices.Tested = func(d fence.Device, err error) {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Tested(now, d, err) })

@@ -171,6 +171,9 @@ func (e Ending) run(k kernel) error {
 	return k.reboot(command)
 }
 
-// Restart resets the machine immediately, and returns only if that fails.
-// In a container or sandbox node, it terminates init.
-func Restart() error { return Ending{}.run(openKernel()) }
+// PanicEnding interprets PCMK_panic_action: reboot, off or crash, with an optional prefix "sync-".
+// Any other value means reboot.
+func PanicEnding(action string) Ending {
+	action, flush := strings.CutPrefix(action, "sync-")
+	return Ending{Flush: flush, Off: action == "off", Crashdump: action == "crash"}
+}

@@ -52,3 +52,14 @@ func TestEnding_UsesSysrqBeforeReboot(t *testing.T) {
 		}
 	}
 }
+
+func TestPanicEnding(t *testing.T) {
+	for action, want := range map[string]Ending{
+		"reboot": {}, "nonsense": {}, "off": {Off: true}, "crash": {Crashdump: true},
+		"sync-reboot": {Flush: true}, "sync-off": {Flush: true, Off: true}, "sync-crash": {Flush: true, Crashdump: true},
+	} {
+		if got := PanicEnding(action); got != want {
+			t.Errorf("PanicEnding(%q) = %+v, want %+v", action, got, want)
+		}
+	}
+}

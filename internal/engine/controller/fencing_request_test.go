@@ -1,0 +1,123 @@
+package controller
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/fence"
+)
+
+var deviceProof = fence.Proven{Proof: "off verified by status", Devices: []string{"d"}, Delegate: "n1"}
+
+// requestBench has three members and a device that lists the host old.
+func requestBench(t *testing.T) *bench {
+	b := newBench(t)
+	b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
+	b.change(cib.Op{Kind: cib.Modify, XML: `<resources><primitive id="d" class="stonith" type="fence_x"><instance_attributes id="d-i">` +
+		`<nvpair id="d-l" name="pcmk_host_list" value="n1 n2 n3 old"/></instance_attributes></primitive></resources>`})
+	return b
+}
+
+// begins submits a request that must start a fencing.
+func (b *bench) begins(ask Ask) Fence {
+	b.t.Helper()
+	begun := b.fences(b.c.Asked(b.now, ask))
+	if len(begun) != 1 {
+		b.t.Fatalf("Asked(%+v) began %d fencings, want 1; responses: %q", ask, len(begun), b.answers)
+	}
+	return begun[0]
+}
+
+// answersAtOnce submits a request that must not start a fencing. want is part of the error, or "" for success.
+func (b *bench) answersAtOnce(ask Ask, want string) {
+	b.t.Helper()
+	begun := b.fences(b.c.Asked(b.now, ask))
+	got, answered := b.answers[ask.ID]
+	if len(begun) > 0 || !answered || !strings.Contains(got, want) || (got == "") != (want == "") {
+		b.t.Errorf("Asked(%+v) began %d fencings and responded %q (%t), want none and %q", ask, len(begun), got, answered, want)
+	}
+}
+
+func (b *bench) succeeds(f Fence) []Fence {
+	b.do(b.c.Proven(b.now, f.Seq, deviceProof))
+	return b.fences(b.c.Ended(b.now, f.Seq, fence.Ended{OK: true}))
+}
+
+func TestAsked_ExternalHostIsOnlyRecorded(t *testing.T) {
+	b := requestBench(t)
+	b.answersAtOnce(Ask{ID: "typo", Target: "nod2", Action: fence.Off}, "no fence device lists")
+	b.answersAtOnce(Ask{ID: "confirm", Target: "old", Action: fence.Off, Confirm: true}, "there is no node")
+	f := b.begins(Ask{ID: "a", Target: "old", Action: fence.Off, TimeoutMS: 7000, NoDelay: true})
+	if r := f.Request; !r.External || r.TimeoutMS != 7000 || !r.NoDelay {
+		t.Errorf("request = %+v, want an external one with the timeout and without delays", r)
+	}
+	b.succeeds(f)
+	if _, found := fence.LastSuccess(b.doc, "old"); !found || len(cib.NodeStates(b.doc)) != 3 {
+		t.Errorf("recorded = %t with %d node states, want true with 3", found, len(cib.NodeStates(b.doc)))
+	}
+	if r := b.begins(Ask{ID: "b", Target: "N2", Action: fence.Off}).Request; r.External || r.Target != "n2" {
+		t.Errorf("request for N2 = %+v, want one for the member n2", r)
+	}
+}
+
+func TestAsked_ToleranceCoversOnlyTheSameRecentAction(t *testing.T) {
+	b := requestBench(t)
+	b.succeeds(b.begins(Ask{ID: "a", Target: "old", Action: fence.Off, ToleranceMS: 60000}))
+	b.now = b.now.Add(30 * time.Second)
+	b.answersAtOnce(Ask{ID: "b", Target: "old", Action: fence.Off, ToleranceMS: 60000}, "")
+	b.succeeds(b.begins(Ask{ID: "c", Target: "old", Action: fence.Off, ToleranceMS: 20000}))
+	b.now = b.now.Add(time.Second)
+	b.succeeds(b.begins(Ask{ID: "d", Target: "old", Action: fence.On, ToleranceMS: 60000}))
+	b.now = b.now.Add(time.Second)
+	b.succeeds(b.begins(Ask{ID: "e", Target: "old", Action: fence.Off, ToleranceMS: 60000}))
+	b.begins(Ask{ID: "f", Target: "old", Action: fence.Off})
+}
+
+func TestAsked_ToleranceDoesNotCoverANodeThatIsLostAgain(t *testing.T) {
+	b := requestBench(t)
+	b.succeeds(b.begins(Ask{ID: "a", Target: "n2", Action: fence.Reboot}))
+	rebooted := node(2)
+	rebooted.Incarnation++
+	b.do(b.c.View(b.now, view(2, node(1), rebooted, node(3))))
+	b.do(b.c.View(b.now, view(3, node(1), lost(2), node(3))))
+	b.begins(Ask{ID: "b", Target: "n2", Action: fence.Reboot, ToleranceMS: 60000})
+}
+
+func TestAsked_OffIsNotFulfilledByAReboot(t *testing.T) {
+	b := requestBench(t)
+	reboot := b.begins(Ask{ID: "reboot", Target: "n2", Action: fence.Reboot})
+	b.do(b.c.Asked(b.now, Ask{ID: "off", Target: "n2", Action: fence.Off}))
+	next := b.succeeds(reboot)
+	if _, answered := b.answers["off"]; answered || len(next) != 1 || next[0].Request.Action != fence.Off {
+		t.Fatalf("after the reboot: responses %q and fencings %+v, want one that powers off", b.answers, next)
+	}
+}
+
+func TestAsked_UnfencingNeverOverlapsFencing(t *testing.T) {
+	b := requestBench(t)
+	on := b.begins(Ask{ID: "on", Target: "n2", Action: fence.On})
+	if early := b.fences(b.c.Asked(b.now, Ask{ID: "off", Target: "n2", Action: fence.Off})); len(early) > 0 {
+		t.Fatalf("fencing began during the unfencing: %+v", early)
+	}
+	if next := b.succeeds(on); len(next) != 1 || next[0].Request.Action != fence.Off {
+		t.Fatalf("after the unfencing: %+v, want one fencing that powers off", next)
+	}
+	if text := string(b.doc.Bytes()); strings.Contains(text, "#node-unfenced") {
+		t.Error("a requested unfencing set #node-unfenced without the digests of the devices")
+	}
+	b.answersAtOnce(Ask{ID: "again", Target: "n2", Action: fence.On}, "is being fenced")
+}
+
+func TestAsked_MemberIsNotUnfencedIfAnotherPartitionMayHaveFencedIt(t *testing.T) {
+	b := requestBench(t)
+	b.do(b.c.View(b.now, view(2, node(1), node(2), lost(3))))
+	b.answersAtOnce(Ask{ID: "a", Target: "n1", Action: fence.On}, "n3 is lost")
+	alone := view(3, node(1), lost(2), lost(3))
+	alone.Quorate = false
+	b.do(b.c.View(b.now, alone))
+	b.answersAtOnce(Ask{ID: "b", Target: "n1", Action: fence.On}, "no quorum")
+	b.begins(Ask{ID: "c", Target: "n2", Action: fence.On})
+	b.answersAtOnce(Ask{ID: "d", Target: "n2", Action: fence.Off, Confirm: true}, "is being unfenced")
+}

@@ -1,0 +1,36 @@
+package fence
+
+import (
+	"slices"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/model"
+)
+
+// DisksParameter is the parameter that lists the disks of a SCSI fence device.
+const DisksParameter = "devices"
+
+// SCSIAgents are the fence agents that use SCSI persistent reservations.
+var SCSIAgents = []string{"fence_mpath", "fence_scsi"}
+
+// UnfencedMembers returns the online cluster nodes that have access to the disks of a device, with the incarnation of
+// each node. The result is empty if the device is disabled. now is in seconds since 1970.
+func UnfencedMembers(doc *cib.Document, id string, now int64) map[string]string {
+	members := map[string]string{}
+	cluster, err := model.Unpack(doc, now)
+	if err != nil {
+		return members
+	}
+	devices := DevicesOf(doc, now)
+	for _, n := range cluster.Nodes {
+		unfenced := n.Attributes.Get("#node-unfenced")
+		hasAccess := func(d Device) bool {
+			return d.ID == id && d.CanFence(n.Name) != No && (!d.Unfences || unfenced != "" && unfenced != "0")
+		}
+		state := cib.NodeState(doc, n.ID)
+		if n.Kind == model.Member && n.Online && state != nil && slices.ContainsFunc(devices.On(n.Name), hasAccess) {
+			members[n.Name] = state.SelectAttrValue("incarnation", "")
+		}
+	}
+	return members
+}
