@@ -203,6 +203,7 @@ type RefreshRequest struct {
 const (
 	FenceReboot  = "reboot"
 	FenceOff     = "off"
+	FenceOn      = "on"      // unfence
 	FenceConfirm = "confirm" // a human has made sure that the node is off
 	FenceForget  = "forget"  // the history of a node, or all of it
 )
@@ -216,12 +217,18 @@ type FenceRequest struct {
 	Client string `json:"client,omitempty"`
 	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
 	As *cib.Caller `json:"-"`
+	// Timeout is the time in seconds that each device has. 0 means stonith-timeout.
+	Timeout int32 `json:"timeout,omitempty"`
+	// Delay is an additional wait in seconds before fencing. -1 disables pcmk_delay_base and pcmk_delay_max.
+	Delay int32 `json:"delay,omitempty"`
+	// Tolerance makes the request succeed without any action if the same action succeeded within this many seconds.
+	Tolerance int32 `json:"tolerance,omitempty"`
 }
 
 // Action is the fence action that a request stands for.
 func (r FenceRequest) Action() string {
-	if r.Do == FenceReboot {
-		return FenceReboot
+	if r.Do == FenceReboot || r.Do == FenceOn {
+		return r.Do
 	}
 	return FenceOff
 }

@@ -224,7 +224,7 @@ func (d *Daemon) newServer() (*server.Server, error) {
 		return nil, err
 	}
 	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords,
-		Program: d.program, Streams: d.stream, RemoteNode: d.remote, NoPage: d.opts.NoPage,
+		Program: d.program, FenceDevice: d.useFenceDevice, Streams: d.stream, RemoteNode: d.remote, NoPage: d.opts.NoPage,
 		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.set}), nil
 }
 

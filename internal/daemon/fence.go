@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/member"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
@@ -56,7 +58,7 @@ func (i *instance) fenceTests() (list []api.FenceTest) {
 	return list
 }
 
-// Fence fences a node, confirms that a node is off, or removes records from the fencing history.
+// Fence fences or unfences a node, confirms that a node is off, or removes records from the fencing history.
 func (d *Daemon) Fence(ctx context.Context, r api.FenceRequest) error {
 	i, err := d.running()
 	if err != nil {
@@ -72,14 +74,43 @@ func (d *Daemon) Fence(ctx context.Context, r api.FenceRequest) error {
 	}
 	r.Client = cmp.Or(r.Client, "stonith_admin")
 	i.fenced().Info("fencing was asked for", "do", r.Do, "target", r.Node, "user", r.User, "program", r.Client)
-	answer, err := i.fencing.Ask(ctx, controller.Ask{Target: r.Node, Action: r.Action(), Origin: i.name, Client: r.Client,
-		Confirm: r.Do == api.FenceConfirm})
+	ask := controller.Ask{Target: r.Node, Action: r.Action(), Client: r.Client, Confirm: r.Do == api.FenceConfirm,
+		TimeoutMS: int64(r.Timeout) * 1000, ToleranceMS: int64(r.Tolerance) * 1000, NoDelay: r.Delay < 0}
+	if r.Delay > 0 && !ask.Confirm && ask.Action != fence.On {
+		// The delay passes here, so that it cannot hold up a fencing that the cluster needs.
+		// If that fencing happens in the meantime, it fulfills the request.
+		delay := time.Duration(r.Delay) * time.Second
+		ask.ToleranceMS += delay.Milliseconds()
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-i.ctx.Done():
+			return &api.Error{Code: api.CodeNotRunning, Message: "cluster services on " + i.name + " stopped during the delay"}
+		}
+	}
+	return i.requestFencing(ctx, ask)
+}
+
+// requestFencing sends a request to the DC and waits for the result.
+func (i *instance) requestFencing(ctx context.Context, ask controller.Ask) error {
+	switch view := i.cluster.Known().View; {
+	case ask.Action != fence.On:
+	case view == nil:
+		return &api.Error{Code: api.CodeBusy, Message: i.name + " is not a member of the cluster at the moment. Try again"}
+	case view.Level < member.LeaseLevel: // an older DC would unfence a node while that node is being fenced
+		return &api.Error{Code: api.CodeUpgrading, Message: "a member runs an older release of gpcs, which cannot unfence on request. " +
+			"Finish the rolling upgrade"}
+	}
+	ask.Origin = i.name
+	answer, err := i.fencing.Ask(ctx, ask)
 	switch {
 	case errors.Is(err, service.ErrStopped):
 		return &api.Error{Code: api.CodeNotRunning, Message: "cluster services on " + i.name + " ended before it was known what became of " +
-			r.Node + "; see 'pcs stonith history' on another node"}
+			ask.Target + "; see 'pcs stonith history' on another node"}
 	case answer.Error != "":
-		return &api.Error{Code: api.CodeInvalid, Message: answer.Error}
+		codes := map[fence.Cause]string{fence.NoDevice: api.CodeNotFound, fence.TimedOut: api.CodeTimeout}
+		return &api.Error{Code: cmp.Or(codes[answer.Cause], api.CodeInvalid), Message: answer.Error}
 	}
 	return err
 }

@@ -85,6 +85,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 	for name, value := range map[string]any{
 		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": cib.Request{},
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
+		"FenceDeviceRequest": api.FenceDeviceRequest{}, "FenceDeviceResult": api.FenceDeviceResult{},
 		"FenceRequest": api.FenceRequest{}, "Idle": api.Idle{}, "Status": api.Glance{}, "Config": api.Config{},
 		"CommandRequest": api.Deed{}, "CommandResult": api.Done{}, "WhatIf": api.WhatIf{}, "Plan": api.Plan{}, "Why": api.Why{},
 		"History": api.Past{}, "EventDetail": api.Moment{}, "Blame": event.Blamed{}, "Agent": api.Agent{},
@@ -150,6 +151,7 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"runClusterCommand": {body: `{"do":"stop","component":"pacemaker"}`},
 	"refreshResources":  {body: `{"resource":"web","failed":true}`},
 	"fenceNode":         {body: `{"do":"reboot","node":"n2"}`},
+	"useFenceDevice":    {body: `{"do":"list","device":"web"}`},
 	"planCommand":       {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]}}`},
 	"runCommand":        {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--force"]}`},
 	"planNodeLoss":      {body: `{"lost":"n1"}`},

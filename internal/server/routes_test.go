@@ -31,7 +31,7 @@ GET      read  metrics /metrics
 GET      read  session /api/gpcs/v1/state idle events status config blame history agents
 	/api/gpcs/v1/history/{id} /api/gpcs/v1/why/{id} /api/gpcs/v1/agents/{agent}
 POST     read  session /api/gpcs/v1/plan whatif do
-POST     write session /api/gpcs/v1/cluster /api/gpcs/v1/lrm/refresh
+POST     write session /api/gpcs/v1/cluster /api/gpcs/v1/lrm/refresh /api/gpcs/v1/fence/device
 POST     full  session /api/gpcs/v1/fence
 GET      full  session /api/gpcs/v1/report
 GET      login -       /api/gpcs/v1/tokens
@@ -164,6 +164,9 @@ func newAccessNode(t *testing.T) *accessNode {
 	var options Options
 	n.node = start(t, nil, func(o *Options) { options = *o })
 	options.Cluster = recordingCluster{n.cluster, n}
+	options.FenceDevice = func(context.Context, api.FenceDeviceRequest) (api.FenceDeviceResult, error) {
+		return api.FenceDeviceResult{Targets: []string{"plug1"}}, nil
+	}
 	n.handler = New(options).Handler()
 	n.cluster.state = api.State{Node: "n1", NodeID: 1, ClusterName: "c", Running: true}
 

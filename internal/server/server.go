@@ -45,6 +45,8 @@ type Options struct {
 	Warn func(topic, text string)
 	// Program runs the command line; nil where there is none.
 	Program core.Program
+	// FenceDevice is nil on a host that runs no fence devices.
+	FenceDevice core.FenceDevice
 	// RemoteNode is the service by which this host is a remote node; systemd's
 	// where it is nil.
 	RemoteNode pcsd.RemoteNode
@@ -89,7 +91,8 @@ func New(o Options) *Server {
 	if o.RemoteNode == nil {
 		o.RemoteNode = units.NewRemoteNode(o.Root)
 	}
-	backend := &core.Backend{Root: o.Root, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log, Now: o.Now}
+	backend := &core.Backend{Root: o.Root, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log, Now: o.Now,
+		FenceDevice: o.FenceDevice}
 	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
 	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
 	backend.Certificate.Store(&s.Certificate)

@@ -39,6 +39,9 @@ type Cluster interface {
 	Follow(since string) (*book.Reader, error)
 }
 
+// FenceDevice runs an action of a fence device that fences nobody.
+type FenceDevice func(context.Context, api.FenceDeviceRequest) (api.FenceDeviceResult, error)
+
 var errNoProgram = errors.New("there is no command line to run")
 
 // Backend is the state that all APIs of a node share. Set the exported fields up to Certificate and then call Init.
@@ -49,6 +52,8 @@ type Backend struct {
 	Program   Program // nil if gpcs cannot be run
 	Log       *slog.Logger
 	Now       func() time.Time
+	// FenceDevice is nil on a host that runs no fence devices.
+	FenceDevice FenceDevice
 	// Certificate is the node's TLS certificate or its latest renewal.
 	Certificate atomic.Pointer[tls.Certificate]
 

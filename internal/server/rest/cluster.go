@@ -69,9 +69,12 @@ func (s *Server) refresh(r *http.Request, user auth.User, request api.RefreshReq
 
 func (s *Server) fence(r *http.Request, user auth.User, request api.FenceRequest) (any, error) {
 	switch request.Do {
-	case api.FenceReboot, api.FenceOff, api.FenceConfirm, api.FenceForget:
+	case api.FenceReboot, api.FenceOff, api.FenceOn, api.FenceConfirm, api.FenceForget:
 	default:
 		return nil, &api.Error{Code: api.CodeInvalid, Message: "unknown fencing command " + strconv.Quote(request.Do)}
+	}
+	if request.Timeout < 0 || request.Tolerance < 0 || request.Delay < -1 {
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "the minimum is 0 for timeout and tolerance, and -1 for delay"}
 	}
 	request.User, request.As = core.ACLSubject(user).Author(), core.ActingAs(user)
 	return struct{}{}, s.Cluster.Fence(r.Context(), request)

@@ -46,6 +46,7 @@ func (s *Server) Routes() []core.Route {
 		{Methods: core.MethodPost, Pattern: api.PathCluster, Need: auth.Write, Session: true, Handle: s.native(asked(s.clusterCommand))},
 		{Methods: core.MethodPost, Pattern: api.PathRefresh, Need: auth.Write, Session: true, Handle: s.native(asked(s.refresh))},
 		{Methods: core.MethodPost, Pattern: api.PathFence, Need: auth.Full, Session: true, Handle: s.native(asked(s.fence))},
+		{Methods: core.MethodPost, Pattern: api.PathFenceDevice, Need: auth.Write, Session: true, Handle: s.native(asked(s.fenceDevice))},
 		{Methods: core.MethodGet, Pattern: api.PathIdle, Need: auth.Read, Session: true, Handle: s.native(s.idle)},
 		{Methods: core.MethodGet, Pattern: api.PathEvents, Need: auth.Read, Session: true, Handle: s.native(s.events)},
 		{Methods: core.MethodGet, Pattern: api.PathReport, Need: auth.Full, Session: true, Handle: s.native(s.getReport)},

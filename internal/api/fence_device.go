@@ -1,0 +1,31 @@
+package api
+
+// PathFenceDevice takes a POST of a FenceDeviceRequest and returns a FenceDeviceResult.
+const PathFenceDevice = "/api/gpcs/v1/fence/device"
+
+// The actions of a FenceDeviceRequest. The first three run on the node that receives the request.
+const (
+	DeviceMonitor = "monitor"  // succeed if the device works
+	DeviceList    = "list"     // return the machines that the device controls
+	DeviceCheck   = "check"    // report whether the device can fence Node
+	DeviceAddDisk = "add-disk" // give Node access to Disks, which are about to be added to a SCSI device
+)
+
+// FenceDeviceRequest uses one configured fence device for an action that fences nobody.
+type FenceDeviceRequest struct {
+	Do     string   `json:"do"`
+	Device string   `json:"device"`
+	Node   string   `json:"node,omitempty"`
+	Disks  []string `json:"disks,omitempty"`
+	// Timeout is in seconds. 0 means stonith-timeout.
+	Timeout int32 `json:"timeout,omitempty"`
+}
+
+// FenceDeviceResult is the response to a FenceDeviceRequest that succeeded.
+type FenceDeviceResult struct {
+	Targets  []string `json:"targets,omitempty"`
+	CanFence bool     `json:"can_fence,omitempty"`
+}
+
+// CodeUpgrading is the code of an Error for a request that needs a newer release on some member.
+const CodeUpgrading = "UPGRADING"

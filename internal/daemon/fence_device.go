@@ -1,0 +1,68 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence"
+)
+
+// useFenceDevice runs an action of a fence device that fences nobody.
+func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (result api.FenceDeviceResult, err error) {
+	i, err := d.running()
+	if err != nil {
+		return result, err
+	}
+	doc, now := i.cluster.Document(), time.Now().Unix()
+	devices := fence.DevicesOf(doc, now).On(i.name)
+	at := slices.IndexFunc(devices, func(d fence.Device) bool { return d.ID == r.Device })
+	if at < 0 {
+		return result, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("fence device '%s' does not exist or is disabled", r.Device)}
+	}
+	device := devices[at]
+	if r.Do == api.DeviceAddDisk {
+		return result, i.addDisks(ctx, device, r)
+	}
+	if device.Banned[i.name] {
+		return result, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("fence device '%s' is not allowed to run on %s", r.Device, i.name)}
+	}
+	timeout := cmp.Or(time.Duration(r.Timeout)*time.Second, option.Read(doc, now).Duration("fencing-timeout"))
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(i.ctx, cancel)()
+	switch runner := i.fencing.Devices; r.Do {
+	case api.DeviceMonitor:
+		err = runner.Query(ctx, device, timeout)
+	case api.DeviceList:
+		result.Targets, err = runner.Targets(ctx, device, timeout)
+	case api.DeviceCheck:
+		result.CanFence, err = runner.CanFence(ctx, device, r.Node, timeout)
+	default:
+		err = fmt.Errorf("unknown action %q", r.Do)
+	}
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+		err = &api.Error{Code: api.CodeInvalid, Message: err.Error()}
+	}
+	return result, err
+}
+
+// addDisks unfences a member on the given disks only.
+func (i *instance) addDisks(ctx context.Context, device fence.Device, r api.FenceDeviceRequest) error {
+	invalid := func(disk string) bool { return disk == "" || strings.ContainsAny(disk, "\r\n") }
+	switch {
+	case !slices.Contains(fence.SCSIAgents, device.Agent):
+		return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("fence device '%s' does not use SCSI reservations", device.ID)}
+	case len(r.Disks) == 0 || slices.ContainsFunc(r.Disks, invalid):
+		return &api.Error{Code: api.CodeInvalid, Message: "disks must be a list of paths"}
+	}
+	return i.requestFencing(ctx, controller.Ask{Target: r.Node, Action: fence.On, Client: "pcs", TimeoutMS: int64(r.Timeout) * 1000,
+		Device: device.ID, Disks: strings.Join(r.Disks, ",")})
+}
