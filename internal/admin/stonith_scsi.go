@@ -7,11 +7,9 @@ import (
 
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
+	"gpcs/internal/fence"
 	"gpcs/internal/report"
 )
-
-// scsiAgents are the fence agents that shut nodes out of disks.
-var scsiAgents = []string{"fence_mpath", "fence_scsi"}
 
 // ScsiDevices is what update-scsi-devices does to a device's list of disks:
 // Set takes its place, or Add and Remove change it.
@@ -23,17 +21,17 @@ func UpdateScsiDevices(doc *cib.Document, id string, c ScsiDevices) report.List 
 	if e == nil {
 		return out
 	}
-	if agent := e.SelectAttrValue("type", ""); !cib.IsFenceDevice(e) || !slices.Contains(scsiAgents, agent) {
+	if agent := e.SelectAttrValue("type", ""); !cib.IsFenceDevice(e) || !slices.Contains(fence.SCSIAgents, agent) {
 		return report.List{report.NewError("STONITH_RESTARTLESS_UPDATE_UNSUPPORTED_AGENT", fmt.Sprintf(
 			"Resource '%s' is not a stonith resource or its type '%s' is not supported for devices update, supported types: %s",
-			id, agent, report.Quote(scsiAgents)))}
+			id, agent, report.Quote(fence.SCSIAgents)))}
 	}
-	said, given := edit.NvsetValue(e, "instance_attributes", "devices")
+	_, given := edit.NvsetValue(e, "instance_attributes", "devices")
 	if !given {
 		return report.List{report.NewError("STONITH_RESTARTLESS_UPDATE_UNABLE_TO_PERFORM", fmt.Sprintf(
 			"Unable to perform restartless update of scsi devices: no devices option configured for stonith device '%s'", id))}
 	}
-	now := strings.FieldsFunc(said, func(r rune) bool { return r == ',' || r == ' ' })
+	now := ScsiDisks(doc, id)
 	if c.Set == nil {
 		if out = c.check(id, now); out.Failed() {
 			return out
@@ -44,6 +42,12 @@ func UpdateScsiDevices(doc *cib.Document, id string, c ScsiDevices) report.List 
 	devices := slices.Compact(slices.Sorted(slices.Values(c.Set)))
 	edit.NewIDs(doc).UpdateNvset(e, "instance_attributes", edit.Pairs{{Name: "devices", Value: strings.Join(devices, ",")}})
 	return nil
+}
+
+// ScsiDisks returns the disks of a SCSI fence device, which must exist.
+func ScsiDisks(doc *cib.Document, id string) []string {
+	list, _ := edit.NvsetValue(cib.FindResource(doc, id), "instance_attributes", fence.DisksParameter)
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
 }
 
 // check says which disks cannot be added or removed.

@@ -27,7 +27,7 @@ func TestCapabilities(t *testing.T) {
 	}
 	for name, has := range map[string]bool{
 		"pcmk.resource.create": true, "corosync.config.get.struct": true, "status.pcmk.query.resource": true,
-		"pcmk.stonith.update.scsi-devices": false, "pcmk.resource.bundle.container-rkt": false,
+		"pcmk.stonith.update.scsi-devices": true, "pcmk.resource.bundle.container-rkt": false,
 	} {
 		if slices.Contains(names, name) != has {
 			t.Errorf("%s: %v, want %v", name, !has, has)

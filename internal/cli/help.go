@@ -128,7 +128,8 @@ pcmk.stonith.history.cleanup pcmk.stonith.history.show pcmk.stonith.history.upda
 pcmk.stonith.levels.add-remove-devices-list pcmk.stonith.levels.add-with-id pcmk.stonith.levels.clear
 pcmk.stonith.levels.config.output-formats pcmk.stonith.levels.node-attr pcmk.stonith.levels.node-regexp
 pcmk.stonith.levels.verify pcmk.stonith.refresh pcmk.stonith.refresh.one-resource pcmk.stonith.refresh.strict
-pcmk.stonith.update pcmk.tag pcmk.tag.output-formats pcmk.tag.resources pcs.auth.client pcs.auth.client.cluster
+pcmk.stonith.update pcmk.stonith.update.scsi-devices pcmk.stonith.update.scsi-devices.add-remove
+pcmk.stonith.update.scsi-devices.mpath pcmk.tag pcmk.tag.output-formats pcmk.tag.resources pcs.auth.client pcs.auth.client.cluster
 pcs.auth.client.token pcs.auth.deauth-client pcs.auth.deauth-server pcs.auth.no-bidirectional
 pcs.auth.separated-name-and-address pcs.auth.server.token pcs.cfg-in-file.cib pcs.daemon-ssl-cert.set
 pcs.daemon-ssl-cert.sync-to-local-cluster pcs.disaster-recovery.essentials pcs.reports.severity.deprecation

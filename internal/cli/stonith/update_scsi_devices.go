@@ -2,12 +2,21 @@ package stonith
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
+	"gpcs/internal/client"
 	"gpcs/internal/console"
+	"gpcs/internal/engine/model"
+	"gpcs/internal/fence"
 	"gpcs/internal/report"
 )
 
@@ -15,10 +24,9 @@ func newUpdateScsiDevices() *verb.Command {
 	return verb.New(verb.Spec{
 		Use: "update-scsi-devices <stonith id> (set <device-path> [<device-path>...]) | (add <device-path> " +
 			"[<device-path>...] delete|remove <device-path> [<device-path>...])",
-		Summary: "Change the disks of a fence_scsi or fence_mpath device.",
-		Details: "The cluster unfences the nodes with the new list. Unlike with pcs, resources that require " +
-			"unfencing are restarted.",
-		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline},
+		Summary:    "Change the disks of a fence_scsi or fence_mpath device.",
+		Details:    "The online nodes are unfenced on the added disks first. Other resources are not restarted.",
+		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline.WithHelp("Not needed. Offline nodes are unfenced when they join.")},
 		Examples:   []string{"scsi-fence add /dev/disk/by-id/scsi-data2"},
 		Permission: verb.Write,
 		Plan:       verb.PlanEffects,
@@ -43,10 +51,97 @@ func updateScsiDevices(ctx context.Context, c *console.Call) error {
 	if changes := len(change.Add) + len(change.Remove); (change.Set == nil) == (changes == 0) {
 		return none
 	}
-	err = c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateScsiDevices(doc, c.Args[0], change) })
-	if err == nil {
-		c.Say(report.NewWarning("SCSI_RESTART", "The cluster unfences its nodes with the new devices; "+
-			"resources that need unfencing are started again"))
+	return (&scsiUpdate{Call: c, id: c.Args[0], change: change}).run(ctx)
+}
+
+// scsiUpdate changes the disks of a SCSI fence device without restarting the resources that require unfencing.
+type scsiUpdate struct {
+	*console.Call
+	id     string
+	change admin.ScsiDevices
+
+	added    []string          // disks that the device does not have yet
+	members  map[string]string // incarnations of the nodes that have access to the present disks
+	unfenced []string          // nodes that have been given access to the added disks
+}
+
+func (u *scsiUpdate) run(ctx context.Context) error {
+	doc, err := u.ReadCIB(ctx)
+	if err != nil {
+		return err
+	}
+	var reports report.List
+	if u.added, reports = u.apply(doc.Copy()); reports.Failed() {
+		return u.Conclude(reports)
+	}
+	u.members = fence.UnfencedMembers(doc, u.id, u.Clock().Unix())
+	switch err = u.unfenceMembers(ctx); {
+	case isUpgrading(err):
+		u.Say(report.NewWarning("SCSI_RESTART", "A member runs an older release of gpcs, so resources that require unfencing are restarted"))
+		return u.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateScsiDevices(doc, u.id, u.change) })
+	case err == nil:
+		err = u.EditCIB(ctx, u.edit)
+	}
+	if err != nil && len(u.unfenced) > 0 {
+		u.Say(report.NewWarning("SCSI_KEYS_REGISTERED", fmt.Sprintf("The keys of %s remain registered on %s. Run the command again",
+			report.Quote(u.unfenced), report.Quote(u.added))))
 	}
 	return err
+}
+
+// apply changes the device in doc, and returns the disks that were added.
+func (u *scsiUpdate) apply(doc *cib.Document) ([]string, report.List) {
+	before := doc.Copy()
+	if reports := admin.UpdateScsiDevices(doc, u.id, u.change); reports.Failed() {
+		return nil, reports
+	}
+	had := admin.ScsiDisks(before, u.id)
+	return slices.DeleteFunc(admin.ScsiDisks(doc, u.id), func(disk string) bool { return slices.Contains(had, disk) }), nil
+}
+
+func (u *scsiUpdate) unfenceMembers(ctx context.Context) error {
+	if len(u.added) == 0 || u.DryRun() {
+		return nil
+	}
+	daemon, err := u.Cluster()
+	if err != nil {
+		return err
+	}
+	for _, node := range slices.Sorted(maps.Keys(u.members)) {
+		_, err := daemon.UseFenceDevice(ctx, api.FenceDeviceRequest{Do: api.DeviceAddDisk, Device: u.id, Node: node, Disks: u.added})
+		if isUpgrading(err) {
+			return err
+		}
+		if err != nil {
+			return command.Errorf("STONITH_UNFENCING_FAILED", report.Payload{"reason": console.Why(err)},
+				"Unfencing of node '%s' failed, so the disks of '%s' were not changed: %s", node, u.id, console.Why(err))
+		}
+		u.unfenced = append(u.unfenced, node)
+	}
+	return nil
+}
+
+// edit changes the device, and records in the same change that the members need no further unfencing.
+func (u *scsiUpdate) edit(doc *cib.Document) report.List {
+	before, now := doc.Copy(), u.Clock().Unix()
+	added, reports := u.apply(doc)
+	if reports.Failed() {
+		return reports
+	}
+	var err error
+	if slices.Equal(added, u.added) && maps.Equal(fence.UnfencedMembers(before, u.id, now), u.members) {
+		err = model.CarryOverUnfencing(before, doc, u.id, slices.Collect(maps.Keys(u.members)), now)
+	} else {
+		err = errors.New("the membership or the device changed in the meantime")
+	}
+	if err != nil {
+		return report.List{report.NewError("STONITH_RESTARTLESS_UPDATE_UNABLE_TO_PERFORM",
+			"Unable to perform restartless update of scsi devices: "+err.Error())}
+	}
+	return nil
+}
+
+func isUpgrading(err error) bool {
+	var failure *client.Failure
+	return errors.As(err, &failure) && failure.Code == api.CodeUpgrading
 }
