@@ -16,7 +16,7 @@ func Tools() []string {
 		"corosync-qdevice-tool", "corosync-qnetd-certutil", "corosync-qnetd-tool", "corosync-quorumtool", "crm_attribute",
 		"crm_diff", "crm_error", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_report", "crm_resource", "crm_rule",
 		"crm_shadow", "crm_simulate", "crm_standby", "crm_ticket", "crm_verify", "crmadmin", "iso8601", "pacemakerd",
-		"sbd", "stonith_admin",
+		"fence_watchdog", "sbd", "stonith_admin",
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/fence"
 )
 
@@ -35,6 +36,11 @@ func stateWord(r fence.Record) string {
 // FencingLine words one event in the technical form of stonith_admin --history.
 func FencingLine(r fence.Record, zone *time.Location) string {
 	return technicalFencing(r, zone, "completed")
+}
+
+// LastFencingLine is FencingLine for an event that stands for all earlier ones with the same result.
+func LastFencingLine(r fence.Record, zone *time.Location) string {
+	return technicalFencing(r, zone, "last-"+stateWord(r))
 }
 
 func technicalFencing(r fence.Record, zone *time.Location, when string) string {
@@ -132,4 +138,21 @@ func (p *printer) list(title string, lines []string) {
 		p.item("%s", l)
 	}
 	p.end()
+}
+
+// FencingElement returns one event in the XML form of crm_mon and stonith_admin.
+func FencingElement(r fence.Record, zone *time.Location) *cib.Element {
+	e := cib.NewElement("fence_event", "action", r.Action, "target", r.Target, "client", r.Client, "origin", r.Origin, "status", r.State)
+	switch r.State {
+	case fence.Failed:
+		e.CreateAttr("exit-reason", r.Reason)
+	case fence.Under:
+		e.CreateAttr("extended-status", "1") // Pacemaker's number for a device that is being run
+		return e
+	}
+	if r.Delegate != "" {
+		e.CreateAttr("delegate", r.Delegate)
+	}
+	e.CreateAttr("completed", time.UnixMilli(r.CompletedMS).In(zone).Format(fencingTime))
+	return e
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/fence"
 	"gpcs/internal/redact"
 )
 
@@ -105,18 +104,7 @@ func (x *xmlDoc) fencing(root *cib.Element) {
 		if list == nil {
 			list = add(root, "fence_history")
 		}
-		e := add(list, "fence_event", "action", r.Action, "target", r.Target, "client", r.Client, "origin", r.Origin, "status", r.State)
-		switch r.State {
-		case fence.Failed:
-			e.CreateAttr("exit-reason", r.Reason)
-		case fence.Under:
-			e.CreateAttr("extended-status", "1") // Pacemaker's number for a device that is being run
-			continue
-		}
-		if r.Delegate != "" {
-			e.CreateAttr("delegate", r.Delegate)
-		}
-		e.CreateAttr("completed", time.UnixMilli(r.CompletedMS).In(x.view.Now.Location()).Format(fencingTime))
+		list.AddChild(FencingElement(r, x.view.Now.Location()))
 	}
 }
 

@@ -1,186 +1,302 @@
 package program
 
 import (
-	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"html"
+	"math"
+	"os"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
 
+	"gpcs/internal/admin/edit"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/client"
 	"gpcs/internal/console"
-	"gpcs/internal/fence"
-	"gpcs/internal/status"
+	"gpcs/internal/report"
 )
 
 const stonithAdminOptions = `
-register|R=DEVICE        Not supported. Use 'pcs stonith create'.
-deregister|D=DEVICE      Not supported. Use 'pcs stonith delete'.
-register-level|r=NODE    Not supported. Use 'pcs stonith level add'.
-deregister-level|d=NODE  Not supported. Use 'pcs stonith level delete'.
-list|l=NODE              List the configured fence devices. The list is not filtered by the node.
-list-registered|L        List the configured fence devices.
-list-installed|I         List the installed fence agents.
-list-targets|s=DEVICE    Not supported.
-metadata|M               Print the metadata of the agent that --agent names.
-query|Q=DEVICE           Not supported. Use 'pcs stonith status --full'.
-history|H=NODE           Show the fencing history of a node, or of all nodes with '*'.
-last|h=NODE              Print when a node was last fenced.
-validate|K               Not supported.
-fence|F=NODE             Power a node off.
-unfence|U=NODE           Not supported. The cluster unfences nodes by itself.
-reboot|B=NODE            Reboot a node.
-confirm|C=NODE           Tell the cluster that a node is powered off. If it is not, data can be corrupted.
-cleanup|c                With --history, clear the history.
-broadcast|b              Has no effect, because all nodes share one fencing history.
-agent|a=AGENT            The fence agent for --metadata.
-option|o=NAME=VALUE      Accepted for compatibility. Has no effect.
-env-option|e=NAME        Accepted for compatibility. Has no effect.
-tag|T=TAG                Accepted for compatibility. Has no effect.
-device|v=DEVICE          Accepted for compatibility. Has no effect.
-index|i=LEVEL            Accepted for compatibility. Has no effect.
-timeout|t=SECONDS        Accepted for compatibility. Has no effect.
-delay|y=SECONDS          Accepted for compatibility. Has no effect.
-as-node-id|n             Accepted for compatibility. Has no effect.
-tolerance=SECONDS        Accepted for compatibility. Has no effect.
-quiet-old|q              Accepted for compatibility. Has no effect.
-html-cgi                 Accepted for compatibility. Has no effect.
-html-stylesheet=URL      Accepted for compatibility. Has no effect.
-html-title=TEXT          Accepted for compatibility. Has no effect.
+register|R=DEVICE          Add an unmanaged fence device to the CIB. Requires --agent, and takes --option and --env-option.
+deregister|D=DEVICE        Delete a device that --register has added.
+register-level|r=TARGET    Add devices to a fencing level of NODE, @PATTERN or ATTRIBUTE=VALUE. Requires --index and --device.
+deregister-level|d=TARGET  Delete a level that --register-level has added. Requires --index.
+list|l=NODE                List the devices with which this node can fence a node.
+list-registered|L          List the devices that this node may use.
+list-installed|I           List the installed fence agents.
+list-targets|s=DEVICE      List the machines that a device controls.
+metadata|M                 Print the metadata of a fence agent. Requires --agent.
+query|Q=DEVICE             Check that a device works from this node.
+history|H=NODE             Show the last successful fencing of a node, or of any node with '*'. --verbose shows all events.
+last|h=NODE                Print when a node was last fenced.
+validate|K                 Ask a fence agent whether parameters are valid. Requires --agent, and takes --option and --env-option.
+fence|F=NODE               Power a node off.
+unfence|U=NODE             Power a node on, or give it access to its storage again.
+reboot|B=NODE              Reboot a node.
+confirm|C=NODE             Tell the cluster that a node is powered off. If it is not, data can be corrupted.
+cleanup|c                  With --history, clear the history.
+broadcast|b                With --history, read the DC's history instead of this node's copy.
+agent|a=AGENT              The fence agent.
+option|o=NAME=VALUE        A parameter of the device. Can be repeated.
+env-option|e=NAME          A parameter whose value is in the environment variable OCF_RESKEY_NAME. Can be repeated.
+tag|T=TAG                  Record the request in the history as coming from stonith_admin.TAG.
+device|v=DEVICE            A device of the level, or the name of the device to validate. Can be repeated.
+index|i=LEVEL              The number of the level, from 1 to 9.
+timeout|t=SECONDS          The time that each device has. The default is stonith-timeout.
+delay|y=SECONDS            Wait this long before fencing, in addition to the delays of the device. -1 disables those.
+as-node-id|n               With --last, take NODE as a node ID.
+tolerance=SECONDS          Do nothing if the same action on the node succeeded less than this long ago.
+quiet-old|q                Print only the essential result.
+html-cgi                   With --output-as=html, print a CGI header.
+html-stylesheet=URL        With --output-as=html, link to a style sheet.
+html-title=TEXT            With --output-as=html, set the title of the page.
 `
 
-// stonithAdmin fences and shows what was fenced: stonith_admin(8). Devices are
-// resources of the configuration, so it registers none.
-func stonithAdmin(ctx context.Context, a *answer) int {
-	for _, o := range []struct{ option, do string }{{"reboot", api.FenceReboot}, {"fence", api.FenceOff}, {"confirm", api.FenceConfirm}} {
-		if node, ok := a.value(o.option); ok {
-			return a.fence(ctx, o.do, node)
+// stonithCall is one call of stonith_admin.
+type stonithCall struct {
+	*answer
+	page    strings.Builder // the body of the HTML output
+	subject string          // the value of the command's option
+	params  edit.Pairs
+
+	timeout, delay, tolerance, index int32
+}
+
+// stonithCommand is a command of stonith_admin.
+type stonithCommand struct {
+	option     string
+	run        func(*stonithCall, context.Context) int
+	needsAgent bool
+	// ownsConnection is true if the command needs no cluster, or has its own message for a stopped one.
+	ownsConnection bool
+}
+
+// stonithCommands returns the commands. If several are given, the last one in this list applies, as in Pacemaker.
+func stonithCommands() []stonithCommand {
+	fence := func(do string) func(*stonithCall, context.Context) int {
+		return func(s *stonithCall, ctx context.Context) int { return s.fence(ctx, do) }
+	}
+	return []stonithCommand{
+		{option: "reboot", run: fence(api.FenceReboot), ownsConnection: true},
+		{option: "confirm", run: fence(api.FenceConfirm)},
+		{option: "deregister", run: (*stonithCall).deregister},
+		{option: "fence", run: fence(api.FenceOff), ownsConnection: true},
+		{option: "history", run: (*stonithCall).showHistory},
+		{option: "list-installed", run: (*stonithCall).listInstalled, ownsConnection: true},
+		{option: "validate", run: (*stonithCall).validateDevice, ownsConnection: true, needsAgent: true},
+		{option: "list-registered", run: (*stonithCall).listDevices},
+		{option: "metadata", run: (*stonithCall).showMetadata, ownsConnection: true, needsAgent: true},
+		{option: "query", run: (*stonithCall).queryDevice},
+		{option: "register", run: (*stonithCall).register, needsAgent: true},
+		{option: "unfence", run: fence(api.FenceOn), ownsConnection: true},
+		{option: "deregister-level", run: (*stonithCall).deregisterLevel},
+		{option: "last", run: (*stonithCall).showLast},
+		{option: "list", run: (*stonithCall).listDevices},
+		{option: "register-level", run: (*stonithCall).registerLevel},
+		{option: "list-targets", run: (*stonithCall).listTargets},
+	}
+}
+
+// stonithAdmin implements stonith_admin(8).
+func stonithAdmin(ctx context.Context, t *toolCall) int {
+	a, code, done := t.start(stonithAdminOptions, "html")
+	if done {
+		return code
+	}
+	s := &stonithCall{answer: a}
+	if err := s.readValues(); err != nil {
+		return t.misused(err)
+	}
+	for _, command := range slices.Backward(stonithCommands()) {
+		var given bool
+		if s.subject, given = a.value(command.option); !given {
+			continue
 		}
-	}
-	switch {
-	case a.has("metadata"):
-		agent, ok := a.value("agent")
-		if !ok {
-			return a.end(exitUsage, "Please specify an agent to query using -a,--agent [value]")
+		if command.needsAgent && !a.has("agent") {
+			return s.endWith(exitUsage, "Please specify an agent to query using -a,--agent [value]")
 		}
-		return a.metadata(ctx, "stonith:"+strings.TrimPrefix(agent, "stonith:"))
-	case a.has("list-installed"):
-		return a.asPcs(ctx, "stonith", "list", "--nodesc")
-	}
-	doc, err := a.document(ctx)
-	switch {
-	case err == errToolStopped:
-		return a.end(ExitDisconnected, "Could not connect to fencer: Transport endpoint is not connected")
-	case err != nil:
-		return a.failed(err)
-	}
-	if node, ok := a.value("history"); ok {
-		return a.fencingHistory(ctx, doc, node)
-	}
-	if node, ok := a.value("last"); ok {
-		return a.lastFenced(doc, node)
-	}
-	if a.has("list-registered") || a.has("list") {
-		var ids []string
-		for _, p := range doc.Section("resources").FindElements(".//primitive") {
-			if p.SelectAttrValue("class", "") == "stonith" {
-				ids = append(ids, p.SelectAttrValue("id", ""))
+		if !command.ownsConnection {
+			if _, err := a.running(ctx); err != nil {
+				return s.fail(err)
 			}
 		}
-		for _, id := range ids {
-			a.put(cib.NewElement("item", "name", id), "%s\n", id)
-		}
-		word := "fence devices"
-		if len(ids) == 1 {
-			word = "fence device"
-		}
-		return a.print(nil, "%d %s found\n", len(ids), word)
+		return command.run(s, ctx)
 	}
-	return a.end(exitUsage, "no command given that works here; devices are resources, use: pcs stonith")
+	return s.end(exitUsage, "no command given. See 'stonith_admin --help'")
 }
 
-func (a *answer) fence(ctx context.Context, do, node string) int {
-	if _, err := a.running(ctx); err != nil {
-		return a.end(ExitDisconnected, "Could not connect to fencer: Transport endpoint is not connected")
-	}
-	daemon, err := a.Local()
-	if err != nil {
-		return a.failed(err)
-	}
-	if err := daemon.Fence(ctx, api.FenceRequest{Do: do, Node: node}); err != nil {
-		return a.end(exitError, "Couldn't fence %s: %s", node, console.Why(err))
-	}
-	return a.end(exitOK, "")
-}
-
-// fencingHistory prints what was fenced, newest first, or forgets it.
-func (a *answer) fencingHistory(ctx context.Context, doc *cib.Document, node string) int {
-	if node == "*" {
-		node = ""
-	}
-	if a.has("cleanup") {
-		daemon, err := a.Local()
-		if err != nil {
-			return a.failed(err)
-		}
-		if err := daemon.Fence(ctx, api.FenceRequest{Do: api.FenceForget, Node: node}); err != nil {
-			return a.end(exitError, "%s", console.Why(err))
-		}
-		return a.end(exitOK, "")
-	}
-	lines := HistoryLines(doc, node)
-	if !a.has("verbose") && len(lines) > 1 {
-		lines = append(lines[:1], "", "1 event found")
-	}
-	for _, line := range lines {
-		a.put(nil, "%s\n", line)
-	}
-	return a.end(exitOK, "")
-}
-
-// lastFenced tells when a node was fenced last.
-func (a *answer) lastFenced(doc *cib.Document, node string) int {
-	for _, r := range slices.Backward(fence.Records(doc)) {
-		if r.State == fence.Success && strings.EqualFold(r.Target, node) {
-			return a.print(cib.NewElement("last-fenced", "target", node, "when", fmt.Sprint(r.CompletedMS/1000)), "Node %s last fenced at: %d\n", node, r.CompletedMS/1000)
+// readValues parses the numbers and the device parameters on the command line.
+func (s *stonithCall) readValues() error {
+	numbers := map[string]*int32{"timeout": &s.timeout, "delay": &s.delay, "tolerance": &s.tolerance, "index": &s.index}
+	for _, w := range s.given {
+		switch w.name {
+		case "option":
+			name, value, ok := strings.Cut(w.value, "=")
+			if !ok || name == "" || value == "" {
+				return console.Fail("Invalid option: -o %s: Operation not permitted", w.value)
+			}
+			s.params = s.params.With(name, value)
+		case "env-option":
+			value, ok := os.LookupEnv("OCF_RESKEY_" + w.value)
+			if !ok {
+				return console.Fail("Invalid option: -e %s", w.value)
+			}
+			s.params = s.params.With(w.value, value)
+		case "tolerance": // unlike the other numbers, it may have a unit
+			ms, ok := value.Milliseconds(w.value)
+			if !ok || ms < 0 {
+				s.addError("%s: ignoring invalid --tolerance value %q: expected a duration such as 30s", s.name, w.value)
+				ms = 0 // a mistake here must not prevent the fencing
+			}
+			s.tolerance = int32(min(ms/1000, math.MaxInt32))
+		case "timeout", "delay", "index":
+			n, err := strconv.ParseInt(w.value, 10, 32)
+			if err != nil {
+				return console.Fail("Cannot parse integer value “%s” for %s", w.value, s.spelling(w.name))
+			}
+			*numbers[w.name] = int32(n)
 		}
 	}
-	return a.print(nil, "Node %s has never been fenced\n", node)
+	s.timeout, s.delay = max(s.timeout, 0), max(s.delay, -1)
+	return nil
 }
 
-// asPcs carries out a verb of pcs; a helper program that does the same prints
-// the same.
-func (t *toolCall) asPcs(ctx context.Context, words ...string) int { return t.pcs(ctx, t.Env, words) }
-
-// saying is asPcs for a program that answers where pcs only tells how it goes.
-func (t *toolCall) saying(ctx context.Context, words ...string) int {
-	var said bytes.Buffer
-	env := t.Env
-	env.Stderr = &said
-	code := t.pcs(ctx, env, words)
-	to := t.Stdout
-	if code != exitOK {
-		to = t.Stderr
+// spelling returns an option as it appears on the command line.
+func (s *stonithCall) spelling(long string) string {
+	if slices.ContainsFunc(s.argv, func(arg string) bool { return strings.HasPrefix(arg, "--"+long) }) {
+		return "--" + long
 	}
-	_, _ = said.WriteTo(to) // CheckedOutput knows of an error
+	return map[string]string{"timeout": "-t", "delay": "-y", "index": "-i"}[long]
+}
+
+const notConnected = "Transport endpoint is not connected"
+
+// end is answer.end with support for HTML.
+func (s *stonithCall) end(code int, format string, args ...any) int {
+	if s.format != "html" {
+		return s.answer.end(code, format, args...)
+	}
+	if format != "" {
+		s.addError(s.name+": "+format, args...)
+	}
+	if s.page.Len() == 0 && s.Text.Len() > 0 {
+		fmt.Fprintf(&s.page, "<pre>%s</pre>\n", html.EscapeString(s.Text.String()))
+	}
+	s.page.WriteString(htmlList(s.errs))
+	if s.has("html-cgi") {
+		fmt.Fprint(s.Stdout, "Content-Type: text/html\n\n")
+	}
+	head := "<title>" + html.EscapeString(cmp.Or(s.last("html-title"), s.request())) + "</title>\n<meta charset=\"utf-8\">\n"
+	if link, ok := s.value("html-stylesheet"); ok {
+		head += "<link rel=\"stylesheet\" href=\"" + html.EscapeString(link) + "\">\n"
+	}
+	fmt.Fprintf(s.Stdout, "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n%s</head>\n<body>\n%s</body>\n</html>\n", head, &s.page)
 	return code
 }
 
-// HistoryLines words the history as stonith_admin --history --verbose does,
-// newest first; what is under way is the newest.
-func HistoryLines(doc *cib.Document, node string) []string {
-	var lines []string
-	list := append(fence.History(doc), fence.Pending(doc)...)
-	for i := len(list) - 1; i >= 0; i-- {
-		if node == "" || strings.EqualFold(list[i].Target, node) {
-			lines = append(lines, status.FencingLine(list[i], time.Local))
+func htmlList(items []string) string {
+	if len(items) == 0 {
+		return ""
+	}
+	list := "<ul>\n"
+	for _, item := range items {
+		list += "<li>" + html.EscapeString(item) + "</li>\n"
+	}
+	return list + "</ul>\n"
+}
+
+// endWith is like end, but does not put the name of the tool before the message.
+func (s *stonithCall) endWith(code int, format string, args ...any) int {
+	s.addError(format, args...)
+	return s.end(code, "")
+}
+
+// print is answer.print with support for HTML.
+func (s *stonithCall) print(xml *cib.Element, format string, args ...any) int {
+	s.put(xml, format, args...)
+	return s.end(exitOK, "")
+}
+
+func (s *stonithCall) isQuiet() bool { return s.has("quiet-old") || s.has("quiet") }
+
+// fail reports an error and returns its exit status.
+func (s *stonithCall) fail(err error) int {
+	if errors.Is(err, errToolStopped) {
+		return s.endWith(ExitDisconnected, "Could not connect to fencer: %s", notConnected)
+	}
+	return s.end(stonithExitStatus(err), "%s", console.Why(err))
+}
+
+func stonithExitStatus(err error) int {
+	var failure *client.Failure
+	if errors.As(err, &failure) {
+		switch failure.Code {
+		case api.CodeNotFound:
+			return exitNoSuch
+		case api.CodeTimeout:
+			return exitTimeout
 		}
 	}
-	count := fmt.Sprintf("%d events found", len(lines))
-	if len(lines) == 1 {
-		count = "1 event found"
+	return exitError
+}
+
+func (s *stonithCall) send(ctx context.Context, r api.FenceRequest) error {
+	if _, err := s.running(ctx); err != nil {
+		return err
 	}
-	return append(lines, count)
+	daemon, err := s.Local()
+	if err != nil {
+		return err
+	}
+	return daemon.Fence(ctx, r)
+}
+
+func (s *stonithCall) fence(ctx context.Context, do string) int {
+	r := api.FenceRequest{Do: do, Node: s.subject, Timeout: s.timeout, Delay: s.delay, Tolerance: s.tolerance}
+	if tag, ok := s.value("tag"); ok {
+		r.Client = s.name + "." + tag
+	}
+	verb := "fence"
+	if do == api.FenceOn {
+		verb = "unfence"
+	}
+	switch err := s.send(ctx, r); {
+	case errors.Is(err, errToolStopped):
+		return s.end(ExitDisconnected, "Couldn't %s %s: %s", verb, s.subject, notConnected)
+	case err != nil:
+		return s.end(stonithExitStatus(err), "Couldn't %s %s: %s", verb, s.subject, console.Why(err))
+	}
+	return s.end(exitOK, "")
+}
+
+// printList prints a list. Its items are either lines of text or, for XML, elements.
+func (s *stonithCall) printList(title, noun string, lines []string, elements []*cib.Element) int {
+	for _, line := range lines {
+		s.put(nil, "%s\n", line)
+	}
+	fmt.Fprintf(&s.page, "<h2>%s</h2>\n%s", title, htmlList(lines))
+	list := within(cib.NewElement("list", "name", strings.ToLower(title), "count", strconv.Itoa(len(elements))), elements...)
+	return s.print(list, "%s\n", countFound(len(lines), noun))
+}
+
+// printNames prints a list of names. kind is their name in XML, or "".
+func (s *stonithCall) printNames(title, noun, kind string, names []string) int {
+	var items []*cib.Element
+	for _, name := range names {
+		item := textElement("item", name)
+		if kind != "" {
+			item.CreateAttr("name", kind)
+		}
+		items = append(items, item)
+	}
+	return s.printList(title, noun, names, items)
+}
+
+func countFound(n int, noun string) string {
+	return fmt.Sprintf("%d %s found", n, report.Plural(n, noun))
 }
