@@ -94,7 +94,11 @@ func unfencedLocks(doc *cib.Document, add func(code, format string, args ...any)
 	}
 	for _, r := range option.LockManagers(doc) {
 		what := "does not start while fencing is off"
-		if allowed, _ := edit.NvsetValue(r, "instance_attributes", "allow_stonith_disabled"); allowed != "" && builtin.OCFTrue(allowed) {
+		allowed, _ := edit.NvsetValue(r, "instance_attributes", "allow_fencing_disabled")
+		if allowed == "" {
+			allowed, _ = edit.NvsetValue(r, "instance_attributes", "allow_stonith_disabled")
+		}
+		if builtin.OCFTrue(allowed) {
 			what = "starts, but fencing is off: when a node is lost all that needs its locks hangs"
 		}
 		add("LOCKS_NEED_FENCING", "Resource '%s', the lock manager, %s; create fence devices, then type: pcs property set stonith-enabled=true", cib.ID(r), what)

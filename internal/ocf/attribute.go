@@ -19,7 +19,7 @@ func attribute() agent {
 }
 
 func describeAttribute(c *Call) meta {
-	return meta{version: "1.2", short: "Manages a node attribute",
+	return meta{short: "Manages a node attribute",
 		long: "Gives an attribute of the node where it runs one value when it is started and another one when it is stopped.",
 		params: []param{
 			{name: "state", group: "state", kind: "string", value: value(c.runDir() + "/opa-" + c.instance() + ".state"),
@@ -35,7 +35,7 @@ func describeAttribute(c *Call) meta {
 			{name: "start", timeout: "20s"}, {name: "stop", timeout: "20s"},
 			{name: "monitor", timeout: "20s", interval: "10s", depth: "0"}, {name: "reload", timeout: "20s"},
 			{name: "migrate_to", timeout: "20s"}, {name: "migrate_from", timeout: "20s"},
-			{name: "validate-all", timeout: "20s"}, {name: "meta-data", timeout: "5s"},
+			{name: "validate-all", timeout: "20s", depth: "0"}, {name: "meta-data", timeout: "5s"},
 		}}
 }
 

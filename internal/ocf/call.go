@@ -89,19 +89,11 @@ func (c *Call) reason(format string, args ...any) {
 	fmt.Fprintf(c.Stderr, "%s%s\n", cmp.Or(c.Vars["OCF_EXIT_REASON_PREFIX"], "ocf-exit-reason:"), fmt.Sprintf(format, args...))
 }
 
-// attribute writes a node attribute with attrd_updater: option is -U, -v or -B.
+// attribute writes a node attribute with attrd_updater: option is -v, or -B to set the dampening too.
 func (c *Call) attribute(ctx context.Context, name, option, value, dampen string, more ...string) int {
 	args := append([]string{"-n", name, option, value, "-d", dampen}, more...)
 	_, status := c.Tool(ctx, "attrd_updater", args...)
 	return status
-}
-
-// setOption is how an attribute is written: a start sets its dampening too.
-func (c *Call) setOption() string {
-	if c.Action == "start" {
-		return "-B"
-	}
-	return "-v"
 }
 
 func isFile(name string) bool {

@@ -20,7 +20,7 @@ func clusterMon() agent {
 }
 
 func describeClusterMon(c *Call) meta {
-	return meta{version: "1.2", short: "Runs crm_mon in the background, recording the cluster status to an HTML file",
+	return meta{short: "Runs crm_mon in the background, recording the cluster status to an HTML file",
 		long: "Keeps a crm_mon running that writes the state of the cluster to an HTML page again and again.",
 		params: []param{
 			{name: "user", kind: "string", value: value("root"), short: "User", long: "The user as whom crm_mon runs."},
@@ -35,7 +35,7 @@ func describeClusterMon(c *Call) meta {
 		actions: []op{
 			{name: "start", timeout: "20s"}, {name: "stop", timeout: "20s"},
 			{name: "monitor", timeout: "20s", interval: "10s", depth: "0"},
-			{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s"},
+			{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s", depth: "0"},
 		}}
 }
 

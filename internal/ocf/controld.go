@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	cibvalue "gpcs/internal/cib/value"
 	"gpcs/internal/engine/builtin"
 )
 
@@ -24,7 +25,7 @@ func controld() agent {
 }
 
 func describeControld(*Call) meta {
-	return meta{version: "1.3", short: "Distributed lock manager",
+	return meta{short: "DLM Agent for cluster file systems",
 		long: "Runs dlm_controld, the daemon by which the nodes' kernels share locks. Clone it: GFS2, OCFS2 and lvmlockd need it on each " +
 			"node that they run on. Fencing has to work, since the locks of a lost node are given away only after it was fenced.",
 		params: []param{
@@ -33,12 +34,14 @@ func describeControld(*Call) meta {
 			{name: "daemon", group: "daemon", kind: "string", value: value("dlm_controld"),
 				short: "Daemon", long: "Name of the program to run."},
 			{name: "allow_stonith_disabled", kind: "string", value: value("false"),
-				short: "Start without fencing", long: "Whether to start where fencing is off. After the loss of a node all that needs its locks hangs then."},
+				short: "Start without fencing (older name)", long: "Older name of allow_fencing_disabled."},
+			{name: "allow_fencing_disabled", kind: "string", value: value("false"), short: "Start without fencing",
+				long: "Whether to start if fencing is disabled. After the loss of a node, everything that needs its locks then hangs."},
 		},
 		actions: []op{
 			{name: "start", timeout: "90s"}, {name: "stop", timeout: "100s"},
 			{name: "monitor", timeout: "20s", interval: "10s", depth: "0", delay: "0s"},
-			{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s"},
+			{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s", depth: "0"},
 		}}
 }
 
@@ -149,15 +152,21 @@ func (c *Call) knowsNodes() bool {
 	})
 }
 
-// needFencing refuses to start where the cluster does not fence, unless that is wanted.
+// needFencing refuses to start if fencing is disabled, unless the resource allows that.
 func (c *Call) needFencing(ctx context.Context) int {
-	if builtin.OCFTrue(c.param("allow_stonith_disabled", "false")) {
+	if builtin.OCFTrue(c.param("allow_fencing_disabled", c.param("allow_stonith_disabled", "false"))) {
 		return success
 	}
-	on, _ := c.Tool(ctx, "crm_attribute", "--type=crm_config", "--name=stonith-enabled", "--query", "--quiet", "--default=true")
-	if on = strings.TrimSpace(on); on != "" && !builtin.OCFTrue(on) {
-		c.reason("the lock manager needs fencing, which is off: set stonith-enabled to true")
-		return errConfigured
+	for _, name := range []string{"fencing-enabled", "stonith-enabled"} { // the newer name takes precedence
+		text, _ := c.Tool(ctx, "crm_attribute", "--type=crm_config", "--name="+name, "--query", "--quiet", "--default=unset")
+		enabled, set := cibvalue.Bool(strings.TrimSpace(text))
+		if set && !enabled {
+			c.reason("the lock manager needs fencing, which is off: set %s to true", name)
+			return errConfigured
+		}
+		if set {
+			break
+		}
 	}
 	return success
 }

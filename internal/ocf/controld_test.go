@@ -8,7 +8,8 @@ import (
 
 // The lock manager's daemon is started where the kernel and the fencing are there that it needs.
 func TestControld(t *testing.T) {
-	const fencing, run = "crm_attribute --type=crm_config --name=stonith-enabled --query --quiet --default=true", "dlm_controld -s 0"
+	const fencing, run = "crm_attribute --type=crm_config --name=fencing-enabled --query --quiet --default=unset", "dlm_controld -s 0"
+	stonith := strings.Replace(fencing, "fencing-", "stonith-", 1)
 	b := newBench(t)
 	says := func(words string) {
 		t.Helper()
@@ -20,8 +21,11 @@ func TestControld(t *testing.T) {
 	b.run("controld", "monitor", notRunning)
 	b.answers["crm_attribute"] = answer{"false\n", 0}
 	b.run("controld", "start", errConfigured, fencing)
+	says("fencing-enabled")
+	b.answers[fencing] = answer{"unset\n", 0}
+	b.run("controld", "start", errConfigured, fencing, stonith)
 	says("stonith-enabled")
-	b.answers["crm_attribute"] = answer{"true\n", 0}
+	b.answers[fencing] = answer{"y\n", 0}
 	b.run("controld", "start", errInstalled, fencing, "modprobe configfs", "mount -t configfs none "+configFS, "modprobe dlm")
 	says("no distributed lock manager")
 	if err := os.MkdirAll(b.root.Join(dlmConfig+"/cluster/comms/1"), 0o755); err != nil {
@@ -67,10 +71,12 @@ func TestControld(t *testing.T) {
 }
 
 func TestControldWithoutFencing(t *testing.T) {
-	b := newBench(t)
-	b.file(dlmConfig+"/cluster/comms/1/addr_list", "x")
-	b.asleep = func() { b.file("/proc/4194999/stat", "4194999 (dlm_controld) S 1 4194999") }
-	b.set("allow_stonith_disabled=true", "args=-s 0 -j 5").run("controld", "start", success, "dlm_controld -s 0 -j 5", "dlm_tool status -v")
+	for _, allow := range []string{"allow_stonith_disabled=true", "allow_fencing_disabled=true"} {
+		b := newBench(t)
+		b.file(dlmConfig+"/cluster/comms/1/addr_list", "x")
+		b.asleep = func() { b.file("/proc/4194999/stat", "4194999 (dlm_controld) S 1 4194999") }
+		b.set(allow, "args=-s 0 -j 5").run("controld", "start", success, "dlm_controld -s 0 -j 5", "dlm_tool status -v")
+	}
 }
 
 // What runs beside the daemon is left alone: it has nodes fenced while lockspaces are in use.

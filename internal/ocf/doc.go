@@ -6,7 +6,7 @@
 // called under.
 //
 // Parameters, defaults, actions, state files, node attributes and exit codes
-// are those of Pacemaker 2.1, so that what one stack started the other one
+// are those of Pacemaker 3.0, so that what one stack started the other one
 // finds. The helper programs that agents call (attrd_updater, crm_attribute,
 // crm_mon) are handed in.
 package ocf

@@ -35,7 +35,7 @@ var envFile = param{name: "envfile", reloadable: true, kind: "string", value: va
 	short: "File for the environment", long: "File to which each action appends its environment."}
 
 func describeDummy(c *Call) meta {
-	return meta{version: "2.1", short: "Example stateless resource agent",
+	return meta{short: "Example stateless resource agent",
 		long: "Does nothing but remember whether it was started. For tests of the cluster: its actions can be made to fail or to take long.",
 		params: []param{
 			stateParam(c, "Dummy"),
@@ -54,7 +54,7 @@ func describeDummy(c *Call) meta {
 			{name: "start", timeout: "20s"}, {name: "stop", timeout: "20s"},
 			{name: "monitor", timeout: "20s", interval: "10s", depth: "0"}, {name: "reload", timeout: "20s"},
 			{name: "reload-agent", timeout: "20s"}, {name: "migrate_to", timeout: "20s"},
-			{name: "migrate_from", timeout: "20s"}, {name: "validate-all", timeout: "20s"}, {name: "meta-data", timeout: "5s"},
+			{name: "migrate_from", timeout: "20s"}, {name: "validate-all", timeout: "20s", depth: "0"}, {name: "meta-data", timeout: "5s"},
 		}}
 }
 
@@ -170,7 +170,7 @@ func remote() agent {
 }
 
 func describeRemote(*Call) meta {
-	return meta{version: "1.1", short: "Pacemaker Remote connection",
+	return meta{short: "Pacemaker Remote connection",
 		params: []param{
 			{name: "server", group: "address", kind: "string", short: "Remote hostname",
 				long: "Address of the remote node, or a name that leads to it."},

@@ -2,7 +2,9 @@ package ocf
 
 import (
 	"context"
+	"math"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,7 +15,8 @@ import (
 type usageAgent struct {
 	file      string // begins its state files
 	attribute string
-	dampen    string
+	dampen    string // default of the parameter dampening
+	maxLimit  int
 	column    int // of /proc/stat
 	yellow    int // defaults in percent
 	red       int
@@ -21,16 +24,15 @@ type usageAgent struct {
 }
 
 func healthCPU() agent {
-	u := usageAgent{file: "HealthCPU", attribute: "#health-cpu", dampen: "30s", column: 3, yellow: 50, red: 10,
+	u := usageAgent{file: "HealthCPU", attribute: "#health-cpu", dampen: "30s", column: 3, yellow: 50, red: 10, maxLimit: 100,
 		worse: func(idle, limit int) bool { return idle < limit }}
-	acts := u.actions()
-	acts["reload-agent"] = nothing
-	return agent{describeHealthCPU, acts}
+	return agent{describeHealthCPU, u.actions()}
 }
 
 func healthIOWait() agent {
 	u := usageAgent{file: "HealthIoWait", attribute: "#health-iowait", dampen: "5s", column: 4, yellow: 10, red: 15,
-		worse: func(wait, limit int) bool { return wait > limit }}
+		maxLimit: math.MaxInt,
+		worse:    func(wait, limit int) bool { return wait > limit }}
 	return agent{describeHealthIOWait, u.actions()}
 }
 
@@ -46,24 +48,26 @@ func limits(kind, yellow, red, what, crossed string, reloadable bool) []param {
 
 var healthActions = []op{
 	{name: "start", timeout: "10s"}, {name: "stop", timeout: "10s"}, {name: "monitor", timeout: "10s", interval: "10s", delay: "0s"},
-	{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "10s"},
+	{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "10s", depth: "0"}, reloadAgent,
 }
 
 var reloadAgent = op{name: "reload-agent", timeout: "20s"}
 
 func describeHealthCPU(c *Call) meta {
-	return meta{version: "1.1", short: "System health CPU usage",
+	return meta{short: "System health CPU usage",
 		long: "Measures how much of their time the processors are idle and writes the node attribute #health-cpu, which node-health-strategy acts on.",
-		params: append([]param{stateParam(c, "health-cpu")},
-			limits("string", "50", "10", "the idle time", "less than", true)...),
-		actions: append([]op{reloadAgent}, healthActions...)}
+		params: slices.Concat([]param{stateParam(c, "health-cpu")},
+			limits("string", "50", "10", "the idle time", "less than", true),
+			[]param{dampenParam("dampening", "string", "30s")}),
+		actions: healthActions}
 }
 
 func describeHealthIOWait(c *Call) meta {
-	return meta{version: "1.2", short: "System health based on CPU iowait measurement",
+	return meta{short: "System health based on CPU iowait measurement",
 		long: "Measures how much of their time the processors wait for disks and writes the node attribute #health-iowait, which node-health-strategy acts on.",
-		params: append([]param{stateParam(c, "health-iowait")},
-			limits("integer", "10", "15", "the time spent waiting for disks", "more than", false)...),
+		params: slices.Concat([]param{stateParam(c, "health-iowait")},
+			limits("integer", "10", "15", "the time spent waiting for disks", "more than", false),
+			[]param{dampenParam("dampening", "string", "5s")}),
 		actions: healthActions}
 }
 
@@ -79,7 +83,7 @@ func (u usageAgent) actions() map[string]action {
 			drop(c.stateFile(u.file))
 			return success
 		},
-		"monitor": u.monitor, "validate-all": u.validate,
+		"monitor": u.monitor, "validate-all": u.validate, "reload-agent": nothing,
 	}
 }
 
@@ -87,6 +91,9 @@ func (u usageAgent) actions() map[string]action {
 const sample = 3 * time.Second
 
 func (u usageAgent) monitor(ctx context.Context, c *Call) int {
+	if status := u.validate(ctx, c); status != success {
+		return status
+	}
 	if !isFile(c.stateFile(u.file)) {
 		return notRunning
 	}
@@ -107,7 +114,7 @@ func (u usageAgent) monitor(ctx context.Context, c *Call) int {
 	case u.worse(percent, c.limit("yellow_limit", u.yellow)):
 		color = "yellow"
 	}
-	c.attribute(ctx, u.attribute, "-U", color, u.dampen)
+	c.attribute(ctx, u.attribute, "-B", color, c.param("dampening", u.dampen))
 	return success
 }
 
@@ -156,8 +163,8 @@ func share(before, after []int64, column int) int {
 
 func (u usageAgent) validate(_ context.Context, c *Call) int {
 	for _, name := range []string{"yellow_limit", "red_limit"} {
-		if n, ok := count(c.param(name, "0")); !ok || n > 100 {
-			c.logf("err", "%s '%s' is no percentage", name, c.param(name, ""))
+		if n, ok := count(c.param(name, "0")); !ok || n > u.maxLimit {
+			c.reason("%s '%s' is not a percentage", name, c.param(name, ""))
 			return errConfigured
 		}
 	}

@@ -21,11 +21,15 @@ func TestHealthByUsage(t *testing.T) {
 		b.run(c.typ, "start", success)
 		b.file("/proc/stat", before)
 		b.asleep = func() { b.file("/proc/stat", c.after) }
-		b.run(c.typ, "monitor", success, "attrd_updater -n "+c.attr+" -U "+c.color+" -d "+c.dampen)
+		b.run(c.typ, "monitor", success, "attrd_updater -n "+c.attr+" -B "+c.color+" -d "+c.dampen)
+		b.file("/proc/stat", before)
+		b.set("dampening=12s").run(c.typ, "reload-agent", success)
+		b.run(c.typ, "monitor", success, "attrd_updater -n "+c.attr+" -B "+c.color+" -d 12s")
 		b.run(c.typ, "stop", success)
 		b.run(c.typ, "monitor", notRunning)
 		b.run(c.typ, "validate-all", success)
 		b.set("red_limit=x").run(c.typ, "validate-all", errConfigured)
+		b.run(c.typ, "monitor", errConfigured)
 	}
 }
 
@@ -42,10 +46,10 @@ func TestHealthSMART(t *testing.T) {
 	b.answers[health] = answer{text: "SMART overall-health self-assessment test result: PASSED\n"}
 	for degrees, color := range map[int]string{30: "green", 56: "yellow", 61: "red", 3: "yellow", -1: "red"} {
 		b.answers[all] = celsius(degrees)
-		b.run("HealthSMART", "monitor", success, info, health, all, "attrd_updater -n #health-smart -U "+color+" -d 5s")
+		b.run("HealthSMART", "monitor", success, info, health, all, "attrd_updater -n #health-smart -B "+color+" -d 5s")
 	}
 	b.answers[health] = answer{text: "FAILED!\n"}
-	b.run("HealthSMART", "monitor", success, info, health, "attrd_updater -n #health-smart -U red -d 5s")
+	b.run("HealthSMART", "monitor", success, info, health, "attrd_updater -n #health-smart -B red -d 5s")
 	b.run("HealthSMART", "stop", success, "attrd_updater -D -n #health-smart -d 5s")
 	b.run("HealthSMART", "monitor", notRunning, info)
 	b.set("devices=ata scsi").run("HealthSMART", "validate-all", errArgs)

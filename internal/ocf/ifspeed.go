@@ -14,12 +14,12 @@ import (
 // ifspeed writes how fast an interface is to a node attribute.
 func ifspeed() agent {
 	return agent{describeIfspeed, map[string]action{
-		"start": ifStart, "stop": ifStop, "monitor": ifMonitor, "validate-all": ifValidate,
+		"start": ifStart, "stop": ifStop, "monitor": ifMonitor, "validate-all": ifValidate, "reload-agent": nothing,
 	}}
 }
 
 func describeIfspeed(*Call) meta {
-	return meta{version: "1.1", short: "Network interface speed monitor",
+	return meta{short: "Network interface speed monitor",
 		long: "Writes at each monitor the speed of an interface to a node attribute, for location rules. Bridges count the ports that lead upstream and forward, " +
 			"bonds that balance count 80 % of the sum of their ports, other bonds their active port, VLANs the interface below.",
 		params: []param{
@@ -30,13 +30,12 @@ func describeIfspeed(*Call) meta {
 			{name: "bridge_ports", group: "iface", kind: "string", value: value("detect"), short: "Ports of the bridge",
 				long: "If the interface is a bridge: the ports that count, with blanks between them; detect takes those that lead to the root bridge."},
 			{name: "weight_base", kind: "integer", value: value("1000"), short: "Value of 1 Gbit/s", long: "The attribute's value for 1 Gbit/s."},
-			{name: "dampen", kind: "integer", value: value("5"), short: "Dampening interval",
-				long: "How long to wait for further changes before one takes effect."},
+			dampenParam("dampen", "integer", "5"),
 			{name: "debug", kind: "string", value: value("false"), short: "Log more", long: "Whether to log what is written."},
 		},
 		actions: []op{
 			{name: "start", timeout: "30s"}, {name: "stop", timeout: "30s"}, {name: "monitor", timeout: "30s", interval: "10s", depth: "0"},
-			{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s"},
+			{name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s", depth: "0"}, reloadAgent,
 		}}
 }
 
@@ -112,7 +111,7 @@ func (c *Call) ifUpdate(ctx context.Context) int {
 	n := netInfo{root: c.Root, ports: c.param("bridge_ports", "detect")}
 	score := strconv.Itoa(n.speed(name) * base / 1000)
 	attr := c.param("name", "ifspeed")
-	if status := c.attribute(ctx, attr, c.setOption(), score, c.param("dampen", "5"), c.verbose()...); status != 0 {
+	if status := c.attribute(ctx, attr, "-B", score, c.param("dampen", "5"), c.verbose()...); status != 0 {
 		c.logf("warn", "node attribute %s could not be set to %s: status %d", attr, score, status)
 		return errGeneric
 	}

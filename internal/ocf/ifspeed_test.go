@@ -15,9 +15,9 @@ func TestIfspeed(t *testing.T) {
 	b.file("/sys/class/net/eth0/operstate", "up\n")
 	b.file("/sys/class/net/eth0/carrier", "1\n")
 	b.file("/sys/class/net/eth0/speed", "25000\n")
-	b.run("ifspeed", "monitor", success, "attrd_updater -n ifspeed -v 250 -d 5")
-	b.answers["attrd_updater -n ifspeed -v"] = answer{status: 102}
-	b.run("ifspeed", "monitor", errGeneric, "attrd_updater -n ifspeed -v 250 -d 5")
+	b.run("ifspeed", "monitor", success, "attrd_updater -n ifspeed -B 250 -d 5")
+	b.answers["attrd_updater -n ifspeed -B"] = answer{status: 102}
+	b.run("ifspeed", "monitor", errGeneric, "attrd_updater -n ifspeed -B 250 -d 5")
 	b.set("debug=true").run("ifspeed", "stop", success, "attrd_updater -D -n ifspeed -d 5 -VV")
 	b.run("ifspeed", "monitor", notRunning)
 }

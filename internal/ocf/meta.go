@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"gpcs/internal/release"
 )
 
 // meta is an agent's metadata (OCF 1.1, 4).
 type meta struct {
-	version     string
 	long, short string
 	params      []param
 	actions     []op
@@ -32,7 +33,7 @@ type op struct{ name, timeout, interval, depth, role, delay string }
 func value(s string) *string { return &s }
 
 func (m meta) print(w io.Writer, typ string) {
-	fmt.Fprintf(w, "<?xml version=\"1.0\"?>\n<resource-agent%s>\n<version>1.1</version>\n", attrs("name", typ, "version", m.version))
+	fmt.Fprintf(w, "<?xml version=\"1.0\"?>\n<resource-agent%s>\n<version>1.1</version>\n", attrs("name", typ, "version", release.Pacemaker))
 	if m.long != "" {
 		fmt.Fprintf(w, "<longdesc lang=\"en\">%s</longdesc>\n", escape(m.long))
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sort"
 	"testing"
 
@@ -18,31 +19,35 @@ import (
 
 // described is what scripts read of an agent: all but the texts.
 type described struct {
-	Name    string `xml:"name,attr"`
-	Version string `xml:"version,attr"`
-	OCF     string `xml:"version"`
-	Short   string `xml:"shortdesc"`
-	Params  []struct {
-		Name       string `xml:"name,attr"`
-		Group      string `xml:"unique-group,attr"`
-		Required   string `xml:"required,attr"`
-		Reloadable string `xml:"reloadable,attr"`
-		Content    struct {
-			Type    string  `xml:"type,attr"`
-			Default *string `xml:"default,attr"`
-			Options []struct {
-				Value string `xml:"value,attr"`
-			} `xml:"option"`
-		} `xml:"content"`
-	} `xml:"parameters>parameter"`
-	Actions []struct {
-		Name     string `xml:"name,attr"`
-		Timeout  string `xml:"timeout,attr"`
-		Interval string `xml:"interval,attr"`
-		Depth    string `xml:"depth,attr"`
-		Role     string `xml:"role,attr"`
-		Delay    string `xml:"start-delay,attr"`
-	} `xml:"actions>action"`
+	Name    string            `xml:"name,attr"`
+	Version string            `xml:"version,attr"`
+	OCF     string            `xml:"version"`
+	Short   string            `xml:"shortdesc"`
+	Params  []describedParam  `xml:"parameters>parameter"`
+	Actions []describedAction `xml:"actions>action"`
+}
+
+type describedParam struct {
+	Name       string `xml:"name,attr"`
+	Group      string `xml:"unique-group,attr"`
+	Required   string `xml:"required,attr"`
+	Reloadable string `xml:"reloadable,attr"`
+	Content    struct {
+		Type    string  `xml:"type,attr"`
+		Default *string `xml:"default,attr"`
+		Options []struct {
+			Value string `xml:"value,attr"`
+		} `xml:"option"`
+	} `xml:"content"`
+}
+
+type describedAction struct {
+	Name     string `xml:"name,attr"`
+	Timeout  string `xml:"timeout,attr"`
+	Interval string `xml:"interval,attr"`
+	Depth    string `xml:"depth,attr"`
+	Role     string `xml:"role,attr"`
+	Delay    string `xml:"start-delay,attr"`
 }
 
 func parse(t *testing.T, text []byte) described {
@@ -73,6 +78,34 @@ func ours(t *testing.T, typ string) []byte {
 	return out.Bytes()
 }
 
+// reduceToRelease removes from our metadata what Pacemaker has added since the release of the installed agent.
+func reduceToRelease(ours *described, installed described) {
+	ours.Version = installed.Version
+	if installed.Version < "3.0.2" {
+		ours.Params = slices.DeleteFunc(ours.Params, func(p describedParam) bool { return p.Name == "allow_fencing_disabled" })
+	}
+	if installed.Version > "2.1.5" { // up to that release, each agent had its own version of 2.1 or less
+		return
+	}
+	ours.Params = slices.DeleteFunc(ours.Params, func(p describedParam) bool { return p.Name == "dampening" })
+	for i := range ours.Params {
+		if p := &ours.Params[i]; p.Name == "dampen" {
+			p.Content.Type = "integer"
+			if ours.Name == "ifspeed" {
+				p.Reloadable = ""
+			}
+		}
+	}
+	ours.Actions = slices.DeleteFunc(ours.Actions, func(a describedAction) bool {
+		return a.Name == "reload-agent" && (ours.Name == "ifspeed" || ours.Name == "HealthIOWait")
+	})
+	for i := range ours.Actions {
+		if ours.Actions[i].Name == "validate-all" {
+			ours.Actions[i].Depth = ""
+		}
+	}
+}
+
 func TestMetadataEqualsPacemakers(t *testing.T) {
 	for _, typ := range paths.OCFAgents() {
 		t.Run(typ, func(t *testing.T) {
@@ -86,7 +119,9 @@ func TestMetadataEqualsPacemakers(t *testing.T) {
 			if err != nil {
 				t.Skipf("NOT RUN: Pacemaker's agent does not run here: %v", err)
 			}
-			if diff := cmp.Diff(parse(t, theirs), parse(t, ours(t, typ))); diff != "" {
+			want, got := parse(t, theirs), parse(t, ours(t, typ))
+			reduceToRelease(&got, want)
+			if diff := cmp.Diff(want, got); diff != "" {
 				t.Errorf("-Pacemaker +ours\n%s", diff)
 			}
 		})

@@ -18,12 +18,12 @@ func ping() agent {
 }
 
 func describePing(c *Call) meta {
-	return meta{version: "1.2", short: "node connectivity",
+	return meta{short: "node connectivity",
 		long: "At each monitor counts how many hosts answer to fping or, where that is not installed, to ping, and writes the figure to a node attribute, for location rules.",
 		params: []param{
 			{name: "pidfile", group: "pidfile", kind: "string", value: value(c.runDir() + "/ping-" + c.instance()),
 				short: "State file", long: "File that says that the resource is started."},
-			dampen,
+			dampenParam("dampen", "integer", "5s"),
 			{name: "name", group: "name", kind: "string", value: value("pingd"),
 				short: "Attribute name", long: "Name of the node attribute, to be used in rules."},
 			{name: "multiplier", kind: "integer", value: value("1"),
@@ -50,9 +50,11 @@ func describePing(c *Call) meta {
 		}}
 }
 
-// dampen is the parameter of agents that write an attribute at each monitor.
-var dampen = param{name: "dampen", reloadable: true, kind: "integer", value: value("5s"),
-	short: "Dampening interval", long: "How long to wait for further changes before one takes effect."}
+// dampenParam describes the parameter that delays changes of the agent's node attribute.
+func dampenParam(name, kind, byDefault string) param {
+	return param{name: name, reloadable: true, kind: kind, value: value(byDefault),
+		short: "Dampening interval", long: "How long to wait for further changes before one takes effect."}
+}
 
 func (c *Call) pingFile() string {
 	name := c.param("name", "pingd")
@@ -112,7 +114,7 @@ func (c *Call) pingUpdate(ctx context.Context) int {
 	multiplier, _ := strconv.Atoi(c.param("multiplier", "1"))
 	score := active * multiplier
 	name := c.param("name", "pingd")
-	if status := c.attribute(ctx, name, c.setOption(), strconv.Itoa(score), c.param("dampen", "5s")); status != 0 {
+	if status := c.attribute(ctx, name, "-B", strconv.Itoa(score), c.param("dampen", "5s")); status != 0 {
 		c.logf("warn", "node attribute %s could not be set to %d: status %d", name, score, status)
 		return errGeneric
 	}

@@ -17,8 +17,8 @@ func TestPing(t *testing.T) {
 	all := []string{ping("10.0.0.1"), ping("10.0.0.2"), ping("fd00::3")}
 	b.run("ping", "monitor", notRunning)
 	b.run("ping", "start", success, append(all, "attrd_updater -n pingd -B 200 -d 5s")...)
-	b.run("ping", "monitor", success, append(all, "attrd_updater -n pingd -v 200 -d 5s")...)
-	b.set("failure_score=300", "dampen=30s").run("ping", "monitor", errGeneric, append(all, "attrd_updater -n pingd -v 200 -d 30s")...)
+	b.run("ping", "monitor", success, append(all, "attrd_updater -n pingd -B 200 -d 5s")...)
+	b.set("failure_score=300", "dampen=30s").run("ping", "monitor", errGeneric, append(all, "attrd_updater -n pingd -B 200 -d 30s")...)
 	b.run("ping", "stop", success, "attrd_updater -D -n pingd -d 30s")
 	b.run("ping", "monitor", notRunning)
 	b.set("host_list=").run("ping", "validate-all", errConfigured)
@@ -29,9 +29,9 @@ func TestPingPrefersFping(t *testing.T) {
 	b.answers["fping"] = answer{}
 	b.answers["fping -r"] = answer{"10.0.0.1 is alive\n10.0.0.2 is unreachable\n", 1}
 	b.file("/var/run/ping-gw", "")
-	b.run("ping", "monitor", success, "fping -v", "fping -r 3 -t 1000 -B 1.0 10.0.0.1 10.0.0.2", "attrd_updater -n gw -v 1 -d 5s")
+	b.run("ping", "monitor", success, "fping -v", "fping -r 3 -t 1000 -B 1.0 10.0.0.1 10.0.0.2", "attrd_updater -n gw -B 1 -d 5s")
 	b.set("host_list=10.0.0.1 fd00::1").run("ping", "validate-all", errConfigured, "fping -v")
-	b.set("use_fping=0", "host_list=h").run("ping", "monitor", success, "ping -n -q -W 3 -c 3 h", "attrd_updater -n gw -v 1 -d 5s")
+	b.set("use_fping=0", "host_list=h").run("ping", "monitor", success, "ping -n -q -W 3 -c 3 h", "attrd_updater -n gw -B 1 -d 5s")
 }
 
 func TestPingTimeout(t *testing.T) {

@@ -14,7 +14,7 @@ func healthSMART() agent {
 }
 
 func describeHealthSMART(c *Call) meta {
-	return meta{version: "1.0", short: "SMART health status",
+	return meta{short: "SMART health status",
 		long: "Asks drives for their S.M.A.R.T. state and temperature and writes the node attribute #health-smart, which node-health-strategy acts on.",
 		params: []param{
 			stateParam(c, "HealthSMART"),
@@ -30,9 +30,9 @@ func describeHealthSMART(c *Call) meta {
 				long: "The attribute is yellow while a drive is within so many degrees of a limit."},
 			{name: "smartctl", reloadable: true, kind: "string", value: value("/usr/sbin/smartctl"), short: "Program smartctl",
 				long: "Path of the program that asks the drives."},
-			dampen,
+			dampenParam("dampen", "string", "5s"),
 		},
-		actions: append([]op{reloadAgent}, healthActions...)}
+		actions: healthActions}
 }
 
 // drive is one drive with its type for smartctl, "" = what smartctl finds.
@@ -118,7 +118,7 @@ func smartMonitor(ctx context.Context, c *Call) int {
 			break
 		}
 	}
-	c.attribute(ctx, "#health-smart", "-U", color, c.param("dampen", "5s"))
+	c.attribute(ctx, "#health-smart", "-B", color, c.param("dampen", "5s"))
 	return success
 }
 

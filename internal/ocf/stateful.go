@@ -16,7 +16,7 @@ func stateful() agent {
 }
 
 func describeStateful(c *Call) meta {
-	return meta{version: "1.2", short: "Example stateful resource agent",
+	return meta{short: "Example stateful resource agent",
 		long: "Does nothing but remember whether it was started and promoted. For tests of promotable clones.",
 		params: []param{
 			{name: "state", group: "state", kind: "string", value: value(c.runDir() + "/Stateful-" + c.instance() + ".state"),
@@ -30,7 +30,7 @@ func describeStateful(c *Call) meta {
 			{name: "monitor", timeout: "20s", interval: "10s", depth: "0", role: "Promoted"},
 			{name: "monitor", timeout: "20s", interval: "11s", depth: "0", role: "Unpromoted"},
 			{name: "promote", timeout: "10s"}, {name: "demote", timeout: "10s"}, {name: "notify", timeout: "5s"},
-			{name: "meta-data", timeout: "5s"}, {name: "reload-agent", timeout: "10s"}, {name: "validate-all", timeout: "30s"},
+			{name: "meta-data", timeout: "5s"}, {name: "reload-agent", timeout: "10s"}, {name: "validate-all", timeout: "30s", depth: "0"},
 		}}
 }
 

@@ -24,7 +24,7 @@ func sysInfo() agent {
 }
 
 func describeSysInfo(c *Call) meta {
-	return meta{version: "1.0", short: "SysInfo resource agent",
+	return meta{short: "SysInfo resource agent",
 		long: "Writes at each monitor to node attributes: arch, os, cpu_info, cpu_speed (bogomips), cpu_cores, cpu_load, ram_total, ram_free and free_swap (MiB), " +
 			"root_free and DISK_free for each of disks (in disk_unit), and #health_disk, which node-health-strategy acts on.",
 		params: []param{
@@ -42,7 +42,7 @@ func describeSysInfo(c *Call) meta {
 		},
 		actions: []op{
 			{name: "start", timeout: "20s"}, {name: "stop", timeout: "20s"}, {name: "monitor", timeout: "20s", interval: "60s"},
-			{name: "reload-agent", timeout: "20s"}, {name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s"},
+			{name: "reload-agent", timeout: "20s"}, {name: "meta-data", timeout: "5s"}, {name: "validate-all", timeout: "30s", depth: "0"},
 		}}
 }
 
@@ -94,12 +94,16 @@ func (c *Call) sysUpdate(ctx context.Context) {
 	facts := append(c.kernelFacts(), c.processorFacts()...)
 	facts = append(facts, c.memoryFacts()...)
 	facts = append(facts, c.diskFacts()...)
+	option := "-v"
+	if c.Action == "start" {
+		option = "-B"
+	}
 	for _, f := range facts {
 		if f.value == "" {
 			continue
 		}
 		fmt.Fprintf(c.Stdout, "%s:\t%s\n", f.name, f.value)
-		if status := c.attribute(ctx, f.name, c.setOption(), f.value, c.param("delay", "0"), "-S", "status"); status != 0 {
+		if status := c.attribute(ctx, f.name, option, f.value, c.param("delay", "0"), "-S", "status"); status != 0 {
 			c.logf("warn", "node attribute %s could not be set: status %d", f.name, status)
 		}
 	}
@@ -130,8 +134,8 @@ func (c *Call) processorFacts() []fact {
 	if cores > 0 {
 		facts = append(facts, fact{"cpu_cores", strconv.Itoa(cores)})
 	}
-	if f := strings.Fields(string(load)); len(f) > 0 {
-		facts = append(facts, fact{"cpu_load", f[0]})
+	if f := strings.Fields(string(load)); len(f) > 1 {
+		facts = append(facts, fact{"cpu_load", f[1]}) // over five minutes
 	}
 	return facts
 }

@@ -24,7 +24,7 @@ func TestSysInfo(t *testing.T) {
 	}
 	m := got("start", success)
 	for name, v := range map[string]string{"cpu_info": "[-B Fast One -d 2s -S status]", "cpu_speed": "[-B 4000.10 -d 2s -S status]",
-		"cpu_cores": "[-B 2 -d 2s -S status]", "cpu_load": "[-B 0.52 -d 2s -S status]", "free_swap": "[-B 50 -d 2s -S status]",
+		"cpu_cores": "[-B 2 -d 2s -S status]", "cpu_load": "[-B 0.40 -d 2s -S status]", "free_swap": "[-B 50 -d 2s -S status]",
 		"ram_total": "[-B 1050 -d 2s -S status]", "ram_free": "[-B 100 -d 2s -S status]", "#health_disk": "[-B green -d 2s -S status]"} {
 		if m[name] != v {
 			t.Errorf("%s: %s, want %s", name, m[name], v)
@@ -35,7 +35,7 @@ func TestSysInfo(t *testing.T) {
 			t.Errorf("%s is missing", name)
 		}
 	}
-	if m = got("monitor", success); !strings.HasPrefix(m["cpu_load"], "[-v 0.52 ") {
+	if m = got("monitor", success); !strings.HasPrefix(m["cpu_load"], "[-v 0.40 ") {
 		t.Errorf("%v", m)
 	}
 	b.set("min_disk_free=9P")
