@@ -91,11 +91,12 @@ func remote(ctx context.Context, debug bool, args []string) error {
 	defer end()
 	work.Go(func() { _ = alerts.Run(ending) })
 	options := remoted.Options{Log: log, Runner: runner, Alerts: alerts, Secure: security.Server, StartState: state}
-	return serveRemote(ctx, root, name, l, options)
+	return serveRemote(ctx, root, name, l, runner, options)
 }
 
 // serveRemote serves the cluster until ctx ends, under the protection of SBD if that is enabled.
-func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listener, options remoted.Options) error {
+func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listener, runner *agent.Runner,
+	options remoted.Options) error {
 	log := options.Log
 	session, err := selffence.Start(ctx, selffence.Options{Root: root, Node: name, Remote: true, Log: log,
 		Warn: func(text string) { log.Warn(text) }, Waiting: func(what string) { log.Info("waiting " + what) }})
@@ -112,6 +113,8 @@ func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listen
 	defer work.Wait()
 	ending, end := context.WithCancel(context.Background())
 	defer end()
+	// A remote node holds no membership lease, so it reports a missing virtual IP and does not restore it.
+	work.Go(func() { runner.WatchAddresses(ending, agent.AddressSupervisor{Monitor: host.Hasten}) })
 	if session != nil {
 		work.Go(func() {
 			if err := session.Run(ending, remoteNode{host, exit}); err != nil {

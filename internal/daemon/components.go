@@ -63,6 +63,8 @@ func (i *instance) components() []component {
 		{"result writer", i.recordResults},
 		{"operation record watcher", i.watchRecord},
 		{"capacity reporter", i.tellCapacity},
+		{"virtual IP watcher", i.watchAddresses},
+		{"virtual IP recovery", i.clearLinkFailures},
 
 		// Fencing.
 		{"fencing", i.fencing.Run},

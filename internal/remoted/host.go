@@ -75,6 +75,9 @@ func New(opts Options) *Host {
 	return h
 }
 
+// Hasten runs the recurring operations of a resource now.
+func (h *Host) Hasten(rsc string) { h.exec.Hasten(rsc) }
+
 // Run serves the connections of a listener until ctx ends. Then it asks the
 // cluster to move resources away and goes on serving until the cluster has hung
 // up. What still runs is left running.

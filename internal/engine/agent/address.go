@@ -2,75 +2,81 @@ package agent
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
-	"path/filepath"
+	"maps"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/engine/builtin"
 	"gpcs/internal/engine/history"
 )
 
-// addresses runs the built-in IPaddr2 and knows which addresses are up on
-// this node, so that all of them can be withdrawn at once.
+// addresses runs the built-in IPaddr2. It tracks which virtual IPs are up on this node, so that they can be
+// withdrawn at once and restored if another program removes them.
 type addresses struct {
 	log      *slog.Logger
-	dir      string // one file for each address that is up: a restarted daemon knows them
+	dir      string // holds the notes for the next daemon
 	state    string // the agents' run state directory
 	announce *announcer
+	// grace is how long a fault may last before monitors report it. It also is how long an interface must work again
+	// before it counts as recovered.
+	grace time.Duration
 
 	mu    sync.Mutex
 	epoch int64            // counts withdrawals
 	held  map[string]*held // by resource
-	gone  []string         // resources whose address letGo removed
+	gone  []string         // resources whose address was withdrawn, until withdraw returns them
 
-	leave atomic.Pointer[map[string]bool] // resources that are not managed; nil = none
+	leave      atomic.Pointer[map[string]bool]   // resources that are not managed; nil = none
+	supervisor atomic.Pointer[AddressSupervisor] // nil unless WatchAddresses is running
+	wake       chan struct{}                     // makes the watcher check all addresses
+	failures   linkFailures
 }
 
-// held is the address of one resource. mu is held while it is changed.
+// held is the virtual IP of one resource. mu is held while the address or a field changes. Release it with
+// addresses.unlock.
 type held struct {
-	mu  sync.Mutex
-	up  bool
-	cfg builtin.Address
-	// announced is the last announcement, which may still be going on.
+	rsc string
+	// withdrawRequested is set by letGo, which cannot wait for mu. The goroutine that releases mu next clears it and
+	// removes the address.
+	withdrawRequested atomic.Bool
+
+	mu sync.Mutex
+	// up is true from the time at which the address was added or found until it has been removed by a stop or a
+	// withdrawal. cfg and site are valid while up is true.
+	up   bool
+	cfg  builtin.Address
+	site site
+	// started is true while the latest result for the resource says that it is running here. A successful start or
+	// monitor sets it. Every other result clears it, as does the beginning of a stop or a withdrawal, because the
+	// cluster may then start the resource elsewhere. The address is restored only while started is true.
+	started bool
+	// removing is true from the beginning of a removal until it has succeeded or the resource is started again. It
+	// keeps a monitor from setting started after a failed stop.
+	removing bool
+	// faultSince is when the address was first found missing or its interface down, or zero.
+	faultSince time.Time
+	restores   restoreLog
+	// announced is the last announcement, which may still be in progress.
 	announced *announcement
 }
 
+const (
+	// faultGrace outlasts the reconfiguration of an interface and the failover of a bond.
+	faultGrace = 2 * time.Second
+	// negotiationTimeout is how long a start waits for the carrier of an interface that it has just brought up.
+	negotiationTimeout = 10 * time.Second
+)
+
 func newAddresses(dir, state string, log *slog.Logger) *addresses {
-	a := &addresses{log: log, dir: dir, state: state, announce: newAnnouncer(log), held: map[string]*held{}}
-	a.load()
+	a := &addresses{log: log, dir: dir, state: state, announce: newAnnouncer(log), grace: faultGrace,
+		held: map[string]*held{}, wake: make(chan struct{}, 1)}
+	a.loadNotes()
 	return a
-}
-
-const addressSuffix = ".address"
-
-// upNote is what a file says of an address that is up.
-type upNote struct {
-	Rsc    string
-	Params map[string]string
-}
-
-// load reads which addresses an earlier daemon had brought up.
-func (a *addresses) load() {
-	files, _ := filepath.Glob(filepath.Join(a.dir, "*"+addressSuffix))
-	for _, f := range files {
-		var up upNote
-		data, err := os.ReadFile(f)
-		if err == nil {
-			err = json.Unmarshal(data, &up)
-		}
-		if err != nil {
-			a.log.Warn("an address that an earlier daemon brought up is not known", "file", f, "err", err)
-			continue
-		}
-		h := a.of(up.Rsc)
-		h.up = true
-		h.cfg, _ = builtin.ParseAddress(up.Params) // it was brought up with them
-	}
 }
 
 func (a *addresses) of(rsc string) *held {
@@ -78,212 +84,241 @@ func (a *addresses) of(rsc string) *held {
 	defer a.mu.Unlock()
 	h := a.held[rsc]
 	if h == nil {
-		h = &held{}
+		h = &held{rsc: rsc}
 		a.held[rsc] = h
 	}
 	return h
 }
 
-// now is the number of withdrawals so far.
-func (a *addresses) now() int64 {
+func (a *addresses) all() map[string]*held {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.epoch
+	return maps.Clone(a.held)
 }
 
-// runAddress is the built-in ocf:heartbeat:IPaddr2. bad is what is wrong with
-// the parameters.
-func (r *Runner) runAddress(ctx context.Context, req Request, cfg builtin.Address, bad error) history.Outcome {
-	if cfg.Beyond != "" {
-		bad = fmt.Errorf("%s needs the agent IPaddr2 of resource-agents, which is not installed on this node", cfg.Beyond)
-	}
+// run executes an action of the built-in ocf:heartbeat:IPaddr2. invalid is the error of builtin.ParseAddress.
+func (a *addresses) run(ctx context.Context, req Request, cfg builtin.Address, invalid error) history.Outcome {
 	ctx, cancel := context.WithTimeout(ctx, req.Timeout)
 	defer cancel()
-	h := r.addresses.of(req.Rsc.ID)
+	h := a.of(req.Rsc.ID)
 	switch req.Action {
 	case history.Stop:
-		return r.addresses.stop(req.Rsc.ID, h, cfg)
+		return a.stop(h, cfg)
 	case "meta-data":
 		return history.Outcome{Stdout: builtin.IPaddr2Metadata}
 	case history.Start, history.Monitor, "status", "validate-all":
 	default:
 		return unimplemented(req.Action)
 	}
-	switch {
-	case bad != nil && req.probe():
-		return history.Outcome{RC: history.RCNotRunning}
-	case bad != nil:
-		return history.Outcome{RC: history.RCConfigured, Reason: bad.Error()}
-	case req.Action == history.Start:
-		return r.addresses.start(ctx, req, h, cfg)
-	case req.Action == "validate-all":
+	if invalid != nil {
+		a.disown(h)
+		if req.probe() {
+			return history.Outcome{RC: history.RCNotRunning}
+		}
+		return history.Outcome{RC: history.RCConfigured, Reason: invalid.Error()}
+	}
+	switch req.Action {
+	case history.Start:
+		return a.start(ctx, req, h, cfg)
+	case "validate-all":
 		return history.Outcome{}
 	}
-	return r.addresses.monitor(req, h, cfg)
+	return a.monitor(req, h, cfg)
 }
 
 func failed(format string, args ...any) history.Outcome {
 	return history.Outcome{RC: history.RCError, Reason: fmt.Sprintf(format, args...)}
 }
 
+// disown ends the restoring of an address and leaves the address as it is.
+func (a *addresses) disown(h *held) {
+	h.mu.Lock()
+	defer a.unlock(h)
+	h.started = false
+}
+
+// errWithdrawn means that the addresses were withdrawn after a start was ordered.
+var errWithdrawn = errors.New(tooOld)
+
 func (a *addresses) start(ctx context.Context, req Request, h *held, cfg builtin.Address) history.Outcome {
-	if cfg.Detect {
-		// The lock is not held meanwhile: a withdrawal must not wait for this.
-		if err := detectOther(ctx, cfg); err != nil {
-			return failed("%v", err)
+	a.disown(h)
+	a.forgetLinkFailure(req.Rsc.ID)
+	where, err := prepare(ctx, cfg, min(negotiationTimeout, req.Timeout/2))
+	if err == nil {
+		err = a.bringUp(req, h, where, cfg)
+	}
+	if err == nil && cfg.IPv6() {
+		if err = where.awaitUsable(ctx, cfg); err != nil {
+			h.mu.Lock()
+			err = errors.Join(err, a.drop(h, cfg))
+			a.unlock(h)
 		}
 	}
-	where, out := a.bringUp(req, h, cfg)
-	if where == nil {
+	if errors.Is(err, errWithdrawn) {
+		return history.NotBegun(tooOld)
+	}
+	if err != nil {
+		a.noteLinkFailure(req, cfg, err)
+		out := failed("%v", err)
+		if errors.Is(err, errLinkDown) {
+			out.Status = cib.ExecErrorHard // not retried on this node, even with start-failure-is-fatal=false
+		}
 		return out
 	}
-	if cfg.IPv6() {
-		if err := where.awaitUsable(ctx, cfg); err != nil {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			return failed("%v", errors.Join(err, a.drop(req.Rsc.ID, h, cfg)))
-		}
-	}
-	if n := a.repeat(h, where, cfg, cfg.ARPCount); n != nil && cfg.Foreground {
-		n.wait(ctx)
+	h.mu.Lock()
+	a.markStarted(h)
+	sending := a.announceLocked(h, where, cfg.ARPCount)
+	a.unlock(h)
+	if sending != nil && cfg.Foreground {
+		sending.wait(ctx)
 	}
 	return history.Outcome{}
 }
 
-// detectOther looks for another owner of an address that this node has not.
-func detectOther(ctx context.Context, cfg builtin.Address) error {
+// prepare finds the interface, brings it up and checks that it can serve the address. It may wait, so it runs without
+// the lock that a withdrawal needs.
+func prepare(ctx context.Context, cfg builtin.Address, carrierTimeout time.Duration) (*place, error) {
 	where, err := locate(cfg)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if served, err := where.served(cfg); err != nil || served {
-		return err
+	if err := where.activate(ctx, cfg, carrierTimeout); err != nil {
+		return nil, err
 	}
-	return where.detect(ctx, cfg)
+	if !cfg.Detect {
+		return where, nil
+	}
+	if found, err := where.find(cfg); err != nil || found != nil {
+		return where, err
+	}
+	return where, where.detect(ctx, cfg)
 }
 
-// bringUp puts the address on its interface; nil and why if it cannot.
-func (a *addresses) bringUp(req Request, h *held, cfg builtin.Address) (*place, history.Outcome) {
+// bringUp adds the address to its interface, unless it is there.
+func (a *addresses) bringUp(req Request, h *held, where *place, cfg builtin.Address) error {
 	h.mu.Lock()
-	defer h.mu.Unlock()
+	defer a.unlock(h)
 	if req.Epoch < a.now() {
-		return nil, history.NotBegun(tooOld)
+		return errWithdrawn
 	}
-	where, err := locate(cfg)
+	found, err := where.find(cfg)
 	if err != nil {
-		return nil, failed("%v", err)
+		return err
 	}
-	served, err := where.served(cfg)
-	if err == nil && !served && cfg.LVS {
-		err = a.hideLoopback(cfg)
+	if found == nil {
+		if err := a.add(where, cfg); err != nil {
+			return err
+		}
+		found, _ = where.find(cfg) // if it has gone again, the watcher or a monitor finds that out
+	} else if err := where.labelFault(found, cfg); err != nil {
+		return err
 	}
-	if err == nil && !served {
-		err = where.add(cfg)
-	}
-	if err != nil {
-		return nil, failed("%v", err)
-	}
-	a.markUp(req, h, cfg)
-	return where, history.Outcome{}
+	h.removing = false
+	a.markUp(req, h, cfg, where.site(found))
+	return nil
 }
 
-// markUp notes that the address is up; h is locked.
-func (a *addresses) markUp(req Request, h *held, cfg builtin.Address) {
-	h.cfg = cfg
-	if h.up {
-		return
+// add adds the address together with its LVS settings.
+func (a *addresses) add(where *place, cfg builtin.Address) error {
+	if cfg.LVS {
+		if err := a.hideLoopback(cfg); err != nil {
+			return err
+		}
 	}
-	h.up = true
-	data, err := json.Marshal(upNote{Rsc: req.Rsc.ID, Params: req.params()})
-	if err == nil {
-		err = os.WriteFile(a.file(req.Rsc.ID), data, 0o600)
+	if err := addAddressLabel(cfg); err != nil {
+		a.log.Warn("failed to add IPv6 address label; the virtual IP may be used as a source address",
+			"address", cfg.IP.String(), "err", err)
 	}
-	if err != nil {
-		a.log.Warn("a restarted daemon will not know of this address before it probes", "rsc", req.Rsc.ID, "err", err)
+	return where.add(cfg)
+}
+
+// markStarted records a successful start or monitor. The caller must hold h.mu.
+func (a *addresses) markStarted(h *held) {
+	if h.up && !h.removing && !h.started {
+		h.started, h.faultSince = true, time.Time{}
+		a.wakeWatcher()
 	}
 }
 
-func (a *addresses) file(rsc string) string {
-	return filepath.Join(a.dir, fileName(rsc)+addressSuffix)
-}
-
-// drop removes the address and notes that; h is locked. None there is success.
-func (a *addresses) drop(rsc string, h *held, cfg builtin.Address) error {
+// drop removes the address. It succeeds if the address is absent. The caller must hold h.mu.
+func (a *addresses) drop(h *held, cfg builtin.Address) error {
+	h.started, h.removing = false, true
 	if h.announced != nil {
 		h.announced.stop()
 		h.announced = nil
 	}
 	if h.up {
-		cfg = h.cfg // what was brought up, whatever is configured by now
+		cfg = h.cfg // the configuration may have changed since the start
+		if cfg.NIC == "" && h.site.NIC == "lo" {
+			cfg.NIC = "lo" // removeAddress skips the loopback interface unless it is named
+		}
 	}
 	if cfg.IP.IsValid() {
 		if err := removeAddress(cfg); err != nil {
 			return err
 		}
+		removeAddressLabel(cfg)
 	}
 	if cfg.LVS {
 		if err := a.restoreLoopback(cfg); err != nil {
 			return err
 		}
 	}
-	h.up = false
-	_ = os.Remove(a.file(rsc))
+	h.removing = false
+	a.markDown(h)
 	return nil
 }
 
-func (a *addresses) stop(rsc string, h *held, cfg builtin.Address) history.Outcome {
+func (a *addresses) stop(h *held, cfg builtin.Address) history.Outcome {
 	h.mu.Lock()
-	defer h.mu.Unlock()
-	if err := a.drop(rsc, h, cfg); err != nil {
+	defer a.unlock(h)
+	if err := a.drop(h, cfg); err != nil {
 		return failed("%v", err)
 	}
 	return history.Outcome{}
 }
 
+// monitor checks the address and its interface. A probe reports only whether the address is present.
 func (a *addresses) monitor(req Request, h *held, cfg builtin.Address) history.Outcome {
-	where, out := a.check(req, h, cfg)
-	if out.RC == history.RCOK && !req.probe() && cfg.ARPRefresh > 0 {
-		a.repeat(h, where, cfg, cfg.ARPRefresh)
+	if !req.probe() {
+		a.supervise([]*held{h})
 	}
-	return out
-}
-
-// check looks whether the address is there and can be reached. The agent of
-// resource-agents does not look at the interface; a dead one is a failure.
-func (a *addresses) check(req Request, h *held, cfg builtin.Address) (*place, history.Outcome) {
 	h.mu.Lock()
-	defer h.mu.Unlock()
-	where, err := locate(cfg)
-	if err != nil {
-		if req.probe() {
-			return nil, history.Outcome{RC: history.RCNotRunning}
-		}
-		return nil, failed("%v", err)
+	defer a.unlock(h)
+	s := inspect(h, cfg, listLinkAddrs)
+	fault := s.fault()
+	if s.found != nil {
+		a.markUp(req, h, cfg, s.where.site(s.found))
 	}
-	served, err := where.served(cfg)
 	switch {
-	case err != nil:
-		return nil, failed("%v", err)
-	case !served:
-		return nil, history.Outcome{RC: history.RCNotRunning}
+	case fault == nil, req.probe() && s.found != nil:
+		a.markStarted(h)
+		if !req.probe() && cfg.ARPRefresh > 0 {
+			a.announceLocked(h, s.where, cfg.ARPRefresh)
+		}
+		return history.Outcome{}
+	case !req.probe() && h.cfg == cfg && a.tolerates(h):
+		return history.Outcome{}
 	}
-	a.markUp(req, h, cfg)
-	if why := where.down(); why != "" && !req.probe() {
-		return nil, failed("%s", why)
+	h.started = false
+	switch {
+	case errors.Is(fault, errMissing), req.probe() && !s.unreadable:
+		return history.Outcome{RC: history.RCNotRunning}
+	case !h.up && s.found == nil && s.where != nil && !s.unreadable:
+		return history.Outcome{RC: history.RCNotRunning} // stopped or withdrawn, so the carrier does not matter
 	}
-	return where, history.Outcome{}
+	a.noteLinkFailure(req, cfg, fault)
+	return failed("%v", fault)
 }
 
-// repeat announces the address now and then again in the background.
-func (a *addresses) repeat(h *held, where *place, cfg builtin.Address, count int) *announcement {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+// announceLocked announces the address once now, and count-1 times in the background. The caller must hold h.mu.
+func (a *addresses) announceLocked(h *held, where *place, count int) *announcement {
 	if !h.up || where.loopback() {
 		return nil
 	}
 	if h.announced != nil {
 		h.announced.stop()
 	}
-	h.announced = a.announce.begin(where, cfg, count)
+	h.announced = a.announce.begin(where, h.cfg, count)
 	return h.announced
 }

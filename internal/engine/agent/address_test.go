@@ -189,7 +189,7 @@ func TestAddressErrors(t *testing.T) {
 		{"start", []string{"ip", "10.9.0.1", "nic", "eth9", "cidr_netmask", "24"}, history.RCError, "eth9"},
 		{"start", []string{"ip", "172.16.1.1", "nic", "eth0"}, history.RCError, "cidr_netmask"},
 		{"start", []string{"ip", "10.9.0.1", "iflabel", "much-too-long"}, history.RCError, "15"},
-		{"start", []string{"ip", "10.9.0.1", "CRM_meta_clone_max", "2"}, history.RCConfigured, "resource-agents"},
+		{"start", []string{"ip", "10.9.0.1", "CRM_meta_clone_max", "2", "CRM_meta_globally_unique", "true"}, history.RCInstalled, "resource-agents"},
 		{"validate-all", []string{"ip", "10.9.0.x"}, history.RCConfigured, "not valid"},
 		{"validate-all", []string{"ip", "10.9.0.1"}, 0, ""},
 		{"stop", []string{"ip", "nonsense"}, 0, ""},

@@ -75,6 +75,7 @@ type Runner struct {
 	log       *slog.Logger
 	cgroups   *cgroups // nil where there are none
 	addresses *addresses
+	ipaddr2   installedIPaddr2
 	devices   *device.Runner
 	ordinary  ordinary
 	overrides *overrides

@@ -7,10 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -112,7 +109,7 @@ func (a *announcer) send(link netlink.Link, cfg builtin.Address) error {
 	if cfg.IPv6() {
 		return a.socket.send(w, unix.ETH_P_IPV6, w.allNodes(), neighbourAdvertisement(cfg.IP.As16(), w.linkLayerOption()))
 	}
-	return a.socket.announce(w, cfg.IP.As4())
+	return a.socket.announce(w, cfg.IP.As4(), !cfg.ARPRequestsOnly)
 }
 
 // neighbourAdvertisement is an IPv6 packet to all nodes with ICMPv6 type 136,
@@ -214,74 +211,4 @@ func awaitOwner(ctx context.Context, fd int, ip [4]byte, w wire) (net.HardwareAd
 		}
 		_, _ = unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(left.Milliseconds())+1)
 	}
-}
-
-// Epoch counts withdrawals; see Request.Epoch.
-func (r *Runner) Epoch() int64 { return r.addresses.now() }
-
-// managed are those that the cluster may take away. It needs mu.
-func (a *addresses) managed() map[string]*held {
-	all := maps.Clone(a.held)
-	if leave := a.leave.Load(); leave != nil {
-		maps.DeleteFunc(all, func(rsc string, _ *held) bool {
-			name, _, _ := strings.Cut(rsc, ":") // of a clone's instance
-			return (*leave)[name]
-		})
-	}
-	return all
-}
-
-// letGo removes every address that is up, one after the other in the calling thread. Those
-// that are being changed just now are left to withdraw, which has to follow.
-func (a *addresses) letGo() {
-	a.mu.Lock()
-	a.epoch++
-	all := a.managed()
-	a.mu.Unlock()
-	for rsc, h := range all {
-		if !h.mu.TryLock() {
-			continue
-		}
-		if h.up && a.drop(rsc, h, h.cfg) == nil {
-			a.mu.Lock()
-			a.gone = append(a.gone, rsc)
-			a.mu.Unlock()
-		}
-		h.mu.Unlock()
-	}
-}
-
-// withdraw removes every address that is up, all at once, and returns the
-// resources it took one from, or letGo did.
-func (a *addresses) withdraw() ([]string, error) {
-	a.mu.Lock()
-	// A start that takes its lock from now on sees that it is too old; one that
-	// has it is awaited below and undone.
-	a.epoch++
-	all, gone := a.managed(), a.gone
-	a.gone = nil
-	a.mu.Unlock()
-	var mu sync.Mutex
-	var errs []error
-	var wg sync.WaitGroup
-	for rsc, h := range all {
-		wg.Go(func() {
-			h.mu.Lock()
-			defer h.mu.Unlock()
-			if !h.up {
-				return
-			}
-			err := a.drop(rsc, h, h.cfg)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", rsc, err))
-				return
-			}
-			gone = append(gone, rsc)
-		})
-	}
-	wg.Wait()
-	slices.Sort(gone)
-	return gone, errors.Join(errs...)
 }

@@ -19,12 +19,15 @@ import (
 
 // runOCF runs an OCF agent, or the built-in one that stands for it.
 func (r *Runner) runOCF(ctx context.Context, req Request) history.Outcome {
-	path, missing := r.program(req.Rsc)
 	if builtin.Has(req.Rsc.Class, req.Rsc.Provider, req.Rsc.Type) && !r.opts.NoBuiltin {
-		if cfg, err := builtin.ParseAddress(req.params()); cfg.Beyond == "" || missing != nil {
-			return r.runAddress(ctx, req, cfg, err)
-		}
+		return r.runAddress(ctx, req)
 	}
+	return r.runInstalledOCF(ctx, req)
+}
+
+// runInstalledOCF runs the program of an OCF agent.
+func (r *Runner) runInstalledOCF(ctx context.Context, req Request) history.Outcome {
+	path, _ := r.program(req.Rsc)
 	if path == "" {
 		return notInstalled("%q is no name of an agent", req.Rsc.Provider+":"+req.Rsc.Type)
 	}

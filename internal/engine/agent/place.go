@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/engine/builtin"
@@ -20,6 +21,7 @@ type place struct {
 	link      netlink.Link
 	prefix    int
 	broadcast net.IP // of the interface's own address in the network, may be nil
+	metric    int    // IPv6: of the route that covers the address, 0 for the kernel's default
 }
 
 func family(a builtin.Address) int {
@@ -55,20 +57,22 @@ func locate(cfg builtin.Address) (*place, error) {
 	}
 	p := &place{link: link, prefix: cfg.Prefix}
 	if cfg.NIC != "" {
-		if p.link, err = netlink.LinkByName(cfg.NIC); err != nil {
-			return nil, fmt.Errorf("invalid interface name [%s]: %w", cfg.NIC, err)
+		if p.link, err = linkByName(cfg.NIC); err != nil {
+			return nil, err
 		}
 	}
 	switch {
 	case p.link == nil:
-		return nil, fmt.Errorf("no interface of this node is in the network of %s (set parameter nic, or give an interface an address in it)", cfg.IP)
+		return nil, networkErrorf(errNoRoute, "no interface of this node is in the network of %s (set parameter nic, or give an interface an address in it)", cfg.IP)
 	case p.prefix < 0 && route == nil:
-		return nil, fmt.Errorf("no route tells the netmask of %s on %s (set parameter cidr_netmask)", cfg.IP, cfg.NIC)
+		return nil, networkErrorf(errNoRoute, "no route tells the netmask of %s on %s (set parameter cidr_netmask)", cfg.IP, cfg.NIC)
 	case p.prefix < 0:
 		p.prefix, _ = route.Dst.Mask.Size()
 	}
 	if route != nil && !cfg.IPv6() {
 		p.broadcast = broadcastOf(p.link, route.Src)
+	} else if route != nil {
+		p.metric = route.Priority
 	}
 	if label := p.label(cfg); len(label) > 15 {
 		return nil, fmt.Errorf("interface label [%s] exceeds maximum character limit of 15", label)
@@ -76,12 +80,15 @@ func locate(cfg builtin.Address) (*place, error) {
 	return p, nil
 }
 
-// coveringRoute returns the longest route that covers the address, with its
-// interface; both nil where there is none.
+// coveringRoute returns the longest route that covers the address, and its interface. The lowest metric breaks a tie.
+// Both results are nil if there is no such route.
 func coveringRoute(cfg builtin.Address) (*netlink.Route, netlink.Link, error) {
 	filter, mask := &netlink.Route{Table: unix.RT_TABLE_MAIN}, uint64(netlink.RT_FILTER_TABLE)
 	if cfg.IP.IsLoopback() {
 		filter.Table = unix.RT_TABLE_LOCAL
+	}
+	if cfg.RouteProtocol != 0 {
+		filter.Protocol, mask = netlink.RouteProtocol(cfg.RouteProtocol), mask|netlink.RT_FILTER_PROTOCOL
 	}
 	routes, err := settled(func() ([]netlink.Route, error) { return netlink.RouteListFiltered(family(cfg), filter, mask) })
 	if err != nil {
@@ -91,7 +98,7 @@ func coveringRoute(cfg builtin.Address) (*netlink.Route, netlink.Link, error) {
 	var link netlink.Link
 	for i, rt := range routes {
 		n, ok := covers(rt, cfg)
-		if !ok || n < bestLen || n == 0 {
+		if !ok || n == 0 || n < bestLen || n == bestLen && rt.Priority >= routes[best].Priority {
 			continue
 		}
 		l, err := netlink.LinkByIndex(rt.LinkIndex)
@@ -116,7 +123,7 @@ func covers(rt netlink.Route, cfg builtin.Address) (n int, ok bool) {
 		return 0, false
 	}
 	n, size := rt.Dst.Mask.Size()
-	if cfg.Prefix >= 0 && n > cfg.Prefix || cfg.Prefix < 0 && n == size && !cfg.IPv6() {
+	if cfg.Prefix >= 0 && n > cfg.Prefix || cfg.Prefix < 0 && n == size && cfg.IP.IsLoopback() && !cfg.IPv6() {
 		return 0, false
 	}
 	return n, size == cfg.IP.BitLen() && rt.Dst.Contains(cfg.IP.AsSlice())
@@ -144,24 +151,24 @@ func (p *place) label(cfg builtin.Address) string {
 	return p.link.Attrs().Name + ":" + cfg.Label
 }
 
-// served tells whether the address is on the interface, with the netmask.
-func (p *place) served(cfg builtin.Address) (bool, error) {
-	a, err := p.find(cfg)
-	return a != nil, err
-}
-
+// find returns the address if it is on the interface with the configured netmask, and otherwise nil.
 func (p *place) find(cfg builtin.Address) (*netlink.Addr, error) {
 	addrs, err := listAddrs(p.link, family(cfg))
 	if err != nil {
 		return nil, fmt.Errorf("addresses of %s cannot be read: %w", p.link.Attrs().Name, err)
 	}
+	return p.pick(addrs, cfg), nil
+}
+
+// pick is find for addresses that have been read already.
+func (p *place) pick(addrs []netlink.Addr, cfg builtin.Address) *netlink.Addr {
 	for i := range addrs {
 		n, _ := addrs[i].Mask.Size()
 		if sameIP(addrs[i].IP, cfg.IP) && n == p.prefix {
-			return &addrs[i], nil
+			return &addrs[i]
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 func sameIP(ip net.IP, want netip.Addr) bool {
@@ -171,25 +178,48 @@ func sameIP(ip net.IP, want netip.Addr) bool {
 
 func (p *place) add(cfg builtin.Address) error {
 	addr := &netlink.Addr{IPNet: &net.IPNet{IP: cfg.IP.AsSlice(), Mask: net.CIDRMask(p.prefix, cfg.IP.BitLen())}}
-	if cfg.IPv6() {
-		addr.ValidLft, addr.PreferedLft = builtin.Forever, int(cfg.PreferredLft)
-		if cfg.NoDAD {
-			addr.Flags |= unix.IFA_F_NODAD
-		}
-	} else {
-		addr.Label, addr.Broadcast = p.label(cfg), p.broadcastFor(cfg)
-	}
 	if cfg.NoPrefixRoute {
 		addr.Flags |= unix.IFA_F_NOPREFIXROUTE
 	}
 	if cfg.IP.IsLoopback() {
 		addr.Scope = unix.RT_SCOPE_HOST
 	}
-	if err := netlink.AddrAdd(p.link, addr); err != nil && !errors.Is(err, unix.EEXIST) {
+	var err error
+	if cfg.IPv6() {
+		err = p.addIPv6(cfg, uint32(addr.Flags))
+	} else {
+		addr.Label, addr.Broadcast = p.label(cfg), p.broadcastFor(cfg)
+		err = netlink.AddrAdd(p.link, addr)
+	}
+	if err != nil && !errors.Is(err, unix.EEXIST) {
 		return fmt.Errorf("failed to add %s to %s: %w", cfg.IP, p.link.Attrs().Name, err)
 	}
-	if err := netlink.LinkSetUp(p.link); err != nil {
-		return fmt.Errorf("interface %s cannot be brought up: %w", p.link.Attrs().Name, err)
+	return nil
+}
+
+// addIPv6 builds the request itself, because netlink.AddrAdd cannot set the metric of the address's prefix route.
+// With the default metric, that route could take precedence over those that the administrator has configured.
+func (p *place) addIPv6(cfg builtin.Address, flags uint32) error {
+	if cfg.NoDAD {
+		flags |= unix.IFA_F_NODAD
+	}
+	header := nl.NewIfAddrmsg(unix.AF_INET6)
+	header.Index, header.Prefixlen = uint32(p.link.Attrs().Index), uint8(p.prefix)
+	lifetimes := nl.IfaCacheInfo{IfaCacheinfo: unix.IfaCacheinfo{Valid: builtin.Forever, Prefered: uint32(cfg.PreferredLft)}}
+	req := nl.NewNetlinkRequest(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL|unix.NLM_F_ACK)
+	req.AddData(header)
+	req.AddData(nl.NewRtAttr(unix.IFA_LOCAL, cfg.IP.AsSlice()))
+	req.AddData(nl.NewRtAttr(unix.IFA_FLAGS, nl.Uint32Attr(flags)))
+	req.AddData(nl.NewRtAttr(unix.IFA_CACHEINFO, lifetimes.Serialize()))
+	req.AddData(nl.NewRtAttr(unix.IFA_RT_PRIORITY, nl.Uint32Attr(uint32(p.metric))))
+	_, err := req.Execute(unix.NETLINK_ROUTE, 0)
+	return err
+}
+
+// labelFault returns an error if an IPv4 address lacks the configured label, which other resources may rely on.
+func (p *place) labelFault(found *netlink.Addr, cfg builtin.Address) error {
+	if label := p.label(cfg); label != "" && !cfg.IPv6() && found.Label != label {
+		return fmt.Errorf("%s is on %s, but without the label %s", cfg.IP, p.link.Attrs().Name, label)
 	}
 	return nil
 }
@@ -216,22 +246,8 @@ func (p *place) broadcastFor(cfg builtin.Address) net.IP {
 	return net.IPv4zero
 }
 
-// down says why the interface cannot serve the address, "" if it can. Bridges
-// and dummies have no carrier of their own: only being switched off counts.
-func (p *place) down() string {
-	at := p.link.Attrs()
-	if at.Flags&net.FlagUp == 0 {
-		return fmt.Sprintf("interface %s is down", at.Name)
-	}
-	switch p.link.Type() {
-	case "bridge", "dummy", "ifb", "loopback":
-		return ""
-	}
-	switch at.OperState {
-	case netlink.OperDown, netlink.OperLowerLayerDown, netlink.OperNotPresent:
-		return fmt.Sprintf("interface %s has no carrier (%s)", at.Name, at.OperState)
-	}
-	return ""
+func collisionError(cfg builtin.Address, nic string) error {
+	return fmt.Errorf("IPv6 address collision %s [DAD]: another host on the link of %s has it", cfg.IP, nic)
 }
 
 // awaitUsable waits until the kernel has seen that nobody else has the IPv6
@@ -249,7 +265,7 @@ func (p *place) awaitUsable(ctx context.Context, cfg builtin.Address) error {
 		case a == nil:
 			return fmt.Errorf("%s was removed from %s while it was being started", cfg.IP, p.link.Attrs().Name)
 		case a.Flags&unix.IFA_F_DADFAILED != 0:
-			return fmt.Errorf("IPv6 address collision %s [DAD]: another host on the link of %s has it", cfg.IP, p.link.Attrs().Name)
+			return collisionError(cfg, p.link.Attrs().Name)
 		case a.Flags&unix.IFA_F_TENTATIVE == 0:
 			return nil
 		}

@@ -103,12 +103,14 @@ func (s sender) send(w wire, protocol uint16, to net.HardwareAddr, payload []byt
 	return unix.Sendto(int(s), w.frame(protocol, to, payload), 0, &unix.SockaddrLinklayer{Protocol: networkOrder(protocol), Ifindex: w.index})
 }
 
-// announce tells everybody on the link who has an IPv4 address: as request and
-// as reply, since hosts differ in which of the two they learn from.
-func (s sender) announce(w wire, ip [4]byte) error {
-	return errors.Join(
-		s.send(w, unix.ETH_P_ARP, w.everybody(), w.arp(1, ip, w.everybody(), ip)),
-		s.send(w, unix.ETH_P_ARP, w.everybody(), w.arp(2, ip, w.everybody(), ip)))
+// announce tells all hosts on the link who has an IPv4 address. It sends a request and, if withReply is true, a reply:
+// hosts differ in which of the two they learn from.
+func (s sender) announce(w wire, ip [4]byte, withReply bool) error {
+	err := s.send(w, unix.ETH_P_ARP, w.everybody(), w.arp(1, ip, w.everybody(), ip))
+	if withReply {
+		err = errors.Join(err, s.send(w, unix.ETH_P_ARP, w.everybody(), w.arp(2, ip, w.everybody(), ip)))
+	}
+	return err
 }
 
 // networkOrder is htons, as packet(7) wants protocols.

@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -36,9 +37,17 @@ type Address struct {
 	FlushRoutes   bool  // flush the routing cache on stop
 	LVS           bool  // IPv4: while it is stopped here, loopback may have the address
 	Detect        bool  // IPv4: refuse to start where another host has the address
-	// Beyond names the parameter that asks for what only the installed agent
-	// does (cluster IP, IPv6 labels, namespaces, ...); "" if the built-in will do.
-	Beyond string
+	// ARPRequestsOnly is true if announcements are ARP requests without replies, as arping sends them.
+	ARPRequestsOnly bool
+	// CheckLink is true if an interface that is down or has no carrier is a failure.
+	CheckLink bool
+	// AddrLabel is true if the IPv6 address gets the address label AddrLabelValue.
+	AddrLabel      bool
+	AddrLabelValue uint32
+	// RouteProtocol restricts the routes from which the interface and the netmask are derived. 0 is any protocol.
+	RouteProtocol int
+	// NeedsAgent names a setting that only the installed agent implements, or is empty.
+	NeedsAgent string
 }
 
 // IPv6 tells the family.
@@ -48,12 +57,13 @@ func (a Address) IPv6() bool { return a.IP.Is6() }
 var ErrNoIP = errors.New("IP address (the ip parameter) is mandatory")
 
 // ParseAddress reads the parameters of IPaddr2. Meta attributes (CRM_meta_*)
-// may be among them. Beyond is set even where an error is returned.
+// may be among them. NeedsAgent is set even if an error is returned.
 func ParseAddress(params map[string]string) (Address, error) {
-	a := Address{Beyond: beyond(params), Broadcast: params["broadcast"], Prefix: -1,
+	a := Address{NeedsAgent: needsAgent(params), Broadcast: params["broadcast"], Prefix: -1,
 		NIC: params["nic"], Label: params["iflabel"],
 		NoDAD: OCFTrue(params["nodad"]), NoPrefixRoute: OCFTrue(params["noprefixroute"]), FlushRoutes: OCFTrue(params["flush_routes"]),
-		LVS: OCFTrue(params["lvs_support"])}
+		LVS: OCFTrue(params["lvs_support"]), CheckLink: OCFTrue(cmp.Or(params["check_link_status"], "true"))}
+	a.RouteProtocol, _ = routeProtocol(params["proto"])
 	if nic, label, ok := strings.Cut(a.NIC, ":"); ok {
 		a.NIC, a.Label = nic, label
 	}
@@ -74,7 +84,27 @@ func ParseAddress(params map[string]string) (Address, error) {
 	if err := a.parseNetwork(params); err != nil {
 		return a, err
 	}
+	if err := a.parseAddrLabel(params); err != nil {
+		return a, err
+	}
 	return a, a.parseAnnouncements(params)
+}
+
+// AddrLabelParameter is the only parameter whose default differs between releases of resource-agents. ParseAddress
+// uses the default of release 4.16, which is true.
+const AddrLabelParameter = "lvs_ipv6_addrlabel"
+
+func (a *Address) parseAddrLabel(params map[string]string) error {
+	if !a.IPv6() || !OCFTrue(cmp.Or(params[AddrLabelParameter], "true")) {
+		return nil
+	}
+	text := cmp.Or(params["lvs_ipv6_addrlabel_value"], "99")
+	label, err := strconv.ParseUint(text, 10, 32)
+	if err != nil {
+		return fmt.Errorf("invalid lvs_ipv6_addrlabel_value [%s]", text)
+	}
+	a.AddrLabel, a.AddrLabelValue = true, uint32(label)
+	return nil
 }
 
 func (a *Address) parseNetwork(params map[string]string) error {
@@ -114,7 +144,9 @@ func (a *Address) parseAnnouncements(params map[string]string) error {
 	// Unlike the agent the built-in never makes the start wait unless told to.
 	a.Foreground = params["arp_bg"] != "" && !OCFTrue(params["arp_bg"])
 	switch s := params["arp_sender"]; s {
-	case "", "send_arp", "iputils_arping", "libnet_arping", "ipoibarping":
+	case "", "send_arp":
+	case "iputils_arping", "libnet_arping", "ipoibarping":
+		a.ARPRequestsOnly = true
 	default:
 		return fmt.Errorf("unrecognized arp_sender value: %s", s)
 	}
@@ -125,24 +157,6 @@ func (a *Address) parseAnnouncements(params map[string]string) error {
 		}
 	}
 	return nil
-}
-
-// beyond names the first parameter that needs the installed agent.
-func beyond(params map[string]string) string {
-	for _, name := range []string{"lvs_ipv6_addrlabel", "unique_clone_address"} {
-		if OCFTrue(params[name]) {
-			return name
-		}
-	}
-	for _, name := range []string{"network_namespace", "send_arp_opts"} {
-		if params[name] != "" {
-			return name
-		}
-	}
-	if n, err := strconv.Atoi(params["CRM_meta_clone_max"]); err == nil && n > 1 {
-		return "clone-max"
-	}
-	return ""
 }
 
 func positive(params map[string]string, name string, value int) (int, error) {

@@ -3,6 +3,7 @@ package builtin
 import (
 	"encoding/xml"
 	"os/exec"
+	"slices"
 	"sort"
 	"strings"
 	"testing"
@@ -10,18 +11,20 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
+type parameter struct {
+	Name     string `xml:"name,attr"`
+	Unique   string `xml:"unique,attr"`
+	Required string `xml:"required,attr"`
+	Short    string `xml:"shortdesc"`
+	Content  struct {
+		Type    string `xml:"type,attr"`
+		Default string `xml:"default,attr"`
+	} `xml:"content"`
+}
+
 type agent struct {
-	Parameters []struct {
-		Name     string `xml:"name,attr"`
-		Unique   string `xml:"unique,attr"`
-		Required string `xml:"required,attr"`
-		Short    string `xml:"shortdesc"`
-		Content  struct {
-			Type    string `xml:"type,attr"`
-			Default string `xml:"default,attr"`
-		} `xml:"content"`
-	} `xml:"parameters>parameter"`
-	Actions []struct {
+	Parameters []parameter `xml:"parameters>parameter"`
+	Actions    []struct {
 		Name     string `xml:"name,attr"`
 		Timeout  string `xml:"timeout,attr"`
 		Interval string `xml:"interval,attr"`
@@ -50,15 +53,34 @@ func TestMetadataEqualsTheInstalledAgents(t *testing.T) {
 	if err != nil {
 		t.Skipf("NOT RUN: the agent IPaddr2 of resource-agents does not run here: %v", err)
 	}
-	if diff := cmp.Diff(parse(t, string(out)), parse(t, Metadata("ocf", "heartbeat", "IPaddr2"))); diff != "" {
+	want, got := parse(t, string(out)), parse(t, Metadata("ocf", "heartbeat", "IPaddr2"))
+	for _, name := range []string{"check_link_status", "proto"} { // older releases lack these
+		named := func(p parameter) bool { return p.Name == name }
+		if !slices.ContainsFunc(want.Parameters, named) {
+			got.Parameters = slices.DeleteFunc(got.Parameters, named)
+		}
+	}
+	for i := range want.Parameters {
+		if want.Parameters[i].Name == AddrLabelParameter {
+			want.Parameters[i].Content.Default = "true" // it is false in older releases
+		}
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the built-in's metadata differs (-installed +built-in):\n%s", diff)
 	}
 }
 
 func TestMetadataIsWellFormed(t *testing.T) {
 	a := parse(t, IPaddr2Metadata)
-	if len(a.Parameters) != 23 || len(a.Actions) != 6 {
+	if len(a.Parameters) != 25 || len(a.Actions) != 6 {
 		t.Errorf("%d parameters, %d actions", len(a.Parameters), len(a.Actions))
+	}
+	params := map[string]string{"CRM_meta_timeout": "1", "crm_feature_set": "1", "unset": "", "table": "7"}
+	for _, p := range a.Parameters {
+		params[p.Name] = "1"
+	}
+	if got := UnknownAddressParameters(params); !slices.Equal(got, []string{"table"}) {
+		t.Errorf("UnknownAddressParameters(%v) = %v, want [table]", params, got)
 	}
 	if Metadata("ocf", "heartbeat", "IPaddr") != "" {
 		t.Error("metadata of an agent that is not built in")
@@ -98,9 +120,15 @@ func TestParseAddress(t *testing.T) {
 		{name: "lvs for v6", params: "ip=2001:db8::1 lvs_support=true", bad: "lvs_support"},
 		{name: "arping", params: "ip=10.0.0.1 run_arping=true", check: func(a Address) bool { return a.Detect }},
 		{name: "arping for v6", params: "ip=2001:db8::1 run_arping=true", check: func(a Address) bool { return !a.Detect }},
-		{name: "labels", params: "ip=2001:db8::1 lvs_ipv6_addrlabel=true", beyond: "lvs_ipv6_addrlabel"},
-		{name: "clone", params: "ip=10.0.0.1 CRM_meta_clone_max=2", beyond: "clone-max"},
-		{name: "clone of one", params: "ip=10.0.0.1 CRM_meta_clone_max=1"},
+		{name: "label", params: "ip=2001:db8::1", check: func(a Address) bool { return a.AddrLabel && a.AddrLabelValue == 99 }},
+		{name: "label for v4", params: "ip=10.0.0.1 lvs_ipv6_addrlabel=true", check: func(a Address) bool { return !a.AddrLabel }},
+		{name: "bad label", params: "ip=2001:db8::1 lvs_ipv6_addrlabel_value=-1", bad: "lvs_ipv6_addrlabel_value"},
+		{name: "proto", params: "ip=10.0.0.1 proto=kernel", check: func(a Address) bool { return a.RouteProtocol == 2 }},
+		{name: "site's proto", params: "ip=10.0.0.1 proto=bird", beyond: "proto=bird"},
+		{name: "anonymous clone", params: "ip=10.0.0.1 CRM_meta_clone_max=2 CRM_meta_globally_unique=false"},
+		{name: "unique clone", params: "ip=10.0.0.1 CRM_meta_clone_max=2 CRM_meta_globally_unique=true", beyond: "globally-unique=true"},
+		{name: "load sharing", params: "ip=10.0.0.1 CRM_meta_clone_max=2 clusterip_hash=sourceip", beyond: "clusterip_hash"},
+		{name: "clone of one", params: "ip=10.0.0.1 CRM_meta_clone_max=1 CRM_meta_globally_unique=true"},
 		{name: "namespace", params: "ip=10.0.0.1 network_namespace=blue", beyond: "network_namespace"},
 		{name: "not asked for", params: "ip=10.0.0.1 run_arping=false"},
 	} {
@@ -113,8 +141,8 @@ func TestParseAddress(t *testing.T) {
 		if (err == nil) != (c.bad == "") || err != nil && !strings.Contains(err.Error(), c.bad) {
 			t.Errorf("%s: error %v, want %q", c.name, err, c.bad)
 		}
-		if a.Beyond != c.beyond {
-			t.Errorf("%s: beyond %q, want %q", c.name, a.Beyond, c.beyond)
+		if a.NeedsAgent != c.beyond {
+			t.Errorf("%s: beyond %q, want %q", c.name, a.NeedsAgent, c.beyond)
 		}
 		if c.check != nil && !c.check(a) {
 			t.Errorf("%s: %+v", c.name, a)

@@ -1,8 +1,8 @@
 package builtin
 
 // IPaddr2Metadata is the metadata of the built-in ocf:heartbeat:IPaddr2: the
-// parameters, defaults and actions of the agent in resource-agents. It serves
-// where that agent is not installed.
+// parameters, defaults and actions of the agent in resource-agents 4.16, and
+// check_link_status of later releases. It is used if that agent is not installed.
 const IPaddr2Metadata = `<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
 <resource-agent name="IPaddr2" version="1.0">
@@ -12,9 +12,9 @@ Puts a virtual IPv4 or IPv6 address on an interface of the node and takes it
 away again. After a start the neighbours are told where the address is now, by
 gratuitous ARP (IPv4) or unsolicited neighbour advertisements (IPv6).
 
-A plain address is handled by the cluster daemon itself. Shared addresses of
-clones, IPv6 address labels, namespaces and options for a program that sends
-ARP need the agent of the package resource-agents.
+A plain address is handled by the cluster daemon itself. Load sharing between
+clone instances, network namespaces and options for a program that sends ARP
+need the agent of the package resource-agents.
   </longdesc>
   <shortdesc lang="en">Manages virtual IPv4 and IPv6 addresses (Linux specific version)</shortdesc>
   <parameters>
@@ -70,6 +70,11 @@ the interface's own address.</longdesc>
       <shortdesc lang="en">Broadcast address</shortdesc>
       <content type="string" default=""/>
     </parameter>
+    <parameter name="proto">
+      <longdesc lang="en">Only routes of this protocol, such as "kernel", are used to find the interface and the netmask.</longdesc>
+      <shortdesc lang="en">Proto</shortdesc>
+      <content type="string" default=""/>
+    </parameter>
     <parameter name="iflabel">
       <longdesc lang="en">A label for the address, added to the name of the interface. Both with the colon between them
 may have 15 characters.</longdesc>
@@ -101,6 +106,11 @@ source of its own connections (RFC 4862, section 5.5.4).</longdesc>
       <longdesc lang="en">Network namespace, which must exist and hold the interface. Needs the agent of resource-agents.</longdesc>
       <shortdesc lang="en">Network namespace to use</shortdesc>
       <content type="string" default=""/>
+    </parameter>
+    <parameter name="check_link_status">
+      <longdesc lang="en">Whether the resource fails if its interface is down or has no carrier.</longdesc>
+      <shortdesc lang="en">Fail if the link is down</shortdesc>
+      <content type="string" default="true"/>
     </parameter>
     <parameter name="run_arping">
       <longdesc lang="en">IPv4: asks before the start whether another host has the address, which takes two seconds.</longdesc>
@@ -150,10 +160,9 @@ back after the stop.</longdesc>
       <content type="boolean" default="false"/>
     </parameter>
     <parameter name="lvs_ipv6_addrlabel">
-      <longdesc lang="en">LVS direct routing with IPv6: labels the address so that it is no source of the node's own traffic.
-Needs the agent of resource-agents.</longdesc>
+      <longdesc lang="en">IPv6: adds an address label, so that the node does not use the address as the source of its own traffic.</longdesc>
       <shortdesc lang="en">Enable adding IPv6 address label.</shortdesc>
-      <content type="boolean" default="false"/>
+      <content type="boolean" default="true"/>
     </parameter>
     <parameter name="lvs_ipv6_addrlabel_value">
       <longdesc lang="en">The label for lvs_ipv6_addrlabel, one that the policy table does not use.</longdesc>

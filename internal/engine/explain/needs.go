@@ -75,6 +75,9 @@ func (e *explainer) refused(r *model.Resource, n *model.Node) *Cause {
 	case h.ExecStatus == noAgent:
 		return &Cause{Kind: causeFailure, Text: "its agent " + agentOf(r) + " is not installed there" + reason,
 			Undo: "install " + agentFile(r) + " there" + retry}
+	case h.ExecStatus == cib.ExecErrorHard:
+		return &Cause{Kind: causeFailure, Text: "its agent " + agentOf(r) + " cannot work there" + reason,
+			Undo: "fix it there" + retry}
 	case h.ExitStatus == notInstalled:
 		return &Cause{Kind: causeFailure, Text: "what its agent " + agentOf(r) + " needs is not installed there" + reason,
 			Undo: "install it there" + retry}

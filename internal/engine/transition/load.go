@@ -105,5 +105,5 @@ func withoutAgent(a *graph.Action) bool {
 		params[p.Name] = p.Value
 	}
 	address, _ := builtin.ParseAddress(params)
-	return address.Beyond == ""
+	return address.NeedsAgent == "" && len(builtin.UnknownAddressParameters(params)) == 0
 }
