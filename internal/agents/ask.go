@@ -43,7 +43,11 @@ func (f Finder) Metadata(ctx context.Context, name agentmeta.Name) (agentmeta.Ag
 	if err != nil {
 		return agentmeta.Agent{}, err
 	}
-	return agentmeta.Parse(name, text)
+	meta, err := agentmeta.Parse(name, text)
+	if err != nil {
+		return meta, err
+	}
+	return f.withLackedParameters(name, meta)
 }
 
 // Raw returns an agent's metadata as the agent prints it. A fence agent's metadata is completed as Pacemaker does.

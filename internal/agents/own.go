@@ -83,8 +83,13 @@ func (f Finder) Program(name agentmeta.Name) (path string, err error) {
 
 // command is the call of an agent's program. An agent of gpcs that is not
 // installed under its name is gpcs, called by that name.
-func (f Finder) command(ctx context.Context, name agentmeta.Name, args ...string) (*exec.Cmd, error) {
+func (f Finder) command(ctx context.Context, name agentmeta.Name, env []string, args ...string) (*exec.Cmd, error) {
 	path, err := f.Program(name)
+	if f.IsOutdatedFor(name, func(param string) bool {
+		return slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, "OCF_RESKEY_"+param+"=") })
+	}) {
+		err = fmt.Errorf("%w: a recent release of %s", ErrNotInstalled, name)
+	}
 	if err == nil {
 		program, words := script.Command(path, args...)
 		return exec.CommandContext(ctx, program, words...), nil

@@ -42,7 +42,7 @@ func (f Finder) Run(ctx context.Context, name agentmeta.Name, action string, env
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	cmd, err := f.command(ctx, name, action)
+	cmd, err := f.command(ctx, name, env, action)
 	if err != nil {
 		if outcome, own := validateAddress(name, action, env); own {
 			return outcome, nil

@@ -61,6 +61,17 @@ func Metadata(root paths.Root, typ string) string {
 	return b.String()
 }
 
+// RecentParameters returns the parameters that Pacemaker has added to an agent since release 2.1.5.
+func RecentParameters(typ string) []string {
+	switch typ {
+	case "HealthCPU", "HealthIOWait":
+		return []string{"dampening"}
+	case "controld":
+		return []string{"allow_fencing_disabled"}
+	}
+	return nil
+}
+
 // Run carries out the action and returns the agent's exit status.
 func (c *Call) Run(ctx context.Context) int {
 	a, ok := agents()[c.Type]

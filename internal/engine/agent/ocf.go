@@ -34,6 +34,14 @@ func (r *Runner) runInstalledOCF(ctx context.Context, req Request) history.Outco
 	if _, err := os.Stat(path); err != nil {
 		return notInstalled("agent ocf:%s:%s is not installed on this node (no %s)", req.Rsc.Provider, req.Rsc.Type, path)
 	}
+	finder := agents.Finder{Root: r.opts.Root}
+	name := agentmeta.Name{Standard: req.Rsc.Class, Provider: req.Rsc.Provider, Type: req.Rsc.Type}
+	if finder.IsOutdatedFor(name, func(param string) bool { return req.params()[param] != "" }) {
+		var err error
+		if path, err = finder.OwnProgram(name.Type); err != nil {
+			return failed("link the built-in agent %s: %v", name, err)
+		}
+	}
 	run := func(req Request, env ...string) history.Outcome {
 		return r.run(ctx, command{rsc: req.Rsc.ID, action: req.Action, path: path, args: []string{req.Action},
 			env: append(r.ocfEnv(req), env...), timeout: req.Timeout, abort: req.Abort, placed: req.IntervalMS == 0,
