@@ -136,7 +136,8 @@ func (c *Cluster) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 	saved := r.Role
 	r.Role = RoleUnknown
 	s := &stateReader{c: c, rsc: r, node: n}
-	for _, h := range ops {
+	for i, h := range ops {
+		s.later = ops[i+1:]
 		s.read(h)
 	}
 	c.earlyRecurring(r, n, ops)

@@ -1,6 +1,8 @@
 package model
 
 import (
+	"slices"
+
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/history"
 )
@@ -11,6 +13,7 @@ type stateReader struct {
 	c           *Cluster
 	rsc         *Resource
 	node        *Node
+	later       []*cib.HistoryEntry // the entries after the one that is being read
 	lastFailure *cib.HistoryEntry
 	onFail      onFail
 }
@@ -55,11 +58,21 @@ func (s *stateReader) read(h *cib.HistoryEntry) {
 		s.failure(h, exit, action)
 		return
 	case cib.ExecNotConnected:
-		if conn := s.node.Connection; conn != nil && s.node.Kind != Member && conn.Managed {
+		if conn := s.node.Connection; conn != nil && s.node.Kind != Member && conn.Managed && !s.reconnectedSince(h) {
 			conn.Failed, conn.StopIfFailed = true, true
 		}
 	}
 	s.failed(h, exit, exec)
+}
+
+// reconnectedSince reports whether the resource was stopped or started on the node after h failed for lack of a
+// connection. The failure stays in the history, but it no longer says anything about the connection. This applies only
+// to nodes whose state gpcs has written, because Pacemaker erases the history when it reconnects.
+func (s *stateReader) reconnectedSince(h *cib.HistoryEntry) bool {
+	return s.node.State != nil && s.node.State.SelectAttr("incarnation") != nil &&
+		slices.ContainsFunc(s.later, func(next *cib.HistoryEntry) bool {
+			return (next.Task == history.Stop || next.Task == history.Start) && next.ExecStatus == cib.ExecDone && next.LastChange >= h.LastChange
+		})
 }
 
 func (s *stateReader) failed(h *cib.HistoryEntry, exit int, exec cib.ExecStatus) {
