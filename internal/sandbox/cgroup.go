@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -45,6 +46,19 @@ func openCgroup(sandbox, node string) *os.File {
 		return nil
 	}
 	return f
+}
+
+// CPUTime returns the CPU time that all processes of the sandbox have used, or 0 if the host has no cgroup v2.
+func (s *Sandbox) CPUTime() time.Duration {
+	stat, err := os.ReadFile(filepath.Join(cgroupRoot(), "gpcs-sandbox", s.name, "cpu.stat"))
+	if err != nil {
+		return 0
+	}
+	var microseconds int64
+	if _, err := fmt.Sscanf(string(stat), "usage_usec %d", &microseconds); err != nil {
+		return 0
+	}
+	return time.Duration(microseconds) * time.Microsecond
 }
 
 // removeCgroup ends what is left in a cgroup and removes it and all below; an

@@ -12,6 +12,9 @@ import (
 // binDir is where a node sees the directory with gpcs and gpcsd.
 const binDir = "/usr/lib/gpcs"
 
+// SharedMount is the path of Options.SharedDir on a node.
+const SharedMount = "/srv/shared"
+
 // answerSchemas describes the answers of Pacemaker's own helper programs in XML.
 // It comes with them, and so is on no host that has gpcs in their place; a pcs
 // that finds it refuses the answers of any other release.
@@ -25,32 +28,19 @@ func enterDisk(b birth) error {
 		return err
 	}
 	root := filepath.Join(b.Dir, b.Node, "root")
-	if err := overlay("/", b.Dir, b.Node, root); err != nil {
+	if err := overlayRoot(b, root); err != nil {
 		return err
 	}
-	// Directories that are file systems of their own on this machine.
-	for _, dir := range []string{"/usr", "/etc", "/var", "/opt", "/srv", "/home", "/root"} {
-		if !isMountPoint(dir) {
-			continue
-		}
-		if err := overlay(dir, b.Dir, b.Node, filepath.Join(root, dir)); err != nil {
-			return err
-		}
-	}
-	if b.BinDir != "" {
-		target := filepath.Join(root, binDir)
-		if err := os.MkdirAll(target, 0o755); err != nil {
-			return err
-		}
-		if err := unix.Mount(b.BinDir, target, "", unix.MS_BIND, ""); err != nil {
-			return fmt.Errorf("cannot show %s to the node: %w", b.BinDir, err)
-		}
+	if err := errors.Join(bindDir(b.BinDir, root, binDir), bindDir(b.SharedDir, root, SharedMount)); err != nil {
+		return err
 	}
 	if err := mountSystem(root); err != nil {
 		return err
 	}
-	if err := os.RemoveAll(filepath.Join(root, answerSchemas)); err != nil {
-		return fmt.Errorf("cannot take away %s from the node: %w", answerSchemas, err)
+	if b.BinDir != "" {
+		if err := os.RemoveAll(filepath.Join(root, answerSchemas)); err != nil {
+			return fmt.Errorf("remove %s from the node: %w", answerSchemas, err)
+		}
 	}
 	if err := showStateDisk(b, root); err != nil {
 		return err
@@ -58,13 +48,45 @@ func enterDisk(b birth) error {
 	return pivot(root)
 }
 
-// overlay mounts lower at target with the node's changes above it.
-func overlay(lower, dir, node, target string) error {
-	name := "disk"
-	if lower != "/" {
-		name = "disk-" + filepath.Base(lower)
+// overlayRoot mounts the node's distribution at root.
+func overlayRoot(b birth, root string) error {
+	disk := filepath.Join(b.Dir, b.Node, "disk")
+	if b.Root != "" {
+		return overlay(b.Root, disk, root)
 	}
-	upper, work := filepath.Join(dir, node, name, "upper"), filepath.Join(dir, node, name, "work")
+	if err := overlay("/", disk, root); err != nil {
+		return err
+	}
+	// An overlay does not show the file systems that are mounted below its lower directory.
+	for _, dir := range []string{"/usr", "/etc", "/var", "/opt", "/srv", "/home", "/root"} {
+		if !isMountPoint(dir) {
+			continue
+		}
+		if err := overlay(dir, disk+"-"+filepath.Base(dir), filepath.Join(root, dir)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// bindDir mounts the host's directory source at path below root. It does nothing if source is empty.
+func bindDir(source, root, path string) error {
+	if source == "" {
+		return nil
+	}
+	target := filepath.Join(root, path)
+	if err := os.MkdirAll(target, 0o755); err != nil {
+		return err
+	}
+	if err := unix.Mount(source, target, "", unix.MS_BIND, ""); err != nil {
+		return fmt.Errorf("mount %s on the node: %w", source, err)
+	}
+	return nil
+}
+
+// overlay mounts lower at target and stores the node's changes in the directory disk.
+func overlay(lower, disk, target string) error {
+	upper, work := filepath.Join(disk, "upper"), filepath.Join(disk, "work")
 	for _, d := range []string{upper, work, target} {
 		if err := os.MkdirAll(d, 0o755); err != nil {
 			return err

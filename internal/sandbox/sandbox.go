@@ -41,6 +41,12 @@ type Options struct {
 	// namespace has one of its own. It needs unshare(1).
 	OwnClocks bool `json:"own_clocks,omitempty"`
 
+	// Root is the root directory of the distribution that the nodes run. The default is the host's own.
+	Root string `json:"root,omitempty"`
+
+	// SharedDir is a directory of the host that all nodes can read and write at SharedMount.
+	SharedDir string `json:"shared_dir,omitempty"`
+
 	// BinDir is the directory with gpcs and gpcsd as the nodes see them. A
 	// rebuilt binary is seen at its next start.
 	BinDir string `json:"bin_dir"`
