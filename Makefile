@@ -133,6 +133,13 @@ beside:
 	$(GO) run ./test/beside -n $(INPUTS) -seed $(FROM)
 	$(GO) run ./test/beside -n $(INPUTS) -seed $(FROM) -made
 
+# Runs random commands and faults on the Debian 13 stack below GPCS_STACK_ROOT and on gpcs, and compares the results
+# (root). See docs/twin-test.md.
+SEQUENCES ?= 200
+.PHONY: twin
+twin: build
+	$(GO) run ./test/twin -from $(FROM) -seeds $(SEQUENCES)
+
 # Recordings of the installed pcs and Pacemaker below INTO: of FILES with calls and configurations, or of those that are
 # there already and whose names match AGAIN. GPCS_RECORDINGS=INTO has parity and parity-cli compare with them.
 record:

@@ -1,0 +1,121 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+)
+
+// call is one call of the resource agent.
+type call struct {
+	node, resource, action, status string
+	detail                         []string
+}
+
+func parseCalls(log string) ([]call, error) {
+	var calls []call
+	for line := range strings.Lines(log) {
+		fields := strings.Fields(line)
+		if len(fields) < 4 {
+			return nil, fmt.Errorf("invalid line in call log: %q", line)
+		}
+		calls = append(calls, call{fields[0], fields[1], fields[2], fields[3], fields[4:]})
+	}
+	return calls, nil
+}
+
+// String returns the call in the form "start@node1=0(timeout=20000)".
+func (c call) String() string {
+	return fmt.Sprintf("%s@%s=%s(%s)", c.action, c.node, c.status, strings.Join(c.detail, " "))
+}
+
+func (f Facts) addCalls(log string, doc *cib.Document) error {
+	calls, err := parseCalls(log)
+	if err != nil {
+		return err
+	}
+	for _, c := range calls {
+		instance := c.resource + "@" + c.node
+		switch c.action {
+		case "probe":
+			f[Key{Probes, instance}] = "probed"
+		case "notify":
+			f.addNotification(c, calls)
+		default:
+			f.append(Key{Calls, instance}, c.String())
+		}
+	}
+	for _, pair := range dependencies(doc) {
+		f.addOrder(calls, pair[0], pair[1])
+	}
+	return nil
+}
+
+// addNotification adds a fact for each node that a notification names. Timing decides which starts and stops share a
+// transition. An instance that starts or stops in the same step may therefore miss those of other instances.
+func (f Facts) addNotification(n call, calls []call) {
+	if len(n.detail) == 0 {
+		return
+	}
+	event := n.detail[0]
+	mayMiss := (strings.HasSuffix(event, "-start") || strings.HasSuffix(event, "-stop")) && slices.ContainsFunc(calls, func(c call) bool {
+		return c.resource == n.resource && c.node == n.node && (c.action == "start" || c.action == "stop")
+	})
+	for _, node := range n.detail[1:] {
+		if node == n.node || !mayMiss {
+			f[Key{Notifications, fmt.Sprintf("%s@%s: %s on %s", n.resource, n.node, event, node)}] = "received"
+		}
+	}
+}
+
+// dependencies returns the pairs of primitives of which the second must start after the first. Each primitive that
+// is not cloned is also paired with itself, because it must stop on one node before it starts on another.
+func dependencies(doc *cib.Document) [][2]string {
+	var pairs [][2]string
+	uncloned := func(id string) []*cib.Element {
+		if e := cib.FindResource(doc, id, "primitive", "group"); e != nil && !cib.IsClone(e.Parent()) {
+			return cib.Primitives(e)
+		}
+		return nil
+	}
+	for _, resource := range doc.Configuration().FindElements("resources/*") {
+		members := uncloned(cib.ID(resource))
+		for i, member := range members {
+			pairs = append(pairs, [2]string{cib.ID(member), cib.ID(member)})
+			if i > 0 {
+				pairs = append(pairs, [2]string{cib.ID(members[i-1]), cib.ID(member)})
+			}
+		}
+	}
+	for _, order := range doc.Configuration().FindElements("constraints/rsc_order") {
+		if first, then := uncloned(cib.Value(order, "first")), uncloned(cib.Value(order, "then")); len(first) > 0 && len(then) > 0 {
+			pairs = append(pairs, [2]string{cib.ID(first[len(first)-1]), cib.ID(then[0])})
+		}
+	}
+	return pairs
+}
+
+// addOrder adds a fact for each way in which the calls are against the dependency of then on first.
+func (f Facts) addOrder(calls []call, first, then string) {
+	last := func(resource, action string) int {
+		for i, c := range slices.Backward(calls) {
+			if c.resource == resource && c.action == action && c.status == "0" {
+				return i
+			}
+		}
+		return -1
+	}
+	check := func(earlierResource, earlierAction, laterResource, laterAction string) {
+		if later := last(laterResource, laterAction); later >= 0 && later < last(earlierResource, earlierAction) {
+			f[Key{Order, fmt.Sprintf("%s %s, then %s %s", earlierAction, earlierResource, laterAction, laterResource)}] = "reversed"
+		}
+	}
+	if first == then {
+		check(first, "stop", first, "start")
+		return
+	}
+	check(first, "start", then, "start")
+	check(then, "stop", first, "stop")
+}

@@ -1,0 +1,164 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gpcs/internal/cib"
+)
+
+// Observation is the raw record of one step, taken when the cluster was idle again.
+type Observation struct {
+	ExitStatus int    `json:"exit_status"`
+	Output     string `json:"output"` // of the command; shown in reports, and not compared
+	CIB        string `json:"cib"`
+	Status     string `json:"status"` // the XML output of crm_mon
+
+	// Active is the state of each resource according to its agent, by "resource@node".
+	Active map[string]string `json:"active"`
+	// Calls has a line "node resource action status detail..." for each call of the resource agent during the step.
+	Calls  string   `json:"calls"`
+	Fenced []string `json:"fenced"`
+}
+
+// Aspect is a kind of fact.
+type Aspect string
+
+// The aspects that are compared.
+const (
+	ExitStatus    Aspect = "exit-status"
+	Fenced        Aspect = "fenced"
+	Placement     Aspect = "placement"     // where a resource runs, and in which role, according to its agent
+	Node          Aspect = "node"          // the state of a node according to crm_mon
+	Resource      Aspect = "resource"      // the nodes, roles and flags of a resource according to crm_mon
+	Failure       Aspect = "failure"       // a failed action that crm_mon lists
+	Attribute     Aspect = "attribute"     // a transient node attribute, such as a fail count or a promotion score
+	Monitor       Aspect = "monitor"       // a recurring monitor in the CIB
+	Configuration Aspect = "configuration" // an element of the configuration
+	Calls         Aspect = "calls"         // the actions of a resource, or of a clone instance, in order
+	Probes        Aspect = "probes"        // whether a resource was probed on a node
+	Notifications Aspect = "notifications" // an event that a clone instance was notified of
+	Order         Aspect = "order"         // the order of the actions of two resources that depend on each other
+)
+
+// Key identifies a fact.
+type Key struct {
+	Aspect  Aspect
+	Subject string
+}
+
+// Facts is an observation without timestamps, call IDs and the order of independent events.
+type Facts map[Key]string
+
+func (f Facts) append(key Key, value string) {
+	if f[key] != "" {
+		f[key] += ", "
+	}
+	f[key] += value
+}
+
+// Facts extracts the facts of an observation.
+func (o Observation) Facts() (Facts, error) {
+	doc, err := cib.Parse([]byte(o.CIB))
+	if err != nil {
+		return nil, fmt.Errorf("parse CIB: %w", err)
+	}
+	status, err := cib.ParseElement([]byte(o.Status))
+	if err != nil {
+		return nil, fmt.Errorf("parse crm_mon output: %w", err)
+	}
+	f := Facts{
+		{ExitStatus, ""}: strconv.Itoa(o.ExitStatus),
+		{Fenced, ""}:     strings.Join(slices.Sorted(slices.Values(o.Fenced)), ", "),
+	}
+	for instance, state := range o.Active {
+		f[Key{Placement, instance}] = state
+	}
+	f.addStatus(status)
+	f.addNodeStates(doc)
+	f.addConfiguration(doc.Configuration(), "")
+	return f, f.addCalls(o.Calls, doc)
+}
+
+// trueFlags returns those of the named attributes that are true.
+func trueFlags(e *cib.Element, names ...string) []string {
+	return slices.DeleteFunc(names, func(name string) bool { return cib.Value(e, name) != "true" })
+}
+
+func (f Facts) addStatus(status *cib.Element) {
+	for _, node := range status.FindElements("nodes/node") {
+		flags := trueFlags(node, "online", "standby", "standby_onfail", "maintenance", "pending", "unclean", "shutdown")
+		f[Key{Node, cib.Value(node, "name")}] = strings.Join(flags, " ")
+	}
+	if dc := status.FindElement("summary/current_dc"); dc != nil {
+		f[Key{Node, "quorum"}] = cib.Value(dc, "with_quorum")
+	}
+	instances := map[string][]string{}
+	for _, r := range status.FindElements("resources//resource") {
+		if cib.Value(r, "orphaned") == "true" && cib.Value(r, "active") == "false" {
+			continue // whether a clone has such a spare instance depends on the order of the node states
+		}
+		words := append([]string{cib.Value(r, "role")}, trueFlags(r, "managed", "failed", "blocked", "orphaned", "failure_ignored")...)
+		for _, node := range r.SelectElements("node") {
+			words = append(words, cib.Value(node, "name"))
+		}
+		slices.Sort(words[1:])
+		id, _, _ := strings.Cut(cib.ID(r), ":")
+		instances[id] = append(instances[id], strings.Join(words, " "))
+	}
+	for id, list := range instances {
+		f[Key{Resource, id}] = strings.Join(slices.Sorted(slices.Values(list)), ", ")
+	}
+	for _, failure := range status.FindElements("failures/failure") {
+		f[Key{Failure, cib.Value(failure, "op_key") + "@" + cib.Value(failure, "node")}] = cib.Value(failure, "exitcode")
+	}
+}
+
+// addNodeStates needs the placement. The CIB keeps the monitors of a stopped resource for an arbitrary time.
+func (f Facts) addNodeStates(doc *cib.Document) {
+	for _, state := range cib.NodeStates(doc) {
+		node := cib.Value(state, "uname")
+		for _, pair := range state.FindElements("transient_attributes//nvpair") {
+			name, value := cib.Value(pair, "name"), cib.Value(pair, "value")
+			if strings.HasPrefix(name, "last-failure-") {
+				value = "set"
+			}
+			if name != "#feature-set" { // a version
+				f[Key{Attribute, name + "@" + node}] = value
+			}
+		}
+		for _, op := range state.FindElements("lrm//lrm_rsc_op[@operation='monitor']") {
+			active := f[Key{Placement, cib.ID(op.Parent()) + "@" + node}] != "" && strings.Contains(f[Key{Node, node}], "online")
+			if active && cib.Value(op, "interval") != "0" && !strings.HasSuffix(cib.ID(op), "_last_failure_0") {
+				f[Key{Monitor, cib.ID(op) + "@" + node}] = "recorded"
+			}
+		}
+	}
+}
+
+// addConfiguration adds a fact for each element below parent. The order of elements is a fact only for resources.
+func (f Facts) addConfiguration(parent *cib.Element, path string) {
+	for _, e := range parent.ChildElements() {
+		if name := cib.Value(e, "name"); name == "dc-version" || name == "last-lrm-refresh" { // a version, a timestamp
+			continue
+		}
+		subject := path + "/" + e.Tag
+		if id := cib.ID(e); id != "" {
+			subject += "[" + id + "]"
+		}
+		var attributes []string
+		for _, a := range e.Attr {
+			if a.Key != "id" {
+				attributes = append(attributes, a.Key+"="+a.Value)
+			}
+		}
+		slices.Sort(attributes)
+		f.append(Key{Configuration, subject}, "<"+strings.Join(attributes, " ")+">")
+		if cib.IsResource(e) {
+			f.append(Key{Configuration, path + "/order of resources"}, cib.ID(e))
+		}
+		f.addConfiguration(e, subject)
+	}
+}

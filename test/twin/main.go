@@ -1,0 +1,163 @@
+// Twin runs the same random operator commands and faults on a Pacemaker cluster and on a gpcs cluster, and reports
+// every difference that docs/differences.md does not list. It needs root. See docs/twin-test.md.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/sandbox"
+	"gpcs/test/twin/compare"
+	"gpcs/test/twin/record"
+	"gpcs/test/twin/sequence"
+)
+
+type options struct {
+	from, seeds        uint64
+	steps, parallel    int
+	attempts           int
+	cacheDir, binDir   string
+	cachedOnly, isList bool
+}
+
+func main() {
+	if status, ok := sandbox.Child(os.Args[1:]); ok {
+		os.Exit(status)
+	}
+	userCache, _ := os.UserCacheDir() // without one, the default is below the working directory
+	var o options
+	flag.Uint64Var(&o.from, "from", 0, "first seed")
+	flag.Uint64Var(&o.seeds, "seeds", 200, "number of sequences")
+	flag.IntVar(&o.steps, "steps", 15, "number of steps in each sequence")
+	flag.IntVar(&o.parallel, "parallel", 4, "number of clusters that run at the same time")
+	flag.IntVar(&o.attempts, "attempts", 2, "maximum number of recordings of the real stack for a sequence that differs")
+	flag.StringVar(&o.cacheDir, "cache", filepath.Join(userCache, "gpcs-twin"), "directory of the recordings")
+	flag.StringVar(&o.binDir, "bin", "bin", "directory of gpcs and gpcsd")
+	flag.BoolVar(&o.cachedOnly, "cached", false, "compare existing recordings only, and start no cluster")
+	flag.BoolVar(&o.isList, "list", false, "print the sequences and exit")
+	flag.Parse()
+	if err := run(o); err != nil {
+		fmt.Fprintln(os.Stderr, "twin:", err)
+		os.Exit(1)
+	}
+}
+
+func run(o options) error {
+	var sequences []sequence.Sequence
+	for seed := o.from; seed < o.from+o.seeds; seed++ {
+		sequences = append(sequences, sequence.Generate(seed, o.steps))
+	}
+	if o.isList {
+		printSequences(sequences)
+		return nil
+	}
+	t, err := newTester(o)
+	if err != nil {
+		return err
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	var workers errgroup.Group
+	var sum summary
+	workers.SetLimit(o.parallel)
+	for _, seq := range sequences {
+		workers.Go(func() error {
+			v, err := t.test(ctx, seq)
+			if ctx.Err() == nil && !errors.Is(err, errNotCached) {
+				sum.add(seq, v, err)
+			}
+			return nil
+		})
+	}
+	err = errors.Join(workers.Wait(), ctx.Err())
+	return errors.Join(err, sum.print(time.Duration(t.cpuTime.Load())))
+}
+
+// tester records and compares sequences.
+type tester struct {
+	options
+	real, gpcs cache
+	rules      []compare.Rule
+	cpuTime    atomic.Int64 // of the clusters that this run started
+}
+
+func newTester(o options) (*tester, error) {
+	root := os.Getenv("GPCS_STACK_ROOT")
+	if root == "" {
+		return nil, errors.New("GPCS_STACK_ROOT is not set. Set it to the root directory of a Debian 13 with pcs and pacemaker-remote")
+	}
+	page, err := os.ReadFile("docs/differences.md")
+	if err != nil {
+		return nil, fmt.Errorf("%w. Run the test in the root directory of the repository", err)
+	}
+	bin, err := filepath.Abs(o.binDir)
+	if err != nil {
+		return nil, err
+	}
+	t := &tester{options: o, rules: compare.Rules(string(page))}
+	if t.real, err = openCache(o.cacheDir, record.Stack{Root: root}); err != nil {
+		return nil, err
+	}
+	t.gpcs, err = openCache(o.cacheDir, record.Stack{Root: root, BinDir: bin})
+	return t, err
+}
+
+var errNotCached = errors.New("the recording is not in the cache")
+
+// recording returns the n-th recording of seq and its file. It runs the sequence if the cache lacks the recording.
+func (t *tester) recording(ctx context.Context, c cache, seq sequence.Sequence, n int) (recording, error) {
+	path, err := c.path(seq, n)
+	if err != nil {
+		return recording{}, err
+	}
+	rec, err := loadRecording(path)
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
+		return recording{rec, path}, err
+	case t.cachedOnly || ctx.Err() != nil:
+		return recording{}, errNotCached
+	}
+	rec, err = record.Run(ctx, c.stack, seq)
+	t.cpuTime.Add(int64(rec.CPUTime))
+	if err != nil {
+		return recording{}, err
+	}
+	return recording{rec, path}, saveRecording(path, rec)
+}
+
+// test compares gpcs with the real stack. Pacemaker's behaviour depends on timing, so a sequence that differs is
+// recorded again on the real stack, and gpcs has to match one whole recording. gpcs gets no second attempt.
+func (t *tester) test(ctx context.Context, seq sequence.Sequence) (best verdict, err error) {
+	gpcs, err := t.recording(ctx, t.gpcs, seq, 1)
+	if err != nil {
+		return best, err
+	}
+	for attempt := 1; attempt == 1 || !best.passed(seq); attempt++ {
+		path, _ := t.real.path(seq, attempt) // recording reports the error
+		if _, err := os.Stat(path); err != nil && attempt > 1 && (attempt > t.attempts || t.cachedOnly) {
+			break
+		}
+		v := verdict{gpcs: gpcs, attempt: attempt}
+		if v.real, err = t.recording(ctx, t.real, seq, attempt); err != nil {
+			return best, err
+		}
+		if v.Result, err = compare.Sequence(seq, v.real.Steps, gpcs.Steps, t.rules); err != nil {
+			return best, err
+		}
+		if attempt == 1 || v.passed(seq) || v.Steps > best.Steps {
+			best = v
+		}
+	}
+	return best, nil
+}

@@ -1,0 +1,87 @@
+package record
+
+import (
+	"embed"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"gpcs/internal/sandbox"
+	"gpcs/test/twin/sequence"
+)
+
+//go:embed files
+var scripts embed.FS
+
+// Files returns the files that the nodes of seq get, by name. A recording is valid only for the same files.
+func Files(seq sequence.Sequence) (map[string]string, error) {
+	files := map[string]string{
+		"corosync.conf": corosyncConf(seq.Members),
+		"cib.xml":       emptyCIB(seq.Members),
+		"authkey":       strings.Repeat("twin", 64),
+	}
+	entries, err := scripts.ReadDir("files")
+	for _, entry := range entries {
+		text, readErr := scripts.ReadFile("files/" + entry.Name())
+		files[entry.Name()], err = string(text), errors.Join(err, readErr)
+	}
+	return files, err
+}
+
+// fillSharedDir creates the files and directories that the scripts expect.
+func fillSharedDir(dir string, seq sequence.Sequence) error {
+	files, err := Files(seq)
+	for name, text := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755))
+	}
+	for _, node := range seq.Nodes() {
+		err = errors.Join(err, os.MkdirAll(filepath.Join(dir, "state", node), 0o755))
+	}
+	return errors.Join(err, os.Mkdir(filepath.Join(dir, "fail"), 0o755), os.Mkdir(filepath.Join(dir, "off"), 0o755),
+		os.WriteFile(filepath.Join(dir, "calls"), nil, 0o644))
+}
+
+// corosyncConf sets the token timeout because the two stacks have different defaults. Corosync gets no real-time
+// priority, since many clusters share the host.
+func corosyncConf(members []string) string {
+	twoNode, nodes := 0, ""
+	if len(members) == 2 {
+		twoNode = 1
+	}
+	for i, name := range members {
+		nodes += fmt.Sprintf(" node {\n  ring0_addr: %s\n  name: %s\n  nodeid: %d\n }\n", sandbox.Address(i+1), name, i+1)
+	}
+	return fmt.Sprintf(`totem {
+ version: 2
+ cluster_name: twin
+ transport: knet
+ token: 4000
+}
+system {
+ sched_rr: no
+ move_to_root_cgroup: no
+}
+quorum {
+ provider: corosync_votequorum
+ two_node: %d
+}
+nodelist {
+%s}
+`, twoNode, nodes)
+}
+
+func emptyCIB(members []string) string {
+	var nodes string
+	for i, name := range members {
+		nodes += fmt.Sprintf(`<node id="%d" uname="%s"/>`, i+1, name)
+	}
+	return `<cib validate-with="pacemaker-4.0" admin_epoch="0" epoch="1" num_updates="0"><configuration>
+<crm_config><cluster_property_set id="cib-bootstrap-options">
+<nvpair id="cib-bootstrap-options-stonith-enabled" name="stonith-enabled" value="false"/>
+<nvpair id="cib-bootstrap-options-dc-deadtime" name="dc-deadtime" value="5s"/>
+</cluster_property_set></crm_config>
+<nodes>` + nodes + `</nodes><resources/><constraints/></configuration><status/></cib>
+`
+}

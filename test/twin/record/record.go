@@ -1,0 +1,63 @@
+// Package record runs a sequence of the twin test on one cluster stack, in a sandbox, and records what can be observed
+// after each step. It does not interpret the observations, so a recording stays valid when the comparison changes.
+package record
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"gpcs/test/twin/compare"
+	"gpcs/test/twin/sequence"
+)
+
+// Stack is a cluster stack to test.
+type Stack struct {
+	// Root is the root directory of a Debian 13 with pcs, Pacemaker, Pacemaker Remote and Corosync.
+	Root string
+	// BinDir contains gpcs and gpcsd, which then replace those packages. It is empty for the real stack.
+	BinDir string
+}
+
+// Name returns "pacemaker" or "gpcs".
+func (s Stack) Name() string {
+	if s.BinDir == "" {
+		return "pacemaker"
+	}
+	return "gpcs"
+}
+
+// Recording is the result of one sequence on one stack.
+type Recording struct {
+	Steps []compare.Observation `json:"steps"`
+	// Error is the reason why the recording ends before the sequence does.
+	Error   string        `json:"error,omitempty"`
+	CPUTime time.Duration `json:"cpu_time"`
+	// Logs has the daemons' log of each node.
+	Logs map[string]string `json:"logs"`
+}
+
+// Run records seq on stack. A step that does not finish ends the recording, and is not an error of Run.
+func Run(ctx context.Context, stack Stack, seq sequence.Sequence) (rec Recording, err error) {
+	c, err := newCluster(stack, seq)
+	if err != nil {
+		return rec, err
+	}
+	defer func() {
+		rec.CPUTime, rec.Logs = c.sandbox.CPUTime(), c.logs()
+		err = errors.Join(err, c.close())
+	}()
+	if err := c.start(ctx); err != nil {
+		return rec, fmt.Errorf("start %s cluster: %w", stack.Name(), err)
+	}
+	for _, step := range seq.Steps {
+		observation, err := c.runStep(ctx, step)
+		if err != nil {
+			rec.Error = err.Error()
+			break
+		}
+		rec.Steps = append(rec.Steps, observation)
+	}
+	return rec, ctx.Err()
+}
