@@ -69,6 +69,9 @@ type Controller struct {
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
 	migrations map[migration]bool
 
+	// deferredScores holds, by primitive, the latest change of a promotion score that has not caused a decision yet.
+	deferredScores map[string]Cause
+
 	syncing int // seq of the membership change under way, 0 = none
 
 	born  time.Time // of the first view
@@ -182,6 +185,7 @@ func (c *Controller) drop() {
 	c.load = transition.NewLoad()
 	c.pending, c.inFlight, c.givenUp, c.forgotten = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
 	c.lostNodes, c.reasons = map[string]lostNode{}, nil
+	c.deferredScores = map[string]Cause{}
 	c.fencing.reset()
 }
 
@@ -194,6 +198,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.recheckAt = now.Add(c.options(now).recheck)
 		c.told("it is time to decide anew")
 	}
+	c.applyDeferredScores()
 	reprobes := c.reprobeTargets()
 	if c.fresh {
 		c.fresh, c.quiet = false, now.Add(c.options(now).Duration("transition-delay"))

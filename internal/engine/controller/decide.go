@@ -166,8 +166,9 @@ func (c *Controller) start(now time.Time, tr *transition.Transition, a *graph.Ac
 		c.submit(this, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID)})
 	case "cancel":
 		c.execute(tr, a)
+		// The record of the monitor's last failure has the same key, and stays.
 		c.submit(this, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
-			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s']", a.Key)})
+			fmt.Sprintf("/lrm_rsc_op[@operation_key='%s' and @id!='%s_last_failure_0']", a.Key, a.Rsc.ID)})
 	case graph.Shutdown:
 		if c.fencing.postponeShutdown(tr, a) {
 			return

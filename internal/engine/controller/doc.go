@@ -30,6 +30,10 @@
 //     good holds back what it ran and nothing else: what certainly did not run on
 //     the lost node, nor anything related to it, is started without waiting.
 //
+// One kind of change does not stop the transition at once: a promotion score that
+// an instance sets while it starts or stops. The controller decides again when no
+// instance of that clone is starting or stopping any more.
+//
 // A DC that follows another one finds in the document what that had ordered, and
 // does the same.
 //

@@ -305,6 +305,10 @@ func (p *paper) outcome(by uint32, node string, op history.Op) history.Outcome {
 		if guest := p.launches[rsc]; guest != "" {
 			p.up[guest] = true
 		}
+	case history.MigrateTo:
+		delete(p.runs[node], rsc)
+	case history.MigrateFrom:
+		p.runs[node][rsc] = true
 	case history.Stop:
 		delete(p.runs[node], rsc)
 		if guest := p.launches[rsc]; guest != "" {

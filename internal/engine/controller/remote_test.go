@@ -23,7 +23,7 @@ func onRemote(operation, router string) *graph.Graph {
 // historyOnRemote is a history of r on r1.
 const historyOnRemote = `<status><node_state id="r1" uname="r1" remote_node="true" in_ccm="true"><lrm id="r1"><lrm_resources><lrm_resource id="r">
 	<lrm_rsc_op id="r_last_0" operation="start" operation_key="r_start_0" rc-code="0"/>
-	<lrm_rsc_op id="r_last_failure_0" operation="monitor" operation_key="r_cancel_0" rc-code="0"/>
+	<lrm_rsc_op id="r_monitor_10000" operation="monitor" operation_key="r_cancel_0" rc-code="0"/>
 	</lrm_resource></lrm_resources></lrm><transient_attributes id="r1"><instance_attributes id="status-r1">
 	<nvpair id="f" name="fail-count-r#monitor_10000" value="1"/></instance_attributes></transient_attributes></node_state></status>`
 
@@ -39,7 +39,7 @@ func TestActionsOnRemoteNodesGoToTheirRouter(t *testing.T) {
 		{"notify", "n2", 2, ""},
 		{"start", "n9", 0, ""}, // none of this cluster
 		{"start", "", 0, ""},   // nobody will hold the connection
-		{"cancel", "n2", 2, "r_last_failure_0"},
+		{"cancel", "n2", 2, "r_monitor_10000"},
 		{graph.DeleteHistory, "n2", 2, "r_last_0"},
 		{graph.ClearFailCount, "", 0, "fail-count-r"},
 	} {

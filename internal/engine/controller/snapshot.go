@@ -272,7 +272,7 @@ func (c *Controller) compare(now snapshot) {
 				c.dirty = true
 			}
 		}
-		if was.state != n.state {
+		if was.state != n.state && !c.deferScoreChange(id, was, n) {
 			cause := c.stateChange(id, n.state)
 			c.because(reason{Cause: cause})
 			c.changed(cause.Text)

@@ -89,7 +89,11 @@ func (c *Controller) waitForInFlight(now time.Time, g *graph.Graph) {
 		}
 	}
 	ends, letGo := map[string]bool{}, map[string]bool{} // nodes where something of a set is to end; remote ones whose connection is
+	added := map[string][]*graph.Action{}               // the wanted actions that are not in flight, by primitive
 	for _, a := range wanted {
+		if primitive := primitiveOf(a.Rsc.ID); same[a.ID] == nil {
+			added[primitive] = append(added[primitive], a)
+		}
 		if endsConnection(a) && same[a.ID] == nil {
 			letGo[a.Rsc.ID] = true
 		}
@@ -103,7 +107,8 @@ func (c *Controller) waitForInFlight(now time.Time, g *graph.Graph) {
 		f := c.inFlight[key]
 		a := wanted[orderOf(f.act)]
 		unknown := a != nil && isProbe(a) && ends[a.NodeID+" "+related.of(a.Rsc.ID)]
-		if a != nil && same[a.ID] == f && !unknown && !letGo[a.NodeID] && !before.any(a.ID, func(b *graph.Action) bool {
+		misjudged := slices.ContainsFunc(added[primitiveOf(f.act.Rsc.ID)], func(b *graph.Action) bool { return misjudgesPending(f.act, b) })
+		if a != nil && same[a.ID] == f && !unknown && !misjudged && !letGo[a.NodeID] && !before.any(a.ID, func(b *graph.Action) bool {
 			if b.Kind != graph.RscOp || same[b.ID] != nil {
 				return false
 			}
@@ -135,6 +140,21 @@ func (c *Controller) waitForInFlight(now time.Time, g *graph.Graph) {
 			}
 		}
 	}
+}
+
+// misjudgesPending reports whether the scheduler planned action b only because it does not wait for the pending
+// action a of the same primitive.
+func misjudgesPending(a, b *graph.Action) bool {
+	switch a.Operation {
+	case "start":
+		// The scheduler takes a pending start for done, so it does not order the promotion after it.
+		return b.Operation == "promote" && primitiveOf(b.Rsc.ID) == primitiveOf(a.Rsc.ID)
+	case "stop":
+		// The pending stop that ends a live migration has replaced migrate_to in the history, so the resource looks
+		// active on two nodes.
+		return b.Operation == "stop" && b.Rsc.ID == a.Rsc.ID && b.Attr("CRM_meta_clone") == a.Attr("CRM_meta_clone")
+	}
+	return false
 }
 
 // endsConnection reports whether an action closes or replaces the open connection to the remote node that has the
@@ -224,8 +244,7 @@ func (c *Controller) findInherited(now time.Time) {
 		if n := c.view.performer(a); !n.Online || c.seen.node(idText(n.ID)).life != n.life() || remote && !c.holds(n, node) {
 			continue
 		}
-		primitive, _, _ := strings.Cut(rsc, ":")
-		limit := option.NewReader(c.doc).Operation(primitive, a.Operation, now.Unix()).Timeout()
+		limit := option.NewReader(c.doc).Operation(primitiveOf(rsc), a.Operation, now.Unix()).Timeout()
 		c.inFlight[line.key] = &sentAction{act: a, digest: op.SelectAttrValue("op-digest", ""), inherited: true,
 			began: now, deadline: now.Add(limit + c.options(now).delay)}
 		c.load.Count(a, 1)

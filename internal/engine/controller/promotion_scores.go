@@ -1,0 +1,62 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// The agent of a promotable clone sets its promotion score while it starts, and removes it while it stops. As long as
+// some instances are starting or stopping, the scores are therefore incomplete. A decision based on them would promote
+// whichever instance is first, and move other resources to suit that choice, only to revert it all a moment later.
+
+// deferScoreChange reports whether the only change in a node's state is the promotion score of an instance that is
+// starting or stopping there. If so, it saves the change for applyDeferredScores.
+func (c *Controller) deferScoreChange(nodeID string, was, is *seen) bool {
+	if was.from == nil || standing(was.from) != standing(is.from) {
+		return false
+	}
+	before, after := attributesOf(was.state), attributesOf(is.state)
+	changed := maps.Clone(before)
+	maps.Copy(changed, after)
+	maps.DeleteFunc(changed, func(name, _ string) bool { return before[name] == after[name] })
+	names := slices.Collect(maps.Keys(changed))
+	if len(names) != 1 {
+		return false
+	}
+	instance, isScore := strings.CutPrefix(names[0], "master-")
+	primitive := primitiveOf(instance)
+	if !isScore || !slices.Contains(c.nodesStartingOrStopping(primitive), nodeID) {
+		return false
+	}
+	c.deferredScores[primitive] = c.stateChange(nodeID, is.state)
+	return true
+}
+
+// applyDeferredScores calls for a new decision if a primitive has deferred score changes and none of its instances is
+// starting or stopping any more. It must run before the transition continues, which may promote an instance.
+func (c *Controller) applyDeferredScores() {
+	for _, primitive := range slices.Sorted(maps.Keys(c.deferredScores)) {
+		if cause := c.deferredScores[primitive]; len(c.nodesStartingOrStopping(primitive)) == 0 {
+			delete(c.deferredScores, primitive)
+			c.because(reason{Cause: cause})
+			c.changed(cause.Text)
+		}
+	}
+}
+
+// nodesStartingOrStopping returns the IDs of the nodes on which a start or stop of a primitive is in flight.
+func (c *Controller) nodesStartingOrStopping(primitive string) (ids []string) {
+	for _, f := range c.inFlight {
+		if (f.act.Operation == "start" || f.act.Operation == "stop") && primitiveOf(f.act.Rsc.ID) == primitive {
+			ids = append(ids, f.act.NodeID)
+		}
+	}
+	return ids
+}
+
+// primitiveOf removes the instance number from the name of a clone instance.
+func primitiveOf(instance string) string {
+	primitive, _, _ := strings.Cut(instance, ":")
+	return primitive
+}
