@@ -292,6 +292,19 @@ func TestStopUsesTheParametersOfTheStart(t *testing.T) {
 	})
 }
 
+func TestExecutor_StopAfterDemoteUsesParametersOfStart(t *testing.T) {
+	onBed(t, func(b *bed) {
+		b.Do(op("db", "start", 0, "datadir", "/old"))
+		b.Do(op("db", "demote", 0, "datadir", "/new"))
+		b.Do(op("db", "stop", 0, "datadir", "/new"))
+		time.Sleep(5 * time.Second)
+		synctest.Wait()
+		if got := b.results[2].Op.Attr("datadir"); got != "/old" {
+			b.t.Errorf("the stop has datadir=%s, want /old", got)
+		}
+	})
+}
+
 func TestCancel(t *testing.T) {
 	onBed(t, func(b *bed) {
 		b.Do(op("vip", "monitor", 10*time.Second))

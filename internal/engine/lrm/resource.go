@@ -183,8 +183,9 @@ func (r *resource) note(res history.Result) {
 			if r.params == nil {
 				r.since = res.CallID
 			}
-			if r.params = res.Op.Attrs; r.params == nil {
-				r.params = []value.Attr{}
+			// A change of role does not apply new parameters. The demote of a restart has them already.
+			if changesRole := res.Op.Operation == history.Promote || res.Op.Operation == history.Demote; r.params == nil || !changesRole {
+				r.params = append([]value.Attr{}, res.Op.Attrs...)
 			}
 			r.before = nil
 		case missing(res.Outcome) && res.Op.Probe():
