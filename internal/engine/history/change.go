@@ -130,8 +130,8 @@ func failureName(prefix string, o Op) string {
 // failures returns the <transient_attributes> that a failed result sets, nil
 // if it sets none. Recurring operations, promote, demote and what somebody reports count up; a failed
 // stop, and a failed start unless start-failure-is-fatal is false, is final at
-// once. Probes, notifications, migrations and what on-fail=ignore says to
-// ignore leave the count alone.
+// once. Probes, notifications and migrations are not counted. With on-fail=ignore,
+// only failures of recurring operations are counted, as in Pacemaker.
 func failures(doc *cib.Document, n Node, r Result, nowS int64) *cib.Element {
 	if !r.Failed() {
 		return nil
@@ -147,7 +147,7 @@ func failures(doc *cib.Document, n Node, r Result, nowS int64) *cib.Element {
 		return nil
 	}
 	var pairs []*cib.Element
-	if r.Op.Attr("CRM_meta_on_fail") != "ignore" {
+	if r.Op.IntervalMS > 0 || r.Op.Attr("CRM_meta_on_fail") != "ignore" {
 		count := value.Infinity
 		if !final {
 			count = min(value.Infinity, counted(doc, n, FailCountName(r.Op))+1)

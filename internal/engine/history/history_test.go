@@ -192,8 +192,9 @@ func apply(t *testing.T, doc *cib.Document, r Result, nowS int64) *cib.Document 
 }
 
 func TestFailCounts(t *testing.T) {
-	ignored := result(Monitor, 10000, 0, 7)
+	ignored, ignoredMonitor := result(Start, 0, 0, 1), result(Monitor, 10000, 0, 7)
 	ignored.Op.Attrs = attrs("CRM_meta_on_fail", "ignore")
+	ignoredMonitor.Op.Attrs = ignored.Op.Attrs
 	for _, c := range []struct {
 		name  string
 		r     Result
@@ -208,6 +209,7 @@ func TestFailCounts(t *testing.T) {
 		{"probe", result(Monitor, 0, 7, 0), 1, ""},
 		{"success", result(Monitor, 10000, 0, 0), 1, ""},
 		{"ignored", ignored, 1, ""},
+		{"ignored monitor", ignoredMonitor, 2, "2"},
 	} {
 		doc := cib.New("pacemaker-3.9", release.Features)
 		for i := range c.times {

@@ -305,9 +305,9 @@ func (s *stateReader) failure(h *cib.HistoryEntry, exit int, action failAction) 
 	}
 }
 
-// recordFailure adds to the failed operations, one entry per operation and node.
+// recordFailure adds to the failed operations, one entry per operation and online node.
 func (c *Cluster) recordFailure(r *Resource, n *Node, h *cib.HistoryEntry) {
-	if n.ShuttingDown && !n.Online {
+	if !n.Online {
 		return
 	}
 	for _, f := range c.FailedOps {
