@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
 
@@ -30,6 +31,7 @@ type Forgotten struct {
 // resource or node that is not there. What may run on a remote node that nobody is
 // connected to cannot be probed, and stays known; where that node is asked for it is an error.
 // An active resource that is not probed stays known too; see mustKeepLastResult.
+// So does a resource on a member that left in maintenance, unless the request names that member.
 func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, error) {
 	wanted, err := primitives(doc, r.Resource)
 	if err != nil {
@@ -49,6 +51,9 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 			name := rsc.SelectAttrValue("id", "")
 			base, _, _ := strings.Cut(name, ":")
 			if (wanted != nil && !wanted[base]) || !r.concerns(rsc, failCounts(state, base)) {
+				continue
+			}
+			if r.Node == "" && !cib.Stopped(rsc) && leftInMaintenance(doc, state) {
 				continue
 			}
 			if unseen(state, rsc) {
@@ -71,6 +76,14 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 		return nil, nil, fmt.Errorf("node '%s': %w", r.Node, cib.ErrNotFound)
 	}
 	return gone, ops, nil
+}
+
+// leftInMaintenance reports whether a member is offline and in maintenance. It cannot be probed, and only its history
+// keeps the cluster from starting its resources a second time.
+func leftInMaintenance(doc *cib.Document, state *cib.Element) bool {
+	path := fmt.Sprintf("./configuration/nodes/node[@id='%s']/instance_attributes/nvpair[@name='maintenance']", cib.ID(state))
+	return cib.Value(state, "crmd") == "offline" &&
+		slices.ContainsFunc(doc.Root().FindElements(path), func(pair *cib.Element) bool { return value.True(cib.Value(pair, "value")) })
 }
 
 // primitives returns the ids of the primitives in a resource, nil for all.

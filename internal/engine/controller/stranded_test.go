@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/engine/controller"
 )
 
 // Without fencing, a resource whose operation was in flight when its remote node was partitioned may still be active
@@ -75,7 +76,15 @@ func TestController_NodeLeftInMaintenanceKeepsItsResources(t *testing.T) {
 			p.left = true
 			p.loses(2)
 			p.pass(time.Hour)
+			_, refresh, err := controller.Forget(p.doc, p.now.Unix(), controller.Refresh{})
+			if err != nil {
+				t.Fatal(err)
+			}
 			p.want("actions while n2 is offline", p.did(), "")
+
+			p.change(refresh...)
+			p.pass(time.Minute)
+			p.want("web after a refresh", p.where("web"), "n2")
 
 			p.online[2] = true
 			p.view()
