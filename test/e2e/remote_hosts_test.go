@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -22,7 +23,7 @@ func withHosts(t *testing.T, hosts int) *failover.Cluster {
 func runsOn(t *testing.T, c *failover.Cluster, rsc, node string) {
 	t.Helper()
 	eventually(t, func() error {
-		if text := sh(t, c, "node1", "pcs status resources"); !strings.Contains(text, rsc+"\t") || !strings.Contains(text, "Started "+node) {
+		if text := sh(t, c, "node1", "pcs status resources"); !regexp.MustCompile(rsc + `\t.*Started ` + node).MatchString(text) {
 			return fmt.Errorf("%s is not started on %s:\n%s", rsc, node, text)
 		}
 		return nil
