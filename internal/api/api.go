@@ -13,6 +13,7 @@ import (
 // Paths of our own endpoints. Bodies are JSON unless said.
 const (
 	PathCIB     = "/api/gpcs/v1/cib"         // GET: the document as XML; ?local=1 this node's copy, else the DC's
+	PathCheck   = "/api/gpcs/v1/cib/check"   // POST cib.Request; fails if the ACLs deny it, and changes nothing
 	PathChange  = "/api/gpcs/v1/cib/change"  // POST cib.Request -> ChangeResult
 	PathState   = "/api/gpcs/v1/state"       // GET: State
 	PathCluster = "/api/gpcs/v1/cluster"     // POST ClusterCommand, this node only

@@ -127,6 +127,11 @@ func (t *Target) Change(ctx context.Context, r cib.Request) (api.ChangeResult, e
 	return result, t.call(ctx, http.MethodPost, api.PathChange, 0, r, &result)
 }
 
+// CheckChange returns cib.ErrDenied if the caller may not make a change. It changes nothing.
+func (t *Target) CheckChange(ctx context.Context, r cib.Request) error {
+	return t.call(ctx, http.MethodPost, api.PathCheck, 0, r, nil)
+}
+
 // Report returns the target's part of a report as a tar archive, with what its
 // logs have from one time to another. It may take a while.
 func (t *Target) Report(ctx context.Context, from, to time.Time) ([]byte, error) {

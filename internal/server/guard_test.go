@@ -56,7 +56,7 @@ func TestSessionsOpenOnlyWhatPagesNeed(t *testing.T) {
 		path := concrete(route)
 		open := (strings.HasPrefix(path, "/api/gpcs/v1/") || strings.HasPrefix(path, "/manage/") ||
 			strings.HasPrefix(path, "/managec/") || path == "/imported-cluster-list") &&
-			path != api.PathCIB && path != api.PathChange && !strings.HasPrefix(path, api.PathTokens)
+			path != api.PathCIB && path != api.PathChange && path != api.PathCheck && !strings.HasPrefix(path, api.PathTokens)
 		for _, method := range []string{"GET", "POST"} {
 			if _, all := openToAll[method+" "+route]; all {
 				continue

@@ -88,6 +88,12 @@ func TestAccessControlLists(t *testing.T) {
 	if as := n.cluster.requests[1].As; as != nil {
 		t.Errorf("hacluster's request is made as %+v", as)
 	}
+	for token, want := range map[string]int{amy: 403, super: 200} {
+		code, body := n.raw("POST", api.PathCheck, strings.NewReader(change), "application/json", token)
+		if code != want || len(n.cluster.requests) != 2 {
+			t.Errorf("check = %d %s after %d requests, want %d and no new request", code, body, len(n.cluster.requests), want)
+		}
+	}
 	n.cluster.err = cib.ErrDenied
 	if code, body := n.raw("POST", api.PathChange, strings.NewReader(change), "application/json", amy); code != 403 || !strings.Contains(body, api.CodeDenied) {
 		t.Errorf("a refusal is answered with %d %s", code, body)

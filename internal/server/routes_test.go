@@ -27,6 +27,7 @@ import (
 const wantAccess = `
 GET      read  -       /api/gpcs/v1/cib
 POST     write -       /api/gpcs/v1/cib/change
+POST     write -       /api/gpcs/v1/cib/check
 GET      read  metrics /metrics
 GET      read  session /api/gpcs/v1/state idle events status config blame history agents
 	/api/gpcs/v1/history/{id} /api/gpcs/v1/why/{id} /api/gpcs/v1/agents/{agent}

@@ -34,6 +34,7 @@ func (s *Server) Routes() []core.Route {
 	table := []core.Route{
 		{Methods: core.MethodGet, Pattern: api.PathCIB, Need: auth.Read, Handle: s.native(s.getCIB)},
 		{Methods: core.MethodPost, Pattern: api.PathChange, Need: auth.Write, Handle: s.native(asked(s.changeCIB))},
+		{Methods: core.MethodPost, Pattern: api.PathCheck, Need: auth.Write, Handle: s.native(asked(s.checkChange))},
 		{Methods: core.MethodGet, Pattern: api.PathMetrics, Need: auth.Read, Scope: auth.ScopeMetrics, Handle: s.native(s.getMetrics)},
 		// Without the full permission, users can list and revoke only their own tokens.
 		{Methods: core.MethodGet, Pattern: api.PathTokens, Need: auth.None, Handle: s.native(s.listTokens)},
