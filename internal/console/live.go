@@ -168,10 +168,11 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			continue
 		}
 		if err != nil {
-			return command.Errorf("CIB_PUSH_ERROR", report.Payload{"reason": Why(err)}, "Unable to update cib\n%s\n%s", Why(err), c.edits.summary())
+			return c.pushError(err)
 		}
 		c.mine = edited.Unconfirmed()
 		c.Say(admin.ChangeWarnings(old, edited, true)...)
+		c.Say(command.ResumeWarnings(old, edited, c.Clock())...)
 		return c.Conclude(reports)
 	}
 	return Fail("Unable to update cib\nthe configuration was changed by others %d times in a row; try again\n%s",

@@ -14,6 +14,7 @@ import (
 type editHistory struct {
 	applied   bool // a request succeeded
 	uncertain bool // a request failed, but may be in force
+	temporary bool // the requests so far will be rolled back
 }
 
 // record takes the result of a request to change the CIB.
@@ -27,6 +28,8 @@ func (h *editHistory) summary() string {
 	switch {
 	case h.uncertain:
 		return "Check with 'pcs config' whether the change is in force before you run the command again."
+	case h.applied && h.temporary:
+		return "The earlier steps of this command are being rolled back."
 	case h.applied:
 		return "The earlier steps of this command remain in force."
 	}

@@ -20,7 +20,7 @@ import (
 func (c *Call) Temporarily(ctx context.Context, set, unset command.Edit, undo command.Change, during func()) error {
 	other, err := startFallback(c, undo)
 	if err != nil {
-		return Fail("unable to make sure that the change is taken back in the end, nothing was changed: %v", err)
+		return Fail("cannot start the process that rolls back the temporary change: %v\n%s", err, c.edits.summary())
 	}
 	if err := c.EditCIB(ctx, set); err != nil && ctx.Err() == nil {
 		if c.edits.uncertain {
@@ -31,7 +31,9 @@ func (c *Call) Temporarily(ctx context.Context, set, unset command.Edit, undo co
 		return err
 	}
 	if ctx.Err() == nil {
+		c.edits.temporary = true
 		during()
+		c.edits.temporary = false
 	}
 	// A change whose answer was not awaited may have been made.
 	if err := c.EditCIB(context.WithoutCancel(ctx), unset); err != nil {

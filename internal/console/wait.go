@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/cib"
 	"gpcs/internal/engine/explain"
 	"gpcs/internal/report"
 )
@@ -45,21 +44,22 @@ func (c *Call) ResourceWait() (time.Duration, error) {
 	return c.WaitSeconds()
 }
 
-// EditCIBAndWait is editCIB for verbs with --wait (see waitSeconds): it waits
-// until the cluster has done what follows from the change and then tells
-// where the resources of ids run.
-func (c *Call) EditCIBAndWait(ctx context.Context, wait time.Duration, ids []string, edit func(*cib.Document) report.List) error {
-	return c.EditCIBAndExpect(ctx, wait, &ids, nil, edit)
+// EditCIBAndWait applies an edit. Unless wait is negative, it then waits for the cluster and fails if the edit has
+// made a resource fail.
+func (c *Call) EditCIBAndWait(ctx context.Context, wait time.Duration, edit command.Edit) error {
+	return command.WaitFor(wait).AfterEdit(ctx, c, nil, edit)
 }
 
-// EditCIBAndExpect is editCIBAndWait for verbs that fail where a resource
-// does not run afterwards, or still does. expect is nil for either; edit may
-// set ids.
-func (c *Call) EditCIBAndExpect(ctx context.Context, wait time.Duration, ids *[]string, expect *bool, edit func(*cib.Document) report.List) error {
+// EditCIBAndExpect is EditCIBAndWait for an edit of one resource, and reports where the resource runs. If running is
+// not nil, it fails if the resource is in the other state.
+func (c *Call) EditCIBAndExpect(ctx context.Context, wait time.Duration, id string, running *bool, edit command.Edit) error {
+	if running == nil {
+		return command.WaitFor(wait).AfterEdit(ctx, c, []string{id}, edit)
+	}
 	if err := c.EditCIB(ctx, edit); err != nil {
 		return err
 	}
-	return command.WaitFor(wait).Await(ctx, c, *ids, expect)
+	return command.WaitFor(wait).Await(ctx, c, []string{id}, *running)
 }
 
 // Applied waits until the cluster is idle. A timeout of zero selects LongestWait.

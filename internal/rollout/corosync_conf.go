@@ -230,6 +230,8 @@ func (e *Env) reload(ctx context.Context, targets []*client.Target) (reports rep
 	for _, t := range targets {
 		err := failures[t.Name]
 		switch {
+		case err != nil && codes[t.Name] != "": // the node responded, and does not use the new configuration
+			reports = append(reports, report.NewError("COROSYNC_CONFIG_RELOAD_ERROR", err.Error()))
 		case err != nil:
 			reports = append(reports, report.NewWarning("COROSYNC_CONFIG_RELOAD_ERROR", err.Error()))
 		case codes[t.Name] == "reloaded" && done == "":
@@ -248,7 +250,7 @@ func (e *Env) reload(ctx context.Context, targets []*client.Target) (reports rep
 }
 
 // reloadNode returns "reloaded", once the node is back in the cluster, or
-// "not_running".
+// "not_running". With an error, it returns the code of the node's response, or "" if there was none.
 func reloadNode(ctx context.Context, t *client.Target) (code string, err error) {
 	var answer api.FileResult
 	if err := t.RemoteJSON(ctx, "reload_corosync_conf", nil, &answer); err != nil {
@@ -259,10 +261,10 @@ func reloadNode(ctx context.Context, t *client.Target) (code string, err error) 
 		return answer.Code, nil
 	case "reloaded":
 		if _, err := Started(reloadPatience)(ctx, t); err != nil {
-			return "", fmt.Errorf("%s: the configuration was reloaded, but the node is not back in the cluster (%w): "+
+			return answer.Code, fmt.Errorf("%s: the configuration was reloaded, but the node is not back in the cluster (%w): "+
 				"run 'pcs status' there", t.Name, err)
 		}
 		return answer.Code, nil
 	}
-	return "", fmt.Errorf("%s: Unable to reload corosync configuration: %s", t.Name, answer.Message)
+	return answer.Code, fmt.Errorf("%s: Unable to reload corosync configuration: %s", t.Name, answer.Message)
 }

@@ -256,9 +256,11 @@ type LeavingRemoteNodes struct {
 }
 
 // RemoveRemoteNodes plans that hosts are no remote nodes any more: once the cluster
-// has let them go pacemaker_remote is stopped there, and the key removed.
+// has let them go pacemaker_remote is stopped there, and the key removed. Force implies SkipOffline.
 func (e *Env) RemoveRemoteNodes(ctx context.Context, l LeavingRemoteNodes) (*Plan, error) {
-	h, away, err := e.remoteHosts(ctx, l.Names, nil)
+	hosts := *e
+	hosts.SkipOffline = e.SkipOffline || e.Force
+	h, away, err := hosts.remoteHosts(ctx, l.Names, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -306,14 +308,15 @@ func (h *remoteHosts) takeDown() []Step {
 
 const again = "run the command again, with --skip-offline if that is not to be waited for"
 
-// forgetPatience is how long to wait for a cluster at rest.
-const forgetPatience = 30 * time.Second
+// ForgetTimeout limits the wait for the cluster to release deleted remote nodes. It covers a connection attempt that
+// has just begun and runs into the default timeout.
+const ForgetTimeout = 90 * time.Second
 
 // ForgetNodes is the step by which a cluster forgets remote nodes that are gone.
 func (e *Env) ForgetNodes(names, members []string) Step {
 	return NewStep("forget "+report.Quote(names), members, func(ctx context.Context) error {
 		// What is under way may speak of the nodes yet. A cluster that never rests is no reason to remember them.
-		_, _ = e.Peers.Local().Idle(ctx, forgetPatience)
+		_, _ = e.Peers.Local().Idle(ctx, ForgetTimeout)
 		if err := e.Peers.Local().Do(ctx, api.ClusterCommand{Do: "forget", Nodes: names}); err != nil {
 			return e.Conclude(report.List{report.NewError("NODE_REMOVE_IN_PACEMAKER_FAILED",
 				fmt.Sprintf("Unable to remove node(s) %s from pacemaker: %s", report.Quote(names), client.Reason(err)))})

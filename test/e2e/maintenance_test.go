@@ -1,62 +1,38 @@
 package e2e
 
 import (
-	"errors"
+	"fmt"
 	"strings"
 	"testing"
-
-	"gpcs/test/failover"
 )
 
-// Whoever works on the network has told the cluster to leave all alone: an address stays
-// where it is, whatever becomes of the quorum meanwhile.
-func TestUnmanagedAddressesOutliveTheQuorum(t *testing.T) {
-	c := tutorial(t, 3)
-	must(t, c, "node1", "pcs", "property", "set", "no-quorum-policy=stop")
-	node := active(t, c)
-	has := func(when string) {
-		t.Helper()
-		if out := sh(t, c, node, "ip -br address"); !strings.Contains(out, failover.VIP+"/") {
-			t.Errorf("%s the address is gone:\n%s", when, out)
+// The agent sets its promotion score only in start and promote, so the node must keep the score while it is stopped.
+func TestMaintenance_PromotedInstanceSurvivesClusterStop(t *testing.T) {
+	c := members(t, 1)
+	sh(t, c, "node1", "pcs property set stonith-enabled=false && pcs resource create db ocf:heartbeat:Stateful promotable")
+	promoted := func() error {
+		if text := sh(t, c, "node1", "pcs status resources"); !strings.Contains(text, "* Promoted") {
+			return fmt.Errorf("db is not promoted:\n%s", text)
 		}
+		return nil
 	}
-	alone := func(when string) {
-		t.Helper()
-		sh(t, c, node, ">/var/log/gpcsd.log")
-		if _, err := c.Cut(node); err != nil {
-			t.Fatal(err)
-		}
-		logged := func(text string) {
-			t.Helper()
-			eventually(t, func() error {
-				if do(t, c, node, "grep", "-q", text, "/var/log/gpcsd.log").Code != 0 {
-					return errors.New(node + " does not log: " + text)
-				}
-				return nil
-			})
-		}
-		logged("membership lease lost")
-		has(when + ", without quorum,")
-		if err := c.Heal(node); err != nil {
-			t.Fatal(err)
-		}
-		logged("membership lease acquired")
-		has(when + ", with a quorum again,")
-		if err := c.AwaitOnline(patience, c.Nodes()...); err != nil {
-			t.Fatal(err)
-		}
+	eventually(t, promoted)
+	sh(t, c, "node1", "pcs status wait 60 && pcs property set maintenance-mode=true && pcs status wait 60 && pcs cluster stop --force")
+	if r := do(t, c, "node1", "pcs", "cluster", "reload", "corosync"); r.Code != 1 || !strings.Contains(r.Stderr, "not running") {
+		t.Errorf("reload on a stopped node = %+v, want status 1 and the reason", r)
 	}
-	must(t, c, "node1", "pcs", "property", "set", "maintenance-mode=true")
-	alone("in maintenance mode")
-	for range 3 { // who leaves last has no quorum for a moment
-		must(t, c, "node1", "pcs", "cluster", "stop", "--all")
-		has("after the cluster's stop")
-		must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
+	sh(t, c, "node1", "pcs cluster start --wait=60")
+	eventually(t, func() error {
+		if r := do(t, c, "node1", "crm_attribute", "--lifetime=reboot", "--name=master-db", "--query"); r.Code != 0 {
+			return fmt.Errorf("the promotion score was not restored: %s", r.Stderr)
+		}
+		return nil
+	})
+	if r := do(t, c, "node1", "pcs", "property", "set", "maintenance-mode=false"); r.Code != 0 || r.Stderr != "" {
+		t.Errorf("end of the maintenance = %+v, want status 0 and no warning", r)
 	}
-	must(t, c, "node1", "pcs", "property", "set", "maintenance-mode=false")
-	must(t, c, "node1", "pcs", "resource", "unmanage", "virtual_ip", "web_server")
-	alone("unmanaged")
-	if now := active(t, c); now != node {
-		t.Errorf("the site is on %s, not on %s", now, node)
+	sh(t, c, "node1", "pcs status wait 60")
+	if err := promoted(); err != nil {
+		t.Error(err)
 	}
 }

@@ -133,6 +133,7 @@ func (r StopCluster) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return err
 	}
+	WarnOfNodeMaintenance(ctx, env, nodes)
 	if env.DryRun() {
 		env.Assume(explain.NodesStop(nodes))
 		if state, err := env.LocalState(ctx); err == nil && !env.DryRunOnFile() && len(nodes) < len(members) && rollout.LosesQuorum(state, nodes) {

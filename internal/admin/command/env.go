@@ -54,6 +54,11 @@ type CIBAccess interface {
 	LiveCIB(context.Context) (*cib.Document, error)
 	// EditCIB applies edit and delivers its reports. It stores nothing if one of them is an error.
 	EditCIB(context.Context, Edit) error
+	// CheckEdit fails if EditCIB would reject an edit of the present CIB, and stores nothing. An operation calls it for
+	// its last write before it makes its first one.
+	CheckEdit(context.Context, Edit) error
+	// ChangeSummary returns a sentence that says whether the operation has changed the CIB so far.
+	ChangeSummary() string
 	// Temporarily applies set, calls during, and applies unset even if the context is cancelled.
 	// If this process dies or cannot apply unset, another process runs undo.
 	Temporarily(ctx context.Context, set, unset Edit, undo Change, during func()) error

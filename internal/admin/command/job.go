@@ -49,7 +49,7 @@ func VersionConflict(expected, actual string) error {
 // requestTypes lists the requests that a Job can carry.
 var requestTypes = []Request{
 	CreateResource{}, UpdateResource{}, SetMeta{}, SetResourceUtilization{}, RemoveOperation{}, DeleteResources{},
-	EnableResources{}, DisableResources{}, ManageResources{}, RestartResource{}, ForgetHistory{},
+	EnableResources{}, DisableResources{}, ManageResources{}, RestartResource{}, RestoreTargetRoles{}, ForgetHistory{},
 	AddToGroup{}, RemoveFromGroup{}, CloneResource{}, UncloneResource{},
 	MoveResource{}, ConstrainResource{}, ClearResource{}, ClearRelocation{},
 	CreateTag{}, DeleteTags{}, UpdateTag{},

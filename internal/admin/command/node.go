@@ -24,8 +24,15 @@ type SetNodeMode struct {
 
 // Run implements Change.
 func (r SetNodeMode) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, nil, func(doc *cib.Document) report.List {
-		return admin.SetNodeMode(doc, r.Mode, r.On, r.Nodes, r.All)
+	set := func(doc *cib.Document) report.List { return admin.SetNodeMode(doc, r.Mode, r.On, r.Nodes, r.All) }
+	return r.Wait.afterEditCheck(ctx, env, nil, set, func(_, after *snapshot) report.List {
+		switch {
+		case r.Mode != "standby" || !r.On:
+			return nil
+		case r.All:
+			return after.stillOn(edit.KnownNodes(after.doc))
+		}
+		return after.stillOn(r.Nodes)
 	})
 }
 

@@ -47,7 +47,7 @@ func (r CreateResource) Run(ctx context.Context, env Env) error {
 	if err := env.EditCIB(ctx, func(doc *cib.Document) report.List { return create(doc, resource) }); err != nil {
 		return err
 	}
-	return r.Wait.Await(ctx, env, []string{resource.ID}, new(resource.Starts()))
+	return r.Wait.Await(ctx, env, []string{resource.ID}, resource.Starts())
 }
 
 // CommandLine implements Described.
@@ -82,7 +82,7 @@ type UpdateResource struct {
 
 // Run implements Change.
 func (r UpdateResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
 		change := admin.ResourceChange{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
 		var loaded report.List
 		// The agent is loaded inside the edit, because its name comes from the CIB.
@@ -119,7 +119,7 @@ func (r SetMeta) Run(ctx context.Context, env Env) error {
 	if err := CheckKind(ctx, env, []string{r.ID}, r.Stonith, "meta"); err != nil {
 		return err
 	}
-	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
 		return admin.UpdateMeta(doc, r.ID, r.Meta, r.Force)
 	})
 }

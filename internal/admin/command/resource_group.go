@@ -18,7 +18,7 @@ type AddToGroup struct {
 
 // Run implements Change.
 func (r AddToGroup) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, r.IDs, func(doc *cib.Document) report.List { return admin.AddToGroup(doc, r.IDs, r.Position) })
+	return r.Wait.AfterEdit(ctx, env, r.IDs, func(doc *cib.Document) report.List { return admin.AddToGroup(doc, r.IDs, r.Position) })
 }
 
 // CommandLine implements Described.
@@ -35,7 +35,7 @@ type RemoveFromGroup struct {
 
 // Run implements Change.
 func (r RemoveFromGroup) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, nil, func(doc *cib.Document) report.List { return admin.Ungroup(doc, r.Group, r.IDs) })
+	return r.Wait.AfterEdit(ctx, env, nil, func(doc *cib.Document) report.List { return admin.Ungroup(doc, r.Group, r.IDs) })
 }
 
 // CommandLine implements Described.
@@ -53,7 +53,7 @@ type CloneResource struct {
 
 // Run implements Change.
 func (r CloneResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
+	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
 		if out := admin.Cloneable(doc, r.ID); out.Failed() {
 			return out
 		}
@@ -84,7 +84,7 @@ type UncloneResource struct {
 
 // Run implements Change.
 func (r UncloneResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List { return admin.Unclone(doc, r.ID) })
+	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List { return admin.Unclone(doc, r.ID) })
 }
 
 // CommandLine implements Described.

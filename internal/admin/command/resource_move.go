@@ -59,6 +59,11 @@ func locateMovable(ctx context.Context, env Env, c admin.MoveConstraint) (status
 
 const codeMoveError = "RESOURCE_MOVE_PCMK_ERROR"
 
+// direction returns "to node 'n1'", or "off node 'n1'" for a ban.
+func direction(c admin.MoveConstraint) string {
+	return fmt.Sprintf("%s node '%s'", choose(c.Ban, "off", "to"), c.Node)
+}
+
 // ConstrainResource creates a constraint that moves a resource to a node or bans it from a node. Without a node, it
 // bans the resource from the node on which it runs.
 type ConstrainResource struct {
@@ -87,7 +92,15 @@ func (r ConstrainResource) Run(ctx context.Context, env Env) error {
 		}
 		c.Ban, c.Node = true, nodes[0]
 	}
-	return r.Wait.afterEdit(ctx, env, []string{r.Resource}, func(doc *cib.Document) report.List { return admin.AddMoveConstraint(doc, c) })
+	constrain := func(doc *cib.Document) report.List { return admin.AddMoveConstraint(doc, c) }
+	return r.Wait.afterEditCheck(ctx, env, []string{r.Resource}, constrain, func(before, after *snapshot) report.List {
+		if after.obeys(c, before.running(r.Resource), !r.Ban) {
+			return nil
+		}
+		text := fmt.Sprintf("resource '%s' did not move %s. The constraint remains; to remove it, run 'pcs resource clear %[1]s'%[3]s",
+			r.Resource, direction(c), after.why(r.Resource))
+		return report.List{report.NewError(codeMoveError, text).With(r.payload())}
+	})
 }
 
 // CommandLine implements Described.
@@ -104,7 +117,7 @@ type ClearResource struct {
 
 // Run implements Change.
 func (r ClearResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.afterEdit(ctx, env, []string{r.Resource}, r.edit(env))
+	return r.Wait.AfterEdit(ctx, env, []string{r.Resource}, r.edit(env))
 }
 
 func (r ClearResource) edit(env Env) Edit {
@@ -130,7 +143,8 @@ func (ClearRelocation) Run(ctx context.Context, env Env) error {
 // CommandLine implements Described.
 func (ClearRelocation) CommandLine() Line { return pcs("resource", "relocate", "clear") }
 
-// MoveResource moves a resource with a temporary constraint. It fails if the resource ends up on the same nodes.
+// MoveResource moves a resource with a temporary constraint. It is refused if the resource would not move or would
+// move back, and fails if the resource does not end up running at its destination.
 type MoveResource struct {
 	Placement
 	Strict  bool          // reject the move if it would affect other resources
@@ -140,7 +154,10 @@ type MoveResource struct {
 // Run implements Change.
 func (r MoveResource) Run(ctx context.Context, env Env) error {
 	c := r.constraint("move", env.Clock())
-	before, err := r.resolveSource(ctx, env, &c)
+	if err := r.resolveSource(ctx, env, &c); err != nil {
+		return err
+	}
+	before, err := observe(ctx, env)
 	if err != nil {
 		return err
 	}
@@ -151,6 +168,9 @@ func (r MoveResource) Run(ctx context.Context, env Env) error {
 		}
 	}
 	undo := ClearResource{Placement: Placement{Resource: c.Resource, Node: c.Node, Promoted: c.Promoted}}
+	if err := r.checkPossible(env, before, c, constrain, undo.edit(env)); err != nil {
+		return err
+	}
 	var waitErr error
 	err = env.Temporarily(ctx, quietly(constrain), quietly(undo.edit(env)), undo, func() {
 		env.Say(report.NewInfo("RESOURCE_MOVE_CONSTRAINT_CREATED",
@@ -165,40 +185,64 @@ func (r MoveResource) Run(ctx context.Context, env Env) error {
 	if waitErr != nil {
 		return waitErr
 	}
-	if err := WaitApplied(ctx, env, r.Timeout); err != nil {
-		return err
-	}
-	after, err := locate(ctx, env, r.Resource)
+	after, err := Wait{Timeout: r.Timeout}.settle(ctx, env)
 	if err != nil {
 		return err
 	}
-	outcome := runningReport(r.Resource, after)
-	if len(after.Nodes(false)) == 0 || slices.Equal(before, after.Nodes(r.Promoted)) {
-		outcome.Severity = report.Error
+	reports := report.List{runningReport(r.Resource, after.view().ByRole(r.Resource))}
+	if !after.obeys(c, before.running(r.Resource), true) {
+		reports[0].Severity = report.Error
+		reports = append(reports, report.NewError(codeMoveError,
+			fmt.Sprintf("resource '%s' did not move %s%s", r.Resource, direction(c), after.why(r.Resource))).With(r.payload()))
+		return env.Conclude(reports)
 	}
-	return env.Conclude(report.List{outcome})
+	return env.Conclude(append(reports, after.brokenSince(before, nil)...))
 }
 
-// resolveSource returns the nodes on which the resource runs. If c has no node, it turns c into a ban from that node.
-func (r MoveResource) resolveSource(ctx context.Context, env Env, c *admin.MoveConstraint) ([]string, error) {
+// checkPossible fails if the resource would not move, or would return when the constraint is removed.
+func (r MoveResource) checkPossible(env Env, before *snapshot, c admin.MoveConstraint, constrain, release Edit) error {
+	running := before.running(r.Resource)
+	moved, err := before.predict(env, constrain)
+	if err != nil {
+		return err
+	}
+	if moved.reliable && !moved.obeys(c, running, true) {
+		return Errorf("RESOURCE_MOVE_NOT_AFFECTING_RESOURCE", r.payload(), "Unable to move resource '%s' %s. %s With the move constraint:%s",
+			r.Resource, direction(c), env.ChangeSummary(), moved.why(r.Resource))
+	}
+	released, err := moved.predict(env, release)
+	if err != nil {
+		return err
+	}
+	if released.reliable && !released.obeys(c, running, true) {
+		return Errorf("RESOURCE_MOVE_AUTOCLEAN_SIMULATION_FAILURE", report.Payload{"resource_id": r.Resource, "others_affected": false},
+			"Unable to move resource '%[1]s' %[2]s, because it would move again when the temporary constraint is removed. %[3]s "+
+				"Raise its resource-stickiness, or use 'pcs resource move-with-constraint'. After the move:%[4]s",
+			r.Resource, direction(c), env.ChangeSummary(), released.why(r.Resource))
+	}
+	return nil
+}
+
+// resolveSource checks that the resource runs. If c has no node, it turns c into a ban from the resource's node.
+func (r MoveResource) resolveSource(ctx context.Context, env Env, c *admin.MoveConstraint) error {
 	where, err := locateMovable(ctx, env, *c)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	nodes := where.Nodes(r.Promoted)
 	switch {
 	case len(nodes) == 0:
-		return nil, env.Conclude(report.List{report.NewError("CANNOT_MOVE_RESOURCE_NOT_RUNNING", where.Text(r.Resource)).With(r.payload())})
+		return env.Conclude(report.List{report.NewError("CANNOT_MOVE_RESOURCE_NOT_RUNNING", where.Text(r.Resource)).With(r.payload())})
 	case slices.Contains(nodes, r.Node):
-		return nil, Errorf(codeMoveError, r.payload(),
+		return Errorf(codeMoveError, r.payload(),
 			"cannot move resource '%s'\ncrm_resource: Error performing operation: Requested item already exists", r.Resource)
 	case r.Node == "":
 		if nodes = where.Nodes(len(where["Promoted"]) > 0); len(nodes) > 1 {
-			return nil, Errorf(codeMoveError, r.payload(), "resource '%s' is running on several nodes, name the node to move it to", r.Resource)
+			return Errorf(codeMoveError, r.payload(), "resource '%s' is running on several nodes, name the node to move it to", r.Resource)
 		}
 		c.Ban, c.Node = true, nodes[0]
 	}
-	return nodes, nil
+	return nil
 }
 
 func (r MoveResource) checkStrict(ctx context.Context, env Env, constrain Edit) error {

@@ -1,12 +1,9 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"gpcs/internal/admin"
 	"gpcs/internal/cib"
@@ -43,7 +40,7 @@ func setTargetRole(ctx context.Context, env Env, ids []string, running bool, wai
 	if err != nil {
 		return err
 	}
-	return wait.Await(ctx, env, expanded, &running)
+	return wait.Await(ctx, env, expanded, running)
 }
 
 // DisableResources stops resources or fence devices and keeps them stopped.
@@ -141,93 +138,4 @@ func (r ManageResources) Run(ctx context.Context, env Env) error {
 // CommandLine implements Described.
 func (r ManageResources) CommandLine() Line {
 	return pcs("resource", choose(r.Managed, "manage", "unmanage")).arg(r.IDs...).flag("--monitor", r.Monitors)
-}
-
-// RestartResource stops a resource and starts it again. It enables the resource again even if the stop times out.
-// A resource in a clone or bundle stands for the whole clone or bundle.
-type RestartResource struct {
-	ID      string
-	Node    string        // restart only the instance on this node
-	Timeout time.Duration // for the stop and for the start; zero selects LongestWait
-}
-
-const codeRestartError = "RESOURCE_RESTART_ERROR"
-
-// Run implements Change.
-func (r RestartResource) Run(ctx context.Context, env Env) error {
-	if err := CheckKind(ctx, env, []string{r.ID}, false, ""); err != nil {
-		return err
-	}
-	doc, err := env.ReadCIB(ctx)
-	if err != nil {
-		return err
-	}
-	if outer := admin.CloneOrBundleOf(doc, r.ID); outer != "" {
-		env.Say(report.NewWarning("RESOURCE_IN_CLONE", fmt.Sprintf(
-			"using %s... (if a resource is a clone or bundle you must use the clone or bundle name)", outer)))
-		r.ID = outer
-	}
-	if err := r.checkRunning(ctx, env, doc); err != nil {
-		return err
-	}
-	stop, start, undo := r.steps()
-	timeout := cmp.Or(r.Timeout, LongestWait)
-	var stopped bool
-	var waitErr error
-	err = env.Temporarily(ctx, quietly(stop), quietly(start), undo, func() { stopped, waitErr = env.WaitIdle(ctx, timeout) })
-	if err := cmp.Or(err, waitErr); err != nil {
-		return err
-	}
-	started, err := env.WaitIdle(ctx, timeout)
-	if err != nil {
-		return err
-	}
-	if !stopped || !started {
-		return Errorf(codeRestartError, r.payload(), "Error restarting resource: waiting timeout%s", PendingActions(ctx, env))
-	}
-	env.Say(report.NewInfo("RESOURCE_RESTARTED", r.ID+" successfully restarted").With(r.payload()))
-	return nil
-}
-
-func (r RestartResource) payload() report.Payload {
-	return report.Payload{"resource": r.ID, "node": r.Node}
-}
-
-func (r RestartResource) checkRunning(ctx context.Context, env Env, doc *cib.Document) error {
-	where, err := locate(ctx, env, r.ID)
-	if err != nil {
-		return err
-	}
-	if r.Node == "" {
-		if len(where.Nodes(false)) == 0 {
-			return Errorf(codeRestartError, r.payload(), "Error restarting resource: %s", where.Text(r.ID))
-		}
-		return nil
-	}
-	if reports := admin.KeepAwayForNow(doc.Copy(), r.ID, r.Node); reports.Failed() {
-		return env.Conclude(reports)
-	}
-	if !slices.Contains(where.Nodes(false), r.Node) {
-		return Errorf(codeRestartError, r.payload(), "%s is not running on %s and so cannot be restarted there: %s",
-			r.ID, r.Node, where.Text(r.ID))
-	}
-	return nil
-}
-
-// steps returns the edits that stop and start the resource, and a request that is equivalent to start.
-func (r RestartResource) steps() (stop, start Edit, undo Change) {
-	if r.Node == "" {
-		ids := []string{r.ID}
-		return func(doc *cib.Document) report.List { return admin.DisableResources(doc, ids) },
-			func(doc *cib.Document) report.List { return admin.EnableResources(doc, ids) },
-			EnableResources{IDs: ids}
-	}
-	return func(doc *cib.Document) report.List { return admin.KeepAwayForNow(doc, r.ID, r.Node) },
-		func(doc *cib.Document) report.List { return admin.LetBack(doc, r.ID, r.Node) },
-		DeleteConstraints{IDs: []string{admin.BanID(r.ID, r.Node)}}
-}
-
-// CommandLine implements Described.
-func (r RestartResource) CommandLine() Line {
-	return pcs("resource", "restart", r.ID, r.Node).wait(Wait{Timeout: r.Timeout})
 }

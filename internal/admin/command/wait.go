@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,37 +27,67 @@ func WaitFor(timeout time.Duration) Wait {
 	return Wait{Enabled: timeout >= 0, Timeout: max(timeout, 0)}
 }
 
-// Await waits for the cluster and reports where the resources run. If running is not nil, a resource in the other
-// state is an error. Await does nothing if the Wait is not enabled.
-func (w Wait) Await(ctx context.Context, env Env, ids []string, running *bool) error {
+// Await waits for the cluster and reports where the resources run. It fails if running is true and a resource or one
+// of its enabled members is not running, or if running is false and a resource is active. Await does nothing if the
+// Wait is not enabled.
+func (w Wait) Await(ctx context.Context, env Env, ids []string, running bool) error {
 	if !w.Enabled {
 		return nil
 	}
-	if err := WaitApplied(ctx, env, w.Timeout); err != nil || len(ids) == 0 {
-		return err
-	}
-	view, err := readView(ctx, env)
+	after, err := w.settle(ctx, env)
 	if err != nil {
 		return err
 	}
 	var reports report.List
+	view := after.view()
 	for _, id := range ids {
 		where := view.ByRole(id)
-		r := runningReport(id, where)
-		if running != nil && *running != (len(where.Nodes(false)) > 0) {
-			r.Severity = report.Error
+		reports = append(reports, runningReport(id, where))
+		if running != (len(where.Nodes(false)) > 0) {
+			reports[len(reports)-1].Severity = report.Error
+		} else if missing := after.missingMembers(id); running && len(missing) > 0 {
+			reports = append(reports, after.notRunning(missing, ""))
 		}
-		reports = append(reports, r)
 	}
 	return env.Conclude(reports)
 }
 
-// afterEdit applies an edit, waits for the cluster and reports where the resources run.
-func (w Wait) afterEdit(ctx context.Context, env Env, ids []string, edit Edit) error {
+// AfterEdit applies an edit. If the Wait is enabled, it waits for the cluster, reports where the resources run, and
+// fails if a resource has failed in the meantime and is not running.
+func (w Wait) AfterEdit(ctx context.Context, env Env, ids []string, edit Edit) error {
+	return w.afterEditCheck(ctx, env, ids, edit, func(_, _ *snapshot) report.List { return nil })
+}
+
+// afterEditCheck is AfterEdit with a further check of the outcome.
+func (w Wait) afterEditCheck(ctx context.Context, env Env, ids []string, edit Edit, check func(before, after *snapshot) report.List) error {
+	if !w.Enabled {
+		return env.EditCIB(ctx, edit)
+	}
+	before, err := observe(ctx, env)
+	if err != nil {
+		return err
+	}
 	if err := env.EditCIB(ctx, edit); err != nil {
 		return err
 	}
-	return w.Await(ctx, env, ids, nil)
+	after, err := w.settle(ctx, env)
+	if err != nil {
+		return err
+	}
+	var reports report.List
+	view := after.view()
+	for _, id := range ids {
+		reports = append(reports, runningReport(id, view.ByRole(id)))
+	}
+	return env.Conclude(slices.Concat(reports, after.brokenSince(before, ids), check(before, after)))
+}
+
+// settle waits until the cluster is idle and returns its state.
+func (w Wait) settle(ctx context.Context, env Env) (*snapshot, error) {
+	if err := WaitApplied(ctx, env, w.Timeout); err != nil {
+		return nil, err
+	}
+	return observe(ctx, env)
 }
 
 // WaitApplied waits until the cluster is idle. A timeout of zero selects LongestWait.
@@ -89,22 +120,16 @@ func PendingActions(ctx context.Context, env Env) string {
 	return "\nNot done yet: " + strings.Join(pending, "; ")
 }
 
-func readView(ctx context.Context, env Env) (*status.View, error) {
-	doc, err := env.ReadCIB(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return status.New(doc, env.Clock())
-}
-
 // locate returns the nodes on which a resource is active.
 func locate(ctx context.Context, env Env, id string) (status.ByRole, error) {
-	view, err := readView(ctx, env)
+	s, err := observe(ctx, env)
 	if err != nil {
 		return nil, err
 	}
-	return view.ByRole(id), nil
+	return s.view().ByRole(id), nil
 }
+
+func (s *snapshot) view() *status.View { return status.Of(s.cluster, s.doc, s.now) }
 
 func runningReport(id string, where status.ByRole) report.Report {
 	return report.NewInfo("RESOURCE_RUNNING_ON_NODES", where.Text(id)).

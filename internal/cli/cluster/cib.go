@@ -305,7 +305,7 @@ func pushCIB(ctx context.Context, c *console.Call, edit func(*cib.Document) repo
 		return err
 	}
 	var faults []string
-	err = c.EditCIBAndWait(ctx, wait, nil, func(doc *cib.Document) report.List {
+	err = c.EditCIBAndWait(ctx, wait, func(doc *cib.Document) report.List {
 		before := doc.Bytes()
 		out := append(edit(doc), console.CheckSchema(before, doc, "unable to push cib")...)
 		faults = admin.VerifyCIB(doc)

@@ -54,7 +54,7 @@ func newClusterNodeDelete() *verb.Command {
 		Summary: "Remove nodes from the cluster.",
 		Details: "Their resources move to other nodes, and their cluster configuration is deleted.",
 		Options: opt.List{
-			opt.Force.WithHelp("Remove the nodes even if the cluster loses quorum."),
+			opt.Force.WithHelp("Remove the nodes even if the cluster loses quorum, or unmanaged resources keep running on them."),
 			opt.SkipOffline, opt.RequestTimeout,
 		},
 		Examples:   []string{"node3"},
@@ -120,6 +120,9 @@ func parseAddedNode(c *console.Call) (node rollout.NewNode, err error) {
 }
 
 func clusterNodeRemove(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {
+	if err := command.CheckNodesRemovable(ctx, c, c.Args, c.Has("--force")); err != nil {
+		return err
+	}
 	if c.Plan != nil {
 		c.Plan.Happen(explain.NodesStop(c.Args))
 	}

@@ -28,7 +28,7 @@ func newRemoveRemote() *verb.Command {
 		Details: "Identify the node by its name or address. Its resources move to other nodes, and " +
 			"pacemaker_remote is stopped on it.",
 		Options: opt.List{
-			opt.Force.WithHelp("Remove all nodes that match, without stopping their resources first."),
+			opt.Force.WithHelp("Remove all nodes that match, without stopping their resources first, even if their hosts cannot be reached."),
 			opt.NoStop, opt.Future.Ignored(), opt.File, opt.CorosyncConf, opt.RequestTimeout,
 			opt.SkipOffline,
 		},
@@ -48,7 +48,7 @@ func newRemoveGuest() *verb.Command {
 		Details: "Identify the node by its name, address or resource ID. Its resources move to other nodes, and " +
 			"pacemaker_remote is stopped on it.",
 		Options: opt.List{
-			opt.Force.WithHelp("Remove all nodes that match."),
+			opt.Force.WithHelp("Remove all nodes that match, even if their hosts cannot be reached."),
 			opt.Wait, opt.File, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline,
 		},
 		Examples:   []string{"guest1"},
@@ -183,9 +183,8 @@ type newRemote struct {
 
 // add has the node's host set up and tells the cluster. Of a file only the edit is made.
 func (n newRemote) add(ctx context.Context, c *console.Call) error {
-	ids, running := []string{n.resource}, true
 	if alone(c) {
-		return c.EditCIBAndExpect(ctx, n.wait, &ids, &running, n.edit)
+		return c.EditCIBAndExpect(ctx, n.wait, n.resource, new(true), n.edit)
 	}
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
@@ -199,9 +198,13 @@ func (n newRemote) add(ctx context.Context, c *console.Call) error {
 		Tell: rollout.NewStep(fmt.Sprintf("add '%s' to the configuration", n.node), members, func(ctx context.Context) error { return c.EditCIB(ctx, n.edit) }, nil)}
 	if wrong := n.edit(doc); wrong.Failed() {
 		node.Wrong = wrong
+	} else if err := c.CheckEdit(ctx, n.edit); err != nil {
+		return err
 	}
 	if n.wait >= 0 {
-		node.Then = []rollout.Step{rollout.NewStep("wait for the cluster", members, func(ctx context.Context) error { return command.WaitFor(n.wait).Await(ctx, c, ids, &running) }, nil)}
+		node.Then = []rollout.Step{rollout.NewStep("wait for the cluster", members, func(ctx context.Context) error {
+			return command.WaitFor(n.wait).Await(ctx, c, []string{n.resource}, true)
+		}, nil)}
 	}
 	return carryOutAndEdit(ctx, c, n.edit, func(e *rollout.Env) (*rollout.Plan, error) { return e.AddRemoteNode(ctx, node) })
 }
@@ -311,15 +314,18 @@ func nodeRemoveRemote(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := c.CheckEdit(ctx, remove); err != nil {
+		return err
+	}
 	work := rollout.LeavingRemoteNodes{Names: o.names}
 	if !c.Has("--no-stop") && !c.Has("--force") {
-		var stopped []string
+		var stopped admin.TargetRoles
 		work.Before = []rollout.Step{rollout.NewStep("stop the connection to "+report.Quote(o.names), o.members, func(ctx context.Context) (err error) {
-			stopped, err = command.StopBeforeDelete(ctx, c, o.names)
+			stopped, err = command.StopBeforeDelete(ctx, c, o.names, nil)
 			return err
 		}, func(ctx context.Context) {
 			if len(stopped) > 0 {
-				orByHand(c, command.Reenable(ctx, c, stopped), "To have the nodes back run 'pcs resource enable "+strings.Join(stopped, " ")+"'")
+				orByHand(c, c.EditCIB(ctx, stopped.Restore), "To connect to the nodes again, run 'pcs resource enable "+strings.Join(stopped.IDs(), " ")+"'")
 			}
 		})}
 	}
@@ -342,10 +348,13 @@ func nodeRemoveGuest(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	if alone(c) {
-		return c.EditCIBAndWait(ctx, wait, nil, remove)
+		return c.EditCIBAndWait(ctx, wait, remove)
 	}
 	o, err := findOld(ctx, c, admin.LeavingGuest)
 	if err != nil {
+		return err
+	}
+	if err := c.CheckEdit(ctx, remove); err != nil {
 		return err
 	}
 	work := rollout.LeavingRemoteNodes{Names: o.names, Before: []rollout.Step{

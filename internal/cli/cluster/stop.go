@@ -44,6 +44,9 @@ func stopHere(ctx context.Context, c *console.Call) error {
 			return console.Fail("Unable to determine whether stopping the node will cause a loss of the quorum, use --force to override\n%v", err)
 		}
 	}
+	if state, err := c.LocalState(ctx); err == nil && state.Running {
+		command.WarnOfNodeMaintenance(ctx, c, []string{state.Node})
+	}
 	both := c.Has("--pacemaker") == c.Has("--corosync")
 	for _, component := range []string{"pacemaker", "corosync"} {
 		if !both && !c.Has("--"+component) {

@@ -88,7 +88,7 @@ func bundle(ctx context.Context, c *console.Call, create, reset bool) error {
 	if running := parts.Starts(); create || reset {
 		expect = &running
 	}
-	return c.EditCIBAndExpect(ctx, wait, &[]string{c.Args[0]}, expect, func(doc *cib.Document) report.List { return edit(doc, c.Args[0], parts) })
+	return c.EditCIBAndExpect(ctx, wait, c.Args[0], expect, func(doc *cib.Document) report.List { return edit(doc, c.Args[0], parts) })
 }
 
 // engineMissing says so if this node cannot run containers of an engine.

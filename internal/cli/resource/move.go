@@ -13,7 +13,8 @@ func newMove() *verb.Command {
 	return verb.New(verb.Spec{
 		Use:     "move <resource id> [destination node] [--promoted] [--strict] [--wait[=n]]",
 		Summary: "Move a resource to another node without leaving a constraint behind.",
-		Details: "Without a destination, the cluster chooses the node.",
+		Details: "Without a destination, the cluster chooses the node. The command is refused if the resource would " +
+			"not move, or would return as soon as the temporary constraint is removed.",
 		Options: opt.List{
 			opt.Strict.WithHelp("Fail if the move would affect any other resource."),
 			opt.File, opt.Promoted, opt.Wait,

@@ -169,6 +169,9 @@ func relocateRun(ctx context.Context, c *console.Call) error {
 			if waitErr = err; err == nil && !idle {
 				waitErr = console.Fail("waiting timeout%s", command.PendingActions(ctx, c))
 			}
+			if waitErr == nil {
+				waitErr = command.CheckRelocated(ctx, c, wishes)
+			}
 		})
 	if err != nil {
 		return err

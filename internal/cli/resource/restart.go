@@ -11,9 +11,10 @@ import (
 
 func newRestart() *verb.Command {
 	return verb.New(verb.Spec{
-		Use:        "restart <resource id> [node] [--wait=n]",
-		Summary:    "Stop a resource and start it again.",
-		Details:    "For a clone or a bundle, name a node to restart only the instance on that node.",
+		Use:     "restart <resource id> [node] [--wait=n]",
+		Summary: "Stop a resource and start it again.",
+		Details: "For a clone or a bundle, name a node to restart only the instance on that node. The command fails " +
+			"unless everything that it stopped is running again.",
 		Options:    opt.List{opt.Wait.WithHelp("Wait at most this long for the restart.")},
 		Examples:   []string{"web", "db-clone node2 --wait=120"},
 		Permission: verb.Write,

@@ -1,0 +1,127 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/engine/explain"
+	"gpcs/internal/engine/model"
+	"gpcs/internal/report"
+)
+
+// mayHaveUnmanaged reports whether a CIB has an option that can make a resource unmanaged.
+func mayHaveUnmanaged(e *cib.Element) bool {
+	if e.Tag != "nvpair" {
+		return slices.ContainsFunc(e.ChildElements(), mayHaveUnmanaged)
+	}
+	name, on := cib.Value(e, "name"), value.True(cib.Value(e, "value"))
+	return on && (name == "maintenance-mode" || name == "maintenance") || !on && name == "is-managed"
+}
+
+// ResumeWarnings warns if an edit makes the cluster manage active resources again, and the cluster would then stop,
+// demote or move them, or start them on another node.
+func ResumeWarnings(before, after *cib.Document, now time.Time) report.List {
+	if !mayHaveUnmanaged(before.Configuration()) {
+		return nil
+	}
+	was, err := model.Unpack(before, now.Unix())
+	if err != nil {
+		return nil
+	}
+	is, err := model.Unpack(after, now.Unix())
+	if err != nil {
+		return nil
+	}
+	var resumed []string
+	for _, r := range was.All {
+		if next := is.Find(r.ID); r.Kind == model.Primitive && !r.Managed && len(r.RunningOn) > 0 && next != nil && next.Managed {
+			resumed = append(resumed, r.Defined())
+		}
+	}
+	if len(resumed) == 0 {
+		return nil
+	}
+	outlook, err := explain.Change(before, after, now)
+	if err != nil {
+		return nil
+	}
+	effects := slices.DeleteFunc(outlook.Changes, func(sentence string) bool {
+		subject, _, _ := strings.Cut(sentence, " ")
+		return !slices.Contains(resumed, model.BaseName(subject))
+	})
+	if len(effects) == 0 {
+		return nil
+	}
+	return report.List{report.NewWarning("MANAGING_RESOURCES_CHANGES_THEM",
+		"The cluster manages these resources again and does not leave them as they are:\n  "+strings.Join(effects, "\n  "))}
+}
+
+// leftRunningTimeout limits the request for the CIB, because a node must be able to stop without a DC.
+const leftRunningTimeout = 2 * time.Second
+
+// leftRunning calls found for each of the nodes that has active resources which the cluster will not stop. It does
+// nothing if the CIB is not available.
+func leftRunning(ctx context.Context, env Env, nodes []string, found func(n *model.Node, ids []string)) {
+	ctx, cancel := context.WithTimeout(ctx, leftRunningTimeout)
+	defer cancel()
+	doc, err := env.LiveCIB(ctx)
+	if err != nil || env.DryRunOnFile() {
+		return
+	}
+	cluster, err := model.Unpack(doc, env.Clock().Unix())
+	if err != nil {
+		return
+	}
+	for _, n := range cluster.Nodes {
+		var ids []string
+		for _, r := range n.Active {
+			if !r.Managed && !r.Blocked && !r.IsFenceDevice && !r.IsRemoteConnection {
+				ids = append(ids, r.Defined())
+			}
+		}
+		if len(ids) > 0 && slices.Contains(nodes, n.Name) {
+			found(n, ids)
+		}
+	}
+}
+
+// WarnOfNodeMaintenance warns if a node that is about to leave the cluster is in maintenance and has active resources.
+func WarnOfNodeMaintenance(ctx context.Context, env Env, nodes []string) {
+	leftRunning(ctx, env, nodes, func(n *model.Node, ids []string) {
+		if n.Maintenance && n.Online {
+			env.Say(report.NewWarning("NODE_IN_MAINTENANCE", fmt.Sprintf("Node '%s' is in maintenance, so the cluster will not stop %s. "+
+				"Keep the node in maintenance until it has rejoined. Otherwise a resource can be started twice.", n.Name, resourceList(ids))))
+		}
+	})
+}
+
+// CheckNodesRemovable fails if the user may not delete the nodes from the CIB. Unless force is true, it also fails if
+// unmanaged resources would keep running on them, because the cluster would start those resources a second time.
+func CheckNodesRemovable(ctx context.Context, env Env, nodes []string, force bool) error {
+	var reports report.List
+	leftRunning(ctx, env, nodes, func(n *model.Node, ids []string) {
+		text := fmt.Sprintf("%s unmanaged and would keep running on node '%s', where the cluster could no longer see it. "+
+			"End the maintenance first", resourcesAre(ids), n.Name)
+		reports = append(reports, report.Passed("RESOURCES_STILL_ON_NODE", text, report.Force, force))
+	})
+	if err := env.Conclude(reports); err != nil {
+		return err
+	}
+	if state, err := env.LocalState(ctx); err != nil || !state.Running || env.DryRun() {
+		return nil
+	}
+	return env.CheckEdit(ctx, func(doc *cib.Document) report.List {
+		section := doc.Section("nodes")
+		for _, n := range section.SelectElements("node") {
+			if slices.Contains(nodes, cib.Value(n, "uname")) {
+				section.RemoveChild(n)
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,204 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/cib"
+	"gpcs/internal/report"
+)
+
+// RestartResource stops a resource and starts it again. It restores the configuration even if the stop times out.
+// A resource in a clone or bundle stands for the whole clone or bundle. The restart fails unless every instance that
+// it stopped is running again, including those of resources that depend on this one.
+type RestartResource struct {
+	ID      string
+	Node    string        // restart only the instance on this node
+	Timeout time.Duration // for the stop and for the start; zero selects LongestWait
+}
+
+const codeRestartError = "RESOURCE_RESTART_ERROR"
+
+// An agent may set its promotion score in a recurring monitor, after the cluster has become idle.
+const (
+	promotionTimeout      = 2 * time.Minute
+	promotionPollInterval = time.Second
+)
+
+// Run implements Change.
+func (r RestartResource) Run(ctx context.Context, env Env) error {
+	if err := CheckKind(ctx, env, []string{r.ID}, false, ""); err != nil {
+		return err
+	}
+	before, err := observe(ctx, env)
+	if err != nil {
+		return err
+	}
+	if outer := admin.CloneOrBundleOf(before.doc, r.ID); outer != "" {
+		env.Say(report.NewWarning("RESOURCE_IN_CLONE", fmt.Sprintf(
+			"using %s... (if a resource is a clone or bundle you must use the clone or bundle name)", outer)))
+		r.ID = outer
+	}
+	if err := r.checkRunning(ctx, env, before.doc); err != nil {
+		return err
+	}
+	stop, start, undo := r.steps(before.doc)
+	affected, err := r.checkPossible(env, before, stop, start)
+	if err != nil {
+		return err
+	}
+	var stopped *snapshot
+	var stopErr error
+	err = env.Temporarily(ctx, quietly(stop), quietly(start), undo, func() { stopped, stopErr = r.awaitIdle(ctx, env) })
+	if err := cmp.Or(err, stopErr); err != nil {
+		return err
+	}
+	if stuck := stopped.active(r.ID).on(r.Node).names(); len(stuck) > 0 {
+		return r.failure("%s did not stop. The configuration has been restored.%s", resourceList(stuck), stopped.why(stuck...))
+	}
+	if err := r.awaitStart(ctx, env, before, affected); err != nil {
+		return err
+	}
+	env.Say(report.NewInfo("RESOURCE_RESTARTED", r.ID+" successfully restarted").With(r.payload()))
+	return nil
+}
+
+func (r RestartResource) payload() report.Payload {
+	return report.Payload{"resource": r.ID, "node": r.Node}
+}
+
+func (r RestartResource) failure(format string, args ...any) error {
+	return Errorf(codeRestartError, r.payload(), "Error restarting resource: "+format, args...)
+}
+
+func (r RestartResource) checkRunning(ctx context.Context, env Env, doc *cib.Document) error {
+	where, err := locate(ctx, env, r.ID)
+	if err != nil {
+		return err
+	}
+	if r.Node == "" {
+		if len(where.Nodes(false)) == 0 {
+			return r.failure("%s", where.Text(r.ID))
+		}
+		return nil
+	}
+	if reports := admin.KeepAwayForNow(doc.Copy(), r.ID, r.Node); reports.Failed() {
+		return env.Conclude(reports)
+	}
+	if !slices.Contains(where.Nodes(false), r.Node) {
+		return Errorf(codeRestartError, r.payload(), "%s is not running on %s and so cannot be restarted there: %s",
+			r.ID, r.Node, where.Text(r.ID))
+	}
+	return nil
+}
+
+// checkPossible fails if the cluster would not stop the resource, or would not start it again. It returns the running
+// instances of the primitives that the restart interrupts, except for those that the cluster is about to stop anyway.
+func (r RestartResource) checkPossible(env Env, before *snapshot, stop, start Edit) (affected instances, err error) {
+	undisturbed, err := before.predict(env, func(*cib.Document) report.List { return nil })
+	if err != nil {
+		return nil, err
+	}
+	stopped, err := before.predict(env, stop)
+	if err != nil {
+		return nil, err
+	}
+	if stuck := stopped.active(r.ID).on(r.Node).names(); stopped.reliable && len(stuck) > 0 {
+		return nil, r.failure("the cluster would not stop %s. %s%s", resourceList(stuck), env.ChangeSummary(), stopped.why(stuck...))
+	}
+	running := before.running("")
+	interrupted := append(running.fewerIn(stopped.running("")), before.running(r.ID).names()...)
+	stopping := running.fewerIn(undisturbed.running(""))
+	affected = running.where(func(i instance) bool {
+		return slices.Contains(interrupted, i.primitive) && !slices.Contains(stopping, i.primitive)
+	})
+	started, err := stopped.predict(env, start)
+	if err != nil {
+		return nil, err
+	}
+	if down := r.stillDown(affected, started); started.reliable && len(down) > 0 {
+		return nil, r.failure("the cluster would not start %s again. %s%s", resourceList(down), env.ChangeSummary(), started.why(down...))
+	}
+	return affected, nil
+}
+
+// stillDown returns the affected primitives that have lost a running instance.
+func (r RestartResource) stillDown(affected instances, now *snapshot) []string {
+	down := affected.fewerIn(now.running(""))
+	if len(down) == 0 && len(now.running(r.ID).on(r.Node)) == 0 {
+		return []string{r.ID}
+	}
+	return down
+}
+
+func (r RestartResource) awaitIdle(ctx context.Context, env Env) (*snapshot, error) {
+	idle, err := env.WaitIdle(ctx, cmp.Or(r.Timeout, LongestWait))
+	if err != nil {
+		return nil, err
+	}
+	if !idle {
+		return nil, r.failure("waiting timeout%s", PendingActions(ctx, env))
+	}
+	return observe(ctx, env)
+}
+
+// awaitStart waits until everything that the restart stopped is running again.
+func (r RestartResource) awaitStart(ctx context.Context, env Env, before *snapshot, affected instances) error {
+	deadline := time.Now().Add(min(cmp.Or(r.Timeout, LongestWait), promotionTimeout))
+	for {
+		now, err := r.awaitIdle(ctx, env)
+		if err != nil {
+			return err
+		}
+		down, unpromoted := r.stillDown(affected, now), affected.promoted().fewerIn(now.running("").promoted())
+		failed := now.failedSince(before)
+		hasFailed := func(id string) bool { return slices.Contains(failed, id) }
+		switch {
+		case len(unpromoted) > 0 && !slices.ContainsFunc(unpromoted, hasFailed) && !env.DryRun() && time.Now().Before(deadline):
+		case len(down) > 0:
+			return r.failure("%s did not start again%s", resourceList(down), now.why(down...))
+		case len(unpromoted) > 0:
+			return r.failure("%s not promoted again%s", resourcesAre(unpromoted), now.why(unpromoted...))
+		default:
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(promotionPollInterval):
+		}
+	}
+}
+
+// steps returns the edits that stop and start the resource, and a request that is equivalent to start.
+func (r RestartResource) steps(doc *cib.Document) (stop, start Edit, undo Change) {
+	if r.Node == "" {
+		roles := admin.SaveTargetRoles(doc, []string{r.ID})
+		return roles.Stop, roles.Restore, RestoreTargetRoles{Roles: roles}
+	}
+	return func(doc *cib.Document) report.List { return admin.KeepAwayForNow(doc, r.ID, r.Node) },
+		func(doc *cib.Document) report.List { return admin.LetBack(doc, r.ID, r.Node) },
+		DeleteConstraints{IDs: []string{admin.BanID(r.ID, r.Node)}}
+}
+
+// CommandLine implements Described.
+func (r RestartResource) CommandLine() Line {
+	return pcs("resource", "restart", r.ID, r.Node).wait(Wait{Timeout: r.Timeout})
+}
+
+// RestoreTargetRoles undoes the temporary stop of a restart or a deletion.
+type RestoreTargetRoles struct{ Roles admin.TargetRoles }
+
+// Run implements Change.
+func (r RestoreTargetRoles) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, r.Roles.Restore)
+}
+
+// CommandLine implements Described.
+func (r RestoreTargetRoles) CommandLine() Line {
+	return pcs("resource", "enable").arg(r.Roles.IDs()...)
+}

@@ -1,0 +1,175 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/explain"
+	"gpcs/internal/engine/graph"
+	"gpcs/internal/engine/model"
+	"gpcs/internal/report"
+)
+
+// snapshot is the observed or predicted state of the resources. An operation compares a prediction with its goal
+// before it writes, and an observation with the same goal after the cluster is idle.
+type snapshot struct {
+	doc     *cib.Document
+	cluster *model.Cluster
+	now     time.Time
+	// reliable is false for a prediction that depends on more than the success of each action: agents set promotion
+	// scores, and a remote node reports its resources only when it is connected. Such a prediction refuses nothing.
+	reliable bool
+}
+
+// observe returns the present state.
+func observe(ctx context.Context, env Env) (*snapshot, error) {
+	doc, err := env.ReadCIB(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := model.Unpack(doc, env.Clock().Unix())
+	return &snapshot{doc: doc, cluster: cluster, now: env.Clock(), reliable: true}, err
+}
+
+// predict returns the state that the cluster would reach after an edit if every action succeeded.
+func (s *snapshot) predict(env Env, edit Edit) (*snapshot, error) {
+	doc := s.doc.Copy()
+	if reports := edit(doc); reports.Failed() {
+		return nil, env.Conclude(reports)
+	}
+	forecast, err := explain.Settle(doc, s.now.Unix())
+	if err != nil {
+		return nil, simulationError(err)
+	}
+	cluster, err := model.Unpack(doc, s.now.Unix())
+	if err != nil {
+		return nil, simulationError(err)
+	}
+	unpredictable := func(a *graph.Action) bool {
+		if a.Rsc == nil {
+			return false
+		}
+		r := cluster.Find(model.BaseName(a.Rsc.ID))
+		return a.Rsc.RemoteConnection() || r != nil && r.Top().Promotable
+	}
+	return &snapshot{doc: doc, cluster: cluster, now: s.now,
+		reliable: s.reliable && !slices.ContainsFunc(forecast.Actions, unpredictable)}, nil
+}
+
+// instance is a primitive, or one instance of it, that is active on a node.
+type instance struct {
+	primitive string // without an instance number
+	node      string
+	host      string // the node that runs the container if the instance is in a bundle, otherwise node
+	promoted  bool
+	failed    bool
+}
+
+type instances []instance
+
+// primitives returns the primitives and their instances in a resource. An empty id selects all.
+func (s *snapshot) primitives(id string) (list []*model.Resource) {
+	for _, r := range s.cluster.All {
+		if r.Kind == model.Primitive && (id == "" || isWithin(r, id)) {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+func isWithin(r *model.Resource, id string) bool {
+	return r != nil && (r.ID == id || r.Defined() == id || isWithin(r.Parent, id))
+}
+
+// active returns the active instances of a resource, including failed ones. An empty id selects all resources.
+func (s *snapshot) active(id string) (list instances) {
+	for _, r := range s.primitives(id) {
+		for _, n := range r.RunningOn {
+			host := n
+			if c := n.Connection; n.InBundle && c != nil && c.ContainedBy != nil && len(c.ContainedBy.RunningOn) > 0 {
+				host = c.ContainedBy.RunningOn[0]
+			}
+			list = append(list, instance{r.Defined(), n.Name, host.Name, r.Role == model.RolePromoted, r.Failed})
+		}
+	}
+	return list
+}
+
+// running returns the active instances of a resource that have not failed.
+func (s *snapshot) running(id string) instances {
+	return s.active(id).where(func(i instance) bool { return !i.failed })
+}
+
+func (l instances) where(keep func(instance) bool) instances {
+	return slices.DeleteFunc(slices.Clone(l), func(i instance) bool { return !keep(i) })
+}
+
+// on returns the instances on a node, or all of them if node is empty.
+func (l instances) on(node string) instances {
+	return l.where(func(i instance) bool { return node == "" || i.node == node || i.host == node })
+}
+
+func (l instances) promoted() instances { return l.where(func(i instance) bool { return i.promoted }) }
+
+// names returns the sorted IDs of the primitives.
+func (l instances) names() (ids []string) {
+	for _, i := range l {
+		ids = append(ids, i.primitive)
+	}
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
+// fewerIn returns the primitives that have fewer instances in other than in l.
+func (l instances) fewerIn(other instances) []string {
+	surplus := map[string]int{}
+	for _, i := range l {
+		surplus[i.primitive]++
+	}
+	for _, i := range other {
+		surplus[i.primitive]--
+	}
+	return slices.DeleteFunc(l.names(), func(id string) bool { return surplus[id] <= 0 })
+}
+
+// failedSince returns the primitives that have a failed operation which an earlier snapshot does not have.
+func (s *snapshot) failedSince(earlier *snapshot) (ids []string) {
+	for _, f := range s.cluster.FailedOps {
+		same := func(old model.FailedOp) bool {
+			return old.Node.Name == f.Node.Name && old.Entry.Key == f.Entry.Key && old.Entry.CallID == f.Entry.CallID &&
+				old.Entry.LastChange == f.Entry.LastChange
+		}
+		if !slices.ContainsFunc(earlier.cluster.FailedOps, same) {
+			ids = append(ids, f.Resource.Defined())
+		}
+	}
+	return ids
+}
+
+// maxExplained limits the number of resources that an error message explains.
+const maxExplained = 3
+
+// why returns a newline and the explanation of "pcs why" for each resource.
+func (s *snapshot) why(ids ...string) string {
+	var text strings.Builder
+	for _, id := range ids[:min(len(ids), maxExplained)] {
+		if chain, err := explain.Why(s.doc, id, s.now); err == nil {
+			text.WriteString("\n" + strings.Join(chain.Lines(), "\n"))
+		}
+	}
+	return text.String()
+}
+
+// resourcesAre returns "resource 'a' is" or "resources 'a', 'b' are".
+func resourcesAre(ids []string) string {
+	return fmt.Sprintf("%s %s", resourceList(ids), choose(len(ids) == 1, "is", "are"))
+}
+
+// resourceList returns "resource 'a'" or "resources 'a', 'b'".
+func resourceList(ids []string) string {
+	return report.Plural(len(ids), "resource") + " " + report.Quote(ids)
+}
