@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -141,26 +140,6 @@ func (a *Authenticator) ValidateLogin(ctx context.Context, user, stamp string) (
 		return User{}, errAccountChanged
 	}
 	return account.User, nil
-}
-
-// ValidateLocalUser returns an error if the account of a process on the local socket is locked or has expired.
-// It accepts an account that has never had a password, such as that of a service or of a user with an SSH key.
-func (a *Authenticator) ValidateLocalUser(ctx context.Context, name string) error {
-	shadow, err := readShadow(a.root, name)
-	if err != nil {
-		return err
-	}
-	if shadow != nil {
-		if strings.Trim(shadow.hash, "!*") == "" {
-			return shadow.checkExpiry(a.now())
-		}
-		return shadow.usable(a.now())
-	}
-	if entry, err := findLine(a.root.Join("/etc/passwd"), name); err != nil || entry != nil {
-		return err
-	}
-	_, err = a.activeAccount(ctx, name)
-	return err
 }
 
 // tokenOwner returns the account of a user who may use tokens.

@@ -55,7 +55,7 @@ func (b *Backend) authenticate(r *http.Request, rt *Route) (auth.User, error) {
 			if user.Super() {
 				return onBehalfOf(r, user)
 			}
-			if err := b.Authn.ValidateLocalUser(r.Context(), name); err != nil {
+			if err := auth.ValidateLocalUser(b.Root, name, b.Now()); err != nil {
 				return auth.User{}, &Denial{user: name, reason: "user " + name + " cannot use the cluster: " + ReasonOf(err)}
 			}
 			return user, nil // Pacemaker also ignores CIB_user in the environment of an unprivileged user

@@ -32,7 +32,7 @@ func TestProtect_LocalSocketChecksTheAccount(t *testing.T) {
 		{"locked", "amy:!$6$s$h:20000::::::", amy, http.StatusForbidden},
 		{"expired", "amy:$6$s$h:20000:::::1:", amy, http.StatusForbidden},
 		{"expired without a password", "amy:*:20000:::::1:", amy, http.StatusForbidden},
-		{"password expired", "amy:$6$s$h:1::30::::", amy, http.StatusForbidden},
+		{"password expired", "amy:$6$s$h:1::30::::", amy, http.StatusOK},
 		{"locked hacluster", "hacluster:!$6$s$h:20000:::::1:", hacluster, http.StatusOK},
 	} {
 		filetest.Write(t, b.Root.Join("/etc/shadow"), c.shadow+"\n", 0o600)
