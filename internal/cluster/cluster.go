@@ -107,7 +107,7 @@ func New(opt Options) (*Cluster, error) {
 	c.core = member.New(member.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: kept.Recent,
 		Token: ticksPerToken, Window: opt.Config.windowTicks(), Name: c.name, Unshared: kept.Unshared,
-		Features: opt.Features, Conf: opt.Config.id(), Heartbeats: c.mesh,
+		Features: opt.Features, Conf: opt.Config.id(), Heartbeats: c.mesh, BallotDeferred: kept.BallotDeferred,
 	}, doc, kept.Lineage)
 	c.roster = roster.New(roster.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Meta: []byte(c.self.String()), Wires: c.mesh, Log: c.opt.Log,

@@ -23,6 +23,8 @@ type stored struct {
 	view.Lineage
 	Recent   []replica.Applied `json:"recent,omitempty"`
 	Unshared replica.Unshared  `json:"unshared,omitempty"`
+
+	BallotDeferred bool `json:"ballot_deferred,omitempty"`
 }
 
 func decodeStored(data []byte) (stored, error) {
@@ -229,7 +231,7 @@ func (c *Cluster) writeCIB(s replica.Store) error {
 	var lineage bytes.Buffer
 	enc := json.NewEncoder(&lineage)
 	enc.SetEscapeHTML(false) // the unshared patches are XML, which would double in size
-	if err := enc.Encode(stored{s.Lineage, s.Recent, s.Unshared}); err != nil {
+	if err := enc.Encode(stored{s.Lineage, s.Recent, s.Unshared, s.BallotDeferred}); err != nil {
 		return err
 	}
 	return c.opt.Store.Save(s.Doc, bytes.TrimSuffix(lineage.Bytes(), []byte("\n")))

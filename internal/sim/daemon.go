@@ -69,7 +69,8 @@ func newDaemon(h *host) *daemon {
 	}
 	d.core = member.New(member.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
 		Heartbeats: heartbeats{d}, Features: w.features(),
-		Window: standing, Recent: h.recent, Unshared: h.unshared, Token: ticks, Crowd: int(w.opt.Seed % 4), Conf: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
+		BallotDeferred: h.ballotDeferred,
+		Window:         standing, Recent: h.recent, Unshared: h.unshared, Token: ticks, Crowd: int(w.opt.Seed % 4), Conf: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
 	}
@@ -347,6 +348,7 @@ func (d *daemon) save() {
 
 func (h *host) written(s replica.Store) {
 	h.doc, h.lineage, h.recent, h.unshared = s.Doc, s.Lineage, s.Recent, s.Unshared
+	h.ballotDeferred = s.BallotDeferred
 }
 
 func (d *daemon) reply(r replica.Reply) {

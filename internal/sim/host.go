@@ -32,6 +32,7 @@ type host struct {
 	lineage          view.Lineage
 	recent           []replica.Applied
 	unshared         replica.Unshared
+	ballotDeferred   bool
 	ledger           ledger
 	incarnation      uint64
 	clock            time.Duration // that the time of day is fast

@@ -25,6 +25,8 @@ type Config struct {
 	Memory quorum.Memory
 	// Unshared is what was stored with the document.
 	Unshared replica.Unshared
+	// BallotDeferred is what was stored with the document.
+	BallotDeferred bool
 	// Window is last_man_standing_window.
 	Window int
 	// Floor is a ballot counter that this node has surely not passed before its
@@ -117,6 +119,7 @@ type Core struct {
 func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
 	c := &Core{features: cfg.Features, documents: replica.New(replica.Config{
 		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: cfg.Token, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
+		BallotDeferred: cfg.BallotDeferred, Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted,
 	}, doc, lineage)}
 	c.views = view.New(view.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),

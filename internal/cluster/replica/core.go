@@ -33,8 +33,11 @@ type Core struct {
 
 	// ballotDeferred is true if the CIB was edited while this node was waiting to fence its peer. The CIB takes
 	// the view's ballot when the fencing is recorded. Taking a ballot or loading another CIB clears it.
+	// It survives a restart of the daemon, but not a reboot, because a node that has rebooted may have been fenced.
 	ballotDeferred bool
-	// peerRebooted is true if PeerRebooted was received in the current view.
+	// staleDeferral is true if the disk has ballotDeferred from before a reboot. The next Store clears it.
+	staleDeferral bool
+	// peerRebooted is true if PeerRebooted was received since this node last entered a view.
 	peerRebooted bool
 
 	unshared Unshared
@@ -100,6 +103,8 @@ func (c *Core) patience(bytes int) int { return c.cfg.Retry + c.cfg.Retry*(bytes
 func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
 	c := &Core{cfg: cfg, doc: doc, lineage: lineage, recent: cfg.Recent, unshared: cfg.Unshared, kept: true}
 	c.restoreLineage()
+	c.ballotDeferred = cfg.BallotDeferred && cfg.Restarted && !c.isBlank()
+	c.staleDeferral = cfg.BallotDeferred && !c.ballotDeferred
 	return c
 }
 
@@ -141,7 +146,7 @@ func (c *Core) Step(ev Event, now time.Time) []Effect {
 	case Adopt:
 		c.load(ev.Document)
 	case PeerRebooted:
-		c.peerRebooted = c.view != nil
+		c.peerRebooted = true
 		if c.raiseAsSurvivor() {
 			c.store()
 		}
@@ -173,7 +178,7 @@ func (c *Core) enter(ev Enter) {
 		c.fetch()
 	}
 	c.fold()
-	if c.raiseOnEntry() {
+	if c.raiseOnEntry() || c.staleDeferral {
 		c.store()
 	}
 	if c.durable = 0; c.storing > c.stored {
@@ -255,7 +260,11 @@ func (c *Core) store() {
 		u = c.Unshared()
 		c.kept = true
 	}
-	c.emit(Store{N: c.storing, Doc: c.doc, Lineage: c.lineage, Recent: configChanges(c.recent), Unshared: u})
+	c.staleDeferral = false
+	c.emit(Store{
+		N: c.storing, Doc: c.doc, Lineage: c.lineage, Recent: configChanges(c.recent), Unshared: u,
+		BallotDeferred: c.ballotDeferred,
+	})
 }
 
 // configChanges returns the newest configuration changes in a list of requests, at most keepStored.

@@ -19,6 +19,10 @@ type Config struct {
 	Recent []Applied
 	// Unshared is what was stored with the document.
 	Unshared Unshared
+	// BallotDeferred is what was stored with the document. It applies only if Restarted is true.
+	BallotDeferred bool
+	// Restarted is true if only the daemon has restarted since this node's last quorate view.
+	Restarted bool
 	// Retry is the time, in ticks, after which what was not answered is sent again.
 	Retry int
 	// Name gives a node's name for messages to people.
@@ -104,6 +108,8 @@ type Store struct {
 	Recent []Applied
 	// Unshared is what other nodes may not have of it.
 	Unshared Unshared
+	// BallotDeferred is true if it was edited while this node was waiting to fence its peer.
+	BallotDeferred bool
 }
 
 // Changed says that this node's document is another one now. It is never
