@@ -148,7 +148,7 @@ func compareSchema(t *testing.T, at string, schema *openapi3.Schema, goType refl
 var openAPIExamples = map[string]struct{ path, body string }{
 	"createSession":     {body: `{"user":"reader","password":"Secret.123"}`},
 	"changeCIB":         {body: `{"id":"1","ops":[{"kind":"delete","path":"//x"}]}`},
-	"checkCIBChange":    {body: `{"ops":[{"kind":"delete","path":"//x"}]}`},
+	"checkCIBChange":    {body: `{"id":"1","ops":[{"kind":"delete","path":"//x"}]}`},
 	"runClusterCommand": {body: `{"do":"stop","component":"pacemaker"}`},
 	"refreshResources":  {body: `{"resource":"web","failed":true}`},
 	"fenceNode":         {body: `{"do":"reboot","node":"n2"}`},
