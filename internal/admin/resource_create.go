@@ -14,16 +14,16 @@ import (
 
 // NewResource is a primitive to be made.
 type NewResource struct {
-	ID              string
-	Agent           agentmeta.Agent
-	Attributes      edit.Pairs
-	Meta            edit.Pairs
-	Operations      []edit.Pairs // each has a "name"
-	MonitorsOnly    bool         // of the operations that the agent advises, take monitors only
-	Disabled        bool
-	Allow           CreateOverrides
-	AgentValidation report.List // what the agent itself said about the attributes
-	NodeCommand     bool        // asked by the command for remote nodes
+	ID           string
+	Agent        agentmeta.Agent
+	Attributes   edit.Pairs
+	Meta         edit.Pairs
+	Operations   []edit.Pairs // each has a "name"
+	MonitorsOnly bool         // of the operations that the agent advises, take monitors only
+	Disabled     bool
+	Allow        CreateOverrides
+	AgentCheck   AgentCheck `json:"-"`
+	NodeCommand  bool       // asked by the command for remote nodes
 	// What it is put into: one of these, or none.
 	Clone  *Clone
 	Group  *Member
@@ -280,7 +280,9 @@ func makePrimitive(b *edit.IDs, doc *cib.Document, r NewResource, disabled bool)
 		return nil, out
 	}
 	out = append(out, attrCheck{doc: doc, agent: r.Agent, force: r.Allow.InvalidAttributes}.created(r.Attributes)...)
-	out = append(out, r.AgentValidation...)
+	if !out.Failed() {
+		out = append(out, r.AgentCheck.created(r.Attributes, r.Allow.InvalidAttributes)...)
+	}
 	if out = append(out, checkMeta(r.Meta, kind == "stonith")...); out.Failed() {
 		return nil, out
 	}
@@ -318,21 +320,4 @@ func primitive(b *edit.IDs, doc *cib.Document, r NewResource, ops []edit.Pairs, 
 		}
 	}
 	return e, nil
-}
-
-// AgentValidation turns what an agent said when asked to check parameters (its
-// action validate-all) into a report; output is what it wrote.
-func AgentValidation(ok bool, output string, force bool) report.List {
-	if ok {
-		return nil
-	}
-	hint := " (use --force to override)"
-	if force {
-		hint = ""
-	}
-	text := "Validation result from agent" + hint + ":\n  " + strings.Join(strings.Split(strings.TrimSpace(output), "\n"), "\n  ")
-	if force {
-		return report.List{report.NewWarning("AGENT_SELF_VALIDATION_RESULT", text)}
-	}
-	return report.List{report.NewError("AGENT_SELF_VALIDATION_RESULT", text)}
 }

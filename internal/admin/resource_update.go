@@ -1,8 +1,6 @@
 package admin
 
 import (
-	"strings"
-
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/cib"
 	"gpcs/internal/report"
@@ -10,12 +8,12 @@ import (
 
 // ResourceChange is what update changes of a resource. Empty values remove.
 type ResourceChange struct {
-	Attributes      edit.Pairs
-	Meta            edit.Pairs
-	Operations      []edit.Pairs // each has a "name"; one with nothing else is left out
-	Stonith         bool         // asked by the command for fence devices
-	Force           bool
-	AgentValidation func(edit.Pairs) report.List // has the agent check the attributes; may be nil
+	Attributes edit.Pairs
+	Meta       edit.Pairs
+	Operations []edit.Pairs // each has a "name"; one with nothing else is left out
+	Stonith    bool         // asked by the command for fence devices
+	Force      bool
+	AgentCheck AgentCheck
 }
 
 // UpdateResource changes attributes and operations of a primitive, or meta
@@ -102,14 +100,14 @@ func updateAttributes(doc *cib.Document, e *cib.Element, change ResourceChange, 
 	}
 	agent := agents(agentName(e))
 	out := attrCheck{doc: doc, agent: agent, id: cib.ID(e), force: change.Force}.updated(current, change.Attributes)
-	if change.AgentValidation != nil {
+	if !out.Failed() {
 		final := current
 		for _, p := range change.Attributes {
 			if final = final.Without(p.Name); p.Value != "" {
 				final = final.With(p.Name, p.Value)
 			}
 		}
-		out = append(out, recheck(change.AgentValidation, current, final)...)
+		out = append(out, change.AgentCheck.updated(current, final, change.Force)...)
 	}
 	if !out.Failed() {
 		edit.NewIDs(doc).ExtendNvset(e, "instance_attributes", change.Attributes)
@@ -139,17 +137,4 @@ func replaceOperation(doc *cib.Document, e *cib.Element, op edit.Pairs, agents A
 		}
 	}
 	return addOneOperation(doc, e, op, agents, before, false, force)
-}
-
-// recheck has the agent check changed attributes, if it had nothing against
-// those before: what was wrong already need not stop a repair.
-func recheck(check func(edit.Pairs) report.List, before, after edit.Pairs) report.List {
-	was := check(before)
-	if len(was) == 0 {
-		return check(after)
-	}
-	_, output, _ := strings.Cut(was[0].Text, "\n")
-	return report.List{report.NewWarning("AGENT_SELF_VALIDATION_SKIPPED_UPDATED_RESOURCE_MISCONFIGURED",
-		"The resource was misconfigured before the update, therefore agent self-validation will not be run for the updated "+
-			"configuration. Validation output of the original configuration:\n"+output)}
 }

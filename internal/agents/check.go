@@ -16,12 +16,16 @@ func (f Finder) Check(ctx context.Context, name agentmeta.Name, params []string)
 		return true, ""
 	}
 	agent, err := f.find(name)
-	if err != nil || agent.own != nil {
+	if err != nil || agent.own != nil && name.IsStonith() {
 		return true, ""
 	}
 	env := []string{"OCF_RESOURCE_INSTANCE=test", "OCF_CHECK_LEVEL=0"}
 	for _, p := range params {
 		env = append(env, "OCF_RESKEY_"+p)
+	}
+	if agent.own != nil {
+		outcome, err := f.Run(ctx, name, "validate-all", env, askTimeout)
+		return err != nil || outcome.Code == 0, outcome.Output
 	}
 	args, input := []string{"validate-all"}, ""
 	if name.IsStonith() {
@@ -34,5 +38,8 @@ func (f Finder) Check(ctx context.Context, name agentmeta.Name, params []string)
 	if errors.As(err, &failed) {
 		return false, strings.TrimSpace(failed.output + "\n" + string(out))
 	}
-	return err == nil, string(out)
+	if err != nil {
+		return false, err.Error()
+	}
+	return true, string(out)
 }

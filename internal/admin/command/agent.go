@@ -90,21 +90,55 @@ func OptionalAgents(ctx context.Context, env Env) admin.Agents {
 	}
 }
 
-// validateWithAgent runs the agent's validate-all action with the instance attributes.
-func validateWithAgent(ctx context.Context, env Env, a agentmeta.Agent, params edit.Pairs, allowInvalid bool) report.List {
-	if a.Void || !slices.Contains(a.ActionNames(), "validate-all") {
-		return nil
+// Validation selects whether an agent checks the instance attributes with its validate-all action.
+// The agent runs with the privileges of the process, so the zero value does not run it.
+type Validation int
+
+// The kinds of validation.
+const (
+	SkipValidation    Validation = iota
+	WarnOnValidation             // a rejection is a warning; the default of pcs
+	RequireValidation            // a rejection is an error; --agent-validation
+)
+
+// ValidationFor returns the validation for a user who may run agents. strict is true with --agent-validation.
+func ValidationFor(strict bool) Validation {
+	if strict {
+		return RequireValidation
 	}
-	if a.Name.IsStonith() {
-		host, _ := os.Hostname()
-		params = checkedDevice(a, params, host)
+	return WarnOnValidation
+}
+
+// check returns the validation by an agent. The agent runs once for each set of attributes, even if an edit is repeated.
+func (v Validation) check(ctx context.Context, env Env, a agentmeta.Agent) admin.AgentCheck {
+	if v == SkipValidation || a.Void || !slices.Contains(a.ActionNames(), "validate-all") {
+		return admin.AgentCheck{}
 	}
-	var assignments []string
-	for _, p := range params {
-		assignments = append(assignments, p.Name+"="+p.Value)
+	type result struct {
+		ok     bool
+		output string
 	}
-	ok, output := env.Agents().Check(ctx, a.Name, assignments)
-	return admin.AgentValidation(ok, output, allowInvalid)
+	results := map[string]result{}
+	return admin.AgentCheck{Strict: v == RequireValidation, Run: func(params edit.Pairs) (bool, string) {
+		if v != RequireValidation && slices.ContainsFunc(params, func(p edit.Pair) bool { return p.Value == admin.SecretValue }) {
+			return true, "" // the agent would judge the placeholder instead of the secret
+		}
+		if a.Name.IsStonith() {
+			host, _ := os.Hostname()
+			params = checkedDevice(a, params, host)
+		}
+		var assignments []string
+		for _, p := range params {
+			assignments = append(assignments, p.Name+"="+p.Value)
+		}
+		key := strings.Join(assignments, "\x00")
+		r, done := results[key]
+		if !done {
+			r.ok, r.output = env.Agents().Check(ctx, a.Name, assignments)
+			results[key] = r
+		}
+		return r.ok, r.output
+	}}
 }
 
 // checkedDevice returns the parameters that Pacemaker passes to a fence agent for validation. It removes the pcmk_

@@ -12,13 +12,12 @@ import (
 
 // CreateResource creates a resource or a fence device.
 type CreateResource struct {
-	// Resource describes the resource. Run sets its fields Agent and AgentValidation.
-	Resource  admin.NewResource
-	AgentName string
-	Stonith   bool
-	// RunAgentValidation runs the agent with the instance attributes to validate them.
-	RunAgentValidation bool
-	Wait               Wait
+	// Resource describes the resource. Run sets its fields Agent and AgentCheck.
+	Resource   admin.NewResource
+	AgentName  string
+	Stonith    bool
+	Validation Validation
+	Wait       Wait
 }
 
 // Run implements Change.
@@ -40,10 +39,7 @@ func (r CreateResource) Run(ctx context.Context, env Env) error {
 	if err := env.Conclude(append(reports, more...)); err != nil {
 		return err
 	}
-	resource.Agent = agent
-	if r.RunAgentValidation {
-		resource.AgentValidation = validateWithAgent(ctx, env, agent, resource.Attributes, resource.Allow.InvalidAttributes)
-	}
+	resource.Agent, resource.AgentCheck = agent, r.Validation.check(ctx, env, agent)
 	if err := env.EditCIB(ctx, func(doc *cib.Document) report.List { return create(doc, resource) }); err != nil {
 		return err
 	}
@@ -56,7 +52,7 @@ func (r CreateResource) CommandLine() Line {
 	l := pcs(commandGroup(r.Stonith), "create", n.ID, r.AgentName).
 		pairs("", n.Attributes).operations(n.Operations).pairs("meta", n.Meta).
 		flag("--force", n.Allow != admin.CreateOverrides{}).flag("--disabled", n.Disabled).
-		flag("--no-default-ops", n.MonitorsOnly).flag("--agent-validation", r.RunAgentValidation).wait(r.Wait)
+		flag("--no-default-ops", n.MonitorsOnly).flag("--agent-validation", r.Validation == RequireValidation).wait(r.Wait)
 	switch {
 	case n.Clone != nil:
 		return l.arg(choose(n.Clone.Promotable, "promotable", "clone"), n.Clone.ID).pairs("", n.Clone.Meta)
@@ -74,10 +70,9 @@ type UpdateResource struct {
 	Stonith          bool
 	Attributes, Meta edit.Pairs
 	Operations       []edit.Pairs // each has a "name"
-	// RunAgentValidation runs the agent with the new instance attributes to validate them.
-	RunAgentValidation bool
-	Force              bool
-	Wait               Wait
+	Validation       Validation
+	Force            bool
+	Wait             Wait
 }
 
 // Run implements Change.
@@ -91,9 +86,7 @@ func (r UpdateResource) Run(ctx context.Context, env Env) error {
 			if agent, loaded = LoadAgent(ctx, env, name, report.Force, r.Force); loaded.Failed() {
 				return loaded.Alone()
 			}
-			if r.RunAgentValidation {
-				change.AgentValidation = func(p edit.Pairs) report.List { return validateWithAgent(ctx, env, agent, p, r.Force) }
-			}
+			change.AgentCheck = r.Validation.check(ctx, env, agent)
 		}
 		return append(loaded, admin.UpdateResource(doc, r.ID, change, OptionalAgents(ctx, env))...)
 	})
@@ -102,7 +95,7 @@ func (r UpdateResource) Run(ctx context.Context, env Env) error {
 // CommandLine implements Described.
 func (r UpdateResource) CommandLine() Line {
 	return pcs(commandGroup(r.Stonith), "update", r.ID).pairs("", r.Attributes).operations(r.Operations).pairs("meta", r.Meta).
-		flag("--agent-validation", r.RunAgentValidation).flag("--force", r.Force).wait(r.Wait)
+		flag("--agent-validation", r.Validation == RequireValidation).flag("--force", r.Force).wait(r.Wait)
 }
 
 // SetMeta sets meta attributes of a resource or a fence device. An empty value removes an attribute.

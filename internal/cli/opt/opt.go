@@ -123,7 +123,7 @@ var (
 
 // Options that mean the same in most commands.
 var (
-	AgentValidation      = flag("agent-validation").WithHelp("Also run the agent's own validation of the options.")
+	AgentValidation      = flag("agent-validation").WithHelp("Fail if the agent's own validation rejects the options. The default is a warning.")
 	Disabled             = flag("disabled").WithHelp("Set target-role=Stopped, so that the cluster does not start it.")
 	HideInactive         = flag("hide-inactive").WithHelp("Omit resources that are not running.")
 	IfNotExists          = flag("if-not-exists").WithHelp("Succeed without a change if it already exists as specified.")

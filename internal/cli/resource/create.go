@@ -55,7 +55,7 @@ func create(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return command.CreateResource{Resource: r, AgentName: c.Args[1], RunAgentValidation: c.Has("--agent-validation"), Wait: wait}.Run(ctx, c)
+	return command.CreateResource{Resource: r, AgentName: c.Args[1], Validation: command.ValidationFor(c.Has("--agent-validation")), Wait: wait}.Run(ctx, c)
 }
 
 // creation is a new resource while its words are read.

@@ -40,7 +40,7 @@ func Update(ctx context.Context, c *console.Call, stonith bool) error {
 	if len(c.Args) < 2 {
 		return updateNothing(ctx, c, stonith)
 	}
-	r := command.UpdateResource{ID: c.Args[0], Stonith: stonith, RunAgentValidation: c.Has("--agent-validation"), Force: c.Has("--force")}
+	r := command.UpdateResource{ID: c.Args[0], Stonith: stonith, Validation: command.ValidationFor(c.Has("--agent-validation")), Force: c.Has("--force")}
 	err := updateForm(c, &r).Read(c.Args[1:])
 	if err != nil {
 		return err

@@ -55,5 +55,5 @@ func create(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	return command.CreateResource{Resource: device, AgentName: c.Args[1], Stonith: true,
-		RunAgentValidation: c.Has("--agent-validation"), Wait: wait}.Run(ctx, c)
+		Validation: command.ValidationFor(c.Has("--agent-validation")), Wait: wait}.Run(ctx, c)
 }

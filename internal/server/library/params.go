@@ -21,9 +21,11 @@ type params struct {
 	err    error
 	// force and skipOffline are the options of the native API. force sets every override of the command.
 	force, skipOffline bool
-	// mayRunAgents is false in a preview for a user who may not run the command. An agent runs as root, so it must not
-	// receive that user's parameters.
-	mayRunAgents bool
+	// mayRunAgents reports false if the user may not run the command, or if ACLs apply to the user. An agent runs as
+	// root, so it must not receive that user's parameters.
+	mayRunAgents func() bool
+	// validationDenied is set if the call requires validation by an agent, and mayRunAgents reports false.
+	validationDenied bool
 }
 
 // readParams checks the names of the parameters against a Command.Params list.
@@ -106,6 +108,15 @@ func (p *params) on(name string) bool { return typed[bool](p, name, "bool") }
 
 // off reports whether a parameter that defaults to true is false.
 func (p *params) off(name string) bool { return p.values[name] != nil && !p.on(name) }
+
+// validation returns how the agent validates a resource. strict is true if the call requires the validation.
+func (p *params) validation(strict bool) command.Validation {
+	if !p.mayRunAgents() {
+		p.validationDenied = strict
+		return command.SkipValidation
+	}
+	return command.ValidationFor(strict)
+}
 
 // allow returns an override, which its own parameter or --force sets.
 func (p *params) allow(name string) bool { return p.on(name) || p.force }

@@ -60,7 +60,7 @@ func (k resourceKind) create(p *params) command.CreateResource {
 			},
 		},
 		AgentName: p.id(k.agent), Stonith: k.stonith, Wait: p.wait(),
-		RunAgentValidation: p.on("enable_agent_self_validation") && p.mayRunAgents,
+		Validation: p.validation(p.on("enable_agent_self_validation")),
 	}
 }
 
@@ -72,7 +72,8 @@ func (k resourceKind) createInGroup(p *params) command.Request {
 
 func (k resourceKind) update(p *params) command.Request {
 	return command.UpdateResource{ID: p.id(k.id), Stonith: k.stonith, Attributes: p.pairs("instance_attributes"),
-		Meta: p.pairs("meta_attributes"), Operations: p.operations(k.operations), Force: p.force, Wait: p.wait()}
+		Meta: p.pairs("meta_attributes"), Operations: p.operations(k.operations), Force: p.force, Wait: p.wait(),
+		Validation: p.validation(false)}
 }
 
 func (k resourceKind) delete(p *params) command.Request {

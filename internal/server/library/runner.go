@@ -70,9 +70,13 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 	if c.NeedsWholeCIB && caller.Restricted(ctx) {
 		return failure(report.NewError(CodeNotAuthorized, needsWholeCIB(caller)))
 	}
-	p, request, err := decode(c, withPresentCloneIDs(ctx, caller, c, call), true)
+	p, request, err := decode(c, withPresentCloneIDs(ctx, caller, c, call), func() bool { return !caller.Restricted(ctx) })
 	if err != nil {
 		return invalidPayload(err)
+	}
+	if p.validationDenied {
+		return failure(report.NewError(CodeNotAuthorized, "Access control lists apply to user "+caller.User.Name+
+			", so the agent cannot be run with this user's parameters. Omit enable_agent_self_validation"))
 	}
 	release, err := r.poolFor(caller, request, c.Need != auth.Read).acquire(ctx)
 	if err != nil {
@@ -107,7 +111,8 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 	if c.NeedsWholeCIB && caller.Restricted(ctx) {
 		return nil, &api.Error{Code: api.CodeDenied, Message: needsWholeCIB(caller)}
 	}
-	_, request, err := decode(c, withPresentCloneIDs(ctx, caller, c, call), caller.Allowed(c.Need))
+	mayRunAgents := func() bool { return caller.Allowed(c.Need) && !caller.Restricted(ctx) }
+	_, request, err := decode(c, withPresentCloneIDs(ctx, caller, c, call), mayRunAgents)
 	if err != nil {
 		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}
@@ -142,7 +147,7 @@ func needsWholeCIB(caller Caller) string {
 }
 
 // decode checks the parameters of a call. It returns a request if the command runs in a worker.
-func decode(c Command, call Call, mayRunAgents bool) (*params, command.Request, error) {
+func decode(c Command, call Call, mayRunAgents func() bool) (*params, command.Request, error) {
 	p, err := readParams(c.Params, call.Params)
 	if err != nil {
 		return nil, nil, err

@@ -91,7 +91,7 @@ func TestRun_DecodesEveryCommand(t *testing.T) {
 		if got := describe(received); got != want {
 			t.Errorf("%s is described as %s, want %s", sent, got, want)
 		}
-		if _, decoded, _ := decode(c, call, true); !reflect.DeepEqual(received, decoded) {
+		if _, decoded, _ := decode(c, call, func() bool { return true }); !reflect.DeepEqual(received, decoded) {
 			t.Errorf("%s: the worker received %+v, want %+v", sent, received, decoded)
 		}
 	}
@@ -195,16 +195,34 @@ func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
 	}
 }
 
-func TestPreview_RunsAgentsOnlyForWriters(t *testing.T) {
-	c, call := parseCall(t, "resource.create", `{"resource_id":"r","resource_agent_name":"a","operation_list":[],"meta_attributes":{},
-		"instance_attributes":{},"enable_agent_self_validation":true}`)
-	for want, caller := range map[bool]Caller{false: reader, true: writer} {
-		var job command.Job
-		if _, err := recordingRunner(&job).Preview(t.Context(), caller, c, call); err != nil {
+func TestRunner_RunsAgentsOnlyForUnrestrictedWriters(t *testing.T) {
+	restricted := writer
+	restricted.Restricted = func(context.Context) bool { return true }
+	for _, test := range []struct {
+		name   string
+		caller Caller
+		strict string
+		want   command.Validation
+		runs   bool
+	}{
+		{"reader", reader, "true", command.SkipValidation, false},
+		{"writer", writer, "true", command.RequireValidation, true},
+		{"writer", writer, "false", command.WarnOnValidation, true},
+		{"restricted writer", restricted, "true", command.SkipValidation, false},
+		{"restricted writer", restricted, "false", command.SkipValidation, true},
+	} {
+		c, call := parseCall(t, "resource.create", `{"resource_id":"r","resource_agent_name":"a","operation_list":[],"meta_attributes":{},
+			"instance_attributes":{},"enable_agent_self_validation":`+test.strict+`}`)
+		var previewed, ran command.Job
+		if _, err := recordingRunner(&previewed).Preview(t.Context(), test.caller, c, call); err != nil {
 			t.Fatal(err)
 		}
-		if got := job.Request.(command.CreateResource).RunAgentValidation; got != want || !job.Preview {
-			t.Errorf("preview with write permission %v: RunAgentValidation = %v, Preview = %v", want, got, job.Preview)
+		if got := previewed.Request.(command.CreateResource).Validation; got != test.want || !previewed.Preview {
+			t.Errorf("preview by %s, strict %s: Validation = %v, Preview = %v, want %v", test.name, test.strict, got, previewed.Preview, test.want)
+		}
+		recordingRunner(&ran).Run(t.Context(), test.caller, c, call)
+		if request, runs := ran.Request.(command.CreateResource); runs != test.runs || runs && request.Validation != test.want {
+			t.Errorf("run by %s, strict %s: ran = %v with Validation %v, want %v with %v", test.name, test.strict, runs, request.Validation, test.runs, test.want)
 		}
 	}
 }
