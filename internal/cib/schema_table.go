@@ -2,6 +2,7 @@ package cib
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -23,21 +24,21 @@ var enumerations = map[string]string{
 	"kind":      "Optional Mandatory Serialize",
 	"discovery": "always never exclusive",
 	"loss":      "stop demote fence freeze",
-	"nodetype":  "normal@-2.10 member ping remote",
+	"nodetype":  "normal@-2.10 member ping@-3.10 remote",
 	"onfail":    "ignore block demote@3.4 stop restart standby fence restart-container",
 	"ordering":  "group listed",
 	"boolop":    "or and",
 	"compare":   "lt gt lte gte eq ne defined not_defined",
 	"exprtype":  "string integer@3.5 number version",
 	"source":    "literal param meta",
-	"datetest":  "in_range gt lt date_spec in-range",
-	"class":     "ocf lsb heartbeat stonith upstart service systemd nagios",
+	"datetest":  "in_range gt lt date_spec in-range@-3.10",
+	"class":     "ocf lsb heartbeat stonith upstart@-3.10 service systemd nagios@-3.10",
 	"aclkind":   "read write deny",
 }
 
 const (
-	calendar  = "id:id! years months monthdays hours minutes seconds yeardays weekyears weeks weekdays days moon yearsdays"
-	container = "image! replicas:integer replicas-per-host:integer masters:integer promoted-max:integer run-command network options"
+	calendar  = "id:id! years months monthdays hours minutes seconds yeardays weekyears weeks weekdays days yearsdays"
+	container = "image! replicas:integer replicas-per-host:integer masters:integer@-3.10 promoted-max:integer run-command network options"
 	agent     = "class:class! provider type! description"
 	settings  = "meta_attributes* instance_attributes*"
 )
@@ -46,7 +47,8 @@ const (
 var grammar = map[string]shape{
 	"cib": {attrs: "validate-with! epoch! num_updates! admin_epoch! crm_feature_set remote-tls-port remote-clear-port " +
 		"have-quorum dc-uuid cib-last-written no-quorum-panic:boolean update-origin update-client update-user execution-date " +
-		"ignore-dtd dc_uuid generated num_peers ccm_transition last_written", holds: "configuration! status?"},
+
+		"ignore-dtd@-3.10 dc_uuid@-3.10 generated@-3.10 num_peers@-3.10 ccm_transition@-3.10 last_written@-3.10", holds: "configuration! status?"},
 	"configuration": {holds: "crm_config! nodes! resources! constraints! rsc_defaults? op_defaults? fencing-topology?@1.2 acls?@1.1 tags?@1.3 alerts?@2.5"},
 	"status":        {any: true},
 
@@ -57,7 +59,7 @@ var grammar = map[string]shape{
 	"meta_attributes":      {attrs: "id:id! id-ref:ref score:score", holds: "rule? nvpair*"},
 	"instance_attributes":  {attrs: "id:id! id-ref:ref score:score", holds: "rule? nvpair*"},
 	"utilization":          {attrs: "id:id! id-ref:ref score:score", holds: "rule? nvpair*"},
-	"nvpair":               {attrs: "id:id! id-ref:ref name! value"},
+	"nvpair":               {attrs: "id:id! id-ref:ref name! value", also: checkPair},
 
 	"nodes": {holds: "node*"},
 	"node":  {attrs: "id! uname! type:nodetype description score:score", holds: "instance_attributes* utilization*"},
@@ -83,11 +85,11 @@ var grammar = map[string]shape{
 
 	"constraints": {holds: "rsc_location* rsc_colocation* rsc_order* rsc_ticket*@1.1"},
 	"rsc_location": {attrs: "id:id! rsc:ref rsc-pattern@2.2 role:role score:score score-attribute@-1.3 score-attribute-mangle@-1.3 " +
-		"node resource-discovery:discovery@2.2 domain@-1.3", holds: "resource_set* rule* lifetime?", also: checkLocation},
+		"node resource-discovery:discovery@2.2 domain@-1.3", holds: "resource_set* rule*@-3.10 rule?@4.0 lifetime?@-3.10", also: checkLocation},
 	"rsc_colocation": {attrs: "id:id! rsc:ref with-rsc:ref rsc-role:role with-rsc-role:role node-attribute score:score " +
-		"score-attribute@-2.10 score-attribute-mangle@-2.10 influence@3.5", holds: "resource_set* lifetime?", also: needsPair("rsc", "with-rsc")},
+		"score-attribute@-2.10 score-attribute-mangle@-2.10 influence@3.5", holds: "resource_set* lifetime?@-3.10", also: needsPair("rsc", "with-rsc")},
 	"rsc_order": {attrs: "id:id! first:ref then:ref first-action:action then-action:action symmetrical:boolean " +
-		"require-all:boolean score:score kind:kind", holds: "resource_set* lifetime?", also: needsPair("first", "then")},
+		"require-all:boolean score:score kind:kind", holds: "resource_set* lifetime?@-3.10", also: needsPair("first", "then")},
 	"rsc_ticket": {attrs: "id:id! rsc:ref rsc-role:role ticket! loss-policy:loss", holds: "resource_set*", also: needsPair("rsc")},
 	"resource_set": {attrs: "id:id! id-ref:ref sequential:boolean require-all:boolean ordering:ordering action:action role:role " +
 		"score:score kind:kind", holds: "resource_ref*"},
@@ -98,8 +100,8 @@ var grammar = map[string]shape{
 		holds: "expression* date_expression* rule* rsc_expression*@3.4 op_expression*@3.4", also: checkRule},
 	"expression":      {attrs: "id:id! attribute! operation:compare! value type:exprtype value-source:source"},
 	"date_expression": {attrs: "id:id! operation:datetest! start end", holds: "duration? date_spec?"},
-	"duration":        {attrs: calendar},
-	"date_spec":       {attrs: calendar},
+	"duration":        {attrs: calendar + " moon"},
+	"date_spec":       {attrs: calendar + " moon@-3.10"},
 	"rsc_expression":  {attrs: "id:id! class provider type"},
 	"op_expression":   {attrs: "id:id! name! interval"},
 
@@ -198,6 +200,40 @@ func needsPair(names ...string) func(v *validator, e *Element) {
 	}
 }
 
+// schema4 is the number of pacemaker-4.0.
+const schema4 = 400
+
+// checkPair applies the limits that schema 4.0 puts on an nvpair.
+func checkPair(v *validator, e *Element) {
+	switch {
+	case v.schema < schema4:
+	case has(e, "id-ref"):
+		if has(e, "id") || has(e, "name") || has(e, "value") {
+			v.fault(e, "id-ref cannot be combined with id, name or value")
+		}
+	case !has(e, "value"):
+		v.fault(e, "it needs the attribute value")
+	case RemovedInSchema4(e):
+		v.attributeFault(e, "name", "%s=%s is not supported from schema pacemaker-4.0 on", Value(e, "name"), Value(e, "value"))
+	}
+}
+
+// RemovedInSchema4 reports whether schema 4.0 forbids an nvpair by its name or value. pair must be in a set.
+func RemovedInSchema4(pair *Element) bool {
+	set, name := pair.Parent(), Value(pair, "name")
+	switch name {
+	case "crmd-finalization-timeout", "crmd-integration-timeout", "crmd-transition-delay", "remove-after-stop":
+		return IsTag(set, PropertySet)
+	case "stonith-action":
+		return IsTag(set, PropertySet) && Value(pair, "value") == "poweroff"
+	case "can_fail", "role_after_failure":
+		return IsTag(set, MetaAttributes) && IsTag(set.Parent(), "op", "op_defaults")
+	case "restart-type":
+		return IsTag(set, MetaAttributes) && (IsTag(set.Parent(), "template", "rsc_defaults") || IsTag(set.Parent(), ResourceTags...))
+	}
+	return false
+}
+
 func checkRule(v *validator, e *Element) {
 	if len(e.ChildElements()) == 0 && !has(e, "id-ref") {
 		v.fault(e, "it holds no expression")
@@ -213,6 +249,9 @@ func checkLevel(v *validator, e *Element) {
 	}
 	if ways != 1 {
 		v.fault(e, "it needs one of target, target-pattern and target-attribute")
+	}
+	if n, err := strconv.Atoi(strings.TrimSpace(Value(e, "index"))); v.schema >= schema4 && has(e, "index") && (err != nil || n < 1 || n > 9) {
+		v.attributeFault(e, "index", "index is '%s', use a number from 1 to 9", Value(e, "index"))
 	}
 }
 

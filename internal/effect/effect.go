@@ -35,13 +35,31 @@ func Of(kind, name, value string) *Finding {
 	return nil
 }
 
-// InCIB lists the cluster properties of a document that have no effect.
-func InCIB(doc *cib.Document) []Finding {
-	section := doc.Find("crm_config")
-	if section == nil {
-		return nil
+// InCIB lists the cluster properties and the other options of a document that have no effect.
+func InCIB(doc *cib.Document) (out []Finding) {
+	if section := doc.Find("crm_config"); section != nil {
+		out = InElement(section)
 	}
-	return InElement(section)
+	var walk func(e *cib.Element)
+	walk = func(e *cib.Element) {
+		switch {
+		case e.Tag == "nvpair" && cib.IsTag(e.Parent(), cib.MetaAttributes) && cib.RemovedInSchema4(e):
+			out = add(out, Meta, cib.Value(e, "name"), cib.Value(e, "value"))
+		case e.Tag == "lifetime" && !cib.IsTag(e.Parent(), "rsc_location"):
+			out = add(out, Constraint, "lifetime", "")
+		case e.Tag == "date_spec" && e.SelectAttr("moon") != nil:
+			out = add(out, Date, "moon", "")
+		}
+		for _, t := range e.Child {
+			if child, ok := t.(*cib.Element); ok {
+				walk(child)
+			}
+		}
+	}
+	if configuration := doc.Root().SelectElement("configuration"); configuration != nil {
+		walk(configuration)
+	}
+	return out
 }
 
 // InElement lists the same of a part of a document, or of a patch: what stands

@@ -2,10 +2,13 @@ package effect
 
 // Where an option stands.
 const (
-	Property = "cluster property"
-	Totem    = "totem option"
-	Link     = "link option"
-	Logging  = "logging option"
+	Property   = "cluster property"
+	Meta       = "meta attribute"
+	Constraint = "constraint element"
+	Date       = "date option"
+	Totem      = "totem option"
+	Link       = "link option"
+	Logging    = "logging option"
 )
 
 // idle is an option that is accepted and has no effect.
@@ -34,6 +37,11 @@ var idles = []idle{
 	{Property, "join-integration-timeout", noJoin, []string{"3min", "180s"}},
 	{Property, "join-finalization-timeout", noJoin, []string{"30min", "1800s"}},
 	{Property, "cluster-ipc-limit", "clients of the daemon have no queue that could overflow", []string{"500"}},
+
+	{Meta, "restart-type", "Pacemaker 3 removed it. Set 'kind' on the order constraints instead", []string{"ignore"}},
+	{Meta, "can_fail", "Pacemaker 3 removed it. Set on-fail=ignore on the operation instead", []string{"false"}},
+	{Constraint, "lifetime", "Pacemaker 3 removed it, so the colocation or order constraint always applies", nil},
+	{Date, "moon", "Pacemaker 3 removed it, so the rule applies in every phase of the moon", nil},
 
 	{Totem, "consensus", noRing, []string{"*"}},
 	{Totem, "token_retransmits_before_loss_const", noRing, []string{"*"}},

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/conf"
+	"gpcs/internal/effect"
 	"gpcs/internal/report"
 )
 
@@ -83,8 +84,8 @@ type Migration struct {
 	List    []Finding `json:"findings"`
 }
 
-func (m *Migration) add(effect Effect, code, subject, text, advice string) {
-	m.List = append(m.List, Finding{code, effect, subject, text, advice})
+func (m *Migration) add(e Effect, code, subject, text, advice string) {
+	m.List = append(m.List, Finding{code, e, subject, text, advice})
 }
 
 // CheckMigration says what of a cluster of corosync and Pacemaker gpcs takes
@@ -137,6 +138,12 @@ func (m *Migration) cib(f FileFact, node *NodeFacts) {
 	m.Version, m.Schema = doc.Version().String(), doc.Root().SelectAttrValue("validate-with", "")
 	m.schema(f)
 	m.properties(doc)
+	if text := upgrade.NewerFeatureSet(doc); text != "" {
+		m.add(Lost, "FEATURE_SET_NEWER", f.Name, text, "use a newer gpcs release, or check that the configuration uses no newer option")
+	}
+	for _, found := range effect.Unusual(effect.InCIB(doc)) {
+		m.add(Differs, "OPTION_HAS_NO_EFFECT", found.Kind+" "+found.Name, "has no effect: "+found.Why, "")
+	}
 	resources := m.resources(doc, node)
 	m.remoteNodes(doc, node)
 	m.add(Carried, "CIB", f.Name, fmt.Sprintf("version %s with %s and %s; names, ids and version stay", m.Version,

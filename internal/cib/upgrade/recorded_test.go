@@ -19,7 +19,19 @@ var upgrades = []struct {
 	asRecorded   int
 }{
 	{"test-2", ".ref-2", To3, 25},
-	{"test-3", ".ref-99", upgradeTo4, 25},
+	{"test-3", ".ref-99", upgradeLikePacemaker, 25},
+}
+
+// upgradeLikePacemaker is upgradeTo4 without the one intended difference, which limitRule describes.
+func upgradeLikePacemaker(doc *cib.Document) {
+	upgradeTo4(doc)
+	for _, rule := range within(doc.Root(), "rule") {
+		if strings.HasSuffix(cib.ID(rule), "-lifetime-and-rule") {
+			for _, name := range []string{"score", "score-attribute", "role"} {
+				rule.RemoveAttr(name)
+			}
+		}
+	}
 }
 
 // Pacemaker's own cases of the upgrades from schema 2.10 to 3.0 and from 3.10

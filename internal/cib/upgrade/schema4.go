@@ -2,6 +2,7 @@ package upgrade
 
 import (
 	"gpcs/internal/cib"
+	"gpcs/internal/report"
 )
 
 // upgradePrefix begins the id of all that the upgrade to schema 4.0 makes.
@@ -10,7 +11,12 @@ const upgradePrefix = "pcmk__3_10_upgrade-"
 // upgradeTo4 rewrites what schema 4.0 no longer has (the appendix on upgrades
 // in Pacemaker Explained). References are written out first, so that each rule
 // sees what is meant where it counts, and made references again at the end.
-func upgradeTo4(doc *cib.Document) {
+// It returns a warning for each part of the configuration that it drops.
+func upgradeTo4(doc *cib.Document) report.List {
+	before := doc.Copy()
+	for _, name := range []string{"ignore-dtd", "dc_uuid", "generated", "num_peers", "ccm_transition", "last_written"} {
+		doc.Root().RemoveAttr(name)
+	}
 	refs := writeOut(doc)
 	for _, set := range nvsets(doc) {
 		upgradePairs(set)
@@ -29,6 +35,7 @@ func upgradeTo4(doc *cib.Document) {
 	dropMeta(doc)
 	refs.restore(doc)
 	upgradePermissions(doc, moved)
+	return losses(before, doc, moved)
 }
 
 // within lists the elements of the given tags in and below an element, in the

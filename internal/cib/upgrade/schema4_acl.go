@@ -12,7 +12,7 @@ import (
 func upgradePermissions(doc *cib.Document, moved map[string][]string) {
 	there := map[string]bool{}
 	for _, e := range within(doc.Root()) {
-		if !cib.IsTag(e, "resource_ref", "obj_ref", "role") {
+		if !isReference(e) {
 			there[cib.ID(e)] = true
 		}
 	}

@@ -97,6 +97,12 @@ func limitRule(location, lifetime *cib.Element) {
 		location.RemoveAttr("node")
 		location.RemoveAttr("score")
 	}
+	// Only the attributes of the outermost rule apply. Pacemaker's upgrade omits them, and then ignores the constraint.
+	for _, name := range []string{"score", "score-attribute", "role"} {
+		if a := both.SelectElement("rule").SelectAttr(name); a != nil {
+			both.CreateAttr(name, a.Value)
+		}
+	}
 	times := lifetime.SelectElements("rule")
 	home := both
 	if len(times) > 1 {

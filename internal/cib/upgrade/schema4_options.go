@@ -88,10 +88,15 @@ func dropDoubles(set *cib.Element) {
 
 func isDefault(pair *cib.Element) bool { return pair.SelectAttrValue("value", "") == "#default" }
 
-// upgradeDates drops the phase of the moon from dates.
+// upgradeDates drops the phase of the moon from dates, and corrects an old spelling of in_range.
 func upgradeDates(doc *cib.Document) {
 	for _, spec := range within(doc.Root(), "date_spec") {
 		spec.RemoveAttr("moon")
+	}
+	for _, e := range within(doc.Root(), "date_expression") {
+		if cib.Value(e, "operation") == "in-range" {
+			e.CreateAttr("operation", "in_range")
+		}
 	}
 }
 
@@ -100,48 +105,19 @@ const lastLevel = 9
 
 func upgradeLevels(doc *cib.Document) {
 	for _, level := range within(doc.Configuration(), "fencing-level") {
-		if n, err := strconv.Atoi(level.SelectAttrValue("index", "")); err != nil || n > lastLevel {
+		if n, err := strconv.Atoi(level.SelectAttrValue("index", "")); err != nil || n < 1 || n > lastLevel {
 			drop(level)
 		}
 	}
 }
 
-// meta4 lists the meta attributes that schema 4.0 no longer has, by the
-// elements that had them.
-var meta4 = []struct{ parents, names []string }{
-	{[]string{"op", "op_defaults"}, []string{"can_fail", "role_after_failure"}},
-	{append([]string{"template", "rsc_defaults"}, cib.ResourceTags...), []string{"restart-type"}},
-}
-
-func goneMeta(set *cib.Element, name string) bool {
-	for _, rule := range meta4 {
-		if set.Tag == "meta_attributes" && cib.IsTag(set.Parent(), rule.parents...) && slices.Contains(rule.names, name) {
-			return true
-		}
-	}
-	return false
-}
-
+// dropMeta drops the meta attributes that schema 4.0 does not have.
 func dropMeta(doc *cib.Document) {
 	for _, set := range within(doc.Configuration(), "meta_attributes") {
 		for _, pair := range set.SelectElements("nvpair") {
-			if goneMeta(set, pair.SelectAttrValue("name", "")) {
+			if cib.RemovedInSchema4(pair) {
 				set.RemoveChild(pair)
 			}
 		}
 	}
-}
-
-// namesGone tells whether the document has an option, or a value of one, that
-// schema 4.0 forbids by its name.
-func namesGone(doc *cib.Document) bool {
-	return slices.ContainsFunc(nvsets(doc), func(set *cib.Element) bool {
-		return slices.ContainsFunc(set.SelectElements("nvpair"), func(pair *cib.Element) bool {
-			name := pair.SelectAttrValue("name", "")
-			if set.Tag != cib.PropertySet {
-				return goneMeta(set, name)
-			}
-			return Properties4[name] != "" || slices.Contains(Gone4, name) || Values4[[2]string{name, pair.SelectAttrValue("value", "")}] != ""
-		})
-	})
 }

@@ -82,7 +82,23 @@ func dropUnsupported(doc *cib.Document) {
 			}
 		}
 	}
+	dropTagged(doc, gone)
 	dropConstraints(doc, gone)
+}
+
+// dropTagged removes the resources that are gone from tags. It drops a tag that becomes empty, and adds it to gone.
+func dropTagged(doc *cib.Document, gone map[string]bool) {
+	for _, tag := range within(doc.Configuration(), "tag") {
+		for _, ref := range tag.SelectElements("obj_ref") {
+			if gone[cib.ID(ref)] {
+				drop(ref)
+			}
+		}
+		if tag.SelectElement("obj_ref") == nil {
+			gone[cib.ID(tag)] = true
+			drop(tag)
+		}
+	}
 }
 
 // dropConstraints drops constraints on resources that are gone; a set of

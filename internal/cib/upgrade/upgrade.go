@@ -4,6 +4,7 @@
 package upgrade
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -36,15 +37,31 @@ func RoleFor(doc *cib.Document, role string) string {
 	return cib.FormerRole(role)
 }
 
-// Readable is the document in words that the engine reads: itself, or a
-// rewritten copy where its schema is older. One without a schema stays as it is.
+// Readable returns the document in the forms that the engine reads. That is the document itself, or a rewritten copy
+// if it has a schema before 3.0, a ping node or a location constraint with a lifetime.
 func Readable(doc *cib.Document) *cib.Document {
-	if !before3(doc) {
-		return doc
+	if before3(doc) {
+		doc = doc.Copy()
+		from1Or2(doc)
 	}
-	doc = doc.Copy()
-	from1Or2(doc)
+	if hasPingOrLifetime(doc) {
+		doc = doc.Copy()
+		refs := writeOut(doc)
+		upgradePings(doc)
+		splitLocations(doc, refs)
+		upgradeLifetimes(doc)
+		refs.restore(doc)
+	}
 	return doc
+}
+
+func hasPingOrLifetime(doc *cib.Document) bool {
+	has := func(section string, match func(*cib.Element) bool) bool {
+		e := doc.Find(section)
+		return e != nil && slices.ContainsFunc(e.ChildElements(), match)
+	}
+	return has("nodes", func(e *cib.Element) bool { return cib.Value(e, "type") == "ping" }) ||
+		has("constraints", func(e *cib.Element) bool { return e.Tag == "rsc_location" && e.SelectElement("lifetime") != nil })
 }
 
 // before3 tells whether the document names a schema 1 or 2.
@@ -66,15 +83,14 @@ func EnsureSchema(doc *cib.Document, major, minor int) report.List {
 	if SchemaAtLeast(doc, major, minor) {
 		return nil
 	}
-	UpgradeSchema(doc)
-	return report.List{report.NewInfo("CIB_UPGRADE_SUCCESSFUL", "Cluster CIB has been upgraded to latest version")}
+	return append(UpgradeSchema(doc), report.NewInfo("CIB_UPGRADE_SUCCESSFUL", "Cluster CIB has been upgraded to latest version"))
 }
 
 // EnsureSchemaNew is ensureSchema in the words of the newer commands.
 func EnsureSchemaNew(doc *cib.Document, major, minor int) report.List {
 	out := EnsureSchema(doc, major, minor)
-	for i := range out {
-		out[i].Text = "CIB has been upgraded to the latest schema version."
+	if len(out) > 0 {
+		out[len(out)-1].Text = "CIB has been upgraded to the latest schema version."
 	}
 	return out
 }
@@ -98,14 +114,25 @@ func TakeOver(doc *cib.Document) bool {
 	return true
 }
 
-// UpgradeSchema brings the document to the latest schema and rewrites what
-// that no longer has.
-func UpgradeSchema(doc *cib.Document) {
+// UpgradeSchema brings the document to the latest schema and rewrites what that schema does not have.
+// It returns a warning for each part of the configuration that it drops.
+func UpgradeSchema(doc *cib.Document) (dropped report.List) {
 	if !SchemaAtLeast(doc, 3, 0) {
 		from1Or2(doc)
 	}
-	if doc.FaultsAs(release.NewestSchema) != nil || namesGone(doc) {
-		upgradeTo4(doc) // as the field does: what needs no change keeps its order, too
+	if doc.FaultsAs(release.NewestSchema) != nil {
+		dropped = upgradeTo4(doc) // as in Pacemaker, a CIB that needs no change also keeps its order
 	}
 	doc.Root().CreateAttr("validate-with", release.NewestSchema)
+	return dropped
+}
+
+// Obstacles returns the schema violations that prevent an upgrade. Older gpcs releases labelled a CIB as schema 4.0
+// without rewriting it. Such a CIB has no obstacles, and UpgradeSchema completes its upgrade.
+func Obstacles(doc *cib.Document) []cib.Fault {
+	faults := doc.Faults()
+	if major, _ := SchemaVersion(doc); faults != nil && major == 4 && doc.FaultsAs("pacemaker-3.10") == nil {
+		return nil
+	}
+	return faults
 }

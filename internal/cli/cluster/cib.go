@@ -154,11 +154,10 @@ func readScope(ctx context.Context, c *console.Call, word string) (text []byte, 
 
 func cibUpgrade(ctx context.Context, c *console.Call) error {
 	err := c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if faults := console.CheckSchema(nil, doc, "unable to upgrade cluster:"); faults != nil {
-			return faults
+		if upgrade.Obstacles(doc) != nil {
+			return console.CheckSchema(nil, doc, "unable to upgrade cluster:")
 		}
-		upgrade.UpgradeSchema(doc)
-		return nil
+		return upgrade.UpgradeSchema(doc)
 	})
 	if err == nil {
 		c.Done("Cluster CIB has been upgraded to latest version")
@@ -182,6 +181,9 @@ func clusterVerify(ctx context.Context, c *console.Call) error {
 			faults = []string{"error: CIB did not pass schema validation", "Configuration invalid"}
 		}
 		faults = append(console.SchemaFaults(wrong), faults...)
+		if upgrade.Obstacles(doc) == nil {
+			faults = append(faults, "The CIB has forms of an older schema. Run 'pcs cluster cib-upgrade' to rewrite them.")
+		}
 	}
 	c.Say(admin.RemoteWarnings(doc)...)
 	var cluster *conf.Corosync

@@ -61,8 +61,8 @@ func (t *toolCall) cibUpgrade(ctx context.Context) int {
 	}
 	var faults []cib.Fault
 	err := edit.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if faults = doc.Faults(); faults == nil {
-			upgrade.UpgradeSchema(doc)
+		if faults = upgrade.Obstacles(doc); faults == nil {
+			return upgrade.UpgradeSchema(doc)
 		}
 		return nil
 	})
