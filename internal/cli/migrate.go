@@ -197,7 +197,8 @@ func sbdSettings(c *console.Call) []conf.Attr {
 
 // quiet are variables that the distributions' files set although nothing
 // depends on them, or that mean the same to gpcsd.
-var quiet = []string{"PCSD_DEBUG", "PCSD_DISABLE_GUI", "PCSD_SESSION_LIFETIME", "RACK_ENV", "VALGRIND_OPTS", "COROSYNC_OPTIONS"}
+var quiet = []string{"PCSD_DEBUG", "PCSD_DISABLE_GUI", "PCSD_SESSION_LIFETIME", "RACK_ENV", "VALGRIND_OPTS", "COROSYNC_OPTIONS",
+	"PCMK_node_start_state", "PCMK_node_action_limit"}
 
 // forRemote are variables that say how remote nodes are connected to, with either stack.
 var forRemote = []string{"PCMK_authkey_location", "PCMK_ca_file", "PCMK_cert_file", "PCMK_key_file", "PCMK_crl_file"}

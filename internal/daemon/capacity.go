@@ -35,7 +35,7 @@ func (i *instance) tellCapacity(ctx context.Context) error {
 			dc, told = s.DC, controller.Capacity{}
 		}
 		now := capacity()
-		now.Waiting = int(i.waitingAgents.Load())
+		now.Waiting, now.ActionLimit = int(i.waitingAgents.Load()), i.settings.actionLimit
 		if dc != 0 && now != told && i.sendCapacity(ctx, dc, now) == nil {
 			told = now
 		}

@@ -57,7 +57,8 @@ type Daemon struct {
 	name string // host name
 
 	hostWarnings *hostWarnings
-	management   *managementAPI // set by Run
+	management   *managementAPI    // set by Run
+	variables    map[string]string // see processVariables
 
 	ctx       context.Context // of Run; instances live in it
 	noCgroups bool            // for tests, which leave no trace on the machine
@@ -86,6 +87,7 @@ func New(opts Options) (*Daemon, error) {
 		}
 	}
 	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: units.NewRemoteNode(opts.Root), hostWarnings: newHostWarnings(opts.Log)}
+	d.variables = processVariables(opts.Root)
 	d.units = units.New(units.Options{Root: opts.Root, Log: opts.Log, Want: d.components})
 	return d, nil
 }

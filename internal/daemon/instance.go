@@ -86,6 +86,11 @@ type instance struct {
 	asked         atomic.Int64  // counts the idle requests to the DC
 	questions     sync.Map      // by request ID, the channel to close when the DC responds
 
+	settings nodeSettings
+	// startStatePending is true while a join must apply settings.startState. A daemon that resumes running cluster
+	// services never sets it. settleStartState clears it.
+	startStatePending atomic.Bool
+
 	// shutOut is true if this node survived fencing by a device that unfences nodes when they join.
 	// It is set before restart is called.
 	shutOut bool
@@ -119,15 +124,20 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
+	settings, settingWarnings, err := loadNodeSettings(d.opts.Root, d.variables)
+	if err != nil {
+		return nil, err
+	}
 	disk, loaded, err := d.loadCIB()
 	if err != nil {
 		return nil, err
 	}
 	i := &instance{name: name, self: self, uuid: auth.NewUUID(), base: d.log, log: part(d.log, journal.Pacemakerd),
-		root: d.opts.Root, clusterName: cfg.Name, used: usedConfig{cfg, key},
+		root: d.opts.Root, clusterName: cfg.Name, used: usedConfig{cfg, key}, settings: settings,
 		restart: d.anew, depart: d.depart, awaits: d.awaits,
 		results: queue.New[history.Result](), remoteOrders: queue.New[remoteOrder](),
 		agentsWait: make(chan struct{}, 1), group: &errgroup.Group{}, done: make(chan struct{})}
+	i.startStatePending.Store(!resumed && settings.startState != "")
 	i.ctx, i.cancel = context.WithCancel(d.ctx)
 	defer func() {
 		if err != nil {
@@ -160,9 +170,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		return nil, err
 	}
 	i.warnings = i.newWarnings(d.hostWarnings)
-	if loaded.Trouble != "" {
-		i.warnings.Add(loaded.Trouble)
-	}
+	i.addStartWarnings(loaded, settingWarnings)
 	if i.watchdog, err = newSelfFencing(d.ctx, i, cfg); err != nil {
 		i.cluster.Close()
 		i.runner.Close()
@@ -173,6 +181,21 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	i.runner.LeaveAlone(controller.LeftAlone(i.cluster.Document())) // an inherited lease may have expired
 	i.handlers = i.messageHandlers(d)
 	return i, nil
+}
+
+// addStartWarnings reports the problems with the CIB and the node settings that were read at the start.
+func (i *instance) addStartWarnings(loaded store.Loaded, settingWarnings []string) {
+	if loaded.Trouble != "" {
+		i.warnings.Add(loaded.Trouble)
+	}
+	if loaded.Doc != nil {
+		if text := upgrade.NewerFeatureSet(loaded.Doc); text != "" {
+			i.warn(i.name + ": " + text)
+		}
+	}
+	for _, text := range settingWarnings {
+		i.warn(i.name + ": " + text)
+	}
 }
 
 // loadCIB opens the files of the CIB and reads what they hold. What a cluster of

@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/value"
 	"gpcs/internal/cluster/view"
 	"gpcs/internal/engine/agent"
 	"gpcs/internal/engine/history"
-	"gpcs/internal/helper"
 	"gpcs/internal/journal"
 	"gpcs/internal/remote/router"
 	remote "gpcs/internal/remote/tls"
@@ -53,11 +51,8 @@ func (i *instance) order(in view.Ballot, op history.Op) {
 // that says that they are there, before anything is started on them.
 func startStates(doc *cib.Document, batch []history.Result) (ops []cib.Op) {
 	for _, r := range batch {
-		node, standby := r.Op.Rsc.ID, r.StartState == "standby"
-		place := helper.AttributePlace{Scope: "nodes", NodeID: node, NodeName: node}
-		old := place.Find(doc, "standby")
-		if r.StartState != "" && standby != (old != nil && value.True(old.SelectAttrValue("value", ""))) {
-			ops = append(ops, place.Put(doc, "standby", "", map[bool]string{false: "off", true: "on"}[standby]))
+		if r.StartState != "" {
+			ops = append(ops, standbyChange(doc, history.Node{ID: r.Op.Rsc.ID, Name: r.Op.Rsc.ID}, r.StartState)...)
 		}
 	}
 	return ops

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -75,7 +76,8 @@ func (i *instance) ended(ctx context.Context, keys []string) {
 func (i *instance) record(ctx context.Context, id string, batch []history.Result) {
 	for ctx.Err() == nil {
 		r, doc := cib.Request{ID: id, Origin: i.name, Client: "crmd", User: "hacluster"}, i.cluster.Document()
-		r.Ops = append(startStates(doc, batch), history.Batch(doc, i.node(), batch, func(op history.Op) history.Agent { return i.facts.Known(op.Rsc) }, time.Now().Unix())...)
+		r.Ops = slices.Concat(i.ownStartState(doc, batch), startStates(doc, batch),
+			history.Batch(doc, i.node(), batch, func(op history.Op) history.Agent { return i.facts.Known(op.Rsc) }, time.Now().Unix()))
 		if len(r.Ops) == 0 {
 			return
 		}

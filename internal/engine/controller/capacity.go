@@ -14,6 +14,8 @@ type Capacity struct {
 	Processors int `json:"processors"`
 	Waiting    int `json:"waiting,omitempty"` // agents at work that use no processor
 	Load       int `json:"load"`              // processes that run or wait for a processor, per processor, in percent
+	// ActionLimit is the node's PCMK_node_action_limit, or 0. It takes precedence over node-action-limit.
+	ActionLimit int `json:"action_limit,omitempty"`
 }
 
 // agentsPerProcessor is Pacemaker's default of node-action-limit.
@@ -37,10 +39,10 @@ func (c *Controller) Capacity(now time.Time, node uint32, told Capacity) []Effec
 func (c *Controller) limit(now time.Time, g *graph.Graph) {
 	o := c.options(now)
 	c.load.Limits = transition.Limits{Batch: g.BatchLimit, Migrations: g.MigrationLimit, Node: func(name string) int {
-		if o.nodeActions > 0 {
-			return o.nodeActions
-		}
 		told := c.capacityOf(name)
+		if configured := o.configuredLimit(told); configured > 0 {
+			return configured
+		}
 		return o.agentsOn(told) + max(told.Waiting, c.longRunning[name])
 	}}
 }
@@ -65,13 +67,18 @@ func (c *Controller) capacityOf(name string) Capacity {
 	return Capacity{Processors: c.cfg.Processors}
 }
 
+// configuredLimit returns the action limit that an administrator has set for a node, or 0.
+func (o clusterOptions) configuredLimit(n Capacity) int {
+	return cmp.Or(max(0, n.ActionLimit), o.nodeActions)
+}
+
 // agentsOn is how many agents may run at a time on a node. A number that was
 // configured holds whatever the load is.
 func (o clusterOptions) agentsOn(n Capacity) int {
 	processors := max(1, n.Processors)
 	switch {
-	case o.nodeActions > 0:
-		return o.nodeActions
+	case o.configuredLimit(n) > 0:
+		return o.configuredLimit(n)
 	case o.loadThreshold > 0 && n.Load > busyAt*o.loadThreshold:
 		return processors
 	}

@@ -22,6 +22,8 @@ func TestAgentsAtATime(t *testing.T) {
 		{"load-threshold=50%", Capacity{Processors: 4, Load: 110}, 4},
 		{"load-threshold=0", Capacity{Processors: 4, Load: 900}, 8},
 		{"node-action-limit=3", Capacity{Processors: 4, Load: 900}, 3},
+		{"node-action-limit=3", Capacity{Processors: 4, ActionLimit: 7}, 7},
+		{"", Capacity{Processors: 4, ActionLimit: 1}, 1},
 		{"node-action-limit=0", Capacity{Processors: 1}, 2},
 		{"node-action-limit=-1", Capacity{Processors: 1}, 2},
 	} {

@@ -72,6 +72,9 @@ type Controller struct {
 	// deferredScores holds, by primitive, the latest change of a promotion score that has not caused a decision yet.
 	deferredScores map[string]Cause
 
+	// originalFeatureSet is the crm_feature_set that the CIB had before the DC of an older release lowered it, or "".
+	originalFeatureSet string
+
 	syncing int // seq of the membership change under way, 0 = none
 
 	born  time.Time // of the first view
@@ -99,6 +102,7 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 	if c.view.DC && c.doc != nil {
 		c.compare(seen)
 	}
+	c.trackFeatureSet(doc)
 	c.doc, c.seen = doc, seen
 	c.trackMigrations()
 	c.abandonDisconnected()
@@ -211,7 +215,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.relieve(now)
 	c.pauseForResults()
 	if c.tr == nil && c.syncing == 0 && !now.Before(c.notBefore) {
-		if ops := slices.Concat(c.configChanges(now), membership(c.cfg, c.doc, c.view), c.retract(),
+		if ops := slices.Concat(c.configChanges(now), c.featureSetChanges(), membership(c.cfg, c.doc, c.view), c.retract(),
 			remote.ForgetRemoved(c.doc), reprobes); len(ops) > 0 {
 			c.syncing = c.submitHere(append(ops, c.fencing.departures(now)...)...)
 		}

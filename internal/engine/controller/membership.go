@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"gpcs/internal/cib"
@@ -15,39 +14,13 @@ import (
 // membership returns the operations that bring the status section in line with the view, if any.
 func membership(cfg Config, doc *cib.Document, v View) []cib.Op {
 	var ops []cib.Op
-	if root := cib.NewElement("cib", "have-quorum", flag(v.Quorate), "dc-uuid", idText(v.Self),
-		"crm_feature_set", lowestFeatureSet(cfg, v)); !holds(doc.Root(), root) {
+	if root := cib.NewElement("cib", "have-quorum", flag(v.Quorate), "dc-uuid", idText(v.Self)); !holds(doc.Root(), root) {
 		ops = append(ops, modify(root))
 	}
 	for _, n := range v.Nodes {
 		ops = append(ops, nodeState(cfg, doc, n, v.Records)...)
 	}
 	return append(ops, awaitResults(doc, v)...)
-}
-
-// lowestFeatureSet is what the document is written for while nodes are
-// upgraded: what the oldest member understands. In Pacemaker that one is the DC.
-func lowestFeatureSet(cfg Config, v View) string {
-	lowest := cfg.FeatureSet
-	for _, n := range v.Nodes {
-		if n.Online && n.FeatureSet != "" && older(n.FeatureSet, lowest) {
-			lowest = n.FeatureSet
-		}
-	}
-	return lowest
-}
-
-// older compares crm_feature_set values number by number.
-func older(a, b string) bool {
-	numbers := func(s string) []int {
-		var out []int
-		for part := range strings.SplitSeq(s, ".") {
-			n, _ := strconv.Atoi(part) // what is no number is older than all
-			out = append(out, n)
-		}
-		return out
-	}
-	return slices.Compare(numbers(a), numbers(b)) < 0
 }
 
 func modify(e *cib.Element) cib.Op { return cib.Op{Kind: cib.Modify, XML: string(cib.Print(e))} }

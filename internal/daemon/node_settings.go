@@ -1,0 +1,121 @@
+package daemon
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"strconv"
+	"strings"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/conf"
+	"gpcs/internal/engine/history"
+	"gpcs/internal/helper"
+	"gpcs/internal/paths"
+)
+
+// The variables of Pacemaker's environment file that apply to a cluster member.
+const (
+	startStateVariable  = "PCMK_node_start_state"
+	actionLimitVariable = "PCMK_node_action_limit"
+)
+
+// nodeSettings holds the values of those variables.
+type nodeSettings struct {
+	startState  string // "standby", "online", or "" to leave the node attribute as it is
+	actionLimit int    // 0 if the cluster property applies
+}
+
+// readPacemakerVariables returns the variables in Pacemaker's environment files.
+func readPacemakerVariables(root paths.Root) (map[string]string, error) {
+	variables := map[string]string{}
+	for _, name := range []string{"/etc/default/pacemaker", "/etc/sysconfig/pacemaker"} {
+		data, err := os.ReadFile(root.Join(name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("read node settings: %w", err)
+		}
+		for _, a := range conf.ParseEnvironment(data) {
+			variables[a.Name] = a.Value
+		}
+	}
+	return variables, nil
+}
+
+// processVariables returns the node settings that the process has from elsewhere than Pacemaker's environment files,
+// such as a systemd drop-in. systemd also passes on the content of those files, but that copy becomes stale.
+// It must be called when the process starts.
+func processVariables(root paths.Root) map[string]string {
+	inFiles, _ := readPacemakerVariables(root) // loadNodeSettings reports the error
+	variables := map[string]string{}
+	for _, name := range []string{startStateVariable, actionLimitVariable} {
+		if text := os.Getenv(name); text != inFiles[name] {
+			variables[name] = text
+		}
+	}
+	maps.DeleteFunc(variables, func(_, text string) bool { return text == "" })
+	return variables
+}
+
+// loadNodeSettings reads the settings for a start of cluster services. The variables in fromProcess take precedence
+// over the files. An invalid value is ignored, as in Pacemaker, and described in warnings.
+func loadNodeSettings(root paths.Root, fromProcess map[string]string) (s nodeSettings, warnings []string, err error) {
+	variables, err := readPacemakerVariables(root)
+	if err != nil {
+		return s, nil, err
+	}
+	maps.Copy(variables, fromProcess)
+	invalid := func(name, expected string) {
+		warnings = append(warnings, fmt.Sprintf("%s=%s is invalid and is ignored. Set it to %s in /etc/default/pacemaker or "+
+			"/etc/sysconfig/pacemaker, and restart cluster services", name, variables[name], expected))
+	}
+	switch state := strings.ToLower(variables[startStateVariable]); state {
+	case "", "default":
+	case "standby", "online":
+		s.startState = state
+	default:
+		invalid(startStateVariable, "standby, online or default")
+	}
+	if text := variables[actionLimitVariable]; text != "" {
+		if limit, err := strconv.Atoi(text); err == nil && limit >= 0 {
+			s.actionLimit = limit
+		} else {
+			invalid(actionLimitVariable, "a non-negative integer")
+		}
+	}
+	return s, warnings, nil
+}
+
+// standbyChange returns the operation that gives a node a start state, or nil if the node has that state.
+func standbyChange(doc *cib.Document, node history.Node, state string) []cib.Op {
+	place := helper.AttributePlace{Scope: "nodes", NodeID: node.ID, NodeName: node.Name}
+	old, standby := place.Find(doc, "standby"), state == "standby"
+	if state == "" || standby == (old != nil && value.True(cib.Value(old, "value"))) {
+		return nil
+	}
+	return []cib.Op{place.Put(doc, "standby", "", map[bool]string{false: "off", true: "on"}[standby])}
+}
+
+// ownStartState returns the operation that gives this node its start state, if batch has the operation record of a
+// join. The DC waits for that record, so it starts nothing here before the state is in the CIB.
+func (i *instance) ownStartState(doc *cib.Document, batch []history.Result) []cib.Op {
+	for _, r := range batch {
+		if r.Record != nil && !r.Record.Update && i.startStatePending.Load() {
+			return standbyChange(doc, i.node(), i.settings.startState)
+		}
+	}
+	return nil
+}
+
+// settleStartState stops applying the start state once the node has joined a quorate partition with that state.
+// Until then, the CIB with the change can be discarded when the node meets the others.
+func (i *instance) settleStartState() {
+	if !i.startStatePending.Load() || !i.executor.Joined() {
+		return
+	}
+	if doc := i.cluster.Document(); value.True(cib.Value(doc.Root(), "have-quorum")) && standbyChange(doc, i.node(), i.settings.startState) == nil {
+		i.startStatePending.Store(false)
+	}
+}
