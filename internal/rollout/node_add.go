@@ -50,6 +50,10 @@ func (e *Env) AddNode(ctx context.Context, base []byte, cluster *conf.Corosync, 
 	if err != nil {
 		return nil, err
 	}
+	secrets, err := a.secretSteps()
+	if err != nil {
+		return nil, err
+	}
 	p := &Plan{say: e.Say, Steps: []Step{
 		a.step("remove what earlier clusters left", a.clean, a.takeBack),
 		a.step("store the tokens of all nodes", func(ctx context.Context) error { return a.shareHosts(ctx, append(cluster.NodeNames(), node.Name)) }, nil),
@@ -61,6 +65,7 @@ func (e *Env) AddNode(ctx context.Context, base []byte, cluster *conf.Corosync, 
 	if len(files) > 0 {
 		p.Steps = append(p.Steps, a.step("store the keys of the cluster", func(ctx context.Context) error { return a.put(ctx, files) }, nil))
 	}
+	p.Steps = append(p.Steps, secrets...)
 	next := cluster.Copy()
 	next.AddNodes([]conf.NewNode{a.node.NewNode})
 	if a.ties {
