@@ -48,12 +48,12 @@ func walkVisible(cmd *verb.Command, visit func(*verb.Command)) {
 
 // capabilities are the names under which playbooks ask what a pcs can do, as
 // its capabilities.xml defines them: those whose commands do here what is
-// written there. Missing are the update of disks without a restart, and the
-// removal of booth's tickets from the CIB when they leave its configuration.
+// written there. The update of SCSI devices without a restart is missing.
 func capabilities() []string { return strings.Fields(capabilityNames) }
 
 const capabilityNames = `
-booth booth.enable-authfile.set booth.enable-authfile.unset booth.ticket.cleanup booth.ticket.standby
+booth booth.enable-authfile.set booth.enable-authfile.unset booth.ticket.cleanup booth.ticket.cleanup.auto
+booth.ticket.standby
 cluster.config.backup-local cluster.config.restore-cluster cluster.config.restore-local cluster.config.uuid
 cluster.create cluster.create.enable cluster.create.local cluster.create.no-keys-sync
 cluster.create.separated-name-and-address cluster.create.start cluster.create.start.wait cluster.create.transport.knet
@@ -88,7 +88,7 @@ pcmk.constraint.order.simple pcmk.constraint.order.simple.options pcmk.constrain
 pcmk.constraint.ticket.set.options pcmk.constraint.ticket.simple pcmk.constraint.ticket.simple.constraint-id
 pcmk.properties.cluster pcmk.properties.cluster.config.output-formats pcmk.properties.cluster.defaults
 pcmk.properties.cluster.describe pcmk.properties.cluster.describe.output-formats
-pcmk.properties.operation-defaults
+pcmk.properties.cluster.set_properties.iso8601duration pcmk.properties.operation-defaults
 pcmk.properties.operation-defaults.config.output-formats pcmk.properties.operation-defaults.multiple
 pcmk.properties.operation-defaults.rule pcmk.properties.operation-defaults.rule-rsc-op
 pcmk.properties.operation-defaults.rule.hide-expired pcmk.properties.operation-defaults.rule.node-attr-type-number

@@ -60,6 +60,7 @@ var requestTypes = []Request{
 	CreateAlert{}, UpdateAlert{}, DeleteAlerts{}, AddRecipient{}, UpdateRecipient{}, DeleteRecipients{},
 	SetNodeMode{}, SetNodeAttributes{}, SetNodeUtilization{}, SetProperties{},
 	AddLevel{}, DeleteLevels{}, VerifyLevels{}, FenceNode{}, ConfirmFencing{}, CleanFenceHistory{},
+	CleanUpTickets{}, SetTicketStandby{},
 	EnableSBD{}, DisableSBD{},
 	StartCluster{}, StopCluster{}, SetClusterAutostart{}, DestroyCluster{}, ClearNode{}, GenerateUUID{},
 	CheckQnetdCertificate{}, SetUpQnetdCertificate{},

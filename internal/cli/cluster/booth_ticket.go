@@ -2,12 +2,10 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"slices"
-	"time"
 
 	"gpcs/internal/admin"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/verb"
 	"gpcs/internal/conf"
@@ -120,44 +118,13 @@ func boothTicketRemove(_ context.Context, c *console.Call) error {
 	return editBooth(c, func(b *conf.Booth) report.List { return b.RemoveTicket(c.Args[0]) })
 }
 
-// cleanupPatience is how long what needs a ticket may take to stop.
-const cleanupPatience = 2 * time.Minute
-
 func boothTicketCleanup(ctx context.Context, c *console.Call) error {
-	names := func(*cib.Document) []string { return c.Args }
-	if len(c.Args) == 0 {
-		b, err := booth(c)
-		if err != nil {
-			return err
-		}
-		booth, err := readBooth(c, b)
-		if err != nil {
-			return err
-		}
-		names = func(doc *cib.Document) []string { return admin.TicketsExcept(doc, b.instance, booth.Tickets()) }
-	}
-	used := false
-	err := c.EditCIB(ctx, func(doc *cib.Document) (out report.List) {
-		used, out = admin.ReleaseTickets(doc, names(doc))
-		return out
-	})
-	if err != nil {
-		return err
-	}
-	if used {
-		if idle, err := c.WaitIdle(ctx, cleanupPatience); err != nil || !idle {
-			return errors.Join(err, console.Fail("what needs the ticket has not stopped within %v; the ticket is in standby and was not cleaned up, "+
-				"see 'pcs status' and try again", cleanupPatience))
-		}
-	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.CleanupTickets(doc, names(doc)) })
+	instance, _ := c.Value("--name")
+	return command.CleanUpTickets{Names: c.Args, Instance: instance}.Run(ctx, c)
 }
 
 func ticketStandby(ctx context.Context, c *console.Call, standby bool) error {
-	if err := c.Conclude(conf.ValidateBoothTicketName(c.Args[0])); err != nil {
-		return err
-	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.StandbyTicket(doc, c.Args[0], standby) })
+	return command.SetTicketStandby{Name: c.Args[0], Standby: standby}.Run(ctx, c)
 }
 
 // boothTicket carries out "booth ticket grant" and "revoke": booth's daemons

@@ -35,7 +35,7 @@ type directFunc func(context.Context, paths.Root, *params) (any, error)
 func Commands() []Command { return catalog() }
 
 var catalog = sync.OnceValue(func() []Command {
-	return slices.Concat(aclCommands(), agentCommands(), alertCommands(), clusterCommands(), clusterServiceCommands(),
+	return slices.Concat(aclCommands(), agentCommands(), alertCommands(), boothCommands(), clusterCommands(), clusterServiceCommands(),
 		constraintCommands(), pairConstraintCommands(), fenceDeviceCommands(), fencingCommands(), nodeCommands(), qdeviceCommands(),
 		queryCommands(), resourceCreationCommands(), resourceStateCommands(), resourceEditCommands(), tagCommands())
 })
