@@ -179,7 +179,7 @@ func CreateAlert(doc *cib.Document, a AlertArgs) report.List {
 	}
 	id, own := a.Plain.Get("id")
 	if own && id != "" {
-		out = append(out, b.CheckNewID(id, "alert-id").Alone()...)
+		out = append(out, b.CheckNewID(id, "alert-id")...)
 	}
 	if out.Failed() {
 		return out
@@ -267,7 +267,7 @@ func AddRecipient(doc *cib.Document, alertID string, a AlertArgs, force bool) re
 	b := edit.NewIDs(doc)
 	id, own := a.Plain.Get("id")
 	if own && id != "" {
-		out = append(out, b.CheckNewID(id, "recipient-id").Alone()...)
+		out = append(out, b.CheckNewID(id, "recipient-id")...)
 	}
 	out = append(out, checkRecipient(alert, nil, value, force)...)
 	if out.Failed() {

@@ -68,6 +68,50 @@ func DescriptionLines(list []option.Property) []string {
 	return lines
 }
 
+// propertyMetadata is one property in the JSON output of 'pcs property describe'.
+type propertyMetadata struct {
+	Name           string   `json:"name"`
+	ShortDesc      string   `json:"shortdesc"`
+	LongDesc       string   `json:"longdesc"`
+	Type           string   `json:"type"`
+	Default        *string  `json:"default"`
+	EnumValues     []string `json:"enum_values"`
+	Required       bool     `json:"required"`
+	Advanced       bool     `json:"advanced"`
+	Deprecated     bool     `json:"deprecated"`
+	DeprecatedBy   []string `json:"deprecated_by"`
+	DeprecatedDesc *string  `json:"deprecated_desc"`
+	UniqueGroup    *string  `json:"unique_group"`
+	Reloadable     bool     `json:"reloadable"`
+}
+
+// PropertiesMetadata describes all cluster properties in the JSON form of pcs.
+type PropertiesMetadata struct {
+	Properties []propertyMetadata `json:"properties_metadata"`
+	ReadOnly   []string           `json:"readonly_properties"`
+}
+
+// DescribeProperties returns the metadata of all cluster properties, in Pacemaker's order.
+func DescribeProperties() PropertiesMetadata {
+	all := PropertiesMetadata{ReadOnly: []string{"last-lrm-refresh"}}
+	for _, p := range option.Properties() {
+		m := propertyMetadata{Name: p.Name, ShortDesc: p.Description, LongDesc: p.Description, Type: p.Type, EnumValues: p.Values,
+			Advanced: p.Advanced, Deprecated: p.Deprecated || p.ReplacedBy != "", DeprecatedBy: []string{}}
+		if p.Default != "" {
+			m.Default = &p.Default
+		}
+		if p.ReplacedBy != "" {
+			m.DeprecatedBy = []string{p.ReplacedBy}
+		}
+		all.Properties = append(all.Properties, m)
+		if p.Generated || p.Name == edit.NameOfCluster {
+			all.ReadOnly = append(all.ReadOnly, p.Name)
+		}
+	}
+	sort.Strings(all.ReadOnly)
+	return all
+}
+
 // readableNames are the names that web pages show; properties that have one
 // are the ones most people look for.
 var readableNames = map[string]string{

@@ -3,7 +3,6 @@ package admin
 import (
 	"fmt"
 	"slices"
-	"strconv"
 
 	"gpcs/internal/admin/edit"
 	"gpcs/internal/agentmeta"
@@ -131,12 +130,8 @@ func AddGuest(doc *cib.Document, node, resource string, options edit.Pairs, node
 		out = append(out, report.NewError("INVALID_OPTIONS", fmt.Sprintf("invalid guest %s %s, allowed options are: %s",
 			map[bool]string{true: "option", false: "options:"}[len(unknown) == 1], report.Quote(unknown), report.Quote(guestOptions))))
 	}
-	if v, given := options.Get("remote-port"); given {
-		if n, err := strconv.Atoi(v); err != nil || n < 1 || n > 65535 {
-			out = append(out, report.NewError("INVALID_OPTION_VALUE",
-				fmt.Sprintf("'%s' is not a valid remote-port value, use a port number (1..65535)", v)))
-		}
-	}
+	out = append(out, edit.CheckValues(options, report.Never, false,
+		edit.TimeRule("remote-connect-timeout"), edit.PortRule("remote-port"))...)
 	for _, r := range guestChange(doc, resource, options.With("remote-node", node), true) {
 		if r.Severity == report.Error { // that another command does more is not to be said here
 			out = append(out, r)

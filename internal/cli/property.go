@@ -80,7 +80,7 @@ func newPropertyDefaults() *verb.Command {
 
 func newPropertyDescribe() *verb.Command {
 	return verb.New(verb.Spec{
-		Use:        "describe [<property>...] [--full]",
+		Use:        "describe [<property>...] [--full] [--output-format text|json]",
 		Summary:    "Describe cluster properties.",
 		Options:    opt.List{opt.Full.WithHelp("Include advanced properties."), opt.TextOrJSON},
 		Examples:   []string{"no-quorum-policy"},
@@ -215,10 +215,15 @@ func namedProperties(c *console.Call, what string) ([]option.Property, error) {
 }
 
 func propertyDescribe(_ context.Context, c *console.Call) error {
-	if format, err := c.OutputFormat(); err != nil {
-		return err
-	} else if format != "text" {
-		return console.Fail("Unknown value '%s' for '--output-format' option. Supported value is: 'text'", format)
+	switch format, _ := c.Value("--output-format"); {
+	case !c.Has("--output-format") || format == "text":
+	case format != "json":
+		return console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'", format)
+	case len(c.Args) > 0 || c.Has("--full"):
+		return console.Fail("property filtering is not supported with --output-format=json")
+	default:
+		fmt.Fprintln(c.Stdout, edit.JSONLine(admin.DescribeProperties()))
+		return nil
 	}
 	known, err := namedProperties(c, "description")
 	if err != nil {

@@ -2,6 +2,7 @@ package constraint
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"gpcs/internal/admin/edit"
@@ -24,7 +25,15 @@ func (c Constraints) Commands() (commands, warnings []string) {
 			" Command for creating the constraint is omitted.", s.Attributes.ID))
 	}
 	for _, l := range c.Location {
-		note(l.command(), l.obstacle())
+		if obstacle := l.obstacle(); obstacle != "" {
+			note("", obstacle)
+			continue
+		}
+		if len(l.Attributes.Rules) > 1 {
+			warnings = append(warnings, fmt.Sprintf("Constraint '%s' contains more than one rule, which is no longer supported. "+
+				"Instead, each rule will be put in a separate constraint.", l.Attributes.ID))
+		}
+		commands = append(commands, l.commands()...)
 	}
 	for _, l := range c.Colocation {
 		note(l.command(), l.obstacle())
@@ -92,9 +101,7 @@ func (l Location) obstacle() string {
 	switch {
 	case l.Role != nil:
 		return fmt.Sprintf("Resource role detected in constraint '%s'", a.ID)
-	case len(a.Rules) > 1:
-		return fmt.Sprintf("Multiple rules detected in constraint '%s'", a.ID)
-	case len(a.Rules) == 1 && !a.Rules[0].Expressible():
+	case slices.ContainsFunc(a.Rules, func(r rules.Condition) bool { return !r.Expressible() }):
 		return fmt.Sprintf("Rule value that needs quoting detected in constraint '%s'", a.ID)
 	}
 	return lifetimeObstacle(a.ID, a.Lifetime)
@@ -136,7 +143,8 @@ func (l Location) target() string {
 	return edit.ShellQuote("regexp%" + deref(l.Pattern))
 }
 
-func (l Location) command() string {
+// commands returns one command for each rule, or one for the node.
+func (l Location) commands() (commands []string) {
 	a := l.Attributes
 	discovery := joined(edit.Given("resource-discovery", a.Discovery))
 	if len(a.Rules) == 0 {
@@ -144,12 +152,17 @@ func (l Location) command() string {
 		if a.Score != nil {
 			words = append(words, edit.ShellQuote("score="+*a.Score))
 		}
-		return commandLines(commandStart+strings.Join(words, " "), discovery)
+		return []string{commandLines(commandStart+strings.Join(words, " "), discovery)}
 	}
-	r := a.Rules[0]
-	options := joined(edit.Pairs{{Name: "id", Value: r.ID}, {Name: "constraint-id", Value: a.ID}}, edit.Given("resource-discovery", a.Discovery),
-		r.Options.Without(rules.RuleNameBoolean).Sorted())
-	return commandLines(commandStart+"location "+l.target()+" rule", options, edit.ShellQuote(r.Text))
+	for i, r := range a.Rules {
+		ids := edit.Pairs{{Name: "id", Value: r.ID}}
+		if i == 0 {
+			ids = ids.With("constraint-id", a.ID)
+		}
+		options := joined(ids, edit.Given("resource-discovery", a.Discovery), r.Options.Without(rules.RuleNameBoolean).Sorted())
+		commands = append(commands, commandLines(commandStart+"location "+l.target()+" rule", options, edit.ShellQuote(r.Text)))
+	}
+	return commands
 }
 
 func deref(s *string) string {

@@ -32,8 +32,8 @@ func AddOrder(doc *cib.Document, firstID, thenID string, options edit.Pairs, for
 	if out.Failed() {
 		return out
 	}
-	if sameGroup(cib.FindResource(doc, firstID), cib.FindResource(doc, thenID)) {
-		return append(out, report.Stop("CONSTRAINT_WITHIN_GROUP", "Cannot create an order constraint for resources in the same group"))
+	if bad := checkDistinctGroups(doc, firstID, thenID); bad != nil {
+		return append(out, bad...)
 	}
 	if _, given := options.Get("score"); given {
 		out = append(out, report.NewDeprecation("DEPRECATED_OPTION",
@@ -99,8 +99,21 @@ func orderAdded(firstID, thenID, how string, options edit.Pairs) report.Report {
 	return report.NewInfo("CONSTRAINT_ADDED", fmt.Sprintf("Adding %s %s (%s) (Options: %s)", firstID, thenID, how, strings.Join(words, " ")))
 }
 
-func sameGroup(a, b *cib.Element) bool {
-	return a != b && a.Parent() == b.Parent() && cib.IsTag(a.Parent(), "group")
+// checkDistinctGroups refuses an order between members of one group. The group already orders them, and a constraint
+// against that order keeps the group from stopping or moving.
+func checkDistinctGroups(doc *cib.Document, ids ...string) report.List {
+	members := map[*cib.Element]string{} // by group, the first member seen
+	for _, id := range ids {
+		e := cib.FindResource(doc, id, "primitive")
+		if e == nil || !cib.IsTag(e.Parent(), "group") {
+			continue
+		}
+		if other, seen := members[e.Parent()]; seen && other != id {
+			return report.List{report.Stop("CONSTRAINT_WITHIN_GROUP", "Cannot create an order constraint for resources in the same group")}
+		}
+		members[e.Parent()] = id
+	}
+	return nil
 }
 
 // sameOrders describes the constraints that order the same actions of the

@@ -70,6 +70,13 @@ func AddOrderSet(doc *cib.Document, sets []SetArg, options edit.Pairs, allow Ove
 	if out != nil {
 		return out.Alone()
 	}
+	var ids []string
+	for _, s := range sets {
+		ids = append(ids, s.Resources...)
+	}
+	if bad := checkDistinctGroups(doc, ids...); bad != nil {
+		return bad
+	}
 	return addSets(b, doc, setElement(b, "rsc_order", "order", sets, options), sets, allow, sameSets)
 }
 
