@@ -137,7 +137,8 @@ func (v Validation) check(ctx context.Context, env Env, a agentmeta.Agent) admin
 			r.ok, r.output = env.Agents().Check(ctx, a.Name, assignments)
 			results[key] = r
 		}
-		return r.ok, r.output
+		// A generic failure without output says nothing about the attributes, so it is not worth a warning.
+		return r.ok || r.output == "" && v != RequireValidation, r.output
 	}}
 }
 

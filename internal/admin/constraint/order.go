@@ -35,6 +35,9 @@ func AddOrder(doc *cib.Document, firstID, thenID string, options edit.Pairs, for
 	if bad := checkDistinctGroups(doc, firstID, thenID); bad != nil {
 		return append(out, bad...)
 	}
+	if options.Has("kind") && options.Has("score") { // Pacemaker's schema allows only one of them
+		return append(out, edit.ExclusiveOptions("", []string{"kind", "score"}))
+	}
 	if _, given := options.Get("score"); given {
 		out = append(out, report.NewDeprecation("DEPRECATED_OPTION",
 			"option 'score' is deprecated and might be removed in a future release, therefore it should not be used"))

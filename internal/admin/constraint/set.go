@@ -70,14 +70,14 @@ func AddOrderSet(doc *cib.Document, sets []SetArg, options edit.Pairs, allow Ove
 	if out != nil {
 		return out.Alone()
 	}
+	if out = addSets(b, doc, setElement(b, "rsc_order", "order", sets, options), sets, allow, sameSets); out.Failed() {
+		return out
+	}
 	var ids []string
 	for _, s := range sets {
 		ids = append(ids, s.Resources...)
 	}
-	if bad := checkDistinctGroups(doc, ids...); bad != nil {
-		return bad
-	}
-	return addSets(b, doc, setElement(b, "rsc_order", "order", sets, options), sets, allow, sameSets)
+	return append(out, checkDistinctGroups(doc, ids...)...)
 }
 
 // AddTicketSet adds a ticket constraint of resource sets.
