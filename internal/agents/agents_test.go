@@ -239,8 +239,31 @@ func TestCheck(t *testing.T) {
 		t.Errorf("%v, %q", ok, output)
 	}
 	ok, output := f.Check(ctx, agentmeta.Name{Standard: "stonith", Type: "fence_a"}, []string{"password=secret"})
-	if ok || output != "|action=validate-all password=secret" {
+	if ok || output != "|action=validate-all nodename=node1 password=secret" {
 		t.Errorf("options of devices go by standard input alone: %v, %q", ok, output)
+	}
+}
+
+func TestCheck_FenceAgentOnlyValidates(t *testing.T) {
+	f := machine(t, map[string]string{"usr/sbin/fence_a": `#!/bin/sh
+[ "$1" = -o ] || { echo $(cat); exit; }
+echo '<resource-agent name="fence_a"><parameters><parameter name="plug" required="1"><content type="string"/></parameter>
+</parameters><actions><action name="validate-all"/></actions></resource-agent>'
+`})
+	for _, c := range []struct {
+		param  string
+		ok     bool
+		output string
+	}{
+		{"action=reboot", true, "action=validate-all nodename=node1 plug=node1"},
+		{"pcmk_host_list=a", true, "action=validate-all nodename=node1 plug=node1"},
+		{"plug=7", true, "action=validate-all nodename=node1 plug=7"},
+		{"ip=a\naction=off", false, `parameter "ip" contains a line break`},
+	} {
+		ok, output := f.Check(t.Context(), agentmeta.Name{Standard: "stonith", Type: "fence_a"}, []string{c.param})
+		if ok != c.ok || output != c.output {
+			t.Errorf("Check(%q) = %v, %q, want %v, %q", c.param, ok, output, c.ok, c.output)
+		}
 	}
 }
 

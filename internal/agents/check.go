@@ -25,6 +25,9 @@ func (f Finder) Check(ctx context.Context, name agentmeta.Name, params []string)
 	if err != nil || agent.own != nil && name.IsStonith() {
 		return true, ""
 	}
+	if name.IsStonith() {
+		return f.checkFenceDevice(ctx, name.Type, params)
+	}
 	env := []string{"OCF_RESOURCE_INSTANCE=test", "OCF_CHECK_LEVEL=0"}
 	for _, p := range params {
 		env = append(env, "OCF_RESKEY_"+p)
@@ -33,13 +36,7 @@ func (f Finder) Check(ctx context.Context, name agentmeta.Name, params []string)
 		outcome, err := f.Run(ctx, name, "validate-all", env, askTimeout)
 		return err != nil || outcome.Code == 0, outcome.Output
 	}
-	args, input := []string{"validate-all"}, ""
-	if name.IsStonith() {
-		// Fence agents read their options from standard input, which unlike
-		// arguments and environment nobody else can see.
-		args, env, input = nil, nil, "action=validate-all\n"+strings.Join(params, "\n")+"\n"
-	}
-	out, err := f.run(ctx, name, agent.path, args, env, input)
+	out, err := f.run(ctx, name, agent.path, []string{"validate-all"}, env, "")
 	var failed *runError
 	if errors.As(err, &failed) {
 		output = strings.TrimSpace(failed.output + "\n" + string(out))
@@ -47,10 +44,10 @@ func (f Finder) Check(ctx context.Context, name agentmeta.Name, params []string)
 		switch {
 		case !errors.As(err, &exit):
 			return false, err.Error()
-		case name.IsOCF() && exit.ExitCode() == unimplemented:
+		case exit.ExitCode() == unimplemented:
 			return true, ""
 		case output == "" && exit.ExitCode() != 1:
-			output = fmt.Sprintf("The agent exited with status %d (%s)", exit.ExitCode(), Outcome{Code: exit.ExitCode()}.Word())
+			output = describeExit(exit.ExitCode())
 		}
 		return false, output
 	}
@@ -58,4 +55,26 @@ func (f Finder) Check(ctx context.Context, name agentmeta.Name, params []string)
 		return false, err.Error()
 	}
 	return true, string(out)
+}
+
+// checkFenceDevice implements Check for an installed fence agent.
+func (f Finder) checkFenceDevice(ctx context.Context, typ string, params []string) (ok bool, output string) {
+	values := map[string]string{}
+	for _, p := range params {
+		name, value, _ := strings.Cut(p, "=")
+		values[name] = value
+	}
+	result, err := f.ValidateFenceDevice(ctx, typ, values)
+	if err != nil {
+		return false, err.Error()
+	}
+	output = strings.TrimSpace(result.Stderr + result.Stdout)
+	if !result.Valid && output == "" && result.ExitCode != 1 {
+		output = describeExit(result.ExitCode)
+	}
+	return result.Valid, output
+}
+
+func describeExit(code int) string {
+	return fmt.Sprintf("The agent exited with status %d (%s)", code, Outcome{Code: code}.Word())
 }

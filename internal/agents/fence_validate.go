@@ -16,6 +16,7 @@ import (
 // Validation is the result of a fence agent's validate-all action.
 type Validation struct {
 	Valid          bool
+	ExitCode       int
 	Stdout, Stderr string
 }
 
@@ -58,7 +59,7 @@ func (f Finder) ValidateFenceDevice(ctx context.Context, typ string, params map[
 	var failed *runError
 	var exit *exec.ExitError
 	if errors.As(err, &failed) && errors.As(err, &exit) {
-		return Validation{Stdout: string(out), Stderr: strings.TrimLeft(failed.output+"\n", "\n")}, nil
+		return Validation{ExitCode: exit.ExitCode(), Stdout: string(out), Stderr: strings.TrimLeft(failed.output+"\n", "\n")}, nil
 	}
 	return Validation{Valid: err == nil, Stdout: string(out)}, err
 }

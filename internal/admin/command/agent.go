@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -123,10 +122,6 @@ func (v Validation) check(ctx context.Context, env Env, a agentmeta.Agent) admin
 		if v != RequireValidation && slices.ContainsFunc(params, func(p edit.Pair) bool { return p.Value == admin.SecretValue }) {
 			return true, "" // the agent would judge the placeholder instead of the secret
 		}
-		if a.Name.IsStonith() {
-			host, _ := os.Hostname()
-			params = checkedDevice(a, params, host)
-		}
 		var assignments []string
 		for _, p := range params {
 			assignments = append(assignments, p.Name+"="+p.Value)
@@ -140,19 +135,4 @@ func (v Validation) check(ctx context.Context, env Env, a agentmeta.Agent) admin
 		// A generic failure without output says nothing about the attributes, so it is not worth a warning.
 		return r.ok || r.output == "" && v != RequireValidation, r.output
 	}}
-}
-
-// checkedDevice returns the parameters that Pacemaker passes to a fence agent for validation. It removes the pcmk_
-// parameters, and adds host as the target if none is given.
-func checkedDevice(a agentmeta.Agent, params edit.Pairs, host string) edit.Pairs {
-	own := slices.DeleteFunc(slices.Clone(params), func(p edit.Pair) bool { return strings.HasPrefix(p.Name, "pcmk_") })
-	for _, name := range []string{"plug", "port"} {
-		if p := a.Parameter(name); p != nil && !p.Deprecated {
-			if !own.Has(name) {
-				own = append(own, edit.Pair{Name: name, Value: host})
-			}
-			break
-		}
-	}
-	return own
 }
