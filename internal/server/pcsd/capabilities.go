@@ -3,7 +3,8 @@ package pcsd
 import "strings"
 
 // Capabilities returns the sorted pcs names of the features that this node offers over the network. A feature is listed
-// only if gpcsd serves all of its endpoints.
+// only if gpcsd serves all of its endpoints. The exception is pcmk.cib.get, which pcsd 0.12 and all releases of gpcs
+// list without having its endpoint get_cib.
 //
 // corosync.quorum.device.client.model.net.certificates.local is left out although its commands exist. If it is listed,
 // the Ansible role ha_cluster calls them through the Python library of pcs, which a gpcs host does not have.
@@ -21,7 +22,7 @@ node.maintenance node.maintenance.all node.maintenance.list node.maintenance.wai
 node.remove.list node.standby node.standby.all node.standby.list node.standby.wait node.start-stop-enable-disable
 node.start-stop-enable-disable.stop-component node.utilization pcmk.acl.group pcmk.acl.role
 pcmk.acl.role.create-with-permissions pcmk.acl.role.delete-with-users-groups pcmk.acl.user pcmk.alert
-pcmk.alert.config.rest-api.v2 pcmk.cib.roles.promoted-unpromoted pcmk.constraint.colocation.set
+pcmk.alert.config.rest-api.v2 pcmk.cib.get pcmk.cib.roles.promoted-unpromoted pcmk.constraint.colocation.set
 pcmk.constraint.colocation.set.options pcmk.constraint.colocation.simple pcmk.constraint.config.output-formats
 pcmk.constraint.location.simple pcmk.constraint.location.simple.rule pcmk.constraint.no-autocorrect
 pcmk.constraint.order.set pcmk.constraint.order.set.options pcmk.constraint.order.simple pcmk.constraint.ticket.set
