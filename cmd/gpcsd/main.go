@@ -100,7 +100,7 @@ func run(ctx context.Context, debug bool) error {
 		log.Warn("GPCS_HISTORY_SIZE or GPCS_HISTORY_DAYS is not heeded", "err", err)
 	}
 	d, err := gpcsd.New(gpcsd.Options{Root: paths.FromEnv(), Log: log, Metrics: os.Getenv("GPCS_METRICS_LISTEN"), History: history,
-		NoPage: isSet("PCSD_DISABLE_GUI"), SessionIdle: sessionIdle(log), SettingsChanged: watchSettings(paths.FromEnv()),
+		NoPage: isSet("PCSD_DISABLE_GUI"), SessionIdle: sessionIdle(log), SettingsChanged: watchInstallation(paths.FromEnv()),
 		Ready: func() { notify(daemon.SdNotifyReady) }})
 	if err != nil {
 		return err

@@ -53,5 +53,22 @@ func watchSettings(root paths.Root) func() bool {
 	return func() bool { return !maps.Equal(initial, read()) }
 }
 
+// watchFile returns a function that reports whether another file has taken the place of the one at path since this call.
+func watchFile(path string) func() bool {
+	initial, initialErr := os.Stat(path)
+	return func() bool {
+		current, err := os.Stat(path)
+		return initialErr == nil && err == nil && !(os.SameFile(initial, current) && initial.ModTime().Equal(current.ModTime()))
+	}
+}
+
+// watchInstallation returns a function that reports whether a restart would give the daemon other settings or another
+// executable.
+func watchInstallation(root paths.Root) func() bool {
+	executable, _ := os.Executable() // without a path, only the settings are watched
+	settingsChanged, replaced := watchSettings(root), watchFile(executable)
+	return func() bool { return settingsChanged() || replaced() }
+}
+
 // isSet tells whether a variable says yes.
 func isSet(name string) bool { return value.True(strings.TrimSpace(os.Getenv(name))) }

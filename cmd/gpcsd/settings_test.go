@@ -60,3 +60,19 @@ func TestWatchSettings_ReportsChangedVariablesOnly(t *testing.T) {
 		}
 	}
 }
+
+func TestWatchFile_ReportsReplacement(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "gpcsd")
+	filetest.Write(t, path, "old", 0o755)
+	filetest.Write(t, path+".new", "new", 0o755)
+	replaced := watchFile(path)
+	if replaced() {
+		t.Error("replaced() = true for an untouched file, want false")
+	}
+	if err := os.Rename(path+".new", path); err != nil {
+		t.Fatal(err)
+	}
+	if !replaced() {
+		t.Error("replaced() = false after an upgrade, want true")
+	}
+}

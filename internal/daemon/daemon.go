@@ -44,7 +44,8 @@ type Options struct {
 	// without use, 0 = as usual.
 	NoPage      bool
 	SessionIdle time.Duration
-	// SettingsChanged reports whether the daemon would start with other settings now. It may be nil.
+	// SettingsChanged reports whether the daemon would start with other settings or another executable now.
+	// It may be nil.
 	SettingsChanged func() bool
 	// Ready is called once requests are answered; the service manager is told.
 	Ready func()

@@ -30,7 +30,7 @@ func (m *managementAPI) sync(ctx context.Context, c api.ClusterCommand) error {
 		return &api.Error{Code: api.CodeDenied, Message: "only root and hacluster may start or stop the management API"}
 	}
 	if m.opts.SettingsChanged != nil && units.APIStarted(m.opts.Root) && m.opts.SettingsChanged() {
-		return &api.Error{Code: api.CodeConflict, Message: "the settings of gpcsd have changed since it started"}
+		return &api.Error{Code: api.CodeConflict, Message: "the settings or the executable of gpcsd have changed since it started"}
 	}
 	return m.apply(ctx)
 }

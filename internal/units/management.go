@@ -20,7 +20,7 @@ const Pcsd = "pcsd"
 const daemonUnit = "gpcsd.service"
 
 // SyncAPI is the command that makes the daemon apply APIStarted. The daemon answers with api.CodeConflict if the API
-// is to start and the daemon's settings files have changed.
+// is to start and the daemon's settings files or its executable have changed.
 //
 // It is not "stop" with a component, because the daemons of earlier releases would leave the cluster for that.
 const SyncAPI = "sync-api"
@@ -59,8 +59,8 @@ func APIEnabled(root paths.Root) bool {
 	return err == nil
 }
 
-// StartAPI starts the management API of this node's daemon. If the daemon's settings files have changed, it restarts
-// the daemon in place, so that a restart of pcsd.service applies them.
+// StartAPI starts the management API of this node's daemon. If the daemon's settings files or its executable have
+// changed, it restarts the daemon in place, so that a restart of pcsd.service applies them.
 func StartAPI(ctx context.Context, root paths.Root) error {
 	if err := writeAPIState(root, apiStarted); err != nil {
 		return err
@@ -101,7 +101,7 @@ func writeAPIState(root paths.Root, state string) error {
 // restartDaemon restarts gpcsd.service and waits until the new daemon is ready.
 func restartDaemon(ctx context.Context, root paths.Root) error {
 	if !managed(root) {
-		return errors.New("the settings of gpcsd have changed. Restart gpcsd to apply them")
+		return errors.New("the settings or the executable of gpcsd have changed. Restart gpcsd to apply them")
 	}
 	conn, err := connect(ctx)
 	if err != nil {
@@ -110,7 +110,7 @@ func restartDaemon(ctx context.Context, root paths.Root) error {
 	defer conn.Close()
 	done := make(chan string, 1)
 	if _, err := conn.RestartUnitContext(ctx, daemonUnit, "fail", done); err != nil {
-		return fmt.Errorf("restart %s to apply its changed settings: %w", daemonUnit, err)
+		return fmt.Errorf("restart %s after a change of its settings or executable: %w", daemonUnit, err)
 	}
 	select {
 	case result := <-done:
