@@ -40,6 +40,8 @@ type Error struct {
 	WaitMS int64 `json:"wait,omitempty"`
 	// MayBeApplied is true if the DC refused a change that a previous DC may have applied.
 	MayBeApplied bool `json:"may_be_applied,omitempty"`
+	// Cause classifies a failed fencing, whose Code is always CodeInvalid. It is a fence.Cause, or empty.
+	Cause string `json:"cause,omitempty"`
 }
 
 // Error returns the message.

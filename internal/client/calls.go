@@ -96,7 +96,7 @@ func coded(err error) error {
 	}
 	var e api.Error
 	if json.Unmarshal([]byte(f.Body), &e) == nil && e.Message != "" {
-		f.Code, f.Reason, f.Err = e.Code, e.Message, &e
+		f.Code, f.Cause, f.Reason, f.Err = e.Code, e.Cause, e.Message, &e
 		if fault := api.Fault(e.Code); fault != nil {
 			f.Err = fault
 		}

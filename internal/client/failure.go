@@ -38,6 +38,7 @@ type Failure struct {
 	Status int    // of HTTP, 0 without an answer
 	Body   string // the daemon's own words, for LayerRequest
 	Code   string // of our API, "" else
+	Cause  string // of a failed fencing; see api.Error
 	Err    error
 
 	sent bool // the connection stood

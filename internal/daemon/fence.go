@@ -109,8 +109,13 @@ func (i *instance) requestFencing(ctx context.Context, ask controller.Ask) error
 		return &api.Error{Code: api.CodeNotRunning, Message: "cluster services on " + i.name + " ended before it was known what became of " +
 			ask.Target + "; see 'pcs stonith history' on another node"}
 	case answer.Error != "":
-		codes := map[fence.Cause]string{fence.NoDevice: api.CodeNotFound, fence.TimedOut: api.CodeTimeout}
-		return &api.Error{Code: cmp.Or(codes[answer.Cause], api.CodeInvalid), Message: answer.Error}
+		return fencingError(answer.Error, answer.Cause)
 	}
 	return err
+}
+
+// fencingError returns the API error for a failed fencing. Its code does not depend on the cause, because clients of
+// earlier releases know only api.CodeInvalid.
+func fencingError(message string, cause fence.Cause) *api.Error {
+	return &api.Error{Code: api.CodeInvalid, Message: message, Cause: string(cause)}
 }

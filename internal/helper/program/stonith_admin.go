@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/cib/value"
 	"gpcs/internal/client"
 	"gpcs/internal/console"
+	"gpcs/internal/fence"
 	"gpcs/internal/report"
 )
 
@@ -73,6 +74,7 @@ type stonithCommand struct {
 	run        func(*stonithCall, context.Context) int
 	needsAgent bool
 	// ownsConnection is true if the command needs no cluster, or has its own message for a stopped one.
+	// It is also true if the command only reads the CIB, which can come from CIB_file.
 	ownsConnection bool
 }
 
@@ -86,17 +88,17 @@ func stonithCommands() []stonithCommand {
 		{option: "confirm", run: fence(api.FenceConfirm)},
 		{option: "deregister", run: (*stonithCall).deregister},
 		{option: "fence", run: fence(api.FenceOff), ownsConnection: true},
-		{option: "history", run: (*stonithCall).showHistory},
+		{option: "history", run: (*stonithCall).showHistory, ownsConnection: true},
 		{option: "list-installed", run: (*stonithCall).listInstalled, ownsConnection: true},
 		{option: "validate", run: (*stonithCall).validateDevice, ownsConnection: true, needsAgent: true},
-		{option: "list-registered", run: (*stonithCall).listDevices},
+		{option: "list-registered", run: (*stonithCall).listDevices, ownsConnection: true},
 		{option: "metadata", run: (*stonithCall).showMetadata, ownsConnection: true, needsAgent: true},
 		{option: "query", run: (*stonithCall).queryDevice},
 		{option: "register", run: (*stonithCall).register, needsAgent: true},
 		{option: "unfence", run: fence(api.FenceOn), ownsConnection: true},
 		{option: "deregister-level", run: (*stonithCall).deregisterLevel},
-		{option: "last", run: (*stonithCall).showLast},
-		{option: "list", run: (*stonithCall).listDevices},
+		{option: "last", run: (*stonithCall).showLast, ownsConnection: true},
+		{option: "list", run: (*stonithCall).listDevices, ownsConnection: true},
 		{option: "register-level", run: (*stonithCall).registerLevel},
 		{option: "list-targets", run: (*stonithCall).listTargets},
 	}
@@ -235,10 +237,10 @@ func (s *stonithCall) fail(err error) int {
 func stonithExitStatus(err error) int {
 	var failure *client.Failure
 	if errors.As(err, &failure) {
-		switch failure.Code {
-		case api.CodeNotFound:
+		switch cause := fence.Cause(failure.Cause); {
+		case failure.Code == api.CodeNotFound, cause == fence.NoDevice:
 			return exitNoSuch
-		case api.CodeTimeout:
+		case failure.Code == api.CodeTimeout, cause == fence.TimedOut:
 			return exitTimeout
 		}
 	}

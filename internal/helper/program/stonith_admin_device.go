@@ -123,9 +123,10 @@ func (s *stonithCall) listTargets(ctx context.Context) int {
 }
 
 // listDevices lists the devices that this node may use. With a subject, it lists only those that can fence that node.
+// With CIB_file, it needs no running cluster.
 func (s *stonithCall) listDevices(ctx context.Context) int {
 	state, err := s.running(ctx)
-	if err != nil {
+	if err != nil && s.cibFile() == "" {
 		return s.fail(err)
 	}
 	doc, err := s.document(ctx)
@@ -144,9 +145,10 @@ func (s *stonithCall) listDevices(ctx context.Context) int {
 }
 
 // canFence reports whether a device can fence the subject. If the device does not respond, it adds a warning.
+// A device from CIB_file cannot be queried, so it qualifies unless its configuration excludes the subject.
 func (s *stonithCall) canFence(ctx context.Context, d fence.Device) bool {
-	if answer := d.CanFence(s.subject); answer != fence.Ask {
-		return answer == fence.Yes
+	if answer := d.CanFence(s.subject); answer != fence.Ask || s.cibFile() != "" {
+		return answer != fence.No
 	}
 	result, err := s.useDevice(ctx, api.DeviceCheck, d.ID, s.subject)
 	if err != nil {
@@ -223,6 +225,9 @@ func (s *stonithCall) editDevices(ctx context.Context, failure string, edit func
 func (s *stonithCall) currentDocument(ctx context.Context) (*cib.Document, error) {
 	if s.cibFile() != "" {
 		return s.document(ctx)
+	}
+	if _, err := s.running(ctx); err != nil {
+		return nil, err
 	}
 	return console.LiveCIB(ctx, s.Call)
 }
