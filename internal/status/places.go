@@ -1,6 +1,7 @@
 package status
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -93,15 +94,13 @@ func (v *View) One(id string, to *cib.Element) string {
 	if r == nil {
 		return ""
 	}
-	p := printer{Show: Show{Inactive: true, Release3: true}, view: v}
+	p := printer{Show: Show{Inactive: true, Release3: true}, view: v, inNode: true}
 	(&xmlDoc{p}).resource(to, r)
 	p.depth = 1
 	p.resource(r)
 	var b strings.Builder
 	for _, line := range strings.SplitAfter(p.String(), "\n") {
-		if !strings.HasSuffix(line, ":\n") { // the titles of groups and clones are omitted
-			b.WriteString(strings.TrimPrefix(strings.TrimLeft(line, " "), "* "))
-		}
+		b.WriteString(strings.TrimPrefix(strings.TrimPrefix(line, "  "), "* "))
 	}
 	return b.String()
 }
@@ -113,8 +112,7 @@ func (v *View) Line(id string) string {
 	if r == nil {
 		return ""
 	}
-	p := printer{Show: Show{Release3: true, Describe: true}, view: v}
-	return p.line(id, r, nil, false)
+	return fmt.Sprintf("%s\t(%s):\t %s", id, r.Agent(), r.state())
 }
 
 // StateText words the execution status of an operation as Pacemaker 3 does.

@@ -44,7 +44,6 @@ type Show struct {
 	Describe     bool     // descriptions of resources, in XML; Detail has them in the text
 	Nodeless     bool     // do not name the node that a resource is on
 	Brief        bool     // count resources by agent
-	RawFailures  bool     // failed operations with their keys and numbers, as Detail shows them
 	Timing       bool     // times in the operation history
 	OnlyNode     []string // names; nil = all
 	OnlyResource []string // ids; nil = all

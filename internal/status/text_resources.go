@@ -212,7 +212,7 @@ func (p *printer) notes(r *Resource, first ...string) string {
 	if len(notes) > 0 {
 		text = " (" + strings.Join(notes, ", ") + ")"
 	}
-	if r.Description != "" && p.describes() {
+	if r.Description != "" && p.Release3 && p.Describe {
 		text += " (" + r.Description + ")"
 	}
 	return text

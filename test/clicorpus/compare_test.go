@@ -29,7 +29,6 @@ var sanitized = []struct {
 	{regexp.MustCompile(`<(last_update|last_change) [^>]*/>`), `<$1/>`},
 	{regexp.MustCompile(`,? (last-rc-change|last-run|last_updated|start|finish|last-failure)=("[^"]*"|'[^']*')`), ``},
 	{regexp.MustCompile(`request="[^"]*"`), `request=""`},
-	{regexp.MustCompile(`(Created new pacemaker)-[\d.]+`), `$1`},
 	{regexp.MustCompile(`digest="[^"]*"`), ``},
 	{regexp.MustCompile(`/tmp/[^ "']*/`), `/tmp/`},
 	{regexp.MustCompile(`(?m)[ \t]+$`), ``},

@@ -3,8 +3,7 @@
 // under the programs' names. expected.txt lists those that agree, in all or in
 // their exit status alone; none of them may agree less than before. Most that
 // differ do so on purpose, by descriptions of options, which are in our own
-// words. The recordings are of Pacemaker 3.0.2; some error messages differ because
-// gpcs has the wording of 3.0.0. The recordings lie beside the repository, in ../shared/corpus/cli, and
+// words. The recordings lie beside the repository, in ../shared/corpus/cli, and
 // are no part of it; without them the test does not run.
 //
 // go test ./test/clicorpus -update writes the list anew.

@@ -27,7 +27,8 @@ all|A                With --query, print the value on every node.
 delay|d=TIME         Wait this long for further changes before writing the value to the CIB.
 private|p            Do not write the attribute to the CIB.
 set|s=ID             Put a new attribute into the attribute set with this ID.
-set-name|S=ID        Same as --set.
+set-name=ID          Same as --set.
+section|S=SECTION    Ignored, as in Pacemaker.
 refresh|R            Check that the cluster is running. The CIB always has the current values.
 quiet|q              An option of Pacemaker 2.1. Has no effect.
 pattern|P=REGEXP     Apply to all attributes whose names match.
@@ -49,17 +50,14 @@ func attrdUpdater(ctx context.Context, a *answer) int {
 	case !a.validWait():
 		return a.invalidOption(invalidWait)
 	case name == "" && !a.has("pattern") && command != "refresh":
-		return a.end(exitUsage, "Command requires --name or --pattern argument")
+		return a.end(exitUsage, "Command requires --name argument")
 	case err != nil || a.has("pattern") && (name != "" || command == "query"):
 		return a.end(exitUsage, "--pattern takes a regular expression in the place of --name, and is for changes")
 	}
 	doc, err := a.document(ctx)
 	switch {
-	case err == errToolStopped && command == "query":
-		return a.end(ExitDisconnected, "Could not connect to attribute manager: Connection refused")
 	case err == errToolStopped:
-		return a.end(ExitDisconnected, "Could not update %s=%s: Connection refused (111)",
-			cmp.Or(a.last("name"), a.last("pattern"), "(null)"), cmp.Or(a.last(a.lastOf("update", "update-both")), "(null)"))
+		return a.end(ExitDisconnected, "Could not connect to attrd: Connection refused")
 	case err != nil:
 		return a.cibError(err)
 	case command == "refresh":

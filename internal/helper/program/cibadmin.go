@@ -51,20 +51,14 @@ md5-sum-versioned|6  Print the versioned digest of the input.
 
 // cibadmin reads the document and changes it by the field's operations.
 func cibadmin(ctx context.Context, a *answer) int {
-	if len(a.rest) > 0 {
-		return a.end(exitUsage, "non-option ARGV-elements: %s", strings.Join(a.rest, " "))
-	}
 	timeout, ok := a.timeout()
-	if !ok && a.last("timeout") != "0" {
+	if !ok {
 		return a.invalidOption(invalidTimeout, a.last("timeout"))
 	}
 	if timeout > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
-	}
-	if a.lastOf("scope", "xpath") == "scope" && a.has("xpath") {
-		a.given = slices.DeleteFunc(a.given, func(w toolWord) bool { return w.name == "xpath" }) // the last one applies
 	}
 	if node := a.last("node"); node != "" && a.cibFile() == "" {
 		state, err := a.running(ctx)
@@ -91,7 +85,7 @@ func cibadmin(ctx context.Context, a *answer) int {
 		a.put(output, "")
 	}
 	for _, line := range strings.Split(strings.TrimSpace(errs.String()), "\n") {
-		if line != "" && line != strings.TrimSpace(digestLabel) {
+		if line != "" {
 			a.addError("%s", line)
 		}
 	}
@@ -156,7 +150,7 @@ func (t *toolCall) cibQuery(ctx context.Context) int {
 		return t.showAccess(doc, answer)
 	}
 	if answer.Tag == "cib" && t.cibFile() == "" {
-		sortRootAttributes(answer)
+		slices.SortStableFunc(answer.Attr, func(a, b cib.Attr) int { return place(a) - place(b) })
 	}
 	fmt.Fprint(t.Stdout, string(cib.Print(answer)))
 	return exitOK
@@ -166,11 +160,6 @@ func (t *toolCall) cibQuery(ctx context.Context) int {
 // Performance Co-Pilot's agent takes the time of the last change from its place among them.
 var firstAttributes = strings.Fields("crm_feature_set validate-with epoch num_updates admin_epoch " +
 	"cib-last-written update-origin update-client update-user have-quorum dc-uuid")
-
-// sortRootAttributes puts the attributes of a <cib> element into the order of firstAttributes.
-func sortRootAttributes(root *cib.Element) {
-	slices.SortStableFunc(root.Attr, func(a, b cib.Attr) int { return place(a) - place(b) })
-}
 
 func place(a cib.Attr) int {
 	if i := slices.Index(firstAttributes, a.Key); i >= 0 {

@@ -32,7 +32,6 @@ func (t *toolCall) cibWhole(ctx context.Context) (status int, ok bool) {
 	switch {
 	case t.has("empty"):
 		doc := helper.EmptyCIB(cmp.Or(t.last("empty"), release.NewestSchema))
-		sortRootAttributes(doc.Root())
 		fmt.Fprint(t.Stdout, string(doc.Bytes()))
 		return exitOK, true
 	case t.has("features"):
@@ -75,20 +74,15 @@ func (t *toolCall) cibUpgrade(ctx context.Context) int {
 	return exitOK
 }
 
-// digestLabel goes to standard error, so that scripts capture only the digest.
-const digestLabel = "Digest: "
-
 func (t *toolCall) cibDigest(digest func(*cib.Element) string) int {
 	text, err := t.givenXML()
 	if err != nil {
-		return t.fails(exitUsage, "Please supply XML to process with -X, -x, or -p")
+		fmt.Fprintln(t.Stderr, "Please supply XML to process with -X, -x or -p")
+		return exitUsage
 	}
 	e, err := cib.ParseElement([]byte(text))
 	if err != nil {
-		return t.fails(exitConfig, "Couldn't parse input from %s: %v", t.source(), err)
-	}
-	if t.has("md5-sum") {
-		fmt.Fprint(t.Stderr, digestLabel)
+		return t.fails(exitDataError, "Couldn't parse input from %s: %v", t.source(), err)
 	}
 	fmt.Fprintln(t.Stdout, digest(e))
 	return exitOK
@@ -189,11 +183,11 @@ func (t *toolCall) givenElement() (*cib.Element, int) {
 		}
 		return nil, t.fails(exitUsage, "The supplied command requires %sinput via --xml-file, --xml-text, or --xml-pipe", either)
 	case err != nil:
-		return nil, t.fails(exitConfig, "Couldn't parse input from %s: %s", t.source(), console.SystemReason(err))
+		return nil, t.fails(exitSoftware, "%v", err)
 	}
 	e, err := cib.ParseElement([]byte(text))
 	if err != nil {
-		return nil, t.fails(exitConfig, "Couldn't parse input from %s: %v", t.source(), err)
+		return nil, t.fails(exitDataError, "Couldn't parse input from %s: %v", t.source(), err)
 	}
 	t.warnOfScope()
 	return e, exitOK
@@ -332,6 +326,5 @@ func (t *toolCall) callFailed(err error) int {
 
 // refuseCall prints why the CIB manager refused a call, and returns status.
 func (t *toolCall) refuseCall(status int, reason string) int {
-	fmt.Fprintf(t.Stderr, "Call failed: %s\n", reason)
-	return status
+	return t.fails(status, "CIB API call failed: %s", reason)
 }

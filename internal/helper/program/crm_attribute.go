@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 
 	"gpcs/internal/admin"
@@ -55,10 +54,6 @@ quiet-old|Q          Same as --quiet.
 // oldAttributeOptions are options of old and their present names.
 var oldAttributeOptions = map[string]string{"attr-name": "name", "attr-value": "update", "get-value": "query", "delete-attr": "delete",
 	"attr-id": "id", "uname": "node", "node-uname": "node", "node-uuid": "node"}
-
-// attributeTypes are the valid values of --type.
-var attributeTypes = []string{"", "crm_config", "nodes", "status", "tickets", "rsc_defaults", "rsc-defaults", "op_defaults",
-	"op-defaults", "forever", "reboot"}
 
 // exitNoMessage is the exit status for a lifetime that is none (crm_error(8)).
 const exitNoMessage = 76
@@ -136,6 +131,9 @@ func (a *attributeTool) run(ctx context.Context) int {
 	if _, err := regexp.Compile(a.last("pattern")); err != nil {
 		return a.end(exitUsage, "Error: --pattern is no regular expression: %v", err)
 	}
+	if command != "query" && a.has("pattern") && a.impliesPermanent() {
+		return a.end(exitUsage, "Error: --pattern with --%s is for attributes until reboot: use --lifetime reboot, or --name for each attribute", command)
+	}
 	var err error
 	if a.doc, err = a.document(ctx); err != nil {
 		if errors.Is(err, cib.ErrDenied) {
@@ -146,7 +144,7 @@ func (a *attributeTool) run(ctx context.Context) int {
 	if a.place, err = a.attributePlace(ctx, a.doc); err != nil {
 		return a.end(exitNoSuch, "%v", err)
 	}
-	if life, ok := a.value("lifetime"); ok && life != "reboot" && life != "forever" || !slices.Contains(attributeTypes, a.last("type")) {
+	if life, ok := a.value("lifetime"); ok && life != "reboot" && life != "forever" {
 		return a.end(exitNoMessage, "Error performing operation: No message of desired type")
 	}
 	a.place.Set, _ = a.value("set-name")
@@ -158,6 +156,13 @@ func (a *attributeTool) run(ctx context.Context) int {
 		return a.remove(ctx, found)
 	}
 	return a.update(ctx, found)
+}
+
+// impliesPermanent reports whether the options select permanent attributes by other means than a plain
+// "--type nodes". A pattern must not change those by accident.
+func (a *attributeTool) impliesPermanent() bool {
+	kind, life := a.last("type"), a.last("lifetime")
+	return kind != "status" && kind != "reboot" && life != "reboot" && (kind != "nodes" || life != "")
 }
 
 // matches are the attributes that the options mean.

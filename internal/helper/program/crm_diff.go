@@ -24,19 +24,18 @@ no-version|u           Omit the versions from the patch.
 // The exit status is 1 if the documents differ.
 func crmDiff(_ context.Context, a *answer) int {
 	if a.has("cib") && a.has("no-version") {
-		a.addError("error: -u/--no-version incompatible with -c/--cib")
-		return a.end(exitUsage, "")
+		return a.end(exitUsage, "-u/--no-version incompatible with -c/--cib")
 	}
 	if a.has("patch") && a.has("no-version") {
 		a.addError("Warning: -u/--no-version ignored with -p/--patch")
 	}
-	first, err := a.diffInput("original", "original-string")
+	first, code, err := a.diffInput("original", "original-string")
 	if err != nil {
-		return a.end(exitDataError, "Could not parse the first XML fragment: %v", err)
+		return a.end(code, "Could not parse the first XML fragment: %v", err)
 	}
-	second, err := a.diffInput("new", "new-string", "patch")
+	second, code, err := a.diffInput("new", "new-string", "patch")
 	if err != nil {
-		return a.end(exitDataError, "Could not parse the second XML fragment: %v", err)
+		return a.end(code, "Could not parse the second XML fragment: %v", err)
 	}
 	if !a.has("patch") {
 		return a.printDiff(first, second)
@@ -71,26 +70,28 @@ func (a *answer) printDiff(before, after *cib.Element) int {
 }
 
 // diffInput parses the XML that the last of these options gives. An option whose name ends in
-// "-string" gives the text, and the others name a file.
-func (a *answer) diffInput(options ...string) (*cib.Element, error) {
-	option, file := a.lastOf(options...), "-"
+// "-string" gives the text, and the others name a file. If err is not nil, code is the exit status.
+func (a *answer) diffInput(options ...string) (e *cib.Element, code int, err error) {
+	var data []byte
+	option, prefix := a.lastOf(options...), ""
 	switch {
 	case strings.HasSuffix(option, "-string"):
-		return cib.ParseElement([]byte(a.last(option)))
+		data = []byte(a.last(option))
 	case option != "":
-		file = a.last(option)
-	case !a.has("stdin"):
-		return nil, fmt.Errorf("no --%s given", options[0])
+		data, err = a.input(a.last(option))
+		prefix = a.last(option) + ": "
+	case a.has("stdin"):
+		data, err = a.input("-")
+	default:
+		err = fmt.Errorf("no --%s given", options[0])
 	}
-	data, err := a.input(file)
 	if err != nil {
-		return nil, err
+		return nil, exitNoInput, err
 	}
-	e, err := cib.ParseElement(data)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", file, err)
+	if e, err = cib.ParseElement(data); err != nil {
+		return nil, exitDataError, fmt.Errorf("%s%w", prefix, err)
 	}
-	return e, nil
+	return e, exitOK, nil
 }
 
 // putXML adds a document to the answer; within XML it stands as text.

@@ -1,7 +1,6 @@
 package program
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -37,9 +36,6 @@ func crmError(_ context.Context, a *answer) int {
 		}
 		found := unknown
 		found.Code = n
-		if !a.has("exit") && n > 0 {
-			found.Text = fmt.Sprintf("Unknown error %d", n)
-		}
 		for _, c := range known {
 			if c.Code == n || c.Code == -n && c.Code > 0 && !a.has("exit") {
 				found.Name, found.Text = c.Name, c.Text
@@ -90,15 +86,12 @@ func exitText(status int) string {
 	return "Unknown exit status"
 }
 
-// systemCodes returns the errno values that Pacemaker knows.
+// systemCodes returns the errno values of Linux.
 func systemCodes() []helper.ResultCode {
-	unknown := []syscall.Errno{unix.ELNRNG, unix.ENOCSI, unix.ENOANO, unix.EBFONT, unix.EADV, unix.ESRMNT, unix.EDOTDOT,
-		unix.ETOOMANYREFS, unix.ENOTNAM, unix.ENAVAIL}
-	aliases := map[string]string{"EDEADLK": "EDEADLOCK", "ENOTSUP": "EOPNOTSUPP", "EFSCORRUPTED": "EUCLEAN"}
 	var list []helper.ResultCode
-	for n := syscall.Errno(1); n <= unix.EKEYREJECTED; n++ {
-		if name := unix.ErrnoName(n); name != "" && !slices.Contains(unknown, n) {
-			list = append(list, helper.ResultCode{Code: int(n), Name: cmp.Or(aliases[name], name), Text: sentence(n.Error())})
+	for n := syscall.Errno(1); n <= unix.EHWPOISON; n++ {
+		if name := unix.ErrnoName(n); name != "" {
+			list = append(list, helper.ResultCode{Code: int(n), Name: name, Text: sentence(n.Error())})
 		}
 	}
 	return list

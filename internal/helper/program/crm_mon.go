@@ -72,7 +72,7 @@ func (t *toolCall) showCluster(ctx context.Context) int {
 		return code
 	}
 	if text := a.monMisuse(); text != "" {
-		return a.invalidOption("%s", text)
+		return a.end(exitUsage, "%s", text)
 	}
 	show, err := a.monShow(a.xml || a.has("as-xml"))
 	if err != nil {

@@ -7,7 +7,6 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
-	"gpcs/internal/console"
 )
 
 const crmNodeOptions = `
@@ -28,17 +27,15 @@ func crmNode(ctx context.Context, a *answer) int {
 	case command == "":
 		return a.end(exitUsage, "Must specify a command option")
 	case command == "remove" && !a.has("force"):
-		return a.end(exitUsage, "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, "+
+		a.addError("The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, " +
 			"the --force flag is required in order to proceed.")
+		return a.end(exitUsage, "")
 	}
 	state, err := a.running(ctx)
 	switch {
-	case err == errToolStopped && command == "remove":
-		return a.end(ExitDisconnected, "Could not purge node %s from controller: Connection refused", a.last("remove"))
-	case err == errToolStopped && (command == "list" || command == "partition" || console.IsTerminal(console.Under(a.Stderr))):
-		return a.end(ExitDisconnected, "Could not connect to controller: Connection refused")
 	case err == errToolStopped:
-		return a.end(ExitDisconnected, "") // Pacemaker gives scripts only the exit status
+		a.addError("error: Could not connect to controller: Connection refused")
+		return a.end(ExitDisconnected, "")
 	case err != nil:
 		return a.cibError(err)
 	}

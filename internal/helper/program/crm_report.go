@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,7 +34,7 @@ nodes|n=NODES         Collect from these nodes instead of all nodes.
 single-node|S         Collect from this node only.
 as-directory|d        Write a directory instead of an archive.
 sos-mode              Collect from this node only, for sos.
-no-search|M           Has no effect, because gpcsd knows where its log is.
+no-search|M           Do not search for log files. This is the default.
 logfile|l=FILE        Also include this file from this node, without secrets. This option can be repeated.
 log-pattern|L=REGEXP  Copy the log lines that match into analysis.txt. This option can be repeated.
 sanitize|p=REGEXP     Also mask the values of the CIB attributes whose names match. This option can be repeated.
@@ -40,8 +42,8 @@ rsh|e=COMMAND         Has no effect, because gpcsd collects the data without ssh
 user|u=USER           Has no effect, because gpcsd collects the data without ssh.
 cluster|c=TYPE        The cluster type. Only corosync is valid.
 corosync|C            Same as --cluster=corosync.
-max-depth|D=DEPTH     Has no effect, because gpcsd does not search for files.
-verbose|V             Has no effect, because the tools have no debug log.
+max-depth|D=DEPTH     The maximum depth of the search for log files. gpcs does not search; use --logfile.
+verbose|V             List the collected files.
 version|v             Print the version.
 features              Same as --version.
 `
@@ -98,6 +100,11 @@ func crmReport(ctx context.Context, t *toolCall) int {
 	if err != nil {
 		return t.fails(exitError, "%v", err)
 	}
+	if t.has("verbose") {
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			t.fails(exitOK, "Collected %s", name)
+		}
+	}
 	t.fails(exitOK, "Collected results are available in %s", dest)
 	return exitOK
 }
@@ -152,6 +159,10 @@ func (t *toolCall) amendReport(ctx context.Context, files map[string][]byte) err
 	}
 	for i, name := range t.values("logfile") {
 		data, err := bounded.ReadFile(name, backup.MaxReportSize)
+		if errors.Is(err, fs.ErrNotExist) { // scripts name the logs of Pacemaker and Corosync
+			t.fails(exitOK, "warning: skipping %s, which does not exist", name)
+			continue
+		}
 		if err != nil {
 			return err
 		}

@@ -119,7 +119,7 @@ func resourceCommands() []resourceCommand {
 	}
 }
 
-const needsResource = "Must supply a resource id with -r"
+const needsResource = "Must supply a resource ID with -r/--resource"
 
 // crmResource shows and changes resources: crm_resource(8).
 func crmResource(ctx context.Context, a *answer) int {
@@ -128,7 +128,7 @@ func crmResource(ctx context.Context, a *answer) int {
 	if slices.ContainsFunc(a.values("option"), func(o string) bool { return !strings.Contains(o, "=") }) {
 		return a.invalidOption("Error parsing option --option")
 	}
-	if _, ok := a.timeout(); !ok {
+	if timeout, ok := a.timeout(); !ok || timeout == 0 && a.has("timeout") && a.lastOf("wait", "restart") != "" {
 		return a.end(exitInvalid, invalidTimeout, a.last("timeout"))
 	}
 	if text := a.resourceMisuse(); text != "" {
@@ -191,14 +191,14 @@ func (a *answer) resourceMisuse() string {
 		for i, word := range a.rest {
 			text += fmt.Sprintf("\n[%d of %d] %s", i+1, len(a.rest), word)
 		}
-		return text + "\n"
+		return text
 	}
 	if !a.has("class") && !a.has("provider") && !a.has("agent") {
 		return ""
 	}
 	switch {
 	case a.has("resource"):
-		return "--resource cannot be used with --class, --agent, and --provider"
+		return "--class, --agent, and --provider cannot be used with -r/--resource"
 	case !a.has("validate") && a.forced() == "":
 		return "--class, --agent, and --provider can only be used with --validate and --force-*"
 	}
@@ -227,7 +227,7 @@ func (r *resourceTool) open(ctx context.Context, command resourceCommand) int {
 		r.addError("%s", console.FormerName(r.id, id))
 		r.id = id
 	}
-	if r.has("resource") && !strings.HasPrefix(command.option, "list") && command.option != "delete" {
+	if r.has("resource") && !slices.Contains([]string{"list", "list-cts", "list-operations", "list-all-operations", "delete"}, command.option) {
 		if r.rsc = r.cluster.Find(r.id); r.rsc == nil || r.id == "" {
 			return r.end(exitNoSuch, "Resource '%s' not found\nError performing operation: No such object", r.id)
 		}
@@ -273,14 +273,15 @@ const invalidTimeout = "invalid --timeout value %q: expected a duration such as 
 // exitTimeout is the status of what was not over in time (crm_error(8)).
 const exitTimeout = 124
 
-// timeout reads --timeout: "30", "30s", "2min" or "500ms"; 0 if it is not given.
+// timeout parses --timeout, such as "30", "2min" or "500ms". It returns 0 if the option is absent or not
+// positive, and false if the value is not a duration.
 func (t *toolCall) timeout() (time.Duration, bool) {
 	text, given := t.value("timeout")
 	if !given {
 		return 0, true
 	}
 	ms, ok := durationMS(text)
-	return time.Duration(ms) * time.Millisecond, ok && ms > 0
+	return time.Duration(max(ms, 0)) * time.Millisecond, ok
 }
 
 // intervalMS reads an interval in milliseconds; "" is 0.

@@ -47,7 +47,7 @@ func (a *answer) agentAction(ctx context.Context) int {
 		if target, code = a.forceable(ctx, id, asked, action); code != exitOK {
 			return code
 		}
-	} else if target.Agent == (agentmeta.Name{}) {
+	} else if target.Agent.Type == "" {
 		return a.end(exitUsage, needsResource)
 	} else {
 		target.Env = []string{"OCF_RESOURCE_INSTANCE=test"} // agents ask for one
@@ -70,8 +70,6 @@ func (a *answer) agentAction(ctx context.Context) int {
 	}
 	outcome, err := a.Agents().Run(ctx, target.Agent, action, target.Env, target.Timeout)
 	switch {
-	case target.Agent.Type == "":
-		return a.end(exitUsage, "%s:%s: is not a known resource", target.Agent.Standard, target.Agent.Provider)
 	case errors.Is(err, agents.ErrNotInstalled):
 		return a.end(exitUsage, "%s is not a known resource", target.Agent)
 	case err != nil:
@@ -135,7 +133,7 @@ func (a *answer) forceable(ctx context.Context, id, option, action string) (admi
 	}
 	unable := func(what string) (admin.DebugTarget, int) {
 		a.addError("Sorry, the %s option doesn't support %s resources", option, what)
-		return admin.DebugTarget{}, a.end(exitUnimplemented, "Error performing operation: %s", exitText(exitUnimplemented))
+		return admin.DebugTarget{}, a.end(exitUnimplemented, "")
 	}
 	switch {
 	case e.Tag == "group":
@@ -144,7 +142,7 @@ func (a *answer) forceable(ctx context.Context, id, option, action string) (admi
 		return unable("bundled")
 	case e.SelectAttrValue("class", "") == "stonith" && option != "validate":
 		a.addError("Sorry, the %s option doesn't support %s resources yet", option, "stonith")
-		return admin.DebugTarget{}, a.end(exitUnimplemented, "Error performing operation: %s", exitText(exitUnimplemented))
+		return admin.DebugTarget{}, a.end(exitUnimplemented, "")
 	}
 	target, reports := admin.Debuggable(doc, e.SelectAttrValue("id", ""), "", action, a.Clock())
 	if reports.Failed() {
@@ -192,15 +190,11 @@ func (a *answer) listAgents() int {
 		if len(finder.Fence()) > 0 {
 			have = append(have, "stonith")
 		}
-		order := []string{"ocf", "lsb", "systemd", "service", "stonith"}
+		order := []string{"ocf", "lsb", "service", "systemd", "stonith"}
 		slices.SortFunc(have, func(x, y string) int { return slices.Index(order, x) - slices.Index(order, y) })
 		return a.putNames(namedList("standards"), have)
 	case a.has("list-ocf-providers"):
-		e := cib.NewElement("providers", "standard", "ocf")
-		for _, p := range finder.Providers() {
-			e.AddChild(textElement("provider", p))
-		}
-		return a.print(e, "%s", wordLines(finder.Providers()))
+		return a.putNames(namedList("providers"), finder.Providers())
 	}
 	if agent, ok := a.value("list-ocf-alternatives"); ok {
 		e := cib.NewElement("providers", "for", agent)
@@ -211,11 +205,11 @@ func (a *answer) listAgents() int {
 				e.AddChild(textElement("provider", p))
 			}
 		}
+		a.put(e, "%s", wordLines(have))
 		if have == nil {
-			a.addError("No OCF providers found for %s", agent)
-			return a.end(exitNoSuch, "Error performing operation: No such object")
+			return a.end(exitError, "No OCF providers found for agent %s\nError performing operation: Error occurred", agent)
 		}
-		return a.print(e, "%s", wordLines(have))
+		return a.end(exitOK, "")
 	}
 	return a.agentsOf(a.last("list-agents"))
 }
@@ -250,8 +244,7 @@ func (a *answer) agentsOf(spec string) int {
 		if provider != "" {
 			of = " and provider '" + provider + "'"
 		}
-		a.addError("No agents found for standard '%s'%s", standard, of)
-		return a.end(exitError, "Error performing operation: Error occurred")
+		return a.end(exitError, "No agents found for standard '%s'%s\nError performing operation: Error occurred", standard, of)
 	}
 	for _, n := range names {
 		e.AddChild(textElement("agent", n))
@@ -272,8 +265,10 @@ func (a *answer) metadata(ctx context.Context, spec string) int {
 	case err != nil:
 		return a.end(exitError, "Metadata query for %s failed: %v", spec, err)
 	}
-	xml := cib.NewElement("metadata")
-	xml.CreateCData(string(text))
+	var xml *cib.Element
+	if a.xml {
+		xml, _ = cib.ParseElement(text) // nil if the agent printed no XML
+	}
 	return a.print(xml, "%s", text)
 }
 

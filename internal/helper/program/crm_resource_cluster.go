@@ -90,23 +90,18 @@ func (a *answer) restart(ctx context.Context) int {
 	if !a.has("resource") {
 		return a.end(exitUsage, needsResource)
 	}
-	r := &resourceTool{answer: a, id: a.last("resource")}
-	if code := r.open(ctx, resourceCommand{option: "restart"}); code != exitOK {
-		return code
-	}
-	if _, count := r.activeOn(false); count == 0 {
-		a.addError("%s is not running anywhere and so cannot be restarted", r.id)
-		return r.failsWith(exitNoSuch)
-	}
 	if a.cibFile() != "" {
 		return a.end(exitUsage, "--restart needs a running cluster, but the CIB is the file %s", a.cibFile())
 	}
-	args := []string{"resource", "restart", r.id}
+	args := []string{"resource", "restart", a.last("resource")}
 	if node, ok := a.value("node"); ok {
 		args = append(args, node)
 	}
 	if timeout, _ := a.timeout(); timeout > 0 {
 		args = append(args, "--wait="+strconv.Itoa(int((timeout+time.Second-1)/time.Second)))
+	}
+	if a.format == "text" {
+		return a.pcs(ctx, a.Env, args) // shows progress while it waits
 	}
 	return a.runPcs(ctx, args...)
 }

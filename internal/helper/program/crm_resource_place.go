@@ -132,8 +132,7 @@ func (r *resourceTool) setEnd(s *admin.MoveConstraint) int {
 	}
 	var known bool
 	if s.Until, known = admin.LifetimeEnd(life, r.Now); !known {
-		r.addError("Invalid duration specified: %s\nPlease refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", life)
-		return r.end(exitUsage, "")
+		return r.end(exitUsage, "Invalid duration specified: %s\nPlease refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", life)
 	}
 	r.put(nil, "Migration will take effect until: %s\n", s.Until.UTC().Format("2006-01-02 15:04:05Z"))
 	return exitOK
@@ -234,7 +233,7 @@ func constraintXML(e *cib.Element) string {
 // fail has the cluster believe that a resource failed on a node.
 func (r *resourceTool) fail(ctx context.Context) int {
 	if r.cibFile() != "" {
-		return r.end(ExitDisconnected, "Error connecting to controller: Connection refused\nError performing operation: Not connected")
+		return r.end(ExitDisconnected, "Error connecting to the controller: Connection refused\nError performing operation: Not connected")
 	}
 	if r.rsc.Kind != model.Primitive {
 		return r.end(exitInvalidParameter, "Only a primitive can fail, and '%s' is none: name one of its members\nError performing operation: %s",
@@ -281,9 +280,5 @@ func (r *resourceTool) remove(ctx context.Context) int {
 	if e == nil || e.Tag != r.last("resource-type") {
 		return r.end(exitOK, "")
 	}
-	if err := r.change(ctx, cib.Op{Kind: cib.Delete, Path: helper.Path(e)}); err != nil {
-		status, reason := refusal(err)
-		return r.end(status, "Could not delete resource %s: %s\nError performing operation: %s", r.id, reason, exitText(status))
-	}
-	return r.end(exitOK, "")
+	return r.apply(ctx, cib.Op{Kind: cib.Delete, Path: helper.Path(e)})
 }

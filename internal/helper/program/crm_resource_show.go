@@ -86,8 +86,8 @@ func (r *resourceTool) locate(context.Context) int {
 			text += "resource " + r.id + " is running on: " + p.Node + promoted + "\n"
 		}
 	}
-	if len(places) == 0 && !r.has("quiet") && !r.xml {
-		r.addError("resource %s is NOT running", r.id)
+	if len(places) == 0 && !r.has("quiet") {
+		text = "resource " + r.id + " is NOT running\n"
 	}
 	return r.print(nodes, "%s", text)
 }

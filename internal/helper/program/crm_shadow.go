@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"syscall"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/console"
@@ -26,9 +25,9 @@ create-empty|e=NAME     Create a shadow copy with an empty configuration.
 commit|C=NAME           Replace the live configuration with a shadow copy. Requires --force.
 delete|D=NAME           Delete a shadow copy. Requires --force.
 reset|r=NAME            Replace a shadow copy with the live CIB.
-switch|s=NAME           Start a shell in which a shadow copy is the active one.
+switch|s=NAME           Print how to make a shadow copy the active one.
 force|f                 Confirm a command that overwrites or deletes data.
-batch|b                 Do not start a shell that uses the shadow copy. No shell is started without a terminal.
+batch|b                 Do not start a shell that uses the shadow copy. This is the default.
 all|a                   With --commit, replace the status section too.
 validate-with|v=SCHEMA  With --create-empty, use this schema.
 `
@@ -212,7 +211,7 @@ func (s *shadow) createEmpty(_ context.Context, name string) int {
 		schema = release.NewestSchema
 	}
 	doc := helper.EmptyCIB(schema)
-	s.put(nil, "Created new %s configuration\n", schema)
+	s.put(nil, "Created new pacemaker configuration\n")
 	return s.made(name, doc)
 }
 
@@ -229,7 +228,8 @@ func (s *shadow) made(name string, doc *cib.Document) int {
 	if err := console.WriteFile(s.shadowFile(name), doc.Bytes()); err != nil {
 		return s.end(exitCantCreate, "%v", err)
 	}
-	return s.activate(name, "A new shadow instance was created. To begin using it")
+	s.sayNext("A new shadow instance was created. To begin using it, enter the following into your shell:\n\texport CIB_shadow=%s", name)
+	return s.end(exitOK, "")
 }
 
 // confirmed asks for --force before something is lost.
@@ -292,26 +292,6 @@ func (s *shadow) use(_ context.Context, name string) int {
 	if _, err := os.Stat(s.shadowFile(name)); err != nil {
 		return s.end(exitNoSuch, "Could not access shadow instance '%s': %s", name, sentence(console.SystemReason(err)))
 	}
-	return s.activate(name, "To switch to the named shadow instance")
-}
-
-// activate starts a shell in which a shadow copy is active, or else prints how to activate the copy.
-func (s *shadow) activate(name, purpose string) int {
-	shell := os.Getenv("SHELL")
-	stdin, isFile := s.Stdin.(*os.File)
-	if s.has("batch") || s.xml || shell == "" || !isFile || !console.IsTerminal(stdin) || !console.IsTerminal(console.Under(s.Stdout)) {
-		s.sayNext("%s, enter the following into your shell:\n\texport CIB_shadow=%s", purpose, name)
-		return s.end(exitOK, "")
-	}
-	args := []string{shell}
-	if filepath.Base(shell) == "bash" {
-		args = append(args, "--norc", "--noprofile") // they would replace the prompt
-	}
-	fmt.Fprintf(s.Stdout, "%sType Ctrl-D to exit the crm_shadow shell\n", s.Text.String())
-	s.Text.Reset()
-	err := errors.Join(os.Setenv("CIB_shadow", name), os.Setenv("PS1", "shadow["+name+"] # "))
-	if err == nil {
-		err = syscall.Exec(shell, args, os.Environ())
-	}
-	return s.end(exitError, "Failed to launch shell '%s': %v", shell, err)
+	s.sayNext("To switch to the named shadow instance, enter the following into your shell:\n\texport CIB_shadow=%s", name)
+	return s.end(exitOK, "")
 }

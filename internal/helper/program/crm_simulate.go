@@ -62,15 +62,12 @@ func crmSimulate(ctx context.Context, a *answer) int {
 		return a.profile(dir)
 	}
 	data, err := a.simulated(ctx)
-	if err != nil && a.has("xml-file") {
-		return a.end(exitDataError, "%s", console.Why(err))
-	}
 	if err != nil {
 		return a.cibError(err)
 	}
 	doc, err := cib.Parse(data)
 	if err != nil {
-		return a.end(exitDataError, "%s: %v", a.source(), err)
+		return a.end(exitError, "%s: %v", a.source(), err)
 	}
 	if !a.upgradable(doc) {
 		return a.end(exitConfig, "")

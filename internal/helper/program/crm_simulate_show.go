@@ -50,7 +50,7 @@ func (s *simulation) show(title, tag string, first bool) {
 		}
 	}
 	view := status.Of(cluster, s.doc, s.Now)
-	show := status.Show{Sections: status.Nodes | status.Resources, Inactive: true, Release3: true, RawFailures: true}
+	show := status.Show{Sections: status.Nodes | status.Resources, Inactive: true, Release3: true}
 	if s.has("show-attrs") {
 		show.Sections |= status.Attributes
 	}
@@ -141,9 +141,6 @@ func (a *answer) profile(dir string) int {
 	times, err := strconv.Atoi(a.last("repeat"))
 	if err != nil || times < 1 {
 		times = 1
-	}
-	if len(names) == 0 {
-		return a.end(exitOK, "")
 	}
 	sort.Sort(sort.Reverse(sort.StringSlice(names)))
 	holder := cib.NewElement("timings")

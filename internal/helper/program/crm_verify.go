@@ -9,7 +9,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/console"
 	"gpcs/internal/engine/model"
-	"gpcs/internal/helper"
 )
 
 const crmVerifyOptions = `
@@ -23,15 +22,9 @@ quiet|q          Print nothing. The exit status has the result.
 
 // crmVerify says whether a configuration is valid: crm_verify(8).
 func crmVerify(ctx context.Context, a *answer) int {
-	if a.lastOf("live-check", "xml-file", "xml-text", "xml-pipe") == "" {
-		return a.end(exitError, "No input specified")
-	}
 	data, err := a.toVerify(ctx)
-	if errors.Is(err, errToolStopped) {
-		return a.cibError(err)
-	}
 	if err != nil {
-		return a.end(exitConfig, "Couldn't parse input: %v", console.Why(err))
+		return a.end(exitDataError, "Couldn't parse input: %v", console.Why(err))
 	}
 	doc, err := cib.Parse(data)
 	if err != nil {
@@ -50,27 +43,24 @@ func crmVerify(ctx context.Context, a *answer) int {
 		}
 	}
 	faults := admin.VerifyCIB(doc)
-	warnings, verdict := helper.FencingLevelWarnings(doc), "Configuration invalid"
 	switch {
 	case len(faults) > 0:
 		faults = withUnclean(doc, a.Clock(), faults[:len(faults)-1]) // the verdict comes last, in words of its own
 	case len(wrong) > 0:
 		faults = []string{"error: CIB did not pass schema validation"}
-	case len(warnings) > 0:
-		verdict = "Configuration may need attention"
 	default:
 		return a.end(exitOK, "")
 	}
 	if a.xml || verbose && !a.has("quiet") {
-		for _, f := range append(warnings, faults...) {
+		for _, f := range faults {
 			a.addError("%s", f)
 		}
 	}
 	switch {
 	case (a.xml || verbose) && !a.has("quiet"):
-		a.addError("%s", verdict)
+		a.addError("Configuration invalid")
 	case !a.has("quiet"):
-		a.addError("%s (-V may provide more detail)", verdict)
+		a.addError("Configuration invalid (-V may provide more detail)")
 	}
 	return a.end(exitConfig, "")
 }
@@ -102,6 +92,9 @@ func (a *answer) toVerify(ctx context.Context) ([]byte, error) {
 	}
 	if a.has("xml-pipe") {
 		return a.input("-")
+	}
+	if !a.has("live-check") {
+		return nil, errors.New("no configuration source specified, use -L, -x, -X or -p")
 	}
 	doc, err := a.document(ctx)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 const crmadminOptions = `
-ipc-name|i=NAME  The client name that Pacemaker logs for --pacemakerd. gpcsd does not log queries.
+ipc-name|i=NAME  Does not change the result, as in Pacemaker, which only logs this client name.
 pacemakerd|P     Show whether cluster services are running on this node.
 status|S=NODE    Show the state of the controller on a node.
 dc_lookup|D      Print the name of the DC.
@@ -20,7 +20,7 @@ health|H         Show the state of the controller on this node.
 nodes|N:TYPES    List the nodes, optionally only of these types: cluster, remote, guest.
 bash-export|B    With --nodes, print shell variable assignments.
 quiet-old|q      Same as --quiet.
-timeout|t=TIME   Wait at most this long for a node to respond. The default is 30s, and 0 disables the timeout.
+timeout|t=TIME   Wait at most this long for a node to respond. The default is 30s.
 `
 
 // crmadmin lists the configured nodes and shows the state of the daemons: crmadmin(8).
@@ -30,9 +30,9 @@ func crmadmin(ctx context.Context, t *toolCall) int {
 		return code
 	}
 	a.rename(map[string]string{"quiet-old": "quiet"})
-	timeoutMS, ok := durationMS(cmp.Or(a.last("timeout"), "30s"))
-	if !ok || timeoutMS < 0 {
-		return a.invalidOption("invalid --timeout value %q: expected a duration such as 30s", a.last("timeout"))
+	timeout, ok := a.timeout()
+	if !ok {
+		return a.invalidOption(invalidTimeout, a.last("timeout"))
 	}
 	command := a.lastOf("nodes", "pacemakerd", "dc_lookup", "status", "health")
 	switch command {
@@ -44,8 +44,7 @@ func crmadmin(ctx context.Context, t *toolCall) int {
 	state, err := a.running(ctx)
 	switch {
 	case err == errToolStopped:
-		a.addError("error: Command failed: Connection refused")
-		return a.end(ExitDisconnected, "")
+		return a.end(ExitDisconnected, "error: Could not connect to controller: Connection refused")
 	case err != nil:
 		return a.cibError(err)
 	}
@@ -54,12 +53,12 @@ func crmadmin(ctx context.Context, t *toolCall) int {
 	case "pacemakerd":
 		now := a.Clock().Format("2006-01-02 15:04:05Z07:00")
 		e := cib.NewElement("pacemakerd", "sys_from", "pacemakerd", "state", "running", "last_updated", now)
-		return a.printValue(e, "running", "Status of pacemakerd: 'Pacemaker is running' (last updated "+now+")")
+		return a.printValue(e, "running", "Status of pacemakerd: 'Pacemaker is running'")
 	case "dc_lookup":
 		return a.printValue(cib.NewElement("dc", "node_name", dc.Name), dc.Name, "Designated Controller is: "+dc.Name)
 	}
 	node := cmp.Or(a.last("status"), state.Node)
-	if why := a.awaitAnswer(ctx, node, timeoutMS); why != "" {
+	if why := a.awaitAnswer(ctx, node, cmp.Or(timeout, 30*time.Second)); why != "" {
 		return a.end(exitTimeout, "error: No controller answers on %s: %s", node, why)
 	}
 	role, err := a.controllerState(ctx, node, dc.Name)
@@ -100,7 +99,7 @@ func (a *answer) controllerState(ctx context.Context, node, dc string) (string, 
 // awaitAnswer waits until a member answers what it is sent from now on, and says why it does
 // not. One that died a moment ago is a member still; who asks decides by this whether data
 // may be written (DRBD's fence-peer handler).
-func (a *answer) awaitAnswer(ctx context.Context, node string, timeoutMS int64) string {
+func (a *answer) awaitAnswer(ctx context.Context, node string, timeout time.Duration) string {
 	for begin := time.Now(); ; {
 		asked := time.Since(begin)
 		state, err := a.running(ctx)
@@ -112,7 +111,7 @@ func (a *answer) awaitAnswer(ctx context.Context, node string, timeoutMS int64) 
 			return "it is no member of the cluster that is online"
 		case state.View.Members[i].SilentMS <= asked.Milliseconds():
 			return ""
-		case timeoutMS > 0 && asked.Milliseconds() > timeoutMS:
+		case asked > timeout:
 			return fmt.Sprintf("it has been silent for %d ms", state.View.Members[i].SilentMS)
 		}
 		time.Sleep(20 * time.Millisecond)
@@ -124,8 +123,12 @@ func (a *answer) nodes(ctx context.Context) int {
 	if err != nil {
 		return a.cibError(err)
 	}
+	kinds := a.last("nodes")
+	if kinds == "" && len(a.rest) > 0 {
+		kinds = a.rest[0]
+	}
 	list, text := cib.NewElement("nodes"), ""
-	for _, n := range NodesByKind(doc, a.last("nodes")) {
+	for _, n := range NodesByKind(doc, kinds) {
 		list.AddChild(cib.NewElement("node", "type", n.kind, "name", n.Name, "id", n.id))
 		switch {
 		case a.has("bash-export"):
@@ -135,9 +138,6 @@ func (a *answer) nodes(ctx context.Context) int {
 		default:
 			text += fmt.Sprintf("%s node: %s (%s)\n", n.kind, n.Name, n.id)
 		}
-	}
-	if text == "" && !a.has("quiet") && !a.has("bash-export") {
-		text = "No nodes configured\n"
 	}
 	return a.print(list, "%s", text)
 }

@@ -53,7 +53,7 @@ func (t *toolCall) start(options string, more ...string) (a *answer, status int,
 	case errors.Is(err, errHelp):
 		return a, exitOK, true
 	case err != nil:
-		return a, a.invalidOption("%v", err), true
+		return a, a.end(exitUsage, "%v", err), true
 	case !slices.Contains(append(more, "text", "xml", "none"), a.format):
 		a.format = "text"
 		return a, a.noFormat(t.last("output-as"), errors.New("unknown output format")), true
@@ -165,12 +165,12 @@ func (a *answer) end(code int, format string, args ...any) int {
 	return code
 }
 
-// request returns the command line as Pacemaker records it: only arguments with a space are quoted.
+// request returns the command line, quoted for a shell.
 func (t *toolCall) request() string {
 	words := []string{t.name}
 	for _, w := range t.argv {
-		if strings.Contains(w, " ") {
-			w = "'" + strings.ReplaceAll(w, "'", `\'`) + "'"
+		if w == "" || strings.ContainsAny(w, " \t\n'\"\\$`&|;<>()*?[]#~!{}") {
+			w = "'" + strings.ReplaceAll(w, "'", `'\''`) + "'"
 		}
 		words = append(words, w)
 	}
