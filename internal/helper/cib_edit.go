@@ -83,9 +83,13 @@ func PatchBase(diff *cib.Element) *cib.Base {
 	return &cib.Base{Version: source}
 }
 
-// EmptyCIB is the document that the helper programs make where there is none.
+// emptyCIBFeatureSet is the crm_feature_set that the tools of Pacemaker 3.0.2 write into an empty CIB.
+// It is part of the CIB's digest. A running cluster uses release.Features.
+const emptyCIBFeatureSet = "3.20.5"
+
+// EmptyCIB returns the CIB of "cibadmin --empty" and "crm_shadow --create-empty".
 func EmptyCIB(schema string) *cib.Document {
-	doc := cib.New(schema, release.Features)
+	doc := cib.New(schema, emptyCIBFeatureSet)
 	for _, name := range []string{"admin_epoch", "epoch", "num_updates"} {
 		doc.Root().RemoveAttr(name) // in the order in which the field has them
 		doc.Root().CreateAttr(name, "0")
