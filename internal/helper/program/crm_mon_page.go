@@ -39,9 +39,9 @@ func crmMon(ctx context.Context, t *toolCall) int {
 	interval := time.Duration(cmp.Or(intervalMS, 5000)) * time.Millisecond
 	hasWork := file != "" || words.has("external-agent")
 	switch {
-	case err != nil || words.has("version") || !valid:
+	case err != nil || words.has("version") || !valid && !words.has("daemonize"):
 		return t.showCluster(ctx) // which reports the error
-	case interval < 0:
+	case !valid || interval < 0:
 		return t.fails(exitUsage, "Invalid value for -i: %s", words.last("interval"))
 	case !words.has("daemonize") && words.redraws():
 		return t.redraw(ctx, interval)

@@ -42,10 +42,14 @@ func TestPageOfAStoppedCluster(t *testing.T) {
 }
 
 func TestBackgroundNeedsAPlaceForThePage(t *testing.T) {
+	t.Chdir(t.TempDir())
 	for _, argv := range [][]string{{"-d"}, {"-d", "--output-to=-"}, {"-d", "--output-to=x", "-i", "often"}} {
 		status, ok := Run(t.Context(), nil, console.Env{Root: paths.Root(t.TempDir()), Stdout: io.Discard, Stderr: io.Discard}, "crm_mon", argv)
 		if !ok || status != exitUsage {
 			t.Errorf("%v: %d", argv, status)
+		}
+		if _, err := os.Stat("x"); err == nil {
+			t.Errorf("crm_mon %v created the page, want no change after a usage error", argv)
 		}
 	}
 }
