@@ -127,6 +127,6 @@ func (c *Cluster) remembered(r member.Remember, err error) {
 			c.trouble("memory", warning)
 			c.publish()
 		}
-		c.do(c.core.Remembered(r))
+		c.do(c.core.Remembered(r, err == nil))
 	})
 }

@@ -314,7 +314,7 @@ func (d *daemon) remember(r member.Remember) {
 		if d.remembered, h.ballots = r.N, r.Ballots; r.Votes != nil {
 			h.kept = *r.Votes
 		}
-		d.inLoop(func() { d.do(d.core.Remembered(r)) })
+		d.inLoop(func() { d.do(d.core.Remembered(r, true)) })
 	})
 }
 

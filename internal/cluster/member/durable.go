@@ -31,12 +31,14 @@ const maxHeld = 1000
 // A quorum memory that decides ties or lowers the expected votes is awaited without a
 // timeout: a node that forgot it in a power failure could help a second partition to
 // quorum. If the disk hangs, the other nodes exclude this one. A ballot reservation is
-// awaited only briefly, because the peers that saw a ballot reject its reuse.
+// awaited only briefly, so that a node with a hung disk stays a member. Its promises then
+// say that the ballot is not reserved; see replica/reservation.go.
 type journal struct {
 	last    Remember // the newest request
 	written int      // N of the newest request that has ended
 	// durableBallots is the reservation that is on disk, or for which the wait has timed out.
 	durableBallots uint64
+	ballotsOnDisk  uint64        // the reservation whose write has succeeded
 	votesN         int           // N of the newest request that is awaited without a timeout
 	votes          quorum.Memory // of the installed view
 	waitedTicks    int           // for a ballot reservation
@@ -68,6 +70,19 @@ func (j *journal) settledVotes(current quorum.Memory) *quorum.Memory {
 		return nil
 	}
 	return new(j.votes.Settled())
+}
+
+func (j *journal) isReserved(b view.Ballot) bool { return b.Counter <= j.ballotsOnDisk }
+
+// markUnreserved sets Unreserved in the promises among effects whose ballots are not reserved on disk.
+func (j *journal) markUnreserved(effects []Effect) {
+	for i, e := range effects {
+		if s, ok := e.(Send); ok && s.Message.View != nil && s.Message.View.Kind == view.Promise && !j.isReserved(s.Message.View.Ballot) {
+			promise := *s.Message.View
+			promise.Unreserved, s.Message.View = true, &promise
+			effects[i] = s
+		}
+	}
 }
 
 func (j *journal) blocks(counter uint64) bool {

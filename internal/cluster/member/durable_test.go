@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
+	"gpcs/internal/cluster/view"
 )
 
 func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
@@ -53,6 +54,17 @@ func TestJournal_WritesSettledVotesOnceWithoutHoldingMessages(t *testing.T) {
 	}
 	if got := j.settledVotes(entered.Settled()); got != nil {
 		t.Errorf("after the write: settledVotes() = %+v, want nil", got)
+	}
+}
+
+func TestJournal_MarksPromiseOfUnreservedBallot(t *testing.T) {
+	j := journal{ballotsOnDisk: 100, durableBallots: 200}
+	for counter, want := range map[uint64]bool{100: false, 101: true} {
+		effects := []Effect{Send{Message: Message{View: &view.Message{Kind: view.Promise, Ballot: view.Ballot{Counter: counter}}}}}
+		j.markUnreserved(effects)
+		if got := effects[0].(Send).Message.View.Unreserved; got != want {
+			t.Errorf("promise of ballot %d: Unreserved = %v, want %v", counter, got, want)
+		}
 	}
 }
 

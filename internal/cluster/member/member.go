@@ -117,18 +117,19 @@ type Core struct {
 // New returns the core of a node that starts with doc, which must not be
 // changed any more, and the lineage stored with it.
 func New(cfg Config, doc *cib.Document, lineage view.Lineage) *Core {
-	c := &Core{features: cfg.Features, documents: replica.New(replica.Config{
+	c := &Core{features: cfg.Features}
+	c.documents = replica.New(replica.Config{
 		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: cfg.Token, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
-		BallotDeferred: cfg.BallotDeferred, Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted,
-	}, doc, lineage)}
+		BallotDeferred: cfg.BallotDeferred, Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted, IsReserved: c.journal.isReserved,
+	}, doc, lineage)
 	c.views = view.New(view.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
 		Start: cfg.Token, Answer: cfg.Token / 2, Alone: cfg.Token / 5, Resend: max(cfg.Token/20, 1), Hello: max(cfg.Token/2, 1), Pause: pause(len(cfg.Nodes), cmp.Or(cfg.Crowd, crowd)),
-		Stamp: c.documents.Stamp, Features: cfg.Features, Conf: cfg.Conf,
+		Stamp: c.documents.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, Conf: cfg.Conf,
 	})
 	c.self, c.nodes, c.tokenTicks, c.votes = cfg.Self, cfg.Nodes, cfg.Token, cfg.Quorum
 	reserved := c.Counter() + BallotReserve
-	c.journal = journal{last: Remember{Ballots: reserved}, durableBallots: reserved, votes: cfg.Memory}
+	c.journal = journal{last: Remember{Ballots: reserved}, durableBallots: reserved, ballotsOnDisk: reserved, votes: cfg.Memory}
 	c.absences = absences{heartbeats: cfg.Heartbeats, lost: map[uint32]Absence{}}
 	cfg.Heartbeats.SetLeaseTerms(c.LeaseTerms())
 	return c
@@ -147,8 +148,11 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 	return c.take()
 }
 
-// Remembered reports that the write of r has ended.
-func (c *Core) Remembered(r Remember) []Effect {
+// Remembered reports that the write of r has ended. If it failed, the shell must repeat it.
+func (c *Core) Remembered(r Remember, succeeded bool) []Effect {
+	if succeeded {
+		c.journal.ballotsOnDisk = max(c.journal.ballotsOnDisk, r.Ballots)
+	}
 	c.journal.written, c.journal.durableBallots = r.N, max(c.journal.durableBallots, r.Ballots)
 	return c.take()
 }
@@ -207,6 +211,7 @@ func (c *Core) take() []Effect {
 		c.emit(r)
 	}
 	out := c.journal.filter(c.out, c.Counter())
+	c.journal.markUnreserved(out)
 	c.out, c.entered = nil, nil
 	return out
 }

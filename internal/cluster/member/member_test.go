@@ -16,7 +16,7 @@ func settle(c *Core, effects []Effect) (stored view.Lineage) {
 	for ; len(effects) > 0; effects = effects[1:] {
 		switch e := effects[0].(type) {
 		case Remember:
-			effects = append(effects, c.Remembered(e)...)
+			effects = append(effects, c.Remembered(e, true)...)
 		case replica.Store:
 			stored = e.Lineage
 			effects = append(effects, c.StepReplica(replica.Stored{N: e.N}, time.Time{})...)

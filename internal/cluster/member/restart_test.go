@@ -23,7 +23,7 @@ func (n *loneNode) apply(effects []Effect) {
 	for ; len(effects) > 0; effects = effects[1:] {
 		switch e := effects[0].(type) {
 		case Remember:
-			effects = append(effects, n.Remembered(e)...)
+			effects = append(effects, n.Remembered(e, true)...)
 		case replica.Store:
 			n.disk = e
 			effects = append(effects, n.StepReplica(replica.Stored{N: e.N}, time.Time{})...)

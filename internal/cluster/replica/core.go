@@ -40,6 +40,10 @@ type Core struct {
 	// peerRebooted is true if PeerRebooted was received since this node last entered a view.
 	peerRebooted bool
 
+	// awaitsReservation is true from the entry into a view whose ballot too few members have reserved, until the DC
+	// knows that enough have. The lineage does not rise in that time. See reservation.go.
+	awaitsReservation bool
+
 	unshared Unshared
 	base     *cib.Document // what the unshared changes since the last patch began with; nil = none
 	ids      []string      // of the requests since then
@@ -157,6 +161,8 @@ func (c *Core) Step(ev Event, now time.Time) []Effect {
 	case Tick:
 		c.tick(now)
 	}
+	_, ticked := ev.(Tick)
+	c.pursueReservation(ticked, now)
 	out := c.out
 	c.out = nil
 	return out
@@ -178,8 +184,9 @@ func (c *Core) enter(ev Enter) {
 		c.fetch()
 	}
 	c.fold()
-	if c.raiseOnEntry() || c.staleDeferral {
-		c.store()
+	c.awaitsReservation = c.view.Quorum.Quorate && c.shared() && !c.isBallotSafe(c.view.Unreserved)
+	if c.awaitsReservation || c.raiseOnEntry() || c.staleDeferral {
+		c.store() // if it awaits a reservation, only to learn whether the disk reports an error
 	}
 	if c.durable = 0; c.storing > c.stored {
 		c.durable = -1
@@ -200,16 +207,20 @@ func (c *Core) open(now time.Time) {
 		return
 	}
 	c.opened = true
-	held := c.duty.held
-	c.duty.held = nil
 	for _, r := range c.waiting {
 		r.given(c.view)
 		c.serve(c.cfg.Self, r.id, r.change, now)
 	}
+	c.serveHeld(now)
+	c.settle()
+}
+
+func (c *Core) serveHeld(now time.Time) {
+	held := c.duty.held
+	c.duty.held = nil
 	for _, h := range held {
 		c.serve(h.from, h.id, h.change, now)
 	}
-	c.settle()
 }
 
 // load takes a snapshot as this node's document and has it stored. It returns

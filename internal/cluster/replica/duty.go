@@ -15,13 +15,15 @@ import (
 // duty is what the DC of a view keeps for it.
 type duty struct {
 	pending []*entry
-	held    []held             // came before the view was open
+	held    []held             // came before the view was open, or wait for the reservation
 	has     map[uint32]have    // by member
 	quiet   map[uint32]int     // tick at which a member last got further or was helped
 	large   map[uint32][]large // what it was sent and does not have yet
 	errors  map[uint32]string  // why a member cannot store
 	safe    int64              // number of the last change up to which all is on enough disks; -1 = not yet what the view began with
 	told    int64              // what members know of that
+
+	unreserved []uint32 // the members in View.Unreserved that have not reported a reservation since
 }
 
 // entry is a change, or a read, that is not acknowledged by enough members.
@@ -67,6 +69,7 @@ func (d *duty) underWay(to uint32) (bytes int, whole bool) {
 
 func newDuty(v *view.View) *duty {
 	d := &duty{has: map[uint32]have{}, quiet: map[uint32]int{}, large: map[uint32][]large{}, errors: map[uint32]string{}, safe: -1, told: -1}
+	d.unreserved = slices.Clone(v.Unreserved)
 	for _, id := range v.IDs() {
 		d.has[id] = have{-1, -1}
 	}
@@ -99,6 +102,10 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 			return
 		}
 	}
+	_, applied := c.applied(id)
+	if (change == nil || applied && change.Client != controllerClient) && c.holdForReservation(held{from, id, change}, nil) {
+		return
+	}
 	if change == nil {
 		c.seq++
 		c.queue(&entry{id: id, version: c.doc.Version(), read: c.doc, stored: c.config, waiters: []uint32{from}})
@@ -118,6 +125,9 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 	}
 	if err != nil {
 		c.result(from, Message{ID: id, Error: err.Error(), Code: codeOf(err)})
+		return
+	}
+	if c.holdForReservation(held{from, id, change}, next) {
 		return
 	}
 	if next == c.doc && change.View != "" {
@@ -211,6 +221,9 @@ func (c *Core) note(id uint32, m Message) {
 	if h != c.duty.has[id] {
 		c.duty.has[id], c.duty.quiet[id] = h, c.now
 		c.duty.large[id] = slices.DeleteFunc(c.duty.large[id], func(l large) bool { return l.seq <= h.applied })
+	}
+	if m.Reserved {
+		c.duty.unreserved = slices.DeleteFunc(c.duty.unreserved, func(other uint32) bool { return other == id })
 	}
 	if delete(c.duty.errors, id); m.Error != "" {
 		c.duty.errors[id] = m.Error

@@ -24,7 +24,9 @@ func (c *Core) onPatch(m Message) {
 
 func (c *Core) apply(m Message) bool {
 	if m.Diff == "" {
-		if m.Raise && c.raiseOnChange(true) {
+		if m.Raise && c.awaitsReservation {
+			c.raiseReserved()
+		} else if m.Raise && c.raiseOnChange(true) {
 			c.store()
 		}
 		return true
@@ -66,7 +68,7 @@ func (c *Core) onSnapshot(m Message) {
 	if !c.load(m.Document) {
 		return // asked for again at a tick
 	}
-	c.seq, c.broken = m.Seq, false
+	c.seq, c.broken, c.awaitsReservation = m.Seq, false, false // the snapshot has the DC's lineage
 	c.acknowledge()
 }
 
@@ -75,7 +77,7 @@ func (c *Core) ackNow() Message {
 	if c.storing == c.stored {
 		c.durable = c.seq
 	}
-	return Message{Kind: Ack, Ballot: c.view.Ballot, Seq: c.seq, Durable: c.durable, Error: c.failing}
+	return Message{Kind: Ack, Ballot: c.view.Ballot, Seq: c.seq, Durable: c.durable, Error: c.failing, Reserved: c.hasReservedLate()}
 }
 
 // acknowledge tells the DC, which may be this node, what is here.

@@ -81,6 +81,7 @@ func (c *Core) raiseOnChange(edit bool) bool {
 		}
 	case c.lineage.Ballot == c.view.Ballot:
 		c.lineage.Agreed = c.doc.Version()
+	case c.awaitsReservation:
 	case (edit || c.ballotDeferred) && !c.awaitsFencing():
 		c.takeBallot()
 		return true

@@ -24,6 +24,8 @@ type stage struct {
 	queue  []envelope
 	stores map[uint32]int
 	log    strings.Builder
+
+	unreserved []uint32 // the nodes whose disks do not reserve ballots
 }
 
 type envelope struct {
@@ -43,7 +45,9 @@ func newStage(t *testing.T, d *datadriven.TestData) *stage {
 		if !d.HasArg("blank") {
 			doc.Section("resources").AddChild(cib.NewElement("template", "id", "configured", "class", "ocf", "type", "Dummy"))
 		}
-		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10, Name: func(id uint32) string { return fmt.Sprintf("node%d", id) }}, doc, view.Lineage{})
+		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10,
+			IsReserved: func(view.Ballot) bool { return !slices.Contains(s.unreserved, id) },
+			Name:       func(id uint32) string { return fmt.Sprintf("node%d", id) }}, doc, view.Lineage{})
 	}
 	return s
 }
@@ -94,7 +98,7 @@ func (s *stage) install(d *datadriven.TestData) {
 		v.Members = append(v.Members, view.Peer{ID: id})
 	}
 	v.Quorum = s.cfg.Evaluate(v.IDs(), quorum.Memory{SeenAll: true}, false, quorum.Order{})
-	s.view = v
+	s.view, v.Unreserved = v, s.unreserved
 	fmt.Fprintf(&s.log, "%s\n", v)
 	for _, m := range v.Members {
 		s.step(m.ID, Close{})
@@ -154,6 +158,11 @@ func (s *stage) run(d *datadriven.TestData) {
 	case "lineages":
 		for id := range uint32(len(s.cores)) {
 			fmt.Fprintf(&s.log, "%d: %s\n", id+1, s.cores[id+1].Stamp().Lineage)
+		}
+	case "unreserved":
+		s.unreserved = nil
+		for _, arg := range d.CmdArgs {
+			s.unreserved = append(s.unreserved, s.node(arg.Key))
 		}
 	case "peer-rebooted":
 		s.step(s.node(d.CmdArgs[0].Key), PeerRebooted{})

@@ -23,6 +23,9 @@ type Config struct {
 	BallotDeferred bool
 	// Restarted is true if only the daemon has restarted since this node's last quorate view.
 	Restarted bool
+	// IsReserved reports whether this node's disk has reserved a ballot. It is called only if View.Unreserved lists
+	// this node.
+	IsReserved func(view.Ballot) bool
 	// Retry is the time, in ticks, after which what was not answered is sent again.
 	Retry int
 	// Name gives a node's name for messages to people.
@@ -178,6 +181,9 @@ type Message struct {
 	Document []byte       `json:"document,omitempty"` // snapshot; result of a read: the text
 	Error    string       `json:"error,omitempty"`    // result; ack: why the sender cannot store
 	Code     string       `json:"code,omitempty"`     // result: which of the errors that callers tell apart
+
+	// Reserved is set in an ack from a member in View.Unreserved once its disk has reserved the view's ballot.
+	Reserved bool `json:"reserved,omitempty"`
 }
 
 // SamePatch tells whether both are the same patch, for two members.

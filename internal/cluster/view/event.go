@@ -42,6 +42,8 @@ type Config struct {
 	// Stamp tells which document this node holds now. It is called while the
 	// core steps and must be pure.
 	Stamp func() Stamp
+	// IsReserved reports whether this node's disk has reserved a ballot. If it is nil, every ballot counts as reserved.
+	IsReserved func(Ballot) bool
 }
 
 // Event is one input of the core.

@@ -62,6 +62,9 @@ type View struct {
 	// crm_feature_set of each member's engine, see Features.
 	Level int               `json:"level,omitempty"`
 	Sets  map[uint32]string `json:"sets,omitempty"`
+	// Unreserved lists the members whose disks did not have the ballot when they promised. After a power failure, such
+	// a member can promise a lower ballot.
+	Unreserved []uint32 `json:"unreserved,omitempty"`
 }
 
 // Has tells whether the node is a member, in whatever incarnation.
@@ -195,6 +198,8 @@ type Message struct {
 
 	// Impaired is set in a hello if the sender's disk is failing. Such a node is DC only if all members are impaired.
 	Impaired bool `json:"impaired,omitempty"`
+	// Unreserved is set in a promise if the sender has stopped waiting for its disk to reserve the ballot.
+	Unreserved bool `json:"unreserved,omitempty"`
 	// Grants is set in Installed from LeaseLevel on. It is the sender's lease.Holder.Given.
 	Grants map[uint32]time.Duration `json:"grants,omitempty"`
 }

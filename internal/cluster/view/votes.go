@@ -56,7 +56,17 @@ func (c *Core) judged(pr *proposal) *View {
 	}
 	level, sets := c.negotiate(pr)
 	return &View{Ballot: pr.ballot, Ring: ring, Awaits: awaits, Level: level, Sets: sets, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Order: order,
-		Since: c.since(pr)}
+		Since: c.since(pr), Unreserved: c.unreserved(pr)}
+}
+
+// unreserved returns View.Unreserved for a proposal.
+func (c *Core) unreserved(pr *proposal) (ids []uint32) {
+	for _, m := range pr.members {
+		if pr.promises[m.ID].Unreserved || m == c.cfg.Self && c.cfg.IsReserved != nil && !c.cfg.IsReserved(pr.ballot) {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
 }
 
 // onlyLeft tells whether the proposal is a quorate view without some members

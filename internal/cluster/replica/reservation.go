@@ -1,0 +1,69 @@
+package replica
+
+import (
+	"slices"
+	"time"
+
+	"gpcs/internal/cib"
+)
+
+// A CIB may take a view's ballot only if enough members would still honour that ballot after a power failure. Otherwise
+// they could form a view with a lower ballot and acknowledge changes in it, and this CIB would replace those changes.
+//
+// A member whose disk hangs promises without having reserved the ballot. If the view depends on such members, no CIB
+// takes its ballot on entry. The DC holds reads and edits until the disks have caught up, and then raises all lineages.
+
+// isBallotSafe reports whether enough members have reserved the view's ballot, if the given ones have not.
+func (c *Core) isBallotSafe(unreserved []uint32) bool {
+	return len(unreserved) == 0 || c.enough(c.membersThat(func(id uint32) bool { return !slices.Contains(unreserved, id) }))
+}
+
+// hasReservedLate reports whether this node promised without a reservation, and has one now.
+func (c *Core) hasReservedLate() bool {
+	return slices.Contains(c.view.Unreserved, c.cfg.Self) && c.cfg.IsReserved(c.view.Ballot)
+}
+
+// holdForReservation holds a request on the DC if it needs the view's ballot, and reports whether it did. next is the
+// result of a change, or nil for a read. Nothing is held if disks have reported errors, because edits are refused then.
+func (c *Core) holdForReservation(request held, next *cib.Document) bool {
+	if !c.awaitsReservation || c.storable() != nil ||
+		next != nil && !isEdit(c.doc, next, By{Client: request.change.Client}) && !ticketsChanged(c.doc, next) {
+		return false
+	}
+	if !slices.ContainsFunc(c.duty.held, func(h held) bool { return h.id == request.id && h.from == request.from }) {
+		c.duty.held = append(c.duty.held, request)
+	}
+	return true
+}
+
+// pursueReservation ends the wait for the reservation as soon as possible. It is called after each event.
+func (c *Core) pursueReservation(ticked bool, now time.Time) {
+	if !c.awaitsReservation || c.view == nil {
+		return
+	}
+	if ticked && c.hasReservedLate() {
+		c.acknowledge() // at each tick, in case an acknowledgment is lost
+	}
+	if !c.isDC() || !c.opened {
+		return
+	}
+	switch {
+	case c.isBallotSafe(c.duty.unreserved):
+		c.raiseReserved()
+		c.seq++
+		c.config = c.seq
+		c.note(c.cfg.Self, c.ackNow())
+		c.broadcast(Message{Version: c.doc.Version(), Raise: true})
+	case c.storable() == nil:
+		return
+	}
+	c.serveHeld(now)
+	c.settle()
+}
+
+// raiseReserved does what was postponed when the view was entered.
+func (c *Core) raiseReserved() {
+	if c.awaitsReservation = false; c.raiseOnEntry() {
+		c.store()
+	}
+}
