@@ -194,7 +194,8 @@ func (k *call) answered(r replica.Reply, quorate bool) {
 	}
 	w := k.client.w
 	w.logf("client %d has its answer to %s: %s quorate %v %v", k.client.n, k.id, r.Version, quorate, r.Err)
-	if quorate && (r.Err == nil || errors.Is(r.Err, cib.ErrConflict)) {
+	refused := errors.Is(r.Err, cib.ErrConflict) && !errors.Is(r.Err, cib.ErrMayBeApplied)
+	if quorate && (r.Err == nil || refused) {
 		w.tickets++
 		if k.ended = w.tickets; k.kind == kindRead && w.disksFail() {
 			k.ended = 0
