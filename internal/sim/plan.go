@@ -112,7 +112,7 @@ func (w *world) commanded(d *daemon, op history.Op, decided uint64) {
 	if op.Operation != history.Start {
 		return
 	}
-	if !v.Quorum.Quorate && !w.plan.workloads.mayStartWithoutQuorum() {
+	if !v.Quorum.Quorate && !w.plan.workloads.mayStartWithoutQuorum() && !w.plan.workloads.keepsUnpromoted(op.Rsc.ID) {
 		w.fail("%s starts %s in %s, without a quorum", d.h.name, op.Rsc.ID, v)
 	}
 	if w.fences != nil {

@@ -128,6 +128,12 @@ func (l *workloads) mayStartWithoutQuorum() bool {
 	return l != nil && (l.policy == "ignore" || l.policy == "freeze")
 }
 
+// keepsUnpromoted reports whether the policy lets a resource run unpromoted without quorum. As in Pacemaker, such an
+// instance may also restart or move within its partition.
+func (l *workloads) keepsUnpromoted(rsc string) bool {
+	return l != nil && l.policy == "demote" && rsc == "sql"
+}
+
 // checkPromotion checks a promote command that d accepts. Like a start, it needs quorum, no other promoted instance
 // in the view, and proof that a lost node with a promoted instance is off.
 func (w *world) checkPromotion(d *daemon) {
