@@ -236,7 +236,7 @@ func TestFailedStartAtBoot(t *testing.T) {
 
 func TestCommandsWithoutACluster(t *testing.T) {
 	n := newNode(t, false)
-	for _, what := range []string{"stop", "kill", "reload", "enable", "disable", "destroy"} {
+	for _, what := range []string{"stop", "kill", "enable", "disable", "destroy"} {
 		if err := n.do(what); err != nil {
 			t.Errorf("%s: %v", what, err)
 		}
@@ -245,7 +245,9 @@ func TestCommandsWithoutACluster(t *testing.T) {
 		t.Error("a command that there is not was carried out")
 	}
 	var e *api.Error
-	for what, err := range map[string]error{"idle": n.Idle(n.context()), "refresh": n.Refresh(n.context(), api.RefreshRequest{})} {
+	for what, err := range map[string]error{
+		"idle": n.Idle(n.context()), "refresh": n.Refresh(n.context(), api.RefreshRequest{}), "reload": n.do("reload"),
+	} {
 		if !errors.As(err, &e) || e.Code != api.CodeNotRunning || !strings.Contains(e.Message, "pcs cluster start") {
 			t.Errorf("%s: %v", what, err)
 		}
