@@ -40,6 +40,7 @@ func result(operation string, intervalMS int64, target, rc int) Result {
 }
 
 // The history that the real stack recorded must come out again, byte for byte.
+// The exception is crm_feature_set, which is the feature set of the program that wrote the entry.
 func TestRecordAsPacemakerDid(t *testing.T) {
 	file, err := recordings.Find("corpus/transcripts/artifacts/cib.2nodes.tutorial.xml")
 	if err != nil {
@@ -72,6 +73,7 @@ func TestRecordAsPacemakerDid(t *testing.T) {
 		if len(got) != 1 {
 			t.Fatalf("%s: %d entries", get("id"), len(got))
 		}
+		want.CreateAttr("crm_feature_set", release.Features)
 		if diff := cmp.Diff(string(cib.Print(want)), string(cib.Print(got[0]))); diff != "" {
 			t.Errorf("%s (-recorded +ours):\n%s", get("id"), diff)
 		}
