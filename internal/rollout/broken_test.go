@@ -274,7 +274,7 @@ func fullDisk(command string, w http.ResponseWriter, r *http.Request, _ http.Han
 	_ = json.NewEncoder(w).Encode(results)
 }
 
-var hint = regexp.MustCompile(`run (on '\w+' |the command again|'pcs )`)
+var hint = regexp.MustCompile(`[Rr]un (on '\w+' |the command again|'pcs )`)
 
 // Whatever breaks at whichever step: each node is as it was before, or it is said
 // what is there and what to type.
