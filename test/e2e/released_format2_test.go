@@ -72,7 +72,8 @@ func checkFormat2(t *testing.T, c *failover.Cluster) {
 		"quorum-config.txt": "pcs quorum config",
 		"blame.txt":         "pcs blame web_server",
 	} {
-		if got, want := must(t, c, "node1", strings.Fields(command)...), released(t, format2, name); got != want {
+		got := withReleasedDCVersion(must(t, c, "node1", strings.Fields(command)...))
+		if want := released(t, format2, name); got != want {
 			t.Errorf("%q prints\n%s\nwant\n%s", command, got, want)
 		}
 	}

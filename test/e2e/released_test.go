@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/release"
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/recordings"
@@ -158,7 +159,8 @@ func opensWhole(t *testing.T, c *failover.Cluster) {
 		"quorum-config.txt": "pcs quorum config",
 		"corosync.conf":     "cat /etc/corosync/corosync.conf",
 	} {
-		if got, want := must(t, c, "node1", strings.Fields(command)...), released(t, format1, name); got != want {
+		got := withReleasedDCVersion(must(t, c, "node1", strings.Fields(command)...))
+		if want := released(t, format1, name); got != want {
 			t.Errorf("%s: %q says\n%s\nand the release said\n%s", name, command, got, want)
 		}
 	}
@@ -171,6 +173,12 @@ func opensWhole(t *testing.T, c *failover.Cluster) {
 	}
 	knowEachOther(t, c)
 	eventually(t, func() error { return runsAll(c) })
+}
+
+// withReleasedDCVersion replaces this build's dc-version with the one that the releases wrote.
+// Each DC writes its own version, so an upgrade changes this one property.
+func withReleasedDCVersion(text string) string {
+	return strings.ReplaceAll(text, release.DC, "2.1.5-gpcs")
 }
 
 // numbersGoOn: no ballot and no round of quorum that the release used is used again.
