@@ -140,6 +140,9 @@ func (c *Cluster) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 		s.later = ops[i+1:]
 		s.read(h)
 	}
+	if s.containerAwaitsRecovery(ops) {
+		s.onFail = max(s.onFail, onFailRestartContainer)
+	}
 	c.earlyRecurring(r, n, ops)
 	c.conclude(s)
 	if r.TargetRole != RoleUnknown && (r.NextRole == RoleUnknown || r.TargetRole < r.NextRole) {

@@ -37,9 +37,19 @@ func (p *planner) orderRemote() {
 
 // stopsAfterConnection leaves a resource that moves to a remote node where it
 // was until that node is there.
+//
+// With Options.OwnRemote, the stop does not wait for a connection that is open and in use. If that connection restarts,
+// the resources behind it stop first, and their stops may wait for this one. A stop on an unclean node does not wait
+// either, because fencing takes the resource down anyway.
 func (p *planner) stopsAfterConnection(start *action, conn *resource) {
-	for i := len(start.rsc.actions) - 1; i >= 0; i-- {
-		if s := start.rsc.actions[i]; s.task == history.Stop && s.node != start.node {
+	if p.opts.OwnRemote && connected(start.node) && len(start.node.Active) > 0 {
+		return
+	}
+	for _, s := range slices.Backward(start.rsc.actions) {
+		if p.opts.OwnRemote && s.node != nil && s.node.Unclean {
+			continue
+		}
+		if s.task == history.Stop && s.node != start.node {
 			p.order(ordering{first: conn, firstKey: conn.key(history.Start), thenAct: s, flags: ordered})
 		}
 	}
@@ -69,6 +79,8 @@ func (p *planner) orderOnGuest(a *action, conn *resource) {
 	case a.task == history.Cancel: // needs no connection that comes up first
 	case a.interval > 0:
 		p.afterStart(conn, a, firstImpliesThen)
+	case a.task == history.Monitor && a.node.Online && p.probesUseOpenConnection(a.node):
+		p.beforeStop(a, conn, 0)
 	default:
 		p.afterStart(conn, a, 0)
 	}
@@ -94,12 +106,12 @@ func (p *planner) connectionHolder(conn *resource) *node {
 	return conn.current()
 }
 
-// probesUseOpenConnection reports whether probes on a remote node run before its connection is restarted or moved,
-// as stops do. A stop may wait for a probe, so a probe that waited for the new connection would close a loop. A failed
-// connection is used for probes only if a resource has to stop through it anyway.
+// probesUseOpenConnection reports whether probes on a remote or guest node run before its connection is restarted or
+// moved, as stops do. A stop may wait for a probe, so a probe that waited for the new connection would close a loop.
+// A failed connection is used for probes only if a resource has to stop through it anyway.
 func (p *planner) probesUseOpenConnection(n *node) bool {
 	conn := n.Connection
-	if !p.opts.OwnRemote || conn.ContainedBy != nil || conn.StartPending || p.connectionState(n) != connAlive {
+	if !p.opts.OwnRemote || conn.StartPending || p.connectionState(n) != connAlive {
 		return false
 	}
 	return slices.ContainsFunc(n.Active, func(active *model.Resource) bool {
