@@ -41,6 +41,7 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 			}
 			e.in(0, timer, func() { e.ended(f.ID, history.Outcome{Status: cib.ExecCancelled}) })
 		case lrm.Ran:
+			h.machine.recordStop(f.Result)
 			if r := f.Result; r.Failed() && !r.Op.Probe() {
 				w.stats.Failures++
 			}

@@ -19,6 +19,9 @@ type machine struct {
 	record map[string]lrm.Entry // the operation record in /run
 	runs   map[string]agentRun
 	hangs  time.Duration // until then an agent hangs
+
+	// failedStops has the resources whose latest stop since the boot failed and calls for fencing.
+	failedStops map[string]bool
 }
 
 type agentFault int
@@ -33,7 +36,7 @@ const (
 
 func newMachine(h *host) *machine {
 	return &machine{h: h, active: map[string]bool{}, ended: map[string]bool{}, busy: map[string]time.Duration{}, faults: map[string]agentFault{},
-		record: map[string]lrm.Entry{}, runs: map[string]agentRun{}}
+		failedStops: map[string]bool{}, record: map[string]lrm.Entry{}, runs: map[string]agentRun{}}
 }
 
 func (m *machine) off() {
@@ -170,4 +173,16 @@ func (m *machine) run(op history.Op) (out history.Outcome, after time.Duration, 
 		}
 	}
 	return out, after / 4, nil
+}
+
+// recordStop updates failedStops if r is the result of a stop.
+func (m *machine) recordStop(r history.Result) {
+	if r.Op.Operation != history.Stop {
+		return
+	}
+	if r.Failed() && r.Op.Attr("CRM_meta_on_fail") != "block" {
+		m.failedStops[r.Op.Rsc.ID] = true
+	} else {
+		delete(m.failedStops, r.Op.Rsc.ID)
+	}
 }

@@ -133,6 +133,9 @@ func (f *fences) switchedOff(h *host) {
 	if !f.oneSurvives() || w.now < f.trouble {
 		return
 	}
+	if f.aimedBy[h] == h && len(h.machine.failedStops) > 0 {
+		return // not a fencing race: a node with a failed stop fences itself even if it is the last one
+	}
 	for _, other := range w.hosts {
 		if other != h && other.byDevice() {
 			w.fail("%s is fenced while %s is off for the same reason: nobody survives", h.name, other.name)
