@@ -131,7 +131,7 @@ func (l *workloads) mayStartWithoutQuorum() bool {
 // keepsUnpromoted reports whether the policy lets a resource run unpromoted without quorum. As in Pacemaker, such an
 // instance may also restart or move within its partition.
 func (l *workloads) keepsUnpromoted(rsc string) bool {
-	return l != nil && l.policy == "demote" && rsc == "sql"
+	return l != nil && l.policy == "demote" && rsc == replicated
 }
 
 // checkPromotion checks a promote command that d accepts. Like a start, it needs quorum, no other promoted instance
