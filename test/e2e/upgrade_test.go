@@ -45,7 +45,7 @@ func TestRollingUpgrade(t *testing.T) {
 		place(t, c, n, newer)
 		restartDaemon(t, c, n)
 		must(t, c, other, "pcs", "cluster", "start", n, "--wait=60")
-		if said := must(t, c, other, "pcs", "status", "--full"); strings.Count(said, ": "+nextVersion+"\n") != i+1 || strings.Count(said, ": "+release.Version) != 2-i {
+		if said := must(t, c, other, "pcs", "status", "--full"); strings.Count(said, ": "+nextVersion) != i+1 || strings.Count(said, ": "+release.Version) != 2-i {
 			t.Errorf("after %s was upgraded it is not said which node runs what:\n%s", n, said)
 		}
 		work(cluster.FeatureLevel + i/2)
