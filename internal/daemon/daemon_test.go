@@ -75,6 +75,9 @@ func newNode(t *testing.T, inCluster bool, before ...func(paths.Root)) *node {
 		if err := <-ended; err != nil {
 			t.Errorf("the daemon ended with %v", err)
 		}
+		if n.management != nil {
+			n.management.maintenance.Wait()
+		}
 		must(t, os.RemoveAll(dir))
 	})
 	select {

@@ -18,6 +18,8 @@ type managementAPI struct {
 	opts     Options
 	server   *server.Server
 	warnings *hostWarnings
+	// maintenance tracks the goroutines that maintain credentials. They can still write files after Daemon.Run returns.
+	maintenance sync.WaitGroup
 
 	mu sync.Mutex
 	// stopMaintenance ends the maintenance of credentials. It is nil while the API is stopped.
@@ -60,7 +62,7 @@ func (m *managementAPI) apply(ctx context.Context) error {
 		ctx, m.stopMaintenance = context.WithCancel(ctx)
 		// The exit does not wait for this. A slow peer or disk would prolong a restart until the node is fenced. Each
 		// file is replaced atomically, and the next daemon continues.
-		go m.server.MaintainCredentials(ctx)
+		m.maintenance.Go(func() { m.server.MaintainCredentials(ctx) })
 		m.opts.Log.Info("management API started")
 	}
 	return nil
