@@ -60,6 +60,9 @@ func TestTutorialSaysWhatTheRealStackSays(t *testing.T) {
 		}
 	}
 	active(t, c)
+	if err := c.AwaitSettled(patience); err != nil { // nginx responds before its start has been recorded
+		t.Fatal(err)
+	}
 	same := func(text string) string { return text }
 	for _, want := range views {
 		switch want.line() {
