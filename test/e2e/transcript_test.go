@@ -75,7 +75,7 @@ var sameOnceSettled = []struct {
 	{regexp.MustCompile(`Stack: .*`), "Stack: S"},
 	{regexp.MustCompile(`Current DC: .*`), "Current DC: D"},
 	{regexp.MustCompile(`(Online|OFFLINE): \[.*`), "nodes"},
-	{regexp.MustCompile(`(?m)(Stopped|Starting|Started)( node\d)?$`), "state"},
+	{regexp.MustCompile(`(?m)(Stopped|Stopping|Starting|Started)( node\d)?$`), "state"},
 }
 
 func normal(text string) string {
