@@ -25,7 +25,7 @@ type Config struct {
 	Memory quorum.Memory
 	// Unshared is what was stored with the document.
 	Unshared replica.Unshared
-	// BallotDeferred is what was stored with the document.
+	// BallotDeferred is the stored value of replica.Store.BallotDeferred.
 	BallotDeferred bool
 	// Window is last_man_standing_window.
 	Window int

@@ -61,7 +61,7 @@ func (c *Core) pursueReservation(ticked bool, now time.Time) {
 	c.settle()
 }
 
-// raiseReserved does what was postponed when the view was entered.
+// raiseReserved ends the wait for the reservation, and gives the CIB the view's ballot.
 func (c *Core) raiseReserved() {
 	if c.awaitsReservation = false; c.raiseOnEntry() {
 		c.store()

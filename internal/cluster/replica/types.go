@@ -19,7 +19,7 @@ type Config struct {
 	Recent []Applied
 	// Unshared is what was stored with the document.
 	Unshared Unshared
-	// BallotDeferred is what was stored with the document. It applies only if Restarted is true.
+	// BallotDeferred is the stored value of Store.BallotDeferred. It applies only if Restarted is true.
 	BallotDeferred bool
 	// Restarted is true if only the daemon has restarted since this node's last quorate view.
 	Restarted bool

@@ -39,7 +39,7 @@ type Cluster interface {
 	Follow(since string) (*book.Reader, error)
 }
 
-// FenceDevice runs an action of a fence device that fences nobody.
+// FenceDevice runs an action of a fence device other than fencing.
 type FenceDevice func(context.Context, api.FenceDeviceRequest) (api.FenceDeviceResult, error)
 
 var errNoProgram = errors.New("there is no command line to run")
