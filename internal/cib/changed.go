@@ -6,7 +6,7 @@ import (
 	"github.com/beevik/etree"
 )
 
-// The functions in this file tell what has changed between two versions of a CIB. They are cheap for shared Documents,
+// The functions in this file find the differences between two versions of a CIB. They are cheap for shared Documents,
 // whose unchanged elements are identical.
 
 // UpdateHistories returns Histories(state), given the result old for an earlier version of the same node_state. If ok

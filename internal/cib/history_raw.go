@@ -7,7 +7,7 @@ import (
 )
 
 // RawEntry holds the attributes of an lrm_rsc_op element as they are written. A missing attribute is empty. Use it to
-// compare or display what was recorded. HistoryEntry has the parsed numbers and Pacemaker's defaults.
+// compare or display the recorded text. HistoryEntry has the parsed numbers and Pacemaker's defaults.
 type RawEntry struct {
 	ID, Task, Key, Node          string // as in HistoryEntry
 	TransitionKey, Magic         string // Magic is transition-magic: the result, followed by the transition key
@@ -79,7 +79,7 @@ func (r *RawEntry) Completed() bool { return r.ExecStatus == "0" }
 // Probe reports whether the operation is a probe. Unlike HistoryEntry.Probe, it requires a recorded interval.
 func (r *RawEntry) Probe() bool { return r.Task == "monitor" && r.IntervalMS == "0" }
 
-// ExitedActive reports whether the exit code is that of success or of a promoted resource.
+// ExitedActive reports whether the exit code is 0 (success) or 8 (running in the promoted role).
 func (r *RawEntry) ExitedActive() bool { return r.ExitStatus == "0" || r.ExitStatus == "8" }
 
 // AsExpected reports whether the operation completed with the exit code that its transition expected.

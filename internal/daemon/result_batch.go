@@ -12,7 +12,7 @@ import (
 )
 
 // Every CIB update costs CPU time on all nodes, almost regardless of how many results it has. While a node works
-// through hundreds of short operations and all its CPUs are busy, a result therefore waits briefly for those of the
+// through hundreds of short operations and all its CPUs are busy, a result therefore waits briefly for the results of
 // operations that began at about the same time. The node's next operation could not have run sooner anyway.
 const (
 	// burstLength is the number of operations at the beginning of a burst whose results never wait, so that an ordinary

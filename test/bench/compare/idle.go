@@ -149,8 +149,8 @@ var (
 func readUsage(pid int) (u usage, ok bool) {
 	status, statusErr := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	memory, memoryErr := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid))
-	// The CPU-time clock of a process has nanosecond resolution and includes threads that have exited. Its ID is what
-	// clock_getcpuclockid(3) returns.
+	// The CPU-time clock of a process has nanosecond resolution and includes threads that have exited. The clock ID is
+	// computed as in clock_getcpuclockid(3).
 	var cpu unix.Timespec
 	clockErr := unix.ClockGettime(int32(^pid<<3|2), &cpu)
 	sizes := rssAndPSS.FindSubmatch(memory)
