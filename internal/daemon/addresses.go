@@ -17,7 +17,7 @@ func (i *instance) watchAddresses(ctx context.Context) error {
 	i.runner.WatchAddresses(ctx, runner.AddressSupervisor{
 		Monitor:    i.executor.RunMonitorsNow,
 		Managed:    i.managedHere,
-		HoldsLease: func() bool { return !i.evacuated.Load() && i.cluster.HoldsLease() },
+		HoldsLease: func() bool { return !i.evacuator.Evacuated() && i.cluster.HoldsLease() },
 	})
 	return nil
 }

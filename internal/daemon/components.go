@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/conf"
+	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
@@ -34,6 +35,8 @@ func (i *instance) addServices(d *Daemon, file *conf.Corosync, events *queue.Que
 		Cluster: i.cluster, View: viewOf})
 	i.promotion = promotion.New(promotion.Options{Root: i.root, Log: i.log, NodeID: i.node().ID, NodeName: i.name, Cluster: i.cluster,
 		MembershipID: func() string { return viewOf(i.cluster.State()).MembershipID() }, Change: i.changeAttribute})
+	i.evacuator = evacuation.New(i.ctx, evacuation.Options{Log: i.log, NodeID: i.node().ID, NodeName: i.name, Cluster: i.cluster,
+		Scores: i.promotion, Change: i.changeAttribute, Active: i.activeManaged, Resubmit: i.executor.Resubmit, Group: i.group})
 	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
 		UUID: i.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: i.group})
 	i.alerts = dispatch.New(i.ctx, dispatch.Options{Root: i.root, Log: componentLog(i.base, logging.Execd), NodeName: i.name,

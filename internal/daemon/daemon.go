@@ -103,7 +103,7 @@ func New(opts Options) (*Daemon, error) {
 func (d *Daemon) unitState() (s systemd.State) {
 	_ = d.withCommandLock(func() error {
 		if i := d.current(); i != nil {
-			s = systemd.State{Corosync: true, Pacemaker: !i.evacuated.Load(), Qdevice: i.active.cfg.Device != nil && !i.active.cfg.DeviceStopped}
+			s = systemd.State{Corosync: true, Pacemaker: !i.evacuator.Evacuated(), Qdevice: i.active.cfg.Device != nil && !i.active.cfg.DeviceStopped}
 		}
 		return nil
 	})
@@ -279,7 +279,7 @@ func (d *Daemon) State() api.State {
 	}
 	d.mu.Unlock()
 	if i != nil {
-		s.Running = !i.evacuated.Load()
+		s.Running = !i.evacuator.Evacuated()
 		i.cluster.State().Fill(&s)
 		for n, m := range s.View.Members {
 			if m.Online {

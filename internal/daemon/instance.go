@@ -32,6 +32,7 @@ import (
 	"gpcs/internal/cluster/loadconf"
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/conf"
+	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
@@ -74,6 +75,7 @@ type instance struct {
 	remoteProxy *proxyserver.Server
 	attributes  *attrd.Service
 	promotion   *promotion.Keeper
+	evacuator   *evacuation.Evacuator
 	alerts      *dispatch.Dispatcher
 	warnings    *warnings.Exchange
 	recorder    *recorder.Recorder
@@ -107,12 +109,8 @@ type instance struct {
 	group  *errgroup.Group
 	done   chan struct{} // closed when all goroutines have exited
 
-	evacuated        atomic.Bool        // true from a successful evacuation until resume
-	mu               sync.Mutex         // guards the following
-	released         chan struct{}      // receives when the DC reports that nothing runs here any more; set by evacuate
-	evacuation       *evacuation        // the running or successful evacuation, or nil
-	accepted         ophistory.Commands // the commands that this node has accepted from DCs
-	lastShutdownTime int64              // time of the last shutdown request, in Unix seconds
+	mu       sync.Mutex         // guards accepted
+	accepted ophistory.Commands // the commands that this node has accepted from DCs
 }
 
 // newInstance reads this node's cluster configuration and creates the components without starting them. For resumed,

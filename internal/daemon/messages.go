@@ -157,7 +157,7 @@ func (i *instance) acceptCommand(from uint32, c ophistory.Command) bool {
 		i.log.Warn("command refused: different view or no membership lease", "op", c.Action.Key, "decided_in", c.View, "view", currentView)
 		return false
 	case ophistory.Release:
-		i.release()
+		i.evacuator.Release()
 	case ophistory.CancelMonitor:
 		if op.Node != "" {
 			i.router.Cancel(op.Node, op.Rsc.ID, op.CancelTarget(), op.IntervalMS)

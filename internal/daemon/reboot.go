@@ -76,7 +76,7 @@ func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error
 		return false, err
 	}
 	err = d.withCommandLock(func() error {
-		if d.current() != i || !i.evacuated.Load() || !i.mayLeave() {
+		if d.current() != i || !i.evacuator.Evacuated() || !i.mayLeave() {
 			return errors.New("it cannot leave the cluster cleanly")
 		}
 		left = true

@@ -53,5 +53,5 @@ func managedOn(doc *cib.Document, node string, resources []string) []string {
 // mayLeave reports whether this node may announce a clean departure, after which the other nodes start its resources
 // without fencing it.
 func (i *instance) mayLeave() bool {
-	return (i.evacuated.Load() || i.executor.Joined()) && len(i.activeManaged()) == 0
+	return (i.evacuator.Evacuated() || i.executor.Joined()) && len(i.activeManaged()) == 0
 }

@@ -70,7 +70,7 @@ func TestDaemon_EvacuatedNodeRenewsShutdownRequest(t *testing.T) {
 	allow()
 	n.mustDo("stop pacemaker")
 	i := n.current()
-	must(t, i.withdrawShutdownRequest()) // deletes the attribute, as the DC does when a node rejoins
+	n.deleteShutdownRequest()
 	n.awaitCondition("the request is renewed", func() bool { return controller.WantsToLeave(i.cluster.Document(), "1") })
 	must(t, n.Idle(n.context()))
 	if active := i.executor.Active(); len(active) > 0 {

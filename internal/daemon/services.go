@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cluster/tickets"
+	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/server"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
@@ -110,7 +111,7 @@ func (d *Daemon) reportStartWait(what string) {
 
 func (d *Daemon) tryStart() error {
 	if i := d.current(); i != nil {
-		return i.resume()
+		return i.evacuator.Cancel()
 	}
 	wasRunning := exists(d.runningFile())
 	if err := setMarker(d.runningFile(), true); err != nil {
@@ -152,19 +153,19 @@ func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
 // in the meantime: a start cancels the evacuation, and a kill ends the wait. If ctx ends first, the evacuation
 // continues, as it does in pcs after a client timeout. A later call waits for the same evacuation.
 func (d *Daemon) evacuate(ctx context.Context) error {
-	var e *evacuation
+	var attempt *evacuation.Attempt
 	_ = d.withCommandLock(func() error {
 		if i := d.current(); i != nil {
-			e = i.evacuate()
+			attempt = i.evacuator.Start()
 		}
 		return nil
 	})
-	if e == nil {
+	if attempt == nil {
 		return nil
 	}
 	select {
-	case <-e.done:
-		return e.err
+	case <-attempt.Done():
+		return attempt.Err()
 	case <-ctx.Done():
 		return &api.Error{Code: api.CodeTimeout, Message: "resources on " + d.name + " have not stopped yet. The node is still " +
 			"stopping them; run 'pcs cluster start' to cancel the shutdown" + d.describeRemaining()}
@@ -173,7 +174,7 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 
 func (d *Daemon) describeRemaining() string {
 	if i := d.current(); i != nil {
-		return i.describeRemaining()
+		return i.evacuator.DescribeRemaining()
 	}
 	return ""
 }

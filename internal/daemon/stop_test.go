@@ -12,6 +12,8 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
 )
 
@@ -78,13 +80,19 @@ func TestStop_ContinuesAfterClientTimeout(t *testing.T) {
 	}
 }
 
+// deleteShutdownRequest deletes the shutdown attribute, as the DC does when a node rejoins.
+func (n *testNode) deleteShutdownRequest() {
+	n.t.Helper()
+	must(n.t, n.current().changeAttribute(n.context(), attr.Unset("1", "shutdown")))
+}
+
 // The DC deletes the shutdown attribute when it records a join, so the node must set it again.
 func TestStop_RepeatsDeletedShutdownRequest(t *testing.T) {
 	n, stopping, _, allow := newBusyNode(t)
 	result := make(chan error, 1)
 	go func() { result <- n.do("stop") }()
 	stopping()
-	must(t, n.current().withdrawShutdownRequest())
+	n.deleteShutdownRequest()
 	allow()
 	if err := <-result; err != nil || n.current() != nil {
 		t.Errorf("stop = %v, want success and stopped cluster services", err)
@@ -99,8 +107,8 @@ func TestKill_InterruptsStop(t *testing.T) {
 	stopping()
 	i := n.current()
 	n.mustDo("kill")
-	if err := <-result; !errors.Is(err, errInterrupted) || i.evacuated.Load() {
-		t.Errorf("stop = %v, evacuated = %v; want %v, false", err, i.evacuated.Load(), errInterrupted)
+	if err := <-result; !errors.Is(err, evacuation.ErrInterrupted) || i.evacuator.Evacuated() {
+		t.Errorf("stop = %v, evacuated = %v; want %v, false", err, i.evacuator.Evacuated(), evacuation.ErrInterrupted)
 	}
 	if n.State().Running || n.current() != nil || exists(n.runningFile()) {
 		t.Error("cluster services were not killed")
@@ -116,8 +124,8 @@ func TestStart_CancelsStop(t *testing.T) {
 	go func() { result <- n.do("stop") }()
 	stopping()
 	n.mustDo("start")
-	if err := <-result; !errors.Is(err, errStarted) {
-		t.Errorf("stop = %v, want errStarted", err)
+	if err := <-result; !errors.Is(err, evacuation.ErrStarted) {
+		t.Errorf("stop = %v, want ErrStarted", err)
 	}
 	allow()
 	must(t, n.Idle(n.context()))

@@ -74,11 +74,11 @@ func (i *instance) withdraw(s cluster.State) {
 	}
 }
 
-// mayActivate reports whether this node may start or promote a resource; see executor.Options.MayActivate. i.cluster
-// may still be nil, because the executor is created first. An evacuated node activates nothing, because it has disarmed
-// its watchdog.
+// mayActivate reports whether this node may start or promote a resource; see executor.Options.MayActivate. The
+// executor is created first, so i.evacuator and i.cluster may still be nil. i.evacuator is set after i.cluster. An
+// evacuated node activates nothing, because it has disarmed its watchdog.
 func (i *instance) mayActivate() bool {
-	return i.cluster != nil && !i.evacuated.Load() && coordinator.MayActivate(i.cluster.CachedState().Status, i.cluster.HoldsLease())
+	return i.evacuator != nil && !i.evacuator.Evacuated() && coordinator.MayActivate(i.cluster.CachedState().Status, i.cluster.HoldsLease())
 }
 
 func configuredNodes(s cluster.State) []coordinator.Node {

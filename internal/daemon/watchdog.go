@@ -34,8 +34,8 @@ func newSelfFencing(ctx context.Context, i *instance, cfg cluster.Config) (*self
 	if session == nil {
 		return nil, err
 	}
-	f := &selfFencing{Session: session, root: i.root, log: i.fenceLog(), cluster: i.cluster, idle: i.evacuated.Load,
-		withdraw: func() { i.executor.Withdraw() }, depart: i.depart, warningsDirty: i.warnings.Refresh}
+	f := &selfFencing{Session: session, root: i.root, log: i.fenceLog(), cluster: i.cluster,
+		idle: func() bool { return i.evacuator.Evacuated() }, withdraw: func() { i.executor.Withdraw() }, depart: i.depart, warningsDirty: i.warnings.Refresh}
 	f.config.Store(&cfg)
 	return f, nil
 }

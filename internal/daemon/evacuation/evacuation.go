@@ -1,0 +1,286 @@
+// Package evacuation makes the cluster stop or move all resources of this node before its cluster services stop.
+//
+// The node sets its shutdown attribute and waits until the DC releases it. The evacuation succeeds only if the node's
+// own operation record agrees that no managed resource is active.
+package evacuation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/api"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/engine/attr"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/status/explain"
+)
+
+// withdrawShutdownTimeout limits the CIB update that withdraws this node's shutdown request.
+const withdrawShutdownTimeout = 10 * time.Second
+
+// Cluster is the part of cluster.Cluster that an Evacuator uses.
+type Cluster interface {
+	Document() *cib.Document
+	WatchDocument() (<-chan *cib.Document, func())
+}
+
+// Scores is the part of promotion.Keeper that an Evacuator uses.
+type Scores interface {
+	Save()
+	Discard()
+}
+
+// Options configures an Evacuator.
+type Options struct {
+	Log              *slog.Logger
+	NodeID, NodeName string
+	Cluster          Cluster
+	Scores           Scores
+	// Change sets or removes an attribute of this node.
+	Change func(context.Context, cib.Op) error
+	// Active returns the managed resources that may be active on this node according to its operation record.
+	Active func() []string
+	// Resubmit sends the operation record to the DC again.
+	Resubmit func()
+	// Group tracks the goroutine of each attempt. It exits when the context that was passed to New ends.
+	Group *errgroup.Group
+}
+
+// Evacuator evacuates this node during one run of cluster services. Calls of Start and Cancel must not overlap. All
+// other methods are safe for concurrent use.
+type Evacuator struct {
+	ctx  context.Context // ends when cluster services stop
+	opts Options
+
+	evacuated        atomic.Bool   // true from a successful attempt until Cancel
+	mu               sync.Mutex    // guards the following
+	released         chan struct{} // receives when the DC reports that nothing runs here any more; set by Start
+	attempt          *Attempt      // the running or successful attempt, or nil
+	lastShutdownTime int64         // time of the last shutdown request, in Unix seconds
+}
+
+// New returns an Evacuator for the cluster services that stop when ctx ends.
+func New(ctx context.Context, opts Options) *Evacuator { return &Evacuator{ctx: ctx, opts: opts} }
+
+// Evacuated reports whether an attempt has succeeded and has not been canceled. It does not block.
+func (e *Evacuator) Evacuated() bool { return e.evacuated.Load() }
+
+// Attempt is one attempt to stop or move all resources of this node before cluster services stop.
+type Attempt struct {
+	cancel context.CancelCauseFunc
+	done   chan struct{} // closed when the attempt has succeeded or failed
+	exited chan struct{} // closed when the shutdown request is not renewed any more
+	err    error         // valid once done is closed
+}
+
+// Done returns a channel that is closed when the attempt has succeeded or failed.
+func (a *Attempt) Done() <-chan struct{} { return a.done }
+
+// Err returns the result of the attempt. It must not be called before Done is closed.
+func (a *Attempt) Err() error { return a.err }
+
+// ErrStarted cancels an evacuation because cluster services were started again.
+var ErrStarted = errors.New("cluster services were started again in the meantime")
+
+// Start asks the cluster to stop all resources on this node. If an evacuation is in progress or has succeeded, it
+// returns that attempt.
+func (e *Evacuator) Start() *Attempt {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.attempt != nil {
+		return e.attempt
+	}
+	ctx, cancel := context.WithCancelCause(e.ctx)
+	a := &Attempt{cancel: cancel, done: make(chan struct{}), exited: make(chan struct{})}
+	e.attempt, e.released = a, make(chan struct{}, 1) // the new channel drops a stale signal from the DC
+	e.opts.Group.Go(func() error {
+		defer close(a.exited)
+		defer cancel(nil)
+		if a.err = e.run(ctx); a.err == nil {
+			e.opts.Scores.Save()
+			e.evacuated.Store(true)
+			close(a.done)
+			e.renewShutdownRequest(ctx)
+			return nil
+		}
+		defer close(a.done)
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.attempt = nil // the next stop tries again
+		return nil
+	})
+	return a
+}
+
+// renewShutdownRequest keeps the shutdown attribute of an evacuated node set until ctx ends. The DC deletes the
+// attribute if the node rejoins, and would then place resources here.
+func (e *Evacuator) renewShutdownRequest(ctx context.Context) {
+	docs, unwatch := e.opts.Cluster.WatchDocument()
+	defer unwatch()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-docs:
+		}
+		doc, id := e.opts.Cluster.Document(), e.opts.NodeID
+		if state := cib.NodeState(doc, id); state == nil || !cib.ControllerOnline(state) || controller.WantsToLeave(doc, id) {
+			continue
+		}
+		at := strconv.FormatInt(e.nextShutdownTime(time.Now()), 10)
+		if err := e.opts.Change(ctx, attr.Set(id, "shutdown", at)); err != nil && ctx.Err() == nil {
+			e.opts.Log.Warn("failed to renew the shutdown request", "err", err)
+		}
+	}
+}
+
+// nextShutdownTime returns the value for the shutdown attribute, in Unix seconds. It is always greater than the
+// previous value. The DC may miss the CIB in which a request was withdrawn, and must still notice the new request.
+func (e *Evacuator) nextShutdownTime(now time.Time) int64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.lastShutdownTime = max(now.Unix(), e.lastShutdownTime+1)
+	return e.lastShutdownTime
+}
+
+func (e *Evacuator) run(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, controller.ShutdownEscalation(e.opts.Cluster.Document(), time.Now()))
+	defer cancel()
+	at := strconv.FormatInt(e.nextShutdownTime(time.Now()), 10)
+	err := e.opts.Change(limited, attr.Set(e.opts.NodeID, "shutdown", at))
+	switch {
+	case ctx.Err() != nil:
+		return e.interrupted(ctx)
+	case err != nil:
+		return fmt.Errorf("submit shutdown request: %w", err)
+	}
+	e.mu.Lock()
+	released := e.released
+	e.mu.Unlock()
+	docs, unwatch := e.opts.Cluster.WatchDocument()
+	defer unwatch()
+	logTicker := time.NewTicker(shutdownLogInterval)
+	defer logTicker.Stop()
+	var overlooked []string // resources that the DC considers stopped, but that the operation record lists as active
+	for resubmitted := false; limited.Err() == nil; {
+		select {
+		case <-logTicker.C:
+			e.opts.Log.Warn("shutdown is waiting for resources to stop", "waits_for", e.DescribeRemaining())
+		case <-released:
+			if overlooked = e.opts.Active(); len(overlooked) == 0 {
+				return nil
+			}
+			e.opts.Log.Warn("the DC released this node, but its operation record shows active resources", "resources", overlooked)
+			if resubmitted {
+				cancel()
+				break
+			}
+			resubmitted = true
+			e.opts.Resubmit()
+		case doc := <-docs:
+			if !controller.WantsToLeave(doc, e.opts.NodeID) {
+				// The DC clears the attributes of a node that has just joined, so repeat the request.
+				err = e.opts.Change(limited, attr.Set(e.opts.NodeID, "shutdown", at))
+			}
+		case <-limited.Done():
+		}
+	}
+	if ctx.Err() != nil {
+		return e.interrupted(ctx)
+	}
+	if err != nil {
+		e.opts.Log.Warn("failed to repeat the shutdown request", "err", err)
+	}
+	// The evacuation timed out. Remain a full member, which is safer than being partly stopped.
+	if err := e.withdrawShutdownRequest(); err != nil {
+		e.opts.Log.Warn("failed to cancel shutdown request; node stays in the cluster", "err", err)
+	}
+	if active := e.opts.Active(); len(overlooked) > 0 && len(active) > 0 {
+		return fmt.Errorf("the cluster did not stop %s on %s, so cluster services are still running. Stop the resources by hand, "+
+			"run 'pcs resource refresh' and try again", report.Quote(active), e.opts.NodeName)
+	}
+	return &api.Error{Code: api.CodeTimeout, Message: "resources on " + e.opts.NodeName + " did not stop in time; they and the " +
+		"cluster services are still running" + e.DescribeRemaining()}
+}
+
+// shutdownLogInterval is the interval at which a shutdown logs the resources that it is waiting for.
+const shutdownLogInterval = 30 * time.Second
+
+// DescribeRemaining lists the resources that are still active on this node, with the reasons. The text starts with "; "
+// so that it can be appended to a message.
+func (e *Evacuator) DescribeRemaining() string {
+	list, err := explain.WhyStillActive(e.opts.Cluster.Document(), []string{e.opts.NodeName}, time.Now())
+	if err != nil || len(list) == 0 {
+		return "; see 'pcs status'"
+	}
+	text := ""
+	for n, r := range list {
+		if n == maxListedResources {
+			return text + fmt.Sprintf("; and %d more, see 'pcs status'", len(list)-n)
+		}
+		text += "; " + r.Sentence()
+	}
+	return text
+}
+
+// maxListedResources is the maximum number of resources that DescribeRemaining lists.
+const maxListedResources = 5
+
+// ErrInterrupted is the result of an evacuation during which cluster services stopped.
+var ErrInterrupted = errors.New("cluster services ended before the resources were stopped. Resources may still be active on this node")
+
+// interrupted returns the reason why an evacuation ended early. It never returns nil.
+func (e *Evacuator) interrupted(ctx context.Context) error {
+	if e.ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	return context.Cause(ctx)
+}
+
+// Cancel cancels a running or completed evacuation, so that this node can run resources again.
+func (e *Evacuator) Cancel() error {
+	e.mu.Lock()
+	a := e.attempt
+	e.mu.Unlock()
+	if a == nil {
+		return nil
+	}
+	a.cancel(ErrStarted)
+	<-a.exited
+	e.opts.Scores.Discard()
+	wasEvacuated := e.evacuated.Swap(false) // clear the flag first, so that this node accepts the DC's next start
+	if err := e.withdrawShutdownRequest(); err != nil {
+		e.evacuated.Store(wasEvacuated && len(e.opts.Active()) == 0)
+		return fmt.Errorf("cancel shutdown request: %w", err)
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.attempt = nil
+	return nil
+}
+
+// withdrawShutdownRequest deletes the shutdown attribute that an evacuation has set.
+func (e *Evacuator) withdrawShutdownRequest() error {
+	ctx, cancel := context.WithTimeout(e.ctx, withdrawShutdownTimeout)
+	defer cancel()
+	return e.opts.Change(ctx, attr.Unset(e.opts.NodeID, "shutdown"))
+}
+
+// Release signals to the evacuation that the DC considers all resources on this node stopped.
+func (e *Evacuator) Release() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	select {
+	case e.released <- struct{}{}:
+	default:
+	}
+}
