@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/queue"
+	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/conf"
@@ -13,19 +14,26 @@ import (
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
+	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/status/history/recorder"
 	"gpcs/internal/status/warnings"
 )
 
-// newWarnings creates the component that exchanges warnings with the other nodes. i.cluster must be set. i.watchdog is
-// not set yet, because self-fencing needs this component to report warnings while it starts. The field is read only
-// when warnings are collected.
+// newSelfFencing creates the self-fencing component without arming the watchdog. i.cluster and i.executor must be set.
+// i.evacuator and i.warnings are not set yet, so the callbacks read these fields when they are called.
+func (i *instance) newSelfFencing(cfg cluster.Config) *member.Service {
+	return member.New(member.Options{Root: i.root, Log: i.log, FenceLog: i.fenceLog(), NodeID: i.node().ID, NodeName: i.name,
+		Cluster: i.cluster, Config: cfg, Group: i.group, Warn: i.warn, Waiting: i.reportStartWait, Depart: i.depart,
+		Idle:            func() bool { return i.evacuator.Evacuated() },
+		Withdraw:        func() { i.executor.Withdraw() },
+		WarningsChanged: func() { i.warnings.Refresh() }})
+}
+
+// newWarnings creates the component that exchanges warnings with the other nodes. i.cluster and i.watchdog must be set.
 func (i *instance) newWarnings(host *hostWarnings) *warnings.Exchange {
 	return warnings.New(warnings.Options{Root: i.root, Log: i.log, NodeID: i.self, Cluster: i.cluster, View: viewOf,
-		Host:     host.list,
-		Devices:  func() []string { return i.watchdog.deviceWarnings() },
-		Timeouts: func() []string { return i.watchdog.timeoutWarnings() }})
+		Host: host.list, Devices: i.watchdog.DeviceWarnings, Timeouts: i.watchdog.TimeoutWarnings})
 }
 
 // addServices creates the components that build on i.cluster and i.router. It also takes over the daemon's libcorosync
@@ -78,7 +86,7 @@ func (i *instance) components() []component {
 		// Fencing.
 		{"fencing", i.fencing.Run},
 		{"fencing membership watcher", i.watchMembershipForFencing},
-		{"self-fencing", i.watchdog.run},
+		{"self-fencing", i.watchdog.Run},
 
 		// Remote nodes.
 		{"remote connections", i.router.Run},

@@ -295,9 +295,7 @@ func (d *Daemon) State() api.State {
 			s.Warnings = append(s.Warnings, text)
 		}
 		s.Private = i.attributes.Private()
-		if i.watchdog != nil {
-			s.Watchdog = i.watchdog.Device()
-		}
+		s.Watchdog = i.watchdog.Device()
 	}
 	s.Warnings = append(s.Warnings, d.hostWarnings.list()...)
 	s.Warnings = append(s.Warnings, warnings.LostChanges(d.opts.Root)...)

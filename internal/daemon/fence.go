@@ -28,7 +28,7 @@ func (n fencingNode) Send(ctx context.Context, to uint32, kind string, payload [
 	return n.i.cluster.Send(ctx, to, kind, payload)
 }
 
-func (n fencingNode) Reset(from uint32) { n.i.watchdog.reset(from) }
+func (n fencingNode) Reset(from uint32) { n.i.watchdog.Reset(from) }
 
 func (n fencingNode) Report(ctx context.Context, r fencer.Report) { n.i.engine.post(ctx, r.Deliver) }
 

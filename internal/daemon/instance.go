@@ -42,6 +42,7 @@ import (
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/runner"
 	"gpcs/internal/fence"
+	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/router"
 	"gpcs/internal/status/history/recorder"
@@ -70,7 +71,7 @@ type instance struct {
 	runner      *runner.Runner
 	facts       *runner.MetadataCache
 	fencing     *service.Service
-	watchdog    *selfFencing
+	watchdog    *member.Service
 	router      *router.Router
 	remoteProxy *proxyserver.Server
 	attributes  *attrd.Service
@@ -173,9 +174,10 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		i.runner.Close()
 		return nil, err
 	}
+	i.watchdog = i.newSelfFencing(cfg)
 	i.warnings = i.newWarnings(d.hostWarnings)
 	i.addStartWarnings(loaded, settingWarnings)
-	if i.watchdog, err = newSelfFencing(d.ctx, i, cfg); err != nil {
+	if err = i.watchdog.Start(d.ctx); err != nil {
 		i.cluster.Close()
 		i.runner.Close()
 		return nil, fmt.Errorf("%w; SBD is enabled and the other nodes rely on it. Fix the problem, or run 'pcs stonith sbd disable'", err)
@@ -238,7 +240,7 @@ func (i *instance) newEngine(cfg cluster.Config, resumed bool) *engine {
 	var e *engine
 	decide := recoverPanics(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.schedule(doc, now) })
 	ctl := controller.New(controller.Config{UUID: i.uuid, Version: version.DC, FeatureSet: version.Features, ClusterName: cfg.Name,
-		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog != nil, Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
+		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog.Enabled(), Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
 		EarlierWatchdogs: i.fencing.Watchdogs(), Resumed: resumed, Schedule: decide})
 	e = &engine{ctl: ctl, log: controld, submit: i.cluster.Submit, execute: i.execute, query: i.sendQuery,
 		latest: i.cluster.Document, fencing: i.fencing, recorder: i.recorder,

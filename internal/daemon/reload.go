@@ -66,7 +66,7 @@ func (d *Daemon) reload(broadcast bool) error {
 		i.active = next
 		i.ipcServer.Configure(file)
 		i.updateTimeouts(cfg.Token, cfg.SilenceTimeout)
-		i.watchdog.configure(i.ctx, i, cfg)
+		i.watchdog.Configure(i.ctx, cfg)
 		if cfg.Device == nil {
 			return setMarker(loadconf.DeviceStoppedFile(d.opts.Root), false) // a device that is added later must not start out stopped
 		}

@@ -149,6 +149,15 @@ func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
 	return d.withCommandLock(d.leave)
 }
 
+// depart stops this node's resources and then leaves the cluster.
+func (d *Daemon) depart() {
+	d.work.Go(func() {
+		if err := d.stopServices(d.ctx, api.ClusterCommand{}); err != nil {
+			d.log.Error("failed to stop cluster services", "err", err)
+		}
+	})
+}
+
 // evacuate asks the cluster to stop or move all resources of this node, and waits until it has. Other commands may run
 // in the meantime: a start cancels the evacuation, and a kill ends the wait. If ctx ends first, the evacuation
 // continues, as it does in pcs after a client timeout. A later call waits for the same evacuation.

@@ -110,7 +110,7 @@ func (i *instance) watchDocuments(ctx context.Context) error {
 				i.runner.SetUnmanaged(controller.UnmanagedResources(doc))
 				i.warnings.SetAlerts(i.alerts.Warnings()) // a failing alert may have been removed
 			}
-			i.watchdog.announce(ctx, i, doc)
+			i.watchdog.Announce(ctx, doc)
 			i.fencing.Document(doc)
 			i.alerts.CIBChanged(doc)
 			i.router.Document(doc)

@@ -1,0 +1,175 @@
+// Package member connects the cluster services of a member to the self-fencing processes of package selffence. It
+// reports the node's quorum to the processes, and announces the watchdog timeout to the other nodes.
+package member
+
+import (
+	"context"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/base/paths"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/node"
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/selffence"
+	"gpcs/internal/fence/watchdog"
+)
+
+// Cluster is the part of cluster.Cluster that a Service uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Document() *cib.Document
+	Submit(context.Context, cib.Request) (cib.Version, error)
+}
+
+// Options configures a Service.
+type Options struct {
+	Root paths.Root
+	// Log receives failures to update the CIB. FenceLog receives all other messages.
+	Log, FenceLog    *slog.Logger
+	NodeID, NodeName string
+	Cluster          Cluster
+	Config           cluster.Config
+	// Group tracks the goroutines that update the CIB.
+	Group *errgroup.Group
+
+	// Start calls the following functions; see selffence.Options.
+	Warn, Waiting func(string)
+
+	// Only Run calls the following functions.
+	Idle            func() bool // reports whether the node is evacuated
+	Withdraw        func()      // releases the virtual IPs of a node that has been told to fence itself
+	Depart          func()      // stops the resources and then cluster services, in the background
+	WarningsChanged func()      // signals that the result of DeviceWarnings has changed
+}
+
+// Service is the self-fencing component of one run of cluster services. Without SBD, it only announces that the node
+// has no watchdog. After Start has returned, its methods are safe for concurrent use.
+type Service struct {
+	opts    Options
+	session *selffence.Session // set by Start; nil without SBD
+	config  atomic.Pointer[cluster.Config]
+}
+
+// New returns a Service. It does not access the watchdog.
+func New(opts Options) *Service {
+	f := &Service{opts: opts}
+	f.config.Store(&opts.Config)
+	return f
+}
+
+// Start arms the watchdog if SBD is in use; see selffence.Start. If it succeeds, the caller must call Run.
+func (f *Service) Start(ctx context.Context) error {
+	o := f.opts
+	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Node: o.NodeName, Log: o.FenceLog, Warn: o.Warn, Waiting: o.Waiting})
+	if session == nil {
+		return err
+	}
+	f.session = session
+	return nil
+}
+
+// Run serves the self-fencing processes until ctx ends. Without SBD, it returns immediately.
+func (f *Service) Run(ctx context.Context) error {
+	if f.session == nil {
+		return nil
+	}
+	return f.session.Run(ctx, f)
+}
+
+// Enabled reports whether SBD is in use.
+func (f *Service) Enabled() bool { return f.session != nil }
+
+// Device returns the path of the watchdog, or "" without SBD.
+func (f *Service) Device() string {
+	if f.session == nil {
+		return ""
+	}
+	return f.session.Device()
+}
+
+// Observe implements selffence.Node.
+func (f *Service) Observe() selffence.Observation {
+	cfg, s := f.config.Load(), f.opts.Cluster.CachedState()
+	o := selffence.Observation{Idle: f.opts.Idle(), TwoNode: cfg.TwoNode, Token: cfg.Token}
+	if !s.Quorate() {
+		return o
+	}
+	o.PeerOnline, o.Silence = len(s.View.Members) > 1, cfg.SilenceTimeout
+	if s.View.Level < node.LeaseLevel { // the DC of an older release waits only for the token timeout
+		o.Silence = cfg.Token
+	}
+	return o
+}
+
+// Fenced implements selffence.Node.
+func (f *Service) Fenced() { f.opts.Withdraw() }
+
+// Exit implements selffence.Node.
+func (f *Service) Exit() { f.opts.Depart() }
+
+// WarningsChanged implements selffence.Node.
+func (f *Service) WarningsChanged() { f.opts.WarningsChanged() }
+
+// Configure applies a changed corosync.conf. If two_node has changed, it announces the watchdog again, because peers
+// may rely on the watchdog only without two_node.
+func (f *Service) Configure(ctx context.Context, cfg cluster.Config) {
+	if f.session != nil && f.config.Swap(&cfg).TwoNode != cfg.TwoNode {
+		f.Announce(ctx, f.opts.Cluster.Document())
+	}
+}
+
+// Reset executes a peer's order to fence this node.
+func (f *Service) Reset(from uint32) {
+	if f.session == nil {
+		return // this node has not announced a watchdog, so no peer relies on it
+	}
+	f.session.Order()
+	f.opts.FenceLog.Error("received order to self-fence", "node", from)
+}
+
+// DeviceWarnings describes the SBD devices that this node cannot use.
+func (f *Service) DeviceWarnings() []string {
+	if f.session == nil {
+		return nil
+	}
+	return f.session.Warnings()
+}
+
+// TimeoutWarnings describes SBD and watchdog timeouts that are inconsistent. These warnings apply to all nodes.
+func (f *Service) TimeoutWarnings() (list []string) {
+	if f.session == nil {
+		return nil
+	}
+	t := fence.Timeouts{Disk: f.session.DiskTimeouts()}
+	if f.session.Disks() == 0 {
+		t.Watchdog = f.session.Timeout()
+	}
+	for _, warning := range watchdog.WithLocalCorosync(f.opts.Root, t).WithCIB(f.opts.Cluster.Document(), time.Now().Unix()).Check() {
+		list = append(list, warning.Text)
+	}
+	return list
+}
+
+// Announce records this node's watchdog timeout in the CIB. With two_node or with SBD disks, a partitioned node may
+// keep running instead of resetting itself. Peers must then not rely on its watchdog, so no timeout is recorded.
+func (f *Service) Announce(ctx context.Context, doc *cib.Document) {
+	var timeout time.Duration
+	if f.session != nil && !f.config.Load().TwoNode && f.session.Disks() == 0 {
+		timeout = f.session.Timeout()
+	}
+	ops := fence.AnnounceWatchdog(doc, f.opts.NodeID, f.opts.NodeName, timeout)
+	if ops == nil {
+		return
+	}
+	f.opts.Group.Go(func() error {
+		if _, err := f.opts.Cluster.Submit(ctx, cib.Request{Origin: f.opts.NodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}); err != nil {
+			f.opts.Log.Warn("failed to announce this node's watchdog", "err", err)
+		}
+		return nil
+	})
+}

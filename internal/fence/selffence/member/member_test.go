@@ -1,0 +1,47 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/base/paths"
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+)
+
+// fakeCluster records the changes that are submitted to a fixed CIB.
+type fakeCluster struct {
+	doc       *cib.Document
+	submitted []cib.Op
+}
+
+func (c *fakeCluster) CachedState() cluster.State { return cluster.State{} }
+func (c *fakeCluster) Document() *cib.Document    { return c.doc }
+
+func (c *fakeCluster) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
+	c.submitted = append(c.submitted, r.Ops...)
+	return cib.Version{}, nil
+}
+
+// Peers must stop relying on a watchdog that the node announced while SBD was enabled.
+func TestService_WithoutSBDWithdrawsAnnouncedWatchdog(t *testing.T) {
+	doc, err := cib.Parse([]byte(`<cib><status><node_state id="1" uname="alone" crmd="online" watchdog="5000"/></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, group, log := &fakeCluster{doc: doc}, &errgroup.Group{}, slog.New(slog.DiscardHandler)
+	f := New(Options{Root: paths.Root(t.TempDir()), Log: log, FenceLog: log, NodeID: "1", NodeName: "alone", Cluster: c, Group: group})
+	if err := errors.Join(f.Start(t.Context()), f.Run(t.Context())); err != nil || f.Enabled() || f.Device() != "" {
+		t.Fatalf("Start and Run = %v, Enabled() = %v, Device() = %q; want no error and no watchdog", err, f.Enabled(), f.Device())
+	}
+	f.Announce(t.Context(), doc)
+	_ = group.Wait()
+	if len(c.submitted) != 1 || !strings.Contains(c.submitted[0].XML, `watchdog="0"`) {
+		t.Errorf("submitted %+v, want one change to a timeout of 0", c.submitted)
+	}
+}
