@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
+	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/status/history/recorder"
@@ -45,6 +46,8 @@ func (i *instance) addServices(d *Daemon, file *conf.Corosync, events *queue.Que
 		MembershipID: func() string { return viewOf(i.cluster.State()).MembershipID() }, Change: i.changeAttribute})
 	i.evacuator = evacuation.New(i.ctx, evacuation.Options{Log: i.log, NodeID: i.node().ID, NodeName: i.name, Cluster: i.cluster,
 		Scores: i.promotion, Change: i.changeAttribute, Active: i.activeManaged, Resubmit: i.executor.Resubmit, Group: i.group})
+	i.fenceRequests = request.New(i.ctx, request.Options{Log: i.fenceLog(), NodeName: i.name, Cluster: i.cluster,
+		Fencer: i.fencing, Devices: i.fencing.Devices})
 	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
 		UUID: i.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: i.group})
 	i.alerts = dispatch.New(i.ctx, dispatch.Options{Root: i.root, Log: componentLog(i.base, logging.Execd), NodeName: i.name,

@@ -3,16 +3,10 @@ package daemon
 import (
 	"cmp"
 	"context"
-	"errors"
-	"time"
 
 	"gpcs/internal/api"
-	"gpcs/internal/cib"
-	"gpcs/internal/cluster/node"
-	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
-	"gpcs/internal/fence"
 	"gpcs/internal/status/history"
 )
 
@@ -67,69 +61,22 @@ func (d *Daemon) Fence(ctx context.Context, r api.FenceRequest) error {
 	}
 	r.Client = cmp.Or(r.Client, "stonith_admin")
 	if !history.IsUserClient(r.Client) {
-		return i.runFenceRequest(ctx, r)
+		return i.fenceRequests.Fence(ctx, r)
 	}
 	record := fenceCommand(r)
 	i.recorder.CommandRan(record) // first, because this node may be the target
-	if err = i.runFenceRequest(ctx, r); err != nil && ctx.Err() == nil && i.ctx.Err() == nil {
+	if err = i.fenceRequests.Fence(ctx, r); err != nil && ctx.Err() == nil && i.ctx.Err() == nil {
 		record.Failed = true
 		i.recorder.CommandRan(record)
 	}
 	return err
 }
 
-func (i *instance) runFenceRequest(ctx context.Context, r api.FenceRequest) error {
-	if r.Do == api.FenceForget {
-		ops := fence.Forget(i.cluster.Document(), r.Node)
-		if len(ops) == 0 {
-			return nil
-		}
-		_, err := i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "stonith_admin", User: r.User, As: r.As, Ops: ops})
-		return err
+// useFenceDevice runs a fence device action that does not fence a node.
+func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (api.FenceDeviceResult, error) {
+	i, err := d.running()
+	if err != nil {
+		return api.FenceDeviceResult{}, err
 	}
-	i.fenceLog().Info("fencing requested", "do", r.Do, "target", r.Node, "user", r.User, "program", r.Client)
-	ask := controller.FenceRequest{Target: r.Node, Action: r.Action(), Client: r.Client, Confirm: r.Do == api.FenceConfirm,
-		TimeoutMS: int64(r.Timeout) * 1000, ToleranceMS: int64(r.Tolerance) * 1000, NoDelay: r.Delay < 0}
-	if r.Delay > 0 && !ask.Confirm && ask.Action != fence.On {
-		// Wait here and not on the DC, so that the delay cannot hold up fencing that the cluster needs. If such fencing
-		// happens in the meantime, it fulfills this request.
-		delay := time.Duration(r.Delay) * time.Second
-		ask.ToleranceMS += delay.Milliseconds()
-		select {
-		case <-time.After(delay):
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-i.ctx.Done():
-			return &api.Error{Code: api.CodeNotRunning, Message: "cluster services on " + i.name + " stopped during the delay"}
-		}
-	}
-	return i.requestFencing(ctx, ask)
-}
-
-// requestFencing sends a request to the DC and waits for the result.
-func (i *instance) requestFencing(ctx context.Context, ask controller.FenceRequest) error {
-	switch view := i.cluster.CachedState().View; {
-	case ask.Action != fence.On:
-	case view == nil:
-		return &api.Error{Code: api.CodeBusy, Message: i.name + " is not a member of the cluster at the moment. Try again"}
-	case view.Level < node.LeaseLevel: // an older DC would unfence a node while that node is being fenced
-		return &api.Error{Code: api.CodeUpgrading, Message: "a member runs an older release of gpcs, which cannot unfence on request. " +
-			"Finish the rolling upgrade"}
-	}
-	ask.Origin = i.name
-	answer, err := i.fencing.Request(ctx, ask)
-	switch {
-	case errors.Is(err, service.ErrStopped):
-		return &api.Error{Code: api.CodeNotRunning, Message: "cluster services on " + i.name + " stopped before the result was known for " +
-			ask.Target + "; see 'pcs stonith history' on another node"}
-	case answer.Error != "":
-		return fencingError(answer.Error, answer.Cause)
-	}
-	return err
-}
-
-// fencingError returns the API error for a failed fencing. Its code does not depend on the cause, because clients of
-// earlier releases know only api.CodeInvalid.
-func fencingError(message string, cause fence.Cause) *api.Error {
-	return &api.Error{Code: api.CodeInvalid, Message: message, Cause: string(cause)}
+	return i.fenceRequests.UseDevice(ctx, r)
 }

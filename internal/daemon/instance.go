@@ -38,6 +38,7 @@ import (
 	"gpcs/internal/engine/attr/promotion"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
+	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/fencer/service"
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/runner"
@@ -64,23 +65,24 @@ type instance struct {
 	handlers map[string]messageHandler // by message kind; read-only after newInstance
 
 	// The components. They are set by newInstance and do not change afterwards.
-	cluster     *cluster.Cluster
-	ipcServer   *ipcserver.Server
-	engine      *engine
-	executor    *executor.Executor
-	runner      *runner.Runner
-	facts       *runner.MetadataCache
-	fencing     *service.Service
-	watchdog    *member.Service
-	router      *router.Router
-	remoteProxy *proxyserver.Server
-	attributes  *attrd.Service
-	promotion   *promotion.Keeper
-	evacuator   *evacuation.Evacuator
-	alerts      *dispatch.Dispatcher
-	warnings    *warnings.Exchange
-	recorder    *recorder.Recorder
-	reboots     *rebootd.Service
+	cluster       *cluster.Cluster
+	ipcServer     *ipcserver.Server
+	engine        *engine
+	executor      *executor.Executor
+	runner        *runner.Runner
+	facts         *runner.MetadataCache
+	fencing       *service.Service
+	fenceRequests *request.Handler
+	watchdog      *member.Service
+	router        *router.Router
+	remoteProxy   *proxyserver.Server
+	attributes    *attrd.Service
+	promotion     *promotion.Keeper
+	evacuator     *evacuation.Evacuator
+	alerts        *dispatch.Dispatcher
+	warnings      *warnings.Exchange
+	recorder      *recorder.Recorder
+	reboots       *rebootd.Service
 
 	// Callbacks into the daemon.
 	restart         func(i *instance, leave bool) // restarts cluster services after this node was fenced and survived

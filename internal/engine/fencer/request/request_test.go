@@ -1,4 +1,4 @@
-package daemon
+package request
 
 import (
 	"encoding/json"

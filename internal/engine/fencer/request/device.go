@@ -1,4 +1,4 @@
-package daemon
+package request
 
 import (
 	"cmp"
@@ -15,30 +15,26 @@ import (
 	"gpcs/internal/fence"
 )
 
-// useFenceDevice runs a fence device action that does not fence a node: monitor, list, check or add-disk.
-func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (result api.FenceDeviceResult, err error) {
-	i, err := d.running()
-	if err != nil {
-		return result, err
-	}
-	doc, now := i.cluster.Document(), time.Now().Unix()
-	devices := fence.DevicesOf(doc, now).On(i.name)
+// UseDevice runs a fence device action that does not fence a node: monitor, list, check or add-disk.
+func (h *Handler) UseDevice(ctx context.Context, r api.FenceDeviceRequest) (result api.FenceDeviceResult, err error) {
+	doc, now := h.opts.Cluster.Document(), time.Now().Unix()
+	devices := fence.DevicesOf(doc, now).On(h.opts.NodeName)
 	at := slices.IndexFunc(devices, func(d fence.Device) bool { return d.ID == r.Device })
 	if at < 0 {
 		return result, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("fence device '%s' does not exist or is disabled", r.Device)}
 	}
 	device := devices[at]
 	if r.Do == api.DeviceAddDisk {
-		return result, i.addDisks(ctx, device, r)
+		return result, h.addDisks(ctx, device, r)
 	}
-	if device.Banned[i.name] {
-		return result, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("fence device '%s' is not allowed to run on %s", r.Device, i.name)}
+	if device.Banned[h.opts.NodeName] {
+		return result, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("fence device '%s' is not allowed to run on %s", r.Device, h.opts.NodeName)}
 	}
 	timeout := cmp.Or(time.Duration(r.Timeout)*time.Second, option.Read(doc, now).Duration("fencing-timeout"))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(i.ctx, cancel)()
-	switch runner := i.fencing.Devices; r.Do {
+	defer context.AfterFunc(h.ctx, cancel)()
+	switch runner := h.opts.Devices; r.Do {
 	case api.DeviceMonitor:
 		err = runner.Query(ctx, device, timeout)
 	case api.DeviceList:
@@ -55,7 +51,7 @@ func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (
 }
 
 // addDisks unfences a member on the given disks only.
-func (i *instance) addDisks(ctx context.Context, device fence.Device, r api.FenceDeviceRequest) error {
+func (h *Handler) addDisks(ctx context.Context, device fence.Device, r api.FenceDeviceRequest) error {
 	invalid := func(disk string) bool { return disk == "" || strings.ContainsAny(disk, "\r\n") }
 	switch {
 	case !slices.Contains(fence.SCSIAgents, device.Agent):
@@ -63,6 +59,6 @@ func (i *instance) addDisks(ctx context.Context, device fence.Device, r api.Fenc
 	case len(r.Disks) == 0 || slices.ContainsFunc(r.Disks, invalid):
 		return &api.Error{Code: api.CodeInvalid, Message: "disks must be a list of paths"}
 	}
-	return i.requestFencing(ctx, controller.FenceRequest{Target: r.Node, Action: fence.On, Client: "pcs", TimeoutMS: int64(r.Timeout) * 1000,
+	return h.requestFencing(ctx, controller.FenceRequest{Target: r.Node, Action: fence.On, Client: "pcs", TimeoutMS: int64(r.Timeout) * 1000,
 		Device: device.ID, Disks: strings.Join(r.Disks, ",")})
 }
