@@ -15,6 +15,8 @@ import (
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
 	"gpcs/internal/engine/fencer/request"
+	"gpcs/internal/engine/refresh"
+	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/status/history/recorder"
@@ -46,6 +48,9 @@ func (i *instance) addServices(d *Daemon, file *conf.Corosync, events *queue.Que
 		MembershipID: func() string { return viewOf(i.cluster.State()).MembershipID() }, Change: i.changeAttribute})
 	i.evacuator = evacuation.New(i.ctx, evacuation.Options{Log: i.log, NodeID: i.node().ID, NodeName: i.name, Cluster: i.cluster,
 		Scores: i.promotion, Change: i.changeAttribute, Active: i.activeManaged, Resubmit: i.executor.Resubmit, Group: i.group})
+	i.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: i.name, Cluster: i.cluster})
+	i.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: i.name, Cluster: i.cluster, Runner: i.runner,
+		Monitor: i.executor.RunMonitorsNow, Evacuated: i.evacuator.Evacuated, Refresh: i.refresher.Refresh})
 	i.fenceRequests = request.New(i.ctx, request.Options{Log: i.fenceLog(), NodeName: i.name, Cluster: i.cluster,
 		Fencer: i.fencing, Devices: i.fencing.Devices})
 	i.recorder = recorder.New(i.ctx, recorder.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
@@ -83,8 +88,8 @@ func (i *instance) components() []component {
 		{"result writer", i.recordResults},
 		{"operation record watcher", i.watchRecord},
 		{"capacity reporter", i.reportCapacity},
-		{"virtual IP watcher", i.watchAddresses},
-		{"virtual IP recovery", i.clearLinkFailures},
+		{"virtual IP watcher", i.virtualIPs.Watch},
+		{"virtual IP recovery", i.virtualIPs.ClearLinkFailures},
 
 		// Fencing.
 		{"fencing", i.fencing.Run},

@@ -1,11 +1,9 @@
 package daemon
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,7 +11,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/store"
-	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
 
@@ -74,42 +71,5 @@ func (d *Daemon) Refresh(ctx context.Context, r api.RefreshRequest) error {
 	if err != nil {
 		return err
 	}
-	return i.refresh(ctx, r)
-}
-
-func (i *instance) refresh(ctx context.Context, r api.RefreshRequest) error {
-	doc, err := i.cluster.Read(ctx)
-	if err != nil {
-		return err
-	}
-	visible, err := doc.Readable(option.Restricted(doc, r.As))
-	if err != nil {
-		return err
-	}
-	gone, ops, err := controller.Forget(doc, time.Now().Unix(), controller.Refresh{Resource: r.Resource, Node: r.Node,
-		Operation: r.Operation, Interval: r.Interval, Failed: r.Failed})
-	if err != nil {
-		return &api.Error{Code: api.CodeInvalid, Message: err.Error()}
-	}
-	if len(ops) == 0 {
-		return nil
-	}
-	if visible != doc && slices.ContainsFunc(gone, func(g controller.Forgotten) bool { return isHidden(doc, visible, g.Resource) }) {
-		return cib.ErrDenied
-	}
-	_, err = i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "crm_resource", User: cmp.Or(r.User, "root"), As: r.As,
-		Command: r.Command, Reason: r.Reason, Ops: ops})
-	if err != nil {
-		return err
-	}
-	for _, g := range gone {
-		i.log.Info("operation history cleared on request", "rsc", g.Resource, "node", g.Node)
-	}
-	return nil
-}
-
-// isHidden reports whether a resource or clone instance is configured in doc, but missing from a user's view of doc.
-func isHidden(doc, visible *cib.Document, instance string) bool {
-	id, _, _ := strings.Cut(instance, ":")
-	return cib.FindResource(doc, id) != nil && cib.FindResource(visible, id) == nil
+	return i.refresher.Refresh(ctx, r)
 }

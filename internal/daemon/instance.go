@@ -41,7 +41,9 @@ import (
 	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/fencer/service"
 	"gpcs/internal/engine/peinput"
+	"gpcs/internal/engine/refresh"
 	"gpcs/internal/engine/runner"
+	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/remote/proxyserver"
@@ -71,6 +73,8 @@ type instance struct {
 	executor      *executor.Executor
 	runner        *runner.Runner
 	facts         *runner.MetadataCache
+	refresher     *refresh.Service
+	virtualIPs    *virtualip.Supervisor
 	fencing       *service.Service
 	fenceRequests *request.Handler
 	watchdog      *member.Service

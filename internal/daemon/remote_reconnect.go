@@ -42,7 +42,7 @@ func (i *instance) reconnectRemotes(ctx context.Context) error {
 				continue
 			}
 			i.log.Info("remote node is reachable again", "node", host.Node)
-			if err := i.refresh(ctx, api.RefreshRequest{Resource: host.Node}); err != nil {
+			if err := i.refresher.Refresh(ctx, api.RefreshRequest{Resource: host.Node}); err != nil {
 				i.log.Warn("failed to clear connection failures of remote node", "node", host.Node, "err", err)
 				open[host.Node] = false
 			}
