@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
+	"gpcs/internal/engine/failureoutput"
 	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/refresh"
 	"gpcs/internal/engine/virtualip"
@@ -37,6 +38,12 @@ func (i *instance) newSelfFencing(cfg cluster.Config) *member.Service {
 func (i *instance) newWarnings(host *hostWarnings) *warnings.Exchange {
 	return warnings.New(warnings.Options{Root: i.root, Log: i.log, NodeID: i.self, Cluster: i.cluster, View: viewOf,
 		Host: host.list, Devices: i.watchdog.DeviceWarnings, Timeouts: i.watchdog.TimeoutWarnings})
+}
+
+// newOutputWriter creates the writer for the output of failed operations. recordResults runs it.
+func (i *instance) newOutputWriter() *failureoutput.Writer {
+	return failureoutput.New(failureoutput.Options{Log: i.log, Node: i.node(), UUID: i.uuid, Cluster: i.cluster,
+		Journal: i.runner, Metadata: i.facts})
 }
 
 // addServices creates the components that build on i.cluster and i.router. It also takes over the daemon's libcorosync

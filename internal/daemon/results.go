@@ -33,8 +33,8 @@ func (i *instance) queueResult(r ophistory.Result) {
 // see also resultBatcher.
 func (i *instance) recordResults(ctx context.Context) error {
 	var begun ophistory.PendingFilter
-	outputs := newOutputWriter(i)
-	i.group.Go(func() error { return outputs.run(ctx) })
+	outputs := i.newOutputWriter()
+	i.group.Go(func() error { return outputs.Run(ctx) })
 	for sent := 0; ; sent++ {
 		batch := i.batcher.next(ctx, i.results)
 		if batch == nil {
@@ -46,7 +46,7 @@ func (i *instance) recordResults(ctx context.Context) error {
 			i.syncRecord()
 		}
 		i.reportCompleted(ctx, ophistory.FinishedKeys(batch))
-		outputs.add(batch)
+		outputs.Add(batch)
 	}
 }
 

@@ -1,0 +1,141 @@
+// Package failureoutput stores the output of failed operations in the CIB, with secrets masked.
+package failureoutput
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/node"
+)
+
+// backlog is the number of failures whose output can wait to be stored. Further output is only logged.
+const backlog = 256
+
+// Cluster is the part of cluster.Cluster that a Writer uses.
+type Cluster interface {
+	State() cluster.State
+	Document() *cib.Document
+	Submit(context.Context, cib.Request) (cib.Version, error)
+}
+
+// Journal is the part of runner.Runner that a Writer uses.
+type Journal interface {
+	JournalText(context.Context, ophistory.Result) (string, error)
+}
+
+// Metadata is the part of runner.MetadataCache that a Writer uses.
+type Metadata interface {
+	Cached(graph.Resource) ophistory.Agent
+}
+
+// Options configures a Writer.
+type Options struct {
+	Log      *slog.Logger
+	Node     ophistory.Node
+	UUID     string // unique to this run of cluster services; part of request IDs
+	Cluster  Cluster
+	Journal  Journal
+	Metadata Metadata
+}
+
+// Writer stores the output of failed operations in the CIB. It runs after their results have been recorded and
+// reported, so it delays neither a result nor a recovery.
+type Writer struct {
+	opts     Options
+	failures chan ophistory.Result
+	requests int // generates request IDs
+}
+
+// New returns a Writer. The caller must call Run.
+func New(opts Options) *Writer {
+	return &Writer{opts: opts, failures: make(chan ophistory.Result, backlog)}
+}
+
+// Add queues the failures in a batch of recorded results. It never blocks.
+func (w *Writer) Add(batch []ophistory.Result) {
+	for _, r := range batch {
+		if r.IsFault() {
+			select {
+			case w.failures <- r:
+			default:
+			}
+		}
+	}
+}
+
+// Run stores the output of the queued failures until ctx ends.
+func (w *Writer) Run(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case r := <-w.failures:
+			w.collect(ctx, r)
+		}
+	}
+}
+
+// collect stores what the agent printed, and then adds what it logged, which takes longer to obtain.
+func (w *Writer) collect(ctx context.Context, r ophistory.Result) {
+	printed := r.Stdout + "\n" + r.Stderr
+	w.store(ctx, r, printed)
+	if r.Op.Node != "" {
+		return // the journal is on the remote node
+	}
+	logged, err := w.opts.Journal.JournalText(ctx, r)
+	if err != nil {
+		w.opts.Log.Debug("failed to read the journal of a failed operation", "rsc", r.Op.Rsc.ID, "err", err)
+	}
+	if logged != "" {
+		w.store(ctx, r, printed+"\n"+logged)
+	}
+}
+
+// store attaches text to the failure entry of r. It does not retry, because the entry may have been cleaned up.
+func (w *Writer) store(ctx context.Context, r ophistory.Result, text string) {
+	if strings.TrimSpace(text) == "" {
+		return
+	}
+	doc := w.opts.Cluster.Document()
+	if !mayStoreOutput(doc, w.opts.Cluster.State().View.Level, r.Op, time.Now()) {
+		return
+	}
+	// pacemaker-remoted does not mask secrets, and an agent may print the secrets of another resource.
+	secrets, private := redact.FromCIB(doc, nil), w.opts.Metadata.Cached(r.Op.Rsc).Private
+	for _, a := range r.Op.Attrs {
+		if slices.Contains(private, a.Name) {
+			secrets.AddPrivate(a.Name, a.Value)
+		}
+	}
+	ops := ophistory.OutputChanges(doc, w.opts.Node, r, ophistory.OutputLines(secrets.AgentOutput(text)))
+	if ops == nil {
+		return
+	}
+	w.requests++
+	request := cib.Request{ID: fmt.Sprintf("%s-output-%d", w.opts.UUID, w.requests), Origin: w.opts.Node.Name, Client: "crmd", User: "hacluster", Ops: ops}
+	if _, err := w.opts.Cluster.Submit(ctx, request); err != nil {
+		w.opts.Log.Debug("failed to store the output of a failed operation", "rsc", r.Op.Rsc.ID, "err", err)
+	}
+}
+
+// mayStoreOutput reports whether the output of op can be stored without revealing a secret. level is the cluster's
+// feature level.
+func mayStoreOutput(doc *cib.Document, level int, op ophistory.Op, now time.Time) bool {
+	// Only the remote node knows its cibsecret values, and it may not have masked them.
+	if op.Node != "" && slices.ContainsFunc(op.Attrs, func(a value.Attr) bool { return a.Value == redact.StashedValue }) {
+		return false
+	}
+	// A node of version 0.1 would show the output to users from whom ACLs hide the resource.
+	return level >= node.LeaseLevel || !option.Read(doc, now.Unix()).Flag("enable-acl")
+}
