@@ -35,7 +35,7 @@ func (i *instance) reportCapacity(ctx context.Context) error {
 			dc, reported = s.DC, controller.Capacity{}
 		}
 		current := capacity()
-		current.Waiting, current.ActionLimit = int(i.waitingAgents.Load()), i.settings.actionLimit
+		current.Waiting, current.ActionLimit = int(i.waitingAgents.Load()), i.settings.ActionLimit
 		if dc != 0 && current != reported && i.sendCapacity(ctx, dc, current) == nil {
 			reported = current
 		}

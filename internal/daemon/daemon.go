@@ -23,6 +23,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/conf"
+	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/daemon/server"
 	"gpcs/internal/status/history"
 	"gpcs/internal/status/warnings"
@@ -62,7 +63,7 @@ type Daemon struct {
 	hostWarnings *hostWarnings
 	rebootHost   *rebootd.Host
 	management   *managementAPI    // set by Run
-	variables    map[string]string // see processVariables
+	variables    map[string]string // see nodesettings.ProcessVariables
 
 	ctx       context.Context // set by Run; the parent context of every instance
 	noCgroups bool            // set by tests, which must not create cgroups
@@ -93,7 +94,7 @@ func New(opts Options) (*Daemon, error) {
 		}
 	}
 	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: newHostWarnings(opts.Log)}
-	d.variables = processVariables(opts.Root)
+	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
 	d.rebootHost = rebootd.NewHost(opts.Root, d.enabled)
 	return d, nil

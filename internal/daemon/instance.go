@@ -33,6 +33,7 @@ import (
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
@@ -82,6 +83,7 @@ type instance struct {
 	remoteProxy   *proxyserver.Server
 	attributes    *attrd.Service
 	promotion     *promotion.Keeper
+	startState    *nodesettings.StartState
 	evacuator     *evacuation.Evacuator
 	alerts        *dispatch.Dispatcher
 	warnings      *warnings.Exchange
@@ -101,10 +103,7 @@ type instance struct {
 	idleRequestSeq atomic.Int64  // generates the IDs of idle requests to the DC
 	idleRequests   sync.Map      // maps a request ID to the channel that is closed when the DC responds
 
-	settings nodeSettings
-	// startStatePending is true while a join must apply settings.startState. A daemon that resumes running cluster
-	// services never sets it. settleStartState clears it.
-	startStatePending atomic.Bool
+	settings nodesettings.Settings
 
 	// fabricFenced is true if this node survived fencing by a device that unfences nodes when they join. It is set
 	// before restart is called.
@@ -135,7 +134,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
-	settings, settingWarnings, err := loadNodeSettings(d.opts.Root, d.variables)
+	settings, settingWarnings, err := nodesettings.Load(d.opts.Root, d.variables)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +147,6 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		restart: d.restartAfterFencing, depart: d.depart, reportStartWait: d.reportStartWait,
 		results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: runner.Overloaded}, remoteOrders: queue.New[remoteOrder](),
 		waitingChanged: make(chan struct{}, 1), group: &errgroup.Group{}, done: make(chan struct{})}
-	i.startStatePending.Store(!resumed && settings.startState != "")
 	i.ctx, i.cancel = context.WithCancel(d.ctx)
 	defer func() {
 		if err != nil {
@@ -188,6 +186,8 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		i.runner.Close()
 		return nil, fmt.Errorf("%w; SBD is enabled and the other nodes rely on it. Fix the problem, or run 'pcs stonith sbd disable'", err)
 	}
+	i.startState = nodesettings.NewStartState(nodesettings.StartStateOptions{Node: i.node(), State: settings.StartState,
+		Resumed: resumed, Cluster: i.cluster, Executor: i.executor})
 	i.addServices(d, file, events)
 	i.engine = i.newEngine(cfg, resumed)
 	i.runner.SetUnmanaged(controller.UnmanagedResources(i.cluster.Document())) // an inherited lease may have expired

@@ -26,7 +26,7 @@ func (i *instance) watchRecord(ctx context.Context) error {
 }
 
 func (i *instance) syncRecord() {
-	i.settleStartState()
+	i.startState.Settle()
 	i.executor.Document(func() (*cib.Document, string, string) {
 		return i.cluster.Document(), i.node().ID, viewOf(i.cluster.CachedState()).MembershipID()
 	})

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cluster/membership"
+	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/engine/runner"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/router"
@@ -52,7 +53,7 @@ func (i *instance) startOperation(view membership.Ballot, op ophistory.Op) {
 func remoteStartStates(doc *cib.Document, batch []ophistory.Result) (ops []cib.Op) {
 	for _, r := range batch {
 		if r.StartState != "" {
-			ops = append(ops, standbyChange(doc, ophistory.Node{ID: r.Op.Rsc.ID, Name: r.Op.Rsc.ID}, r.StartState)...)
+			ops = append(ops, nodesettings.StandbyChange(doc, ophistory.Node{ID: r.Op.Rsc.ID, Name: r.Op.Rsc.ID}, r.StartState)...)
 		}
 	}
 	return ops
