@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/evacuation"
+	"gpcs/internal/daemon/management"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/attr/promotion"
@@ -35,9 +36,9 @@ func (i *instance) newSelfFencing(cfg cluster.Config) *member.Service {
 }
 
 // newWarnings creates the component that exchanges warnings with the other nodes. i.cluster and i.watchdog must be set.
-func (i *instance) newWarnings(host *hostWarnings) *warnings.Exchange {
+func (i *instance) newWarnings(host *management.Warnings) *warnings.Exchange {
 	return warnings.New(warnings.Options{Root: i.root, Log: i.log, NodeID: i.self, Cluster: i.cluster, View: viewOf,
-		Host: host.list, Devices: i.watchdog.DeviceWarnings, Timeouts: i.watchdog.TimeoutWarnings})
+		Host: host.List, Devices: i.watchdog.DeviceWarnings, Timeouts: i.watchdog.TimeoutWarnings})
 }
 
 // newOutputWriter creates the writer for the output of failed operations. recordResults runs it.

@@ -23,6 +23,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/conf"
+	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/daemon/server"
 	"gpcs/internal/status/history"
@@ -60,9 +61,9 @@ type Daemon struct {
 	log  *slog.Logger
 	name string // host name
 
-	hostWarnings *hostWarnings
+	hostWarnings *management.Warnings
 	rebootHost   *rebootd.Host
-	management   *managementAPI    // set by Run
+	management   *management.API   // set by Run
 	variables    map[string]string // see nodesettings.ProcessVariables
 
 	ctx       context.Context // set by Run; the parent context of every instance
@@ -93,7 +94,7 @@ func New(opts Options) (*Daemon, error) {
 			return nil, fmt.Errorf("get hostname: %w", err)
 		}
 	}
-	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: newHostWarnings(opts.Log)}
+	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: management.NewWarnings(opts.Log)}
 	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
 	d.rebootHost = rebootd.NewHost(opts.Root, d.enabled)
@@ -129,8 +130,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	selinux.RestoreLabels(ctx, d.opts.Root, d.log)
 	group, ctx := errgroup.WithContext(ctx)
 	d.ctx = ctx
-	d.management = &managementAPI{opts: d.opts, server: srv, warnings: d.hostWarnings}
-	if d.management.apply(ctx) == nil { // apply reports a failure as a warning
+	d.management = management.New(management.Options{Root: d.opts.Root, Log: d.log, Host: d.name, Server: srv,
+		Warnings: d.hostWarnings, SettingsChanged: d.opts.SettingsChanged})
+	if d.management.Apply(ctx) == nil { // Apply reports a failure as a warning
 		go d.units.StartAPIUnit(ctx)
 	}
 	group.Go(func() error { return srv.Serve(ctx, tcp, local) })
@@ -174,11 +176,11 @@ func (d *Daemon) listen() (tcp, local net.Listener, err error) {
 			if err != nil {
 				text = fmt.Sprintf("The management API of this node is not available on its %s: %v", component, err)
 			}
-			d.hostWarnings.set(component, text)
+			d.hostWarnings.Set(component, text)
 		}
 	}
-	tcp, tcpErr := newRetryListener(d.listenTCP, warn("TCP port"))
-	local, localErr := newRetryListener(func() (net.Listener, error) { return server.ListenLocal(d.opts.Root.Socket()) }, warn("local socket"))
+	tcp, tcpErr := management.NewRetryListener(d.listenTCP, warn("TCP port"))
+	local, localErr := management.NewRetryListener(func() (net.Listener, error) { return server.ListenLocal(d.opts.Root.Socket()) }, warn("local socket"))
 	if err = errors.Join(tcpErr, localErr); err != nil && (errors.Is(err, server.ErrSocketInUse) || !exists(d.opts.Root.CorosyncConf())) {
 		return nil, nil, errors.Join(err, tcp.Close(), local.Close())
 	}
@@ -235,7 +237,7 @@ func (d *Daemon) newServer() (*server.Server, error) {
 	}
 	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Probe: d.probe, Passwords: passwords,
 		Program: d.runCLI, FenceDevice: d.useFenceDevice, Streams: d.handleStream, RemoteNode: d.remote, DisableWebUI: d.opts.DisableWebUI,
-		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.set}), nil
+		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.Set}), nil
 }
 
 func (d *Daemon) current() *instance {
@@ -298,7 +300,7 @@ func (d *Daemon) State() api.State {
 		s.Private = i.attributes.Private()
 		s.Watchdog = i.watchdog.Device()
 	}
-	s.Warnings = append(s.Warnings, d.hostWarnings.list()...)
+	s.Warnings = append(s.Warnings, d.hostWarnings.List()...)
 	s.Warnings = append(s.Warnings, warnings.LostChanges(d.opts.Root)...)
 	return s
 }

@@ -21,6 +21,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/server"
 	"gpcs/internal/engine/runner"
 	"gpcs/internal/status/history"
@@ -74,7 +75,7 @@ func newNode(t *testing.T, inCluster bool, before ...func(paths.Root)) *testNode
 			t.Errorf("Run() = %v, want nil", err)
 		}
 		if n.management != nil {
-			n.management.maintenance.Wait()
+			n.management.Wait()
 		}
 		must(t, os.RemoveAll(dir))
 	})
@@ -416,12 +417,12 @@ func TestListen_ClusterNodeWaitsForTakenPort(t *testing.T) {
 	must(t, err)
 	defer tcp.Close()
 	defer local.Close()
-	if got := second.hostWarnings.list(); len(got) != 1 || !strings.Contains(got[0], "cannot listen on port") {
+	if got := second.hostWarnings.List(); len(got) != 1 || !strings.Contains(got[0], "cannot listen on port") {
 		t.Errorf("warnings = %q, want one about the port", got)
 	}
 	must(t, other.Close())
-	_, err = tcp.(*retryListener).open()
-	if got := second.hostWarnings.list(); err != nil || len(got) != 0 {
-		t.Errorf("after the port was released: open() = %v, warnings = %q; want neither", err, got)
+	_, err = tcp.(*management.RetryListener).Open()
+	if got := second.hostWarnings.List(); err != nil || len(got) != 0 {
+		t.Errorf("after the port was released: Open() = %v, warnings = %q; want neither", err, got)
 	}
 }

@@ -30,7 +30,7 @@ const destroyStallTimeout = 30 * time.Second
 // Do runs a command on this node's cluster services, and updates the systemd units to reflect the result.
 func (d *Daemon) Do(ctx context.Context, c api.ClusterCommand) error {
 	if c.Do == systemd.SyncAPI {
-		return d.management.sync(d.ctx, c)
+		return d.management.Sync(d.ctx, c)
 	}
 	if c.Unit && d.units.IsOwnJob(c.Do, c.Component) {
 		return nil
