@@ -3,14 +3,12 @@ package daemon
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"gpcs/internal/base/logging"
-	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/loadconf"
+	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/runner"
@@ -22,80 +20,25 @@ const (
 	maxStartRetry = 8 * time.Second
 )
 
-// A daemon that crashes maxCrashes times in a row before it has settled is in a crash loop. A daemon has settled once
-// it has run for minUptime and the cluster is idle, or once it has run for maxUptime.
-//
-// Each join makes the other nodes wait for the node's probes. A node in a crash loop therefore stays out of the
-// cluster, and counts as lost, until one daemon has survived for crashLoopPause.
-const (
-	maxCrashes     = 5
-	crashLoopPause = 30 * time.Second
-	minUptime      = 1500 * time.Millisecond
-	maxUptime      = 10 * time.Minute
-)
-
-// crashCounter counts the consecutive starts of cluster services that have neither settled nor stopped cleanly. The
-// count is the size in bytes of a file in /run.
-type crashCounter struct{ file string }
-
-func newCrashCounter(root paths.Root) crashCounter {
-	return crashCounter{filepath.Join(root.RunDir(), "unsettled-starts")}
-}
-
-func (c crashCounter) count() int {
-	data, _ := os.ReadFile(c.file)
-	return len(data)
-}
-
-func (c crashCounter) increment() error {
-	return os.WriteFile(c.file, make([]byte, c.count()+1), 0o644)
-}
-
-func (c crashCounter) reset() { _ = os.Remove(c.file) }
-
-// resetWhenSettled resets the counter when the daemon has settled, or when ctx ends. idle waits until the cluster has
-// nothing left to do.
-func (c crashCounter) resetWhenSettled(ctx context.Context, idle func(context.Context) error) {
-	defer c.reset()
-	ctx, cancel := context.WithTimeout(ctx, maxUptime)
-	defer cancel()
-	select {
-	case <-ctx.Done():
-	case <-time.After(minUptime):
-		_ = idle(ctx)
-	}
-}
-
 // awaitSettled is the component that resets the crash counter once this node has joined and the cluster is idle.
 func (i *instance) awaitSettled(ctx context.Context) error {
-	newCrashCounter(i.root).resetWhenSettled(ctx, func(ctx context.Context) error {
-		for {
-			joined := i.executor.Joined()
-			if err := i.waitIdle(ctx); err != nil || joined {
-				return err
-			}
-			select {
-			case <-ctx.Done():
-			case <-time.After(minUptime):
-			}
-		}
-	})
+	crashloop.NewCounter(i.root).ResetWhenSettled(ctx, i.executor.Joined, i.waitIdle)
 	return nil
 }
 
 // startAtBoot starts cluster services without an administrator's command, and keeps trying if that fails. The caller
 // must hold d.commands.
 func (d *Daemon) startAtBoot() error {
-	if crashes := newCrashCounter(d.opts.Root).count(); crashes >= maxCrashes && d.current() == nil {
-		d.log.Error("crash loop detected; this node stays out of the cluster", "crashes", crashes, "retry_in", crashLoopPause)
+	if crashes := crashloop.NewCounter(d.opts.Root).Count(); crashes >= crashloop.MaxCrashes && d.current() == nil {
+		d.log.Error("crash loop detected; this node stays out of the cluster", "crashes", crashes, "retry_in", crashloop.Pause)
 		d.mu.Lock()
 		d.startWarning = fmt.Sprintf("gpcsd on %s crashed %d times in a row, so the node counts as failed. It rejoins when gpcsd has run for %s. "+
-			"Check 'journalctl -u gpcsd' for the cause", d.name, crashes, crashLoopPause)
+			"Check 'journalctl -u gpcsd' for the cause", d.name, crashes, crashloop.Pause)
 		d.mu.Unlock()
 		if err := d.stopRecorded(); err != nil {
 			d.log.Error("failed to stop the resources of a crash-looping node", "err", err)
 		}
-		d.retryStart(crashLoopPause)
+		d.retryStart(crashloop.Pause)
 		return nil
 	}
 	err := d.startServices()

@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
 )
@@ -96,13 +97,13 @@ func TestDaemon_RetriesStartAtBoot(t *testing.T) {
 
 func TestDaemon_StaysOutAfterCrashLoop(t *testing.T) {
 	n := newNode(t, true, enableAtBoot(t), func(root paths.Root) {
-		for range maxCrashes {
-			must(t, newCrashCounter(root).increment())
+		for range crashloop.MaxCrashes {
+			must(t, crashloop.NewCounter(root).Increment())
 		}
 	})
 	if s := n.State(); s.Running || !strings.Contains(strings.Join(s.Warnings, " "), "crashed 5 times") {
 		t.Fatalf("State() = %+v, want stopped services and the crash loop as the reason", s)
 	}
 	n.mustDo("start")
-	n.awaitCondition("the crash counter is reset", func() bool { return newCrashCounter(n.root).count() == 0 })
+	n.awaitCondition("the crash counter is reset", func() bool { return crashloop.NewCounter(n.root).Count() == 0 })
 }

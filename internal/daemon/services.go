@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cluster/tickets"
+	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/server"
 	"gpcs/internal/engine/attr/attrd"
@@ -117,13 +118,13 @@ func (d *Daemon) tryStart() error {
 	if err := setMarker(d.runningFile(), true); err != nil {
 		return fmt.Errorf("write run marker: %w", err)
 	}
-	crashes := newCrashCounter(d.opts.Root)
-	if err := crashes.increment(); err != nil {
+	crashes := crashloop.NewCounter(d.opts.Root)
+	if err := crashes.Increment(); err != nil {
 		d.log.Warn("failed to update the crash counter", "err", err)
 	}
 	i, err := newInstance(d, wasRunning)
 	if err != nil {
-		crashes.reset()
+		crashes.Reset()
 		d.disconnectClients()
 		return errors.Join(err, setMarker(d.runningFile(), wasRunning))
 	}
