@@ -38,6 +38,7 @@ func (c *Controller) Capacity(now time.Time, node uint32, report Capacity) []Eff
 // setLimits sets the concurrency limits for the transition that executes g.
 func (c *Controller) setLimits(now time.Time, g *graph.Graph) {
 	o := c.options(now)
+	c.reliesOnWatchdogs = c.cfg.HaveWatchdog || o.usesWatchdogs()
 	c.load.Limits = transition.Limits{Batch: g.BatchLimit, Migrations: g.MigrationLimit, Node: func(name string) int {
 		report := c.capacityOf(name)
 		if configured := o.configuredLimit(report); configured > 0 {

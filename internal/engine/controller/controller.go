@@ -64,6 +64,12 @@ type Controller struct {
 	cleanedUp map[string]bool
 	// load counts the actions in flight on each node. All transitions of this DC share it.
 	load *transition.Load
+	// postponedUntil is when connections to remote nodes stop waiting for unrelated resources, or zero. runTransitions
+	// sets it when the first connection waits. decide clears it when a graph has no actions, and finishTransition when
+	// a transition completes, so aborts do not extend the wait.
+	postponedUntil time.Time
+	// reliesOnWatchdogs is the result of usesWatchdogs when the current transition began.
+	reliesOnWatchdogs bool
 
 	// notBefore is the earliest time for the next membership update or decision. It implements the pauses after a
 	// failure, a refusal or a change of the DC.
@@ -215,7 +221,7 @@ func (c *Controller) submitInView(ops ...cib.Op) int {
 // resetDCState discards all state that only a DC has.
 func (c *Controller) resetDCState() {
 	c.tr, c.draining, c.dirty, c.syncSeq = nil, nil, false, 0
-	c.load = transition.NewLoad()
+	c.load, c.postponedUntil = transition.NewLoad(), time.Time{}
 	c.pending, c.inFlight, c.timedOut, c.cleanedUp = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
 	c.lostNodes, c.reasons = map[string]lostNode{}, nil
 	c.deferredScores = map[string]Cause{}
@@ -272,6 +278,7 @@ func (c *Controller) requestWake(now time.Time) {
 		earlier(c.holdUntil(now))
 	}
 	earlier(c.notBefore)
+	earlier(c.postponedUntil)
 	c.fencing.deadlines(earlier)
 	earlier(c.config.retryAt())
 	for _, f := range c.inFlight {

@@ -37,7 +37,7 @@ func (c *Controller) decide(now time.Time) {
 		c.recheckAt = at
 	}
 	if !hasRealActions(g) {
-		c.reasons = nil
+		c.reasons, c.postponedUntil = nil, time.Time{}
 		return
 	}
 	causes := c.causes()
@@ -99,6 +99,7 @@ func (c *Controller) holdUntil(now time.Time) time.Time {
 // runTransitions starts the actions that are ready in the current and draining transitions, and finishes the
 // transitions that are done.
 func (c *Controller) runTransitions(now time.Time) {
+	c.load.PostponeConnections = c.mayPostponeConnections(now)
 	for _, tr := range slices.Clone(c.draining) {
 		if c.runReadyActions(now, tr) != transition.Running {
 			c.draining = slices.DeleteFunc(c.draining, func(t *transition.Transition) bool { return t == tr })
@@ -110,6 +111,8 @@ func (c *Controller) runTransitions(now time.Time) {
 	}
 	if outcome := c.runReadyActions(now, c.tr); outcome != transition.Running || c.tr.Aborted() != "" {
 		c.finishTransition(outcome)
+	} else if c.tr.Postponed() && c.postponedUntil.IsZero() {
+		c.postponedUntil = now.Add(maxConnectionDelay)
 	}
 }
 
@@ -135,6 +138,7 @@ func (c *Controller) finishTransition(outcome transition.Outcome) {
 		Stuck: outcome == transition.Stuck})
 	switch outcome {
 	case transition.Complete:
+		c.postponedUntil = time.Time{}
 		c.log(c.transitionNum, "transition complete")
 	case transition.Held:
 		c.log(c.transitionNum, "transition complete, except for withheld actions")

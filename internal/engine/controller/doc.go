@@ -34,6 +34,9 @@
 // is abandoned if the router is lost. The results of the connection resource mark the node as joined or gone in the
 // CIB. Such a change does not abort the transition that planned it.
 //
+// A connection that no other resource waits for is opened after the resources that start or stop at the same time, but
+// with a maximum delay of maxConnectionDelay.
+//
 // Remote nodes are fenced by devices, like cluster nodes. A guest node is fenced by restarting the resource that hosts
 // it, and the DC only records the result.
 package controller

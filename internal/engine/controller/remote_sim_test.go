@@ -222,7 +222,8 @@ func TestRequestFencing_RemoteAndGuestNodes(t *testing.T) {
 		confirm        bool
 		answer, does   string
 	}{
-		{"a remote node", withRemoteNode, nil, "far", "reboot", false, "", "fence far, n2 far_stop_0, n1 web_start_0, n2 far_start_0"},
+		{"a remote node", withRemoteNode, nil, "far", "reboot", false, "",
+			"fence far, n2 far_stop_0, n1 web_start_0, n1 web_monitor_10000, n2 far_start_0"},
 		{"confirming a connected node", withRemoteNode, nil, "far", "off", true, "node far is currently connected to the cluster, so it is not off", ""},
 		{"confirming after failed fencing", withRemoteNode, func(s *simCluster) { s.broken = true; s.killHost("far") }, "far", "off", true, "", "fence far, n2 far_stop_0, n1 web_start_0"},
 		{"a guest node", withGuestNode, nil, "inner", "reboot", false, "", "n2 inner_stop_0, n2 vm_stop_0, vm takes [web] with it, n2 vm_start_0"},

@@ -28,7 +28,12 @@ const connectionLimit = 8
 // Load counts the actions in flight across all transitions that share it.
 type Load struct {
 	Limits
+	// PostponeConnections makes the connections that no other resource waits for start only when no action in flight
+	// changes the state of another resource. The caller must limit how long it is true.
+	PostponeConnections bool
+
 	total       int
+	changes     int            // actions for which changesResource is true
 	agents      map[string]int // by node
 	migrations  map[string]int // by node
 	connections map[string]int // by node
@@ -82,6 +87,9 @@ func (l *Load) freeSlots(p limitKey) int {
 // actions.
 func (l *Load) Count(a *graph.Action, by int) {
 	l.total += by
+	if changesResource(a) {
+		l.changes += by
+	}
 	for _, n := range chargedNodes(a) {
 		if ManagesConnection(a) {
 			l.connections[n] += by

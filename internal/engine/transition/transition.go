@@ -61,6 +61,8 @@ type Transition struct {
 	synapseOf   map[int]*graph.Synapse // by action ID
 	ready       []int                  // indices of the synapses whose inputs are complete and that Next will fire
 	throttled   map[limitKey][]int     // sorted indices of the ready synapses that wait for each limit
+	postponable map[int]bool           // indices of the synapses that Next must put into postponed first; see findPostponable
+	postponed   []int                  // indices of the ready synapses that wait for other resources
 	numInFlight int                    // number of actions in flight
 	open        int                    // number of actions that are neither confirmed nor failed
 	aborted     string                 // abort reason; empty if not aborted
@@ -90,6 +92,7 @@ func New(g *graph.Graph, number int, uuid string, load *Load) *Transition {
 			t.ready = append(t.ready, i)
 		}
 	}
+	t.postponable = t.findPostponable()
 	return t
 }
 
@@ -123,7 +126,9 @@ func (t *Transition) Has(match func(*graph.Action) bool) bool {
 func (t *Transition) Next() []*graph.Action {
 	var start []*graph.Action
 	for {
-		t.unthrottle()
+		if t.unthrottle(); len(t.ready) == 0 {
+			t.resumePostponed()
+		}
 		if len(t.ready) == 0 {
 			return start
 		}
@@ -155,6 +160,10 @@ func (t *Transition) unthrottle() {
 func (t *Transition) fire(synapse int) (start []*graph.Action) {
 	s := t.synapses[synapse]
 	if t.isCancelled(s) {
+		return nil
+	}
+	if t.postponable[synapse] && t.load.PostponeConnections && t.states[s.Actions[0].ID] == waiting {
+		t.postponed = append(t.postponed, synapse)
 		return nil
 	}
 	for _, a := range s.Actions {
@@ -340,7 +349,7 @@ func (t *Transition) Throttled() bool { return len(t.throttled) > 0 }
 // Outcome returns the overall state of the transition. Call Next first.
 func (t *Transition) Outcome() Outcome {
 	switch {
-	case t.numInFlight > 0 || t.Throttled():
+	case t.numInFlight > 0 || t.Throttled() || t.Postponed():
 		return Running
 	case t.aborted != "":
 		return Stopped
