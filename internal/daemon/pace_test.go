@@ -32,3 +32,16 @@ func TestPacer_LimitsSustainedWork(t *testing.T) {
 		t.Errorf("pause after an idle period = %v, want 0", wait)
 	}
 }
+
+func TestPacer_StallCausesOneShortPause(t *testing.T) {
+	const stall = 15 * time.Second
+	now := time.Unix(0, 0)
+	p := pacer{budget: paceBurst, updated: now}
+	now = now.Add(stall)
+	if wait := p.spend(now, stall); wait != maxPacePause {
+		t.Errorf("pause after a stall of %v = %v, want %v", stall, wait, maxPacePause)
+	}
+	if wait := p.spend(now.Add(maxPacePause), 0); wait != 0 {
+		t.Errorf("next pause = %v, want 0", wait)
+	}
+}

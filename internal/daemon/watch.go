@@ -156,6 +156,9 @@ func (d *Daemon) dial(ctx context.Context, dialer *net.Dialer, _ uint32, host st
 const (
 	paceShare = 0.25                   // fraction of one CPU
 	paceBurst = 200 * time.Millisecond // processing time that may be spent without a pause
+	// maxPacePause limits each pause. The processing time includes any stall of the node, and no component receives a
+	// new CIB during the pause.
+	maxPacePause = time.Second
 )
 
 // pacer is a token bucket that limits work to paceShare of the elapsed time.
@@ -167,7 +170,7 @@ type pacer struct {
 // spend accounts for work that has just finished, and returns how long to pause.
 func (p *pacer) spend(now time.Time, took time.Duration) time.Duration {
 	p.budget = min(paceBurst, p.budget+time.Duration(float64(now.Sub(p.updated))*paceShare)) - took
-	p.updated = now
+	p.budget, p.updated = max(p.budget, -time.Duration(float64(maxPacePause)*paceShare)), now
 	if p.budget >= 0 {
 		return 0
 	}
