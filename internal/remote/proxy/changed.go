@@ -12,7 +12,7 @@ import (
 
 // Changed notifies the subscribed clients of a new CIB. If the diff is too large for a message, it closes the client's
 // session, so that the client reconnects and reads the whole CIB.
-func (p *Proxy) Changed(f Facts) []Effect {
+func (p *Proxy) Changed(doc *cib.Document) []Effect {
 	type step struct {
 		node string
 		from *cib.Document
@@ -20,14 +20,14 @@ func (p *Proxy) Changed(f Facts) []Effect {
 	notifications := map[step]*cib.Element{}
 	for _, id := range slices.SortedFunc(maps.Keys(p.sessions), func(a, b sessionKey) int { return strings.Compare(a.node+a.id, b.node+b.id) }) {
 		s := p.sessions[id]
-		if s.seen == nil || s.seen.Version() == f.Doc.Version() {
+		if s.seen == nil || s.seen.Version() == doc.Version() {
 			continue
 		}
 		since := step{s.node, s.seen}
 		if _, known := notifications[since]; !known {
-			notifications[since] = diffNotification(s.seen, f.Doc, s.node)
+			notifications[since] = diffNotification(s.seen, doc, s.node)
 		}
-		s.seen = f.Doc
+		s.seen = doc
 		switch m := notifications[since]; {
 		case m == nil:
 		case tooLong(m):

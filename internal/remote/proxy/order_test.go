@@ -70,7 +70,7 @@ func TestProxy_WaitingClientGetsOneResponse(t *testing.T) {
 				b.f.Doc = next
 			}
 			record(b.p.Submitted(s.ID, b.f, err))
-			record(b.p.Changed(b.f))
+			record(b.p.Changed(b.f.Doc))
 		}
 		for number := range 60 {
 			name, session, id := "r"+strconv.Itoa(1+random.IntN(2)), strconv.Itoa(random.IntN(4)), strconv.Itoa(number)
@@ -174,13 +174,13 @@ func TestProxy_NotificationsAndOversizedMessages(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.f.Doc = next
-		return formatMessages(b.execute(b.p.Changed(b.f)))
+		return formatMessages(b.execute(b.p.Changed(b.f.Doc)))
 	}
 	if got := change(`<nodes><node id="1" description="x"/></nodes>`); !strings.HasPrefix(got, `event <notify t="cib_notify" subt="cib_diff_notify"`) ||
 		!strings.Contains(got, `<change-attr name="description" operation="set" value="x"/>`) {
 		t.Errorf("notification = %s, want a diff that sets the description", got)
 	}
-	if got := formatMessages(b.execute(b.p.Changed(b.f))); got != "" {
+	if got := formatMessages(b.execute(b.p.Changed(b.f.Doc))); got != "" {
 		t.Errorf("notification without a change = %s, want none", got)
 	}
 	long := strings.Repeat("x", 100<<10)

@@ -105,7 +105,7 @@ func (r *router) execute(effects []Effect) {
 				r.f.Doc = next
 			}
 			effects = append(effects, r.p.Submitted(e.ID, r.f, err)...)
-			effects = append(effects, r.p.Changed(r.f)...)
+			effects = append(effects, r.p.Changed(r.f.Doc)...)
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (s *Server) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-docs:
-			effects = p.Changed(s.facts())
+			effects = p.Changed(s.document())
 		case <-s.events.Ready():
 			for _, event := range s.events.Take() {
 				effects = append(effects, event(p)...)
@@ -125,13 +125,19 @@ func (s *Server) submit(ctx context.Context, change proxy.Submit) {
 	})
 }
 
+// document returns the newest CIB that this node has applied or read from the DC.
+func (s *Server) document() *cib.Document {
+	doc := s.opts.Cluster.Document()
+	if s.lastRead != nil && doc.Version().Compare(s.lastRead.Version()) < 0 {
+		return s.lastRead
+	}
+	return doc
+}
+
 func (s *Server) facts() proxy.Facts {
 	state := s.opts.Cluster.State()
-	f := proxy.Facts{Doc: s.opts.Cluster.Document(), Node: s.opts.NodeName, Quorate: state.Quorate(),
+	f := proxy.Facts{Doc: s.document(), Node: s.opts.NodeName, Quorate: state.Quorate(),
 		Private: s.opts.Attributes.Private()}
-	if s.lastRead != nil && f.Doc.Version().Compare(s.lastRead.Version()) < 0 {
-		f.Doc = s.lastRead
-	}
 	for _, m := range state.Members {
 		f.Members = append(f.Members, proxy.Member{ID: strconv.FormatUint(uint64(m.ID), 10), Name: m.Name, Online: m.Online})
 		if m.ID == state.DC {
