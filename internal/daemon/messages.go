@@ -22,6 +22,7 @@ const (
 	kindExecute = "execute" // DC to node: execute an action
 	kindRefused = "refused" // node to DC: the action with this transition key was refused
 	kindEnded   = "ended"   // node to DC: the actions with these transition keys are complete, and their results are stored
+	kindExited  = "exited"  // node to DC: the agents of the actions with these transition keys have exited; results follow
 	kindQuery   = "query"   // DC to node: transition keys; respond with kindEnded for any that are not in progress
 	kindIdle    = "idle"    // node to DC: respond when there is nothing left to do
 	kindIsIdle  = "is-idle" // DC to node: the response to kindIdle
@@ -35,7 +36,7 @@ var errRefused = errors.New("the membership has changed")
 
 // execute sends an action to the node that must run it. An action for this node is accepted directly.
 func (i *instance) execute(ctx context.Context, e controller.Execute) error {
-	c := ophistory.Command{View: e.View, Key: e.Key, Action: e.Act}
+	c := ophistory.Command{View: e.View, Key: e.Key, Action: e.Act, Backlog: e.Backlog}
 	if e.Node == i.self {
 		if !i.acceptCommand(i.self, c) {
 			return errRefused
@@ -63,6 +64,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		kindExecute:  i.handleExecute,
 		kindRefused:  i.handleRefused,
 		kindEnded:    i.handleEnded,
+		kindExited:   i.handleExited,
 		kindQuery:    i.respondToQuery,
 		kindIdle:     i.handleIdleRequest,
 		kindIsIdle:   i.handleIdleResponse,
@@ -165,6 +167,7 @@ func (i *instance) acceptCommand(from uint32, c ophistory.Command) bool {
 		}
 		i.executor.Cancel(op.Rsc.ID, op.CancelTarget(), op.IntervalMS)
 	case ophistory.Execute:
+		i.batcher.begin(time.Now(), c.Key, c.Backlog)
 		i.startOperation(membership.Ballot{Counter: c.View, Node: from}, op)
 	}
 	return true

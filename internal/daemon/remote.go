@@ -33,7 +33,6 @@ func (i *instance) manageConnection(ctx context.Context, req runner.Request) oph
 
 // startOperation starts an operation that the DC issued in the given view, either on this node or on a remote node.
 func (i *instance) startOperation(view membership.Ballot, op ophistory.Op) {
-	i.batcher.begin(time.Now(), op.TransitionKey)
 	i.facts.WhenLoaded(op.Rsc, func() {}) // prefetch the agent's metadata, which is needed to record the result
 	switch {
 	case op.Node != "" && op.RecordsPending():

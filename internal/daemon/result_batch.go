@@ -20,8 +20,12 @@ const (
 	burstLength = 64
 	// burstGap is the time without a new operation after which a burst has ended.
 	burstGap = 500 * time.Millisecond
-	// maxResultDelay is the maximum time for which a result waits. It waits only for operations younger than that.
+	// maxResultDelay is the maximum time for which a result waits for running operations. It waits only for operations
+	// younger than that.
 	maxResultDelay = 50 * time.Millisecond
+	// maxBacklogDelay is the time after which results stop waiting for later operations if the DC has a backlog for
+	// this node. The DC is told that their agents have exited, so that it sends those operations meanwhile.
+	maxBacklogDelay = 250 * time.Millisecond
 )
 
 // resultBatcher decides which results are submitted together. It is safe for concurrent use.
@@ -33,6 +37,8 @@ type resultBatcher struct {
 	lastBegan time.Time // when the latest operation began
 	// running lists the operations without a result that began at most maxResultDelay before lastBegan, oldest first.
 	running []runningOp
+	// backlog holds the transition keys of this burst's operations that had Command.Backlog and have no result yet.
+	backlog map[string]bool
 }
 
 type runningOp struct {
@@ -40,12 +46,15 @@ type runningOp struct {
 	began time.Time
 }
 
-// begin records that the DC has ordered an operation.
-func (b *resultBatcher) begin(now time.Time, key string) {
+// begin records that the DC has ordered an operation. For backlog, see ophistory.Command.
+func (b *resultBatcher) begin(now time.Time, key string, backlog bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if now.Sub(b.lastBegan) > burstGap {
-		b.burst = 0
+		b.burst, b.backlog = 0, map[string]bool{}
+	}
+	if backlog {
+		b.backlog[key] = true
 	}
 	b.burst, b.lastBegan = b.burst+1, now
 	b.running = slices.DeleteFunc(b.running, func(op runningOp) bool { return now.Sub(op.began) > maxResultDelay })
@@ -53,13 +62,13 @@ func (b *resultBatcher) begin(now time.Time, key string) {
 }
 
 // delay records the arrival of results, and returns how much longer they may wait for others. since is when the first
-// result of their batch arrived. Failures, pending entries and operation records never wait.
+// result of their batch arrived.
 func (b *resultBatcher) delay(now, since time.Time, results []ophistory.Result) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	urgent := false
 	for _, r := range results {
-		urgent = urgent || r.Record != nil || r.Status != cib.ExecDone || r.Failed()
+		urgent = urgent || isUrgent(r)
 		if r.Status != cib.ExecPending {
 			b.running = slices.DeleteFunc(b.running, func(op runningOp) bool { return op.key == r.Op.TransitionKey })
 		}
@@ -70,11 +79,51 @@ func (b *resultBatcher) delay(now, since time.Time, results []ophistory.Result) 
 	return max(0, maxResultDelay-max(now.Sub(since), now.Sub(b.running[len(b.running)-1].began)))
 }
 
-// next waits for results and returns them in their order. It returns nil if ctx ends before the first one.
-func (b *resultBatcher) next(ctx context.Context, results *queue.Queue[ophistory.Result]) []ophistory.Result {
-	batch := results.Wait(ctx)
+// isUrgent reports whether a result is a failure, a pending entry or an operation record. These never wait.
+func isUrgent(r ophistory.Result) bool {
+	return r.Record != nil || r.Status != cib.ExecDone || r.Failed()
+}
+
+// takeBacklog removes results from b.backlog. It returns their transition keys if all of them may wait for later
+// operations, and nil otherwise.
+func (b *resultBatcher) takeBacklog(results []ophistory.Result) (keys []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, r := range results {
+		if key := r.Op.TransitionKey; b.backlog[key] && !isUrgent(r) {
+			keys = append(keys, key)
+			delete(b.backlog, key)
+		}
+	}
+	if len(keys) < len(results) || b.burst <= burstLength {
+		return nil
+	}
+	return keys
+}
+
+// next waits for results and returns them in their order. It returns nil if ctx ends before the first one. It calls
+// exited with the transition keys of the results that wait for later operations.
+func (b *resultBatcher) next(ctx context.Context, results *queue.Queue[ophistory.Result], exited func(keys []string)) []ophistory.Result {
+	first := results.Wait(ctx)
+	waitCtx, cancel := context.WithTimeout(ctx, maxBacklogDelay)
+	defer cancel()
+	var batch []ophistory.Result
+	for ; len(first) > 0; first = results.Wait(waitCtx) {
+		group := b.awaitRunning(waitCtx, results, first)
+		batch = append(batch, group...)
+		keys := b.takeBacklog(group)
+		if keys == nil || waitCtx.Err() != nil {
+			break
+		}
+		exited(keys)
+	}
+	return batch
+}
+
+// awaitRunning returns group, followed by the results of the operations that began at about the same time.
+func (b *resultBatcher) awaitRunning(ctx context.Context, results *queue.Queue[ophistory.Result], group []ophistory.Result) []ophistory.Result {
 	since := time.Now()
-	for added := batch; len(added) > 0; batch = append(batch, added...) {
+	for added := group; len(added) > 0; group = append(group, added...) {
 		delay := b.delay(time.Now(), since, added)
 		if delay == 0 || !b.overloaded() {
 			break
@@ -83,5 +132,5 @@ func (b *resultBatcher) next(ctx context.Context, results *queue.Queue[ophistory
 		added = results.Wait(waitCtx)
 		cancel()
 	}
-	return batch
+	return group
 }

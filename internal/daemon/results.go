@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -36,7 +37,7 @@ func (i *instance) recordResults(ctx context.Context) error {
 	outputs := i.newOutputWriter()
 	i.group.Go(func() error { return outputs.Run(ctx) })
 	for sent := 0; ; sent++ {
-		batch := i.batcher.next(ctx, i.results)
+		batch := i.batcher.next(ctx, i.results, func(keys []string) { i.reportExited(ctx, keys) })
 		if batch == nil {
 			return nil
 		}
@@ -48,6 +49,35 @@ func (i *instance) recordResults(ctx context.Context) error {
 		i.reportCompleted(ctx, ophistory.FinishedKeys(batch))
 		outputs.Add(batch)
 	}
+}
+
+// reportExited tells the DC that agents have exited whose results are delayed. A send error is ignored, because the
+// results have the same effect.
+func (i *instance) reportExited(ctx context.Context, keys []string) {
+	switch dc := i.dc(); dc {
+	case 0:
+	case i.self:
+		i.postExited(keys)
+	default:
+		_ = i.cluster.SendJSON(ctx, dc, kindExited, keys)
+	}
+}
+
+func (i *instance) handleExited(from uint32, payload []byte) {
+	var keys []string
+	if err := json.Unmarshal(payload, &keys); err != nil {
+		i.log.Error("invalid message about exited agents", "node", from, "err", err)
+		return
+	}
+	i.postExited(keys)
+}
+
+// postExited passes the transition keys of exited agents to the controller, without blocking.
+func (i *instance) postExited(keys []string) {
+	i.group.Go(func() error {
+		i.engine.post(i.ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.Exited(now, keys) })
+		return nil
+	})
 }
 
 // reportCompleted tells the DC which of its actions are complete. A send error is ignored, because a lost DC is not

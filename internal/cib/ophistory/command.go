@@ -11,6 +11,9 @@ type Command struct {
 	View   uint64        `json:"view"` // counter of the view in which the DC scheduled the action
 	Key    string        `json:"key"`  // transition key
 	Action *graph.Action `json:"action"`
+	// Backlog allows the node to delay a successful result, if it tells the DC when the agent has exited. A DC of an
+	// older release never sets it.
+	Backlog bool `json:"backlog,omitempty"`
 }
 
 // Disposition is what a node must do with a command.

@@ -117,6 +117,8 @@ type Controller struct {
 	// longRunning counts the agents that have been in flight for at least longRunningAfter, by node name.
 	// hungConnections does the same for actions on remote node connections. c.load shares that map.
 	longRunning, hungConnections map[string]int
+	// exited counts the actions in flight whose agent has exited, by node name.
+	exited map[string]int
 	// capacities holds the latest load report of each node. It survives a change of the DC.
 	capacities map[uint32]Capacity
 	// leases holds the booth ticket leases, by ticket ID. Every node maintains it, not only the DC.
@@ -126,7 +128,7 @@ type Controller struct {
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
 	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{},
-		hungConnections: map[string]int{}, migrations: map[migration]bool{}}
+		hungConnections: map[string]int{}, exited: map[string]int{}, migrations: map[migration]bool{}}
 	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.resetDCState()
 	return c

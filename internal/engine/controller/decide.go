@@ -219,7 +219,8 @@ func (c *Controller) pseudoActionChanges(a *graph.Action) (ops []cib.Op) {
 }
 
 func (c *Controller) execute(tr *transition.Transition, a *graph.Action) {
-	c.out = append(c.out, Execute{Node: c.view.executingNode(a).ID, View: c.view.Number, Key: tr.Key(a), Act: a})
+	c.out = append(c.out, Execute{Node: c.view.executingNode(a).ID, View: c.view.Number, Key: tr.Key(a), Act: a,
+		Backlog: tr.Backlog(a) >= minBacklog})
 }
 
 // actionTimeout returns the timeout of an action plus its start-delay.

@@ -24,6 +24,8 @@ type Execute struct {
 	View uint64 // the view in which the DC decided; a node in another view refuses the action
 	Key  string // transition key
 	Act  *graph.Action
+	// Backlog is true if many more actions wait for the node. It may then delay the result; see Controller.Exited.
+	Backlog bool
 }
 
 // Wake requests a call of Tick at the given time. It replaces any earlier Wake.
