@@ -67,6 +67,8 @@ type FileFact struct {
 type ProbeRequest struct {
 	// Nodes lists the nodes that receive the same request at the same time. If it is empty, only names are resolved.
 	Nodes []string `json:"nodes,omitempty"`
+	// Only limits the test to these nodes, which must include the receiver. If it is empty, all nodes are included.
+	Only []string `json:"only,omitempty"`
 	// Round distinguishes the datagrams of this test from those of others.
 	Round      uint32 `json:"round,omitempty"`
 	VirtualIPs bool   `json:"virtual_ips,omitempty"` // also find out which hosts respond for the virtual IPs

@@ -94,6 +94,15 @@ func TestProbe_IgnoresUnconfiguredNodes(t *testing.T) {
 	}
 }
 
+func TestProbe_ResolvesOnlySelectedNodes(t *testing.T) {
+	n := newTestNode(t, map[string]string{"/etc/corosync/corosync.conf": "nodelist {\nnode {\nname: a\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n" +
+		"node {\nname: b\nnodeid: 2\nring0_addr: 127.0.0.2\n}\n}\n"})
+	result, err := n.Probe(t.Context(), api.ProbeRequest{Only: []string{"b"}})
+	if err != nil || len(result.Names) != 1 || result.Names[0].Node != "b" {
+		t.Errorf("Probe() = %+v, %v, want only the name of node b", result, err)
+	}
+}
+
 // The test holds the UDP port, as running cluster services do.
 func TestProbePaths_Loopback(t *testing.T) {
 	if os.Geteuid() != 0 {

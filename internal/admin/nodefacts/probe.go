@@ -49,7 +49,7 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 			result.Skipped = append(result.Skipped, fmt.Sprintf("%q is not in this node's corosync.conf", name))
 		}
 	}
-	endpoints := resolveAll(ctx, c)
+	endpoints := resolveAll(ctx, c, r.Only)
 	for _, e := range endpoints {
 		if e.timedOut {
 			result.Skipped = append(result.Skipped, fmt.Sprintf("resolving %s takes more than %v", e.Host, lookupTimeout))
@@ -101,7 +101,8 @@ func (n Node) clusterToProbe(r api.ProbeRequest) (*conf.Corosync, error) {
 	return setup.Create(), nil
 }
 
-func resolveAll(ctx context.Context, c *conf.Corosync) []*endpoint {
+// resolveAll resolves the addresses of the nodes in only, or of all nodes if only is empty.
+func resolveAll(ctx context.Context, c *conf.Corosync, only []string) []*endpoint {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	network := "ip"
@@ -114,6 +115,9 @@ func resolveAll(ctx context.Context, c *conf.Corosync) []*endpoint {
 	var endpoints []*endpoint
 	var lookups sync.WaitGroup
 	for _, node := range c.Nodes() {
+		if len(only) > 0 && !slices.Contains(only, node.Name) {
+			continue
+		}
 		for _, a := range node.Addrs {
 			e := &endpoint{NameFact: api.NameFact{Node: node.Name, Link: a.Link, Host: a.Addr}, id: node.ID}
 			endpoints = append(endpoints, e)

@@ -29,6 +29,11 @@ const (
 // have responded recently, so that the requests arrive at about the same time. ProbeNetwork sets the fields
 // Round, Nodes and Self of the request.
 func ProbeNetwork(ctx context.Context, targets map[string]*client.Target, request api.ProbeRequest) map[string]*api.ProbeResult {
+	return probeNetwork(ctx, targets, request, nil)
+}
+
+// probeNetwork implements ProbeNetwork. If members is a large cluster, each target tests only its neighbors.
+func probeNetwork(ctx context.Context, targets map[string]*client.Target, request api.ProbeRequest, members []string) map[string]*api.ProbeResult {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	request.Round, request.Nodes = rand.Uint32(), nil
@@ -40,12 +45,29 @@ func ProbeNetwork(ctx context.Context, targets map[string]*client.Target, reques
 	nameOf := func(t *client.Target) string { return request.Nodes[slices.Index(list, t)] }
 	client.Each(ctx, list, func(ctx context.Context, t *client.Target) (*api.ProbeResult, error) {
 		own := request
+		own.Only = neighbors(members, nameOf(t))
 		if len(own.Planned) > 0 {
 			own.Self = nameOf(t)
 		}
 		return t.Probe(ctx, own)
 	}, func(t *client.Target, result *api.ProbeResult, _ error) { results[nameOf(t)] = result })
 	return results
+}
+
+// maxFullCheck is the largest cluster in which a command tests the links between all pairs of nodes.
+const maxFullCheck = 15
+
+// neighbors returns a member and the two members on either side of it, or nil if the cluster is small. Testing only
+// these links still finds a node's firewall or MTU problem, and does not slow down a large cluster while it starts.
+func neighbors(members []string, name string) (names []string) {
+	n, at := len(members), slices.Index(members, name)
+	if n <= maxFullCheck || at < 0 {
+		return nil
+	}
+	for offset := -2; offset <= 2; offset++ {
+		names = append(names, members[(at+offset+n)%n])
+	}
+	return names
 }
 
 // WarnAboutNetwork tests the network between the members of a cluster, and reports each problem as a warning. involved
@@ -56,7 +78,7 @@ func (e *Env) WarnAboutNetwork(ctx context.Context, members, involved []string) 
 	}
 	results, ready := e.resolveNames(ctx, members, involved)
 	if len(ready) > 1 {
-		for name, result := range ProbeNetwork(ctx, ready, api.ProbeRequest{}) {
+		for name, result := range probeNetwork(ctx, ready, api.ProbeRequest{}, members) {
 			if result != nil {
 				results[name] = result
 			}
@@ -82,7 +104,7 @@ func (e *Env) resolveNames(ctx context.Context, members, involved []string) (map
 	results, ready := map[string]*api.ProbeResult{}, map[string]*client.Target{}
 	awaited := slices.DeleteFunc(namesOf(targets), func(name string) bool { return !slices.Contains(involved, name) })
 	client.Each(ctx, targets, func(ctx context.Context, t *client.Target) (*api.ProbeResult, error) {
-		return t.Probe(ctx, api.ProbeRequest{})
+		return t.Probe(ctx, api.ProbeRequest{Only: neighbors(members, t.Name)})
 	}, func(t *client.Target, result *api.ProbeResult, err error) {
 		if err == nil {
 			results[t.Name], ready[t.Name] = result, t
