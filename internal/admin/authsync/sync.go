@@ -67,6 +67,10 @@ func (s *Syncer) Run(ctx context.Context) {
 	var nodes []string
 	for {
 		c, _ := s.loadCluster() // Sync reports the error
+		if !due.IsZero() && len(nodes) == 0 && len(c.nodes) > maxFullRound {
+			// The command that added this node has just distributed the files. Do not compete with the cluster's start.
+			due, nodes = time.Now().Add(c.firstRoundDelay()), c.nodes
+		}
 		if !time.Now().Before(due) || !slices.Equal(nodes, c.nodes) {
 			interval := syncInterval
 			if err := s.Sync(ctx); err != nil {
@@ -167,6 +171,12 @@ const (
 	// hubs is the number of nodes at the start of the node list through which the files spread in a larger cluster.
 	hubs = 2
 )
+
+// firstRoundDelay returns the time until the first round in a large cluster. It spreads the nodes over syncInterval, and
+// their later rounds keep that distance.
+func (c cluster) firstRoundDelay() time.Duration {
+	return pollInterval + syncInterval*time.Duration(max(slices.Index(c.nodes, c.self), 0))/time.Duration(len(c.nodes))
+}
 
 // partners returns the peers with which a round synchronizes. In a large cluster, they are the hubs and one other peer,
 // which changes with each round.
