@@ -110,7 +110,11 @@ func (r *Recorder) runSyncSchedule() {
 				if !task.since.IsZero() {
 					firstDay = task.since.UTC().Format(store.DayFormat)
 				}
-				r.requestDay(task.peer, now.UTC().Format(store.DayFormat), firstDay)
+				r.goDetached(func() {
+					if r.sleep(task.delay) {
+						r.requestDay(task.peer, time.Now().UTC().Format(store.DayFormat), firstDay)
+					}
+				})
 			}
 		}
 	}

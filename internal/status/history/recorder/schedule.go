@@ -15,6 +15,11 @@ const (
 	// dropCheckInterval is the longest time until dropped records are noticed. It must be less than repairDelay, which
 	// is also how far a repair round looks back.
 	dropCheckInterval = repairDelay / 3
+
+	// Each comparison makes the DC read a day of records. In a large cluster, it therefore compares with only waveSize
+	// members per waveInterval.
+	waveSize     = 4
+	waveInterval = time.Second
 )
 
 // syncTask is a request for the records that a peer has and this node lacks.
@@ -22,6 +27,8 @@ type syncTask struct {
 	peer uint32
 	// since is the start of the period to compare. The zero time selects the whole history.
 	since time.Time
+	// delay is the time to wait before the request is sent.
+	delay time.Duration
 }
 
 // syncSchedule decides when this node compares its history with which peer. Members compare only with the DC, which
@@ -91,15 +98,32 @@ func (s *syncSchedule) takeDue(now time.Time) (tasks []syncTask) {
 	case len(s.joined) > 0 && !now.Before(s.joinSyncAt):
 		for _, id := range peers {
 			if s.joined[id] || s.joined[s.self] {
-				tasks = append(tasks, syncTask{peer: id})
+				tasks = append(tasks, s.task(id, time.Time{}, s.isJoining))
 			}
 		}
 		s.joined = nil
 	case !s.repairAt.IsZero() && !now.Before(s.repairAt):
 		for _, id := range peers {
-			tasks = append(tasks, syncTask{id, s.repairSince})
+			tasks = append(tasks, s.task(id, s.repairSince, func(uint32) bool { return true }))
 		}
 		s.repairAt = time.Time{}
 	}
 	return tasks
+}
+
+// isJoining reports whether a member compares its whole history with the DC at joinSyncAt.
+func (s *syncSchedule) isJoining(id uint32) bool { return s.joined[id] || s.joined[s.view.DC] }
+
+// task returns the task for a peer. Its delay depends on how many members with lower ids take part in the same round.
+func (s *syncSchedule) task(peer uint32, since time.Time, takesPart func(id uint32) bool) syncTask {
+	member, before := peer, 0
+	if peer == s.view.DC {
+		member = s.self
+	}
+	for _, m := range s.view.Members {
+		if m.ID < member && m.ID != s.view.DC && takesPart(m.ID) {
+			before++
+		}
+	}
+	return syncTask{peer, since, time.Duration(before/waveSize) * waveInterval}
 }

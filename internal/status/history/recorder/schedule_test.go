@@ -68,3 +68,33 @@ func TestSyncSchedule(t *testing.T) {
 		}
 	}
 }
+
+func TestSyncSchedule_SpreadsRequestsInLargeCluster(t *testing.T) {
+	for _, tc := range []struct {
+		name        string
+		self        uint32
+		firstJoined uint32
+		want        []int // delay of each task in seconds
+	}{
+		{"the DC when all join", 1, 1, []int{0, 0, 0, 0, 1, 1, 1, 1, 2}},
+		{"the last member when all join", 10, 1, []int{2}},
+		{"the DC when one joins", 1, 10, []int{0}},
+		{"a member that joins alone", 10, 10, []int{0}},
+	} {
+		v := &membership.View{Ballot: membership.Ballot{Counter: 9}, DC: 1, Since: map[uint32]uint64{}}
+		for id := uint32(1); id <= 10; id++ {
+			if v.Members = append(v.Members, membership.Peer{ID: id}); id >= tc.firstJoined {
+				v.Since[id] = 9
+			}
+		}
+		s, start := syncSchedule{self: tc.self}, time.Unix(1_000_000, 0)
+		s.viewInstalled(v, start)
+		var got []int
+		for _, task := range s.takeDue(start.Add(joinSyncDelay)) {
+			got = append(got, int(task.delay/time.Second))
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s: delays = %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
