@@ -273,11 +273,12 @@ func (c *Core) completePending() {
 		return
 	}
 	var left, done []*entry
+	unapplied := false // true from the first entry that too few members have applied, because the entries are in order
 	for _, e := range c.dc.pending {
-		if c.isAckQuorum(c.holders(e)) || (e.needsDisk && c.checkStorable() != nil) {
+		if !unapplied && c.isAckQuorum(c.holders(e)) || (e.needsDisk && c.checkStorable() != nil) {
 			done = append(done, e)
 		} else {
-			left = append(left, e)
+			left, unapplied = append(left, e), unapplied || !e.needsDisk && e.read == nil
 		}
 	}
 	c.dc.pending = left
