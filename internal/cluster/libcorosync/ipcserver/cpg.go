@@ -17,8 +17,11 @@ import (
 // KindCPG is the kind of the messages between the CPG cores of two nodes.
 const KindCPG = "group"
 
-// retransmitInterval is the time between retransmissions of CPG messages that may have been lost.
-const retransmitInterval = 100 * time.Millisecond
+// retransmitInterval returns the time between retransmissions of CPG messages that may have been lost. It grows with the
+// cluster, because the DC needs longer for a round of messages, and early retransmissions would delay it further.
+func retransmitInterval(nodes int) time.Duration {
+	return time.Duration(max(nodes/8, 1)) * 100 * time.Millisecond
+}
 
 // peerMessage is an encoded message from another node's core.
 type peerMessage struct {

@@ -137,7 +137,7 @@ func (s *Server) Run(ctx context.Context) error {
 			retransmit, due = nil, true
 		}
 		if busy := s.retransmitIf(due); busy && retransmit == nil {
-			retransmit = time.After(retransmitInterval)
+			retransmit = time.After(retransmitInterval(len(s.state.Members))) // only Run changes s.state
 		}
 	}
 }
