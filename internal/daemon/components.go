@@ -37,7 +37,7 @@ func (i *instance) newSelfFencing(cfg cluster.Config) *member.Service {
 
 // newWarnings creates the component that exchanges warnings with the other nodes. i.cluster and i.watchdog must be set.
 func (i *instance) newWarnings(host *management.Warnings) *warnings.Exchange {
-	return warnings.New(warnings.Options{Root: i.root, Log: i.log, NodeID: i.self, Cluster: i.cluster, View: viewOf,
+	return warnings.New(warnings.Options{Root: i.root, Log: i.log, NodeID: i.self, Cluster: i.cluster, View: i.views.of,
 		Host: host.List, Devices: i.watchdog.DeviceWarnings, Timeouts: i.watchdog.TimeoutWarnings})
 }
 
@@ -51,9 +51,9 @@ func (i *instance) newOutputWriter() *failureoutput.Writer {
 // sessions, which is safe because it cannot fail. events receives the cluster's events for the history.
 func (i *instance) addServices(d *Daemon, file *conf.Corosync, events *queue.Queue[any]) {
 	i.attributes = attrd.New(i.ctx, attrd.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
-		Cluster: i.cluster, View: viewOf})
+		Cluster: i.cluster, View: i.views.of})
 	i.promotion = promotion.New(promotion.Options{Root: i.root, Log: i.log, NodeID: i.node().ID, NodeName: i.name, Cluster: i.cluster,
-		MembershipID: func() string { return viewOf(i.cluster.State()).MembershipID() }, Change: i.changeAttribute})
+		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }, Change: i.changeAttribute})
 	i.evacuator = evacuation.New(i.ctx, evacuation.Options{Log: i.log, NodeID: i.node().ID, NodeName: i.name, Cluster: i.cluster,
 		Scores: i.promotion, Change: i.changeAttribute, Active: i.activeManaged, Resubmit: i.executor.Resubmit, Group: i.group})
 	i.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: i.name, Cluster: i.cluster})

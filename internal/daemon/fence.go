@@ -3,6 +3,7 @@ package daemon
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 
 	"gpcs/internal/api"
 	"gpcs/internal/engine/fencer"
@@ -15,11 +16,14 @@ type fencingNode struct{ i *instance }
 
 func (n fencingNode) Cluster() fencer.Cluster {
 	s := n.i.cluster.CachedState()
-	return fencer.Cluster{DC: s.DC, View: viewOf(s), Doc: n.i.cluster.Document()}
+	return fencer.Cluster{DC: s.DC, View: n.i.views.of(s), Doc: n.i.cluster.Document()}
 }
 
-func (n fencingNode) Send(ctx context.Context, to uint32, kind string, payload []byte) error {
-	return n.i.cluster.Send(ctx, to, kind, payload)
+func (n fencingNode) Send(ctx context.Context, m fencer.Send) error {
+	if m.EmptyState {
+		return n.i.cluster.SendState(ctx, m.To, m.Kind, json.RawMessage(m.Payload), true)
+	}
+	return n.i.cluster.Send(ctx, m.To, m.Kind, m.Payload)
 }
 
 func (n fencingNode) Reset(from uint32) { n.i.watchdog.Reset(from) }

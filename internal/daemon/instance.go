@@ -95,6 +95,8 @@ type instance struct {
 	depart          func()                        // stops resources, then cluster services
 	reportStartWait func(what string)             // reports what the start of cluster services is waiting for
 
+	views viewCache
+
 	results        *queue.Queue[ophistory.Result]
 	batcher        resultBatcher
 	remoteOrders   *queue.Queue[remoteOrder]

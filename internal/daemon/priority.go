@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"runtime/debug"
 	"sync"
 
 	"gpcs/internal/base/priority"
@@ -11,29 +12,39 @@ import (
 
 // extraProcs is added to GOMAXPROCS. Without it, the heartbeat thread would have to wait for another thread to yield
 // its Go scheduler slot, and on a busy machine that thread may itself be waiting for a CPU.
-//
-// While a cluster of more than largeCluster nodes is forming, membership traffic keeps all threads busy. More threads
-// would only compete with the heartbeats for CPUs, so extraProcsWhileForming applies instead.
-const extraProcs, extraProcsWhileForming, largeCluster = 4, 1, 16
+const extraProcs = 4
+
+// These settings apply in a cluster of more than largeCluster nodes.
+const (
+	largeCluster = 16
+	// largeExtraProcs replaces extraProcs. The streams can keep any number of threads busy. Each further thread then
+	// lengthens the time for which the heartbeat thread waits for a lock or for the garbage collector.
+	largeExtraProcs = 1
+	// largeGCPercent is GOGC. The default would cause several collections per view change.
+	largeGCPercent = 300
+)
 
 // defaultProcs returns the initial value of GOMAXPROCS.
 var defaultProcs = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 
-// adjustMaxProcs sets GOMAXPROCS for the current membership state, unless the environment has set it.
-func (i *instance) adjustMaxProcs() {
-	if os.Getenv("GOMAXPROCS") != "" {
-		return
-	}
-	want, s := defaultProcs()+extraProcs, i.cluster.CachedState()
-	if s.View == nil && len(s.Members) > largeCluster {
-		want = defaultProcs() + extraProcsWhileForming
-	}
-	if want != runtime.GOMAXPROCS(0) { // changing the value briefly stops the world
-		runtime.GOMAXPROCS(want)
-	}
-}
-
+// maintainPriority keeps the daemon responsive until ctx ends. It tunes the Go runtime for the cluster's size at the
+// start, except for settings that the environment has made.
 func (i *instance) maintainPriority(ctx context.Context) error {
-	i.adjustMaxProcs()
+	procs := defaultProcs() + extraProcs
+	if len(i.cluster.CachedState().Members) > largeCluster {
+		procs = defaultProcs() + largeExtraProcs
+		if os.Getenv("GOGC") == "" {
+			defer debug.SetGCPercent(debug.SetGCPercent(largeGCPercent))
+		}
+		i.group.Go(func() error {
+			if err := priority.SlowMonitor(ctx); err != nil {
+				i.log.Debug("failed to slow down the runtime's monitor thread", "err", err)
+			}
+			return nil
+		})
+	}
+	if os.Getenv("GOMAXPROCS") == "" {
+		runtime.GOMAXPROCS(procs)
+	}
 	return priority.Maintain(ctx, i.log)
 }

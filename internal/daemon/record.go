@@ -28,7 +28,7 @@ func (i *instance) watchRecord(ctx context.Context) error {
 func (i *instance) syncRecord() {
 	i.startState.Settle()
 	i.executor.Document(func() (*cib.Document, string, string) {
-		return i.cluster.Document(), i.node().ID, viewOf(i.cluster.CachedState()).MembershipID()
+		return i.cluster.Document(), i.node().ID, i.views.of(i.cluster.CachedState()).MembershipID()
 	})
 }
 

@@ -45,7 +45,6 @@ func (i *instance) watchViews(ctx context.Context) error {
 }
 
 func (i *instance) enterView(ctx context.Context, v controller.View) {
-	i.adjustMaxProcs()
 	i.alerts.ViewChanged(v)
 	i.submitLedger(ctx)
 	i.attributes.ViewChanged(ctx, v)
@@ -88,8 +87,6 @@ func configuredNodes(s cluster.State) []coordinator.Node {
 	}
 	return nodes
 }
-
-func viewOf(s cluster.State) controller.View { return coordinator.View(s.Status, configuredNodes(s)) }
 
 // watchDocuments passes each new CIB to the components that depend on it. It also keeps the warnings about alert
 // agents current.

@@ -31,7 +31,7 @@ type Network interface {
 	SendPacket(to uint32, body []byte)
 	DialRoster(ctx context.Context, to uint32) (net.Conn, error)
 	UseRoster(link.RosterHooks)
-	Hears(id uint32) bool
+	MayJoin(id uint32) bool
 }
 
 // Options holds the parameters of New.
@@ -135,7 +135,7 @@ func (r *Roster) rejoin(list *memberlist.Memberlist) bool {
 	// Start after this node's own position, so that the nodes do not all join the same peer.
 	own := slices.Index(nodes, r.opt.Self) + 1
 	for _, id := range slices.Concat(nodes[own:], nodes[:own]) {
-		if id == r.opt.Self || seen[id] || !r.opt.Network.Hears(id) {
+		if id == r.opt.Self || seen[id] || !r.opt.Network.MayJoin(id) {
 			continue
 		}
 		_, err := list.Join([]string{addressOf(id).String()})

@@ -26,6 +26,10 @@ import (
 // has at least 70% of a token left when it is renewed. The rest leaves time for several rounds of heartbeats.
 const fallbackPercent = 55
 
+// firstLeaseTokens is how long the first view of a large cluster may take to yield a lease. The node has no lease and
+// starts nothing meanwhile.
+const firstLeaseTokens = 4
+
 // NeedsHeartbeats reports whether this node must exchange frequent heartbeats with a peer for the sake of the view or
 // the lease. Two members that are not grantors need not, unless the grantors fail to renew this node's lease.
 func (h *Holder) NeedsHeartbeats(peer membership.Peer, now time.Duration) bool {
@@ -33,11 +37,22 @@ func (h *Holder) NeedsHeartbeats(peer membership.Peer, now time.Duration) bool {
 	if v == nil {
 		return !h.terms.Starting
 	}
-	return !v.Separates(h.self, peer.ID) || h.delegatedUntil-now < h.token*fallbackPercent/100 || !slices.Contains(v.Members, peer)
+	left := max(h.delegatedUntil, h.acquireBy) - now // a first lease has the same time to arrive as a renewal
+	return !v.Separates(h.self, peer.ID) || left < h.token*fallbackPercent/100 || !slices.Contains(v.Members, peer)
 }
 
 // Starting returns membership.LeaseTerms.Starting.
 func (h *Holder) Starting() bool { return h.terms.Starting }
+
+// Hubs returns membership.LeaseTerms.Hubs.
+func (h *Holder) Hubs() int { return h.terms.Hubs }
+
+// ReliesOnGrantors reports whether this node and a peer are members of the view but not its grantors, and this node holds
+// its lease or is about to acquire it.
+func (h *Holder) ReliesOnGrantors(peer membership.Peer) bool {
+	v := h.terms.View
+	return v.Separates(h.self, peer.ID) && (h.held || h.acquireBy != 0) && slices.Contains(v.Members, peer)
+}
 
 // IsGrantor reports whether a node is a grantor of this node's view.
 func (h *Holder) IsGrantor(id uint32) bool { return h.terms.View.IsGrantor(id) }

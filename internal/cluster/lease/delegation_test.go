@@ -111,3 +111,13 @@ func TestHolder_NeedsHeartbeats(t *testing.T) {
 		}
 	}
 }
+
+func TestHolder_FallsBackIfFirstLeaseIsNotDelegated(t *testing.T) {
+	h := New(1, token, 0)
+	h.SetTerms(withGrantors(5, 2), start)
+	for after, want := range map[time.Duration]bool{400 * ms: false, 500 * ms: true} {
+		if got := h.NeedsHeartbeats(peer(3), start+after); got != want {
+			t.Errorf("NeedsHeartbeats() %v after the first view = %v, want %v", after, got, want)
+		}
+	}
+}

@@ -147,6 +147,9 @@ func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bo
 	h.acquireBy = 0
 	if !h.held && t.View != nil && t.View.Quorum.Quorate {
 		h.acquireBy = now + h.token
+		if old.Starting {
+			h.acquireBy = now + firstLeaseTokens*h.token
+		}
 		h.expiry = cmp.Or(h.expiry, now)
 	}
 	return true
@@ -262,7 +265,9 @@ func (h *Holder) renew(now time.Duration) time.Duration {
 		if !ok || r.incarnation != m.Incarnation || r.legacy && v.Level >= membership.LeaseLevel {
 			continue
 		}
-		h.ends = append(h.ends, grantEnd{m.ID, min(r.until, now+h.token)})
+		if r.until > now {
+			h.ends = append(h.ends, grantEnd{m.ID, min(r.until, now+h.token)})
+		}
 		if !h.terms.DeviceRefused {
 			device = max(device, r.deviceUntil)
 		}

@@ -38,7 +38,8 @@ type File struct {
 // and it keeps running while the machine is suspended.
 func Now() time.Duration {
 	var now unix.Timespec
-	_ = unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) // fails only on kernels before 2.6.39
+	// The call fails only on kernels before 2.6.39. RawSyscall does not wake the runtime's monitor thread.
+	_, _, _ = unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&now)), 0)
 	return time.Duration(now.Nano())
 }
 

@@ -96,7 +96,7 @@ func (m *Mesh) superviseLinksLocked(now time.Duration) {
 // watched, so that the state of its links is current when a new stream is dialled.
 func (m *Mesh) updateSlackLocked(now time.Duration) {
 	for _, p := range m.peers {
-		if m.detector.wasMember && (p.stream == nil || p.stream.isStalled()) {
+		if m.detector.wasMember && (p.stream == nil || p.stream.isStalled()) && !m.detector.StreamPostponed(p.ID) {
 			m.detector.Doubt(p.ID, now)
 		}
 		slack := m.detector.Slack(p.ID, now)

@@ -137,11 +137,11 @@ func TestConfigure_GapInLinkNumbers(t *testing.T) {
 	}
 	beat := heartbeat{sent: 1, hears: 5}.append(nil)
 	m.handleDatagram(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 0, seq: 1}, beat), m.now())
-	if m.Hears(2) {
+	if m.MayJoin(2) {
 		t.Error("a heartbeat on the removed link was accepted")
 	}
 	m.handleDatagram(1, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 1, seq: 1}, beat), m.now())
-	if p := m.peers[2]; !m.Hears(2) || m.bestLinkLocked(p, m.now()) != 1 {
+	if p := m.peers[2]; !m.MayJoin(2) || m.bestLinkLocked(p, m.now()) != 1 {
 		t.Error("a heartbeat on the remaining link was not accepted")
 	}
 }

@@ -144,6 +144,9 @@ func (m *Mesh) setPeer(n Node, samePorts bool) {
 		delete(m.retired, n.ID)
 		m.peers[n.ID] = p
 		m.detector.Add(n.ID)
+		if p.app.inc != 0 { // a retired peer has had a stream
+			m.detector.NeedStream(n.ID)
+		}
 	}
 	p.setAddresses(n.Addresses, samePorts)
 	if m.running {

@@ -156,9 +156,10 @@ type heartbeat struct {
 	held  uint64 // ns since that heartbeat arrived
 	acked uint64 // like echo, but for the newest heartbeat on any link
 
-	jitter  time.Duration // see Heartbeat.Jitter
-	grant   lease.Grant
-	relaxed bool // see Heartbeat.Relaxed
+	jitter    time.Duration // see Heartbeat.Jitter
+	grant     lease.Grant
+	relaxed   bool // see Heartbeat.Relaxed
+	postpones bool // see Heartbeat.Postpones
 }
 
 // append encodes the heartbeat. Durations are in microseconds.
@@ -170,7 +171,14 @@ func (h heartbeat) append(b []byte) []byte {
 	// Release cd97f134 reads a scheduling delay from this field; 0 makes it wait for its full guard time.
 	b = binary.BigEndian.AppendUint32(b, 0)
 	b = binary.BigEndian.AppendUint32(b, micros(h.jitter))
-	return append(appendGrant(b, h.grant, h.relaxed), bothCiphersMarker)
+	var flags uint32
+	if h.relaxed {
+		flags |= flagRelaxed
+	}
+	if h.postpones {
+		flags |= flagPostpones
+	}
+	return append(appendGrant(b, h.grant, flags), bothCiphersMarker)
 }
 
 func micros(d time.Duration) uint32 { return uint32(min(max(d.Microseconds(), 0), math.MaxUint32)) }
@@ -186,7 +194,9 @@ func parseHeartbeat(b []byte) (heartbeat, error) {
 	}
 	if len(b) >= 49 { // older releases omit the remaining fields
 		h.jitter = time.Duration(binary.BigEndian.Uint32(b[45:])) * time.Microsecond
-		h.grant, h.relaxed = parseGrant(b[49:])
+		var flags uint32
+		h.grant, flags = parseGrant(b[49:])
+		h.relaxed, h.postpones = flags&flagRelaxed != 0, flags&flagPostpones != 0
 	}
 	return h, nil
 }

@@ -68,13 +68,13 @@ func TestReplayWindow(t *testing.T) {
 func TestHeartbeat_RoundTrip(t *testing.T) {
 	h := heartbeat{1, 2, 3, 4, 5, time.Second,
 		lease.Grant{Supported: true, Ballot: membership.Ballot{Counter: 1<<40 + 7, Node: 3}, For: time.Second, DeviceFor: time.Millisecond,
-			QuorumFor: 2 * time.Millisecond, Delegable: true}, true}
+			QuorumFor: 2 * time.Millisecond, Delegable: true}, true, true}
 	if got, err := parseHeartbeat(h.append(nil)); err != nil || !reflect.DeepEqual(got, h) {
 		t.Errorf("parseHeartbeat() = %+v, %v, want %+v", got, err, h)
 	}
 	// Heartbeats of older releases are a prefix of the current format.
 	level4 := append(h.append(nil)[:49+8*minGrantWords], bothCiphersMarker)
-	h.grant.QuorumFor, h.grant.Delegable, h.relaxed = 0, false, false
+	h.grant.QuorumFor, h.grant.Delegable, h.relaxed, h.postpones = 0, false, false, false
 	if got, err := parseHeartbeat(level4); err != nil || got != h {
 		t.Errorf("heartbeat of feature level 4 = %+v, %v, want %+v", got, err, h)
 	}

@@ -26,7 +26,8 @@ import (
 // After it has declared a peer down, the detector reports that it does not hear that peer, until the peer is known to
 // have learned this. Otherwise later heartbeats would keep this node up on the peer's side.
 //
-// In a large cluster, these timeouts apply only to the peers that this node watches; see pace.go.
+// In a large cluster, these timeouts apply only to the peers that this node watches; see pace.go. A peer can also be up
+// before it has a stream; see postpone.go.
 type Detector struct {
 	token, interval, grace time.Duration
 	self                   uint64 // this node's incarnation
@@ -49,6 +50,9 @@ type Detector struct {
 	wasMember bool
 	// beats counts the calls of Beat.
 	beats uint
+	// startedAt is the detector's start time. firstViewAt is the time of the last Check before the first view of
+	// a large cluster, or 0.
+	startedAt, firstViewAt time.Duration
 }
 
 // peerState is the detector's state for one peer. The fields from firstHeard to hearsUs describe the incarnation inc,
@@ -56,6 +60,7 @@ type Detector struct {
 type peerState struct {
 	id uint32
 	pace
+	postponement
 	// inc is the incarnation that was heard last.
 	inc uint64
 	// firstHeard and heard are the arrival times of the first and the last heartbeat of the incarnation inc.
@@ -92,7 +97,7 @@ type peerState struct {
 // NewDetector returns a detector for the node self that monitors the peers in ids. now is its start time.
 func NewDetector(token, interval, grace time.Duration, self membership.Peer, ids []uint32, now time.Duration) *Detector {
 	j := &Detector{token: token, interval: interval, grace: grace, self: self.Incarnation, selfID: self.ID, peers: map[uint32]*peerState{}, lastCheck: -1,
-		lease: lease.New(self.ID, token, now)}
+		startedAt: now, lease: lease.New(self.ID, token, now)}
 	for _, id := range ids {
 		j.Add(id)
 	}
@@ -164,6 +169,8 @@ type Heartbeat struct {
 	Jitter time.Duration
 	// Relaxed is true if the sender does not need a heartbeat from the receiver at every interval.
 	Relaxed bool
+	// Postpones is true if the sender has never had a stream with the receiver's node, and needs none yet.
+	Postpones bool
 }
 
 // ReceiveHeartbeat processes a heartbeat and returns the resulting events. If reply is true, the caller should send a
@@ -174,14 +181,16 @@ func (j *Detector) ReceiveHeartbeat(from membership.Peer, b Heartbeat, now time.
 	}
 	s, inc := j.peers[from.ID], from.Incarnation
 	if s.inc != inc || s.heard == 0 {
+		s.needsStream = s.needsStream || s.inc != 0
 		s.inc, s.firstHeard, s.hearsUs, s.sent, s.acked, s.droppedAt = inc, now, false, 0, 0, 0
 	}
 	if b.Sent < s.sent {
 		return nil, false // reordered or replayed; its Hears field may be out of date
 	}
-	reply = !s.hearsUs || s.droppedAt != 0 || s.peerRelaxed && !b.Relaxed
+	reply = !s.hearsUs || s.droppedAt != 0 || s.peerRelaxed && !b.Relaxed || s.isPostponed() && !b.Postpones
 	s.heard, s.sent, s.hearsUs = now, b.Sent, b.Hears == j.self
-	s.jitter, s.peerRelaxed = b.Jitter, b.Relaxed
+	s.jitter, s.peerRelaxed, s.peerPostpones = b.Jitter, b.Relaxed, b.Postpones
+	j.updatePostponement(s, now)
 	if s.hearsUs { // otherwise Acked may refer to another incarnation of this node
 		s.acked = max(s.acked, min(b.Acked, now), s.firstHeard)
 		j.lease.Receive(from, b.Grant, min(b.Acked, now))
@@ -208,6 +217,7 @@ func (j *Detector) NextHeartbeat(id uint32, now time.Duration) Heartbeat {
 	if s := j.peers[id]; s != nil {
 		b.Acked, b.Grant = s.sent, j.lease.Give(membership.Peer{ID: id, Incarnation: b.Hears}, s.heard, now)
 		b.Relaxed, s.sentRelaxed = s.relaxed, s.relaxed
+		b.Postpones, s.sentPostpones = !s.needsStream, !s.needsStream
 	}
 	return b
 }
@@ -219,7 +229,7 @@ func (j *Detector) StreamConnected(p membership.Peer) []Event {
 	if s == nil {
 		return nil
 	}
-	s.connected = p.Incarnation
+	s.connected, s.needsStream = p.Incarnation, true
 	if s.up == p.Incarnation {
 		s.streamClosedAt = 0
 	}
@@ -249,7 +259,7 @@ func (j *Detector) AwaitsRestart(id uint32) bool {
 
 // markUp declares the peer's current incarnation up if it meets all conditions and is not up yet.
 func (j *Detector) markUp(s *peerState) []Event {
-	if s.up == s.inc || !s.hearsUs || s.droppedAt != 0 || s.connected != s.inc {
+	if s.up == s.inc || !s.hearsUs || s.droppedAt != 0 || s.connected != s.inc && !j.upWithoutStream(s) {
 		return nil
 	}
 	s.up, s.upHeard, s.upAcked, s.streamClosedAt = s.inc, s.heard, s.acked, 0
@@ -262,7 +272,7 @@ func (j *Detector) markDown(s *peerState, now time.Duration) []Event {
 		s.droppedAt = now
 	}
 	lost := Down{membership.Peer{ID: s.id, Incarnation: s.up}}
-	s.up, s.streamClosedAt, s.connected = 0, 0, 0
+	s.up, s.streamClosedAt, s.connected, s.needsStream = 0, 0, 0, true
 	return []Event{lost}
 }
 
@@ -279,8 +289,12 @@ func (j *Detector) Check(now time.Duration) []Event {
 		j.RecordDelay(j.suspendedUntil-j.lastCheck-j.interval, now)
 	}
 	j.lastCheck = now
+	j.trackStart(now)
 	for _, s := range j.byID {
 		j.updatePace(s, now)
+		if j.updatePostponement(s, now); s.isPostponed() && s.relaxed {
+			out = append(out, j.markUp(s)...) // a hub may have come up since the peer's last heartbeat
+		}
 	}
 	if now < j.suspendedUntil {
 		return out

@@ -103,7 +103,8 @@ func (m *Mesh) silentSinceLocked(p *peer, now time.Duration) time.Duration {
 // The heartbeat thread calls it at each beat.
 func (m *Mesh) trackStreamsLocked(now time.Duration) {
 	for _, p := range m.peers {
-		if heard := m.silentSinceLocked(p, now); p.stream != nil && !p.stream.isStalled() || heard == 0 || now-heard >= m.opt.Token {
+		streamOK := p.stream != nil && !p.stream.isStalled() || m.detector.StreamPostponed(p.ID)
+		if heard := m.silentSinceLocked(p, now); streamOK || heard == 0 || now-heard >= m.opt.Token {
 			p.streamlessSince = 0
 		} else if p.streamlessSince == 0 {
 			p.streamlessSince = now

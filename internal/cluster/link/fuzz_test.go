@@ -42,7 +42,7 @@ func FuzzDatagram(f *testing.F) {
 	f.Add([]byte{datagramVersion})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m.handleDatagram(0, data, m.now())
-		if *delivered != 0 || m.Hears(2) || m.peers[2].inc != 0 {
+		if *delivered != 0 || m.MayJoin(2) || m.peers[2].inc != 0 {
 			t.Errorf("an unauthenticated datagram was accepted: %x", data)
 		}
 	})

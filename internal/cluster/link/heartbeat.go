@@ -150,7 +150,8 @@ func (m *Mesh) sendHeartbeat(p *peer, now time.Duration) {
 	}
 	b := m.detector.NextHeartbeat(p.ID, now)
 	for i := range p.links() {
-		h := heartbeat{sent: uint64(b.Sent), hears: b.Hears, acked: uint64(b.Acked), jitter: b.Jitter, grant: b.Grant, relaxed: b.Relaxed}
+		h := heartbeat{sent: uint64(b.Sent), hears: b.Hears, acked: uint64(b.Acked), jitter: b.Jitter, grant: b.Grant, relaxed: b.Relaxed,
+			postpones: b.Postpones}
 		if path := &p.paths[i]; path.echo != 0 {
 			h.echo, h.held = path.echo, uint64(now-path.heard)
 		}
@@ -303,13 +304,17 @@ func (m *Mesh) handleHeartbeat(p *peer, h header, body []byte, now time.Duration
 	if rtt := int64(now) - int64(beat.echo) - int64(beat.held); beat.echo != 0 && beat.hears == m.opt.Self.Incarnation && rtt > 0 {
 		path.rtt = smooth(path.rtt, time.Duration(rtt))
 	}
-	b := Heartbeat{Hears: beat.hears, Sent: time.Duration(beat.sent), Acked: time.Duration(beat.acked), Jitter: beat.jitter, Grant: beat.grant, Relaxed: beat.relaxed}
+	b := Heartbeat{Hears: beat.hears, Sent: time.Duration(beat.sent), Acked: time.Duration(beat.acked), Jitter: beat.jitter, Grant: beat.grant, Relaxed: beat.relaxed,
+		Postpones: beat.postpones}
 	events, reply := m.detector.ReceiveHeartbeat(h.from, b, now)
 	if reply {
 		m.sendHeartbeat(p, m.now())
 	}
 	if reply || len(events) > 0 || m.detector.peers[p.ID].up != h.from.Incarnation {
 		m.fastPollUntil = m.now() + m.opt.Token
+	}
+	if m.detector.StreamPostponed(p.ID) {
+		return events
 	}
 	if p.stream == nil || p.stream.peer != (membership.Peer{ID: p.ID, Incarnation: h.from.Incarnation}) || m.needsNewStreamLocked(p, now) {
 		poke(p.wake)

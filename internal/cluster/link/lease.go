@@ -108,18 +108,15 @@ const (
 
 	flagDelegable = 1 << 0 // lease.Grant.Delegable
 	flagRelaxed   = 1 << 1 // Heartbeat.Relaxed
+	flagPostpones = 1 << 2 // Heartbeat.Postpones
 )
 
-func appendGrant(b []byte, g lease.Grant, relaxed bool) []byte {
+func appendGrant(b []byte, g lease.Grant, flags uint32) []byte {
 	if !g.Supported {
 		return b
 	}
-	var flags uint32
 	if g.Delegable {
 		flags |= flagDelegable
-	}
-	if relaxed {
-		flags |= flagRelaxed
 	}
 	counter := g.Ballot.Counter
 	for _, word := range [grantWords]uint32{uint32(counter >> 32), uint32(counter), g.Ballot.Node, micros(g.For), micros(g.DeviceFor), micros(g.QuorumFor), flags} {
@@ -129,9 +126,9 @@ func appendGrant(b []byte, g lease.Grant, relaxed bool) []byte {
 }
 
 // parseGrant returns the zero Grant if b does not start with a grant.
-func parseGrant(b []byte) (g lease.Grant, relaxed bool) {
+func parseGrant(b []byte) (g lease.Grant, flags uint32) {
 	if len(b) < 8*minGrantWords || binary.BigEndian.Uint32(b) != 0 {
-		return lease.Grant{}, false
+		return lease.Grant{}, 0
 	}
 	var words [grantWords]uint32
 	for i := range min(grantWords, len(b)/8) {
@@ -144,5 +141,5 @@ func parseGrant(b []byte) (g lease.Grant, relaxed bool) {
 		DeviceFor: time.Duration(words[4]) * time.Microsecond,
 		QuorumFor: time.Duration(words[5]) * time.Microsecond,
 		Delegable: words[6]&flagDelegable != 0,
-	}, words[6]&flagRelaxed != 0
+	}, words[6]
 }

@@ -93,6 +93,8 @@ func (m *Mesh) scheduleResolveLocked(now time.Duration) {
 		}
 		if !down {
 			p.resolveDelay = 0
+		} else if m.detector.lease.Starting() && now-m.runningSince < maxResolveDelay {
+			continue // the peers of a large cluster are probably just slow to start
 		} else if now >= p.nextResolve {
 			p.resolveDelay = min(max(2*p.resolveDelay, m.linkTimeout()), maxResolveDelay)
 			p.nextResolve = now + p.resolveDelay
@@ -187,8 +189,12 @@ func (m *Mesh) resolve(ctx context.Context, p *peer) {
 	m.mu.Lock()
 	links := slices.Collect(p.links())
 	m.mu.Unlock()
-	for _, link := range links {
-		lookups.Go(func() { m.resolveLink(ctx, p, link) })
+	for i, link := range links {
+		if i == len(links)-1 {
+			m.resolveLink(ctx, p, link)
+		} else {
+			lookups.Go(func() { m.resolveLink(ctx, p, link) })
+		}
 	}
 	lookups.Wait()
 }
@@ -212,12 +218,9 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 		}
 	}
 	var chosen netip.Addr
+	var mtu int
 	if err == nil {
-		chosen, err = choosePeerAddress(found, sockets, current, oneWay)
-	}
-	mtu := 0
-	if s := sockets.forPeer(chosen); s != nil && err == nil {
-		mtu, _ = routeMTU(s.own, chosen) // 0 if the route has just been removed
+		chosen, mtu, err = choosePeerAddress(found, sockets, current, oneWay)
 	}
 
 	m.mu.Lock()
@@ -252,11 +255,12 @@ func (m *Mesh) followIPVersionLocked(p *peer, link int) {
 	}
 }
 
-// choosePeerAddress returns the first of a peer's addresses to which this node has a route. If the link works only
-// from the peer to this node, the peer listens on another of its addresses, and the one after current is tried.
-// If no address has a route, the result is the first address together with an error.
-func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr, oneWay bool) (netip.Addr, error) {
+// choosePeerAddress returns the first of a peer's addresses to which this node has a route, and the route's MTU.
+// If the link works only from the peer to this node, the peer listens on another of its addresses, and the one after
+// current is tried. If no address has a route, the result is the first address together with an error.
+func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr, oneWay bool) (netip.Addr, int, error) {
 	var routable []netip.Addr
+	var mtus []int
 	var first netip.Addr
 	var firstErr error
 	for _, a := range found {
@@ -264,21 +268,22 @@ func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr
 		if s == nil {
 			continue
 		}
-		if _, err := routeMTU(s.own, a); err == nil {
-			routable = append(routable, a)
+		if mtu, err := routeMTU(s.own, a); err == nil {
+			routable, mtus = append(routable, a), append(mtus, mtu)
 		} else if firstErr == nil {
 			first, firstErr = a, routeProblem(s.own, a, err)
 		}
 	}
 	switch {
 	case len(routable) > 0 && oneWay:
-		return routable[(slices.Index(routable, current)+1)%len(routable)], nil
+		next := (slices.Index(routable, current) + 1) % len(routable)
+		return routable[next], mtus[next], nil
 	case len(routable) > 0:
-		return routable[0], nil
+		return routable[0], mtus[0], nil
 	case firstErr != nil || sockets == nil:
-		return cmp.Or(first, found[0]), firstErr
+		return cmp.Or(first, found[0]), 0, firstErr
 	}
-	return found[0], &problem{ReasonName, fmt.Sprintf("its address %s and this node's address %s are of different IP versions. "+
+	return found[0], 0, &problem{ReasonName, fmt.Sprintf("its address %s and this node's address %s are of different IP versions. "+
 		"Check the names and ip_version in corosync.conf", found[0], sockets[0].own)}
 }
 

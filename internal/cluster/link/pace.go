@@ -79,7 +79,8 @@ func (j *Detector) Beat() iter.Seq[uint32] {
 	j.beats++
 	return func(yield func(uint32) bool) {
 		for i, s := range j.byID {
-			if (s.relaxed != s.sentRelaxed || (j.beats+uint(i))%j.beatsBetween(s) == 0) && !yield(s.id) {
+			changed := s.relaxed != s.sentRelaxed || s.sentPostpones && s.needsStream
+			if (changed || (j.beats+uint(i))%j.beatsBetween(s) == 0) && !yield(s.id) {
 				return
 			}
 		}

@@ -34,24 +34,37 @@ type queuedBeat struct {
 
 func netPeer(id uint32) membership.Peer { return membership.Peer{ID: id, Incarnation: 7} }
 
-func newDetectorNet(t *testing.T, size uint32) *detectorNet {
-	t.Helper()
-	n := &detectorNet{now: time.Second, inboxes: make([][]queuedBeat, size), drops: func(_, _ uint32) bool { return false },
-		downAt: map[[2]uint32]time.Duration{}, leaseLost: map[uint32]time.Duration{}}
+// grantorTerms returns the lease terms of a view of all nodes.
+func grantorTerms(size uint32) membership.LeaseTerms {
 	terms := membership.LeaseTerms{Votes: quorum.Config{Votes: map[uint32]int{}}, View: &membership.View{
 		Ballot: membership.Ballot{Counter: 1, Node: 1}, Level: membership.GrantorLevel, Quorum: quorum.Outcome{Quorate: true}, Grantors: []uint32{1, 2, 3}}}
 	for id := uint32(1); id <= size; id++ {
 		terms.Votes.Votes[id], terms.View.Members = 1, append(terms.View.Members, netPeer(id))
 	}
-	for _, self := range terms.View.Members {
-		others := slices.DeleteFunc(terms.View.IDs(), func(id uint32) bool { return id == self.ID })
-		j := NewDetector(paceToken, paceInterval, 3*paceToken, self, others, n.now)
-		for _, id := range others {
-			j.StreamConnected(netPeer(id))
+	return terms
+}
+
+// newUnconnectedNet returns nodes that have neither streams nor a view.
+func newUnconnectedNet(size uint32) *detectorNet {
+	n := &detectorNet{now: time.Second, inboxes: make([][]queuedBeat, size), drops: func(_, _ uint32) bool { return false },
+		downAt: map[[2]uint32]time.Duration{}, leaseLost: map[uint32]time.Duration{}}
+	view := grantorTerms(size).View
+	for _, self := range view.Members {
+		others := slices.DeleteFunc(view.IDs(), func(id uint32) bool { return id == self.ID })
+		n.nodes = append(n.nodes, NewDetector(paceToken, paceInterval, 3*paceToken, self, others, n.now))
+	}
+	return n
+}
+
+func newDetectorNet(t *testing.T, size uint32) *detectorNet {
+	t.Helper()
+	n, terms := newUnconnectedNet(size), grantorTerms(size)
+	for _, j := range n.nodes {
+		for _, s := range j.byID {
+			j.StreamConnected(netPeer(s.id))
 		}
 		j.MarkMember()
 		j.Lease().SetTerms(terms, n.now)
-		n.nodes = append(n.nodes, j)
 	}
 	n.run(2 * paceToken)
 	return n

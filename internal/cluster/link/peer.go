@@ -1,7 +1,6 @@
 package link
 
 import (
-	"bufio"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -70,7 +69,8 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 		m.mu.Lock()
 		now := m.now()
 		heard, awaitsRestart := m.detector.HeardIncarnation(p.ID, now), m.detector.AwaitsRestart(p.ID)
-		streamOK := p.stream != nil && (heard == 0 || p.stream.peer.Incarnation == heard) && !m.needsNewStreamLocked(p, now)
+		streamOK := p.stream != nil && (heard == 0 || p.stream.peer.Incarnation == heard) && !m.needsNewStreamLocked(p, now) ||
+			m.detector.StreamPostponed(p.ID)
 		m.mu.Unlock()
 		var err error
 		switch {
@@ -155,7 +155,7 @@ func (m *Mesh) installStream(p *peer, conn net.Conn, hello greeting, via route) 
 	// The queue must have space for all unconfirmed messages. An overflow here would close this stream and every later
 	// one.
 	s := &stream{peer: hello.From, conn: conn, link: via.link, transport: via.transport, wrote: make(chan struct{}, 1),
-		queue: make(chan []byte, queueLength+len(p.app.waiting)), done: make(chan struct{})}
+		queued: make(chan struct{}, 1), limit: queueLength + len(p.app.waiting), done: make(chan struct{})}
 	old := p.stream
 	p.stream, p.lastStreamID = s, id
 	wasQUIC := old != nil && old.transport == overQUIC
@@ -183,9 +183,8 @@ func (m *Mesh) installStream(p *peer, conn net.Conn, hello greeting, via route) 
 }
 
 func (m *Mesh) receive(p *peer, s *stream) {
-	r := bufio.NewReaderSize(s.conn, streamBuffer)
 	for {
-		frame, err := readFrame(r, maxFrame)
+		frame, err := readFrame(s.conn, maxFrame) // TLS and QUIC buffer their input
 		if err == nil && len(frame) == 0 {
 			err = errors.New("empty frame")
 		}
@@ -266,6 +265,11 @@ func (m *Mesh) SendApp(to uint32, kind string, payload []byte) error {
 		return fmt.Errorf("node %d is not in corosync.conf", to)
 	}
 	s := m.detector.peers[to]
+	if s.up != 0 && p.app.inc == 0 { // the first stream was postponed
+		p.app.setIncarnation(s.up)
+		m.detector.NeedStream(to)
+		poke(p.wake)
+	}
 	if s.up == 0 || s.up != p.app.inc {
 		return fmt.Errorf("node %s cannot be reached", p.Name)
 	}
@@ -280,6 +284,13 @@ func (m *Mesh) SendApp(to uint32, kind string, payload []byte) error {
 		p.stream.put(frame)
 	}
 	return nil
+}
+
+// StreamPostponed calls Detector.StreamPostponed.
+func (m *Mesh) StreamPostponed(id uint32) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.detector.StreamPostponed(id)
 }
 
 // Forget discards the messages that a peer has not confirmed. Call it when a view without the peer is installed, not
@@ -316,7 +327,7 @@ func (m *Mesh) Flush(d time.Duration) {
 		left := 0
 		for _, p := range m.peers {
 			if p.stream != nil {
-				left += len(p.stream.queue)
+				left += p.stream.pending()
 			}
 		}
 		m.mu.Unlock()

@@ -62,6 +62,9 @@ func (p *peer) proberOf(link int) *prober {
 // sendProbesLocked starts the rounds that are due on working links. The heartbeat thread calls it at each beat.
 func (m *Mesh) sendProbesLocked(now time.Duration) {
 	for _, p := range m.peers {
+		if m.detector.StreamPostponed(p.ID) {
+			continue
+		}
 		for link := range p.links() {
 			path, probe := &p.paths[link], p.proberOf(link)
 			due := path.pieces.sentLarge.Swap(false) || now >= probe.next

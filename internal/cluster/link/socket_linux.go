@@ -27,8 +27,7 @@ type socket struct {
 	oob    [64]byte
 	into   unix.Iovec
 	header unix.Msghdr
-	four   unix.SockaddrInet4
-	six    unix.SockaddrInet6
+	to     sockaddr
 }
 
 // openSocket binds a UDP socket to an address of this node. The address need not exist yet, and it may be removed and
@@ -97,22 +96,45 @@ func (s *socket) send(b []byte, to netip.AddrPort) error {
 	if s.fd < 0 {
 		return net.ErrClosed
 	}
-	switch {
-	case s.own.Is6():
-		s.six.Port, s.six.Addr, s.six.ZoneId = int(to.Port()), to.Addr().As16(), 0
-		if zone := to.Addr().Zone(); zone != "" {
-			i, err := net.InterfaceByName(zone)
-			if err != nil {
-				return err
-			}
-			s.six.ZoneId = uint32(i.Index)
-		}
-		return unix.Sendto(s.fd, b, unix.MSG_DONTWAIT, &s.six)
-	case to.Addr().Is4():
-		s.four.Port, s.four.Addr = int(to.Port()), to.Addr().As4()
-		return unix.Sendto(s.fd, b, unix.MSG_DONTWAIT, &s.four)
+	if !s.own.Is6() && !to.Addr().Is4() {
+		return unix.EAFNOSUPPORT
 	}
-	return unix.EAFNOSUPPORT
+	address, size, err := s.to.set(to, s.own.Is6())
+	if err != nil {
+		return err
+	}
+	// RawSyscall does not wake the runtime's monitor thread, which would cost more than the call.
+	_, _, errno := unix.RawSyscall6(unix.SYS_SENDTO, uintptr(s.fd), uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)),
+		unix.MSG_DONTWAIT, uintptr(address), size)
+	if errno != 0 {
+		return errno
+	}
+	return nil
+}
+
+// sockaddr is a buffer for a socket address in the kernel's format.
+type sockaddr struct {
+	four unix.RawSockaddrInet4
+	six  unix.RawSockaddrInet6
+}
+
+// set stores an address, and returns the pointer and size for a system call.
+func (s *sockaddr) set(a netip.AddrPort, six bool) (unsafe.Pointer, uintptr, error) {
+	var port [2]byte
+	binary.BigEndian.PutUint16(port[:], a.Port())
+	if !six {
+		s.four = unix.RawSockaddrInet4{Family: unix.AF_INET, Port: binary.NativeEndian.Uint16(port[:]), Addr: a.Addr().As4()}
+		return unsafe.Pointer(&s.four), unix.SizeofSockaddrInet4, nil
+	}
+	s.six = unix.RawSockaddrInet6{Family: unix.AF_INET6, Port: binary.NativeEndian.Uint16(port[:]), Addr: a.Addr().As16()}
+	if zone := a.Addr().Zone(); zone != "" {
+		i, err := net.InterfaceByName(zone)
+		if err != nil {
+			return nil, 0, err
+		}
+		s.six.Scope_id = uint32(i.Index)
+	}
+	return unsafe.Pointer(&s.six), unix.SizeofSockaddrInet6, nil
 }
 
 // Close closes the socket and its tunnel socket.

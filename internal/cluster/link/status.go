@@ -81,11 +81,12 @@ func (m *Mesh) Probe(id uint32) {
 	m.detector.Doubt(id, m.now())
 }
 
-// Hears reports whether heartbeats from a peer are arriving.
-func (m *Mesh) Hears(id uint32) bool {
+// MayJoin reports whether the roster should try to join a peer. The peer must be heard, and the connection must not
+// compete with the start of a large cluster.
+func (m *Mesh) MayJoin(id uint32) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.peers[id] != nil && m.detector.HeardIncarnation(id, m.now()) != 0
+	return m.peers[id] != nil && m.detector.HeardIncarnation(id, m.now()) != 0 && m.detector.hasSettled(m.now()) && !m.detector.StreamPostponed(id)
 }
 
 // Status returns the state of all links, by peer and link.
@@ -152,7 +153,7 @@ func (m *Mesh) hasKeyMismatchLocked(p *peer, now time.Duration) bool {
 // Event is a notification that a Mesh passes to Options.Deliver.
 type Event interface{ event() }
 
-// Up reports that a peer is reachable in both directions and has a stream.
+// Up reports that a peer is reachable in both directions and has a stream, unless that is postponed.
 type Up struct{ Peer membership.Peer }
 
 // Down reports that a peer is lost.

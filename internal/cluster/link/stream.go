@@ -1,7 +1,6 @@
 package link
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"crypto/hmac"
@@ -12,9 +11,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
-	"sync/atomic"
-	"syscall"
 	"time"
 
 	"gpcs/internal/cluster/membership"
@@ -28,9 +24,6 @@ const (
 	maxHello     = 4096
 	frameStep    = 64 << 10 // maximum allocation for a frame before its bytes have arrived
 	helloTimeout = 5 * time.Second
-	writeTimeout = 10 * time.Second
-	queueLength  = 4096
-	streamBuffer = 16 << 10 // larger reads and writes bypass the buffer
 )
 
 // The purposes that a stream can have.
@@ -243,80 +236,13 @@ func (m *Mesh) authenticateIncoming(conn secureConn) (greeting, error) {
 	return hello, conn.SetDeadline(time.Time{})
 }
 
-// stream is the single ordered connection with a peer.
-type stream struct {
-	peer  membership.Peer
-	conn  net.Conn
-	link  int // link that this node dialled on; -1 if the peer dialled; see also noLink
-	queue chan []byte
-	done  chan struct{}
-	once  sync.Once
-
-	transport transport
-	wrote     chan struct{} // wakes watchProgress
-	// stalled is true while watchProgress finds that this node's data is not acknowledged. peerStalled is set by the
-	// peer's stall notice and never cleared.
-	stalled, peerStalled atomic.Bool
-}
-
-// close closes the stream. It returns false if this end had already closed it.
-func (s *stream) close() bool {
-	first := false
-	s.once.Do(func() {
-		first = true
-		close(s.done)
-		_ = s.conn.Close()
-	})
-	return first
-}
-
-// put queues a frame without blocking. If the queue is full, it closes the stream.
-func (s *stream) put(frame []byte) {
-	select {
-	case <-s.done:
-	case s.queue <- frame:
-	default:
-		s.close()
-	}
-}
-
-func (s *stream) write() {
-	w := bufio.NewWriterSize(s.conn, streamBuffer)
-	for {
-		select {
-		case <-s.done:
-			return
-		case frame := <-s.queue:
-			_ = s.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
-			poke(s.wrote) // wake watchProgress before the write too, because the write may block
-			err := writeFrame(w, frame)
-			if err == nil && len(s.queue) == 0 {
-				err = w.Flush()
-			}
-			if err != nil {
-				s.abandon(err)
-				return
-			}
-			poke(s.wrote)
-		}
-	}
-}
-
-// abandon ends a stream after a write error. If the peer has closed the connection, it leaves the close to the reader,
-// which reports it to the detector as a possible exit of the peer's daemon.
-func (s *stream) abandon(err error) {
-	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
-		_ = s.conn.SetReadDeadline(time.Now().Add(time.Second))
-		return
-	}
-	s.close()
+// appendFrame appends a frame, preceded by its length, to b.
+func appendFrame(b, frame []byte) []byte {
+	return append(binary.BigEndian.AppendUint32(b, uint32(len(frame))), frame...)
 }
 
 func writeFrame(w io.Writer, frame []byte) error {
-	if err := binary.Write(w, binary.BigEndian, uint32(len(frame))); err != nil {
-		return err
-	}
-	_, err := w.Write(frame)
+	_, err := w.Write(appendFrame(nil, frame))
 	return err
 }
 

@@ -29,6 +29,8 @@ type LeaseTerms struct {
 	Revoked bool
 	// Starting is true before the first view if a large cluster is starting. Nothing depends on frequent heartbeats then.
 	Starting bool
+	// Hubs is the number of grantors that the first view will have. It is 0 unless Starting is true.
+	Hubs int
 }
 
 // LeaseTerms returns the terms that apply until the next step.
@@ -36,7 +38,9 @@ func (c *Core) LeaseTerms() LeaseTerms {
 	t := LeaseTerms{View: c.view, Votes: c.cfg.Quorum, Memory: c.memory, DeviceRefused: c.device.Refused}
 	switch {
 	case c.view == nil:
-		t.Starting = c.hasGrantors() && c.bootstrapPause() > 0
+		if t.Starting = c.hasGrantors() && c.bootstrapPause() > 0; t.Starting {
+			t.Hubs = c.cfg.Grantors
+		}
 	case c.view.Level < LeaseLevel:
 		t.DeviceBorrowed = c.hasDeviceVote()
 		t.Revoked = !c.cfg.Quorum.TwoNode && c.excludedByPeer() || c.cutOffFromDC()

@@ -17,13 +17,19 @@ type proposal struct {
 	view *View
 	// waiting holds the members that have not responded in the current phase. The phase ends when it is empty.
 	waiting map[uint32]bool
-	// phaseStartTick is the tick at which the current phase began. The phase times out Config.ResponseTicks later.
+	// phaseStartTick is the tick at which the current phase began. The phase times out responseTicks later.
 	phaseStartTick int
 	// lastSendTick is the tick at which the requests of the current phase were last sent.
 	lastSendTick int
 	// best identifies the CIB with which the view begins. It is the proposer's own CIB until adoptBest has run.
 	best Stamp
+	// responseTicks is the timeout of each phase.
+	responseTicks int
 }
+
+// firstViewFactor multiplies the response timeout for the first view of a large cluster. All nodes are busy starting
+// then, and no resource waits for a recovery.
+const firstViewFactor = 4
 
 // evaluate compares the installed view with the reachable nodes. If the view must be replaced and this node is the
 // right proposer, it starts a proposal.
@@ -88,6 +94,10 @@ func (c *Core) propose(want []Peer) {
 		waiting:        map[uint32]bool{},
 		phaseStartTick: c.nowTick,
 		best:           c.cfg.Stamp(),
+		responseTicks:  c.cfg.ResponseTicks,
+	}
+	if c.LeaseTerms().Starting {
+		pr.responseTicks *= firstViewFactor
 	}
 	for _, m := range want {
 		pr.waiting[m.ID] = m != c.cfg.Self
@@ -105,16 +115,14 @@ func (c *Core) propose(want []Peer) {
 // sendRequests sends the Prepare or Install of the current phase to each member that has not responded.
 func (c *Core) sendRequests(pr *proposal) {
 	pr.lastSendTick = c.nowTick
+	request := Message{Kind: Prepare, Ballot: pr.ballot, Stamp: pr.best}
+	if pr.view != nil {
+		request = Message{Kind: Install, Ballot: pr.ballot, View: pr.view}
+	}
 	for _, m := range pr.members {
-		if !pr.waiting[m.ID] {
-			continue
+		if pr.waiting[m.ID] {
+			c.emit(Send{To: m, Message: &request, Attach: pr.view != nil && pr.promises[m.ID].Stamp != pr.best})
 		}
-		if pr.view == nil {
-			c.send(m, Message{Kind: Prepare, Ballot: pr.ballot, Stamp: pr.best}, false)
-			continue
-		}
-		has := pr.promises[m.ID].Stamp
-		c.send(m, Message{Kind: Install, Ballot: pr.ballot, View: pr.view}, has != pr.best)
 	}
 }
 
@@ -122,8 +130,13 @@ func (c *Core) sendRequests(pr *proposal) {
 // the unresponsive members with exponential backoff.
 func (c *Core) retryProposal() {
 	pr := c.proposal
-	if c.nowTick-pr.phaseStartTick < c.cfg.ResponseTicks {
-		if c.nowTick-pr.lastSendTick >= c.cfg.ResendTicks {
+	if c.nowTick-pr.phaseStartTick < pr.responseTicks {
+		interval := c.cfg.ResendTicks
+		if pr.view != nil && c.hasGrantors() {
+			// An Install is large, and is lost only with its stream. Repeating it early would delay the busy members further.
+			interval = max(interval, min(c.cfg.PauseTicks, pr.responseTicks/2))
+		}
+		if c.nowTick-pr.lastSendTick >= interval {
 			c.sendRequests(pr)
 		}
 		return

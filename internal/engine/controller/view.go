@@ -131,7 +131,14 @@ func (c *Controller) abandonLostActions(now time.Time, before View) {
 func (n Node) membershipID() string { return fmt.Sprintf("%d-%d", n.Incarnation, n.Since) }
 
 // MembershipID returns this node's membership ID, which the incarnation attribute of its node_state stores.
-func (v View) MembershipID() string { return v.node(idText(v.Self)).membershipID() }
+func (v View) MembershipID() string {
+	for _, n := range v.Nodes {
+		if n.ID == v.Self {
+			return n.membershipID()
+		}
+	}
+	return Node{}.membershipID()
+}
 
 // node returns the node with the given decimal ID, or the zero Node.
 func (v View) node(id string) Node {

@@ -132,7 +132,8 @@ func (c *Core) testDevices(now time.Time) {
 	t.needsBroadcast = false
 	for _, id := range t.online {
 		if id != c.cfg.Self {
-			c.send(Send{To: id, Kind: kindTests}, t.ownResults())
+			results := t.ownResults()
+			c.send(Send{To: id, Kind: kindTests, EmptyState: len(results) == 0}, results)
 		}
 	}
 }

@@ -31,7 +31,7 @@ type Node interface {
 	// Cluster returns the current membership and CIB.
 	Cluster() fencer.Cluster
 	// Send queues a message for the Service of another node.
-	Send(ctx context.Context, to uint32, kind string, payload []byte) error
+	Send(ctx context.Context, m fencer.Send) error
 	// Reset makes this node reset itself at the request of another node.
 	Reset(from uint32)
 	// Report passes a result to the controller.
@@ -148,7 +148,7 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 	for effects = append(effects, event(now)...); len(effects) > 0; effects = effects[1:] {
 		switch e := effects[0].(type) {
 		case fencer.Send:
-			if err := s.opt.Node.Send(s.ctx, e.To, e.Kind, e.Payload); err != nil {
+			if err := s.opt.Node.Send(s.ctx, e); err != nil {
 				effects = append(effects, s.core.SendFailed(now, e, err)...)
 			}
 		case fencer.RunDevice:

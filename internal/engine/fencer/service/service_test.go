@@ -23,10 +23,10 @@ import (
 // fakeNode is node 1 of a cluster without a DC.
 type fakeNode struct{ cluster fencer.Cluster }
 
-func (n *fakeNode) Cluster() fencer.Cluster                          { return n.cluster }
-func (*fakeNode) Send(context.Context, uint32, string, []byte) error { return errors.New("no peers") }
-func (*fakeNode) Reset(uint32)                                       {}
-func (*fakeNode) Report(context.Context, fencer.Report)              {}
+func (n *fakeNode) Cluster() fencer.Cluster               { return n.cluster }
+func (*fakeNode) Send(context.Context, fencer.Send) error { return errors.New("no peers") }
+func (*fakeNode) Reset(uint32)                            {}
+func (*fakeNode) Report(context.Context, fencer.Report)   {}
 
 func newRoot(t *testing.T) paths.Root {
 	root := paths.Root(t.TempDir())

@@ -1,0 +1,93 @@
+package priority
+
+import (
+	"context"
+	"errors"
+	"os"
+	"runtime"
+	"strconv"
+	"sync"
+	"time"
+)
+
+const (
+	// monitorSlack is the timer slack of the runtime's monitor thread. The thread otherwise wakes every 20 µs while the
+	// process has work. On a busy machine, that costs more processor time than the work.
+	monitorSlack = 4 * time.Millisecond
+	// spareThreads is the number of idle threads that SlowMonitor creates.
+	spareThreads = 12
+)
+
+// SlowMonitor makes the monitor thread of the Go runtime poll less often until ctx ends. The runtime then notices a
+// blocked thread up to monitorSlack later, so GOMAXPROCS should exceed the number of processors. It requires
+// CAP_SYS_NICE.
+//
+// A thread inherits the timer slack from its creator, which can be the monitor. SlowMonitor therefore creates spare
+// threads first, and resets the slack of any later ones every priorityInterval.
+func SlowMonitor(ctx context.Context) error {
+	createThreads(spareThreads)
+	normal, err := os.ReadFile("/proc/self/timerslack_ns")
+	if err != nil {
+		return err
+	}
+	known := map[string]bool{}
+	tick := time.NewTicker(priorityInterval)
+	defer tick.Stop()
+	for {
+		threads, err := threadsByAge()
+		if err != nil {
+			return err
+		}
+		monitor := threads[1] // the runtime starts it before any other thread
+		if len(known) == 0 {
+			if err := setSlack(monitor, strconv.FormatInt(monitorSlack.Nanoseconds(), 10)); err != nil {
+				return err
+			}
+			defer func() { _ = setSlack(monitor, string(normal)) }()
+		}
+		for _, id := range threads {
+			if !known[id] && id != monitor {
+				_ = setSlack(id, string(normal)) // fails if the thread has exited
+			}
+			known[id] = true
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+	}
+}
+
+// threadsByAge returns the ids of this process's threads in the order of their creation.
+func threadsByAge() ([]string, error) {
+	dir, err := os.Open("/proc/self/task")
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	ids, err := dir.Readdirnames(0)
+	if err == nil && len(ids) < 2 {
+		err = errors.New("the process has no monitor thread")
+	}
+	return ids, err
+}
+
+func setSlack(thread, nanoseconds string) error {
+	return os.WriteFile("/proc/"+thread+"/timerslack_ns", []byte(nanoseconds), 0)
+}
+
+// createThreads makes the runtime create n threads, which it keeps for later use.
+func createThreads(n int) {
+	var locked, done sync.WaitGroup
+	locked.Add(n)
+	for range n {
+		done.Go(func() {
+			runtime.LockOSThread()
+			defer runtime.UnlockOSThread()
+			locked.Done()
+			locked.Wait()
+		})
+	}
+	done.Wait()
+}
