@@ -21,7 +21,8 @@ const (
 
 // scale measures how the costs grow with the number of nodes: the time to form a view, the traffic and CPU use at rest,
 // and the time until a virtual IP is back after the loss of its node. The environment variables NODES (default 3,16,64)
-// and STARTS (default 10, for the largest size only) apply.
+// and STARTS (default 10, for the largest size only) apply. TOKEN sets totem.token in milliseconds, and skips the
+// measurement at rest.
 func scale() error {
 	sizes, starts := "3,16,64", 10
 	if text := os.Getenv("NODES"); text != "" {
@@ -49,7 +50,11 @@ func scale() error {
 
 func measureScale(c *failover.Cluster, starts int) error {
 	all := strings.Join(c.Nodes(), " ")
-	if _, err := c.Sh("node1", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password+" && pcs cluster setup my_cluster "+all); err != nil {
+	setup, token := "pcs cluster setup my_cluster "+all, time.Second
+	if n, err := strconv.Atoi(os.Getenv("TOKEN")); err == nil {
+		setup, token = fmt.Sprint(setup, " totem token=", n), time.Duration(n)*time.Millisecond
+	}
+	if _, err := c.Sh("node1", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password+" && "+setup); err != nil {
 		return err
 	}
 	var times []time.Duration
@@ -62,17 +67,37 @@ func measureScale(c *failover.Cluster, starts int) error {
 		times = append(times, took)
 	}
 	summary("one view after 'pcs cluster start --all'", times)
+	if os.Getenv("TOKEN") == "" {
+		if err := idleCost(c); err != nil {
+			return err
+		}
+	}
 	if _, err := c.Sh("node1", "pcs cluster enable --all && pcs property set stonith-enabled=false && "+
 		"pcs resource create vip ocf:heartbeat:IPaddr2 ip="+failover.VIP+" cidr_netmask=24 meta resource-stickiness=100"); err != nil {
 		return err
 	}
-	if err := c.AwaitSettled(waitTimeout); err != nil {
+	if err := awaitSettled(c); err != nil {
 		return err
 	}
-	if err := idleCost(c); err != nil {
+	return deaths(c, token)
+}
+
+// awaitView waits until every node is in an open view of all nodes. It polls slowly, because querying all nodes takes CPU
+// time away from them.
+func awaitView(c *failover.Cluster) error {
+	return failover.Await(2*waitTimeout, 100*time.Millisecond, func() error {
+		if !c.Online(c.Nodes()...) {
+			return fmt.Errorf("the nodes are not in one view after %v", 2*waitTimeout)
+		}
+		return nil
+	})
+}
+
+func awaitSettled(c *failover.Cluster) error {
+	if err := awaitView(c); err != nil {
 		return err
 	}
-	return deaths(c)
+	return c.AwaitIdle("node1", waitTimeout)
 }
 
 // formView starts cluster services on all nodes, after stopping them if running is true. It returns the time until every
@@ -87,19 +112,13 @@ func formView(c *failover.Cluster, running bool) (time.Duration, error) {
 	if _, err := c.Sh("node1", "pcs cluster start --all"); err != nil {
 		return 0, err
 	}
-	// Poll slowly, because querying all nodes takes CPU time away from them.
-	err := failover.Await(2*waitTimeout, 100*time.Millisecond, func() error {
-		if !c.Online(c.Nodes()...) {
-			return fmt.Errorf("the nodes are not in one view after %v", 2*waitTimeout)
-		}
-		return nil
-	})
+	err := awaitView(c)
 	return time.Since(begin), err
 }
 
 // idleCost prints the packets that all nodes send at rest, and the daemons' CPU use.
 func idleCost(c *failover.Cluster) error {
-	time.Sleep(packetWindow / 3) // let the gossip about the start end
+	time.Sleep(time.Duration(len(c.Nodes())+10) * time.Second) // a large cluster connects its postponed streams meanwhile
 	cpuBefore, err := cpuTimes(c)
 	if err != nil {
 		return err
@@ -137,7 +156,7 @@ func packetsSent(c *failover.Cluster) (total int, err error) {
 
 // deaths powers off the node of the virtual IP repeatedly, and prints the time until another node has the address. The
 // IP is on the DC in every second round, and on the last node otherwise.
-func deaths(c *failover.Cluster) error {
+func deaths(c *failover.Cluster, token time.Duration) error {
 	times := map[bool][]time.Duration{}
 	for n := range 2 * scaleDeaths {
 		state, err := c.State("node1")
@@ -150,7 +169,7 @@ func deaths(c *failover.Cluster) error {
 			nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return node == victim })
 			victim = nodes[len(nodes)-1]
 		}
-		took, err := death(c, victim)
+		took, err := death(c, victim, token+3*time.Second)
 		if err != nil {
 			return fmt.Errorf("death of %s: %w", victim, err)
 		}
@@ -163,7 +182,7 @@ func deaths(c *failover.Cluster) error {
 }
 
 // death observes the failover with pings from the client, because watching every node would load the machine.
-func death(c *failover.Cluster, victim string) (time.Duration, error) {
+func death(c *failover.Cluster, victim string, window time.Duration) (time.Duration, error) {
 	if _, err := c.Sh("node1", "pcs resource move-with-constraint vip "+victim+" --wait 2>&1; pcs resource clear vip"); err != nil {
 		return 0, err
 	}
@@ -174,12 +193,12 @@ func death(c *failover.Cluster, victim string) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	time.Sleep(500 * time.Millisecond)
+	time.Sleep(500*time.Millisecond + time.Duration(len(c.Nodes()))*50*time.Millisecond) // the nodes store the change meanwhile
 	failedAt, err := c.Kill(victim)
-	time.Sleep(4 * time.Second)
+	time.Sleep(window)
 	outage := failover.FindOutage(pings.Stop())
 	if err == nil && !outage.Recovered {
-		err = errors.New("the virtual IP is not back after 4 s")
+		err = fmt.Errorf("the virtual IP is not back after %v", window)
 	}
-	return outage.First.End.Sub(failedAt), errors.Join(err, c.Boot(victim), c.AwaitSettled(waitTimeout))
+	return outage.First.End.Sub(failedAt), errors.Join(err, c.Boot(victim), awaitSettled(c))
 }
