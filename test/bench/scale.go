@@ -52,7 +52,7 @@ func measureScale(c *failover.Cluster, starts int) error {
 	all := strings.Join(c.Nodes(), " ")
 	setup, token := "pcs cluster setup my_cluster "+all, time.Second
 	if n, err := strconv.Atoi(os.Getenv("TOKEN")); err == nil {
-		setup, token = fmt.Sprint(setup, " totem token=", n), time.Duration(n)*time.Millisecond
+		setup, token = fmt.Sprint(setup, " totem token_coefficient=0 token=", n), time.Duration(n)*time.Millisecond
 	}
 	if _, err := c.Sh("node1", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password+" && "+setup); err != nil {
 		return err
