@@ -15,7 +15,8 @@ import (
 // failed links, so every node has the reachability matrix of the cluster. A report is a zero byte followed by 32-bit node
 // ids. The metadata of older releases is text, and counts as no report.
 
-// reports holds this node's report and those of the other nodes. It is memberlist's Delegate and EventDelegate.
+// reports holds the reports of all nodes. It implements memberlist.Delegate and
+// memberlist.EventDelegate.
 type reports struct {
 	changed func() // called when a node joins or leaves the roster
 

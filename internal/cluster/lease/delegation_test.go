@@ -31,7 +31,7 @@ func TestHolder_DelegatedLease(t *testing.T) {
 		name string
 		from uint32
 		g    Grant
-		want time.Duration // time left; 0 if there is no lease
+		want time.Duration // time left; 0 without a lease
 	}{
 		{"from a grantor", 2, delegated(5, 800*ms), 700 * ms},
 		{"from a grantor without a quorum", 2, grant(5), 0},

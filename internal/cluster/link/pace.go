@@ -18,7 +18,7 @@ import (
 // pace is the part of peerState that decides how often heartbeats are exchanged. The zero value watches the peer.
 type pace struct {
 	// relaxed is true if this node does not watch the peer. peerRelaxed is true if the peer's last heartbeat said that it
-	// does not watch this node. sentRelaxed is what this node's last heartbeat said.
+	// does not watch this node. sentRelaxed is the value of relaxed in this node's last heartbeat.
 	relaxed, peerRelaxed, sentRelaxed bool
 	// watchedSince is the time at which this node last began to watch the peer, or 0 if it always has.
 	watchedSince time.Duration

@@ -21,8 +21,8 @@ type postponement struct {
 	// needsStream is set once this node needs a stream with the peer, or has had one. It is never cleared, not even for a
 	// new incarnation.
 	needsStream bool
-	// peerPostpones is true if the peer's last heartbeat said that it needs no stream yet. sentPostpones is what this
-	// node's last heartbeat said.
+	// peerPostpones is true if the peer's last heartbeat said that it needs no stream yet. sentPostpones is the same
+	// flag in this node's last heartbeat.
 	peerPostpones, sentPostpones bool
 }
 
