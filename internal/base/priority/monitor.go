@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"os"
+	"os/exec"
 	"runtime"
 	"strconv"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -16,20 +19,38 @@ const (
 	monitorSlack = 4 * time.Millisecond
 	// spareThreads is the number of idle threads that SlowMonitor creates.
 	spareThreads = 12
+	// mainSlackFile holds the timer slack of the main thread.
+	mainSlackFile = "/proc/self/timerslack_ns"
 )
+
+// normalSlack is the timer slack of the process before SlowMonitor was called, or nil if it never was.
+var normalSlack atomic.Pointer[string]
+
+// Start starts a command with the normal timer slack. The calling thread may have inherited the monitor's, and a service
+// that an agent starts would keep it for ever.
+func Start(cmd *exec.Cmd) error {
+	if normal := normalSlack.Load(); normal != nil {
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		_ = setSlack(strconv.Itoa(syscall.Gettid()), *normal) // a thread may always change its own slack
+	}
+	return cmd.Start()
+}
 
 // SlowMonitor makes the monitor thread of the Go runtime poll less often until ctx ends. The runtime then notices a
 // blocked thread up to monitorSlack later, so GOMAXPROCS should exceed the number of processors. It requires
 // CAP_SYS_NICE.
 //
 // A thread inherits the timer slack from its creator, which can be the monitor. SlowMonitor therefore creates spare
-// threads first, and resets the slack of any later ones every priorityInterval.
+// threads first, and resets the slack of any later ones every priorityInterval. See also Start.
 func SlowMonitor(ctx context.Context) error {
 	createThreads(spareThreads)
-	normal, err := os.ReadFile("/proc/self/timerslack_ns")
+	text, err := os.ReadFile(mainSlackFile)
 	if err != nil {
 		return err
 	}
+	normal := string(text)
+	normalSlack.Store(&normal)
 	known := map[string]bool{}
 	tick := time.NewTicker(priorityInterval)
 	defer tick.Stop()
@@ -43,11 +64,11 @@ func SlowMonitor(ctx context.Context) error {
 			if err := setSlack(monitor, strconv.FormatInt(monitorSlack.Nanoseconds(), 10)); err != nil {
 				return err
 			}
-			defer func() { _ = setSlack(monitor, string(normal)) }()
+			defer func() { _ = setSlack(monitor, normal) }()
 		}
 		for _, id := range threads {
 			if !known[id] && id != monitor {
-				_ = setSlack(id, string(normal)) // fails if the thread has exited
+				_ = setSlack(id, normal) // fails if the thread has exited
 			}
 			known[id] = true
 		}
