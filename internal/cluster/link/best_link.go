@@ -99,6 +99,9 @@ func (m *Mesh) updateSlackLocked(now time.Duration) {
 		if m.detector.wasMember && (p.stream == nil || p.stream.isStalled()) && !m.detector.StreamPostponed(p.ID) {
 			m.detector.Doubt(p.ID, now)
 		}
+		if m.detector.peers[p.ID].lacksFirstStream() && m.detector.AwaitsRestart(p.ID) {
+			poke(p.wake) // neither a heartbeat nor the end of a stream will start the probes of the host
+		}
 		slack := m.detector.Slack(p.ID, now)
 		for i := range p.paths {
 			p.paths[i].slack = slack

@@ -292,6 +292,7 @@ func (j *Detector) Check(now time.Duration) []Event {
 	j.trackStart(now)
 	for _, s := range j.byID {
 		j.updatePace(s, now)
+		j.detectExit(s, now)
 		if j.updatePostponement(s, now); s.isPostponed() && s.relaxed {
 			out = append(out, j.markUp(s)...) // a hub may have come up since the peer's last heartbeat
 		}

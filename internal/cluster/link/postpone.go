@@ -27,8 +27,9 @@ type postponement struct {
 }
 
 const (
-	// hubWaitTokens is how long a starting node waits to hear a hub before it connects to all peers.
-	hubWaitTokens = 4
+	// hubWaitTokens is how long a starting node waits for a hub before it connects to all peers. If it exchanges heartbeats
+	// with a hub, it waits one more token per peer.
+	hubWaitTokens = membership.HubWaitTokens
 	// settleTokens is the time from the first view to the first postponed connection.
 	settleTokens = 5
 )
@@ -62,8 +63,11 @@ func (j *Detector) canPostpone(s *peerState, now time.Duration) bool {
 		if len(hubs) < j.lease.Hubs() || slices.Contains(hubs, s) {
 			return false
 		}
-		return now-j.startedAt < hubWaitTokens*j.token ||
-			slices.ContainsFunc(hubs, func(hub *peerState) bool { return j.HeardIncarnation(hub.id, now) != 0 })
+		wait := hubWaitTokens
+		if slices.ContainsFunc(hubs, func(hub *peerState) bool { return hub.hearsUs && j.HeardIncarnation(hub.id, now) != 0 }) {
+			wait += len(j.byID) // the wait stays limited, because the hub may be unable to form a view
+		}
+		return now-j.startedAt < time.Duration(wait)*j.token
 	}
 	if !j.lease.ReliesOnGrantors(membership.Peer{ID: s.id, Incarnation: s.up}) ||
 		!slices.ContainsFunc(j.byID, func(p *peerState) bool { return p.up != 0 && j.lease.IsGrantor(p.id) }) {
@@ -71,6 +75,39 @@ func (j *Detector) canPostpone(s *peerState, now time.Duration) bool {
 	}
 	turn := (uint64(j.selfID) + uint64(s.id)) % uint64(len(j.byID)+1) // the same at both ends
 	return now-j.firstViewAt < time.Duration(settleTokens+turn)*j.token
+}
+
+// lacksFirstStream reports whether the peer is up although it has never had a stream.
+func (s *peerState) lacksFirstStream() bool { return s.up != 0 && s.connected == 0 }
+
+// detectExit treats the silence of a peer without a stream like a closed stream. The peer's daemon would otherwise get no
+// grace time for a restart.
+func (j *Detector) detectExit(s *peerState, now time.Duration) {
+	if s.lacksFirstStream() && s.streamClosedAt == 0 && now-s.silentSince(s.heard, now) >= j.token/2 {
+		s.needsStream, s.streamClosedAt, s.refusedAt = true, now, 0
+	}
+}
+
+// ConnectPostponed ends all postponements, and waits for a maximum of d until the peers that are up have a stream.
+func (m *Mesh) ConnectPostponed(d time.Duration) {
+	for deadline := time.Now().Add(d); m.requestFirstStreams() && time.Now().Before(deadline); {
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+// requestFirstStreams requests a stream with each peer that is up without one, and reports whether there is such a peer.
+func (m *Mesh) requestFirstStreams() (missing bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, p := range m.peers {
+		if s := m.detector.peers[p.ID]; s.lacksFirstStream() {
+			if missing = true; !s.needsStream {
+				s.needsStream = true
+				poke(p.wake)
+			}
+		}
+	}
+	return missing
 }
 
 // trackStart advances j.firstViewAt while a large cluster is starting.

@@ -102,6 +102,41 @@ func TestPostpone_EndsWithoutHubs(t *testing.T) {
 	n.check(t, "without hubs", 4, 3+withoutHubs)
 }
 
+func TestPostpone_EndsIfHubsFormNoView(t *testing.T) {
+	n := newStartingNet(t, startSize)
+	n.run((hubWaitTokens + startSize) * paceToken)
+	n.check(t, "without a view", 1, allStreams)
+}
+
+func TestPostpone_EndsIfHubsReceiveNothing(t *testing.T) {
+	n := newStartingNet(t, startSize)
+	n.drops = func(_, to uint32) bool { return to <= 3 }
+	n.run((hubWaitTokens + 1) * paceToken)
+	n.check(t, "with hubs behind a firewall", 4, 17*16/2)
+}
+
+func TestPostpone_SilentPeerHasGraceTimeIfItsHostRefusesConnections(t *testing.T) {
+	n := newStartingNet(t, startSize)
+	n.run(2 * paceToken)
+	n.installView()
+	n.run(paceToken)
+	n.drops = func(from, _ uint32) bool { return from == 9 }
+	exited := n.now
+	for n.now < exited+7*paceToken {
+		n.detectorNet.run(paceInterval)
+		for _, j := range n.nodes {
+			if j.AwaitsRestart(9) {
+				j.ConnectionRefused(9, n.now)
+			}
+		}
+	}
+	for id := uint32(4); id <= startSize; id++ {
+		if after := n.downAt[[2]uint32{id, 9}] - exited; id != 9 && after < 3*paceToken {
+			t.Errorf("node %d declared node 9 lost after %v, want a minimum of %v", id, after, 3*paceToken)
+		}
+	}
+}
+
 func TestPostpone_EndsWhenAllGrantorsAreLost(t *testing.T) {
 	n := newStartingNet(t, startSize)
 	n.run(2 * paceToken)

@@ -288,12 +288,24 @@ func (c *Core) foundLastQuorum(want []Peer) bool {
 	return c.isRestarting() && !slices.ContainsFunc(c.cfg.Memory.Last, func(id uint32) bool { return !slices.Contains(found, id) })
 }
 
+// HubWaitTokens is how long a node of a large cluster waits at its start for one of the nodes with the lowest ids, before it
+// connects to the other peers. See link/postpone.go.
+const HubWaitTokens = 4
+
+// connectWaitTokens is the minimum time for which the first view of a large cluster waits for peers that are heard but
+// not up. If it did not exceed HubWaitTokens, each node could form a view of its own.
+const connectWaitTokens = HubWaitTokens + 2
+
 // nodesStillArriving reports whether the nodes of a large cluster are still starting one after another. Forming a view
 // for each intermediate set would take processor time that the remaining nodes need to start. The result is false if a
 // peer's daemon has restarted with its resources running, because that peer must learn quickly whether it has quorum.
 func (c *Core) nodesStillArriving() bool {
-	if c.bootstrapPause() == 0 || c.nowTick >= c.cfg.TokenTicks+c.cfg.PauseTicks*c.cfg.HelloTicks ||
-		c.nowTick-c.lastArrivalTick > c.cfg.HelloTicks+c.cfg.PauseTicks && !c.peerIsConnecting() {
+	if c.bootstrapPause() == 0 {
+		return false
+	}
+	limit := c.cfg.TokenTicks + c.cfg.PauseTicks*c.cfg.HelloTicks
+	recentArrival := c.nowTick < limit && c.nowTick-c.lastArrivalTick <= c.cfg.HelloTicks+c.cfg.PauseTicks
+	if !recentArrival && (c.nowTick >= max(limit, connectWaitTokens*c.cfg.TokenTicks) || !c.peerIsConnecting()) {
 		return false
 	}
 	for p := range c.reachablePeers() {

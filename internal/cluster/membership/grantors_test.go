@@ -30,3 +30,22 @@ func TestChooseGrantors(t *testing.T) {
 		}
 	}
 }
+
+// Without hubs, the other nodes hear each other for HubWaitTokens before they connect.
+func TestNodesStillArriving_OutlastsTheWaitForHubs(t *testing.T) {
+	const token = 10
+	for _, tc := range []struct {
+		tick        int
+		hears, want bool
+	}{
+		{2 * token, false, false},
+		{(HubWaitTokens + 1) * token, true, true},
+		{connectWaitTokens * token, true, false},
+	} {
+		c := &Core{nowTick: tc.tick, byID: []*peer{{Peer: Peer{ID: 5}}},
+			cfg: Config{Grantors: 3, TokenTicks: token, HelloTicks: 5, PauseTicks: 1, Hears: func(uint32) bool { return tc.hears }}}
+		if got := c.nodesStillArriving(); got != tc.want {
+			t.Errorf("nodesStillArriving() at tick %d, hearing a peer: %t = %t, want %t", tc.tick, tc.hears, got, tc.want)
+		}
+	}
+}
