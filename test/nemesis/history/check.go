@@ -26,10 +26,12 @@ func sortedByBegin(events []Event) []Event {
 
 // markSurvivors relabels the operations of a lone node as Quorate if its peer has been powered off since the two were
 // last in one view. Such a node is the survivor, and no change that it acknowledges may be discarded. Before that
-// point, both nodes accept changes, and one node's changes end up in lost-changes.
+// point, both nodes accept changes, and one node's changes end up in lost-changes. With a quorum device, that also happens
+// if the vote passes to the peer and the peer is changed; see docs/guarantees.md.
 //
 // The events must be sorted by Begun. They are modified in place.
 func markSurvivors(events []Event) []Event {
+	device := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.QuorumDevice })
 	poweredOff := "" // the node that was powered off last; cleared when the nodes rejoin
 	for i, e := range events {
 		switch {
@@ -37,11 +39,24 @@ func markSurvivors(events []Event) []Event {
 			poweredOff = e.Node
 		case e.Kind == Converge, e.Outcome == Acked && e.Quorate == Quorate:
 			poweredOff = ""
-		case e.Quorate == Alone && poweredOff != "" && poweredOff != e.Node:
+		case e.Quorate == Alone && poweredOff != "" && poweredOff != e.Node && !(device && changedAloneBeforeRejoin(events[i:], poweredOff)):
 			events[i].Quorate = Quorate
 		}
 	}
 	return events
+}
+
+// changedAloneBeforeRejoin reports whether a node acknowledges a change on its own before the two nodes are in one view.
+func changedAloneBeforeRejoin(events []Event, node string) bool {
+	for _, e := range events {
+		switch {
+		case e.Kind == Converge, e.Outcome == Acked && e.Quorate == Quorate:
+			return false
+		case e.Node == node && e.Outcome == Acked && e.Quorate == Alone && e.Kind != Read:
+			return true
+		}
+	}
+	return false
 }
 
 func span(begun, ended time.Duration) string {

@@ -177,3 +177,26 @@ func TestLoad_ReturnsRecordedEvents(t *testing.T) {
 		t.Errorf("Load() mismatch (-recorded +loaded):\n%s", diff)
 	}
 }
+
+func TestMarkSurvivors(t *testing.T) {
+	byPeer := Event{Kind: Add, Node: "node2", Outcome: Acked, Quorate: Alone}
+	readByPeer := Event{Kind: Read, Node: "node2", Outcome: Acked, Quorate: Alone}
+	for _, tc := range []struct {
+		name   string
+		device bool
+		later  []Event
+		want   string
+	}{
+		{"the peer stays off", true, nil, Quorate},
+		{"the peer gets the vote and is changed", true, []Event{byPeer}, Alone},
+		{"the peer gets the vote and is only read", true, []Event{readByPeer}, Quorate},
+		{"the peer is changed after a rejoin", true, []Event{{Kind: Converge}, byPeer}, Quorate},
+		{"the fenced peer is changed", false, []Event{byPeer}, Quorate},
+	} {
+		events := append([]Event{{Kind: Setup, QuorumDevice: tc.device}, {Kind: PowerOff, Node: "node2"},
+			{Kind: Add, Node: "node1", Outcome: Acked, Quorate: Alone}}, tc.later...)
+		if got := markSurvivors(events)[2].Quorate; got != tc.want {
+			t.Errorf("%s: the survivor's change counts as %q, want %q", tc.name, got, tc.want)
+		}
+	}
+}
