@@ -109,7 +109,6 @@ const startQnetd = "setsid gpcsd qnetd >>" + sharedDir + "/qnetd.log 2>&1 </dev/
 // commands returns the commands that create the cluster and its resources when run on the first node.
 func (s setup) commands(nodes []string, qnetdHost string) []string {
 	members := strings.Join(nodes, " ")
-	const disk = sharedDir + "/" + sbdDiskFile
 	lines := []string{
 		"pcs host auth " + members + " " + qnetdHost + " -u hacluster -p " + sandbox.Password,
 		"pcs cluster setup my_cluster " + members,
@@ -120,14 +119,17 @@ func (s setup) commands(nodes []string, qnetdHost string) []string {
 	switch s.fencing {
 	case diskFencing:
 		lines = append(lines,
-			"pcs stonith sbd device setup device="+disk+" watchdog-timeout=5 msgwait-timeout=10 --yes",
-			"pcs stonith sbd enable device="+disk+" --force") // the disk is a regular file
+			"pcs stonith sbd device setup device="+sbdDisk+" watchdog-timeout=5 msgwait-timeout=10 --yes",
+			"pcs stonith sbd enable device="+sbdDisk+" --force") // the disk is a regular file
 	case watchdogFencing:
 		lines = append(lines, "pcs stonith sbd enable SBD_WATCHDOG_TIMEOUT=5")
 	}
 	lines = append(lines, "pcs cluster start --all --wait=60", "pcs cluster enable --all")
 	return slices.Concat(lines, s.fencingCommands(nodes), resourceCommands)
 }
+
+// sbdDisk is the path of the shared disk on the nodes.
+const sbdDisk = sharedDir + "/" + sbdDiskFile
 
 func (s setup) fencingCommands(nodes []string) []string {
 	var lines []string
@@ -141,7 +143,7 @@ func (s setup) fencingCommands(nodes []string) []string {
 				node, sandbox.BMCAddress(i+1), sandbox.BMCUser, sandbox.BMCPassword))
 		}
 	case diskFencing:
-		lines = append(lines, "pcs stonith create sbd fence_sbd")
+		lines = append(lines, "pcs stonith create sbd fence_sbd devices="+sbdDisk)
 	case watchdogFencing:
 		lines = append(lines, "pcs property set stonith-watchdog-timeout=10s")
 	}
