@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"gpcs/internal/base/priority"
+	"gpcs/internal/base/timerslack"
 )
 
 // extraProcs is added to GOMAXPROCS. Without it, the heartbeat thread would have to wait for another thread to yield
@@ -37,7 +38,7 @@ func (i *instance) maintainPriority(ctx context.Context) error {
 			defer debug.SetGCPercent(debug.SetGCPercent(largeGCPercent))
 		}
 		i.group.Go(func() error {
-			if err := priority.SlowMonitor(ctx); err != nil {
+			if err := timerslack.SlowMonitor(ctx); err != nil {
 				i.log.Debug("failed to slow down the runtime's monitor thread", "err", err)
 			}
 			return nil

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"gpcs/internal/base/priority"
 	"gpcs/internal/base/shebang"
+	"gpcs/internal/base/timerslack"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -241,10 +241,10 @@ func (o *oomStarter) start(cmd *exec.Cmd) error {
 	defer o.mu.Unlock()
 	own, err := readSmallFile(oomScoreFile)
 	if own = bytes.TrimSpace(own); err != nil || len(own) == 0 || own[0] != '-' {
-		return priority.Start(cmd)
+		return timerslack.Start(cmd)
 	}
 	if os.WriteFile(oomScoreFile, []byte("0"), 0) == nil {
 		defer os.WriteFile(oomScoreFile, own, 0) // restore the daemon's score
 	}
-	return priority.Start(cmd)
+	return timerslack.Start(cmd)
 }

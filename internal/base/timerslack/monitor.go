@@ -1,4 +1,5 @@
-package priority
+// Package timerslack reduces the wake-ups of the Go runtime's monitor thread, without affecting child processes.
+package timerslack
 
 import (
 	"context"
@@ -19,6 +20,8 @@ const (
 	monitorSlack = 4 * time.Millisecond
 	// spareThreads is the number of idle threads that SlowMonitor creates.
 	spareThreads = 12
+	// resetInterval is the time between two checks for new threads.
+	resetInterval = 2 * time.Second
 	// mainSlackFile holds the timer slack of the main thread.
 	mainSlackFile = "/proc/self/timerslack_ns"
 )
@@ -42,7 +45,7 @@ func Start(cmd *exec.Cmd) error {
 // CAP_SYS_NICE.
 //
 // A thread inherits the timer slack from its creator, which can be the monitor. SlowMonitor therefore creates spare
-// threads first, and resets the slack of any later ones every priorityInterval. See also Start.
+// threads first, and resets the slack of any later ones every resetInterval. See also Start.
 func SlowMonitor(ctx context.Context) error {
 	createThreads(spareThreads)
 	text, err := os.ReadFile(mainSlackFile)
@@ -52,7 +55,7 @@ func SlowMonitor(ctx context.Context) error {
 	normal := string(text)
 	normalSlack.Store(&normal)
 	known := map[string]bool{}
-	tick := time.NewTicker(priorityInterval)
+	tick := time.NewTicker(resetInterval)
 	defer tick.Stop()
 	for {
 		threads, err := threadsByAge()
