@@ -212,12 +212,6 @@ func (c *Cluster) WatchDocument() (<-chan *cib.Document, func()) { return c.doc.
 
 // Leave announces a clean departure, so that the other nodes need not wait for a timeout, and makes Run return.
 func (c *Cluster) Leave(ctx context.Context) error {
-	// A member without a stream would miss the announcement, and treat this node as lost.
-	wait := time.Second
-	if deadline, ok := ctx.Deadline(); ok {
-		wait = min(wait, time.Until(deadline)/2)
-	}
-	c.mesh.ConnectPostponed(wait)
 	err := c.inLoop(ctx, func() error {
 		c.surrenderLease()
 		c.applyEffects(c.core.StepView(membership.Leave{}, time.Now()))

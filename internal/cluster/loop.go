@@ -88,7 +88,11 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case node.Send:
-			c.mesh.Send(e.To, c.encoder.encode(e.Message))
+			if m := e.Message.View; m != nil && m.Kind == membership.Bye {
+				c.mesh.SendLast(e.To, c.encoder.encode(e.Message))
+			} else {
+				c.mesh.Send(e.To, c.encoder.encode(e.Message))
+			}
 		case node.Remember:
 			c.memory.request(e)
 		case membership.Entered:

@@ -143,8 +143,9 @@ func (w *ReplayWindow) Accept(seq uint64) bool {
 
 // The first byte of a body is its kind.
 const (
-	kindHeartbeat = 1
-	kindRoster    = 2
+	kindHeartbeat   = 1
+	kindRoster      = 2
+	kindLastMessage = 3 // see Mesh.SendLast
 )
 
 // heartbeat is the wire form of a heartbeat. It shows that the sender is alive and whether it hears the receiver. Its

@@ -243,6 +243,8 @@ func (m *Mesh) handleDatagram(link int, b []byte, now time.Duration) {
 		events = m.handleHeartbeat(p, h, body, now)
 	case kindProbe, kindProbeQuery, kindProbeReply:
 		m.handleProbeLocked(p, link, body, now)
+	case kindLastMessage:
+		events = []Event{Frame{h.from, slices.Clone(body[1:])}}
 	case kindRoster:
 		fresh := len(body) >= 9 && p.rosterWindow.Accept(binary.BigEndian.Uint64(body[1:])) // false for a duplicate from another link
 		body = slices.Clone(body)

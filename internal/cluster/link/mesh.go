@@ -35,8 +35,7 @@ type Options struct {
 	Dial    DialFunc
 	Lookup  LookupFunc // nil means the system resolver
 	Log     *slog.Logger
-	// Deliver is called with every event, in order for each peer. It may block for a Frame, but must not block for any
-	// other event.
+	// Deliver is called with every event, in order for each peer. It must not block.
 	Deliver func(Event)
 	// StoreLease is called by the heartbeat thread after each check of the lease. Its argument
 	// returns the time left on the lease. It must not block, and it may be nil.

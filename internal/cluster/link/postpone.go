@@ -88,26 +88,26 @@ func (j *Detector) detectExit(s *peerState, now time.Duration) {
 	}
 }
 
-// ConnectPostponed ends all postponements, and waits for a maximum of d until the peers that are up have a stream.
-func (m *Mesh) ConnectPostponed(d time.Duration) {
-	for deadline := time.Now().Add(d); m.requestFirstStreams() && time.Now().Before(deadline); {
-		time.Sleep(5 * time.Millisecond)
-	}
-}
+// lastMessageCopies is how often SendLast sends a datagram, because nothing retransmits it.
+const lastMessageCopies = 3
 
-// requestFirstStreams requests a stream with each peer that is up without one, and reports whether there is such a peer.
-func (m *Mesh) requestFirstStreams() (missing bool) {
+// SendLast is Send for the short message with which this node leaves. If the peer's first stream is still missing, the
+// message is sent in datagrams, and may arrive more than once. Connecting instead would cost n² handshakes when a whole
+// cluster stops.
+func (m *Mesh) SendLast(to membership.Peer, payload []byte) {
+	m.Send(to, payload)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, p := range m.peers {
-		if s := m.detector.peers[p.ID]; s.lacksFirstStream() {
-			if missing = true; !s.needsStream {
-				s.needsStream = true
-				poke(p.wake)
-			}
+	p := m.peers[to.ID]
+	if p == nil || p.stream != nil || !m.detector.peers[to.ID].lacksFirstStream() {
+		return
+	}
+	body := append([]byte{kindLastMessage}, payload...)
+	for link := range p.links() {
+		for range lastMessageCopies {
+			m.transmit(p, link, body)
 		}
 	}
-	return missing
 }
 
 // trackStart advances j.firstViewAt while a large cluster is starting.

@@ -1,6 +1,8 @@
 package link
 
 import (
+	"net/netip"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -165,5 +167,21 @@ func TestPostpone_NeedsConsentOfTheSameIncarnation(t *testing.T) {
 		if inc, _ := j.IsUp(9); j.StreamPostponed(9) || inc != 7 {
 			t.Errorf("%s: StreamPostponed() = %t, up in incarnation %d, want false, 7", name, j.StreamPostponed(9), inc)
 		}
+	}
+}
+
+func TestSendLast_ReachesPeerWithoutStream(t *testing.T) {
+	sender, receiver := testMesh(t, 1, "secret", "alpha", nil), testMesh(t, 2, "secret", "alpha", nil)
+	to := receiver.opt.Self
+	sender.peers[2].addrs[0] = netip.AddrPortFrom(sender.peers[2].addrs[0].Addr(), uint16(receiver.opt.Ports[0]))
+	sender.detector.peers[2].up = to.Incarnation
+	var got []Event
+	receiver.opt.Deliver = func(e Event) { got = append(got, e) }
+	sender.SendLast(to, []byte("bye"))
+	for deadline := time.Now().Add(time.Minute); len(got) == 0 && time.Now().Before(deadline); {
+		receiver.readAll(make([]byte, maxDatagram))
+	}
+	if want := (Frame{sender.opt.Self, []byte("bye")}); len(got) == 0 || !reflect.DeepEqual(got[0], want) {
+		t.Errorf("received %v, want %v", got, want)
 	}
 }
