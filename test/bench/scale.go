@@ -104,6 +104,7 @@ func awaitSettled(c *failover.Cluster) error {
 // node is in an open view of all nodes.
 func formView(c *failover.Cluster, running bool) (time.Duration, error) {
 	if running {
+		time.Sleep(time.Duration(len(c.Nodes())) * time.Second / 8) // the nodes are still recording their join
 		if _, err := c.Sh("node1", "pcs cluster stop --all"); err != nil {
 			return 0, err
 		}
