@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -15,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -247,14 +249,34 @@ func (n *node) raw(method, path string, body io.Reader, kind, token string) (int
 	}
 	transport := n.transport
 	if transport == nil {
-		transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}
+		transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true, DialContext: dialIgnoringResets}
 	}
 	return roundTrip(n.t, transport, r)
 }
 
+// resetIgnoringConn discards the rest of a request if the server has closed the connection. The server responds to an
+// oversized request without reading all of it, and the write error would hide that response.
+type resetIgnoringConn struct{ net.Conn }
+
+func (c resetIgnoringConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	if errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+		return len(b), nil
+	}
+	return n, err
+}
+
+func dialIgnoringResets(ctx context.Context, network, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	return resetIgnoringConn{conn}, nil
+}
+
 // reuseConnections makes later requests share a connection, which saves a TLS handshake per request.
 func (n *node) reuseConnections() {
-	n.transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}
+	n.transport = &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DialContext: dialIgnoringResets}
 	n.t.Cleanup(n.transport.CloseIdleConnections)
 }
 
