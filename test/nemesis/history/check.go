@@ -26,12 +26,12 @@ func sortedByBegin(events []Event) []Event {
 
 // markSurvivors relabels the operations of a lone node as Quorate if its peer has been powered off since the two were
 // last in one view. Such a node is the survivor, and no change that it acknowledges may be discarded. Before that
-// point, both nodes accept changes, and one node's changes end up in lost-changes. With a quorum device, that also happens
-// if the vote passes to the peer and the peer is changed; see docs/guarantees.md.
+// point, both nodes accept changes, and one node's changes end up in lost-changes. With a quorum device and no fencing, that
+// also happens if the vote passes to the peer and the peer is changed; see docs/guarantees.md.
 //
 // The events must be sorted by Begun. They are modified in place.
 func markSurvivors(events []Event) []Event {
-	device := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.QuorumDevice })
+	device := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.QuorumDevice && !e.Fencing })
 	poweredOff := "" // the node that was powered off last; cleared when the nodes rejoin
 	for i, e := range events {
 		switch {

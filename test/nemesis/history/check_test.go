@@ -200,3 +200,11 @@ func TestMarkSurvivors(t *testing.T) {
 		}
 	}
 }
+
+func TestMarkSurvivors_QuorumDeviceDoesNotExcuseFencedCluster(t *testing.T) {
+	events := []Event{{Kind: Setup, QuorumDevice: true, Fencing: true}, {Kind: PowerOff, Node: "node2"},
+		{Kind: Add, Node: "node1", Outcome: Acked, Quorate: Alone}, {Kind: Add, Node: "node2", Outcome: Acked, Quorate: Alone}}
+	if got := markSurvivors(events)[2].Quorate; got != Quorate {
+		t.Errorf("the survivor's change counts as %q, want %q", got, Quorate)
+	}
+}
