@@ -18,8 +18,8 @@ const extraProcs = 4
 // These settings apply in a cluster of more than largeCluster nodes.
 const (
 	largeCluster = 16
-	// largeExtraProcs replaces extraProcs. The streams can keep any number of threads busy. Each further thread then
-	// lengthens the time for which the heartbeat thread waits for a lock or for the garbage collector.
+	// largeExtraProcs replaces extraProcs until the first view. Membership traffic keeps all threads busy in that time, so
+	// more threads would only compete with the heartbeats for CPUs.
 	largeExtraProcs = 1
 	// largeGCPercent is GOGC. The default would cause several collections per view change.
 	largeGCPercent = 300
@@ -31,9 +31,8 @@ var defaultProcs = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 // maintainPriority keeps the daemon responsive until ctx ends. It tunes the Go runtime for the cluster's size at the
 // start, except for settings that the environment has made.
 func (i *instance) maintainPriority(ctx context.Context) error {
-	procs := defaultProcs() + extraProcs
-	if len(i.cluster.CachedState().Members) > largeCluster {
-		procs = defaultProcs() + largeExtraProcs
+	large := len(i.cluster.CachedState().Members) > largeCluster
+	if large {
 		if os.Getenv("GOGC") == "" {
 			defer debug.SetGCPercent(debug.SetGCPercent(largeGCPercent))
 		}
@@ -45,7 +44,24 @@ func (i *instance) maintainPriority(ctx context.Context) error {
 		})
 	}
 	if os.Getenv("GOMAXPROCS") == "" {
-		runtime.GOMAXPROCS(procs)
+		i.group.Go(func() error { i.setMaxProcs(ctx, large); return nil })
 	}
 	return priority.Maintain(ctx, i.log)
+}
+
+// setMaxProcs sets GOMAXPROCS. In a large cluster, it returns only when this node has a view or ctx ends.
+func (i *instance) setMaxProcs(ctx context.Context, large bool) {
+	if large {
+		runtime.GOMAXPROCS(defaultProcs() + largeExtraProcs)
+		states, stop := i.cluster.Watch()
+		defer stop()
+		for hasView := false; !hasView && ctx.Err() == nil; {
+			select {
+			case <-ctx.Done():
+			case s := <-states:
+				hasView = s.View != nil
+			}
+		}
+	}
+	runtime.GOMAXPROCS(defaultProcs() + extraProcs)
 }
