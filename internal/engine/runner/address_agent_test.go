@@ -33,6 +33,17 @@ esac
 `)
 }
 
+// runUntilHanging runs a start with the parameter "hang", and returns the channel for its outcome once the agent hangs.
+func (n *node) runUntilHanging(ctx context.Context, req Request) chan ophistory.Outcome {
+	n.t.Helper()
+	done := make(chan ophistory.Outcome)
+	go func() { done <- n.Run(ctx, req) }()
+	if !poll(ctx, req.Timeout, func() bool { _, err := os.Stat(n.root.Join(stateDir + "/hanging")); return err == nil }) {
+		n.t.Fatal("the agent did not run")
+	}
+	return done
+}
+
 func (n *node) wantWithdrawn(want ...string) {
 	n.t.Helper()
 	if got, err := n.Withdraw(); err != nil || !slices.Equal(got, want) {
@@ -112,13 +123,9 @@ func TestWithdraw_InterruptsStartOfInstalledAgent(t *testing.T) {
 		n.installIPaddr2()
 		req := vip("start", "ip", testVIP, "trace_ra", "1", "hang", "1")
 		req.CallID, req.Timeout = 7, 20*time.Second
-		done := make(chan ophistory.Outcome)
 		ctx, exit := context.WithCancel(t.Context())
 		defer exit()
-		go func() { done <- n.Run(ctx, req) }()
-		if !poll(ctx, req.Timeout, func() bool { _, err := os.Stat(n.root.Join(stateDir + "/hanging")); return err == nil }) {
-			t.Fatal("the agent did not run")
-		}
+		done := n.runUntilHanging(ctx, req)
 		if adopted {
 			exit()
 			<-done
@@ -134,6 +141,28 @@ func TestWithdraw_InterruptsStartOfInstalledAgent(t *testing.T) {
 			t.Errorf("start that was requested before the withdrawal = %+v, want a refusal", out)
 		}
 	}
+}
+
+func TestWithdraw_ListsResourceOnceIfAdoptionFollowsRelease(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	n := newNode(t)
+	n.installIPaddr2()
+	req := vip("start", "ip", testVIP, "trace_ra", "1", "hang", "1")
+	req.CallID, req.Timeout = 7, 20*time.Second
+	ctx, exit := context.WithCancel(t.Context())
+	defer exit()
+	done := n.runUntilHanging(ctx, req)
+	exit()
+	<-done
+	n.reopen()
+	n.ReleaseAddresses()
+	req.Adopt = true
+	if out := n.Run(t.Context(), req); out.Reason != staleStartReason {
+		t.Errorf("adopted start = %+v, want a refusal", out)
+	}
+	n.wantWithdrawn("vip")
 }
 
 func TestAddress_StopAcceptsAlternativeInterfaceName(t *testing.T) {

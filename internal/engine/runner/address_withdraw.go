@@ -77,7 +77,8 @@ func (a *addresses) withdrawLocked(h *virtualIP) error {
 	return nil
 }
 
-// withdraw removes the addresses in parallel. It returns the resources whose address it or releaseNow has removed.
+// withdraw removes the addresses in parallel. It returns the resources whose address was removed since the last call.
+// Each is listed once, even if an adopted start caused a second removal.
 func (a *addresses) withdraw() ([]string, error) {
 	// A start that acquires its lock from now on sees the new epoch and fails. A start that already holds the lock
 	// completes first and is then undone.
@@ -97,5 +98,5 @@ func (a *addresses) withdraw() ([]string, error) {
 	withdrawn := a.withdrawn
 	a.withdrawn = nil
 	slices.Sort(withdrawn)
-	return withdrawn, errors.Join(errs...)
+	return slices.Compact(withdrawn), errors.Join(errs...)
 }
