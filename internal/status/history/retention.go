@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -55,8 +56,10 @@ type StoredFile struct {
 func FilesToDrop(files []StoredFile, limit Limit, now time.Time) []StoredFile {
 	files = slices.Clone(files)
 	day := func(k StoredFile) string { return k.Day.UTC().Format(time.DateOnly) }
+	stemLength := func(k StoredFile) int { return len(strings.TrimSuffix(k.Name, ".gz")) } // sorts DAY-10 after DAY-9
 	slices.SortFunc(files, func(a, b StoredFile) int {
-		return cmp.Or(cmp.Compare(day(a), day(b)), b2i(b.Document)-b2i(a.Document), a.Day.Compare(b.Day), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(day(a), day(b)), b2i(b.Document)-b2i(a.Document), a.Day.Compare(b.Day),
+			cmp.Compare(stemLength(a), stemLength(b)), cmp.Compare(a.Name, b.Name))
 	})
 	total := int64(0)
 	for _, f := range files {

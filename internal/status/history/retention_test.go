@@ -46,3 +46,11 @@ func TestParseLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestFilesToDrop_OrdersFilesOfOneDayByNumber(t *testing.T) {
+	now := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
+	files := []StoredFile{{"20261123-10.jsonl.gz", now, 10, false}, {"20261123-11.jsonl", now, 10, false}, {"20261123-9.jsonl.gz", now, 10, false}}
+	if got := FilesToDrop(files, Limit{20, 400}, now); len(got) != 1 || got[0] != files[2] {
+		t.Errorf("FilesToDrop() = %v, want only %v", got, files[2])
+	}
+}

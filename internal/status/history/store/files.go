@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -24,12 +25,19 @@ func (b *Writer) recordFile(day string) string {
 		if !strings.HasPrefix(name, day) {
 			continue
 		}
-		if info, err := os.Stat(filepath.Join(b.dir, name)); err == nil && info.Size() < maxFileBytes {
+		if info, err := os.Stat(filepath.Join(b.dir, name)); err == nil && info.Size() < b.fileLimit() {
 			return filepath.Join(b.dir, name)
 		}
 		_, _ = fmt.Sscanf(strings.TrimPrefix(name, day+"-"), "%d", &last)
 	}
 	return filepath.Join(b.dir, fmt.Sprintf("%s-%d%s", day, last+1, recordSuffix))
+}
+
+// fileLimit returns the size at which a new record file is started. cleanUp removes whole files, so a file must be much
+// smaller than the size limit. Otherwise the newest records would be removed together with the oldest.
+func (b *Writer) fileLimit() int64 {
+	const minFileBytes = 64 << 10
+	return min(maxFileBytes, max(minFileBytes, cmp.Or(b.lastLimitBytes, b.limit.Bytes)/4))
 }
 
 // appendToFile appends data to a file. If the write fails, it truncates the file to its previous size.

@@ -345,6 +345,22 @@ func TestCleanUp_CompressesAndDropsOldestDays(t *testing.T) {
 	}
 }
 
+func TestCleanUp_SmallLimitKeepsNewestRecords(t *testing.T) {
+	const batch = 200
+	b := Open(paths.Root(t.TempDir()), history.Limit{Bytes: 256 << 10, Days: 400})
+	for first := 0; first < 30*batch; first += batch {
+		at := day.Add(time.Duration(first) * time.Second)
+		for i := range batch {
+			b.Add(record(first+i, at))
+		}
+		flush(b)
+		b.cleanUp(day)
+		if got := len(strings.Fields(ids(t, b, at, at.Add(time.Second)))); got != batch {
+			t.Fatalf("after %d records, %d of the newest %d are left", first+batch, got, batch)
+		}
+	}
+}
+
 // Two members have the same records after each has sent the records that the other lacks.
 func TestChecksums_ExchangeConverges(t *testing.T) {
 	a, b := Open(paths.Root(t.TempDir()), history.DefaultLimit), Open(paths.Root(t.TempDir()), history.DefaultLimit)
