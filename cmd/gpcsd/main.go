@@ -33,7 +33,7 @@ func main() {
 	if status, ok := runner.RunWaiter(os.Args); ok {
 		os.Exit(status)
 	}
-	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // dispatch this before anything reads the system disk
+	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // dispatch this before any other code reads the system disk
 		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
 		return
 	}

@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-// runUnit runs "gpcsd unit start|stop COMPONENT". Under systemd, a start returns only when the unit is stopped, so
-// that the unit is "running" in the meantime.
+// runUnit runs "gpcsd unit start|stop COMPONENT". Under systemd, "start" blocks until the unit is stopped, so that
+// systemd shows the unit as "running".
 func runUnit(ctx context.Context, action, component string) error {
 	root := paths.FromEnv()
 	stopped := make(chan os.Signal, 1)

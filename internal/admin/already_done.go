@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// MissingFromGroup returns the resources that remain to be added to a group if some of ids are already in place. It
+// MissingFromGroup returns the resources in ids that still have to be added to a group. It
 // returns all of ids if the group has members in another order, so that adding them reports the conflict.
 func MissingFromGroup(doc *cib.Document, ids []string, at GroupPosition) []string {
 	members := memberIDs(cib.FindResource(doc, at.Group, "group"))

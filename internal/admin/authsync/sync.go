@@ -59,7 +59,7 @@ type Syncer struct {
 // New returns a Syncer.
 func New(o Options) *Syncer { return &Syncer{Options: o} }
 
-// Run synchronizes at once, whenever the node list has changed, and periodically, until ctx is done.
+// Run synchronizes at startup, after each change to the node list, and periodically, until ctx is done.
 func (s *Syncer) Run(ctx context.Context) {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
@@ -68,7 +68,8 @@ func (s *Syncer) Run(ctx context.Context) {
 	for {
 		c, _ := s.loadCluster() // Sync reports the error
 		if !due.IsZero() && len(nodes) == 0 && len(c.nodes) > maxFullRound {
-			// The command that added this node has just distributed the files. Do not compete with the cluster's start.
+			// The command that added this node has just distributed the files. Delay the round so that it does not slow
+			// down cluster startup.
 			due, nodes = time.Now().Add(c.firstRoundDelay()), c.nodes
 		}
 		if !time.Now().Before(due) || !slices.Equal(nodes, c.nodes) {
@@ -165,15 +166,16 @@ func (c cluster) peers() []string {
 }
 
 const (
-	// maxFullRound is the largest number of nodes at which each round covers all peers. Every request costs an RSA
+	// maxFullRound is the largest cluster size at which each round contacts all peers. Every request costs an RSA
 	// handshake, so full rounds would take processor time that grows with the square of the number of nodes.
 	maxFullRound = 15
-	// hubs is the number of nodes at the start of the node list through which the files spread in a larger cluster.
+	// hubs is the number of hub nodes in a larger cluster. The hubs are the first nodes in the node list, and every
+	// round contacts them.
 	hubs = 2
 )
 
-// firstRoundDelay returns the time until the first round in a large cluster. It spreads the nodes over syncInterval, and
-// their later rounds keep that distance.
+// firstRoundDelay returns the time until the first round in a large cluster. The delays stagger the nodes' rounds
+// across syncInterval, and later rounds keep the same offsets.
 func (c cluster) firstRoundDelay() time.Duration {
 	return pollInterval + syncInterval*time.Duration(max(slices.Index(c.nodes, c.self), 0))/time.Duration(len(c.nodes))
 }

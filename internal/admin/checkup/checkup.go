@@ -22,7 +22,8 @@ import (
 	"gpcs/internal/status/nodestate"
 )
 
-// The network test follows the facts and takes a maximum of 1 s. The CIB is analyzed in the meantime.
+// Timeouts of a checkup. The network test runs after the node facts are collected, and takes a maximum of 1 s. The CIB
+// is analyzed concurrently.
 const (
 	factsTimeout   = 1700 * time.Millisecond
 	peerCIBTimeout = time.Second
@@ -40,7 +41,7 @@ type Checkup struct {
 	delegated bool
 }
 
-// New returns the checkup of the cluster that corosync describes.
+// New returns a Checkup for the cluster in the given corosync.conf.
 func New(nodes *rollout.Env, corosync *conf.Corosync, now func() time.Time) (*Checkup, error) {
 	e := &Checkup{root: nodes.Root, now: now, corosync: corosync, local: nodes.Peers.Local(), targets: map[string]*client.Target{},
 		delegated: nodes.Peers.As != nil}
@@ -89,8 +90,8 @@ func probeNetwork(ctx context.Context, nodes []doctor.Node, targets map[string]*
 	return notes
 }
 
-// collectFacts requests the facts of all nodes at once. This node is also contacted on its socket, which works if its
-// name or its token does not. It is an error if this node denies the caller access.
+// collectFacts requests the facts of all nodes at once. This node is also contacted on its local socket, which works
+// even if its name does not resolve or its token is invalid. It is an error if this node denies the caller access.
 func (e *Checkup) collectFacts(ctx context.Context) ([]doctor.Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, factsTimeout)
 	defer cancel()
@@ -183,8 +184,8 @@ func (e *Checkup) analyzeCIB(ctx context.Context, peers []*client.Target) func()
 	}
 }
 
-// loadCluster returns the CIB of this node if it runs cluster services, else that of the first peer that does, else the
-// saved CIB.
+// loadCluster returns the live CIB from this node or, failing that, from the first peer that runs cluster services. If
+// no node runs them, it returns the saved CIB.
 func (e *Checkup) loadCluster(ctx context.Context, peers []*client.Target) (doctor.Cluster, error) {
 	load := func(ctx context.Context, t *client.Target) (in doctor.Cluster, err error) {
 		in = doctor.Cluster{Corosync: e.corosync, State: &api.State{}, Now: e.now()}

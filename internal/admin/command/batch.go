@@ -15,7 +15,7 @@ import (
 // MaxBatchSteps is the maximum number of steps in a Batch.
 const MaxBatchSteps = 100
 
-// CodeNotBatchable is the report code for a step that is more than an edit of the configuration.
+// CodeNotBatchable is the report code for a step that does more than edit the configuration.
 const CodeNotBatchable = "COMMAND_NOT_ALLOWED_IN_BATCH"
 
 // These are the bounds of Job.ConfirmWithin and --confirm-within. The minimum leaves time to check the result and
@@ -81,7 +81,7 @@ func (r Batch) Run(ctx context.Context, env Env) error {
 				stepReport.Text = StepLabel(i, step.Name) + stepReport.Text
 				reports = append(reports, stepReport.With(payload))
 			}
-			if reports.Failed() { // an info report describes work done, and none was
+			if reports.Failed() { // info reports describe changes, but a failed batch changes nothing
 				return slices.DeleteFunc(reports, func(r report.Report) bool { return r.Severity == report.Info })
 			}
 			if r.AfterStep != nil {

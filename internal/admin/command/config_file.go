@@ -111,7 +111,7 @@ func (r DiffConfig) Query(ctx context.Context, env Env) (any, error) {
 // ApplyConfig merges a file into the configuration in one change.
 type ApplyConfig struct {
 	File ConfigFile
-	// Prune deletes what the file does not list.
+	// Prune deletes the configuration elements that the file does not list.
 	Prune bool
 	Force bool
 	// Review, if set, is called before the change is made, and reports whether to proceed.
