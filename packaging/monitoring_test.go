@@ -79,7 +79,7 @@ func TestMonitoring_EveryAlertHasCases(t *testing.T) {
 	}
 }
 
-// The reference is generated from the metrics that gpcsd serves, and has a row for each with its labels.
+// The metrics reference is generated from the metrics that gpcsd serves. It has one row for each metric, with its labels.
 func TestMonitoring_UsesOnlyExistingMetrics(t *testing.T) {
 	reference := string(readFile(t, "../docs/reference/metrics.md"))
 	queries := dashboardQueries(t)
@@ -95,7 +95,7 @@ func TestMonitoring_UsesOnlyExistingMetrics(t *testing.T) {
 		}
 		for _, s := range selectors {
 			row := regexp.MustCompile("(?m)^\\| `" + s[1] + "` .*").FindString(reference)
-			if row == "" && s[1] != "up" { // Prometheus adds that metric, and the labels job and cluster
+			if row == "" && s[1] != "up" { // Prometheus adds the "up" metric and the job and cluster labels
 				t.Errorf("%s: there is no metric %s", query, s[1])
 			}
 			for _, m := range matcher.FindAllStringSubmatch(s[2], -1) {

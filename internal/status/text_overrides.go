@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/override"
 )
 
-// OverrideText says when an override ends, who set it and why. The text begins with the name of the override.
+// OverrideText describes when an override ends, who set it and why. The text begins with the name of the override.
 func OverrideText(r override.Record, now time.Time) string {
 	text, until := override.Describe(r.OverrideTarget), r.Until.In(now.Location()).Format(time.DateTime)
 	switch left := r.Left(now); {

@@ -90,7 +90,7 @@ func (r *reporter) handleEvent(e event) {
 	}
 }
 
-// A failed test's output is long if it has more than longOutput lines. Its first repeatedLines lines are then repeated.
+// If a failed test prints more than longOutput lines, its first repeatedLines lines are printed again at the end.
 const (
 	longOutput    = 40
 	repeatedLines = 10

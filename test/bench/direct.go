@@ -23,7 +23,7 @@ const (
 	directCommand = "call-agents"
 	// selfOnNode is the path of this program on the nodes, which cannot see the host's /tmp.
 	selfOnNode = "/usr/local/bin/gpcs-bench"
-	// sampleID is the ID of the resource whose environments are recorded.
+	// sampleID is the ID of the resource for which recordCalls saves the agent's environment variables.
 	sampleID = "sample"
 )
 
@@ -72,13 +72,14 @@ END`
 	return calls, c.AwaitIdle("node1", waitTimeout)
 }
 
-// directJob tells a node to make each of the calls for Count resources.
+// directJob tells a node to run a list of agent calls for each of Count resources.
 type directJob struct {
 	Calls []agentCall
 	Count int
 }
 
-// callDirectly makes the calls for count resources on each of the nodes, and returns how long that took.
+// callDirectly runs the agent calls for count resources on each node, bypassing the cluster, and returns the elapsed
+// time.
 func callDirectly(c *failover.Cluster, nodes []string, count int, calls ...agentCall) (time.Duration, error) {
 	for _, node := range nodes {
 		if err := installSelf(c, node); err != nil {

@@ -38,7 +38,7 @@ func killTimes(c *failover.Cluster, times int) error {
 	return nil
 }
 
-// shortKills runs kills with the shortest practical token.
+// shortKills runs the kills benchmark with the shortest practical token timeout.
 func shortKills(c *failover.Cluster) error {
 	if err := setToken(c, "250"); err != nil {
 		return err

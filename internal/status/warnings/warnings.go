@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/engine/controller"
 )
 
-// Kind is the kind of the message that lists all current warnings of the sender.
+// Kind is the message type with which a node sends the list of all its current warnings.
 const Kind = "troubles"
 
 // recheckInterval is how often a node with warnings checks whether they still apply.
@@ -153,7 +153,8 @@ func (e *Exchange) HandleMessage(from uint32, payload []byte) {
 	e.byPeer[from] = list
 }
 
-// List returns the warnings of this node's cluster services, followed by those of the online peers with their names.
+// List returns the warnings of this node's cluster services, followed by the warnings of each online peer, labelled
+// with the peer's name.
 func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.State().Members, e.opts.Timeouts()
 	e.mu.Lock()

@@ -8,7 +8,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// cibStack holds the operations that are the same commands for gpcs and for Pacemaker.
+// cibStack implements the stack operations for which gpcs and Pacemaker use the same commands.
 type cibStack struct{}
 
 func (cibStack) drain(c *cluster, node string) error {
@@ -54,7 +54,7 @@ func (cibStack) configure(c *cluster) error {
 func fenceDevice(node, address, fencing string) string {
 	parameters := []string{"ip=" + address, "lanplus=1", "username=" + sandbox.BMCUser, "password=" + sandbox.BMCPassword, "pcmk_host_list=" + node}
 	if fencing == fencingAgent {
-		// This is the agent's default value. The built-in client lacks the parameter, so gpcs runs the installed agent.
+		// Setting ipmitool_path, even to its default, makes gpcs run the installed agent instead of its built-in client.
 		parameters = append(parameters, "ipmitool_path=/usr/bin/ipmitool")
 	}
 	return primitive("fence-"+node, `class="stonith" type="fence_ipmilan"`, "60s", parameters...)

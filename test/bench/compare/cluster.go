@@ -15,10 +15,10 @@ import (
 	"gpcs/test/failover"
 )
 
-// timeout limits each wait for a cluster.
+// timeout is the maximum time to wait for a cluster to reach an expected state.
 const timeout = 90 * time.Second
 
-// setup describes a cluster. Its fields are the parts of a cell's name.
+// setup describes a cluster. Its fields form the name of a cell in the results table.
 type setup struct {
 	stack, token, fencing string
 }

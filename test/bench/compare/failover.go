@@ -45,7 +45,7 @@ func (s setup) unsupported() string {
 }
 
 // measureFailovers measures all failover cells. Pacemaker's clusters spend most of their time waiting for timeouts, so
-// each of them is a job of its own. The clusters of each other stack run in order, next to those jobs.
+// each runs as a separate concurrent job. Every other stack gets one job, which measures its clusters sequentially.
 func (b *benchmark) measureFailovers() {
 	var jobs []func()
 	for _, s := range setups(stackPacemaker) {

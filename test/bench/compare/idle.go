@@ -16,7 +16,7 @@ import (
 // idleWindow is the duration of one round. It equals the interval of the web server's monitor.
 const idleWindow = 10 * time.Second
 
-// The quantities of an idle cell.
+// The quantities that are measured on an idle cluster.
 const (
 	quantityRSS       = "rss"
 	quantityPSS       = "pss"
@@ -25,7 +25,7 @@ const (
 )
 
 // measureIdle measures the memory and the CPU use of clusters that only monitor the web site. The clusters are measured
-// during the same seconds, after all of them have been created.
+// at the same time, after all of them have been created.
 func (b *benchmark) measureIdle() {
 	bins := map[string]string{}
 	for _, stack := range []string{stackGPCS, stackRelease, stackPacemaker, stackKeepalived} {
@@ -64,7 +64,7 @@ func (b *benchmark) measureIdle() {
 
 // measureIdleCluster records the memory of the node that uses the most, and the mean CPU use of the nodes.
 func (b *benchmark) measureIdleCluster(c *cluster) error {
-	time.Sleep(idleWindow / 2) // let the work that follows the start end
+	time.Sleep(idleWindow / 2) // wait for startup activity to finish
 	for range b.rounds {
 		before, err := c.daemonUsage()
 		if err != nil {

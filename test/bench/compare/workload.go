@@ -104,8 +104,8 @@ func (c *cluster) replaceResources(section string) error {
 	return c.awaitDummies(0)
 }
 
-// awaitDummies waits until the given number of Dummy resources run. It counts the agents' state files, which costs
-// both stacks nothing.
+// awaitDummies waits until the given number of Dummy resources run. It counts the agents' state files, which puts no
+// load on either stack.
 func (c *cluster) awaitDummies(want int) error {
 	var patterns []string
 	for _, node := range c.Nodes() {
