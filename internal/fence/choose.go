@@ -38,7 +38,7 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	if d.Agent == WatchdogAgent {
 		r.TimeoutMS, r.TokenMS = p.req.WatchdogMS, p.req.TokenMS
 	}
-	if p.seenOff { // delays decide a race between two nodes, and a node that is off does not race
+	if p.seenOff { // skip the delay: a node that is off cannot start a fence race
 		r.Device = d.withoutDelay()
 	} else {
 		r.DelayMS = p.delay(d)
@@ -80,9 +80,9 @@ func (p *Plan) canFence(d Device) bool {
 	})
 }
 
-// executor returns the member that should run d. It prefers, in this order, a member on which the CIB shows the device
-// working, one whose last test succeeded, one without a test, and one whose last test failed. It skips members that are
-// banned or that have already failed with d in this plan.
+// executor returns the member that should run d. The first choice is a member on which the CIB shows the device
+// working. Next come members whose last device test succeeded, then untested members, then those whose test failed. It
+// skips members that are banned or that have already failed with d in this plan.
 func (p *Plan) executor(d Device) (Member, bool) {
 	if p.req.Action == On && d.Unfences {
 		return p.target, p.target != Member{} && !p.tried[p.target.Name]
@@ -118,7 +118,7 @@ func (p *Plan) executor(d Device) (Member, bool) {
 }
 
 // deviceOn returns a device of the plan with the parameters that it has on a member.
-// The watchdog has none, and must not be confused with a configured device of the same ID.
+// The watchdog has no parameters, and must not be confused with a configured device of the same ID.
 func (p *Plan) deviceOn(m Member, d Device) Device {
 	if d.Agent == WatchdogAgent {
 		return d

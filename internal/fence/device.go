@@ -19,7 +19,8 @@ import (
 
 // Device is a configured fence device, that is, a primitive of class stonith.
 type Device struct {
-	// Stashed holds the values that were read from cibsecret's files on this node. They never leave the node.
+	// Stashed holds the secret parameter values that were read from cibsecret's files on this node. They never leave
+	// the node.
 	Stashed []string `json:"-"`
 
 	ID       string            `json:"id"`

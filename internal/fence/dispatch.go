@@ -11,14 +11,14 @@ const (
 	awaitingReply                // the current order has been sent
 )
 
-// conflictRetry is the maximum time between two checks whether a held order still conflicts with another plan.
+// conflictRetry is the maximum interval at which a held order is rechecked for conflicts with other plans.
 const conflictRetry = 250 * time.Millisecond
 
 // hold makes run the current order and sends it unless it is delayed or conflicts with another plan.
 //
-// If the target is a member, the delay passes here instead of on the executor.
-// Of two members that are to fence each other, the one with the shorter delay then
-// acts first, whichever request arrived first.
+// If the target is a member, the plan waits for the delay itself instead of leaving it to the executor. If two members
+// are to fence each other, the order with the shorter delay is then sent first, regardless of which request arrived
+// first.
 func (p *Plan) hold(now time.Time, run Run) []Effect {
 	if p.target != (Member{}) && run.DelayMS > 0 {
 		p.dueAt, run.DelayMS = now.Add(time.Duration(run.DelayMS)*time.Millisecond), 0
@@ -50,10 +50,10 @@ func (p *Plan) dispatch(now time.Time) []Effect {
 	return []Effect{run}
 }
 
-// conflicts reports whether another plan has sent an order that fences the executor of
-// the held order, or that this plan's target executes. Two such orders together could
-// switch both nodes off and leave no node to switch them on. Only sent orders block,
-// so two plans cannot wait for each other.
+// conflicts reports whether the held order conflicts with an order that another plan has sent. They conflict if the
+// other order fences the held order's executor, or if this plan's target is the other order's executor. Two such orders
+// together could switch both nodes off and leave no node to switch them on. Only sent orders block, so two plans cannot
+// wait for each other.
 func (p *Plan) conflicts() bool {
 	if p.req.Action == On || p.req.Concurrent == nil {
 		return false

@@ -52,7 +52,7 @@ type Ended struct {
 	OK       bool
 	Failures []string
 	// Unfinished is true if the target is off and should have been powered on, but the members rejected the order
-	// because they have, or are waiting for, another DC.
+	// because they follow a different DC or are waiting for a new one.
 	Unfinished bool
 	// Spared is true if the target rejoined before it was fenced.
 	Spared bool
@@ -93,7 +93,7 @@ type Reply struct {
 	// PoweredOff answers a Status order: the device controls the target's power and reports that it is off.
 	// Nodes below feature level 4 never set it.
 	PoweredOff bool `json:"powered_off,omitempty"`
-	// Slow is true if the check whether the device can fence the target exceeded Order.HostCheckTimeoutMS.
+	// Slow is true if the host check (whether the device can fence the target) exceeded Order.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`
 	// TimedOut is true if the order failed because its timeout expired.
 	TimedOut bool `json:"timed_out,omitempty"`

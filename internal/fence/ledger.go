@@ -46,7 +46,7 @@ func ParseLedger(data []byte) (list []Record, bad int) {
 	return list, bad
 }
 
-// Missing returns the records of have that are not in list.
+// Missing returns the records that are in the have argument but not in list.
 func Missing(have, list []Record) []Record {
 	known := make(map[string]bool, len(list))
 	for _, r := range list {
@@ -55,7 +55,7 @@ func Missing(have, list []Record) []Record {
 	return slices.DeleteFunc(slices.Clone(have), func(r Record) bool { return known[r.ID] })
 }
 
-// Offer returns the operations that add to the CIB the ledger records that it lacks. It adds only the newest ones, so
+// Offer returns the operations that add missing ledger records to the CIB. It adds only the newest ones, so
 // that the CIB does not exceed maxRecords.
 func Offer(doc *cib.Document, ledger []Record) []cib.Op {
 	have := Records(doc)
@@ -78,7 +78,7 @@ func Merge(a, b []Record) []Record {
 	return list
 }
 
-// Differ returns the first record of b that has a different hash in a.
+// Differ returns the first record in b whose ID also appears in a with a different hash.
 func Differ(a, b []Record) (Record, bool) {
 	hashes := make(map[string]string, len(a))
 	for _, r := range a {

@@ -7,7 +7,8 @@ import (
 	"gpcs/test/fuzztest"
 )
 
-// FuzzLedger checks that a ledger survives being printed, and that Verify accepts no altered record.
+// FuzzLedger checks that a ledger round-trips through PrintLedger and ParseLedger, and that Verify rejects altered
+// records.
 func FuzzLedger(f *testing.F) {
 	first := Record{ID: "a", Target: "node1", Action: Reboot, State: Success, Proof: "off", CompletedMS: 1000}
 	first.Hash = first.sum()
@@ -26,7 +27,7 @@ func FuzzLedger(f *testing.F) {
 		if Verify(list) == nil && slices.ContainsFunc(list, func(r Record) bool { return r != first && r != second }) {
 			t.Errorf("Verify(%+v) = nil, want an error for the altered record", list)
 		}
-		// A crash can leave any bytes. They must not hide a record that is appended later.
+		// A crash can leave garbage at the end of the file. It must not hide a record that is appended later.
 		if after, _ := ParseLedger(slices.Concat(data, []byte("\n"), file)); !slices.Contains(after, second) {
 			t.Error("a record after the input is lost")
 		}

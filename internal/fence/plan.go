@@ -102,7 +102,7 @@ type Plan struct {
 	// poweringOn is true once the target of a reboot is proven to be off and only has to be powered on. It is never
 	// cleared.
 	poweringOn bool
-	// stale is Reply.Stale of the last reply.
+	// stale is true if the last order was rejected because its sender is not the DC; see Reply.Stale.
 	stale bool
 	// requestDelayUsed is true once Request.DelayMS has been added to an order.
 	requestDelayUsed bool
@@ -394,7 +394,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 	return append([]Effect{proven}, p.next(now)...)
 }
 
-// claim returns what is proven if the devices in done succeed. last is the order for the last of them.
+// claim returns the proof that would result if all devices in done succeed. last is the order for the last device.
 func (p *Plan) claim(done []string, last Run) Proven {
 	c := Proven{Proof: offReported, Devices: done, Delegate: last.Node.Name, Rebooted: last.Action == Reboot}
 	watchdog := slices.Contains(done, watchdogDevice)

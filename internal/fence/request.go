@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-// devicesFor returns the fence devices as a request uses them.
+// devicesFor returns the configured fence devices, adjusted for the options of req.
 func devicesFor(doc *cib.Document, req Request) *Devices {
 	devices := DevicesOf(doc, req.Now)
 	switch {
@@ -55,8 +55,8 @@ func LastSuccess(doc *cib.Document, target string) (Record, bool) {
 	return Record{}, false
 }
 
-// DoneWithin reports whether the last successful action on target was action, and ended less than within before now. It
-// ignores a record from the future, which was written with a different clock.
+// DoneWithin reports whether the last successful action on target was the given action and is younger than the duration
+// within. It ignores a record from the future, which was written with a different clock.
 func DoneWithin(doc *cib.Document, target, action string, within time.Duration, now time.Time) bool {
 	r, found := LastSuccess(doc, target)
 	age := now.Sub(time.UnixMilli(r.CompletedMS))

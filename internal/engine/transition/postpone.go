@@ -7,7 +7,7 @@ import (
 )
 
 // A lost node may have held hundreds of connections to remote nodes. Opening them again takes CPU time on all members,
-// so the connections that no other resource waits for start after the resources that are recovering.
+// so a connection that no other resource depends on is postponed until the recovering resources have started.
 
 // changesResource reports whether a changes the state of a resource other than a remote node connection.
 func changesResource(a *graph.Action) bool {
@@ -19,8 +19,8 @@ func opensConnection(a *graph.Action) bool {
 	return ManagesConnection(a) && (a.Operation == "start" || a.Operation == "migrate_to")
 }
 
-// findPostponable returns the indices of the synapses that open a connection on which only monitors and other
-// connections depend, directly or indirectly.
+// findPostponable returns the indices of the synapses that open a connection whose only dependents, direct or indirect,
+// are monitors and other connections.
 func (t *Transition) findPostponable() map[int]bool {
 	postponable := map[int]bool{}
 	var todo []*graph.Synapse

@@ -346,8 +346,8 @@ func (t *Transition) Aborted() string { return t.aborted }
 // Throttled reports whether any action is ready but held back by a load limit.
 func (t *Transition) Throttled() bool { return len(t.throttled) > 0 }
 
-// Backlog returns the number of ready actions that wait for the same agent limit as a. It returns 0 if a counts against
-// any other limit, or against none.
+// Backlog returns the number of ready actions that are throttled by the same agent limit as action a. It returns 0 if a
+// counts against any other limit, or against none.
 func (t *Transition) Backlog(a *graph.Action) int {
 	if t.load.Batch > 0 || a.Router != "" || migrates(a) || ManagesConnection(a) || len(chargedNodes(a)) == 0 {
 		return 0

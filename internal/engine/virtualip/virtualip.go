@@ -49,7 +49,7 @@ type Supervisor struct{ opts Options }
 // New returns a Supervisor. The caller must run Watch and ClearLinkFailures.
 func New(opts Options) *Supervisor { return &Supervisor{opts} }
 
-// Watch makes this node's virtual IPs follow the state of their interfaces, until ctx ends.
+// Watch monitors the network interfaces of this node's virtual IPs and reacts to their state changes, until ctx ends.
 func (s *Supervisor) Watch(ctx context.Context) error {
 	s.opts.Runner.WatchAddresses(ctx, runner.AddressSupervisor{
 		Monitor:    s.opts.Monitor,

@@ -20,8 +20,8 @@ type Order struct {
 	// Reboot is true if the order is part of a reboot of the target.
 	Reboot bool
 	// IsValid is called before each attempt and reports whether the order is still in force. If it is nil, the order is
-	// always valid. An order from a lost DC could otherwise hit a node that the next DC has already fenced and that is
-	// running again.
+	// always valid. Without this check, an order from a lost DC could power off a node that the next DC has already
+	// fenced and that is running again.
 	IsValid func() bool
 }
 
@@ -149,7 +149,8 @@ func (r *Runner) canReboot(ctx context.Context, d fence.Device) (bool, error) {
 	return slices.ContainsFunc(m.Actions, func(a metadata.Action) bool { return a.Name == fence.Reboot }), nil
 }
 
-// unfencesOnlyItself reports whether the agent's on action must run on the target. It is true if that is unknown.
+// unfencesOnlyItself reports whether the agent's on action must run on the target. It returns true if that cannot be
+// determined.
 func (r *Runner) unfencesOnlyItself(ctx context.Context, d fence.Device) bool {
 	m, err := r.metadata(ctx, d.Agent)
 	return err != nil || slices.ContainsFunc(m.Actions, func(a metadata.Action) bool { return a.Name == fence.On && a.OnTarget })

@@ -117,7 +117,7 @@ func (s *session) isOn(ctx context.Context) (on bool, err error) {
 }
 
 // power sends a chassis control command. A BMC may reject the command if the machine is already in the requested state,
-// so a rejection is not an error if the power state equals on.
+// so a rejection is not an error if the current power state matches the on argument.
 func (s *session) power(ctx context.Context, control chassis.ChassisControl, on bool) error {
 	err := sendWithRetry(ctx, func(ctx context.Context) error {
 		_, err := s.client.ChassisControl(ctx, control)

@@ -19,8 +19,8 @@ import (
 // long since been fenced by another member and has rejoined. Each agent is therefore recorded
 // in /run while it runs, and the next daemon kills it before it joins the cluster.
 
-// serviceVariable is in the environment of every fence agent.
-// With it, agents leave their timeouts to the caller.
+// serviceVariable is set in the environment of every fence agent.
+// It makes agents disable their own timeouts and rely on the caller's.
 const (
 	serviceName     = "pacemaker-fenced"
 	serviceVariable = "PCMK_service=" + serviceName

@@ -100,8 +100,8 @@ func (r *Runner) newHandle(d fence.Device, target string) *handle {
 	return u
 }
 
-// builtIn returns the BMC of a device that needs no installed agent. If the agent is installed,
-// it is preferred for IPMI 1.5 and for a device that uses an action which is not built in, such as diag.
+// builtIn returns the BMC settings of a device that the built-in IPMI agent should run. An installed agent is preferred
+// for IPMI 1.5 and for a device that uses an action which is not built in, such as diag.
 func (r *Runner) builtIn(d fence.Device, target string) (ipmi, bool) {
 	b, ok := parseIPMI(d, target)
 	isMissing := func(action string) bool { return !slices.Contains(ipmiActions, d.Action(action)) }

@@ -27,8 +27,8 @@ type DiskStatusError struct{ Disk, Reason string }
 
 func (e *DiskStatusError) Error() string { return "get status of " + e.Disk + ": " + e.Reason }
 
-// Unfence gives this host access to the added disks. If the host is fenced from any disk that the device keeps, Unfence
-// changes nothing and returns those disks.
+// Unfence gives this host access to the added disks. If the host is fenced from any disk that remains in the device,
+// Unfence changes nothing and returns those disks.
 func (u DiskUpdate) Unfence(ctx context.Context, root paths.Root) (fenced []string, err error) {
 	var kept, added []string
 	for _, disk := range slices.Compact(slices.Sorted(slices.Values(u.Updated))) {
