@@ -27,10 +27,10 @@ func newClusterReboot() *subcommand.Command {
 		Options: opt.List{
 			opt.Rolling.WithHelp("Start a rolling reboot. The order is chosen so that few resources move."),
 			opt.Resume.WithHelp("Continue a halted rolling reboot."),
-			opt.Abort.WithHelp("End the rolling reboot, and remove the standby that it has set."),
+			opt.Abort.WithHelp("End the rolling reboot, and clear the standby mode that it has set."),
 			opt.Status.WithHelp("Show the progress. The exit status is 1 if the rolling reboot is halted or aborted."),
 			opt.Follow.WithHelp("With --status, print the progress until the rolling reboot ends."),
-			opt.StepTimeout.WithHelp("Halt if one step, such as the reboot of a node, takes longer. The default is 15min."),
+			opt.StepTimeout.WithHelp("Halt if a step, such as the reboot of a node, exceeds this timeout. The default is 15min."),
 			opt.Yes,
 		},
 		Examples:   []string{"--rolling", "--rolling node2 node3 --step-timeout 30min --yes", "--status --follow", "--abort"},
@@ -103,8 +103,8 @@ func reviewReboot(ctx context.Context, c *console.Call, plans []reboot.NodePlan,
 	return err
 }
 
-// readRebootJob returns the latest job, or nil if there is none. An unfinished job is trusted only with quorum: a node
-// that has just booted has only its saved copy.
+// readRebootJob returns the latest job, or nil if there is none. It returns an unfinished job only if this node has
+// quorum, because a node that has just booted may have a stale copy.
 func readRebootJob(ctx context.Context, c *console.Call) (*cib.RebootJob, error) {
 	state, err := c.LocalState(ctx)
 	if err != nil {
@@ -156,7 +156,7 @@ const (
 	rebootPollInterval = 500 * time.Millisecond
 	// rebootReadTimeout is how long followReboot tolerates errors, which a change of DC can cause.
 	rebootReadTimeout = time.Minute
-	// exitRebootContinues is the exit status if the command cannot see the end because its own node reboots.
+	// exitRebootContinues is the exit status if the command has to stop following the job because the local node reboots.
 	exitRebootContinues = 2
 )
 

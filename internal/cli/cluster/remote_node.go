@@ -204,7 +204,8 @@ func nodeAddRemote(ctx context.Context, c *console.Call) error {
 	return AddRemoteNode(ctx, c, command.AddRemoteNode{Resource: r, Address: addr, NodeOverrides: c.NodeOverrides()}, wait)
 }
 
-// AddRemoteNode runs a request of the CLI or of an API. If wait is negative, it does not wait for the connection.
+// AddRemoteNode adds a remote node, for both the CLI and the APIs. If wait is negative, it does not wait for the
+// connection.
 func AddRemoteNode(ctx context.Context, c *console.Call, request command.AddRemoteNode, wait time.Duration) error {
 	r, name, addr := request.Resource, request.Resource.ID, request.Address
 	nodes, err := corosyncNodesFor(c)

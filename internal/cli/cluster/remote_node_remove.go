@@ -88,8 +88,8 @@ func nodeRemoveRemote(ctx context.Context, c *console.Call) error {
 	return RemoveRemoteNode(ctx, c, command.RemoveRemoteNode{Node: c.Args[0], NoStop: c.Has("--no-stop"), NodeOverrides: c.NodeOverrides()})
 }
 
-// RemoveRemoteNode runs a request of the CLI or of an API. It first stops the connection resources, which moves
-// all resources off the nodes. It deletes the connection resources only after every step that can be rolled back.
+// RemoveRemoteNode removes remote nodes, for both the CLI and the APIs. It first stops the connection resources, which
+// moves all resources off the nodes. It deletes the connection resources only after every step that can be rolled back.
 func RemoveRemoteNode(ctx context.Context, c *console.Call, r command.RemoveRemoteNode) error {
 	remove := func(doc *cib.Document) report.List {
 		return admin.RemoveRemote(doc, r.Node, admin.NodeRemoval{Force: r.Force, Offline: c.Has("-f")})

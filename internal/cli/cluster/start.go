@@ -57,7 +57,7 @@ func startLocal(ctx context.Context, c *console.Call, wait time.Duration) error 
 	if err := c.RunOnLocalNode(ctx, api.ClusterCommand{Do: "start"}, "unable to start cluster"); err != nil || c.Plan != nil {
 		return err
 	}
-	if nodes, err := c.Rollout(); err == nil { // a user who cannot read the tokens starts the node without the check
+	if nodes, err := c.Rollout(); err == nil { // the check is skipped if the user cannot read the tokens
 		nodes.WarnAboutNetwork(ctx, cluster.NodeNames(), nil)
 	}
 	if wait < 0 {

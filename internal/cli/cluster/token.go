@@ -52,7 +52,7 @@ func newToken() *subcommand.Command {
 		}),
 		subcommand.New(subcommand.Spec{
 			Use:        "rotate",
-			Summary:    "Replace the token with which the cluster's nodes manage this node.",
+			Summary:    "Replace the token that the cluster nodes use to authenticate to this node.",
 			Details:    "Hosts outside the cluster that share this token must run 'pcs host auth' again.",
 			Examples:   []string{""},
 			Permission: subcommand.Full,

@@ -49,7 +49,7 @@ func (e Env) WithCommandLine(program string, argv []string) Env {
 		e.HistoryLine, e.Invocation = program, RandomID()[:16]
 		for _, arg := range redact.Args(program, moveOptionsLast(argv)) {
 			if rest := strings.ReplaceAll(arg, redact.Mark, "x"); admin.CommandLine([]string{rest}) != rest {
-				arg = admin.CommandLine([]string{arg}) // a mask alone needs no quotes
+				arg = admin.CommandLine([]string{arg}) // quote the argument, unless only the mask would need quoting
 			}
 			e.HistoryLine += " " + arg
 		}
@@ -90,16 +90,16 @@ type Call struct {
 	unconfirmed   *cib.Unconfirmed // this command's change that awaits confirmation, or nil
 	reasonUsed    bool             // set by Reason once the --reason text has been used
 	Base          []byte           // corosync.conf as the command read it before editing
-	record        *pendingRecord   // set once the command has begun to act outside the CIB
+	record        *pendingRecord   // history record; set by the command's first action that is not a CIB edit
 	// Undoes lists the IDs of the changes that the command reverts. The history records them with its edit.
 	Undoes []string
 	// OnReport, if not nil, receives the reports that Report would otherwise print.
 	OnReport func(report.Report)
-	// Job holds the conditions of a request that gpcsd sent to this process. It is zero for a typed command.
+	// Job holds the settings of a request from gpcsd, such as the expected CIB version. It is zero for a CLI command.
 	Job command.Job
 }
 
-// Done reports what the command has done. It reports nothing in a plan.
+// Done reports what the command has done. It reports nothing in a dry run.
 func (c *Call) Done(text string) { c.Report(report.NewInfo("", text)) }
 
 // Report prints reports on stderr, each on its own line.

@@ -106,8 +106,9 @@ func LiveCIB(ctx context.Context, c *Call) (*cib.Document, error) {
 		return nil, command.Errorf("CIB_LOAD_ERROR", report.Payload{"reason": ErrorReason(err)}, "unable to get cib: %s", ErrorReason(err))
 	}
 	// Until the command has written, every CIB that it reads must have the expected version. The write names the CIB
-	// that was read as its base, and the DC rejects it if another change came first. After the first write the version
-	// is used up, and later writes (such as removing a temporary constraint) must succeed on any version.
+	// that was read as its base, and the DC rejects it if another change came first. After the first write, the
+	// expected version no longer applies: later writes (such as removing a temporary constraint) must succeed on any
+	// version.
 	expected, actual := c.Job.Version, doc.Version().Configuration()
 	if expected != "" && expected != actual && !c.edits.applied && !c.edits.uncertain {
 		return nil, command.VersionConflict(expected, actual)

@@ -25,7 +25,8 @@ func (c *Call) ForOption() (time.Duration, error) {
 	return duration, nil
 }
 
-// expiriesToSend returns the expiries that an edit has requested. It fails if the cluster might ignore one of them.
+// expiriesToSend returns the expiry times (--for) that an edit sets or cancels. It fails if the cluster might ignore
+// one of them.
 func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([]cib.Expiry, error) {
 	expiries, records := edited.RequestedExpiries(), override.Records(old)
 	if len(expiries) == 0 {

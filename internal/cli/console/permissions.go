@@ -49,8 +49,8 @@ func (c *Call) SetPermission(ctx context.Context, p auth.Permission, description
 	return nil
 }
 
-// WarnIfACLsLockOut reports a warning if the planned change takes control of the ACLs from the user for whom gpcsd runs
-// this process.
+// WarnIfACLsLockOut reports a warning if the planned change would stop the requesting user from editing the ACLs. That
+// is the user on whose behalf gpcsd runs this process.
 func (c *Call) WarnIfACLsLockOut(p *Planned) {
 	if daemons, err := c.Daemons(); err == nil && daemons.As != nil && !daemons.As.Super() {
 		c.Report(command.ACLLockout(cib.Caller{User: daemons.As.Name, Groups: daemons.As.Groups}, p.First, p.Doc)...)

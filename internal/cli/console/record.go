@@ -7,18 +7,18 @@ import (
 	"gpcs/internal/api"
 )
 
-// recordTimeout limits how long the history may delay a command.
+// recordTimeout is the timeout for recording a command in the history.
 const recordTimeout = 2 * time.Second
 
-// pendingRecord is the history's record of a command that acts outside the CIB configuration.
+// pendingRecord is the history record of a command that does something other than edit the CIB configuration.
 type pendingRecord struct {
 	api.CommandRecord
 	began  time.Time
 	stored bool
 }
 
-// recorded runs an action outside the CIB configuration, and records the command in the history. stops and starts are
-// the nodes that leave or join the cluster. A command with several actions has one record.
+// recorded runs an action that is not a CIB edit, such as stopping a node, and records the command in the history.
+// stops and starts are the nodes that leave or join the cluster. A command with several actions has one record.
 //
 // The record is sent first, because the action may stop this node. If cluster services do not run here yet, it is sent
 // afterwards. The action runs even if the command cannot be recorded.
@@ -55,7 +55,7 @@ func (c *Call) sendRecord(ctx context.Context) {
 	}
 }
 
-// localNodeEffect returns the name of this node as one that a cluster command stops or starts, if it does either.
+// localNodeEffect returns this node's name in stops if the command stops the node, or in starts if it starts the node.
 func (c *Call) localNodeEffect(ctx context.Context, request api.ClusterCommand) (stops, starts []string) {
 	stopping := request.Do == "stop" || request.Do == "kill" || request.Do == "destroy"
 	if c.record != nil || c.HistoryLine == "" || request.Component == api.Qdevice || !stopping && request.Do != "start" {

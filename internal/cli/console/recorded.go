@@ -25,7 +25,7 @@ func (o *RecordedOutput) Write(data []byte) (int, error) {
 	return o.W.Write(data)
 }
 
-// Text returns the end of the output.
+// Text returns the most recent output, up to maxRecorded bytes.
 func (o *RecordedOutput) Text() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
