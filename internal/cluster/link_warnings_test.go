@@ -45,7 +45,7 @@ func TestInstalled_NodeThatIsStillHeardIsNotSilent(t *testing.T) {
 	}
 }
 
-// An unwatched peer counts as heard until the view that excludes it, even if it has crashed.
+// The detector treats an unwatched peer as alive until a view excludes it, even if the peer has crashed.
 func TestInstalled_UnwatchedNodeIsNotReportedAsHeard(t *testing.T) {
 	now, members := time.Now(), []membership.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
 	for self, want := range map[uint32][]uint32{1: {3}, 2: nil} {

@@ -12,7 +12,7 @@ import (
 )
 
 // detectorScript runs a detector through a script whose times are in milliseconds. Between the lines of the script, it
-// calls Check on schedule. Peers that a "beats" line has named send a heartbeat at each interval.
+// calls Check on schedule. Peers that are listed in a "beats" line send a heartbeat at each interval.
 type detectorScript struct {
 	t     *testing.T
 	j     *Detector
@@ -127,7 +127,7 @@ func TestDetector_IgnoresStallWithoutPeers(t *testing.T) {
 	}
 }
 
-// The shortest tolerable token follows from the worst heartbeat delay that any node has measured.
+// The suggested minimum token timeout is computed from the worst heartbeat delay that any node has measured.
 func TestDetector_JitterSuggestsToken(t *testing.T) {
 	const ms = time.Millisecond
 	for _, tc := range []struct{ own, told, want time.Duration }{

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Reason is the cause for which a link to a peer does not carry the cluster's traffic. The values appear in the API.
+// Reason is the reason why a link to a peer does not carry the cluster's traffic. The values appear in the API.
 type Reason string
 
 // The reasons that a Status can have.
@@ -66,7 +66,7 @@ func (m *Mesh) diagnose(ctx context.Context, p *peer) {
 	due := now-max(m.silentSinceLocked(p, now), m.runningSince) >= m.reportAfter() && now >= last.at+last.delay
 	link, starting := m.bestLinkLocked(p, now), m.detector.lease.Starting()
 	m.mu.Unlock()
-	if !due || starting { // a node of a large cluster is probably just slow to start, and the first view ends that state
+	if !due || starting { // before the first view, a peer in a large cluster is probably just slow to start
 		return
 	}
 	// Every release accepts a roster stream, and closing one has no effect on membership.
@@ -94,12 +94,13 @@ func (p *peer) lastHeard() (at time.Duration) {
 	return at
 }
 
-// silentSinceLocked is like lastHeard, but a peer does not count as silent while its heartbeats are meant to be rare.
+// silentSinceLocked is like lastHeard, but a peer does not count as silent while it sends heartbeats at the slow rate
+// (see pace.go).
 func (m *Mesh) silentSinceLocked(p *peer, now time.Duration) time.Duration {
 	return max(p.lastHeard(), m.detector.LastHeard(p.ID, now))
 }
 
-// trackStreamsLocked records since when each peer that exchanges heartbeats has had no working stream.
+// trackStreamsLocked records, for each peer that exchanges heartbeats, when it began to lack a working stream.
 // The heartbeat thread calls it at each beat.
 func (m *Mesh) trackStreamsLocked(now time.Duration) {
 	for _, p := range m.peers {

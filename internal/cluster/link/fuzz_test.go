@@ -108,8 +108,8 @@ func FuzzPeerFrame(f *testing.F) {
 	})
 }
 
-// A greeting is parsed before its sender is authenticated, so arbitrary input must be safe and must not pass as a
-// proof.
+// A greeting is parsed before its sender is authenticated, so arbitrary input must be safe and must not be accepted as
+// proof of the cluster key.
 func FuzzGreeting(f *testing.F) {
 	data, err := json.Marshal(greeting{From: membership.Peer{ID: 2, Incarnation: 7}, To: 1, Purpose: purposePeer, Proof: []byte("proof")})
 	if err != nil {

@@ -64,7 +64,7 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 	}
 }
 
-// deliverFromHeartbeatThread is deliver for the heartbeat thread. Handling events allocates memory, so the thread drops
+// deliverFromHeartbeatThread calls deliver on the heartbeat thread. Handling events allocates memory, so the thread drops
 // from real-time priority to the highest normal priority meanwhile. See alarm for the reason.
 func (m *Mesh) deliverFromHeartbeatThread(events []Event) {
 	if len(events) == 0 {
@@ -78,7 +78,7 @@ func (m *Mesh) deliverFromHeartbeatThread(events []Event) {
 }
 
 // nextRead returns the latest time at which the sockets must be read again. The limit also applies if heartbeats are
-// rare, because the roster's datagrams wait for the same read. The caller must hold m.mu.
+// infrequent, because roster datagrams arrive on the same sockets. The caller must hold m.mu.
 func (m *Mesh) nextRead(now time.Duration) time.Duration {
 	if now < m.fastPollUntil && !m.detector.lease.Starting() {
 		if len(m.opt.Nodes) > fewNodes {
@@ -198,8 +198,8 @@ func (m *Mesh) readAll(buf []byte) {
 	before := m.lastRead
 	m.mu.Unlock()
 	for link, conn := range sockets {
-		// Read at most about one receive buffer. Traffic that arrives faster than it is read cannot be heartbeats, and
-		// must not block the thread.
+		// Read at most about one receive buffer. A flood that arrives faster than it is read is not heartbeat traffic,
+		// and must not block the thread.
 		for range 4096 {
 			if conn == nil {
 				break

@@ -2,9 +2,9 @@ package link
 
 import "time"
 
-// The token timeout must outlast the delays of heartbeats in the network and on busy nodes. Each node measures that
-// delay whenever it hears a peer that is up, and reports its maximum in its own heartbeats. The cluster's jitter is the
-// maximum over all nodes in the last one to two days.
+// The token timeout must be longer than the delays of heartbeats in the network and on busy nodes. Each node measures
+// that delay whenever it hears a peer that is up, and reports its maximum in its own heartbeats. The cluster's jitter
+// is the maximum over all nodes in the last one to two days.
 const (
 	jitterSpan   = 24 * time.Hour
 	jitterMargin = 3

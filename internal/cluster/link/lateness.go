@@ -10,7 +10,7 @@ import (
 func (j *Detector) delayTolerance() time.Duration { return j.interval / 2 }
 func (j *Detector) catchUpDelay() time.Duration   { return j.interval * 6 / 5 }
 
-// slidingMax tracks the maximum of the measurements in a sliding window of one to two spans.
+// slidingMax tracks the maximum of the measurements over the current and the previous time span.
 type slidingMax struct {
 	current, previous time.Duration
 	currentStart      time.Duration // start of the current span

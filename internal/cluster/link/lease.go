@@ -99,9 +99,9 @@ func (m *Mesh) LoopRan(limit time.Duration) {
 	m.detector.LoopRan(m.now(), limit)
 }
 
-// A grant follows the fixed part of a heartbeat as 32-bit words, each after four zero bytes. Release cd97f134 reads that
-// area as pairs of a node id and a time, and ignores node id 0. Feature level 4 has only the first five words. The last
-// word holds flags.
+// A grant follows the fixed part of a heartbeat as 32-bit words, each preceded by four zero bytes. Release cd97f134
+// reads that area as pairs of a node id and a time, and ignores node id 0. Feature level 4 has only the first five
+// words. The last word holds flags.
 const (
 	grantWords    = 7
 	minGrantWords = 5

@@ -141,7 +141,7 @@ type peer struct {
 	nextResolve     time.Duration
 	resolveDelay    time.Duration
 	diagnosis       diagnosis
-	streamlessSince time.Duration // when the peer, while sending heartbeats, was first without a working stream; otherwise 0
+	streamlessSince time.Duration // start of the period with heartbeats but no working stream, or 0
 }
 
 // windows holds the replay windows for one incarnation of a peer.
@@ -201,7 +201,7 @@ type path struct {
 	packets PacketCounts
 
 	addressProblem error      // why the peer's name or route is unusable, as of the last lookup
-	otherVersion   netip.Addr // the peer's address of the IP version that is not in use, if it has one
+	otherVersion   netip.Addr // the peer's address in the unused IP version, if any
 	mtu            int        // MTU of the route at the last lookup; 0 if unknown
 	pieces         *pieceControl
 	probe          prober

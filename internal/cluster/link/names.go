@@ -140,7 +140,7 @@ func (m *Mesh) maintainOwnAddresses(ctx context.Context) {
 }
 
 func (m *Mesh) refreshOwnAddress(ctx context.Context, link int, host string, change Change) {
-	// current reports whether the link is still down and still configured as it was.
+	// current reports whether the link is still down and its configuration is unchanged.
 	current := func() bool {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -241,9 +241,9 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 	}
 }
 
-// followIPVersionLocked makes this node respond to a peer that is not up yet in the IP version of the heartbeat that has
-// just arrived. A release that ignores ip_version listens only on that version, and loses this node if it has to wait
-// for a lookup. The heartbeat thread calls it.
+// followIPVersionLocked switches a peer that is not up yet to the IP version of the heartbeat that has just arrived
+// from it. A release that ignores ip_version listens only on that version, and would declare this node lost during the
+// wait for a lookup. The heartbeat thread calls it.
 func (m *Mesh) followIPVersionLocked(p *peer, link int) {
 	current, other := p.addrs[link], p.paths[link].otherVersion
 	if !other.IsValid() || other.Is4() != m.arrivedOn.Is4() || other.Is4() == current.Addr().Is4() {
@@ -256,7 +256,7 @@ func (m *Mesh) followIPVersionLocked(p *peer, link int) {
 }
 
 // choosePeerAddress returns the first of a peer's addresses to which this node has a route, and the route's MTU.
-// If the link works only from the peer to this node, the peer listens on another of its addresses, and the one after
+// If the link works only from the peer to this node, the peer listens on another of its addresses, so the address after
 // current is tried. If no address has a route, the result is the first address together with an error.
 func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr, oneWay bool) (netip.Addr, int, error) {
 	var routable []netip.Addr

@@ -79,7 +79,7 @@ func TestChoosePeerAddress(t *testing.T) {
 	}
 }
 
-// The sockets bind to addresses that the host lacks, and the mesh does not run, so nothing is sent.
+// This test sends nothing: the sockets bind to addresses that the host does not have, and the mesh does not run.
 func TestOwnName_IsResolvedAgainWhileLinkIsDown(t *testing.T) {
 	m, _ := twoLinks(t)
 	change := m.opt.Change

@@ -11,9 +11,9 @@ import (
 // interval, and only a watched peer can be declared lost. In a small cluster, every node watches every other.
 //
 // In a large cluster, two members that are not grantors normally do not watch each other. They exchange one heartbeat
-// per slow period, so each node sends one such heartbeat per interval, whatever the size of the cluster. If anything
-// casts doubt on the peer, the node watches it, and the peer has a full token from then on. Each heartbeat says whether
-// its sender watches the receiver, so the two ends need not agree on the view.
+// per slow period, so each node sends one such heartbeat per interval, whatever the size of the cluster. If the node
+// suspects that the peer has failed, it starts to watch the peer, which then has a full token timeout to respond. Each
+// heartbeat says whether its sender watches the receiver, so the two ends need not agree on the view.
 
 // pace is the part of peerState that decides how often heartbeats are exchanged. The zero value watches the peer.
 type pace struct {
@@ -87,8 +87,8 @@ func (j *Detector) Beat() iter.Seq[uint32] {
 	}
 }
 
-// Slack returns how much older than usual the last heartbeats and acknowledgements of a peer may be, because they are
-// or recently were rare. It allows for one lost heartbeat.
+// Slack returns the extra age that is allowed for a peer's last heartbeat and acknowledgement if heartbeats are, or
+// recently were, sent at the slow rate. It allows for one lost heartbeat.
 func (j *Detector) Slack(id uint32, now time.Duration) time.Duration {
 	switch s := j.peers[id]; {
 	case s == nil:
@@ -109,8 +109,8 @@ func (s *peerState) silentSince(last, now time.Duration) time.Duration {
 	return max(last, s.watchedSince)
 }
 
-// timeoutAt returns when a peer times out if it was last known to be reachable at the time last. It must have been
-// watched for a token by then.
+// timeoutAt returns when a peer times out if it was last known to be reachable at the time last. A peer times out only
+// after it has been watched for a full token timeout.
 func (j *Detector) timeoutAt(s *peerState, last, now time.Duration) time.Duration {
 	return max(last+j.silenceTimeout(), s.silentSince(0, now)+j.token)
 }

@@ -197,7 +197,7 @@ func TestPace_ToleratesLostSlowHeartbeat(t *testing.T) {
 	}
 }
 
-// Fencing waits for a time after a node was last heard, so a rare heartbeat must not shorten that wait.
+// The wait before fencing starts when a node was last heard. The slow heartbeat rate must not shorten that wait.
 func TestPace_UnwatchedPeerCountsAsHeard(t *testing.T) {
 	n := newDetectorNet(t, 16)
 	for id := uint32(4); id < 16; id++ {
@@ -207,8 +207,8 @@ func TestPace_UnwatchedPeerCountsAsHeard(t *testing.T) {
 	}
 }
 
-// Mesh renews its doubt after each beat while a stream is stalled. The timeouts of the links must return to normal then,
-// also if the peer acknowledges each heartbeat before the next beat.
+// While a stream is stalled, Mesh calls Doubt after each beat. The link timeouts must then return to normal, even if
+// the peer acknowledges each heartbeat before the next beat.
 func TestPace_RepeatedDoubtEndsSlack(t *testing.T) {
 	n := newDetectorNet(t, 16)
 	self, peer := n.nodes[8], n.nodes[9]
@@ -223,7 +223,7 @@ func TestPace_RepeatedDoubtEndsSlack(t *testing.T) {
 	}
 }
 
-// "crmadmin --status" relies on this to tell a live member from one that has just crashed.
+// "crmadmin --status" relies on a prompt acknowledgement to distinguish a live member from one that has just crashed.
 func TestPace_DoubtedPeerAcknowledgesPromptly(t *testing.T) {
 	n := newDetectorNet(t, 64)
 	asked := n.now

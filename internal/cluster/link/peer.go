@@ -101,7 +101,7 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 	}
 }
 
-// dial replaces the stream with a peer's incarnation, or creates it.
+// dial opens a new stream to the given incarnation of a peer. The new stream replaces any existing one.
 func (m *Mesh) dial(ctx context.Context, p *peer, incarnation uint64) error {
 	defer m.awaitStartSlot(ctx)()
 	m.mu.Lock()
@@ -140,7 +140,8 @@ func (m *Mesh) probeHost(ctx context.Context, p *peer) error {
 	return errors.New("the host responds, but its cluster services do not yet")
 }
 
-// installStream makes an authenticated connection the stream with its peer, and retransmits the unconfirmed messages.
+// installStream installs an authenticated connection as the peer's current stream, and retransmits the unconfirmed
+// messages.
 // via.link is -1 if the peer dialled.
 func (m *Mesh) installStream(p *peer, conn net.Conn, hello greeting, via route) {
 	id := streamIDOf(conn)
@@ -160,7 +161,7 @@ func (m *Mesh) installStream(p *peer, conn net.Conn, hello greeting, via route) 
 	p.stream, p.lastStreamID = s, id
 	wasQUIC := old != nil && old.transport == overQUIC
 	if tcp := tcpSocketOf(conn); tcp != nil {
-		// Heartbeats detect a dead peer. Keepalives on all streams would be traffic that grows with the square of the size.
+		// Heartbeats detect a dead peer. Keepalive traffic on all streams would grow with the square of the cluster size.
 		_ = tcp.SetKeepAlive(false)
 		m.background(func() { m.watchProgress(p, s, tcp) })
 	}
@@ -286,7 +287,7 @@ func (m *Mesh) SendApp(to uint32, kind string, payload []byte) error {
 	return nil
 }
 
-// StreamPostponed calls Detector.StreamPostponed.
+// StreamPostponed reports whether the stream to a peer is not needed yet; see Detector.StreamPostponed.
 func (m *Mesh) StreamPostponed(id uint32) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -294,8 +295,8 @@ func (m *Mesh) StreamPostponed(id uint32) bool {
 }
 
 // Forget discards the messages that a peer has not confirmed. Call it when a view without the peer is installed, not
-// when the peer goes down. If only one side loses the other and it returns before a view change, no view would reveal
-// that messages were lost.
+// when the peer goes down. A peer that only this node considers down can return without a view change, and the loss of
+// messages would then go unnoticed.
 func (m *Mesh) Forget(id uint32) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

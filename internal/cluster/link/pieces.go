@@ -34,13 +34,14 @@ func splitPacket(number uint16, packet []byte) (pieces [piecesPerPacket][]byte) 
 	return pieces
 }
 
-// reassembly collects the pieces of one packet of a sender. A piece of another packet discards them.
+// reassembly collects the fragments of one packet from a sender. They are discarded if a fragment of another packet
+// arrives.
 type reassembly struct {
 	number [2]byte
 	pieces [piecesPerPacket][]byte
 }
 
-// add copies a piece. It returns the packet if that is now complete, and nil otherwise.
+// add copies a piece. It returns the packet if all pieces have arrived, and nil otherwise.
 func (r *reassembly) add(piece []byte) []byte {
 	if len(piece) <= pieceHeaderSize || piece[2] >= piecesPerPacket {
 		return nil

@@ -13,8 +13,8 @@ import (
 // on their heartbeats alone.
 //
 // Either end can end the postponement, and says so in its heartbeats. It does that as soon as anything could depend on
-// the stream, and otherwise within about n tokens of its first view. Messages are lost meanwhile, as they are while a
-// stream is broken.
+// the stream, and otherwise within about n token timeouts of its first view. Messages are lost meanwhile, as they are
+// while a stream is broken.
 
 // postponement is the part of peerState that decides whether the stream can wait.
 type postponement struct {
@@ -28,14 +28,14 @@ type postponement struct {
 
 const (
 	// hubWaitTokens is how long a starting node waits for a hub before it connects to all peers. If it exchanges heartbeats
-	// with a hub, it waits one more token per peer.
+	// with a hub, it waits one additional token timeout per peer.
 	hubWaitTokens = membership.HubWaitTokens
-	// settleTokens is the time from the first view to the first postponed connection.
+	// settleTokens is the number of token timeouts from the first view to the first postponed connection.
 	settleTokens = 5
 )
 
-// StreamPostponed reports whether neither this node nor a peer needs their stream yet. If it is true, the peer's daemon
-// has never had a stream with this node.
+// StreamPostponed reports whether the stream to a peer is postponed, because neither end needs it yet. If it is true,
+// the peer's daemon has never had a stream with this node.
 func (j *Detector) StreamPostponed(id uint32) bool {
 	s := j.peers[id]
 	return s != nil && s.isPostponed()
@@ -80,8 +80,8 @@ func (j *Detector) canPostpone(s *peerState, now time.Duration) bool {
 // lacksFirstStream reports whether the peer is up although it has never had a stream.
 func (s *peerState) lacksFirstStream() bool { return s.up != 0 && s.connected == 0 }
 
-// detectExit treats the silence of a peer without a stream like a closed stream. The peer's daemon would otherwise get no
-// grace time for a restart.
+// detectExit treats the silence of a peer without a stream like a closed stream. The peer's daemon would otherwise get
+// no grace period for a restart.
 func (j *Detector) detectExit(s *peerState, now time.Duration) {
 	if s.lacksFirstStream() && s.streamClosedAt == 0 && now-s.silentSince(s.heard, now) >= j.token/2 {
 		s.needsStream, s.streamClosedAt, s.refusedAt = true, now, 0
@@ -91,9 +91,9 @@ func (j *Detector) detectExit(s *peerState, now time.Duration) {
 // lastMessageCopies is how often SendLast sends a datagram, because nothing retransmits it.
 const lastMessageCopies = 3
 
-// SendLast is Send for the short message with which this node leaves. If the peer's first stream is still missing, the
-// message is sent in datagrams, and may arrive more than once. Connecting instead would cost n² handshakes when a whole
-// cluster stops.
+// SendLast is like Send, but for the short message that announces that this node is leaving. If the peer's first stream
+// is still missing, the message is sent in datagrams, and may arrive more than once. Connecting instead would cost n²
+// handshakes when a whole cluster stops.
 func (m *Mesh) SendLast(to membership.Peer, payload []byte) {
 	m.Send(to, payload)
 	m.mu.Lock()
@@ -117,8 +117,8 @@ func (j *Detector) trackStart(now time.Duration) {
 	}
 }
 
-// hasSettled reports whether the start of a large cluster is over for this node. The nodes reach that point one after
-// another. It is always true in a small cluster.
+// hasSettled reports whether this node has finished the startup phase of a large cluster. The nodes reach that point
+// one after another. It is always true in a small cluster.
 func (j *Detector) hasSettled(now time.Duration) bool {
 	turn := time.Duration(j.selfID % uint32(len(j.byID)+1))
 	return !j.lease.Starting() && (j.firstViewAt == 0 || now-j.firstViewAt >= settleTokens*j.token+turn*j.token/4)

@@ -49,7 +49,7 @@ func (n *startingNet) installView() {
 	}
 }
 
-// check verifies the number of streams, and that the nodes from the id first on are all up for each other.
+// check verifies the number of streams, and that all nodes with an id of at least first see each other as up.
 func (n *startingNet) check(t *testing.T, when string, first uint32, streams int) {
 	t.Helper()
 	if len(n.streams) != streams {

@@ -6,9 +6,9 @@ import (
 )
 
 // Heartbeats are small, so they pass a link that silently drops large frames (an MTU black hole). To find such a
-// link, the heartbeat thread occasionally sends a probe of the link's MTU, followed by a small query. The reply names
-// the probe that arrived last. Only a reply counts as evidence, so an outage or a release that ignores these kinds of
-// datagram never looks like a black hole.
+// link, the heartbeat thread occasionally sends a probe of the link's MTU, followed by a small query. The reply
+// identifies the last probe that arrived. Only a reply counts as evidence, so an outage or a release that ignores these
+// kinds of datagram never looks like a black hole.
 //
 //	probe: kind u8 | round u32 | padding
 //	query: kind u8 | round u32 | sender's MTU u16 | sender's verdict u8
@@ -34,7 +34,7 @@ type prober struct {
 	confirmed   uint32        // round number of the last probe that reached the peer
 	received    uint32        // round number of the last probe from the peer
 	misses      int           // replies in a row that confirmed no new probe
-	// peerMTU is 0 until the peer sends a query or reply. Peers that do so also accept QUIC.
+	// peerMTU is 0 until the peer sends a query or reply. A peer that sends either also accepts QUIC.
 	peerMTU     int
 	peerVerdict bool // true if the peer reports that its probes to this node are lost
 }
@@ -59,7 +59,7 @@ func (p *peer) proberOf(link int) *prober {
 	return probe
 }
 
-// sendProbesLocked starts the rounds that are due on working links. The heartbeat thread calls it at each beat.
+// sendProbesLocked sends the MTU probes that are due on working links. The heartbeat thread calls it at each beat.
 func (m *Mesh) sendProbesLocked(now time.Duration) {
 	for _, p := range m.peers {
 		if m.detector.StreamPostponed(p.ID) {

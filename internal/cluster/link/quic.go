@@ -67,7 +67,7 @@ func listenQUIC(t *tunnel) (*quicEndpoint, error) {
 	return e, nil
 }
 
-// close ends all connections. It must be called while the sockets are open: a peer grants this node the grace time
+// close ends all connections. It must be called while the sockets are open: a peer grants this node the grace period
 // for a restart only if it has seen the stream end.
 func (e *quicEndpoint) close() {
 	_ = e.listener.Close()
@@ -143,7 +143,7 @@ func (c *quicConn) Close() error {
 	return nil
 }
 
-// awaitClose closes the connection after Close was called, or at once when closing is done.
+// awaitClose closes the connection after Close was called, or immediately when the closing context is cancelled.
 func (c *quicConn) awaitClose(closing context.Context) {
 	defer func() { _ = c.conn.CloseWithError(0, "") }()
 	select {

@@ -109,7 +109,7 @@ func (m *Mesh) peerRoutesLocked(p *peer, incarnation uint64, now time.Duration) 
 	case s.isStalled() || s.link < 0 || s.link >= len(p.paths) || !p.paths[s.link].works(now, m.linkTimeout()):
 		return m.routesLocked(p, now)
 	}
-	// The stream works, so only an improvement may replace it.
+	// The stream works, so replace it only with one on a better route.
 	return slices.DeleteFunc(m.routesLocked(p, now), func(r route) bool { return r.link != best || r == route{s.link, s.transport} })
 }
 

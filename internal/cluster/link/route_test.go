@@ -287,7 +287,7 @@ func TestTunnel_RejectsDatagramsWithoutTheKey(t *testing.T) {
 	}
 }
 
-// The tunnel shares the port through SO_REUSEPORT, which must not let a second daemon in.
+// The tunnel shares the port through SO_REUSEPORT, but a second daemon must still fail to bind to it.
 func TestNew_FailsIfPortIsInUse(t *testing.T) {
 	first, _ := twoLinks(t)
 	if second, err := New(first.opt); err == nil {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// On a busy machine, the heartbeat thread may read datagrams late. They count from their arrival time, not from the
-// time of the read.
+// On a busy machine, the heartbeat thread may read datagrams late. They are timestamped with their arrival time, not
+// with the time of the read.
 func TestReadAll_UsesArrivalTime(t *testing.T) {
 	m, remote := twoLinks(t)
 	m.lastRead = m.now()

@@ -14,7 +14,7 @@ type streamID [8]byte
 func streamIDOf(conn net.Conn) (id streamID) {
 	if secure, ok := conn.(secureConn); ok {
 		state := secure.ConnectionState()
-		// This cannot fail, because the key proof has already exported from this session.
+		// This cannot fail, because keying material was already exported from this session for the key proof.
 		exported, _ := state.ExportKeyingMaterial("EXPORTER-gpcs-stream-id", nil, len(id))
 		copy(id[:], exported)
 	}
@@ -55,16 +55,16 @@ func sampleProgress(conn syscall.Conn) (sample sendProgress) {
 	return sample
 }
 
-// stallTimeout returns how long a peer's kernel may acknowledge nothing before the stream is replaced. A member has
-// half a token timeout to respond to a proposal, and the new stream must be up by then. The minimum is above TCP's
-// delayed ACK.
+// stallTimeout returns how long sent data may remain unacknowledged by the peer's kernel before the stream is replaced.
+// A member has half a token timeout to respond to a proposal, and the new stream must be up by then. The minimum is
+// above TCP's delayed ACK.
 func stallTimeout(token, rtt time.Duration) time.Duration {
 	return max(token*3/20, 100*time.Millisecond) + 2*rtt
 }
 
 // watchProgress marks a TCP stream as stalled while the data that this node sends is not acknowledged.
 // It relies on the kernel's acknowledgements, so a peer that is merely busy does not look stalled. It runs only after
-// a write, and checks when the heartbeat thread wakes the process anyway.
+// a write, and aligns its checks with the heartbeats to avoid extra wakeups.
 func (m *Mesh) watchProgress(p *peer, s *stream, conn syscall.Conn) {
 	for {
 		select {
@@ -95,8 +95,8 @@ func (m *Mesh) watchProgress(p *peer, s *stream, conn syscall.Conn) {
 	}
 }
 
-// sendStallNotice asks a peer that dials this node to replace the last stream between them. While the peer has nothing
-// to send, it cannot detect by itself that the stream has stalled or broken.
+// sendStallNotice asks a peer to replace its most recent stream to this node. It is used if the peer is the dialling
+// end. While the peer has nothing to send, it cannot detect by itself that the stream has stalled or broken.
 func (m *Mesh) sendStallNotice(p *peer) {
 	m.mu.Lock()
 	id, link := p.lastStreamID, m.bestLinkLocked(p, m.now())

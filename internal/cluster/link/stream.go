@@ -70,7 +70,7 @@ func (m *Mesh) connect(ctx context.Context, p *peer, purpose string, plan func(n
 const maxHandshakes = 4
 
 // acquireHandshakeSlot waits until fewer than maxHandshakes are in progress, and returns a function that releases the
-// slot. It waits at most a quarter of a token, so that unresponsive peers cannot block other handshakes.
+// slot. It waits at most a quarter of the token timeout, so that unresponsive peers cannot block other handshakes.
 func (m *Mesh) acquireHandshakeSlot(ctx context.Context) (release func()) {
 	timeout := time.NewTimer(m.token() / 4)
 	defer timeout.Stop()
@@ -85,7 +85,7 @@ func (m *Mesh) acquireHandshakeSlot(ctx context.Context) (release func()) {
 
 // awaitStartSlot lets only one connection attempt run at a time while a large cluster is starting, and returns a function
 // that ends the attempt. All pairs of nodes connect then. If the nodes share a machine, concurrent attempts would time out
-// and be repeated, so that no view would ever form. The attempt's timeout begins only when it has the slot.
+// and be repeated, so that no view would ever form. An attempt's timeout starts only after it has acquired the slot.
 func (m *Mesh) awaitStartSlot(ctx context.Context) (release func()) {
 	m.mu.Lock()
 	starting := m.detector.lease.Starting()

@@ -160,7 +160,7 @@ func TestStream_RejectsManInTheMiddle(t *testing.T) {
 	}
 }
 
-// Unconfirmed messages are retransmitted to a lost peer if it returns before a view without it is installed. After such
+// Unconfirmed messages are retransmitted to a lost peer if it returns before a view excludes it. After such
 // a view, they are discarded.
 func TestSendApp_RetransmitsUntilPeerIsForgotten(t *testing.T) {
 	m := testMesh(t, 1, "secret", "alpha", nil)

@@ -34,7 +34,7 @@ type stream struct {
 
 	transport transport
 	wrote     chan struct{} // wakes watchProgress
-	// stalled is true while watchProgress finds that this node's data is not acknowledged. peerStalled is set by the
+	// stalled is set by watchProgress while this node's data is not being acknowledged. peerStalled is set by the
 	// peer's stall notice and never cleared.
 	stalled, peerStalled atomic.Bool
 }
