@@ -40,7 +40,7 @@ func AwaitingConfirmation(doc *cib.Document, id string) (*cib.Unconfirmed, error
 	u := doc.Unconfirmed()
 	if u == nil || id != "" && !slices.Contains(u.Changes, id) {
 		return nil, Errorf("NOTHING_TO_CONFIRM", nil, "%s awaiting confirmation. %s was confirmed or rolled back; see 'pcs history'",
-			choose(id == "", "no change is", "change '"+id+"' is not"), choose(id == "", "Any earlier one", "If it ever was, it"))
+			choose(id == "", "no change is", "change '"+id+"' is not"), choose(id == "", "Any earlier change", "If it was pending, it"))
 	}
 	return u, nil
 }

@@ -49,7 +49,7 @@ type RepairNodes struct {
 	Repair api.Repair
 }
 
-// CommandLine implements Described. The command applies the repairs of all findings.
+// CommandLine implements Described. Unlike the request, that command repairs all findings.
 func (RepairNodes) CommandLine() Line { return pcs("doctor").flag("--fix", true) }
 
 // AffectsResources implements NodeChange.

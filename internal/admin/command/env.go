@@ -70,8 +70,8 @@ type CIBAccess interface {
 	ConfirmChange(ctx context.Context, id string) (*cib.Unconfirmed, error)
 	// WaitIdle reports whether the cluster finished all actions within the timeout.
 	WaitIdle(ctx context.Context, timeout time.Duration) (bool, error)
-	// ClusterView returns the status of the cluster. If the cluster is stopped on this node, it returns the argument
-	// stopped as its error.
+	// ClusterView returns the status of the cluster. If the cluster is stopped on this node, it returns the error
+	// passed in stopped.
 	ClusterView(ctx context.Context, stopped error) (*status.View, error)
 }
 

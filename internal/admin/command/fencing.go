@@ -41,8 +41,8 @@ type DeleteLevels struct {
 	Filter admin.Level
 	// IgnoreMissing suppresses the error if no level matches.
 	IgnoreMissing bool
-	// TargetMayBeDevice makes the target name be read as a comma-separated list of devices if no level exists for a
-	// node with that name.
+	// TargetMayBeDevice treats the target name as a comma-separated list of devices if no level exists for a node with
+	// that name.
 	TargetMayBeDevice bool
 }
 

@@ -64,8 +64,8 @@ func ResumeWarnings(before, after *cib.Document, now time.Time) report.List {
 // leftRunningTimeout limits the request for the CIB, because a node must be able to stop without a DC.
 const leftRunningTimeout = 2 * time.Second
 
-// leftRunning calls the function found for each of the given nodes that has active resources that the cluster will not
-// stop. It does nothing if the CIB is not available.
+// leftRunning calls the function found for each of the given nodes on which the cluster will leave resources running.
+// It does nothing if the CIB is not available.
 func leftRunning(ctx context.Context, env Env, nodes []string, found func(n *model.Node, ids []string)) {
 	ctx, cancel := context.WithTimeout(ctx, leftRunningTimeout)
 	defer cancel()

@@ -243,7 +243,7 @@ func TestChange_ChecksItsOutcome(t *testing.T) {
 	}
 }
 
-// sequence runs a preparation, whose writes are not counted, and then the change under test.
+// sequence runs a setup change, whose writes are not counted, and then the change under test.
 type sequence struct {
 	Change
 	preparation Change

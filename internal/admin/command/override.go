@@ -12,8 +12,9 @@ import (
 // CodeCannotExpire is the report code for a duration that the request or the cluster cannot honour.
 const CodeCannotExpire = "OVERRIDE_CANNOT_EXPIRE"
 
-// expiring wraps an edit that begins overrides, so that they end after a duration. If duration is zero, the overrides
-// are permanent, even if they had an expiry. targets returns the overrides that the edit begins in a CIB.
+// expiring wraps an edit that sets overrides, such as standby or a ban, so that they expire after duration. If duration
+// is zero, the overrides are permanent, even if they had an expiry. targets returns the overrides that the edit sets in
+// a CIB.
 func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Document) []cib.OverrideTarget) Edit {
 	return func(doc *cib.Document) report.List {
 		var reports report.List
@@ -37,8 +38,8 @@ func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Docu
 	}
 }
 
-// refuseDuration returns an error if a request that does not begin an override has a duration. allowed names the
-// requests that accept one.
+// refuseDuration returns an error if duration is set. It is for requests that do not support --for. allowed tells the
+// user where --for is valid.
 func refuseDuration(duration time.Duration, allowed string) error {
 	if duration == 0 {
 		return nil

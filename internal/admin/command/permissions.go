@@ -16,7 +16,7 @@ import (
 // maxHolderName is the maximum length of a user or group name in bytes. It equals Linux's LOGIN_NAME_MAX.
 const maxHolderName = 256
 
-// codeLockout is the report code of a change with which users take their own access away.
+// codeLockout is the report code for a change that would revoke the caller's own access.
 const codeLockout = "OWN_ACCESS_WOULD_BE_LOST"
 
 // SetPermission replaces the pcsd permissions of one user or group. An empty Allow removes the entry.

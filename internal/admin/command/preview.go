@@ -35,8 +35,8 @@ func AssumeStop(ctx context.Context, env Env, nodes []string) error {
 	if !lost {
 		return nil
 	}
-	// The nodes hand over their resources before they leave. That affects the result only if the resources then
-	// keep running.
+	// The nodes hand over their resources before they leave. The handover affects the result only if the remaining
+	// partition freezes, which keeps the resources running.
 	if frozen {
 		if _, err := env.WaitIdle(ctx, 0); err != nil {
 			return err

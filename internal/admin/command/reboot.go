@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/base/report"
 )
 
-// RebootAccess reaches the rolling reboots of the local daemon.
+// RebootAccess queries and controls rolling reboots through the local daemon.
 type RebootAccess interface {
 	RebootHosts(context.Context) ([]api.RebootHost, error)
 	// ControlReboot sends a request to the local daemon. In a preview it only records plan.
@@ -59,7 +59,7 @@ func (r RollingReboot) Run(ctx context.Context, env Env) error {
 
 const codeRebootRefused = "ROLLING_REBOOT_REFUSED"
 
-// planReboot checks a request as the daemon will, and simulates it.
+// planReboot validates a request with the same checks as the daemon, and simulates the reboots.
 func planReboot(ctx context.Context, env Env, request api.RebootRequest) (plans []reboot.NodePlan, err error) {
 	c := reboot.Cluster{Now: env.Clock()}
 	if c.Doc, err = env.LiveCIB(ctx); err != nil {

@@ -63,7 +63,8 @@ func forgetNodes(ctx context.Context, env Env, nodes []string) error {
 }
 
 // StopBeforeDelete stops the active primitives that would be deleted with ids, and then applies remove unless it is
-// nil. If a step fails, it restores their target-roles. Otherwise it returns the target-roles that it has changed.
+// nil. If a step fails, it restores the target-roles of those primitives. Otherwise it returns the target-roles that it
+// has changed.
 func StopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (admin.TargetRoles, error) {
 	before, err := observe(ctx, env)
 	if err != nil {

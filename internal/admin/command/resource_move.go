@@ -227,7 +227,7 @@ func (r MoveResource) Run(ctx context.Context, env Env) error {
 }
 
 // checkPossible fails if the resource would not move, or would move back when the constraint is removed. A failed
-// move would interrupt the service twice. If the move lasts only when the agent changes its promotion scores,
+// move would interrupt the service twice. If the move is permanent only if the agent changes its promotion scores,
 // checkPossible returns the edit that simulates that change.
 func (r MoveResource) checkPossible(env Env, before *snapshot, c admin.MoveConstraint, constrain, release Edit) (func(*cib.Document), error) {
 	running := before.running(r.Resource)

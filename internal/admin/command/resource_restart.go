@@ -185,7 +185,7 @@ func (r RestartResource) isSettled(affected instances, now *snapshot) bool {
 	})
 }
 
-// awaitStart waits until everything that the restart stopped is running again.
+// awaitStart waits until all instances that the restart stopped are running again.
 func (r RestartResource) awaitStart(ctx context.Context, env Env, before *snapshot, affected instances) error {
 	deadline := time.Now().Add(min(cmp.Or(r.Timeout, DefaultWaitTimeout), promotionTimeout))
 	isStarted := func(now *snapshot) bool {

@@ -22,7 +22,7 @@ type snapshot struct {
 	now     time.Time
 	// reliable is false if the prediction depends on more than the success of each action. For example, agents set
 	// promotion scores, and a remote node reports its resources only once it is connected. Only a move is ever rejected
-	// because of an unreliable prediction.
+	// on the basis of an unreliable prediction.
 	reliable bool
 	// changesConnection is true if the prediction includes an action on the connection to a remote or guest node.
 	changesConnection bool
@@ -65,8 +65,8 @@ func (s *snapshot) predict(env Env, edit Edit) (*snapshot, error) {
 		changesConnection: s.changesConnection || slices.ContainsFunc(forecast.Actions, onConnection)}, nil
 }
 
-// scoresOfSwitchover returns an edit after which each instance that was promoted since before has exchanged promotion
-// scores with the instance that it replaced. Agents such as pgsqlms and Stateful give the promoted instance the highest
+// scoresOfSwitchover returns an edit that swaps the promotion scores of each newly promoted instance and the instance
+// that was promoted in the snapshot before. Agents such as pgsqlms and Stateful give the promoted instance the highest
 // score. The edit is only for simulations.
 func (s *snapshot) scoresOfSwitchover(before *snapshot) func(*cib.Document) {
 	return func(doc *cib.Document) {

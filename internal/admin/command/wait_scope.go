@@ -15,8 +15,8 @@ import (
 )
 
 // bystanders holds the IDs of the top-level resources that a command need not wait for. They already had pending
-// actions before the command, and nothing links them to the command's resources. Whatever the command itself causes is
-// therefore still awaited.
+// actions before the command, and nothing links them to the command's resources. The command therefore still waits for
+// every action that it causes.
 type bystanders map[string]bool
 
 // findBystanders returns the bystanders of a command on the resources ids. doc is the CIB before the command's change.
@@ -68,8 +68,8 @@ func busyResources(doc *cib.Document, now time.Time) (map[string]bool, bool) {
 	return busy, true
 }
 
-// linkedIDs returns ids and everything that a chain of groups, clones, bundles, templates, tags and constraints between
-// resources connects with them.
+// linkedIDs returns ids and all IDs that are linked to them, directly or transitively, by groups, clones, bundles,
+// templates, tags, or constraints between resources.
 func linkedIDs(doc *cib.Document, ids []string) map[string]bool {
 	links := map[string][]string{}
 	link := func(a, b string) {
@@ -118,7 +118,7 @@ func (b bystanders) waitIdle(ctx context.Context, env Env, timeout time.Duration
 		}
 		doc, err := env.ReadCIB(ctx)
 		if err != nil {
-			continue // for example during the election of a DC; WaitIdle reports a lasting failure
+			continue // for example during the election of a DC; WaitIdle reports a persistent error
 		}
 		if busy, _ := busyResources(doc, env.Clock()); len(busy) > 0 {
 			if maps.DeleteFunc(busy, func(id string, _ bool) bool { return b[id] }); len(busy) == 0 {

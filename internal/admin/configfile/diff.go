@@ -74,7 +74,7 @@ func (x *exporter) show(n *yaml.Node) string {
 	return oneLine(x.replaceSecrets(n, func(string) string { return "(secret)" }))
 }
 
-// identity returns a text that is equal for two nodes if they have the same content, including their secrets.
+// identity returns a comparison key. Two nodes have the same key if they have the same content, including secrets.
 func (x *exporter) identity(n *yaml.Node) string {
 	return oneLine(x.replaceSecrets(n, func(secret string) string { return secret }))
 }

@@ -48,7 +48,8 @@ func Secrets(doc *cib.Document, private redact.PrivateParameters) map[string]str
 type exporter struct {
 	root    *yaml.Node
 	secrets *redact.Secrets
-	// referenced holds the IDs that other elements refer to. Other IDs are omitted, unless they name the element.
+	// referenced holds the IDs that other elements refer to. The export omits other IDs, unless they serve as the
+	// element's name.
 	referenced map[string]bool
 	// usesClusterName is true if a rule depends on the cluster's name.
 	usesClusterName bool
@@ -197,7 +198,7 @@ func (x *exporter) isImplied(e *cib.Element, key string) bool {
 	return false
 }
 
-// defaultInterval is the interval of an operation other than a monitor if the file gives none.
+// defaultInterval is the default interval of operations other than monitor.
 const defaultInterval = "0s"
 
 func (x *exporter) field(f field, list []*cib.Element) *yaml.Node {

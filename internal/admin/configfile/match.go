@@ -17,7 +17,7 @@ var matchers = []func(e *cib.Element, wanted bool) string{idKey, contentKey, loo
 func match(wanted, existing []*cib.Element) []*cib.Element {
 	matches := make([]*cib.Element, len(wanted))
 	taken := map[*cib.Element]bool{}
-	// The file does not show empty sets, so a set with values is the better match.
+	// Export omits empty sets, so prefer the sets that have values.
 	existing = slices.Concat(slices.DeleteFunc(slices.Clone(existing), isEmptySet),
 		slices.DeleteFunc(slices.Clone(existing), func(e *cib.Element) bool { return !isEmptySet(e) }))
 	for _, keyOf := range matchers {

@@ -20,8 +20,8 @@ type Merged struct {
 	ClusterOwned []*cib.Element
 }
 
-// Merge changes the configuration of doc so that it has everything that the file lists. If prune is true, Merge also
-// deletes what the file does not list, except for cluster nodes and the properties that the cluster maintains. It
+// Merge changes the configuration of doc to include everything in the file. If prune is true, Merge also deletes the
+// elements that the file does not list, except for cluster nodes and the properties that the cluster maintains. It
 // raises the schema version if the result needs that. After an error, which is an *Error, doc must be discarded.
 func (f *File) Merge(doc *cib.Document, prune bool) (Merged, error) {
 	m := &merger{file: f, prune: prune, ids: edit.NewIDs(doc), resources: map[string]*cib.Element{},

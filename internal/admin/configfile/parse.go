@@ -51,7 +51,7 @@ func (e *Error) Error() string {
 
 // File is a parsed configuration file.
 type File struct {
-	// config is the file as a <configuration> element. Only the IDs that the file gives are set.
+	// config is the file as a <configuration> element. Elements have an ID only if the file specifies one.
 	config *cib.Element
 	lines  map[*cib.Element]int
 	// unset maps each attribute that refers to an unset environment variable to the name of the variable.

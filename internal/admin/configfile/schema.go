@@ -54,7 +54,7 @@ func fieldSchema(definitions object, f field) object {
 	var choices []any
 	for _, tag := range f.tags {
 		if definitions[tag] == nil {
-			definitions[tag] = true // a rule contains rules
+			definitions[tag] = true // placeholder that ends the recursion, because rules can be nested
 			definitions[tag] = elementSchema(definitions, tag, f.form == formNamed)
 		}
 		choices = append(choices, definition(tag))

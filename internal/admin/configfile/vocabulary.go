@@ -19,7 +19,7 @@ const (
 	formPairs             // a mapping of names to values
 )
 
-// field is a key of a mapping that holds child elements.
+// field describes a YAML key whose value holds the child elements of a CIB element.
 type field struct {
 	key  string
 	form form

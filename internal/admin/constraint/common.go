@@ -27,7 +27,7 @@ func cloneOrBundleOf(e *cib.Element) *cib.Element {
 	return nil
 }
 
-// multiInstance returns the message that a constraint should refer to the enclosing clone or bundle, not to the
+// multiInstance returns the message that tells the user to constrain the enclosing clone or bundle instead of the
 // resource id.
 func multiInstance(id string, outer *cib.Element) string {
 	kind := edit.TagName(outer.Tag)

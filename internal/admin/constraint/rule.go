@@ -9,8 +9,8 @@ import (
 )
 
 // AddRule adds a rule to a location constraint and removes the constraint's node and score attributes. Schema 4.0 and
-// later allow only one rule per constraint, so there an additional rule is put in a new constraint, which is
-// equivalent.
+// later allow only one rule per constraint, so with those schemas an additional rule goes into a new constraint, which
+// has the same effect.
 func AddRule(doc *cib.Document, id string, options edit.Pairs, expression string, force bool) report.List {
 	out := upgrade.EnsureSchemaNew(doc, 3, 9)
 	e, missing := edit.LookUp(doc, id, "rsc_location")

@@ -57,7 +57,7 @@ func anyNodeHas(doc *cib.Document, name string) bool {
 	})
 }
 
-// Readable returns the attributes that c could read if they were transient attributes in doc.
+// Readable returns the attributes that the ACLs would allow c to read if they were transient attributes in doc.
 // It returns all of them if c is nil.
 func (p PrivateAttributes) Readable(doc *cib.Document, c *cib.Caller) PrivateAttributes {
 	if c == nil || len(p) == 0 {

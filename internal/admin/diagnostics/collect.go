@@ -45,7 +45,8 @@ const (
 	commandTimeout = 10 * time.Second
 )
 
-// Files holds the collected files by name in Text. Missing describes each item that could not be collected.
+// Files is the result of a collection. Text maps file names to contents. Missing describes each item that could not be
+// collected.
 type Files struct {
 	Text    map[string][]byte
 	Missing []string
