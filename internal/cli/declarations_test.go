@@ -105,7 +105,7 @@ func TestExamples_ParseAndNameTheirCommand(t *testing.T) {
 }
 
 // The examples that work on a CIB file are also run, which checks their arguments.
-// They may fail because the CIB lacks what they name, but not with a usage error.
+// They may fail because the CIB lacks the elements that they name, but not with a usage error.
 func TestExamples_HaveValidArguments(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "cib.xml")
@@ -132,8 +132,7 @@ func TestExamples_HaveValidArguments(t *testing.T) {
 	})
 }
 
-// An option that is added without Exact, or one that no command declares any
-// more, changes what the abbreviations in existing scripts mean.
+// Adding an option without Exact, or removing an option, can change the meaning of abbreviations in existing scripts.
 func TestOptions_AbbreviationsAreStable(t *testing.T) {
 	want := strings.Fields(`after agent-validation all autodelete before booth-conf booth-key brief config corosync
 		corosync_conf debug defaults disabled enable expired force from full fullhelp future group help hide-inactive

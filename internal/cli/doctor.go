@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/status/doctor"
 )
 
-// The exit statuses of "pcs doctor" for findings are those of monitoring plugins.
+// "pcs doctor" uses the same exit statuses as monitoring plugins do.
 const (
 	exitWarnings = 1
 	exitErrors   = 2

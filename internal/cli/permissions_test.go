@@ -76,7 +76,7 @@ func (n *permissionNode) State() api.State {
 	return api.State{Node: "node1", NodeID: 1, ClusterName: "c", Running: n.running, View: api.View{Quorate: true, DC: 1}}
 }
 
-// denialRecorder records a denial before the client can see it.
+// denialRecorder records a 403 response before it is sent to the client.
 type denialRecorder struct {
 	http.ResponseWriter
 	n    *permissionNode

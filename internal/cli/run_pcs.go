@@ -29,8 +29,8 @@ func serveRunPCS(ctx context.Context, env console.Env) int {
 	return 0
 }
 
-// runDelegated runs a command on behalf of another user. It resolves the command
-// once, checks that command's declaration, and runs that same command.
+// runDelegated runs a command on behalf of another user. It resolves the command only once, so that the command that is
+// authorized is the one that runs.
 func runDelegated(ctx context.Context, env console.Env, root *subcommand.Command, request api.RunPCSRequest) api.RunPCSResponse {
 	options := subcommand.AllOptions(root)
 	cmdline, parseErr := console.ParseCommandLine(delegableOptions(options, request.Options), options.Syntax()...)

@@ -17,7 +17,8 @@ import (
 // c.ConfirmWithin. It fails if another command's change is still awaiting confirmation.
 func (c *Call) requireConfirmation(old, edited *cib.Document) error {
 	previous := old.Unconfirmed()
-	// The record appears in status warnings. HistoryLine does not mask the parameters that only an agent declares secret.
+	// Status warnings show this command line, so also mask the parameters that agent metadata marks as secret.
+	// HistoryLine does not mask those.
 	secrets := redact.FromCIB(edited, c.Agents().PrivateParameters)
 	u := cib.Unconfirmed{Within: c.ConfirmWithin, Until: c.Clock().Add(c.ConfirmWithin), Command: secrets.Text(c.HistoryLine)}
 	switch {
@@ -45,7 +46,7 @@ func (c *Call) undoesUnconfirmed(doc *cib.Document) bool {
 func (c *Call) Unconfirmed() *cib.Unconfirmed { return c.unconfirmed }
 
 // ConfirmChange confirms the change that awaits confirmation, so that the cluster keeps it, and returns that change.
-// If id is not empty, it must name that change. A retry never confirms another change than the first attempt found.
+// If id is not empty, it must name that change. A retry confirms only the change that the first attempt found.
 func (c *Call) ConfirmChange(ctx context.Context, id string) (*cib.Unconfirmed, error) {
 	for range conflictRetries {
 		doc, err := LiveCIB(ctx, c)

@@ -20,7 +20,8 @@ func flush(ctx context.Context, c *console.Call) error {
 	return daemon.FlushHistory(ctx)
 }
 
-// catchUp is like flush, for a query that is also useful if the cluster is stopped or the disk is slow.
+// catchUp is a best-effort flush with a timeout, so that a query still works if the cluster is stopped or the disk is
+// slow.
 func catchUp(ctx context.Context, c *console.Call) {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()

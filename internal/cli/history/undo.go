@@ -20,8 +20,8 @@ func newUndo() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:     "undo [<change>] [--yes]",
 		Summary: "Revert a configuration change.",
-		Details: "All changes of one command are reverted together. The default is the last command of a user. " +
-			"If later changes depend on it, they are listed " +
+		Details: "All changes of one command are reverted together. The default is the most recent user command. " +
+			"If later changes depend on the change, they are listed " +
 			"and must be reverted first. Changes to corosync.conf, passwords and fencing cannot be reverted.",
 		Options:    opt.List{opt.Yes},
 		Examples:   []string{"", "c41 --yes"},
@@ -44,7 +44,7 @@ func undo(ctx context.Context, c *console.Call) error {
 
 // Undo reverts a change. Unless the request is confirmed, it shows the effect and prompts first.
 func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
-	// The read returns once this node has the DC's version. Its error is reported after those about the history.
+	// The read returns once this node has the DC's version. A read error is reported later, after any history errors.
 	_, unavailable := c.ReadCIB(ctx)
 	if unavailable == nil {
 		if err := awaitLastCommand(ctx, c, request); err != nil {
@@ -106,7 +106,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 }
 
 // awaitLastCommand waits until this node's history has the node's latest change. Otherwise, an undo of the last
-// command would revert the command before it. A change that is named by its ID can be undone without that.
+// command would revert the command before it. The wait is not required if the user names the change by its ID.
 func awaitLastCommand(ctx context.Context, c *console.Call, request command.Undo) error {
 	if _, err := openArchive(c); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 	"gpcs/internal/cli/subcommand"
 )
 
-// bundleCommand completes the declaration of a command that creates or changes a bundle.
+// bundleCommand adds the common options and the handler to spec, a command that creates or changes a bundle.
 func bundleCommand(spec subcommand.Spec, create, reset bool) *subcommand.Command {
 	spec.Options = append(spec.Options, opt.File, opt.Force.WithHelp("Allow options that fail validation."), opt.Wait)
 	spec.Permission, spec.Plan = subcommand.Write, subcommand.PlanCIB

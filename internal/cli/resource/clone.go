@@ -43,7 +43,7 @@ func cloneResource(ctx context.Context, c *console.Call, promotable bool) error 
 	if r.Wait, err = c.ResourceWaitOption(); err != nil {
 		return err
 	}
-	if bare || syntaxErr != nil { // pcs reports an unsuitable resource before the syntax
+	if bare || syntaxErr != nil { // pcs reports an unsuitable resource before a syntax error
 		doc, err := c.ReadCIB(ctx)
 		if err != nil {
 			return err

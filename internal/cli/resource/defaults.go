@@ -79,7 +79,7 @@ func NewDefaults(of admin.DefaultsSection) *subcommand.Command {
 		newDefaultsSet(of, example),
 		subcommand.New(subcommand.Spec{
 			Use:        "update <name>=<value>...",
-			Summary:    "Change default values if there is at most one set.",
+			Summary:    "Change default values. Fails if there are several sets of defaults.",
 			Details:    "An empty value removes a default.",
 			Options:    opt.List{opt.File},
 			Examples:   []string{example},

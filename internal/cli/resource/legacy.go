@@ -124,7 +124,7 @@ func renameOpRoles(form subcommand.Form, args []string, from int) bool {
 
 // movePromotableLast moves the options of a promotable clone to the end, after the keyword "promotable". These are the
 // arguments from rest[at] up to the next "op", and all meta options. With --master, meta options in any position
-// applied to the clone. Users of the keyword "master" expect the same.
+// applied to the clone. The keyword "master" is treated in the same way.
 func movePromotableLast(rest []string, at int) []string {
 	var own, clone []string
 	ofClone := false

@@ -22,7 +22,8 @@ const passwordHash = "$6$gpcsSandbox$DVlx8xJ/D.4sKt1jbUgya1Z5sfvIOb68YkFPjyKKInv
 // provisionedMarker is the file that marks a disk as provisioned.
 const provisionedMarker = "/etc/gpcs-sandbox"
 
-// The cluster user and group get the ID that distributions reserve for them, unless they already exist on the host.
+// The cluster user and group are created with the ID that distributions reserve for them, unless the host already has
+// them.
 const (
 	clusterUser  = "hacluster"
 	clusterGroup = "haclient"

@@ -13,8 +13,8 @@ import (
 
 var errPowerButton = errors.New("the node requested a reboot: power off")
 
-// setBootID gives the node its own boot ID. All nodes would otherwise share the host's, which their boots do not change.
-// It must run in the node's mount namespace.
+// setBootID gives the node its own boot ID. Otherwise, all nodes would share the host's boot ID, which does not change
+// when a node reboots. It must run in the node's mount namespace.
 func setBootID() error {
 	const file = "/run/gpcs-sandbox-boot-id"
 	var id [16]byte

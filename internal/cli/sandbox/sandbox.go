@@ -66,7 +66,7 @@ type Sandbox struct {
 	dir  string
 	conf config
 
-	children map[int]*exec.Cmd // processes that this value started, by pid
+	children map[int]*exec.Cmd // processes that this Sandbox started, by PID
 }
 
 // config is the part of the options that Boot needs later. It is stored in sandbox.json.

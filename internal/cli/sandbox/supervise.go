@@ -35,8 +35,8 @@ type service struct {
 }
 
 // supervise reaps orphaned processes and restarts command whenever it exits. It calls up once, when the command has
-// sent READY=1, or immediately if there is no command. It returns only on error, which includes the closing of
-// watchdogExpired or powerButton.
+// sent READY=1, or immediately if there is no command. It returns only with an error. Closing watchdogExpired or
+// powerButton also causes one.
 func supervise(command []string, watchdogExpired, powerButton <-chan struct{}, up func()) error {
 	children := make(chan os.Signal, 1)
 	signal.Notify(children, unix.SIGCHLD)

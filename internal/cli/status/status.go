@@ -176,7 +176,7 @@ func newStatusQueryResource() *subcommand.Command {
 	})
 }
 
-// showOptions returns the display options that correspond to the options that pcs passes to crm_mon.
+// showOptions returns the display settings for r. They match the options that pcs passes to crm_mon.
 func showOptions(r command.ShowStatus) status.Show {
 	show := status.Show{Sections: status.Default, Inactive: !r.HideInactive}
 	if r.Full {

@@ -46,7 +46,7 @@ func TestQueryDaemons_UnresponsivePeerIsOffline(t *testing.T) {
 	}
 }
 
-// The warnings cover a link that is down to a member that is reachable over another link, and a node that is not a
+// The warnings cover a failed link whose peer is still reachable over another link, and a node that is not a
 // member although its daemon is reachable.
 func TestLinkWarnings(t *testing.T) {
 	l := &console.StatusSource{State: twoLinkState()}

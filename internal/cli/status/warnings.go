@@ -22,9 +22,8 @@ func printDaemonWarnings(ctx context.Context, c *console.Call) {
 	}
 }
 
-// linkWarnings returns warnings about links that are down to members that are still reachable over another link, and
-// about links that have fallen back to QUIC. It also warns about nodes that are not members although their daemon is
-// reachable.
+// linkWarnings warns about each failed link whose peer is still reachable over another link, and about links that have
+// fallen back to QUIC. It also warns about nodes that are not members although their daemon is reachable.
 func linkWarnings(l *console.StatusSource) []string {
 	var found []string
 	for _, m := range l.State.View.Members {
