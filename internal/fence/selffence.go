@@ -25,7 +25,7 @@ const watchdogProof = "watchdog time over"
 
 // WatchdogMS returns the time in ms after which a lost node has reset itself. That is
 // stonith-watchdog-timeout, given as option, with a minimum of MinWatchdogWait. The result is 0
-// if the node has announced no watchdog, or if the option is not longer than its timeout.
+// if the node has announced no watchdog, or if the option is not longer than the node's watchdog timeout.
 func WatchdogMS(doc *cib.Document, target, option string) int64 {
 	own := int64(0)
 	for _, s := range cib.NodeStates(doc) {

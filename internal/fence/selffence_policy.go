@@ -18,7 +18,7 @@ type SelfFenceConfig struct {
 	// Timeouts.Watchdog is the watchdog's actual timeout. The other timeouts apply only with disks.
 	sbd.Timeouts
 	Disks int
-	// DisksOnly is true if the lease cannot make up for lost disks (SBD_PACEMAKER=no).
+	// DisksOnly is true if a node that loses its disks must reset itself even while it holds a lease (SBD_PACEMAKER=no).
 	DisksOnly bool
 	// Preempt is true if the software must act before the watchdog does: either there
 	// is no watchdog, or SBD_TIMEOUT_ACTION asks for something other than a reset.
@@ -28,8 +28,8 @@ type SelfFenceConfig struct {
 // Evidence holds the facts that permit a node to keep running. Times are measured since boot, and 0 means never. Every
 // reason to feed the watchdog carries a time, so it expires if the process that reports it hangs or dies.
 type Evidence struct {
-	// LeaseExpiry is the end of the membership lease. PriorExpiry is the latest expiry
-	// that may stem from an earlier run of cluster services.
+	// LeaseExpiry is the end of the membership lease. PriorExpiry is the latest time at which a lease from an earlier
+	// run of cluster services can expire.
 	LeaseExpiry, PriorExpiry time.Duration
 	// Token is the length of a lease. Silence is the minimum time that peers wait before they fence a silent node.
 	Token, Silence time.Duration
@@ -48,10 +48,10 @@ type Evidence struct {
 // HeldLease reports whether the node has held a lease since cluster services started.
 func (e *Evidence) HeldLease() bool { return e.LeaseExpiry > e.PriorExpiry }
 
-// SelfFenceAction is the result of a step.
+// SelfFenceAction is the result of SelfFence.Step: what to do with the watchdog.
 type SelfFenceAction int
 
-// The results of a step.
+// Results of SelfFence.Step.
 const (
 	Fed      SelfFenceAction = iota // the watchdog was fed recently enough
 	Feed                            // feed the watchdog now
@@ -60,8 +60,8 @@ const (
 	ResetNow                        // run the timeout action
 )
 
-// SelfFence decides when a node feeds its watchdog and when it resets itself. Its fields
-// must outlive the process that steps it.
+// SelfFence decides when a node feeds its watchdog and when it resets itself. The caller must preserve its fields
+// across restarts of the process that calls Step.
 type SelfFence struct {
 	// MayRun is true if resources may be active on the node. Step sets it when the node first holds a membership lease.
 	// The caller sets it earlier if the node can be fenced without ever holding a lease. Nothing clears it.
@@ -75,7 +75,7 @@ func (s *SelfFence) Step(now time.Duration, c *SelfFenceConfig, e *Evidence) Sel
 	s.MayRun = s.MayRun || e.HeldLease()
 	unfed, remaining := now-s.LastFeed, c.Watchdog
 	if s.MayRun || e.Ordered {
-		// After a pause, fresh evidence does not help: the peers may have recovered the resources.
+		// After a long stall, reset even if the evidence is fresh, because the peers may have recovered the resources.
 		if unfed >= c.resetDelay() {
 			return ResetNow
 		}
@@ -95,8 +95,8 @@ func (s *SelfFence) Step(now time.Duration, c *SelfFenceConfig, e *Evidence) Sel
 
 func (c *SelfFenceConfig) feedInterval() time.Duration { return min(c.Watchdog/5, time.Second) }
 
-// resetDelay returns the time between the last feed and the timeout action. Unless the
-// action has to preempt the watchdog, it only backs up a watchdog that fails to fire.
+// resetDelay returns the time between the last feed and the timeout action. Unless Preempt is set, the action is only a
+// fallback for a watchdog that fails to fire.
 func (c *SelfFenceConfig) resetDelay() time.Duration {
 	if c.Preempt {
 		return c.Watchdog * 9 / 10

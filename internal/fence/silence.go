@@ -11,7 +11,7 @@ import (
 // devices for the target's status. If every device of one level reports that the
 // target is off, the plan runs that level at once and without delays.
 //
-// The status only ends the wait. The proof still comes from the level's normal
+// The status query only ends the wait early. The proof still comes from the level's normal
 // off action, so a wrong status cannot lead to a recovery while the target runs.
 
 // powerCheck is the state of a plan's status queries.
@@ -29,7 +29,7 @@ func (d Device) mayControlPower() bool {
 }
 
 // checkPower returns one status query for each device of the levels that consist of power devices.
-// The queries run concurrently and end with the wait, so they do not delay the fencing itself.
+// The queries run concurrently and time out when the wait ends, so they do not delay the fencing itself.
 func (p *Plan) checkPower(now time.Time) []Effect {
 	p.check = powerCheck{pending: map[int]string{}, off: map[string]bool{}}
 	var queries []Effect

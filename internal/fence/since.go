@@ -7,9 +7,9 @@ import (
 	"gpcs/internal/cib"
 )
 
-// Since reports whether a node was fenced after the time failed, in seconds since 1970. For a node that is down, it
-// checks whether the last incarnation was fenced, which does not depend on the nodes' clocks. For a node that has
-// rejoined, it searches the fencing records.
+// Since reports whether a node was fenced after it failed. failed is the time of the failure in seconds since 1970. For
+// a node that is down, it checks whether the last incarnation was fenced, which does not depend on the nodes' clocks.
+// For a node that has rejoined, it searches the fencing records.
 func Since(doc *cib.Document, id, name string, failed int64) bool {
 	if state := cib.NodeState(doc, id); state != nil && !cib.RecordedUp(state) {
 		return LastIncarnationFenced(state)

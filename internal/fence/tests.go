@@ -14,7 +14,7 @@ import (
 type Test struct {
 	Device  string `json:"device"`
 	Node    string `json:"node"`   // member that ran the test
-	Config  string `json:"config"` // ConfigOf the tested device; "" means the current configuration
+	Config  string `json:"config"` // ConfigOf hash of the tested device; "" means the current configuration
 	GoodMS  int64  `json:"good"`   // time of the last success in ms since 1970, or 0 if none
 	TriedMS int64  `json:"tried"`  // time of the last test in ms since 1970
 	Error   string `json:"error,omitempty"`
@@ -94,8 +94,8 @@ func (d DeviceTests) Tested() bool {
 // WorksNowhere reports whether the last test failed on every online member that may run the device.
 func (d DeviceTests) WorksNowhere() bool { return d.failsWithout("") }
 
-// OnlyTargets returns the targets of the device that are also the only member that can reach it. The device cannot
-// fence such a node once the node is lost.
+// OnlyTargets returns each target of the device that is itself the only member that can reach the device. The device
+// cannot fence such a node once the node is lost.
 func (d DeviceTests) OnlyTargets() []string {
 	if d.WorksNowhere() {
 		return nil

@@ -21,8 +21,8 @@ func AnnouncedWatchdogs(doc *cib.Document) Watchdogs {
 // UnseenWatchdogMS is WatchdogMS for a cluster node that has not joined since the cluster started.
 //
 // SBD is enabled for all nodes or for none, so the node is assumed to have a watchdog if every
-// member has one that the cluster can rely on. The result is 0 if earlier, which holds the
-// announcements from before the cluster started, contradicts that assumption.
+// member has one that the cluster can rely on. The argument earlier holds the announcements from before the cluster
+// started. If they contradict that assumption, the result is 0.
 func UnseenWatchdogMS(doc *cib.Document, target, option string, members []string, earlier Watchdogs) int64 {
 	var wait int64
 	for _, member := range members {

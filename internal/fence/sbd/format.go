@@ -47,7 +47,7 @@ type Timeouts struct {
 // DefaultTimeouts are the defaults of sbd.
 var DefaultTimeouts = Timeouts{Watchdog: 5 * time.Second, Allocate: 2 * time.Second, Loop: time.Second, MsgWait: 10 * time.Second}
 
-// MaxTimeout is the maximum of an SBD timeout. A header can hold 136 years, but safety margins that are
+// MaxTimeout is the maximum value of an SBD timeout. A header can hold 136 years, but safety margins that are
 // computed from such a value overflow time.Duration.
 const MaxTimeout = 365 * 24 * time.Hour
 
@@ -68,14 +68,15 @@ func (t Timeouts) Validate() error {
 }
 
 // Effective returns the timeouts that a node uses for a disk whose header has t. If MsgWait is too short for Watchdog,
-// it shortens Watchdog so that the node is still off within MsgWait. The error is that of Validate for the result.
+// it shortens Watchdog so that the node is still off within MsgWait. It returns an error if the adjusted timeouts still
+// fail Validate.
 func (t Timeouts) Effective() (Timeouts, error) {
 	t.Watchdog = min(t.Watchdog, (t.MsgWait / 2).Truncate(time.Second))
 	return t, t.Validate()
 }
 
-// MaxReadAge returns how long a successful read of the mailbox permits feeding the watchdog. A node that cannot read
-// again within this time is reset before a message that it missed counts as delivered.
+// MaxReadAge returns how long a successful read of the mailbox permits feeding the watchdog. If the node cannot read
+// the mailbox again within this time, its watchdog resets it before the sender considers a missed message delivered.
 func (t Timeouts) MaxReadAge() time.Duration { return min(4*time.Second, (t.MsgWait-t.Watchdog)*4/5) }
 
 // PollInterval returns the interval between reads of the mailbox.
@@ -157,7 +158,7 @@ func Same(a, b string) bool { return strings.EqualFold(truncateName(a), truncate
 
 func truncateName(name string) string { return name[:min(len(name), nameSize-1)] }
 
-// encodeNamed returns a sector that consists of the byte first, followed by name.
+// encodeNamed returns a sector with the argument first in byte 0, followed by name.
 func encodeNamed(first byte, name string, sectorSize int) []byte {
 	b := make([]byte, sectorSize)
 	b[0] = first

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/fence/sbd/volume"
 )
 
-// runDisk is the process for disk n. It returns when the session has ended.
+// runDisk is the main function of the process that watches disk n. It returns when the session has ended.
 func runDisk(root paths.Root, s *state, n int) {
 	w := &volume.Watcher{Path: root.Join(s.Disks[n]), Node: s.Node, Older: s.Older, First: !s.disks[n].started.Load(),
 		Clean: s.Clean, Now: leasefile.Now, Observer: &diskObserver{state: s, disk: &s.disks[n], path: s.Disks[n]}}

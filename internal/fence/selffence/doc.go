@@ -1,9 +1,9 @@
 // Package selffence runs the processes by which a node fences itself. It replaces sbd(8).
 //
-// One process, gpcsd-watchdog, owns the watchdog device and steps fence.SelfFence. One
+// One process, gpcsd-watchdog, owns the watchdog device and runs the fence.SelfFence state machine. One
 // process for each SBD disk, gpcsd-disk, reads the node's mailbox. They are started from the
-// daemon's binary and outlive the daemon. They share a memory-mapped file in /run with it,
-// and never wait for the daemon, for each other or for a log.
+// daemon's binary and outlive the daemon. They share a memory-mapped file in /run with the daemon, and never wait for
+// the daemon, for each other or for a log.
 //
 // A Session is the daemon's side. It starts the processes or attaches to running ones, restarts any that die, and logs
 // on their behalf. On shutdown, it disarms the watchdog if no resources are active.

@@ -19,8 +19,8 @@ import (
 // process. The binary must then call Main.
 const Command = "selffence"
 
-// A role is the number of a disk, or watchdogRole. The process that has a role holds
-// a lock on the byte with that offset in the state file.
+// role identifies a self-fencing process: it is the index of a disk, or watchdogRole. Each process locks one byte of
+// the state file, and uses its role as the offset.
 type role int
 
 const watchdogRole role = 100
@@ -35,7 +35,7 @@ func (r role) processName() string {
 	return "gpcsd-disk"
 }
 
-// spawn starts the process for a role, and returns its ID. It returns 0 if the process is running.
+// spawn starts the process for a role, and returns its PID. It returns 0 if the process is already running.
 func spawn(root paths.Root, r role) (int, error) {
 	f, err := os.OpenFile(statePath(root), os.O_RDWR, 0)
 	if err != nil {
@@ -69,7 +69,7 @@ func Main(root paths.Root, args []string) error {
 	if err != nil {
 		return errUsage
 	}
-	// The mapping keeps the file, and with it the lock, until the process exits.
+	// The memory mapping keeps the file open, so the lock is held until the process exits.
 	f := os.NewFile(stateFD, statePath(root))
 	s, err := mapState(f)
 	if err != nil {

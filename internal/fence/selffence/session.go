@@ -85,12 +85,12 @@ func (s *Session) DiskTimeouts() sbd.Timeouts {
 // Inherited reports whether an earlier daemon may have left resources running.
 func (s *Session) Inherited() bool { return s.inherited }
 
-// RequireLease makes the watchdog be fed only while fence.Evidence permits it, even if the node has not held a lease
-// yet.
+// RequireLease tells the watchdog process to feed the watchdog only while fence.Evidence permits it, even if the node
+// has not held a lease yet.
 func (s *Session) RequireLease() { s.state.mayRun.Store(true) }
 
-// RenewLease renews the lease of a remote node, which has no membership loop. If confirm returns true, the lease ends
-// length after the start of the call.
+// RenewLease renews the lease of a remote node, which has no membership loop. If confirm returns true, the lease
+// expires at the start time of the call plus length.
 func (s *Session) RenewLease(confirm func() bool, length time.Duration) {
 	requestedAt := leasefile.Now()
 	if confirm() {
@@ -122,8 +122,8 @@ func (s *Session) Run(ctx context.Context, node Node) error {
 	}
 }
 
-// Close disarms the watchdog if idle is true, or if no resource can have been started. Otherwise, or if the node has
-// been ordered to fence itself, the processes keep running and the next daemon attaches to them.
+// Close disarms the watchdog if idle is true, or if the node was never allowed to start resources. Otherwise, or if the
+// node has been ordered to fence itself, the processes keep running and the next daemon attaches to them.
 func (s *Session) Close(idle bool) error {
 	var err error
 	if !s.state.evidence(0).Ordered && (idle || !s.mustStayArmed()) {

@@ -36,7 +36,7 @@ type Options struct {
 	Root paths.Root
 	Node string // the node's name
 	// Remote is true on a remote node. Peers cannot order its reset over the network,
-	// so its lease does not make up for lost disks.
+	// so a remote node that loses its SBD disks must reset itself even if it holds a lease.
 	Remote bool
 	Log    *slog.Logger
 	// Warn receives problems that last as long as the session.
@@ -190,7 +190,7 @@ func (s *Session) delayStart(ctx context.Context, delay time.Duration) error {
 	return s.awaitDisks(ctx, leasefile.Now(), diskTimeout)
 }
 
-// awaitDisks waits until enough disks have been read after the time since.
+// awaitDisks waits until enough disks have a successful read that is later than the since argument.
 func (s *Session) awaitDisks(ctx context.Context, since, timeout time.Duration) error {
 	st := s.state
 	if len(st.Disks) == 0 {

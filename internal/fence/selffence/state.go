@@ -19,7 +19,7 @@ import (
 	"gpcs/internal/fence/watchdog"
 )
 
-// The state file lasts from the arming of the watchdog to its disarming. It starts with a
+// The state file exists from the time the watchdog is armed until it is disarmed. It starts with a
 // record, and has the config as JSON at configOffset. After an upgrade, processes of two
 // releases share the file, so fields may only be appended to record and config.
 const configOffset = 16 << 10
@@ -59,13 +59,13 @@ type record struct {
 	deviceError       text
 
 	// diskTimeouts is set once, by the first disk process that finds a valid header.
-	// It is valid when diskTimeoutsState is published.
+	// It is valid once diskTimeoutsState has the value published.
 	diskTimeoutsState atomic.Uint32
 	diskTimeouts      sbd.Timeouts
 	disks             [fence.MaxDisks]diskRecord
 }
 
-// The record has to fit in front of the config.
+// Compile-time check that the record fits before configOffset.
 const _ = uint(configOffset - unsafe.Sizeof(record{}))
 
 // Values of record.diskTimeoutsState.
@@ -80,8 +80,8 @@ type diskRecord struct {
 	read duration
 	// id is derived from the disk's UUID, and is 0 if the disk has none.
 	id atomic.Uint64
-	// started is true once the message from before this session has been removed.
-	// refused is true if SBD_STARTMODE=clean forbids that.
+	// started is true once any mailbox message from before this session has been cleared. refused is true if
+	// SBD_STARTMODE=clean forbids clearing it.
 	started, refused atomic.Bool
 	// message is the last sbd.Message other than Clear. It no longer changes once it is fatal. messages counts its
 	// changes.
@@ -103,7 +103,7 @@ type text struct {
 func (t *text) load() string   { return string(t.bytes[:min(int(t.length.Load()), len(t.bytes))]) }
 func (t *text) store(s string) { t.length.Store(uint32(copy(t.bytes[:], s))) }
 
-// state is a mapped state file. It is never unmapped, because a Session may be queried after its end.
+// state is a mapped state file. It is never unmapped, because a Session may be queried after it is closed.
 type state struct {
 	*record
 	config
@@ -177,7 +177,7 @@ func (r *record) headerTimeouts() (sbd.Timeouts, bool) {
 	return r.diskTimeouts, true
 }
 
-// wantedTimeouts returns the timeouts that the node has to meet.
+// wantedTimeouts returns the effective SBD timeouts that this node must observe.
 func (s *state) wantedTimeouts() sbd.Timeouts {
 	t, ok := s.headerTimeouts()
 	if !ok {
@@ -197,7 +197,7 @@ func (r *record) duplicateOf(n int) int {
 	return -1
 }
 
-// evidence collects the input of a step. It does not allocate.
+// evidence collects the input for fence.SelfFence.Step. It does not allocate.
 func (s *state) evidence(leaseExpiry time.Duration) fence.Evidence {
 	e := fence.Evidence{LeaseExpiry: leaseExpiry, PriorExpiry: s.PriorExpiry, Token: s.token.load(), Silence: s.silence.load(),
 		TwoNode: s.twoNode.Load(), PeerSeen: s.peerSeen.load(), Idle: s.idle.load()}

@@ -59,7 +59,7 @@ func runWatchdog(root paths.Root, s *state) error {
 	}
 }
 
-// openDevice restarts the device's timer. That does not postpone the timeout action,
+// openDevice opens the watchdog, which restarts its timer. That does not postpone the timeout action,
 // which depends only on lastFeed.
 func (f *feeder) openDevice(root paths.Root) {
 	device, err := watchdog.Open(root, watchdog.Settings{Device: f.Device, Timeout: f.wantedTimeouts().Watchdog})

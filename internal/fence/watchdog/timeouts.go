@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/fence/sbd/volume"
 )
 
-// Timeouts returns the timeouts that follow from these settings. It reads them from the first
-// disk that responds. If none does, they are unknown.
+// Timeouts returns the SBD timeouts for these settings. With disks, it reads them from the header of the first disk
+// that responds. If no disk responds, the timeouts are unknown.
 func (s Settings) Timeouts(root paths.Root) fence.Timeouts {
 	if len(s.Disks) == 0 {
 		return fence.Timeouts{Watchdog: s.Timeout}

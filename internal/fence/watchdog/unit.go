@@ -89,7 +89,8 @@ func Enable(root paths.Root, on bool) error {
 	return removeMarker(root)
 }
 
-// Adopt replaces the marker file by enabling the unit, if the unit has been installed since the marker was written.
+// Adopt enables the systemd unit and removes the marker file, if the unit has been installed since the marker was
+// written.
 func Adopt(root paths.Root) error {
 	if _, err := os.Stat(marker(root)); err != nil || unitFile(root, unit) == "" {
 		return nil

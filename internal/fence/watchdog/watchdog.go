@@ -41,7 +41,7 @@ type Settings struct {
 	// Clean is true if a node that was fenced by disk must not start until its mailbox is cleared
 	// (SBD_STARTMODE=clean).
 	Clean bool
-	// DisksOnly is true if cluster membership cannot make up for lost disks (SBD_PACEMAKER=no).
+	// DisksOnly is true if a node that loses its disks must reset itself even while it is a member (SBD_PACEMAKER=no).
 	DisksOnly bool
 	// Delay is the minimum time after boot before the node joins. If DelayAuto is true, it is the time that fencing the
 	// node takes.

@@ -106,7 +106,7 @@ type task struct {
 	attemptAt time.Time
 	// backoff is the last delay that followed a refused connection.
 	backoff time.Duration
-	// hungUpSince is the time of the first of an unbroken series of attempts that failed with ErrHungUp, or zero.
+	// hungUpSince is the time since which every connection attempt has failed with ErrHungUp, or zero.
 	hungUpSince time.Time
 }
 
@@ -342,7 +342,7 @@ func (c *Core) Document(now time.Time, doc *cib.Document) []Effect {
 }
 
 // HangUp closes all connections immediately, because this node is isolated or shutting down. It reports no failures,
-// because other nodes take the connections over and have newer results by the time the cluster would receive these.
+// because other nodes take over the connections. Their results would be newer than any failure from this node.
 func (c *Core) HangUp(now time.Time) []Effect {
 	for _, node := range slices.Sorted(maps.Keys(c.links)) {
 		c.end(now, c.links[node], ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled, Reason: closedLocally})

@@ -8,12 +8,13 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// A node in maintenance may restart its daemon or reboot. A recorded failure of its connection would get the node
-// fenced, at once or when the maintenance ends, so none is recorded. The node's history stays in the CIB, as it does
-// after the loss of the router, and the scheduler does not recover its resources before it is reconnected or fenced.
+// A node in maintenance may restart its daemon or reboot. No failure of its connection is recorded, because a failure
+// would cause the node to be fenced, immediately or when maintenance ends. The node's history stays in the CIB, as it
+// does after the loss of the router, and the scheduler does not recover its resources before it is reconnected or
+// fenced.
 
-// maintenanceCache holds the nodes that are in maintenance according to one CIB at one time. Determining them reads the
-// whole CIB, and hundreds of connections may be lost at once.
+// maintenanceCache caches the set of nodes in maintenance for one CIB and timestamp. Computing the set reads the whole
+// CIB, and hundreds of connections may be lost at once.
 type maintenanceCache struct {
 	doc   *cib.Document
 	nowS  int64

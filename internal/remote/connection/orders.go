@@ -141,7 +141,7 @@ func (c *Core) cancelAll(now time.Time, l *link, rsc string) {
 	}
 }
 
-// drop removes the matching orders. Those without a result so far are reported as cancelled, because the DC waits for
+// drop removes the matching orders. Orders that have no result yet are reported as cancelled, because the DC waits for
 // the first result.
 func (c *Core) drop(now time.Time, r *resource, match func(*order) bool) {
 	if r == nil {

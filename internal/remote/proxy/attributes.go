@@ -39,7 +39,7 @@ func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
 	}
 }
 
-// noChange is the change for requests that modify no value, such as a refresh or a new delay.
+// noChange builds an empty CIB request. It is used for requests that modify no value, such as a refresh or a new delay.
 func noChange(Facts) (cib.Request, error) { return cib.Request{}, nil }
 
 // targetHost returns the node that an attribute request refers to. The default is the requesting node.

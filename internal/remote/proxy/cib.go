@@ -7,8 +7,8 @@ import (
 	"gpcs/internal/remote/wire"
 )
 
-// document handles a request for pacemaker-based. A client that does not wait for a response gets the reply as an
-// event.
+// document handles a CIB request, that is, one addressed to pacemaker-based. A client that does not wait for a response
+// gets the reply as an event.
 func (p *Proxy) document(f Facts, r request, msg *cib.Element) {
 	switch op := wire.Attr(msg, wire.CIBOp); {
 	case op == "register":

@@ -77,8 +77,8 @@ func operations(doc *cib.Document, msg *cib.Element) ([]cib.Op, *cib.Base, error
 	}
 }
 
-// upgradeOps returns the operations that upgrade the CIB to version.Schema. It goes no further, because the tools on
-// remote nodes may be as old as the Pacemaker release that gpcs emulates.
+// upgradeOps returns the operations that upgrade the CIB to version.Schema. It does not use a newer schema, because the
+// tools on remote nodes may be as old as the Pacemaker release that gpcs emulates.
 func upgradeOps(doc *cib.Document) ([]cib.Op, *cib.Base, error) {
 	next := upgrade.Readable(doc).Copy()
 	next.Root().CreateAttr("validate-with", version.Schema)

@@ -68,7 +68,7 @@ func (c *Conn) readRecord() (kind byte, payload []byte, err error) {
 	}
 }
 
-// readFull fills p. Only close_notify ends a connection cleanly, so it never returns io.EOF.
+// readFull reads exactly len(p) bytes. It never returns io.EOF, because only close_notify ends a connection cleanly.
 func (c *Conn) readFull(p []byte) error {
 	_, err := io.ReadFull(c.Conn, p)
 	if errors.Is(err, io.EOF) {

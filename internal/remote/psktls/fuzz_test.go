@@ -28,7 +28,7 @@ func recordSessions(f *testing.F) []*session {
 		{client: fixedConfig(0, clientSuites, groups...), server: fixedConfig(0x40, []*cipherSuite{chaCha20}, x25519)},
 		{client: fixedConfig(0, []*cipherSuite{aes128GCM}, x25519, p256), server: fixedConfig(0x40, serverSuites, p256)},
 	}
-	// run replays the peer's bytes so far, and returns the bytes that the side sends in response.
+	// run feeds the peer's output so far to a client or server, and returns the bytes that it sends in response.
 	run := func(side func(net.Conn) (*Conn, error), input []byte) (*Conn, []byte) {
 		p := replay(input)
 		c, err := side(p)

@@ -41,12 +41,14 @@ func nextSecret(hash crypto.Hash, secret, input []byte) []byte {
 	return mac(hash, deriveSecret(hash, secret, "derived", nil), input)
 }
 
-// finishedMAC proves that the sender knows secret and has seen the same transcript.
+// finishedMAC returns the MAC of a Finished message. It proves that the sender knows secret and has seen the same
+// transcript.
 func finishedMAC(hash crypto.Hash, secret, transcript []byte) []byte {
 	return mac(hash, expandLabel(hash, secret, "finished", nil, hash.Size()), digest(hash, transcript))
 }
 
-// pskBinder proves that a client has the key. transcript ends before the ClientHello's list of binders.
+// pskBinder returns the PSK binder, which proves that a client has the key. transcript ends before the ClientHello's
+// list of binders.
 func pskBinder(hash crypto.Hash, key, transcript []byte) []byte {
 	return finishedMAC(hash, deriveSecret(hash, earlySecret(hash, key), "ext binder", nil), transcript)
 }

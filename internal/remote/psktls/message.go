@@ -82,7 +82,7 @@ type helloStart struct {
 	sessionID []byte
 }
 
-// parse reads the start of a message from readMessage, and returns the rest.
+// parse parses the common fields of a hello message that readMessage returned, and returns the remaining bytes.
 func (h *helloStart) parse(message []byte, kind byte) (rest cryptobyte.String, err error) {
 	if message[0] != kind {
 		return nil, abort(alertUnexpectedMessage, "unexpected TLS handshake message of type %d", message[0])

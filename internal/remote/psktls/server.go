@@ -93,7 +93,7 @@ func (cfg *config) requestRetry(c *Conn, first *serverChoice) (*serverChoice, []
 	return second, append(transcript, second.hello.raw...), nil
 }
 
-// writeChangeCipherSpec follows the server's first message if the client uses the middlebox
+// writeChangeCipherSpec sends change_cipher_spec after the server's first message if the client uses the middlebox
 // compatibility mode, which it signals with a session ID (RFC 8446, appendix D.4).
 func (c *Conn) writeChangeCipherSpec(hello *clientHello) error {
 	if len(hello.sessionID) == 0 {
@@ -103,7 +103,7 @@ func (c *Conn) writeChangeCipherSpec(hello *clientHello) error {
 }
 
 // readClientHello reads a ClientHello, verifies its binder and selects the parameters. transcript holds the
-// earlier messages. A client without the key causes no key exchange and receives nothing but an alert.
+// earlier messages. If the client does not have the key, the server performs no key exchange and sends only an alert.
 func (cfg *config) readClientHello(c *Conn, transcript []byte) (*serverChoice, error) {
 	message, err := c.readMessage()
 	if err != nil {

@@ -90,8 +90,8 @@ func (v *Volume) Slots() ([]Slot, error) {
 	return list, err
 }
 
-// scan calls each for every slot until it returns false. It reads all slots with one request, because the disk may be
-// slow.
+// scan calls the callback each for every slot until the callback returns false. It reads all slots with one request,
+// because the disk may be slow.
 func (v *Volume) scan(h sbd.Header, each func(n int, owner string, mailbox []byte) (more bool)) error {
 	all, err := v.read(sbd.SlotSector(0), 2*h.Slots)
 	if err != nil {

@@ -66,7 +66,7 @@ type Volume struct {
 	file   *os.File
 	buffer []byte      // page-aligned, as O_DIRECT requires
 	busy   atomic.Bool // a request is in progress and may be using buffer
-	helper *helper     // if not nil, it has the disk open, and file and buffer are nil
+	helper *helper     // helper process that has the disk open, if any; file and buffer are then nil
 }
 
 // Open opens a block device or a regular file.

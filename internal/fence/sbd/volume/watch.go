@@ -17,7 +17,7 @@ const retryInterval = time.Second
 type Observer interface {
 	// Accept returns an error if a disk with this header must not be used.
 	Accept(sbd.Header) error
-	// Started is called once, when messages from before this run have been removed.
+	// Started is called once, after any stale message from before the node started has been cleared from the mailbox.
 	Started()
 	// Read reports the message in the mailbox, or sbd.Clear if there is none. The watcher has seen every message that
 	// was written before the time at.
@@ -45,7 +45,7 @@ type Watcher struct {
 	// Node is the name of this node's slot. If the disk already has a slot with the name in Older, that slot is used
 	// instead.
 	Node, Older string
-	// First is true until the message that was there when the node started has been removed.
+	// First is true until the Watcher has cleared any message that was in the mailbox when the node started.
 	First bool
 	// Clean makes the Watcher report a message from before the start as a FencedError instead of removing it.
 	Clean bool
@@ -142,8 +142,8 @@ type HeaderError struct{ error }
 
 func (e *HeaderError) Unwrap() error { return e.error }
 
-// slotName returns the name of the node's slot. A failed read is an error: if the node
-// took a second slot, it would miss the messages in the first.
+// slotName returns the name of the node's slot. A failed read is not treated as a missing slot, because a node that
+// allocated a second slot would miss the messages in the first.
 func (w *Watcher) slotName(v *Volume, h sbd.Header) (string, error) {
 	if w.Older == "" {
 		return w.Node, nil
