@@ -2,7 +2,7 @@ package fence
 
 import "slices"
 
-// Effect is something that the caller must do.
+// Effect is an output of a Plan: an order for the caller to send, or a result for it to record.
 type Effect interface{ effect() }
 
 // Order is an instruction to a member to run an action on a fence device.

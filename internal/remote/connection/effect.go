@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// Effect is something that the caller must do. Effects must be executed in order.
+// Effect is an action that the state machine asks its caller to perform. Effects must be executed in order.
 type Effect interface{ effect() }
 
 // Dial tells the caller to open a TLS connection, and to pass ID and the result to Core.Dialed.

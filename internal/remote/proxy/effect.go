@@ -21,7 +21,7 @@ type Member struct {
 	Online   bool
 }
 
-// Effect is something that the caller must do. Effects must be executed in order.
+// Effect is an action that the state machine asks its caller to perform. Effects must be executed in order.
 type Effect interface{ effect() }
 
 // Answer tells the caller to send a wire.Proxy message to a remote node.
