@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cluster/replica"
 )
 
-// loop steps the core until ctx is cancelled. No other goroutine may use the core.
+// loop feeds events to the core state machine until ctx is cancelled. No other goroutine may use the core.
 func (c *Cluster) loop(ctx context.Context) error {
 	steps := 1 // ticks that will have passed when the timer fires
 	tick := time.NewTimer(c.mesh.UntilBeat(c.config.tick()))
@@ -133,8 +133,8 @@ func (c *Cluster) onEntered(v *membership.View) {
 	installed.recordDepartures(c.self.ID, c.core.Status().Absent, c.config.Token/10)
 	c.notify(installed)
 	for _, n := range c.config.Nodes {
-		// A view that awaits the quorum device does not report lost nodes to the engine. A node that returns in that
-		// time must still receive the requests that were sent to it.
+		// A view that awaits the quorum device does not report lost nodes to the engine. A node that rejoins during the
+		// wait must still receive the requests that were sent to it.
 		if !v.Has(n.ID) && !v.AwaitsDevice {
 			c.mesh.Forget(n.ID)
 		}
@@ -210,8 +210,8 @@ func incompatibilityWarning(own membership.Features, r membership.IncompatiblePe
 		"Upgrade gpcs on this node and start cluster services here again", name, own.Level, name, r.Features.Oldest)
 }
 
-// setWarning sets the warning for the administrator under a key. An empty text clears it. The caller must call publish
-// to make the change visible.
+// setWarning sets the text of the administrator warning that key identifies. An empty text clears it. The caller must
+// call publish to make the change visible.
 func (c *Cluster) setWarning(key, text string) {
 	if text == "" {
 		delete(c.warnings, key)

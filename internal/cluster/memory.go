@@ -18,8 +18,8 @@ import (
 
 // memory stores what a node must know after a restart: the incarnations and ballots that it
 // has used, and the quorum memory of its last view. Both are kept on disk and in /run.
-// The copy in /run stays current if the disk fails. If that copy is missing, the
-// quorum memory on disk dates from before a boot.
+// The copy in /run stays current if the disk fails. If that copy is missing, the quorum memory on disk was written
+// before the last boot.
 type memory struct {
 	Incarnation uint64 `json:"incarnation"`
 	Ballots     uint64 `json:"ballots"` // upper bound of the ballot counters that this node has used
@@ -37,8 +37,9 @@ const (
 	votesFile   = "votequorum.json"
 )
 
-// loadMemory loads the memory and begins a new incarnation. floor is the ballot counter that new ballots must exceed.
-// It waits at most timeout for the disk. The memory is usable even if there is an error.
+// loadMemory loads the persistent membership state and begins a new incarnation. floor is the ballot counter that new
+// ballots must exceed.
+// It waits at most timeout for the disk. The result is usable even if there is an error.
 func loadMemory(root paths.Root, lineage uint64, timeout time.Duration) (m *memory, floor uint64, err error) {
 	m = &memory{root: root, toDisk: queue.New[node.Remember](), toRun: queue.New[*node.Remember]()}
 	for _, dir := range []string{root.StateDir(), root.RunDir()} {

@@ -20,7 +20,7 @@ func (m *memory) request(r node.Remember) {
 	m.toDisk.Put(r)
 }
 
-// leave records that this node left the cluster, which affects its quorum memory like a boot.
+// leave records that this node left the cluster. This has the same effect on its quorum memory as a reboot.
 func (m *memory) leave() { m.toRun.Put(nil) }
 
 // writeRuntimeCopy keeps the files in /run current until ctx ends. It ignores errors,

@@ -1,6 +1,6 @@
-// Package lostchanges saves a CIB that was replaced by one that lacks some of its edits. It saves the whole CIB and, as
-// patches, the edits that were made without quorum or in the losing partition. Package cluster/replica decides what is
-// lost.
+// Package lostchanges saves configuration changes that were lost when another node's CIB replaced the local one. It
+// saves the whole CIB and, as patches, the edits that were made without quorum or in the losing partition. Package
+// cluster/replica decides what is lost.
 //
 // Nothing is applied automatically. An administrator reviews the files, and then applies or clears them.
 package lostchanges
@@ -22,7 +22,7 @@ import (
 	"gpcs/internal/cluster/replica"
 )
 
-// Changes is the content of one file of lost changes.
+// Changes is the content of one lost-changes file.
 type Changes struct {
 	Name     string // file name without the suffix, derived from At
 	At       time.Time

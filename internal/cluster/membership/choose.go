@@ -59,8 +59,8 @@ func (c *Core) participates(p *peer) bool {
 }
 
 // helloTimeout returns for how many ticks a peer may send no hello. Members get more time than newcomers, because a
-// member's daemon may be restarting. In a large cluster, all peers get more time, because hellos are rare there. A
-// member that sends this node no periodic hellos has no timeout.
+// member's daemon may be restarting. In a large cluster, all peers get more time, because hellos are rare there. There
+// is no timeout for a member that is not expected to send periodic hellos to this node.
 func (c *Core) helloTimeout(p *peer) int {
 	if c.isSeparatedFrom(p) {
 		return math.MaxInt - 1 - p.helloTick
@@ -89,7 +89,7 @@ func (c *Core) nextDeadline() int {
 	return until
 }
 
-// mismatchTicks returns for how many ticks the installed view has needed to be replaced, or 0 if it is current.
+// mismatchTicks returns the number of ticks since the installed view became outdated, or 0 if it is current.
 func (c *Core) mismatchTicks() int {
 	if c.mismatchSinceTick < 0 {
 		return 0
@@ -98,8 +98,8 @@ func (c *Core) mismatchTicks() int {
 }
 
 // followsOtherDC reports whether p is in the view of a DC that is not in set. Such a peer does not respond to this
-// node's proposals while it has that DC. A member of this node's own view gets two tokens to notice that their DC is
-// gone, unless this node loses its lease first.
+// node's proposals while it follows that DC. A member of this node's own view gets two token timeouts to notice that
+// the DC is gone, unless this node loses its lease first.
 func (c *Core) followsOtherDC(p Peer, set []Peer) bool {
 	if p == c.cfg.Self {
 		return false
@@ -288,12 +288,12 @@ func (c *Core) foundLastQuorum(want []Peer) bool {
 	return c.isRestarting() && !slices.ContainsFunc(c.cfg.Memory.Last, func(id uint32) bool { return !slices.Contains(found, id) })
 }
 
-// HubWaitTokens is how long a node of a large cluster waits at its start for one of the nodes with the lowest ids, before it
-// connects to the other peers. See link/postpone.go.
+// HubWaitTokens is the number of token timeouts that a starting node in a large cluster waits for one of the nodes with
+// the lowest ids, before it connects to the other peers. See link/postpone.go.
 const HubWaitTokens = 4
 
-// connectWaitTokens is the minimum time for which the first view of a large cluster waits for peers that are heard but
-// not up. If it did not exceed HubWaitTokens, each node could form a view of its own.
+// connectWaitTokens is the minimum time for which the first view of a large cluster waits for peers that send
+// heartbeats but are not up yet. If it did not exceed HubWaitTokens, each node could form a view of its own.
 const connectWaitTokens = HubWaitTokens + 2
 
 // nodesStillArriving reports whether the nodes of a large cluster are still starting one after another. Forming a view

@@ -37,7 +37,8 @@ type Core struct {
 	// openedTick is the tick at which this node last opened a view as the DC. last_man_standing_window starts there.
 	openedTick int
 
-	// stalled is true from a Stalled event until the next view is installed. Hellos name no view in that time.
+	// stalled is true from a Stalled event until the next view is installed. Meanwhile, this node's hellos report no
+	// view.
 	stalled bool
 	// left is set by a Leave event and never cleared. Step ignores all later events.
 	left bool
@@ -60,8 +61,8 @@ type Core struct {
 	helloTurn int
 	// noProposalUntilTick suppresses proposals after a stall, until the peers have had time to send current hellos.
 	noProposalUntilTick int
-	// mismatchSinceTick is the tick since which the installed view has needed to be replaced, or -1 if the view is current.
-	// A promise restarts it, and enter resets it to -1.
+	// mismatchSinceTick is the tick at which the installed view became outdated, or -1 if the view is current.
+	// A promise sets it to the current tick, and enter resets it to -1.
 	mismatchSinceTick int
 	// idleUntilTick is the tick before which Step skips evaluate, because time alone cannot change the result. evaluate
 	// sets it to nextDeadline. Any event except a tick or a repeated hello resets it to 0.

@@ -2,8 +2,8 @@ package membership
 
 import "slices"
 
-// setDevice records this node's quorum device state, and broadcasts a hello if more than the remaining time has
-// changed.
+// setDevice records this node's quorum device state, and broadcasts a hello if anything other than the vote's remaining
+// time has changed.
 func (c *Core) setDevice(d Device) {
 	c.deviceLeaseEndTick = c.nowTick + d.TicksLeft
 	d.TicksLeft, d.For = 0, 0
@@ -22,8 +22,8 @@ func (c *Core) deviceStatus() Device {
 	return d
 }
 
-// recordPeerDeviceVote records until when a peer is certain to have the quorum device's vote. It subtracts one token,
-// because a hello can be delayed that long without the peer being declared lost.
+// recordPeerDeviceVote records the tick until which a peer is certain to have the quorum device's vote. It subtracts
+// one token timeout, because a hello can be delayed that long without the peer being declared lost.
 func (c *Core) recordPeerDeviceVote(p *peer, d Device) {
 	p.deviceLeaseEndTick = 0
 	if d.Votes {

@@ -8,14 +8,14 @@ const GrantorLevel = 5
 // IsGrantor reports whether a node is one of the view's grantors. v may be nil.
 func (v *View) IsGrantor(id uint32) bool { return v != nil && slices.Contains(v.Grantors, id) }
 
-// Separates reports whether two nodes leave it to the view's grantors to monitor each other, if both are members. v may
-// be nil.
+// Separates reports whether two members rely on the view's grantors instead of monitoring each other directly. It
+// assumes that a and b are members. v may be nil.
 func (v *View) Separates(a, b uint32) bool {
 	return v != nil && len(v.Grantors) > 0 && !v.IsGrantor(a) && !v.IsGrantor(b)
 }
 
-// hasGrantors reports whether this cluster is large enough to use grantors. With a quorum device, it never does,
-// because all members must then learn promptly what the device has decided.
+// hasGrantors reports whether this cluster is large enough to use grantors. A cluster with a quorum device never uses
+// grantors, because all members must then learn promptly what the device has decided.
 func (c *Core) hasGrantors() bool {
 	return c.cfg.Grantors > 0 && c.cfg.PauseTicks > 0 && len(c.cfg.Nodes) >= c.cfg.LargeCluster && c.cfg.Quorum.DeviceVotes == 0
 }
@@ -44,7 +44,8 @@ func (c *Core) isSeparatedFrom(p *peer) bool {
 }
 
 // sendPeriodicHello sends the hello that repeats this node's state. In a stable view, a member that is not a grantor
-// sends it to the grantors, and to one other member in turn. That keeps each stream in use, so that a broken one is found.
+// sends it to the grantors, and to one other member in round-robin order. That keeps each stream in use, so that a
+// broken one is found.
 func (c *Core) sendPeriodicHello() {
 	if !c.view.Separates(c.cfg.Self.ID, c.cfg.Self.ID) || !c.isStable() {
 		c.broadcastHello()

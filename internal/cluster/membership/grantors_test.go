@@ -31,7 +31,7 @@ func TestChooseGrantors(t *testing.T) {
 	}
 }
 
-// Without hubs, the other nodes hear each other for HubWaitTokens before they connect.
+// If the nodes with the lowest ids (hubs) are down, the others exchange heartbeats for HubWaitTokens before they connect.
 func TestNodesStillArriving_OutlastsTheWaitForHubs(t *testing.T) {
 	const token = 10
 	for _, tc := range []struct {

@@ -166,7 +166,8 @@ func (c *Core) inferMemberHellos() {
 		if m == c.cfg.Self || p == nil || p.Peer != m || !p.up || p.hello != nil && p.hello.Promised.Compare(c.view.Ballot) >= 0 {
 			continue // a hello that was sent after the promise is already current
 		}
-		// If a member has not sent a hello yet, it also infers hellos and has omitted its own.
+		// A member that has not sent a hello yet must also support inferred hellos, and has omitted its own for that
+		// reason.
 		h := Message{Kind: Hello, InfersHellos: true, Features: Features{Level: c.view.Level}, ConfigID: c.cfg.ConfigID}
 		if p.hello != nil {
 			h = *p.hello

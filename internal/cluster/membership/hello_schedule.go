@@ -8,7 +8,7 @@ type helloSchedule struct {
 	nextTick int
 }
 
-// sent records a broadcast, which also satisfies a delayed hello.
+// sent records a broadcast and cancels any delayed hello.
 func (h *helloSchedule) sent(now int) { h.lastTick, h.nextTick = now, 0 }
 
 // pending reports whether a delayed hello is scheduled.
@@ -17,7 +17,7 @@ func (h *helloSchedule) pending() bool { return h.nextTick != 0 }
 // cancel drops the delayed hello.
 func (h *helloSchedule) cancel() { h.nextTick = 0 }
 
-// schedule makes a hello due at the given tick at the latest.
+// schedule schedules a hello for the given tick, unless one is due earlier.
 func (h *helloSchedule) schedule(at int) {
 	if !h.pending() || at < h.nextTick {
 		h.nextTick = at
@@ -45,7 +45,7 @@ func (h *helloSchedule) throttle(now, pause int) bool {
 func (h *helloSchedule) delayedDue(now int) bool { return h.pending() && now >= h.nextTick }
 
 // periodicDue reports whether a periodic hello is due. common is Tick.Common. If the common clock jumps or ticks are
-// missed, the hello moves by at most half an interval.
+// missed, the hello's timing shifts by at most half an interval.
 func (h *helloSchedule) periodicDue(now, common, interval int) bool {
 	since := now - h.lastTick
 	if common == 0 {

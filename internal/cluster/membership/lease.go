@@ -20,7 +20,7 @@ type LeaseTerms struct {
 	// DeviceRefused is true if the quorum device has denied its vote to this view.
 	// A vote that another member still reports does not count then.
 	DeviceRefused bool
-	// DeviceBorrowed is true if the quorum device's vote counts because a hello reported it.
+	// DeviceBorrowed is true if the quorum device's vote is counted only because a peer's hello reported it.
 	// It is only set below LeaseLevel, where heartbeats may not carry the vote.
 	DeviceBorrowed bool
 	// Revoked ends the lease regardless of grants, because this node knows or must assume that
@@ -93,7 +93,7 @@ func (c *Core) cutOffFromDC() bool {
 	return dc == nil || c.nowTick-dc.lostTick >= c.cfg.CutOffTicks && !c.lostByQuorum(dc.Peer)
 }
 
-// lostByQuorum reports whether a quorum of nodes, including this one, cannot reach a peer.
+// lostByQuorum reports whether the nodes that cannot reach a peer, including this node, form a quorum.
 // That peer cannot form a quorate view then.
 func (c *Core) lostByQuorum(lost Peer) bool {
 	if c.cfg.Quorum.TwoNode {

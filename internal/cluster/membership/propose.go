@@ -171,8 +171,9 @@ func (c *Core) onReject(m *Message) {
 	c.proposal = nil
 }
 
-// advanceProposal moves the proposal on if all members have responded. After the promises, it installs the view on this
-// node and sends Install. After the Installed messages, it opens the view, unless the view awaits the quorum device.
+// advanceProposal advances the proposal to its next phase if all members have responded. After the promises, it
+// installs the view on this node and sends Install. After the Installed messages, it opens the view, unless the view
+// awaits the quorum device.
 func (c *Core) advanceProposal() {
 	pr := c.proposal
 	if pr == nil || len(pr.waiting) > 0 {
@@ -227,9 +228,9 @@ func (c *Core) onInstalled(p *peer, m *Message) {
 	c.advanceProposal()
 }
 
-// onPrepare promises if the ballot is high enough and the sender is the right proposer as far as this node knows. A
-// ballot that is too low is rejected. A Prepare from the wrong proposer is ignored. The sender then retries, and the
-// hellos correct whichever node has outdated information.
+// onPrepare responds with a Promise if the ballot is high enough and the sender is the right proposer as far as this
+// node knows. A ballot that is too low is rejected. A Prepare from the wrong proposer is ignored. The sender then
+// retries, and the hellos correct whichever node has outdated information.
 func (c *Core) onPrepare(p *peer, m *Message) {
 	if m.Ballot.Compare(c.stalledBallot) <= 0 {
 		return

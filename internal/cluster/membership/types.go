@@ -66,7 +66,8 @@ type View struct {
 	// power failure, such a member can promise to a lower ballot.
 	Unreserved []uint32 `json:"unreserved,omitempty"`
 	// Grantors lists the members that exchange frequent heartbeats with all others and delegate their leases to them,
-	// sorted by id. If it is empty, all members exchange frequent heartbeats. It includes the DC otherwise.
+	// sorted by id. A non-empty list always includes the DC. If the list is empty, all members exchange frequent
+	// heartbeats.
 	Grantors []uint32 `json:"grantors,omitempty"`
 }
 
@@ -115,9 +116,10 @@ func (v *View) String() string {
 	return fmt.Sprintf("view %s dc=%d members=%s%s", v.Ballot, v.DC, formatPeers(v.Members), q)
 }
 
-// Lineage records from which agreed state a CIB descends: the ballot of a quorate view that held the CIB, and the CIB's
-// version in that view. Later changes without quorum matter only in a comparison between CIBs of the same lineage.
-// Package replica decides when the lineage rises.
+// Lineage identifies the agreed state from which a CIB descends: the ballot of a quorate view that held the CIB, and
+// the CIB's version in that view. Later changes without quorum matter only in a comparison between CIBs of the same
+// lineage.
+// Package replica decides when the lineage advances.
 type Lineage struct {
 	Ballot Ballot      `json:"ballot"`
 	Agreed cib.Version `json:"agreed"`
@@ -207,7 +209,7 @@ type Message struct {
 	Impaired bool `json:"impaired,omitempty"`
 	// Unreserved is set in a promise if the sender has stopped waiting for its disk to reserve the ballot.
 	Unreserved bool `json:"unreserved,omitempty"`
-	// Grants is set in Installed from LeaseLevel on. It is the sender's lease.Holder.Given.
+	// Grants is set in Installed messages at LeaseLevel and above. It is the sender's lease.Holder.Given.
 	Grants map[uint32]time.Duration `json:"grants,omitempty"`
 }
 

@@ -28,8 +28,8 @@ func (c *Core) needsRecount() bool {
 	return c.recount.shrinkDue || c.recount.votesChanged || !c.recount.override.IsZero() || c.deviceVoteChanged()
 }
 
-// buildView returns the view for a proposal that all members have promised to. It evaluates quorum from the members'
-// merged memories.
+// buildView returns the view for a proposal that all members have promised to. It evaluates quorum from the merged
+// quorum.Memory of all members.
 func (c *Core) buildView(pr *proposal) *View {
 	memories := []quorum.Memory{c.memory}
 	for _, m := range pr.members {
@@ -89,7 +89,7 @@ func (c *Core) onlyCleanDepartures(pr *proposal) bool {
 	return true
 }
 
-// memberSince returns View.Since for a proposal. It continues the values of the newest view among the nodes that hold
+// memberSince returns View.Since for a proposal. It carries over the values of the newest view among the nodes that hold
 // the winning CIB. A member that was in a later view counts as new, because the winning CIB does not record what the
 // member did in that view.
 func (c *Core) memberSince(pr *proposal) map[uint32]uint64 {

@@ -32,7 +32,7 @@ const maxHeld = 1000
 // nodes exclude this one.
 //
 // The journal waits only briefly for a ballot reservation, so that a node with a hung disk stays a member. The node's
-// promises then say that the ballot is not reserved; see replica/reservation.go.
+// promises then report that the ballot is not reserved; see replica/reservation.go.
 type journal struct {
 	last    Remember // the newest request
 	written int      // N of the newest request whose write has ended
@@ -53,7 +53,7 @@ type journal struct {
 	held []Effect
 }
 
-// request records the state after a step and returns the write that it needs, if any.
+// request records the state after a step and returns the write request that is needed to persist it, if any.
 func (j *journal) request(counter uint64, entered *quorum.Memory, cfg quorum.Config) (Remember, bool) {
 	if entered == nil && counter+BallotReserve/2 <= j.last.Ballots {
 		return Remember{}, false
@@ -131,7 +131,7 @@ func (j *journal) tick(counter uint64, timeoutTicks int) {
 	}
 }
 
-// diskFailureTokens is for how many token timeouts CIB writes must hang or fail before
+// diskFailureTokens is the number of token timeouts for which CIB writes must hang or fail before
 // the node gives up the DC role.
 const diskFailureTokens = 5
 
