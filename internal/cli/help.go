@@ -28,7 +28,7 @@ func fullHelp(c *console.Call) error {
 	return nil
 }
 
-// fullUsageLine is like subcommand.UsageLine, but it always includes the full name of a subcommand.
+// fullUsageLine is like subcommand.UsageLine, but for a subcommand it returns the full command path followed by "...".
 func fullUsageLine(cmd *subcommand.Command) string {
 	if cmd.HasParent() && cmd.Parent().HasParent() {
 		return cmd.CommandPath() + "..."

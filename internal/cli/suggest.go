@@ -15,8 +15,8 @@ import (
 	"gpcs/internal/cli/console"
 )
 
-// Suggestions are derived from the error messages of a failed command. The wording of those messages is fixed by pcs,
-// and they are all that is known about a command that the daemon ran for the user.
+// Suggestions are derived from the error messages of a failed command. pcs defines the wording of those messages. If
+// the daemon ran the command for the user, the messages are the only information available.
 var (
 	invalidOptions = lazyregexp.Of(`invalid [^']*options?:? ('.*'), allowed options? (?:are|is):? ('.*')`)
 	unknownAgent   = lazyregexp.Of(`Agent '([^']+)' is not installed|Unable to find agent '([^']+)'`)

@@ -17,7 +17,7 @@ func newStatus() *subcommand.Command {
 		Use:     "status [<stonith id | tag id>] [node=<node>] [--hide-inactive] [--full]",
 		Summary: "Show the state of fence devices, optionally of one device, tag or node.",
 		Options: opt.List{
-			opt.Full.WithHelp("Also show from which nodes each device works."),
+			opt.Full.WithHelp("Also show the nodes from which each device can be used."),
 			opt.HideInactive, opt.File,
 		},
 		Examples:   []string{"--full"},

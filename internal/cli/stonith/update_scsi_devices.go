@@ -61,7 +61,7 @@ type scsiUpdate struct {
 	change admin.ScsiDevices
 
 	added    []string          // disks that are new to the fence device
-	members  map[string]string // incarnation, by node, of the members that can access the existing disks
+	members  map[string]string // node name to incarnation, for the members that can access the existing disks
 	unfenced []string          // nodes that have been given access to the added disks
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // Form describes the arguments that may follow a command's fixed arguments, as a list of keywords that each introduce
-// their own arguments. Read parses a command line by the form in one pass, and Next provides completions.
+// their own arguments. Read parses a command line according to the form in one pass, and Next provides completions.
 type Form []Keyword
 
 // Keyword describes a keyword, such as "meta", and the arguments that follow it.
@@ -222,7 +222,7 @@ func One(to *string, message string) func(*Clause) error {
 // Args returns a Keyword.Read function that stores the arguments unchanged.
 func Args(to *[]string) func(*Clause) error { return Some(to, nil) }
 
-// Some is like Args, but the function returns the error none if there are no arguments.
+// Some is like Args, but requires at least one argument. none is the error to return if there are no arguments.
 func Some(to *[]string, none error) func(*Clause) error {
 	return func(s *Clause) error {
 		if *to = s.Args; len(s.Args) == 0 {

@@ -32,8 +32,8 @@ type Spec struct {
 	// Examples holds, in shell syntax, what follows the command's name in each example.
 	Examples []string
 
-	// Permission is required of callers other than root. gpcsd enforces it: in
-	// /run_pcs from this field, and otherwise on the routes that the command calls.
+	// Permission is required of callers other than root. For /run_pcs requests, gpcsd checks this field. Otherwise,
+	// each API route that the command calls checks its own permission.
 	Permission auth.Level
 	Plan       PlanMode
 	Delegate   Delegation
@@ -74,15 +74,15 @@ const (
 	Root = auth.Super
 )
 
-// PlanMode is the set of ways in which "pcs plan" can preview a command. The
-// zero value means that it refuses the command.
+// PlanMode is the set of ways in which "pcs plan" can preview a command. The zero value means that the command cannot
+// be previewed.
 type PlanMode int
 
 const (
 	// PlanCIB runs the command on a copy of the CIB, because the command only
 	// reads or edits the CIB. "pcs apply" accepts only these commands.
 	PlanCIB PlanMode = 1 << iota
-	// PlanEffects simulates, on a copy of the CIB, what the command causes in the cluster.
+	// PlanEffects simulates the command's effects on the cluster, using a copy of the CIB.
 	PlanEffects
 	// PlanNodes lists the steps that the command would run on each node. If PlanEffects is also set, PlanNodes applies
 	// only while the cluster is stopped.
@@ -90,7 +90,7 @@ const (
 )
 
 // Delegation specifies whether gpcsd runs a command as root on behalf of a user who cannot read the tokens for other
-// nodes. The zero value means that it refuses.
+// nodes. The zero value means that gpcsd refuses to run the command.
 type Delegation int
 
 const (
@@ -101,7 +101,7 @@ const (
 	ToNamedNodes
 )
 
-// LocalPermission returns what gpcsd requires before it runs the command with these arguments.
+// LocalPermission returns the permission that gpcsd requires before it runs the command with these arguments.
 func (s *Spec) LocalPermission(args []string) auth.Level {
 	if s.Delegate == ToNamedNodes && len(args) > 0 {
 		return Anyone

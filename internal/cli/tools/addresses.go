@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/api"
 )
 
-// addressesOf returns the IP addresses of a node, ordered by link number. It prefers the addresses in use to the one in
-// corosync.conf, which can be a host name.
+// addressesOf returns the IP addresses of a node, ordered by link number. It prefers the addresses that the links use,
+// because the corosync.conf entry can be a host name.
 func addressesOf(state api.State, m api.Member) []string {
 	var found []string
 	if m.ID == state.NodeID {

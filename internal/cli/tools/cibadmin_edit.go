@@ -124,7 +124,7 @@ func (t *toolCall) cibEdit(ctx context.Context, e crmtools.Edit) int {
 	return t.cibChange(ctx, doc, r)
 }
 
-// cibStatus returns the status section that an edit of the whole CIB leaves in a file, or nil if the
+// cibStatus returns the new status section for an edit that replaces a whole CIB file, or nil if the
 // edit does not replace the status section.
 func cibStatus(e crmtools.Edit) *cib.Element {
 	switch {
@@ -264,7 +264,7 @@ func (t *toolCall) checkChange(doc *cib.Document, r cib.Request) (status int, ok
 	case errors.Is(err, cib.ErrPatch), errors.Is(err, cib.ErrNotFound), errors.Is(err, cib.ErrExists), errors.Is(err, cib.ErrConflict):
 		return t.callFailed(err), false
 	case err != nil:
-		return exitOK, true // submitting the request reports the error, against the current CIB
+		return exitOK, true // the error is reported when the request is submitted to the current CIB
 	}
 	if faults := crmtools.Nonconforming(doc, next); len(faults) > 0 {
 		return t.reportSchemaFaults(faults), false

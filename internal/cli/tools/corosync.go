@@ -91,8 +91,8 @@ func cmapctl(ctx context.Context, t *toolCall) int {
 
 const readOnlyKeys = "Configuration keys are read-only. To change them, run 'pcs cluster config update'"
 
-// cancelWaitForAll ends the wait of wait_for_all. Unlike "pcs quorum unblock", it does not confirm that the absent nodes
-// are off, so the cluster fences them before it starts resources.
+// cancelWaitForAll stops wait_for_all from waiting for the absent nodes. Unlike "pcs quorum unblock", it does not
+// confirm that the absent nodes are off, so the cluster fences them before it starts resources.
 func cancelWaitForAll(ctx context.Context, t *toolCall, waiting bool) int {
 	if !waiting {
 		return exitOK
@@ -110,8 +110,8 @@ nodes|n              Show the links to each node.
 brief|b              With --status, print one character for each node.
 reload|R             Reload corosync.conf.
 reopen|L             Do nothing, because gpcsd logs to the journal.
-kill|k=NODEID        Stop cluster services on this node ID immediately. The node may then be fenced.
-addresses|a=NODEID   Print the addresses of this node ID.
+kill|k=NODEID        Immediately stop cluster services on the node with this ID. The node may then be fenced.
+addresses|a=NODEID   Print the addresses of the node with this ID.
 shutdown|H           Move the resources away and stop cluster services on this node.
 force                Accepted for compatibility. Has no effect.
 `

@@ -41,7 +41,7 @@ attr-id=ID            Same as --id.
 score                 Treat the values value++ and value+=N as additions. This is the default.
 list-options|L=TYPE   Describe the available options of this type: cluster.
 all|a                 With --list-options, include advanced and deprecated options.
-wait|W=UNTIL          Accepts no, local or cluster. The tool always waits until the cluster has the change.
+wait|W=UNTIL          Accepts no, local or cluster. The tool always waits until the cluster has applied the change.
 `
 
 const crmMasterOptions = `
@@ -157,8 +157,8 @@ func (a *attributeTool) run(ctx context.Context) int {
 	return a.update(ctx, found)
 }
 
-// impliesPermanent reports whether the options select permanent attributes by means other than a plain "--type nodes".
-// A pattern must not change those by accident.
+// impliesPermanent reports whether the options select permanent attributes implicitly, instead of with "--type nodes".
+// A pattern must not change permanent attributes by accident.
 func (a *attributeTool) impliesPermanent() bool {
 	kind, lifetime := a.typeOrLifetime()
 	return kind != "status" && kind != "reboot" && lifetime != "reboot" && (kind != "nodes" || lifetime != "")

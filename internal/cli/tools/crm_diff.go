@@ -16,7 +16,7 @@ new|n=FILE             Read the new XML from this file.
 new-string|N=XML       Use this text as the new XML.
 patch|p=FILE           Apply the patch in this file to the original XML.
 cib|c                  Treat the input as CIBs, and include their versions in the patch.
-stdin|s                Read the input that no other option names from standard input.
+stdin|s                Use standard input for any input that no other option specifies.
 no-version|u           Omit the versions from the patch.
 `
 

@@ -52,7 +52,7 @@ func crmError(_ context.Context, a *bufferedCall) int {
 	return a.end(exitOK, "")
 }
 
-// codeTable returns the codes of the requested kind, and the name and text of any other code.
+// codeTable returns the known codes of the requested kind, and the fallback entry for an unknown code.
 func codeTable(a *bufferedCall) (known []crmtools.ResultCode, unknown crmtools.ResultCode) {
 	switch {
 	case a.has("exit"):

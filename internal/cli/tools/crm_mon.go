@@ -44,11 +44,11 @@ html-cgi                  Print CGI headers before the HTML page.
 html-stylesheet=URL       Link this style sheet from the HTML page.
 show-description          Show the descriptions of resources.
 xml-file|x=FILE           Read the CIB from this file.
-daemonize|d               Run in the background and keep the file of --output-to up to date.
+daemonize|d               Run in the background and keep the --output-to file up to date.
 pid-file|p=FILE           With --daemonize, write the process ID to this file.
 external-agent|E=PROGRAM  With --daemonize, run this program for each new operation result.
 external-recipient|e=RECIPIENT  Pass this value to the program in CRM_notify_recipient.
-watch-fencing|W           Also run the program of --external-agent for each fencing result.
+watch-fencing|W           Also run the --external-agent program for each fencing result.
 web-cgi|w                 Same as --output-as=html --html-cgi.
 as-html|h=FILE            Same as --output-as=html --output-to=FILE.
 `

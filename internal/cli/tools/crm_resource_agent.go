@@ -95,7 +95,8 @@ func (a *bufferedCall) applyAgentOptions(target *admin.DebugTarget, checkLevel s
 	}
 }
 
-// checkCloneInactive refuses to change the role of a clone instance while the cluster runs the clone.
+// checkCloneInactive rejects a --force-* action that changes the role of a clone instance if the clone is active in the
+// cluster.
 func (a *bufferedCall) checkCloneInactive(doc *cib.Document, id, action string) int {
 	if a.has("force") || action != "start" && action != "promote" && action != "demote" {
 		return exitOK

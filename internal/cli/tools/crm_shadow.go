@@ -25,7 +25,7 @@ create-empty|e=NAME     Create a shadow copy with an empty configuration.
 commit|C=NAME           Replace the live configuration with a shadow copy. Requires --force.
 delete|D=NAME           Delete a shadow copy. Requires --force.
 reset|r=NAME            Replace a shadow copy with the live CIB.
-switch|s=NAME           Print how to make a shadow copy the active one.
+switch|s=NAME           Print the shell command that activates a shadow copy.
 force|f                 Confirm a command that overwrites or deletes data.
 batch|b                 Do not start a shell that uses the shadow copy. This is the default.
 all|a                   With --commit, replace the status section too.

@@ -85,8 +85,8 @@ func crmSimulate(ctx context.Context, a *bufferedCall) int {
 	return a.end(exitOK, "")
 }
 
-// crmSimulateScheduler returns the scheduler options of crm_simulate. A CIB that a gpcs DC has written is scheduled as
-// that DC schedules it. For any other CIB, the output equals that of Pacemaker's crm_simulate. The input may come from
+// crmSimulateScheduler returns the scheduler options of crm_simulate. For a CIB that a gpcs DC has written, they are
+// the DC's own options. For any other CIB, the output equals that of Pacemaker's crm_simulate. The input may come from
 // a bug report, in which passwords are masked.
 func crmSimulateScheduler(doc *cib.Document) sched.Options {
 	return sched.Options{Sanitized: true, PacemakerCompat: !version.IsOwnDC(option.Read(doc, 0).Get("dc-version"))}

@@ -27,7 +27,7 @@ delete-attr|D=NAME  Delete an attribute of the ticket.
 cleanup|C           Delete the state of the ticket from the CIB.
 attr-value|v=VALUE  The value for --set-attr.
 default|d=VALUE     With --get-attr, print this value if the attribute is not set.
-force|f             Confirm a change to whether the ticket is granted.
+force|f             Confirm granting or revoking the ticket.
 ticket|t=TICKET     The ticket to which the command applies.
 xml-file|x=FILE     Use the CIB in this file.
 set-name|n=ID       Ignored, as in Pacemaker.

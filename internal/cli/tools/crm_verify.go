@@ -16,7 +16,7 @@ xml-file|x=FILE  Read the CIB from this file.
 xml-pipe|p       Read the CIB from standard input.
 xml-text|X=XML   Use this text as the CIB.
 save-xml|S=FILE  Also save the CIB to this file.
-quiet|q          Print nothing. The exit status has the result.
+quiet|q          Print nothing. Report the result only in the exit status.
 `
 
 // crmVerify implements crm_verify(8), which checks a CIB for errors.

@@ -12,7 +12,7 @@ import (
 )
 
 const crmadminOptions = `
-ipc-name|i=NAME  Does not change the result, as in Pacemaker, which only logs this client name.
+ipc-name|i=NAME  Has no effect. Pacemaker uses this client name only for logging.
 pacemakerd|P     Show whether cluster services are running on this node.
 status|S=NODE    Show the state of the controller on a node.
 dc_lookup|D      Print the name of the DC.
@@ -78,7 +78,7 @@ func (a *bufferedCall) printValue(xml *cib.Element, value, sentence string) int 
 	return a.print(xml, "%s\n", sentence)
 }
 
-// controllerState returns the state of a node's controller under Pacemaker's name for it. The DC is
+// controllerState returns the state of a node's controller as a Pacemaker state name. The DC is
 // S_IDLE only if it confirms that no action is planned or in progress.
 func (a *bufferedCall) controllerState(ctx context.Context, node, dc string) (string, error) {
 	switch {

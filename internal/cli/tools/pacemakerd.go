@@ -12,7 +12,7 @@ import (
 const pacemakerdOptions = `
 features|F       Print the version and the supported features.
 shutdown|S       Stop cluster services on this node.
-standby|s        Refused. Run 'pcs node standby' and 'pcs cluster start' instead.
+standby|s        Not supported. Run 'pcs node standby' and 'pcs cluster start' instead.
 foreground|f     Ignored, as in Pacemaker.
 pid-file|p=FILE  Ignored, as in Pacemaker.
 `
@@ -47,5 +47,5 @@ func (a *bufferedCall) printVersion() int {
 	return a.print(e, "Pacemaker %s\n", version.Pacemaker)
 }
 
-// version is printVersion for a tool that has only text output.
+// version is like printVersion, for a tool that has only text output.
 func (t *toolCall) version() int { return (&bufferedCall{toolCall: t}).printVersion() }
