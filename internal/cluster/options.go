@@ -30,7 +30,7 @@ type Config struct {
 	Name  string        // totem.cluster_name
 	Token time.Duration // totem.token; 0 means one second
 	// SilenceTimeout is how long a node must be silent before it may be fenced without evidence that it is off; see
-	// conf.Corosync.SilenceTimeout. It follows from the other fields, so it is not part of the hash that Config.id
+	// conf.Corosync.SilenceTimeout. It is derived from the other fields, so it is not part of the hash that Config.id
 	// returns.
 	SilenceTimeout time.Duration `json:"-"`
 	// Ports holds totem.interface.mcastport by link number. A missing or zero entry means 5405 plus the link number.

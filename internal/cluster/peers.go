@@ -14,9 +14,9 @@ func (c *Cluster) SendJSON(ctx context.Context, to uint32, kind string, message 
 	return c.Send(ctx, to, kind, payload)
 }
 
-// SendState is SendJSON for a message that replaces this node's previous message of the same kind. empty says that the
-// message has no content. It is then omitted if the two nodes have postponed their first stream, because the receiver
-// has nothing to replace.
+// SendState is like SendJSON, but for a message that replaces this node's previous message of the same kind. empty is
+// true if the message has no content. An empty message is not sent if the two nodes have postponed their first stream,
+// because the receiver has nothing to replace.
 func (c *Cluster) SendState(ctx context.Context, to uint32, kind string, message any, empty bool) error {
 	if empty && c.mesh.StreamPostponed(to) {
 		return nil

@@ -128,13 +128,13 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	case works:
 		return problem{}
 	case m.hasKeyMismatchLocked(p, now):
-		return problem{ReasonKey, "the node has another cluster key or cluster_name"}
+		return problem{ReasonKey, "the node uses a different cluster key or cluster_name"}
 	case link >= len(m.sockets) || m.sockets[link] == nil:
 		return problem{} // OwnProblems reports faults of this node's own end of the link
 	case errors.As(path.addressProblem, &known):
 		return *known
 	case path.isOneWay(now, m.reportAfter()):
-		return problem{ReasonUDPPort, fmt.Sprintf("its heartbeats arrive, but it does not receive this node's on UDP port %d. "+
+		return problem{ReasonUDPPort, fmt.Sprintf("its heartbeats arrive, but it does not receive this node's heartbeats on UDP port %d. "+
 			"Check its firewall, and how it resolves the node names", port)}
 	case now-max(path.heard, m.runningSince) < m.reportAfter():
 		return problem{}

@@ -47,7 +47,7 @@ func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (c
 	cfg.ActiveLinks, cfg.IPVersion = mode == "active", c.IPVersion()
 	if self == 0 {
 		return cfg, 0, "", fmt.Errorf("%s has no node with the host name '%s' or with an address of this host. "+
-			"Give the host the name or an address of its node, or fix the nodelist on all nodes", root.CorosyncConf(), host)
+			"Change the host's name or address to match its nodelist entry, or fix the nodelist on all nodes", root.CorosyncConf(), host)
 	}
 	return cfg, self, name, nil
 }

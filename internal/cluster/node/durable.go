@@ -24,7 +24,7 @@ type Remember struct {
 // maxHeld is the number of held messages above which further hellos are dropped.
 const maxHeld = 1000
 
-// journal holds messages back until the state that they reveal is on disk, so that
+// journal delays outgoing messages until the state that they depend on is on disk, so that
 // the loop never waits for the disk.
 //
 // If the quorum memory decides ties or lowers the expected votes, the journal waits for its write without a timeout. A

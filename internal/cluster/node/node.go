@@ -1,6 +1,7 @@
 // Package node combines the state machines of packages membership and replica into a single deterministic state machine
-// for one node, with one message type. It passes the effects of each to the other in the order that both rely on. It
-// also holds messages back until the state that they reveal is on disk, and tracks the leases of absent nodes.
+// for one node, with one message type. It forwards the effects of each state machine to the other, in the required
+// order. It also delays outgoing messages until the state that they depend on is on disk, and tracks the leases of absent
+// nodes.
 //
 // The package performs no I/O. Package cluster runs a Core on real sockets, disks and clocks. The simulator in
 // test/simulator runs several on a virtual clock.
@@ -158,7 +159,7 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 	return c.takeEffects()
 }
 
-// Remembered reports that the write of r has ended. If it failed, the caller must repeat it.
+// Remembered tells the core that the write requested by r has finished. If the write failed, the caller must retry it.
 func (c *Core) Remembered(r Remember, succeeded bool) []Effect {
 	if succeeded {
 		c.journal.ballotsOnDisk = max(c.journal.ballotsOnDisk, r.Ballots)
@@ -233,7 +234,7 @@ func (c *Core) emit(e Effect) { c.out = append(c.out, e) }
 func (c *Core) stepView(ev membership.Event) {
 	c.observe(ev)
 	effects := c.membershipCore.Step(ev)
-	// Grants to excluded nodes must stop before this node reports when they end.
+	// Stop granting leases to excluded nodes before reporting when those leases expire.
 	c.absences.heartbeats.SetLeaseTerms(c.LeaseTerms())
 	for _, e := range effects {
 		switch e := e.(type) {

@@ -14,9 +14,9 @@ import (
 type Heartbeats interface {
 	// SetLeaseTerms applies new lease terms before any later heartbeat is sent.
 	SetLeaseTerms(membership.LeaseTerms)
-	// SetDeviceVote sets for how much longer this node has the quorum device's vote.
+	// SetDeviceVote sets the time that remains on this node's quorum device vote.
 	SetDeviceVote(time.Duration)
-	// GrantedLeases returns the result of lease.Holder.Given.
+	// GrantedLeases returns the time left on the leases that this node has granted; see lease.Holder.Given.
 	GrantedLeases() map[uint32]time.Duration
 	// Silence returns the time since a peer was last heard, or false if it never was.
 	Silence(id uint32) (time.Duration, bool)
@@ -33,8 +33,8 @@ type Status struct {
 	Open bool
 	// Isolated is true from the loss of the membership lease until it is acquired again.
 	Isolated bool
-	// Isolations counts how often Isolated became true. It reveals a brief loss of the
-	// lease to a reader that skips snapshots.
+	// Isolations counts how often Isolated became true. It lets a reader that skips snapshots detect a brief loss of
+	// the lease.
 	Isolations int
 	// Absent describes the configured nodes outside the view, by node id.
 	Absent map[uint32]Absence
@@ -57,8 +57,8 @@ type Absence struct {
 	// time by which it has removed its virtual IPs, unless it is stalled or its daemon is down.
 	// Both are known only on the DC of an open view.
 	LeaseEnd, ReleasedBy time.Time
-	// LastView is the counter of the last installed view that contained the node, or 0. It reveals
-	// a membership in a view that never opened, or that a reader has skipped.
+	// LastView is the counter of the last installed view that contained the node, or 0. It lets a reader detect that
+	// the node was in a view that never opened, or that the reader missed.
 	LastView uint64
 }
 
@@ -69,10 +69,10 @@ type absences struct {
 	lastViews  map[uint32]uint64
 	installed  *membership.View
 	entered    time.Time
-	// level is the lower feature level of the installed view and the one before it.
+	// level is the minimum of the feature levels of the installed view and the previous view.
 	level int
-	// grantEnds holds the latest end of the grants that members of the installed view gave
-	// to each other node. The entry for id 0 applies to every node. Only the DC has it.
+	// grantEnds holds, for each node, the latest expiry of the leases that members of the installed view granted to it.
+	// The entry for id 0 applies to every node. The map is filled only on the DC.
 	grantEnds map[uint32]time.Time
 }
 
@@ -168,7 +168,7 @@ func (c *Core) setNodes(nodes []uint32) {
 	maps.DeleteFunc(c.absences.lost, func(id uint32, _ Absence) bool { return !slices.Contains(nodes, id) })
 }
 
-// observe records what an event reveals about leases and absent nodes, before the membership core processes it.
+// observe updates the records of leases and absent nodes from an event, before the membership core processes it.
 func (c *Core) observe(ev membership.Event) {
 	switch ev := ev.(type) {
 	case membership.Reach:

@@ -231,7 +231,8 @@ func (c *Core) disconnectCleanly(now time.Duration) {
 
 // fail closes the connection or abandons the attempt, and schedules a retry.
 func (c *Core) fail(now time.Duration, cause error) {
-	// At first, DuplicateNode usually means that the server has not noticed the end of the previous connection.
+	// During the first retries, DuplicateNode usually means that the server has not noticed the end of the previous
+	// connection.
 	early := errors.Is(cause, wire.DuplicateNode) && c.failures < maxDuplicateRetries
 	if _, refused := cause.(wire.Code); (refused || c.phase != established) && !early {
 		c.lastFailure = c.diagnose(cause)

@@ -28,7 +28,7 @@ type Core struct {
 	// published and publishedExpiry are the vote state and its expiry time in the last Vote effect.
 	published       membership.Device
 	publishedExpiry time.Duration
-	// reported and warning are the problem in the last Warning effect and its text.
+	// reported is the problem in the last Warning effect, and warning is the text of that effect.
 	reported problem
 	warning  string
 }

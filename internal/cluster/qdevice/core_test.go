@@ -407,7 +407,8 @@ func TestCore_ContestedVote(t *testing.T) {
 	}
 }
 
-// A leaving node announces when it will have released the vote, so that the server does not wait longer than necessary.
+// A node that leaves tells the server by what time it will have released the vote, so that the server does not wait
+// longer than necessary.
 func TestCore_LeaveShortensSilence(t *testing.T) {
 	st := newFixture(t, nil)
 	st.gpcsServer = true
@@ -449,7 +450,7 @@ func TestCore_WaitsForDisconnectedHolder(t *testing.T) {
 }
 
 // corosync-qnetd forgets the vote holders when it restarts. After a clean shutdown, the holder keeps the vote while it
-// reconnects, and other nodes wait for that long.
+// reconnects, and other nodes wait until that vote has expired.
 func TestCore_CorosyncQnetdRestart(t *testing.T) {
 	for why, keeps := range map[error]bool{io.EOF: true, io.ErrUnexpectedEOF: false} {
 		t.Run(why.Error(), func(t *testing.T) {

@@ -50,7 +50,7 @@ func (c *Core) allNodesPresent() bool { return len(c.members) >= len(c.cfg.Nodes
 //
 // After such a restart, other nodes may still hold the old vote. Nodes that depend on it keep it for a whole lease,
 // while nodes that are quorate without it drop it at once. A node that has just connected therefore waits for one lease
-// before it uses the vote, or for less if all nodes have been in one ring since.
+// before it uses the vote. The wait is shorter if all nodes have since been in the same ring.
 func (c *Core) serverForgets() bool { return !c.gpcsServer && !c.lms() }
 
 // handleVote processes a vote from the server. sentAt is when the corresponding request was sent, or 0 if the vote is
@@ -72,7 +72,8 @@ func (c *Core) handleVote(now, sentAt time.Duration, v wire.Vote, ring wire.Ring
 		if c.renewBy = 0; c.allNodesPresent() {
 			c.othersReleasedAt = min(c.othersReleasedAt, now+c.fastHeartbeat()*3/2+c.releaseTime())
 		}
-		// The previous holder's connection may have broken. It notices that only when it sends its next heartbeat.
+		// The previous holder's connection may have broken. The holder notices the failure only when it sends its next
+		// heartbeat.
 		if refused && c.serverForgets() {
 			c.othersReleasedAt = max(c.othersReleasedAt, now+c.slowHeartbeat()*3/8+c.releaseTime())
 		}

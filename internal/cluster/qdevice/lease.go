@@ -8,7 +8,7 @@ import (
 )
 
 // lease tracks how long the server is guaranteed to consider this node connected. The lease ends one silence timeout
-// after the sending of the last message that the server has acknowledged.
+// after the last acknowledged message was sent.
 type lease struct {
 	// leaseEnd is the earliest time at which the server may consider this node lost. Replies extend it, and a request
 	// for a shorter silence timeout shortens it.

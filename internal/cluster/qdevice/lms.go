@@ -11,11 +11,11 @@ import (
 // The lms algorithm of corosync-qnetd decides for each node separately when that node sends a request, and does not
 // inform the other nodes. While some nodes are missing, the remaining nodes therefore keep asking for the vote. Unless
 // it is confirmed, a holder releases the vote one grace period after it loses members, or otherwise after one lease. A
-// node that receives the vote waits equally long before using it. The grace period is at least as long as the silence
-// timeout of any of these nodes.
+// node that receives the vote waits for the same period before using it. The grace period is at least as long as the
+// silence timeout of any of these nodes.
 func (c *Core) gracePeriod() time.Duration { return max(c.slowHeartbeat()/4, c.fastHeartbeat()*3/2) }
 
-// longLease returns the silence timeout that corosync-qnetd applies with the slow heartbeat.
+// longLease returns the silence timeout that corosync-qnetd applies if the client uses the slow heartbeat interval.
 func (c *Core) longLease() time.Duration { return c.slowHeartbeat() * 3 / 2 }
 
 func (c *Core) lms() bool { return c.cfg.Algorithm != wire.FFSplit }

@@ -40,7 +40,7 @@ type node struct {
 	id                uint32
 	core              *Core
 	view              *membership.View
-	next              *membership.View // the view that the node will install at the time in the field at
+	next              *membership.View // the view that the node will install at the time given by the at field
 	at                time.Duration
 	group             int  // nodes in the same group can reach each other
 	serverUnreachable bool // the node cannot reach the server
@@ -281,7 +281,7 @@ func (w *world) expire(c *conn) {
 	}
 }
 
-// ended schedules the removal of a disconnected client for the time when it can no longer hold the vote.
+// ended schedules the removal of a disconnected client for the time when its vote has expired.
 func (w *world) ended(c *conn, byClient bool) {
 	c.openOnServer = false
 	g := removal{w.now, c.server}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzToolCommand checks that the arguments of a corosync-qnetd-tool command survive being quoted.
+// FuzzToolCommand checks that the arguments of a corosync-qnetd-tool command are unchanged after quoting and splitting.
 func FuzzToolCommand(f *testing.F) {
 	f.Add("status verbose \n")
 	f.Add(`list cluster "a \"b\"" c\ d "" \`)

@@ -25,7 +25,7 @@ type Event func(core Core, now time.Duration) []qdevice.Effect
 
 // Client executes the effects of a core. Its methods must be called from a single goroutine.
 type Client struct {
-	Commands Commands // used from the next heuristics run on
+	Commands Commands // changes take effect at the next heuristics run
 
 	root   paths.Root // locates the certificates
 	log    *slog.Logger

@@ -19,8 +19,8 @@ var (
 // limitKeyDerivation checks the iteration counts in a DER-encoded AuthenticatedSafe (RFC 7292, section 4.1), because
 // the pkcs12 package accepts any count. It returns the AuthenticatedSafe with the unencrypted parts first.
 //
-// The count of a key inside an encrypted part cannot be checked here. Therefore an unencrypted part must have a key:
-// the pkcs12 package reads that key first, and refuses a second key before it decrypts it.
+// The iteration count of a key inside an encrypted part cannot be checked here. Therefore an unencrypted part must have
+// a key: the pkcs12 package reads that key first, and refuses a second key before it decrypts it.
 func limitKeyDerivation(authenticatedSafe []byte) ([]byte, error) {
 	type part struct {
 		Type    asn1.ObjectIdentifier

@@ -22,7 +22,7 @@ func TestOpenBag_LimitsIterations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// 32,768 is the smallest count that has a three-byte encoding, like the excessive one.
+	// Both iteration counts need a three-byte encoding. 32,768 is the smallest count that has one.
 	count, excessive := []byte{2, 3, 0x00, 0x80, 0x00}, []byte{2, 3, 0x7f, 0xff, 0xff}
 	for name, encoder := range map[string]*pkcs12.Encoder{"PBES2": pkcs12.Modern2023, "3DES": pkcs12.LegacyDES} {
 		file, err := encoder.WithIterations(1<<15).Encode(key, cert, nil, "")
