@@ -43,7 +43,8 @@ func remotes() error {
 	return nil
 }
 
-// measure runs one round. The lost member always holds its share of the connections, so they move while the site does.
+// measure runs one round. The lost member always hosts some remote connections, so they fail over together with the web
+// site.
 func (f *remoteFigures) measure(c *failover.Cluster, count int) error {
 	if err := c.Tutorial(); err != nil {
 		return err
@@ -150,8 +151,8 @@ func awaitListeners(c *failover.Cluster, count int) error {
 	})
 }
 
-// measureFailovers powers off the site's node several times. For each time, it returns the site's downtime and the time
-// until all resources were recovered, in seconds.
+// measureFailovers powers off the site's node several times. For each failure, it returns the site's downtime and the
+// time until all resources were recovered, in seconds.
 func measureFailovers(c *failover.Cluster, remotes int) (downtimes, recoveries []float64, err error) {
 	for range remoteKillRounds {
 		k, err := c.KillActive(remoteTimeout)

@@ -15,7 +15,8 @@ import (
 
 const (
 	scaleDeaths = 5
-	// packetWindow is longer than the slowest periodic traffic between two of 64 nodes, apart from the MTU probes.
+	// packetWindow is how long packets are counted. It exceeds the longest interval of periodic traffic between two
+	// nodes of a 64-node cluster, except for MTU probes.
 	packetWindow = 15 * time.Second
 )
 
@@ -82,8 +83,8 @@ func measureScale(c *failover.Cluster, starts int) error {
 	return deaths(c, token)
 }
 
-// awaitView waits until every node is in an open view of all nodes. It polls slowly, because querying all nodes takes CPU
-// time away from them.
+// awaitView waits until every node has opened a view that contains all nodes. It polls slowly, because querying all
+// nodes takes CPU time away from them.
 func awaitView(c *failover.Cluster) error {
 	return failover.Await(2*waitTimeout, 100*time.Millisecond, func() error {
 		if !c.Online(c.Nodes()...) {
@@ -100,11 +101,11 @@ func awaitSettled(c *failover.Cluster) error {
 	return c.AwaitIdle("node1", waitTimeout)
 }
 
-// formView starts cluster services on all nodes, after stopping them if running is true. It returns the time until every
-// node is in an open view of all nodes.
+// formView starts cluster services on all nodes, after stopping them if running is true. It returns the time until
+// every node has opened a view that contains all nodes.
 func formView(c *failover.Cluster, running bool) (time.Duration, error) {
 	if running {
-		time.Sleep(time.Duration(len(c.Nodes())) * time.Second / 8) // the nodes are still recording their join
+		time.Sleep(time.Duration(len(c.Nodes())) * time.Second / 8) // let the nodes finish recording their join
 		if _, err := c.Sh("node1", "pcs cluster stop --all"); err != nil {
 			return 0, err
 		}
@@ -119,7 +120,7 @@ func formView(c *failover.Cluster, running bool) (time.Duration, error) {
 
 // idleCost prints the packets that all nodes send at rest, and the daemons' CPU use.
 func idleCost(c *failover.Cluster) error {
-	time.Sleep(time.Duration(len(c.Nodes())+10) * time.Second) // a large cluster connects its postponed streams meanwhile
+	time.Sleep(time.Duration(len(c.Nodes())+10) * time.Second) // let a large cluster open its deferred connections
 	cpuBefore, err := cpuTimes(c)
 	if err != nil {
 		return err
@@ -155,8 +156,8 @@ func packetsSent(c *failover.Cluster) (total int, err error) {
 	return total, err
 }
 
-// deaths powers off the node of the virtual IP repeatedly, and prints the time until another node has the address. The
-// IP is on the DC in every second round, and on the last node otherwise.
+// deaths repeatedly powers off the node that has the virtual IP, and prints the time until another node has the
+// address. The IP is on the DC in every second round, and on the last node otherwise.
 func deaths(c *failover.Cluster, token time.Duration) error {
 	times := map[bool][]time.Duration{}
 	for n := range 2 * scaleDeaths {
@@ -182,7 +183,8 @@ func deaths(c *failover.Cluster, token time.Duration) error {
 	return nil
 }
 
-// death observes the failover with pings from the client, because watching every node would load the machine.
+// death moves the virtual IP to victim, powers victim off and returns the failover time. It measures with pings from
+// the client, because watching every node would load the machine.
 func death(c *failover.Cluster, victim string, window time.Duration) (time.Duration, error) {
 	if _, err := c.Sh("node1", "pcs resource move-with-constraint vip "+victim+" --wait 2>&1; pcs resource clear vip"); err != nil {
 		return 0, err
@@ -194,7 +196,7 @@ func death(c *failover.Cluster, victim string, window time.Duration) (time.Durat
 	if err != nil {
 		return 0, err
 	}
-	time.Sleep(500*time.Millisecond + time.Duration(len(c.Nodes()))*50*time.Millisecond) // the nodes store the change meanwhile
+	time.Sleep(500*time.Millisecond + time.Duration(len(c.Nodes()))*50*time.Millisecond) // let the nodes store the CIB change
 	failedAt, err := c.Kill(victim)
 	time.Sleep(window)
 	outage := failover.FindOutage(pings.Stop())

@@ -90,7 +90,8 @@ func starts() error {
 }
 
 // massFailover measures how long two nodes take to start and first monitor the resources of the DC after it has lost
-// power. The time counts from when they notice the loss, so it includes the wait for the end of the lost node's lease.
+// power. The time is measured from when they detect the loss, so it includes the wait for the end of the lost node's
+// lease.
 func massFailover() error {
 	count := countFromEnv("RESOURCES", 500)
 	return againstAgents("failover-500", func(c *failover.Cluster, calls dummyCalls) (cluster, direct time.Duration, err error) {

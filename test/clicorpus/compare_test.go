@@ -17,7 +17,7 @@ var sanitized = []struct {
 	pattern *regexp.Regexp
 	by      string
 }{
-	{regexp.MustCompile(`(?m)^\w+ +\t(error|warning|notice|info|trace|debug): .*\n?`), ""}, // a function's log message
+	{regexp.MustCompile(`(?m)^\w+ +\t(error|warning|notice|info|trace|debug): .*\n?`), ""}, // a log line with a function name
 	{regexp.MustCompile(`(api-version|version|update-origin|update-client|update-user|have-quorum|dc-uuid)="[^"]*"`), `$1=""`},
 	{regexp.MustCompile(` (crm_feature_set|validate-with|cib-last-written)="[^"]*"`), ``},
 	{regexp.MustCompile(`@crm_feature_set=[^,]*, `), ``},

@@ -168,8 +168,8 @@ func (b *harness) replay(v recordings.ToolCall) (grade, why string) {
 	return "all", ""
 }
 
-// startsNewGroup reports whether a call starts a new group with the same context. That is the case if its resulting CIB
-// has a lower version than the previous one.
+// startsNewGroup reports whether a call starts a new group of calls although its context is unchanged. That is the case
+// if its resulting CIB has a lower version than that of the previous call.
 func startsNewGroup(before, after []string) bool {
 	if len(before) == 0 || len(after) == 0 {
 		return false

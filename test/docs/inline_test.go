@@ -66,7 +66,8 @@ func isKnownCommand(t *testing.T, line string) bool {
 		}
 		offered := completions(t, before)
 		if !slices.Contains(offered, w) {
-			// A complete subcommand is followed by its arguments. Completion does not cover sandbox.
+			// Accept w if it is an argument of a complete subcommand, or if it is "sandbox", which completion does not
+			// offer.
 			return i > 0 && (len(offered) == 0 || slices.Contains([]string{"why", "plan", "status", "sandbox"}, before[0])) ||
 				i == 0 && w == "sandbox"
 		}

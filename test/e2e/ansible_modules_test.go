@@ -9,7 +9,7 @@ import (
 
 // moduleCalls are the pcs commands of the Ansible modules pacemaker_cluster, pacemaker_resource and pacemaker_stonith
 // (community.general). Each line has the form "query | command => error". A module runs the query before and after the
-// command, and reports a change if the outputs differ. The error text tells it that there was nothing to do.
+// command, and reports a change if the outputs differ. The module interprets the error text as "nothing to do".
 const moduleCalls = `
 property config maintenance-mode | property set maintenance-mode=true =>
 property config maintenance-mode | property set maintenance-mode=false =>

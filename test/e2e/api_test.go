@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// An API v2 task does the same as the command line and runs as its effective user. ACLs apply, and errors are returned
-// as reports.
+// An API v2 task has the same effect as the equivalent pcs command, and runs as the task's effective user. ACLs apply,
+// and errors are returned as reports.
 func TestAPI_TasksRunAsEffectiveUser(t *testing.T) {
 	fastTier(t)
 	c := newCluster(t, 2)

@@ -7,7 +7,7 @@ import (
 )
 
 // Transient node attributes last until cluster services stop on the node. They survive a partition and a daemon crash.
-// Private attributes reach all nodes after the same partition and never appear in the CIB.
+// Private attributes reach all nodes once the partition heals, and never appear in the CIB.
 func TestAttributes_SurvivePartitionAndCrash(t *testing.T) {
 	fastTier(t)
 	c := newCluster(t, 3)

@@ -16,7 +16,7 @@ var idleConnections = flag.Int("idle-connections", 600, "connections to each lis
 
 // idleClient opens connections and sends nothing on them. Its arguments are the address, the number of connections, how
 // many of them complete a TLS handshake, and a file to create when all are open. After that it replaces connections
-// slowly, so that the server's timeouts do not empty its pools.
+// slowly, so that the server's connection pools stay occupied despite its timeouts.
 const idleClient = `
 import collections, resource, socket, ssl, sys, time
 address, count, secured, ready = sys.argv[1], int(sys.argv[2]), int(sys.argv[3]), sys.argv[4]

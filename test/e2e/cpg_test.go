@@ -79,7 +79,7 @@ func parseCPGLog(text string) cpgLog {
 func checkSameOrder(a, b cpgLog) error {
 	for i, view := range a.views {
 		j := slices.Index(b.views, view)
-		if j < 0 || i == 0 || j == 0 { // a process that joins receives only the rest of a view
+		if j < 0 || i == 0 || j == 0 { // a joining process misses the earlier messages of its first view
 			continue
 		}
 		x, y := a.received[view], b.received[view]
@@ -124,7 +124,7 @@ func TestCPG_OrderSurvivesFaults(t *testing.T) {
 		if err := fault(victim); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(time.Duration(random.IntN(2500)) * time.Millisecond) // shorter and longer than the token
+		time.Sleep(time.Duration(random.IntN(2500)) * time.Millisecond) // may be shorter or longer than the token timeout
 		if err := repair(victim); err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,8 @@ import (
 	"gpcs/test/failover"
 )
 
-// mistake is a shell command line, the finding that it must cause, and the command line that undoes it.
+// mistake is a deliberate misconfiguration: a shell command that introduces it, the pcs doctor finding that it must
+// cause, and a command that undoes it.
 type mistake struct {
 	node, commit string
 	code         doctor.Code
@@ -104,7 +105,8 @@ func awaitFindings(t *testing.T, c *failover.Cluster, want string, accept func([
 	})
 }
 
-// commitMistakes checks that each mistake causes its finding, and that only the baseline findings remain after its undo.
+// commitMistakes applies each mistake and checks that pcs doctor reports it. It then undoes the mistake and checks that
+// only the baseline findings remain.
 func commitMistakes(t *testing.T, c *failover.Cluster, mistakes []mistake, baseline ...doctor.Code) {
 	awaitBaseline := func(after string) {
 		awaitFindings(t, c, fmt.Sprintf("only %v after %q", baseline, after), func(found []doctor.Finding) bool {

@@ -24,8 +24,8 @@ cibadmin --patch --xml-pipe <patch
 again=0; cibadmin --patch --xml-pipe <patch 2>/dev/null || again=$?
 echo "a second time: $again"`
 
-// DRBD decides whether to continue writing from the cluster's state of the peer that it lost. A peer is alive only if
-// it responds; it is not enough that it is still a member.
+// When DRBD loses a peer, it uses the peer's state in the cluster to decide whether to continue writing. A peer is
+// alive only if it responds; it is not enough that it is still a member.
 func TestDRBD_FencePeerHandler(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 3)

@@ -9,8 +9,8 @@ import (
 	"gpcs/test/failover"
 )
 
-// If a node cannot reach the BMC that it would need, the fencing matrix shows that, and pcs status warns before any
-// node is lost.
+// If a node cannot reach the BMC that it needs to fence its peer, the fencing matrix shows the problem, and pcs status
+// warns before any node is lost.
 func TestFencing_MatrixShowsUnreachableBMC(t *testing.T) {
 	slowTier(t)
 	c := newNodesWith(t, 2, failover.UpWithBMC)

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// If a stop costs quorum and the other node will freeze, that node first takes over the resources, as the plan says.
+// With no-quorum-policy=freeze, if stopping a node causes a loss of quorum, the remaining node takes over the resources
+// before it freezes.
 func TestClusterStop_HandsOverBeforeFreeze(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 3)

@@ -147,7 +147,7 @@ func TestHistory_MergesAfterPartition(t *testing.T) {
 		t.Fatal(err)
 	}
 	must(t, c, "node1", "pcs", "resource", "create", "a", "ocf:heartbeat:Dummy", "--reason", "while node3 was down")
-	eventually(t, func() error { // succeeds once node3 has a view of its own
+	eventually(t, func() error { // succeeds once node3 has formed a one-node view
 		if r := runOn(t, c, "node3", "pcs", "property", "set", "batch-limit=7"); r.Code != 0 {
 			return errors.New(r.Stderr)
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // A firewall closes TCP 2224 between running nodes, and then the only link begins to drop large frames.
-// CIB changes are still replicated in the same view, and pcs status names each fault.
+// CIB changes are still replicated without a membership change, and pcs status names each fault.
 func TestLinks_ReplicationSurvivesClosedPortAndBlackHole(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 2)

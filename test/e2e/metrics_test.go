@@ -54,7 +54,8 @@ func runExporter(t *testing.T, c *failover.Cluster, node string, port int, subsy
 	return found
 }
 
-// compareMetrics checks that have contains every sample of the exporter, and that there is a minimum number of samples.
+// compareMetrics checks that every exporter sample in theirs has the same value in have. theirs must contain at least
+// atLeast samples.
 func compareMetrics(t *testing.T, theirs, have map[string]string, atLeast int) {
 	t.Helper()
 	for _, name := range slices.Sorted(maps.Keys(theirs)) {
@@ -176,8 +177,8 @@ pcs cluster stop --all; pcs cluster start --all --wait=60`)
 	})
 }
 
-// After a node is lost, a scrape token reads the phases of the failover, the doctor's findings and the packet counts.
-// An alert agent that fails appears in the status.
+// After a node is lost, a client with a scrape token can read metrics for the failover phases, the pcs doctor findings
+// and the packet counts. An alert agent that fails appears in the status.
 func TestMetrics_FailoverDoctorAndLinks(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 3)

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// Overrides end as --for says, also after a restart of all nodes and after the loss of the DC.
+// An override expires after the duration given with --for, even after a restart of all nodes and after the loss of the
+// DC.
 func TestOverrides_ExpireAcrossRestartAndNewDC(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 3)

@@ -201,7 +201,7 @@ func (r *planRun) observe() placement {
 
 var planAction = regexp.MustCompile(`^(start|stop|promote|demote|reload|migrate) (\S+)(?: \(of \S+\))? (?:on|from) (\S+)(?: to (\S+))?$`)
 
-// predict returns the placement that results if the node lost, unless empty, loses power and the plan's actions run.
+// predict returns the placement after the plan's actions have run. If lost is not empty, that node loses power first.
 func predict(before placement, lost string, plan api.Plan) (placement, error) {
 	after := maps.Clone(before)
 	maps.DeleteFunc(after, func(key, _ string) bool { return strings.HasSuffix(key, "@"+lost) })

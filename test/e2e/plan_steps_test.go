@@ -39,7 +39,7 @@ type generatedResource struct {
 	kind       string // primitive, group, clone or promotable
 }
 
-// stepGenerator generates random steps that are mostly valid for the cluster as it is.
+// stepGenerator generates random steps that are mostly valid in the cluster's current state.
 type stepGenerator struct {
 	rand        *rand.Rand
 	nodes       []string
@@ -171,7 +171,7 @@ func (g *stepGenerator) delete() planStep {
 	return pcsStep("resource delete %s", r.id).then(func() { g.remove(r) })
 }
 
-// regroup adds a primitive to a group, or a new member to a group, or clones a primitive.
+// regroup adds an existing or new primitive to a group, or clones a primitive.
 func (g *stepGenerator) regroup() planStep {
 	r, other := g.resource(), g.resource()
 	switch {

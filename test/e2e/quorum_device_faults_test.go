@@ -269,8 +269,8 @@ func (s *trio) watch(node string) (stop func() []quorumSample) {
 	}
 }
 
-// findSplitBrain returns the times at which one node was quorate on its own while the other node still had the quorum
-// of their common view.
+// findSplitBrain returns the times at which one node was quorate on its own while the other node was still quorate in
+// the old two-node view.
 func findSplitBrain(alone, other []quorumSample) (found []string) {
 	var together time.Time // the last time at which the node was not quorate on its own
 	for i, m := range alone[:len(alone)-1] {

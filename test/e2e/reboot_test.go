@@ -78,7 +78,7 @@ func TestRollingReboot(t *testing.T) {
 	awaitRebootOutput(t, c, "node2", "pcs history --full", "rolling reboot: reboot node1", "rolling reboot: finished")
 	awaitRebootOutput(t, c, "node2", "pcs undo --yes", "also acted on the nodes")
 
-	// A node that stays down halts the job, and its late return continues nothing.
+	// If a node stays down, the job halts. It does not resume when the node comes back later.
 	sh(t, c, "node2", "setsid pcs cluster reboot --rolling --step-timeout 15s --yes >/root/reboot.log 2>&1 </dev/null &")
 	if got := poweredOff(t, c); got != "node1" {
 		t.Fatalf("%s rebooted, want node1", got)
@@ -94,7 +94,7 @@ func TestRollingReboot(t *testing.T) {
 	if got := poweredOff(t, c); got != "node2" {
 		t.Fatalf("%s rebooted, want node2", got)
 	}
-	// A clean stop would not do, because the DC may halt the job first, for the reason that node1 is leaving.
+	// Kill node1. With a clean stop, the DC might halt the job earlier and for a different reason: that node1 is leaving.
 	if _, err := c.Kill("node1"); err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 
 var format2Members = []string{"node1", "node2", "node3"}
 
-// The history, secrets, quorum device certificates and remote node that release cd97f134 stored still work, without any
-// manual step.
+// Data stored by release cd97f134 still works without any manual step: the history, secrets, quorum device certificates
+// and remote node configuration.
 func TestStoredByARelease_Format2(t *testing.T) {
 	fastTier(t)
 	c := startFormat2(t, binDir)
@@ -108,7 +108,7 @@ func eventIDs(t *testing.T, text string) (ids []string) {
 	return ids
 }
 
-// format2Runs returns an error unless all resources run, the quorum device votes, and no change was lost.
+// format2Runs returns an error unless all resources run,  the quorum device votes, and no change was lost.
 func format2Runs(c *failover.Cluster) error {
 	status, err := c.Sh("node1", "pcs status && pcs quorum status")
 	if err != nil {

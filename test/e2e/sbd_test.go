@@ -190,7 +190,7 @@ func TestSBD_NodeLosesDiskAndPeer(t *testing.T) {
 	if err := c.AwaitOnline(stepTimeout, c.Nodes()...); err != nil {
 		t.Fatal(err)
 	}
-	// A start that fails for lack of the disk must not block a later start.
+	// A cluster start that fails because the disk is missing must not block a later start.
 	must(t, c, victim, "pcs", "cluster", "stop")
 	sh(t, c, victim, `sed -i 's/^SBD_OPTS=.*/SBD_OPTS="-n '$(hostname)' -s 1"/' /etc/default/sbd`)
 	if r := runOn(t, c, victim, "pcs", "cluster", "start"); r.Code == 0 || !strings.Contains(r.Stderr, "too few usable SBD disks (0 of 1 disks)") {

@@ -35,7 +35,7 @@ var secretsBelong = regexp.MustCompile(`^(` + strings.Join([]string{
 	// The configuration, for callers who may read it.
 	`GET /api/gpcs/v1/cib`,
 	`(pcs cluster cib|cibadmin|pcs( resource| alert| property)? config|pcs node attribute)\b.*`,
-	// Node attributes, where programs read them.
+	// Machine-readable output that includes node attributes.
 	`GET /api/gpcs/v1/state`,
 	`(pcs status xml|crm_mon --output-as=xml)`,
 	// Stored copies of the CIB, and the node attributes that survive a daemon restart.
@@ -95,8 +95,8 @@ var inspectingCommands = []string{
 	"pcs cluster report /tmp/debug --debug", "pcs acl config",
 }
 
-// Secrets of every kind are planted in a node. They may then appear only where they belong, and stashed values nowhere
-// but in cibsecret's files. Output for people must not contain control characters or forged lines.
+// The test plants secrets of every kind on a node. They may then appear only in the allowed places, and values stashed
+// with cibsecret only in cibsecret's files. Human-readable output must not contain control characters or forged lines.
 func TestSecrets_AppearOnlyWhereTheyBelong(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 1)

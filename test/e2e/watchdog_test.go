@@ -98,7 +98,7 @@ func TestWatchdog_SelfFencing(t *testing.T) {
 	}
 }
 
-// enableWatchdogs enables watchdog fencing on three nodes and checks how it is shown.
+// enableWatchdogs enables watchdog fencing on three nodes and checks how pcs displays it.
 func enableWatchdogs(t *testing.T, c *failover.Cluster) {
 	t.Helper()
 	must(t, c, "node1", "pcs", "stonith", "sbd", "enable", "SBD_WATCHDOG_TIMEOUT=2")

@@ -41,8 +41,8 @@ type Split struct {
 	HeldTwice       bool
 }
 
-// SplitTwo disconnects the node cut in a two-node cluster, and waits until the expected survivor has the virtual IP. It
-// then restores the network, and waits until both nodes are members and the cluster is idle.
+// SplitTwo disconnects the node named by cut from a two-node cluster, and waits until the expected survivor has the
+// virtual IP. It then restores the network, and waits until both nodes are members and the cluster is idle.
 func (c *Cluster) SplitTwo(survivor, cut string, timeout time.Duration) (Split, error) {
 	s := Split{Survivor: survivor}
 	for _, n := range c.Nodes() {

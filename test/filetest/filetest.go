@@ -41,17 +41,17 @@ func EditorVariants(text string) map[string]string {
 	}
 	windows := strings.ReplaceAll(text, "\n", "\r\n")
 	return map[string]string{
-		"as it is":                    text,
-		"with a byte-order mark":      "\xef\xbb\xbf" + text,
-		"with line ends of Windows":   windows,
-		"by Notepad":                  "\xef\xbb\xbf" + windows,
-		"with line ends of old Macs":  strings.ReplaceAll(text, "\n", "\r"),
-		"in UTF-16":                   wide("\xff\xfe", 0, 8),
-		"in UTF-16, big end first":    wide("\xfe\xff", 8, 0),
-		"with blanks at the ends":     each(func(line string) string { return line + " \t " }),
-		"with tabs before the lines":  each(func(line string) string { return "\t" + strings.TrimLeft(line, " ") }),
-		"with empty lines":            "\n" + each(func(line string) string { return line + "\n" }) + "\n\n",
-		"without the end of the last": strings.TrimSuffix(text, "\n"),
+		"as it is":                   text,
+		"with a byte-order mark":     "\xef\xbb\xbf" + text,
+		"with CRLF line endings":     windows,
+		"by Notepad":                 "\xef\xbb\xbf" + windows,
+		"with CR line endings":       strings.ReplaceAll(text, "\n", "\r"),
+		"in UTF-16":                  wide("\xff\xfe", 0, 8),
+		"in big-endian UTF-16":       wide("\xfe\xff", 8, 0),
+		"with trailing white space":  each(func(line string) string { return line + " \t " }),
+		"with tabs before the lines": each(func(line string) string { return "\t" + strings.TrimLeft(line, " ") }),
+		"with empty lines":           "\n" + each(func(line string) string { return line + "\n" }) + "\n\n",
+		"without a final newline":    strings.TrimSuffix(text, "\n"),
 	}
 }
 

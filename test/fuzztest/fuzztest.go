@@ -7,7 +7,7 @@ import (
 )
 
 // A parser may allocate a fixed amount, plus an amount for each byte of its input. The fixed amount covers
-// one-time initialization, and the runtime's practice of counting small objects a span at a time.
+// one-time initialization, and the Go runtime's allocation statistics, which count small objects a whole span at a time.
 const (
 	fixedAllowance   = 4 << 20
 	allowancePerByte = 1 << 10

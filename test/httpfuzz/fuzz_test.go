@@ -108,7 +108,7 @@ const (
 	jsonType = "Content-Type: application/json"
 )
 
-// FuzzAnonymous checks that a request without valid credentials reaches only the web UI's files and the logins,
+// FuzzAnonymous checks that a request without valid credentials reaches only the web UI's files and the login routes,
 // and that it gets no credentials.
 func FuzzAnonymous(f *testing.F) {
 	f.Add("POST /remote/auth HTTP/1.1\r\n"+formType, []byte("username=hacluster&password=%ff&bidirectional=1"))

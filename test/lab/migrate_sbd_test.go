@@ -88,7 +88,7 @@ func TestMigration_WithSBD(t *testing.T) {
 			if now := l.slots(); now != slots {
 				t.Errorf("the slots are\n%s\nand were\n%s", now, slots)
 			}
-			for _, n := range l.names { // a dangling link would keep the requiring service from starting
+			for _, n := range l.names { // a dangling symlink in UNIT.requires would keep UNIT from starting
 				l.wantOutput(n, "find /etc/systemd/system -path '*.requires/*' -xtype l", "")
 			}
 			back := blocks[7:]

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// watchSite requests the web site every 50 ms. The returned function ends that, and returns the nodes that responded in
-// order, with "-" for each interruption.
+// watchSite requests the web site every 50 ms. The returned function stops the requests and returns the nodes that
+// responded in order, with "-" for each interruption.
 func (l *testLab) watchSite() (stop func() []string) {
 	l.t.Helper()
 	var out bytes.Buffer

@@ -21,8 +21,8 @@ SH
 chmod +x /etc/init.d/other`
 )
 
-// systemd units and init scripts work as resources. systemd leaves their restart and stop to the cluster, and the two
-// do not deadlock.
+// systemd units and init scripts work as resources. The cluster, not systemd, restarts and stops them, and systemd and
+// the cluster do not deadlock.
 func TestServices(t *testing.T) {
 	l := up(t, 2)
 	l.tutorial()
@@ -67,7 +67,7 @@ func TestServices(t *testing.T) {
 	})
 	l.on(active, "systemctl start pacemaker && pcs status wait 60")
 
-	// At shutdown systemd leaves the unit to the cluster.
+	// At shutdown, the cluster stops the unit, not systemd.
 	l.awaitWeb(l.names...)
 	active = l.web()
 	l.reboot(active)

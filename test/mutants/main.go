@@ -18,7 +18,7 @@
 // "sim:" gives arguments for test/sim. "test:" gives arguments for "go test" instead. A mutant may have several pairs
 // of sections. The last newline of a section is not part of its text.
 //
-// A mutant counts as caught only if it compiles, and if the history or test that fails passes without it.
+// A mutant counts as caught only if it compiles, and if the failing history or test passes without the mutant.
 package main
 
 import (
@@ -36,7 +36,8 @@ import (
 	"time"
 )
 
-// maxSeeds is the number of histories that a mutant must survive to be reported, unless its file sets -seeds.
+// maxSeeds is the number of simulated histories after which a mutant is reported as undetected, unless its file sets
+// -seeds.
 const maxSeeds = "5000"
 
 func main() {

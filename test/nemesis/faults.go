@@ -69,7 +69,8 @@ func all(nodes int) int      { return nodes }
 
 func hasQuorumDevice(s setup) bool { return s.quorumDevice }
 
-// isPlain reports whether a set-up has neither fencing nor a quorum device. The timeouts of both depend on the token.
+// isPlain reports whether a set-up has neither fencing nor a quorum device. The timeouts of those two features depend
+// on the token timeout.
 func isPlain(s setup) bool { return s.fencing == noFencing && !s.quorumDevice }
 
 // selectFaults returns the faults of a set-up that are in a comma-separated list, or all if the list is empty.
@@ -321,7 +322,8 @@ func leave(r *run, victims []*node) (healFunc, error) {
 	return r.administer(victims[0], "pcs cluster stop --force")
 }
 
-// standby puts a node in standby. The repair waits for the node to rejoin, so that it changes the CIB that prevails.
+// standby puts a node in standby. The repair waits for the node to rejoin, so that the unstandby is not lost when a
+// partition heals.
 func standby(r *run, victims []*node) (healFunc, error) {
 	n := victims[0]
 	return r.administer(n, "pcs node standby "+n.name, "pcs cluster start --all --wait=10 && pcs node unstandby "+n.name)

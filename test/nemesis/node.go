@@ -28,7 +28,7 @@ const (
 	bootPollInterval = 100 * time.Millisecond
 )
 
-// node follows one cluster member through its boots. Nemesis, a BMC or the node itself can cut the power.
+// node tracks one cluster member across reboots. Nemesis, a BMC or the node itself can cut the power.
 type node struct {
 	name     string
 	cluster  *failover.Cluster

@@ -150,8 +150,8 @@ func (s setup) fencingCommands(nodes []string) []string {
 	return append(lines, "pcs property set stonith-enabled=true")
 }
 
-// resourceCommands create the two resources. No constraint ties them together, so that the order of one does not
-// hide an overlap of the other. Operation timeouts exceed the longest pause of a node.
+// resourceCommands create the two resources. There is no constraint between them, because waiting for one resource
+// could hide an overlap of the other. Operation timeouts exceed the longest pause of a node.
 var resourceCommands = []string{
 	"pcs resource op defaults update timeout=120s",
 	"pcs resource create virtual_ip ocf:heartbeat:IPaddr2 ip=" + failover.VIP + " cidr_netmask=24 --no-default-ops" +

@@ -17,7 +17,8 @@ import (
 )
 
 // TestConfigFile_KeepsDecisions exports each recorded configuration and applies the file to an empty CIB with the same
-// status. The scheduler must decide the same, and applying the file again must change nothing.
+// status. The scheduler must make the same decisions as for the original, and applying the file again must change
+// nothing.
 func TestConfigFile_KeepsDecisions(t *testing.T) {
 	cases, err := Load()
 	if errors.Is(err, recordings.ErrMissing) {

@@ -11,7 +11,7 @@ import (
 //go:embed testdata/forms.txt
 var formsText string
 
-// A part is an element of the grammar. It generates some of the arguments of a call.
+// A part is an element of the command grammar in forms.txt. It generates some of the arguments of a call.
 type part interface {
 	args(g *generator) []string
 }

@@ -12,7 +12,7 @@ import (
 
 // namedMixes can be given to -mix in place of a list.
 var namedMixes = map[string]string{
-	// Most of the time goes to the cheap kinds.
+	// The default mix spends most of its time on the kinds of history that are fast to simulate.
 	"default": "core=193,qdevice=50,disks=50,engine=4,workloads=4,stress=2,remote=1",
 	// Of 20,000 histories, 2,000 have remote nodes and 4,500 more have engines.
 	"release": "core=135,remote=20,fencing=10,disks=8,watchdogs=5,qdevice=8,workloads=8,engine=5,stress=1",

@@ -92,11 +92,11 @@ func (w *world) backedByQuorum(v openedView) bool {
 	return len(in) > 0 && v.votes.IsQuorum(in, v.Quorum.Memory.Settled(), device)
 }
 
-// leaseExpired reports whether the node may no longer act on the votes of its view.
+// leaseExpired reports whether the node's lease has expired, so that it may no longer rely on its view's quorum.
 func (h *host) leaseExpired() bool { return !h.holdsLease() }
 
-// checkFailureDetector checks that d does not consider a peer up after four tokens without a fresh heartbeat. Replayed
-// heartbeats must not keep a peer up.
+// checkFailureDetector checks that d does not consider a peer up after four token timeouts without a fresh heartbeat.
+// Replayed heartbeats must not keep a peer up.
 func (w *world) checkFailureDetector(d *daemon) {
 	long := 4 * w.longestToken()
 	if w.now-d.h.resumed < long {
@@ -213,7 +213,7 @@ func (w *world) checkNoLostChanges() {
 			if epoch != 0 {
 				w.fail("change %s is in the CIB although it was rejected", k.id)
 			}
-			continue // a rejection implies nothing about the CIB at that time
+			continue // a rejected request reveals nothing about the CIB, so omit it from the history
 		case k.ended == 0 && epoch == 0, k.showedDiscardedEdit(applied):
 			continue
 		case k.ended == 0:
@@ -272,7 +272,7 @@ func (w *world) checkDaemonRestart() {
 	v := w.first().d.core.View()
 	for _, id := range []uint32{v.DC, w.conf.nodes[w.rnd.IntN(len(w.conf.nodes))]} {
 		before := w.stats
-		w.restart(w.hosts[id-1], w.between(0, token/2)) // short enough to rejoin within a token, before the lease expires
+		w.restart(w.hosts[id-1], w.between(0, token/2)) // short enough to rejoin within the token timeout, before the lease expires
 		w.runUntil(w.now+2*token, nil)
 		if !w.runUntilOK(w.now+settleLimit, w.now, token/4, w.unsettled) && w.violation == nil {
 			w.fail("not settled after a restart of the daemon of n%d: %s", id, w.unsettled())

@@ -37,7 +37,7 @@ type call struct {
 	begun, ended  int64 // logical times; ended is 0 if the outcome is unknown
 	ok            bool  // false with ended != 0 means rejected because of a conflict
 	withoutQuorum bool  // the change was applied without quorum
-	bySurvivor    bool  // the change was acknowledged by a lone node of two after its peer was fenced
+	bySurvivor    bool  // the change was acknowledged by the survivor of a two-node cluster after its peer was fenced
 	epoch         int64 // the epoch after the call
 	keys          string
 

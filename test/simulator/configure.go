@@ -28,8 +28,8 @@ func (c *configuration) has(id uint32) bool { return c != nil && slices.Contains
 
 func (c *configuration) id() uint64 { return uint64(c.version) + 1 }
 
-// reconfigures reports whether a history changes nodes and votes while the cluster runs. This applies to two in eleven
-// seeds without an engine. The remainders 2 and 5 are chosen so that the seeds of the regression tests are not
+// reconfigures reports whether a history changes nodes and votes while the cluster runs. This applies to 2 of every 11
+// seeds that run without an engine. The remainders 2 and 5 are chosen so that the seeds of the regression tests are not
 // affected.
 func reconfigures(opt Options) bool {
 	return !opt.Engine && (opt.Seed%11 == 2 || opt.Seed%11 == 5)

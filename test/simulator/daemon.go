@@ -107,8 +107,8 @@ func (d *daemon) tick() {
 	d.qdevice.tick()
 }
 
-// tickAligned ticks as package cluster does. Ticks are aligned to the wall clock, so all nodes send their hellos at the
-// same time. An idle node runs two steps at once.
+// tickAligned runs the periodic step of the state machines, as package cluster does. Ticks are aligned to the wall
+// clock, so all nodes send their hellos at the same time. An idle node runs two steps at once.
 func (d *daemon) tickAligned() {
 	period := d.conf.tick()
 	common := int(d.h.w.wall().Add(d.h.clockOffset+period/2).UnixNano() / int64(period) % (1 << 30))
@@ -278,8 +278,9 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 	d.qdevice.syncView()
 }
 
-// isAuthoritative reports whether the responses given in view v are final. They are not final for a lone node of two,
-// or for a partition that depends on the quorum device's vote, because the other partition's CIB may win later.
+// isAuthoritative reports whether the responses given in view v are final. They are not final for a node that is alone
+// in a two-node cluster, or for a partition that depends on the quorum device's vote, because the other partition's CIB
+// may win later.
 func (w *world) isAuthoritative(v *membership.View) bool {
 	if w.qnetd != nil {
 		return v != nil && v.Quorum.Quorate && v.Quorum.Majority

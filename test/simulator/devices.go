@@ -34,7 +34,7 @@ type fenceState struct {
 	verifiedOff       map[string]verifiedOff   // the last verified power-off, by target
 	targetIncarnation map[*host]uint64         // incarnation of each target when a device was last ordered to fence it
 	executedBy        map[*host]*host          // the node that ran the device for that order
-	orderedInMinority map[*host]bool           // that node had no quorum, while another partition had
+	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
 	departed          map[*host]departedFile
 }
 
@@ -113,8 +113,8 @@ func (f *fenceState) inProgress(target *host) bool {
 	return f != nil && slices.ContainsFunc(f.w.hosts, func(h *host) bool { return h.d != nil && h.d.engine.fencing.core.Fencing(target.name) })
 }
 
-// runAgent calls do after a delay, on behalf of a fence agent on h. The agent dies and stalls with the machine but
-// outlives the daemon.
+// runAgent calls the function do after a delay, on behalf of a fence agent on h. The agent dies and stalls with the
+// machine but outlives the daemon.
 func (f *fenceState) runAgent(h *host, after time.Duration, do func()) {
 	boots := h.boots
 	f.runningAgents++
@@ -178,8 +178,8 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 	u.try()
 }
 
-// invokeAgent simulates one invocation of the fence agent. act performs the action on the device. then receives whether
-// the agent reached the device before the deadline.
+// invokeAgent simulates one invocation of the fence agent. act performs the action on the device. The callback then is
+// told whether the agent reached the device before the deadline.
 func (u *deviceRun) invokeAgent(act func(), then func(ok bool)) {
 	f, w := u.f, u.f.w
 	took := w.between(20*time.Millisecond, 300*time.Millisecond) + w.between(0, u.device.slow)

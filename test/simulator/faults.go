@@ -211,8 +211,8 @@ func (w *world) brokenPair(h *host) {
 	}
 }
 
-// dropDatagrams drops the datagrams from h to another node but lets streams pass. The fault lasts about one token, so
-// that only one of the two nodes may lose the other.
+// dropDatagrams drops the datagrams from h to another node but lets streams pass. The fault lasts about one token
+// timeout, so it is possible that only one of the two nodes declares the other lost.
 func (w *world) dropDatagrams(h *host) {
 	other := w.hosts[w.rnd.IntN(len(w.hosts))]
 	d := w.between(token-2*beat, token+3*beat)

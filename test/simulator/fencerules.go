@@ -9,7 +9,8 @@ import (
 	"gpcs/internal/fence"
 )
 
-// silenceTimeout returns the cluster's silence timeout. One history in three behaves as if a token were configured.
+// silenceTimeout returns the cluster's silence timeout. One history in three behaves as if totem.token were set
+// explicitly.
 func (w *world) silenceTimeout() time.Duration {
 	if w.opt.Seed%3 == 2 {
 		return token
@@ -33,9 +34,10 @@ func (f *fencerDriver) trackMembers(v controller.View) {
 	}
 }
 
-// grantReprieve is called when this daemon, as the DC, begins to fence a node. A node drops out of the view at most one
-// token after its last heartbeat. If it has rejoined in a view that is not open yet, the controller does not know that,
-// so the earlier silence applies.
+// grantReprieve records the period during which target must not be fenced. It is called when this daemon, as the DC,
+// begins to fence the node. A node drops out of the view at most one token timeout after its last heartbeat. If the
+// node has rejoined in a view that is not open yet, the controller is unaware of the rejoin, so the period is measured
+// from when the node was lost.
 func (f *fencerDriver) grantReprieve(target string) {
 	w := f.e.d.h.w
 	delete(f.reprieves, target)
@@ -52,7 +54,7 @@ func (f *fencerDriver) grantReprieve(target string) {
 	}
 }
 
-// checkReprieve fails the history if a device is about to harm a silent node before the silence timeout.
+// checkReprieve fails the history if a device is about to fence a silent node before the silence timeout.
 func (f *fencerDriver) checkReprieve(o fence.Order) {
 	d, w := f.e.d, f.e.d.h.w
 	dc := w.hosts[d.core.View().DC-1].d

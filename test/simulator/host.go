@@ -37,7 +37,7 @@ type host struct {
 	incarnation      uint64
 	clockOffset      time.Duration // offset of the wall clock
 	ballots          uint64        // highest reserved ballot number
-	runBallots       uint64        // the copy in /run
+	runBallots       uint64        // the copy of ballots in /run
 	forgottenBallots int           // how often the node lost power with ballots that were not reserved on disk
 	initialCIB       *cib.Document
 	maxWriteTime     time.Duration // maximum duration of a disk write

@@ -67,7 +67,8 @@ func (w *world) grantors() int {
 	return max(1, min(1+int(w.opt.Seed/4%3), w.stats.Nodes-2))
 }
 
-// largeCluster returns node.Config.LargeCluster. Most seeds treat a small cluster as a large one.
+// largeCluster returns the value for node.Config.LargeCluster. For most seeds, it is so low that small clusters run the
+// code for large clusters.
 func (w *world) largeCluster() int {
 	if w.opt.Grantors {
 		return 3

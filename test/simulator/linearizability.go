@@ -15,7 +15,7 @@ type register struct {
 }
 
 // model is the sequential specification of the clients' calls. Only those calls change the configuration, so each epoch
-// belongs to one of them. A change that got no response but is in the final CIB took effect at some time after its
+// is produced by one call. A change that got no response but is in the final CIB took effect at some time after its
 // submission. Its position in the CIB gives the epoch that it produced.
 var model = porcupine.Model{
 	Init: func() any { return register{keys: "  "} },

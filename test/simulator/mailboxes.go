@@ -6,7 +6,7 @@ import (
 	"gpcs/internal/fence/sbd"
 )
 
-// mailboxWatcher models the disk processes of package fence/selffence. They outlive the daemon.
+// mailboxWatcher models the processes of package fence/selffence that poll the SBD disks. They outlive the daemon.
 type mailboxWatcher struct {
 	s       *sbdSetup
 	h       *host
@@ -25,7 +25,7 @@ func (s *sbdSetup) watch(h *host) *mailboxWatcher {
 	return t
 }
 
-// obey executes a fatal message.
+// obey acts on an SBD message that tells this node to fence itself.
 func (t *mailboxWatcher) obey(m sbd.Message) {
 	if p := t.h.watchdog.process; p != nil {
 		p.evidence.Ordered = true

@@ -34,7 +34,7 @@ func (w *world) administerMaintenance() {
 	switch {
 	case d == nil:
 	case len(maintenanceInEffect(d.core.Document())) > 0:
-		w.fences.recordFault() // fencing that the maintenance has suspended may follow
+		w.fences.recordFault() // fencing that was suspended during maintenance may happen now
 		w.administer(d, "the maintenance ends", cib.Op{Kind: cib.Delete, Path: maintenancePath})
 	case w.faultsEnded || !w.chance(3):
 	case w.chance(2):

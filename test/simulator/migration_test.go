@@ -18,13 +18,13 @@ func newWorkloadCluster(t *testing.T) scriptedCluster {
 	}
 	w := newWorld(opt)
 	for ; w.fences == nil || len(w.hosts) != 3 || w.plan.workloads.policy != "stop" || w.legacy(); w = newWorld(opt) {
-		opt.Seed += 8 // the step of 8 keeps to seeds without special quorum options
+		opt.Seed += 8 // every eighth seed has no special quorum options
 	}
 	return startScripted(t, w)
 }
 
-// Each fault hits a live migration, and the preferred node changes at the same time. A DC that overlooks the copy on
-// the target therefore starts a second one on the third node.
+// Each fault hits a live migration, and the preferred node changes at the same time. If the DC overlooks the instance
+// on the migration target, it therefore starts a second instance on the third node.
 func TestWorkloads_InterruptedMigrationLeavesOneCopy(t *testing.T) {
 	const long = 10 * token
 	isolate := func(c scriptedCluster, h *host) {

@@ -14,7 +14,7 @@ import (
 
 const clusterName = "sim"
 
-// plan describes the resources of a simulated cluster.
+// plan describes the resources that are configured in a simulated cluster.
 type plan struct {
 	isVirtualIP map[string]bool
 	virtualIPs  []string

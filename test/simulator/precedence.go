@@ -10,8 +10,8 @@ import (
 	"gpcs/internal/cluster/replica"
 )
 
-// isSurvivor reports whether this is a lone node of two whose status shows its peer as fenced or shut down.
-// A change that such a node acknowledges must never be lost.
+// isSurvivor reports whether this node is alone in a two-node cluster and its status shows its peer as fenced or shut
+// down. A change that such a node acknowledges must never be lost.
 func (d *daemon) isSurvivor() bool {
 	w, v := d.h.w, d.core.View()
 	if w.fences == nil || !w.conf.votes.TwoNode || v == nil || !v.Quorum.Quorate || len(v.Members) != 1 {

@@ -9,7 +9,7 @@ type process struct {
 	dead  bool
 }
 
-// after schedules do. It is not called if the process has died by then.
+// after schedules the function do to run after a delay. The function is not called if the process has died by then.
 func (p *process) after(after time.Duration, kind eventKind, do func()) {
 	p.h.w.events.add(event{at: p.h.w.now + after, do: do, p: p, kind: kind})
 }

@@ -15,7 +15,8 @@ import (
 	"gpcs/internal/cli/tools"
 )
 
-// visibleSubcommands returns the subcommands that help shows. Of two synonyms, it returns the first.
+// visibleSubcommands returns the subcommands that help shows. If a subcommand has an alias, only the first name is
+// returned.
 func visibleSubcommands(cmd *subcommand.Command) (list []*subcommand.Command) {
 	seen := map[string]bool{}
 	for _, sub := range cmd.Commands() {

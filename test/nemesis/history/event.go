@@ -24,7 +24,7 @@ const (
 	Remove     = "remove"   // all of Set was removed from the set
 	Read       = "read"     // a client read all keys
 	Hold       = "hold"     // Node held the virtual IP at least from Begun to Ended
-	Tenure     = "tenure"   // one promoted instance on Node wrote first at Begun and last at Ended
+	Tenure     = "tenure"   // a promoted instance on Node wrote to the shared file from Begun to Ended
 	DaemonDown = "down"     // the daemon on Node was paused or dead
 	PowerOff   = "off"      // Node lost power, was fenced or reset itself
 	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect

@@ -35,7 +35,7 @@ func findOverlaps(events []Event, kind string) []overlap {
 				break
 			}
 			if a.Node != b.Node {
-				// An activity that was seen only once has no duration, but it is an overlap all the same.
+				// An activity that was sampled only once has zero duration, but still counts as an overlap.
 				found = append(found, overlap{interval{b.Begun, max(min(a.Ended, b.Ended), b.Begun+1)}, a.Node, b.Node})
 			}
 		}

@@ -53,7 +53,7 @@ func (l *WriteLog) addLine(line string) error {
 	return nil
 }
 
-// Tenures returns one event for each promotion that has written so far.
+// Tenures returns one event for each promotion during which the instance has written to the shared file.
 func (l *WriteLog) Tenures() []Event { return slices.Clone(l.tenures) }
 
 // WritersSince returns the nodes that have written at or after the given time.
