@@ -31,8 +31,8 @@ func UnmanagedIDs(doc *cib.Document, ids []string) []string {
 	return all
 }
 
-// CancelExpiries requests that the overrides no longer expire. A user from whom ACLs hide the status section cannot see
-// which of them do, so the request then covers all targets.
+// CancelExpiries requests that the overrides no longer expire. If ACLs hide the status section, the existing expiries
+// are not visible, so the request covers all targets.
 func CancelExpiries(doc *cib.Document, targets []cib.OverrideTarget) report.List {
 	var out report.List
 	records := override.Records(doc)
@@ -48,7 +48,7 @@ func CancelExpiries(doc *cib.Document, targets []cib.OverrideTarget) report.List
 	return out
 }
 
-// SetExpiries requests that the overrides expire after a duration. Call it before the edit that begins them. An
+// SetExpiries requests that the overrides expire after a duration. Call it before the edit that sets them. An
 // override that is already in effect without an expiry stays permanent, because an administrator may rely on it.
 // SetExpiries fails if all targets have such an override.
 func SetExpiries(doc *cib.Document, targets []cib.OverrideTarget, duration time.Duration) report.List {

@@ -46,7 +46,7 @@ func CheckPrimitive(doc *cib.Document, old, e *cib.Element, load func(metadata.N
 	return out
 }
 
-// PairChanges returns the pairs of after that are not in before, and an empty value for each name that is gone.
+// PairChanges returns the pairs of after that are not in before, and an empty value for each name that was removed.
 func PairChanges(before, after edit.Pairs) edit.Pairs {
 	changes := slices.DeleteFunc(slices.Clone(after), func(p edit.Pair) bool { return slices.Contains(before, p) })
 	for _, p := range before {

@@ -124,7 +124,7 @@ func cloneable(doc *cib.Document, id string) (*cib.Element, report.List) {
 	return e, nil
 }
 
-// redirectConstraints changes constraints that refer to the resource from so that they refer to the resource to.
+// redirectConstraints replaces the resource ID from with the ID to in all constraints.
 // Resource sets and ticket constraints are not changed.
 func redirectConstraints(doc *cib.Document, from, to string) {
 	section := doc.Find("constraints")

@@ -28,8 +28,8 @@ func omitted(kind, id string, devices []string, what string) report.Report {
 		kind, id, report.Plural(len(devices), "resource"), edit.QuoteSorted(devices), what))
 }
 
-// WithoutStonith returns r without fence devices and without the groups, clones and bundles that contain nothing else.
-// "pcs resource" commands cannot recreate those. The reports list what was omitted.
+// WithoutStonith returns r without fence devices and without the groups, clones and bundles that contain only fence
+// devices. "pcs resource" commands cannot recreate fence devices. The reports list what was omitted.
 func (r Resources) WithoutStonith() (Resources, report.List) {
 	stonith := map[string]bool{}
 	kept := Resources{[]Primitive{}, []CloneInfo{}, []Group{}, []Bundle{}}

@@ -172,7 +172,7 @@ func DeleteLevels(doc *cib.Document, l Level) report.List {
 	return nil
 }
 
-// ClearLevels removes fencing levels in the way of pcs 0.9, where one argument could be a target or a device list. It
+// ClearLevels removes fencing levels as pcs 0.9 did, where one argument could be a target or a device list. It
 // removes the levels for target and the levels with exactly the comma-separated devices.
 func ClearLevels(doc *cib.Document, target LevelTarget, devices string) report.List {
 	found := findLevels(doc, Level{Target: &target})

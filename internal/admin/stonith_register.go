@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cib/edit"
 )
 
-// Pacemaker's fencer keeps the devices and levels that stonith_admin registers in memory. gpcs stores them in the CIB
+// Devices and levels that stonith_admin registers exist only in memory in Pacemaker's fencer. gpcs stores them in the CIB
 // and marks them as registered, so that stonith_admin can never replace or delete what an administrator has configured.
 const (
 	registeredDescription = "Registered with stonith_admin"

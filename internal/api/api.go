@@ -159,7 +159,8 @@ type Link struct {
 	Used    bool   `json:"used"` // whether the link carries traffic; in active mode, all working links do
 	Address string `json:"address"`
 	RTTus   int64  `json:"rtt_us"` // round-trip time in microseconds; 0 if not measured yet
-	// Reason says why the link does not carry the cluster's traffic; see link.Reason. Detail is the text for people.
+	// Reason says why the link does not carry the cluster's traffic; see link.Reason. Detail is the human-readable
+	// explanation.
 	Reason string `json:"reason,omitempty"`
 	Detail string `json:"detail,omitempty"`
 	QUIC   bool   `json:"quic,omitempty"` // the stream with the peer uses QUIC on this link instead of TCP
@@ -172,9 +173,9 @@ type Link struct {
 type ClusterCommand struct {
 	Do string `json:"do"` // "start", "stop", "enable", "disable", "kill", "destroy", "reload" (corosync.conf), "forget" (nodes), "expected-votes", "unblock", KillNode
 	// Component limits a stop to one component. "pacemaker" stops the resources while the node stays a member,
-	// "corosync" leaves the cluster, and "" does both. pcs runs each of these two steps on all nodes, so that the
-	// cluster keeps quorum while resources stop. Qdevice selects only this node's quorum device client, and is also
-	// valid for a start.
+	// "corosync" leaves the cluster, and "" does both. pcs stops "pacemaker" on all nodes before it stops "corosync",
+	// so that the cluster keeps quorum while resources stop. Qdevice selects only this node's quorum device client, and
+	// is also valid for a start.
 	Component string `json:"component,omitempty"`
 	// Unit is true if the systemd unit of Component sent the command. That unit waits for the response, so the daemon
 	// must not wait for the unit.

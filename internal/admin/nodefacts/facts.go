@@ -66,7 +66,7 @@ func (n Node) needs() doctor.Needs {
 	return doctor.NeedsOf(c, n.Name)
 }
 
-// Facts returns the facts that come from the node's file systems. It blocks while one of those does not respond.
+// Facts returns the facts that are read from the node's file systems. It blocks if a file system hangs.
 func (n Node) Facts() api.NodeFacts {
 	facts := api.NodeFacts{Disks: n.disks()}
 	key, err := bounded.ReadFile(n.Root.CorosyncAuthkey(), conf.MaxKey)
@@ -123,7 +123,7 @@ func (n Node) files(needs doctor.Needs, key []byte) []api.FileFact {
 	return files
 }
 
-// inspectFile sets Missing or Digest, or neither for a file that cannot be compared.
+// inspectFile returns the facts about a file, with Missing or Digest set. Neither is set if the file cannot be compared.
 func (n Node) inspectFile(path string, needs doctor.Needs, key []byte) api.FileFact {
 	name := n.Root.Join(path)
 	if _, err := os.Lstat(name); err != nil {
@@ -133,7 +133,7 @@ func (n Node) inspectFile(path string, needs doctor.Needs, key []byte) api.FileF
 	if err != nil || len(key) == 0 || needs.IsVolatile(filepath.Join("/", strings.TrimPrefix(target, n.Root.Join("/")))) {
 		return api.FileFact{}
 	}
-	// Opening a device can have effects, such as arming a watchdog.
+	// Opening a device can have side effects, such as arming a watchdog.
 	if info, err := os.Stat(target); err != nil || !info.Mode().IsRegular() || info.Size() > bounded.SmallFile {
 		return api.FileFact{}
 	}
@@ -151,7 +151,7 @@ func (n Node) hasAgent(name metadata.Name) bool {
 	if name.Standard != "systemd" && name.Standard != "service" {
 		return false
 	}
-	// The catalog knows neither generated units nor names with a suffix.
+	// Package catalog does not find generated units or unit names that have a suffix.
 	unit := doctor.UnitName(name.Type)
 	template := unit
 	if prefix, _, isInstance := strings.Cut(unit, "@"); isInstance {
@@ -173,7 +173,7 @@ func (n Node) enabledUnits(needs doctor.Needs) []api.UnitFact {
 	})
 }
 
-// disks describes the file systems of the CIB, the daemon's state and the logs, each once.
+// disks describes the file systems that hold the CIB, the daemon's state and the logs, without duplicates.
 func (n Node) disks() []api.DiskFact {
 	var disks []api.DiskFact
 	seen := map[uint64]bool{}

@@ -103,7 +103,7 @@ func TestProbe_ResolvesOnlySelectedNodes(t *testing.T) {
 	}
 }
 
-// The test holds the UDP port, as running cluster services do.
+// The test binds the UDP port, as cluster services would if they were running.
 func TestProbePaths_Loopback(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("NOT RUN: raw sockets need root")

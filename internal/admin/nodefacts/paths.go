@@ -45,7 +45,7 @@ type path struct {
 	peerFlags     byte
 }
 
-// isComplete reports whether both ends have received both sizes.
+// isComplete reports whether both ends have received a small and a large probe.
 func (p *path) isComplete() bool {
 	return p.Small && p.Large && p.peerFlags&flagHasSmall != 0 && p.peerFlags&flagHasLarge != 0
 }
@@ -96,7 +96,7 @@ func probePaths(ctx context.Context, round uint32, paths []*path) error {
 	return nil
 }
 
-// record notes a probe if it belongs to the path, and reports whether it is the first of its size.
+// record marks a probe as received if it belongs to the path. It reports whether this is the first probe of that size.
 func (p *path) record(probe []byte, round uint32) bool {
 	word := func(i int) uint32 { return binary.BigEndian.Uint32(probe[udpHeaderSize+4*i:]) }
 	link, flags := probe[probeSize-2], probe[probeSize-1]
@@ -114,7 +114,8 @@ func (p *path) record(probe []byte, round uint32) bool {
 	return first
 }
 
-// send sends a small probe on each route, and a large one until the peer has confirmed one. It sets p.MTU.
+// send sends a small probe on each route, and also a large probe unless the peer has already acknowledged one. It sets
+// p.MTU.
 func (p *path) send(sockets map[netip.Addr]*net.IPConn, round uint32) {
 	var flags byte
 	if p.Small {
@@ -227,7 +228,7 @@ func openRawUDP(local netip.Addr) (*net.IPConn, error) {
 	return conn, nil
 }
 
-// readProbes passes on the start of each datagram until conn is closed.
+// readProbes sends the first bytes of each datagram to the channel received until conn is closed.
 func readProbes(ctx context.Context, conn *net.IPConn, received chan<- []byte) {
 	buffer := make([]byte, maxProbeMTU)
 	for ctx.Err() == nil {

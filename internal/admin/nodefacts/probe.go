@@ -78,7 +78,8 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 	return result, nil
 }
 
-// clusterToProbe returns this node's corosync.conf, or the file that the planned cluster of a request would have.
+// clusterToProbe returns this node's corosync.conf, or, if the request describes a planned cluster, a corosync.conf
+// generated for that cluster.
 func (n Node) clusterToProbe(r api.ProbeRequest) (*conf.Corosync, error) {
 	c, err := n.corosyncConf()
 	switch {
@@ -200,7 +201,8 @@ func (n Node) probeVirtualIPs(ctx context.Context) ([]api.VirtualIPFact, error) 
 }
 
 // hardwareAddresses returns the link-layer addresses of this node and of its neighbor entries for the other nodes. The
-// latter identify a node whose daemon is down, and a cloud network that responds to ARP for every address.
+// neighbor entries help to recognize a node whose daemon is down, or a cloud network that responds to ARP for every
+// address.
 func hardwareAddresses(endpoints []*endpoint) []string {
 	var list []string
 	interfaces, _ := net.Interfaces() // a failure only makes the list shorter

@@ -28,7 +28,8 @@ func (n Node) Repair(ctx context.Context, r api.Repair) error {
 		if !n.runsFirewalld() {
 			return refuse("firewalld is not running on this node")
 		}
-		// Both configurations are changed, because a reload would discard the administrator's runtime rules.
+		// Change both the runtime and the permanent configuration, because a reload would discard the administrator's
+		// runtime rules.
 		if err := n.run(ctx, "firewall-cmd", "--add-service=high-availability"); err != nil {
 			return err
 		}

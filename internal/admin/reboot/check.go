@@ -13,7 +13,7 @@ import (
 
 var errOldRelease = errors.New("a member runs an earlier release of gpcs. Finish the rolling upgrade first")
 
-// checkCluster returns the reason why no node of a job may proceed, or nil.
+// checkCluster returns an error if the state of the cluster prevents the job from continuing.
 func (s *snapshot) checkCluster(job *cib.RebootJob) error {
 	switch {
 	case !s.State.View.Quorate:
@@ -61,8 +61,8 @@ func (c Cluster) absentMember(job *cib.RebootJob) string {
 	return ""
 }
 
-// QuorumLoss remembers that the loss of a node has cost the cluster its quorum during a job. The job cannot be halted
-// without quorum, and the node may be back by the time that quorum returns. The zero value is ready for use.
+// QuorumLoss records that the cluster lost quorum during a job because a node was lost. The job cannot be halted
+// without quorum, and the node may have rejoined by the time quorum returns. The zero value is ready for use.
 type QuorumLoss struct {
 	// job is the ID of the job during which this node last had quorum. A node that has just booted can receive the
 	// record before it has quorum, which is not a loss.
@@ -70,7 +70,7 @@ type QuorumLoss struct {
 	node string // the node that was absent while that job had no quorum, or ""
 }
 
-// Observe returns the step that halts the job once quorum has returned after such a loss, or nil.
+// Observe returns the step that halts the job if quorum was lost and has now returned. Otherwise it returns nil.
 func (l *QuorumLoss) Observe(c Cluster) *Step {
 	switch job := c.Doc.RebootJob(); {
 	case job == nil || job.State != cib.RebootRunning:
@@ -128,7 +128,7 @@ func IsDue(job *cib.RebootJob, node, bootID string) bool {
 	return n != nil && n.BootID == bootID
 }
 
-// rebootingNode returns the entry of a node if it is the current node of a running job and in the phase rebooting.
+// rebootingNode returns the entry of a node if it is the current node of a running job and is in the "rebooting" phase.
 func rebootingNode(job *cib.RebootJob, node string) *cib.RebootNode {
 	if job == nil || job.State != cib.RebootRunning {
 		return nil
@@ -169,7 +169,7 @@ func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, node string) error
 	return s.checkNode(node, hosts)
 }
 
-// hasExpired reports whether the job's last step is too old to build on. A step in the distant future counts as well.
+// hasExpired reports whether the time of the job's last step is more than job.Timeout in the past or in the future.
 func (c Cluster) hasExpired(job *cib.RebootJob) bool {
 	return c.Now.Sub(job.Updated).Abs() > job.Timeout
 }

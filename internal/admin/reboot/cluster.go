@@ -17,7 +17,8 @@ import (
 // MinLevel is the lowest feature level at which members protect the job's record and respond to host queries.
 const MinLevel = 4
 
-// Cluster is what one node knows about the cluster at one time. The functions of this package do not modify it.
+// Cluster is the state of the cluster as one node sees it at a point in time. The functions of this package do not
+// modify it.
 type Cluster struct {
 	Doc   *cib.Document
 	State api.State
@@ -51,8 +52,8 @@ func (c Cluster) members() (names []string) {
 
 func (c Cluster) isMember(node string) bool { return slices.Contains(c.members(), node) }
 
-// keepsQuorum reports whether the other members have quorum without a node. The quorum device counts only if it votes
-// for this node and for all hosts, which may be nil.
+// keepsQuorum reports whether the cluster stays quorate if node leaves. The quorum device's vote is counted only if the
+// local node and all remaining hosts have it. hosts may be nil.
 func (c Cluster) keepsQuorum(node string, hosts []api.RebootHost) bool {
 	t := nodestate.Tally(c.State)
 	others := slices.DeleteFunc(c.members(), func(name string) bool { return name == node })
@@ -79,7 +80,8 @@ func (s *snapshot) activeOn(node string) (ids []string) {
 	return ids
 }
 
-// failures returns one token for the last failure of each operation on each node. A further failure changes the token.
+// failures returns a string token that identifies the last failure of each operation on each node. A new failure
+// produces a different token.
 func (s *snapshot) failures() (tokens []string) {
 	for _, state := range cib.NodeStates(s.Doc) {
 		for _, pair := range cib.Transient(state) {
@@ -92,14 +94,14 @@ func (s *snapshot) failures() (tokens []string) {
 	return tokens
 }
 
-// describeFailure returns a sentence about a token from failures.
+// describeFailure returns the message for a token that the failures method returned.
 func describeFailure(token string) string {
 	node, operation, _ := strings.Cut(token, "/")
 	resource, _, _ := strings.Cut(operation, "#")
 	return fmt.Sprintf("resource %s failed on %s. See 'pcs why %s'", resource, node, resource)
 }
 
-// promotedSuffix turns the name of a service into the name of its promoted role.
+// promotedSuffix is appended to the name of a service to name its promoted role.
 const promotedSuffix = "/promoted"
 
 // services counts running instances by service. A service is a primitive, the promoted role of a primitive, or the

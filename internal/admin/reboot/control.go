@@ -99,7 +99,8 @@ func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.Reb
 	return c.step(job, nil, "resume"), nil
 }
 
-// activate makes a job run from the present state of the cluster. It fails unless all pending nodes can be rebooted.
+// activate sets a job to running, with the current state of the cluster as its baseline. It fails unless all pending
+// nodes can be rebooted.
 func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.RebootJob) error {
 	s, err := c.unpack()
 	if err != nil {

@@ -1,12 +1,12 @@
 // Package reboot makes the decisions of a rolling reboot. It does no I/O; package rebootd runs it in gpcsd.
 //
 // The job is a record in the CIB (cib.RebootJob). Each [Step] replaces that record and may change one node's standby in
-// the same CIB update. The update names its base, so of two concurrent steps only one is stored.
+// the same CIB update. The update is conditional on the CIB version, so only one of two concurrent steps is stored.
 //
 //	pending    -> draining    [Next] on the DC, if the cluster is idle and the drain causes no unplanned outage
 //	draining   -> rebooting   [Next], once the node runs nothing and its resources run elsewhere
 //	rebooting  -> recovering  [Rejoin] on the node itself, once it has a new boot ID
 //	recovering -> done        [Next], once the standby is removed and the resources run again
 //
-// Only the first node that is not done can leave the phase pending, so only one node is ever in progress.
+// Only the first node that is not done can leave the "pending" phase, so only one node is ever in progress.
 package reboot

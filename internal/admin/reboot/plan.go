@@ -16,7 +16,7 @@ type NodePlan struct {
 	Node string
 	// Drain is the effect of putting the node in standby. It is nil if the node will not be rebooted.
 	Drain *explain.Outlook
-	// Return is the effect of taking the node out of standby. It is nil if the standby is not the job's own.
+	// Return is the effect of taking the node out of standby. It is nil if the job did not put the node in standby.
 	Return *explain.Outlook
 	// Outages lists the services that no other node can run while the node is drained.
 	Outages []string
@@ -25,7 +25,7 @@ type NodePlan struct {
 // Plan simulates a request. job is the job as Control has changed it. The result is in the order of execution.
 //
 // For a new job, Plan chooses that order. It always takes the node with the fewest resources to move, so that resources
-// move to nodes that are already done. Among equal nodes, the local node is last.
+// move to nodes that are already done. In a tie, the local node goes last.
 func Plan(c Cluster, job *cib.RebootJob) ([]NodePlan, error) {
 	sim := &simulation{doc: c.Doc.Copy(), now: c.Now}
 	if _, err := sim.apply(func(*cib.Document) {}); err != nil {
@@ -93,7 +93,8 @@ func (s *simulation) cost(node, local string) (cost int) {
 	return cost
 }
 
-// visit simulates what remains to be done to a node.
+// visit simulates the remaining steps for one node: the drain if reboots is true, and the return from standby if the
+// job set that standby.
 func (s *simulation) visit(n cib.RebootNode, reboots bool) (plan NodePlan, err error) {
 	plan.Node = n.Name
 	if reboots {
@@ -127,7 +128,7 @@ func (p NodePlan) Action() string {
 	return "wait until it is online"
 }
 
-// Outlooks returns the effects on resources in order.
+// Outlooks returns the predicted effects of the drain and of the return from standby, in that order.
 func (p NodePlan) Outlooks() []*explain.Outlook {
 	return slices.DeleteFunc([]*explain.Outlook{p.Drain, p.Return}, func(o *explain.Outlook) bool { return o == nil })
 }

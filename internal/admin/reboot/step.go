@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/status/explain"
 )
 
-// Step is one change of a job.
+// Step is one update of a job's record in the CIB.
 type Step struct {
 	Text string // describes the step for the history
 	// Request stores the step. It fails with cib.ErrConflict if the job or the configuration has changed meanwhile.
@@ -27,7 +27,8 @@ func (s *Step) Job() *cib.RebootJob {
 	return s.Request.Reboot
 }
 
-// step returns the step that stores job. edited is the CIB with a changed standby, or nil.
+// step returns the step that stores job. edited, if not nil, is a copy of the CIB in which a standby attribute has been
+// changed.
 func (c Cluster) step(job *cib.RebootJob, edited *cib.Document, format string, args ...any) *Step {
 	job.Updated = c.Now
 	text := fmt.Sprintf(format, args...)

@@ -16,10 +16,11 @@ import (
 )
 
 const (
-	// probeTimeout exceeds the nodes' window by less than the window's length. The windows of all nodes that respond in
-	// time therefore overlap, and a missing probe was really lost.
+	// probeTimeout limits a probe request. It is less than twice api.ProbeWindowMS, the time for which a node listens
+	// for probes. The listening periods of all nodes that respond in time therefore overlap, so a missing probe means
+	// real packet loss.
 	probeTimeout = (api.ProbeWindowMS + 400) * time.Millisecond
-	// contactTimeout is how long a network check waits for the nodes that a command has just used. It then waits
+	// contactTimeout is how long a network check waits for the nodes that a command has just contacted. It then waits
 	// bystanderGrace for the other nodes, which may be powered off.
 	contactTimeout = time.Second
 	bystanderGrace = 50 * time.Millisecond
@@ -71,7 +72,7 @@ func neighbors(members []string, name string) (names []string) {
 }
 
 // WarnAboutNetwork tests the network between the members of a cluster, and reports each problem as a warning. involved
-// lists the members that the command has just used. Nodes that cannot take part are left out silently.
+// lists the members that the command has just contacted. Nodes that cannot take part are left out silently.
 func (e *Env) WarnAboutNetwork(ctx context.Context, members, involved []string) {
 	if len(members) < 2 || e.Peers.ReadOnly {
 		return
@@ -116,8 +117,8 @@ func (e *Env) resolveNames(ctx context.Context, members, involved []string) (map
 	return results, ready
 }
 
-// withNetworkCheck returns a step that runs s and then tests the network. Problems never fail the step. The test
-// waits for the nodes of s and for others.
+// withNetworkCheck returns a step that runs s and then tests the network. Problems never fail the step. The test waits
+// for responses from s.Nodes and from the nodes in others.
 func (e *Env) withNetworkCheck(s Step, members []string, others ...string) Step {
 	do := s.do
 	s.do = func(ctx context.Context) error {
@@ -130,7 +131,7 @@ func (e *Env) withNetworkCheck(s Step, members []string, others ...string) Step 
 	return s
 }
 
-// clusterOf returns the nodes of this node's cluster if they include all of nodes, and otherwise nodes.
+// clusterOf returns all members of the local cluster if every given node is a member. Otherwise it returns its argument.
 func (e *Env) clusterOf(nodes []string) []string {
 	data, _ := bounded.ReadFile(e.Root.CorosyncConf(), bounded.SmallFile) // this node need not be in a cluster
 	c, err := conf.ParseCorosync(data)

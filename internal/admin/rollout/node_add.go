@@ -25,8 +25,8 @@ type NewNode struct {
 	Startup
 }
 
-// nodeAdd is the state of a node addition. The new node first receives all other files. Then corosync.conf, which makes
-// it a member, is sent to all nodes.
+// nodeAdd is the state of a node addition. corosync.conf is distributed last, after the new node has all other files,
+// because that file makes the node a member.
 type nodeAdd struct {
 	*group                   // the new node
 	base              []byte // the current corosync.conf

@@ -15,7 +15,7 @@ import (
 // ErrFailed is returned by an operation that has failed and has already reported the reasons.
 var ErrFailed = errors.New("the operation failed; see the errors above")
 
-// errExplained is the ErrFailed of a step that has also reported how to recover.
+// errExplained wraps ErrFailed. A step returns it if it has also reported how to recover.
 var errExplained = fmt.Errorf("%w", ErrFailed)
 
 // pcsErrorf returns an error whose text is shown to the user unchanged. Such text follows pcs and may start with a

@@ -108,8 +108,8 @@ func (e *Env) AddRemoteNode(ctx context.Context, n NewRemoteNode) (*Plan, error)
 	return p, nil
 }
 
-// isRemoteNode reports whether the node is in the CIB although adding it has failed. That happens if a concurrent
-// command added it or the response was lost. Its host must not be rolled back in that case.
+// isRemoteNode reports whether a remote or guest node is in the CIB. A node can be there after a failed addition if a
+// concurrent command added it or the response was lost. Its host must not be rolled back in that case.
 func (e *Env) isRemoteNode(ctx context.Context, name string) bool {
 	nodes, _ := e.OtherNodes(ctx) // on error, the host is rolled back and the rollback is reported
 	if !slices.ContainsFunc(nodes, func(n conf.OtherNode) bool { return n.Name == name }) {

@@ -20,8 +20,8 @@ type services struct {
 	names []string
 }
 
-// services returns a services value for the named nodes, which need not be in a cluster. A node that is not in
-// known-hosts is contacted by its name.
+// services returns a controller for cluster services on the named nodes, which need not be in a cluster. A node that is
+// not in known-hosts is contacted by its name.
 func (e *Env) services(names []string) services {
 	var mu sync.Mutex // ReportPendingStops reports concurrently with the responses
 	guarded := *e

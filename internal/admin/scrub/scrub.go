@@ -53,7 +53,8 @@ type snapshot struct {
 	stashed []redact.Stashed
 }
 
-// progress records how far scrubbing has got. Files last changed before Until contain no values of Parameters.
+// progress is the saved state of scrubbing. Files that were last changed before Until no longer contain the values of
+// the parameters in Parameters.
 type progress struct {
 	Parameters []redact.Stashed `json:"parameters"`
 	Until      time.Time        `json:"until"`

@@ -42,7 +42,8 @@ func InstalledAgentShares(params map[string]string) bool {
 	return n > 1 && !OCFTrue(params["unique_clone_address"])
 }
 
-// knownAddressParameters are the names that ParseAddress reads, and those that the cluster passes to every agent.
+// knownAddressParameters lists the parameters that ParseAddress reads, and the parameters that the cluster passes to
+// every agent.
 var knownAddressParameters = []string{
 	"ip", "nic", "cidr_netmask", "netmask", "broadcast", "iflabel", "proto", "noprefixroute", "nodad",
 	"preferred_lft", "flush_routes", "network_namespace", "run_arping", "check_link_status",

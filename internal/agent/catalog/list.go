@@ -83,8 +83,9 @@ func (f Finder) cached(ctx context.Context, name metadata.Name, cache map[string
 	return entry.Text, &entry
 }
 
-// cacheFile returns the path of the metadata cache. It is in the state directory for root or under an alternate root
-// directory, and in the user's cache directory otherwise. The result is "" if the user has no cache directory.
+// cacheFile returns the path of the metadata cache. The cache is in the state directory if the user is root or an
+// alternate root directory is in use. Otherwise it is in the user's cache directory. The result is "" if the user has
+// no cache directory.
 func (f Finder) cacheFile() string {
 	if f.Root != "" || os.Geteuid() == 0 {
 		return filepath.Join(f.Root.StateDir(), "agents.json")

@@ -50,7 +50,8 @@ func (f Finder) Metadata(ctx context.Context, name metadata.Name) (metadata.Agen
 	return f.withMissingParameters(name, meta)
 }
 
-// Raw returns an agent's metadata as the agent prints it. A fence agent's metadata is completed as Pacemaker does.
+// Raw returns an agent's metadata as the agent prints it. For a fence agent, it applies the same additions as
+// Pacemaker; see completeFenceMetadata.
 func (f Finder) Raw(ctx context.Context, name metadata.Name) ([]byte, error) {
 	text, err := f.queryMetadata(ctx, name)
 	if err == nil && name.IsStonith() {

@@ -1,7 +1,7 @@
 package catalog
 
 import (
-	"crypto/md5" // as cibsecret has its checksums
+	"crypto/md5" // cibsecret's checksum files use MD5
 	"encoding/hex"
 	"fmt"
 	"os"

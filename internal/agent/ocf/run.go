@@ -106,7 +106,7 @@ func (c *Call) usage(a agent) {
 // noop implements an action that has nothing to do.
 func noop(context.Context, *Call) int { return success }
 
-// Main completes c from the process environment and args, runs it and returns the exit status. tool runs the Pacemaker
+// Main fills in c from the process environment and args, runs it and returns the exit status. tool runs the Pacemaker
 // tools.
 func Main(ctx context.Context, c Call, args []string, tool Program) int {
 	c.Vars = map[string]string{}

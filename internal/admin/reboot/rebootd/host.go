@@ -14,7 +14,8 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-// Host is this host's part in rolling reboots. It outlives cluster services, because a departure stops them.
+// Host holds this host's state for rolling reboots. It outlives cluster services, which are stopped when the host
+// departs (leaves the cluster to reboot).
 type Host struct {
 	root    paths.Root
 	enabled func() bool

@@ -118,7 +118,7 @@ func (s *Service) nextStep(ctx context.Context) *reboot.Step {
 	return step
 }
 
-// settledDocument returns the current CIB, and whether the cluster is idle with exactly that CIB.
+// settledDocument returns the current CIB, and whether the cluster is idle at that CIB version.
 func (s *Service) settledDocument(ctx context.Context) (doc *cib.Document, idle bool) {
 	ctx, cancel := context.WithTimeout(ctx, pollInterval)
 	defer cancel()
@@ -128,7 +128,7 @@ func (s *Service) settledDocument(ctx context.Context) (doc *cib.Document, idle 
 	return doc, err == nil && doc.Version() == before
 }
 
-// ownStep performs this node's part of the phase rebooting.
+// ownStep performs this node's part of the "rebooting" phase.
 func (s *Service) ownStep(c reboot.Cluster) *reboot.Step {
 	bootID, err := s.opts.Host.bootID()
 	if err != nil {
@@ -171,7 +171,7 @@ func (s *Service) CheckDeparture(ctx context.Context, jobID string) error {
 	return reboot.CheckDeparture(c, hosts, jobID, s.opts.NodeName)
 }
 
-// maxAttempts is how often Control tries a request that conflicts with other changes.
+// maxAttempts is the maximum number of times that Control tries a request that conflicts with other changes.
 const maxAttempts = 5
 
 // Control starts, resumes or aborts a job. The caller must have checked the user's permission.
