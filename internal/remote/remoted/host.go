@@ -74,7 +74,7 @@ func New(opts Options) *Host {
 	return h
 }
 
-// Hasten runs the recurring operations of a resource now.
+// Hasten runs the recurring operations of a resource immediately, without waiting for their interval.
 func (h *Host) Hasten(rsc string) { h.exec.RunMonitorsNow(rsc) }
 
 // Run serves the connections of a listener until ctx ends. It then asks the cluster to move the resources away, and

@@ -272,7 +272,7 @@ func TestHost_RejectsOperationsFromSupersededConnection(t *testing.T) {
 		present := b.connect()
 		old.expect("new_client")
 		old.rc(wire.Unsupported, wire.Exec, "a", wire.Action, "start")
-		present.rc(3, wire.Exec, "a", wire.Action, "monitor") // the newest connection is obeyed
+		present.rc(3, wire.Exec, "a", wire.Action, "monitor") // operations from the newest connection are accepted
 		_, _ = old.conn.Close(), present.conn.Close()
 	})
 }

@@ -33,8 +33,8 @@ type SelfFence interface {
 func (h *Host) leaseLength() time.Duration { return h.opts.SelfFence.Timeout() / 2 }
 
 // checkWatchdog handles lrmd_check, by which a Pacemaker cluster announces its
-// stonith-watchdog-timeout. It disconnects a cluster that would wrongly consider this node
-// fenced after that time. The caller must hold h.mu.
+// stonith-watchdog-timeout. If this node cannot guarantee a reset within that timeout, checkWatchdog disconnects the
+// cluster. The caller must hold h.mu.
 func (h *Host) checkWatchdog(c *client, m *cib.Element) {
 	text := wire.Attr(wire.Data(m), "lrmd_watchdog")
 	ms, ok := value.Milliseconds(strings.TrimPrefix(text, "-"))
@@ -61,7 +61,7 @@ func (h *Host) checkWatchdog(c *client, m *cib.Element) {
 	h.needsLease = true
 }
 
-// renewLeases keeps the lease fresh until ctx ends.
+// renewLeases renews the self-fencing lease periodically until ctx ends.
 func (h *Host) renewLeases(ctx context.Context) {
 	if h.opts.SelfFence == nil {
 		return

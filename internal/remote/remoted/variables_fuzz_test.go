@@ -8,7 +8,8 @@ import (
 	"gpcs/test/fuzztest"
 )
 
-// FuzzInitEnvironment checks that each variable of a pcmk-init.env file has a valid name, and survives being quoted.
+// FuzzInitEnvironment checks that each variable of a pcmk-init.env file has a valid name, and parses to the same value
+// after it is quoted.
 func FuzzInitEnvironment(f *testing.F) {
 	f.Add([]byte("# c\nPCMK_debug=yes\n A=\"a b\" # c\nB='\"'\nC=\nexport D=1\r\nE=a#b\nF=\"\n"))
 	f.Add([]byte("\xff\xfeA\x00=\x00'\x00"))

@@ -128,7 +128,8 @@ func TestRouter_WithPacemakerRemoted(t *testing.T) {
 	b.do(ophistory.Monitor, 0)
 	b.result("app monitor 0 1 Internal communication failure")
 	d.serve("key")
-	// Pacemaker 3.0 reports its uptime, and a restart within the margin counts as having kept running.
+	// Pacemaker 3.0 reports its uptime, and a daemon that restarted within the uptime margin is treated as if it had
+	// kept running.
 	if got := b.manage(ophistory.Start); got != "0 complete 1" && got != "0 complete 2" {
 		t.Errorf("start after a restart: %q, want the node to have joined or rejoined", got)
 	}

@@ -53,7 +53,7 @@ func FuzzRead(f *testing.F) {
 		}
 		_, _ = ReadResult(m), Payload(m)
 		_, _ = ParseCIBReply(m)
-		// A reply quotes the request, and must be readable whatever the request contained.
+		// A reply echoes parts of the request, and must be parsable regardless of what the request contained.
 		if reply := roundTrip(t, Reply(m, 0)); Attr(reply, Op) != printable(Attr(m, Op)) {
 			t.Errorf("the reply has operation %q, want %q", Attr(reply, Op), Attr(m, Op))
 		}
@@ -72,7 +72,8 @@ func roundTrip(t *testing.T, m *cib.Element) *cib.Element {
 	return read
 }
 
-// FuzzAgentOutput checks that no output of an agent breaks a connection, whether gpcs or Pacemaker sends it.
+// FuzzAgentOutput checks that arbitrary agent output cannot break a connection, whether gpcs or Pacemaker encodes the
+// result.
 func FuzzAgentOutput(f *testing.F) {
 	f.Add("ip", "a\x01b\xff\r\n\t")
 	f.Add("two words", `é"<&amp;&#0;&#xD800;]]>`)

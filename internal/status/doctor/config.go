@@ -25,7 +25,7 @@ type Cluster struct {
 	Now        time.Time
 }
 
-// Operations with shorter timeouts than these fail on a busy node, although the service works.
+// Minimum safe timeouts. With a shorter timeout, an operation can fail on a busy node even though the service works.
 const (
 	minMonitorTimeout = time.Second
 	minActionTimeout  = 5 * time.Second

@@ -77,7 +77,8 @@ func (m *mandatory) addColocation(p pair, score int) {
 }
 
 // readMandatory collects the relations between resources. It omits resource sets. It also omits the colocations of
-// clones, because the instances of one clone can be with several resources that are apart.
+// clones, because different instances of one clone can be colocated with resources that are anti-colocated with each
+// other.
 func readMandatory(c *model.Cluster) *mandatory {
 	m := &mandatory{before: relations{}, together: relations{}}
 	isSingle := func(id string) bool {
@@ -118,7 +119,7 @@ func readMandatory(c *model.Cluster) *mandatory {
 func checkConstraints(c *model.Cluster) []Finding {
 	m := readMandatory(c)
 	var found []Finding
-	var reported []string                         // constraints in a cycle that has a finding
+	var reported []string                         // constraints in cycles that have already been reported
 	for _, p := range slices.Backward(m.orders) { // the newest constraint is the most likely mistake
 		if path := m.before.findPath(p.to, p.from); path != nil && !slices.Contains(reported, p.id) {
 			reported = append(reported, sources(path)...)

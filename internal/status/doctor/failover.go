@@ -11,8 +11,8 @@ import (
 
 // CheckFailover simulates the loss of each node that runs resources, and yields a finding if resources would then stay
 // stopped. It assumes that quorum is kept and that fencing succeeds, which CheckConfiguration covers. For a stopped
-// cluster, it first simulates a start of all nodes. Each node costs several scheduler runs, so a caller with a deadline
-// uses the findings as they arrive.
+// cluster, it first simulates a start of all nodes. Each node takes several scheduler runs, so the findings are yielded
+// one by one and a caller with a deadline can stop early.
 func CheckFailover(in Cluster) iter.Seq[Finding] {
 	return func(yield func(Finding) bool) {
 		members := in.Corosync.NodeNames()
@@ -46,7 +46,7 @@ func CheckFailover(in Cluster) iter.Seq[Finding] {
 	}
 }
 
-// checkLoss reports whether resources stay stopped after the loss of a node, and returns the finding. It modifies doc.
+// checkLoss simulates the loss of a node. It returns a finding and true if resources would stay stopped. It modifies doc.
 func checkLoss(in Cluster, doc *cib.Document, before *model.Cluster, node string) (Finding, bool) {
 	explain.NodesOff([]string{node})(doc, in.Now)
 	after, err := explain.Settle(doc, in.Now.Unix())

@@ -9,10 +9,10 @@ import (
 	"gpcs/internal/api"
 )
 
-// Severity says how urgent a finding is.
+// Severity is the urgency of a finding.
 type Severity string
 
-// The severities, from the most urgent.
+// Severity levels, most urgent first.
 const (
 	Error   Severity = "error"   // something does not work, or recovery from a failure would not work
 	Warning Severity = "warning" // a risk, or a state that should be temporary
@@ -86,7 +86,7 @@ var Codes = []Code{
 	VirtualIPConflict, VirtualIPNoInterface,
 }
 
-// Finding is one problem.
+// Finding describes one problem that "pcs doctor" found, with its evidence and its fix.
 type Finding struct {
 	Code     Code     `json:"code"`
 	Severity Severity `json:"severity"`

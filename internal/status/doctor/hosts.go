@@ -15,7 +15,7 @@ type Node struct {
 	Facts   *api.NodeFacts
 	Failure Code // NodeUnreachable, NodeNotAuthenticated or NodeTooOld
 	Reason  string
-	// Sent and Received bound the time at which the node read its clock.
+	// Sent and Received are the local times of the request and the response. The node read its clock between the two.
 	Sent, Received time.Time
 	Probe          *api.ProbeResult // nil if the node did not test its network
 }
@@ -225,7 +225,7 @@ func compareFiles(nodes []Node, total int) []Finding {
 	type copies struct {
 		missing, present []string
 		digests          variants
-		keys             []string // digests are comparable only under one key
+		keys             []string // digests are comparable only if they were computed with the same key
 	}
 	var order []api.FileFact
 	byFile := map[api.FileFact]*copies{}
@@ -254,7 +254,7 @@ func compareFiles(nodes []Node, total int) []Finding {
 		switch {
 		case len(c.missing) > 0 && len(c.digests.values) > 0:
 			found = append(found, missing.withEvidence("it exists on %s", joinNames(c.present)).withFix("copy the file from %s", c.present[0]))
-		case len(c.missing) == total && strings.Contains(file.Parameter, "conf"): // other paths may be created at the start
+		case len(c.missing) == total && strings.Contains(file.Parameter, "conf"): // other files may be created when the resource starts
 			found = append(found, missing.withEvidence("no node has it").
 				withFix("create the file, or run: pcs resource update %s %s=PATH", file.Resource, shellWord(file.Parameter)))
 		}

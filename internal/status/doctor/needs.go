@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/redact"
 )
 
-// Needs lists what the resources require of one node. A node inspects nothing else.
+// Needs lists what the resources require of one node. The node checks only these items.
 type Needs struct {
 	Agents     []AgentNeed
 	Secrets    []api.ResourceFact // parameters whose values are stored with cibsecret
@@ -28,7 +28,7 @@ type AgentNeed struct {
 	Agent    metadata.Name
 }
 
-// VirtualIP is the address of an IPaddr2 resource that only one host may have.
+// VirtualIP is the address of an IPaddr2 resource. It must not be configured on more than one host.
 type VirtualIP struct {
 	Resource string
 	builtin.Address
@@ -78,7 +78,7 @@ func NeedsOf(c *model.Cluster, node string) Needs {
 	return needs
 }
 
-// volatileDirs hold files that are expected to differ between nodes.
+// volatileDirs lists the directories with files that are expected to differ between nodes.
 var volatileDirs = []string{"/dev", "/proc", "/run", "/sys", "/tmp", "/var/lock", "/var/log", "/var/run", "/var/tmp"}
 
 // IsVolatile reports whether a file is runtime state, or is on a file system that the cluster mounts.

@@ -38,7 +38,7 @@ func (n Node) resolved(node string, link int) api.NameFact {
 	return api.NameFact{}
 }
 
-// checkName reports whether n resolves a name wrongly, and returns the finding.
+// checkName returns a finding and true if node n resolves a host name incorrectly.
 func checkName(n Node, name api.NameFact, nodes []Node) (Finding, bool) {
 	const fix = "correct /etc/hosts or DNS, so that %s resolves to the address of %s on link %d"
 	switch {

@@ -65,8 +65,9 @@ func Change(before, after *cib.Document, now time.Time) (out *Outlook, err error
 	return out, nil
 }
 
-// describeOpenPromotions returns a sentence for each promotable clone that one of the selected actions starts, and that
-// the forecast leaves without a promoted instance although its agent has yet to set a promotion score.
+// describeOpenPromotions returns a sentence for each promotable clone whose promotion cannot be predicted. That is a
+// clone that a selected action starts, that has no promoted instance in the forecast, and whose agent has not set a
+// promotion score yet.
 func describeOpenPromotions(f *Forecast, selected func(*graph.Action) bool) (out []string) {
 	for _, a := range f.Actions {
 		if a.Operation != "start" || !selected(a) {

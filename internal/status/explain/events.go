@@ -98,7 +98,8 @@ func Cleanup(id, node string, locks bool) Event {
 					continue
 				}
 				for _, op := range cib.Operations(history) {
-					// A probe that found the resource active is not a failure. It may be the only record that it runs.
+					// A probe that found the resource active is not a failure. It may be the only record that the
+					// resource is running.
 					if h := cib.ReadEntry(op); strings.Contains(h.ID, "_last_failure_") || h.ExitStatus != h.Expected && h.ExecStatus >= 0 && ophistory.IsFault(h) {
 						history.RemoveChild(op)
 					}

@@ -42,8 +42,8 @@ func (e *explainer) nodeModeProblems() []Problem {
 	return out
 }
 
-// unmanagedProblems returns a problem for each setting that makes resources unmanaged. It omits the maintenance modes
-// of the cluster and its nodes, and the settings that the already reported problems cover.
+// unmanagedProblems returns a problem for each setting that makes resources unmanaged. It omits cluster and node
+// maintenance mode, and any setting that is already covered by a problem in reported.
 func (e *explainer) unmanagedProblems(reported []Problem) []Problem {
 	if e.c.Config.Maintenance {
 		return nil

@@ -109,8 +109,7 @@ func (e *explainer) unhealthy(r *model.Resource, n *model.Node) *Cause {
 		Kind: causeNodeState}
 }
 
-// insufficientCapacity returns a cause if the capacity that other resources leave on n is less than the utilization of
-// r.
+// insufficientCapacity returns a cause if the remaining capacity of n is less than the utilization that r requires.
 func (e *explainer) insufficientCapacity(r *model.Resource, n *model.Node) *Cause {
 	if e.c.Config.Placement == "default" {
 		return nil

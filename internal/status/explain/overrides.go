@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/status"
 )
 
-// expiries returns a cause for each override that expires and that concerns the subject of chain, or a resource or node
-// that its causes name.
+// expiries returns a cause for each expiring override that affects the subject of chain, or any resource or node that
+// the chain's causes mention.
 func (e *explainer) expiries(chain *Chain) []Cause {
 	names := map[string]bool{}
 	e.collectNames(chain, names)

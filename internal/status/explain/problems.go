@@ -26,12 +26,12 @@ type Problem struct {
 	Fix            string // command or action that fixes the problem, or "" if there is none
 	Summary        string // one short line without the cause
 	Severity       Severity
-	// Fault is equal in problems that are symptoms of one fault. It is the Fix, unless the fault is FaultQuorum or
-	// FaultNoFenceDevice. It is empty if the problem has no fix.
+	// Fault identifies the root cause, so that problems with the same cause can be grouped. Its value is FaultQuorum,
+	// FaultNoFenceDevice or a copy of Fix. It is empty if the problem has no fix.
 	Fault string
 }
 
-// Severity tells how urgent a problem is.
+// Severity is the urgency of a problem.
 type Severity string
 
 // The severities of problems.
@@ -41,7 +41,7 @@ const (
 	Info     Severity = "info"     // a deliberate state that leaves failover intact
 )
 
-// Faults that cause problems with different fixes.
+// Values of Problem.Fault for root causes whose problems do not share one Fix.
 const (
 	FaultQuorum        = "quorum"
 	FaultNoFenceDevice = "no-fence-device"
@@ -210,7 +210,7 @@ func (e *explainer) blocked(r *model.Resource) bool {
 	return false
 }
 
-// failureProblems returns a problem for each failed operation that the already reported problems do not mention.
+// failureProblems returns a problem for each failed operation that is not already covered by a problem in reported.
 func (e *explainer) failureProblems(reported []Problem) []Problem {
 	var out []Problem
 	for i := range e.c.FailedOps {

@@ -75,11 +75,12 @@ func (t *Tally) LosesQuorum(doc *cib.Document, leaving []string, now time.Time) 
 // Lose returns an event in which a node fails.
 func (t *Tally) Lose(node string) Event { return t.remove(node, NodeLost(node)) }
 
-// Fence returns an event in which a user fences a node. The fencing succeeds even if it costs the quorum, because the
-// cluster still has quorum when it begins.
+// Fence returns an event in which a user fences a node. The fencing succeeds even if the cluster loses quorum as a
+// result, because the cluster still has quorum when it begins.
 func (t *Tally) Fence(node string) Event { return t.remove(node, NodesOff([]string{node})) }
 
-// remove returns an event in which a node fails. If that costs the quorum, withoutQuorum is applied instead.
+// remove returns an event in which a node fails. If the cluster would lose quorum as a result, the event withoutQuorum
+// is applied instead.
 func (t *Tally) remove(node string, withoutQuorum Event) Event {
 	return func(doc *cib.Document, now time.Time) {
 		if !t.LosesQuorum(doc, []string{node}, now) {

@@ -46,7 +46,7 @@ func isRecordable(h *cib.HistoryEntry) bool {
 	switch {
 	case h.ExecStatus == cib.ExecPending, h.Task == ophistory.Notify:
 		return false
-	case h.Probe(): // a start that was never begun is also reported as a "not running" probe
+	case h.Probe(): // a start that never ran is also reported as a "not running" probe
 		return !isExpected(h) && h.ExitStatus != ophistory.RCNotRunning
 	}
 	return true

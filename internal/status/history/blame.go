@@ -151,8 +151,8 @@ func blameOptions(all []setting, oldest int64, changes iter.Seq[*Record]) []Blam
 	return list
 }
 
-// blame returns the entry for the option o, given that r is the last recorded change that set it. newValue is the value
-// that r set. If the current value differs, a later change was not recorded.
+// blame returns the BlameEntry for option o. r must be the last recorded change that set the option. newValue is the
+// value that r set. If the current value differs, a later change was not recorded.
 func (r *Record) blame(o setting, newValue string) BlameEntry {
 	if newValue != o.value && !strings.Contains(newValue+o.value, redact.Mark) {
 		return BlameEntry{Option: o.text, At: r.At, Unrecorded: true}
