@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// reportReach publishes the peers that this node cannot reach. Before its first view, the list would change with every
-// node that starts. Only the loop may call it.
+// reportReach publishes the peers that this node cannot reach. It does nothing before the first view, because the list
+// would change with every node that starts. Only the loop may call it.
 func (c *Cluster) reportReach() {
 	if c.previous == nil {
 		return
@@ -29,17 +29,17 @@ func (c *Cluster) publishRosterChange() {
 	})
 }
 
-// Reach names the members that report that they can or cannot reach a node outside the view.
+// Reach lists the members that can reach a given non-member node (By), and the members that cannot (NotBy).
 type Reach struct{ By, NotBy []string }
 
 // gossipDelay is the time that a report of unreachable peers may take to reach all nodes.
 const gossipDelay = 3 * time.Second
 
 // setReach sets s.Reach from the reports of the nodes; see gossip.Roster.Unreachable. If all members report that they
-// cannot reach a node, it does not count as seen, although the roster's probes may not have timed out yet.
+// cannot reach a node, that node is not marked as seen, even though the roster's probes may not have timed out yet.
 //
 // Members notice the loss or the return of a node at different times. Their reports therefore indicate a network fault
-// only if they have settled, and s.Reach stays empty until then.
+// only after they have stopped changing, and s.Reach stays empty until then.
 func (s *State) setReach(unreachable map[uint32][]uint32, settled bool) {
 	s.Members, s.Reach = slices.Clone(s.Members), map[uint32]Reach{}
 	for i, absent := range s.Members {

@@ -73,8 +73,8 @@ func New(o Options) *Server {
 	return s
 }
 
-// Serve accepts cluster nodes on nodes and corosync-qnetd-tool on local, until ctx is done or the tool requests a
-// shutdown. It closes both listeners.
+// Serve accepts cluster nodes on the nodes listener and corosync-qnetd-tool on the local listener, until ctx is done or
+// the tool requests a shutdown. It closes both listeners.
 func (s *Server) Serve(ctx context.Context, nodes, local net.Listener) error {
 	ctx, s.shutdown = context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -149,7 +149,7 @@ func (s *Server) saveHoldersLocked(holders map[string][]uint32) {
 	if err == nil {
 		err = atomicfile.Write(s.Holders, append(text, '\n'), 0o600)
 	}
-	if err != nil { // the next change retries; without the file, the next run waits before it grants the vote
+	if err != nil { // retried at the next change; without the file, a restarted server delays its vote
 		s.Log.Error("failed to save vote state", "err", err)
 		_ = os.Remove(s.Holders) // a missing file is safer than a stale one
 	}

@@ -236,7 +236,8 @@ func TestServer_VotesOverTLS(t *testing.T) {
 	}
 }
 
-// A node that has announced a silence timeout keeps the vote until that timeout expires, however its connection ends.
+// A node that has announced a silence timeout keeps the vote until that timeout expires, regardless of how its
+// connection ends.
 func TestServer_WaitsForSilenceTimeout(t *testing.T) {
 	a := newTestServer(t)
 	cert := a.certificate("hacl")

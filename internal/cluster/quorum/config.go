@@ -14,7 +14,7 @@ type Config struct {
 	Expected int
 	// TwoNode is two_node, which makes one of two votes a quorum.
 	TwoNode bool
-	// WaitForAll is wait_for_all. If it is nil, it follows TwoNode.
+	// WaitForAll is wait_for_all. If it is nil, it defaults to the value of TwoNode.
 	WaitForAll *bool
 	// TieBreaker holds auto_tie_breaker_node. It is nil if auto_tie_breaker is off.
 	TieBreaker *TieBreaker
@@ -65,7 +65,7 @@ func (c Config) lastManStanding() bool {
 }
 
 // autoTieBreaker reports whether auto_tie_breaker is in effect. According to votequorum(5), a quorum device disables
-// it. So does an odd total of votes, unless wait_for_all is in effect.
+// it. An odd total of votes also disables it, unless wait_for_all is in effect.
 func (c Config) autoTieBreaker() bool {
 	return c.TieBreaker != nil && c.DeviceVotes == 0 && (c.allVotes()%2 == 0 || c.waitForAll())
 }
@@ -85,8 +85,8 @@ func (c Config) configuredExpected() int {
 	return c.allVotes()
 }
 
-// expectedVotes returns the number of votes that members with memory m expect. As in votequorum, it is never below
-// total, the votes that are present.
+// expectedVotes returns the effective expected_votes, given the state m that was saved from earlier views. As in
+// votequorum, the result is at least total, the number of votes that are currently present.
 func (c Config) expectedVotes(m Memory, total int) int {
 	if m.Expected == 0 && c.tracksExpected() {
 		total = max(total, m.Tracked)
@@ -133,7 +133,8 @@ func (c Config) Total(members []uint32) int {
 	return total
 }
 
-// wins reports whether members win the tie after a split of last, the members of the last quorate view.
+// wins reports whether the partition that consists of members wins the tie after an even split. last lists the members
+// of the last quorate view.
 func (b *TieBreaker) wins(members, last []uint32) bool {
 	if b == nil || len(last) == 0 {
 		return false

@@ -1,13 +1,13 @@
 // Package quorum decides whether a set of members has quorum, following the rules in votequorum(5). It replaces
 // Corosync's votequorum service.
 //
-// The decision is a pure function of the configuration, the members, and what the members remember of earlier views. It
-// is evaluated once for each view. The engine decides what a node does without quorum (no-quorum-policy).
+// The decision is a pure function of the configuration, the members, and the state that they saved from earlier views
+// (Memory). It is evaluated once for each view. The engine decides what a node does without quorum (no-quorum-policy).
 package quorum
 
 import "slices"
 
-// Memory is the quorum state that a node keeps from earlier views. The zero value belongs to a node that has never been
+// Memory is the quorum state that a node keeps from earlier views. The zero value represents a node that has never been
 // in a view.
 type Memory struct {
 	// Expected is the number of votes that the last quorate view expected, or 0 if corosync.conf applies. Additional
@@ -23,11 +23,11 @@ type Memory struct {
 	// BaseCIB is the sort key of the CIB with which the last quorate view began. Keys are compared lexicographically. A
 	// node with an older CIB must not derive quorum from its memory of that view. See AfterRestart.
 	BaseCIB []int64 `json:"began,omitempty"`
-	// Booted is true if the memory dates from before a boot. Such a memory cannot help the node to gain quorum. It
-	// still restricts the node, because other nodes may be quorate with the lowered votes that it records.
+	// Booted is true if this state was saved before the last boot. Such state cannot give the node quorum. It can still
+	// deny quorum, because other nodes may be quorate with the lowered expected votes that it records.
 	Booted bool `json:"booted,omitempty"`
-	// Before is the previous memory. It is kept until all members of the view are known to have the new one, and
-	// Settled removes it. Until then, other nodes may act on the previous memory, so a quorum must satisfy both.
+	// Before is the previous Memory. Settled removes it once all members of the view are known to have the new value.
+	// Until then, other nodes may act on the previous value, so a partition needs quorum under both.
 	Before *Memory `json:"before,omitempty"`
 }
 
@@ -49,27 +49,27 @@ func (m *Memory) containsEquivalent(o Memory) bool {
 }
 
 // MustPersist reports whether m must be on disk before other nodes learn that this node is in m's view. That is the
-// case if a node that fell back to the earlier memory could join a second quorate partition, because the memory decides
-// ties and lowered expected votes.
+// case if a node that lost m and reverted to before could join a second quorate partition. This can happen because
+// Memory decides ties and records lowered expected votes.
 func (c Config) MustPersist(before, m Memory) bool {
 	return c.dependsOnMemory(before, m) && (before.Expected != m.Expected || before.Booted != m.Booted || !slices.Equal(before.Last, m.Last))
 }
 
-// dependsOnMemory reports whether quorum can depend on which of the two memories a node has.
+// dependsOnMemory reports whether the quorum decision can differ between the saved states before and m.
 func (c Config) dependsOnMemory(before, m Memory) bool {
 	return c.TieBreaker != nil || before.Expected > 0 || m.Expected > 0
 }
 
-// AfterBoot returns the memory that remains after a boot.
+// AfterBoot returns the saved quorum state as it applies after the node has rebooted.
 func (m Memory) AfterBoot() Memory {
 	m.SeenAll, m.Booted = false, m.Round > 0
 	return m
 }
 
-// AfterRestart returns the memory that remains when the daemon starts with the CIB whose sort key is given. If that CIB
-// is older than BaseCIB, the CIB of the last quorate view never reached this node's disk. The node could then continue
-// without acknowledged changes, alone or with nodes from outside that view. To prevent this, the memory is treated as
-// after a boot.
+// AfterRestart returns the saved quorum state that applies when the daemon starts with the CIB whose sort key is given.
+// If that CIB is older than BaseCIB, the CIB of the last quorate view never reached this node's disk. The node could
+// then continue without acknowledged changes, alone or with nodes from outside that view. To prevent this, the result
+// is the same as that of AfterBoot.
 func (m Memory) AfterRestart(cibKey []int64) Memory {
 	if slices.Compare(cibKey, m.BaseCIB) < 0 {
 		return m.AfterBoot()
@@ -94,7 +94,7 @@ type Outcome struct {
 	Highest  int  `json:"highest"`
 	Total    int  `json:"total"`  // votes of the members and the device
 	Needed   int  `json:"needed"` // minimum votes for quorum
-	// Majority is true if any members with Needed votes share a node with every other possible quorum. It is false
+	// Majority is true if any set of members that has Needed votes overlaps every other possible quorum. It is false
 	// under two_node, for a partition that won a tie, and if fewer votes are expected than exist.
 	Majority bool `json:"majority"`
 	// WaitsForAll is true if wait_for_all is in effect and not yet satisfied.
@@ -104,13 +104,13 @@ type Outcome struct {
 	// ShrinkTo is the number of votes to expect if the view still exists after last_man_standing_window. It is 0 if the
 	// expected votes stay as they are.
 	ShrinkTo int      `json:"shrinks,omitempty"`
-	Memory   Memory   `json:"memory"` // the members' memory after this evaluation
+	Memory   Memory   `json:"memory"` // the quorum state that the members save after this evaluation
 	Flags    []string `json:"flags"`
 }
 
-// Merge combines the members' memories. The memory of the newest quorate view takes precedence, so new nodes and nodes
-// that missed that view do not affect the result. Among the memories of that view, one from a node that has not booted
-// since is preferred. SeenAll and Tracked are combined from all memories.
+// Merge combines the saved quorum states of the members. The state from the newest quorate view takes precedence, so
+// new nodes and nodes that missed that view do not affect the result. Among the states from that view, Merge prefers
+// one from a node that has not rebooted since. SeenAll and Tracked are combined from all states.
 func Merge(list []Memory) Memory {
 	var out Memory
 	seen, tracked := false, 0
@@ -137,7 +137,8 @@ func Merge(list []Memory) Memory {
 // votes.
 //
 // If the expected votes were lowered, only members of the view that lowered them count. votequorum counts every node
-// that is present, which lets long-lost nodes and a minority of that view be quorate at the same time as its majority.
+// that is present, so nodes that were lost earlier could form a quorum with a minority of that view while its majority
+// is also quorate.
 // If the members remember such a view only from before their boot, they need a quorum of both that view and the
 // configured votes. votequorum forgets the view in that case.
 func (c Config) IsQuorum(members []uint32, m Memory, device bool) bool {
@@ -173,7 +174,7 @@ func (c Config) winsTie(members []uint32, m Memory, total, expected int) bool {
 	return c.autoTieBreaker() && expected%2 == 0 && total == expected/2 && c.TieBreaker.wins(members, m.Last)
 }
 
-// Evaluate computes the quorum of a view. members must be sorted by id, and m is their merged memory (see Merge).
+// Evaluate computes the quorum of a view. members must be sorted by id, and m is their merged quorum state (see Merge).
 // device is true if they have the quorum device's votes. override is applied on top of m.
 func (c Config) Evaluate(members []uint32, m Memory, device bool, override Override) Outcome {
 	remembered := m
@@ -211,14 +212,14 @@ func (c Config) Evaluate(members []uint32, m Memory, device bool, override Overr
 	return o
 }
 
-// nextMemory returns the members' memory after an evaluation with outcome o.
+// nextMemory returns the quorum state that the members save after an evaluation with outcome o.
 func (c Config) nextMemory(o Outcome, m Memory, members []uint32, seen bool) Memory {
 	next := Memory{SeenAll: c.waitForAll() && seen, Last: m.Last, Round: m.Round, BaseCIB: m.BaseCIB}
 	if c.tracksExpected() {
 		next.Tracked = max(m.Tracked, o.Expected)
 	}
 	// A view without quorum must not raise the expected votes. Otherwise the members of the last quorate view could be
-	// left with too few votes for ever, whichever nodes return.
+	// left with too few votes permanently, no matter which nodes return.
 	next.Expected, next.Before = m.Expected, m.Before
 	switch {
 	case o.Quorate:

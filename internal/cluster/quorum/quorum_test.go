@@ -107,8 +107,8 @@ func TestEvaluate_DisjointSetsAreNotBothQuorate(t *testing.T) {
 	})
 }
 
-// After a boot, the memory of the last quorate view restricts quorum but cannot grant it. The previous memory also
-// applies until all members have the new one.
+// After a reboot, the state saved from the last quorate view can deny quorum but cannot grant it. The previous state
+// also applies until all members have saved the new state.
 func TestEvaluate_MemoryRestrictsQuorum(t *testing.T) {
 	four := Config{Votes: votes(4), TieBreaker: &TieBreaker{}}
 	five := Config{Votes: votes(5), LastManStanding: true}

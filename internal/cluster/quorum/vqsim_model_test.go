@@ -27,7 +27,7 @@ type model struct {
 	// quorate is true for the nodes whose last partition was quorate.
 	quorate map[uint32]bool
 	// late maps each newly booted node to the state of the partition that it joined. Under wait_for_all, votequorum
-	// tells such a node only at the next membership change that it need not wait.
+	// keeps such a node waiting until the next membership change.
 	late map[uint32]string
 	why  string // why votequorum may disagree on the current step, or ""
 }
@@ -40,7 +40,7 @@ func newModel(cfg Config, nodes int) *model {
 	return m
 }
 
-// boot starts a node without any memory in a partition.
+// boot starts a node in a partition, without any saved quorum state.
 func (m *model) boot(id uint32, part int) {
 	m.part[id], m.memory[id], m.late[id] = part, Memory{Tracked: m.tracked}, ""
 	delete(m.quorate, id)

@@ -137,7 +137,7 @@ func (s *script) render() {
 		nodes.String(), strings.Join(s.opts, "\n "))
 }
 
-// reset restarts the model with all nodes running and without any memory.
+// reset restarts the model with all nodes running and without any saved quorum state.
 func (s *script) reset() {
 	s.m = newModel(s.cfg, s.n)
 	if s.deviceNode > 0 {

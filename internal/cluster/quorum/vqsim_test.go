@@ -123,7 +123,7 @@ func (c *comparison) begin() map[uint32]string {
 }
 
 // run runs the script and describes the first unexplained difference, or returns "". After a step with a known
-// difference, it restarts both sides, because their memories no longer match.
+// difference, it restarts both sides, because their saved quorum states no longer match.
 func (c *comparison) run() string {
 	want := c.begin()
 	defer func() { c.p.end() }()

@@ -12,7 +12,7 @@ import (
 )
 
 // minRecent is the minimum number of applied requests that are remembered to detect duplicates. It covers several
-// seconds at the highest request rate, because a node repeats a request one token after its response was lost.
+// seconds at the highest request rate, because a node repeats a request one token timeout after its response was lost.
 const minRecent = 2048
 
 // maxUnsharedIDs is the maximum number of request ids that an unshared patch lists.
@@ -47,7 +47,8 @@ type Core struct {
 	// peerRebooted is true if PeerRebooted was received since this node last entered a view.
 	peerRebooted bool
 	// awaitsReservation is set when this node enters a view whose ballot too few members have reserved on disk. It is
-	// cleared when the DC knows that enough have. The lineage does not rise in that time. See reservation.go.
+	// cleared when the DC knows that enough members have reserved it. The lineage is not raised until then. See
+	// reservation.go.
 	awaitsReservation bool
 
 	// unshared holds the completed patches of edits that other nodes may not have. The next three fields describe the newer
@@ -59,7 +60,7 @@ type Core struct {
 	// unsharedIDs holds the request ids of those edits, at most maxUnsharedIDs.
 	unsharedIDs []string
 	// unsharedSeq is the value of seq when the last of those edits was recorded in this view, or 0. The edits stay unshared
-	// until the DC has settled that number.
+	// until the DC has announced that number in a Settled message.
 	unsharedSeq int64
 	// unsharedStored is true if all unshared edits have been included in a Store effect. recordUnshared clears it.
 	unsharedStored bool
@@ -278,7 +279,7 @@ func (c *Core) setCIB(to Changed) {
 	c.emit(to)
 }
 
-// advance makes the result of a change this node's CIB. It stores the CIB if its configuration or its ballot
+// advance replaces this node's CIB with the result of a change. It stores the CIB if its configuration or its ballot
 // has changed.
 func (c *Core) advance(id string, to Changed) {
 	config, edit := configChanged(c.doc, to.Doc), isEdit(c.doc, to.Doc, to.By)
@@ -327,7 +328,8 @@ func (c *Core) addRecent(a Applied) {
 		c.recentByID[a.ID] = a.Version
 	}
 	if len(c.recent) >= 2*minRecent { // trim rarely, because it copies the list
-		// Status updates must not displace the configuration changes, by which diverged CIBs are recognized.
+		// Status updates must not evict the configuration changes from the list, because those are used to detect
+		// diverged CIBs.
 		cut := len(c.recent) - minRecent
 		c.recent, c.recentByID = append(configChanges(c.recent[:cut]), c.recent[cut:]...), nil
 	}

@@ -28,8 +28,8 @@ type dcState struct {
 	inFlight map[uint32][]largeMessage
 	// storeErrors holds the disk error in each member's last acknowledgement. Healthy members have no entry.
 	storeErrors map[uint32]string
-	// safeSeq is the sequence number up to which the configuration is on enough disks. It is -1 until that is true of the
-	// CIB with which the view began.
+	// safeSeq is the sequence number up to which the configuration is on enough disks. It is -1 until the view's
+	// initial CIB is on enough disks.
 	safeSeq int64
 	// announcedSeq is the last safeSeq that was sent to the members in a Settled message.
 	announcedSeq int64
@@ -144,7 +144,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		return
 	}
 	if next == c.doc && change.View != "" {
-		// Like a read, the response proves that a quorum was still in the named view.
+		// As with a read, the response proves that a quorum of members was still in the view that the request names.
 		c.seq++
 		c.queue(&entry{id: id, version: c.doc.Version(), waiters: []uint32{from}})
 		c.broadcast(Message{ID: id, Version: c.doc.Version()})
@@ -158,8 +158,8 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		Command: change.Command, Reason: change.Reason, Undoes: change.Undoes, Invocation: change.Invocation})
 }
 
-// confirm answers a request that was applied in an earlier view as soon as it is safe in this one. An edit is safe
-// only under this view's ballot, so it counts as the view's first change.
+// confirm responds to a request that was applied in an earlier view, once enough members of the current view have its
+// result. An edit is durable only under the current view's ballot, so it is treated as the view's first change.
 func (c *Core) confirm(from uint32, id string, version cib.Version, edit bool) {
 	e := &entry{id: id, needsDisk: true, version: version, waiters: []uint32{from}}
 	if !edit || !c.raiseOnChange(true) {
@@ -178,7 +178,7 @@ func configChanged(old, next *cib.Document) bool {
 	return a.AdminEpoch != b.AdminEpoch || a.Epoch != b.Epoch
 }
 
-// commit makes next the DC's CIB and sends the patch to the members.
+// commit replaces the DC's CIB with next and sends the patch to the members.
 func (c *Core) commit(from uint32, id string, next *cib.Document, by By) {
 	diff := cib.Diff(c.doc, next)
 	m := Message{ID: id, Version: next.Version(), Diff: string(cib.PrintPatch(diff)), By: by}
@@ -244,7 +244,8 @@ func (c *Core) recordAck(id uint32, m Message) {
 }
 
 // isAckQuorum reports whether acknowledgements from these members are sufficient. If the view has a majority of all
-// votes, they must have such a majority too. Otherwise they must be all members.
+// votes, the acknowledging members must also have a majority of all votes. Otherwise every member of the view must
+// acknowledge.
 func (c *Core) isAckQuorum(members []uint32) bool {
 	if q := c.view.Quorum; q.Quorate && q.Majority {
 		return c.cfg.Quorum.Total(members) >= q.Needed

@@ -6,9 +6,9 @@
 // members with a sequence number that starts at 1 in each view. A member that misses a patch, or whose result differs,
 // fetches the whole CIB.
 //
-// A configuration change counts on a member only when the member has written it to disk. The status section is kept in
-// memory. The client receives its response when members with a majority of all votes have the change. In a view without
-// such a majority, and under two_node, all members must have it.
+// A member counts toward the acknowledgement of a configuration change only after it has written the change to disk.
+// The status section is kept in memory. The client receives its response when members with a majority of all votes have
+// the change. In a view without such a majority, and under two_node, all members must have it.
 //
 // The package replaces the replication part of pacemaker-based. Package cib/store writes the files.
 package replica

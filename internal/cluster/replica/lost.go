@@ -60,16 +60,16 @@ func (c *Core) recordUnshared(id string, seq int64) {
 	}
 }
 
-// clearUnshared forgets all unshared edits if the view is shared and has acknowledged them. seq is the sequence number
-// up to which all changes are acknowledged.
+// clearUnshared clears the list of unshared edits if isSharedView is true and the members have acknowledged the edits.
+// seq is the sequence number up to which all changes are acknowledged.
 func (c *Core) clearUnshared(seq int64) {
 	if seq >= c.unsharedSeq && c.isSharedView() {
 		c.unshared, c.unsharedBase, c.unsharedIDs, c.unsharedSeq = nil, nil, nil, 0
 	}
 }
 
-// foldUnshared combines the edits since the last patch into a new patch. It is called when a view is entered. If the
-// view is not shared, it also stores the patches, so that they are on disk before the view acknowledges anything.
+// foldUnshared combines the edits since the last patch into a new patch. It is called when a view is entered. If
+// isSharedView is false, it also stores the patches, so that they are on disk before the view acknowledges anything.
 func (c *Core) foldUnshared() {
 	if c.unsharedBase != nil {
 		c.unshared, c.unsharedBase, c.unsharedIDs = c.Unshared(), nil, nil
@@ -109,8 +109,8 @@ func configDiff(old, next *cib.Document) string {
 
 // discardFor compares this node's CIB with its replacement, and emits Lost if the replacement lacks edits. It returns
 // the unshared patches of the replacement: those that its node reports, and this node's patches that both CIBs contain.
-// The other node may not report the latter. If it restarted after storing a change in a view with a majority, it no
-// longer knows that too few members stored that change.
+// The other node might omit the patches that both CIBs contain. If it restarted after storing a change in a view with a
+// majority, it no longer knows that too few members stored that change.
 func (c *Core) discardFor(winner *cib.Document, recent []Applied, theirs Unshared) Unshared {
 	unseen := func(id string) bool { return !containsRequest(recent, id) }
 	noted := func(id string) bool {

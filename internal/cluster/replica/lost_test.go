@@ -9,7 +9,8 @@ import (
 	"gpcs/internal/cib"
 )
 
-// A member keeps an edit as unshared until the DC has settled that edit, not only the one before it.
+// A member keeps an edit as unshared until a Settled message from the DC covers that edit. A message for the previous
+// edit is not enough.
 func TestSettled_KeepsLaterEditUnshared(t *testing.T) {
 	for _, via := range []string{"patch", "snapshot"} {
 		t.Run(via, func(t *testing.T) {

@@ -48,7 +48,7 @@ func (c *Core) apply(m Message) bool {
 	return true
 }
 
-// change applies the result of a patch.
+// change replaces this member's CIB with next, the result of applying the patch in m.
 func (c *Core) change(m Message, next *cib.Document, diff *cib.Element) {
 	c.advance(m.ID, Changed{Doc: next, Diff: diff, By: m.By, Seq: m.Seq})
 }

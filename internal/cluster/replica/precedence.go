@@ -10,8 +10,9 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
-// This file decides when a CIB's lineage rises, and therefore which CIB wins when nodes meet. The order of stamps is
-// the same in all releases. See "Which CIB takes precedence" in ../DESIGN.md, and test/models/precedence.pml.
+// This file decides when a CIB's lineage is raised, and therefore which CIB wins when nodes with different CIBs form a
+// view. The order of stamps is the same in all releases. See "Which CIB takes precedence" in ../DESIGN.md, and
+// test/models/precedence.pml.
 
 // controllerClient is the client name under which the DC's controller writes to the CIB.
 const controllerClient = "crmd"

@@ -7,11 +7,13 @@ import (
 	"gpcs/internal/cib"
 )
 
-// A CIB may take a view's ballot only if enough members would still honour that ballot after a power failure. Otherwise
-// they could form a view with a lower ballot and acknowledge changes in it, and this CIB would replace those changes.
+// A CIB's lineage may be raised to a view's ballot only if enough members would still honour that ballot after a power
+// failure. Otherwise they could form a view with a lower ballot and acknowledge changes in it, and this CIB would
+// replace those changes.
 //
-// A member whose disk hangs promises without having reserved the ballot. If the view depends on such members, no CIB
-// takes its ballot on entry. The DC holds reads and edits until the disks have caught up, and then raises all lineages.
+// A member whose disk hangs promises without having reserved the ballot. If the view depends on such members, no
+// lineage is raised when the view is entered. The DC holds reads and edits until the disks have caught up, and then
+// raises all lineages.
 
 // isBallotSafe reports whether enough members have reserved the view's ballot. unreserved lists those that have not.
 func (c *Core) isBallotSafe(unreserved []uint32) bool {
@@ -24,8 +26,9 @@ func (c *Core) hasReservedLate() bool {
 	return slices.Contains(c.view.Unreserved, c.cfg.Self) && c.cfg.IsReserved(c.view.Ballot)
 }
 
-// holdForReservation holds a request on the DC if it needs the view's ballot, and reports whether it did. next is the
-// result of a change, or nil for a read. Nothing is held if disks have reported errors, because edits are refused then.
+// holdForReservation queues a request on the DC if it must wait until the view's ballot is reserved on disk. It reports
+// whether the request was queued. next is the result of a change, or nil for a read. Nothing is held if disks have
+// reported errors, because edits are refused then.
 func (c *Core) holdForReservation(request heldRequest, next *cib.Document) bool {
 	if !c.awaitsReservation || c.checkStorable() != nil ||
 		next != nil && !isEdit(c.doc, next, By{Client: request.change.Client}) && !ticketsChanged(c.doc, next) {

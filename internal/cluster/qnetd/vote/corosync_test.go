@@ -260,7 +260,7 @@ func (w *world) injectFault() {
 	}
 }
 
-// isolate partitions some random nodes from the rest. If lost is true, they also lose the server.
+// isolate partitions some random nodes from the rest. If lost is true, they also cannot reach the server.
 func (w *world) isolate(some int, lost bool) {
 	order := w.Perm(len(w.nodes))
 	w.logf("isolate the first %d of %v; also from the server: %v", some, order, lost)

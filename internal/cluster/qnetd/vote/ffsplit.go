@@ -48,8 +48,8 @@ func (c *Cluster) grantVote() (out []Send) {
 	return out
 }
 
-// stable reports whether all clients have the same configured nodes, and whether all memberships that overlap are
-// identical. An overlap counts even if the shared node is not connected.
+// stable reports whether all clients have the same configured nodes, and whether all membership lists that share a node
+// are identical. The shared node does not have to be connected.
 func (c *Cluster) stable() bool {
 	for _, x := range c.Clients {
 		if x.Members == nil || !slices.Equal(x.Config, c.Clients[0].Config) {
@@ -97,8 +97,8 @@ func (c *Cluster) choose() []uint32 {
 
 // startupWaitEnd returns the time before which winner must not get the vote, or 0 if no wait is needed.
 //
-// After a restart, nodes that have not reconnected may still use a vote from the previous run. They do so until their
-// silence timeout expires, and that timeout may be longer than those of the connected clients.
+// After a restart, nodes that have not reconnected may still use a vote from the previous run. They may use that vote
+// until their silence timeout expires, and that timeout may be longer than those of the connected clients.
 func (c *Cluster) startupWaitEnd(configured, winner []uint32) (until time.Duration) {
 	outside := func(id uint32) bool { return !slices.Contains(winner, id) }
 	allSeen := !slices.ContainsFunc(configured, func(id uint32) bool { return outside(id) && !slices.Contains(c.seen, id) })

@@ -25,8 +25,8 @@ func (c *Cluster) decideLMS(now time.Duration, client *Client) wire.Vote {
 	return vote
 }
 
-// whenVoteIsFree returns now if no other ring can hold the vote that client is about to get. Otherwise it returns the
-// time to check again, and marks the clients in other rings for revocation.
+// whenVoteIsFree returns the current time if no other ring can hold the vote that client is about to get. Otherwise it
+// returns the time to check again, and marks the clients in other rings for revocation.
 //
 // Only clients that announce a silence timeout are considered. corosync-qdevice clients are treated as corosync-qnetd
 // treats them, so two of their rings may briefly hold the vote at the same time.
@@ -37,7 +37,7 @@ func (c *Cluster) whenVoteIsFree(now time.Duration, client *Client) time.Duratio
 	recheckAt := now
 	for _, o := range c.Clients {
 		if o.Silence > 0 && !o.released && (o.Members == nil || o.Ring != client.Ring) {
-			// Do not send a NACK if the client's node list, or its reply to a NACK, is still to arrive.
+			// Do not send a NACK if the client's node list, or its reply to a NACK, has not arrived yet.
 			o.mustRevoke = o.Members != nil && (!o.awaitingReply || o.LastVote != wire.NACK)
 			recheckAt = now + client.Heartbeat/4
 		}

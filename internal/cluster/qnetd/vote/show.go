@@ -28,7 +28,8 @@ func (a *Core) Count() (clients, clusters int) {
 	return clients, len(a.clusters)
 }
 
-// List returns the output of 'corosync-qnetd-tool -l' for the cluster named only, or for all clusters if only is empty.
+// List returns the output of 'corosync-qnetd-tool -l' for one cluster, or for all clusters if the parameter only is
+// empty.
 func (a *Core) List(verbose bool, only string) string {
 	var b strings.Builder
 	for _, name := range a.names() {

@@ -75,7 +75,7 @@ func list(kind wire.ListType, ring uint64, nodes []uint32) *wire.Message {
 	return m
 }
 
-// form sends the given membership from each node in by.
+// form makes each node listed in the by argument report the given membership.
 func (c *cluster) form(ring uint64, h wire.Heuristics, members []uint32, by ...uint32) {
 	c.t.Helper()
 	for _, n := range by {
@@ -251,8 +251,9 @@ func TestFFSplit_WaitsAfterRestart(t *testing.T) {
 	}
 }
 
-// Nodes that have not reconnected after a server restart may still use the vote from the previous run. After a split, a
-// partition must wait for them even if other nodes of their partition have reconnected.
+// Nodes that have not reconnected after a server restart may still use the vote from the previous run. After a split,
+// one partition must wait for such nodes in the other partition, even if some of that partition's nodes have
+// reconnected.
 func TestFFSplit_WaitsForUnseenNodesAfterRestart(t *testing.T) {
 	for _, met := range []bool{true, false} {
 		c := newCluster(t, wire.FFSplit)
@@ -428,7 +429,7 @@ func TestCore_RejectsInvalidMessages(t *testing.T) {
 	}
 }
 
-// Clients without a certificate are excluded from a cluster whose nodes have one, whichever connected first.
+// If a cluster's nodes have a certificate, clients without one are excluded, regardless of which connected first.
 func TestCore_EvictsClientsWithoutTLS(t *testing.T) {
 	a := &Core{TLS: wire.TLSAvailable, NeedCertificate: true}
 	join := func(conn Conn, id uint32, secure bool, tie wire.TieMode) wire.Code {
