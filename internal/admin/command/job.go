@@ -45,7 +45,7 @@ const CodeVersionConflict = "CIB_VERSION_CONFLICT"
 // VersionConflict returns the error for a Job.Version that is out of date.
 func VersionConflict(expected, actual string) error {
 	return Errorf(CodeVersionConflict, report.Payload{"expected_version": expected, "actual_version": actual},
-		"the configuration was changed since this was planned: expected version %s, found %s. No changes were made", expected, actual)
+		"the configuration was changed after this change was planned: expected version %s, found %s. No changes were made", expected, actual)
 }
 
 // requestTypes lists the requests that a Job can carry.

@@ -105,7 +105,7 @@ func WarnIfNodeInMaintenance(ctx context.Context, env Env, nodes []string) {
 func CheckNodesRemovable(ctx context.Context, env Env, nodes []string, force bool) error {
 	var reports report.List
 	leftRunning(ctx, env, nodes, func(n *model.Node, ids []string) {
-		text := fmt.Sprintf("%s unmanaged and would keep running on node '%s', where the cluster could no longer see it. "+
+		text := fmt.Sprintf("%s unmanaged and would keep running on node '%s', where the cluster could no longer monitor it. "+
 			"End the maintenance first", resourcesAre(ids), n.Name)
 		reports = append(reports, report.NewOverridable("RESOURCES_STILL_ON_NODE", text, report.Force, force))
 	})

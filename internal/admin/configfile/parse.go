@@ -168,7 +168,7 @@ func (p *parser) entries(n *yaml.Node) []entry {
 		case key.Tag == "!!merge":
 			merged = append(merged, p.entries(value)...)
 		case key.Kind != yaml.ScalarNode || key.Value == "":
-			p.fail(key, "a key must be a name")
+			p.fail(key, "a mapping key must be a non-empty string")
 		case seen[key.Value] != 0:
 			p.fail(key, "%q is already defined on line %d", key.Value, seen[key.Value])
 		default:

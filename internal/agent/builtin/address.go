@@ -104,7 +104,7 @@ func instanceAddress(ip netip.Addr, params map[string]string) (netip.Addr, error
 	}
 	b := ip.As4()
 	if uint64(b[3])+instance > math.MaxUint8 {
-		return netip.Addr{}, fmt.Errorf("IP address [%s] leaves no address for clone instance %d", ip, instance)
+		return netip.Addr{}, fmt.Errorf("IP address [%s] plus clone instance number %d overflows the last octet", ip, instance)
 	}
 	b[3] += byte(instance)
 	return netip.AddrFrom4(b), nil

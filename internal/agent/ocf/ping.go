@@ -53,7 +53,7 @@ func describePing(c *Call) meta {
 // dampenParam describes the parameter that delays changes of the agent's node attribute.
 func dampenParam(name, kind, byDefault string) param {
 	return param{name: name, reloadable: true, kind: kind, value: withDefault(byDefault),
-		short: "Dampening interval", long: "How long to wait for further changes before one takes effect."}
+		short: "Dampening interval", long: "How long to wait for further changes before writing the attribute to the CIB."}
 }
 
 func (c *Call) pingFile() string {

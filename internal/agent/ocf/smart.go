@@ -49,7 +49,7 @@ func (d drive) args(option string) []string {
 func (c *Call) drives() (drives []drive, status int) {
 	paths, kinds := strings.Fields(c.param("drives", "/dev/sda")), strings.Fields(c.param("devices", ""))
 	if len(kinds) > 0 && len(kinds) != len(paths) {
-		c.logf("err", "devices lists %d types for %d drives", len(kinds), len(paths))
+		c.logf("err", "the devices parameter lists %d types for %d drives", len(kinds), len(paths))
 		return nil, errArgs
 	}
 	for i, p := range paths {

@@ -31,7 +31,7 @@ func describeSysInfo(c *Call) meta {
 			{name: "pidfile", group: "pidfile", kind: "string", value: withDefault(c.runDir() + "/SysInfo-" + c.instance()),
 				short: "State file", long: "File that marks the resource as started."},
 			{name: "delay", kind: "string", value: withDefault("0s"), short: "Dampening interval",
-				long: "How long to wait for further changes before one takes effect."},
+				long: "How long to wait for further changes before writing an attribute to the CIB."},
 			{name: "disks", reloadable: true, kind: "string", short: "File systems to monitor",
 				long: "Space-separated list of devices or paths whose free space is stored in an attribute, such as dev_sda1_free for /dev/sda1. The root file system is always monitored, as root_free."},
 			{name: "disk_unit", reloadable: true, kind: "select", value: withDefault("G"), short: "Unit of free space",

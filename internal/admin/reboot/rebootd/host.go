@@ -43,7 +43,7 @@ func (h *Host) bootID() (string, error) {
 // check returns the reason why this host cannot reboot and rejoin by itself, or nil.
 func (h *Host) check() error {
 	if !h.enabled() {
-		return errors.New("cluster services do not start at boot there. Run 'pcs cluster enable --all'")
+		return errors.New("cluster services do not start at boot on that node. Run 'pcs cluster enable --all'")
 	}
 	return systemd.CheckReboot(h.root)
 }
