@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/engine/coordinator"
 )
 
-// viewCache converts a cluster state to the controller's terms. Several components need that for every CIB update, so it
-// keeps the last result.
+// viewCache converts a cluster.State to a controller.View. It caches the last result, because several components need
+// the view for every CIB update.
 type viewCache struct {
 	mu sync.Mutex
 	// source identifies the state from which view was computed. Each state has its own list of members.

@@ -59,7 +59,7 @@ func (i *instance) releaseVirtualIPs() {
 	}
 }
 
-// withdraw releases what other nodes may take over now that this node's lease has ended.
+// withdraw releases the resources that other nodes may take over now that this node's lease has ended.
 // Resources on remote nodes keep running, because another member connects to them.
 func (i *instance) withdraw(s cluster.State) {
 	var gone []string
@@ -68,7 +68,7 @@ func (i *instance) withdraw(s cluster.State) {
 	}
 	if len(gone) > 0 {
 		i.log.Warn("membership lease lost; released virtual IPs and remote node connections", "resources", gone)
-	} else if s.View != nil { // no warning before the first view: that lease was the previous daemon's
+	} else if s.View != nil { // before the first view, the lost lease was the previous daemon's, so do not warn
 		i.log.Warn("membership lease lost; this node is isolated from the quorum")
 	}
 }

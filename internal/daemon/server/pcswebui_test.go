@@ -69,7 +69,7 @@ func TestPcsWebUI_ClusterStatus(t *testing.T) {
 	}
 }
 
-// Each form of pcs-web-ui becomes a request, which this test compares by its description.
+// Each pcs-web-ui form is converted to a request. The test checks the description of that request.
 func TestPcsWebUI_Forms(t *testing.T) {
 	n := start(t, nil)
 	n.reuseConnections()
@@ -131,7 +131,7 @@ func TestPcsWebUI_Forms(t *testing.T) {
 	}
 	n.want("POST", "/managec/c/update_resource", url.Values{"resource_id": {"db"}, "_res_paramne_url": {"db://u:" + redact.Mark + "@h"}}, 400,
 		"Parameter 'url' is partly masked: enter the whole value, including the password")
-	// Errors are returned as text. It contains "--force", which makes pcs-web-ui offer to force the request.
+	// Errors are returned as text. The text contains "--force", which makes pcs-web-ui offer to force the request.
 	n.program.result = command.Result{Reports: report.List{report.NewOverridable("X", "in use", report.Force, false)}}
 	n.want("POST", "/managec/c/remove_resource", formOf("resid-db", "true"), 400, "Error: in use, use --force to override\n")
 	n.want("POST", "/managec/c/update_resource", url.Values{"resource_id": {"db"}, "_res_paramne_a": {"1"}}, 200,

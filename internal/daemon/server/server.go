@@ -50,7 +50,7 @@ type Options struct {
 	Program core.Program
 	// FenceDevice is nil on a host that runs no fence devices.
 	FenceDevice core.FenceDevice
-	// Probe requests a prompt heartbeat from a member. It is nil on a host that is not a cluster node.
+	// Probe requests an immediate heartbeat from a member. It is nil on a host that is not a cluster node.
 	Probe func(node string)
 	// RemoteNode controls this host's pacemaker_remote service. If it is nil, the server uses systemd.
 	RemoteNode pcsd.RemoteNode
@@ -177,7 +177,7 @@ func (s *Server) httpServer(secure bool) *http.Server {
 			// net/http closes the connection when this returns.
 			stream := &streamConn{Conn: c, closed: make(chan struct{})}
 			s.Streams(stream)
-			connlimit.Protect(c) // Streams has closed the connection unless the peer has the cluster key
+			connlimit.Protect(c) // if the peer lacks the cluster key, Streams has already closed the connection
 			<-stream.closed
 		}
 	}

@@ -198,7 +198,8 @@ func TestWebUI_Disabled(t *testing.T) {
 	}
 }
 
-// No route or event stream shows a session a secret from the configuration, or anything that ACLs hide from its user.
+// No route or event stream reveals configuration secrets to a session, or anything that ACLs hide from the session's
+// user.
 func TestSession_HidesSecretsAndDeniedResources(t *testing.T) {
 	n := startSampleNode(t, true)
 	n.recordHistory()

@@ -39,7 +39,7 @@ func (b *browser) login(user string) *browser {
 	return b
 }
 
-// fetch sends a request as the web UI does, and returns the status and the body. Each of headers has the form "Name:
+// fetch sends a request as the web UI does, and returns the status and the body. Each header has the form "Name:
 // value". A header without a value is removed from the request.
 func (b *browser) fetch(method, path, body string, headers ...string) (int, string) {
 	b.n.t.Helper()

@@ -7,8 +7,8 @@ import (
 
 // CheckWrite returns an error unless the ACLs of doc let c change the transient attribute that d names.
 //
-// The DC checks ACLs when it applies a change to the CIB. That is too late for a dampened change, whose author has
-// received a response by then, and it never happens for a private attribute.
+// The DC checks ACLs when it applies a change to the CIB. That check is too late for a dampened change, because the
+// client has already received a response. Private attributes never reach the CIB, so the DC never checks them.
 func CheckWrite(doc *cib.Document, d *cib.Dampen, c *cib.Caller) error {
 	if c = option.Restricted(doc, c); c == nil {
 		return nil

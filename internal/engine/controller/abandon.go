@@ -16,8 +16,8 @@ import (
 // never see: the history was removed, another result overwrote the entry first, or no result was written.
 
 // Finished handles a node's notice that the actions with the given transition keys have completed. The controller must
-// already have a CIB that includes their results. An action that is still in flight has therefore left no entry of its
-// own, so the controller abandons it and schedules again.
+// already have a CIB that includes their results. An action that is still in flight therefore has no history entry of
+// its own, so the controller abandons it and schedules again.
 func (c *Controller) Finished(now time.Time, keys []string) []Effect {
 	c.abandon("an action completed without a recorded result", func(key string, _ *graph.Action) bool { return slices.Contains(keys, key) })
 	for _, key := range keys {

@@ -24,9 +24,9 @@ const agentsPerProcessor = 2
 // because the normal number of agents can cause that much load by itself.
 const busyLoadFactor = 2
 
-// longRunningAfter is the time after which an agent is assumed to be waiting rather than using a processor, unless its
-// node has reported that earlier. Such an agent does not count against the action limit, so a few hung agents cannot
-// block a node.
+// longRunningAfter is the time after which an agent is assumed to be waiting rather than using a processor. A node may
+// report an agent as waiting sooner. A waiting agent does not count against the action limit, so a few hung agents
+// cannot block a node.
 const longRunningAfter = 10 * time.Second
 
 // Capacity handles a load report from a node.

@@ -150,8 +150,8 @@ func TestController_IgnoresNotificationFailure(t *testing.T) {
 	}
 }
 
-// Starts of connections to unreachable hosts must not block other connections until they time out. They hold no slot of
-// an agent, so they must not raise the limit on agents either.
+// Starts of connections to unreachable hosts must not block other connections until they time out. They do not count
+// against the action limit for agents, so they must not raise that limit either.
 func TestController_HungConnectionsFreeOnlyTheirOwnSlots(t *testing.T) {
 	const connections = 30
 	g := manyStarts(2*connections, "1")
@@ -160,7 +160,7 @@ func TestController_HungConnectionsFreeOnlyTheirOwnSlots(t *testing.T) {
 		rsc.Class, rsc.Provider, rsc.Type = "ocf", "pacemaker", "remote"
 	}
 	for _, s := range g.Synapses[connections:] {
-		s.Actions[0].Operation = "monitor" // connections would wait for starts
+		s.Actions[0].Operation = "monitor" // starts would postpone the connections
 	}
 	b := newTestBed(t, g)
 	check := func(when string, want map[string]int) {

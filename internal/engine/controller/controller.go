@@ -57,7 +57,7 @@ type Controller struct {
 	// entries, and actionDone removes them. An entry can outlive its transition.
 	inFlight map[string]*sentAction
 	// timedOut holds the keys of the actions that Tick abandoned at their deadline. They may remain pending in the CIB,
-	// and findInherited must not pick them up again. It removes the keys that are no longer pending.
+	// and findInherited must not pick them up again. findInherited removes the keys that are no longer pending.
 	timedOut map[string]bool
 	// cleanedUp holds the keys of the actions that were in flight when their resource's history was removed. If the
 	// value is true, a successful result with that key is deleted from the CIB. Finished removes the entry.
@@ -74,7 +74,7 @@ type Controller struct {
 	// notBefore is the earliest time for the next membership update or decision. It implements the pauses after a
 	// failure, a refusal or a change of the DC.
 	notBefore time.Time
-	// handoverView is the number of the last view in which pauseForFormerDC paused. It pauses once per view.
+	// handoverView is the number of the last view in which pauseForFormerDC paused. It limits the pause to once per view.
 	handoverView uint64
 	// restartDelay is true if transition-delay has to start over. abortTransition sets it, and advance clears it when
 	// it updates delayUntil.
@@ -115,7 +115,7 @@ type Controller struct {
 	// reasons holds the causes recorded since the last decision.
 	reasons []reason
 	// longRunning counts the agents that have been in flight for at least longRunningAfter, by node name.
-	// hungConnections does the same for actions on remote node connections. c.load shares that map.
+	// hungConnections counts equally old actions on remote node connections, and is shared with c.load.
 	longRunning, hungConnections map[string]int
 	// exited counts the actions in flight whose agent has exited, by node name.
 	exited map[string]int

@@ -53,8 +53,8 @@ func (c *Controller) decide(now time.Time) {
 }
 
 // nextGraph returns the graph that the next transition executes. It is the scheduler's graph, adjusted by two stages
-// that need facts which only the DC has and the CIB lacks. Both stages only change what waits for fencing. They neither
-// add nor remove actions, so a preview shows the same actions.
+// that need facts which only the DC has and the CIB lacks. Both stages only change which actions wait for fencing. They
+// neither add nor remove actions, so a preview shows the same actions.
 func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
 	doc := c.withQuorumLoss(now, c.doc)
 	if c.view.NoRemote {

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/rule"
 )
 
-// Unlike Pacemaker's DC, this one keeps the crm_feature_set that a CIB has. A lower value would misstate what the
+// Unlike Pacemaker's DC, the gpcs DC leaves the CIB's crm_feature_set unchanged. A lower value would misstate what the
 // configuration may contain. A higher value would make the Pacemaker release that wrote the CIB refuse it after a
 // migration back. The DC of an older gpcs release writes its own value, which the next DC reverts.
 

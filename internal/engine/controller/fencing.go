@@ -122,7 +122,7 @@ func (c *fenceCoordinator) fencingOf(target string) *fencing {
 func (c *fenceCoordinator) spareReturned() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]
-		// An earlier DC may already have executed a repeated request, so only a new request always fences the target.
+		// Only a new request keeps the fencing going. A resent request may already have been executed by an earlier DC.
 		requested := slices.ContainsFunc(f.waiters, func(a FenceRequest) bool { return !a.Repeated })
 		if n := c.view.node(f.targetID); !f.proven && !requested && f.request.Action != fence.On &&
 			(n.Online && n.membershipID() != f.membershipID || c.rejoinedAndLostAgain(f)) {
@@ -140,8 +140,8 @@ func (c *fenceCoordinator) rejoinedAndLostAgain(f *fencing) bool {
 }
 
 // reportLostMembers informs the fencing plans in progress about the members that have left or rejoined since the
-// previous view, before. If quorum is lost, it skips the plans that were created with quorum, because no member would
-// execute their orders.
+// previous view. If quorum is lost, it skips the plans that were created with quorum, because no member would execute
+// their orders.
 func (c *fenceCoordinator) reportLostMembers(before View) {
 	var lost []uint32
 	for _, n := range before.Nodes {
@@ -182,7 +182,7 @@ func (c *fenceCoordinator) cancelWithoutQuorum(now time.Time) {
 }
 
 // needsQuorum reports whether lack of quorum forbids fencing nodes outside this partition. Members can still be fenced:
-// like Pacemaker's, the scheduler fences a member that fails to stop a resource.
+// as in Pacemaker, the scheduler fences a member that fails to stop a resource.
 func (c *fenceCoordinator) needsQuorum(now time.Time) bool {
 	return !c.view.Quorate && c.doc != nil && c.options(now).policy != "ignore"
 }
@@ -216,7 +216,7 @@ func (c *fenceCoordinator) applyExternalProof(now time.Time, f *fencing, p fence
 	delete(c.fencings, f.seq) // takeOverFencing completes the reboot, if necessary
 }
 
-// planProven records the success of a Fence.
+// planProven records that a fencing plan has succeeded.
 func (c *fenceCoordinator) planProven(now time.Time, seq int, p fence.Proven) {
 	if f := c.fencings[seq]; f != nil && !f.proven {
 		c.recordProof(now, f, p)
@@ -281,7 +281,7 @@ func (c *fenceCoordinator) outlivedProof(now time.Time, f *fencing, p fence.Prov
 	return false
 }
 
-// planEnded handles the end of a Fence, and arranges a retry if it failed.
+// planEnded handles the end of a fencing plan, and arranges a retry if it failed.
 func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	f := c.fencings[seq]
 	if f == nil {

@@ -34,7 +34,7 @@ type fenceCoordinator struct {
 	takeOverAt   time.Time            // earliest next check for fencing that another DC left unfinished
 	earlyResults []FencingResult      // results that arrived before this node was the DC
 
-	// reset clears these fields.
+	// The reset method clears the following fields.
 	fencings      map[int]*fencing          // in progress, by seq
 	postponed     map[step]*graph.Action    // actions that wait for a retry, or for a conflicting operation to end
 	submitWaiters map[int][]FenceRequest    // requests that get a response when the Submit with this seq is done

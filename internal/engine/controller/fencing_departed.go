@@ -11,8 +11,8 @@ import (
 // treat nodes that left cleanly or were fenced as never seen, and fence them. Each node therefore saves the node_state
 // entries of those nodes in /run, and the next daemon restores them in its own copy of the CIB.
 //
-// The entries take effect only if that copy wins when the next view is formed. If a departed node
-// rejoined a quorum in the meantime, a member of that quorum has a newer CIB, which wins instead.
+// The entries take effect only if that copy is chosen as the cluster's CIB when the next view is formed. If a departed
+// node rejoined a quorum in the meantime, a member of that quorum has a newer CIB, which is chosen instead.
 
 // Departed returns the node_state elements of the cluster nodes that left cleanly or were fenced,
 // and that have not rejoined. The caller must not modify the elements.

@@ -12,7 +12,7 @@ import (
 // A guest node is not fenced by a device, but by restarting the resource that hosts it. The scheduler plans that
 // restart when the connection to the guest fails.
 
-// handleGuestRequest is handleRequest for a guest node.
+// handleGuestRequest accepts a request to fence a guest node and returns nil, or returns the refusal.
 func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r fence.Remote) []Effect {
 	switch {
 	case req.Action == fence.On:

@@ -36,10 +36,10 @@ func (c *fenceCoordinator) tieDelayMS(now time.Time) int64 {
 	return tieDelay.Milliseconds()
 }
 
-// yields reports whether this node lets its peer fence first. It does if its links are down, because the peer is then
-// more likely to reach the clients. It also does if the peer runs version 0.1, which does not wait for the silence
-// timeout: that wait would bring this node's attempt too close to the peer's. It never yields if a delay is configured
-// for any node, because that delay could be equal to yieldDelay.
+// yields reports whether this node lets its peer fence first. The node yields if its links are down, because the peer
+// is then more likely to reach the clients. It also yields if the peer runs gpcs 0.1. That release does not wait for
+// the silence timeout, so the two attempts could otherwise be too close together. It never yields if a delay is
+// configured for any node, because that delay could be equal to yieldDelay.
 func (c *fenceCoordinator) yields(now time.Time) bool {
 	peerStartsEarlier := c.hadOlderPeer && c.cfg.SilenceTimeout > c.cfg.Token
 	return (c.view.LinksDown || peerStartsEarlier) && c.options(now).Milliseconds("priority-fencing-delay") == 0 &&

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/graph"
 )
 
-// raceDelay returns the delay with which the node self of two nodes fences its lost peer.
+// raceDelay returns how long the node with the ID self waits before it fences its lost peer in a two-node cluster.
 func raceDelay(t *testing.T, self uint32, linksDown bool, config []cib.Op) time.Duration {
 	t.Helper()
 	b := newTestBed(t)

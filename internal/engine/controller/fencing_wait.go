@@ -97,7 +97,7 @@ func (c *Controller) unseenUntil(now time.Time) time.Time {
 	return time.Time{}
 }
 
-// planSpared handles the end of a Fence whose target has returned.
+// planSpared handles the end of a fencing plan that was cancelled because its target has rejoined.
 //
 // The fencer may notice the return before the controller gets the new view. Fencing again at that moment would reset
 // the returning node, and a node that reboots faster than the watchdog wait would be reset forever. The retry is

@@ -62,7 +62,7 @@ func bootstrapOptions(cfg Config, doc *cib.Document) []cib.Op {
 	const bootstrapSet = "cib-bootstrap-options"
 	options := option.Read(doc, 0)
 	change := cib.NewElement("crm_config")
-	var last *cib.Element // the last set in change
+	var last *cib.Element // the property set that was last added to change
 	write := func(setID, pairID, name, value string) {
 		if last == nil || cib.ID(last) != setID {
 			last = cib.NewElement("cluster_property_set", "id", setID)

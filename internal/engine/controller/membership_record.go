@@ -42,7 +42,7 @@ func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
 	return ops
 }
 
-// pauseForResults replaces awaitResults during a rolling upgrade, because an older release does not respond.
+// pauseForResults is used instead of awaitResults during a rolling upgrade, because older releases do not respond.
 // It postpones the first decision of a new DC by a quarter of the token timeout.
 func (c *Controller) pauseForResults() {
 	at := c.viewInstalledAt.Add(c.cfg.Token / 4)

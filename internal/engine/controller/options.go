@@ -95,7 +95,7 @@ func inMaintenance(doc *cib.Document, node string) bool {
 	return false
 }
 
-// UnmanagedResources returns the IDs of the unmanaged primitives. A node without quorum does not touch them either.
+// UnmanagedResources returns the IDs of the unmanaged primitives. They are left alone even if the node loses quorum.
 func UnmanagedResources(doc *cib.Document) map[string]bool {
 	resources := doc.Find("resources")
 	if resources == nil || !mentionsManagement(resources) && !mentionsManagement(doc.Find("rsc_defaults")) {

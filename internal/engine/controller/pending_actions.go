@@ -31,7 +31,7 @@ func (s step) confirm(ok bool) {
 // sentAction is a resource action that this DC or a former one has sent to a node, and that has no result yet.
 type sentAction struct {
 	// step is the transition action that waits for the result. takeOver moves it to a new transition. It is zero for an
-	// inherited action that no transition has adopted, and the controller then counts the action in c.load itself.
+	// inherited action that no transition has adopted. The controller itself then counts the action in c.load.
 	step
 	act      *graph.Action
 	digest   string    // digest of the operation's parameters

@@ -19,7 +19,7 @@ type Refresh struct {
 	Failed    bool   // select only resources with a failure (cleanup)
 }
 
-// Forgotten identifies a resource on a node whose history is removed.
+// Forgotten identifies the history of one resource on one node that a refresh removes.
 type Forgotten struct {
 	Resource string // ID in the history
 	Node     string

@@ -9,9 +9,9 @@ import (
 	"gpcs/internal/cib/option"
 )
 
-// mustKeepLastResult reports whether a refresh has to keep the last result in the history rsc of a node. It does if
-// that result shows the resource as active and no probe would find it again. The scheduler would otherwise consider
-// the resource stopped and start it on another node.
+// mustKeepLastResult reports whether a refresh has to keep the last result in rsc, a resource's history on a node. The
+// result is kept if it shows the resource as active and no probe would find it again. The scheduler would otherwise
+// consider the resource stopped and start it on another node.
 func mustKeepLastResult(doc *cib.Document, now int64, node string, rsc *cib.Element) bool {
 	id, _, _ := strings.Cut(cib.ID(rsc), ":")
 	ancestors := cib.Lineage(doc, id)
@@ -49,7 +49,7 @@ func mayDisableDiscovery(doc *cib.Document, location cib.Constraint, node string
 	return slices.ContainsFunc(location.Rules(), func(rule cib.LocationRule) bool { return rule.Score != "-INFINITY" })
 }
 
-// forgetAllButLastResult returns the operations that reduce the history rsc of a node to its last result. The
+// forgetAllButLastResult returns the operations that reduce rsc, a resource's history on a node, to its last result. The
 // scheduler then restarts the recurring monitors, which report the present state.
 func forgetAllButLastResult(nodeID string, rsc *cib.Element) (ops []cib.Op) {
 	for _, e := range cib.Operations(rsc) {

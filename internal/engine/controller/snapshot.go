@@ -27,8 +27,8 @@ type nodeSnapshot struct {
 	element      *cib.Element   // the node_state element
 	membershipID string         // see Node.membershipID and remotenode.Incarnation
 	parts        []*cib.Element // children of the node_state, except for the operation history
-	printed      string         // parts as XML
-	state        string         // printed, followed by the result of stateAttributes
+	printed      string         // the field parts, formatted as XML
+	state        string         // the field printed plus the result of stateAttributes
 	remote       bool
 	connected    bool           // set only for remote nodes
 	entries      []*cib.Element // the lrm_resource elements
@@ -42,7 +42,7 @@ type results struct {
 	rsc string
 	ops map[string]opResult // by lrm_rsc_op ID
 
-	migratesTo string // see migrationTarget
+	migratesTo string // target node of a live migration, or ""; see migrationTarget
 }
 
 // opResult is the summary of one lrm_rsc_op element. Two results are the same if their summaries are equal.

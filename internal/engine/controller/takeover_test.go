@@ -10,7 +10,7 @@ import (
 )
 
 // A probe on a node that has rejoined does not keep the new transition from adopting a start in flight. A probe on the
-// starting node does, because its result is not known yet.
+// node that runs the start prevents the adoption, because the probe's result is not known yet.
 func TestWaitForInFlight_AdoptsStartDespiteProbeElsewhere(t *testing.T) {
 	for probed, takenOver := range map[string]bool{"3": true, "1": false} {
 		c := New(Config{UUID: "u"})

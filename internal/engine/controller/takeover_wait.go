@@ -22,7 +22,7 @@ func (v *viewConfirmation) recordResult(seq int, err error) {
 }
 
 // releasedBy returns the time by which all lost nodes have released their virtual IPs.
-// It returns the zero time if the cluster does not rely on that.
+// It returns the zero time if recovery does not have to wait for the release.
 func (c *Controller) releasedBy(now time.Time) (latest time.Time) {
 	for _, n := range c.view.Nodes {
 		if !n.Online && !n.Left && n.ReleasedBy.After(latest) {

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/fence"
 )
 
-// Like Pacemaker's, the scheduler starts nothing until all lost nodes are fenced. A slow or failing fence device would
+// As in Pacemaker, the scheduler starts nothing until all lost nodes are fenced. A slow or failing fence device would
 // then delay every recovery. This file lets resources start early if they are certainly not running on a lost node.
 
 // lostNode is what the DC knew about a node's resources at the moment when it lost the node.

@@ -74,7 +74,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	return c.advance(now)
 }
 
-// abortPriority returns the priority with which the new view v aborts the transitions of the previous view, before. If
+// abortPriority returns the priority with which the new view v aborts the transitions of the previous view. If
 // nodes have only joined or left cleanly, the post-notifications that are due are still sent. After the loss of a
 // member or of quorum they are not, because they could report a stop on a node that has not been fenced.
 func (v View) abortPriority(before View) int {

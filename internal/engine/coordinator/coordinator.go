@@ -69,7 +69,7 @@ func (t *Tracker) Update(s node.Status, nodes []Node) Actions {
 	return a
 }
 
-// View returns the membership in the controller's terms.
+// View converts a membership snapshot to a controller.View.
 func View(s node.Status, nodes []Node) controller.View {
 	v := controller.View{Self: s.Self.ID, Quorate: s.Quorate()}
 	if s.View != nil {

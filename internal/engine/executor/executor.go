@@ -35,7 +35,7 @@ type Options struct {
 	// Store keeps the operation record across daemon restarts. If it is nil, the record is kept only in memory.
 	Store *Store
 	// MayActivate reports whether a start or promote operation may begin. It must not block.
-	// If it is nil, they always may.
+	// If it is nil, these operations are always allowed.
 	MayActivate func() bool
 	// Now returns the current time. The default is time.Now.
 	Now func() time.Time

@@ -13,7 +13,7 @@ import (
 // A resource's parameters change, and its history is cleaned up before it has been restarted with the new ones.
 func TestExecutor_ProbeRetriesWithFormerParameters(t *testing.T) {
 	for _, c := range []struct {
-		name, there    string // "there" holds the address that is up
+		name, there    string // there is the IP address that is active on the node
 		result, probed string
 	}{
 		{"the old address is up", "10.0.0.1", "vip_monitor_0 0", "10.0.0.1"},

@@ -20,7 +20,7 @@ type Store struct{ dir string }
 // NewStore returns the store of the node at root.
 func NewStore(root paths.Root) *Store { return &Store{filepath.Join(root.RunDir(), "operations")} }
 
-// Load returns the entries that can be read, and an error that names the other ones.
+// Load returns the entries that can be read, and an error that names the unreadable files.
 func (s *Store) Load() (entries []lrm.Entry, err error) {
 	files, err := os.ReadDir(s.dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,7 +12,7 @@ import (
 const busyPause = 5 * time.Second
 
 // testSchedule holds the device test results of all members, and schedules this node's own tests. The results are kept
-// only in memory: those from before a daemon start are useless, and this avoids CIB updates.
+// only in memory: results from before a daemon start are useless, and storing them would cause CIB updates.
 type testSchedule struct {
 	node   string      // name of this node
 	config cib.Version // configuration version from which devices was read

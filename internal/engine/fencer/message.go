@@ -14,7 +14,7 @@ const (
 	kindOrder   = "fence"        // from the DC to the member that runs a device
 	kindReply   = "fenced"       // the outcome of an order
 	kindCancel  = "forgo"        // cancels an order that has not been executed yet
-	kindResult  = "witness"      // proof that a node is off, for a DC that did not give the order
+	kindResult  = "witness"      // proof that a node is off, sent to a DC other than the one that gave the order
 	kindRequest = "ask-fence"    // an administrator's request, to the DC
 	kindAnswer  = "answer"       // the response to an administrator's request
 	kindTests   = "fence-tested" // the results of a member's device tests
@@ -116,8 +116,9 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 	}
 }
 
-// SendFailed handles a Send effect whose message could not be sent. Two kinds need no handling: the outcome in a lost
-// response is also in the fencing history, and test results are sent again.
+// SendFailed handles a Send effect whose message could not be sent. A lost response to an administrator needs no
+// handling, because its outcome is also in the fencing history. Lost test results need none either, because they are
+// sent again.
 func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	switch s.Kind {
 	case kindOrder:

@@ -26,9 +26,9 @@ type order struct {
 	// fencedIncarnation is the target's incarnation when the latest attempt began, or 0 if the target was not a member
 	// or connected. InForce sets it.
 	fencedIncarnation uint64
-	// resetSentTo is the incarnation that awaitReset last told to reset itself, or 0.
+	// resetSentTo is the target's incarnation to which awaitReset last sent a reset request, or 0.
 	resetSentTo uint64
-	// targetLost is true once the wait of a watchdog order counts from the loss of its target.
+	// targetLost is true once the wait of a watchdog order is measured from the loss of its target.
 	targetLost bool
 	// targetReturned is true if the target of a watchdog order was lost and has rejoined.
 	targetReturned bool
@@ -54,8 +54,8 @@ func (c *Core) handleOrder(now time.Time, from uint32, m orderMessage) {
 }
 
 // isValid reports whether an order may still be executed: it is not cancelled, its sender is still the DC, and the
-// quorum or membership that it relied on still exists. A DC that has lost this node in the meantime has given the order
-// to another member, and could not cancel it here.
+// quorum or membership that it relied on still exists. If the DC has lost this node in the meantime, it has reassigned
+// the order to another member without being able to cancel it here.
 func (c *Core) isValid(o *order) bool {
 	return !o.cancelled && c.cluster.DC == o.from && (o.from == c.cfg.Self || o.dc == c.currentTerm()) &&
 		fence.OrderStillValid(o.Quorate, o.Member, c.cluster.View.Quorate, c.named(o.Order.Target).Online)
@@ -153,8 +153,8 @@ func (m orderMessage) result() (controller.FencingResult, bool) {
 	return controller.FencingResult{Target: m.Order.Target, Action: m.Goal, Proven: p}, ok
 }
 
-// keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without it, the next DC
-// would fence the target a second time if the DC is lost, for example because the DC was the target.
+// keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without the result, the
+// next DC would fence the target a second time if the DC is lost, for example because the DC was the target.
 func (c *Core) keepProof(now time.Time, m orderMessage, o *order) {
 	r, ok := m.result()
 	if !ok {

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// awaitReset sets the time at which a watchdog order is due. The caller calls it when the
+// awaitReset sets the time at which a watchdog order is due. Call it when the
 // order arrives and after each change of the view.
 //
 // A target that is still a member is told to reset itself, and is told again if its daemon restarts. That message may
 // be lost, so the wait for the reset starts only when the target is lost. It starts one token timeout after the
 // target's last heartbeat, but not before the first view in which this node found the target missing.
 //
-// The order fails if the lost target returns. It may have rebooted faster than the wait, and
-// telling it again would reset it over and over.
+// The order fails if the lost target returns. It may have rebooted faster than the wait, and repeating the request
+// would cause a reset loop.
 func (c *Core) awaitReset(now time.Time, o *order) {
 	if !o.byWatchdog() || o.targetReturned {
 		return

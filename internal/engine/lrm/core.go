@@ -29,8 +29,8 @@ type Core struct {
 	running map[int]*resource
 	// delayed holds the jobs that wait for a start-delay or a monitor interval. advance queues them when they are due.
 	delayed []delayedJob
-	// nextDue is the time of the earliest job in delayed. It is zero if advance has to determine that time again, which
-	// any change other than addDelayed requires.
+	// nextDue is the time of the earliest job in delayed. Any change to delayed other than by addDelayed sets it to
+	// zero, which makes advance recompute it.
 	nextDue time.Time
 	// withdrawn holds the resources whose virtual IP was removed. Withdrawn adds them, and Recheck removes them.
 	withdrawn map[string]bool

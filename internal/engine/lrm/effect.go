@@ -17,12 +17,12 @@ type Run struct {
 	// CallID identifies the operation in the record. It is 0 for operations that are not recorded while in flight.
 	CallID int
 	// Adopt is true if an earlier daemon began the operation. The caller waits for that agent instead of starting one,
-	// and answers with the status Cancelled if there is none.
+	// and reports the status Cancelled if no such agent exists.
 	Adopt bool
 }
 
-// Save stores the entry of a resource in the operation record, or removes the entry if it is empty. It must be done
-// before the effects that follow it.
+// Save tells the caller to store a resource's entry in the operation record, or to remove the entry if it is empty. The
+// write must complete before later effects are performed.
 type Save struct{ Entry Entry }
 
 // Abort tells the caller to kill the agent of a Run whose outcome is no longer needed.
@@ -32,7 +32,7 @@ type Abort struct{ ID int }
 type Ran struct{ Result ophistory.Result }
 
 // Report is a result that must be reported to the cluster. Every result of a one-time operation is reported. For a
-// recurring operation, only the first result and later changes are.
+// recurring operation, only the first result and later changes are reported.
 type Report struct{ Result ophistory.Result }
 
 // Wake requests a call of Tick at the given time. It replaces any earlier Wake.

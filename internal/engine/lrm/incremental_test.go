@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// A core remembers its earliest delayed job and the histories that it has read. It must behave like a core that
-// forgets both before every event.
+// A core caches its earliest delayed job and the histories that it has read. It must behave like a core whose caches
+// are cleared before every event.
 func TestCore_CachesDoNotChangeEffects(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := cib.Parse([]byte(`<cib><configuration>` + dbConfig + `</configuration>` +

@@ -20,7 +20,7 @@ const probeSpacing = 50 * time.Millisecond
 //
 // Once the DC has written that membership to the CIB, and has thereby deleted the node's history, the core reports
 // the record as a Result with Record set. The caller must call Submitted when the cluster has applied that result.
-// Later documents show which failures an administrator has cleaned up.
+// Later CIBs show which failures an administrator has cleaned up.
 func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string) []Effect {
 	state := cib.NodeState(doc, nodeID)
 	if c.closed || state == nil || !cib.ControllerOnline(state) || cib.Incarnation(state) != membershipID {
@@ -42,11 +42,11 @@ func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string)
 // Submitted tells the core that the cluster has applied the record. The caller must call Document next.
 func (c *Core) Submitted() { c.submitting, c.updating = false, false }
 
-// Joined reports whether the cluster has received the record of this daemon.
+// Joined reports whether the cluster has received this daemon's operation record.
 func (c *Core) Joined() bool { return c.membershipID != "" && !c.submitting }
 
-// Resubmit reports the record again and probes every resource in it that has not failed. It is for a node whose DC
-// has overlooked an active resource.
+// Resubmit reports the record again and probes every resource in it that has not failed. Call it if the DC has
+// overlooked a resource that is active on this node.
 func (c *Core) Resubmit(now Now) []Effect {
 	if c.membershipID != "" && !c.closed {
 		c.submit(now, func(string) bool { return false })
@@ -92,8 +92,8 @@ func (c *Core) dropDelayedStarts(now Now) {
 }
 
 // submit reports the failures and the unfinished operations. An active resource is not reported as active, because
-// it may have lost its virtual IP or have been stopped by hand. If the DC will not probe it, this node does, and
-// reports that probe as pending, which makes the DC leave the resource alone until the result arrives.
+// it may have lost its virtual IP or have been stopped by hand. If the DC will not probe the resource, this node probes
+// it and reports the probe as pending. The DC then leaves the resource alone until the result arrives.
 func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
 	record := &ophistory.NodeRecord{Life: c.membershipID}
 	var delay time.Duration

@@ -29,8 +29,8 @@ type Entry struct {
 	// Last is the latest one-time operation that left the resource active. It gives the role of the resource.
 	Last *ophistory.Result `json:"last,omitempty"`
 
-	// Failure is the latest failure from which the resource has not recovered. A probe never clears the failure of a
-	// one-time operation. A later successful operation, a cleanup, fencing and a clean departure do.
+	// Failure is the latest failure from which the resource has not recovered. It is cleared by a later successful
+	// operation, a cleanup, fencing or a clean departure. A probe never clears the failure of a one-time operation.
 	Failure *ophistory.Result `json:"failure,omitempty"`
 
 	// InFlight is the state-changing operation that is running. It is saved before the agent starts, and cleared when
@@ -104,7 +104,7 @@ func (c *Core) Active() (ids []string) {
 }
 
 // Left tells the core that the node has left the cluster cleanly. Unmanaged resources stay in the record. Their
-// failures do not, because an administrator may change the resources while the node is down.
+// failures are cleared, because an administrator may change the resources while the node is down.
 func (c *Core) Left(now Now) []Effect {
 	for _, r := range c.sorted() {
 		c.clearFailure(r)
@@ -218,7 +218,7 @@ func (e *Entry) addProbe(res ophistory.Result) {
 	}
 }
 
-// addMonitor adds the failure of a recurring monitor, or the success that follows one.
+// addMonitor records a recurring monitor's failure, or a success that follows a failure.
 func (e *Entry) addMonitor(res ophistory.Result) {
 	switch {
 	case !res.Failed():
@@ -247,9 +247,9 @@ func (e *Entry) addAction(res ophistory.Result) {
 	}
 }
 
-// adoptedWithoutAgent handles an adopted operation for which no agent process was started: the daemon died before
-// that, or the operation ran within the daemon. A stop is repeated. After any other operation the resource counts as
-// active until it has been probed.
+// adoptedWithoutAgent handles an adopted operation for which no agent process was started: either the daemon died
+// before it could start one, or the operation ran within the daemon. A stop is repeated. After any other operation the
+// resource counts as active until it has been probed.
 func (c *Core) adoptedWithoutAgent(now Now, r *resource, j *job) {
 	if j.op.Operation == ophistory.Stop {
 		j.adopted = false

@@ -89,7 +89,7 @@ func (c *Core) cancelRecurring(r *resource, match func(*recurring) bool) int {
 		}
 		t.cancelled, c.nextDue = true, time.Time{}
 		if !t.reported && !c.closed {
-			// The DC waits for the first result.
+			// The DC is waiting for the first result, so report the cancellation.
 			c.report(ophistory.Result{Op: t.op, Outcome: ophistory.Outcome{Status: cib.ExecCancelled}, CallID: t.callID})
 		}
 		if r.running != nil && r.running.recurring == t {

@@ -46,8 +46,8 @@ type job struct {
 	recurring *recurring // set for runs of a recurring operation
 	id        int        // Run.ID of the latest run
 	began     Now
-	// firstOutcome is the outcome of a probe that found nothing and is being repeated with the parameters retryAttrs.
-	// It is nil for all other jobs; see retryProbe.
+	// firstOutcome is the outcome of a probe that found the resource stopped and is being repeated with the parameters
+	// retryAttrs. It is nil for all other jobs; see retryProbe.
 	firstOutcome *ophistory.Outcome
 	retryAttrs   []value.Attr
 
@@ -209,8 +209,8 @@ func (r *resource) lastParams() []value.Attr {
 	return r.formerParams
 }
 
-// retryProbe repeats a probe that found nothing with the parameters with which the resource was last seen active, if
-// they differ. It reports whether it did so.
+// retryProbe repeats a probe that found the resource stopped, if the resource was last seen active with different
+// parameters. The retry uses those earlier parameters. retryProbe reports whether it repeated the probe.
 //
 // Suppose that an administrator changes a virtual IP and runs a cleanup before the restart. A probe with the new
 // address finds nothing, so the old address would never be stopped. If the second probe finds the resource, the result

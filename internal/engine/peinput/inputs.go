@@ -30,8 +30,8 @@ type Series struct {
 	Property string // cluster property with the maximum number of files; negative keeps all, 0 none
 }
 
-// The series. Warnings holds the inputs that led to fencing, Errors those that the scheduler failed on, and Plain all
-// others.
+// The three series of input files. Warnings holds the inputs that led to fencing, Errors those that the scheduler
+// failed on, and Plain all others.
 var (
 	Plain    = Series{"pe-input", "pe-input-series-max"}
 	Warnings = Series{"pe-warn", "pe-warn-series-max"}

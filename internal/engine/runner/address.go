@@ -264,7 +264,7 @@ func (a *addresses) removeLocked(h *virtualIP, cfg builtin.Address) error {
 	return nil
 }
 
-// remove undoes add.
+// remove removes the address together with the settings that the add method applied.
 func (a *addresses) remove(cfg builtin.Address) error {
 	if cfg.IP.IsValid() {
 		if err := removeAddress(cfg); err != nil {

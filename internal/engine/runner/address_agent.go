@@ -15,8 +15,9 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// trackInstalled calls run, which runs or adopts an action of the installed IPaddr2. It keeps the resource's address
-// among those that a withdrawal removes. The address is never restored, because the agent may do more than add it.
+// trackInstalled calls run, which runs or adopts an action of the installed IPaddr2. It tracks the resource's address
+// so that a withdrawal removes it. The watcher never restores such an address, because the agent's start may do more
+// than add it.
 func (r *Runner) trackInstalled(ctx context.Context, req Request, run func(context.Context, Request) ophistory.Outcome) ophistory.Outcome {
 	a := r.addresses
 	h := a.entry(req.Rsc.ID)
@@ -65,7 +66,7 @@ func (r *Runner) startInstalled(ctx context.Context, req Request, h *virtualIP, 
 	a.markUpByAgent(req, h, cfg)
 	h.interruptStart = func() {
 		r.killAgent(h.rsc)
-		// The agent's process may not exist yet.
+		// Retry the kill, because the agent's process may not exist yet.
 		killer.Go(func() { poll(running, math.MaxInt64, func() bool { r.killAgent(h.rsc); return false }) })
 	}
 	if stale {

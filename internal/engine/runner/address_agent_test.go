@@ -14,8 +14,8 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// installIPaddr2 installs an agent that manages the address that its parameters "at" and "on" give to ip(8). If the
-// parameter "hang" is set, a start creates the file "hanging" and then keeps adding the address.
+// installIPaddr2 installs an agent that adds and removes an address by passing its parameters "at" and "on" to ip(8).
+// If the parameter "hang" is set, a start creates the file "hanging" and then keeps adding the address.
 func (n *node) installIPaddr2() {
 	n.file("/usr/lib/ocf/resource.d/heartbeat/IPaddr2", `#!/bin/sh
 ip="ip ${OCF_RESKEY_network_namespace:+-n $OCF_RESKEY_network_namespace}"

@@ -64,7 +64,7 @@ func (f *linkFailures) add(rsc string, cfg builtin.Address) bool {
 	return old == nil || old.cfg != cfg || old.recovered
 }
 
-// remove reports whether there was a failure to remove.
+// remove deletes the failure of a resource, and reports whether there was one.
 func (f *linkFailures) remove(rsc string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -85,8 +85,8 @@ func (f *linkFailures) recovered() (resources []string) {
 	return resources
 }
 
-// check tests whether the interface of each failed address would now allow a start. It reports whether any has not yet
-// recovered.
+// check tests whether the interface of each failed address would now allow a start. It reports whether any interface
+// has not yet recovered.
 func (f *linkFailures) check(grace time.Duration) (pending bool) {
 	f.mu.Lock()
 	failures := slices.Collect(maps.Values(f.byRsc))

@@ -44,7 +44,7 @@ type inspection struct {
 	unreadable bool
 }
 
-// fault returns nil if the address works.
+// fault returns why the address is not working, or nil if it works.
 func (s inspection) fault() error {
 	if s.err == nil && s.found == nil {
 		return errMissing

@@ -15,8 +15,8 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// runAddress executes an action of ocf:heartbeat:IPaddr2. It uses the built-in agent, unless the resource needs
-// something that only the installed agent does.
+// runAddress executes an action of ocf:heartbeat:IPaddr2. It uses the built-in agent, unless the resource needs a
+// feature that only the installed agent has.
 func (r *Runner) runAddress(ctx context.Context, req Request) ophistory.Outcome {
 	params := req.params()
 	cfg, parseErr := builtin.ParseAddress(params)

@@ -108,16 +108,16 @@ func hasCarrier(link netlink.Link, depth int) bool {
 	return carrier
 }
 
-// bridgeHasCarrier reports whether a bridge is connected to a network. The kernel's carrier flag is unreliable for
-// that, because it is set if any port forwards. The ports of virtual machines keep it set when all uplinks have failed.
-// A bridge that exists only for virtual machines lacks it until the first one starts.
+// bridgeHasCarrier reports whether a bridge is connected to a network. The kernel's carrier flag is unreliable for a
+// bridge, because it is set if any port forwards. The ports of virtual machines keep it set when all uplinks have
+// failed. A bridge that exists only for virtual machines has no carrier until the first machine starts.
 func bridgeHasCarrier(bridge netlink.Link, carrier bool, depth int) bool {
 	links, err := retryInterruptedDump(netlink.LinkList)
 	if err != nil {
 		return carrier
 	}
 	var uplinks []netlink.Link
-	hasVeth := false // a veth leads to a container or, in a container, to the network
+	hasVeth := false // on a host, a veth leads to a container; inside a container, it is the uplink
 	for _, port := range links {
 		if port.Attrs().MasterIndex != bridge.Attrs().Index {
 			continue

@@ -14,15 +14,15 @@ import (
 	"gpcs/internal/agent/builtin"
 )
 
-// AddressUse says which hosts have a virtual IP.
+// AddressUse describes which hosts hold a virtual IP.
 type AddressUse struct {
 	Held        bool     // this host has the address
 	Responders  []string // hardware addresses of the hosts that responded to an ARP probe; IPv4 only
 	Unplaceable error    // why a start on this host would find no interface
 }
 
-// SurveyAddresses returns the use of each address, after it has waited for replies. It changes nothing: hosts do not
-// update their caches from an ARP probe (RFC 5227).
+// SurveyAddresses sends ARP probes, waits for replies, and returns which hosts hold each address. It changes nothing:
+// hosts do not update their caches from an ARP probe (RFC 5227).
 func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Duration) ([]AddressUse, error) {
 	if len(list) == 0 {
 		return nil, nil

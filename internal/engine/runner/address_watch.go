@@ -29,7 +29,8 @@ const (
 	checkSpacing = 100 * time.Millisecond
 	// recheckInterval is the time between checks while a fault lasts.
 	recheckInterval = 250 * time.Millisecond
-	// pollInterval is the time between checks of a failure that has been reported, or if there are no netlink events.
+	// pollInterval is the time between checks after a failure has been reported, and while netlink events are
+	// unavailable.
 	pollInterval = time.Second
 )
 
@@ -117,8 +118,8 @@ func (a *addresses) supervise(list []*virtualIP) (faulty []*virtualIP) {
 		}
 		a.unlock(h)
 	}
-	// The CIB is read after the kernel's state. An administrator who unmanages a resource and then removes its address
-	// is therefore never overruled.
+	// Read the CIB after the kernel's state. If an administrator unmanages a resource and then removes its address,
+	// this order ensures that the address is not restored.
 	var managed []string
 	if len(ids) > 0 && s.Managed != nil {
 		managed = s.Managed(ids)

@@ -158,7 +158,7 @@ func TestWatcher_NeverRestoresWithoutPermission(t *testing.T) {
 		flag.Store(true)
 		ipBatch(t, remove)
 		awaitGiveUp()
-		flag.Store(false) // permission that returns later must not bring the address back
+		flag.Store(false) // the address must not be restored even if that is permitted again later
 	}
 	for name, end := range map[string]func(){
 		"stop":       func() { n.want(vip("stop", "ip", testVIP), 0) },

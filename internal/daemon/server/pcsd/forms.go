@@ -49,8 +49,8 @@ func TextResponse(reports report.List) Response {
 	return Success("")
 }
 
-// onNodes returns a handler that applies an action to all nodes or to a named node, if the form selects them. Otherwise
-// the handler calls local.
+// onNodes returns a handler that applies an action to the nodes that the form selects: all nodes, or a named node. If
+// the form selects none, the handler calls local.
 func (s *Server) onNodes(action string, local func(Call) Response) func(Call) Response {
 	return func(c Call) Response {
 		if !c.Form.Has("all") && c.Form.Get("name") == "" {

@@ -158,7 +158,7 @@ func (s *Server) importKnownHosts(text string, force bool) string {
 	if !force && !same && theirs.DataVersion <= ours.DataVersion {
 		return "rejected"
 	}
-	for name, h := range theirs.Hosts { // pcs does not know pins and drops them
+	for name, h := range theirs.Hosts { // pcs does not support certificate pins and drops them
 		if old, ok := ours.Hosts[name]; ok && h.Pin == "" && h.Token == old.Token {
 			h.Pin = old.Pin
 			theirs.Hosts[name] = h

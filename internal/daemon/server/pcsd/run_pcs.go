@@ -32,9 +32,8 @@ func (s *Server) runPCS(w http.ResponseWriter, r *http.Request, user auth.User) 
 	writeJSON(w, http.StatusOK, false, map[string]any{"status": status, "data": data})
 }
 
-// runAllowed passes the command line and the user's permissions to gpcs. Only gpcs
-// knows which command the arguments resolve to, so it compares the permissions
-// with the declaration of that command before it runs it.
+// runAllowed passes the command line and the user's permissions to gpcs. Only gpcs knows which command the arguments
+// resolve to, so gpcs checks the permission that the command requires before running it.
 func (s *Server) runAllowed(r *http.Request, user auth.User, command, options []string) (status string, data map[string]any) {
 	request := api.RunPCSRequest{Command: command, Options: options, Stdin: []byte(r.Form.Get("stdin"))}
 	for _, level := range []auth.Level{auth.None, auth.Read, auth.Write, auth.Full} {

@@ -72,7 +72,7 @@ func (s *Server) clusterAction(do, done string) func(Call) Response {
 	return func(c Call) Response { return s.runClusterCommand(c, api.ClusterCommand{Do: do}, done) }
 }
 
-// runClusterCommand runs a command on this node's cluster services. On success, it responds with the text done.
+// runClusterCommand runs a command on this node's cluster services. If the command succeeds, done is the response body.
 func (s *Server) runClusterCommand(c Call, command api.ClusterCommand, done string) Response {
 	s.Log.Info("cluster command", "do", command.Do, "component", command.Component, "user", c.User.Name, "from", c.RemoteAddr)
 	if err := s.ClusterDo(c.Context(), c.User, command); err != nil {

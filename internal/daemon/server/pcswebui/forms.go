@@ -58,7 +58,7 @@ func jsonResponse(success map[string]string, errorKey string) pcsd.FormResponder
 func (s *Server) removeResources(c pcsd.Call) pcsd.Response {
 	doc, err := s.Readable(c.Context(), c.User, false)
 	form := library.NewForm(c.Form)
-	// If the CIB cannot be read, the request itself reports that.
+	// If the CIB cannot be read, running the request reports the error.
 	request := form.RemoveResources(func(id string) bool { return err != nil || cib.FindResource(doc, id) != nil })
 	return s.pcsd.RunForm(c, form, request, pcsd.TextResponse)
 }

@@ -60,14 +60,15 @@ func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCo
 	if c.Do == "destroy" && !s.Allowed(user, auth.Full) {
 		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission to destroy the cluster"}
 	}
-	if c.Do == api.KillNode && !s.Allowed(user, auth.Full) { // the node is then fenced
+	if c.Do == api.KillNode && !s.Allowed(user, auth.Full) { // a killed node gets fenced
 		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " has no permission to kill a node"}
 	}
 	s.Log.Info("cluster command", "do", c.Do, "component", c.Component, "user", user.Name, "from", r.RemoteAddr)
 	return struct{}{}, s.ClusterDo(r.Context(), user, c)
 }
 
-// author returns the user to record for a request. Only a superuser may name one: root connects as hacluster.
+// author returns the user to record for a request. Only a superuser may name a different author, which is needed
+// because root connects as hacluster.
 func author(user auth.User, named string) string {
 	if user.Super() && named != "" {
 		return cib.Caller{User: named}.Author()

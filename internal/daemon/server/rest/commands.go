@@ -139,7 +139,7 @@ func (s *Server) whatIf(r *http.Request, user auth.User, request api.WhatIf) (an
 	}
 	var downtimes []string
 	if p, err := s.historyFor(r.Context(), user); err == nil {
-		// The plan is useful without the estimate.
+		// Ignore the error, because the plan is useful even without the downtime estimate.
 		_ = p.query(now.Add(-historyLookback), now, func(q *store.Query) { downtimes = q.EstimateDowntime(outlook.Interrupted, true) })
 	}
 	return api.Plan{Downtimes: downtimes, Version: doc.Version().Configuration(), Diff: []string{}, AlreadyPending: outlook.AlreadyPlanned, Stopped: stopped,

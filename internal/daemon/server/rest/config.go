@@ -87,7 +87,8 @@ func (s *Server) config(doc *cib.Document) (*api.Config, error) {
 	return out, nil
 }
 
-// pairs returns the options in e's sets with the tag kind, with rules evaluated at the current time. e may be nil.
+// pairs returns the options of e, with rules evaluated at the current time. kind is the XML tag of the sets to read. e
+// may be nil.
 func (c *configReader) pairs(e *cib.Element, kind string) []api.ConfigValue {
 	list := []api.ConfigValue{}
 	if e != nil {

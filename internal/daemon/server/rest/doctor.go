@@ -44,7 +44,8 @@ func (s *Server) getFacts(w http.ResponseWriter, r *http.Request, user auth.User
 	if err != nil {
 		return err
 	}
-	// A read from a hung mount cannot be canceled. It keeps its slot, which bounds the number of blocked goroutines.
+	// A read from a hung mount cannot be canceled. It keeps its concurrency slot, which bounds the number of blocked
+	// goroutines.
 	ctx, cancel := context.WithTimeout(r.Context(), fileFactsTimeout)
 	defer cancel()
 	gathered := make(chan api.NodeFacts, 1)

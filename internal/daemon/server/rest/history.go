@@ -257,7 +257,7 @@ func (s *Server) getBlame(w http.ResponseWriter, r *http.Request, user auth.User
 	}
 	var list []history.BlameEntry
 	err = p.queryAll(func(q *store.Query) {
-		q.Visible = nil // blame needs the differences; e has only what the user may see
+		q.Visible = nil // blame needs unfiltered changes; e is already limited to what the user may see
 		list = history.Blame(e, q.FirstDay(), q.Changes())
 	})
 	if err != nil {
@@ -307,7 +307,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 	}
 	out := api.Why{Lines: chain.Lines(), Chain: chain.Wire()}
 	if p.query(at.Add(-historyLookback), at, func(q *store.Query) { out.Since = q.Since(history.Placements(doc, id), p.now) }) != nil {
-		out.Since = nil // the explanation is useful without it
+		out.Since = nil // the explanation is useful even without this field
 	}
 	writeJSON(w, http.StatusOK, out)
 	return nil

@@ -28,13 +28,14 @@ func checkFields(request any) error {
 // slots bounds how many requests of one kind run at the same time in this process. Further requests wait.
 type slots chan struct{}
 
-// Slots for the expensive requests that any reader may send.
+// Concurrency limits for the expensive requests that any user with the read permission may send.
 var (
 	historySlots  = make(slots, 2)
 	metadataSlots = make(slots, 4)
 	factsSlots    = make(slots, 8)
 	probeSlots    = make(slots, 32) // enough for one check from each node at the same time
-	// historyStreamSlots is held while the client reads, with a write timeout. It delays only other such responses.
+	// A streamed history response holds this slot while the client reads, subject to a write timeout. A slow client
+	// delays only other streamed history responses.
 	historyStreamSlots = make(slots, 1)
 )
 

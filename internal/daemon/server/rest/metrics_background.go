@@ -19,7 +19,7 @@ const (
 	doctorInterval   = 5 * time.Minute
 	failoverInterval = 15 * time.Second
 	// failoverLookback is how far back the first search for a failover goes. Later searches begin failoverOverlap
-	// before the previous one, so that they find a recovery that was in progress then.
+	// before the end of the previous search, so that they find a recovery that was in progress at that time.
 	failoverLookback = 7 * 24 * time.Hour
 	failoverOverlap  = time.Hour
 )
@@ -31,7 +31,7 @@ func (s *Server) addBackgroundFacts(ctx context.Context, user auth.User, facts *
 		return
 	}
 	facts.Failover = s.LastFailover.Get(s.Log, s.Now, failoverInterval, s.searchFailover).Last
-	// After a pause in scraping, old findings are worse than none.
+	// Omit findings that have become stale during a pause in scraping.
 	if run := s.DoctorRun.Get(s.Log, s.Now, doctorInterval, s.runDoctorChecks); run != nil && facts.Now.Sub(run.Ended) < 3*doctorInterval {
 		facts.Doctor = run
 	}
@@ -63,7 +63,7 @@ func (s *Server) searchFailover(ctx context.Context, search core.FailoverSearch)
 		s.Log.Debug("failed to read the history for metrics", "err", err)
 		return search
 	}
-	// If only the start of the period has moved past a failover's first records, the earlier result is more complete.
+	// If the same failover is found again, keep the earlier result. This search may have missed its first records.
 	if len(found) > 0 && (search.Last == nil || found[0].Ended != search.Last.Ended) {
 		search.Last = &found[0]
 	}

@@ -1,7 +1,7 @@
 package rest
 
 import (
-	_ "embed" // for the description
+	_ "embed" // for openAPIDescription
 	"net/http"
 
 	"gpcs/internal/auth"

@@ -27,7 +27,7 @@ func problems(found []explain.Problem, warnings []status.Warning, state api.Stat
 		if w.Code != status.WarnLink {
 			continue
 		}
-		// The links to a node that is down are a symptom of that node's problem.
+		// Failed links to a node that is down are only a symptom of that node's problem.
 		p := warningProblem(w, found)
 		online := slices.ContainsFunc(state.View.Members, func(m api.Member) bool { return m.Name == w.Subject && m.Online })
 		if i := slices.IndexFunc(out, func(o api.Problem) bool { return o.Node == w.Subject && o.Resource == "" }); i >= 0 && !online {

@@ -25,7 +25,7 @@ func TestWarningProblem(t *testing.T) {
 	}
 }
 
-// A failed link is its own fault only while the node is online.
+// A failed link is reported as a separate fault only while the node is online.
 func TestProblems_LinkOfDownNode(t *testing.T) {
 	for _, online := range []bool{false, true} {
 		var state api.State

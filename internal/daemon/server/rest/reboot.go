@@ -42,7 +42,7 @@ func (s *Server) controlReboot(r *http.Request, user auth.User, request api.Rebo
 	if !ok {
 		return nil, errNoReboots
 	}
-	// The job changes the standby of nodes as the cluster, so ACLs could not restrict it.
+	// The reboot job puts nodes in standby with the cluster's privileges, so the user's ACLs could not restrict it.
 	if err := s.RequireWholeCIB(r.Context(), user); err != nil {
 		return nil, err
 	}

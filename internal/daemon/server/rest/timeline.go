@@ -64,7 +64,7 @@ func (p *historyView) spans(out *api.Timeline) (spans []history.Span, err error)
 	var initial map[history.Placement]history.SpanState
 	err = historySlots.run(p.ctx, func() error {
 		snapshot, missing := p.At(replayFrom)
-		if missing != nil { // the history starts later
+		if missing != nil { // the history begins after the requested start
 			return nil
 		}
 		replayFrom = snapshot.At
@@ -87,7 +87,7 @@ func (p *historyView) spans(out *api.Timeline) (spans []history.Span, err error)
 			}
 		}
 	})
-	return slices.DeleteFunc(spans, func(s history.Span) bool { // the saved CIB has all resources
+	return slices.DeleteFunc(spans, func(s history.Span) bool { // the saved CIB also has the resources that ACLs hide
 		base, _, _ := strings.Cut(s.Resource, ":")
 		return p.restricted != nil && !p.canSee(base)
 	}), err

@@ -26,7 +26,8 @@ func describeTokens(list []auth.TokenInfo) []api.Token {
 	return tokens
 }
 
-// visibleTokens returns the tokens that a user may list and revoke: all with the full permission, else the user's own.
+// visibleTokens returns the tokens that a user may list and revoke: all tokens if the user has the full permission, and
+// otherwise only the user's own.
 func (s *Server) visibleTokens(user auth.User) ([]auth.TokenInfo, error) {
 	list, err := s.Authn.Tokens.List()
 	if !s.Allowed(user, auth.Full) {
@@ -102,7 +103,7 @@ func selectTokens(list []auth.TokenInfo, request api.RevokeTokensRequest) (map[s
 		return nil, &api.Error{Code: api.CodeInvalid, Message: "no token is selected. Specify an ID, a name or a user"}
 	}
 	ids := map[string]bool{}
-	matches := map[string][]string{} // IDs by ID and by name
+	matches := map[string][]string{} // token IDs, indexed by both ID and name
 	for _, i := range list {
 		if request.User != "" && i.User != request.User {
 			continue

@@ -18,7 +18,7 @@ var (
 	identifier  = regexp.MustCompile(`^"?[a-zA-Z]\w*"?$`)
 )
 
-// splitLiteral returns the tokens of each item in the object or array literal with which tokens start.
+// splitLiteral returns the tokens of each item in the object or array literal at the start of tokens.
 func splitLiteral(tokens []string) (items [][]string) {
 	depth, start := 0, 1
 	for i, token := range tokens {
@@ -41,7 +41,7 @@ func splitLiteral(tokens []string) (items [][]string) {
 	return items
 }
 
-// literalKeys returns the constant keys of the object literal with which tokens start.
+// literalKeys returns the constant keys of the object literal at the start of tokens.
 func literalKeys(tokens []string) (keys []string) {
 	for _, item := range splitLiteral(tokens) {
 		if identifier.MatchString(item[0]) {
@@ -51,7 +51,7 @@ func literalKeys(tokens []string) (keys []string) {
 	return keys
 }
 
-// formParameters returns the parameters that the options of a form name.
+// formParameters returns the names of the parameters that a form's options refer to.
 func formParameters(tokens []string) (names []string) {
 	for _, item := range splitLiteral(tokens) {
 		switch {

@@ -22,7 +22,7 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 	"base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
 // files returns the responses for the embedded files and for commands.json, by file name. commands.json holds the
-// descriptors from which the UI builds its forms. Like the files, it says nothing about the cluster.
+// descriptors from which the UI builds its forms. Like the files, it contains no cluster data.
 var files = sync.OnceValue(func() map[string]*Response {
 	list, err := assets.ReadDir("page")
 	if err != nil {

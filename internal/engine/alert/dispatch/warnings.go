@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/engine/alert"
 )
 
-// FailuresChanged returns a channel that receives a value after an agent has begun or ceased to fail.
+// FailuresChanged returns a channel that receives a value whenever an agent starts failing or recovers.
 func (d *Dispatcher) FailuresChanged() <-chan struct{} { return d.failuresChanged }
 
 // Warnings returns a warning for each configured alert whose agent failed the last time that it ran on this node. The

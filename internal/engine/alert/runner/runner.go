@@ -73,7 +73,7 @@ type call struct {
 	target alert.Target
 	kind   alert.Kind
 	env    []string
-	cause  func() string // see alert.Event
+	cause  func() string // see alert.Event.Cause
 }
 
 // New returns a runner. The caller must call Run, which shuts the runner down.

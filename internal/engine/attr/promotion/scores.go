@@ -1,7 +1,7 @@
 // Package promotion preserves the promotion scores of unmanaged instances across a stop of cluster services.
 //
-// Transient attributes end with the cluster services, but unmanaged resources keep running. Many agents set their
-// promotion score only in start and promote. Without the score, the end of the maintenance would demote the instance.
+// Transient attributes are lost when cluster services stop, but unmanaged resources keep running. Many agents set their
+// promotion score only in start and promote. Without the score, the instance would be demoted when maintenance ends.
 package promotion
 
 import (
@@ -74,7 +74,7 @@ func (k *Keeper) Discard() {
 	}
 }
 
-// Restore sets each saved score again, or drops it, when the probe of its instance has finished.
+// Restore waits for the probe of each instance that has a saved score, and then restores or discards the score.
 func (k *Keeper) Restore(ctx context.Context) error {
 	var scores []model.PromotionScore
 	data, err := os.ReadFile(k.file())
@@ -101,7 +101,7 @@ func (k *Keeper) Restore(ctx context.Context) error {
 	return nil
 }
 
-// restoreScore reports whether the score has been set or no longer applies.
+// restoreScore tries to restore a saved score. It reports whether the score has been set or no longer applies.
 func (k *Keeper) restoreScore(ctx context.Context, doc *cib.Document, s model.PromotionScore) bool {
 	id := k.opts.NodeID
 	state, history := cib.NodeState(doc, id), cib.History(doc, id, s.Resource)

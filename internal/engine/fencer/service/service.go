@@ -25,7 +25,7 @@ import (
 	"gpcs/internal/fence/ledger"
 )
 
-// Node is the rest of the cluster services on this node.
+// Node gives the Service access to the other cluster services on this node.
 // The Service calls Cluster, Send and Reset with its lock held. They must not block or call the Service.
 type Node interface {
 	// Cluster returns the current membership and CIB.
@@ -134,7 +134,7 @@ func (s *Service) Run(ctx context.Context) error {
 // Update makes the Service act on the current membership and CIB. Call it after either has changed.
 func (s *Service) Update() { s.step(s.core.Tick) }
 
-// step runs one event of the fencer on the current state of the cluster, and starts its effects.
+// step passes the current cluster state and one event to the fencer, and starts the resulting effects.
 // It does nothing after Run has stopped.
 func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 	s.mu.Lock()
@@ -191,7 +191,7 @@ func (s *Service) Document(doc *cib.Document) {
 	s.Update()
 }
 
-// Control performs an effect of the controller that concerns fencing.
+// Control executes a fencing-related controller effect.
 func (s *Service) Control(e controller.Effect) {
 	if plan, ok := e.(controller.Fence); ok {
 		plan.Request.Random = rand.Float64()

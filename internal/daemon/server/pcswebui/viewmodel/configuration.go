@@ -56,7 +56,7 @@ func (r *reader) settings(doc *cib.Document) map[string]string {
 	return found
 }
 
-// nodeValues returns the name-value pairs in each node's sets with the tag kind, by node name.
+// nodeValues returns the name-value pairs of each node, by node name. kind is the XML tag of the sets to read.
 func (r *reader) nodeValues(doc *cib.Document, kind string) map[string][]NV {
 	found := map[string][]NV{}
 	for _, node := range cib.Nodes(doc) {

@@ -180,8 +180,8 @@ func instance(v *status.Resource) Instance {
 	return i
 }
 
-// pairsIn returns the name-value pairs in e's sets with the tag kind. If a name occurs more than once, the first value
-// is used.
+// pairsIn returns the name-value pairs of e. kind is the XML tag of the sets to read. If a name occurs more than once,
+// the first value is used.
 func (r *reader) pairsIn(e *cib.Element, kind string) []NV {
 	found := []NV{}
 	for _, set := range r.options.Sets(e, kind) {

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/redact"
 )
 
-// clusterFacts returns the facts for a cluster with one online node and the given resources. Each of done is a
+// clusterFacts returns the facts for a cluster with one online node and the given resources. Each element of done is a
 // completed operation in the form "ID TASK RC".
 func clusterFacts(t *testing.T, resources string, done ...string) Facts {
 	t.Helper()
