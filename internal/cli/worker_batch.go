@@ -30,7 +30,7 @@ func runBatch(ctx context.Context, c *console.Call, batch command.Batch) ([]api.
 	completed := 0
 	batch.AfterStep = func(doc *cib.Document) {
 		secrets.LearnCIB(doc.Root(), c.Agents().PrivateParameters)
-		if completed++; completed%len(batch.Steps) == 0 { // the write that follows needs the line
+		if completed++; completed%len(batch.Steps) == 0 { // last step: set HistoryLine before the CIB is written
 			describe()
 		}
 	}
@@ -49,7 +49,7 @@ func maskPairs(secrets *redact.Secrets, argv []string) []string {
 	return argv
 }
 
-// createdResources returns the resources of after that before does not have.
+// createdResources returns the resources that exist in the CIB after but not in the CIB before.
 func createdResources(before, after *cib.Document) []api.ConfigResource {
 	var created []api.ConfigResource
 	for _, r := range cib.Resources(after) {

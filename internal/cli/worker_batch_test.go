@@ -78,7 +78,8 @@ op-status="0" interval="0" transition-key="1:1:0:x" transition-magic="0:0;1:1:0:
 	}
 }
 
-// createLock installs an agent whose parameter "digits" is private, and returns the creation of a resource "a" with it.
+// createLock installs an agent whose parameter "digits" is private, and returns a request that creates the resource "a"
+// with that agent.
 func (d *cibDaemon) createLock(t *testing.T, value string) command.CreateResource {
 	t.Helper()
 	agent := filepath.Join(string(d.env.Root), "usr/lib/ocf/resource.d/test/Lock")
@@ -96,7 +97,7 @@ echo '<resource-agent name="Lock"><version>1.1</version><parameters><parameter n
 	return create
 }
 
-// The first value is not in the final CIB, and only the agent's metadata says that it is secret.
+// A secret must be masked even if a later step replaces it, and even if only the agent's metadata marks it as secret.
 func TestWorker_BatchMasksReplacedPrivateParameter(t *testing.T) {
 	d := startCIBDaemon(t)
 	create := d.createLock(t, "918273")

@@ -12,9 +12,9 @@ import (
 	"gpcs/internal/cluster/replica"
 )
 
-// Submit sends a change to the DC and returns the resulting CIB version once enough members have the change. It waits
-// while no view is open, and repeats the request if the DC is replaced. The request's ID, which is generated if it is
-// empty, prevents the change from being applied twice. If ctx is cancelled, the change may still be applied.
+// Submit sends a change to the DC and returns the resulting CIB version once enough members have stored the change. It
+// waits while no view is open, and repeats the request if the DC is replaced. The request's ID, which is generated if
+// it is empty, prevents the change from being applied twice. If ctx is cancelled, the change may still be applied.
 //
 // The error can wrap an error of cib.Apply, such as cib.ErrConflict, ErrNotFound, ErrExists or ErrOlder. It wraps
 // replica.ErrNotStored if too few members could write the change to disk.

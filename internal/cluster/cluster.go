@@ -137,7 +137,8 @@ func (c *Cluster) meshOptions() link.Options {
 
 // clearStatus empties the status section, which dates from before this daemon started. It keeps expiries and the record of an
 // unconfirmed change, because they belong to the configuration. It also keeps an unfinished rolling reboot, but halts
-// it: the file may be old or come from a backup. If the node joins a running cluster, that cluster's record applies.
+// it: the CIB file may be old or come from a backup. If the node joins a running cluster, it gets that cluster's reboot
+// record.
 func clearStatus(doc *cib.Document) {
 	status, job := doc.Section("status"), doc.RebootJob()
 	for _, e := range status.ChildElements() {
@@ -157,7 +158,7 @@ func clearStatus(doc *cib.Document) {
 // name returns a node's name, or its id if it has no name. Only the loop may call it.
 func (c *Cluster) name(id uint32) string { return c.config.name(id) }
 
-// Run takes part in the cluster until ctx is cancelled or Leave is called. If it returns without Leave, the other nodes
+// Run runs the cluster protocols until ctx is cancelled or Leave is called. If it returns without Leave, the other nodes
 // assume that the daemon has exited and may restart.
 func (c *Cluster) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)

@@ -166,7 +166,7 @@ func TestCluster_DaemonRestartWithinGraceTime(t *testing.T) {
 	defer end()
 	before := (<-changes).Members
 	l.nodes[2].stop()
-	time.Sleep(labToken + labToken/2) // longer than the token, but within the grace time
+	time.Sleep(labToken + labToken/2) // longer than the token timeout, but within the grace time
 	l.start(2)
 	l.await(2, "being back", members(1, 2, 3))
 	deadline := time.After(30 * time.Second)

@@ -53,7 +53,7 @@ func (l *lab) addThirdNode(first State) {
 	l.submit(3, "by3")
 }
 
-// changeToken raises the token and then lowers it again.
+// changeToken raises the token timeout and then lowers it again.
 func (l *lab) changeToken(before State) {
 	l.t.Helper()
 	for _, token := range []time.Duration{5 * time.Second, labToken} {

@@ -11,8 +11,9 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-// startWriteTimeout returns how long the start of cluster services waits for the disk. After a boot, no resources are
-// running, so the wait can be long. A daemon restart must finish well within the time for which the peers wait.
+// startWriteTimeout returns the timeout for disk writes while cluster services start. After a boot, no resources are
+// running, so the wait can be long. After a daemon restart it is short, because the daemon must be back well before its
+// peers declare it lost.
 func startWriteTimeout(root paths.Root) time.Duration {
 	if _, err := os.Stat(filepath.Join(root.RunDir(), ballotsFile)); err != nil {
 		return diskHangTimeout

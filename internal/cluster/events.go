@@ -14,8 +14,8 @@ import (
 type Installed struct {
 	At           time.Time
 	Before, View *membership.View // Before is nil for the first view
-	// Left lists the members of Before that left cleanly. Silent is the longest time for which any other missing member
-	// had been silent when the view was installed.
+	// Left lists the members of Before that left cleanly. Silent covers the other missing members: it is the longest
+	// time without a heartbeat from one of them when the view was installed.
 	Left   []uint32
 	Silent time.Duration
 	// Heard lists the lost nodes whose heartbeats were still arriving. They are not included in Silent.
@@ -33,7 +33,7 @@ func (i *Installed) recordDepartures(self uint32, lost map[uint32]node.Absence, 
 		case l.Left:
 			i.Left = append(i.Left, id)
 		case i.Before.Separates(self, id):
-			// This node did not watch the peer, so LastHeard is only an upper bound.
+			// This node did not monitor the peer's heartbeats closely, so LastHeard is only an upper bound.
 		case i.At.Sub(l.LastHeard) < 5*interval: // heard within half a token timeout
 			i.Heard = append(i.Heard, id)
 		case !l.LastHeard.IsZero():

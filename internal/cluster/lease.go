@@ -13,7 +13,8 @@ import (
 // inheritLease passes the lease of an earlier daemon on this node to the mesh.
 func (c *Cluster) inheritLease() {
 	expiry := c.leaseFile.Expiry()
-	// Releases up to commit cd97f134 used another file, which holds the time at which all members last heard this node.
+	// Releases up to commit cd97f134 used a different file. It holds the last time at which all members had received a
+	// heartbeat from this node.
 	oldFile := filepath.Join(c.opt.Root.RunDir(), "heard")
 	if heard, err := os.ReadFile(oldFile); err == nil && len(heard) == 8 {
 		expiry = max(expiry, time.Duration(binary.BigEndian.Uint64(heard))+c.config.Token)

@@ -124,8 +124,8 @@ func (t *toolCall) cibEdit(ctx context.Context, e crmtools.Edit) int {
 	return t.cibChange(ctx, doc, r)
 }
 
-// cibStatus returns the new status section for an edit that replaces a whole CIB file, or nil if the
-// edit does not replace the status section.
+// cibStatus returns the new status section for an edit that erases or replaces a whole CIB file, or nil if the edit
+// does not replace the status section.
 func cibStatus(e crmtools.Edit) *cib.Element {
 	switch {
 	case e.Action == "erase":

@@ -24,10 +24,10 @@ import (
 
 const stonithAdminOptions = `
 register|R=DEVICE          Add an unmanaged fence device to the CIB. Requires --agent, and takes --option and --env-option.
-deregister|D=DEVICE        Delete a device that --register has added.
+deregister|D=DEVICE        Delete a device that was added with --register.
 register-level|r=TARGET    Add devices to a fencing level of NODE, @PATTERN or ATTRIBUTE=VALUE. Requires --index and --device.
-deregister-level|d=TARGET  Delete a level that --register-level has added. Requires --index.
-list|l=NODE                List the devices with which this node can fence a node.
+deregister-level|d=TARGET  Delete a level that was added with --register-level. Requires --index.
+list|l=NODE                List the devices that this node can use to fence NODE.
 list-registered|L          List the devices that this node may use.
 list-installed|I           List the installed fence agents.
 list-targets|s=DEVICE      List the machines that a device controls.
@@ -39,7 +39,7 @@ validate|K                 Ask a fence agent whether parameters are valid. Requi
 fence|F=NODE               Power a node off.
 unfence|U=NODE             Power a node on, or give it access to its storage again.
 reboot|B=NODE              Reboot a node.
-confirm|C=NODE             Tell the cluster that a node is powered off. If it is not, data can be corrupted.
+confirm|C=NODE             Tell the cluster that a node is powered off. If it is still running, data can be corrupted.
 cleanup|c                  With --history, clear the history.
 broadcast|b                With --history, read the DC's history instead of this node's copy.
 agent|a=AGENT              The fence agent.
@@ -49,9 +49,9 @@ tag|T=TAG                  Record the request in the history as coming from ston
 device|v=DEVICE            A device of the level, or the name of the device to validate. Can be repeated.
 index|i=LEVEL              The number of the level, from 1 to 9.
 timeout|t=SECONDS          The timeout for each device. The default is stonith-timeout.
-delay|y=SECONDS            Wait this long before fencing, in addition to the delays of the device. -1 disables those.
+delay|y=SECONDS            Wait this long before fencing, in addition to the delays of the device. -1 disables the device delays.
 as-node-id|n               With --last, treat NODE as a node ID.
-tolerance=SECONDS          Do nothing if the same action on the node succeeded less than this long ago.
+tolerance=SECONDS          Do nothing if the same action succeeded on the node within this many seconds.
 quiet-old|q                Print only the essential result.
 html-cgi                   With --output-as=html, print a CGI header.
 html-stylesheet=URL        With --output-as=html, link to a style sheet.
@@ -73,7 +73,7 @@ type stonithCommand struct {
 	option     string
 	run        func(*stonithCall, context.Context) int
 	needsAgent bool
-	// ownsConnection is true if the command needs no cluster, or has its own message for a stopped one.
+	// ownsConnection is true if the command does not need a running cluster, or reports a stopped cluster itself.
 	// It is also true if the command only reads the CIB, which can come from CIB_file.
 	ownsConnection bool
 }
@@ -218,7 +218,7 @@ func (s *stonithCall) endWith(code int, format string, args ...any) int {
 	return s.end(code, "")
 }
 
-// print is answer.print with support for HTML.
+// print extends bufferedCall.print with support for HTML output.
 func (s *stonithCall) print(xml *cib.Element, format string, args ...any) int {
 	s.put(xml, format, args...)
 	return s.end(exitOK, "")
@@ -287,7 +287,7 @@ func (s *stonithCall) printList(title, noun string, lines []string, elements []*
 	return s.print(list, "%s\n", countFound(len(lines), noun))
 }
 
-// printNames prints a list of names. kind is their name in XML, or "".
+// printNames prints a list of names. kind, unless empty, is the "name" attribute of each XML item.
 func (s *stonithCall) printNames(title, noun, kind string, names []string) int {
 	var items []*cib.Element
 	for _, name := range names {

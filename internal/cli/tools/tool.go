@@ -72,7 +72,7 @@ func Tools() map[string]Tool {
 		"corosync-qdevice-net-certutil": {"Manage the certificate that this node presents to its qnetd server.",
 			"--init --certificate qnetd-cacert.crt", qdeviceCertutil},
 		"corosync-qdevice-tool": {"Show or stop the quorum device client on this node.", "--status", qdeviceTool},
-		"corosync-qnetd-certutil": {"Create the certificates of a qnetd server, and sign those of clusters.",
+		"corosync-qnetd-certutil": {"Create the certificates of a qnetd server, and sign cluster certificates.",
 			"--init", qnetdCertutil},
 		"corosync-qnetd-tool":  {"Show the qnetd server on this host and its clusters.", "--list", qnetdTool},
 		"pacemakerd":           {"Print the Pacemaker version, or stop cluster services.", "--features", withXMLOutput(pacemakerdOptions, pacemakerd)},

@@ -36,8 +36,8 @@ type Core struct {
 	groups map[string][]Process
 	// lastByNode holds the highest Entry.N that was applied from each node. The DC uses it to reject duplicates and gaps.
 	lastByNode map[uint32]uint64
-	// ready is the Begin of a view that this node is prepared to begin. prepare sets it, and begin clears it. It survives
-	// the entry into a later view, because other members may have begun its view.
+	// ready is the Begin message of a view that this node has prepared but not yet begun. prepare sets it, and begin
+	// clears it. It is kept when this node enters a later view, because other members may have begun the prepared view.
 	ready *Begin
 
 	// unordered holds the entries of local processes that have not been applied yet, oldest first. They are offered again
@@ -271,8 +271,8 @@ func (c *Core) dropOrdered(n uint64) {
 	}
 }
 
-// begin begins the view in c.ready. It reports the processes on nodes that come from a different view as lost or as
-// joined.
+// begin begins the view in c.ready. If a node was not in this node's previous view or is not in the new one, begin
+// reports that node's processes as joined or lost.
 func (c *Core) begin() []Effect {
 	b, before, after := c.ready, c.groups, map[string][]Process{}
 	for _, m := range b.Groups {

@@ -85,10 +85,10 @@ func (c *Core) broadcast(m Message) (effects []Effect) {
 	return effects
 }
 
-// planBegin determines from the reports which view each member comes from, and sends each member its Begin.
+// planBegin determines each member's previous view from the reports, and sends each member its Begin.
 func (c *Core) planBegin() []Effect {
 	l := c.sequencer
-	// For each previous view, find the report that got furthest.
+	// For each previous view, find the report with the most applied entries.
 	ends := map[membership.Ballot]*Report{}
 	for _, id := range slices.Sorted(maps.Keys(l.reports)) {
 		r := l.reports[id]

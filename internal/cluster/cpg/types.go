@@ -24,7 +24,7 @@ const (
 // total order.
 type Entry struct {
 	From  Process `json:"from"`
-	N     uint64  `json:"n"` // counts the entries from the node of From, starting at 1
+	N     uint64  `json:"n"` // per-node sequence number of the entry, starting at 1
 	Group []byte  `json:"group"`
 	// Reason is Joined, Left or Ended for a membership change, and 0 for a message.
 	Reason Reason `json:"why,omitempty"`
@@ -55,7 +55,7 @@ type Message struct {
 	Progress uint64 `json:"has,omitempty"`
 }
 
-// Report tells the DC of a new view how far a member got before that view.
+// Report is a member's progress in its previous view. The member sends it to the DC of a new view.
 type Report struct {
 	From  membership.Peer   `json:"from"`
 	Begun membership.Ballot `json:"had"`  // the last view that began on the member
@@ -71,7 +71,7 @@ type Report struct {
 type Begin struct {
 	Tail []Entry          `json:"tail,omitempty"` // the entries after those that the receiver reported
 	View *membership.View `json:"view"`           // the view that begins
-	// From maps each member to the view that it comes from. Members with the same value were in the same previous view.
+	// From maps each member to its previous view. Members with the same value were in the same previous view.
 	From       map[uint32]membership.Ballot `json:"from"`
 	Groups     []Members                    `json:"groups,omitempty"`
 	LastByNode map[uint32]uint64            `json:"carried,omitempty"`

@@ -292,7 +292,7 @@ func (n *node) change(e Changed) error {
 	return nil
 }
 
-// run runs one history: the given number of steps with faults, and then fault-free steps until all nodes are idle. It
+// run runs one simulation: the given number of steps with faults, and then fault-free steps until all nodes are idle. It
 // then checks the result.
 func (w *world) run(steps int) error {
 	w.formViews(true)
@@ -336,7 +336,7 @@ func (l *nodeRun) since(from, to membership.Ballot) (list []membership.Ballot) {
 	return list
 }
 
-// checkNoFalseLoss returns an error if a reported b as lost, although both nodes went through the same views.
+// checkNoFalseLoss returns an error if node a reported node b as lost, although both nodes went through the same views.
 func checkNoFalseLoss(a, b *nodeRun) error {
 	for i, p := range a.views {
 		if i == 0 || !slices.Contains(p.lost, b.peer.ID) {

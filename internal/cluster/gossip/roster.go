@@ -1,6 +1,6 @@
-// Package gossip maintains the roster, which is the list of running daemons. Its indirect probes show whether other
-// nodes still reach a node that this node cannot. It also tells every node which peers the others cannot reach. It runs
-// hashicorp/memberlist over the cluster's own datagrams and streams, and opens no sockets.
+// Package gossip maintains the roster, which is the list of running daemons. Indirect probes show whether a peer that
+// is unreachable from this node is still reachable from other nodes. Each node also publishes the list of peers that it
+// cannot reach. It runs hashicorp/memberlist over the cluster's own datagrams and streams, and opens no sockets.
 //
 // The roster is only informational. It never triggers a view change, fencing or recovery. Package cluster/membership
 // does that, based on the heartbeats of package cluster/link. memberlist forgets dead members, so the roster keeps

@@ -9,29 +9,30 @@ import (
 
 // This file implements the delegation of leases, which keeps the number of heartbeats linear in a large cluster.
 //
-// Only the grantors of a view exchange frequent heartbeats with all members. Their leases rest on a quorum of grants as
-// usual. Each grantor passes its lease on: its grant lets the receiver hold a lease for as long as the grantor's own
+// Only the grantors of a view exchange frequent heartbeats with all members. Their leases require a quorum of grants as
+// usual. Each grantor delegates its lease: its grant lets the receiver hold a lease for as long as the grantor's own
 // quorum of grants lasts. A delegated lease is never delegated again.
 //
-// A view that excludes a node must still learn when that node's lease ends. If the grantor is in that view, its own
-// report covers what it delegated. Otherwise the view has a member whose grant was in the grantor's quorum, and that
-// member reports the end of this grant for every absent node. A grant says whether its sender will do so, and only such
-// grants are delegated.
+// A view that excludes a node must still learn when that node's lease ends. If the node's grantor is in that view, the
+// grantor's report to the DC covers the leases that it delegated. Otherwise the view has a member whose grant was in
+// the grantor's quorum, and that member reports the end of this grant for every absent node. Grant.Delegable is set if
+// the sender will make that report, and only such grants are delegated.
 //
 // A grantor may also delegate its earlier grants in a later view, before any other node has installed that view. If the
-// view is quorate, a quorum has promised to it, so the DC of an earlier view can no longer confirm its own. If it is
-// not, its members do not renew their leases.
+// later view is quorate, a quorum has promised to its ballot, so the DC of an earlier view can no longer get that
+// earlier view confirmed. If the later view is not quorate, its members do not renew their leases.
 
-// fallbackPercent is the part of a token below which a member stops relying on the grantors. A delegated lease normally
-// has at least 70% of a token left when it is renewed. The rest leaves time for several rounds of heartbeats.
+// fallbackPercent is a percentage of the token timeout. If less than that remains of its lease, a member stops relying
+// on the grantors. The remaining time still allows several rounds of heartbeats. A delegated lease normally has at
+// least 70% left when it is renewed.
 const fallbackPercent = 55
 
-// firstLeaseTokens is how long the first view of a large cluster may take to yield a lease. The node has no lease and
-// starts nothing meanwhile.
+// firstLeaseTokens is the time, in token timeouts, that a node has to acquire its lease in the first view of a large
+// cluster. Until then, the node starts no resources.
 const firstLeaseTokens = 4
 
-// NeedsHeartbeats reports whether this node must exchange frequent heartbeats with a peer for the sake of the view or
-// the lease. Two members that are not grantors need not, unless the grantors fail to renew this node's lease.
+// NeedsHeartbeats reports whether this node must exchange frequent heartbeats with a peer to maintain the view or the
+// lease. Two members that are not grantors do not need them, unless the grantors fail to renew this node's lease.
 func (h *Holder) NeedsHeartbeats(peer membership.Peer, now time.Duration) bool {
 	v := h.terms.View
 	if v == nil {
@@ -41,10 +42,10 @@ func (h *Holder) NeedsHeartbeats(peer membership.Peer, now time.Duration) bool {
 	return !v.Separates(h.self, peer.ID) || left < h.token*fallbackPercent/100 || !slices.Contains(v.Members, peer)
 }
 
-// Starting returns membership.LeaseTerms.Starting.
+// Starting reports whether a large cluster is starting and this node has no view yet.
 func (h *Holder) Starting() bool { return h.terms.Starting }
 
-// Hubs returns membership.LeaseTerms.Hubs.
+// Hubs returns the number of grantors that the first view will have, or 0 unless Starting is true.
 func (h *Holder) Hubs() int { return h.terms.Hubs }
 
 // ReliesOnGrantors reports whether this node and a peer are members of the view but not its grantors, and this node holds
@@ -57,7 +58,7 @@ func (h *Holder) ReliesOnGrantors(peer membership.Peer) bool {
 // IsGrantor reports whether a node is a grantor of this node's view.
 func (h *Holder) IsGrantor(id uint32) bool { return h.terms.View.IsGrantor(id) }
 
-// delegate completes a grant to a member. heard is the time from which the grant runs.
+// delegate sets the delegation fields of a grant to a member. heard is the start time of the grant.
 func (h *Holder) delegate(g *Grant, to uint32, heard time.Duration) {
 	if g.Delegable = h.terms.View.IsGrantor(to); g.Delegable {
 		h.givenDelegable[to] = max(h.givenDelegable[to], heard+h.token)

@@ -2,9 +2,9 @@
 // IPs, feed its watchdog and start resources.
 //
 // Each heartbeat to a member of the sender's view carries a Grant. The grant refers to the
-// newest heartbeat that the sender received from that member, and runs for one token from
-// the time at which the member sent it. A node holds its lease while the unexpired grants,
-// together with its own vote, make a quorum.
+// newest heartbeat that the sender received from that member, and is valid for one token timeout from the time at which
+// the member sent that heartbeat. A node holds its lease while the unexpired grants, together with its own vote, make a
+// quorum.
 //
 // A node stops granting to a peer when it installs a view without that peer, and reports
 // to the DC when its last grant ends. Any two quorums share a node. So after the latest
@@ -52,7 +52,7 @@ type Grant struct {
 	Delegable bool
 }
 
-// Change is a change of this node's lease.
+// Change tells whether this node has acquired or lost its lease.
 type Change int
 
 // The results of Holder.Check.
@@ -89,7 +89,7 @@ type Holder struct {
 	// lostIn is the view in which the lease was lost. The lease cannot be acquired in that
 	// view again, because the node may have missed a later view.
 	lostIn *membership.View
-	// acquireBy is the time by which the installed quorate view must yield a lease, or 0.
+	// acquireBy is the deadline for acquiring a lease in the installed quorate view, or 0.
 	acquireBy time.Duration
 	lastCheck time.Duration
 
@@ -132,8 +132,8 @@ func (h *Holder) SetToken(token, now time.Duration) {
 	h.token = token
 }
 
-// SetTerms applies the terms of the membership core. It reports whether the caller should
-// call Check and send heartbeats without delay.
+// SetTerms applies new lease terms, such as the current view, from the membership core. It reports whether the caller
+// should call Check and send heartbeats without delay.
 func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bool) {
 	old := h.terms
 	h.terms = t
@@ -155,8 +155,8 @@ func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bo
 	return true
 }
 
-// SetDeviceVote records until when this node is certain to have the quorum device's vote.
-// Its result has the same meaning as that of SetTerms.
+// SetDeviceVote records the time until which this node is certain to have the quorum device's vote. It reports whether
+// the caller should call Check and send heartbeats without delay.
 func (h *Holder) SetDeviceVote(until, now time.Duration) (urgent bool) {
 	urgent = until < h.deviceUntil && h.deviceUntil > now || h.deviceUntil <= now && until > now
 	h.deviceUntil = until

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// works reports whether both ends have heard each other on the path within the given time.
+// works reports whether heartbeats have arrived in both directions on the path within the given time.
 func (p *path) works(now, within time.Duration) bool {
 	return p.heard != 0 && p.acked != 0 && now-min(p.heard, p.acked) < within+p.slack
 }
 
 // linkTimeout returns how long a link may be silent before traffic moves to another link. It allows up to three
 // intervals for an acknowledgement, plus a margin for a lost heartbeat that is smaller in active mode. It is well below
-// the token, so that a failover between links finishes before any node is declared lost.
+// the token timeout, so that a failover between links finishes before any node is declared lost.
 func (m *Mesh) linkTimeout() time.Duration {
 	if m.opt.Active {
 		return m.interval * 7 / 2
@@ -92,15 +92,15 @@ func (m *Mesh) superviseLinksLocked(now time.Duration) {
 	m.sendProbesLocked(now)
 }
 
-// updateSlackLocked adapts the timeouts of the paths to the rate of their heartbeats. A peer without a working stream is
-// watched, so that the state of its links is current when a new stream is dialled.
+// updateSlackLocked adapts the timeouts of the paths to the rate of their heartbeats. A peer without a working stream
+// is monitored at the full heartbeat rate, so that the state of its links is current when a new stream is dialled.
 func (m *Mesh) updateSlackLocked(now time.Duration) {
 	for _, p := range m.peers {
 		if m.detector.wasMember && (p.stream == nil || p.stream.isStalled()) && !m.detector.StreamPostponed(p.ID) {
 			m.detector.Doubt(p.ID, now)
 		}
 		if m.detector.peers[p.ID].lacksFirstStream() && m.detector.AwaitsRestart(p.ID) {
-			poke(p.wake) // neither a heartbeat nor the end of a stream will start the probes of the host
+			poke(p.wake) // start probing the host now; no heartbeat or stream closure will trigger it
 		}
 		slack := m.detector.Slack(p.ID, now)
 		for i := range p.paths {

@@ -79,7 +79,7 @@ func TestBestLink(t *testing.T) {
 }
 
 // In passive mode, the working link with the highest priority is used. A stream returns to that link after it has
-// worked for a token.
+// worked for one token timeout.
 func TestBestLink_FollowsPriority(t *testing.T) {
 	m, _ := twoLinks(t)
 	m.opt.Priorities = []int{1, 5}

@@ -26,8 +26,8 @@ type Change struct {
 	IPVersion string
 }
 
-// Configure applies new nodes, addresses, a new key or a new token. Peers that remain configured are not lost, even if
-// they apply the change slightly later. Removed peers are reported as Down. On an error, nothing has changed.
+// Configure applies changes to the nodes, addresses, key or token timeout. Peers that remain configured are not lost,
+// even if they apply the change slightly later. Removed peers are reported as Down. On an error, nothing has changed.
 func (m *Mesh) Configure(c Change) error {
 	own := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.ID == m.opt.Self.ID })
 	if own < 0 || !hasAddress(c.Nodes[own]) {

@@ -14,17 +14,18 @@ import (
 // performs no I/O, so both Mesh and the simulator use it. Times are durations since an arbitrary start, and 0 means
 // never. Its events are Up, Down, Stalled and Lease. It is not safe for concurrent use.
 //
-// A peer is up once it is heard on some link, reports that it hears this node, and has had a stream. It goes down when
-// all links have been silent for a token, or when it reports that it no longer hears this node. If the peer's daemon
-// has exited and its host refuses connections, the peer gets the grace time to restart. If the detector itself ran
-// late, it waits for the peers' next heartbeats before it declares any of them lost.
+// A peer is up once its heartbeats arrive on some link, it reports that it hears this node, and a stream to it has been
+// established. It goes down when all links have been silent for one token timeout, or when it reports that it no longer
+// hears this node. If the peer's daemon has exited and its host refuses connections, the peer gets the grace time to
+// restart. If the detector itself ran late, it waits for the peers' next heartbeats before it declares any of them
+// lost.
 //
 // Silence is measured in both directions. It starts at the earlier of two times: when the peer was last heard, and when
 // this node sent the last heartbeat that the peer acknowledged. Otherwise random packet loss could make a node consider
 // a peer up for much longer than the peer considers that node up.
 //
 // After it has declared a peer down, the detector reports that it does not hear that peer, until the peer is known to
-// have learned this. Otherwise later heartbeats would keep this node up on the peer's side.
+// have received that report. Otherwise later heartbeats would make the peer keep considering this node up.
 //
 // In a large cluster, these timeouts apply only to the peers that this node watches; see pace.go. A peer can also be up
 // before it has a stream; see postpone.go.
@@ -124,8 +125,8 @@ func (j *Detector) Remove(id uint32) (out []Event) {
 	return out
 }
 
-// SetTimeouts changes the token, heartbeat interval and grace time. No peer is declared lost for the duration suspend,
-// because peers keep their previous heartbeat interval until they apply the change too.
+// SetTimeouts changes the token timeout, heartbeat interval and grace time. No peer is declared lost for the duration
+// suspend, because peers keep their previous heartbeat interval until they apply the change too.
 func (j *Detector) SetTimeouts(token, interval, grace, now, suspend time.Duration) {
 	j.token, j.interval, j.grace = token, interval, grace
 	j.lease.SetToken(token, now)
@@ -141,7 +142,7 @@ func (j *Detector) SetTimeouts(token, interval, grace, now, suspend time.Duratio
 // MarkMember records that this node has installed a view. The normal silence timeout applies from then on.
 func (j *Detector) MarkMember() { j.wasMember = true }
 
-// silenceTimeout returns how long a peer may be silent. Before this node's first view, the timeout is four tokens.
+// silenceTimeout returns how long a peer may be silent. Before this node's first view, it is four times the token timeout.
 // Nothing depends on fast detection then, and nodes that start at the same time, on one machine or after a power
 // failure, are heavily loaded.
 func (j *Detector) silenceTimeout() time.Duration {
@@ -152,8 +153,8 @@ func (j *Detector) silenceTimeout() time.Duration {
 }
 
 // acceptsIncarnation reports whether a datagram from the given incarnation should be processed. An older incarnation is
-// accepted only if the current one is silent, because the peer's clock may have been set back. It comes up only if it
-// also hears this node, which distinguishes it from a replay.
+// accepted only if the current one is silent, because the peer's clock may have been set back. The older incarnation is
+// declared up only if it also hears this node, which rules out a replay.
 func (j *Detector) acceptsIncarnation(id uint32, inc uint64, now time.Duration) bool {
 	s := j.peers[id]
 	return s != nil && inc != 0 && (inc >= s.inc || now-s.silentSince(s.heard, now) > j.token)
@@ -266,7 +267,7 @@ func (j *Detector) markUp(s *peerState) []Event {
 	return []Event{Up{membership.Peer{ID: s.id, Incarnation: s.up}}}
 }
 
-// markDown declares the peer lost, in the incarnation s.up.
+// markDown declares the peer's incarnation s.up lost.
 func (j *Detector) markDown(s *peerState, now time.Duration) []Event {
 	if s.inc == s.up {
 		s.droppedAt = now
@@ -344,8 +345,8 @@ func (j *Detector) HeardIncarnation(id uint32, now time.Duration) uint64 {
 	return s.inc
 }
 
-// LastHeard returns when a peer was last heard, or 0 if it never was. A peer counts as heard while it is not watched,
-// because waits that must outlast the peer are measured from this time.
+// LastHeard returns when a peer was last heard, or 0 if it never was. A peer that this node does not watch (see
+// pace.go) counts as heard, because the waits before recovery are measured from this time and must not end too early.
 func (j *Detector) LastHeard(id uint32, now time.Duration) time.Duration {
 	if s := j.peers[id]; s != nil && s.heard != 0 {
 		return s.silentSince(s.heard, now)

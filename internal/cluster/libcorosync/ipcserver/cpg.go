@@ -11,8 +11,8 @@ import (
 	"gpcs/internal/cluster/node"
 )
 
-// Package cpg orders the messages of closed process groups (CPG). This file passes views, messages from other nodes and
-// client requests to its core.
+// This file passes views, messages from other nodes and client requests to the core of package cpg, which orders the
+// messages of closed process groups (CPG).
 
 // KindCPG is the kind of the messages between the CPG cores of two nodes.
 const KindCPG = "group"
@@ -60,7 +60,7 @@ func (s *Server) processInbox() {
 	}
 }
 
-// retransmitIf resends messages that may have been lost if due is true. It reports whether messages are still in flight.
+// retransmitIf resends possibly lost messages, but only if due is true. It reports whether messages are still in flight.
 func (s *Server) retransmitIf(due bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -50,7 +50,7 @@ type Options struct {
 	// Execute runs a command that a client has requested. The command may stop cluster services, and this server with
 	// them, so Execute must return when its context ends.
 	Execute func(context.Context, api.ClusterCommand) error
-	// Warn reports a lasting condition to the administrator.
+	// Warn reports a persistent problem to the administrator.
 	Warn func(text string)
 	// Inherited holds the sessions of the previous server, or is nil. Run takes ownership of them.
 	Inherited *Sessions

@@ -124,7 +124,8 @@ func (c *session) execute(ctx context.Context, command api.ClusterCommand) bool 
 // shutdownPollTimeout is how long clients have to respond to a shutdown request. Corosync allows the same time.
 const shutdownPollTimeout = 5 * time.Second
 
-// pollShutdown asks the clients that track shutdown requests, and reports whether cluster services may stop.
+// pollShutdown requests consent from the clients that track shutdown requests, and reports whether cluster services may
+// stop.
 func (s *Server) pollShutdown() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

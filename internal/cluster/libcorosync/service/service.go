@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/api"
 )
 
-// Names lists the available services. The session type of the last one is CPG, and the others implement Session.
+// Names lists the available services. The cpg service uses the session type CPG, and the other services use Session.
 var Names = []string{"cmap", "cfg", "quorum", "votequorum", "cpg"}
 
 // Session is one client's connection to a service. Its JSON encoding is the state that the next daemon needs to resume
