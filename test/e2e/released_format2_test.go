@@ -108,7 +108,7 @@ func eventIDs(t *testing.T, text string) (ids []string) {
 	return ids
 }
 
-// format2Runs returns an error unless all resources run,  the quorum device votes, and no change was lost.
+// format2Runs returns an error unless all resources run, the quorum device votes, and no change was lost.
 func format2Runs(c *failover.Cluster) error {
 	status, err := c.Sh("node1", "pcs status && pcs quorum status")
 	if err != nil {
