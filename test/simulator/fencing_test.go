@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// This runs a few of the histories that `make sim-fencing` runs by the thousand.
+// This test runs a few fencing histories. `make sim-fencing` runs thousands.
 func TestRun_FencingHistories(t *testing.T) {
 	total := runSeeds(t, 60, Options{Fencing: true})
 	if total.Fenced == 0 || total.Proofs == 0 || total.Races == 0 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// This runs a few of the quorum device histories that `make sim` runs by the thousand.
+// This test runs a few quorum device histories. `make sim` runs thousands.
 func TestRun_QuorumDeviceHistories(t *testing.T) {
 	total := runSeeds(t, 40, Options{QuorumDevice: true})
 	if total.Starts == 0 || total.MaxTakeoverTime == 0 {

@@ -16,8 +16,8 @@ import (
 type agentRun struct {
 	callID int
 	out    ophistory.Outcome
-	// endsAt is when the outcome out becomes known. exitsAt is when the agent's processes exit, which is later if they
-	// cannot be killed.
+	// endsAt is when the result of the action becomes known. exitsAt is when the agent's processes exit, which is later
+	// if they cannot be killed.
 	endsAt, exitsAt time.Duration
 }
 

@@ -26,7 +26,7 @@ func newRemoteCluster(t *testing.T) scriptedCluster {
 	}
 	w := newWorld(opt)
 	for ; w.hostNamed("g1") == nil || len(w.hosts) != 3 || len(w.remotes) != 2; w = newWorld(opt) {
-		opt.Seed += 8 // the step of 8 keeps to seeds without special quorum options
+		opt.Seed += 8 // every eighth seed has no special quorum options
 	}
 	return startScripted(t, w)
 }
@@ -124,7 +124,8 @@ func TestRemote_NodeUnreachableAfterMaintenanceIsFenced(t *testing.T) {
 	}
 }
 
-// A second change aborts the transition that moves a connection, at each moment of the move in turn.
+// A second CIB change aborts the transition that moves a remote connection. The test repeats this for each point in the
+// move.
 func TestRemote_InterruptedConnectionMoveFencesNobody(t *testing.T) {
 	ban := func(rsc string, from ...*host) (xml string) {
 		for _, h := range from {

@@ -97,8 +97,8 @@ func (w *world) runStress() {
 	w.checkSettlesAndIdles()
 }
 
-// checkRecovery checks that all resources that do not depend on a stressor are running within the time bound. It ignores
-// the node faulty, which may be nil.
+// checkRecovery checks that all resources that do not depend on a stressor are running within the time bound. If faulty
+// is not nil, that node is ignored.
 func (w *world) checkRecovery(from string, faulty *host) {
 	if w.violation != nil {
 		return

@@ -66,9 +66,9 @@ func newSBD(w *world) *sbdSetup {
 // diskTimeout is how long a disk request may take before it fails. It models the timeout in package fence/sbd/volume.
 const diskTimeout = 3 * token
 
-// request simulates a read or write by h. do performs the I/O. then is called once, with true after the I/O or with
-// false after diskTimeout. A request cannot be canceled, so the I/O may still happen after the timeout. done is called
-// last, when the I/O has finished.
+// request simulates a read or write by h. The callback do performs the I/O. The callback then is called once, with true
+// after the I/O or with false after diskTimeout. A request cannot be canceled, so the I/O may still happen after the
+// timeout. done is called last, when the I/O has finished.
 func (d *sharedDisk) request(h *host, do func(), then func(ok bool), done func()) {
 	w, boots, reported := h.w, h.boots, false
 	report := func(ok bool) {
@@ -393,7 +393,8 @@ func (l *sbdDelivery) delivered() {
 	}
 }
 
-// reportsOff reports whether enough of the disks that the host by can read hold a fatal message for target.
+// reportsOff reports whether enough disks hold a fencing message for target. Only disks that are readable from the host
+// "by" count.
 func (s *sbdSetup) reportsOff(by, target *host) bool {
 	count := 0
 	for _, d := range s.disks {

@@ -2,7 +2,7 @@ package simulator
 
 import "testing"
 
-// This runs a few of the SBD histories that `make sim` runs by the thousand.
+// This test runs a few SBD histories. `make sim` runs thousands.
 func TestRun_SBDDiskHistories(t *testing.T) {
 	total := runSeeds(t, 60, Options{Disks: true})
 	if total.Fenced == 0 || total.Proofs == 0 {

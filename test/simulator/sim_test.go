@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// This runs a few of the core histories that `make sim` runs by the thousand.
+// This test runs a few core histories. `make sim` runs thousands.
 func TestRun_CoreHistories(t *testing.T) {
 	total := runSeeds(t, 40, Options{})
 	if total.Acked == 0 || total.Reads == 0 || total.Faults == 0 || total.Views == 0 || total.Lost == 0 {
@@ -28,7 +28,7 @@ func TestRun_EngineHistories(t *testing.T) {
 	}
 }
 
-// This runs a few histories in which most members have their lease from grantors, as in a large cluster.
+// This runs a few histories in which most members get their lease from grantors, as in a large cluster.
 func TestRun_GrantorHistories(t *testing.T) {
 	if total := runSeeds(t, 24, Options{Grantors: true}); total.Acked == 0 || total.Faults == 0 {
 		t.Errorf("stats = %+v, want responses and faults", total)

@@ -2,7 +2,8 @@ package simulator
 
 import "testing"
 
-// The random loop stalls end by themselves, so they cannot show that the cluster recovers from one that does not.
+// The cluster must recover if the DC's membership loop stalls permanently. The random faults do not cover this, because
+// their stalls always end.
 func TestStalledLoop_DCIsReplacedAndResourcesMove(t *testing.T) {
 	c := startScripted(t, newWorld(Options{Engine: true}))
 	stalled := c.quorateDC()

@@ -106,7 +106,7 @@ func (b *stressors) unsettled(w *world) string {
 	return ""
 }
 
-// independent returns the independent resources of all stressors.
+// independent returns the resources of all stressors that depend on nothing slow or broken.
 func (b *stressors) independent() (list []string) {
 	for _, one := range b.list {
 		list = append(list, one.independent...)
@@ -114,7 +114,8 @@ func (b *stressors) independent() (list []string) {
 	return list
 }
 
-// missingInstance returns a cloned resource that is independent on h but not active there, or "" if there is none.
+// missingInstance returns a cloned resource that no stressor delays on h but that is not active there, or "" if there
+// is none.
 func (b *stressors) missingInstance(h *host) string {
 	for _, one := range b.list {
 		for _, rsc := range sortedKeys(one.independentOn) {

@@ -14,7 +14,7 @@ func TestNewDC_WaitsForQueuedResults(t *testing.T) {
 		t.Run(fmt.Sprint(downtime), func(t *testing.T) {
 			opt := Options{Engine: true}
 			for w := newWorld(opt); len(w.hosts) != 5 || w.legacy(); w = newWorld(opt) {
-				opt.Seed += 8 // the step of 8 keeps to seeds without fencing or special quorum options
+				opt.Seed += 8 // every eighth seed has neither fencing nor special quorum options
 			}
 			c := startScripted(t, newWorld(opt))
 			dc, slow := c.quorateDC().h, c.hosts[4]

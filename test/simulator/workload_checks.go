@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// checkWorkloads runs one experiment after another on a cluster that has recovered from its random faults.
+// checkWorkloads runs the workload checks in sequence on a cluster that has recovered from its random faults.
 func (w *world) checkWorkloads() {
 	if w.plan == nil || w.plan.workloads == nil {
 		return

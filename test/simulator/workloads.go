@@ -63,8 +63,8 @@ func (l *workloads) configure(doc *cib.Document) {
 	}
 }
 
-// runWorkload runs the operations that only the agents of workloads have. The caller calls finish, if it is not nil,
-// when the operation ends. handled is false for all other operations.
+// runWorkload simulates the agent operations that are specific to the promotable and migratable resources. The caller
+// calls finish, if it is not nil, when the operation ends. handled is false for all other operations.
 func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish func(), handled bool) {
 	w, rsc := m.h.w, op.Rsc.ID
 	if w.plan.workloads == nil || rsc != replicated && rsc != migratable {
@@ -105,7 +105,7 @@ func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish fu
 	return out, nil, false
 }
 
-// migrate moves the migratable resource to target, as a hypervisor does: without the target's daemon.
+// migrate moves the migratable resource to target, as a hypervisor does. The daemon on target is not involved.
 func (m *machine) migrate(target *host) (out ophistory.Outcome, finish func(), handled bool) {
 	w, boots := m.h.w, target.boots
 	if !target.power || target.stalled || !w.bothWays(m.h, target) || m.faults[migratable] == startFails {

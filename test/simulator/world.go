@@ -41,7 +41,8 @@ type Options struct {
 	QuorumDevice bool
 	// Workloads adds a promotable clone, live migration, maintenance and a random no-quorum-policy. It implies Engine.
 	Workloads bool
-	// Grantors makes the views have grantors, as in a large cluster. It combines with every kind of history.
+	// Grantors makes a few members monitor the others and renew their leases, as in a large cluster. It can be combined
+	// with every kind of history.
 	Grantors bool
 	// Stressor names the only stressor to use with Stress. If it is empty, the seed selects several.
 	Stressor string

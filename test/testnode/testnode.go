@@ -49,7 +49,7 @@ type Node struct {
 	doc           *cib.Document
 	interceptor   Interceptor
 	lastReadLocal bool // the last read was of the local CIB, not the DC's
-	conflicts     int  // number of upcoming submissions that a concurrent change precedes
+	conflicts     int  // number of upcoming CIB submissions that will race with a concurrent change
 	remote        api.Service
 
 	deviceStopped bool // the quorum device client is stopped
@@ -186,7 +186,7 @@ func (n *Node) DieAt(command string) {
 	})
 }
 
-// SimulateConflicts makes a concurrent change precede each of the next count CIB submissions.
+// SimulateConflicts simulates a concurrent change just before each of the next count CIB submissions.
 func (n *Node) SimulateConflicts(count int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -97,7 +97,7 @@ func parsePlan(text string) plan {
 	return p
 }
 
-// kind is the group in which the report counts a call.
+// kind is the category under which the report counts a call.
 type kind int
 
 const (

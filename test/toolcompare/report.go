@@ -23,7 +23,7 @@ func (c count) String() string {
 // tally counts calls by kind.
 type tally [kinds]count
 
-// add counts a call, compared with the results in want.
+// add counts a call, and whether its result matches one of those in want.
 func (t *tally) add(o outcome, want ...result) {
 	identical, counted := o.matches(want...)
 	if counted {

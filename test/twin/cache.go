@@ -13,8 +13,7 @@ import (
 	"gpcs/test/twin/sequence"
 )
 
-// cache stores the recordings of one stack. A recording is found again only for the same programs, the same sequence
-// and the same test scripts.
+// cache stores the recordings of one stack. The cache key covers the programs, the sequence and the test scripts.
 type cache struct {
 	dir   string
 	stack record.Stack

@@ -63,7 +63,7 @@ func TestFenceDevice_Forms(t *testing.T) {
 	})
 }
 
-// Each button of an alarm or of an expiring override ends the state that it reports.
+// The button on an alarm or on an expiring override clears the reported condition.
 func TestOverview_AlarmAndOverrideButtons(t *testing.T) {
 	tier.Slow(t)
 	sharedCluster(t)

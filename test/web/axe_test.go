@@ -26,7 +26,7 @@ func (s session) loadAxe() error {
 }
 
 // checkAudit reports the violations of the current page in the dark and the light display. Tests call it for states
-// that Screens cannot list. It does nothing without axe-core, which TestAccessibility_AxeAndConsole reports.
+// that Screens cannot list. It does nothing if axe-core is missing; TestAccessibility_AxeAndConsole reports that case.
 func (s session) checkAudit(name string) {
 	s.Helper()
 	if s.loadAxe() != nil {
@@ -57,7 +57,7 @@ func TestAccessibility_AxeAndConsole(t *testing.T) {
 			t.Error(err)
 			continue
 		}
-		if len(screen.Press) == 0 { // audit the folded content, too
+		if len(screen.Press) == 0 { // audit the collapsed content too
 			evaluate[bool](s, `document.querySelectorAll(".alarm details, li:first-child > .event-group").forEach((d) => (d.open = true)); true`)
 		}
 		s.checkAudit(screen.Name)

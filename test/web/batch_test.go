@@ -69,7 +69,7 @@ func TestBatch_AppliesDependentEditsAsOneChange(t *testing.T) {
 	s.press("button", "^Add to batch$")
 	s.awaitText("Batch of 3 edits")
 
-	// The form offers a resource that only the batch creates.
+	// The form offers a resource that does not exist yet but that the pending batch creates.
 	_, err := query(s.Tab, chromedp.Evaluate[bool](`import("./form.js").then((m) => m.formDialog("constraint.colocation.create",
 		{ fixed: { with_resource_id: "shop" }, fields: [{ name: "resource_id", label: "Follower" }] })); true`))
 	s.must(err)

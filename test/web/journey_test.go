@@ -12,14 +12,14 @@ import (
 	"gpcs/test/tier"
 )
 
-// journey is a session on two nodes of its own. The shell only observes the nodes, and edits files on them.
+// journey is a browser session on two dedicated nodes. The test uses the shell only to inspect the nodes and edit files.
 type journey struct {
 	session
 	t *testing.T
 	c *failover.Cluster
 }
 
-// An administrator gets from empty nodes to a protected service, and operates it, with only the web UI.
+// Using only the web UI, an administrator can set up a highly available service on unconfigured nodes and operate it.
 func TestJourney_WebUIIsEnough(t *testing.T) {
 	tier.Slow(t)
 	j := startJourney(t)

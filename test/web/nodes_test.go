@@ -53,8 +53,8 @@ func TestFencingScreen_LevelsAndDeviceTest(t *testing.T) {
 	awaitSettled(t)
 }
 
-// startSpareHost starts a cluster of node1 and node2 that has never logged in to the host node3, and logs in to node1.
-// Changing the membership would leave traces in the shared cluster.
+// startSpareHost starts a cluster of node1 and node2 that has never authenticated to the host node3, and logs in to
+// node1. The shared cluster is not used, because a membership change would affect other tests.
 func startSpareHost(t *testing.T) (*failover.Cluster, session) {
 	skipUnlessSupported(t)
 	programs, err := BuildBinaries()

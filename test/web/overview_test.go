@@ -105,7 +105,8 @@ func TestEvents_TimelineShowsMove(t *testing.T) {
 		strings.Join(before.runsOn("virtual_ip"), ""), strings.Join(after.runsOn("virtual_ip"), "")))
 }
 
-// A failed resource is one short alarm. The cause and the command unfold. An alarm's button runs its fix.
+// A failed resource is shown as a one-line alarm, which expands to show the cause and the command that fixes it. An
+// alarm's button runs the fix.
 func TestOverview_AlarmIsOneLine(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")

@@ -25,7 +25,8 @@ const aimScript = `function () {
 	}, { capture: true, once: true, signal: state.controller.signal });
 }`
 
-// missedScript ends the interception, and reports whether the click missed. A click that loaded another page did not.
+// missedScript ends the interception, and reports whether the click missed. A click that loaded another page counts as
+// a hit.
 const missedScript = `(window.testClick?.controller.abort(), window.testClick?.missed === true)`
 
 // Press clicks the center of an element with the mouse. The page can move, replace or disable the element at any time,

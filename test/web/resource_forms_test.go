@@ -62,7 +62,7 @@ func runFormCases(t *testing.T, cases []formCase) {
 			return
 		}
 	}
-	// A screen can ask about a resource at the moment at which it is deleted.
+	// A screen may request a resource just as it is being deleted, which causes a harmless 404.
 	deleted := regexp.MustCompile(`status of 404 .*/v1/why/`)
 	if problems := slices.DeleteFunc(tab.Problems(), deleted.MatchString); len(problems) > 0 {
 		t.Errorf("the browser reported errors: %q", problems)

@@ -178,7 +178,7 @@ func TestSettings_ACLs(t *testing.T) {
 	)
 }
 
-// A user who is not hacluster changes permissions, and is warned before losing access through them or through ACLs.
+// A user who is not hacluster changes permissions, and is warned before a permission or ACL change would lock them out.
 func TestSettings_PermissionsAndLockout(t *testing.T) {
 	tier.Slow(t)
 	c := sharedCluster(t)

@@ -105,9 +105,9 @@ func dependencies(doc *cib.Document) [][2]string {
 	return pairs
 }
 
-// addOrder adds a fact for each way in which the calls violate the rule that the resource then depends on the resource
-// first. A resource may start and stop several times in a step. It counts as inactive if its next call is a start, and
-// as active if its next call is a stop. A live migration counts as neither a start nor a stop.
+// addOrder adds a fact for each way in which the calls violate the ordering of two resources, where "then" depends on
+// "first". A resource may start and stop several times in a step. It counts as inactive if its next call is a start,
+// and as active if its next call is a stop. A live migration counts as neither a start nor a stop.
 func (f Facts) addOrder(calls []call, first, then string) {
 	// next returns the first action after index i that changes whether a resource is active on a matching node.
 	next := func(i int, resource string, onNode func(string) bool) string {

@@ -25,11 +25,11 @@ func (d Difference) String() string {
 type Result struct {
 	// Steps is the number of steps, including the setup steps, that have no undocumented difference.
 	Steps int
-	// Accepted has, for each rule, the number of steps in which it applied.
+	// Accepted maps each rule to the number of steps in which it applied.
 	Accepted map[string]int
 	// Undocumented are the differences of the step with index Steps. The comparison ends there.
 	Undocumented []Difference
-	// EndedBy names the rule after which the clusters are in different states, so that the comparison ended early.
+	// EndedBy names the rule that ended the comparison early, because the two clusters were then in different states.
 	EndedBy string
 }
 

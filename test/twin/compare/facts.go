@@ -29,7 +29,7 @@ func (o Observation) followedBy(next Observation) Observation {
 	return next
 }
 
-// Aspect is a kind of fact.
+// Aspect is a category of observed facts, such as resource placement or node state.
 type Aspect string
 
 // The aspects that are compared.
@@ -49,7 +49,7 @@ const (
 	Order         Aspect = "order"         // the order of the actions of two resources that depend on each other
 )
 
-// Key identifies a fact.
+// Key identifies an observed fact by its aspect and subject.
 type Key struct {
 	Aspect  Aspect
 	Subject string
@@ -184,7 +184,7 @@ func (f Facts) addMonitors(history *cib.Element, node string) {
 	}
 }
 
-// addConfiguration adds a fact for each element below parent. The order of elements is a fact only for resources.
+// addConfiguration adds a fact for each element below parent. The order of elements is compared only for resources.
 func (f Facts) addConfiguration(parent *cib.Element, path string) {
 	for _, e := range parent.ChildElements() {
 		if name := cib.Value(e, "name"); name == "dc-version" || name == "last-lrm-refresh" { // versions and timestamps are not compared

@@ -15,14 +15,14 @@ type Rule struct {
 	joinsNextStep bool
 }
 
-// Rules returns the rules that page, the text of docs/differences.md, has a table row for.
+// Rules returns the rules that have a table row in page, which is the text of docs/differences.md.
 func Rules(page string) []Rule {
 	return slices.DeleteFunc(slices.Clone(allRules), func(r Rule) bool {
 		return !strings.Contains(page, "\n| `"+r.Name+"` |")
 	})
 }
 
-// allRules lists the rules that end the comparison last, because the first rule that accepts a difference applies.
+// allRules lists all rules. The first rule that accepts a difference applies, so those that end the comparison come last.
 var allRules = []Rule{
 	{Name: "remote-returns", accepts: isRemoteReturn, joinsNextStep: true},
 	{Name: "remote-node-entry", accepts: isRemoteNodeEntry},

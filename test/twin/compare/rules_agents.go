@@ -31,7 +31,7 @@ func isPostNotification(s *step, d Difference) bool {
 	return isPost && d.Real == "" && s.real.facts.hasCall(action, resource, node)
 }
 
-// isAnnouncedActionNotRun accepts a pre-notification of an action that did not follow. gpcs may send one only for a
+// isAnnouncedActionNotRun accepts a pre-notification for an action that was never run. gpcs may send one only for a
 // start that a probe has made unnecessary, or for a start on a remote node that did not connect.
 func isAnnouncedActionNotRun(s *step, d Difference) bool {
 	event, resource, node := d.notification()
@@ -77,7 +77,8 @@ func isRepeatedProbe(s *step, d Difference) bool {
 	return d.Aspect == Probes && d.Gpcs == "" && s.Kind == sequence.StartNode && s.gpcs.before.has(node, "online")
 }
 
-// isFailureFoundByRepeatedProbe accepts that such a probe finds the failure of a resource that is not monitored.
+// isFailureFoundByRepeatedProbe accepts that a repeated probe by the real stack (see isRepeatedProbe) detects the
+// failure of an unmonitored resource.
 func isFailureFoundByRepeatedProbe(s *step, d Difference) bool {
 	return slices.ContainsFunc(s.real.calls, func(c call) bool {
 		probe := Difference{Key{Probes, c.instance()}, "probed", s.gpcs.facts[Key{Probes, c.instance()}]}

@@ -80,7 +80,7 @@ func isProbeAfterCleanup(s *step, d Difference) bool {
 }
 
 // isRestartAfterMigration accepts the restarts that follow if a cleanup removes the history on the target of a
-// completed live migration. The real stack then takes the migration for unfinished.
+// completed live migration. The real stack then treats the migration as unfinished.
 func isRestartAfterMigration(s *step, d Difference) bool {
 	if !s.runs("cleanup") && !s.runs("refresh") || d.Aspect != Calls && d.Aspect != Notifications || d.Gpcs != "" || !s.samePlacement() {
 		return false

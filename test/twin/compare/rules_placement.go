@@ -139,7 +139,8 @@ func isEquivalentPlacement(s *step, d Difference) bool {
 	return ok && maps.Equal(settled, s.real.facts.subjects(Placement))
 }
 
-// isLeftForRecheck accepts that the real stack is idle although its CIB calls for the actions that gpcs has run.
+// isLeftForRecheck accepts that the real stack is idle although a scheduler run on its CIB would produce the actions
+// that gpcs has run.
 func isLeftForRecheck(s *step, d Difference) bool {
 	if !d.followsFromPlacement() || s.samePlacement() {
 		return false
@@ -148,7 +149,7 @@ func isLeftForRecheck(s *step, d Difference) bool {
 	return ok && maps.Equal(settled, s.gpcs.facts.subjects(Placement))
 }
 
-// settledPlacement returns the placement after the actions that the scheduler finds in the CIB. ok is false if the
+// settledPlacement returns the placement that results from running the scheduler on the CIB. ok is false if the
 // CIB cannot be scheduled.
 func (s side) settledPlacement() (placement map[string]string, ok bool) {
 	const now = 2_000_000_000 // no sequence has rules or timeouts that depend on the time

@@ -42,7 +42,7 @@ type step struct {
 	sequence.Step
 	seq        sequence.Sequence
 	real, gpcs side
-	// startParameters has, by "resource@node", the parameters with which gpcs last started or reloaded a resource
+	// startParameters maps "resource@node" to the parameters with which gpcs last started or reloaded a resource
 	// before this step.
 	startParameters map[string]string
 }

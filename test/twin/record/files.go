@@ -19,7 +19,7 @@ import (
 //go:embed files
 var scripts embed.FS
 
-// Files returns the files that the nodes of seq get, by name. A recording is valid only for the same files.
+// Files returns the files to install on the nodes for seq, keyed by name. A recording is valid only for the same files.
 func Files(seq sequence.Sequence) (map[string]string, error) {
 	files := map[string]string{
 		"corosync.conf": corosyncConf(seq.Members),

@@ -34,11 +34,11 @@ type Recording struct {
 	// Error is the reason why the recording ends before the sequence does.
 	Error   string        `json:"error,omitempty"`
 	CPUTime time.Duration `json:"cpu_time"`
-	// Logs has the daemons' log of each node.
+	// Logs maps each node to the log of its daemons.
 	Logs map[string]string `json:"logs"`
 }
 
-// Run records seq on stack. A step that does not finish ends the recording, and is not an error of Run.
+// Run records seq on stack. A step that does not finish ends the recording, but does not make Run return an error.
 func Run(ctx context.Context, stack Stack, seq sequence.Sequence) (rec Recording, err error) {
 	c, err := newCluster(stack, seq)
 	if err != nil {

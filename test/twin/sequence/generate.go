@@ -13,7 +13,7 @@ type generator struct {
 	Sequence
 	rand *rand.Rand
 
-	// resources are the top-level resources. A constraint only makes a later one depend on an earlier one, which
+	// resources are the top-level resources. Constraints only make later resources depend on earlier ones, which
 	// rules out cycles.
 	resources []resource
 	lastID    int

@@ -47,7 +47,8 @@ func TestGenerate_CoversEveryFeature(t *testing.T) {
 	}
 }
 
-// A partition without fencing, or a crash while another node is down, has no outcome that two runs agree on.
+// A partition without fencing, or a crash while another node is down, has a nondeterministic outcome, so it must not be
+// generated.
 func TestGenerate_FaultsAreRecoverable(t *testing.T) {
 	for seed := range uint64(500) {
 		seq, down := Generate(seed, 30), 0

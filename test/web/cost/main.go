@@ -100,7 +100,7 @@ func measureIdle(c *failover.Cluster, b *web.Browser, idle time.Duration) error 
 		tab.Close()
 	}
 	share := func(used time.Duration) float64 { return 100 * used.Seconds() / (3 * idle).Seconds() }
-	fmt.Printf("idle and open %.3f %% of a core more: %.3f %% with the page, %.3f %% without\n", share(with-without), share(with), share(without))
+	fmt.Printf("idle tab      adds %.3f %% of a core: %.3f %% with the tab open, %.3f %% without\n", share(with-without), share(with), share(without))
 	return nil
 }
 
