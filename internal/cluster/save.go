@@ -67,7 +67,7 @@ type saver struct {
 	reported                      string // the warning that was last passed to the loop
 }
 
-// save writes CIBs to disk until ctx ends. It then returns even if a write hangs.
+// save writes CIBs to disk until ctx ends. When ctx ends, it returns even if a write hangs.
 func (c *Cluster) save(ctx context.Context) error {
 	(&saver{c: c, hangTimeout: diskHangTimeout}).run(ctx)
 	return nil
@@ -110,7 +110,7 @@ func (s *saver) run(ctx context.Context) {
 	}
 }
 
-// collect empties the queue. Of several CIBs, only the newest has to be written.
+// collect drains the queue of write requests. If several CIBs are waiting, only the newest has to be written.
 func (s *saver) collect() {
 	for _, item := range s.c.saves.Take() {
 		switch item := item.(type) {

@@ -23,7 +23,8 @@ type State struct {
 	Device  *qdevice.Status // status of the quorum device client, or nil if there is none
 	Members []Member        // all configured nodes
 	Links   []link.Status
-	// Reach describes the nodes outside the view, once the members' reports have settled. Only Cluster.State sets it.
+	// Reach lists which members can reach each node outside the view. It is empty while their reports are still
+	// changing. Only Cluster.State sets it.
 	Reach map[uint32]Reach
 	// TieWinner is the member whose partition stays quorate after an even split, or 0 if there is none.
 	TieWinner uint32
@@ -46,8 +47,9 @@ type Member struct {
 	FeatureSet  string // crm_feature_set of the node's engine; set only if Online
 	Address     string // address on the node's first link
 	Incarnation uint64 // set only if Online
-	// Since is the ballot counter since which the node has been a member without interruption. A changed value reveals
-	// an absence even to a reader that has skipped states. The reader must then recheck what it knows about the node.
+	// Since is the ballot counter since which the node has been a member without interruption. If the value changes,
+	// the node has left and rejoined, which a reader can thus detect even if it has skipped states. The reader must
+	// then recheck what it knows about the node.
 	Since uint64
 	// Seen is true if this node or another node reaches the node's daemon with gossip probes. It can be several seconds
 	// out of date.

@@ -70,7 +70,7 @@ func TestRollingUpgrade(t *testing.T) {
 }
 
 // A node that does not support remote nodes is refused with a warning while a remote node is connected. It can join
-// before and after that.
+// while no remote node is connected.
 func TestRollingUpgrade_RemoteNodesExcludeOlderRelease(t *testing.T) {
 	l := newLab(t, 3, 1)
 	older := membership.Features{Level: node.RemoteLevel - 1, Oldest: 1}

@@ -146,7 +146,8 @@ func validateBoothItem(name, value string) report.List {
 		"Use only letters, digits, - and _ in the name, and no line break or mixed quotes in the value", name+"="+value))}
 }
 
-// set replaces all values of a global option with one value in the first line. An empty value removes the option.
+// set replaces all occurrences of a global option with a single one at the top of the file. An empty value removes the
+// option.
 func (b *Booth) set(name, value string) {
 	kept := slices.DeleteFunc(slices.Clone(b.items), func(i BoothItem) bool { return i.Name == name })
 	if value != "" {

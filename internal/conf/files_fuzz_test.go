@@ -9,7 +9,8 @@ import (
 	"gpcs/test/fuzztest"
 )
 
-// FuzzBooth checks that a configuration survives being printed, also after a valid ticket is added.
+// FuzzBooth checks that a configuration round-trips through printing and parsing, before and after a valid ticket is
+// added.
 func FuzzBooth(f *testing.F) {
 	f.Add([]byte("site = 10.0.0.1\narbitrator='10.0.0.3' # comment\nticket = \"a\"\n  expire = 60\nport = 9929\n"), "timeout", "5")
 	f.Add([]byte("\xef\xbb\xbfauthfile = \"\"\r\nticket = 'a\"b'\r\nx = \" it's \"\r\n"), "before-acquire-handler", `/bin/check "a b"`)
@@ -34,7 +35,7 @@ func FuzzBooth(f *testing.F) {
 	})
 }
 
-// FuzzEnvironment checks that parsed values survive being quoted, and that SBD settings that pass
+// FuzzEnvironment checks that parsed values round-trip through quoting, and that SBD settings that pass
 // validation produce a file with the given devices.
 func FuzzEnvironment(f *testing.F) {
 	f.Add([]byte("# c\nA=\"a\\\"b\"'c' d \\\n e # f\n;g\nSBD_OPTS=\"-n x -PP -d /a -S1\"\n"), "yes", "/dev/disk/by-label/a\\x20b")

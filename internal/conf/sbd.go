@@ -19,7 +19,8 @@ type SBD struct {
 	Watchdogs map[string]string   // by node
 	Devices   []string            // default for nodes that are not in NodeDevs
 	NodeDevs  map[string][]string // by node
-	// AllowUnknownOptions and AllowInvalidValues each turn one check of Options into a warning.
+	// AllowUnknownOptions and AllowInvalidValues turn errors about unknown names and invalid values in Options into
+	// warnings.
 	AllowUnknownOptions, AllowInvalidValues bool
 }
 
@@ -144,7 +145,7 @@ func (s SBD) DevicesOf(node string) []string {
 	return s.Devices
 }
 
-// settings returns the values in a node's file by name, including their quotes.
+// settings returns the settings for a node's SBD configuration file, keyed by name. The values include their quotes.
 func (s SBD) settings(node string) map[string]string {
 	values := map[string]string{"SBD_DELAY_START": "no", "SBD_OPTS": `"-n ` + node + `"`, "SBD_PACEMAKER": "yes",
 		"SBD_STARTMODE": "always", "SBD_WATCHDOG_DEV": s.WatchdogOf(node), "SBD_WATCHDOG_TIMEOUT": "5"}
@@ -173,7 +174,7 @@ func (s SBD) WithoutEffect() []string {
 		settings = append(settings, Attr{"SBD_DEVICE", "given"})
 	}
 	found := WithoutEffect(settings)
-	if t, ok := s.Options["SBD_WATCHDOG_TIMEOUT"]; ok && s.WithDevices() { // only if given explicitly, because pcs always writes it to the file
+	if t, ok := s.Options["SBD_WATCHDOG_TIMEOUT"]; ok && s.WithDevices() { // only if explicit: pcs always writes it to the file
 		found = append(found, fmt.Sprintf("SBD_WATCHDOG_TIMEOUT=%s has no effect: the timeouts stored on the SBD devices apply", t))
 	}
 	return found
@@ -217,7 +218,7 @@ func WithoutEffect(settings []Attr) []string {
 			}
 		case "SBD_MOVE_TO_ROOT_CGROUP":
 			if !IsNo(a.Value) && a.Value != "auto" {
-				instead = "gpcsd-watchdog stays in its cgroup, and runs without real-time priority if that has no budget"
+				instead = "gpcsd-watchdog stays in its cgroup, and runs without real-time priority if the cgroup has no real-time budget"
 			}
 		case "SBD_SYNC_RESOURCE_STARTUP":
 			if IsNo(a.Value) {

@@ -20,7 +20,7 @@ const (
 	maxStartRetry = 8 * time.Second
 )
 
-// awaitSettled is the component that resets the crash counter once this node has joined and the cluster is idle.
+// awaitSettled resets the crash counter once this node has joined and the cluster is idle.
 func (i *instance) awaitSettled(ctx context.Context) error {
 	crashloop.NewCounter(i.root).ResetWhenSettled(ctx, i.executor.Joined, i.waitIdle)
 	return nil

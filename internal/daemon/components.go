@@ -48,7 +48,7 @@ func (i *instance) newOutputWriter() *failureoutput.Writer {
 }
 
 // addServices creates the components that build on i.cluster and i.router. It also takes over the daemon's libcorosync
-// sessions, which is safe because it cannot fail. events receives the cluster's events for the history.
+// sessions. That is safe here, because addServices cannot fail. events receives the cluster's events for the history.
 func (i *instance) addServices(d *Daemon, file *conf.Corosync, events *queue.Queue[any]) {
 	i.attributes = attrd.New(i.ctx, attrd.Options{Root: i.root, Log: i.log, NodeID: i.self, NodeName: i.name,
 		Cluster: i.cluster, View: i.views.of})

@@ -72,7 +72,7 @@ func pathStep(e *cib.Element) string {
 
 func (s settings) equal(other settings) bool { return maps.Equal(s, other) }
 
-// agreesOn reports whether other has the same result as s for everything that a diff touched.
+// agreesOn reports whether other and s have the same values for all elements that a diff changed.
 // s must be the settings of a CIB to which the diff was applied.
 func (s settings) agreesOn(diff *cib.Element, other settings) bool {
 	for _, change := range cib.Changes(diff) {

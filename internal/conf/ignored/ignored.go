@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/conf"
 )
 
-// Finding is an option that is set and has no effect.
+// Finding is an option that is set in the configuration but has no effect in gpcs.
 type Finding struct {
 	Kind, Name string
 	Why        string // reason, without a final period

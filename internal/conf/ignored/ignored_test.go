@@ -47,7 +47,7 @@ func TestInConf(t *testing.T) {
 		}
 		return c
 	}
-	// A file as written by older tools and guides must not cause warnings.
+	// A typical corosync.conf from older tools and tutorials must not cause warnings.
 	usual := parse("totem {\nversion: 2\ncluster_name: c\ntransport: knet\ntoken: 3000\ntoken_retransmits_before_loss_const: 10\nconsensus: 3600\n" +
 		"crypto_cipher: aes256\ncrypto_hash: sha256\ninterface {\nringnumber: 0\nmcastport: 5405\nknet_link_priority: 2\nttl: 1\n}\n}\n" +
 		"quorum {\nprovider: corosync_votequorum\ntwo_node: 1\n}\nlogging {\nto_logfile: yes\nlogfile: /var/log/corosync/corosync.log\n" +
