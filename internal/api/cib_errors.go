@@ -18,7 +18,7 @@ var cibErrors = []struct {
 	{CodeOlder, cib.ErrOlder},
 }
 
-// CIBErrorCode returns the code for an error with which a CIB change was rejected, or "" for any other error.
+// CIBErrorCode returns the API error code if err is the rejection of a CIB change, and "" for any other error.
 func CIBErrorCode(err error) string {
 	if errors.Is(err, cib.ErrInvalid) {
 		return CodeInvalid // not in cibErrors, because this code also has other causes

@@ -21,7 +21,7 @@ type NodeFacts struct {
 	// SELinuxDenials counts the recent denials for cluster processes. LastDenial describes the newest one.
 	SELinuxDenials int      `json:"selinux_denials,omitempty"`
 	LastDenial     string   `json:"last_denial,omitempty"`
-	UnsafeTimeouts []string `json:"unsafe_timeouts,omitempty"` // sentences about the SBD and watchdog timeouts
+	UnsafeTimeouts []string `json:"unsafe_timeouts,omitempty"` // descriptions of unsafe SBD and watchdog timeouts
 
 	// The following fields cover the resources that may run on the node.
 	MissingAgents  []ResourceFact `json:"missing_agents,omitempty"`  // Name is the agent
@@ -41,7 +41,7 @@ type DiskFact struct {
 	ReadOnly  bool   `json:"read_only,omitempty"`
 }
 
-// ResourceFact names something that a resource needs.
+// ResourceFact names a dependency of a resource, such as its agent or a secret parameter.
 type ResourceFact struct {
 	Resource string `json:"resource"`
 	Name     string `json:"name"`
@@ -51,10 +51,10 @@ type ResourceFact struct {
 type UnitFact struct {
 	Resource string `json:"resource"`
 	Unit     string `json:"unit"`
-	Exact    bool   `json:"exact,omitempty"` // the resource names the unit; otherwise it is the usual unit for the agent
+	Exact    bool   `json:"exact,omitempty"` // true if the resource names the unit; false if inferred from the agent
 }
 
-// FileFact is a file that a resource parameter names.
+// FileFact describes a file whose path is the value of a resource parameter.
 type FileFact struct {
 	Resource  string `json:"resource"`
 	Parameter string `json:"parameter"`
@@ -65,7 +65,8 @@ type FileFact struct {
 
 // ProbeRequest makes a node test the network. A cluster node takes the addresses from its own configuration.
 type ProbeRequest struct {
-	// Nodes lists the nodes that receive the same request at the same time. If it is empty, only names are resolved.
+	// Nodes lists the nodes that receive the same request at the same time. If it is empty, the node only
+	// resolves host names.
 	Nodes []string `json:"nodes,omitempty"`
 	// Only limits the test to these nodes, which must include the receiver. If it is empty, all nodes are included.
 	Only []string `json:"only,omitempty"`
@@ -117,7 +118,7 @@ type PathFact struct {
 	Link    int    `json:"link"`
 	UDPPort int    `json:"udp_port"`
 	TCPPort int    `json:"tcp_port"`
-	MTU     int    `json:"mtu"`                // of the route to the peer; 0 if there is no route
+	MTU     int    `json:"mtu"`                // MTU of the route to the peer; 0 if there is no route
 	Small   bool   `json:"small,omitempty"`    // a small datagram from the peer arrived
 	Large   bool   `json:"large,omitempty"`    // a full-size datagram from the peer arrived
 	TCPOpen bool   `json:"tcp_open,omitempty"` // a connection to the peer succeeded
@@ -129,10 +130,10 @@ type VirtualIPFact struct {
 	Address    string   `json:"address"`
 	Held       bool     `json:"held,omitempty"`       // the node has the address
 	Responders []string `json:"responders,omitempty"` // link-layer addresses of the other hosts that have it
-	Problem    string   `json:"problem,omitempty"`    // why no interface of the node can take the address
+	Problem    string   `json:"problem,omitempty"`    // why the address cannot be assigned to any interface
 }
 
-// Repair is a change to a node that interrupts nothing.
+// Repair is a fix that "pcs doctor" can apply to a node without interrupting any service.
 type Repair struct {
 	Do   string `json:"do"`
 	Unit string `json:"unit,omitempty"` // for RepairDisableUnit
@@ -141,7 +142,7 @@ type Repair struct {
 // The values of Repair.Do.
 const (
 	RepairOpenFirewall = "open-firewall" // allow the firewalld service high-availability
-	RepairDisableUnit  = "disable-unit"  // disable, without stopping it, a unit that a resource names
+	RepairDisableUnit  = "disable-unit"  // disable a resource's systemd unit without stopping it
 )
 
 // Description returns the repair as an imperative phrase, or "" if it is not a valid repair.

@@ -11,7 +11,7 @@ const (
 	DeviceAddDisk = "add-disk" // give Node access to Disks, which are about to be added to a SCSI device
 )
 
-// FenceDeviceRequest uses one configured fence device for an action other than fencing.
+// FenceDeviceRequest is a request to run an action other than fencing on one configured fence device.
 type FenceDeviceRequest struct {
 	Do     string   `json:"do"`
 	Device string   `json:"device"`

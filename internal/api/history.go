@@ -13,7 +13,7 @@ type CommandRecord struct {
 	// ElapsedMS is the time since the action began. A command that starts cluster services is recorded afterwards.
 	ElapsedMS int64 `json:"elapsed_ms,omitempty"`
 	Failed    bool  `json:"failed,omitempty"`
-	// User is the author. The server replaces it with the caller unless the caller is a superuser.
+	// User is the user who ran the command. The server replaces it with the caller unless the caller is a superuser.
 	User   string `json:"user,omitempty"`
 	Client string `json:"-"` // set by the server
 }

@@ -47,7 +47,7 @@ const (
 // RebootRequest starts, resumes or aborts a rolling reboot. The response does not wait for the reboots.
 type RebootRequest struct {
 	Do string `json:"do"`
-	// Nodes lists, for a start, the nodes in the order in which they are rebooted. Empty means all nodes.
+	// Nodes lists the nodes to reboot, in order. It is used only when a rolling reboot starts. Empty means all nodes.
 	Nodes []string `json:"nodes,omitempty"`
 	// Outages lists the resources that may be stopped while a node is drained. "ID/promoted" names a promoted role.
 	Outages []string `json:"outages,omitempty"`
@@ -57,7 +57,7 @@ type RebootRequest struct {
 	User     string `json:"user,omitempty"`   // the server replaces it with the caller unless the caller is a superuser
 }
 
-// RebootHost is what a rolling reboot needs to know about a member's host.
+// RebootHost is the state of a member's host, for planning a rolling reboot.
 type RebootHost struct {
 	Node       string `json:"node"`
 	BootID     string `json:"boot_id"`

@@ -3,7 +3,7 @@ package api
 // PathTimeline is the endpoint for a Timeline: GET ?since=&until=&resource=.
 const PathTimeline = "/api/gpcs/v1/timeline"
 
-// Timeline tells where each primitive ran in a period. All times are in Unix ms.
+// Timeline shows where each primitive ran during a period. All times are in Unix ms.
 type Timeline struct {
 	// FromMS is later than requested if the history starts later, or if the period has too many spans.
 	FromMS int64  `json:"from"`

@@ -65,7 +65,7 @@ type Problem struct {
 	Fix      []string `json:"fix,omitempty"`      // commands or instructions that fix the problem
 	Summary  string   `json:"summary,omitempty"`  // one short line without the cause
 	Severity string   `json:"severity,omitempty"` // critical, warning or info
-	// Fault is an opaque value that is equal in problems that are symptoms of one fault.
+	// Fault is an opaque ID of the root cause. Problems with the same root cause have the same value.
 	Fault string `json:"fault,omitempty"`
 }
 
@@ -212,7 +212,7 @@ type CommandResult struct {
 	Result any `json:"result,omitempty"`
 }
 
-// Chain explains why a resource is where it is.
+// Chain is the chain of causes that explains a resource's state and location.
 type Chain struct {
 	Resource string   `json:"resource"`
 	On       []string `json:"nodes,omitempty"` // nodes on which the resource is active
@@ -226,7 +226,7 @@ type Cause struct {
 	Where string   `json:"node,omitempty"` // empty if the cause applies to all nodes
 	Text  string   `json:"text"`
 	Undo  string   `json:"undo,omitempty"` // the command that removes the cause, if there is one
-	From  []*Chain `json:"from,omitempty"` // the other resources that this cause results from
+	From  []*Chain `json:"from,omitempty"` // the chains of other resources that led to this cause
 }
 
 // Why is the result of "pcs why".

@@ -81,7 +81,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, token string) (Credent
 	return Credential{User: owner.User, Scope: record.Scope}, nil
 }
 
-// find returns the record of a token, with User and Scope set for login tokens too.
+// find returns the record of the token with the given digest. It sets User and Scope even for a login token.
 func (t *Tokens) find(digest string) (tokenRecord, error) {
 	logins, err := t.logins.load()
 	if err != nil {

@@ -127,8 +127,8 @@ func directoryAccount(root paths.Root, name string, now time.Time) (account, err
 	if err != nil {
 		return account{}, err
 	}
-	// Most directories return no shadow entry, or one with a placeholder. If there is a real hash, it shows
-	// locks and password changes, which PAM's account check does not report.
+	// Most directory servers return no shadow entry, or one with a placeholder hash. A real hash reveals whether the
+	// password is locked or has changed, which PAM's account check does not report.
 	f, err := getent(root, "shadow", name)
 	if err != nil {
 		return account{}, err

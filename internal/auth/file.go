@@ -20,7 +20,7 @@ const timestampResolution = time.Second
 // cachedFile holds the parsed content of a file, and parses it again only after the file has changed.
 type cachedFile[T any] struct {
 	path string
-	// parse receives no data if the file does not exist.
+	// parse decodes the file content. It is called with empty data if the file does not exist.
 	parse func(data []byte) (T, error)
 
 	mu    sync.Mutex
@@ -79,7 +79,7 @@ func withDirLock(dir string, fn func() error) error {
 	if err != nil {
 		return fmt.Errorf("lock %s: %w", dir, err)
 	}
-	// A forked child may share the descriptor, so closing it is not enough.
+	// Unlock explicitly. A forked child may share the descriptor, so closing it might not release the lock.
 	defer func() { _ = unix.Flock(int(f.Fd()), unix.LOCK_UN) }()
 	return fn()
 }

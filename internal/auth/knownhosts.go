@@ -143,7 +143,7 @@ func (k KnownHosts) SameHosts(other KnownHosts) bool {
 
 // Merge combines the copies of several nodes. The result does not depend on their order.
 //
-// For each host, the copy with the highest version that has the host wins, unless the host was removed later.
+// Each host's entry comes from the highest-versioned copy that contains it, unless the host was removed later.
 // A host that is only in an older copy is kept, because nodes increment their versions independently until they form a
 // cluster. The version of the result is higher than that of every copy whose hosts differ from the result.
 func (k KnownHosts) Merge(others []KnownHosts) KnownHosts {

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-// desHashLength is the length of the only kind of password hash that has no "$".
+// desHashLength is the length of a traditional DES password hash, the only kind of hash that contains no "$".
 const desHashLength = 13
 
 // ValidateLocalUser returns an error if the account of a process on the local socket is locked or has expired.

@@ -29,7 +29,7 @@ func TestValidateLocalUser_RefusesOnlyLockedAndExpiredAccounts(t *testing.T) {
 		{"$6$s$h:20000:::::1:", errExpired},
 		{"*:20000:::::1:", errExpired},
 	} {
-		for _, user := range []string{"joe", "dora"} { // in /etc/passwd, and in the directory
+		for _, user := range []string{"joe", "dora"} { // joe is a local user, dora a directory user
 			root := newDirectoryRoot(t)
 			filetest.Write(t, root.Join("/etc/shadow"), "", 0o600)
 			if entry := user + ":" + c.fields; c.fields != "" && user == "joe" {

@@ -16,7 +16,7 @@ type Scope string
 // Token scopes.
 const (
 	ScopeAll     Scope = "all"     // everything that the user may do
-	ScopeMetrics Scope = "metrics" // only reading metrics
+	ScopeMetrics Scope = "metrics" // read metrics only
 )
 
 // Covers reports whether a token with scope s may use a route that requires the scope need.

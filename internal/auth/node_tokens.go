@@ -83,7 +83,7 @@ func (t *Tokens) CurrentNodeToken(token string) (string, error) {
 	return token, nil
 }
 
-// RevokeRetiredTokens completes a rotation. nodes are the nodes that have or will get the successor.
+// RevokeRetiredTokens completes a rotation. nodes lists the nodes that have, or will receive, the new token.
 func (t *Tokens) RevokeRetiredTokens(nodes []string) error {
 	return t.update(func(s *tokenSet) error {
 		s.revoke(func(i TokenInfo) bool { return !s.Tokens[i.digest].Retired.IsZero() })

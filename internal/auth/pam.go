@@ -17,7 +17,7 @@ import (
 
 // PAM modules are shared libraries, which a static binary cannot load. gpcsd therefore runs each PAM transaction
 // in a child process: the system's Python interpreter with the program below, which calls libpam through ctypes.
-// Unlike su or login, it can name the service, so /etc/pam.d/pcsd and directory rules for "pcsd" apply.
+// Unlike su or login, the program can choose the PAM service, so /etc/pam.d/pcsd and directory rules for "pcsd" apply.
 //
 //go:embed pam.py
 var pamProgram string
@@ -53,7 +53,7 @@ func runPAM(ctx context.Context, root paths.Root, r pamRequest) error {
 	cmd := exec.CommandContext(ctx, interpreter, "-I", "-S", "-B", "-c", pamProgram)
 	cmd.Env, cmd.Dir = systemEnv, "/"
 	cmd.Stdin = strings.NewReader(strings.Join(fields, "\x00"))
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // modules must not find a terminal
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // PAM modules must not have a controlling terminal
 	cmd.WaitDelay = time.Second
 	var stdout bytes.Buffer
 	cmd.Stdout = &stdout

@@ -58,7 +58,7 @@ func Sleep(ctx context.Context, d time.Duration) error {
 // Refusal is the error that Check returns. It is for the log: a client must not learn whether the name or the
 // password was wrong. Its text never contains what the client sent.
 type Refusal struct {
-	// Account is the user name if such an account exists. Any other name may be a mistyped password.
+	// Account is the user name, and is set only if the account exists. An unknown name could be a mistyped password.
 	Account string
 	// RetryAfter is set if the password was not checked, because the source had too many failed attempts. It is safe to
 	// send to the client.

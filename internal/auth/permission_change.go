@@ -57,8 +57,8 @@ func WithPermission(list []Permission, p Permission) []Permission {
 	return out
 }
 
-// CheckFullUnchanged returns ErrNeedsFull if u lacks the full permission in before, and after gives it to other users
-// or groups than before does. Users therefore cannot escalate their own access to full.
+// CheckFullUnchanged returns ErrNeedsFull if the change from before to after grants or revokes the full permission,
+// and u does not have that permission in before. Users therefore cannot escalate their own access to full.
 func CheckFullUnchanged(u User, before, after []Permission) error {
 	if !Grants(before, u, Full) && !slices.Equal(holdersOfFull(before), holdersOfFull(after)) {
 		return ErrNeedsFull

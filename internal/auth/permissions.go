@@ -148,7 +148,7 @@ func (s Settings) SameContent(other Settings) bool {
 	return errA == nil && errB == nil && bytes.Equal(a, b)
 }
 
-// UpdateSettings calls change with the result of LoadSettings under a lock, and saves what it returns unless that is nil.
+// UpdateSettings calls change with the result of LoadSettings under a lock. If change returns settings, they are saved.
 func UpdateSettings(root paths.Root, change func(Settings, error) (*Settings, error)) error {
 	return WithConfigLock(root, func() error {
 		next, err := change(LoadSettings(root))

@@ -69,7 +69,7 @@ func isGenerated(root paths.Root, cert *x509.Certificate) (bool, error) {
 }
 
 // RenewCertificate renews and saves the certificate that the node presents, if it expires soon and was generated
-// by gpcs or pcsd. It returns nil if it has changed nothing.
+// by gpcs or pcsd. It returns nil if the certificate was not renewed.
 func RenewCertificate(root paths.Root, current *tls.Certificate, now time.Time) (*tls.Certificate, error) {
 	old := current.Leaf
 	if old == nil || old.NotAfter.Sub(now) > renewBefore {

@@ -58,8 +58,8 @@ func (s *Sessions) Open(user, stamp string) string {
 	return key
 }
 
-// evictIfFull deletes the least recently used session that matches if at least limit sessions match. The caller must
-// hold s.mu.
+// evictIfFull counts the sessions for which match returns true. If there are at least limit of them, it deletes the
+// least recently used one. The caller must hold s.mu.
 func (s *Sessions) evictIfFull(limit int, match func(*session) bool) {
 	var oldest [sha256.Size]byte
 	count := 0

@@ -253,7 +253,7 @@ func TestNodeState_Predicates(t *testing.T) {
 	}
 }
 
-// The controller and the scheduler call these accessors for each result, constraint or node.
+// These accessors must be cheap, because the controller and the scheduler call them for each result, constraint or node.
 func TestAccessors_Allocations(t *testing.T) {
 	doc := mustParse(t, accessorCIB)
 	op, constraint, state := FindEntry(doc, "1", "db", "db_last_0"), Constraints(doc)[0], NodeState(doc, "1")
@@ -266,7 +266,7 @@ func TestAccessors_Allocations(t *testing.T) {
 		{"ReadRawEntry", func() { r := ReadRawEntry(op); r.AsExpected() }, 0},
 		{"ReadConstraint", func() { ReadConstraint(constraint) }, 0},
 		{"ContainsPair", func() { ContainsPair(resources, "x", "y") }, 0},
-		{"Histories", func() { Histories(state) }, 2}, // the race detector adds one to slices.Grow
+		{"Histories", func() { Histories(state) }, 2}, // slices.Grow allocates once more under the race detector
 	} {
 		if got := testing.AllocsPerRun(10, tc.call); got > tc.limit {
 			t.Errorf("%s allocates %v times, want at most %v", tc.name, got, tc.limit)

@@ -1,6 +1,6 @@
 package cib
 
-// Alert is an entry of the alerts section. Package option reads the name/value sets of XML.
+// Alert is an entry of the alerts section. Use package option to read the name/value sets in its XML field.
 type Alert struct {
 	XML                   *Element // the source element
 	ID, Path, Description string

@@ -61,7 +61,7 @@ func AddedRemoteNodes(before, after *Document) (ids []string) {
 		}
 		ids = append(ids, ID(e))
 	}
-	// Compare the earlier CIB with the later one minus the new nodes. The two stand-ins are only read.
+	// Compare the earlier CIB with the later one minus the new nodes. The two temporary elements are never modified.
 	configuration := after.Root().SelectElement("configuration")
 	sections := slices.Clone(configuration.Child)
 	sections[slices.Index(sections, etree.Token(new))] = &Element{Space: new.Space, Tag: new.Tag, Attr: new.Attr, Child: new.Child[:len(old.Child)]}

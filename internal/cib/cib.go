@@ -47,7 +47,7 @@ type Document struct {
 	historyIndexes historyIndexes
 	// cache is non-nil only while this Document is being derived from another.
 	cache *editCache
-	// expiries accompanies an edit. See RequestExpiry.
+	// expiries lists the override expiries to submit together with an edit. See RequestExpiry.
 	expiries []Expiry
 }
 

@@ -4,7 +4,7 @@ import "slices"
 
 // Constraint holds the attributes of a location, order, colocation or ticket constraint as they are written. It does
 // not apply defaults or expand tags and templates; package model does that. A missing attribute is empty. ResourceSets
-// and Rules return the children of XML.
+// and Rules return the child elements of the XML field.
 type Constraint struct {
 	XML   *Element // the source element, whose tag is the kind of constraint
 	ID    string
@@ -14,7 +14,7 @@ type Constraint struct {
 	// resource of a colocation.
 	Resource string
 
-	// Location constraints. ResourceRole is for the other kinds.
+	// Fields of location constraints. The other kinds of constraint store their role in ResourceRole.
 	Pattern   string // regular expression that selects resources by ID
 	Node      string
 	Role      string
@@ -98,8 +98,8 @@ func (c *Constraint) read(name, text string) {
 	}
 }
 
-// NamedIDs returns the IDs that the constraint names outside its resource sets: the dependent resource before the
-// primary, and first before then.
+// NamedIDs returns the IDs that the constraint names outside its resource sets: for a colocation, the dependent
+// resource followed by the primary; for an order constraint, c.First followed by c.Then.
 func (c Constraint) NamedIDs() []string {
 	var ids []string
 	for _, id := range [...]string{c.Resource, c.With, c.First, c.Then} {

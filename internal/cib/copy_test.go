@@ -33,7 +33,7 @@ func checkCollected(t *testing.T, earlier []weak.Pointer[Element]) {
 			alive++
 		}
 	}
-	if alive > 1 { // the last may still be on the stack
+	if alive > 1 { // the most recent Document may still be referenced from the stack
 		t.Errorf("%d of %d earlier documents were not garbage collected", alive, len(earlier))
 	}
 }

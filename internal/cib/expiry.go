@@ -19,14 +19,14 @@ type Expiry struct {
 	Seconds int64 `json:"seconds,omitempty"`
 }
 
-// RequestExpiry notes an expiry that belongs to an edit of d. The expiry is not part of the XML. The client that
+// RequestExpiry records an expiry that belongs to an edit of d. The expiry is not part of the XML. The client that
 // submits the edit sends it as an operation. A later expiry for the same override replaces it.
 func (d *Document) RequestExpiry(x Expiry) {
 	others := slices.DeleteFunc(slices.Clone(d.expiries), func(old Expiry) bool { return old.OverrideTarget == x.OverrideTarget })
 	d.expiries = append(others, x)
 }
 
-// RequestedExpiries returns the expiries that RequestExpiry has noted in d, or in a Document that d is a copy of.
+// RequestedExpiries returns the expiries that RequestExpiry recorded in d, or in a Document that d was copied from.
 func (d *Document) RequestedExpiries() []Expiry { return d.expiries }
 
 // Expire is the kind of an operation that carries an Expiry, as JSON in Op.XML. Only override.Apply accepts it. A DC of

@@ -12,7 +12,7 @@ type HistoryEntry struct {
 	ID            string // "db_last_0"
 	Task          string // operation: "start", "monitor"
 	Key           string // operation_key: "db_monitor_10000"
-	TransitionKey string // identifies the action that requested it; see TransitionKey
+	TransitionKey string // identifies the action that requested the operation; see TransitionKey
 	Node          string // on_node
 	IntervalMS    int64
 	CallID        int        // increases per node; -1 while the operation is pending

@@ -16,7 +16,7 @@ type RawEntry struct {
 	ExitReason                   Optional
 	LastChange                   string
 	ExecTimeMS, QueueTimeMS      string
-	Digest, RestartDigest        string // of all parameters, and of those that cannot be reloaded
+	Digest, RestartDigest        string // digests of all parameters and of the non-reloadable ones
 	MigrateSource, MigrateTarget string // node names; set only for migrate_to and migrate_from
 }
 
@@ -73,7 +73,7 @@ func (r *RawEntry) read(name, text string) {
 // Pending reports whether the operation has begun but has no result yet.
 func (r *RawEntry) Pending() bool { return r.ExecStatus == "-1" }
 
-// Completed reports whether the agent ran to its end, whatever its exit code.
+// Completed reports whether the agent ran to completion, regardless of its exit code.
 func (r *RawEntry) Completed() bool { return r.ExecStatus == "0" }
 
 // Probe reports whether the operation is a probe. Unlike HistoryEntry.Probe, it requires a recorded interval.
@@ -88,7 +88,7 @@ func (r *RawEntry) AsExpected() bool {
 	return ok && r.Completed() && r.ExitStatus == strconv.Itoa(key.TargetRC)
 }
 
-// IsLast reports whether the entry is the one that holds the most recent operation that does not recur.
+// IsLast reports whether this is the "_last_0" entry, which holds the most recent non-recurring operation.
 func (r *RawEntry) IsLast() bool { return strings.HasSuffix(r.ID, "_last_0") }
 
 // FindEntry returns the lrm_rsc_op element with the given ID in the history of a resource on a node, or nil. node is

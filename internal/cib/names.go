@@ -45,7 +45,8 @@ func longResourceIDs(d *Document) (ids []string) {
 	return ids
 }
 
-// mayAddLongResourceID is a cheap test that lets most requests skip checkNewResourceIDs.
+// mayAddLongResourceID reports whether op could add a resource ID that is too long. This cheap test lets most requests
+// skip checkNewResourceIDs.
 func mayAddLongResourceID(op Op) bool {
 	return len(op.XML) > MaxResourceID &&
 		slices.ContainsFunc(resourceTags, func(tag string) bool { return strings.Contains(op.XML, "<"+tag) })

@@ -85,7 +85,7 @@ func AnnouncesWatchdog(state *Element, timeoutMS int64) bool {
 // SwitchOnAttr is the node_state attribute that lists the fence devices which still have to power the node on.
 const SwitchOnAttr = "switch-on"
 
-// AwaitsSwitchOn reports whether a reboot has powered the node off, and has yet to power it on.
+// AwaitsSwitchOn reports whether a fencing reboot has powered the node off but has not powered it on again yet.
 func AwaitsSwitchOn(state *Element) bool { return Value(state, SwitchOnAttr) != "" }
 
 // SwitchOnDevices returns the fence devices that still have to power the node on, or nil.
@@ -99,7 +99,7 @@ func SwitchOnDevices(state *Element) []string {
 // TransientSets returns the transient_attributes element of a node_state, or nil.
 func TransientSets(state *Element) *Element { return state.SelectElement("transient_attributes") }
 
-// ExchangeNodeAttribute exchanges the values that a permanent or transient attribute has on two nodes. It does nothing
+// ExchangeNodeAttribute swaps the values of a permanent or transient attribute between two nodes. It does nothing
 // unless both nodes have the attribute.
 func ExchangeNodeAttribute(doc *Document, name, nodeA, nodeB string) {
 	a, b := nodeAttribute(doc, nodeA, name), nodeAttribute(doc, nodeB, name)

@@ -12,8 +12,8 @@ import (
 // RebootTag is the tag of the status element that stores a RebootJob.
 const RebootTag = "rolling_reboot"
 
-// RebootStandby is the value that a job gives to the standby attribute. 'pcs node standby' writes "on", so the job can
-// tell if an administrator has also put the node in standby in the meantime.
+// RebootStandby is the value that a rolling reboot writes to the standby attribute. 'pcs node standby' writes "on", so
+// the job can detect that an administrator has also put the node in standby in the meantime.
 const RebootStandby = "yes"
 
 // RebootState is the state of a rolling reboot.
@@ -41,7 +41,7 @@ const (
 
 // RebootJob is the record of a rolling reboot. Only Request.Reboot changes it. Package admin/reboot has the rules.
 type RebootJob struct {
-	// ID is random, and changes when the job is resumed. A node reboots only for the ID that it holds a permit for.
+	// ID is random, and changes when the job is resumed. A node reboots only if it holds a permit for this ID.
 	ID      string
 	State   RebootState
 	User    string // who started or last resumed the job
@@ -53,8 +53,8 @@ type RebootJob struct {
 
 	Members  []string // the nodes that were online when the job was started or resumed
 	Failures []string // the resource failures that existed at that time
-	Outages  []string // the services that may be unavailable while a node is drained, as the user has accepted
-	// Expected holds, as "service=instances", what must run again before the current node is done.
+	Outages  []string // the services that the user allows to be unavailable while a node is drained
+	// Expected lists the services that must be running again before the current node is done, as "service=instances".
 	Expected []string
 }
 
@@ -63,7 +63,7 @@ type RebootNode struct {
 	Name   string
 	Phase  RebootPhase
 	BootID string // the kernel's boot ID before the reboot
-	// OwnStandby is true while the node is in a standby that the job has set.
+	// OwnStandby is true while the node is in standby because the job put it there.
 	OwnStandby bool
 }
 

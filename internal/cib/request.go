@@ -41,9 +41,9 @@ type Request struct {
 	// Command is the user's command line with secrets masked. Reason is the reason that the user gave.
 	Command string `json:"command,omitempty"`
 	Reason  string `json:"reason,omitempty"`
-	// Invocation is the same in all requests that one run of a command makes.
+	// Invocation identifies one run of a command. All requests from that run have the same value.
 	Invocation string `json:"invocation,omitempty"`
-	// Undoes lists the IDs of the changes that the request reverts. It is recorded in Edit of package status/history.
+	// Undoes lists the IDs of the changes that the request reverts. It is recorded in the history as part of an Edit.
 	Undoes []string `json:"undoes,omitzero"`
 	// As is the user whose ACLs restrict the request. It is nil for the cluster's own requests.
 	As *Caller `json:"as,omitempty"`
@@ -59,8 +59,8 @@ type Request struct {
 	Ops  []Op   `json:"ops"`
 	// Dampen, if set, delays a node attribute change so that it can be combined with later ones.
 	Dampen *Dampen `json:"dampen,omitempty"`
-	// Reboot, if set, replaces the record of the rolling reboot. Only gpcsd may set it. The API refuses a client's
-	// request that does.
+	// Reboot, if set, replaces the record of the rolling reboot. Only gpcsd may set it. The API refuses a client
+	// request that has it set.
 	Reboot *RebootJob `json:"reboot,omitempty"`
 }
 

@@ -74,7 +74,7 @@ func (d *Document) deleteShared(path string) bool {
 			return false
 		}
 	}
-	for _, position := range slices.Backward(positions) { // in this order, the remaining positions stay valid
+	for _, position := range slices.Backward(positions) { // delete in reverse order, so that the remaining positions stay valid
 		d.deleteAt(position)
 	}
 	return true

@@ -28,7 +28,7 @@ func newACL() *subcommand.Command {
 func newACLConfig() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "config",
-		Summary:    "Show the ACL roles and the users and groups that have them.",
+		Summary:    "Show the ACL roles and their assignments to users and groups.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{""},
 		Permission: subcommand.Read,

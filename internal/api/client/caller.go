@@ -18,8 +18,8 @@ import (
 // This file defines how gpcsd and the CLI name the user on whose behalf they act, in cookies and in the environment.
 //
 // The pcs format, CIB_user with a space-separated CIB_user_groups, cannot represent every name. gpcs therefore adds its
-// own format, which can represent any name and takes precedence. If the pcs format would alter a name, it is set to
-// placeholderUser without groups. A receiver that knows only the pcs format then sees a user without permissions.
+// own format, which can represent any name and takes precedence. If the pcs format would alter a name, CIB_user is
+// set to placeholderUser without groups. A receiver that knows only the pcs format then sees a user without permissions.
 const (
 	cookieCaller = "gpcs_caller"
 	cookieUser   = "CIB_user"

@@ -64,7 +64,8 @@ func (t *Target) Login(ctx context.Context, user, password string) (token string
 	return text, nil
 }
 
-// call sends a request to the native gpcs API. It encodes in and decodes the response into out. Both may be nil.
+// call sends a request to the native gpcs API. It encodes the argument in as the request body, and decodes the
+// response into out. Both may be nil.
 func (t *Target) call(ctx context.Context, method, path string, timeout time.Duration, in, out any) error {
 	r := request{method: method, path: path, timeout: timeout}
 	if in != nil {
@@ -151,7 +152,7 @@ func (t *Target) State(ctx context.Context) (api.State, error) {
 	return s, err
 }
 
-// RequestHeartbeat requests a prompt heartbeat from a member. Later calls of State show the result in Member.SilentMS.
+// RequestHeartbeat asks a member to send a heartbeat now. Later calls of State show the result in Member.SilentMS.
 func (t *Target) RequestHeartbeat(ctx context.Context, node string) error {
 	return t.call(ctx, http.MethodGet, api.PathState+"?probe="+url.QueryEscape(node), 0, nil, &api.State{})
 }

@@ -16,7 +16,7 @@ func (t *Target) Facts(ctx context.Context) (*api.NodeFacts, error) {
 	return &facts, nil
 }
 
-// Probe makes the node test its network.
+// Probe makes the node run the network tests of "pcs doctor" and returns the results.
 func (t *Target) Probe(ctx context.Context, r api.ProbeRequest) (*api.ProbeResult, error) {
 	var result api.ProbeResult
 	if err := t.call(ctx, http.MethodPost, api.PathDoctorProbe, 0, r, &result); err != nil {

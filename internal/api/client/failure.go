@@ -62,7 +62,7 @@ func (f *Failure) Error() string {
 	return fmt.Sprintf("Unable to connect to %s (%s)", f.Node, f.Reason)
 }
 
-// Legacy formats the failure as pcs's older commands do, such as cluster start, stop, enable and sync. These commands
+// Legacy formats the failure like pcs's older commands, such as cluster start, stop, enable and sync. These commands
 // print the node name before the message.
 func (f *Failure) Legacy() string {
 	if f.interrupted() {
@@ -137,7 +137,7 @@ func diagnose(node, addr string, port int, timeout time.Duration, err error) *Fa
 		return set(LayerTimeout, "Operation timed out after %d s: %s accepted the connection but did not respond",
 			int(timeout.Seconds()), where)
 	case errors.As(err, &op) && op.Op == "remote error" && op.Err.Error() == "tls: internal error":
-		// gpcsd rejects the handshake this way.
+		// gpcsd rejects the TLS handshake with this error while its management API is stopped.
 		return set(LayerPort, "connection to %s refused: the management API is stopped; on %s run 'systemctl start pcsd'", where, node)
 	case errors.As(err, &record):
 		return set(LayerTLS, "TLS failed: the server at %s is neither gpcsd nor pcsd", where)

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/api"
 )
 
-// RebootHosts returns what a rolling reboot needs to know about each member.
+// RebootHosts returns the state of each member's host, for planning a rolling reboot.
 func (t *Target) RebootHosts(ctx context.Context) (hosts []api.RebootHost, err error) {
 	err = t.call(ctx, http.MethodGet, api.PathRebootHosts, 0, nil, &hosts)
 	return hosts, err

@@ -18,7 +18,7 @@ func (e TooLargeError) Error() string {
 	return fmt.Sprintf("larger than the limit of %d bytes", e.Limit)
 }
 
-// ReadAll is io.ReadAll for at most limit bytes. It returns a TooLargeError if there are more.
+// ReadAll is like io.ReadAll, but returns a TooLargeError if r has more than limit bytes.
 func ReadAll(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if int64(len(data)) > limit {
@@ -27,7 +27,7 @@ func ReadAll(r io.Reader, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// ReadFile is os.ReadFile for at most limit bytes. A larger file gives a *fs.PathError that wraps a TooLargeError.
+// ReadFile is like os.ReadFile, but returns a *fs.PathError that wraps a TooLargeError if the file exceeds limit bytes.
 func ReadFile(name string, limit int64) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {

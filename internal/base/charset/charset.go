@@ -38,7 +38,7 @@ func XML(data []byte) ([]byte, error) {
 			return nil, fmt.Errorf("line 1: unknown encoding %q. Save the file as UTF-8", name)
 		}
 		if known, _ := htmlindex.Name(e); strings.HasPrefix(known, "utf-16") {
-			// The declaration was readable as ASCII, so the file has been converted without updating it.
+			// The declaration is readable as ASCII, so it is stale: the file has already been converted from UTF-16.
 			e = encoding.Nop
 		}
 		if rest, err = e.NewDecoder().Bytes(rest); err != nil {

@@ -16,7 +16,7 @@ type conn struct {
 	answered atomic.Bool
 	evicted  atomic.Bool
 
-	// pool is nil once the connection is closed, evicted or protected. It never gets another pool after that.
+	// pool becomes nil when the connection is closed, evicted or protected, and then stays nil.
 	pool *pool
 	key  string // the connection's source, or its user between Hold and Release
 }
@@ -92,7 +92,7 @@ func Protect(c net.Conn) {
 }
 
 // Hold shields a connection from eviction until Release is called, and counts it against the quota of a user.
-// If that quota is exhausted, the connection goes on counting as unauthenticated.
+// If that quota is exhausted, the connection still counts as unauthenticated.
 func Hold(c net.Conn, user string, superuser bool) {
 	limited := find(c)
 	if limited == nil {

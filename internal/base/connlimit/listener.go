@@ -98,9 +98,8 @@ func (l *Listener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// demote moves c to the pool to, which holds unauthenticated connections. It does nothing unless c is in one of the
-// pools in from.
-// It evicts another connection if the pool is full.
+// demote moves c to a pool of unauthenticated connections, and evicts another connection if that pool is full. It does
+// nothing unless c is currently in one of the pools listed in from.
 func (l *Listener) demote(c *conn, to *pool, from ...*pool) {
 	l.mu.Lock()
 	if c.pool == to || !slices.Contains(from, c.pool) {

@@ -21,7 +21,7 @@ const (
 // processBuffer holds the entries of all loggers that New has returned.
 var processBuffer = &buffer{limit: maxBufferedBytes}
 
-// Flush waits until all entries are written, for at most one second. It reports whether they were.
+// Flush waits up to one second for the buffered log entries to be written, and reports whether all were written.
 // Call it before the process exits.
 func Flush() bool { return processBuffer.flush(flushTimeout) }
 
@@ -89,7 +89,7 @@ func (b *buffer) drain() {
 	b.drained = nil
 }
 
-// succeedsUnlocked runs write with b.mu released. The caller must hold b.mu.
+// succeedsUnlocked runs write with b.mu released, and reports whether it succeeded. The caller must hold b.mu.
 func (b *buffer) succeedsUnlocked(write func() error) bool {
 	b.mu.Unlock()
 	defer b.mu.Lock()

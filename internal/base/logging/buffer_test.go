@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// gatedWriter blocks until open is closed, and fails its first failures writes.
+// gatedWriter blocks until the channel open is closed. The field failures is the number of initial writes that fail.
 type gatedWriter struct {
 	open     chan struct{}
 	failures int

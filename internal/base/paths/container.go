@@ -6,8 +6,8 @@ const (
 	ToolProgram   = "/usr/sbin/gpcs"
 )
 
-// HostAgents is where the host's OCF agents and their libraries are mounted in such a container, in addition to those
-// of the image.
+// HostAgents is where the host's OCF agents and their libraries are mounted in a container that runs the remote node
+// daemon. They are available in addition to the agents of the image.
 const HostAgents = "/usr/libexec/gpcs/ocf"
 
 // InitEnvironment returns the path of the environment file for the daemon that runs as process 1 in a container.

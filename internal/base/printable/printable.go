@@ -1,5 +1,5 @@
-// Package printable escapes the characters with which text from users and agents could control a terminal or disguise
-// itself: C0 and C1 control characters, Unicode line separators, and bidirectional embeddings, overrides and isolates.
+// Package printable escapes the characters in text from users and agents that could control a terminal or spoof
+// output: C0 and C1 control characters, Unicode line separators, and bidirectional embeddings, overrides and isolates.
 //
 // Writer filters all output, but it must pass line breaks through. Code that prints one record per line therefore also
 // calls Line.

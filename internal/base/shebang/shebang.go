@@ -39,7 +39,7 @@ func firstLine(path string) []byte {
 		return nil
 	}
 	defer f.Close()
-	head := make([]byte, 256) // the kernel reads the same amount
+	head := make([]byte, 256) // the kernel also reads only this many bytes of a #! line
 	n, err := io.ReadFull(f, head)
 	if n == 0 || err != nil && err != io.ErrUnexpectedEOF {
 		return nil

@@ -1,4 +1,4 @@
-// Package sourceaddr keeps outgoing TCP connections off virtual IPs.
+// Package sourceaddr prevents outgoing TCP connections from using a virtual IP as their source address.
 //
 // The kernel prefers a virtual IP as the source address if a route names it (IPsrcaddr, Route) or, with IPv6,
 // if it is the closest match for the destination. Such a connection hangs when the virtual IP moves to another node.

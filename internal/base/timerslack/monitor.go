@@ -29,8 +29,8 @@ const (
 // normalSlack is the timer slack of the process before SlowMonitor was called, or nil if it never was.
 var normalSlack atomic.Pointer[string]
 
-// Start starts a command with the normal timer slack. The calling thread may have inherited the monitor's, and a service
-// that an agent starts would keep it for ever.
+// Start starts a command with the normal timer slack. The calling thread may have inherited the larger slack of the
+// runtime's monitor thread, and a service that an agent starts would keep that slack permanently.
 func Start(cmd *exec.Cmd) error {
 	if normal := normalSlack.Load(); normal != nil {
 		runtime.LockOSThread()

@@ -24,7 +24,7 @@ func (p Pairs) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// UnmarshalJSON reads what MarshalJSON wrote and keeps the order. An empty object yields nil.
+// UnmarshalJSON decodes a JSON object into pairs, keeping their order. An empty object yields nil.
 func (p *Pairs) UnmarshalJSON(data []byte) error {
 	var values map[string]string
 	if err := json.Unmarshal(data, &values); err != nil {

@@ -20,7 +20,7 @@ type Removal struct {
 }
 
 type reference struct {
-	from, to *cib.Element // to is deleted, and from remains
+	from, to *cib.Element // the remaining element that has the reference, and its deleted target
 	cut      *cib.Element // child of from that holds the reference, or nil if there is none
 }
 

@@ -46,7 +46,7 @@ func (c *Cluster) RawFailCount(r *Resource, n *Node) (count int, lastFailure int
 }
 
 func (c *Cluster) failCount(r *Resource, n *Node, effective bool, h *cib.HistoryEntry) (count int, last int64) {
-	if len(n.failures) == 0 { // the scheduler asks for each pair of resource and node
+	if len(n.failures) == 0 { // fast path: the scheduler calls this for every resource on every node
 		return 0, 0
 	}
 	name := r.NameInHistory()

@@ -78,7 +78,7 @@ func (r *Resource) Unfences() bool {
 	return r.Kind == Primitive && r.IsFenceDevice && strings.EqualFold(r.Meta.Get("provides"), "unfencing")
 }
 
-// Within reports whether r is other or one of its descendants.
+// Within reports whether r is the same resource as other, or a descendant of other.
 func (r *Resource) Within(other *Resource) bool {
 	for ; r != nil; r = r.Parent {
 		if r == other {

@@ -25,7 +25,7 @@ func notDigit(r rune) bool { return r < '0' || r > '9' }
 func (c *Cluster) findForHistory(n *Node, id string) *Resource {
 	r := c.rscByID[id]
 	if r != nil && r.Kind != Primitive {
-		return nil // the ID belonged to a primitive when the operation ran
+		return nil // the ID now names a non-primitive, but it was a primitive when the operation ran
 	}
 	if r == nil {
 		// Only old Pacemaker versions record instance numbers for anonymous clones.

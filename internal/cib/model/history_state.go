@@ -256,7 +256,7 @@ func (s *stateReader) success(h *cib.HistoryEntry, exit int) {
 	}
 }
 
-// clearFailure resets the response to earlier failures, if a later success resolves them.
+// clearFailure cancels the on-fail response to earlier failures, if a later success resolves them.
 func (s *stateReader) clearFailure() {
 	switch s.onFail {
 	case onFailBlock, onFailIgnore, onFailDemote, onFailRestart, onFailRestartContainer:

@@ -121,7 +121,7 @@ type Resource struct {
 
 	Maintenance    bool
 	FailureIgnored bool // failed with on-fail=ignore
-	Removed        bool // in the history, no longer in the configuration ("orphaned")
+	Removed        bool // still in the history but no longer configured ("orphaned")
 	Unique         bool // false for an anonymous clone and its descendants
 	Promotable     bool // promotable clone or part of one
 	Notify         bool
@@ -158,7 +158,7 @@ type Resource struct {
 	MigrationSource    *Node
 	StopUnexpected     bool
 	Allowed            NodeTable   // node table before constraints are applied
-	Known              []bool      // by Node.Index: the state on that node is known
+	Known              []bool      // by Node.Index: whether the resource's state on that node is known
 	Fillers            []*Resource // resources that this one launches
 	Utilization        option.Values
 	params             []nodeParams   // cache for Params
@@ -282,8 +282,8 @@ func (c *Cluster) DC() *Node {
 	return nil
 }
 
-// Top returns the outermost ancestor of r, or r itself if it has none. It stops below a bundle, so each direct child of
-// a bundle is its own top.
+// Top returns the outermost ancestor of r, or r itself if it has none. A bundle does not count as an ancestor, so
+// for a direct child of a bundle, Top returns that child.
 func (r *Resource) Top() *Resource {
 	for r.Parent != nil && r.Parent.Kind != Bundle {
 		r = r.Parent
@@ -351,5 +351,5 @@ func Amount(s string) int {
 	return n
 }
 
-// Considered reports whether n is in the node table of r before constraints are applied.
+// Considered reports whether n is a candidate node for r (in r.Allowed) before constraints are applied.
 func (r *Resource) Considered(n *Node) bool { return r.Allowed[n.Index].In }

@@ -113,7 +113,7 @@ func (c *Cluster) OpMeta(r *Resource, n *Node, task string, interval int64, op *
 	return v
 }
 
-// probeTimeout sets the timeout of a probe that has none to the timeout of the most frequent monitor.
+// probeTimeout gives a probe the timeout of the most frequent monitor, unless the probe has its own timeout.
 func (c *Cluster) probeTimeout(v *option.Values, r *Resource, env *ruleEnv) {
 	if _, ok := v.Lookup("timeout"); ok {
 		return

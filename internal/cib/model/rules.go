@@ -80,8 +80,8 @@ func (c *Cluster) NodeAttribute(n *Node, name string) (string, bool) {
 // recheck records a Unix time at which the model may change even if the CIB does not.
 func (c *Cluster) recheck(t int64) { c.RecheckBy = EarlierRecheck(c.RecheckBy, t, c.Now) }
 
-// EarlierRecheck returns the earlier of the recheck times by and t. It ignores t if t is not after now. A value of 0
-// for by means that no recheck is due.
+// EarlierRecheck returns the earlier of two recheck times. by is the current recheck time, or 0 if no recheck is due.
+// t is the new candidate, and is ignored unless it is after now.
 func EarlierRecheck(by, t, now int64) int64 {
 	if t > now && (by == 0 || t < by) {
 		return t

@@ -128,7 +128,7 @@ func (l *locationReader) readRule(e *cib.Element, r *Resource, mode Discovery, m
 func (c *Cluster) HoldsUntil(e *cib.Element, r *Resource, n *Node) int64 {
 	for _, d := range rule.DateExpressions(e) {
 		if spec := d.SelectElement("date_spec"); spec != nil && (spec.SelectAttr("seconds") != nil || spec.SelectAttr("minutes") != nil) {
-			return 0 // the hourly checks below would miss such changes
+			return 0 // the hourly checks below would miss changes within an hour
 		}
 	}
 	const hour = 3600

@@ -39,7 +39,7 @@ func (c *Cluster) unpackRemoteNodes(list []*cib.Element) {
 			if isRemoteAgent(e) {
 				id := cib.Value(e, "id")
 				n := c.addNode(id, id, RemoteNode, nil)
-				// Like a cluster node, a remote node is unclean until it has been seen.
+				// Like a cluster node, a remote node is unclean until its state is known.
 				n.Kind, n.Unclean = RemoteNode, c.Config.Fencing && c.Config.StartupFencing
 			} else if guest := guestName(e); guest != "" {
 				c.addNode(guest, guest, GuestNode, nil).Kind = GuestNode

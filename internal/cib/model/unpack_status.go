@@ -190,7 +190,7 @@ func (c *Cluster) remoteAttributes(n *Node, state *cib.Element) {
 	c.transientAttributes(n)
 	n.ShuttingDown = n.ShuttingDown || n.ShutdownRequested()
 	if n.Connection != nil && !n.Connection.Managed {
-		n.Maintenance = true // resources behind an unmanaged connection are not managed either
+		n.Maintenance = true // if the connection is unmanaged, so are the resources on its node
 	}
 	inMaintenance, _ := value.Int(cib.Value(state, "node_in_maintenance"))
 	n.RemoteMaintenance = inMaintenance != 0

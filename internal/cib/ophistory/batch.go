@@ -80,7 +80,7 @@ func Batch(doc *cib.Document, n Node, batch []Result, agent func(Op) Agent, nowS
 // DC normally finds results in the CIB. It needs these keys for results that leave no entry, or whose entry is
 // overwritten before the DC reads it.
 //
-// The result also includes the probes that a node runs by itself for its operation record. Such a probe has a non-zero
+// The result also includes the probes that a node runs on its own to build its operation record. Such a probe has a non-zero
 // action number in its key and is recorded as pending, so the DC waits for it.
 func FinishedKeys(batch []Result) (keys []string) {
 	for _, r := range batch {

@@ -11,12 +11,12 @@ type Command struct {
 	View   uint64        `json:"view"` // counter of the view in which the DC scheduled the action
 	Key    string        `json:"key"`  // transition key
 	Action *graph.Action `json:"action"`
-	// Backlog allows the node to delay a successful result, if it tells the DC when the agent has exited. A DC of an
-	// older release never sets it.
+	// Backlog allows the node to delay submitting a successful result, provided that it notifies the DC when the agent
+	// exits. A DC of an older release never sets it.
 	Backlog bool `json:"backlog,omitempty"`
 }
 
-// Disposition is what a node must do with a command.
+// Disposition is the way a node must handle a Command from the DC, such as executing or refusing it.
 type Disposition int
 
 const (

@@ -101,7 +101,7 @@ type Outcome struct {
 	Reason string // exit reason: one human-readable line
 	Stdout string // tail of the agent's output, kept for failures
 	Stderr string
-	// ConnectionChange is the effect of an action on a connection resource on its remote node.
+	// ConnectionChange says whether this action on a connection resource made the remote node join or leave.
 	ConnectionChange ConnectionChange `json:"Standing"`
 	// StartState is the state that a joining remote node requests: "online", "standby", or "" to keep its previous
 	// state.

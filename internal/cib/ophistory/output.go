@@ -71,7 +71,7 @@ func OutputChanges(doc *cib.Document, n Node, r Result, lines []string) []cib.Op
 	return []cib.Op{cib.SetFailureOutput(n.ID, r.Op.Rsc.ID, Record(n.Name, r, Agent{})[0], lines)}
 }
 
-// IsFault reports whether the result is a real failure, as defined by the function IsFault.
+// IsFault reports whether the result is a real failure, and not just a probe that found an unexpected but healthy state.
 func (r Result) IsFault() bool {
 	return r.Record == nil && r.Op.Operation != Cancel && r.Op.Operation != Delete && r.Failed() &&
 		IsFault(&cib.HistoryEntry{Task: r.Op.Operation, IntervalMS: r.Op.IntervalMS, ExitStatus: r.RC, ExecStatus: r.Status})

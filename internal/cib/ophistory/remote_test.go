@@ -75,8 +75,8 @@ func TestChanges_RemoteIncarnationsIncrease(t *testing.T) {
 	}
 }
 
-// If nothing happened on a remote node while it was disconnected, its history is kept and it is not probed again. In
-// any doubt, the history is erased.
+// If nothing happened on a remote node while it was disconnected, its history is kept and it is not probed again. If
+// that is uncertain, the history is erased.
 func TestBatch_KeepsCompleteRemoteHistory(t *testing.T) {
 	const status = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources/>
 <constraints/></configuration><status><node_state id="r1" uname="r1" remote_node="true" in_ccm="true" daemon="ab"><lrm id="r1"><lrm_resources>

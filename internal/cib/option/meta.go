@@ -18,7 +18,7 @@ func MetaAttributes() []Property {
 		{Name: "resource-stickiness", Type: "score", Summary: "Score added to the node on which the resource is running",
 			Description: "How strongly the resource prefers to stay on its current node. The default is 1 for clone instances and 0 for other resources."},
 		{Name: "requires", Type: "select", Values: []string{"nothing", "quorum", "fencing", "unfencing"}, Summary: "Condition for starting the resource",
-			Description: "With nothing, the resource can always start. With quorum, it needs quorum. With fencing, failed nodes must also have been fenced. With unfencing, its own node must also have been unfenced."},
+			Description: "'nothing' lets the resource always start. 'quorum' requires quorum. 'fencing' also requires that failed nodes have been fenced. 'unfencing' also requires that the resource's own node has been unfenced."},
 		{Name: "migration-threshold", Type: "score", Default: "INFINITY", Summary: "Number of failures on a node before the resource moves",
 			Description: "After this many failures on a node, the resource cannot run there until the failures are cleaned up."},
 		{Name: "failure-timeout", Type: "duration", Default: "0", Summary: "Time after which a failure expires",

@@ -11,11 +11,11 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// maxReasonLength limits the characters of a reason that a record stores. The history has the whole text.
+// maxReasonLength is the maximum number of characters of a reason that a Record stores. The history has the whole text.
 const maxReasonLength = 200
 
-// Apply is like option.Apply, but also maintains the records. It discards whatever the request's operations did to the
-// records, drops the records of overrides that the request has changed, and runs its cib.Expire operations.
+// Apply is like option.Apply, but also maintains the expiry records. It discards direct edits to the records, drops the
+// records of overrides that the request has changed, and runs the request's cib.Expire operations.
 func Apply(doc *cib.Document, r cib.Request, now time.Time) (*cib.Document, error) {
 	ops, expiries, err := cib.SplitExpiries(r.Ops)
 	if err != nil {
@@ -30,7 +30,7 @@ func Apply(doc *cib.Document, r cib.Request, now time.Time) (*cib.Document, erro
 	if len(expiries) == 0 && sameSection(doc, next) && (sameEpoch || sectionOf(doc) == nil) {
 		return next, nil
 	}
-	next = next.Copy() // it may be doc, or share elements with it
+	next = next.Copy() // next may be doc itself, or share elements with doc
 	if sameEpoch {
 		v := doc.Version()
 		next.SetVersion(cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch + 1})
@@ -52,7 +52,7 @@ func Apply(doc *cib.Document, r cib.Request, now time.Time) (*cib.Document, erro
 // nextRecords returns the records for next, which is the result of applying r to doc.
 func nextRecords(doc, next *cib.Document, r cib.Request, expiries []cib.Expiry, now time.Time) ([]Record, error) {
 	existing := Records(doc)
-	// An extension keeps the values from before the first change.
+	// If an override is being extended, it must still restore the values from before it was first set.
 	earlier, config := &configuration{doc: Ended(doc, existing...)}, &configuration{doc: next}
 	var records, changed []Record
 	for _, record := range existing {
@@ -85,7 +85,7 @@ func nextRecords(doc, next *cib.Document, r cib.Request, expiries []cib.Expiry, 
 	return records, nil
 }
 
-// newRecord returns the record that turns the override in config back into its state in earlier.
+// newRecord returns the expiry record for an override that is set in config. The values to restore come from earlier.
 func newRecord(earlier, config *configuration, x cib.Expiry, now time.Time) (Record, error) {
 	r := Record{OverrideTarget: x.OverrideTarget, Change: config.doc.Version().Epoch, Duration: value.Seconds(x.Seconds)}
 	r.Until = now.Add(r.Duration)
@@ -99,7 +99,7 @@ func newRecord(earlier, config *configuration, x cib.Expiry, now time.Time) (Rec
 		}
 	}
 	if before.impose() || !r.retain(config) {
-		return r, fmt.Errorf("%w: the %s cannot expire, because this change does not begin it", cib.ErrInvalid, Describe(x.OverrideTarget))
+		return r, fmt.Errorf("%w: the %s cannot expire, because this change does not put it into effect", cib.ErrInvalid, Describe(x.OverrideTarget))
 	}
 	return r, nil
 }
@@ -109,7 +109,7 @@ func xmlText(text string) string {
 	return string(runes[:min(len(runes), maxReasonLength)])
 }
 
-// store replaces the records in doc.
+// store replaces the expiry records in the status section of doc.
 func store(doc *cib.Document, records []Record) {
 	status := doc.Section("status")
 	at := len(status.Child)

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/model"
 )
 
-// Current is like Records, but also sets the field Hold.
+// Current is like Records, but also sets Record.Hold for the overrides that must not end yet.
 func Current(doc *cib.Document, now time.Time) []Record {
 	records := Records(doc)
 	setHolds(doc, records, now)
@@ -54,8 +54,8 @@ func setHolds(doc *cib.Document, records []Record, now time.Time) {
 	}
 }
 
-// stranded is an unmanaged resource that a node left running when it stopped its cluster services. A lost node does not
-// count, because the cluster must be able to fence it.
+// stranded is an unmanaged resource that a node left running when it stopped its cluster services. Lost nodes are
+// excluded, because the cluster must be able to fence it.
 type stranded struct{ resource, node string }
 
 func strandedResources(doc *cib.Document, now time.Time) (list []stranded, err error) {

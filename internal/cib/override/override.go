@@ -32,11 +32,11 @@ type Record struct {
 	User, Reason string
 	// Change is the epoch at which the expiry was set or last extended.
 	Change int64
-	// Duration is the time from that change to Until.
+	// Duration is the time from when the expiry was set or last extended to Until.
 	Duration time.Duration
 	// Until is the time of the expiry, by the clock of the DC that accepted the change.
 	Until time.Time
-	// Hold, if not empty, is the condition without which the override does not end. Only Current sets it.
+	// Hold, if not empty, describes a condition that must be met before the override can end. Only Current sets it.
 	Hold string
 	// settings holds the values that the override has changed.
 	settings []setting
@@ -79,7 +79,8 @@ func Records(doc *cib.Document) []Record {
 	return records
 }
 
-// retain drops the settings of r that have been changed since, and reports whether the override is still in effect.
+// retain drops the settings of r that were changed after the override was set, and reports whether the override is
+// still in effect.
 func (r *Record) retain(config *configuration) bool {
 	current := config.values(r.OverrideTarget)
 	r.settings = slices.DeleteFunc(slices.Clone(r.settings), func(s setting) bool {
@@ -124,7 +125,7 @@ func sectionFor(records []Record) *cib.Element {
 	if len(records) == 0 {
 		return nil
 	}
-	section := cib.NewElement(Tag, "id", "gpcs:"+Tag) // the colon keeps these IDs apart from those of the configuration
+	section := cib.NewElement(Tag, "id", "gpcs:"+Tag) // the colon prevents a clash with configuration IDs
 	for i, r := range records {
 		id := fmt.Sprintf("gpcs:override-%d", i+1)
 		e := cib.NewElement("override", "id", id, "kind", r.Kind, "change", strconv.FormatInt(r.Change, 10),

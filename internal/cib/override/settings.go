@@ -15,7 +15,7 @@ type setting struct {
 	existed       bool // false if the value was not set before
 }
 
-// configValue is a place in the configuration that an override may change.
+// configValue is an nvpair, operation attribute or constraint that an override may change.
 type configValue struct {
 	element *cib.Element
 	text    string
@@ -39,7 +39,7 @@ type configuration struct {
 	resources map[string]*cib.Element // by ID; built on first use
 }
 
-// values returns the places that an override of t may change. An expiry never touches anything else.
+// values returns the configuration values that an override of t may change. An expiry never changes anything else.
 func (c *configuration) values(t cib.OverrideTarget) configValues {
 	switch t.Kind {
 	case Standby, NodeMaintenance:
@@ -77,8 +77,8 @@ func children(parent *cib.Element, tag string) []*cib.Element {
 	return parent.SelectElements(tag)
 }
 
-// pairs returns the nvpairs with a name in the sets of owner, which may be nil. A set with a rule applies only at
-// times, so its values do not count as an override.
+// pairs returns the nvpairs with the given name in the sets of owner, which may be nil. A set with a rule applies only
+// conditionally, so its values do not count as an override.
 func pairs(owner *cib.Element, setTag, name string, imposes func(string) bool) configValues {
 	var values configValues
 	for _, set := range children(owner, setTag) {
@@ -116,7 +116,7 @@ func ban(doc *cib.Document, t cib.OverrideTarget) configValues {
 	return nil
 }
 
-// restore gives the settings of r their earlier values. r must be one of the Records of the configuration.
+// restore resets the settings of r to their values from before the override. r must be one of the Records of c.doc.
 func (c *configuration) restore(r Record) {
 	current := c.values(r.OverrideTarget)
 	for _, s := range r.settings {
@@ -144,7 +144,7 @@ func Ended(doc *cib.Document, records ...Record) *cib.Document {
 	return config.doc
 }
 
-// Permanent returns those of the targets whose override is in effect in doc and would not end with an expiry.
+// Permanent returns the targets whose override is in effect in doc and would not be ended by any expiry.
 func Permanent(doc *cib.Document, targets []cib.OverrideTarget) []cib.OverrideTarget {
 	config := &configuration{doc: Ended(doc, Records(doc)...)}
 	return slices.DeleteFunc(slices.Clone(targets), func(t cib.OverrideTarget) bool { return !config.values(t).impose() })

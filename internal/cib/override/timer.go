@@ -14,7 +14,7 @@ type Timer struct {
 	deadlines map[timerKey]time.Duration // on the monotonic clock
 }
 
-// timerKey identifies one expiry. An extension has a new key.
+// timerKey identifies one expiry. Extending an override gives it a new key.
 type timerKey struct {
 	cib.OverrideTarget
 	change int64
@@ -53,8 +53,8 @@ func (t *Timer) Next() (deadline time.Duration, exists bool) {
 }
 
 // EndRequest returns the request that ends the overdue overrides of one change, so that the history can name that
-// change and its user. It returns false if no override of doc is overdue, or all of those are held. The request fails
-// with cib.ErrConflict if the configuration or an expiry changes first.
+// change and its user. It returns false if no override of doc is overdue, or if every overdue one has Hold set. The
+// request fails with cib.ErrConflict if the configuration or an expiry changes first.
 func (t *Timer) EndRequest(doc *cib.Document, wall time.Time, monotonic time.Duration) (cib.Request, bool) {
 	var due []Record
 	for _, r := range Current(doc, wall) {

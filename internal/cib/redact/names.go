@@ -17,8 +17,8 @@ var (
 	ordinaryWords = []string{"bypass", "compass", "encompass", "surpass", "trespass", "overpass", "underpass", "multipass",
 		"lowpass", "highpass", "bandpass"}
 
-	// publicSuffixes lists the suffixes of parameters that name a file or program with a secret, and are not secret
-	// themselves.
+	// publicSuffixes lists the suffixes of parameters whose value is the path of a file or program that provides a secret.
+	// The path itself is not secret.
 	publicSuffixes = []string{"script", "file", "_path", "_dir"}
 	// stateSuffixes lists the suffixes of the node attributes in which database agents publish their state. These names
 	// contain an arbitrary resource ID.

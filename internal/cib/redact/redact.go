@@ -97,7 +97,7 @@ func (s *Secrets) LearnParameter(name, value string) {
 	s.learn(value, inValue)
 }
 
-// Learn adds the secrets that a file or log contains in assignments and URLs.
+// Learn scans the text of a file or log, and adds the secrets found in its assignments and URLs.
 func (s *Secrets) Learn(text []byte) { s.learn(string(text), inFile) }
 
 func (s *Secrets) learn(text string, mode scanMode) {

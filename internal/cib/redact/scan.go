@@ -137,7 +137,7 @@ func (sc scanner) userInfo(i int) match {
 // urlQueryNames lists the parameter names that indicate a secret only in a URL query.
 var urlQueryNames = []string{"key", "sig", "signature", "auth", "code"}
 
-// assignment handles name=value, "name": "value" and name: value.
+// assignment returns the secret, if any, in name=value, "name": "value" or name: value.
 func (sc scanner) assignment(start, end int) match {
 	name, i := sc.text[start:end], end
 	quoted := isOneOf(sc.at(start-1), `"'`) && sc.at(sc.skip(i, `\`)) == sc.at(start-1)
@@ -177,7 +177,7 @@ func (sc scanner) assignment(start, end int) match {
 	return match{}
 }
 
-// nvpair handles name="passwd" value="..." in XML. i is the position of the quoted name.
+// nvpair returns the secret, if any, in XML such as name="passwd" value="...". i is the position of the quoted name.
 func (sc scanner) nvpair(i int) match {
 	quote := sc.skip(i, `\`)
 	if !isOneOf(sc.at(quote), `"'`) {
@@ -191,7 +191,7 @@ func (sc scanner) nvpair(i int) match {
 	return sc.value(next + len("value="))
 }
 
-// option handles --password VALUE, curl's --user name:password and MySQL's -pPASSWORD.
+// option returns the secret, if any, in --password VALUE, curl's --user name:password and MySQL's -pPASSWORD.
 func (sc scanner) option(start, end int) match {
 	name, next := sc.text[start:end], sc.skip(end, " \t")
 	if sc.mode == inValue && strings.HasPrefix(name, "-p") && isAttachedPassword(sc.word(start+2)) {

@@ -7,8 +7,8 @@ import (
 	"gpcs/internal/cib"
 )
 
-// The functions in this file update the node_state of a remote node. Unlike that of a member, it has no crmd or join
-// attribute.
+// The functions in this file update the node_state of a remote node. Unlike a member's node_state, it has no crmd or
+// join attribute.
 
 // Joined returns the operations that mark a remote node as connected and clear its resource history, so that its
 // resources are probed again. now is the Unix time that becomes its incarnation. The node's transient attributes are
@@ -58,7 +58,7 @@ func NextIncarnation(doc *cib.Document, node string, now int64) int64 {
 }
 
 // Left returns the operations that record that the cluster disconnected from a node at the Unix time now. If the node
-// had not yet reported any probe results, its state is as unknown as before the connection, so its node_state is
+// had not yet reported any probe results, its state is still unknown, so its node_state is
 // deleted. Resources that it may be running then wait until it is reconnected or fenced.
 func Left(doc *cib.Document, node string, now int64) []cib.Op {
 	if awaitsProbes(doc, node, now) {

@@ -3,8 +3,8 @@ package remotenode
 import "gpcs/internal/cib"
 
 // Without returns a copy of doc without remote and guest nodes, for scheduling on a cluster that cannot use Pacemaker
-// Remote. It returns doc itself if no resource uses Pacemaker Remote. Otherwise, a failing connection would cause its
-// node to be fenced, or its host resource or container to be restarted endlessly.
+// Remote. If those nodes stayed in the CIB, a failing connection would cause its node to be fenced, or its host resource
+// or container to be restarted endlessly. Without returns doc itself if no resource uses Pacemaker Remote.
 //
 // In the copy, the hosts of guest nodes are ordinary resources, and bundles that contained a primitive are unmanaged.
 func Without(doc *cib.Document) *cib.Document {

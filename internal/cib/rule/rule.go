@@ -12,7 +12,7 @@ import (
 type Env struct {
 	Now       int64                                      // Unix time; dates are interpreted in UTC
 	Attribute func(name string) (string, bool)           // looks up a node attribute, including built-in ones such as #uname
-	Reference func(source, name string) (string, bool)   // resolves value-source "param" or "meta"; false uses the literal
+	Reference func(source, name string) (string, bool)   // looks up a "param" or "meta" value; if false, the literal is used
 	Resource  *Resource                                  // for rsc_expression
 	Operation *Operation                                 // for op_expression
 	Match     []string                                   // submatches of rsc-pattern, for %0 to %9

@@ -91,7 +91,7 @@ func lockDir(dir string) (unlock func(), err error) {
 		return nil, errWriteInProgress
 	}
 	return func() {
-		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN) // a child process that is just starting shares the descriptor
+		_ = unix.Flock(int(d.Fd()), unix.LOCK_UN) // unlock explicitly, because a forked child may share the descriptor
 		_ = d.Close()
 	}, nil
 }

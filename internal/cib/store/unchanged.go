@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib/override"
 )
 
-// Each view gives the CIB a new lineage, but usually leaves its configuration as it is. This file lets Save write only
+// Each new membership view changes the CIB's lineage, but usually not its configuration. This file lets Save write only
 // cib.lineage in that case.
 
 // SurvivesRestart reports whether a child of the status section is kept when the daemon starts. The rest of the status
@@ -64,8 +64,8 @@ func (s *Store) rememberCheckpoint(doc *cib.Document) {
 	}
 }
 
-// isCurrent reports whether cib.xml can stand for doc. Its num_updates must not be higher, because a restarted node
-// would then take precedence over the nodes that still have the status.
+// isCurrent reports whether cib.xml already holds everything in doc that matters after a restart. The num_updates of
+// cib.xml must not exceed that of doc, or a restarted node would take precedence over nodes that still have the status.
 func (s *Store) isCurrent(doc *cib.Document) bool {
 	c, v := s.current, doc.Version()
 	if c == nil || v.AdminEpoch != c.version.AdminEpoch || v.Epoch != c.version.Epoch || v.NumUpdates < c.version.NumUpdates {

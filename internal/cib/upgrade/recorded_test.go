@@ -22,7 +22,7 @@ var upgrades = []struct {
 	{"test-3", ".ref-99", upgradeLikePacemaker, 25},
 }
 
-// upgradeLikePacemaker is upgradeTo4 without the one intended difference, which mergeLifetime describes.
+// upgradeLikePacemaker is like upgradeTo4, but omits the one intended difference from Pacemaker; see mergeLifetime.
 func upgradeLikePacemaker(doc *cib.Document) {
 	upgradeTo4(doc)
 	for _, rule := range findAll(doc.Root(), "rule") {

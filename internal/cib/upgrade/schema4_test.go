@@ -57,7 +57,8 @@ func cibWith(schema, properties, nodes, resources, constraints, rest string) str
 		`</constraints>` + rest + `</configuration><status/></cib>`
 }
 
-// Each form must be rewritten on its own, and also if an older gpcs has already labelled the CIB as schema 4.0.
+// Each obsolete construct must be rewritten even if it is the only one in the CIB, and even if an older gpcs has
+// already labelled the CIB as schema 4.0.
 func TestUpgradeSchema_RewritesEachOldForm(t *testing.T) {
 	const (
 		rule     = `<rule id="r1" score="5" role="Promoted"><expression id="e1" attribute="a" operation="defined"/></rule>`

@@ -117,7 +117,7 @@ func UpgradeSchema(doc *cib.Document) (dropped report.List) {
 		from1Or2(doc)
 	}
 	if doc.ViolationsAs(version.NewestSchema) != nil {
-		dropped = upgradeTo4(doc) // as in Pacemaker, a CIB that needs no change also keeps its order
+		dropped = upgradeTo4(doc) // as in Pacemaker, a CIB that needs no change is not reordered either
 	}
 	doc.Root().CreateAttr("validate-with", version.NewestSchema)
 	return dropped

@@ -125,7 +125,7 @@ func newBoothDelete() *subcommand.Command {
 		Synonym: "remove",
 		Summary: "Delete the resources that 'pcs booth create' created.",
 		Options: opt.List{
-			opt.Force.WithHelp("Delete all resources of the instance if there are several, without stopping them " +
+			opt.Force.WithHelp("Delete all resources of the booth instance if there are several, without stopping them " +
 				"first."),
 			opt.File, boothName, opt.NoStop, opt.Future.Ignored(),
 		},
@@ -141,7 +141,7 @@ func newBoothRestart() *subcommand.Command {
 		Use:     "restart",
 		Summary: "Restart the booth resource of this cluster.",
 		Options: opt.List{
-			opt.Force.WithHelp("Restart all resources of the instance if there are several."),
+			opt.Force.WithHelp("Restart all resources of the booth instance if there are several."),
 			boothName,
 		},
 		Examples:   []string{""},

@@ -106,7 +106,7 @@ func boothTicketAdd(_ context.Context, c *console.Call) error {
 		out := b.ValidateAddTicket(c.Args[0], options, c.Has("--force"))
 		if !out.Failed() {
 			b.AddTicket(c.Args[0], options)
-			if !c.Has("--booth-conf") { // the booth daemon does not read the file of --booth-conf
+			if !c.Has("--booth-conf") { // the booth daemon does not read the file given with --booth-conf
 				out = append(out, b.TimingWarnings()...)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 // NewClient returns the command group "pcs client".
 func NewClient() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "client", Summary: "Manage the login to the daemon on this node."},
+	return subcommand.Group(subcommand.Spec{Use: "client", Summary: "Manage authentication with the daemon on this node."},
 		subcommand.New(subcommand.Spec{
 			Use:        "local-auth [<pcsd-port>] [-u <username>] [-p <password>]",
 			Summary:    "Log in to the daemon on this node and store the token.",

@@ -90,7 +90,7 @@ func newClusterStop() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:     "stop [--all | <node>... ] [--request-timeout=<seconds>]",
 		Summary: "Stop cluster services on this node or on the named nodes.",
-		Details: "Their resources are stopped or moved to other nodes first.",
+		Details: "The resources on those nodes are stopped or moved to other nodes first.",
 		Options: opt.List{
 			opt.Wait.WithHelp("Has no effect, because the command always waits."),
 			opt.Pacemaker.WithHelp("Stop only the resource manager on this node."),

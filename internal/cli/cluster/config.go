@@ -19,16 +19,16 @@ import (
 	"gpcs/internal/conf/ignored"
 )
 
-// LibCorosyncConf reads corosync.conf, or the file of --corosync_conf, and saves its contents in c.Base. Its errors
-// imitate those of the commands that pcs implements in pcs.lib.
+// LibCorosyncConf reads corosync.conf, or the file given with --corosync_conf, and saves its contents in c.Base. Its
+// errors imitate those of the commands that pcs implements in pcs.lib.
 func LibCorosyncConf(c *console.Call) (*conf.Corosync, error) {
 	data, parsed, err := command.ReadCorosyncConf(c)
 	c.Base = data
 	return parsed, err
 }
 
-// StoreCorosyncConf writes a changed corosync.conf to the file of --corosync_conf. Without that option, it sends the
-// file to all nodes, which reload it. needsStop is true if the change requires a stopped cluster.
+// StoreCorosyncConf writes a changed corosync.conf to the file given with --corosync_conf. Without that option, it
+// sends the file to all nodes, which reload it. needsStop is true if the change requires a stopped cluster.
 func StoreCorosyncConf(ctx context.Context, c *console.Call, cluster *conf.Corosync, needsStop bool) error {
 	if name, given := c.Value("--corosync_conf"); given {
 		return writeCorosyncConf(c, name, cluster)

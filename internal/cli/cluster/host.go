@@ -22,8 +22,8 @@ func NewHost() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:     "auth (<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
 			Summary: "Log in to hosts and store their tokens.",
-			Details: "The address defaults to the host name. The certificate that a host presents now is pinned: " +
-				"later connections accept no other.",
+			Details: "The address defaults to the host name. The certificate that a host presents now is pinned, " +
+				"and later connections fail if the host presents a different one.",
 			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout, opt.Token},
 			Examples:   []string{"node1 node2 -u hacluster", "node3 addr=192.0.2.13:2224"},
 			Permission: subcommand.Full,
@@ -52,7 +52,8 @@ func changeHosts(ctx context.Context, c *console.Call, add map[string]auth.Host,
 	return nodes.ChangeHosts(ctx, clusterSharingTokens(c), add, remove)
 }
 
-// clusterSharingTokens returns the cluster whose nodes receive changes of known-hosts, or nil for this node alone.
+// clusterSharingTokens returns the cluster whose nodes must receive changes to known-hosts. It returns nil if the
+// changes apply only to this node.
 func clusterSharingTokens(c *console.Call) *conf.Corosync {
 	if c.KeepTokensLocal {
 		return nil

@@ -29,7 +29,7 @@ func newClusterNodeAdd() *subcommand.Command {
 		Use: "add <node name> [addr=<node address>]... [watchdog=<watchdog path>] [device=<SBD device " +
 			"path>]... [--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]",
 		Summary: "Add a node to the cluster.",
-		Details: "Either all nodes receive the new configuration or none. The address defaults to the one given " +
+		Details: "The new configuration is applied to all nodes or to none. The address defaults to the one given " +
 			"to 'pcs host auth'.",
 		Options: opt.List{
 			opt.Force.WithHelp("Add the node even if it already has a cluster configuration, or its address cannot " +
@@ -51,7 +51,7 @@ func newClusterNodeDelete() *subcommand.Command {
 		Use:     "delete <node name> [<node name>]...",
 		Synonym: "remove",
 		Summary: "Remove nodes from the cluster.",
-		Details: "Their resources move to other nodes, and their cluster configuration is deleted.",
+		Details: "The resources on those nodes move to other nodes, and the cluster configuration is deleted from those nodes.",
 		Options: opt.List{
 			opt.Force.WithHelp("Remove the nodes even if the cluster loses quorum, or unmanaged resources keep running on them."),
 			opt.SkipOffline, opt.RequestTimeout,

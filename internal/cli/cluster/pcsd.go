@@ -59,7 +59,7 @@ func pcsdDeauth(_ context.Context, c *console.Call) error {
 func pcsdCertCommands() []*subcommand.Command {
 	accept := subcommand.New(subcommand.Spec{
 		Use:        "accept_token <file>",
-		Summary:    "Accept the token in a file as a login of hacluster.",
+		Summary:    "Read a token from a file and accept it as a login token for hacluster.",
 		Permission: subcommand.Root,
 		Hidden:     true,
 		Run:        pcsdAcceptToken,

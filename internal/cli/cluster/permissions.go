@@ -26,8 +26,8 @@ func newPermissions() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:     "set user|group <name> (read|write|grant|full)...",
 			Summary: "Replace the pcsd permissions of a user or group on all nodes.",
-			Details: "write includes read. grant allows changing permissions and ACLs. full includes the other three. " +
-				"Granting or revoking full needs the full permission.",
+			Details: "'write' includes 'read'. 'grant' allows changing permissions and ACLs. 'full' includes the other three. " +
+				"Only a user who has 'full' can grant or revoke it.",
 			Examples:   []string{"user anna read write", "group operators read"},
 			Permission: subcommand.Grant,
 			Plan:       subcommand.PlanNodes,
@@ -36,7 +36,7 @@ func newPermissions() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "remove user|group <name>",
 			Summary:    "Remove the pcsd permissions of a user or group on all nodes.",
-			Details:    "A user keeps the permissions of the user's groups.",
+			Details:    "A user still has the permissions that are granted to the user's groups.",
 			Examples:   []string{"user anna"},
 			Permission: subcommand.Grant,
 			Plan:       subcommand.PlanNodes,

@@ -189,8 +189,8 @@ func (p *ruleParser) operand(pos int) (*Node, int, bool) {
 	return p.simple(pos)
 }
 
-// simple parses an expression without operators. A node attribute may be named like a keyword, as in "op eq 1". A
-// comparison is therefore preferred to an alternative after which the rule cannot continue.
+// simple parses an expression without operators. A node attribute may be named like a keyword, as in "op eq 1". If
+// the rule cannot continue after a keyword expression, the text is therefore parsed as a comparison instead.
 func (p *ruleParser) simple(pos int) (*Node, int, bool) {
 	for _, read := range []func(int) (*Node, int, bool){
 		p.resource, p.operation, p.definedness, p.spec, p.durationRange, p.dateRange, p.dateCompare,
