@@ -61,7 +61,7 @@ func (w *world) failOnQuorumLoss(nodes []uint32, circumstance string) func() boo
 	return func() bool {
 		for _, id := range nodes {
 			if d := w.hosts[id-1].d; d.core.Isolated() || !d.core.View().Quorum.Quorate {
-				w.fail("%s lost quorum in view %s, although %s", d.h.name, d.core.View(), circumstance)
+				w.fail("%s lost quorum in %s, although %s", d.h.name, d.core.View(), circumstance)
 				return true
 			}
 		}
