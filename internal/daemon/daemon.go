@@ -37,7 +37,7 @@ type Options struct {
 	// Host is this node's name. It defaults to the host name.
 	Host string
 	// Address is the address to listen on; empty means all addresses. Port is the pcsd port, which is the same on all
-	// nodes. It defaults to 2224, which the high-availability service of firewalls opens.
+	// nodes. It defaults to 2224, which firewalld's high-availability service opens.
 	Address string
 	Port    int
 	// Metrics is an optional address on which metrics are served without TLS or authentication. Clients with a token
@@ -78,7 +78,7 @@ type Daemon struct {
 	work        sync.WaitGroup     // background work that may outlive an instance; Run waits for it
 	mu          sync.Mutex         // guards the following
 	instance    *instance          // nil while cluster services are stopped
-	// startWarning explains in the status why cluster services are not running, or what their start is waiting for. A
+	// startWarning explains in the status why cluster services are not running, or what is delaying their startup. A
 	// successful start or a stop clears it.
 	startWarning string
 }

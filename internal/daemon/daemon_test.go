@@ -159,8 +159,8 @@ func (n *testNode) mustDo(what string) {
 	}
 }
 
-// The error of a failed start names the file and the remedy. The start leaves no marker that would make the next daemon
-// start cluster services.
+// If a start fails, the error names the file and the remedy. The failed start leaves no marker file that would make the
+// next daemon start cluster services.
 func TestStart_ErrorNamesFileAndRemedy(t *testing.T) {
 	n := newNode(t, true)
 	conf, key, dir := n.root.CorosyncConf(), n.root.CorosyncAuthkey(), n.root.CIBDir()
@@ -214,8 +214,8 @@ func TestStart_ErrorNamesFileAndRemedy(t *testing.T) {
 	}
 }
 
-// At boot, no client receives the error of a failed start. The state reports it until cluster services start or are
-// stopped.
+// At boot, no client receives the error of a failed start. The node's state reports the error until cluster services
+// start or are stopped.
 func TestBoot_FailedStartAppearsInState(t *testing.T) {
 	n := newNode(t, false, func(root paths.Root) {
 		must(t, os.MkdirAll(filepath.Dir(root.CorosyncConf()), 0o755))

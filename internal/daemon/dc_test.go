@@ -57,7 +57,7 @@ func startDC(t *testing.T, nodes int, resources string, options ...string) *test
 
 const dummyResource = `<primitive id="r" class="ocf" provider="heartbeat" type="Dummy"/>`
 
-// setView installs a view in which the given nodes are online. A node that has never been online counts as never seen.
+// setView installs a view in which the given nodes are online. A node that has never been online is marked as never seen.
 func (d *testDC) setView(nodes int, online ...int) {
 	d.t.Helper()
 	d.number++

@@ -172,7 +172,7 @@ func (e *engine) notifyIdleWaiters() {
 type scheduleFunc func(doc *cib.Document, now int64) (*graph.Graph, error)
 
 // recoverPanics wraps the scheduler so that a panic becomes an error. Otherwise each new DC would crash on the same
-// CIB, and one bug would bring down all daemons in turn. With the error, the cluster takes no action until the
+// CIB, and one bug would bring down all daemons in turn. After such an error, the cluster takes no action until the
 // configuration changes.
 func recoverPanics(log *slog.Logger, p scheduleFunc) scheduleFunc {
 	return func(doc *cib.Document, now int64) (g *graph.Graph, err error) {

@@ -68,7 +68,7 @@ func (d *Daemon) Fence(ctx context.Context, r api.FenceRequest) error {
 		return i.fenceRequests.Fence(ctx, r)
 	}
 	record := fenceCommand(r)
-	i.recorder.CommandRan(record) // first, because this node may be the target
+	i.recorder.CommandRan(record) // record before fencing, because this node may be the target
 	if err = i.fenceRequests.Fence(ctx, r); err != nil && ctx.Err() == nil && i.ctx.Err() == nil {
 		record.Failed = true
 		i.recorder.CommandRan(record)

@@ -20,7 +20,8 @@ import (
 // nodes may then start the resources that run here.
 //
 // The node releases its virtual IPs immediately and restarts cluster services, so that the cluster probes it again.
-// Depending on fencing-reaction, it then leaves the cluster, or brings the machine down instead.
+// Depending on fencing-reaction, the node either leaves the cluster after the probes or brings the machine down right
+// away.
 func (i *instance) handleOwnFencing(doc *cib.Document) bool {
 	s := i.cluster.CachedState()
 	for _, m := range s.Members {
@@ -79,7 +80,7 @@ func (d *Daemon) restartAfterFencing(i *instance, leave bool) {
 	})
 }
 
-// rejoinAfterFabricFencing restarts cluster services on a node that was cut from its storage or network while it was
+// rejoinAfterFabricFencing restarts cluster services on a node that was cut off from its storage or network while it was
 // alive. The node is unfenced when it joins, and other nodes may be writing to the data by then. Therefore all local
 // resources are stopped first. If that fails, or if leave is true, cluster services stay stopped.
 func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {

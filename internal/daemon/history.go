@@ -48,7 +48,7 @@ func fenceCommand(r api.FenceRequest) api.CommandRecord {
 	return c
 }
 
-// Follow returns a reader for the events after the event with the ID since.
+// Follow returns a reader for the history events that follow the event whose ID is since.
 func (d *Daemon) Follow(since string) (*store.Reader, error) {
 	i, err := d.running()
 	if err != nil {
@@ -66,7 +66,7 @@ func unconfirmedWarning(u *cib.Unconfirmed) string {
 	return u.String() + " will be rolled back at " + u.Until.Format(time.TimeOnly) + " unless it is confirmed: pcs apply --confirm"
 }
 
-// uuidSearchTimeout limits how long the history may delay the start of cluster services.
+// uuidSearchTimeout limits how long a search of the history may delay the start of cluster services.
 const uuidSearchTimeout = 250 * time.Millisecond
 
 // newUUID returns the UUID for a run of cluster services.

@@ -10,8 +10,8 @@ import (
 	"gpcs/internal/cluster/node"
 )
 
-// Through Corosync's cfg API, a client can kill a node, which ends cluster services on that node. dlm_controld does
-// this to a node whose locks the other nodes have reassigned.
+// A client of Corosync's cfg API can kill a node, which stops cluster services on that node. dlm_controld kills a node
+// whose locks the other nodes have reassigned.
 
 // kindKill tells a node to stop cluster services as if it had crashed. The payload is a killRequest.
 const kindKill = "kill"

@@ -23,7 +23,7 @@ func TestDaemon_AppliesStartState(t *testing.T) {
 		if history == nil {
 			t.Fatalf("start state %s: the resource was not probed", test.state)
 		}
-		// A start that is followed by a stop leaves a stop as the last operation.
+		// If the resource was started and then stopped, its last recorded operation is a stop.
 		if last := cib.Value(history.FindElement("lrm_rsc_op[@id='slow_last_0']"), "operation"); (last != "monitor") != test.starts {
 			t.Errorf("start state %s: last operation = %s, want a start: %v", test.state, last, test.starts)
 		}

@@ -28,8 +28,8 @@ const (
 // defaultProcs returns the initial value of GOMAXPROCS.
 var defaultProcs = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 
-// maintainPriority keeps the daemon responsive until ctx ends. It tunes the Go runtime for the cluster's size at the
-// start, except for settings that the environment has made.
+// maintainPriority keeps the daemon responsive until ctx ends. At startup, it tunes the Go runtime for the cluster's
+// size. It does not override values that are set in the environment.
 func (i *instance) maintainPriority(ctx context.Context) error {
 	large := len(i.cluster.CachedState().Members) > largeCluster
 	if large {

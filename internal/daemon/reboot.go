@@ -17,7 +17,7 @@ func (i *instance) newReboots(d *Daemon) *rebootd.Service {
 		Depart: func(job *cib.RebootJob) { d.work.Go(func() { d.rebootFor(i, job) }) }})
 }
 
-// RebootHosts returns what a rolling reboot needs to know about each member.
+// RebootHosts returns the host information of each member that is needed to plan a rolling reboot.
 func (d *Daemon) RebootHosts(ctx context.Context) ([]api.RebootHost, error) {
 	i, err := d.running()
 	if err != nil {
@@ -66,12 +66,13 @@ func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
 }
 
 // leaveFor stops cluster services for a rolling reboot. Unlike a normal stop, it never leaves without announcing a clean
-// departure. left reports whether it has stopped them.
+// departure. left reports whether cluster services were stopped.
 func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error) {
 	if err := d.evacuate(i.ctx); err != nil {
 		return false, fmt.Errorf("stop resources: %w", err)
 	}
-	// The shutdown request is now in the CIB. An abort either precedes this check, or the next job sees that request.
+	// The shutdown request is now in the CIB. Either this check sees an abort of the job, or the next job sees the
+	// shutdown request.
 	if err := i.reboots.CheckDeparture(i.ctx, job.ID); err != nil {
 		return false, err
 	}

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/engine/executor"
 )
 
-// awaitCondition polls for a state that has no event of its own.
+// awaitCondition polls until a condition holds. It is for state changes that produce no event to wait for.
 func (n *testNode) awaitCondition(what string, holds func() bool) {
 	n.t.Helper()
 	for ctx := n.context(); !holds(); {

@@ -11,7 +11,7 @@ import (
 func TestRefresh_AppliesACLs(t *testing.T) {
 	n := newNode(t, true)
 	n.mustDo("start")
-	// Only the node "away" has a history. It is not a member, so nothing probes the resource again.
+	// Only the node "away" has an operation history. It is not a member, so nothing probes the resource again.
 	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<cib><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled" value="false"/>
 <nvpair id="o-p" name="enable-startup-probes" value="false"/><nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set></crm_config>

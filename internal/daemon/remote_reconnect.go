@@ -19,8 +19,9 @@ const (
 )
 
 // reconnectRemotes runs on the DC and reconnects remote nodes as soon as they are reachable again. Connection attempts
-// fail while a host boots, and some of those failures would block further attempts. They are cleared, as they are for a
-// member that joins. The check only opens the TCP port, which is harmless to the remote node.
+// fail while a host boots, and some of those failures would block further attempts. reconnectRemotes clears those
+// failures, as the DC does for a member that joins. The check only opens the TCP port, which is harmless to the remote
+// node.
 func (i *instance) reconnectRemotes(ctx context.Context) error {
 	open := map[string]bool{} // for each offline node, whether its port was open at the last check
 	for {
@@ -56,8 +57,8 @@ func hasReturned(doc *cib.Document, host remotenode.Host, wasOpen map[string]boo
 	if open, checked := wasOpen[host.Node]; checked {
 		return !open
 	}
-	// The port was never seen closed. A failure then has a different cause, and an unregistered node is only waiting
-	// for its first connection.
+	// The port was never seen closed. In that case, a failed connection was not caused by an unreachable host, and an
+	// unregistered node is only waiting for its first connection.
 	return !host.Failed && remotenode.Registered(doc, host.Node)
 }
 

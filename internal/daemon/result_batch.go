@@ -20,8 +20,8 @@ const (
 	burstLength = 64
 	// burstGap is the time without a new operation after which a burst has ended.
 	burstGap = 500 * time.Millisecond
-	// maxResultDelay is the maximum time for which a result waits for running operations. It waits only for operations
-	// younger than that.
+	// maxResultDelay is the maximum time for which a result waits for running operations. A result waits only for
+	// operations that began less than maxResultDelay ago.
 	maxResultDelay = 50 * time.Millisecond
 	// maxBacklogDelay is the time after which results stop waiting for later operations if the DC has a backlog for
 	// this node. The DC is told that their agents have exited, so that it sends those operations meanwhile.
@@ -61,8 +61,8 @@ func (b *resultBatcher) begin(now time.Time, key string, backlog bool) {
 	b.running = append(b.running, runningOp{key, now})
 }
 
-// delay records the arrival of results, and returns how much longer they may wait for others. since is when the first
-// result of their batch arrived.
+// delay records the arrival of results, and returns how much longer they may be held back to be batched with later
+// results. since is when the first result of their batch arrived.
 func (b *resultBatcher) delay(now, since time.Time, results []ophistory.Result) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -120,7 +120,8 @@ func (b *resultBatcher) next(ctx context.Context, results *queue.Queue[ophistory
 	return batch
 }
 
-// awaitRunning returns group, followed by the results of the operations that began at about the same time.
+// awaitRunning waits for the results of operations that began at about the same time, and returns group with those
+// results appended.
 func (b *resultBatcher) awaitRunning(ctx context.Context, results *queue.Queue[ophistory.Result], group []ophistory.Result) []ophistory.Result {
 	since := time.Now()
 	for added := group; len(added) > 0; group = append(group, added...) {

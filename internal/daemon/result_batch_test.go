@@ -20,8 +20,8 @@ func TestResultBatcher_DelaysOnlyExpectedResultsInABurst(t *testing.T) {
 	first, second := result(1, ophistory.Outcome{}), result(2, ophistory.Outcome{})
 	for _, c := range []struct {
 		name          string
-		earlier       int           // operations before the two of the test
-		pause         time.Duration // between those and the two
+		earlier       int           // number of operations before the two under test
+		pause         time.Duration // pause between the earlier operations and the two under test
 		idleCPU       bool
 		first         ophistory.Result // arrives 10 ms after both operations began
 		secondAt      time.Duration
@@ -68,7 +68,7 @@ func TestResultBatcher_BacklogDelaysResultsAfterReportingTheExit(t *testing.T) {
 	const secondAt = 100 * time.Millisecond
 	for _, c := range []struct {
 		name       string
-		earlier    int // operations before the two of the test
+		earlier    int // number of operations before the two under test
 		backlog    [2]bool
 		second     ophistory.Outcome
 		wantAt     time.Duration

@@ -51,8 +51,8 @@ func (i *instance) recordResults(ctx context.Context) error {
 	}
 }
 
-// reportExited tells the DC that agents have exited whose results are delayed. A send error is ignored, because the
-// results have the same effect.
+// reportExited tells the DC which agents have exited while their results are still held back. A send error is ignored,
+// because the DC also learns of the exits when the results arrive.
 func (i *instance) reportExited(ctx context.Context, keys []string) {
 	switch dc := i.dc(); dc {
 	case 0:
@@ -96,8 +96,8 @@ func (i *instance) reportCompleted(ctx context.Context, keys []string) {
 	}
 }
 
-// actionsCompleted passes the transition keys of completed actions to the controller, after the CIB that has their
-// results.
+// actionsCompleted passes the transition keys of completed actions to the controller. It first passes the CIB that
+// contains their results.
 func (i *instance) actionsCompleted(ctx context.Context, keys []string) {
 	i.engine.post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect {
 		return append(i.engine.syncCIB(c, now), c.Finished(now, keys)...)

@@ -31,13 +31,14 @@ func NewCounter(root paths.Root) Counter {
 	return Counter{filepath.Join(root.RunDir(), "unsettled-starts")}
 }
 
-// Count returns the number of starts. It returns 0 if the file cannot be read.
+// Count returns the number of consecutive starts that neither settled nor stopped cleanly. It returns 0 if the file
+// cannot be read.
 func (c Counter) Count() int {
 	data, _ := os.ReadFile(c.file)
 	return len(data)
 }
 
-// Increment counts a start.
+// Increment records a start of cluster services.
 func (c Counter) Increment() error {
 	return os.WriteFile(c.file, make([]byte, c.Count()+1), 0o644)
 }

@@ -51,7 +51,7 @@ type Options struct {
 	Active func() []string
 	// Resubmit sends the operation record to the DC again.
 	Resubmit func()
-	// Group tracks the goroutine of each attempt. It exits when the context that was passed to New ends.
+	// Group tracks the goroutine of each attempt. Those goroutines exit when the context that was passed to New ends.
 	Group *errgroup.Group
 }
 

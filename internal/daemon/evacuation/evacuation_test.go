@@ -26,8 +26,8 @@ func (n *fakeNode) WatchDocument() (<-chan *cib.Document, func()) { return nil, 
 func (n *fakeNode) Save()                                         { n.saved.Store(true) }
 func (n *fakeNode) Discard()                                      { n.saved.Store(false) }
 
-// newEvacuator returns an Evacuator whose operation record always lists active. Its DC releases the node again whenever
-// the record is resubmitted.
+// newEvacuator returns an Evacuator whose operation record always lists the given resources as active. Its DC releases
+// the node again whenever the record is resubmitted.
 func newEvacuator(t *testing.T, active ...string) (*Evacuator, *fakeNode) {
 	t.Helper()
 	doc, err := cib.Parse([]byte(`<cib><configuration/><status/></cib>`))

@@ -43,18 +43,18 @@ type API struct {
 	maintenance sync.WaitGroup
 
 	mu sync.Mutex
-	// stopMaintenance ends the maintenance of credentials. It is nil while the API is stopped.
+	// stopMaintenance stops the goroutines that maintain credentials. It is nil while the API is stopped.
 	stopMaintenance context.CancelFunc
 }
 
 // New returns an API in the stopped state.
 func New(opts Options) *API { return &API{opts: opts} }
 
-// Wait waits until the maintenance of credentials has ended. It ends when the API stops, or with the context that
-// started the API.
+// Wait waits for the goroutines that maintain credentials. They exit when the API stops, or when the context that
+// started the API is canceled.
 func (m *API) Wait() { m.maintenance.Wait() }
 
-// Sync runs the command systemd.SyncAPI. ctx is the lifetime of the daemon.
+// Sync handles the systemd.SyncAPI command, which starts or stops the management API. ctx is the lifetime of the daemon.
 func (m *API) Sync(ctx context.Context, c api.ClusterCommand) error {
 	if c.As != nil {
 		return &api.Error{Code: api.CodeDenied, Message: "only root and hacluster may start or stop the management API"}

@@ -9,7 +9,7 @@ import (
 // listenRetryInterval is the delay between attempts to open a listener.
 const listenRetryInterval = time.Second
 
-// RetryListener is a listener whose Accept waits until the address can be listened on.
+// RetryListener is a listener whose Accept waits until the address can be bound.
 type RetryListener struct {
 	listen func() (net.Listener, error)
 	report func(error) // gets the result of each attempt
@@ -19,14 +19,14 @@ type RetryListener struct {
 	inner net.Listener // nil until an attempt has succeeded
 }
 
-// NewRetryListener makes the first attempt, and returns its error together with a usable listener.
+// NewRetryListener tries once to open the listener. It returns a usable RetryListener even if it also returns an error.
 func NewRetryListener(listen func() (net.Listener, error), report func(error)) (*RetryListener, error) {
 	l := &RetryListener{listen: listen, report: report, closed: make(chan struct{})}
 	_, err := l.Open()
 	return l, err
 }
 
-// Open returns the underlying listener. If no attempt has succeeded yet, it makes another one.
+// Open returns the underlying listener. If the listener is not open yet, Open tries again to open it.
 func (l *RetryListener) Open() (net.Listener, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

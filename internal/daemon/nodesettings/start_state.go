@@ -47,7 +47,7 @@ type StartState struct {
 	pending atomic.Bool
 }
 
-// NewStartState returns a StartState.
+// NewStartState returns the StartState for one run of cluster services.
 func NewStartState(opts StartStateOptions) *StartState {
 	s := &StartState{opts: opts}
 	s.pending.Store(!opts.Resumed && opts.State != "")
@@ -69,8 +69,9 @@ func (s *StartState) Changes(doc *cib.Document, batch []ophistory.Result) []cib.
 	return nil
 }
 
-// Settle stops applying the start state once this node has joined a quorate partition and has that state. Until then
-// the state must be applied at every join, because the CIB of the other nodes may replace the one that has the change.
+// Settle stops applying the start state once this node has joined a quorate partition and the CIB has the state. Until
+// then the state must be applied at every join, because the CIB of the other nodes may replace the CIB that has the
+// change.
 func (s *StartState) Settle() {
 	if !s.Pending() || !s.opts.Executor.Joined() {
 		return

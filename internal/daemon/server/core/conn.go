@@ -17,7 +17,8 @@ func ConnContext(ctx context.Context, c net.Conn) context.Context {
 	return withPeerUID(context.WithValue(ctx, connKey{}, c), connlimit.Socket(c))
 }
 
-// holdConn shields the connection of an authenticated request from eviction until the response has been sent.
+// holdConn protects the connection of an authenticated request from being evicted by the connection limiter until the
+// response has been sent.
 func holdConn(r *http.Request, user auth.User) {
 	if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {
 		connlimit.Hold(c, user.Name, user.Super())

@@ -34,7 +34,8 @@ func (v *Lazy[T]) Get(log *slog.Logger, now func() time.Time, interval time.Dura
 			defer cancel()
 			value := old
 			defer func() {
-				// net/http recovers only the goroutine of the request. Each scrape would otherwise crash gpcsd again.
+				// net/http recovers only the goroutine of the request. Without this recover, a panic here would crash
+				// gpcsd at every scrape.
 				if r := recover(); r != nil {
 					log.Error("refresh of metrics panicked", "err", r, "stack", string(debug.Stack()))
 				}
@@ -48,7 +49,7 @@ func (v *Lazy[T]) Get(log *slog.Logger, now func() time.Time, interval time.Dura
 	return v.value
 }
 
-// FailoverSearch is the result of the searches of the history for the last failover.
+// FailoverSearch is the result of searching the history for the last failover.
 type FailoverSearch struct {
 	Last  *history.Failover // nil if none was found
 	Until time.Time         // the end of the period that has been searched
