@@ -67,7 +67,7 @@ func (v *View) JSON() []byte {
 
 func (v *View) unconfirmedObject() map[string]any {
 	u := v.Unconfirmed
-	left := min(u.Within, max(0, u.Until.Sub(v.Now))) // Until is by the clock of another node
+	left := min(u.Within, max(0, u.Until.Sub(v.Now))) // Until was computed with another node's clock
 	return map[string]any{"changes": u.Changes, "command": u.Command, "description": u.String(), "failed": u.Failed,
 		"seconds_left": int64(left.Seconds())}
 }

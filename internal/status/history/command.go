@@ -54,12 +54,12 @@ func (t *lineage) firstRecordOfCommand(i int) int {
 	return first
 }
 
-// actsOnNodes reports whether a command record lies between two positions, inclusive.
+// actsOnNodes reports whether any record from position first to last, inclusive, is a user's record of kind Command.
 func (t *lineage) actsOnNodes(first, last int) bool {
 	return slices.ContainsFunc(t.list[first:last+1], func(r Record) bool { return r.Kind == Command && r.isUserAction() })
 }
 
-// UserCommand holds the records that one run of a command made.
+// UserCommand holds the records that one invocation of a command created.
 type UserCommand struct {
 	First   *Record
 	Changes []*Record // newest first
@@ -67,7 +67,7 @@ type UserCommand struct {
 	ActsOutsideCIB bool
 }
 
-// CommandOf returns the run of a command that made the change or command record with the given full ID.
+// CommandOf returns the command invocation that created a change or command record. id is the record's full ID.
 func (h *History) CommandOf(id string) UserCommand {
 	t := newLineage(h.Records)
 	firstOf := make([]int, len(h.Records))
@@ -110,8 +110,9 @@ func (c UserCommand) LeavesNothing() bool {
 	return len(c.Changes) == 2 && c.Changes[0].revertsSameCommand(c.Changes[1])
 }
 
-// Without returns a copy of the history that lacks a record. A caller that reverts several changes removes each one
-// that it has reverted, so that the earlier ones do not count as undone or overwritten by it.
+// Without returns a copy of the history without the record that has the given ID. A caller that reverts several changes
+// removes each change after reverting it. Otherwise that change would still appear to undo or overwrite earlier
+// changes.
 func (h *History) Without(id string) *History {
 	rest := *h
 	rest.Records = slices.DeleteFunc(slices.Clone(h.Records), func(r Record) bool { return r.ID == id })

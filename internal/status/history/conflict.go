@@ -89,7 +89,7 @@ func (h *History) laterChanges(change *Record, inverse bool) (later []*Record, u
 			if other.holds = false; other.undid == nil {
 				s.undid = append(s.undid, other)
 			}
-			for _, restored := range other.undid { // undoing an undo restores what it reverted
+			for _, restored := range other.undid { // undoing an undo restores the changes that it reverted
 				restored.holds = true
 			}
 		}

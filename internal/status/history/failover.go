@@ -45,7 +45,8 @@ func (s *EventGroup) Failover() (f Failover, ok bool) {
 		return f, false
 	}
 	fenced, firstAction, lastStop := s.milestones(f)
-	// Phases can overlap, and a new DC can have a different clock. Each phase gets the time that the earlier ones left.
+	// Phases can overlap, and a new DC can have a different clock. Measure each phase from the end of the previous one,
+	// so that no duration is negative and no time is counted twice.
 	at := failed
 	until := func(end int64) (length int64) {
 		length = max(0, min(end, f.Ended)-at)

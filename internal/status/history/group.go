@@ -77,7 +77,7 @@ func (h *History) EventGroups() []EventGroup {
 // Each calls visit for every record in the group, causes first.
 func (s *EventGroup) Each(visit func(*Record)) { s.each(visit) }
 
-// each implements Each.
+// each is the recursive implementation of Each.
 func (s *EventGroup) each(visit func(*Record)) {
 	visit(s.Root)
 	for i := range s.Follows {

@@ -58,8 +58,8 @@ func Short(id string) string {
 	return id
 }
 
-// FailureID returns the ID of a failed recurring monitor without the time of its result, or "" for any other record.
-// Recovery cancels a monitor, so it rarely fails twice.
+// FailureID returns the ID of a failed recurring monitor without its timestamp suffix, or "" for any other record. This
+// shorter ID is usually unique, because recovery cancels the monitor before it can fail again.
 func (r *Record) FailureID() string {
 	if r.Kind != Action || r.Result == nil || r.OK || !strings.HasPrefix(r.ID, "t") || strings.Count(r.ID, ".") != 3 {
 		return ""

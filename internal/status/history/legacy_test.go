@@ -22,7 +22,7 @@ func TestReverted_UsesUndoesBeforeCommandText(t *testing.T) {
 		{`"command":"any wording","undoes":["c4.aaaa"]`, "c4.aaaa"},
 		{`"command":"pcs undo","undoes":["c5","c4"]`, "c4.aaaa c5.bbbb"},
 		{`"command":"pcs --group undo resource create db Dummy","undoes":[]`, ""},
-		// Records of earlier releases have no such field.
+		// Records of earlier releases have no undoes field.
 		{`"command":"pcs undo c4"`, "c4.aaaa"},
 		{`"command":"pcs undo --yes"`, "c5.bbbb"},
 	} {
@@ -60,7 +60,7 @@ func TestTrigger_UsesKindBeforeText(t *testing.T) {
 	}{
 		{`"trigger":"any wording","trigger_kind":"shutdown","trigger_node":"n1"`, "n1 is shutting down", TriggerShutdown},
 		{`"trigger":"attribute shutdown of node n1 became 5","trigger_kind":"other"`, "attribute shutdown of node n1 became 5", TriggerOther},
-		// Records of earlier releases have only the text.
+		// Records of earlier releases have only the trigger text, and no TriggerKind.
 		{`"trigger":"attribute shutdown of node n1 became 5"`, "n1 is shutting down", TriggerShutdown},
 		{`"trigger":"attribute shutdown of node n1 became 0"`, "attribute shutdown of node n1 became 0", TriggerOther},
 		{`"trigger":"attribute fail-count-db of node n1 was removed"`, "attribute fail-count-db of node n1 was removed", TriggerFailure},

@@ -11,7 +11,7 @@ import (
 // recorded cause is attributed to the last possible cause within this time.
 const reactionMS = 30_000
 
-// ReactionMS is the maximum time between a record and a cause that the record does not name.
+// ReactionMS is the maximum time in milliseconds between a record and its inferred cause.
 const ReactionMS = reactionMS
 
 // parents returns, for each record, the position of the record that caused it, or -1 for a root cause.
@@ -31,7 +31,7 @@ func (h *History) parents() []int {
 func (t *lineage) recordedCause(i int) int {
 	r := &t.list[i]
 	if r.Kind == Transition && r.Trigger != "" && slices.ContainsFunc(r.Moves, func(m Move) bool { return m.PlannedIn == "" }) {
-		return -1 // the causes are those of the resumed decisions, and the trigger led to the others
+		return -1 // r.Cause explains only the resumed decisions; the trigger caused the new ones
 	}
 	for _, id := range r.Cause {
 		at := t.known.find(id, r)
@@ -83,7 +83,7 @@ type lineage struct {
 	firstRecords map[int]int
 	// resumed caches, by the position of a transition, Move.PlannedIn for each resource and node.
 	resumed map[int]map[string]string
-	// invocations maps a user and an Edit.Invocation to the position of the first record that has them.
+	// invocations maps each pair of user and Edit.Invocation to the position of the first record of that invocation.
 	invocations map[string]int
 }
 
@@ -92,7 +92,8 @@ func newLineage(list []Record) *lineage {
 		resumed: map[int]map[string]string{}, invocations: map[string]int{}}
 }
 
-// guess returns the position of the likely cause of a record whose cause is not recorded or is missing, or -1.
+// guess returns the position of the likely cause of record i, or -1. It is used if the record names no cause, or if
+// that cause is not in the history.
 func (t *lineage) guess(i int) int {
 	r := &t.list[i]
 	switch {
@@ -157,7 +158,7 @@ func (t *lineage) guessFencing(i int) int {
 	return t.recentCause(i, func(c *Record) bool { return c.leadsToFencing(r.Target) })
 }
 
-// guessView returns the position of the command or fencing that explains the whole of view i, or -1.
+// guessView returns the position of the command or fencing that explains all membership changes in view record i, or -1.
 func (t *lineage) guessView(i int) int {
 	r := &t.list[i]
 	changed := slices.Concat(r.Gone, r.Joined)

@@ -21,8 +21,9 @@ func WithMembers(doc *cib.Document, ids []string) []string {
 	return slices.Compact(all)
 }
 
-// Placements returns the placements that determine since when a resource has been in its current state. For a group,
-// that is its last member, which starts last. They are the active ones or, if there are none, the stopped ones.
+// Placements returns the placements to look up in the history to find when a resource entered its current state. For a
+// group, it uses the last member, which starts last. It returns the active placements or, if there are none, the
+// stopped ones.
 func Placements(doc *cib.Document, id string) []Placement {
 	var active, stopped []Placement
 	members := slices.DeleteFunc(resourcesWithin(doc, []string{id}), func(r *model.Resource) bool { return r.Kind != model.Primitive })

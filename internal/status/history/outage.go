@@ -112,7 +112,7 @@ func (f *outageTracker) applyView(r *Record) {
 	}
 	for _, n := range r.Gone {
 		if slices.ContainsFunc(f.successors[r.Previous], func(o *Record) bool { return o.Quorate && !r.Quorate && slices.Contains(o.Members.Members, n) }) {
-			continue // this view is the minority, and n stayed in the quorate partition
+			continue // this view is the minority partition, and n stayed in the quorate partition
 		}
 		at := r.At
 		if !slices.Contains(r.Left, n) {
@@ -152,8 +152,8 @@ func (f *outageTracker) applyTransition(r *Record) {
 	}
 }
 
-// nodeFenced records that a node runs no resources any more, as r shows. The outages begin earlier if the node had left
-// the membership, or if the connection to a remote node had failed.
+// nodeFenced marks all resources on a node as stopped. r is the record that shows that the node was fenced. The outages
+// begin earlier if the node had left the membership, or if the connection to a remote node had failed.
 func (f *outageTracker) nodeFenced(node string, r *Record) {
 	lost := Outage{From: r.At, Cause: r.ID}
 	if l, gone := f.departed[node]; gone {

@@ -12,7 +12,7 @@ import (
 // resourceOutcome summarizes what happened to one resource in an event group.
 type resourceOutcome struct {
 	id              string
-	started         []string // nodes in chronological order, as in the next three fields
+	started         []string // nodes on which it started; this and the next three fields are in chronological order
 	promoted        []string
 	stopped         []string
 	demoted         []string
@@ -102,7 +102,7 @@ func (s *EventGroup) resources() map[string]*resourceOutcome {
 	in := map[string]bool{}
 	s.each(func(r *Record) {
 		in[r.ID] = true
-		// The placement of a fence device is not worth showing.
+		// Skip successful actions of fence devices, because their placement does not matter to users.
 		if n++; r.Kind != Action || r.Result == nil || r.Fences && r.OK {
 			return
 		}

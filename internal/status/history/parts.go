@@ -153,8 +153,8 @@ type siblings struct {
 // keyed returns the children of e by key. It returns nil if two children have the same key.
 func keyed(e *cib.Element) *siblings { return byKey(e.ChildElements()) }
 
-// differing returns the children of two elements without their common prefix and suffix, because usually only one of
-// thousands has changed. It returns nil if the keys are not unique.
+// differing returns the children of two elements, omitting the identical children at the start and at the end. Usually
+// only one of thousands of children has changed. It returns nil if the keys are not unique.
 func differing(oldElem, newElem *cib.Element) (a, b *siblings) {
 	x, y := oldElem.ChildElements(), newElem.ChildElements()
 	begin, end := 0, 0

@@ -32,7 +32,7 @@ type Recorder struct {
 	// Private looks up the private parameters of agents. It may be nil.
 	Private redact.PrivateParameters
 
-	seen    *cib.Document // the CIB whose configuration digest and secrets were last loaded from
+	seen    *cib.Document // the CIB from which the configuration digest and secrets were last loaded
 	digest  string
 	secrets redact.Secrets
 	// latest is the last transition that this node recorded as the DC, and previous is the one before it.

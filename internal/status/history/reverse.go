@@ -76,8 +76,8 @@ type reversal struct {
 
 func (r *reversal) addConflict(c conflict) { r.conflicts = append(r.conflicts, c) }
 
-// element applies the differences between from and to to the element current. from is the element after the change, and
-// to is the element before it.
+// element reverts the changes to one element. from is the element after the change, and to is the element before it.
+// Their differences are applied to current, which is the element as it is now.
 func (r *reversal) element(path string, current, from, to *cib.Element) {
 	switch {
 	case same(from, to):
@@ -133,7 +133,7 @@ func (r *reversal) attributes(path string, current, from, to *cib.Element) {
 	}
 }
 
-// insertAttr adds an attribute to e at the same relative position that it has in the element like.
+// insertAttr adds attribute a to e. It keeps the attribute order of the reference element, like.
 func insertAttr(e, like *cib.Element, a cib.Attr) {
 	at := 0
 	for _, b := range like.Attr {

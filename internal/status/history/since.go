@@ -26,7 +26,7 @@ func (h *History) Since(resource, node string) *Since {
 	return h.SinceAmong(resource, node, func(*Since) bool { return true })
 }
 
-// SinceAmong is like Since, but skips the results that accept rejects.
+// SinceAmong is like Since, but considers only the results for which accept returns true.
 func (h *History) SinceAmong(resource, node string, accept func(*Since) bool) *Since {
 	groups := h.EventGroups()
 	for i := range slices.Backward(groups) {

@@ -91,8 +91,8 @@ func (t *spanTracker) apply(r *Record) {
 	case r.Kind == Fencing && r.State == fence.Success && r.Act != fence.On:
 		t.endAll(r.At, func(p Placement) bool { return p.Node == r.Target })
 	case r.Kind == Transition:
-		// The scheduler starts only what is stopped. This ends the spans whose end has no record, as after a power
-		// failure of all nodes.
+		// The scheduler starts only stopped resources, so a start decision implies an earlier stop. Use it to end spans
+		// whose stop was never recorded, for example after a power failure of all nodes.
 		for _, m := range r.Moves {
 			if m.Change == "start" {
 				t.endAll(r.At, func(p Placement) bool {

@@ -54,7 +54,8 @@ func (r *Record) markResumed(aborted *Record) {
 	}
 	for i, m := range r.Moves {
 		old, ok := earlier[m.Resource]
-		// Once its first steps are done, a move or restart is a start, and a start in the promoted role is a promotion.
+		// A partly executed move or restart is resumed as a start. A partly executed start in the promoted role is
+		// resumed as a promotion.
 		if !ok || old.To != m.To || old.Change != m.Change && m.Change != "start" && m.Change != "promote" {
 			continue
 		}

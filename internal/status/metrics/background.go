@@ -14,7 +14,8 @@ type DoctorRun struct {
 	Findings  []doctor.Finding
 }
 
-// doctorFamilies exports only the codes and severities. The rest of a finding needs the full permission.
+// doctorFamilies returns the metrics for "pcs doctor". It exports only the codes and severities of the findings,
+// because reading their details requires the 'full' permission.
 func doctorFamilies(run *DoctorRun) []*Family {
 	if run == nil {
 		return nil

@@ -30,8 +30,8 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 	return append(found, status.PlainWarnings(view.RemoteWarnings(doc)...)...)
 }
 
-// OwnWarnings returns the warnings of the node's daemon, which sends them as text. A warning that quotes the address and
-// the diagnosis of a link is about that link.
+// OwnWarnings returns the warnings of the node's daemon, which sends them as text. A warning that contains a link's
+// address and diagnosis is tagged as a warning about that link.
 func OwnWarnings(state api.State) []status.Warning {
 	list := status.PlainWarnings(state.Warnings...)
 	for _, l := range state.Links {

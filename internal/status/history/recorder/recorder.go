@@ -64,7 +64,7 @@ type Recorder struct {
 	// views passes each installed view from Run to runSyncSchedule.
 	views *queue.Queue[*membership.View]
 
-	// expirer is fed by Run, and has its own goroutine.
+	// expirer receives CIB updates from Run, and runs in its own goroutine.
 	expirer *expirer
 
 	// running is the transition in progress, or nil. Only the controller's goroutine uses it.
@@ -78,7 +78,7 @@ type Recorder struct {
 	// doc is the CIB of the last replica.Changed, and docTimeMS is the time of that change.
 	doc       *cib.Document
 	docTimeMS int64
-	// savedConfig is the last configuration version that was stored so that it can always be restored.
+	// savedConfig is the version of the last configuration that was stored as a restorable snapshot.
 	savedConfig cib.Version
 	// replacedDoc is the last CIB that was replaced as a whole by the CIB of other nodes.
 	replacedDoc *cib.Document
@@ -100,7 +100,7 @@ func (r *Recorder) Follow(since string) (*store.Reader, error) { return r.store.
 // Cause describes what led to an event. It waits for the event to be recorded until ctx ends.
 func (r *Recorder) Cause(ctx context.Context, id string) string { return r.store.Cause(ctx, id) }
 
-// flushRequest is closed when Run has processed all earlier events.
+// flushRequest is a channel that Flush queues. Run closes it after processing all earlier events.
 type flushRequest chan struct{}
 
 // Flush waits until all events that this node has seen can be read from its history, or until ctx ends.
@@ -119,7 +119,7 @@ func (r *Recorder) Flush(ctx context.Context) error {
 const diskTimeout = 2 * time.Second
 
 // goDetached runs fn, which may block on the disk indefinitely, in a new goroutine.
-// When cluster services stop, they wait for fn for at most diskTimeout.
+// Stopping cluster services waits at most diskTimeout for fn to return.
 func (r *Recorder) goDetached(fn func()) {
 	done := make(chan struct{})
 	go func() { defer close(done); fn() }()

@@ -61,7 +61,8 @@ func (r *Recorder) updateRollback(before, after *cib.Document, records []history
 	r.opts.Group.Go(func() error { r.rollBackAfter(ctx, delay, unconfirmed.Changes, snapshots); return nil })
 }
 
-// rollbackRetryInterval is the time between two rollback attempts. It is also the DC's head start on other members.
+// rollbackRetryInterval is the time between two rollback attempts. Other members also wait this much longer than the DC
+// before their first attempt.
 const rollbackRetryInterval = 3 * time.Second
 
 // rollBackAfter waits for delay, and then tries to roll back the changes for as long as they are unconfirmed.

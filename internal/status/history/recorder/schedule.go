@@ -12,8 +12,8 @@ const (
 	joinSyncDelay = 3 * time.Second
 	// repairDelay is how long the view must be stable before all members compare their recent records.
 	repairDelay = 30 * time.Second
-	// dropCheckInterval is the longest time until dropped records are noticed. It must be less than repairDelay, which
-	// is also how far a repair round looks back.
+	// dropCheckInterval is the maximum interval between checks for dropped records. It must be less than repairDelay,
+	// which is also how far a repair round looks back.
 	dropCheckInterval = repairDelay / 3
 
 	// Each comparison makes the DC read a day of records. In a large cluster, it therefore compares with only waveSize
@@ -31,8 +31,8 @@ type syncTask struct {
 	delay time.Duration
 }
 
-// syncSchedule decides when this node compares its history with which peer. Members compare only with the DC, which
-// forwards anything new. If one of the two has joined, they compare their whole history soon afterwards.
+// syncSchedule decides when, and with which peers, this node compares its history. Members compare only with the DC,
+// which forwards anything new. Soon after a member or the DC joins, the two compare their whole history.
 //
 // Messages are lost when membership changes, and a full disk drops records. Therefore, each of these events is
 // followed by a repair round, in which all members compare the records of the affected period.

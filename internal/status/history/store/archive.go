@@ -106,7 +106,7 @@ func (s Archive) History(from, to time.Time, kinds ...history.Kind) (history.His
 // CauseLookback is the time within which nearly all events follow their root cause.
 const CauseLookback = 10 * time.Minute
 
-// parse returns the records and gaps in some lines.
+// parse decodes the lines of a record file into records and gaps.
 func parse(data []byte) (list []history.Record, gaps []history.Gap) {
 	for text := range bytes.Lines(data) {
 		if isGap(text) {

@@ -12,7 +12,8 @@ import (
 // change it.
 var smallRange = 1 << 20
 
-// contextRecords is the number of records of each subject that an excerpt has before and after its event groups.
+// contextRecords is the number of context records that an excerpt loads for each subject (see keys.go), both before and
+// after its event groups.
 const contextRecords = 8
 
 // Excerpt is a subset of a history that contains the complete event groups of some records, called its seeds. It holds:
@@ -138,7 +139,8 @@ func (e *Excerpt) load(b *block, at int64, line []byte, accept func(*history.Rec
 	}
 }
 
-// loadRelated adds the records of the periods, the causes and effects of the seeds, and records with the same short IDs.
+// loadRelated loads all records within the given periods, the causes and effects of the seeds, and the records that
+// have the same short IDs.
 func (e *Excerpt) loadRelated(seeds []history.Record, periods periods) {
 	var names []string
 	own, named := map[string]bool{}, map[string]bool{}
@@ -166,8 +168,9 @@ func (e *Excerpt) loadRelated(seeds []history.Record, periods periods) {
 	}
 }
 
-// loadContext loads the records nearest to each period for every subject that belongs to one of the topics; see the
-// type subject. If d is newestFirst, it loads the records before each period, and otherwise those after it.
+// loadContext loads context records: for each subject in the given topics, the records nearest to each period. The type
+// subject defines subjects and topics. If d is newestFirst, it loads the records before each period, and otherwise
+// those after it.
 func (e *Excerpt) loadContext(topics map[uint32]bool, periods periods, d direction) {
 	type slot struct {
 		subject  subject
@@ -227,7 +230,7 @@ func topicsOf(records []history.Record) map[uint32]bool {
 // periods is a sorted list of disjoint time ranges in milliseconds.
 type periods []struct{ from, to int64 }
 
-// periodsAround returns the times within a margin of the records.
+// periodsAround returns the time ranges that extend marginMS before and after each record.
 func periodsAround(records []history.Record, marginMS int64) periods {
 	all := make(periods, len(records))
 	for i := range records {

@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/status/history"
 )
 
-// The index finds records by keys, which are hashes taken from a record's JSON without decoding it. A key may match
-// too many records, but never too few, so callers check what they have decoded.
+// The index finds records by keys, which are hashes taken from a record's JSON without decoding it. A lookup can return
+// false positives but no false negatives, so callers must check the decoded records.
 //
 // Keys are stored on disk. If you change how they are computed, change indexField.
 
@@ -128,7 +128,7 @@ func newSubject(topic uint32, instance, node []byte) subject {
 
 func (s subject) topic() uint32 { return uint32(s >> 32) }
 
-// Topics other than resources. No resource has a name with a space.
+// Topics other than resources. Their names contain a space, so they cannot collide with a resource ID.
 var (
 	membershipTopic    = hash([]byte(" membership"))
 	configurationTopic = hash([]byte(" configuration"))
@@ -158,8 +158,8 @@ func appendSubjects(list []subject, line []byte) []subject {
 	return list
 }
 
-// field returns the raw value of the first field with a quoted name, without quotes. The name cannot occur inside a
-// JSON string, where quotes are escaped.
+// field returns the raw, unquoted value of the first JSON field with the given name. name must include its quotes, so
+// that it cannot match inside a JSON string, where quotes are escaped.
 func field(line []byte, name string) []byte {
 	_, value, _ := bytes.Cut(line, []byte(name))
 	value = bytes.TrimLeft(value, ` `)

@@ -37,7 +37,7 @@ type Query struct {
 	indexes  indexReader
 	inflater gzip.Reader
 	cache    []cachedBlock // the least recently used first
-	// unindexed is the text of the file without an index that was read last.
+	// unindexed caches the text of the most recently read file that has no index.
 	unindexed struct {
 		name string
 		text []byte
@@ -70,7 +70,7 @@ func (q *Query) Err() error {
 	return nil
 }
 
-// check records the outcome of reading a file.
+// check handles an error from reading a file. A timeout ends the query, and other errors mark the file as damaged.
 func (q *Query) check(name string, err error) {
 	switch {
 	case err == nil, errors.Is(err, fs.ErrNotExist): // a file may be dropped at any time
@@ -180,7 +180,8 @@ func inDirection[T any](list []T, d direction) iter.Seq2[int, T] {
 	return slices.All(list)
 }
 
-// eachBlock returns the blocks that may hold records of the range, in the order in which they were written or in reverse.
+// eachBlock iterates over the blocks that may hold records in the query's time range. d selects the order: oldest or
+// newest block first.
 func (q *Query) eachBlock(d direction) iter.Seq[*block] {
 	return func(yield func(*block) bool) {
 		for _, name := range inDirection(q.files, d) {
@@ -194,7 +195,7 @@ func (q *Query) eachBlock(d direction) iter.Seq[*block] {
 	}
 }
 
-// lines returns the times and lines of a block's records within the range.
+// lines iterates over the records of a block that are in the query's time range, and yields each one's time and line.
 func (q *Query) lines(b *block, d direction) iter.Seq2[int64, []byte] {
 	return func(yield func(int64, []byte) bool) {
 		for _, line := range inDirection(slices.Collect(bytes.Lines(q.text(b))), d) {

@@ -11,7 +11,8 @@ import (
 	"gpcs/internal/status/history"
 )
 
-// Lookup returns a history in which Find and Time give the same result for id as in the whole range.
+// Lookup loads only the records needed to resolve id. History.Find and History.Time then give the same result for id as
+// they would with all records of the query's time range.
 func (q *Query) Lookup(id string) *history.History {
 	if id != "" && strings.Trim(id, "0123456789") == "" {
 		id = "c" + id
@@ -30,7 +31,7 @@ func (q *Query) Lookup(id string) *history.History {
 			found = append(found, r)
 		}
 	}
-	for r := range q.search(oldestFirst) { // an error message names the first records
+	for r := range q.search(oldestFirst) { // the error for an unknown ID names the first record
 		if found = append(found, r); len(found) >= pageSeeds {
 			break
 		}
@@ -54,8 +55,9 @@ const (
 	pagePeriods    = 24
 )
 
-// pages returns excerpts for the records that satisfy wanted, each with the time of its last seed, or 0 for the last
-// excerpt. The records must come in order, newest or oldest first. An event group may be in more than one excerpt.
+// pages splits the records that satisfy wanted into pages of seeds, and yields an excerpt for each page. It also yields
+// the time of the page's last seed, or 0 for the final page. The records must come in order, newest or oldest first. An
+// event group may be in more than one excerpt.
 func (q *Query) pages(records iter.Seq[history.Record], wanted func(*history.Record) bool) iter.Seq2[*Excerpt, int64] {
 	return func(yield func(*Excerpt, int64) bool) {
 		if q.isSmall() {
@@ -180,8 +182,9 @@ func (q *Query) Changes() iter.Seq[*history.Record] {
 // maxPlacements is the maximum number of placements that Since examines. Each needs its own search.
 const maxPlacements = 32
 
-// Since returns a sentence that describes how the most recent of the placements came about. If there are several, the
-// sentence names that one. The result is empty if the range has no such event. See history.History.Since.
+// Since returns a sentence that describes the event which caused the most recent of the placements. If there are
+// several placements, the sentence says which one it describes. The result is empty if the range has no such event. See
+// history.History.Since.
 func (q *Query) Since(placements []history.Placement, now time.Time) []string {
 	var lines []string
 	latest := int64(0)

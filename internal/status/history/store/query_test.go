@@ -135,7 +135,7 @@ func (g *generator) save(t testing.TB, s Archive, number int, suffix string, enc
 	return size
 }
 
-// compressPlain compresses as the releases without an index did.
+// compressPlain compresses text without an index, as older releases did.
 func compressPlain(text []byte) []byte {
 	var out bytes.Buffer
 	z := gzip.NewWriter(&out)
@@ -238,7 +238,8 @@ func compareGroups(whole *Excerpt, q *Query, compare func(question string, got, 
 	}
 }
 
-// After the clock was set back, a change precedes records with earlier times. Any of them may seem to follow from it.
+// After the clock was set back, a change precedes records with earlier times. Any of those records may appear to be
+// caused by the change.
 func TestQuery_ExcerptStaysSmallAfterClockWasSetBack(t *testing.T) {
 	g, s := newGenerator(1), OpenArchive(paths.Root(t.TempDir()))
 	g.records = nil
