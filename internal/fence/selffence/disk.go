@@ -38,7 +38,7 @@ func (o *diskObserver) Accept(h sbd.Header) error {
 		t, _ = o.state.headerTimeouts()
 	}
 	if t != h.Timeouts {
-		return errors.New("its timeouts differ from those in use")
+		return errors.New("its timeouts differ from the SBD timeouts that this node is using")
 	}
 	o.disk.id.Store(binary.BigEndian.Uint64(h.UUID[:8]) ^ binary.BigEndian.Uint64(h.UUID[8:]))
 	return nil

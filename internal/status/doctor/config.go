@@ -73,7 +73,7 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 		if !d.WorksNowhere() && len(d.OnlyTargets()) == 0 {
 			continue
 		}
-		f := newFinding(Error, FenceDeviceFailing, "The fence device %s does not work where it is needed", d.Device).forResource(d.Device).
+		f := newFinding(Error, FenceDeviceFailing, "The fence device %s fails on all nodes that would have to use it", d.Device).forResource(d.Device).
 			withFix("correct the device with 'pcs stonith update %s', then run: pcs stonith cleanup %s", d.Device, d.Device)
 		for _, n := range d.Nodes {
 			if n.Tested && n.Error != "" {
@@ -109,7 +109,7 @@ func whyUnfenceable(devices *fence.Devices, levels [][]string, target string, me
 	case len(all) == 0:
 		return "there is no enabled fence device"
 	case len(capable) == 0:
-		return "no enabled device that another node may run lists it in pcmk_host_list or pcmk_host_map"
+		return "it is not in the pcmk_host_list or pcmk_host_map of any enabled device that another node may use"
 	case len(levels) > 0 && !slices.ContainsFunc(levels, complete):
 		return "each of its fencing levels contains a device that cannot fence it; see 'pcs stonith level'"
 	}
@@ -127,7 +127,7 @@ func checkQuorum(in Cluster, c *model.Cluster) []Finding {
 		return found
 	}
 	if j, token := in.State.Jitter, in.Corosync.Token(); j != nil && 2*j.LateMS > token.Milliseconds() {
-		found = append(found, newFinding(Warning, TimeoutUnsafe, "Heartbeats are so late that a healthy node may be considered lost").
+		found = append(found, newFinding(Warning, TimeoutUnsafe, "Heartbeats are delayed so much that a healthy node may be considered lost").
 			withEvidence("the worst delay was %d ms, and the token timeout is %v", j.LateMS, token).
 			withFix("pcs cluster config update totem token=%d", max(j.TokenMS, 3*j.LateMS)))
 	}
@@ -138,7 +138,7 @@ func checkQuorum(in Cluster, c *model.Cluster) []Finding {
 	for _, m := range members {
 		left := q.Total - m.Votes
 		if m.Online && left < q.Needed && !(2*left == q.Expected && winsTieWithout(in.Corosync.Quorum(), members, m)) {
-			found = append(found, newFinding(Warning, QuorumAtRisk, "The loss of one node would cost the cluster its quorum").onNodes(m.Name).
+			found = append(found, newFinding(Warning, QuorumAtRisk, "The cluster would lose quorum if one node failed").onNodes(m.Name).
 				withEvidence("%d of %d votes are present, and %d are needed", q.Total, q.Expected, q.Needed).
 				withFix("start the missing nodes or the quorum device, or add a vote with 'pcs quorum device add'"))
 		}

@@ -127,13 +127,13 @@ func checkVirtualIPs(nodes []Node) []Finding {
 	for _, n := range nodes {
 		for _, ip := range n.Probe.VirtualIPs {
 			if ip.Problem != "" {
-				found = append(found, newFinding(Error, VirtualIPNoInterface, "No interface can take the virtual IP %s", ip.Address).
+				found = append(found, newFinding(Error, VirtualIPNoInterface, "No interface is suitable for the virtual IP %s", ip.Address).
 					onNodes(n.Name).forResource(ip.Resource).withEvidence("%s: %s", n.Name, ip.Problem).
 					withFix("pcs resource update %s ip=ADDRESS nic=INTERFACE cidr_netmask=BITS", ip.Resource))
 			}
 			for _, responder := range ip.Responders {
 				if !slices.Contains(ours, responder) {
-					found = append(found, newFinding(Error, VirtualIPConflict, "Another host responds for the virtual IP %s", ip.Address).
+					found = append(found, newFinding(Error, VirtualIPConflict, "Another host already uses the virtual IP %s", ip.Address).
 						onNodes(n.Name).forResource(ip.Resource).withEvidence("ARP replies come from %s", responder).
 						withFix("remove the address from that host, or run: pcs resource update %s ip=ADDRESS", ip.Resource))
 				}

@@ -112,7 +112,7 @@ func (t *Tally) Start(nodes []string) Event {
 var quorumLossEffects = map[model.QuorumPolicy]string{
 	model.QuorumStop:   "The remaining nodes would stop the resources that need quorum (no-quorum-policy=stop).",
 	model.QuorumFreeze: "Resources would keep running on the remaining nodes, but no others would start (no-quorum-policy=freeze).",
-	model.QuorumIgnore: "The remaining nodes would continue without it (no-quorum-policy=ignore).",
+	model.QuorumIgnore: "The remaining nodes would continue without quorum (no-quorum-policy=ignore).",
 	model.QuorumDemote: "The remaining nodes would demote promotable resources and stop the others (no-quorum-policy=demote).",
 	model.QuorumFence:  "The remaining nodes would be fenced (no-quorum-policy=fence).",
 }

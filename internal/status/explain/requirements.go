@@ -78,7 +78,7 @@ func (e *explainer) hardErrorCause(r *model.Resource, n *model.Node) *Cause {
 		return &Cause{Kind: causeFailure, Text: "its agent " + agentOf(r) + " cannot run there" + reason,
 			Undo: "fix the problem on that node" + retry}
 	case h.ExitStatus == notInstalled:
-		return &Cause{Kind: causeFailure, Text: "software that its agent " + agentOf(r) + " needs is not installed there" + reason,
+		return &Cause{Kind: causeFailure, Text: "software required by its agent " + agentOf(r) + " is not installed there" + reason,
 			Undo: "install the software on that node" + retry}
 	case h.ExitStatus == notConfigured || h.ExitStatus == badArguments:
 		return &Cause{Kind: causeFailure, Text: fmt.Sprintf("its agent %s rejects its parameters (%s)%s", agentOf(r), ophistory.ExitText(h.ExitStatus), reason),
