@@ -101,12 +101,12 @@ func (c *fenceCoordinator) unsafeRequest(now time.Time, f *fencing) string {
 	target := f.request.Target
 	if f.request.Action != fence.On {
 		if f.request.Confirm && c.inProgress(target, isRequestedUnfencing) {
-			return "node " + target + " is being unfenced. Try again when that has ended"
+			return "node " + target + " is being unfenced. Try again after the unfencing has finished"
 		}
 		return ""
 	}
 	if c.inProgress(target, func(o *fencing) bool { return !o.proven && o.request.Action != fence.On }) {
-		return "node " + target + " is being fenced. Try again when that has ended"
+		return "node " + target + " is being fenced. Try again after the fencing has finished"
 	}
 	if !c.view.node(f.targetID).Online {
 		return ""

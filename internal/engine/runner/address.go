@@ -264,7 +264,7 @@ func (a *addresses) removeLocked(h *virtualIP, cfg builtin.Address) error {
 	return nil
 }
 
-// remove removes the address together with the settings that the add method applied.
+// remove deletes the address and its IPv6 address label, and restores the LVS loopback address.
 func (a *addresses) remove(cfg builtin.Address) error {
 	if cfg.IP.IsValid() {
 		if err := removeAddress(cfg); err != nil {

@@ -178,7 +178,7 @@ func (p *placement) detectConflict(ctx context.Context, cfg builtin.Address) err
 			return err
 		}
 		if owner != nil {
-			return fmt.Errorf("IPv4 address collision %s [DAD]: %s on the link of %s has it", cfg.IP, owner, at.Name)
+			return fmt.Errorf("IPv4 address collision %s [DAD]: the address is already in use by %s on the network of interface %s", cfg.IP, owner, at.Name)
 		}
 	}
 	return nil

@@ -20,7 +20,7 @@ func TestRun_CountsIdleAgents(t *testing.T) {
 	n.agent("works", `timeout 1.5 sh -c 'while :; do :; done'; :`)
 	n.agent("waits", `read -r x < $HA_RSCTMP/fifo`)
 	n.agent("sleeps", "sleep 1.5")
-	for _, name := range []string{"works", "sleeps"} { // the second agent runs on an overloaded machine
+	for _, name := range []string{"works", "sleeps"} { // "sleeps" runs while the machine is overloaded
 		if out := n.Run(context.Background(), ocf(name, ophistory.Start)); out.RC != 0 || len(counts) != 0 {
 			t.Errorf("%s: outcome = %+v with %d count changes, want success and none", name, out, len(counts))
 		}

@@ -92,7 +92,7 @@ func (f failedRun) journalQuery() (matches []string, from, to time.Time) {
 		// Any user can log under any tag, so accept only the user that runs the agents.
 		return []string{"SYSLOG_IDENTIFIER=" + rsc.Type + "(" + rsc.ID + ")", "_UID=" + strconv.Itoa(os.Getuid())}, f.began, f.ended
 	case "systemd", "service":
-		// A unit that a monitor finds stopped has failed at some time since the previous monitor.
+		// If a monitor finds a unit stopped, the unit may have failed at any time since the previous monitor.
 		interval := time.Duration(f.req.IntervalMS) * time.Millisecond
 		return []string{"--unit=" + unitName(rsc.Type)}, f.began.Add(-interval - time.Second), f.ended.Add(journalDelay)
 	}
@@ -114,7 +114,7 @@ func journalMessages(data []byte, from, to time.Time) string {
 		if at := cmp.Or(entry.SentUS, entry.ReceivedUS); at < from.UnixMicro() || at > to.UnixMicro() {
 			continue
 		}
-		// A message with unprintable characters is an array of bytes, and one that is too long is null.
+		// journalctl encodes a message with unprintable characters as an array of bytes, and an oversized one as null.
 		var message string
 		var raw []byte
 		if json.Unmarshal(entry.Message, &message) != nil && json.Unmarshal(entry.Message, &raw) == nil {

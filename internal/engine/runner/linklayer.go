@@ -101,8 +101,8 @@ func (s sender) send(w linkLayer, protocol uint16, to net.HardwareAddr, payload 
 	return unix.Sendto(int(s), w.frame(protocol, to, payload), 0, &unix.SockaddrLinklayer{Protocol: networkOrder(protocol), Ifindex: w.index})
 }
 
-// announce broadcasts gratuitous ARP for ip. It sends a request and, if withReply is true, a reply, because hosts
-// differ in which of the two they learn from.
+// announce broadcasts gratuitous ARP for ip. It sends a request and, if withReply is true, a reply, because some hosts
+// update their ARP cache only from requests, and others only from replies.
 func (s sender) announce(w linkLayer, ip [4]byte, withReply bool) error {
 	err := s.send(w, unix.ETH_P_ARP, w.broadcast(), w.arp(1, ip, w.broadcast(), ip))
 	if withReply {
@@ -111,7 +111,7 @@ func (s sender) announce(w linkLayer, ip [4]byte, withReply bool) error {
 	return err
 }
 
-// networkOrder is htons. packet(7) expects protocol numbers in network byte order.
+// networkOrder converts n to network byte order, like htons(3). packet(7) expects protocol numbers in network byte order.
 func networkOrder(n uint16) uint16 {
 	var b [2]byte
 	binary.BigEndian.PutUint16(b[:], n)

@@ -14,8 +14,8 @@ import (
 )
 
 // MetadataCache caches the parts of agent metadata that the operation history needs. A metadata query takes tens of
-// milliseconds, and much longer if the agent hangs, so a failover must not wait for one at each result. An agent is
-// queried again when its file changes. A failed query is retried after metadataRetryDelay.
+// milliseconds, and much longer if the agent hangs, so a failover must not wait for a query after each operation
+// result. An agent is queried again when its file changes. A failed query is retried after metadataRetryDelay.
 type MetadataCache struct {
 	runner *Runner
 	query  func(context.Context, metadata.Name) (metadata.Agent, error)

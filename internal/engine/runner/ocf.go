@@ -65,7 +65,7 @@ func (r Request) params() map[string]string {
 	return m
 }
 
-// program returns the path of a resource's agent; see catalog.Finder.Program.
+// program returns the path of a resource's agent executable; see catalog.Finder.Program.
 func (r *Runner) program(rsc graph.Resource) (path string, missing error) {
 	return catalog.Finder{Root: r.opts.Root}.Program(metadata.Name{Standard: rsc.Class, Provider: rsc.Provider, Type: rsc.Type})
 }

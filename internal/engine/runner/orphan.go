@@ -44,7 +44,7 @@ func (r *Runner) killAgent(rsc string) {
 }
 
 // awaitOrphan waits for an agent that an earlier daemon left running and that was not adopted, and kills it at its
-// deadline. If the request must not run, awaitOrphan returns its outcome and false.
+// deadline. If the request must not run, awaitOrphan returns the outcome to report for the request, and false.
 func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcome, bool) {
 	rsc := req.Rsc.ID
 	data, err := readSmallFile(r.processFile(rsc))
@@ -78,8 +78,8 @@ func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcom
 	return out, inTime || !req.isProbe() || !lrm.ChangesState(action)
 }
 
-// awaitUnkillable passes the outcome of an action whose process group survived SIGKILL to report, and waits for the
-// group to exit. It returns false if report is nil or ctx ends first.
+// awaitUnkillable handles an action whose process group survived SIGKILL. It calls report with the outcome, and waits
+// for the group to exit. It returns false if report is nil or ctx ends first.
 func awaitUnkillable(ctx context.Context, p process, out ophistory.Outcome, report func(ophistory.Outcome)) bool {
 	if report == nil {
 		return false

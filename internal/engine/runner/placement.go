@@ -81,7 +81,8 @@ func locate(cfg builtin.Address) (*placement, error) {
 	return p, nil
 }
 
-// noInterfaceError explains why no route covers the address. It blames the netmask if a route would match without it.
+// noInterfaceError explains why no route covers the address. If a route would match without the configured netmask, the
+// error names the netmask as the cause.
 func noInterfaceError(cfg builtin.Address) error {
 	unmasked := cfg
 	unmasked.Prefix = -1
@@ -260,7 +261,7 @@ func (p *placement) broadcastFor(cfg builtin.Address) net.IP {
 }
 
 func collisionError(cfg builtin.Address, nic string) error {
-	return fmt.Errorf("IPv6 address collision %s [DAD]: another host on the link of %s has it", cfg.IP, nic)
+	return fmt.Errorf("IPv6 address collision %s [DAD]: the address is already in use by another host on the network of interface %s", cfg.IP, nic)
 }
 
 // awaitUsable waits up to ten seconds for IPv6 duplicate address detection (RFC 4862) to complete. It returns an error

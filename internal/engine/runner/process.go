@@ -159,7 +159,7 @@ func startFailed(c command, err error) ophistory.Outcome {
 	case errors.Is(err, os.ErrNotExist):
 		return notInstalled("cannot run %s: the file or its interpreter is missing", c.path)
 	case errors.Is(err, syscall.E2BIG):
-		// The agent has never run with these parameters, so the resource cannot be active.
+		// Report "not installed": the agent can never have run with these parameters, so the resource is not active.
 		return notInstalled("cannot run %s: its parameters exceed the kernel's size limit for the environment", c.path)
 	case errors.Is(err, os.ErrPermission):
 		return ophistory.Outcome{RC: ophistory.RCPermission, Status: cib.ExecError, Reason: fmt.Sprintf("cannot run %s: permission denied", c.path)}

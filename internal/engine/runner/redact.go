@@ -18,8 +18,9 @@ const privateLookupLimit = 500 * time.Millisecond
 // to the CIB, the log and alert agents. Only this node can mask the values that cibsecret stores. attrs is req.Attrs
 // with those values filled in.
 //
-// It also masks the standard output, because any exit status can be a failure. If there is no other text, it does not
-// delay the outcome to look up private parameters. The daemon masks those again before it stores any output.
+// maskSecrets also masks the standard output, because any exit status can be a failure. If the exit reason and standard
+// error are both empty, it skips the slow lookup of the agent's private parameters. The daemon masks private parameters
+// again before it stores any output.
 func (r *Runner) maskSecrets(req Request, attrs []value.Attr, out ophistory.Outcome) ophistory.Outcome {
 	var private []string
 	switch {

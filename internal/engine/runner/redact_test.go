@@ -12,14 +12,14 @@ import (
 	"gpcs/internal/cib/redact"
 )
 
-// The agent replaces its stashed secret with a FIFO, which blocks a reader as a hung disk does.
+// The agent replaces its cibsecret file with a FIFO, which blocks a reader as a hung disk does.
 func TestRun_MasksStashedSecretWithoutReadingItAgain(t *testing.T) {
 	n := newNode(t)
 	secret := catalog.SecretsDir + "/r-leaks/phrase"
 	n.file(secret, "open-sesame\n")
 	path := n.root.Join(secret)
 	n.agent("leaks", `rm `+path+`; mkfifo `+path+`; echo "ocf-exit-reason:wrong $OCF_RESKEY_phrase" >&2; exit 1`)
-	t.Cleanup(func() { // releases a reader if the test fails
+	t.Cleanup(func() { // unblocks any reader of the FIFO if the test fails
 		if f, err := os.OpenFile(path, os.O_WRONLY|unix.O_NONBLOCK, 0); err == nil {
 			f.Close()
 		}

@@ -157,7 +157,7 @@ func (r *Runner) Run(ctx context.Context, req Request) ophistory.Outcome {
 	return r.maskSecrets(req, attrs, out)
 }
 
-// runAction is Run without the masking. attrs and secretErr are the results of withSecrets.
+// runAction implements Run, except that it does not mask secrets. attrs and secretErr are the results of withSecrets.
 func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr, secretErr error) ophistory.Outcome {
 	if req.Timeout <= 0 {
 		req.Timeout = option.DefaultTimeout
@@ -192,7 +192,7 @@ func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr,
 		return out
 	}
 	// Kill leftover processes from an earlier run before a start. Skip this if the resource is already up. A DC that
-	// took over during the first start requests the start again, and the processes are then the resource itself.
+	// took over during the first start requests the start again, and the processes then belong to the running resource.
 	if _, up := r.up.Load(req.Rsc.ID); req.Action == ophistory.Start && !up {
 		if err := r.killLeftovers(req.Rsc.ID, "before start"); err != nil {
 			return leftoversSurvived()

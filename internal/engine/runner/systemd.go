@@ -180,7 +180,7 @@ func (u unit) runJob(ctx context.Context, action string,
 const minUptime = 2 * time.Second
 
 // verifyStarted checks that a unit is active after its start job. For some service types, the job completes as soon as
-// the process exists. These services are polled for the duration watch, because many exit immediately if a dependency
+// the process exists. These services are polled until watch has elapsed, because many exit immediately if a dependency
 // is missing.
 func (u unit) verifyStarted(ctx context.Context, watch time.Duration) ophistory.Outcome {
 	end := time.Now().Add(watch)

@@ -13,7 +13,8 @@ import (
 
 // Only the parent of a process can read its exit status. So that the status of a state-changing action survives the
 // daemon, the agent's parent is a waiter: the daemon's binary, started again under the name waiterName. The waiter
-// appends the agent's process id and wait status to a status file, and holds a lock on that file until then.
+// appends the agent's process id and wait status to a status file, and holds a lock on that file until it has written
+// the wait status.
 //
 // Starting a waiter costs about as much as a simple agent, so a waiter runs any number of agents, one at a time. For
 // each agent, the daemon sends one byte with the agent's files, followed by a launchRequest. The waiter responds with a
@@ -51,7 +52,7 @@ func RunWaiter(args []string) (status int, ok bool) {
 		return 0, false
 	}
 	syscall.CloseOnExec(socketFD)
-	// Catch these signals instead of ignoring them, which the agent would inherit.
+	// Catch these signals instead of ignoring them, because the agent would inherit the ignored disposition.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGTERM, syscall.SIGHUP, syscall.SIGINT, syscall.SIGPIPE)
 	socket := os.NewFile(socketFD, "socket")
 	defer socket.Close()
@@ -117,7 +118,7 @@ func runAgent(req launchRequest, files []int, started func(pid int)) launchReply
 		_, err = syscall.Wait4(pid, &ws, 0, nil)
 	}
 	if err == nil {
-		_ = record("exit", uint32(ws)) // without this line, the action has failed
+		_ = record("exit", uint32(ws)) // if the exit record is missing, the action counts as failed
 	}
 	return launchReply{PID: pid}
 }

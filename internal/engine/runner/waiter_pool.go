@@ -27,7 +27,7 @@ type waiter struct {
 	socket   *net.UnixConn
 	requests *gob.Encoder
 	replies  *gob.Decoder
-	expiry   *time.Timer // runs while the waiter is in the pool
+	expiry   *time.Timer // idle timer; active while the waiter is in the pool
 }
 
 func startWaiter(starter *oomStarter) (*waiter, error) {
@@ -115,7 +115,7 @@ func (p *waiterPool) expire(w *waiter) {
 	}
 }
 
-// close ends the idle waiters. The others end when their agents exit.
+// close terminates the idle waiters. Busy waiters exit when their agents do.
 func (p *waiterPool) close() {
 	p.mu.Lock()
 	p.closed = true

@@ -44,7 +44,7 @@ func (n *node) waiterOf(rsc string) int {
 	return pid
 }
 
-// keepWaiters stops the expiry of the idle waiters, so that a test does not depend on its own speed.
+// keepWaiters keeps the idle waiters from expiring, so that a test does not depend on timing.
 func (n *node) keepWaiters() {
 	n.waiters.mu.Lock()
 	defer n.waiters.mu.Unlock()

@@ -110,7 +110,7 @@ func (p *planner) assignEarly(parent, k *resource, now *node, perNode, left int)
 			r.Allowed = saved[i].Clone()
 		}
 		if chosen == nil {
-			k.provisional = true // the group stays unassigned, like its members
+			k.provisional = true // if k is a group, it stays unassigned like its members
 			break
 		}
 		p.unplace(k)

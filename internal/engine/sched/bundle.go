@@ -33,7 +33,7 @@ func (r *resource) inside() *resource {
 	return nil
 }
 
-// containerOf returns the replica whose container r is, or nil.
+// containerOf returns the bundle replica that has r as its container, or nil.
 func (r *resource) containerOf() *replica {
 	if r.Parent == nil || r.Parent.Kind != model.Bundle {
 		return nil

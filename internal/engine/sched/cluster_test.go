@@ -17,7 +17,7 @@ type testCluster struct {
 	constraints []string
 	tickets     []string
 	tags        []string
-	locked      []string                      // "db on n1"
+	locked      []string                      // shutdown locks, such as "db on n1"
 	quorum      string                        // quorum attributes of the cib element
 	history     map[string]map[string][]event // by resource ID in the history, then by node name
 }

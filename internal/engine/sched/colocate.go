@@ -188,7 +188,7 @@ func (p *planner) applyToPriority(dep, prim *resource, c *colocation) int {
 type mergeFlags int
 
 const (
-	mergeNonNegative mergeFlags = 1 << iota // a preference must not make a node unusable
+	mergeNonNegative mergeFlags = 1 << iota // merged preferences must not make a node's score negative
 	mergeActive                             // discard the merge if it leaves no usable node
 	mergeThisWith                           // follow primaries instead of dependents
 )
@@ -223,8 +223,8 @@ func (p *planner) beginMerge() { p.mergeID, p.mergeSteps = p.mergeID+1, 0 }
 
 func factorOf(c *colocation) float32 { return float32(c.score) / float32(model.Infinity) }
 
-// mergeScores adds to each entry of nodes factor times the best score that source has on a matching node. It then
-// recurses into the dependents of source, or into its primaries if mergeThisWith is set.
+// mergeScores adds a score to each entry of nodes: the best score that source has on a matching node, multiplied by
+// factor. It then recurses into the dependents of source, or into its primaries if mergeThisWith is set.
 func (p *planner) mergeScores(source, target *resource, nodes model.NodeTable, c *colocation, factor float32, flags mergeFlags) {
 	if source.mergingOnto {
 		return
@@ -273,7 +273,8 @@ func (p *planner) releaseCopy(t model.NodeTable) { p.spare = append(p.spare, t) 
 
 // maxRepeatedMergeSteps is the number of colocations that one merge follows before it stops revisiting them. Up to this
 // limit, a colocation is followed once for every path that leads to it. In a cyclic mesh of colocations, the number of
-// paths is too large to enumerate. A recorded cluster of ordinary size needs more than a thousand steps.
+// paths is too large to enumerate. The limit must be high, because one recorded cluster of ordinary size needs more
+// than a thousand steps.
 const maxRepeatedMergeSteps = 10000
 
 func (p *planner) mergeFurther(source, target *resource, nodes model.NodeTable, factor float32, flags mergeFlags) {
@@ -351,8 +352,8 @@ func (p *planner) dependentScores(r *resource, c *colocation) model.NodeTable {
 	return table
 }
 
-// bestMatchingScore returns the best score in scores among the available nodes whose value of attr for source equals
-// the value that n has for target.
+// bestMatchingScore returns the best score in scores among the available nodes that have the same value of attr as n.
+// The attribute is looked up for the resource source on those nodes, and for target on n.
 func (p *planner) bestMatchingScore(source *resource, scores model.NodeTable, target *resource, n *node, attr string) int {
 	if p.uniqueNodeNames && (attr == "" || attr == "#uname") {
 		// Node names are unique, so only n itself can match.

@@ -99,7 +99,7 @@ func (p *planner) compatibleInstance(rsc, clone *resource, role model.Role, curr
 	return nil
 }
 
-// location returns the only node on which r is active if current is true, and its assigned node otherwise. It returns
+// location returns the assigned node of r or, if current is true, the only node on which r is active. It returns
 // nil if there is no such node.
 func (r *resource) location(current bool) *node {
 	if !current {

@@ -24,7 +24,7 @@ type colocation struct {
 	explicit  bool   // configured, as opposed to implied by a group, bundle or guest node
 	influence bool   // the dependent's preferences affect the primary's placement
 
-	followedIn int // number of the last merge that followed it; see maxRepeatedMergeSteps
+	followedIn int // ID of the last score merge that followed this colocation; see maxRepeatedMergeSteps
 }
 
 func (p *planner) unpackColocation(def cib.Constraint) {
@@ -149,8 +149,8 @@ func colocatedLater(a, b *resource) bool {
 	return a.ID > b.ID
 }
 
-// orderAntiColocation orders the actions of two resources that must not share a node, so that first leaves a node or
-// role before then takes it over.
+// orderAntiColocation orders the actions of two resources that must not share a node, so that the resource "first"
+// leaves a node or role before the resource "then" takes it over.
 func (p *planner) orderAntiColocation(first *resource, firstRole model.Role, then *resource, thenRole model.Role) {
 	leave, enter := []string{ophistory.Stop}, []string{ophistory.Start}
 	switch firstRole {
@@ -252,8 +252,8 @@ func addMembers(side colocSide, group, orig *resource, list []*colocation) []*co
 }
 
 // groupThisWith adds to list the colocations in which group r is the dependent and that apply to orig. Normally they
-// apply only to the first member. An unmanaged member cannot move, so the members after it get the group's mandatory
-// colocations themselves.
+// apply only to the first member. An unmanaged member cannot move, so the group's mandatory colocations also apply
+// directly to the members after it.
 func (p *planner) groupThisWith(r, orig *resource, list []*colocation) []*colocation {
 	if orig == r || orig == r.Children[0] {
 		return addMembers(dependentSide(), r, orig, p.addWithParents(dependentSide(), r, orig, list))
@@ -284,7 +284,7 @@ func (p *planner) groupWithThis(r, orig *resource, list []*colocation) []*coloca
 }
 
 // mergeColocations adds the colocations in add to list. If list is not empty, Pacemaker inserts the first element of
-// add once for every element of add. This function does the same, so that the scores match.
+// add once for every element of add. This function reproduces that quirk, so that the scores match.
 func mergeColocations(list, add []*colocation, side func(colocation) *resource) []*colocation {
 	if len(list) == 0 {
 		return slices.Clip(add) // clipping makes later insertions copy the slice

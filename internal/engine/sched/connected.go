@@ -16,8 +16,8 @@ import (
 // takes much less time.
 const connectWaitSeconds = 3
 
-// preferConnected returns the node on which to start r. That is normally chosen. If chosen is not connected yet, it may
-// be another usable node.
+// preferConnected returns the node on which to start r. The result is normally the node chosen. If that node is not
+// connected yet, the result may be another usable node.
 func (p *planner) preferConnected(r *resource, chosen *node) *node {
 	if connected(chosen) || chosen.InBundle || slices.Contains(r.RunningOn, chosen) || r.top.Kind >= model.Clone || !chosen.Available() {
 		return chosen
@@ -140,8 +140,9 @@ func (p *planner) connectFailedOrOverdue(n *node) bool {
 	return p.Now >= since+connectWaitSeconds
 }
 
-// mayHideResources reports whether n is a guest that will not be probed although its history is lost, as it is after
-// all daemons have restarted. Its container may still be running, so starts must wait until it is known to be stopped.
+// mayHideResources reports whether n is a guest node that has no history and will not be probed, for example after all
+// daemons have restarted. The guest's container may still be running, so starts must wait until the container is known
+// to be stopped.
 func (p *planner) mayHideResources(n *node) bool {
 	container := n.launcher()
 	return p.nativeRules() && container != nil && !n.InBundle && n.State == nil &&

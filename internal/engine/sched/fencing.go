@@ -149,8 +149,9 @@ func (p *planner) orderVsFencing(fence *action) {
 			if !r.Managed {
 				return
 			}
-			// A remote node's connection cannot run in a guest. Waiting for the guest would close a loop, because the
-			// guest counts as fenced only after its container was probed on all nodes, including that remote node.
+			// A remote node's connection cannot run in a guest. Waiting for the guest would create an ordering cycle,
+			// because the guest counts as fenced only after its container was probed on all nodes, including that
+			// remote node.
 			if p.nativeRules() && fence.node.Kind == model.GuestNode && r.IsRemoteConnection && r.ContainedBy == nil {
 				return
 			}
@@ -180,7 +181,7 @@ func (p *planner) stopsVsFencing(r *resource, fence *action) {
 	for _, a := range stops {
 		a.set(pseudo | runnable)
 		if implied {
-			if !r.InBundle() { // in a bundle this link would create a cycle, and the next one is enough
+			if !r.InBundle() { // in a bundle, this would create a cycle; ordering the parent's stop is enough
 				p.link(fence, a, guestAllowed)
 			}
 			p.link(fence, parentStop, guestAllowed)

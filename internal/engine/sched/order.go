@@ -189,7 +189,7 @@ func (p *planner) orderPair(def *cib.Constraint, first *resource, firstAction st
 	p.orderTasks(then, thenInv, first, firstInv, kindFlags(kind, firstInv, inverse))
 }
 
-// minimumFirst returns how many instances of the clone first must be runnable before the dependent action can run. It
+// minimumFirst returns how many instances of the clone "first" must be runnable before the dependent action can run. It
 // returns 0 if no minimum applies.
 func minimumFirst(first *resource, def *cib.Constraint) int {
 	if first.Kind != model.Clone {

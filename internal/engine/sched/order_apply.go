@@ -12,7 +12,8 @@ import (
 // This file turns orderings between resources into relations between actions, and propagates action flags along the
 // relations until nothing changes. See DESIGN.md.
 
-// link orders first before then, and reports whether it added a relation. It ignores duplicates.
+// link orders the action "first" before the action "then", and reports whether it added a relation. It ignores
+// duplicates.
 func (p *planner) link(first, then *action, flags orderFlags) bool {
 	if flags == 0 || first == nil || then == nil || first == then {
 		return false
@@ -66,8 +67,9 @@ func (p *planner) applyOrderings() {
 }
 
 // updateAfterBlockedChildren updates the actions that follow a blocked action of a group member or clone instance. An
-// ordering of the parent blocks such an action without visiting them, and the graph omits unrunnable inputs, so they
-// would run without their prerequisite. This is a separate pass so that the reported reasons match Pacemaker's.
+// ordering of the parent blocks the child's action without updating that action's successors. The graph omits
+// unrunnable inputs, so the successors would run without their prerequisite. This is a separate pass so that the
+// reported reasons match Pacemaker's.
 func (p *planner) updateAfterBlockedChildren() {
 	for i := 0; i < len(p.blockedChildren); i++ { // update may append to the list
 		for _, next := range slices.Backward(p.blockedChildren[i].after) {
@@ -198,8 +200,8 @@ func orderingNode(a *action) *node {
 	return a.node
 }
 
-// update propagates flags between then and its inputs, in both directions. It recurses into every action that is
-// affected by a change.
+// update propagates flags between the action "then" and its inputs, in both directions. It recurses into every action
+// that is affected by a change.
 func (p *planner) update(then *action) {
 	var all changed
 	last := then.flags
@@ -250,7 +252,7 @@ func (p *planner) updateInput(then *action, in *relation) changed {
 		if p.link(first, then, in.flags) {
 			ch |= firstChanged | thenChanged
 		}
-		in.flags = 0 // disable this relation; the one with the completion action replaces it
+		in.flags = 0 // disable this relation; the relation with the completion action replaces it
 	}
 	if ch&firstChanged != 0 {
 		for i := len(first.after) - 1; i >= 0; i-- {
@@ -318,8 +320,8 @@ func (p *planner) propagateFlags(first, then *action, firstFlags, thenFlags acti
 	return ch | propagateGraphFlags(first, then, firstFlags, thenFlags, in.flags)
 }
 
-// propagateGraphFlags forces implied pseudo-actions into the graph. It also makes then unrunnable if first is a blocked
-// stop.
+// propagateGraphFlags forces implied pseudo-actions into the graph. It also makes the action "then" unrunnable if
+// "first" is a blocked stop.
 func propagateGraphFlags(first, then *action, firstFlags, thenFlags actionFlags, flags orderFlags) changed {
 	if first.is(runnable) && flags&firstImpliesThenGraphed != 0 && firstFlags&optional == 0 {
 		then.set(alwaysInGraph)

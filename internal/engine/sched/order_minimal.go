@@ -16,8 +16,8 @@ func onlyPaired(first, then *action) bool {
 	return canInterleave(first, then) && first.rsc.Kind == model.Clone && then.rsc.Kind == model.Clone && !first.rsc.Notify
 }
 
-// isNodeLocalProbe reports whether the ordering of probe before a clone's start (then) can be dropped. It can if only
-// the instance on the probe's own node needs to wait for the probe.
+// isNodeLocalProbe reports whether the ordering of probe before a clone's start (then) can be dropped. The ordering is
+// unnecessary if only the instance on the probe's own node needs to wait for the probe.
 func (p *planner) isNodeLocalProbe(probe, then *action) bool {
 	return isProbe(probe) && then.task == ophistory.Start && p.runsEverywhere(then.rsc) && probe.rsc != nil && probe.rsc.top == then.rsc
 }

@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/cib/model"
 )
 
-// This file adds orderings to the finished graph that Pacemaker does not have. They keep a node from counting as
-// empty before probes have shown what runs on it.
+// This file adds orderings to the finished graph that Pacemaker does not have. They prevent the cluster from assuming
+// that a node runs no resources before its probes have completed.
 
 // orderProbesBeforeShutdown makes the shutdown of each node wait for all probes on that node. Pacemaker orders a
 // shutdown only after the stops that it knows about. A resource that has not been probed yet would

@@ -10,8 +10,8 @@ import (
 
 // This file defines how an ordering changes the flags of its actions, for each kind of resource.
 
-// updateOrdered applies the ordering flag kind to first and then. r is the resource of then, or the resource of first
-// if kind is thenImpliesFirst.
+// updateOrdered applies one ordering flag, kind, to the actions "first" and "then". r is the resource of "then", or the
+// resource of "first" if kind is thenImpliesFirst.
 func (p *planner) updateOrdered(r *resource, first, then *action, n *node, flags, filter actionFlags, kind orderFlags) changed {
 	switch r.Kind {
 	case model.Group:
@@ -88,7 +88,7 @@ func (p *planner) updatePlain(first, then *action, flags, filter actionFlags, ki
 	return ch
 }
 
-// unset clears a flag of a. It records the action in because as the reason, unless both actions belong to the same
+// unset clears a flag of a. It records the action "because" as the reason, unless both actions belong to the same
 // resource.
 func (a *action) unset(flag actionFlags, because *action) {
 	if !a.is(flag) {
@@ -178,8 +178,8 @@ func (p *planner) updateInstances(first, then *action, n *node, flags, filter ac
 	return ch
 }
 
-// orderingIsNoOp reports whether an ordering cannot change any action that follows first. That is the common case, and
-// detecting it avoids visiting every instance of a clone.
+// orderingIsNoOp reports whether an ordering cannot change any action that is ordered after "first". That is the common
+// case, and detecting it avoids visiting every instance of a clone.
 func (first *action) orderingIsNoOp(flags, filter actionFlags, kind orderFlags) bool {
 	switch {
 	case kind&(thenImpliesFirst|promotedThenImpliesFirst|unmigratableThenBlocks|intermediateStop) != 0,
@@ -252,8 +252,8 @@ func (p *planner) unassign(r *resource) bool {
 	return ch
 }
 
-// blockDependents blocks the mandatory colocation dependents of a resource whose start or promote a is unrunnable. For
-// a group, clone or bundle, it does so only if that action is unrunnable for all children.
+// blockDependents blocks the mandatory colocation dependents of a resource if a, its start or promote action, is
+// unrunnable. For a group, clone or bundle, it does so only if that action is unrunnable for all children.
 func (p *planner) blockDependents(a *action) {
 	if a.is(runnable) || a.task != ophistory.Start && a.task != ophistory.Promote || a.rsc == nil {
 		return

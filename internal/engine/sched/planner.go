@@ -69,7 +69,7 @@ type resource struct {
 	LockTime                      int64
 	PartialSource, PartialTarget  *node
 
-	// Assignment.
+	// State of the node assignment.
 	Priority           int // for a promotable instance, the promotion priority so far
 	promotionPriority  int // final promotion priority, used for sorting
 	Allowed            model.NodeTable
@@ -85,7 +85,7 @@ type resource struct {
 	choosingRoles        bool // promotable clone whose promotion order is being or has been computed
 	assignedTo           *node
 
-	// Actions.
+	// The resource's actions and related state.
 	actions         []*action // newest last
 	keys            []taskKey // cache for key
 	versions        versions

@@ -138,7 +138,8 @@ func (p *planner) makeProbe(r *resource, n *node) {
 	}
 	p.order(ordering{firstAct: a, first: r, then: top, thenKey: top.key(ophistory.Start), flags: flags})
 	p.order(ordering{firstAct: a, first: r, then: top, thenKey: top.key(ophistory.ReloadAgent), flags: ordered})
-	// The probe may find a promoted instance. Pacemaker orders a promotion after it only if an instance also starts.
+	// The probe may find a promoted instance. Pacemaker orders a promotion after the probe only if an instance also
+	// starts.
 	for clone := r.Parent; clone != nil && p.nativeRules(); clone = clone.Parent {
 		if clone.Kind == model.Clone && clone.Promotable {
 			p.order(ordering{firstAct: a, first: r, then: clone, thenKey: clone.key(ophistory.Promote), flags: ordered})
@@ -192,8 +193,8 @@ func (p *planner) probesLikeStop(o *ordering) {
 	}
 }
 
-// probeComesBefore reports whether probe may be ordered before then. A probe must follow the unfencing of its node, and
-// it is irrelevant to the shutdown of other nodes.
+// probeComesBefore reports whether probe may be ordered before the action "then". A probe must follow the unfencing of
+// its node, and it is irrelevant to the shutdown of other nodes.
 func probeComesBefore(probe, then *action) bool {
 	switch then.task {
 	case graph.Fence:

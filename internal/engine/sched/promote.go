@@ -50,9 +50,9 @@ func (p *planner) promotionScore(r *resource, n *node) (score int, ok bool) {
 	return 0, false
 }
 
-// promotionScoreApplies reports whether the promotion score on n applies to the instance r. It does if r is active on n
-// or its state there is known. For an anonymous clone, it also does if any instance was probed on n and none is active
-// there. If the state of r is unknown everywhere, the scores on all allowed nodes apply.
+// promotionScoreApplies reports whether the promotion score on n applies to the instance r. The score applies if r is
+// active on n or its state there is known. For an anonymous clone, it also applies if any instance was probed on n and
+// none is active there. If the state of r is unknown everywhere, the scores on all allowed nodes apply.
 func (p *planner) promotionScoreApplies(r *resource, n *node) bool {
 	if c := r.Allowed[n.Index]; !c.In || c.Score < 0 {
 		return false
@@ -287,8 +287,8 @@ func (p *planner) favorMatchingNodes(dep *resource, n *node, c *colocation) {
 	}
 }
 
-// intersect bans dep from each node that matches no node in the table with, compared by attr. For the other nodes, it
-// adds the score of the first match.
+// intersect bans dep from each node whose value of attr matches no node in the table "with". Each remaining node gains
+// the score of its first match.
 func (p *planner) intersect(dep *resource, with model.NodeTable, attr string) {
 	for _, n := range p.Nodes {
 		cell := &dep.Allowed[n.Index]

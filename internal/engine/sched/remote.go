@@ -39,8 +39,8 @@ func (p *planner) orderRemote() {
 // started.
 //
 // Unlike in Pacemaker, the stop does not wait for a connection that is open and in use. If that connection
-// restarts, the resources behind it stop first, and their stops may wait for this one. A stop on an unclean node does
-// not wait either, because fencing takes the resource down anyway.
+// restarts, the resources behind it stop first, and their stops may in turn wait for the stop of the moving resource. A
+// stop on an unclean node does not wait either, because fencing takes the resource down anyway.
 func (p *planner) stopsAfterConnection(start *action, conn *resource) {
 	if p.nativeRules() && connected(start.node) && len(start.node.Active) > 0 {
 		return
@@ -107,8 +107,8 @@ func (p *planner) connectionHolder(conn *resource) *node {
 }
 
 // probesUseOpenConnection reports whether probes on a remote or guest node run before its connection is restarted or
-// moved, as stops do. A stop may wait for a probe, so a probe that waited for the new connection would close a loop.
-// A failed connection is used for probes only if a resource has to stop through it anyway.
+// moved, as stops do. A stop may wait for a probe, so a probe that waited for the new connection would create an
+// ordering cycle. A failed connection is used for probes only if a resource has to stop through it anyway.
 func (p *planner) probesUseOpenConnection(n *node) bool {
 	conn := n.Connection
 	if !p.nativeRules() || conn.StartPending || p.connectionState(n) != connAlive {
@@ -155,7 +155,8 @@ func (p *planner) orderOnRemote(a *action, conn *resource) {
 	case a.task == ophistory.Stop:
 		p.orderRemoteStop(a, conn, state)
 	case a.task == ophistory.Demote:
-		// If the connection is stopping, the demote is already ordered before that through the resource's stop.
+		// If the connection is stopping, the demote already precedes the connection's stop, by way of the resource's
+		// stop.
 		if state == connResting || state == connUnknown {
 			p.afterStart(conn, a, 0)
 		}

@@ -170,8 +170,8 @@ func TestSchedule_StartDoesNotWaitForReleasedNode(t *testing.T) {
 	}
 }
 
-// An attempt to connect to a host that was shut down does not move resources to balance the load. A connection that
-// has succeeded does.
+// An attempt to connect to a host that was shut down does not move resources to balance the load. They move only after
+// the connection has succeeded.
 func TestSchedule_ReconnectAttemptDisplacesNothing(t *testing.T) {
 	const resources = `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/><primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>`
 	for _, c := range []struct {

@@ -54,7 +54,7 @@ func schedule(c *model.Cluster, opts Options) *Result {
 	return &Result{Cluster: c, Graph: g, Summary: p.summarize(), Scores: p.scores, Colocations: Colocations{p}}
 }
 
-// nativeRules reports whether the rules apply in which gpcs differs from Pacemaker.
+// nativeRules reports whether gpcs's own scheduling rules apply, which differ from Pacemaker's.
 func (p *planner) nativeRules() bool { return !p.opts.PacemakerCompat }
 
 // distinctNodes reports whether all node names are unique and there are no bundle nodes.

@@ -13,9 +13,9 @@ import (
 
 // Decision is one line of the "Transition Summary".
 type Decision struct {
-	Change   string // "Start", "Move", "Fence (reboot)"
+	Change   string // such as "Start", "Move" or "Fence (reboot)"
 	Resource string // instance ID, or the node name for a node action
-	Details  string // "n1 -> n2"
+	Details  string // such as "n1 -> n2"
 	Reason   string
 	Blocked  bool
 	Node     bool   // node action; only Change, Resource and Reason are set
@@ -171,8 +171,8 @@ func (s *changeLine) stops() []Decision {
 	return out
 }
 
-// describe returns the decision for a change whose main action is main. The reason comes from why, or from main if why
-// is nil.
+// describe returns the Decision for a change that the action "main" performs. The reason is taken from the action
+// "why", or from "main" if "why" is nil.
 func (s *changeLine) describe(change string, main, why *action) []Decision {
 	d := Decision{Change: change, Resource: s.r.ID, Details: s.details(), From: nameOf(s.now), To: nameOf(s.next), Role: s.r.shownRole(), NextRole: s.r.NextRole}
 	// main may be nil, because no promote action is created after an unrunnable start.

@@ -47,7 +47,7 @@ func (p *planner) freeNamed(n *node, name string) (int, bool) {
 }
 
 // compareCapacity returns a negative number if a has more free capacity than b, and a positive number if it has less. A
-// node has more capacity if it leads in more utilization attributes.
+// node has more capacity if it has the higher value for more utilization attributes.
 func (p *planner) compareCapacity(a, b *node) int {
 	result := 0
 	for _, at := range a.Utilization {
@@ -125,7 +125,7 @@ func (p *planner) nodesInHashOrder() []*node {
 }
 
 // addUtilization adds the utilization of r to sum if r is not assigned yet. For a collective resource, it adds the
-// children that will share a node, except those that are listed in all and so are added separately.
+// children that will share a node, except those in the list "all", which are added separately.
 func (p *planner) addUtilization(sum *option.Values, r *resource, all []*resource) {
 	if !r.provisional {
 		return

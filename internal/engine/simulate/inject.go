@@ -133,7 +133,7 @@ func (in *injector) setWatchdog(value string) {
 	set.AddChild(cib.NewElement("nvpair", "id", cib.ID(set)+"-have-watchdog", "name", "have-watchdog", "value", value))
 }
 
-// Spec is an operation with its result: "db_monitor_10000@n1=7".
+// Spec is an operation with its result, such as "db_monitor_10000@n1=7".
 type Spec struct {
 	Resource, Task string
 	IntervalMS     int64

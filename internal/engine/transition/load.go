@@ -28,8 +28,9 @@ const connectionLimit = 8
 // Load counts the actions in flight across all transitions that share it.
 type Load struct {
 	Limits
-	// PostponeConnections makes the connections that no other resource waits for start only when no action in flight
-	// changes the state of another resource. The caller must limit how long it is true.
+	// PostponeConnections delays the start of remote node connections while any action in flight changes the state of
+	// another resource. Connections that another resource waits for are not delayed. The caller must limit how long it
+	// is true.
 	PostponeConnections bool
 
 	total       int
@@ -52,7 +53,7 @@ type limitKey struct {
 	connections bool
 }
 
-// reachedLimit returns a limit that keeps a from starting now. full is false if a can start.
+// reachedLimit returns a limit that prevents the action from starting now. full is false if the action can start.
 func (l *Load) reachedLimit(a *graph.Action) (p limitKey, full bool) {
 	if l.freeSlots(limitKey{}) <= 0 {
 		return limitKey{}, true

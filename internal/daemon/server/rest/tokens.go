@@ -100,7 +100,7 @@ func (s *Server) revokeTokens(r *http.Request, user auth.User, request api.Revok
 // selectTokens returns the IDs of the tokens that a request selects.
 func selectTokens(list []auth.TokenInfo, request api.RevokeTokensRequest) (map[string]bool, error) {
 	if request.User == "" && len(request.Tokens) == 0 {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: "no token is selected. Specify an ID, a name or a user"}
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "no token was specified. Specify an ID, a name or a user"}
 	}
 	ids := map[string]bool{}
 	matches := map[string][]string{} // token IDs, indexed by both ID and name
