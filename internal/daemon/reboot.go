@@ -38,7 +38,7 @@ func (d *Daemon) ControlReboot(ctx context.Context, r api.RebootRequest) error {
 // rebootFor leaves the cluster cleanly and reboots the host. If that fails, the node returns to the cluster.
 func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
 	if err := i.reboots.CheckDeparture(i.ctx, job.ID); err != nil {
-		d.log.Error("host is not rebooted", "err", err)
+		d.log.Error("failed to reboot the host", "err", err)
 		d.rebootHost.Failed(job.ID, err)
 		return
 	}
@@ -52,7 +52,7 @@ func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
 	if err == nil || d.ctx.Err() != nil {
 		return
 	}
-	d.log.Error("host is not rebooted", "err", err)
+	d.log.Error("failed to reboot the host", "err", err)
 	d.rebootHost.Failed(job.ID, err)
 	if err := d.withCommandLock(func() error {
 		if !left && d.current() != i { // an administrator or fencing has stopped cluster services
@@ -78,7 +78,7 @@ func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error
 	}
 	err = d.withCommandLock(func() error {
 		if d.current() != i || !i.evacuator.Evacuated() || !i.mayLeave() {
-			return errors.New("it cannot leave the cluster cleanly")
+			return errors.New("the node cannot leave the cluster cleanly")
 		}
 		left = true
 		return d.leave()

@@ -149,7 +149,7 @@ func TestSync_OfflineNodeCatchesUp(t *testing.T) {
 		t.Errorf("known hosts on node2 = %q, want %q", got, want)
 	}
 
-	// A change on a node that has missed earlier changes still wins.
+	// A new change takes precedence even if it is made on a node that has missed earlier changes.
 	b.down.Store(true)
 	a.permit(t, "ann")
 	a.permit(t, "bob")
@@ -264,7 +264,7 @@ func TestRenewCertificate_PinnedClientsKeepWorking(t *testing.T) {
 	if _, err := target.Remote(t.Context(), "check_auth", nil); err != nil || target.SeenPin() == host.Pin {
 		t.Errorf("request with the old pin = %v, saw pin %s, want success with a new certificate", err, target.SeenPin())
 	}
-	// Earlier releases accept only the exact pin, so known-hosts must get the new one.
+	// Earlier releases accept only the exact pinned certificate, so known-hosts must get the new pin.
 	check(t, n.backend.Syncer.Sync(t.Context()))
 	if got := n.knownHosts(t).Hosts[n.name].Pin; got != target.SeenPin() {
 		t.Errorf("pin in known-hosts = %s, want %s", got, target.SeenPin())

@@ -67,7 +67,7 @@ func TestServe_IdleConnectionsEvictOnlyEachOther(t *testing.T) {
 		t.Error("the oldest idle connection was not evicted")
 	}
 	ping()
-	// Log in before the request ends. Its connection then becomes idle, and with a quota of two it could evict the login.
+	// Log in before the request ends. Once idle, its connection could evict the login's, because the quota is two.
 	n.login("hacluster")
 	fmt.Fprint(request, "{}")
 	wantStatus(http.StatusOK)

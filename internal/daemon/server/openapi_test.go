@@ -191,7 +191,7 @@ func TestOpenAPI_ResponsesMatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	doc := n.loadOpenAPI()
-	for _, schema := range doc.Components.Schemas { // clients must accept new properties, but this test must not
+	for _, schema := range doc.Components.Schemas { // unlike a client, this test rejects unknown properties
 		schema.Value.AdditionalProperties.Has = new(false)
 	}
 	superuser := testCaller{name: "hacluster", cookie: n.tokens["hacluster"]}

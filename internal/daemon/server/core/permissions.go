@@ -15,7 +15,7 @@ import (
 // it to the other nodes. The caller must have the grant permission. record needs only Command, Client and Reason.
 //
 // If err is not nil, nothing was changed. It is a *Denial or auth.ErrNeedsFull if the user may not make the change.
-// sendErr names the nodes that will receive the change later.
+// sendErr lists the nodes to which the change could not be sent. They receive it later.
 func (b *Backend) ChangePermissions(ctx context.Context, user auth.User, record api.CommandRecord,
 	edit func([]auth.Permission) []auth.Permission) (err, sendErr error) {
 	if !user.Super() { // this node may have missed the change that revoked the user's permission

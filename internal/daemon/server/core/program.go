@@ -34,7 +34,7 @@ func (b *Backend) LibraryCaller(u auth.User) library.Caller {
 		Allowed:    func(need auth.Level) bool { return b.Allowed(u, need) },
 		Restricted: func(ctx context.Context) bool { return b.RequireWholeCIB(ctx, u) != nil },
 		ResolveCloneID: func(ctx context.Context, name string) string {
-			// If the CIB cannot be read, the command reports that.
+			// Ignore an unreadable CIB here, because the command itself reports that error.
 			if doc, err := b.Readable(ctx, u, true); err == nil {
 				if id, ok := admin.ResolveMasterName(doc, name); ok {
 					return id

@@ -90,8 +90,8 @@ func (b *Backend) admit(r *http.Request, rt *Route) (auth.User, error) {
 	case rt.Need != PerCommand:
 		return user, b.Authorize(user, rt.Need)
 	}
-	// A handler can only say that a command is denied, not why. If the permissions cannot be read, refuse the request
-	// here, so that the client learns the cause.
+	// A handler can report only that a command is denied, not the reason. If the permissions cannot be read, refuse the
+	// request here, so that the client learns the cause.
 	var denied *Denial
 	if errors.As(b.Authorize(user, auth.Read), &denied) && denied.reason != "" {
 		return user, denied

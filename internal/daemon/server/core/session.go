@@ -47,8 +47,8 @@ func SessionKey(r *http.Request) string {
 	return ""
 }
 
-// session returns the user of the request's session. It ends the session if the user could no longer log in
-// with the same password.
+// session returns the user of the request's session. It ends the session if the password that opened it would no longer
+// be accepted.
 func (b *Backend) session(r *http.Request) (user auth.User, ok bool) {
 	if !isFromWebUI(r) {
 		return auth.User{}, false
@@ -128,7 +128,7 @@ func (c *refusalCounter) add(now time.Time) int {
 }
 
 // CheckPassword returns nil if the user may log in. Otherwise it writes the refusal to the log and the history.
-// A name that is not an account is left out of both, because it may be a password in the wrong field.
+// An unknown user name is not recorded, because it may be a password that was typed into the wrong field.
 func (b *Backend) CheckPassword(r *http.Request, user, password string) *auth.Refusal {
 	err := b.Passwords.Check(r.Context(), user, password, r.RemoteAddr)
 	if err == nil {

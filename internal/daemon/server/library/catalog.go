@@ -17,9 +17,10 @@ type Command struct {
 	PathV1 string     // the path in API v1; empty if API v1 does not have the command
 	OnlyV1 bool       // API v2 and the native API do not have the command
 	Need   auth.Level // the pcsd permission that running the command requires
-	// NeedsWholeCIB rejects callers from whom ACLs hide a part of the CIB.
+	// NeedsWholeCIB is true if the command is refused to callers whose ACLs hide a part of the CIB.
 	NeedsWholeCIB bool
-	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. The plan then requires Need.
+	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. Planning then requires the
+	// permission in Need.
 	PlanContactsHosts bool
 	// Params are the parameter names, separated by spaces. An optional parameter ends in "?".
 	Params string
@@ -68,7 +69,7 @@ func find(matches func(Command) bool) (Command, bool) {
 // PathV1 returns the path that API v1 derives from the name of a command.
 func PathV1(name string) string { return strings.NewReplacer(".", "-", "_", "-").Replace(name) + "/v1" }
 
-// notInV1 returns commands with need as the default permission. It gives them no API v1 path.
+// notInV1 fills in need as the default permission of commands that do not exist in API v1.
 func notInV1(need auth.Level, commands []Command) []Command {
 	for i := range commands {
 		if commands[i].Need == "" {
@@ -78,7 +79,7 @@ func notInV1(need auth.Level, commands []Command) []Command {
 	return commands
 }
 
-// inV1 returns commands with need as the default permission, and with the default API v1 path where none is set.
+// inV1 fills in the defaults of commands that exist in API v1: the permission need, and the path derived from the name.
 func inV1(need auth.Level, commands []Command) []Command {
 	for i := range commands {
 		if commands[i].PathV1 == "" {

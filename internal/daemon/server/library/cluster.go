@@ -30,8 +30,8 @@ func clusterCommands() []Command {
 	})
 }
 
-// clusterServiceCommands returns the commands that start, stop, enable and disable cluster services. pcs has them only
-// in its CLI. An empty list of nodes selects all nodes.
+// clusterServiceCommands returns the commands that start, stop, enable and disable cluster services. pcs offers these
+// only in its CLI, not in its API. An empty list of nodes selects all nodes.
 func clusterServiceCommands() []Command {
 	selection := func(p *params) command.NodeSelection {
 		nodes := p.list("nodes")

@@ -137,7 +137,8 @@ func (p *params) resourceSets() []constraint.SetArg {
 	return sets
 }
 
-// pairConstraintCommands returns the commands for constraints without resource sets. pcs has them only in its CLI.
+// pairConstraintCommands returns the commands for constraints without resource sets. pcs offers these only in its CLI,
+// not in its API.
 func pairConstraintCommands() []Command {
 	return notInV1(auth.Write, []Command{
 		{Name: "constraint.location.create", Params: "resource_id node score", decode: func(p *params) command.Request {

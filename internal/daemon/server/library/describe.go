@@ -73,8 +73,8 @@ func (p *params) record(name string, update func(*api.CommandParameter)) {
 	}
 }
 
-// recordType records the type of a parameter. The first call takes precedence, because the readers of specific types
-// call those of general types.
+// recordType records the type of a parameter. The first call takes precedence, because the reader of a specific type,
+// such as a duration, calls the reader of a more general type.
 func (p *params) recordType(name, kind string) {
 	p.record(name, func(d *api.CommandParameter) {
 		if d.Type == "" {

@@ -20,7 +20,7 @@ func optionTables() map[string][]option.Property {
 	}
 }
 
-// parameterHelp holds the facts about a parameter that its decoder does not reveal.
+// parameterHelp holds a parameter's label, help text and other metadata that cannot be derived from its decoder.
 type parameterHelp struct {
 	label, text     string
 	defaultValue    string

@@ -15,8 +15,8 @@ import (
 	"gpcs/internal/cib/redact"
 )
 
-// Form reads a form of pcs-web-ui. Each of its methods that returns a command.Request decodes the form of one
-// endpoint, and returns nil if there is nothing to do. The request is valid only if Err returns nil afterwards.
+// Form reads a form of pcs-web-ui. Each method that returns a command.Request decodes the form of one endpoint. It
+// returns nil if there is nothing to do. The request is valid only if Err returns nil afterwards.
 type Form struct {
 	values url.Values
 	err    error
@@ -65,7 +65,8 @@ func (f *Form) matching(prefix, suffix string) edit.Pairs {
 	return pairs.Sorted()
 }
 
-// assignment returns the pair whose name is in the given parameter and whose value is in the parameter "value".
+// assignment returns one name-value pair. It reads the name from the given form field, and the value from the field
+// "value".
 func (f *Form) assignment(parameter string) edit.Pairs {
 	name := f.required(parameter)
 	if !validName(name) {
@@ -98,7 +99,7 @@ func (f *Form) update(stonith bool) command.Request {
 	return r
 }
 
-// RemoveResources decodes remove_resource. exists reports whether the CIB has a resource.
+// RemoveResources decodes remove_resource. exists reports whether a resource with the given ID is in the CIB.
 func (f *Form) RemoveResources(exists func(id string) bool) command.Request {
 	ids := f.matching("resid-", "").Names()
 	if f.get("no_error_if_not_exists") == "true" {

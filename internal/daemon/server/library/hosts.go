@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/conf"
 )
 
-// hostCommands returns the commands for hosts, cluster membership and pcsd permissions that API v2 lacks or that cannot
-// be planned there.
+// hostCommands returns commands for hosts, cluster membership and pcsd permissions. Their equivalents in API v2 either
+// do not exist or cannot be previewed.
 func hostCommands() []Command {
 	return notInV1(auth.Full, []Command{
 		{Name: "host.auth", Params: "host_name address? password", decode: func(p *params) command.Request {

@@ -27,7 +27,8 @@ type params struct {
 	mayRunAgents func() bool
 	// validationDenied is set if the call requires validation by an agent, and mayRunAgents reports false.
 	validationDenied bool
-	// findCommand is Find, which the command table cannot refer to directly. steps holds the commands of a batch.
+	// findCommand is set to Find. A direct reference from the command table would be an initialization cycle. steps
+	// holds the commands of a batch.
 	findCommand func(name string) (Command, bool)
 	steps       []Command
 	// reads records how each parameter is read. It is nil unless the command is being described.
@@ -105,7 +106,7 @@ func (p *params) id(name string) string {
 	return s
 }
 
-// typed returns a parameter, or the zero value if it is null or absent.
+// typed returns a parameter as a value of type T, or the zero value if it is null or absent.
 func typed[T any](p *params, name, kind string) T {
 	v, ok := p.values[name].(T)
 	if !ok && p.values[name] != nil {
@@ -119,13 +120,14 @@ func (p *params) isTrue(name string) bool {
 	return typed[bool](p, name, "bool")
 }
 
-// isFalse reports whether a parameter that defaults to true is false.
+// isFalse reports whether a boolean parameter is explicitly set to false. It is used for parameters that default to true.
 func (p *params) isFalse(name string) bool {
 	p.record(name, func(d *api.CommandParameter) { d.Default = "true" })
 	return !p.isTrue(name) && p.values[name] != nil
 }
 
-// validation returns how the agent validates a resource. strict is true if the call requires the validation.
+// validation returns the settings for the agent's self-validation of a resource. strict is true if the call requires
+// the validation.
 func (p *params) validation(strict bool) command.Validation {
 	if !p.mayRunAgents() {
 		p.validationDenied = strict

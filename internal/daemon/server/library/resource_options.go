@@ -10,7 +10,8 @@ import (
 	"gpcs/internal/cib/edit"
 )
 
-// resourceOptionCommands returns the commands for single operations, and for resource and operation defaults.
+// resourceOptionCommands returns the commands for individual resource operations, and for resource and operation
+// defaults.
 func resourceOptionCommands() []Command {
 	return slices.Concat(plainResource.operationCommands("resource"), fenceDevice.operationCommands("stonith"),
 		defaultsCommands("resource", admin.ResourceDefaults), defaultsCommands("operation", admin.OperationDefaults))
@@ -30,7 +31,7 @@ func (k resourceKind) operationCommands(group string) []Command {
 	})
 }
 
-// operation returns a parameter that is one operation.
+// operation decodes a parameter that holds a single resource operation.
 func (p *params) operation(name string) edit.Pairs {
 	p.recordType(name, api.ParamOperation)
 	op := modernizeRole(p.requiredPairs(name))

@@ -38,7 +38,7 @@ type Call struct {
 	// Version, Reason, RequestTimeout and ConfirmWithin are described at command.Job.
 	Version, Reason               string
 	RequestTimeout, ConfirmWithin time.Duration
-	// Progress, if not nil, receives the reports of a command on several nodes as they arrive.
+	// Progress, if not nil, receives each report of a multi-node command as it arrives.
 	Progress func(Report)
 }
 
@@ -48,7 +48,8 @@ type Runner struct {
 	log    *slog.Logger
 	worker Worker
 	// The pools are separate, so that readers cannot block writers, and previews cannot block changes.
-	// Changes wait for the cluster, so they must not block the recovery commands that would let it continue.
+	// Changes wait for the cluster, so they must not block the recovery commands, such as fencing, that would unblock
+	// the cluster.
 	changes, recovery, writerQueries, readerQueries pool
 }
 

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/fence/device"
 )
 
-// unfenceTimeout limits all agent calls of one command together.
+// unfenceTimeout limits the total duration of all agent calls of one command.
 const unfenceTimeout = 2 * time.Minute
 
 // scsiCommands returns the commands that pcs sends to each node before it adds disks to a SCSI fence device. They run

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/daemon/server/library"
 )
 
-// confirmWith returns a responder that is like TextResponse, but sends text after a success.
+// confirmWith returns a responder that is like TextResponse, but responds with the given text on success.
 func confirmWith(text string) FormResponder {
 	return func(reports report.List) Response {
 		if reports.Failed() {
@@ -23,7 +23,7 @@ func (s *Server) addACLRole(c Call) Response {
 	return s.RunForm(c, form, form.CreateRole(), confirmWith("Successfully added ACL role"))
 }
 
-// removeACLRoles deletes each role in a change of its own. Like pcsd, it continues after a role that it cannot delete.
+// removeACLRoles deletes each role in a separate CIB change. Like pcsd, it continues after a role that it cannot delete.
 func (s *Server) removeACLRoles(c Call) Response {
 	form := library.NewForm(c.Form)
 	var failures string
@@ -44,7 +44,7 @@ func (s *Server) removeACLRoles(c Call) Response {
 	return Success("Successfully removed ACL roles")
 }
 
-// addACL adds a permission to a role, or assigns a role to a user or group that it creates if necessary.
+// addACL adds a permission to a role, or assigns a role to a user or group. It creates the user or group if necessary.
 func (s *Server) addACL(c Call) Response {
 	form := library.NewForm(c.Form)
 	request, respond := form.AddACL(), confirmWith("Successfully added permission to role")

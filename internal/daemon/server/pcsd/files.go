@@ -223,15 +223,15 @@ func (s *Server) setCorosyncConf(c Call) Response {
 	return Success("Succeeded")
 }
 
-// confChange records the most recent change of corosync.conf that named its base version.
+// confChange records the most recent change of corosync.conf that specified which version it was based on.
 type confChange struct {
 	from, to string // digests of the base version and the new version
 	at       time.Time
 }
 
 // checkReplace decides whether data may replace old as corosync.conf. A strict change is refused if it is based on a
-// version other than old. A change that arrives late, after the change that was based on it, is ignored without an
-// error. The caller must hold s.files.
+// version other than old. A delayed change is ignored without an error if a later change that builds on it was already
+// applied. The caller must hold s.files.
 func (s *Server) checkReplace(r api.Replace, old, data []byte) (apply, refused bool) {
 	const reorderWindow = 2 * time.Second
 	if r.Digest == "" {
