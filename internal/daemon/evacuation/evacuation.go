@@ -208,7 +208,7 @@ func (e *Evacuator) run(ctx context.Context) error {
 		return fmt.Errorf("the cluster did not stop %s on %s, so cluster services are still running. Stop the resources by hand, "+
 			"run 'pcs resource refresh' and try again", report.Quote(active), e.opts.NodeName)
 	}
-	return &api.Error{Code: api.CodeTimeout, Message: "resources on " + e.opts.NodeName + " did not stop in time; they and the " +
+	return &api.Error{Code: api.CodeTimeout, Message: "resources on " + e.opts.NodeName + " did not stop in time; these resources and the " +
 		"cluster services are still running" + e.DescribeRemaining()}
 }
 

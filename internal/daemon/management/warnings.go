@@ -41,7 +41,7 @@ func (w *Warnings) List() []string {
 	defer w.mu.Unlock()
 	list := slices.Sorted(maps.Values(w.byName))
 	if count := logging.Dropped(); count > 0 {
-		list = append(list, fmt.Sprintf("The log of gpcsd cannot be written, and %d entries were dropped. "+
+		list = append(list, fmt.Sprintf("The gpcsd log cannot be written, and %d entries were dropped. "+
 			"Check journald and the disk that holds the log", count))
 	}
 	return list

@@ -82,7 +82,7 @@ func (b *Backend) OpenSession(w http.ResponseWriter, r *http.Request, user, pass
 	stamp, err := b.Authn.LoginStamp(r.Context(), user)
 	if err != nil {
 		b.Log.Error("failed to open session", "user", user, "err", err)
-		return &api.Error{Code: api.CodeDenied, Message: "cannot check the account. See the log of gpcsd"}
+		return &api.Error{Code: api.CodeDenied, Message: "cannot check the account. See the gpcsd log"}
 	}
 	b.Sessions.Close(SessionKey(r)) // the new cookie replaces any previous session
 	b.Log.Info("authenticated", "user", user, "from", r.RemoteAddr)

@@ -204,7 +204,7 @@ func (r *Runner) runWorker(ctx context.Context, user auth.User, job command.Job)
 	}
 	if err != nil {
 		r.log.Error("command worker failed", "request", fmt.Sprintf("%T", job.Request), "user", user.Name, "err", err)
-		return command.Result{}, errors.New("the command worker failed; see the log of gpcsd")
+		return command.Result{}, errors.New("the command worker failed; see the gpcsd log")
 	}
 	return result, nil
 }
