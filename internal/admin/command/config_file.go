@@ -84,7 +84,7 @@ func (f ConfigFile) merge(env Env, file *configfile.File, doc *cib.Document, pru
 		return merged, nil, report.List{f.invalid(err)}
 	}
 	if merged.UnsetVariables != nil {
-		out = append(out, report.NewWarning("CONFIG_SECRETS_UNSET", "The current values are kept for secrets whose "+
+		out = append(out, report.NewWarning("CONFIG_SECRETS_UNSET", "Keeping the current values of secrets whose "+
 			"environment variables are not set: "+strings.Join(merged.UnsetVariables, ", ")))
 	}
 	return merged, differences, out

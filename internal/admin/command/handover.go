@@ -31,7 +31,7 @@ func AwaitHandover(ctx context.Context, env Env, nodes []string) {
 		return
 	}
 	if idle, err := env.WaitIdle(ctx, handoverTimeout); err != nil || !idle {
-		env.Report(report.NewWarning("", "The remaining nodes may not have taken over all resources, and cannot start any without quorum. "+
+		env.Report(report.NewWarning("", "The remaining nodes may not have taken over all resources, and they cannot start resources without quorum. "+
 			"Check 'pcs status' on one of them"))
 	}
 }

@@ -163,6 +163,6 @@ func CheckNodesEmpty(ctx context.Context, env Env, nodes []string) error {
 		return err
 	}
 	return Errorf("RESOURCES_STILL_ON_NODE", report.Payload{"node_list": nodes},
-		"%s. It would also be started elsewhere, so %s stays in the configuration. Retry after the resource has stopped. If the host is "+
+		"%s. The resource could be started on a second node, so %s stays in the configuration. Retry after the resource has stopped. If the host is "+
 			"permanently powered off, run 'pcs stonith confirm %s' first. Use --force to override", stay[0].Sentence(), report.Quote(nodes), nodes[0])
 }

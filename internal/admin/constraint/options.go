@@ -26,7 +26,7 @@ func optionNames(table []option.Property) []string {
 // SetOptions returns the options of a resource set.
 func SetOptions() []option.Property {
 	return []option.Property{
-		{Name: "sequential", Type: "boolean", Default: "true", Summary: "Whether the constraint also applies within the set"},
+		{Name: "sequential", Type: "boolean", Default: "true", Summary: "Whether the constraint also applies between the resources in the set"},
 		{Name: "require-all", Type: "boolean", Default: "true", Summary: "Whether the next set waits for all members instead of one"},
 		{Name: "action", Type: "select", Values: OrderActions, Summary: "The action that is ordered"},
 		{Name: "role", Type: "select", Values: option.Roles, Summary: "The role to which the constraint applies"},
