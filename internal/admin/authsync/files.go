@@ -120,7 +120,7 @@ func (s *Syncer) syncSettings(ctx context.Context, c cluster, copies peerFiles, 
 			current = &ours
 		} else if !errors.Is(readErr, fs.ErrNotExist) {
 			s.Warn(topicPermissions, fmt.Sprintf("Only root and hacluster can use this node, because %s cannot be read: %v. "+
-				"Correct the file, or delete it to get the copy of the other nodes", s.Root.PcsSettings(), readErr))
+				"Correct the file, or delete it to fetch a copy from the other nodes", s.Root.PcsSettings(), readErr))
 			return nil, readErr
 		}
 		current, conflicts = newestSettings(current, theirs, oursWins)

@@ -25,7 +25,7 @@ func NewHosts(ctx context.Context, env *rollout.Env, hosts []conf.NewNode, now f
 	for i, host := range env.DefaultAddresses(hosts, false) {
 		known, isKnown := env.Known.Hosts[host.Name]
 		if !isKnown {
-			nodes[i] = doctor.Node{Name: host.Name, Failure: doctor.NodeNotAuthenticated, Reason: "this node has no token for it"}
+			nodes[i] = doctor.Node{Name: host.Name, Failure: doctor.NodeNotAuthenticated, Reason: "this node has no token for the host"}
 			continue
 		}
 		target := env.Peers.Host(host.Name, known)

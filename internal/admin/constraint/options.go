@@ -27,8 +27,8 @@ func optionNames(table []option.Property) []string {
 func SetOptions() []option.Property {
 	return []option.Property{
 		{Name: "sequential", Type: "boolean", Default: "true", Summary: "Whether the constraint also applies between the resources in the set"},
-		{Name: "require-all", Type: "boolean", Default: "true", Summary: "Whether the next set waits for all members instead of one"},
-		{Name: "action", Type: "select", Values: OrderActions, Summary: "The action that is ordered"},
+		{Name: "require-all", Type: "boolean", Default: "true", Summary: "Whether the next set waits for all resources in this set, rather than for any one"},
+		{Name: "action", Type: "select", Values: OrderActions, Summary: "The action to which the order applies"},
 		{Name: "role", Type: "select", Values: option.Roles, Summary: "The role to which the constraint applies"},
 	}
 }
@@ -37,7 +37,7 @@ func SetOptions() []option.Property {
 func ColocationSetOptions() []option.Property {
 	return []option.Property{
 		{Name: "score", Type: "score", Default: "INFINITY", Summary: "A positive score keeps the resources together, and a negative score keeps them apart"},
-		{Name: "influence", Type: "boolean", Summary: "Whether dependent resources can move the resources that they follow"},
+		{Name: "influence", Type: "boolean", Summary: "Whether the dependent resource influences the placement of the primary resource"},
 		idOption,
 	}
 }
@@ -46,7 +46,7 @@ func ColocationSetOptions() []option.Property {
 func OrderSetOptions() []option.Property {
 	return []option.Property{
 		{Name: "kind", Type: "select", Values: OrderKinds, Default: "Mandatory", Summary: "How strictly the order is enforced"},
-		{Name: "symmetrical", Type: "boolean", Default: "true", Summary: "Whether the opposite actions run in reverse order"},
+		{Name: "symmetrical", Type: "boolean", Default: "true", Summary: "Whether the opposite actions (such as stop for start) run in reverse order"},
 		idOption,
 	}
 }
