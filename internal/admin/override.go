@@ -61,7 +61,7 @@ func SetExpiries(doc *cib.Document, targets []cib.OverrideTarget, duration time.
 		}
 		if t.Kind == override.Standby && drainedForReboot(doc, t.Target) {
 			out = append(out, report.NewError("OVERRIDE_BELONGS_TO_REBOOT", fmt.Sprintf("A rolling reboot has put node %s in standby, and "+
-				"will end that standby itself. Try again after the node's reboot, or omit --for to keep the node in standby", t.Target)))
+				"will take it out of standby. Try again after the node's reboot, or omit --for to keep the node in standby", t.Target)))
 			continue
 		}
 		text := fmt.Sprintf("The %s is already in effect without an expiry", override.Describe(t))

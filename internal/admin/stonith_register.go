@@ -104,7 +104,7 @@ func DeregisterLevel(doc *cib.Document, target LevelTarget, index int) report.Li
 	l := Level{Index: strconv.Itoa(index), Target: &target}
 	found := findLevels(doc, l)
 	if slices.ContainsFunc(found, func(e *cib.Element) bool { return !isRegisteredLevel(e) }) {
-		return stopf("%s was configured, not registered by stonith_admin. Use 'pcs stonith level delete'", l.text())
+		return stopf("%s is part of the cluster configuration and was not registered by stonith_admin. Use 'pcs stonith level delete'", l.text())
 	}
 	for _, e := range found {
 		e.Parent().RemoveChild(e)

@@ -137,7 +137,7 @@ func (m *Result) checkCIB(f FileFact, node *NodeFacts) {
 	m.checkSchema(f)
 	m.checkProperties(doc)
 	if text := upgrade.NewerFeatureSet(doc); text != "" {
-		m.add(Lost, "FEATURE_SET_NEWER", f.Name, text, "use a newer gpcs release, or check that the configuration uses no newer option")
+		m.add(Lost, "FEATURE_SET_NEWER", f.Name, text, "use a newer gpcs release, or check that the configuration does not use newer options")
 	}
 	for _, found := range ignored.Unusual(ignored.InCIB(doc)) {
 		m.add(Differs, "OPTION_HAS_NO_EFFECT", found.Kind+" "+found.Name, "has no effect: "+found.Why, "")

@@ -88,7 +88,7 @@ func (n Node) clusterToProbe(r api.ProbeRequest) (*conf.Corosync, error) {
 	case len(r.Planned) == 0:
 		return c, nil
 	case !errors.Is(err, fs.ErrNotExist):
-		return nil, errors.New("this node already has a corosync.conf, so it tests only the links of that cluster")
+		return nil, errors.New("this node already has a corosync.conf, so it can test only the links that are configured in that file")
 	case len(r.Planned) > api.MaxPlannedNodes:
 		return nil, fmt.Errorf("a planned cluster has a maximum of %d nodes", api.MaxPlannedNodes)
 	}

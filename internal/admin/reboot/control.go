@@ -61,7 +61,7 @@ func start(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.Rebo
 	}
 	for _, name := range r.Nodes {
 		if !slices.Contains(configured, name) {
-			return nil, fmt.Errorf("%q is not a cluster node. Name only nodes from corosync.conf", name)
+			return nil, fmt.Errorf("%q is not a cluster node. Specify nodes that are listed in corosync.conf", name)
 		}
 		if !slices.Contains(names, name) {
 			names = append(names, name)

@@ -115,7 +115,7 @@ func (e *Env) isRemoteNode(ctx context.Context, name string) bool {
 	if !slices.ContainsFunc(nodes, func(n conf.OtherNode) bool { return n.Name == name }) {
 		return false
 	}
-	e.info("'%[1]s' is in the cluster configuration, so its host stays a remote node. To remove it, run 'pcs cluster node remove-remote %[1]s' "+
+	e.info("'%[1]s' is in the cluster configuration, so its host remains configured as a remote node. To remove it, run 'pcs cluster node remove-remote %[1]s' "+
 		"or 'pcs cluster node remove-guest %[1]s'", name)
 	return true
 }

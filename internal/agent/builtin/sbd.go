@@ -15,7 +15,7 @@ var sbdParameters = []fenceParameter{
 	{"power_timeout", "second", "", "Ignored; the timeout stored on the disks and the cluster's timeouts apply"},
 	{"power_wait", "second", "0", "Seconds between off and on in a reboot with method=onoff"},
 	{"retry_on", "integer", "1", "Number of times to retry the on action if the node's slot is not cleared"},
-	{"stonith_status_sleep", "second", "", "Seconds between two reads of the node's slot after off or on"},
+	{"stonith_status_sleep", "second", "", "Seconds between polls of the node's slot after an off or on action"},
 }
 
 func sbdMetadata() string {

@@ -36,7 +36,7 @@ func describeControld(*Call) meta {
 			{name: "daemon", group: "daemon", kind: "string", value: withDefault("dlm_controld"),
 				short: "Daemon", long: "Name of the program to run."},
 			{name: "allow_stonith_disabled", kind: "string", value: withDefault("false"),
-				short: "Start without fencing (older name)", long: "Older name of allow_fencing_disabled."},
+				short: "Start without fencing (older name)", long: "Former name of the allow_fencing_disabled parameter."},
 			{name: "allow_fencing_disabled", kind: "string", value: withDefault("false"), short: "Start without fencing",
 				long: "Whether to start if fencing is disabled. Without fencing, anything that needs the locks of a lost node hangs."},
 		},

@@ -129,16 +129,16 @@ func dummyMonitor(ctx context.Context, c *Call) int {
 		c.Sleep(ctx, 30*time.Second)
 	case "20":
 		if rand.IntN(5) == 1 {
-			c.exitReason("this check level fails intermittently")
+			c.exitReason("simulated intermittent failure for this OCF_CHECK_LEVEL")
 			return errGeneric
 		}
 	case "30":
-		c.exitReason("this check level always fails")
+		c.exitReason("simulated permanent failure for this OCF_CHECK_LEVEL")
 		return errGeneric
 	case "40":
 		text, _ := os.ReadFile(state)
 		if code, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
-			c.exitReason("the state file requests exit status %d", code)
+			c.exitReason("simulated failure: the state file specifies exit status %d", code)
 			return code
 		}
 	}

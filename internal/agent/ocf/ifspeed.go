@@ -29,7 +29,7 @@ func describeIfspeed(*Call) meta {
 				long: "IPv4 or IPv6 address used to find the interface if iface is not set."},
 			{name: "bridge_ports", group: "iface", kind: "string", value: withDefault("detect"), short: "Bridge ports",
 				long: "Space-separated list of the ports to include if the interface is a bridge. The value detect selects the ports that lead to the root bridge."},
-			{name: "weight_base", kind: "integer", value: withDefault("1000"), short: "Value of 1 Gbit/s", long: "The attribute's value for 1 Gbit/s."},
+			{name: "weight_base", kind: "integer", value: withDefault("1000"), short: "Attribute value per Gbit/s", long: "The attribute value that represents a speed of 1 Gbit/s."},
 			dampenParam("dampen", "integer", "5"),
 			{name: "debug", kind: "string", value: withDefault("false"), short: "Verbose logging", long: "Whether to log each attribute update."},
 		},
@@ -100,7 +100,7 @@ func (c *Call) ifUpdate(ctx context.Context) int {
 	if name == "" {
 		addr, _ := netip.ParseAddr(c.param("ip", ""))
 		if name = interfaceFor(addr); name == "" {
-			c.exitReason("no interface is on the network of %s", addr)
+			c.exitReason("no interface has an address in the same subnet as %s", addr)
 			return errGeneric
 		}
 	}

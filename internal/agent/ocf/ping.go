@@ -27,7 +27,7 @@ func describePing(c *Call) meta {
 			{name: "name", group: "name", kind: "string", value: withDefault("pingd"),
 				short: "Attribute name", long: "Name of the node attribute, to be used in rules."},
 			{name: "multiplier", kind: "integer", value: withDefault("1"),
-				short: "Value of each host", long: "The attribute is set to the number of reachable hosts multiplied by this value."},
+				short: "Score per reachable host", long: "The attribute is set to the number of reachable hosts multiplied by this value."},
 			{name: "host_list", required: true, kind: "string", value: withDefault(""),
 				short: "Hosts", long: "Space-separated list of host names or addresses to ping."},
 			{name: "attempts", reloadable: true, kind: "integer", value: withDefault("3"),

@@ -85,7 +85,7 @@ func statefulStop(ctx context.Context, c *Call) int {
 func statefulMonitor(ctx context.Context, c *Call) int {
 	if text, err := os.ReadFile(c.stateFile("Stateful") + ".rc"); err == nil {
 		code, _ := strconv.Atoi(strings.TrimSpace(string(text)))
-		c.exitReason("the .rc file next to the state file requests exit status %d", code)
+		c.exitReason("simulated result: the .rc file next to the state file specifies exit status %d", code)
 		return code
 	}
 	role, running := c.role()
