@@ -254,7 +254,7 @@ func (d *Daemon) destroy(ctx context.Context) error {
 			}
 		}
 		if evacuateErr != nil {
-			d.log.Warn("resources were not all stopped before the cluster was destroyed", "err", evacuateErr)
+			d.log.Warn("failed to stop all resources before destroying the cluster", "err", evacuateErr)
 		}
 		if err := d.leave(); err != nil {
 			return err
@@ -311,7 +311,7 @@ func (d *Daemon) Submit(ctx context.Context, r cib.Request) (cib.Version, error)
 	return i.attributes.Submit(ctx, r)
 }
 
-// Idle waits until the cluster has nothing left to do. It keeps waiting if cluster services restart in the meantime, as
+// Idle waits until the cluster has no pending actions. It keeps waiting if cluster services restart in the meantime, as
 // they do on a node that has survived fencing.
 func (d *Daemon) Idle(ctx context.Context) error {
 	for {

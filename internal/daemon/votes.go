@@ -54,7 +54,7 @@ func (d *Daemon) unblock(ctx context.Context, absent []string, as *cib.Caller) e
 	return i.cluster.Unblock(ctx)
 }
 
-// switchDevice starts or stops only this node's quorum device client.
+// switchDevice starts or stops the quorum device client on this node only.
 func (d *Daemon) switchDevice(do string) error {
 	i := d.current()
 	configured := i != nil && i.active.cfg.Device != nil

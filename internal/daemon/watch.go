@@ -68,7 +68,7 @@ func (i *instance) withdraw(s cluster.State) {
 	}
 	if len(gone) > 0 {
 		i.log.Warn("membership lease lost; released virtual IPs and remote node connections", "resources", gone)
-	} else if s.View != nil { // before the first view, the lost lease was the previous daemon's, so do not warn
+	} else if s.View != nil { // do not warn before the first view: that lease belonged to the previous daemon
 		i.log.Warn("membership lease lost; this node is isolated from the quorum")
 	}
 }

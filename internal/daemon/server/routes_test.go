@@ -114,7 +114,7 @@ func accessRows(t *testing.T) map[string]accessRow {
 	return rows
 }
 
-// testCaller is one kind of caller.
+// testCaller describes an API client by its credentials and permissions.
 type testCaller struct {
 	name string
 	// may lists the permissions that the caller has. It is empty if the caller is not authenticated, and "-" if the
@@ -269,7 +269,7 @@ func (n *accessNode) do(c testCaller, method, path, body string) *httptest.Respo
 	return w.ResponseRecorder
 }
 
-// verdict classifies a response. It knows how each API reports a refusal.
+// verdict classifies a response as accepted or refused. Each API reports a refusal differently.
 func verdict(w *httptest.ResponseRecorder) string {
 	refusals := []string{`"status":"permission_denied"`, `"status":"access_denied"`, `{"notauthorized": "true"}`, `"NOT_AUTHORIZED"`}
 	switch {

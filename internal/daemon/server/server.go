@@ -65,7 +65,7 @@ type Options struct {
 	Now         func() time.Time // the default is time.Now
 }
 
-// Types of the values in Options.
+// Aliases for the core types that Options uses.
 type (
 	// Cluster is the cluster that the APIs read and change.
 	Cluster = core.Cluster

@@ -99,8 +99,8 @@ func TestRemote_SetupFiles(t *testing.T) {
 	n.want("POST", "/remote/set_corosync_conf", formOf("corosync_conf", ""), 400, "Failed")
 	n.want("POST", "/remote/set_corosync_conf", formOf("corosync_conf", "totem {\n"), 400, "Failed: missing closing brace (line 1: 'totem {')")
 	n.want("POST", "/remote/set_corosync_conf", formOf("corosync_conf", "totem {\ncluster_name: d\n}\n"), 200, "Succeeded")
-	// Of two strict changes that are based on the same file, only the first is accepted. A change that arrives after
-	// its own successor does not overwrite that successor.
+	// Of two strict changes that are based on the same file, only the first is accepted. A delayed change does not
+	// overwrite a newer one.
 	file := func(name string) string { return "totem {\ncluster_name: " + name + "\n}\n" }
 	change := func(from, to string, strict bool) url.Values {
 		form := formOf("corosync_conf", file(to))

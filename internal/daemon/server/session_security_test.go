@@ -89,7 +89,7 @@ func TestSession_LimitedToWebUIRoutesAndOrigin(t *testing.T) {
 			t.Errorf("logout from %s = %d, want 401", origin, code)
 		}
 		if strings.HasPrefix(origin, "a form") {
-			continue // not cross-origin, and non-browser clients may log in
+			continue // the request is not cross-origin, and non-browser clients may log in
 		}
 		other := n.browser()
 		if code, body := other.fetch("POST", api.PathSession, `{"user":"amy","password":"Secret.123"}`, headers...); code != http.StatusUnauthorized || other.cookie != nil {

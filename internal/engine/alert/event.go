@@ -52,7 +52,7 @@ const remoteID = "0"
 // Remotes detects remote and guest nodes that have connected or were lost since the previous CIB.
 type Remotes struct {
 	joined map[string]bool
-	states []*cib.Element // the node_state elements that joined is based on
+	states []*cib.Element // the node_state elements from which the joined field was computed
 }
 
 // Changed returns the events that have occurred since the previous call. The first call returns none.
@@ -77,7 +77,7 @@ func (r *Remotes) Changed(doc *cib.Document) []Event {
 	return events
 }
 
-// sameRemoteState reports whether two node_state elements agree in everything that Remotes reads.
+// sameRemoteState reports whether two node_state elements are equal in all attributes that Remotes reads.
 func sameRemoteState(a, b *cib.Element) bool {
 	return a == b || cib.IsRemoteState(a) == cib.IsRemoteState(b) && cib.NodeName(a) == cib.NodeName(b) && cib.RecordedUp(a) == cib.RecordedUp(b)
 }

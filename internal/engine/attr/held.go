@@ -1,9 +1,9 @@
 // Package attr contains the decision logic for node attributes, as in pacemaker-attrd. It performs no I/O.
 //
-// Held implements dampening (see attrd_updater(8)): it delays changes of an attribute until none has arrived for a
-// while. If all nodes detect the same condition one after another, for example unreachable ping hosts, the scheduler
-// then sees all new values at once. It does not move resources to a node whose value is about to drop too. Delayed
-// changes exist only in the DC's memory, and applied values are in the CIB.
+// Held implements dampening (see attrd_updater(8)): it delays writing an attribute until no further change has arrived
+// for the dampening interval. If all nodes detect the same condition one after another, for example unreachable ping
+// hosts, the scheduler then sees all new values at once. It does not move resources to a node whose value is about to
+// drop too. Delayed changes exist only in the DC's memory, and applied values are in the CIB.
 //
 // Own and Private hold attributes that are not in the CIB. Own remembers this node's transient attributes during a
 // partition, and Private holds the private attributes.
@@ -22,7 +22,7 @@ type Held struct {
 	waiting map[string]*group // by attribute name
 }
 
-// group holds the pending changes of one attribute on all nodes. They are applied together at the time due.
+// group holds the pending changes of one attribute on all nodes. They are applied together when the delay expires.
 type group struct {
 	due     time.Time
 	changes map[string]cib.Request // by node id

@@ -7,9 +7,9 @@ import (
 	"gpcs/internal/cib"
 )
 
-// Own remembers this node's transient attributes. The DC erases the attributes of a node that it loses. If the node was
-// only partitioned, it restores them when it rejoins, including those that were set during the partition. The zero
-// value is ready for use.
+// Own remembers this node's transient attributes. The DC erases the attributes of a node that it loses. A node that was
+// only partitioned restores its attributes when it rejoins, including those that were set during the partition. The
+// zero value is ready for use.
 type Own struct {
 	// membershipID is the incarnation attribute of this node's node_state when the attributes were last seen, or "" if
 	// they never were. sets is the transient_attributes element at that time, or nil. Document updates both.

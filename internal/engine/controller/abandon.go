@@ -12,8 +12,9 @@ import (
 	"gpcs/internal/cib/graph"
 )
 
-// An action is in flight until its result appears in the CIB. This file ends the wait for results that the DC will
-// never see: the history was removed, another result overwrote the entry first, or no result was written.
+// An action is in flight until its result appears in the CIB. The functions in this file stop waiting for results that
+// the DC will never see, because the history was removed, another result overwrote the entry first, or no result was
+// written.
 
 // Finished handles a node's notice that the actions with the given transition keys have completed. The controller must
 // already have a CIB that includes their results. An action that is still in flight therefore has no history entry of
@@ -91,8 +92,8 @@ func (c *Controller) abandonDisconnected() {
 	})
 }
 
-// abandon stops waiting for the actions in flight that match. If there are any, it aborts the transition and requests a
-// new decision.
+// abandon stops waiting for the in-flight actions for which match returns true. If there are any, it aborts the
+// transition and requests a new scheduler run.
 func (c *Controller) abandon(reason string, match func(key string, a *graph.Action) bool) {
 	for _, key := range slices.Sorted(maps.Keys(c.inFlight)) {
 		if match(key, c.inFlight[key].act) {

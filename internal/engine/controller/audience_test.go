@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Only members that may have missed this node's state receive it again. Losing a member causes no message.
+// This node's state is resent only to members that may have missed it. Nothing is sent when a member leaves.
 func TestAudience_NewRecipients(t *testing.T) {
 	const down = 0
 	audience := Audience{}

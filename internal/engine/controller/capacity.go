@@ -35,8 +35,8 @@ func (c *Controller) Capacity(now time.Time, node uint32, report Capacity) []Eff
 	return c.advance(now)
 }
 
-// minBacklog is the number of actions that must be waiting for a node's action limit before the node may delay results.
-// Such a node has other work to do until the results are in the CIB.
+// minBacklog is the minimum number of actions that must be queued behind a node's action limit before the node may
+// delay reporting results. The queued actions keep the node busy until the results are in the CIB.
 const minBacklog = 32
 
 // Exited handles a node's notice that the agents of some actions with Execute.Backlog have exited, and that their

@@ -40,21 +40,21 @@ const (
 	CausePromotionScore           // a promotion score changed
 )
 
-// reason is a Cause that has been recorded for the next decision. Its Result is looked up when the decision is made.
+// reason is a Cause that has been recorded for the next scheduler run. Its Result is looked up at that run.
 type reason struct {
 	Cause
 	path string // node/resource/operation of an unexpected result, or ""
 }
 
-// addReason records a reason for the next decision. Only the first 20 reasons are kept.
+// addReason records a reason for the next scheduler run. Only the first 20 reasons are kept.
 func (c *Controller) addReason(r reason) {
 	if len(c.reasons) < 20 {
 		c.reasons = append(c.reasons, r)
 	}
 }
 
-// causes returns and clears the reasons recorded since the last decision. If there are none, the cause is the previous
-// transition, or this node's election if there was no transition yet.
+// causes returns and clears the reasons recorded since the last scheduler run. If there are none, the cause is the
+// previous transition, or this node's election if there was no transition yet.
 func (c *Controller) causes() []Cause {
 	var list []Cause
 	for _, r := range c.reasons {

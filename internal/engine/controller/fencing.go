@@ -249,7 +249,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 			c.decider.abortWithCause("remote node " + f.request.Target + " was fenced")
 		}
 	case c.outlivedProof(now, f, p):
-		c.log(c.transitionNum, fmt.Sprintf("%s rejoined after its fencing began: resources started there since are not proven to be stopped", f.request.Target))
+		c.log(c.transitionNum, fmt.Sprintf("%s rejoined after its fencing began, so resources that started on it after the rejoin may still be running", f.request.Target))
 		f.step.confirm(false)
 		f.step = step{}
 		c.decider.decideAgain()

@@ -16,7 +16,7 @@ import (
 func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r fence.Remote) []Effect {
 	switch {
 	case req.Action == fence.On:
-		return refuse(req, "guest node '%s' cannot be unfenced, because no device fences it", r.Name)
+		return refuse(req, "guest node '%s' cannot be unfenced, because guest nodes do not use fence devices", r.Name)
 	case r.Host == "" || c.view.named(r.Router).ID == 0:
 		return refuse(req, "guest node '%s' is not running, so there is nothing to fence", r.Name)
 	case req.Confirm || req.Action != fence.Reboot:

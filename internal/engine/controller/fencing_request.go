@@ -177,7 +177,7 @@ func (c *fenceCoordinator) dispatchRequest(now time.Time, f *fencing) {
 	case req.Action != fence.On && running != nil && running.request.Action != fence.On:
 		running.waiters = append(running.waiters, f.waiters...)
 	case !c.isUnclean(c.view.node(f.targetID)) && fence.DoneWithin(c.doc, req.Target, req.Action, tolerance, now):
-		c.log(c.transitionNum, fmt.Sprintf("%s of %s is not repeated: it succeeded within the last %v", req.Action, req.Target, tolerance))
+		c.log(c.transitionNum, fmt.Sprintf("%s of %s skipped: the same fencing action succeeded within the last %v", req.Action, req.Target, tolerance))
 		c.out = append(c.out, FenceAnswer{ID: req.ID})
 	case req.Repeated && req.Action != fence.On && c.answerRepeated(f):
 	default:

@@ -71,7 +71,7 @@ func (c *fenceCoordinator) postponeShutdown(tr *transition.Transition, a *graph.
 	if len(targets) == 0 {
 		return false
 	}
-	c.log(c.transitionNum, fmt.Sprintf("shutdown of %s waits for the reboot of %s", a.Node, slices.Min(targets)))
+	c.log(c.transitionNum, fmt.Sprintf("delaying the shutdown of %s until the reboot of %s has finished", a.Node, slices.Min(targets)))
 	tr.Release(a.ID)
 	return true
 }

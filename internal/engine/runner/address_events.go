@@ -26,7 +26,7 @@ func followNetlink(ctx context.Context, log *slog.Logger, changed func()) {
 		}
 		if ctx.Err() == nil && !logged {
 			logged = true
-			log.Warn("netlink subscription failed; polling virtual IPs until it works again", "err", err)
+			log.Warn("netlink subscription failed; polling virtual IPs until the subscription is restored", "err", err)
 		}
 		select {
 		case <-ctx.Done():

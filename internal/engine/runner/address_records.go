@@ -44,7 +44,7 @@ func (a *addresses) readRecords(suffix string) (records []addressRecord) {
 			err = json.Unmarshal(data, &record)
 		}
 		if err != nil {
-			a.log.Warn("failed to read virtual IP state of an earlier daemon", "file", f, "err", err)
+			a.log.Warn("failed to read virtual IP state saved by the previous gpcsd process", "file", f, "err", err)
 			continue
 		}
 		records = append(records, record)
@@ -58,7 +58,7 @@ func (a *addresses) writeRecord(suffix string, record addressRecord) {
 		err = os.WriteFile(a.recordFile(record.Rsc, suffix), data, 0o600)
 	}
 	if err != nil {
-		a.log.Warn("failed to save virtual IP state; it is lost if gpcsd restarts", "rsc", record.Rsc, "err", err)
+		a.log.Warn("failed to save virtual IP state; it will be lost if gpcsd restarts", "rsc", record.Rsc, "err", err)
 	}
 }
 

@@ -112,7 +112,7 @@ func (r *Runner) adopt(ctx context.Context, req Request) ophistory.Outcome {
 func (r *Runner) awaitAdopted(ctx context.Context, req Request) ophistory.Outcome {
 	rsc := req.Rsc.ID
 	s, alive, err := r.readStatus(rsc)
-	r.log.Info("adopting an action that an earlier daemon began", "rsc", rsc, "op", req.Action)
+	r.log.Info("adopting an action started by the previous gpcsd process", "rsc", rsc, "op", req.Action)
 	running := func() bool {
 		s, alive, err = r.readStatus(rsc)
 		return !s.exited && (alive || s.process.alive())

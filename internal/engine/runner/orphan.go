@@ -58,7 +58,7 @@ func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcom
 		p = process{}
 	}
 	if p.alive() {
-		r.log.Info("waiting for an action that an earlier daemon began", "rsc", rsc, "op", action)
+		r.log.Info("waiting for an action started by the previous gpcsd process", "rsc", rsc, "op", action)
 	}
 	inTime := poll(ctx, time.Duration(endMS)*time.Millisecond-sinceBoot(), func() bool { return !p.alive() })
 	if ctx.Err() != nil {

@@ -136,7 +136,7 @@ func (r *Runner) startProcess(c command, out *output) (startedAgent, error) {
 			// The file is still open for writing, typically during a package upgrade.
 			time.Sleep(10 * time.Millisecond)
 		case dir != nil && isCgroupError(err):
-			r.log.Warn("failed to start agent in the resource cgroup; running it outside", "rsc", c.rsc, "err", err)
+			r.log.Warn("failed to start agent in the resource cgroup; retrying without the cgroup", "rsc", c.rsc, "err", err)
 			dir.Close()
 			dir = nil
 		default:

@@ -76,7 +76,7 @@ type Call struct {
 	User auth.User
 }
 
-// Response is the response to a Call.
+// Response holds the HTTP status and body that a command returns for a Call.
 type Response struct {
 	Status int // 0 means 200
 	Text   string

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/daemon/server/core"
 )
 
-// Server serves the routes of pcsd.
+// Server implements the HTTP API of pcsd.
 type Server struct {
 	*core.Backend
 	remoteNode RemoteNode

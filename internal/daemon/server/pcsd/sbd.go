@@ -51,7 +51,7 @@ func (s *Server) checkSBD(c Call) Response {
 
 func (s *Server) getSBDConfig(Call) Response {
 	data, err := os.ReadFile(watchdog.File(s.Root))
-	if errors.Is(err, fs.ErrNotExist) { // return the defaults of the file that the sbd package installs
+	if errors.Is(err, fs.ErrNotExist) { // return the defaults from the sbd package's configuration file
 		return Success(fmt.Sprintf("SBD_WATCHDOG_DEV=%s\nSBD_WATCHDOG_TIMEOUT=%d\n", watchdog.Default, watchdog.DefaultTimeout/time.Second))
 	}
 	if err != nil {

@@ -107,7 +107,7 @@ func (s *Server) removeNodesFromCIB(c Call, request struct {
 	if err := s.ClusterDo(c.Context(), c.User, api.ClusterCommand{Do: "forget", Nodes: request.Nodes}); err != nil {
 		code, message = "failed", err.Error()
 	}
-	// Rotating the node's token needs the full permission, as does removing a node from corosync.conf.
+	// Rotating the node token requires the full permission, like removing a node from corosync.conf.
 	if s.Allowed(c.User, auth.Full) {
 		if err := s.Syncer.NodesRemoved(c.Context(), request.Nodes); err != nil {
 			code, message = "failed", strings.TrimPrefix(message+"; cannot revoke the tokens of the removed nodes: "+err.Error(), "; ")

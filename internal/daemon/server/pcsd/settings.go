@@ -112,8 +112,8 @@ func (s *Server) importSettings(text string, force bool) string {
 	return result
 }
 
-// setSyncOptions acknowledges the requests with which pcs controls pcsd's sync thread. They have no effect:
-// a pause would let a node keep permissions that were revoked.
+// setSyncOptions acknowledges the requests with which pcs controls pcsd's sync thread. The requests are ignored,
+// because pausing the synchronization would let a node keep revoked permissions.
 func (s *Server) setSyncOptions(c Call) Response {
 	options := map[string]string{"sync_thread_pause": "paused", "sync_thread_resume": "resumed", "sync_thread_disable": "disabled",
 		"sync_thread_enable": "enabled"}

@@ -204,7 +204,7 @@ func (s *Server) setupCluster(c pcsd.Call) pcsd.Response {
 	return pcsd.Response{JSON: a}
 }
 
-// rememberCluster serves the requests with which pcs-web-ui adds a cluster to its list, for example after a setup. It
+// rememberCluster handles the requests with which pcs-web-ui adds a cluster to its list, for example after a setup. It
 // accepts only this node's own cluster, which is always listed.
 func (s *Server) rememberCluster(c pcsd.Call) pcsd.Response {
 	state := s.Cluster.State()

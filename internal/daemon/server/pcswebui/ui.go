@@ -126,7 +126,7 @@ func (s *Server) permissionsSave(c pcsd.Call) pcsd.Response {
 	return s.pcsd.SetPermissions(c)
 }
 
-// inOwnCluster wraps a handler below /managec/{cluster}. A node manages only its own cluster.
+// inOwnCluster wraps a handler below /managec/{cluster} so that it rejects requests for any cluster but this node's.
 func (s *Server) inOwnCluster(next core.Handler) core.Handler {
 	return func(w http.ResponseWriter, r *http.Request, user auth.User) {
 		if name := s.Cluster.State().ClusterName; name == "" || chi.URLParam(r, "cluster") != name {

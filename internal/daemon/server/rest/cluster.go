@@ -104,7 +104,7 @@ func (s *Server) fence(r *http.Request, user auth.User, request api.FenceRequest
 		return nil, &api.Error{Code: api.CodeInvalid, Message: "unknown fencing command " + strconv.Quote(request.Do)}
 	}
 	if request.Timeout < 0 || request.Tolerance < 0 || request.Delay < -1 {
-		return nil, &api.Error{Code: api.CodeInvalid, Message: "the minimum is 0 for timeout and tolerance, and -1 for delay"}
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "timeout and tolerance must not be negative, and delay must be -1 or greater"}
 	}
 	request.User, request.As = author(user, request.User), core.ActingAs(user)
 	return struct{}{}, s.Cluster.Fence(r.Context(), request)

@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/status/nodestate"
 )
 
-// parseCommandRequest returns the command and the call that the body of "plan" or "do" describes.
+// parseCommandRequest converts the body of a "plan" or "do" request to a library command and its call parameters.
 func parseCommandRequest(request api.CommandRequest) (library.Command, library.Call, error) {
 	call := library.Call{Params: request.Params, Reason: request.Reason, Version: request.Version}
 	c, known := library.Find(request.Command)

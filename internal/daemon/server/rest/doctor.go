@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/daemon/server/core"
 )
 
-// fileFactsTimeout is how long a request waits for the facts that come from file systems.
+// fileFactsTimeout is how long a request waits for the checks that read file systems.
 const fileFactsTimeout = 1200 * time.Millisecond
 
 // DoctorRoutes returns the routes that "pcs doctor" calls on each node.

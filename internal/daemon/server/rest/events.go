@@ -69,7 +69,7 @@ func (s *Server) streamEvents(w http.ResponseWriter, r *http.Request, user auth.
 	}
 	resources := q["resource"]
 	if len(resources) > 0 {
-		if doc, err := s.Readable(ctx, user, true); err == nil { // without a CIB, member resources are not matched
+		if doc, err := s.Readable(ctx, user, true); err == nil { // without a CIB, a filter cannot match the resources in a group or clone
 			resources = history.WithMembers(doc, resources)
 		}
 	}

@@ -30,8 +30,8 @@ type feed struct {
 	lastStatus    time.Time     // when the last status event was sent
 }
 
-// open starts to follow the history, unless the feed already does. For a web UI stream, it is not an error if cluster
-// services are stopped: f.reader stays nil, and read tries again.
+// open subscribes to new history events, unless the feed is already subscribed. For a web UI stream, it is not an error
+// if cluster services are stopped: f.reader stays nil, and read tries again.
 func (f *feed) open() error {
 	if f.reader != nil {
 		return nil

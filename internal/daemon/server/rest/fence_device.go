@@ -32,7 +32,7 @@ func (s *Server) fenceDevice(r *http.Request, user auth.User, request api.FenceD
 	case restricted != nil && cib.FindResource(doc, request.Device) == nil:
 		return nil, &api.Error{Code: api.CodeNotFound, Message: "there is no fence device " + strconv.Quote(request.Device)}
 	case s.FenceDevice == nil:
-		return nil, &api.Error{Code: api.CodeInvalid, Message: "only cluster nodes run fence devices"}
+		return nil, &api.Error{Code: api.CodeInvalid, Message: "this host cannot run fence devices, because it is not a cluster node"}
 	}
 	s.Log.Info("fence device request", "do", request.Do, "device", request.Device, "node", request.Node, "user", user.Name)
 	return s.FenceDevice(r.Context(), request)

@@ -65,7 +65,7 @@ func (s *Server) historyFor(ctx context.Context, user auth.User) (*historyView, 
 	return p, nil
 }
 
-// flushTimeout limits how long a request waits for the history's disk.
+// flushTimeout limits how long a request waits for the history to be flushed to disk.
 const flushTimeout = 10 * time.Second
 
 func (s *Server) flushHistory(r *http.Request, _ auth.User, _ struct{}) (any, error) {
@@ -208,7 +208,7 @@ func (p *historyView) differences(change *history.Record) ([]string, error) {
 	return history.Compare(withoutACLs(before), withoutACLs(after), p.private), nil
 }
 
-// withoutACLs returns a copy of doc without its ACLs, whose permissions name the elements that they hide.
+// withoutACLs returns a copy of doc without its ACLs, which would reveal the IDs of hidden elements.
 func withoutACLs(doc *cib.Document) *cib.Document {
 	doc = doc.Copy()
 	if acls := doc.Find("acls"); acls != nil {

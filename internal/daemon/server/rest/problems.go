@@ -59,10 +59,11 @@ func warningProblem(w status.Warning, found []explain.Problem) api.Problem {
 	return p
 }
 
-// minSummaryLength keeps firstClause from returning a mere label, such as a file name.
+// minSummaryLength is the minimum length of a clause, so that firstClause does not return just a prefix such as a file
+// name.
 const minSummaryLength = 25
 
-// firstClause returns the start of a sentence, without its explanation and consequences.
+// firstClause shortens text to its first clause, for use as a summary.
 func firstClause(text string) string {
 	for _, separator := range []string{". ", ": ", "; ", " (", ", so ", ", which ", ", it is "} {
 		if i := strings.Index(text[min(len(text), minSummaryLength):], separator); i >= 0 {

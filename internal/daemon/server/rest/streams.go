@@ -15,7 +15,8 @@ const (
 	MaxStreamsPerSession = 8
 )
 
-// streams tracks the open event streams. They are limited because each needs a connection and some work per event.
+// streams tracks the open event streams. Their number is limited, because each stream needs a connection and some work
+// per event.
 type streams struct {
 	mu     sync.Mutex
 	all    []*stream // oldest first
@@ -32,8 +33,8 @@ type stream struct {
 }
 
 // open registers a stream until release is called. If the holder has too many streams, its oldest one is closed,
-// because the browser that opened it may be gone. If the node is at its limit, the user with the most streams loses the
-// oldest one, provided that this user has more than a fair share.
+// because the browser that opened it may be gone. If the node is at its limit, open closes the oldest stream of the
+// user with the most streams, provided that this user has more than a fair share.
 func (s *streams) open(user, holder string, cancel context.CancelFunc) (release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -53,7 +53,7 @@ type Dispatcher struct {
 	cache      targetCache
 }
 
-// targetCache caches the alert targets of one configuration version. It is valid for one second only, because rules can
+// targetCache caches the alert targets of one configuration version. An entry expires after one second, because rules can
 // depend on the time.
 type targetCache struct {
 	adminEpoch, epoch int64

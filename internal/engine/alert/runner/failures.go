@@ -2,7 +2,8 @@ package runner
 
 import "gpcs/internal/engine/alert"
 
-// failureKey identifies an agent and a recipient. A failure no longer applies once either has been replaced.
+// failureKey identifies an agent and a recipient. Changing the agent or the recipient changes the key, so an old
+// failure is no longer reported.
 type failureKey struct{ alert, path, recipient string }
 
 func failureKeyOf(t alert.Target) failureKey { return failureKey{t.Alert, t.Path, t.Recipient} }

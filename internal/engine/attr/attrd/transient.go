@@ -41,7 +41,7 @@ func (s *Service) loadTransient() attr.Own {
 	}
 	sets, err := cib.ParseElement(text)
 	if err != nil {
-		s.opts.Log.Warn("failed to load saved node attributes; agents will set theirs again", "err", err)
+		s.opts.Log.Warn("failed to load saved node attributes; resource agents will have to set them again", "err", err)
 		return attr.Own{}
 	}
 	return attr.RestoreOwn(sets)

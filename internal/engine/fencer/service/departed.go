@@ -69,7 +69,7 @@ func (s *Service) RestoreDeparted(doc *cib.Document) []*cib.Element {
 		err = errors.Join(err, ForgetDeparted(s.opt.Root))
 	}
 	if err != nil {
-		s.opt.Log.Warn("absent nodes are treated as unseen", "reason", err)
+		s.opt.Log.Warn("ignoring the saved list of departed nodes; absent nodes are treated as unseen", "reason", err)
 	}
 	return states
 }
