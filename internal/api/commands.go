@@ -4,7 +4,7 @@ package api
 // files of the web UI, as commands.json.
 type CommandCatalog struct {
 	Commands map[string]CommandDescriptor `json:"commands"` // by name
-	// Options holds the tables of known options, by the name that CommandParameter.Options refers to.
+	// Options maps a table name to a list of known options. CommandParameter.Options refers to these names.
 	Options map[string][]AgentParameter `json:"options"`
 }
 
@@ -22,11 +22,11 @@ type CommandParameter struct {
 	Type        string `json:"type"`
 	Label       string `json:"label"`
 	Description string `json:"description,omitempty"`
-	// Optional is true if the parameter may be omitted. Required is true if its value must not be empty. A parameter
-	// that is neither must be present, but may be null.
+	// Optional is true if the parameter may be omitted. Required is true if its value must not be empty. If both are
+	// false, the parameter must be present but may be null.
 	Optional bool `json:"optional,omitempty"`
 	Required bool `json:"required,omitempty"`
-	// Override is true if the parameter turns a check into a warning. "--force" sets all overrides.
+	// Override is true if the parameter downgrades a validation error to a warning. "--force" sets all overrides.
 	Override bool     `json:"override,omitempty"`
 	Default  string   `json:"default,omitempty"`
 	Choices  []string `json:"choices,omitempty"`

@@ -72,7 +72,7 @@ type ProbeRequest struct {
 	Only []string `json:"only,omitempty"`
 	// Round distinguishes the datagrams of this test from those of others.
 	Round      uint32 `json:"round,omitempty"`
-	VirtualIPs bool   `json:"virtual_ips,omitempty"` // also find out which hosts respond for the virtual IPs
+	VirtualIPs bool   `json:"virtual_ips,omitempty"` // also detect which hosts respond on each virtual IP
 	// Planned describes a cluster that has not been created yet, and Self is the receiver's name in it. A node that has
 	// a corosync.conf rejects such a request.
 	Planned []PlannedNode `json:"planned,omitempty"`
@@ -96,7 +96,8 @@ type ProbeResult struct {
 	Names      []NameFact      `json:"names,omitempty"`
 	Paths      []PathFact      `json:"paths,omitempty"`
 	VirtualIPs []VirtualIPFact `json:"virtual_ips,omitempty"`
-	// HardwareAddresses lists the link-layer addresses of the node, and those at which it reaches the other nodes.
+	// HardwareAddresses lists the link-layer addresses of the node, and the link-layer addresses through which it
+	// reaches the other nodes.
 	HardwareAddresses []string `json:"hardware_addresses,omitempty"`
 	Firewalld         bool     `json:"firewalld,omitempty"` // firewalld is running
 	Skipped           []string `json:"skipped,omitempty"`   // the tests that were not completed, with the reasons
@@ -128,8 +129,8 @@ type PathFact struct {
 type VirtualIPFact struct {
 	Resource   string   `json:"resource"`
 	Address    string   `json:"address"`
-	Held       bool     `json:"held,omitempty"`       // the node has the address
-	Responders []string `json:"responders,omitempty"` // link-layer addresses of the other hosts that have it
+	Held       bool     `json:"held,omitempty"`       // the IP address is assigned to this node
+	Responders []string `json:"responders,omitempty"` // link-layer addresses of other hosts that use this IP address
 	Problem    string   `json:"problem,omitempty"`    // why the address cannot be assigned to any interface
 }
 
@@ -149,9 +150,9 @@ const (
 func (r Repair) Description() string {
 	switch {
 	case r.Do == RepairOpenFirewall && r.Unit == "":
-		return "allow the firewalld service high-availability, now and permanently"
+		return "allow the high-availability service in the runtime and permanent firewalld configuration"
 	case r.Do == RepairDisableUnit && r.Unit != "":
-		return "disable " + r.Unit + " in systemd, and leave it running"
+		return "disable " + r.Unit + " in systemd without stopping it"
 	}
 	return ""
 }

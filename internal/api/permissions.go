@@ -16,7 +16,7 @@ type Permissions struct {
 type PermissionChange struct {
 	auth.Permission
 	Reason string `json:"reason,omitempty"` // for the history
-	// User is the author. The server replaces it with the caller unless the caller is a superuser.
+	// User is the user who made the change. The server replaces it with the caller unless the caller is a superuser.
 	User string `json:"user,omitempty"`
 }
 

@@ -5,8 +5,8 @@ import "gpcs/internal/cib"
 // RollingReboot is the progress of the latest rolling reboot.
 type RollingReboot struct {
 	State     cib.RebootState `json:"state"`
-	User      string          `json:"user"`            // who started or last resumed it
-	Error     string          `json:"error,omitempty"` // why it is halted
+	User      string          `json:"user"`            // user who started or last resumed the rolling reboot
+	Error     string          `json:"error,omitempty"` // why the rolling reboot is halted
 	StartedMS int64           `json:"started"`
 	UpdatedMS int64           `json:"updated"` // time of the last step
 	Nodes     []RebootNode    `json:"nodes"`   // in the order in which they are rebooted
@@ -54,7 +54,7 @@ type RebootRequest struct {
 	// TimeoutS is the maximum time for each step, in seconds. 0 selects the default, or keeps the value of a resumed job.
 	TimeoutS int32  `json:"timeout,omitempty"`
 	Reason   string `json:"reason,omitempty"` // for the history
-	User     string `json:"user,omitempty"`   // the server replaces it with the caller unless the caller is a superuser
+	User     string `json:"user,omitempty"`   // the server overwrites it with the caller's name unless the caller is a superuser
 }
 
 // RebootHost is the state of a member's host, for planning a rolling reboot.

@@ -38,7 +38,7 @@ type CreateTokenRequest struct {
 	LifetimeSeconds *int64 `json:"lifetime_seconds,omitempty"`
 }
 
-// CreatedToken is the only response that contains the token itself.
+// CreatedToken is the response to a CreateTokenRequest. No other response contains the secret token value.
 type CreatedToken struct {
 	Secret string `json:"secret"`
 	Token  Token  `json:"token"`

@@ -217,7 +217,7 @@ type Chain struct {
 	Resource string   `json:"resource"`
 	On       []string `json:"nodes,omitempty"` // nodes on which the resource is active
 	State    string   `json:"state"`           // for example "is stopped" or "runs on node1"
-	Plans    []string `json:"plans,omitempty"` // what the cluster is about to do with the resource
+	Plans    []string `json:"plans,omitempty"` // actions that the cluster has scheduled for the resource
 	Causes   []Cause  `json:"causes,omitempty"`
 }
 

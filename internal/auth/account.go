@@ -85,7 +85,7 @@ func (e *shadowEntry) checkExpiry(now time.Time) error {
 }
 
 // groupsOf returns the names of a user's groups, including the primary group. It skips the name service lookup only if
-// the result cannot matter. For a superuser, only membership in haclient matters. For other users, every group matters,
+// the result cannot affect access. A superuser needs only membership in haclient. Other users need the complete list,
 // because an ACL may deny access to any group.
 func groupsOf(root paths.Root, user string) ([]string, error) {
 	groups, err := localGroups(root, user)

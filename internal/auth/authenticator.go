@@ -191,7 +191,7 @@ func (a *Authenticator) cachedDirectoryAccount(ctx context.Context, name string)
 	return cached
 }
 
-// account is a user together with the attributes that tokens and sessions are tied to.
+// account is a user with the user ID and password hash that are used to validate tokens and sessions.
 type account struct {
 	User
 	uid  string

@@ -51,14 +51,14 @@ func LoadCertificate(root paths.Root, hostname string, now time.Time) (tls.Certi
 			missing, present = key, crt
 		}
 		return tls.Certificate{}, fmt.Errorf("%s is missing but %s exists. Restore the missing file, "+
-			"or remove the other one too so that a new pair is generated "+
+			"or delete the remaining file to generate a new certificate and key "+
 			"(then run 'pcs host auth' for this node again)", missing, present)
 	case errC != nil || errK != nil:
 		return tls.Certificate{}, fmt.Errorf("read TLS certificate: %w", errors.Join(errC, errK))
 	}
 	pair, err := tls.X509KeyPair(charset.Text(certPEM), charset.Text(keyPEM))
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("%s and %s cannot be used together (%w). Install a matching pair, "+
+		return tls.Certificate{}, fmt.Errorf("%s and %s are not a valid certificate and key pair (%w). Install a matching pair, "+
 			"or remove both so that a new pair is generated (then run 'pcs host auth' for this node again)", crt, key, err)
 	}
 	return pair, nil

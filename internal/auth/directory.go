@@ -63,7 +63,7 @@ func getent(root paths.Root, database, key string) ([]string, error) {
 }
 
 // findUser returns the passwd(5) fields of a user from /etc/passwd or the name service. It returns errUnknownUser
-// unless the name matches exactly, so that a number or another spelling cannot stand for a user.
+// unless the name matches exactly, so that a numeric ID or a variant spelling is not accepted as a user name.
 func findUser(root paths.Root, name string) ([]string, error) {
 	entry, err := findLine(root.Join("/etc/passwd"), name)
 	if err == nil && entry == nil && name != "" && !strings.ContainsAny(name, ":\n\x00") {

@@ -56,7 +56,7 @@ func Sleep(ctx context.Context, d time.Duration) error {
 }
 
 // Refusal is the error that Check returns. It is for the log: a client must not learn whether the name or the
-// password was wrong. Its text never contains what the client sent.
+// password was wrong. Its text never contains the submitted user name or password.
 type Refusal struct {
 	// Account is the user name, and is set only if the account exists. An unknown name could be a mistyped password.
 	Account string

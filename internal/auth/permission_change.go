@@ -32,7 +32,7 @@ func (p Permission) Problem(others []Permission) string {
 	return ""
 }
 
-// SameHolder reports whether p and other are for the same user or group.
+// SameHolder reports whether p and other apply to the same user or group.
 func (p Permission) SameHolder(other Permission) bool {
 	return p.Type == other.Type && p.Name == other.Name
 }

@@ -56,7 +56,7 @@ const creationDateLayout = "2006-01-02 15:04:05 -0700"
 // loginList is the content of pcs_users.conf.
 type loginList struct {
 	entries []loginEntry
-	// users maps digests to user names. Looking up a digest does not reveal tokens through timing.
+	// users maps digests to user names. Keying by digest prevents timing attacks on the tokens.
 	users map[string]string
 }
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// checkWriteAccess returns an error that wraps ErrDenied and names the element if c may not change before into after.
-// It uses the ACLs of before. A created element must be writable in after. A changed or deleted element must be
-// writable in before. The descendants of a deleted element are not checked.
+// checkWriteAccess returns an error that wraps ErrDenied and names the element if c may not make the changes between
+// the CIBs before and after. It uses the ACLs in before. A created element must be writable in after. A changed or
+// deleted element must be writable in before. The descendants of a deleted element are not checked.
 func checkWriteAccess(before, after *Document, c Caller) error {
 	rules := before.accessRules(c)
 	w := writeChecker{before: evaluateRules(before, rules), after: evaluateRules(after, rules)}

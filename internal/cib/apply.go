@@ -310,10 +310,10 @@ func merge(into, from *Element) {
 	}
 }
 
-// resolveIncrement returns the value to store for attribute a of into. If a's value is its own name followed by "++" or
-// "+=N", the current value is incremented (Pacemaker Administration, "Incrementing attribute values"). A missing
-// attribute counts as 0. The attribute named "value" is a score and is capped at INFINITY. Other attributes, such as
-// epoch, are plain integers.
+// resolveIncrement returns the value to store when attribute a is set on the element into. If a's value is its own name
+// followed by "++" or "+=N", the current value is incremented (Pacemaker Administration, "Incrementing attribute
+// values"). A missing attribute counts as 0. The attribute named "value" is a score and is capped at INFINITY. Other
+// attributes, such as epoch, are plain integers.
 func resolveIncrement(into *Element, a Attr) string {
 	rest, ok := strings.CutPrefix(a.Value, a.FullKey()+"+")
 	if !ok {

@@ -7,7 +7,7 @@ import (
 )
 
 // The functions in this file find the differences between two versions of a CIB. They are cheap for shared Documents,
-// whose unchanged elements are identical.
+// because unchanged elements can be compared by pointer.
 
 // UpdateHistories returns Histories(state), given the result old for an earlier version of the same node_state. If ok
 // is true, each history in old has kept its position and ID, and only those at the positions in changed are new or may
@@ -61,7 +61,7 @@ func AddedRemoteNodes(before, after *Document) (ids []string) {
 		}
 		ids = append(ids, ID(e))
 	}
-	// Compare the earlier CIB with the later one minus the new nodes. The two temporary elements are never modified.
+	// Compare the old CIB with the new CIB, excluding the added nodes. The two temporary elements are never modified.
 	configuration := after.Root().SelectElement("configuration")
 	sections := slices.Clone(configuration.Child)
 	sections[slices.Index(sections, etree.Token(new))] = &Element{Space: new.Space, Tag: new.Tag, Attr: new.Attr, Child: new.Child[:len(old.Child)]}

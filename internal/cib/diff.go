@@ -188,7 +188,7 @@ func (f *finder) find(k key) *Element {
 }
 
 // childrenByKey returns the children of e by key. It returns nil unless every child is an element that a path
-// identifies unambiguously. In that case, the diff replaces all children at once.
+// identifies unambiguously. If it returns nil, the diff replaces all children at once.
 func childrenByKey(e *Element) map[key]*Element {
 	found := make(map[key]*Element, len(e.Child))
 	for _, t := range e.Child {

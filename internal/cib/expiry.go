@@ -10,7 +10,7 @@ import (
 type OverrideTarget struct {
 	Kind   string `json:"kind"`
 	Target string `json:"target,omitempty"` // node name or resource ID
-	Node   string `json:"node,omitempty"`   // the node of a ban
+	Node   string `json:"node,omitempty"`   // for a ban, the node that the resource is banned from
 }
 
 // Expiry tells the DC to end an override after a time. If Seconds is 0, it cancels the expiry and keeps the override.

@@ -109,7 +109,7 @@ func readCallerCookies(header http.Header) (map[string]string, error) {
 				continue
 			}
 			if _, repeated := cookies[name]; repeated {
-				return nil, fmt.Errorf("cookie %s is given twice", name)
+				return nil, fmt.Errorf("duplicate cookie %s", name)
 			}
 			if len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' && !strings.Contains(value, `\`) {
 				value = value[1 : len(value)-1]

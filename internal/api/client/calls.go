@@ -64,8 +64,8 @@ func (t *Target) Login(ctx context.Context, user, password string) (token string
 	return text, nil
 }
 
-// call sends a request to the native gpcs API. It encodes the argument in as the request body, and decodes the
-// response into out. Both may be nil.
+// call sends a request to the native gpcs API. The value of in is sent as the request body, and the response is decoded
+// into out. Either may be nil.
 func (t *Target) call(ctx context.Context, method, path string, timeout time.Duration, in, out any) error {
 	r := request{method: method, path: path, timeout: timeout}
 	if in != nil {
@@ -157,8 +157,8 @@ func (t *Target) RequestHeartbeat(ctx context.Context, node string) error {
 	return t.call(ctx, http.MethodGet, api.PathState+"?probe="+url.QueryEscape(node), 0, nil, &api.State{})
 }
 
-// Do runs a command on the target's cluster services. There is no timeout, because a stop lasts until all resources
-// have stopped.
+// Do sends the target a command that controls its cluster services, such as start or stop. There is no timeout, because
+// a stop lasts until all resources have stopped.
 func (t *Target) Do(ctx context.Context, c api.ClusterCommand) error {
 	return t.call(ctx, http.MethodPost, api.PathCluster, NoLimit, c, nil)
 }

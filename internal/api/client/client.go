@@ -62,7 +62,7 @@ func New(o Options) *Client {
 }
 
 // ErrReadOnly is returned when a ReadOnly client is asked to send a request that could change something.
-var ErrReadOnly = errors.New("this command does more than change the configuration, so it cannot be planned")
+var ErrReadOnly = errors.New("this command has effects outside the CIB configuration, so it cannot be planned")
 
 // readOnlyCommands lists the /remote commands that change nothing.
 var readOnlyCommands = []string{"check_auth", "check_host", "check_sbd", "get_corosync_conf", "get_sbd_config", "status"}

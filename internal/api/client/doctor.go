@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/api"
 )
 
-// Facts returns what the node reports about itself for "pcs doctor".
+// Facts returns the node's diagnostic information for "pcs doctor".
 func (t *Target) Facts(ctx context.Context) (*api.NodeFacts, error) {
 	var facts api.NodeFacts
 	if err := t.call(ctx, http.MethodGet, api.PathDoctorFacts, 0, nil, &facts); err != nil {

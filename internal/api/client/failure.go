@@ -83,7 +83,8 @@ func (f *Failure) Legacy() string {
 		"--request-timeout option (%s)", f.Node, f.Reason)
 }
 
-// interrupted reports whether the caller cancelled the request. That says nothing about the node or the network.
+// interrupted reports whether the caller cancelled the request. A cancellation does not indicate a node or network
+// failure.
 func (f *Failure) interrupted() bool { return errors.Is(f.Err, context.Canceled) }
 
 // interruptedReason is the Reason of a request that the caller cancelled.
@@ -101,7 +102,7 @@ func (f *Failure) denialReason() string {
 func (f *Failure) Unwrap() error { return f.Err }
 
 // errPin is returned by the TLS handshake if the certificate does not match the pin.
-var errPin = errors.New("certificate differs from the pinned one")
+var errPin = errors.New("certificate does not match the pinned certificate")
 
 // firewallHint is the command to suggest when a firewall may be dropping packets.
 const firewallHint = "'firewall-cmd --permanent --add-service=high-availability && firewall-cmd --reload'"
@@ -146,7 +147,7 @@ func diagnose(node, addr string, port int, timeout time.Duration, err error) *Fa
 		return set(LayerTimeout, interruptedReason)
 	}
 	f.sent = true
-	return set(LayerTLS, "the connection to %s broke: %v", where, err)
+	return set(LayerTLS, "the connection to %s was lost: %v", where, err)
 }
 
 func isTimeout(err error) bool {
@@ -169,7 +170,7 @@ func diagnoseLocal(socket string, timeout time.Duration, err error) *Failure {
 		f.Layer, f.Reason = LayerTimeout, fmt.Sprintf("gpcsd on this node did not respond within %d s", int(timeout.Seconds()))
 	default:
 		f.sent = true
-		f.Reason = fmt.Sprintf("the connection to gpcsd on this node broke: %v", err)
+		f.Reason = fmt.Sprintf("the connection to gpcsd on this node was lost: %v", err)
 	}
 	return f
 }

@@ -18,7 +18,7 @@ type conn struct {
 
 	// pool becomes nil when the connection is closed, evicted or protected, and then stays nil.
 	pool *pool
-	key  string // the connection's source, or its user between Hold and Release
+	key  string // quota key: the user name between Hold and Release, otherwise the source
 }
 
 // moveLocked makes c the newest connection of a pool, or removes it from all pools if to is nil.

@@ -11,7 +11,7 @@ type Quota struct {
 
 // Limits holds the quotas of a listener.
 type Limits struct {
-	// Unauthenticated applies to the new and to the answered connections separately.
+	// Unauthenticated is the quota of each of the two unauthenticated pools, "new" and "answered".
 	Unauthenticated Quota
 	// Root applies to the connections of root on a Unix socket while they have no request in progress.
 	// Other users cannot evict them.
@@ -22,13 +22,13 @@ type Limits struct {
 
 // The limits of gpcsd's listeners. docs/limits.md lists them.
 var (
-	// API is for port 2224 and the local sockets.
+	// API limits the management API on port 2224 and on the local sockets.
 	API = Limits{Unauthenticated: Quota{256, 512}, Root: Quota{1024, 1024}, User: Quota{128, 512}, Superuser: Quota{1024, 1024}}
-	// Metrics is for port 9664.
+	// Metrics limits the metrics endpoint on port 9664.
 	Metrics = Limits{Unauthenticated: Quota{32, 64}}
-	// Remote is for port 3121.
+	// Remote limits Pacemaker Remote connections on port 3121.
 	Remote = Limits{Unauthenticated: Quota{256, 512}}
-	// QuorumDevice is for port 5403.
+	// QuorumDevice limits the qnetd server on port 5403.
 	QuorumDevice = Limits{Unauthenticated: Quota{512, 1024}}
 )
 

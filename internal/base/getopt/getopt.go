@@ -14,12 +14,12 @@ import (
 type Kind int
 
 const (
-	// NoValue is a flag.
+	// NoValue marks an option that takes no value.
 	NoValue Kind = iota
-	// RequiredValue takes an attached value, or else the next word.
+	// RequiredValue takes an attached value, or else the next argument.
 	RequiredValue
 	// OptionalValue takes an attached value. In the short form, it also takes
-	// the next word if that word does not start with a dash.
+	// the next argument if that argument does not start with a dash.
 	OptionalValue
 )
 
@@ -47,7 +47,7 @@ type Dialect struct {
 	Abbreviations bool
 	// StrictFlags rejects "--flag=value" for an option that takes no value.
 	StrictFlags bool
-	// Reserved, if set, selects words that start with a dash but are not parsed
+	// Reserved, if set, selects arguments that start with a dash but are not parsed
 	// as options. They are returned as tokens with Reserved set.
 	Reserved func(word string) bool
 }
@@ -58,7 +58,7 @@ type Token struct {
 	Value  string  // the option's value, or the argument
 	// Joined is true if the value directly followed a short option, as in "-fvalue".
 	Joined bool
-	// Reserved is true if Dialect.Reserved selected the word.
+	// Reserved is true if Dialect.Reserved selected the argument.
 	Reserved bool
 }
 
@@ -77,7 +77,7 @@ const (
 type Error struct {
 	Problem Problem
 	Option  string // with dashes and without a value
-	Word    string // the whole word that contains the option
+	Word    string // the whole argument that contains the option
 }
 
 func (e *Error) Error() string {

@@ -25,7 +25,7 @@ var processBuffer = &buffer{limit: maxBufferedBytes}
 // Call it before the process exits.
 func Flush() bool { return processBuffer.flush(flushTimeout) }
 
-// Dropped returns the number of entries that were dropped and that the log itself has not reported yet.
+// Dropped returns the number of entries that were dropped since the last "entries dropped" log message.
 func Dropped() int {
 	processBuffer.mu.Lock()
 	defer processBuffer.mu.Unlock()

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// gatedWriter blocks until the channel open is closed. The field failures is the number of initial writes that fail.
+// gatedWriter blocks each write until its open channel is closed. Its failures field is the number of initial writes
+// that fail.
 type gatedWriter struct {
 	open     chan struct{}
 	failures int

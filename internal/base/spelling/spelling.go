@@ -1,4 +1,4 @@
-// Package spelling finds the names that a mistyped name resembles.
+// Package spelling suggests corrections for mistyped names.
 package spelling
 
 import (
@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// maxSuggestions is the largest number of equally close names that is still useful to show.
+// maxSuggestions is the maximum number of equally close names that Closest returns.
 const maxSuggestions = 3
 
 // Closest returns the sorted names in known that are closest to typed, ignoring case. It returns nil if typed is one

@@ -16,7 +16,7 @@ import (
 
 const (
 	// monitorSlack is the timer slack of the runtime's monitor thread. The thread otherwise wakes every 20 µs while the
-	// process has work. On a busy machine, that costs more processor time than the work.
+	// process has work. On a busy machine, these wake-ups cost more CPU time than the work itself.
 	monitorSlack = 4 * time.Millisecond
 	// spareThreads is the number of idle threads that SlowMonitor creates.
 	spareThreads = 12
@@ -26,7 +26,7 @@ const (
 	mainSlackFile = "/proc/self/timerslack_ns"
 )
 
-// normalSlack is the timer slack of the process before SlowMonitor was called, or nil if it never was.
+// normalSlack is the timer slack of the process before SlowMonitor was called, or nil if SlowMonitor has not been called.
 var normalSlack atomic.Pointer[string]
 
 // Start starts a command with the normal timer slack. The calling thread may have inherited the larger slack of the
@@ -92,7 +92,7 @@ func threadsByAge() ([]string, error) {
 	defer dir.Close()
 	ids, err := dir.Readdirnames(0)
 	if err == nil && len(ids) < 2 {
-		err = errors.New("the process has no monitor thread")
+		err = errors.New("cannot find the Go runtime's monitor thread")
 	}
 	return ids, err
 }

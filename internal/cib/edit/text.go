@@ -121,7 +121,7 @@ func OptionalPair(name string, value *string) Pairs {
 	return Pairs{{name, *value}}
 }
 
-// Optional returns a pointer to the value of an attribute, or nil if e does not have the attribute.
+// Optional returns a pointer to the value of the named attribute, or nil if e does not have the attribute.
 func Optional(e *cib.Element, name string) *string {
 	if a := e.SelectAttr(name); a != nil {
 		return &a.Value

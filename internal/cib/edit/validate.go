@@ -126,7 +126,7 @@ const (
 	hintPort        = "a port number (1..65535)"
 )
 
-// ValueRule validates the value of the option Name. Hint describes the expected format.
+// ValueRule validates the value of the option named by Name. Hint describes the expected format.
 type ValueRule struct {
 	Name string
 	Ok   func(string) bool

@@ -81,7 +81,7 @@ func coveredParams(params []value.Attr, intervalMS int64, want func(string) bool
 	return list
 }
 
-// bestDigestEntry returns the history entry whose digests the scheduler relies on most, or nil if there is
+// bestDigestEntry returns the history entry that is best suited for comparing digests, or nil if there is
 // no history. In descending order, it prefers an operation that leaves the resource active, one with a
 // restart digest, and a newer one.
 func (c *Cluster) bestDigestEntry(r *Resource, n *Node) *cib.HistoryEntry {

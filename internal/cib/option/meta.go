@@ -30,7 +30,7 @@ func MetaAttributes() []Property {
 		{Name: "allow-unhealthy-nodes", Type: "boolean", Default: "false", Summary: "Whether the resource may run on unhealthy nodes",
 			Description: "If true, node health attributes do not affect the placement of this resource."},
 		{Name: "container-attribute-target", Type: "string", Summary: "Where the node attributes of a bundled resource are stored",
-			Description: "The value host uses the node on which the container runs. Any other value uses the container's own node."},
+			Description: "If set to 'host', attributes are stored on the node that hosts the container. Otherwise, they are stored on the bundle node."},
 		{Name: "remote-node", Type: "string", Summary: "Name of the guest node that the resource defines",
 			Description: "Turns a virtual machine or container into a guest node with this name."},
 		{Name: "remote-addr", Type: "string", Summary: "Address of the guest node",

@@ -80,7 +80,7 @@ func fencingProperties() []Property {
 		{Name: "concurrent-fencing", Type: "boolean", Default: "true", Deprecated: true, Description: "Whether several nodes may be fenced at the same time"},
 		{Name: "startup-fencing", Type: "boolean", Default: "true", Advanced: true, Description: "Whether nodes that have not been seen since the cluster started are fenced. If false, data on shared storage is at risk."},
 		{Name: "priority-fencing-delay", Type: "duration", Default: "0", Description: "How long to wait before fencing the partition whose resources have the higher priority, so that it wins if both partitions try to fence each other"},
-		{Name: "node-pending-timeout", Type: "duration", Default: "0", Description: "How long a node may be a member without taking part in resource management before it is fenced; 0 means no limit"},
+		{Name: "node-pending-timeout", Type: "duration", Default: "0", Description: "How long a node may stay pending (a cluster member that has not joined the controller group) before it is fenced; 0 means no limit"},
 	}
 }
 
@@ -105,6 +105,6 @@ func schedulingProperties() []Property {
 		{Name: "node-health-green", Type: "score", Default: "0", Description: "The score of a health attribute with the value green if node-health-strategy is custom or progressive"},
 		{Name: "node-health-yellow", Type: "score", Default: "0", Description: "The score of a health attribute with the value yellow if node-health-strategy is custom or progressive"},
 		{Name: "node-health-red", Type: "score", Default: "-INFINITY", Description: "The score of a health attribute with the value red"},
-		{Name: "placement-strategy", Type: "select", Default: "default", Values: []string{"default", "utilization", "minimal", "balanced"}, Description: "Whether and how node capacity affects resource placement"},
+		{Name: "placement-strategy", Type: "select", Default: "default", Values: []string{"default", "utilization", "minimal", "balanced"}, Description: "How node capacity and resource utilization affect resource placement"},
 	}
 }

@@ -27,9 +27,9 @@ func CloneMetaAttributes() []Property {
 		{Name: "promoted-max", Type: "integer", Default: "1", Summary: "Maximum number of promoted instances"},
 		{Name: "promoted-node-max", Type: "integer", Default: "1", Summary: "Maximum number of promoted instances on one node"},
 		{Name: "notify", Type: "boolean", Default: "false", Summary: "Whether instances are notified before and after the actions of other instances"},
-		{Name: "interleave", Type: "boolean", Default: "false", Summary: "Whether an instance waits only for the other clone's instance on the same node"},
+		{Name: "interleave", Type: "boolean", Default: "false", Summary: "Whether ordering constraints between this clone and another apply only to instances on the same node"},
 		{Name: "ordered", Type: "boolean", Default: "false", Summary: "Whether instances start one after another"},
-		{Name: "globally-unique", Type: "boolean", Summary: "Whether each instance has its own identity"},
+		{Name: "globally-unique", Type: "boolean", Summary: "Whether the instances are distinct rather than interchangeable"},
 	}
 }
 

@@ -90,7 +90,7 @@ func newRecord(earlier, config *configuration, x cib.Expiry, now time.Time) (Rec
 	r := Record{OverrideTarget: x.OverrideTarget, Change: config.doc.Version().Epoch, Duration: value.Seconds(x.Seconds)}
 	r.Until = now.Add(r.Duration)
 	if r.Duration < MinDuration || r.Duration > MaxDuration {
-		return r, fmt.Errorf("%w: an override cannot expire after %d seconds", cib.ErrInvalid, x.Seconds)
+		return r, fmt.Errorf("%w: override duration of %d seconds is out of range", cib.ErrInvalid, x.Seconds)
 	}
 	before := earlier.values(x.OverrideTarget)
 	for _, v := range config.values(x.OverrideTarget) {

@@ -14,6 +14,6 @@ func NewerFeatureSet(doc *cib.Document) string {
 	if rule.CompareVersions(found, version.Features) <= 0 {
 		return ""
 	}
-	return fmt.Sprintf("the CIB has feature set %s, and gpcs implements %s. Options that Pacemaker has added since then have no effect",
+	return fmt.Sprintf("the CIB has feature set %s, and gpcs implements %s. Options from newer feature sets have no effect",
 		found, version.Features)
 }

@@ -26,7 +26,7 @@ func losses(before, after *cib.Document, split map[string][]string) (out report.
 			warn("%s '%s'%s", e.Tag, id, describe(e))
 			return
 		case e.Tag == "lifetime" && e.Parent().Tag != "rsc_location":
-			warn("the lifetime of constraint '%s', which then always applies", cib.ID(e.Parent()))
+			warn("the lifetime of constraint '%s', so the constraint will always apply", cib.ID(e.Parent()))
 			return
 		case e.Tag == "date_spec" && e.SelectAttr("moon") != nil:
 			warn("the moon phase from date_spec '%s'", id)

@@ -21,7 +21,7 @@ import (
 func newLostChanges() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{
 		Use:      "lost-changes",
-		Summary:  "Manage changes that this node made during a partition and that were discarded afterwards.",
+		Summary:  "Manage this node's CIB changes that were discarded after a network partition.",
 		NotInPcs: true,
 	},
 		newClusterLostChangesList(), newClusterLostChangesShow(), newClusterLostChangesApply(),
@@ -32,7 +32,7 @@ func newLostChanges() *subcommand.Command {
 func newClusterLostChangesList() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "[list]",
-		Summary:    "List the discarded changes, one entry for each time that this node's CIB was overwritten.",
+		Summary:    "List the discarded changes. Each overwrite of this node's CIB creates one entry.",
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Default:    true,
