@@ -15,7 +15,7 @@ import (
 
 // loop feeds events to the core state machine until ctx is cancelled. No other goroutine may use the core.
 func (c *Cluster) loop(ctx context.Context) error {
-	steps := 1 // ticks that will have passed when the timer fires
+	steps := 1 // number of ticks that the current timer covers
 	tick := time.NewTimer(c.mesh.UntilBeat(c.config.tick()))
 	defer tick.Stop()
 	defer c.openDevice(ctx)()

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// memory stores what a node must know after a restart: the incarnations and ballots that it
+// memory stores the membership state that must survive a restart: the incarnations and ballots that it
 // has used, and the quorum memory of its last view. Both are kept on disk and in /run.
 // The copy in /run stays current if the disk fails. If that copy is missing, the quorum memory on disk was written
 // before the last boot.

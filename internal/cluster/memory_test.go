@@ -52,7 +52,7 @@ func TestMemory_SurvivesRestart(t *testing.T) {
 	}
 }
 
-// If only one of the two copies could be written, the newer one applies.
+// If the copies on disk and in /run differ because a write failed, the newer copy is used.
 func TestMemory_NewerCopyApplies(t *testing.T) {
 	older, newer := &quorum.Memory{Last: []uint32{1, 2, 3, 4}, Round: 1}, &quorum.Memory{Expected: 3, Last: []uint32{1, 2, 3}, Round: 2}
 	root := paths.Root(t.TempDir())

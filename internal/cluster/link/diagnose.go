@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Reason is the reason why a link to a peer does not carry the cluster's traffic. The values appear in the API.
+// Reason identifies why a link to a peer does not carry the cluster's traffic. The values appear in the API.
 type Reason string
 
 // The reasons that a Status can have.
@@ -18,11 +18,11 @@ const (
 	ReasonKey         Reason = "key"          // the peer's datagrams are sealed with another cluster key
 	ReasonName        Reason = "name"         // a name does not resolve to a usable address
 	ReasonRoute       Reason = "route"        // this host cannot send to the peer's address
-	ReasonUDPPort     Reason = "udp-port"     // the peer runs, but heartbeats do not get through
-	ReasonTCPPort     Reason = "tcp-port"     // heartbeats get through, but no stream does
+	ReasonUDPPort     Reason = "udp-port"     // the peer is running, but UDP heartbeats are blocked
+	ReasonTCPPort     Reason = "tcp-port"     // heartbeats arrive, but no stream can be established
 	ReasonLargeFrames Reason = "large-frames" // heartbeats get through, but full-size packets do not
 	ReasonNotRunning  Reason = "not-running"  // the peer's host responds, but its cluster services do not
-	ReasonNoResponse  Reason = "no-response"  // the peer's host responds on no port
+	ReasonNoResponse  Reason = "no-response"  // the peer's host does not respond on any port
 )
 
 // problem is a Reason with a description for the administrator. The text continues a sentence that names the link.
@@ -52,10 +52,11 @@ type diagnosis struct {
 
 const maxDiagnosisDelay = 8 * time.Second
 
-// reportAfter returns how long a fault must last before it is reported. A node start or a key change takes less time.
+// reportAfter returns how long a fault must last before it is reported. The delay hides the transient faults of a node
+// start or a key change.
 func (m *Mesh) reportAfter() time.Duration { return max(2*m.opt.Token, 2*time.Second) }
 
-// diagnose finds out over TCP whether a peer that is silent on all links runs cluster services.
+// diagnose checks over TCP whether cluster services are running on a peer that is silent on all links.
 // It does nothing if the peer was heard recently or if the last result is recent.
 func (m *Mesh) diagnose(ctx context.Context, p *peer) {
 	m.mu.Lock()
@@ -69,7 +70,7 @@ func (m *Mesh) diagnose(ctx context.Context, p *peer) {
 	if !due || starting { // before the first view, a peer in a large cluster is probably just slow to start
 		return
 	}
-	// Every release accepts a roster stream, and closing one has no effect on membership.
+	// Probe with a roster stream, because every gpcs release accepts it and closing it does not affect membership.
 	conn, _, _, err := m.connect(ctx, p, purposeRoster, func(time.Duration) []route { return []route{{link, overTCP}} })
 	var network *net.OpError
 	reason := ReasonNotRunning
@@ -100,7 +101,7 @@ func (m *Mesh) silentSinceLocked(p *peer, now time.Duration) time.Duration {
 	return max(p.lastHeard(), m.detector.LastHeard(p.ID, now))
 }
 
-// trackStreamsLocked records, for each peer that exchanges heartbeats, when it began to lack a working stream.
+// trackStreamsLocked records, for each peer that exchanges heartbeats, since when it has had no working stream.
 // The heartbeat thread calls it at each beat.
 func (m *Mesh) trackStreamsLocked(now time.Duration) {
 	for _, p := range m.peers {

@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
-// fuzzMesh returns the mesh of node 1 of two, bound to an otherwise unused loopback port. It only counts the events
-// that the mesh delivers.
+// fuzzMesh returns the mesh of node 1 of two, bound to an otherwise unused loopback port. Events from the mesh are
+// counted in *delivered and discarded.
 func fuzzMesh(f *testing.F) (m *Mesh, remote membership.Peer, delivered *int) {
 	f.Helper()
 	delivered = new(int)

@@ -89,7 +89,7 @@ func (m *Mesh) nextRead(now time.Duration) time.Duration {
 	return now + m.untilBeat(min(m.interval, maxReadDelay))
 }
 
-// fewNodes is the largest cluster size at which each node has its own heartbeat phase.
+// fewNodes is the largest cluster size at which the nodes stagger their heartbeats within the interval; see phaseOf.
 const fewNodes = 8
 
 // maxReadDelay is the longest period between two reads of the sockets.
@@ -133,7 +133,7 @@ func (m *Mesh) phasedTime() time.Duration {
 	return time.Duration(time.Now().UnixNano()) - phaseOf(m.opt.Self.ID, len(m.opt.Nodes), m.detector.lease.IsGrantor(m.opt.Self.ID), m.interval)
 }
 
-// Beats returns the number of the period that begins closest to now, counted on the wall clock. If clocks are
+// Beats returns the wall-clock time in units of period, rounded to the nearest integer. If clocks are
 // synchronized, all nodes reach the same number within one heartbeat interval.
 func (m *Mesh) Beats(period time.Duration) int {
 	m.mu.Lock()
@@ -198,8 +198,7 @@ func (m *Mesh) readAll(buf []byte) {
 	before := m.lastRead
 	m.mu.Unlock()
 	for link, conn := range sockets {
-		// Read at most about one receive buffer. A flood that arrives faster than it is read is not heartbeat traffic,
-		// and must not block the thread.
+		// Read at most about one receive buffer. The limit keeps a flood of datagrams from blocking the heartbeat thread.
 		for range 4096 {
 			if conn == nil {
 				break

@@ -6,7 +6,7 @@ import (
 )
 
 // delayTolerance returns how late a Check may be before the detector waits for the peers' next heartbeats. catchUpDelay
-// returns the length of that wait. Neither applies to the lease.
+// returns the length of that wait. Neither delay extends the membership lease.
 func (j *Detector) delayTolerance() time.Duration { return j.interval / 2 }
 func (j *Detector) catchUpDelay() time.Duration   { return j.interval * 6 / 5 }
 
@@ -53,8 +53,8 @@ func (j *Detector) RecordDelay(by, now time.Duration) {
 }
 
 // IsIdle reports whether the heartbeat thread may use an imprecise timer. The machine must be idle, and neither a peer
-// nor the lease may be about to time out. It is always false with a token below one second, which leaves no time to
-// notice a change of these conditions.
+// nor the lease may be about to time out. It is always false with a token below one second, because the thread could
+// not react in time if these conditions changed.
 func (j *Detector) IsIdle(now time.Duration) bool {
 	if j.token < time.Second || now-j.lastDelayAt <= busyPeriod || j.lease.Held() && j.lease.Expiry()-now < j.token/2 {
 		return false

@@ -37,8 +37,8 @@ type Options struct {
 	Log     *slog.Logger
 	// Deliver is called with every event, in order for each peer. It must not block.
 	Deliver func(Event)
-	// StoreLease is called by the heartbeat thread after each check of the lease. Its argument
-	// returns the time left on the lease. It must not block, and it may be nil.
+	// StoreLease is called by the heartbeat thread after each check of the lease. The function remaining returns the
+	// time left on the lease. StoreLease must not block, and may be nil.
 	StoreLease func(remaining func() time.Duration)
 }
 
@@ -56,12 +56,12 @@ func portOf(ports []int, link int) int {
 	return DefaultPort + link
 }
 
-// Mesh is this node's end of all links and streams.
+// Mesh manages this node's UDP links and streams to all other nodes.
 type Mesh struct {
 	opt            Options       // opt.Change is guarded by mu
 	start          time.Duration // origin of the mesh's times, on the clock of leasefile.Now
 	handshakeSlots chan struct{} // semaphore that limits concurrent outgoing TLS handshakes
-	startSlot      chan struct{} // see awaitStartSlot
+	startSlot      chan struct{} // serializes connection attempts at startup; see awaitStartSlot
 	roster         RosterHooks
 	group          sync.WaitGroup // goroutines that Run waits for
 	stopped        context.Context
@@ -82,7 +82,7 @@ type Mesh struct {
 	mu         sync.Mutex // guards the following fields
 	running    bool       // set by Run; peers that are added later start their goroutines at once
 	keys       keyring
-	ownCiphers *ciphers      // seals this node's datagrams
+	ownCiphers *ciphers      // encrypts this node's datagrams
 	interval   time.Duration // time between heartbeats
 	hosts      []string      // this node's configured names or addresses, by link
 	sockets    []socketSet   // by link; the slice is replaced on a change, never modified
@@ -123,7 +123,7 @@ type peer struct {
 	inc uint64
 	// oldWindows holds the replay windows of the other incarnations that were heard.
 	oldWindows    map[uint64]windows
-	opener        *ciphers      // opens the datagrams of inc
+	opener        *ciphers      // decrypts the datagrams of incarnation inc
 	cipherSupport cipherSupport // ciphers that the peer supports, according to its last heartbeat
 	wake          chan struct{} // wakes maintainStream
 	// stream is the current stream, or nil. installStream sets it, and its reader clears it when the connection ends.
@@ -194,7 +194,7 @@ type path struct {
 	heard  time.Duration // arrival of the last heartbeat, or 0
 	since  time.Duration // start of the current run of heartbeats without a gap of linkTimeout
 	acked  time.Duration // when the peer last heard this node on the link, or 0
-	echo   uint64        // sent field of the last heartbeat that arrived
+	echo   uint64        // send timestamp of the last heartbeat that arrived
 	rtt    time.Duration // smoothed round-trip time
 	slack  time.Duration // Detector.Slack as of the last beat; it extends every timeout of the path
 	// packets counts the peer's datagrams. It is used only for reporting.

@@ -60,8 +60,8 @@ func (m *Mesh) lookup(ctx context.Context, host, ipVersion string) ([]netip.Addr
 	return append(six, four...), nil
 }
 
-// ownAddresses picks one address of each family from the addresses of this node's name. Addresses that the host has
-// come first. Among those, an address that is already bound stays in use if DNS rotates its answers.
+// ownAddresses picks one address of each family from the addresses of this node's name. Addresses that are assigned to
+// this host come first. Among those, an address that is already bound stays in use if DNS rotates its answers.
 func ownAddresses(found []netip.Addr, bound socketSet) []netip.Addr {
 	isLocal := func(a netip.Addr) bool {
 		conn, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, 0)))
@@ -94,7 +94,7 @@ func (m *Mesh) scheduleResolveLocked(now time.Duration) {
 		if !down {
 			p.resolveDelay = 0
 		} else if m.detector.lease.Starting() && now-m.runningSince < maxResolveDelay {
-			continue // the peers of a large cluster are probably just slow to start
+			continue // in a large cluster, a silent peer is probably still starting
 		} else if now >= p.nextResolve {
 			p.resolveDelay = min(max(2*p.resolveDelay, m.linkTimeout()), maxResolveDelay)
 			p.nextResolve = now + p.resolveDelay

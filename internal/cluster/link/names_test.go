@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// lookupIn returns a resolver that knows the given addresses for every name.
+// lookupIn returns a resolver that resolves every name to the given addresses.
 func lookupIn(addresses ...string) LookupFunc {
 	return func(_ context.Context, network, _ string) (found []netip.Addr, err error) {
 		for _, text := range addresses {

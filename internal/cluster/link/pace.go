@@ -15,7 +15,7 @@ import (
 // suspects that the peer has failed, it starts to watch the peer, which then has a full token timeout to respond. Each
 // heartbeat says whether its sender watches the receiver, so the two ends need not agree on the view.
 
-// pace is the part of peerState that decides how often heartbeats are exchanged. The zero value watches the peer.
+// pace is the part of peerState that decides how often heartbeats are exchanged. The zero value selects the full rate.
 type pace struct {
 	// relaxed is true if this node does not watch the peer. peerRelaxed is true if the peer's last heartbeat said that it
 	// does not watch this node. sentRelaxed is the value of relaxed in this node's last heartbeat.
@@ -25,14 +25,14 @@ type pace struct {
 	// doubtedAt is the time of an event that requires the peer to be watched until it acknowledges a later heartbeat. It
 	// is 0 if there is none.
 	doubtedAt time.Duration
-	// slowUntil is the last time at which neither end watched the other, or 0.
+	// slowUntil is the last time at which both nodes sent heartbeats at the slow rate, or 0.
 	slowUntil time.Duration
 }
 
 // slowPeriod returns the time between the heartbeats of two nodes that do not watch each other.
 func (j *Detector) slowPeriod() time.Duration { return time.Duration(len(j.byID)) * j.interval }
 
-// updatePace decides whether this node watches a peer.
+// updatePace decides whether this node watches a peer, that is, expects a heartbeat from it at every interval.
 func (j *Detector) updatePace(s *peerState, now time.Duration) {
 	if s.relaxed && now-s.heard > j.slowPeriod()+3*j.interval {
 		s.doubtedAt = now
@@ -49,16 +49,16 @@ func (j *Detector) updatePace(s *peerState, now time.Duration) {
 	s.relaxed = relaxed
 }
 
-// Doubt makes this node watch a peer until the peer has acknowledged a later heartbeat. Call it if the stream with the
-// peer has a problem.
+// Doubt switches a peer to the full heartbeat rate until it acknowledges a heartbeat that was sent after this call.
+// Call it if the stream with the peer has a problem.
 func (j *Detector) Doubt(id uint32, now time.Duration) {
 	if s := j.peers[id]; s != nil {
 		s.doubtedAt = now
 	}
 }
 
-// manyNodes is the cluster size above which watched peers get only every second heartbeat, unless one of the two is a
-// grantor. Heartbeats between all pairs would dominate the load.
+// manyNodes is the cluster size above which watched peers get only every second heartbeat, unless this node or the peer
+// is a grantor. Heartbeats between all pairs would dominate the load.
 const manyNodes = 32
 
 // beatsBetween returns the number of intervals between two heartbeats to a peer.
@@ -67,7 +67,7 @@ func (j *Detector) beatsBetween(s *peerState) uint {
 	case s.relaxed && s.peerRelaxed:
 		return uint(len(j.byID))
 	case s.heard == 0 && j.lease.Starting():
-		return 10 // the peer's own first heartbeat is answered at once
+		return 10 // this does not delay a start: the peer's first heartbeat gets an immediate reply
 	case len(j.byID) >= manyNodes && j.token >= 10*j.interval && !j.lease.IsGrantor(j.selfID) && !j.lease.IsGrantor(s.id):
 		return 2
 	}

@@ -22,7 +22,7 @@ type detectorNet struct {
 	inboxes   [][]queuedBeat
 	drops     func(from, to uint32) bool
 	sent      int
-	downAt    map[[2]uint32]time.Duration // by observer and peer
+	downAt    map[[2]uint32]time.Duration // keyed by the ids of the observing node and of the peer
 	leaseLost map[uint32]time.Duration
 }
 
@@ -77,7 +77,8 @@ func (n *detectorNet) send(from, to uint32) {
 	}
 }
 
-// run advances the time. All nodes beat at the same moment, which makes the acknowledgements as old as they can be.
+// run advances the time. All nodes send heartbeats at the same moment, which is the worst case for the age of
+// acknowledgements.
 func (n *detectorNet) run(d time.Duration) {
 	for end := n.now + d; n.now < end; {
 		n.now += paceInterval
@@ -197,7 +198,8 @@ func TestPace_ToleratesLostSlowHeartbeat(t *testing.T) {
 	}
 }
 
-// The wait before fencing starts when a node was last heard. The slow heartbeat rate must not shorten that wait.
+// The delay before fencing is measured from the time at which a node was last heard. The slow heartbeat rate must not
+// shorten that wait.
 func TestPace_UnwatchedPeerCountsAsHeard(t *testing.T) {
 	n := newDetectorNet(t, 16)
 	for id := uint32(4); id < 16; id++ {

@@ -12,7 +12,7 @@ import (
 // configured nodes with the lowest ids. Two other nodes that both start *postpone* their stream, and count as reachable
 // on their heartbeats alone.
 //
-// Either end can end the postponement, and says so in its heartbeats. It does that as soon as anything could depend on
+// Either node can cancel the postponement by a flag in its heartbeats. It does so as soon as anything could depend on
 // the stream, and otherwise within about n token timeouts of its first view. Messages are lost meanwhile, as they are
 // while a stream is broken.
 
@@ -73,7 +73,7 @@ func (j *Detector) canPostpone(s *peerState, now time.Duration) bool {
 		!slices.ContainsFunc(j.byID, func(p *peerState) bool { return p.up != 0 && j.lease.IsGrantor(p.id) }) {
 		return false
 	}
-	turn := (uint64(j.selfID) + uint64(s.id)) % uint64(len(j.byID)+1) // the same at both ends
+	turn := (uint64(j.selfID) + uint64(s.id)) % uint64(len(j.byID)+1) // both nodes compute the same value
 	return now-j.firstViewAt < time.Duration(settleTokens+turn)*j.token
 }
 

@@ -20,9 +20,10 @@ const (
 
 	probeReportSize = 1 + 4 + 2 + 1
 	maxProbeMTU     = 9216
-	// probeMisses is how many probes in a row must be lost while their queries arrive. Random loss rarely does that.
+	// probeMisses is the number of consecutive MTU probes that must be lost, while their queries arrive, before a link
+	// counts as an MTU black hole. Random packet loss rarely causes that pattern.
 	probeMisses = 6
-	// probePeriod is the time between two rounds. It is multiplied by the number of nodes divided by fewNodes.
+	// probePeriod is the base interval between MTU probes. It is scaled by the node count divided by fewNodes.
 	probePeriod = 5 * time.Second
 )
 
@@ -33,7 +34,7 @@ type prober struct {
 	round       uint32        // round number of the last probe that was sent
 	confirmed   uint32        // round number of the last probe that reached the peer
 	received    uint32        // round number of the last probe from the peer
-	misses      int           // replies in a row that confirmed no new probe
+	misses      int           // consecutive replies that did not confirm a new probe
 	// peerMTU is 0 until the peer sends a query or reply. A peer that sends either also accepts QUIC.
 	peerMTU     int
 	peerVerdict bool // true if the peer reports that its probes to this node are lost

@@ -45,7 +45,7 @@ type quicEndpoint struct {
 }
 
 func listenQUIC(t *tunnel) (*quicEndpoint, error) {
-	// As over TCP, nodes trust the proof of the cluster key and not the certificate.
+	// As with TCP, peers authenticate with the cluster key, so the certificate is not verified.
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("generate QUIC key: %w", err)

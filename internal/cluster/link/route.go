@@ -20,7 +20,7 @@ const (
 	overQUIC
 )
 
-// route is one way to carry a stream to a peer.
+// route is a combination of a link and a transport on which a stream to a peer can be dialled.
 type route struct {
 	link      int
 	transport transport

@@ -246,7 +246,7 @@ func TestProbe_VerdictNeedsRepliesAndIsWithdrawn(t *testing.T) {
 	p := m.peers[2]
 	path := &p.paths[0]
 	path.mtu = 1500
-	for range 2 * probeMisses { // a release without probes never replies
+	for range 2 * probeMisses { // simulate an older release, which never replies to probes
 		now := path.probe.next + time.Second
 		path.heard, path.acked = now, now
 		m.resolve(t.Context(), p)

@@ -71,7 +71,8 @@ func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
 	s.header = unix.Msghdr{Iov: &s.into, Control: &s.oob[0]}
 	s.header.SetIovlen(1)
 	s.header.SetControllen(len(s.oob))
-	// The library wrappers allocate; see datagramBuffers. RawSyscall is safe, because the call does not block.
+	// Call recvmsg directly, because the library wrappers allocate; see datagramBuffers. RawSyscall is safe, because
+	// the call does not block.
 	got, _, errno := unix.RawSyscall(unix.SYS_RECVMSG, uintptr(s.fd), uintptr(unsafe.Pointer(&s.header)), unix.MSG_DONTWAIT)
 	if errno != 0 {
 		return 0, 0, errno

@@ -35,7 +35,7 @@ func tcpSocketOf(conn net.Conn) *net.TCPConn {
 	}
 }
 
-// sendProgress is a sample of the sending side of a TCP connection.
+// sendProgress is a snapshot of the kernel's send state for a TCP connection.
 type sendProgress struct {
 	waiting    bool // true if data is held up by the network, and not by a slow reader
 	ackedBytes uint64

@@ -81,8 +81,8 @@ func (m *Mesh) Probe(id uint32) {
 	m.detector.Doubt(id, m.now())
 }
 
-// MayJoin reports whether the roster should try to join a peer. The peer must be heard, and the connection must not
-// compete with the start of a large cluster.
+// MayJoin reports whether the roster should try to join a peer. The peer's heartbeats must be arriving, and the
+// connection must not slow down the start of a large cluster.
 func (m *Mesh) MayJoin(id uint32) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -26,7 +26,7 @@ const (
 	helloTimeout = 5 * time.Second
 )
 
-// The purposes that a stream can have.
+// Stream purposes, which the dialling node states in its greeting.
 const (
 	purposePeer   = "peer"
 	purposeRoster = "roster"
@@ -47,7 +47,7 @@ var errNoEndpoints = errors.New("the link has no usable pair of addresses")
 var errProof = errors.New("the other end does not have this cluster's key")
 
 // connect dials a peer on one of the routes that plan returns (see dialFirst) and verifies that both ends have the
-// cluster key. Only one connection reaches that verification, so both ends agree on which one is the stream.
+// cluster key. Only one of the dialled connections is authenticated, so both nodes use the same connection as the stream.
 func (m *Mesh) connect(ctx context.Context, p *peer, purpose string, plan func(now time.Duration) []route) (secureConn, route, greeting, error) {
 	// Use a short timeout. A connection that was started during a partition would otherwise delay the next attempt
 	// until the kernel's retries have ended.

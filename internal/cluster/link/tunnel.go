@@ -135,7 +135,7 @@ func (t *tunnel) Close() error {
 	return nil
 }
 
-// LocalAddr returns this node's address, which stands for all links.
+// LocalAddr returns this node's tunnel address, which is the same for all links.
 func (t *tunnel) LocalAddr() net.Addr { return tunnelAddr{node: t.self} }
 
 // The tunnel has no deadlines: writes never block, and Close interrupts reads.

@@ -53,7 +53,7 @@ func (s *socket) openTunnelSocket(ctx context.Context, addr string) error {
 		_ = conn.Close() // without the BPF program, this socket would receive some of the heartbeats
 		return err
 	}
-	// The kernel caps the sizes. Smaller buffers only lower the throughput.
+	// The kernel may cap the buffer sizes. That is harmless, because smaller buffers only lower the throughput.
 	_, _ = conn.SetReadBuffer(tunnelBufferSize), conn.SetWriteBuffer(tunnelBufferSize)
 	s.tunnel = &tunnelSocket{conn: conn, writer: writer}
 	return nil

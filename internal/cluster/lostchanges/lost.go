@@ -62,7 +62,7 @@ func Save(root paths.Root, at time.Time, l replica.Lost) (name string, err error
 		return "", err
 	}
 	if err := atomicfile.Write(filepath.Join(Dir(root), name+suffix), data, 0o600); err != nil {
-		_ = os.Remove(filepath.Join(Dir(root), name+cibSuffix)) // the next attempt uses another name
+		_ = os.Remove(filepath.Join(Dir(root), name+cibSuffix)) // a retry saves the CIB under a different name
 		return "", err
 	}
 	return name, nil
@@ -166,7 +166,7 @@ func Remove(root paths.Root, name string) error {
 	return os.Remove(filepath.Join(Dir(root), name+suffix))
 }
 
-// Apply applies the patches to a CIB other than the one for which they were written, and returns the result. It skips
+// Apply applies the saved patches to doc, which may differ from their original base CIB, and returns the result. It skips
 // changes that doc already contains, and it does not modify doc. The error wraps cib.ErrPatch if a change refers to an
 // element that no longer exists or would duplicate an id.
 func (c Changes) Apply(doc *cib.Document) (*cib.Document, error) {

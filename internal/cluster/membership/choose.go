@@ -58,9 +58,9 @@ func (c *Core) participates(p *peer) bool {
 	return p.hello != nil && p.skipUntilTick <= c.nowTick && c.nowTick-p.helloTick <= c.helloTimeout(p) && !c.unresponsive(p)
 }
 
-// helloTimeout returns for how many ticks a peer may send no hello. Members get more time than newcomers, because a
-// member's daemon may be restarting. In a large cluster, all peers get more time, because hellos are rare there. There
-// is no timeout for a member that is not expected to send periodic hellos to this node.
+// helloTimeout returns the maximum number of ticks allowed between two hellos from a peer. Members get more time than
+// newcomers, because a member's daemon may be restarting. In a large cluster, all peers get more time, because hellos
+// are rare there. There is no timeout for a member that is not expected to send periodic hellos to this node.
 func (c *Core) helloTimeout(p *peer) int {
 	if c.isSeparatedFrom(p) {
 		return math.MaxInt - 1 - p.helloTick
@@ -97,9 +97,9 @@ func (c *Core) mismatchTicks() int {
 	return c.nowTick - c.mismatchSinceTick
 }
 
-// followsOtherDC reports whether p is in the view of a DC that is not in set. Such a peer does not respond to this
-// node's proposals while it follows that DC. A member of this node's own view gets two token timeouts to notice that
-// the DC is gone, unless this node loses its lease first.
+// followsOtherDC reports whether p is in the view of a DC that is not in set. Such a peer ignores this node's proposals
+// while it stays in that view. A member of this node's own view gets two token timeouts to notice that the DC is gone,
+// unless this node loses its lease first.
 func (c *Core) followsOtherDC(p Peer, set []Peer) bool {
 	if p == c.cfg.Self {
 		return false

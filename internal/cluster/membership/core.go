@@ -32,7 +32,7 @@ type Core struct {
 	// deviceLeaseEndTick is the tick until which this node is certain to have the quorum device's vote. It is meaningful
 	// only if device.Votes is true.
 	deviceLeaseEndTick int
-	// recount holds the reasons to count the votes again in a new view. enter clears it.
+	// recount holds the reasons why quorum must be recalculated in a new view. enter clears it.
 	recount recountReasons
 	// openedTick is the tick at which this node last opened a view as the DC. last_man_standing_window starts there.
 	openedTick int
@@ -87,7 +87,8 @@ type Core struct {
 // changes.
 type peer struct {
 	Peer
-	// up is true while the peer is reachable in both directions. Reach events set and clear it, and a Bye clears it.
+	// up is true while the peer is reachable in both directions. Reach events set and clear it, and a Bye message
+	// clears it.
 	up bool
 	// lostTick is the tick at which the peer last became unreachable.
 	lostTick int
@@ -128,7 +129,7 @@ func New(cfg Config) *Core {
 // View returns the view that was installed last, or nil before the first.
 func (c *Core) View() *View { return c.view }
 
-// Counter returns the highest ballot counter that this node has promised to.
+// Counter returns the counter of the highest ballot that this node has promised.
 func (c *Core) Counter() uint64 { return c.promised.Counter }
 
 // Open reports whether the installed view is still valid on this node. On the DC, it also requires that all members

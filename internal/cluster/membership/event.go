@@ -36,7 +36,7 @@ type Config struct {
 	PauseTicks int
 	// Grantors is the number of grantors in a view of a large cluster; see View.Grantors. 0 disables them.
 	Grantors int
-	// LargeCluster is the lowest number of nodes for which there are grantors. A cluster may shrink below it while
+	// LargeCluster is the minimum cluster size at which views have grantors. A cluster may shrink below it while
 	// PauseTicks keeps its value.
 	LargeCluster int
 	// Features are the feature levels that this node supports.
@@ -68,8 +68,8 @@ type Receive struct {
 
 // Tick advances the core's clock by one tick.
 type Tick struct {
-	// Common is the number of this tick on a clock that all nodes share, or 0 if there is none. It aligns the periodic
-	// hellos of all nodes, so that a receiver wakes up only once for them.
+	// Common is the tick number according to a clock that all nodes share, or 0 if there is no such clock. It aligns
+	// the periodic hellos of all nodes, so that a receiver wakes up only once for them.
 	Common int
 }
 
@@ -98,9 +98,9 @@ type Device struct {
 	// Refused is true if the qnetd server has denied its vote to the installed view. That overrides any vote that
 	// another member received earlier.
 	Refused bool `json:"-"`
-	// TicksLeft is for how many more ticks Votes is certain to stay true, unless another event withdraws it.
+	// TicksLeft is the number of ticks for which the device's vote stays valid, unless a later event withdraws it.
 	TicksLeft int `json:"left,omitempty"`
-	// For is the same period as a duration. It is not sent to peers.
+	// For is TicksLeft expressed as a time.Duration. It is not sent to peers.
 	For time.Duration `json:"-"`
 }
 

@@ -100,8 +100,8 @@ func (c *Core) announceArrival(p *peer) {
 // scheduleHello makes sure that a hello is broadcast within the given number of ticks.
 func (c *Core) scheduleHello(ticks int) { c.hellos.schedule(c.nowTick + ticks) }
 
-// helloDelay returns for how many ticks a member of a large cluster may delay information that only the next proposer
-// needs at once. It returns 0 in a small cluster, before the first view, and if there is a quorum device.
+// helloDelay returns the number of ticks by which a member of a large cluster may delay a hello to peers other than the
+// next proposer. It returns 0 in a small cluster, before the first view, and if there is a quorum device.
 func (c *Core) helloDelay() int {
 	if c.view == nil || c.cfg.Quorum.DeviceVotes > 0 {
 		return 0
@@ -166,8 +166,7 @@ func (c *Core) inferMemberHellos() {
 		if m == c.cfg.Self || p == nil || p.Peer != m || !p.up || p.hello != nil && p.hello.Promised.Compare(c.view.Ballot) >= 0 {
 			continue // a hello that was sent after the promise is already current
 		}
-		// A member that has not sent a hello yet must also support inferred hellos, and has omitted its own for that
-		// reason.
+		// If a member has not sent a hello yet, it omitted the hello on purpose, so it supports inferred hellos.
 		h := Message{Kind: Hello, InfersHellos: true, Features: Features{Level: c.view.Level}, ConfigID: c.cfg.ConfigID}
 		if p.hello != nil {
 			h = *p.hello
@@ -313,7 +312,7 @@ type Features struct {
 // Features returns this node's features. Oldest reflects the last call of Require.
 func (c *Core) Features() Features { return c.cfg.Features }
 
-// Require sets the minimum feature level that a peer must support to share a view with this node.
+// Require sets the minimum feature level that a peer must support to be in the same view as this node.
 func (c *Core) Require(oldest int) { c.cfg.Features.Oldest = oldest }
 
 // compatibleWith reports whether f and o have a feature level in common.

@@ -1,6 +1,6 @@
 package membership
 
-// helloSchedule decides when a node broadcasts its hello. It knows nothing about views or peers. All times are in ticks.
+// helloSchedule decides when a node broadcasts its hello. It is independent of views and peers. All times are in ticks.
 type helloSchedule struct {
 	// lastTick is the tick of the last broadcast.
 	lastTick int

@@ -50,8 +50,8 @@ func (c *Core) LeaseTerms() LeaseTerms {
 	return t
 }
 
-// setLease records that this node acquired or lost its lease. A lost lease can only be
-// acquired again in a later view, so the loss closes a quorate view.
+// setLease records that this node acquired or lost its lease. Losing the lease closes a quorate view, because the lease
+// can be reacquired only in a later view.
 func (c *Core) setLease(held bool) {
 	if !held {
 		c.leaseLostTick = c.nowTick
@@ -66,9 +66,9 @@ func (c *Core) setLease(held bool) {
 	}
 }
 
-// unresponsive reports whether a peer has sent nothing for too long since the loss of the
-// lease closed this node's view. The peer's last hello is then out of date, although its
-// heartbeats may still arrive. This node must form its own view to stop its resources.
+// unresponsive reports whether a peer has sent no message for too long since this node lost its lease and closed its
+// view. The peer's last hello is then out of date, although its heartbeats may still arrive. This node must form its
+// own view to stop its resources.
 func (c *Core) unresponsive(p *peer) bool {
 	return c.isolated && c.phase.closed() && p.lastMessageTick <= c.leaseLostTick && c.nowTick-c.leaseLostTick > c.cfg.ResponseTicks
 }
@@ -93,8 +93,8 @@ func (c *Core) cutOffFromDC() bool {
 	return dc == nil || c.nowTick-dc.lostTick >= c.cfg.CutOffTicks && !c.lostByQuorum(dc.Peer)
 }
 
-// lostByQuorum reports whether the nodes that cannot reach a peer, including this node, form a quorum.
-// That peer cannot form a quorate view then.
+// lostByQuorum reports whether this node and the other nodes that cannot reach a peer have quorum together. If so, that
+// peer cannot form a quorate view.
 func (c *Core) lostByQuorum(lost Peer) bool {
 	if c.cfg.Quorum.TwoNode {
 		return false

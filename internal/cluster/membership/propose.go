@@ -27,8 +27,8 @@ type proposal struct {
 	responseTicks int
 }
 
-// firstViewFactor multiplies the response timeout for the first view of a large cluster. All nodes are busy starting
-// then, and no resource waits for a recovery.
+// firstViewFactor multiplies the response timeout for the first view of a large cluster. At that point, all nodes are
+// busy starting and no resource needs to be recovered.
 const firstViewFactor = 4
 
 // evaluate compares the installed view with the reachable nodes. If the view must be replaced and this node is the
@@ -105,7 +105,7 @@ func (c *Core) propose(want []Peer) {
 	delete(pr.waiting, c.cfg.Self.ID)
 	c.promised, c.proposal = pr.ballot, pr
 	if !c.phase.closed() && !c.phase.opened() && c.view.DC == c.cfg.Self.ID {
-		c.broadcastHello() // members of a view that never opened do not know yet that this node is its DC
+		c.broadcastHello() // if the view never opened, its members do not know yet that this node is its DC
 	}
 	c.closeView()
 	c.sendRequests(pr)

@@ -54,9 +54,9 @@ type View struct {
 	// AwaitsDevice is true if the view would be quorate with the quorum device's vote, and the device has not decided
 	// yet. Such a view never opens. The DC replaces it when the device has decided.
 	AwaitsDevice bool `json:"awaits,omitempty"`
-	// Since maps each member's id to the ballot counter since which it has been a member without interruption. It
-	// follows the history of the nodes whose CIB the view began with. That CIB's status is out of date for any member
-	// that was absent from this history.
+	// Since maps each member's id to the ballot counter since which it has been a member without interruption. The
+	// values come from the earlier views of the nodes that supplied this view's initial CIB. That CIB's status section
+	// is out of date for any member that was absent from those views.
 	Since map[uint32]uint64 `json:"since,omitempty"`
 	// Level is the feature level at which all members work. Sets holds the crm_feature_set of each member's engine. See
 	// Features.
@@ -193,7 +193,7 @@ type Message struct {
 	Quorate      bool            `json:"quorate,omitempty"`  // hello
 	Size         int             `json:"size,omitempty"`     // hello: number of members in the view
 	Opened       bool            `json:"opened,omitempty"`   // hello from the DC: all members have installed the view
-	WasInView    bool            `json:"seasoned,omitempty"` // hello: the sender has been in a view since its start
+	WasInView    bool            `json:"seasoned,omitempty"` // hello: the sender has installed a view since it started
 	Restarting   bool            `json:"returns,omitempty"`  // hello, promise: the daemon restarted and has no view yet
 	InfersHellos bool            `json:"vouches,omitempty"`  // hello: the sender's release supports inferMemberHellos
 	Stamp        Stamp           `json:"stamp,omitzero"`     // prepare, promise

@@ -6,7 +6,7 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// Node 3 never stored the view of nodes 2, 3 and 4, so it may still win the tie together with node 1.
+// Node 3 never stored the view {2, 3, 4}, so nodes 1 and 3 could still gain quorum through the tie breaker.
 func TestCore_ViewWithoutQuorumKeepsEarlierMemory(t *testing.T) {
 	votes := quorum.Config{Votes: map[uint32]int{1: 1, 2: 1, 3: 1, 4: 1}, TieBreaker: &quorum.TieBreaker{}}
 	unconfirmed := votes.Evaluate([]uint32{2, 3, 4}, quorum.Memory{Last: []uint32{1, 2, 3, 4}, Round: 1}, false, quorum.Override{})

@@ -21,7 +21,7 @@ type Remember struct {
 	Votes *quorum.Memory
 }
 
-// maxHeld is the number of held messages above which further hellos are dropped.
+// maxHeld limits the messages that wait for a disk write. Above the limit, further hellos are dropped.
 const maxHeld = 1000
 
 // journal delays outgoing messages until the state that they depend on is on disk, so that
@@ -37,13 +37,13 @@ type journal struct {
 	last    Remember // the newest request
 	written int      // N of the newest request whose write has ended
 
-	// durableBallots is the highest ballot counter that messages may reveal. It rises when the write of a reservation
-	// ends, or when the wait for it times out.
+	// durableBallots is the highest ballot counter that outgoing messages may contain. It rises when the write of a
+	// reservation ends, or when the wait for it times out.
 	durableBallots uint64
 	// ballotsOnDisk is the highest reservation that was written successfully. It never exceeds durableBallots.
 	ballotsOnDisk uint64
-	// votesN is the Remember.N of the newest request that is awaited without a timeout. Messages are held while written
-	// is below it.
+	// votesN is the Remember.N of the newest write that the journal waits for without a timeout. Outgoing messages are
+	// held while written < votesN.
 	votesN int
 	// votes is the quorum memory that was last requested, or the stored memory before the first view.
 	votes quorum.Memory
