@@ -183,7 +183,7 @@ func ClearLevels(doc *cib.Document, target LevelTarget, devices string) report.L
 	}
 	if len(found) == 0 {
 		return report.List{report.NewWarning("CIB_FENCING_LEVEL_DOES_NOT_EXIST",
-			fmt.Sprintf("There is no fencing level for '%[1]s' and none with the device(s) '%[1]s', nothing was changed", devices))}
+			fmt.Sprintf("There is no fencing level with the target '%[1]s' or the device(s) '%[1]s', so nothing was changed", devices))}
 	}
 	for _, e := range found {
 		e.Parent().RemoveChild(e)

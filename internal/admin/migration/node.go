@@ -95,7 +95,7 @@ func (m *Result) checkCorosyncOptions(c *conf.Corosync) {
 	switch d := c.Device(); {
 	case d == nil:
 	case d.Model != "net":
-		m.add(Lost, "QDEVICE", "quorum.device.model: "+d.Model, "only the net model is supported, so quorum depends on the node votes alone", "pcs quorum device remove")
+		m.add(Lost, "QDEVICE", "quorum.device.model: "+d.Model, "only the net model is supported, so only node votes count toward quorum", "pcs quorum device remove")
 	case d.ModelOpts["host"] == "":
 		m.add(Lost, "QDEVICE", "quorum.device.net", "does not name a host, so the device is not used", "pcs quorum device remove")
 	case d.ModelOpts["algorithm"] == "test":

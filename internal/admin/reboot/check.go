@@ -107,7 +107,7 @@ func (s *snapshot) checkNode(name string, hosts []api.RebootHost) error {
 }
 
 func offlineError(node string) error {
-	return fmt.Errorf("node %s is offline. Start it, or name only the other nodes in a new rolling reboot", node)
+	return fmt.Errorf("node %s is offline. Start it, or run a new rolling reboot that excludes it", node)
 }
 
 // findHost returns the facts of a host, or the reason why it cannot be rebooted.

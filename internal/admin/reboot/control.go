@@ -27,7 +27,7 @@ func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) 
 	case r.Do != api.RebootStart && r.Do != api.RebootResume && r.Do != api.RebootAbort:
 		return nil, fmt.Errorf("unknown action %q: expected start, resume or abort", r.Do)
 	case r.Do != api.RebootStart && len(r.Nodes) > 0:
-		return nil, errors.New("nodes can be named only when a rolling reboot is started")
+		return nil, errors.New("nodes can be specified only when starting a rolling reboot")
 	case r.TimeoutS != 0 && (timeout < MinTimeout || timeout > MaxTimeout):
 		return nil, errors.New("the timeout must be from 10 seconds to 24 hours")
 	case c.State.View.Level < MinLevel:

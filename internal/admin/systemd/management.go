@@ -111,7 +111,7 @@ func restartDaemon(ctx context.Context, root paths.Root) error {
 	defer conn.Close()
 	done := make(chan string, 1)
 	if _, err := conn.RestartUnitContext(ctx, daemonUnit, "fail", done); err != nil {
-		return fmt.Errorf("restart %s after a change of its settings or executable: %w", daemonUnit, err)
+		return fmt.Errorf("restart %s to apply its changed settings or executable: %w", daemonUnit, err)
 	}
 	select {
 	case result := <-done:

@@ -51,7 +51,7 @@ var ipmiParameters = []fenceParameter{
 	{"port", "string", "", "Address of the BMC if port_as_ip is set; otherwise ignored, because a BMC controls one machine"},
 	{"port_as_ip", "boolean", "", "Use plug as the BMC's address, so that one device can fence several nodes with pcmk_host_map"},
 	{"power_timeout", "second", "20", "Seconds to wait for the power state to change; applies only if disable_timeout=false"},
-	{"power_wait", "second", "2", "Seconds between off and on in a reboot"},
+	{"power_wait", "second", "2", "Seconds to wait between power-off and power-on during a reboot"},
 	{"privlvl", "select", "administrator", "Privilege level of the session: callback, user, operator or administrator"},
 	{"quiet", "boolean", "", "Ignored; the agent never writes to standard error"},
 	{"retry_on", "integer", "1", "Number of times to retry power-on if the machine stays off"},

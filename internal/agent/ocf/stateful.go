@@ -20,7 +20,7 @@ func describeStateful(c *Call) meta {
 		long: "Only records whether it has been started and promoted. Use it to test promotable clones.",
 		params: []param{
 			{name: "state", group: "state", kind: "string", value: withDefault(c.runDir() + "/Stateful-" + c.instance() + ".state"),
-				short: "State file", long: "File that holds the role."},
+				short: "State file", long: "File that stores the current role of the resource."},
 			envFile,
 			{name: "notify_delay", reloadable: true, kind: "string", value: withDefault(""),
 				short: "Notification delay in seconds", long: "Number of seconds that the notify action sleeps. Use it to test slow notifications."},

@@ -77,7 +77,7 @@ func (s *Service) Run(ctx context.Context) error {
 		}
 		if step := s.nextStep(ctx); step != nil {
 			if err := s.submit(ctx, step); err != nil && ctx.Err() == nil {
-				s.opts.Log.Info("rolling reboot step was not stored; retrying", "step", step.Text, "err", err)
+				s.opts.Log.Info("failed to save rolling reboot step; retrying", "step", step.Text, "err", err)
 			}
 		}
 		select {
