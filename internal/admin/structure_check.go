@@ -117,7 +117,7 @@ func (c *structureCheck) checkPrimitive(e *cib.Element) {
 	switch {
 	case node == "":
 	case c.nodes[node] > 1:
-		c.refuse(e, "Resource '%s' defines the node '%s', but another node has that name", cib.ID(e), node)
+		c.refuse(e, "Resource '%s' defines the node '%s', but a node with that name already exists", cib.ID(e), node)
 	case cib.IsClone(parent) || cib.IsClone(parent.Parent()):
 		c.refuse(e, "Resource '%s' defines the node '%s', so it cannot be cloned", cib.ID(e), node)
 	}

@@ -20,7 +20,7 @@ func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Docu
 		var reports report.List
 		switch {
 		case env.Offline() && duration > 0:
-			return report.List{report.Stop(CodeCannotExpire, "'--for' cannot be used with '-f', because only a running cluster can end an override")}
+			return report.List{report.Stop(CodeCannotExpire, "'--for' cannot be used with '-f', because overrides expire only in a running cluster")}
 		case env.Offline():
 		case duration > 0:
 			reports = admin.SetExpiries(doc, targets(doc), duration)

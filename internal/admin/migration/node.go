@@ -40,7 +40,7 @@ func (m *Result) checkCorosync(f FileFact) *conf.Corosync {
 	}
 	m.checkCorosyncOptions(c)
 	m.checkDefaultToken(c)
-	m.add(Carried, "PORTS", "firewall", "Corosync's UDP ports suffice between the nodes if all of them run gpcs with feature level 4 or higher",
+	m.add(Carried, "PORTS", "firewall", "only Corosync's UDP ports need to be open between the nodes if all of them run gpcs with feature level 4 or higher",
 		"if any node runs an older gpcs, also allow TCP port 2224 between the nodes")
 	return c
 }
@@ -51,7 +51,7 @@ func (m *Result) checkDefaultToken(c *conf.Corosync) {
 		return
 	}
 	m.add(Differs, "DEFAULT_TOKEN", "totem.token",
-		fmt.Sprintf("is not set, so a silent node is lost after %v instead of %v. A running node is not fenced before %[2]v, "+
+		fmt.Sprintf("is not set, so an unresponsive node is declared lost after %v instead of %v. A running node is not fenced before %[2]v, "+
 			"but it releases its virtual IPs. With stonith-enabled=false, its resources fail over after %[1]v", c.Token(), c.SilenceTimeout()),
 		"to keep Corosync's timing, run 'pcs cluster config update totem token=3000'")
 }

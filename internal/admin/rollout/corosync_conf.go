@@ -201,7 +201,7 @@ func (c *confChange) undo(ctx context.Context) {
 
 func (c *confChange) reportNotUpdated(t *client.Target) {
 	c.Report(report.NewError("", fmt.Sprintf("%s: did not accept corosync.conf and probably still has the old file. To be sure, "+
-		"run 'pcs cluster sync corosync' on another node when this one is reachable", t.Name)))
+		"run 'pcs cluster sync corosync' on another node once the failed node is reachable", t.Name)))
 }
 
 // reloadTimeout is how long a node may take to rejoin the cluster after a reload that requires a restart of cluster
