@@ -39,7 +39,7 @@ func feedWatchdog(ctx context.Context, d *gpcsd.Daemon, root paths.Root) {
 	}
 }
 
-// loopRanWithin reports whether the membership loop has run in the last period.
+// loopRanWithin reports whether the membership loop has run within the given period.
 func loopRanWithin(root paths.Root, period time.Duration) bool {
 	lease, err := leasefile.Open(root)
 	if err != nil {

@@ -94,7 +94,7 @@ func runRemote(ctx context.Context, debug bool, args []string) error {
 	return serveRemote(ctx, root, name, l, runner, options)
 }
 
-// serveRemote serves the cluster until ctx ends, under the protection of SBD if that is enabled.
+// serveRemote handles connections from cluster nodes until ctx is done. It also starts SBD if SBD is enabled.
 func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listener, runner *agentrunner.Runner,
 	options remoted.Options) error {
 	log := options.Log
@@ -130,7 +130,7 @@ func serveRemote(ctx context.Context, root paths.Root, name string, l net.Listen
 	return host.Run(ctx, l)
 }
 
-// remoteNode implements selffence.Node. A remote node has no status, so its warnings are only logged.
+// remoteNode implements selffence.Node. A remote node has no status output for warnings, so it logs them.
 type remoteNode struct {
 	*remoted.Host
 	exit func()

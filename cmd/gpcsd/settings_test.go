@@ -13,7 +13,7 @@ import (
 func TestReadSettings_AcceptsEditorEncodings(t *testing.T) {
 	for how, text := range filetest.EditorVariants("PCSD_DEBUG=TRUE\n# Prometheus\nGPCS_METRICS_LISTEN=\":9664\"\nPCSD_SESSION_LIFETIME=60\nLANG=xx\n") {
 		for _, name := range []string{"PCSD_DEBUG", "GPCS_METRICS_LISTEN", "LANG"} {
-			t.Setenv(name, "") // restored at the end
+			t.Setenv(name, "") // makes the test restore the variable on cleanup
 			os.Unsetenv(name)
 		}
 		t.Setenv("PCSD_SESSION_LIFETIME", "7") // a variable that systemd has set takes precedence

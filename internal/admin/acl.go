@@ -196,7 +196,7 @@ func findHolder(doc *cib.Document, tag, id string) (*cib.Element, report.List) {
 		}
 	}
 	if edit.IDExists(doc, id) {
-		// If both kinds are acceptable, pcs says in its error that it expected a user.
+		// As in pcs, the error names only "user" even if a group would also be accepted.
 		return nil, report.List{edit.WrongKind(id, tags[0])}.MarkFatal()
 	}
 	return nil, report.List{edit.NotFound(id, tags...)}.MarkFatal()

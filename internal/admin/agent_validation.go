@@ -16,7 +16,7 @@ type AgentCheck struct {
 	Strict bool
 }
 
-// created returns the reports for the attributes of a new resource.
+// created validates the attributes of a new resource and returns the resulting reports.
 func (c AgentCheck) created(attributes edit.Pairs, force bool) report.List {
 	if c.Run == nil {
 		return nil

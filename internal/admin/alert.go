@@ -239,7 +239,7 @@ func deleteAll(doc *cib.Document, ids []string, tag string) report.List {
 		case e == nil:
 			out = append(out, bad...)
 		case slices.Contains(found, e):
-			out = append(out, edit.NotFound(id, tag)) // a repeated ID counts as already removed
+			out = append(out, edit.NotFound(id, tag)) // a duplicate ID is reported as not found
 		default:
 			found = append(found, e)
 		}

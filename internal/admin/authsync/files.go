@@ -97,7 +97,7 @@ func (s *Syncer) RequireCurrentSettings(ctx context.Context) error {
 	}
 	ours, err := auth.LoadSettings(s.Root)
 	if errors.Is(err, fs.ErrNotExist) {
-		ours, err = auth.Settings{Version: -1}, nil // older than any copy
+		ours, err = auth.Settings{Version: -1}, nil // version -1 is older than any peer's copy
 	}
 	theirs, _ := parseSettings(copies)
 	for node, other := range theirs {

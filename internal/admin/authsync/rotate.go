@@ -104,7 +104,7 @@ func (s *Syncer) formerHolders(c cluster, removed []string) ([]string, error) {
 	return slices.DeleteFunc(holders, func(node string) bool { return slices.Contains(c.nodes, node) }), err
 }
 
-// rotate runs one rotation. The old token stays valid while the new one is sent, so that peers which rotate at the
+// rotate replaces the token. The old token stays valid while the new one is sent, so that peers which rotate at the
 // same time can still reach this node. The caller must hold s.mu, and must have called formerHolders.
 func (s *Syncer) rotate(ctx context.Context, c cluster) (unreached []string, err error) {
 	if c.self == "" && len(s.nodesWithOwnToken(c.nodes)) > 0 {

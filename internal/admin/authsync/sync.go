@@ -25,7 +25,7 @@ const (
 	pollInterval  = 10 * time.Second // interval between checks of the node list
 	retryInterval = 20 * time.Second // interval between rounds while a node is unreachable
 	syncInterval  = time.Minute      // interval between rounds if all nodes are reachable
-	// removalGrace gives 'pcs cluster node remove' time to finish before a round rotates the token that it uses.
+	// removalGrace gives 'pcs cluster node remove' time to finish before the node token that it uses is rotated.
 	removalGrace = time.Minute
 )
 
@@ -166,7 +166,7 @@ func (c cluster) peers() []string {
 }
 
 const (
-	// maxFullRound is the largest cluster size at which each round contacts all peers. Every request costs an RSA
+	// maxFullRound is the maximum cluster size for which a sync round contacts all peers. Every request costs an RSA
 	// handshake, so full rounds would take processor time that grows with the square of the number of nodes.
 	maxFullRound = 15
 	// hubs is the number of hub nodes in a larger cluster. The hubs are the first nodes in the node list, and every

@@ -37,7 +37,7 @@ type Checkup struct {
 	corosync *conf.Corosync
 	local    *client.Target
 	targets  map[string]*client.Target // by node name
-	// delegated is true if gpcsd runs the command for another user. The local daemon must then approve that user.
+	// delegated is true if gpcsd runs the command for another user. The local daemon must then authorize that user.
 	delegated bool
 }
 
@@ -54,7 +54,7 @@ func New(nodes *rollout.Env, corosync *conf.Corosync, now func() time.Time) (*Ch
 	return e, nil
 }
 
-// Target returns the client with which the latest run reached a node.
+// Target returns the client that the last call to Run used to contact node.
 func (e *Checkup) Target(node string) *client.Target { return e.targets[node] }
 
 // Run returns the merged findings of all checks that complete within doctorTimeout.

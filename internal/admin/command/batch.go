@@ -19,7 +19,7 @@ const MaxBatchSteps = 100
 const CodeNotBatchable = "COMMAND_NOT_ALLOWED_IN_BATCH"
 
 // These are the bounds of Job.ConfirmWithin and --confirm-within. The minimum leaves time to check the result and
-// confirm it. Beyond the maximum, users would forget that a change is pending.
+// confirm it. The maximum keeps users from forgetting that a change is pending.
 const (
 	MinConfirmTimeout = 5 * time.Second
 	MaxConfirmTimeout = 7 * 24 * time.Hour

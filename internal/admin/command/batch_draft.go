@@ -26,7 +26,7 @@ type draft struct {
 }
 
 var (
-	// errReported means that draft.reports explain why a step failed.
+	// errReported is returned for a failed step whose error details are in draft.reports.
 	errReported = errors.New("the step failed")
 
 	errOutsideCIB = Errorf(CodeNotBatchable, nil, "the command does more than edit the configuration, "+
@@ -81,7 +81,7 @@ func (d *draft) ReadCIB(context.Context) (*cib.Document, error)     { return d.d
 func (d *draft) LiveCIB(ctx context.Context) (*cib.Document, error) { return d.ReadCIB(ctx) }
 func (d *draft) ChangeSummary() string                              { return d.outer.ChangeSummary() }
 
-// DryRun is false even in a preview, so that the preview refuses the same steps as the change.
+// DryRun is false even in a preview, so that a preview rejects the same steps as a real run.
 func (d *draft) DryRun() bool         { return false }
 func (d *draft) DryRunOnFile() bool   { return false }
 func (d *draft) Assume(explain.Event) {}

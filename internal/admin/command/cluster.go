@@ -88,7 +88,7 @@ func checkMembers(env Env, nodes []string) ([]string, error) {
 // StartCluster starts cluster services on nodes.
 type StartCluster struct {
 	NodeSelection
-	// Wait waits until the nodes have joined. Its Timeout has no default.
+	// Wait controls whether Run waits for the nodes to join. Its Timeout has no default.
 	Wait Wait
 }
 
@@ -217,7 +217,7 @@ func (r DestroyCluster) CommandLine() Line {
 	return NodeSelection{All: true}.line("destroy").flag("--force", r.Force)
 }
 
-// ClearNode makes the cluster forget a node that has been removed.
+// ClearNode deletes the cluster's remaining records of a removed node.
 type ClearNode struct {
 	Node        string
 	AllowMember bool // allow a node that is still configured

@@ -71,7 +71,7 @@ func (f ConfigFile) invalid(err error) report.Report {
 	return r
 }
 
-// merge merges file into doc, and returns the differences that result and the warnings about them.
+// merge merges file into doc, and returns the resulting differences and any warnings.
 func (f ConfigFile) merge(env Env, file *configfile.File, doc *cib.Document, prune bool) (configfile.Merged, []configfile.Difference, report.List) {
 	out := upgrade.EnsureSchemaNew(doc, 3, 0)
 	before := doc.Copy()
@@ -169,7 +169,7 @@ func (r ApplyConfig) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// check validates the merged CIB with the checks of the commands that would make the same changes.
+// check runs the same validation on the merged CIB as the equivalent pcs commands would.
 func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Document, merged configfile.Merged) report.List {
 	var out report.List
 	at := func(e *cib.Element, reports report.List) {

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-// ConfirmChange keeps a change that the cluster would otherwise roll back.
+// ConfirmChange confirms a pending change, which cancels its automatic rollback.
 type ConfirmChange struct {
 	// Change is the history ID of the change that the user has checked, such as "c42". If it is empty, the command
 	// confirms whichever change is waiting.

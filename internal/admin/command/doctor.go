@@ -43,13 +43,13 @@ func (r RunDoctor) Query(ctx context.Context, env Env) (any, error) {
 	return DoctorResult{findings}, err
 }
 
-// RepairNodes applies the repair of one finding to its nodes.
+// RepairNodes runs the repair for one "pcs doctor" finding on the affected nodes.
 type RepairNodes struct {
 	Nodes  []string
 	Repair api.Repair
 }
 
-// CommandLine implements Described. Unlike the request, that command repairs all findings.
+// CommandLine implements Described. The match is approximate: "pcs doctor --fix" repairs all findings.
 func (RepairNodes) CommandLine() Line { return pcs("doctor").flag("--fix", true) }
 
 // AffectsResources implements NodeChange.

@@ -119,7 +119,7 @@ func forceable(code, text string) error {
 	return &Error{report.NewOverridable(code, text, report.Force, false)}
 }
 
-// quietly returns an edit that drops its reports unless it fails.
+// quietly wraps edit so that its reports are discarded unless it fails.
 func quietly(edit Edit) Edit {
 	return func(doc *cib.Document) report.List {
 		if reports := edit(doc); reports.Failed() {

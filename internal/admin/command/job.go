@@ -16,7 +16,7 @@ import (
 // panics do not affect gpcsd.
 const WorkerFlag = "--worker"
 
-// Job is a request with the conditions under which it runs.
+// Job is a request for a worker process, together with its execution options.
 type Job struct {
 	Request Request `json:"-"`
 	// Preview computes the effect of the request and changes nothing.

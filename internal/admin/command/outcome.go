@@ -13,7 +13,7 @@ import (
 
 // This file checks whether the cluster reached the state that an edit requested.
 
-// notRunning returns an error report for resources that should be running.
+// notRunning returns an error report for resources that should be running but are not.
 func (s *snapshot) notRunning(ids []string, detail string) report.Report {
 	return report.NewError("RESOURCE_DOES_NOT_RUN", resourcesAre(ids)+" not running"+detail+s.why(ids...)).
 		With(report.Payload{"resource_id": ids[0]})

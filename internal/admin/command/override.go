@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/override"
 )
 
-// CodeCannotExpire is the report code for a duration that the request or the cluster cannot honour.
+// CodeCannotExpire is the report code for a --for option that the request or the cluster does not support.
 const CodeCannotExpire = "OVERRIDE_CANNOT_EXPIRE"
 
 // expiring wraps an edit that sets overrides, such as standby or a ban, so that they expire after duration. If duration

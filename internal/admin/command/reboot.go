@@ -22,7 +22,7 @@ type RebootAccess interface {
 // RollingReboot starts, resumes or aborts a rolling reboot. It does not wait for the reboots.
 type RollingReboot struct {
 	Do      string   // api.RebootStart, api.RebootResume or api.RebootAbort
-	Nodes   []string // for a start; empty means all nodes
+	Nodes   []string // nodes to reboot, for api.RebootStart; empty means all nodes
 	Timeout time.Duration
 	// Review, if set, is called with the plan. If it returns an error, nothing is changed.
 	Review func([]reboot.NodePlan) error `json:"-"`

@@ -97,7 +97,7 @@ func (l Line) flag(option string, set bool) Line {
 
 func (l Line) option(option, value string) Line { return l.flag(option+"="+value, value != "") }
 
-// adjacentTo appends --before or --after, if there is an adjacent element.
+// adjacentTo appends --before or --after with id, unless id is empty.
 func (l Line) adjacentTo(id string, after bool) Line {
 	return l.option(choose(after, "--after", "--before"), id)
 }

@@ -148,7 +148,7 @@ func (s *snapshot) checkStopped(env Env, ids []string) error {
 	})
 }
 
-// CheckNodesEmpty fails if a resource may still run on one of the nodes. If the cluster forgot that node, it would
+// CheckNodesEmpty fails if a resource may still run on one of the nodes. If that node were removed, the cluster would
 // start the resource a second time elsewhere.
 func CheckNodesEmpty(ctx context.Context, env Env, nodes []string) error {
 	if len(nodes) == 0 || env.DryRun() {

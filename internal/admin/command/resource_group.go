@@ -14,7 +14,7 @@ type AddToGroup struct {
 	IDs      []string
 	Position admin.GroupPosition
 	Wait     Wait
-	// IfMissing skips the resources that are already in place.
+	// IfMissing skips the resources that are already in the group.
 	IfMissing bool
 }
 
@@ -130,7 +130,7 @@ func (r DeleteTags) Run(ctx context.Context, env Env) error {
 // CommandLine implements Described.
 func (r DeleteTags) CommandLine() Line { return pcs("tag", "remove").arg(r.IDs...) }
 
-// UpdateTag changes the references of a tag.
+// UpdateTag changes the list of resources in a tag.
 type UpdateTag struct {
 	ID     string
 	Change admin.TagChange

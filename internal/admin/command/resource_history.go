@@ -72,7 +72,7 @@ func (r ForgetHistory) failure(reason string) error {
 func (r ForgetHistory) send(ctx context.Context, env Env, resource, node string) error {
 	request := api.RefreshRequest{Resource: resource, Node: node, Operation: r.Operation, Failed: r.OnlyFailed}
 	if r.Interval != "" {
-		intervalMS, _ := value.Milliseconds(r.Interval) // Run has checked it
+		intervalMS, _ := value.Milliseconds(r.Interval) // already validated by Run
 		request.Interval = strconv.FormatInt(intervalMS, 10)
 	}
 	if err := env.Refresh(ctx, request); err != nil {
@@ -106,7 +106,7 @@ func (r ForgetHistory) forgetAll(ctx context.Context, env Env, view *status.View
 	return nil
 }
 
-// forgetResource deletes the history on each node that has history of the resource.
+// forgetResource deletes the resource's operation history on each node that has any.
 func (r ForgetHistory) forgetResource(ctx context.Context, env Env, view *status.View) error {
 	type target struct {
 		resource, node string

@@ -152,7 +152,7 @@ func (r ClearResource) CommandLine() Line {
 	return r.line("clear").flag("--expired", r.OnlyExpired).wait(r.Wait)
 }
 
-// ClearRelocation removes the constraints of "pcs resource relocate run".
+// ClearRelocation removes the constraints that "pcs resource relocate run" created.
 type ClearRelocation struct{}
 
 // Run implements Change.

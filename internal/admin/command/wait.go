@@ -24,7 +24,7 @@ type Wait struct {
 	ignored bystanders
 }
 
-// WaitFor returns the Wait for a timeout. A negative timeout does not wait.
+// WaitFor returns a Wait with the given timeout. A negative timeout disables waiting.
 func WaitFor(timeout time.Duration) Wait {
 	return Wait{Enabled: timeout >= 0, Timeout: max(timeout, 0)}
 }
@@ -60,7 +60,7 @@ func (w Wait) AfterEdit(ctx context.Context, env Env, ids []string, edit Edit) e
 	return w.afterEditCheck(ctx, env, ids, edit, func(_, _ *snapshot) report.List { return nil })
 }
 
-// afterEditCheck is AfterEdit with a further check of the outcome.
+// afterEditCheck is like AfterEdit, but also runs a caller-supplied check on the resulting state.
 func (w Wait) afterEditCheck(ctx context.Context, env Env, ids []string, edit Edit, check func(before, after *snapshot) report.List) error {
 	if !w.Enabled {
 		return env.EditCIB(ctx, edit)

@@ -104,7 +104,7 @@ func linkedIDs(doc *cib.Document, ids []string) map[string]bool {
 	return linked
 }
 
-// bystanderPollInterval is the time between two checks of whether only bystanders are still busy.
+// bystanderPollInterval is how often waitIdle checks whether all pending actions belong to bystanders.
 const bystanderPollInterval = time.Second
 
 // waitIdle is like env.WaitIdle, but also returns true once only bystanders have pending actions.

@@ -35,7 +35,7 @@ func Export(doc *cib.Document, private redact.PrivateParameters) ([]byte, error)
 	return out.Bytes(), nil
 }
 
-// Secrets returns the value of each environment variable to which the result of Export refers.
+// Secrets returns the value of each environment variable that is referenced in the output of Export.
 func Secrets(doc *cib.Document, private redact.PrivateParameters) map[string]string {
 	values := map[string]string{}
 	for reference, value := range export(doc, redact.FromCIB(doc, private)).hidden {
@@ -53,7 +53,7 @@ type exporter struct {
 	referenced map[string]bool
 	// usesClusterName is true if a rule depends on the cluster's name.
 	usesClusterName bool
-	// hidden maps each reference to a secret to the value that it replaces.
+	// hidden maps each secret reference in the output to the secret's value.
 	hidden    map[*yaml.Node]string
 	variables map[string]bool
 	err       error

@@ -13,7 +13,7 @@ import (
 // strictest first. An empty key matches nothing. wanted is true if e comes from the file.
 var matchers = []func(e *cib.Element, wanted bool) string{idKey, contentKey, looseKey}
 
-// match returns, for each wanted element, the existing element that it describes, or nil.
+// match returns, for each element in wanted, the corresponding element in existing, or nil.
 func match(wanted, existing []*cib.Element) []*cib.Element {
 	matches := make([]*cib.Element, len(wanted))
 	taken := map[*cib.Element]bool{}

@@ -13,7 +13,7 @@ import (
 type Merged struct {
 	// Lines maps each element of the CIB that the file describes to its line in the file.
 	Lines map[*cib.Element]int
-	// UnsetVariables lists the environment variables that are not set. The CIB keeps its values for them.
+	// UnsetVariables lists the environment variables that are not set. The corresponding CIB values are unchanged.
 	UnsetVariables []string
 	// ClusterOwned lists the cluster nodes that Merge added and the cluster-maintained properties that it changed. Such
 	// changes are acceptable in a CIB file, but not in a running cluster.
