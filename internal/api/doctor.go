@@ -150,7 +150,7 @@ const (
 func (r Repair) Description() string {
 	switch {
 	case r.Do == RepairOpenFirewall && r.Unit == "":
-		return "allow the high-availability service in the runtime and permanent firewalld configuration"
+		return "allow the firewalld service high-availability in the runtime and permanent configuration"
 	case r.Do == RepairDisableUnit && r.Unit != "":
 		return "disable " + r.Unit + " in systemd without stopping it"
 	}

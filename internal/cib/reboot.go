@@ -19,7 +19,7 @@ const RebootStandby = "yes"
 // RebootState is the state of a rolling reboot.
 type RebootState string
 
-// The states of a rolling reboot. Only a running job changes anything by itself.
+// The states of a rolling reboot. A job advances automatically only while it is running.
 const (
 	RebootRunning RebootState = "running"
 	RebootHalted  RebootState = "halted" // waits for an administrator to resume or abort it
@@ -39,20 +39,21 @@ const (
 	PhaseDone       RebootPhase = "done"
 )
 
-// RebootJob is the record of a rolling reboot. Only Request.Reboot changes it. Package admin/reboot has the rules.
+// RebootJob is the record of a rolling reboot. Only Request.Reboot changes it. Package admin/reboot implements the
+// state transitions.
 type RebootJob struct {
 	// ID is random, and changes when the job is resumed. A node reboots only if it holds a permit for this ID.
 	ID      string
 	State   RebootState
-	User    string // who started or last resumed the job
+	User    string // user who started or last resumed the job
 	Error   string // why the job is halted
 	Started time.Time
-	Updated time.Time     // time of the last step, by the clock of the node that made it
+	Updated time.Time     // time of the last step, by the clock of the node that performed the step
 	Timeout time.Duration // maximum time between two steps
 	Nodes   []RebootNode  // in the order in which they are rebooted
 
 	Members  []string // the nodes that were online when the job was started or resumed
-	Failures []string // the resource failures that existed at that time
+	Failures []string // the resource failures that existed when the job was started or resumed
 	Outages  []string // the services that the user allows to be unavailable while a node is drained
 	// Expected lists the services that must be running again before the current node is done, as "service=instances".
 	Expected []string

@@ -17,9 +17,9 @@ import (
 // oldest of those Documents from being garbage collected.
 var sharedContainerTags = map[string]bool{"cib": true, "status": true, "node_state": true, "lrm": true, "lrm_resources": true}
 
-// Share enables copy-on-write, so that Apply and PatchDocument reuse the elements that they do not change. The caller
-// must not edit d or their results afterwards, but may edit a Copy. In a shared Document, the elements from
-// <configuration> and <status> down to <lrm_resource> have no Parent.
+// Share enables copy-on-write, so that Apply and PatchDocument reuse the elements that they do not change. Afterwards,
+// the caller must not edit d or any Document derived from it, but may edit a Copy. In a shared Document, the elements
+// from <configuration> and <status> down to <lrm_resource> have no Parent.
 func (d *Document) Share() {
 	if d.shared {
 		return

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// UnconfirmedTag is the tag of the status element that stores an Unconfirmed.
+// UnconfirmedTag is the tag of the status element that records unconfirmed changes.
 const UnconfirmedTag = "unconfirmed"
 
 // Unconfirmed records configuration changes that the cluster rolls back unless a user confirms them in time. The record
@@ -59,8 +59,8 @@ func (d *Document) SetUnconfirmed(u *Unconfirmed) {
 
 // guardUnconfirmed resets d's record of unconfirmed changes to the record in old, unless r is allowed to replace it.
 //
-// The cluster rolls back the listed changes as hacluster. A request may therefore add only its own change to those that
-// are still pending. The check also discards a stale record in a restored CIB.
+// The cluster rolls back the listed changes as hacluster. A request may therefore add only its own change to the list
+// of pending changes. The check also discards a stale record in a restored CIB.
 func (d *Document) guardUnconfirmed(old *Document, r Request) {
 	u, previous := d.Unconfirmed(), old.Unconfirmed()
 	if u == nil {

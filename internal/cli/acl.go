@@ -103,7 +103,7 @@ func newACLRoleAssign() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "assign <role id> [to] [user|group] <name>",
 		Summary:    "Assign a role to a user or a group.",
-		Details:    "Specify 'user' or 'group' if both have the same name.",
+		Details:    "Specify 'user' or 'group' if a user and a group have the same name.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{"observer to user anna"},
 		Permission: subcommand.Grant,

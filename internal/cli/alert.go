@@ -39,7 +39,7 @@ func newAlertCreate() *subcommand.Command {
 		Use: "create path=<path> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta " +
 			"[<name>=<value>]...]",
 		Summary: "Create an alert.",
-		Details: "The cluster runs the alert agent at the path for each node, fencing and resource event. The " +
+		Details: "The cluster runs the alert agent at <path> for every node event, fencing event and resource event. The " +
 			"agent receives the options as environment variables.",
 		Options:    opt.List{opt.File, opt.IfNotExists},
 		Examples:   []string{"path=/usr/local/bin/alert_file.sh id=log meta timeout=15s"},

@@ -18,7 +18,7 @@ func newApply() *subcommand.Command {
 		Use:     "apply --confirm-within <time> -- <command that changes the configuration> | --confirm",
 		Summary: "Make a change that is rolled back unless you confirm it in time.",
 		Details: "The cluster rolls the change back even if this node becomes unreachable. " +
-			"The command must change nothing but the CIB.",
+			"The command must modify only the CIB.",
 		Options: opt.List{
 			opt.ConfirmWithin.WithHelp("Roll the change back after this time, from 5s to 168h."),
 			opt.Confirm.WithHelp("Keep the change that is waiting for confirmation."),

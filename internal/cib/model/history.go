@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// maskedProbe reports whether h is a failed probe that only shows that the resource cannot run on the node.
+// maskedProbe reports whether h is a probe whose failure means only that the resource cannot run on the node.
 func maskedProbe(h *cib.HistoryEntry) bool {
 	return h.Probe() && (h.ExitStatus == ophistory.RCInstalled || h.ExitStatus == ophistory.RCArgs || h.ExecStatus == cib.ExecNotInstalled)
 }

@@ -67,9 +67,9 @@ func (r *Resource) instanceInside(n *Node) *Resource {
 	return nil
 }
 
-// findInstance returns the primitive in an anonymous clone to which the history of member on n belongs. It prefers an
-// instance that is already active on n, then the first inactive instance. If there is neither, it creates an instance
-// that is marked as removed.
+// findInstance returns the primitive in an anonymous clone that owns the history recorded on n under the resource ID
+// member. It prefers an instance that is already active on n, then the first inactive instance. If there is neither, it
+// creates an instance that is marked as removed.
 func (c *Cluster) findInstance(clone *Resource, n *Node, member string) *Resource {
 	var inactive *Resource
 	skipInactive := false

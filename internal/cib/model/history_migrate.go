@@ -9,7 +9,7 @@ import (
 // A live migration consists of migrate_to on the source, migrate_from on the target, and stop on the source. The
 // history of either node may have been erased since.
 
-// migratedTo applies a successful migrate_to.
+// migratedTo updates the resource's state for a successful migrate_to.
 func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 	c, r := s.c, s.rsc
 	source, target := cib.Value(h.XML, "migrate_source"), cib.Value(h.XML, "migrate_target")
@@ -57,7 +57,8 @@ func (r *Resource) failMigration() {
 	r.Failed, r.StopIfFailed, r.AllowMigrate = true, true, false
 }
 
-// migrationFailed applies a failed migrate_to or migrate_from. The resource may be active on both nodes.
+// migrationFailed updates the resource's state for a failed migrate_to or migrate_from. The resource may be active on
+// both nodes.
 func (s *stateReader) migrationFailed(h *cib.HistoryEntry) {
 	c, r, id := s.c, s.rsc, s.rsc.NameInHistory()
 	source, target := cib.Value(h.XML, "migrate_source"), cib.Value(h.XML, "migrate_target")

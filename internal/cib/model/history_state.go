@@ -25,7 +25,7 @@ func (s *stateReader) read(h *cib.HistoryEntry) {
 		return
 	}
 	if h.ExecStatus == cib.ExecCancelled || h.ExecStatus < cib.ExecPending || h.ExecStatus > cib.ExecNoSecrets {
-		return // these results do not indicate a state
+		return // these results say nothing about the resource's state
 	}
 	expired := h.ExecStatus != cib.ExecPending && s.expired(h)
 	if expired && effectiveRC(h) != h.Expected {
@@ -182,7 +182,7 @@ func (s *stateReader) classifyExit(h *cib.HistoryEntry, exit int, expired bool) 
 		}
 		return cib.ExecErrorHard
 	default:
-		return cib.ExecError // this exit status does not indicate a state, even if it was expected
+		return cib.ExecError // this exit status says nothing about the resource's state, even if it was expected
 	}
 	return exec
 }
@@ -226,7 +226,7 @@ func (s *stateReader) failedSince(h *cib.HistoryEntry) bool {
 	return f != nil && f.Task == h.Task && f.IntervalMS == h.IntervalMS && f.LastChange != 0 && h.LastChange != 0 && f.LastChange >= h.LastChange
 }
 
-// success applies an operation that succeeded or whose failure is ignored.
+// success updates the resource's state for an operation that succeeded or whose failure is ignored.
 func (s *stateReader) success(h *cib.HistoryEntry, exit int) {
 	r, clear := s.rsc, false
 	switch {

@@ -157,7 +157,7 @@ type Resource struct {
 	// MigrationSource is the online source of a migration whose migrate_from has not succeeded, or nil.
 	MigrationSource    *Node
 	StopUnexpected     bool
-	Allowed            NodeTable   // node table before constraints are applied
+	Allowed            NodeTable   // candidate nodes and their scores, before constraints are applied
 	Known              []bool      // by Node.Index: whether the resource's state on that node is known
 	Fillers            []*Resource // resources that this one launches
 	Utilization        option.Values

@@ -77,7 +77,7 @@ func (c *Cluster) quorumPolicy() QuorumPolicy {
 	case "demote":
 		return QuorumDemote
 	case "fence", "suicide":
-		// Only a partition that once had quorum may fence itself for losing it.
+		// A partition may fence itself on quorum loss only if it was quorate before.
 		if o.Fencing && (c.Quorate || value.True(cib.Value(c.doc.Root(), "no-quorum-panic"))) {
 			return QuorumFence
 		}

@@ -71,7 +71,8 @@ type ResourceSet struct {
 	Members    []*Resource // an entry is nil if its reference does not resolve
 }
 
-// UpToUnknown returns the members that precede the first unresolved reference. all is true if every reference resolves.
+// UpToUnknown returns the set members that precede the first unresolved resource reference. all is true if every
+// reference resolves.
 func (s ResourceSet) UpToUnknown() (list []*Resource, all bool) {
 	if i := slices.Index(s.Members, nil); i >= 0 {
 		return s.Members[:i], false

@@ -80,8 +80,8 @@ func (c *Cluster) NodeAttribute(n *Node, name string) (string, bool) {
 // recheck records a Unix time at which the model may change even if the CIB does not.
 func (c *Cluster) recheck(t int64) { c.RecheckBy = EarlierRecheck(c.RecheckBy, t, c.Now) }
 
-// EarlierRecheck returns the earlier of two recheck times. by is the current recheck time, or 0 if no recheck is due.
-// t is the new candidate, and is ignored unless it is after now.
+// EarlierRecheck returns the earlier of two recheck times. The argument by is the current recheck time, or 0 if no
+// recheck is due. The candidate t is ignored unless it is in the future.
 func EarlierRecheck(by, t, now int64) int64 {
 	if t > now && (by == 0 || t < by) {
 		return t

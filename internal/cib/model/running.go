@@ -73,8 +73,8 @@ func (c *Cluster) setRunning(r *Resource, n *Node, failed bool) {
 	}
 }
 
-// countPriority adds the priority of r to that of n, for priority-fencing-delay. A promoted resource adds one more. A
-// resource on a guest node also adds to the priority of the guest's host.
+// countPriority adds the priority of r to that of n, for priority-fencing-delay. A promoted resource adds 1 extra
+// point. A resource on a guest node also adds to the priority of the guest's host.
 func (c *Cluster) countPriority(r *Resource, n *Node, failed bool) {
 	if r.Priority == 0 || failed {
 		return

@@ -30,8 +30,8 @@ func (c *Cluster) UnfencedWith(device *Resource, n *Node) bool {
 }
 
 // CarryOverUnfencing updates the status section of after so that changing a device's parameters does not trigger
-// unfencing again. A node that was unfenced with the parameters in before is recorded as unfenced with those in after.
-// now is a Unix time.
+// unfencing again. A node that was unfenced with the old parameters (in before) is recorded as unfenced with the new
+// ones. now is a Unix time.
 func CarryOverUnfencing(before, after *cib.Document, id string, nodes []string, now int64) error {
 	was, err := Unpack(before, now)
 	if err != nil {

@@ -100,7 +100,7 @@ func (c *Cluster) makeReplica(r *Resource, d *bundleDef, rep *Replica) {
 	c.reserveBundleNode(n, r)
 	rep.Node = n
 	rep.Connection = add(def)
-	for _, m := range c.Nodes { // only cluster nodes can hold a connection
+	for _, m := range c.Nodes { // only cluster nodes can host a remote connection
 		if cell := &rep.Connection.Allowed[m.Index]; cell.In && m.Kind != Member {
 			cell.Score = -Infinity
 		}

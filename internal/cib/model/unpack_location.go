@@ -158,8 +158,8 @@ func locationRole(s string) Role {
 }
 
 // Spread calls apply for r and its descendants, except the children of a bundle. If the constraint has a role, it skips
-// resources whose next role differs. zero is true for all but the first member of a colocated group. For those members,
-// the constraint adds its nodes but not its scores.
+// resources whose next role differs. The zero argument of apply is true for all but the first member of a colocated
+// group. For those members, the constraint adds its nodes but not its scores.
 func (l *Location) Spread(r *Resource, apply func(r *Resource, zero bool)) { l.spread(r, false, apply) }
 
 func (l *Location) spread(r *Resource, zero bool, apply func(r *Resource, zero bool)) {

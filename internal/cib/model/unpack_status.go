@@ -190,7 +190,7 @@ func (c *Cluster) remoteAttributes(n *Node, state *cib.Element) {
 	c.transientAttributes(n)
 	n.ShuttingDown = n.ShuttingDown || n.ShutdownRequested()
 	if n.Connection != nil && !n.Connection.Managed {
-		n.Maintenance = true // if the connection is unmanaged, so are the resources on its node
+		n.Maintenance = true // an unmanaged connection makes the resources on its node unmanaged too
 	}
 	inMaintenance, _ := value.Int(cib.Value(state, "node_in_maintenance"))
 	n.RemoteMaintenance = inMaintenance != 0

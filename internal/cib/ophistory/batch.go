@@ -80,8 +80,8 @@ func Batch(doc *cib.Document, n Node, batch []Result, agent func(Op) Agent, nowS
 // DC normally finds results in the CIB. It needs these keys for results that leave no entry, or whose entry is
 // overwritten before the DC reads it.
 //
-// The result also includes the probes that a node runs on its own to build its operation record. Such a probe has a non-zero
-// action number in its key and is recorded as pending, so the DC waits for it.
+// The keys also cover the probes that a node runs unprompted to build its operation record (see NodeRecord). Such a
+// probe has a non-zero action number in its key and is recorded as pending, so the DC waits for it.
 func FinishedKeys(batch []Result) (keys []string) {
 	for _, r := range batch {
 		key, ok := cib.ParseTransitionKey(r.Op.TransitionKey)

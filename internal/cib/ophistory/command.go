@@ -16,7 +16,7 @@ type Command struct {
 	Backlog bool `json:"backlog,omitempty"`
 }
 
-// Disposition is the way a node must handle a Command from the DC, such as executing or refusing it.
+// Disposition says how a node must handle a Command from the DC, for example execute or refuse it.
 type Disposition int
 
 const (

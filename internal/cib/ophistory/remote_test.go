@@ -53,8 +53,8 @@ func TestBatch_RemoteNodeJoinsAndLeaves(t *testing.T) {
 	}
 }
 
-// A node that connects twice within one second gets two different incarnations, because a fencing proof applies to only
-// one of them.
+// A node that connects twice within one second gets two different incarnations, because a fencing proof is valid for
+// only one incarnation.
 func TestChanges_RemoteIncarnationsIncrease(t *testing.T) {
 	doc, err := cib.Parse([]byte(remoteStatus))
 	if err != nil {

@@ -22,9 +22,9 @@ func Read(doc *cib.Document, now int64) Values {
 	return r.ClusterOptions(r.At(now))
 }
 
-// ClusterOptions returns the cluster properties from the sets that have no rule, or a rule for which holds returns
-// true. A property that is set under a legacy name is also returned under its current name. If both names are set, the
-// current name takes precedence.
+// ClusterOptions returns the cluster properties from the sets that have no rule, or a rule that the holds callback
+// accepts. A property that is set under a legacy name is also returned under its current name. If both names are set,
+// the current name takes precedence.
 func (r *Reader) ClusterOptions(holds func(rule *cib.Element) bool) Values {
 	var v Values
 	r.Add(&v, r.doc.Find("crm_config"), cib.PropertySet, holds)

@@ -10,7 +10,7 @@ type Property struct {
 	Values      []string
 	Description string
 	Summary     string // short description; set only for meta attributes
-	Advanced    bool   // for experts only
+	Advanced    bool   // listed as an advanced option
 	Generated   bool   // set by the cluster itself
 	Deprecated  bool   // kept for old configurations
 	ReplacedBy  string // the name to use instead

@@ -78,14 +78,15 @@ func nextRecords(doc, next *cib.Document, r cib.Request, expiries []cib.Expiry, 
 	if len(changed) == 0 || r.As == nil {
 		return records, nil
 	}
-	// Only a user who may end an override may decide when it ends.
+	// Setting an expiry requires the same ACL permissions as ending the override.
 	if _, err := option.Apply(next, cib.Request{As: r.As, Ops: patch(next, Ended(next, changed...))}, ""); err != nil {
 		return nil, err
 	}
 	return records, nil
 }
 
-// newRecord returns the expiry record for an override that is set in config. The values to restore come from earlier.
+// newRecord returns the expiry record for an override that is set in config. The values to restore are read from the
+// configuration passed as earlier.
 func newRecord(earlier, config *configuration, x cib.Expiry, now time.Time) (Record, error) {
 	r := Record{OverrideTarget: x.OverrideTarget, Change: config.doc.Version().Epoch, Duration: value.Seconds(x.Seconds)}
 	r.Until = now.Add(r.Duration)

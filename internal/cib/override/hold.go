@@ -55,7 +55,7 @@ func setHolds(doc *cib.Document, records []Record, now time.Time) {
 }
 
 // stranded is an unmanaged resource that a node left running when it stopped its cluster services. Lost nodes are
-// excluded, because the cluster must be able to fence it.
+// excluded, because the cluster must be able to fence them.
 type stranded struct{ resource, node string }
 
 func strandedResources(doc *cib.Document, now time.Time) (list []stranded, err error) {

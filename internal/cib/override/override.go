@@ -32,7 +32,7 @@ type Record struct {
 	User, Reason string
 	// Change is the epoch at which the expiry was set or last extended.
 	Change int64
-	// Duration is the time from when the expiry was set or last extended to Until.
+	// Duration is the override's lifetime, measured from when the expiry was set or last extended.
 	Duration time.Duration
 	// Until is the time of the expiry, by the clock of the DC that accepted the change.
 	Until time.Time
@@ -42,7 +42,7 @@ type Record struct {
 	settings []setting
 }
 
-// Left returns the time until the expiry. Even if the clock is wrong, the result is from 0 to r.Duration.
+// Left returns the time until the expiry. The result is clamped between 0 and r.Duration, in case the clock is wrong.
 func (r Record) Left(now time.Time) time.Duration { return min(r.Duration, max(0, r.Until.Sub(now))) }
 
 // Describe names an override, for example "standby of node node1".

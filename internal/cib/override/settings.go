@@ -39,7 +39,8 @@ type configuration struct {
 	resources map[string]*cib.Element // by ID; built on first use
 }
 
-// values returns the configuration values that an override of t may change. An expiry never changes anything else.
+// values returns the configuration values that an override of t may change. When the override expires, only these
+// values are restored.
 func (c *configuration) values(t cib.OverrideTarget) configValues {
 	switch t.Kind {
 	case Standby, NodeMaintenance:

@@ -24,8 +24,8 @@ type timerKey struct {
 func (r Record) key() timerKey { return timerKey{r.OverrideTarget, r.Change, r.Until.Unix()} }
 
 // Observe updates the deadlines for a new CIB. live is true if the CIB results from a change that was made just now. An
-// expiry that this change has set runs for its whole duration, even if the clocks disagree. For other new records, such
-// as those that are loaded from disk, only the wall clock can tell the time left.
+// expiry set by that change gets its full duration, regardless of clock skew between nodes. For other new records, such
+// as those that are loaded from disk, the remaining time is computed from the wall clock.
 func (t *Timer) Observe(doc *cib.Document, live bool, wall time.Time, monotonic time.Duration) {
 	deadlines := map[timerKey]time.Duration{}
 	for _, r := range Records(doc) {

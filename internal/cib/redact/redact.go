@@ -25,7 +25,8 @@ import (
 // Mark replaces a secret.
 const Mark = "******"
 
-// minLength is the length of the shortest value that is searched for in other text. Shorter values occur by chance.
+// minLength is the length of the shortest value that is searched for in other text. Shorter values would match
+// unrelated text.
 const minLength = 4
 
 // Secrets is a set of secret values. The zero value is empty and ready to use. It is not safe for concurrent use.
@@ -37,7 +38,7 @@ type Secrets struct {
 	values map[string]bool
 	// short holds the values that are shorter than minLength. Only AgentOutput searches for them.
 	short map[string]bool
-	// private holds the parameters that are secret although their names do not show it.
+	// private holds the parameters that are secret even though their names do not look secret.
 	private map[parameter]bool
 	// identifiers holds the resource IDs and node names of the CIB. A value that is part of an identifier is not
 	// searched for: it is visible anyway, and masking the identifier would reveal that it is a password.

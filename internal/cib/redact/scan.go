@@ -10,11 +10,12 @@ import (
 type scanMode int
 
 const (
-	// inSentence is prose. "name: word" is not an assignment there, and a value ends at white space.
+	// inSentence scans prose. In this mode, "name: word" is not an assignment, and a value ends at white space.
 	inSentence scanMode = iota
-	// inFile is a configuration file or log. It is like inSentence, but "name: value" is an assignment.
+	// inFile scans a configuration file or log. It is like inSentence, but "name: value" is an assignment.
 	inFile
-	// inValue is the value of one parameter. A secret in it may contain spaces, and ends where the next setting begins.
+	// inValue scans the value of one parameter. A secret in it may contain spaces, and ends where the next setting
+	// begins.
 	inValue
 )
 

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/option"
 )
 
-// Kind is the way in which a resource uses Pacemaker Remote.
+// Kind says how a resource uses Pacemaker Remote.
 type Kind int
 
 // The kinds of resources that use Pacemaker Remote.

@@ -11,9 +11,9 @@ import (
 // join attribute.
 
 // Joined returns the operations that mark a remote node as connected and clear its resource history, so that its
-// resources are probed again. now is the Unix time that becomes its incarnation. The node's transient attributes are
-// deleted unless kept is true, which means that the node kept running while it was disconnected. daemon identifies the
-// remote daemon, and is "" if the daemon reports no name.
+// resources are probed again. The Unix time now is stored as the node's incarnation number. The node's transient
+// attributes are deleted unless kept is true, which means that the node kept running while it was disconnected. daemon
+// identifies the remote daemon, and is "" if the daemon reports no name.
 func Joined(node string, kept bool, now int64, daemon string) []cib.Op {
 	var ops []cib.Op
 	for _, part := range cib.PathsClearedOnJoin() {

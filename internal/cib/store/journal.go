@@ -21,7 +21,7 @@ import (
 //
 // Each record holds a complete CIB and its lineage. All numbers are big-endian.
 //
-//	magic 8 | number u64 | lengths of base, lineage, document 3 x u32 | crc32c u32 of all else | base | lineage | document
+//	magic 8 | number u64 | lengths of base, lineage, document 3 x u32 | crc32c u32 of other fields | base | lineage | document
 //
 // base is the digest of cib.xml at the time when the record was written. After a checkpoint, writing restarts at offset
 // 0, so stale records may follow the newest one. Record numbers are consecutive from a random start, and a gap

@@ -30,7 +30,7 @@ func splitLocations(doc *cib.Document, refs references) map[string][]string {
 	return moved
 }
 
-// keepRule removes all rules except the one at index n from part, which is a copy of the location constraint whole. It
+// keepRule removes all rules except the one at index n from part, a copy of the original location constraint (whole). It
 // records in refs which elements of the copy are expanded references or duplicates from an earlier part.
 func keepRule(part, whole *cib.Element, n int, refs references) {
 	originals, copies := findAll(whole), findAll(part)

@@ -42,7 +42,7 @@ func losses(before, after *cib.Document, split map[string][]string) (out report.
 // isReference reports whether the id attribute of an element names another element.
 func isReference(e *cib.Element) bool { return cib.IsTag(e, "resource_ref", "obj_ref", "role") }
 
-// describe returns the attribute that shows why an element was dropped, in parentheses, or "".
+// describe returns, in parentheses, the attribute that caused an element to be dropped. It returns "" if there is none.
 func describe(e *cib.Element) string {
 	for _, name := range []string{"name", "class", "index"} {
 		if text := cib.Value(e, name); text != "" {

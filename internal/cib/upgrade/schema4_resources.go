@@ -100,8 +100,8 @@ func dropTagged(doc *cib.Document, removed map[string]bool) {
 	}
 }
 
-// dropConstraints drops the constraints on removed resources. A resource set is dropped with its last resource, and a
-// constraint with its last set.
+// dropConstraints drops the constraints on removed resources. It also drops a resource set that loses its last
+// resource, and a constraint that loses its last set.
 func dropConstraints(doc *cib.Document, removed map[string]bool) {
 	for _, c := range doc.Section("constraints").ChildElements() {
 		names := func(attr string) bool { return removed[c.SelectAttrValue(attr, "")] }

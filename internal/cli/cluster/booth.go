@@ -153,7 +153,7 @@ func newBoothRestart() *subcommand.Command {
 func newBoothStatus() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "status",
-		Summary:    "Show the tickets, the peers and the booth daemon on this node.",
+		Summary:    "Show the status of the booth tickets, peers and daemon on this node.",
 		Options:    opt.List{boothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,

@@ -268,8 +268,8 @@ func parseCIBArgument(label, name string, data []byte) (*cib.Document, error) {
 	return doc, nil
 }
 
-// push replaces the CIB, or the section that scope names, with data from the file name. If scope is empty and the root
-// element of data is a section, as saved by "pcs cluster cib scope=...", push replaces that section.
+// push replaces the CIB, or the section that scope names, with data, which was read from the named file. If scope is
+// empty and the root element of data is a section, as saved by "pcs cluster cib scope=...", push replaces that section.
 func push(ctx context.Context, c *console.Call, name string, data []byte, scope string) error {
 	root, err := cib.ParseElement(data)
 	if err != nil {

@@ -38,7 +38,7 @@ func StoreCorosyncConf(ctx context.Context, c *console.Call, cluster *conf.Coros
 	})
 }
 
-// writeCorosyncConf writes the configuration to the file name, which is the value of --corosync_conf. It fails in a dry
+// writeCorosyncConf writes the configuration to the named file, given with --corosync_conf. It fails in a dry
 // run.
 func writeCorosyncConf(c *console.Call, name string, cluster *conf.Corosync) error {
 	if c.Plan != nil {

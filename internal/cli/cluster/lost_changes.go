@@ -133,7 +133,7 @@ func lostApply(ctx context.Context, c *console.Call, list []lostchanges.Changes)
 	}
 	for _, l := range list {
 		if l.Incomplete {
-			return console.Fail("lost changes '%s' exist only as a whole CIB and cannot be merged. To replace the current "+
+			return console.Fail("lost changes '%s' were saved as a complete CIB instead of patches, so they cannot be merged. To replace the current "+
 				"configuration with it, run 'pcs cluster cib-push %s --config', then 'pcs cluster lost-changes clear %s'",
 				l.Name, l.CIBFile, l.Name)
 		}

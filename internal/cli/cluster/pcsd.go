@@ -68,7 +68,7 @@ func pcsdCertCommands() []*subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "certkey <certificate file> <key file>",
 			Summary:    "Replace the daemon's TLS certificate and key.",
-			Details:    "Other nodes have pinned the old certificate. Run 'pcs host auth' for this node afterwards.",
+			Details:    "Afterwards, run 'pcs host auth' for this node, because other nodes have pinned the old certificate.",
 			Options:    opt.List{opt.Force.WithHelp("Overwrite the existing certificate and key.")},
 			Examples:   []string{"node1.crt node1.key --force"},
 			Permission: subcommand.Root,

@@ -49,7 +49,7 @@ func NewQdevice() *subcommand.Command {
 	},
 		newQdeviceStatus(), newQdeviceSetup(), newQdeviceDestroy(),
 		service("start", "Start the qnetd server."),
-		service("stop", "Stop the qnetd server. Clusters that use it lose its vote.",
+		service("stop", "Stop the qnetd server. Clusters that use the server lose the quorum device's vote.",
 			opt.Force.WithHelp("Stop the server even if clusters are using it.")),
 		service("kill", "Kill the qnetd server immediately."),
 		service("enable", "Start the qnetd server at boot."),
@@ -61,7 +61,7 @@ func NewQdevice() *subcommand.Command {
 func newQdeviceStatus() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "status <device model> [--full] [<cluster name>]",
-		Summary:    "Show the qnetd server and the clusters that are connected to it.",
+		Summary:    "Show the status of the qnetd server and its connected clusters.",
 		Options:    opt.List{opt.Full.WithHelp("Show more details of each client.")},
 		Examples:   []string{"net", "net production"},
 		Permission: subcommand.Root,

@@ -145,7 +145,7 @@ func (p *ruleParser) expression(pos int) (*Node, int, bool) {
 	if !ok {
 		return nil, pos, false
 	}
-	run := false // true if this loop created left, so that it can accept more parts
+	run := false // true if this loop created the left node, so more operands can be appended to it
 	for {
 		reached := p.furthest
 		op, next, ok := p.keyword(pos, "and", "or")
