@@ -53,7 +53,7 @@ func toolPage(name string) []byte {
 	tool := tools.Tools()[name]
 	fmt.Fprintf(&page, ".TH %s 8 \"\" gpcs \"System Administration\"\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n.B %s\n[\\fIoption\\fR]...\n",
 		strings.ToUpper(name), cli.Roff(name), cli.Roff(strings.TrimSuffix(tool.Summary, ".")), cli.Roff(name))
-	fmt.Fprint(&page, ".SH DESCRIPTION\ngpcs provides this tool for scripts and agents, with the options and the output of the original. "+
+	fmt.Fprint(&page, ".SH DESCRIPTION\ngpcs provides this tool for scripts and agents, with the same options and output as the original tool. "+
 		"For interactive use, see\n.BR gpcs (8).\n")
 	env := console.Env{Stdin: strings.NewReader(""), Stdout: &help, Stderr: &bytes.Buffer{}, Root: paths.Root("/nonexistent")}
 	cli.RunTool(context.Background(), env, name, []string{"--help"})

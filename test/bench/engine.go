@@ -40,7 +40,7 @@ const (
 func engines() error {
 	generator, err := recordings.Find("lab/gen-cib")
 	if errors.Is(err, recordings.ErrMissing) {
-		fmt.Println("engine: LEFT OUT, the cluster generator lab/gen-cib was not found in ../shared next to the repository")
+		fmt.Println("engine: SKIPPED, the cluster generator lab/gen-cib was not found in ../shared next to the repository")
 		return nil
 	}
 	if err != nil {
@@ -60,7 +60,7 @@ func engines() error {
 		return err
 	}
 	theirs, _ := exec.LookPath("/usr/sbin/crm_simulate")
-	fmt.Printf("%-44s %8s %10s %14s %8s\n", "median CPU seconds", "actions", "ours", "crm_simulate", "times")
+	fmt.Printf("%-44s %8s %10s %14s %8s\n", "median CPU seconds", "actions", "gpcs", "crm_simulate", "speedup")
 	var grown []growth
 	for _, s := range shapes {
 		input := filepath.Join(dir, "input.xml")

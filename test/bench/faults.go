@@ -25,7 +25,7 @@ func killTimes(c *failover.Cluster, times int) error {
 			return fmt.Errorf("kill %d: %w", i+1, err)
 		}
 		gap := k.Outage.Gap()
-		fmt.Printf("  %s killed: detected %d ms, virtual IP up on %s %d ms, downtime %d ms\n",
+		fmt.Printf("  %s killed: detected after %d ms, virtual IP up on %s after %d ms, downtime %d ms\n",
 			k.Victim, ms(k.Noticed.Sub(k.FailedAt)), k.Successor, ms(k.AddressUp.Sub(k.FailedAt)), ms(gap))
 		gaps, addresses = append(gaps, gap), append(addresses, k.AddressUp.Sub(k.FailedAt))
 		if err := c.Boot(k.Victim); err != nil {
@@ -87,7 +87,7 @@ func exclusive() error {
 				}
 				cuts, held = append(cuts, i.Taken.Sub(i.Cut)), i.HeldTwice
 				if held {
-					fmt.Printf("  %s partitioned: released %d ms, %s has the virtual IP %d ms\n", i.Victim, ms(i.Dropped.Sub(i.Cut)), i.Successor, ms(i.Taken.Sub(i.Cut)))
+					fmt.Printf("  %s partitioned: virtual IP released after %d ms, up on %s after %d ms\n", i.Victim, ms(i.Dropped.Sub(i.Cut)), i.Successor, ms(i.Taken.Sub(i.Cut)))
 				}
 			} else {
 				k, err := c.KillActive(waitTimeout)
@@ -114,14 +114,14 @@ func isolations(c *failover.Cluster) error {
 	var gaps, margins []time.Duration
 	defer func() {
 		summary("downtime", gaps)
-		summary("from release to takeover", margins)
+		summary("time from virtual IP release to takeover", margins)
 	}()
 	for n := range rounds {
 		i, err := c.IsolateActive(waitTimeout)
 		if err != nil {
 			return fmt.Errorf("isolation %d: %w", n+1, err)
 		}
-		fmt.Printf("  %s partitioned: released %d ms, %s has the virtual IP %d ms, downtime %d ms\n",
+		fmt.Printf("  %s partitioned: virtual IP released after %d ms, up on %s after %d ms, downtime %d ms\n",
 			i.Victim, ms(i.Dropped.Sub(i.Cut)), i.Successor, ms(i.Taken.Sub(i.Cut)), ms(i.Outage.Gap()))
 		if i.HeldTwice {
 			return errors.New("two nodes had the virtual IP at the same time")
@@ -178,7 +178,7 @@ func awaitFailure(c *failover.Cluster, node string) (string, error) {
 		if _, count, found := strings.Cut(output, node+": "); found {
 			now, err := c.AwaitSite(waitTimeout)
 			if err == nil && (count != "1" || now.Body != node) {
-				err = fmt.Errorf("failcount %s on %s, the site is on %s", count, node, now.Body)
+				err = fmt.Errorf("fail count is %s on %s and the web site is on %s, want a count of 1 and no move", count, node, now.Body)
 			}
 			if err == nil {
 				_, err = c.Sh(node, "pcs resource cleanup web_server")

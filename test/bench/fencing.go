@@ -36,8 +36,8 @@ func splits(c *failover.Cluster, times int) error {
 	var detect, fence, start, total []time.Duration
 	defer func() {
 		summary("detect: from the partition until the survivor's view excludes its peer", detect)
-		summary("fence: from then until the peer is off", fence)
-		summary("start: from then until the virtual IP is on the survivor", start)
+		summary("fence: from detection until the peer is powered off", fence)
+		summary("start: from power-off until the virtual IP is on the survivor", start)
 		summary("total", total)
 	}()
 	for i := range times {
@@ -48,7 +48,7 @@ func splits(c *failover.Cluster, times int) error {
 			}
 		}
 		s, err := c.SplitTwo(survivor, cut, waitTimeout)
-		fmt.Printf("  %2d: %s disconnected: detected %d ms, off %d ms, virtual IP %d ms; switched off: %s\n", i+1, cut,
+		fmt.Printf("  %2d: %s disconnected: detection %d ms, fencing %d ms, virtual IP start %d ms; switched off: %s\n", i+1, cut,
 			ms(s.Noticed.Sub(s.FailedAt)), ms(s.Off.Sub(s.FailedAt)), max(0, ms(s.Started.Sub(s.FailedAt))), strings.Join(s.Offs, " "))
 		switch {
 		case err != nil:
@@ -60,7 +60,7 @@ func splits(c *failover.Cluster, times int) error {
 		}
 		site, err := c.AwaitSite(waitTimeout)
 		if err != nil || site.Body != survivor {
-			return fmt.Errorf("partition %d: the site is on %q: %w", i+1, site.Body, err)
+			return fmt.Errorf("partition %d: the web site is served by %q: %w", i+1, site.Body, err)
 		}
 		detect, fence = append(detect, s.Noticed.Sub(s.FailedAt)), append(fence, s.Off.Sub(s.Noticed))
 		if s.Moved {
@@ -83,7 +83,7 @@ func moveTo(c *failover.Cluster, node string) error {
 	}
 	if err := failover.Await(waitTimeout, failover.RequestInterval, func() error {
 		if failover.Get(c.Client, failover.VIP).Body != node {
-			return fmt.Errorf("the site has not moved to %s", node)
+			return fmt.Errorf("the web site did not move to %s", node)
 		}
 		return nil
 	}); err != nil {

@@ -82,7 +82,7 @@ func timeOff(board *ipmisim.Board, off func() error) ([]time.Duration, error) {
 		}
 		times = append(times, time.Since(begin))
 		if on, err := board.On(); err != nil || on {
-			return nil, errors.Join(errors.New("the machine is not off"), err)
+			return nil, errors.Join(errors.New("the machine is still on after the power-off request"), err)
 		}
 	}
 	return times, nil

@@ -95,7 +95,7 @@ func move(c *failover.Cluster, w moveMethod, watch func() (func() []failover.Req
 		return 0, 0, err
 	}
 	if !o.Recovered {
-		return 0, 0, fmt.Errorf("no response after the move off %s", from)
+		return 0, 0, fmt.Errorf("the virtual IP did not respond after resources were moved off %s", from)
 	}
 	newOwner, err := c.Owner()
 	if err != nil || newOwner == from {
@@ -125,7 +125,7 @@ func agentsTime(c *failover.Cluster, from, to string, resources []string) (sum t
 		for node, operation := range map[string]string{from: "stop", to: "start"} {
 			op := doc.Root().FindElement(fmt.Sprintf("./status/node_state[@uname='%s']//lrm_resource[@id='%s']/lrm_rsc_op[@operation='%s']", node, rsc, operation))
 			if op == nil {
-				return 0, fmt.Errorf("no %s of %s on %s is in the history", operation, rsc, node)
+				return 0, fmt.Errorf("the operation history has no %s of %s on %s", operation, rsc, node)
 			}
 			took, err := strconv.Atoi(op.SelectAttrValue("exec-time", ""))
 			if err != nil {
@@ -158,7 +158,7 @@ func crash(c *failover.Cluster, watch func() (func() []failover.Request, error))
 	time.Sleep(10 * failover.RequestInterval)
 	o := failover.FindOutage(stop())
 	if err == nil && !o.Recovered {
-		err = fmt.Errorf("no response after the daemon of %s was killed", node)
+		err = fmt.Errorf("the virtual IP did not respond after gpcsd on %s was killed", node)
 	}
 	return o.Gap(), err
 }

@@ -35,8 +35,8 @@ func remotes() error {
 			return err
 		}
 	}
-	printSpread(fmt.Sprintf("%d remote nodes are connected and probed", count), "%.1f s", f.connect)
-	printSpread("the connections of a lost member are moved", "%.1f s", f.move)
+	printSpread(fmt.Sprintf("time to connect and probe %d remote nodes", count), "%.1f s", f.connect)
+	printSpread("time to move the remote connections of a lost member", "%.1f s", f.move)
 	alone := printSpread("failover of the site without remote nodes", "%.3f s", f.failoverAlone)
 	with := printSpread(fmt.Sprintf("failover of the site with %d remote nodes", count), "%.3f s", f.failoverWith)
 	fmt.Printf("  = ratio of the failover times: %.2f\n", with/alone)
@@ -145,7 +145,7 @@ func awaitListeners(c *failover.Cluster, count int) error {
 	return failover.Await(remoteTimeout, 100*time.Millisecond, func() error {
 		listening, err := c.Sh(sandbox.Client, fmt.Sprintf("ss -Htln '( sport >= :%d and sport < :%d )' | wc -l", remoteBasePort, remoteBasePort+count))
 		if err == nil && listening != fmt.Sprint(count) {
-			err = fmt.Errorf("%s of %d remote daemons listen", listening, count)
+			err = fmt.Errorf("only %s of %d remote daemons are listening", listening, count)
 		}
 		return err
 	})
@@ -164,7 +164,7 @@ func measureFailovers(c *failover.Cluster, remotes int) (downtimes, recoveries [
 		}
 		downtime, recovery := k.Outage.Gap().Seconds(), time.Since(k.FailedAt).Seconds()
 		downtimes, recoveries = append(downtimes, downtime), append(recoveries, recovery)
-		fmt.Printf("  %s lost with %d remote nodes: site back after %.3f s, cluster idle after %.1f s\n", k.Victim, remotes, downtime, recovery)
+		fmt.Printf("  %s lost with %d remote nodes: web site recovered after %.3f s, cluster idle after %.1f s\n", k.Victim, remotes, downtime, recovery)
 		if err := errors.Join(checkActive(c, k.Successor, siteResources+remotes), c.Boot(k.Victim), c.AwaitSettled(remoteTimeout)); err != nil {
 			return nil, nil, err
 		}

@@ -64,10 +64,10 @@ func measureScale(c *failover.Cluster, starts int) error {
 		if err != nil {
 			return err
 		}
-		fmt.Printf("  start %d: one view after %.2f s\n", n+1, took.Seconds())
+		fmt.Printf("  start %d: all nodes joined after %.2f s\n", n+1, took.Seconds())
 		times = append(times, took)
 	}
-	summary("one view after 'pcs cluster start --all'", times)
+	summary("time until all nodes joined after 'pcs cluster start --all'", times)
 	if os.Getenv("TOKEN") == "" {
 		if err := idleCost(c); err != nil {
 			return err
@@ -88,7 +88,7 @@ func measureScale(c *failover.Cluster, starts int) error {
 func awaitView(c *failover.Cluster) error {
 	return failover.Await(2*waitTimeout, 100*time.Millisecond, func() error {
 		if !c.Online(c.Nodes()...) {
-			return fmt.Errorf("the nodes are not in one view after %v", 2*waitTimeout)
+			return fmt.Errorf("the nodes did not join the same view within %v", 2*waitTimeout)
 		}
 		return nil
 	})
@@ -173,13 +173,13 @@ func deaths(c *failover.Cluster, token time.Duration) error {
 		}
 		took, err := death(c, victim, token+3*time.Second)
 		if err != nil {
-			return fmt.Errorf("death of %s: %w", victim, err)
+			return fmt.Errorf("fail over from %s: %w", victim, err)
 		}
 		fmt.Printf("  %s killed: the virtual IP responds after %d ms\n", victim, ms(took))
 		times[onDC] = append(times[onDC], took)
 	}
-	summary("virtual IP back after the death of a member", times[false])
-	summary("virtual IP back after the death of the DC", times[true])
+	summary("virtual IP failover time after losing a non-DC node", times[false])
+	summary("virtual IP failover time after losing the DC", times[true])
 	return nil
 }
 
@@ -201,7 +201,7 @@ func death(c *failover.Cluster, victim string, window time.Duration) (time.Durat
 	time.Sleep(window)
 	outage := failover.FindOutage(pings.Stop())
 	if err == nil && !outage.Recovered {
-		err = fmt.Errorf("the virtual IP is not back after %v", window)
+		err = fmt.Errorf("the virtual IP did not recover within %v", window)
 	}
 	return outage.First.End.Sub(failedAt), errors.Join(err, c.Boot(victim), awaitSettled(c))
 }

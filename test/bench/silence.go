@@ -38,7 +38,7 @@ func silence() error {
 
 func powerLosses(c *failover.Cluster) error {
 	var times []time.Duration
-	defer func() { summary("power loss until the virtual IP is on another node", times) }()
+	defer func() { summary("time from power loss until the virtual IP is on another node", times) }()
 	for i := range rounds {
 		k, err := c.KillActive(waitTimeout)
 		if err == nil {
@@ -59,7 +59,9 @@ func powerLosses(c *failover.Cluster) error {
 
 func shortPauses(c *failover.Cluster) error {
 	var times []time.Duration
-	defer func() { summary(fmt.Sprintf("rejoin after a pause of %v, nobody fenced", shortPause), times) }()
+	defer func() {
+		summary(fmt.Sprintf("time to rejoin after a pause of %v, with no node fenced", shortPause), times)
+	}()
 	for i := range rounds {
 		node := c.Nodes()[i%len(c.Nodes())]
 		state, err := c.State(node)
@@ -69,7 +71,7 @@ func shortPauses(c *failover.Cluster) error {
 		p, err := c.PauseNode(node, shortPause, waitTimeout)
 		switch {
 		case len(p.SwitchedOff) > 0:
-			return fmt.Errorf("pause %d of %s: fenced %v, want nobody", i+1, node, p.SwitchedOff)
+			return fmt.Errorf("pause %d of %s: fenced nodes = %v, want none", i+1, node, p.SwitchedOff)
 		case err != nil:
 			return fmt.Errorf("pause %d of %s: %w", i+1, node, err)
 		}

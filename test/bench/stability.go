@@ -82,7 +82,7 @@ func stability(duration time.Duration) error {
 			}
 			after = now
 		}
-		fmt.Printf("  = %d pauses of a node for %v: %d declared lost\n", pauses, pauseDuration, stops)
+		fmt.Printf("  = %d pauses of %v each: a node was declared lost %d times\n", pauses, pauseDuration, stops)
 		return nil
 	})
 }

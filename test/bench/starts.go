@@ -60,7 +60,7 @@ func againstAgents(name string, measure func(*failover.Cluster, dummyCalls) (clu
 		}
 	}
 	printSpread("with the cluster", "%.1f s", clusterS)
-	printSpread(fmt.Sprintf("the agents alone, %d at a time on each node", actionLimit), "%.1f s", directS)
+	printSpread(fmt.Sprintf("agents without a cluster, %d at a time on each node", actionLimit), "%.1f s", directS)
 	printSpread("ratio", "%.2f", ratios)
 	return nil
 }
@@ -84,7 +84,7 @@ func starts() error {
 			return 0, 0, err
 		}
 		after, err := viewOf(c)
-		fmt.Printf("  the agents alone took %.1f s; view changes: %d\n", (probes + direct).Seconds(), after-views)
+		fmt.Printf("  without a cluster, the agents took %.1f s; view changes: %d\n", (probes + direct).Seconds(), after-views)
 		return cluster, probes + direct, err
 	})
 }
@@ -118,7 +118,7 @@ func massFailover() error {
 			return 0, 0, err
 		}
 		cluster = time.Since(noticedAt)
-		fmt.Printf("  the loss was noticed after %.1f s, and recovered %.1f s later; the agents alone took %.1f s\n",
+		fmt.Printf("  node loss detected after %.1f s, resources recovered %.1f s later; without a cluster, the agents took %.1f s\n",
 			noticedAt.Sub(failedAt).Seconds(), cluster.Seconds(), direct.Seconds())
 		return cluster, direct, checkActive(c, survivors[0], count)
 	})
@@ -153,7 +153,7 @@ func startDummies(c *failover.Cluster, count int) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	fmt.Printf("  %d resources run after %.1f s; the daemons used", count, took.Seconds())
+	fmt.Printf("  %d resources started in %.1f s; the daemons used", count, took.Seconds())
 	for i := range after {
 		fmt.Printf(" %.1f s", (after[i] - before[i]).Seconds())
 	}

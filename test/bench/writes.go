@@ -35,7 +35,7 @@ func writes(c *failover.Cluster) error {
 		commandRate(c, 1), commandRate(c, parallelClients)); err != nil {
 		return err
 	}
-	fmt.Printf("  = Pacemaker's cibadmin: %.1f alone, %.1f with 8 at once; 20 times that is %.0f\n", pacemakerSerialRate, pacemakerParallelRate, 20*pacemakerParallelRate)
+	fmt.Printf("  = Pacemaker's cibadmin: %.1f changes per second with 1 client, %.1f with 8 clients (times 20: %.0f)\n", pacemakerSerialRate, pacemakerParallelRate, 20*pacemakerParallelRate)
 	return largeCIB(c)
 }
 
@@ -98,7 +98,7 @@ func commandRate(c *failover.Cluster, clients int) error {
 	if err == nil && output != "" {
 		err = fmt.Errorf("cibadmin: %s", output)
 	}
-	fmt.Printf("  = cibadmin, %d at once: %.0f changes per second\n", clients, float64(clients*commandsPerClient)/time.Since(begin).Seconds())
+	fmt.Printf("  = cibadmin, %d concurrent clients: %.0f changes per second\n", clients, float64(clients*commandsPerClient)/time.Since(begin).Seconds())
 	return err
 }
 

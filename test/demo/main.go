@@ -59,7 +59,7 @@ func run(name string) error {
 	if err != nil {
 		return err
 	}
-	printStep("http://%s/ answers from %s, %.1f s after the start.", failover.VIP, first.Body, first.End.Sub(start).Seconds())
+	printStep("http://%s/ is served by %s, %.1f s after the start.", failover.VIP, first.Body, first.End.Sub(start).Seconds())
 
 	printStep("A client sends a request every %v. Powering off %s.", failover.RequestInterval, first.Body)
 	k, err := c.KillActive(timeout)

@@ -87,7 +87,7 @@ func (c *Cluster) watchSplit(s *Split, owners *Owners, timeout time.Duration) er
 		return Await(timeout, 2*time.Millisecond, func() error {
 			found := false
 			if *at, found = check(); !found {
-				return fmt.Errorf("%s: not within %v", what, timeout)
+				return fmt.Errorf("wait until %s: timed out after %v", what, timeout)
 			}
 			return nil
 		})

@@ -52,7 +52,7 @@ func (c *Cluster) KillActive(timeout time.Duration) (Kill, error) {
 		}
 	}
 	if err == nil && !k.Outage.Recovered {
-		err = fmt.Errorf("the site did not come back within %v", timeout)
+		err = fmt.Errorf("the web site did not recover within %v", timeout)
 	}
 	return k, errors.Join(err, ownersErr)
 }
@@ -63,7 +63,7 @@ func (c *Cluster) awaitRecovery(k *Kill, site *Site, timeout time.Duration) erro
 	defer cancel()
 	var err error
 	if k.NoticedBy, k.Noticed, err = c.AwaitLost(ctx, k.Victim); err != nil {
-		return fmt.Errorf("no survivor noticed within %v: %w", timeout, err)
+		return fmt.Errorf("no surviving node detected the failure within %v: %w", timeout, err)
 	}
 	for ctx.Err() == nil {
 		requests := site.Requests()

@@ -165,7 +165,7 @@ func catchWithSimulator(overlay string, args []string) (string, error) {
 func catchWithTest(overlay string, args []string) (string, error) {
 	output, err := runGo([]string{"test", overlay, "-vet=off", "-failfast"}, args)
 	if err == nil {
-		return "", errors.New("survived: the tests pass")
+		return "", errors.New("survived: the tests still pass with the mutant applied")
 	}
 	found := failedTestLine.FindStringSubmatch(output)
 	if found == nil {

@@ -231,7 +231,7 @@ func (r *run) clear(set []string) error {
 	e.Ended = r.Now()
 	r.Add(e)
 	if e.Outcome != history.Acked {
-		r.Note("failed to clear the set: %s", e.Outcome)
+		r.Note("failed to delete the node attributes that the clients added: %s", e.Outcome)
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ func selectFaults(s setup, list string) ([]fault, error) {
 		}
 	}
 	if len(selected) == 0 {
-		return nil, fmt.Errorf("this set-up has none of the faults %q", list)
+		return nil, fmt.Errorf("this set-up supports none of the faults %q", list)
 	}
 	return selected, nil
 }

@@ -45,7 +45,7 @@ func start() error {
 	var o options
 	names := flag.String("setup", "unfenced", "comma-separated set-ups to run in parallel, or all: "+setupNames())
 	minutes := flag.Float64("minutes", 1, "how long to inject faults")
-	nodes := flag.Int("nodes", 3, "number of nodes in the set-ups unfenced and watchdog; an odd number, at least 3")
+	nodes := flag.Int("nodes", 3, "number of nodes for the 'unfenced' and 'watchdog' set-ups; must be odd and at least 3")
 	check := flag.String("check", "", "check this recorded history instead of running a cluster")
 	flag.DurationVar(&o.pace, "pace", 500*time.Millisecond, "mean time between two operations of one client")
 	flag.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano())%1e6, "seed for the choice of faults")

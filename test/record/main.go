@@ -41,7 +41,7 @@ import (
 func main() {
 	outDir := flag.String("out", "", "output directory for the recordings")
 	pattern := flag.String("rerecord", "", "repeat the existing recordings whose names match this regular expression")
-	prefix := flag.String("prefix", "", "command prefix for each program, such as 'chroot /srv/debian'; it must see the same "+os.TempDir())
+	prefix := flag.String("prefix", "", "command prefix for each program, such as 'chroot /srv/debian'; the programs must have access to this host's "+os.TempDir())
 	flag.Parse()
 	if err := run(*outDir, *pattern, strings.Fields(*prefix), flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "Error:", err)

@@ -29,7 +29,7 @@ func main() { os.Exit(run()) }
 
 func run() int {
 	seeds := flag.Uint64("seeds", 1000, "number of histories to run")
-	from := flag.Uint64("from", 0, "first seed of each kind")
+	from := flag.Uint64("from", 0, "first seed to run for each kind of history")
 	mixText := flag.String("mix", "default", `weights of the kinds, such as "core=8,engine=1,remote=1", or "default" or "release"`)
 	selected := make([]bool, len(simulator.Kinds))
 	for i, k := range simulator.Kinds {
@@ -39,7 +39,7 @@ func run() int {
 	one := flag.Int64("seed", -1, "run only this seed")
 	trace := flag.Bool("trace", false, "with -seed: print every event")
 	inputDir := flag.String("save-inputs", "", "with -seed: write each scheduler input to this directory, for crm_simulate -x")
-	stressor := flag.String("scenario", "", "with -stress: use only the scenario of this name")
+	stressor := flag.String("scenario", "", "with -stress: run only the named scenario")
 	limit := flag.Duration("for", 24*time.Hour, "stop starting new histories after this duration")
 	failFast := flag.Bool("failfast", false, "stop starting new histories after the first violation")
 	mutants := flag.Bool("mutants", false, "disable each rule of the simulator's own code in turn, and print the seed that detects it")

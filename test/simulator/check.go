@@ -49,7 +49,7 @@ func (w *world) checkViewOpened(view *membership.View, votes quorum.Config) {
 			continue
 		}
 		if v.Ballot.Compare(old.Ballot) > 0 || w.backedByQuorum(v) {
-			w.fail("%s opened while a quorum still holds %s", v, old)
+			w.fail("%s was opened while a quorum of nodes is still in %s", v, old)
 		}
 	}
 	w.opened = append(w.opened, v)
@@ -146,13 +146,13 @@ func (w *world) unsettled() string {
 		case !d.core.Open():
 			return "no view is open on " + h.name
 		case d.core.View().Ballot != first.core.View().Ballot || len(d.core.View().Members) != len(w.conf.nodes):
-			return fmt.Sprintf("%s is in %s, %s in %s", w.first().name, first.core.View(), h.name, d.core.View())
+			return fmt.Sprintf("%s is in %s, but %s is in %s", w.first().name, first.core.View(), h.name, d.core.View())
 		case d.conf != w.conf:
 			return fmt.Sprintf("%s uses configuration %d, not %d", h.name, d.conf.version, w.conf.version)
 		case d.core.Isolated():
 			return h.name + " is isolated"
 		case d.core.Stamp() != first.core.Stamp():
-			return fmt.Sprintf("%s holds %v, %s %v", w.first().name, first.core.Stamp(), h.name, d.core.Stamp())
+			return fmt.Sprintf("%s has CIB %v, but %s has %v", w.first().name, first.core.Stamp(), h.name, d.core.Stamp())
 		case len(d.calls) > 0 && !h.w.clientsBusy():
 			return h.name + " has unanswered requests"
 		}
@@ -275,7 +275,7 @@ func (w *world) checkDaemonRestart() {
 		w.restart(w.hosts[id-1], w.between(0, token/2)) // short enough to rejoin within the token timeout, before the lease expires
 		w.runUntil(w.now+2*token, nil)
 		if !w.runUntilOK(w.now+settleLimit, w.now, token/4, w.unsettled) && w.violation == nil {
-			w.fail("not settled after a restart of the daemon of n%d: %s", id, w.unsettled())
+			w.fail("cluster did not settle after the daemon on n%d restarted: %s", id, w.unsettled())
 		}
 		if w.stats.Starts != before.Starts || w.stats.Stops != before.Stops {
 			w.fail("a restart of the daemon of n%d led to %d starts and %d stops", id,

@@ -250,7 +250,7 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 			d.remember(e)
 		case membership.Entered:
 			d.judge.MarkMember()
-			w.logf("%s: entered %s holding %s", d.h.name, e.View, d.core.Document().Version())
+			w.logf("%s: entered %s with CIB version %s", d.h.name, e.View, d.core.Document().Version())
 			d.entered(e.View)
 		case membership.Opened:
 			w.logf("%s: opened view %s", d.h.name, e.View.Ballot)

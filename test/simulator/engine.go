@@ -289,7 +289,7 @@ func (d *daemon) handleCommand(c command) {
 	case ophistory.Release:
 		if e.leaving {
 			if active := e.executor.core.Active(); len(active) > 0 {
-				w.logf("%s: released, but the record has %v", d.h.name, active)
+				w.logf("%s: released by the DC, but the executor still lists %v as active", d.h.name, active)
 				e.executor.step((*lrm.Core).Resubmit)
 				return
 			}
@@ -411,7 +411,7 @@ func (e *engine) unsettled() string {
 	case e.fencing.unsettled() != "":
 		return e.fencing.unsettled()
 	case e.recording || len(e.results) > 0 || e.router.announcing > 0:
-		return "has results to record"
+		return "has operation results that are not yet in the CIB"
 	case e.d.core.View().DC == e.d.self.ID && !e.ctl.Idle():
 		return "the controller is not idle"
 	}

@@ -278,7 +278,7 @@ func (w *world) resetStreams(h *host) {
 func (w *world) noise(*host) {
 	loss, jitter := w.rnd.IntN(40), w.between(0, 300*time.Millisecond)
 	d := w.between(token, 5*token)
-	w.logf("FAULT %d %% of packets lost, up to %v late, for %v", loss, jitter, d)
+	w.logf("FAULT %d %% of packets are dropped, and others delayed by up to %v, for %v", loss, jitter, d)
 	w.net.loss, w.net.jitter = loss, jitter
 	w.fences.recordNetworkFault(d)
 	w.after(d, func() { w.net.loss, w.net.jitter = 0, 0 })
@@ -358,7 +358,7 @@ func (h *host) storedStamp() membership.Stamp {
 
 func (w *world) slowDisk(h *host) {
 	h.maxWriteTime = w.between(0, 2*token)
-	w.logf("FAULT the disk of %s takes up to %v", h.name, h.maxWriteTime)
+	w.logf("FAULT disk writes on %s take up to %v", h.name, h.maxWriteTime)
 	w.after(w.between(token, 10*token), func() { h.maxWriteTime = 0 })
 }
 

@@ -130,7 +130,7 @@ func (w *world) checkPauseFencesNobody(h *host) {
 	h.stall(w.between(token, w.silenceTimeout()-beat))
 	w.runUntil(w.now+15*token, nil)
 	if why := w.unsettled(); why != "" {
-		w.fail("not settled after a short pause of %s: %s", h.name, why)
+		w.fail("cluster did not settle after a short pause of %s: %s", h.name, why)
 	}
 }
 
@@ -154,10 +154,10 @@ func (w *world) checkPoweredOffNodeFencedAtOnce(h *host) {
 		return dc != nil && slices.ContainsFunc(fence.Records(dc.core.Document()), fenced)
 	}
 	if !w.runUntil(w.now+w.silenceTimeout(), recorded) {
-		w.fail("%s is off, but its fencing waits for the silence timeout", h.name)
+		w.fail("%s is powered off, but was not fenced before the silence timeout expired", h.name)
 	}
 	if !w.fences.off && !w.runUntil(w.now+10*token, func() bool { return h.power }) {
-		w.fail("the reboot of %s, which was already off, does not switch it on", h.name)
+		w.fail("%s was already off when it was fenced, and the reboot did not power it on", h.name)
 	}
 }
 
@@ -197,7 +197,7 @@ func (w *world) checkRestartSparesDepartedNode(leaver *host) {
 	d := leaver.d
 	d.runOrDefer(arrival, func() { d.engine.leave(d) })
 	if !w.runUntil(w.now+settleLimit, func() bool { return leaver.d == nil }) {
-		w.fail("%s does not leave", leaver.name)
+		w.fail("%s did not leave the cluster when told to", leaver.name)
 	}
 	leaver.conf = nil // keeps the daemon from starting again
 	w.runUntil(w.now+3*token, nil)

@@ -110,7 +110,7 @@ func (h *host) boot() {
 	}
 	h.stopped, h.prepared = false, false
 	h.d = newDaemon(h)
-	h.w.logf("%s starts with %s of %s", h.name, h.doc.Version(), h.lineage)
+	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)
 	h.d.start()
 }
 

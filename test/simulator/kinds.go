@@ -16,7 +16,7 @@ const CoreKind = "core"
 var Kinds = []Kind{
 	{"disks", "fencing by SBD with shared disks", func(o *Options) *bool { return &o.Disks }},
 	{"watchdogs", "fencing by SBD without disks", func(o *Options) *bool { return &o.Watchdogs }},
-	{"fencing", "small clusters whose fence devices refuse, lie or are slow", func(o *Options) *bool { return &o.Fencing }},
+	{"fencing", "small clusters whose fence devices fail, falsely report success or are slow", func(o *Options) *bool { return &o.Fencing }},
 	{"stress", "many slow or broken resources, and one fault at a time", func(o *Options) *bool { return &o.Stress }},
 	{"remote", "remote nodes, guest nodes and bundles", func(o *Options) *bool { return &o.Remote }},
 	{"qdevice", "a quorum device", func(o *Options) *bool { return &o.QuorumDevice }},

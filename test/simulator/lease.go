@@ -131,7 +131,7 @@ func (w *world) checkLeases(holder *daemon) {
 			continue
 		}
 		if by := h.d.core.Status().Absent[holder.self.ID].ReleasedBy; w.wall().After(by) {
-			w.fail("%s holds its lease in %s, but the DC of %s expects it to have ended %v ago", holder.h.name, own, v, w.wall().Sub(by))
+			w.fail("%s still holds its lease in %s, but the DC of %s assumes that the lease expired %v ago", holder.h.name, own, v, w.wall().Sub(by))
 		}
 	}
 }

@@ -105,7 +105,7 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fenceState) {
 func (w *world) checkCommand(d *daemon, op ophistory.Op, decided uint64) {
 	v := d.core.View()
 	if decided != v.Ballot.Counter {
-		w.fail("%s runs %s in %s, but it was decided in view %d", d.h.name, op.Key(), v, decided)
+		w.fail("%s runs %s in %s, but the action was scheduled in view %d", d.h.name, op.Key(), v, decided)
 	}
 	if op.Operation == ophistory.Promote && w.plan.workloads != nil {
 		w.checkPromotion(d)
@@ -173,7 +173,7 @@ func (p *plan) unsettled(w *world) string {
 			return h.name + " is in standby"
 		}
 		if h.machine.active["ip"] != h.machine.active["app"] {
-			return "ip and app are not together"
+			return "the resources ip and app are not on the same node"
 		}
 	}
 	return ""
@@ -267,7 +267,7 @@ func (w *world) agentFails(h *host) {
 	all := append(append([]string{}, w.plan.single...), w.plan.clones...)
 	rsc := all[w.rnd.IntN(len(all))]
 	kind := agentFault(w.rnd.IntN(int(startUnkillable) + 1))
-	w.logf("FAULT agent of %s on %s: %d", rsc, h.name, kind)
+	w.logf("FAULT the agent of %s on %s misbehaves (fault kind %d)", rsc, h.name, kind)
 	if kind == 0 {
 		h.machine.setActive(rsc, false)
 		return

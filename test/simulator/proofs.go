@@ -60,7 +60,7 @@ func (f *fenceState) checkProof(d *daemon, on *host, rsc string) {
 			return
 		}
 	}
-	f.w.fail("%s starts %s, but there is no proof that %s, which ran it, is off", d.h.name, rsc, held.on.name)
+	f.w.fail("%s starts %s, but there is no proof that its previous node %s is off", d.h.name, rsc, held.on.name)
 }
 
 // verifiedOff records that a daemon has powered off a member and verified the result.
@@ -123,9 +123,9 @@ func (f *fenceState) checkSwitchOff(h *host) {
 	f.fencedAt[h] = w.now
 	switch {
 	case w.forbidFencing:
-		w.fail("%s is fenced although nothing is wrong", h.name)
+		w.fail("%s was fenced although no fault was injected", h.name)
 	case before && last > f.lastFault && last >= f.networkFaultUntil: // a delayed order is itself recorded as a fault
-		w.fail("%s is fenced again, after %v, and there was no fault since", h.name, w.now-last)
+		w.fail("%s was fenced again after %v, with no fault in between", h.name, w.now-last)
 	}
 	if f.sbd != nil && f.targetIncarnation[h] != h.incarnation {
 		f.recordFault() // the node joined while the message was being written, so the message proves nothing about its new daemon

@@ -72,7 +72,7 @@ func (w *world) failOnQuorumLoss(nodes []uint32, circumstance string) func() boo
 // awaitSettled runs until the cluster has settled, and reports a violation if that takes too long.
 func (w *world) awaitSettled(after string) {
 	if w.violation == nil && !w.runUntilOK(w.now+settleLimit, w.now+2*token, token/4, w.unsettled) && w.violation == nil {
-		w.fail("not settled %v after %s: %s", settleLimit, after, w.unsettled())
+		w.fail("cluster did not settle within %v after %s: %s", settleLimit, after, w.unsettled())
 	}
 }
 
@@ -150,7 +150,7 @@ func (w *world) checkTakeover(nodes []uint32) {
 	}
 	start := w.now
 	if nodes != nil && !w.runUntil(w.now+takeoverLimit, func() bool { return missing() == "" }) && w.violation == nil {
-		w.fail("%v after the others were lost, %s is not running on any of the nodes %v", takeoverLimit, missing(), nodes)
+		w.fail("%v after the other nodes were lost, %s is not running on any of the nodes %v", takeoverLimit, missing(), nodes)
 	}
 	w.stats.MaxTakeoverTime = max(w.stats.MaxTakeoverTime, w.now-start)
 	w.runUntil(start+2*takeoverLimit, nil)

@@ -109,7 +109,7 @@ func (p *qdeviceClient) do(e qdevice.Effect) {
 			p.step(p.core.Checked(w.now, e.Number, !d.h.heuristicsFail))
 		})
 	case qdevice.Vote:
-		w.logf("%s: quorum device: votes %v for %s, decides %v, left %d", d.h.name, e.Votes, e.Ring, e.Decides, e.TicksLeft)
+		w.logf("%s: quorum device: vote=%v ring=%s decides=%v ticks left=%d", d.h.name, e.Votes, e.Ring, e.Decides, e.TicksLeft)
 		p.deviceState = p.mutateDevice(e.Device)
 		d.applyEffects(d.core.StepView(p.deviceState, w.wall()))
 	case qdevice.Warning:

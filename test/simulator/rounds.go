@@ -78,13 +78,13 @@ func (w *world) runStress() {
 		}
 		w.runUntil(w.now+w.between(0, 10*token), nil)
 		h, f := w.hosts[w.rnd.IntN(len(w.hosts))], nodeFaults[w.rnd.IntN(len(nodeFaults))]
-		w.logf("FAULT %s of %s", f.name, h.name)
+		w.logf("FAULT %s on %s", f.name, h.name)
 		w.stats.Faults++
 		w.stats.ByKind[f.name]++
 		w.fences.recordFault()
 		repair := f.do(w, h)
 		w.checkRecovery(f.name+" of "+h.name, h)
-		w.logf("%s of %s is repaired", f.name, h.name)
+		w.logf("fault %s on %s is repaired", f.name, h.name)
 		w.fences.recordFault()
 		repair()
 		w.checkRecovery("the end of "+f.name+" of "+h.name, nil)

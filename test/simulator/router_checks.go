@@ -52,11 +52,11 @@ func (w *world) checkRouterFailover() {
 		w.fences.recordFault()
 		repair()
 		if !w.runUntilOK(w.now+settleLimit, w.now+2*token, token/4, w.unsettled) && w.violation == nil {
-			w.fail("not settled after the end of %s of %s: %s", f.name, old.name, w.unsettled())
+			w.fail("cluster did not settle after fault %s on %s ended: %s", f.name, old.name, w.unsettled())
 		}
 		for rsc := range before {
 			if h.machine.ended[rsc] && w.violation == nil {
-				w.fail("%s was stopped on %s after %s of %s, which only held the connection", rsc, h.name, f.name, old.name)
+				w.fail("%s was stopped on %s after %s of %s, which only hosted the remote connection", rsc, h.name, f.name, old.name)
 			}
 		}
 	}

@@ -122,7 +122,7 @@ func (h *host) feedWatchdog() {
 func (h *host) reset() {
 	w := h.w
 	if w.forbidFencing {
-		w.fail("%s resets itself although nothing is wrong", h.name)
+		w.fail("%s reset itself although no fault was injected", h.name)
 	}
 	w.fences.recordFault()
 	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+25*token)
@@ -480,7 +480,7 @@ func (w *world) diskFails(h *host) {
 		partition()
 	default:
 		one[0].slow = w.between(100*time.Millisecond, 5*token)
-		w.logf("FAULT disk %d takes up to %v for %v", at+1, one[0].slow, d)
+		w.logf("FAULT disk %d has a latency of up to %v for %v", at+1, one[0].slow, d)
 		w.after(d, func() { one[0].slow = 0 })
 	}
 }

@@ -29,13 +29,13 @@ func (w *world) stallLoop(h *host) {
 		return
 	}
 	length := w.between(token/4, 2*loopLimit)
-	w.logf("FAULT the loop of %s stalls for %v", h.name, length)
+	w.logf("FAULT the event loop of %s stalls for %v", h.name, length)
 	w.fences.recordNetworkFault(length)
 	d.loopStalled = true
 	if limit := max(loopLimit, w.longestToken()*(loopLimit/token)) + token/2; length > limit {
 		w.after(limit, func() {
 			if !d.dead && !h.stalled && h.resumed < w.now-limit-token && h.holdsLease() {
-				w.fail("%s still holds its lease %v after its loop stalled", h.name, limit)
+				w.fail("%s still holds its lease %v after its event loop stalled", h.name, limit)
 			}
 		})
 	}
@@ -56,7 +56,7 @@ func (w *world) blockStreams(h *host) {
 		return
 	}
 	length := w.between(token/2, 12*token)
-	w.logf("FAULT the streams of %s are blocked for %v", h.name, length)
+	w.logf("FAULT TCP traffic of %s is blocked for %v", h.name, length)
 	w.fences.recordNetworkFault(length)
 	h.streamsBlockedUntil = max(h.streamsBlockedUntil, w.now+length)
 	if w.chance(2) { // the node is excluded only if the membership changes, so restart a daemon

@@ -22,7 +22,7 @@ func (w *world) checkWorkloads() {
 
 func (w *world) mustSettle(after string) {
 	if !w.runUntilOK(w.now+settleLimit, w.now+2*token, token/4, w.unsettled) && w.violation == nil {
-		w.fail("not settled after %s: %s", after, w.unsettled())
+		w.fail("cluster did not settle after %s: %s", after, w.unsettled())
 	}
 }
 

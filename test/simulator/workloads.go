@@ -162,7 +162,7 @@ func (l *workloads) unsettled(w *world) string {
 		return fmt.Sprintf("%s is active on %d of %d nodes", replicated, n, len(w.hosts))
 	}
 	if len(maintenanceInEffect(w.first().d.core.Document())) > 0 {
-		return "the maintenance has not ended"
+		return "maintenance mode is still on"
 	}
 	return ""
 }

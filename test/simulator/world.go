@@ -302,7 +302,7 @@ func (w *world) run() {
 	w.after(3*token, w.injectFault)
 	w.administerMaintenance()
 	w.runUntil(w.now+faultPhase, nil)
-	w.logf("the faults are over")
+	w.logf("fault injection has ended")
 	w.faultsEnded = true
 	w.healAll()
 	start, first := w.now, w.now
@@ -310,7 +310,7 @@ func (w *world) run() {
 		first += 2 * token // the last partition may not have been detected yet
 	}
 	if !w.runUntilOK(w.now+settleLimit, first, token/4, w.unsettled) && w.violation == nil {
-		w.fail("not settled %v after the last fault: %s", settleLimit, w.unsettled())
+		w.fail("cluster did not settle within %v after the last fault: %s", settleLimit, w.unsettled())
 	}
 	w.stats.MaxSettleTime = w.now - start
 	w.forbidFencing = true

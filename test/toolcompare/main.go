@@ -18,7 +18,7 @@ var testdata embed.FS
 var (
 	gpcsFlag     = flag.String("gpcs", "bin/gpcs", "the gpcs binary")
 	runFlag      = flag.String("run", "", "compare only the calls that match this regular expression")
-	minFlag      = flag.Float64("min", 97, "the minimum percentage of identical option calls")
+	minFlag      = flag.Float64("min", 97, "minimum percentage of option calls whose results must match the real tool's")
 	verboseFlag  = flag.Bool("v", false, "print how the calls differ")
 	cacheFlag    = flag.String("cache", "", "keep the results of the real tools in this directory, and reuse them")
 	parallelFlag = flag.Int("parallel", 8, "the number of calls that run at the same time")
@@ -41,7 +41,7 @@ func run() (err error) {
 		roots = filepath.SplitList(os.Getenv("GPCS_STACK_ROOT"))
 	}
 	if len(roots) == 0 {
-		return errors.New("set GPCS_STACK_ROOT to a directory that holds a system with Pacemaker 3.0")
+		return errors.New("set GPCS_STACK_ROOT to a root file system in which Pacemaker 3.0 is installed")
 	}
 	selected, err := regexp.Compile(*runFlag)
 	if err != nil {
@@ -67,7 +67,7 @@ func run() (err error) {
 		return err
 	}
 	if c.printTables(outcomes) < *minFlag {
-		return fmt.Errorf("fewer than %g%% of the option calls are identical", *minFlag)
+		return fmt.Errorf("fewer than %g%% of the option calls match the real tools", *minFlag)
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func parseArguments() (*benchmark, error) {
 	flag.IntVar(&b.rounds, "rounds", 5, "number of measurements for each cell")
 	flag.IntVar(&b.nodes, "nodes", 3, "number of nodes in each cluster")
 	flag.BoolVar(&b.serial, "serial", false, "run only one cluster at a time")
-	flag.StringVar(&b.release, "release", "cd97f134", "commit of the gpcs release with which to compare the idle cost")
+	flag.StringVar(&b.release, "release", "cd97f134", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
 	flag.Parse()
 	if b.rounds < 1 || b.nodes < 2 {
 		return nil, errors.New("-rounds must be at least 1, and -nodes at least 2")

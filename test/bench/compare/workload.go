@@ -50,7 +50,7 @@ func (b *benchmark) measureCommands(c *cluster, cell string) error {
 			}
 			var begin, end float64
 			if _, err := fmt.Sscan(output, &begin, &end); err != nil {
-				return fmt.Errorf("parse the times %q: %w", output, err)
+				return fmt.Errorf("parse command timings %q: %w", output, err)
 			}
 			if round > 0 {
 				b.results.add(cell+"/"+command, 1000*(end-begin))
@@ -122,7 +122,7 @@ func (c *cluster) awaitDummies(want int) error {
 			running += len(files)
 		}
 		if running != want {
-			return fmt.Errorf("%d Dummy resources run, want %d", running, want)
+			return fmt.Errorf("%d Dummy resources are running, want %d", running, want)
 		}
 		return nil
 	})

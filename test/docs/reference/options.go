@@ -53,7 +53,7 @@ func ignoredTable(kinds ...string) (string, error) {
 		}
 	}
 	if len(rows) == 0 {
-		return "", fmt.Errorf("no ignored option has one of the kinds %q", kinds)
+		return "", fmt.Errorf("found no ignored options of the kinds %q", kinds)
 	}
 	return table([]string{"Name", "Kind", "Reason"}, rows), nil
 }

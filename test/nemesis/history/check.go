@@ -68,7 +68,7 @@ func checkService(events []Event) []string {
 	var found []string
 	for _, e := range events {
 		if e.Kind == Service && e.Outcome != Acked {
-			found = append(found, fmt.Sprintf("no service during %s of %v, %s: %s", e.Name, e.Nodes, span(e.Begun, e.Ended), e.Text))
+			found = append(found, fmt.Sprintf("service unavailable during fault %s on %v, %s: %s", e.Name, e.Nodes, span(e.Begun, e.Ended), e.Text))
 		}
 	}
 	return found
@@ -82,7 +82,7 @@ func checkConverged(events []Event) []string {
 			continue
 		}
 		if e.Outcome != Acked {
-			found = append(found, fmt.Sprintf("no convergence, %s: %s", span(e.Begun, e.Ended), e.Text))
+			found = append(found, fmt.Sprintf("the cluster did not converge, %s: %s", span(e.Begun, e.Ended), e.Text))
 			continue
 		}
 		digests := map[string]bool{}

@@ -68,7 +68,7 @@ func measureLoads(b *web.Browser, resources, times int) error {
 		}
 		slices.Sort(filled)
 		slices.Sort(whole)
-		fmt.Printf("%-13s %d ms median, %d to %d ms; the whole table after %d ms; %d KB over the wire\n", line.name, filled[len(filled)/2].Milliseconds(),
+		fmt.Printf("%-13s %d ms median, %d to %d ms; table fully rendered after %d ms; %d KB transferred\n", line.name, filled[len(filled)/2].Milliseconds(),
 			filled[0].Milliseconds(), filled[len(filled)-1].Milliseconds(), whole[len(whole)/2].Milliseconds(), (bytes+512)/1024)
 	}
 	return nil
