@@ -43,7 +43,7 @@ func (v *View) unfenceableRemoteWarnings(doc *cib.Document) []string {
 }
 
 // failedConnectionWarnings warns about remote connections that are being retried after a failure, and about those that
-// no member is trying to start any more.
+// all members have stopped retrying.
 func (v *View) failedConnectionWarnings(doc *cib.Document) []string {
 	var found []string
 	for _, n := range v.Nodes {

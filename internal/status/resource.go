@@ -19,8 +19,8 @@ func (r *Resource) Agent() string {
 // RunsAnywhere reports whether the resource or any of its descendants is active.
 func (r *Resource) RunsAnywhere() bool { return r.active(false) }
 
-// active reports whether any primitive in the resource is active or, if all is true, whether all are. A managed
-// resource on a node that is cleanly offline is not active, because it stopped with the node.
+// active reports whether any primitive in the resource is active. If all is true, every primitive must be active.
+// A managed resource on a node that is cleanly offline is not active, because it stopped with the node.
 func (r *Resource) active(all bool) bool {
 	if r.Kind == Primitive {
 		for _, n := range r.Active {

@@ -29,7 +29,7 @@ func OverrideText(r override.Record, now time.Time) string {
 	return printable.Line(text + ")")
 }
 
-// OverridesText returns the section of "pcs status" about the overrides that expire, or "" if there are none.
+// OverridesText returns the section of "pcs status" that lists overrides with an expiry time, or "" if there are none.
 func (v *View) OverridesText() string {
 	if len(v.Overrides) == 0 {
 		return ""

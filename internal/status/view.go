@@ -22,7 +22,7 @@ type View struct {
 	PendingFencing []fence.Record // fencing actions in progress
 	Tickets        []Ticket
 	Bans           []Ban
-	Overrides      []override.Record // the overrides that expire
+	Overrides      []override.Record // overrides that have an expiry time
 	Unconfirmed    *cib.Unconfirmed  // the change that awaits confirmation, or nil
 }
 
@@ -108,7 +108,7 @@ const (
 type Resource struct {
 	Kind     Kind
 	ID       string // for display; has an instance number only in a unique clone
-	Instance string // with the instance number, such as "web:1"; otherwise the same as ID
+	Instance string // the ID with its instance number, such as "web:1"; equal to ID outside a clone
 	Defined  string // the ID in the configuration
 	Class    string
 	Provider string

@@ -23,10 +23,10 @@ type WarningCode string
 // The codes of warnings.
 const (
 	WarnNoFenceDevice WarningCode = "no-fence-device" // fencing is enabled, but there is no device
-	WarnFenceDevice   WarningCode = "fence-device"    // the device Subject is unusable
-	WarnUnfenced      WarningCode = "unfenced"        // the node Subject could not be fenced
+	WarnFenceDevice   WarningCode = "fence-device"    // Subject names an unusable fence device
+	WarnUnfenced      WarningCode = "unfenced"        // Subject names a node that could not be fenced
 	WarnWaitForAll    WarningCode = "wait-for-all"    // wait_for_all withholds quorum
-	WarnLink          WarningCode = "link"            // a link to the node Subject does not work
+	WarnLink          WarningCode = "link"            // Subject names a node to which a link does not work
 )
 
 // PlainWarnings returns a warning without a code for each text.
@@ -77,7 +77,7 @@ func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
 	return found
 }
 
-// DeviceWarnings warns about unusable fence devices before they are needed. It uses the results of the members' device
+// DeviceWarnings returns a warning for each fence device that is unusable. It uses the results of the members' device
 // tests, or the operation history for a device that has not been tested yet.
 func (v *View) DeviceWarnings(doc *cib.Document, tests []fence.DeviceTests) []Warning {
 	if !v.Summary.Options.Stonith {

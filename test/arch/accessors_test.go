@@ -17,21 +17,21 @@ var rawQueries = []string{
 var rawXMLAllowed = []string{
 	"cib/",
 
-	// These edit or copy parts of a CIB.
+	// These files edit or copy parts of a CIB.
 	"admin/", "engine/attr/own.go", "engine/simulate/", "status/explain/events.go", "remote/remoted/plan.go",
 	"cli/tools/cibadmin_edit.go", "cli/tools/crm_ticket_edit.go",
 
-	// These print XML as XML, or convert it attribute by attribute.
+	// These files print raw XML, or convert it attribute by attribute.
 	"cli/tools/crm_resource_show.go", "cli/tools/crm_ticket.go", "daemon/server/pcswebui/viewmodel/operation.go",
 	"status/xml_history.go",
 
-	// These compare, search or reverse arbitrary XML.
+	// These files compare, search or reverse arbitrary XML.
 	"cli/tools/crm_diff.go", "cluster/lostchanges/", "conf/ignored/", "engine/controller/membership.go", "status/history/",
 
 	// This file has the accessors for the fencing records, which package fence defines.
 	"fence/record.go",
 
-	// These read XML that is not the CIB: agent metadata, a state file and the Pacemaker Remote protocol.
+	// These files read XML that is not the CIB: agent metadata, a state file and the Pacemaker Remote protocol.
 	"agent/catalog/", "engine/fencer/service/departed.go", "remote/connection/takeover.go", "remote/proxy/", "remote/wire/",
 	"remote/remoted/cluster.go", "remote/remoted/refresh.go", "remote/remoted/selffence.go",
 }

@@ -19,7 +19,7 @@ import (
 
 const (
 	dummyAgent = "/usr/lib/ocf/resource.d/pacemaker/Dummy"
-	// directCommand is the argument with which this program runs agents on a node.
+	// directCommand is the command-line argument that makes this program run agents on a node.
 	directCommand = "call-agents"
 	// selfOnNode is the path of this program on the nodes, which cannot see the host's /tmp.
 	selfOnNode = "/usr/local/bin/gpcs-bench"
@@ -131,7 +131,7 @@ func callAgents() error {
 		group.Go(func() error {
 			for _, call := range job.Calls {
 				cmd := exec.Command(dummyAgent, call.Action)
-				// The last value of a duplicate variable applies.
+				// If an environment variable is set twice, exec uses the last value.
 				cmd.Env, cmd.Dir = append(call.Env[:len(call.Env):len(call.Env)], fmt.Sprint("OCF_RESOURCE_INSTANCE=direct-", n)), "/"
 				cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 				if err := cmd.Run(); cmd.ProcessState.ExitCode() != call.Status {

@@ -35,7 +35,7 @@ const (
 	enoughCPU = 20 * time.Second
 )
 
-// engines times the crm_simulate processes of gpcs and of Pacemaker on the same inputs. It skips Pacemaker if that is
+// engines times the crm_simulate processes of gpcs and of Pacemaker on the same inputs. It skips Pacemaker if it is
 // not installed.
 func engines() error {
 	generator, err := recordings.Find("lab/gen-cib")

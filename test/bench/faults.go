@@ -46,8 +46,7 @@ func shortKills(c *failover.Cluster) error {
 	return kills(c)
 }
 
-// setToken changes the token of a running cluster. It waits until the new value also applies to peers that adopt it
-// late.
+// setToken changes the token timeout of a running cluster, and waits long enough for all nodes to adopt the new value.
 func setToken(c *failover.Cluster, ms string) error {
 	if _, err := c.Sh("node1", "pcs cluster config update totem token_coefficient=0 token="+ms); err != nil {
 		return err

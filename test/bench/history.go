@@ -16,7 +16,7 @@ chmod 755 /usr/sbin/gpcsd.new; mv /usr/sbin/gpcsd.new /usr/sbin/gpcsd; kill $(pg
 )
 
 // histories measures the rate of CIB changes with the history store alternately enabled and disabled, and then with its
-// disks full and failed.
+// disks full or failed.
 func histories() error {
 	return onNodes("history", 3, func(c *failover.Cluster) error {
 		if err := c.Setup(); err != nil {

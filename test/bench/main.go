@@ -43,7 +43,7 @@
 //	           ipmi_sim
 //
 // `make bench`, `make bench-failover` and `make bench-fencing` run this command. The command in the directory compare
-// measures gpcs next to Pacemaker and keepalived.
+// compares gpcs with Pacemaker and keepalived.
 package main
 
 import (

@@ -147,7 +147,7 @@ func crash(c *failover.Cluster, watch func() (func() []failover.Request, error))
 	if err != nil {
 		return 0, err
 	}
-	time.Sleep(2 * time.Second) // crashes in quicker succession count as a crash loop
+	time.Sleep(2 * time.Second) // more frequent crashes would be treated as a crash loop
 	_, err = c.Sh(node, "kill -9 $(pgrep -xo gpcsd)")
 	if err == nil {
 		err = failover.Await(waitTimeout, failover.RequestInterval, func() error { _, err := c.State(node); return err })

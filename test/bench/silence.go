@@ -9,7 +9,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// shortPause is a pause that Corosync's default token tolerates.
+// shortPause is the duration of a pause that is within Corosync's default token timeout.
 const shortPause = 2500 * time.Millisecond
 
 // silence measures the two cases that the silence timeout affects, with default settings and BMC fencing: failover from

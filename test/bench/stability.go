@@ -15,7 +15,7 @@ const (
 	idleFor  = 20 * time.Second
 	spinners = 8
 	pauses   = 100
-	// pauseDuration is how long a node is paused. It is half of the default token.
+	// pauseDuration is how long a node is paused. It is half of the default token timeout.
 	pauseDuration = 500 * time.Millisecond
 )
 

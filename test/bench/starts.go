@@ -124,7 +124,7 @@ func massFailover() error {
 	})
 }
 
-// powerOff powers off a node and waits until the others have noticed.
+// powerOff powers off a node and waits until the other nodes have detected the loss.
 func powerOff(c *failover.Cluster, victim string) (failedAt, noticedAt time.Time, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()

@@ -58,7 +58,7 @@ type harness struct {
 	self               string // path of the test binary
 	begun              time.Time
 	shadow, file, root string
-	source             string   // the input file from which file was copied
+	source             string   // the original input file; the file field names a copy of it
 	group              string   // suite and context of the current group
 	first              string   // the group's first command; repeating it in another format starts a new group
 	after              []string // the group's last recorded CIB

@@ -19,7 +19,7 @@
 //   - podman: each node has the busybox image.
 //   - booth: each node has Debian's booth.
 //
-// The place host is the test machine, with gpcs and a sandbox for the test. For make, the test only checks that the
-// target exists. The place clone is a machine without gpcs that clones this repository from $URL. The clone is deleted
-// before the next block.
+// With "on: host", the block runs on the test machine, with gpcs and a sandbox for the test. With "on: make", the test
+// only checks that the target exists. With "on: clone", the block runs without gpcs installed and clones this
+// repository from $URL. The clone is deleted before the next block.
 package docs

@@ -106,7 +106,7 @@ func queryDC(t *testing.T, c *failover.Cluster) string {
 	return sh(t, c, "node1", "crmadmin -D | sed 's/.*: //'")
 }
 
-// An alert agent receives the cause of an event: the change or the node loss that led to it.
+// An alert agent receives the cause of an event: the configuration change or node loss that led to it.
 func TestAlerts_IncludeCause(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 3)

@@ -10,7 +10,7 @@ import (
 )
 
 // These scripts run the commands of the Ansible role ha_cluster, in the role's order, for its documented examples. Each
-// script prints one line for each thing that it changed.
+// script prints one line for each change that it made.
 const (
 	// playNodes authenticates the nodes and writes /root/corosync.conf. $QDEVICE holds the arguments for a quorum
 	// device.

@@ -18,7 +18,7 @@ const stackBundle = `<resources><bundle id="web">
  <primitive id="db" class="ocf" provider="pacemaker" type="Stateful"><operations><op id="db-m" name="monitor" interval="1s" timeout="20s"/></operations></primitive>
 </bundle></resources>`
 
-// useNodePodman makes the cluster in the root directory $1 use its node's podman.
+// useNodePodman installs a podman wrapper in the chroot $1 that runs the node's own podman.
 const useNodePodman = `printf '#!/bin/sh\nexec chroot /proc/1/root /usr/bin/podman "$@"\n' >$1/usr/bin/podman; chmod 755 $1/usr/bin/podman
 mkdir -p /var/log/pacemaker; mount --bind $1/var/log/pacemaker /var/log/pacemaker; cp $1/etc/pacemaker/authkey /etc/pacemaker/`
 

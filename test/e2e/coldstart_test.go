@@ -19,7 +19,7 @@ func TestColdStart_WaitsForAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, func() error { return checkAlone(c, "node1") })
-	// Once the cluster is idle, stopped resources are the scheduler's decision and not a delay.
+	// Wait until the cluster is idle, to be sure that the resources are staying stopped and are not just slow to start.
 	if err := c.AwaitIdle("node1", stepTimeout); err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func openIdleConnections(t *testing.T, c *failover.Cluster, node, address string
 }
 
 // Idle connections to every listener, from the addresses of members and from root, must not disturb the cluster or keep
-// anyone from connecting. node3 is both the qnetd server and a remote node.
+// other clients from connecting. node3 is both the qnetd server and a remote node.
 func TestDaemon_SurvivesIdleConnections(t *testing.T) {
 	slowTier(t)
 	if _, err := exec.LookPath("python3"); err != nil {

@@ -63,8 +63,8 @@ type pageRun struct {
 	root string
 	name string            // name of the sandbox that the page's own commands create
 	c    *failover.Cluster // nil if the page needs no nodes
-	host string            // directory of the programs for blocks whose place is "host"
-	home string            // home directory for blocks whose place is "clone"
+	host string            // directory of the programs for "on: host" blocks
+	home string            // home directory for "on: clone" blocks
 }
 
 func runPage(t *testing.T, root string, page *docs.Page) {
@@ -177,7 +177,7 @@ func (p *pageRun) command(t *testing.T, b *docs.Block) (*exec.Cmd, error) {
 	return p.c.Command(b.Place, "sh", "-ec", b.Text), nil
 }
 
-// cloneCommand returns the command for a block whose user has only the URL of the gpcs repository. It shares this
+// cloneCommand returns the command for an "on: clone" block, which starts from only the repository URL. It shares this
 // machine's Go caches.
 func (p *pageRun) cloneCommand(t *testing.T, b *docs.Block) (*exec.Cmd, error) {
 	if p.home == "" {

@@ -64,7 +64,7 @@ pcs status wait 30`)
 	}
 }
 
-// countUp increments a cluster property ten times by read, modify and patch, as scripts do.
+// countUp increments a cluster property ten times. Each time, it reads the CIB, edits it and applies a patch.
 const countUp = `cd $(mktemp -d)
 for n in 1 2 3 4 5 6 7 8 9 10; do
 	while :; do

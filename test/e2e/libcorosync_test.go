@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Debian's programs that link the Corosync libraries print the same output as the gpcs programs of the same names. They
+// Debian's programs that use the Corosync libraries print the same output as the gpcs programs of the same names. They
 // are notified when a node leaves.
 func TestLibcorosync_DebianToolsMatch(t *testing.T) {
 	slowTier(t)

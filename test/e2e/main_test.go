@@ -140,7 +140,7 @@ func showLogs(t *testing.T, c *failover.Cluster) {
 	}
 }
 
-// runOn runs a program on a node and returns its result, whatever the exit status.
+// runOn runs a program on a node and returns its result, regardless of the exit status.
 func runOn(t *testing.T, c *failover.Cluster, node string, argv ...string) failover.Result {
 	t.Helper()
 	r, err := c.Do(node, argv...)

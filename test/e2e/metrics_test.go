@@ -14,7 +14,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// parseMetrics returns the values of a Prometheus text, keyed by metric name and labels.
+// parseMetrics parses the Prometheus text format and returns the values, keyed by metric name and labels.
 func parseMetrics(text string) map[string]string {
 	found := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -54,8 +54,8 @@ func runExporter(t *testing.T, c *failover.Cluster, node string, port int, subsy
 	return found
 }
 
-// compareMetrics checks that every exporter sample in theirs has the same value in have. theirs must contain at least
-// atLeast samples.
+// compareMetrics checks that each of the exporter's samples (theirs) has the same value in the map have. atLeast is the
+// minimum number of exporter samples.
 func compareMetrics(t *testing.T, theirs, have map[string]string, atLeast int) {
 	t.Helper()
 	for _, name := range slices.Sorted(maps.Keys(theirs)) {

@@ -13,7 +13,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// killOnLog powers off the node victim the next time that gpcsd on the node witness logs text.
+// killOnLog powers off the victim node the next time that gpcsd on the witness node logs the given text.
 func killOnLog(t *testing.T, c *failover.Cluster, victim, witness, text string) (wait func()) {
 	t.Helper()
 	return onLog(t, c, witness, text, func() error {
@@ -22,7 +22,7 @@ func killOnLog(t *testing.T, c *failover.Cluster, victim, witness, text string) 
 	})
 }
 
-// onLog calls action in the background the next time that gpcsd on the node witness logs text.
+// onLog calls action in the background the next time that gpcsd on the witness node logs the given text.
 func onLog(t *testing.T, c *failover.Cluster, witness, text string, action func() error) (wait func()) {
 	t.Helper()
 	logged := func() int {

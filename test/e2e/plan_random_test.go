@@ -227,7 +227,7 @@ func predict(before placement, lost string, plan api.Plan) (placement, error) {
 	return after, nil
 }
 
-// comparePlacement returns an error if got differs from want, or has a resource that the plan says would stay stopped.
+// comparePlacement returns an error if got differs from want, or has a resource that the plan leaves stopped.
 func comparePlacement(got, want placement, plan api.Plan) error {
 	if !maps.Equal(got, want) {
 		return fmt.Errorf("the placement differs\ngot:    %s\nwant:   %s", got, want)

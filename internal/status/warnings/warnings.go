@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/engine/controller"
 )
 
-// Kind is the message type with which a node sends the list of all its current warnings.
+// Kind is the type of the message that lists all current warnings of a node.
 const Kind = "troubles"
 
 // recheckInterval is how often a node with warnings checks whether they still apply.
@@ -132,7 +132,7 @@ func (e *Exchange) collect(membershipWarnings []string) []string {
 }
 
 // LostChanges returns a warning if this node has saved configuration changes that were lost when its CIB was replaced
-// by that of other nodes.
+// by another node's CIB.
 func LostChanges(root paths.Root) []string {
 	if names, err := lostchanges.Names(root); err != nil || len(names) == 0 {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cluster"
 )
 
-// fixedCluster has the given members. Only State is implemented.
+// fixedCluster is a fake cluster with a fixed set of members. Only State is implemented.
 type fixedCluster struct {
 	Cluster
 	members []cluster.Member

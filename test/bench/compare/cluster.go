@@ -45,7 +45,7 @@ type stack interface {
 	join(c *cluster, node string) error
 	// checkSettled returns nil if all nodes have joined and the product has nothing left to do.
 	checkSettled(c *cluster) error
-	// drain makes the web site leave a node, and undrain allows it to run there again.
+	// drain moves the web site off a node, and undrain allows it to run there again.
 	drain(c *cluster, node string) error
 	undrain(c *cluster, node string) error
 }

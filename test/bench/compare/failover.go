@@ -33,7 +33,7 @@ func (b *benchmark) rowApplies(fencing, fault string) bool {
 	return (fault != plannedMove || fencing == unfenced) && (fault != partition || b.nodes > 2)
 }
 
-// unsupported returns why the stack cannot have this setup, or "" if it can.
+// unsupported returns the reason why the stack does not support this setup, or "" if it is supported.
 func (s setup) unsupported() string {
 	switch {
 	case s.stack == stackKeepalived && s.fencing != unfenced:
@@ -142,7 +142,7 @@ func (c *cluster) measureDowntime(fault, active string) (time.Duration, error) {
 	return downtime(requests, active)
 }
 
-// downtime returns the time from the last response of the node old to the first response of another node.
+// downtime returns the time from the last response of the old node to the first response of another node.
 func downtime(requests []failover.Request, old string) (time.Duration, error) {
 	var last, first time.Time
 	for _, r := range requests {
@@ -165,7 +165,7 @@ func downtime(requests []failover.Request, old string) (time.Duration, error) {
 	return first.Sub(last), nil
 }
 
-// restore returns a node to the cluster after a fault that was applied after the time since.
+// restore returns a node to the cluster after a fault. since is a time before the fault was injected.
 func (c *cluster) restore(fault, node string, since time.Time) error {
 	var err error
 	if fault == plannedMove {

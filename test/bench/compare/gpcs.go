@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cli/sandbox"
 )
 
-// gpcs operates the gpcs programs of this tree or of an earlier release.
+// gpcs implements stack for gpcs, built from this source tree or from an earlier release.
 type gpcs struct{ cibStack }
 
 func (g gpcs) create(c *cluster) error {

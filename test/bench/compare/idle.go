@@ -62,7 +62,7 @@ func (b *benchmark) measureIdle() {
 	b.sideBySide(jobs)
 }
 
-// measureIdleCluster records the memory of the node that uses the most, and the mean CPU use of the nodes.
+// measureIdleCluster records the highest memory use of any node, and the mean CPU use of the nodes.
 func (b *benchmark) measureIdleCluster(c *cluster) error {
 	time.Sleep(idleWindow / 2) // wait for startup activity to finish
 	for range b.rounds {

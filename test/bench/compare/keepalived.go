@@ -7,7 +7,7 @@ import (
 	"gpcs/test/failover"
 )
 
-// keepalived operates keepalived. It moves only the virtual IP, so nginx runs on all nodes.
+// keepalived implements stack for keepalived, which moves only the virtual IP, so nginx runs on all nodes.
 type keepalived struct{}
 
 const keepalivedConf = `global_defs {

@@ -38,7 +38,7 @@ const stackEnv = "GPCS_STACK_ROOT"
 type benchmark struct {
 	rounds, nodes int
 	serial        bool
-	release       string         // commit of the earlier release with which the idle cost is compared
+	release       string         // commit of the earlier release that is the baseline for the idle cost
 	selection     *regexp.Regexp // matches the names of the cells to measure
 	root, bin     string         // absolute paths of the nodes' root directory and of this tree's programs
 

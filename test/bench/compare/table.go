@@ -13,7 +13,7 @@ var labels = map[string]string{
 	unfenced: "none", fencingAgent: "`fence_ipmilan`", fencingBuiltin: "built-in IPMI",
 }
 
-// The formats of a median and a maximum.
+// Format strings for a table cell, which shows a median and a maximum.
 const (
 	seconds      = "%.2f s (%.2f)"
 	milliseconds = "%.0f ms (%.0f)"

@@ -15,7 +15,7 @@ const resourceCount = 200
 // commands lists the command lines whose latency is measured. N stands for the number of the round.
 var commands = []string{"pcs status", "pcs resource config", "pcs resource meta web_server round=N", "crm_mon -1", "cibadmin --query"}
 
-// measureWorkloads measures the cells that keep the processors busy. Only one cluster exists at a time.
+// measureWorkloads runs the CPU-intensive measurements. Only one cluster exists at a time.
 func (b *benchmark) measureWorkloads() {
 	for _, stack := range []string{stackGPCS, stackPacemaker} {
 		latency, starts := "commands/"+stack, "starts/"+stack
