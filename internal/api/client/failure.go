@@ -147,7 +147,7 @@ func diagnose(node, addr string, port int, timeout time.Duration, err error) *Fa
 		return set(LayerTimeout, interruptedReason)
 	}
 	f.sent = true
-	return set(LayerTLS, "the connection to %s was lost: %v", where, err)
+	return set(LayerTLS, "the connection to %s was broken: %v", where, err)
 }
 
 func isTimeout(err error) bool {
@@ -170,7 +170,7 @@ func diagnoseLocal(socket string, timeout time.Duration, err error) *Failure {
 		f.Layer, f.Reason = LayerTimeout, fmt.Sprintf("gpcsd on this node did not respond within %d s", int(timeout.Seconds()))
 	default:
 		f.sent = true
-		f.Reason = fmt.Sprintf("the connection to gpcsd on this node was lost: %v", err)
+		f.Reason = fmt.Sprintf("the connection to gpcsd on this node was broken: %v", err)
 	}
 	return f
 }
