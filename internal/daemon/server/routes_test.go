@@ -269,7 +269,7 @@ func (n *accessNode) do(c testCaller, method, path, body string) *httptest.Respo
 	return w.ResponseRecorder
 }
 
-// verdict classifies a response as accepted or refused. Each API reports a refusal differently.
+// verdict classifies a response as "admitted", "denied" or "unauthenticated". Each API reports a refusal differently.
 func verdict(w *httptest.ResponseRecorder) string {
 	refusals := []string{`"status":"permission_denied"`, `"status":"access_denied"`, `{"notauthorized": "true"}`, `"NOT_AUTHORIZED"`}
 	switch {

@@ -15,12 +15,12 @@ import (
 
 // Config configures a Controller. Only Token and SilenceTimeout can be changed later.
 type Config struct {
-	UUID        string        // random; identifies this controller's transitions
+	UUID        string        // random ID that identifies this controller's transitions
 	Version     string        // written as dc-version
 	FeatureSet  string        // written for each member whose feature set is unknown
 	ClusterName string        // written as cluster-name
-	Token       time.Duration // silence after which a node counts as lost
-	// SilenceTimeout is the minimum silence before a node is fenced without evidence that it is off.
+	Token       time.Duration // token timeout: time without heartbeats after which a node is lost
+	// SilenceTimeout is how long a node must be unresponsive before it is fenced without evidence that it is off.
 	SilenceTimeout time.Duration
 	// EarlierWatchdogs holds the watchdog timeouts that nodes announced before this node started.
 	EarlierWatchdogs fence.Watchdogs
@@ -71,7 +71,7 @@ type Controller struct {
 	// reliesOnWatchdogs is the result of usesWatchdogs when the current transition began.
 	reliesOnWatchdogs bool
 
-	// notBefore is the earliest time for the next membership update or decision. It implements the pauses after a
+	// notBefore is the earliest time for the next membership update or scheduler run. It implements the pauses after a
 	// failure, a refusal or a change of the DC.
 	notBefore time.Time
 	// handoverView is the number of the last view in which pauseForFormerDC paused. It limits the pause to once per view.
@@ -79,7 +79,7 @@ type Controller struct {
 	// restartDelay is true if transition-delay has to start over. abortTransition sets it, and advance clears it when
 	// it updates delayUntil.
 	restartDelay bool
-	// delayUntil is the end of the current transition-delay. No decision is made before that time.
+	// delayUntil is the end of the current transition-delay. The scheduler does not run before that time.
 	delayUntil time.Time
 	// legacyRemoteCleared is true once the CIB has none of the remote node entries that older releases wrote; see
 	// clearLegacyRemoteState. Every new view resets it.
@@ -97,7 +97,8 @@ type Controller struct {
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
 	migrations map[migration]bool
 
-	// deferredScores holds, by primitive, the latest change of a promotion score that has not caused a decision yet.
+	// deferredScores holds, by primitive, the latest change of a promotion score that has not triggered a scheduler run
+	// yet.
 	deferredScores map[string]Cause
 
 	// originalFeatureSet is the crm_feature_set that the CIB had before the DC of an older release lowered it, or "".
@@ -112,10 +113,11 @@ type Controller struct {
 	// lostNodes describes the nodes that were lost while this node was the DC, by node ID. An entry is removed when its
 	// node rejoins.
 	lostNodes map[string]lostNode
-	// reasons holds the causes recorded since the last decision.
+	// reasons holds the causes recorded since the last scheduler run.
 	reasons []reason
 	// longRunning counts the agents that have been in flight for at least longRunningAfter, by node name.
-	// hungConnections counts equally old actions on remote node connections, and is shared with c.load.
+	// hungConnections counts the actions on remote node connections that have been in flight that long. It is shared
+	// with c.load.
 	longRunning, hungConnections map[string]int
 	// exited counts the actions in flight whose agent has exited, by node name.
 	exited map[string]int
@@ -148,7 +150,7 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 	return c.advance(now)
 }
 
-// Tick handles the passage of time. It abandons the actions that have reached their deadline.
+// Tick handles a timer event. It abandons the actions that have reached their deadline.
 func (c *Controller) Tick(now time.Time) []Effect {
 	for _, key := range c.sentActions(func(f *sentAction) bool { return !now.Before(f.deadline) }) {
 		act := c.inFlight[key].act
@@ -201,7 +203,7 @@ func (c *Controller) Refused(now time.Time, key string) []Effect {
 	return c.advance(now)
 }
 
-// Idle reports whether the cluster has nothing left to do. It always returns false on a node that is not the DC.
+// Idle reports whether the cluster has no pending work. It always returns false on a node that is not the DC.
 func (c *Controller) Idle() bool {
 	return c.view.DC && c.doc != nil && c.tr == nil && len(c.inFlight) == 0 && !c.dirty && len(c.pending) == 0
 }
@@ -230,7 +232,7 @@ func (c *Controller) resetDCState() {
 	c.fencing.reset()
 }
 
-// advance performs every step that the current state allows, and returns the resulting effects.
+// advance runs the state machine until it has to wait for another event, and returns the resulting effects.
 func (c *Controller) advance(now time.Time) []Effect {
 	if !c.view.DC || c.doc == nil {
 		return c.flushEffects()

@@ -89,7 +89,7 @@ func (b *testBed) do(effects []Effect) {
 	}
 }
 
-// endPause advances the clock past the pause that a new DC makes in a view without Records.
+// endPause advances the clock past the delay that a new DC observes if View.Records is false.
 func (b *testBed) endPause() {
 	b.t.Helper()
 	b.now = b.now.Add(b.c.cfg.Token / 4)

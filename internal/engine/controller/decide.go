@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/engine/transition"
 )
 
-// decide runs the scheduler and begins a transition, if a decision is needed and nothing postpones it.
+// decide runs the scheduler and begins a transition, if a scheduler run is needed and no delay is in effect.
 func (c *Controller) decide(now time.Time) {
 	if !now.Before(c.recheckAt) {
 		c.dirty = true
@@ -52,9 +52,9 @@ func (c *Controller) decide(now time.Time) {
 	c.runTransitions(now)
 }
 
-// nextGraph returns the graph that the next transition executes. It is the scheduler's graph, adjusted by two stages
-// that need facts which only the DC has and the CIB lacks. Both stages only change which actions wait for fencing. They
-// neither add nor remove actions, so a preview shows the same actions.
+// nextGraph returns the graph that the next transition executes. It is the scheduler's graph, adjusted in two stages
+// that use DC state which is not in the CIB. Both stages only change which actions wait for fencing. They neither add
+// nor remove actions, so a preview shows the same actions.
 func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
 	doc := c.withQuorumLoss(now, c.doc)
 	if c.view.NoRemote {
@@ -77,7 +77,7 @@ func hasRealActions(g *graph.Graph) bool {
 	})
 }
 
-// holdUntil returns the earliest time for the next decision. Without fencing, the resources of
+// holdUntil returns the earliest time for the next scheduler run. Without fencing, the resources of
 // a lost node are not recovered before its lease and the guard time have ended.
 func (c *Controller) holdUntil(now time.Time) time.Time {
 	until := c.notBefore

@@ -1,5 +1,5 @@
 // Package controller implements the DC's logic as a pure state machine. It keeps the membership in the CIB consistent
-// with the view, runs the scheduler whenever the CIB calls for it, and executes the resulting transition. Its inputs
+// with the view, runs the scheduler whenever a CIB change requires it, and executes the resulting transition. Its inputs
 // are events: a view, a CIB, a tick, or the outcome of an earlier effect. Its outputs are effects: submit a change,
 // send an action to a node, or request a tick.
 //
@@ -8,7 +8,7 @@
 //
 // # A slow action delays only its dependents
 //
-// Any event that calls for a new decision aborts the current transition. The aborted transition starts nothing more,
+// Any event that requires a new scheduler run aborts the current transition. The aborted transition starts nothing more,
 // except for notifications that are still due. The scheduler runs at once, even if agents are still running, and sees
 // their operations as pending, as Pacemaker records them. An action that is in flight is never started a second time on
 // any node:
@@ -24,7 +24,7 @@
 //     resources are started without waiting.
 //
 // One kind of change does not abort the transition at once: a promotion score that an instance sets while it starts or
-// stops. The controller decides again when no instance of that clone is starting or stopping any more.
+// stops. The scheduler runs again when no instance of that clone is starting or stopping any more.
 //
 // A new DC finds the pending actions of its predecessor in the CIB and handles them in the same way.
 //

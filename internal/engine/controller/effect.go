@@ -21,10 +21,11 @@ type Submit struct {
 // sending fails, the caller must call Controller.Failed.
 type Execute struct {
 	Node uint32
-	View uint64 // the view in which the DC decided; a node in another view refuses the action
+	View uint64 // the view in which the DC scheduled the action; a node in another view refuses the action
 	Key  string // transition key
 	Act  *graph.Action
-	// Backlog is true if many more actions wait for the node. It may then delay the result; see Controller.Exited.
+	// Backlog is true if many more actions are queued for the node. The node may then delay the result; see
+	// Controller.Exited.
 	Backlog bool
 }
 
@@ -73,7 +74,7 @@ type FenceAnswer struct {
 // device has already been used.
 type Spare struct{ Seq int }
 
-// Lost tells the caller to inform a fencing in progress about the members that have left or rejoined. If a view also
+// Lost tells the caller to notify a running fencing plan of the members that have left or rejoined. If a view also
 // causes a Spare effect, Lost follows it.
 type Lost struct {
 	Seq   int

@@ -19,7 +19,7 @@ import (
 type fencing struct {
 	// seq identifies the operation in effects. It is the key in fenceCoordinator.fencings.
 	seq int
-	// step is the transition action that waits for the operation. It is the zero step if no transition does.
+	// step is the transition action that waits for the operation. It is zero if no transition is waiting.
 	step step
 	// orphan is true if the transition that requested the operation was aborted and no later one has adopted it. A
 	// failure is then still retried.
@@ -69,7 +69,7 @@ func (c *fenceCoordinator) fence(now time.Time, current step, a *graph.Action) {
 	conflict := false // an operation that the transition cannot adopt is in progress
 	if f := c.fencingOf(a.Node); f != nil && f.step.tr == nil {
 		if conflict = f.recordOnly || (f.request.Action == fence.On) != (op == fence.On); !conflict {
-			f.step, f.orphan = current, false // begun by an administrator or an earlier transition
+			f.step, f.orphan = current, false // adopt the operation that an administrator or an earlier transition began
 			return
 		}
 	}
@@ -122,7 +122,8 @@ func (c *fenceCoordinator) fencingOf(target string) *fencing {
 func (c *fenceCoordinator) spareReturned() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]
-		// Only a new request keeps the fencing going. A resent request may already have been executed by an earlier DC.
+		// Only a new administrator request prevents the cancellation. A resent request may already have been executed
+		// by an earlier DC.
 		requested := slices.ContainsFunc(f.waiters, func(a FenceRequest) bool { return !a.Repeated })
 		if n := c.view.node(f.targetID); !f.proven && !requested && f.request.Action != fence.On &&
 			(n.Online && n.membershipID() != f.membershipID || c.rejoinedAndLostAgain(f)) {
@@ -319,7 +320,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 }
 
 // scheduleRetry makes the scheduler request a failed fencing again after a delay. After fencing-max-attempts failures
-// it no longer triggers a decision. The next attempt then follows the next change or cluster-recheck-interval.
+// it no longer triggers a scheduler run. The next attempt then follows the next change or cluster-recheck-interval.
 func (c *fenceCoordinator) scheduleRetry(now time.Time, f *fencing) {
 	target := f.request.Target
 	n, maxAttempts := c.failures[target], c.options(now).maxAttempts

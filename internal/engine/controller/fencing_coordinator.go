@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/fence"
 )
 
-// decider is the part of the Controller that the fenceCoordinator may call.
+// decider is the subset of Controller methods that the fenceCoordinator may call.
 type decider interface {
 	// abortWithCause aborts the current transition and schedules again for the given reason.
 	abortWithCause(reason string)
@@ -58,7 +58,7 @@ func (c *fenceCoordinator) reset() {
 	c.queued = nil
 }
 
-// viewChanged adapts the fencing in progress to a new view in which this node is the DC.
+// viewChanged updates the fencing operations in progress after a view change in which this node is the DC.
 func (c *fenceCoordinator) viewChanged(now time.Time, before View) {
 	c.spareReturned()
 	c.cancelWithoutQuorum(now)
@@ -78,7 +78,7 @@ func (c *fenceCoordinator) submitted(seq int, err error) {
 	maps.DeleteFunc(c.proofSubmits, func(_ string, s int) bool { return s == seq })
 }
 
-// forgetFailures restarts the count of failed attempts.
+// forgetFailures resets the count of failed fencing attempts for all targets.
 func (c *fenceCoordinator) forgetFailures() { clear(c.failures) }
 
 // deadlines calls add with each time at which the coordinator needs a tick.
@@ -89,8 +89,8 @@ func (c *fenceCoordinator) deadlines(add func(time.Time)) {
 	}
 }
 
-// RequestFencing handles an administrator's request. A confirmation counts as proof at once, even while devices are
-// running.
+// RequestFencing handles an administrator's request. A manual confirmation is accepted as proof immediately, even while
+// fence agents are running.
 func (c *Controller) RequestFencing(now time.Time, req FenceRequest) []Effect {
 	if refusal := c.fencing.handleRequest(now, req); refusal != nil {
 		return refusal
@@ -98,7 +98,7 @@ func (c *Controller) RequestFencing(now time.Time, req FenceRequest) []Effect {
 	return c.advance(now)
 }
 
-// Proven reports that a Fence has succeeded.
+// Proven handles the success of the Fence effect with the given sequence number.
 func (c *Controller) Proven(now time.Time, seq int, p fence.Proven) []Effect {
 	c.fencing.planProven(now, seq, p)
 	return c.advance(now)

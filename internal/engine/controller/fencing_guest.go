@@ -12,7 +12,8 @@ import (
 // A guest node is not fenced by a device, but by restarting the resource that hosts it. The scheduler plans that
 // restart when the connection to the guest fails.
 
-// handleGuestRequest accepts a request to fence a guest node and returns nil, or returns the refusal.
+// handleGuestRequest handles a request to fence a guest node. It returns nil if the request is accepted, and the error
+// response otherwise.
 func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r fence.Remote) []Effect {
 	switch {
 	case req.Action == fence.On:

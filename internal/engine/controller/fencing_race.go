@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// tieDelay is how long, after an even split, the partition without the lowest node ID waits before it fences. All
-	// releases use this value.
+	// tieDelay is the fencing delay after an even split. It applies to the partition that does not have the lowest node
+	// ID. All releases use this value.
 	tieDelay = 2 * time.Second
-	// yieldDelay is how long the node with the lowest ID waits if it lets its peer fence first; see yields.
+	// yieldDelay is how long the node with the lowest ID waits if it lets its peer fence first; see the yields method.
 	yieldDelay = 3 * tieDelay
 )
 
 // tieDelayMS returns the delay that keeps two quorate halves of a cluster from fencing each other simultaneously. The
-// half with the lowest node ID goes first, unless it yields. There is no delay if a device has one configured. The
-// delay is added to priority-fencing-delay, because no resource with a priority may be active yet, or the halves may
-// disagree on where it runs.
+// half with the lowest node ID fences first, unless yields returns true. The result is 0 if a fence device has its own
+// delay. The delay is added to priority-fencing-delay, because no resource with a priority may be active yet, or the
+// halves may disagree on where it runs.
 //
 // The other half always waits for tieDelay, regardless of the state of its links and of its gpcs release. The two
 // delays therefore differ by a minimum of tieDelay, although neither half knows the state of the other's links.

@@ -37,14 +37,15 @@ type FenceRequest struct {
 // and the request may be resent. Nodes compare this text, so it must not change.
 const NotDC = "the DC changed meanwhile; try again"
 
-// outcomeUnknown is the response to a repeated request whose target has returned.
+// outcomeUnknown is the response to a resent request whose target has rejoined.
 const outcomeUnknown = "the DC was lost during the request. Run 'pcs stonith history' to check the outcome"
 
 func refuse(req FenceRequest, why string, args ...any) []Effect {
 	return []Effect{FenceAnswer{ID: req.ID, Error: fmt.Sprintf(why, args...)}}
 }
 
-// handleRequest accepts an administrator's request and returns nil, or returns the refusal.
+// handleRequest handles an administrator's fencing request. It returns nil if the request is accepted, and the error
+// response otherwise.
 func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effect {
 	if !c.view.DC || c.doc == nil {
 		return refuse(req, NotDC)
@@ -84,7 +85,8 @@ func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effe
 	return nil
 }
 
-// nodeNamed returns the cluster node with a name, or the zero Node. Like fence devices, it ignores the case of letters.
+// nodeNamed returns the cluster node with the given name, or the zero Node. The match is case-insensitive, as in fence
+// devices.
 func (c *fenceCoordinator) nodeNamed(name string) Node {
 	if n := c.view.named(name); n.ID != 0 {
 		return n

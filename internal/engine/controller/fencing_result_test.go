@@ -99,7 +99,7 @@ func TestProven_DiskProofDoesNotCoverRebootedNode(t *testing.T) {
 	}
 }
 
-// The target rejoins and is lost again in a view that the controller never sees. The SBD proof must not count.
+// The target rejoins and is lost again in a view that the controller never sees. The SBD proof must be rejected.
 func TestController_ReturnInUnseenViewVoidsProofByDisk(t *testing.T) {
 	for _, returned := range []bool{false, true} {
 		b, f := newFenceBed(t, fenceThenStart())
@@ -155,7 +155,7 @@ func TestFencing_CancelledOnQuorumLoss(t *testing.T) {
 	}
 }
 
-// A member may learn who the new DC is before that DC does.
+// A member may send its result to the new DC before that DC has installed the view.
 func TestFenced_AcceptsResultBeforeView(t *testing.T) {
 	b := newTestBed(t)
 	b.change(cib.ModifyStatus(cib.NewElement("node_state", "id", "2", "uname", "n2", "in_ccm", "true", "crmd", "online", "incarnation", "10-0")))

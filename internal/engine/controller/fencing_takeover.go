@@ -33,8 +33,8 @@ func setSwitchOn(id string, devices []string) cib.Op {
 	return cib.ModifyStatus(cib.NewElement("node_state", "id", id, cib.SwitchOnAttr, strings.Join(devices, ",")))
 }
 
-// takeOverFencing finishes the work of an earlier DC. It powers on the targets of incomplete reboots, and removes
-// pending fencing records that no operation belongs to.
+// takeOverFencing completes the fencing that an earlier DC left unfinished. It powers on the targets of incomplete
+// reboots, and removes pending fencing records that no operation belongs to.
 func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 	if c.doc.Find("status") == nil || len(c.pending) > 0 || now.Before(c.takeOverAt) {
 		return
@@ -113,7 +113,7 @@ type FencingResult struct {
 // new view before the new DC does.
 const maxEarlyResults = 16
 
-// handleResult records a result, or keeps it until this node is the DC.
+// handleResult records a fencing result, or queues it until this node is the DC.
 func (c *fenceCoordinator) handleResult(now time.Time, r FencingResult) {
 	if !c.view.DC || c.doc == nil {
 		c.earlyResults = append(c.earlyResults[max(0, len(c.earlyResults)+1-maxEarlyResults):], r)

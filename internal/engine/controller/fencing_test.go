@@ -406,8 +406,8 @@ func TestFencing_MembersAreFencedWithoutQuorum(t *testing.T) {
 	}
 }
 
-// Plans are informed about members that have left, or that restarted without missing a view. Both have lost their
-// orders.
+// Plans are informed about members that have left, or that restarted without missing a view. In both cases the member
+// has lost its fencing orders.
 func TestFencing_ReportsLostMembersToPlans(t *testing.T) {
 	for name, tc := range map[string]struct {
 		third   Node

@@ -34,9 +34,9 @@ func (c *fenceCoordinator) fenceNotBefore(n Node) time.Time {
 // watchdogWaitMS returns how long to wait after the loss of target until its watchdog has certainly reset it. It
 // returns 0 if the cluster cannot rely on the target's watchdog.
 //
-// A node resets itself one watchdog timeout after its loss, but not before the silence timeout
-// after it was last heard. If the second bound is later, the wait grows by the difference, so that
-// the margin between stonith-watchdog-timeout and the watchdog timeout is preserved.
+// A node resets itself one watchdog timeout after its loss, but not before the silence timeout has passed since its
+// last heartbeat. If the second bound is later, the wait grows by the difference, so that the margin between
+// stonith-watchdog-timeout and the watchdog timeout is preserved.
 func (c *fenceCoordinator) watchdogWaitMS(now time.Time, target string) int64 {
 	option := c.options(now).Get("fencing-watchdog-timeout")
 	wait := fence.WatchdogMS(c.doc, target, option)
@@ -83,8 +83,8 @@ func (c *fenceCoordinator) resumeShutdowns() {
 	}
 }
 
-// unseenUntil returns the time until which nodes that were never seen may join before they are fenced
-// (startup-fencing). It returns the zero time if there is no reason to wait.
+// unseenUntil returns the deadline by which unseen nodes must join to avoid being fenced (startup-fencing). It returns
+// the zero time if there is no reason to wait.
 func (c *Controller) unseenUntil(now time.Time) time.Time {
 	if o := c.options(now); !o.fencing || !o.Flag("startup-fencing") || c.firstViewAt.IsZero() {
 		return time.Time{}

@@ -15,7 +15,7 @@ type lease struct {
 	interval time.Duration // time between the last two renewals, or 0 if only one was seen
 }
 
-// expired reports whether the lease has ended. It has not ended as long as renewals arrive at the usual interval,
+// expired reports whether the lease has ended. The lease stays valid as long as renewals arrive at the usual interval,
 // regardless of the clock skew between the booth daemon's node and this one.
 func (l lease) expired(now time.Time) bool { return !now.Before(l.end()) }
 

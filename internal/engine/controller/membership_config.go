@@ -17,7 +17,7 @@ const configRetry = 10 * time.Second
 type configAttempt struct {
 	change string // identifies the attempt by view, configuration version and operations
 	at     time.Time
-	failed bool // the change was still needed afterwards
+	failed bool // the attempt had no effect: the change was still needed afterwards
 }
 
 // retryAt returns the time at which a failed attempt is repeated, or the zero time.
@@ -29,7 +29,8 @@ func (a configAttempt) retryAt() time.Time {
 }
 
 // configChanges returns the operations that add the DC's own options and the members to the configuration. If the
-// same operations were refused or had no effect a moment ago, it returns none, so that scheduling continues.
+// same operations were refused or had no effect within the last configRetry, it returns nil, so that scheduling
+// continues.
 func (c *Controller) configChanges(now time.Time) []cib.Op {
 	ops := bootstrapOptions(c.cfg, c.doc)
 	for _, n := range c.view.Nodes {

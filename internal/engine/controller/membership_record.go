@@ -9,8 +9,8 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// recordWait is how long after a view change the DC postpones all decisions for the operation record of a joining
-// node. The record normally arrives within one round trip.
+// recordWait is how long after a view change the DC postpones scheduling while it waits for the operation record of a
+// joining node. The record normally arrives within one round trip.
 const recordWait = 5 * time.Second
 
 // continuingMembers returns the members whose operation history stays in the CIB after a change of the DC. These
@@ -43,7 +43,7 @@ func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
 }
 
 // pauseForResults is used instead of awaitResults during a rolling upgrade, because older releases do not respond.
-// It postpones the first decision of a new DC by a quarter of the token timeout.
+// It postpones the first scheduler run of a new DC by a quarter of the token timeout.
 func (c *Controller) pauseForResults() {
 	at := c.viewInstalledAt.Add(c.cfg.Token / 4)
 	if !c.view.Records && at.After(c.notBefore) && len(continuingMembers(c.doc, c.view)) > 0 {
@@ -64,7 +64,7 @@ func (c *Controller) awaitsNode(id string) bool {
 	return ophistory.RecordAwaited(state) || ophistory.ResultsAwaited(state)
 }
 
-// recordDeadline returns the time until which decisions wait for operation records, or the zero time.
+// recordDeadline returns the time until which scheduling waits for operation records, or the zero time.
 func (c *Controller) recordDeadline() time.Time {
 	if !c.awaitsRecord() {
 		return time.Time{}
@@ -73,7 +73,7 @@ func (c *Controller) recordDeadline() time.Time {
 }
 
 // withholdUntilRecorded keeps the transition from activating resources while an operation record is overdue. It also
-// withholds the probes and the shutdown of the member concerned. Fencing and stops go ahead.
+// withholds the probes and the shutdown of the member concerned. Fencing and stop actions still run.
 func (c *Controller) withholdUntilRecorded(g *graph.Graph) {
 	if !c.awaitsRecord() {
 		return

@@ -47,7 +47,7 @@ func (c *Controller) trackMigrations() {
 	maps.DeleteFunc(c.migrations, func(m migration, _ bool) bool { return c.hasLeftSource(m) && c.staleTarget(m) == "" })
 }
 
-// hasLeftSource reports whether the source's history has no sign of the resource being active or migrating.
+// hasLeftSource reports whether the source node's history shows the resource as neither active nor migrating.
 func (c *Controller) hasLeftSource(m migration) bool {
 	state := cib.NodeState(c.doc, m.source)
 	if c.snapshot.node(m.source).history(m.rsc, 0) != nil {

@@ -63,8 +63,8 @@ func ShutdownEscalation(doc *cib.Document, now time.Time) time.Duration {
 // options returns the cluster properties of the current CIB.
 func (c *shared) options(now time.Time) clusterOptions { return options(c.doc, now.Unix()) }
 
-// skipsReleaseWait reports whether it is pointless to wait for a lost node to release its resources. With fencing,
-// recovery waits for the proof instead. With no-quorum-policy=ignore, the node keeps running them.
+// skipsReleaseWait reports whether recovery can skip waiting for a lost node to release its resources. With fencing,
+// recovery waits for the fencing result instead. With no-quorum-policy=ignore, the lost node never releases them.
 func (o clusterOptions) skipsReleaseWait() bool { return o.fencing || o.policy == "ignore" }
 
 // The values of fencing-reaction, which determine what a running node does when it learns that it was fenced.

@@ -44,7 +44,7 @@ type sentAction struct {
 }
 
 // actionDone removes an action from c.inFlight and passes the outcome to its transition. If that is not the current
-// transition, it requests a new decision, because related actions may have been withheld.
+// transition, it requests a new scheduler run, because related actions may have been withheld.
 func (c *Controller) actionDone(key string, ok bool) {
 	if f := c.inFlight[key]; f != nil {
 		delete(c.inFlight, key)
@@ -149,8 +149,8 @@ func (c *Controller) waitForInFlight(now time.Time, g *graph.Graph) {
 	}
 }
 
-// misjudgesPending reports whether the scheduler planned action b only because it does not wait for the pending
-// action a of the same primitive.
+// misjudgesPending reports whether action b is premature: the scheduler planned b only because it misinterprets the
+// pending action a of the same primitive.
 func misjudgesPending(a, b *graph.Action) bool {
 	switch a.Operation {
 	case "start":

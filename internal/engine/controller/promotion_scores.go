@@ -7,8 +7,8 @@ import (
 )
 
 // The agent of a promotable clone sets its promotion score while it starts, and removes it while it stops. As long as
-// some instances are starting or stopping, the scores are therefore incomplete. A decision based on them would promote
-// whichever instance is first, and move other resources to suit that choice, only to revert it all a moment later.
+// some instances are starting or stopping, the scores are therefore incomplete. A scheduler run at that point would
+// promote the first instance to start and move other resources accordingly. The next run would revert those actions.
 
 // deferScoreChange reports whether the only change in a node's state is the promotion score of an instance that is
 // starting or stopping there. If so, it saves the change for applyDeferredScores.
@@ -33,7 +33,7 @@ func (c *Controller) deferScoreChange(nodeID string, was, is *nodeSnapshot) bool
 	return true
 }
 
-// applyDeferredScores calls for a new decision if a primitive has deferred score changes and none of its instances is
+// applyDeferredScores requests a scheduler run if a primitive has deferred score changes and none of its instances is
 // starting or stopping any more. It must run before the transition continues, which may promote an instance.
 func (c *Controller) applyDeferredScores() {
 	for _, primitive := range slices.Sorted(maps.Keys(c.deferredScores)) {

@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// The DC and a node lose each other briefly, and the node is a member of the next view with the same membership ID.
+// The DC and a node are briefly disconnected, and the node is a member of the next view with the same membership ID.
 func TestController_RecoversFromMessagesLostBetweenViews(t *testing.T) {
 	for _, c := range []struct {
 		name                      string

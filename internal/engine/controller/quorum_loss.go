@@ -18,8 +18,8 @@ func (c *Controller) trackQuorumLoss(now time.Time, before View) {
 
 // withQuorumLoss returns the scheduler's input for no-quorum-policy=fence. The scheduler treats that policy as "stop"
 // unless the attribute no-quorum-panic says that the partition has lost a quorum that it had. The attribute is added
-// only after the silence timeout, so a short pause gets no node fenced. It is never stored, because it must not
-// outlive a reboot.
+// only after the silence timeout, so that a short pause does not cause fencing. The attribute is never stored, because
+// it must not outlive a reboot.
 func (c *Controller) withQuorumLoss(now time.Time, doc *cib.Document) *cib.Document {
 	if policy := c.options(now).policy; c.quorumLostAt.IsZero() || policy != "fence" && policy != "suicide" {
 		return doc

@@ -8,8 +8,9 @@ type refusal struct {
 	transition int
 }
 
-// backOffAfterRefusal delays the next decision if an earlier transition in the same view was refused too. A node
-// without its lease refuses every start at once, so the DC would otherwise run the scheduler in a busy loop.
+// backOffAfterRefusal delays the next scheduler run if a node also refused a command of an earlier transition in this
+// view. A node without its lease refuses every start at once, so the DC would otherwise run the scheduler in a busy
+// loop.
 func (c *Controller) backOffAfterRefusal(now time.Time) {
 	last := c.lastRefusal
 	c.lastRefusal = refusal{c.view.Number, c.transitionNum}

@@ -284,7 +284,7 @@ func TestRemote_FencingWithoutQuorum(t *testing.T) {
 	}
 }
 
-// A failed stop on a remote node gets that node fenced, as it would a cluster node.
+// A remote node is fenced after a failed stop, like a cluster node.
 func TestRemote_FailedStopFencesNode(t *testing.T) {
 	s := withRemoteNode(t)
 	s.fails["web_stop_0"] = true

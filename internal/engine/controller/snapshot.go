@@ -27,8 +27,8 @@ type nodeSnapshot struct {
 	element      *cib.Element   // the node_state element
 	membershipID string         // see Node.membershipID and remotenode.Incarnation
 	parts        []*cib.Element // children of the node_state, except for the operation history
-	printed      string         // the field parts, formatted as XML
-	state        string         // the field printed plus the result of stateAttributes
+	printed      string         // the elements in parts, formatted as XML
+	state        string         // printed combined with the result of stateAttributes
 	remote       bool
 	connected    bool           // set only for remote nodes
 	entries      []*cib.Element // the lrm_resource elements
@@ -256,7 +256,7 @@ func (s snapshot) results(instance string) *results {
 }
 
 // compare processes the differences between the previous snapshot and a new one, in a deterministic order. Results of
-// actions in flight confirm those actions. Any other change calls for a new decision.
+// actions in flight confirm those actions. Any other change triggers a new scheduler run.
 func (c *Controller) compare(doc *cib.Document, now snapshot) {
 	if now.config != c.snapshot.config {
 		c.fencing.forgetFailures() // a fence device may have been fixed
@@ -321,8 +321,8 @@ func (c *Controller) onlyRegistersRemoteNodes(doc *cib.Document, now snapshot) b
 	return len(added) > 0 && !slices.ContainsFunc(added, func(id string) bool { return !now.node(id).connected })
 }
 
-// probesNode reports whether the current transition probes any resource on a node. It does not if the node's resource
-// states were known when the transition was planned.
+// probesNode reports whether the current transition probes any resource on a node. There are no such probes if the
+// node's resource states were known when the transition was planned.
 func (c *Controller) probesNode(node string) bool {
 	return c.tr != nil && c.tr.Has(func(a *graph.Action) bool { return a.NodeID == node && a.Kind == graph.RscOp && isProbe(a) })
 }
@@ -360,7 +360,7 @@ func (c *Controller) abortWithCause(text string) {
 	c.abortTransition(text)
 }
 
-// abortTransition aborts the current transition, requests a new decision, and restarts transition-delay.
+// abortTransition aborts the current transition, requests a new scheduler run, and restarts transition-delay.
 func (c *Controller) abortTransition(reason string) {
 	c.dirty, c.restartDelay = true, true
 	if c.tr != nil {

@@ -100,8 +100,8 @@ func TestController_NodeLeftInMaintenanceKeepsItsResources(t *testing.T) {
 	}
 }
 
-// However a connection resource is deleted, its node's entries are removed from the CIB once nothing can be running
-// there.
+// Regardless of how a connection resource is deleted, the remote node's entries are removed from the CIB once no
+// resource can be running on that node.
 func TestController_ForgetsRemovedRemoteNodes(t *testing.T) {
 	deleteFar := cib.Op{Kind: cib.Delete, Path: "//resources/primitive[@id='far']"}
 	for name, c := range map[string]struct {

@@ -57,8 +57,8 @@ func (c *Controller) lostNodeOf(node string) lostNode {
 	return l
 }
 
-// startUnaffected removes the dependency on a node's fencing from the starts that the node cannot affect. It requires
-// that this partition has a majority, because a lost node with quorum could start those resources itself.
+// startUnaffected lets resources that cannot be running on a lost node start without waiting for that node's fencing.
+// It requires that this partition has a majority, because a lost node with quorum could start those resources itself.
 func (c *Controller) startUnaffected(now time.Time, g *graph.Graph) {
 	if !c.view.Quorate || !c.view.hasMajority() || c.options(now).policy == "ignore" {
 		return

@@ -88,7 +88,7 @@ func (v View) abortPriority(before View) int {
 	return transition.Infinity
 }
 
-// pauseForFormerDC delays the first decision in a view by a tenth of the token timeout if the former DC is still a
+// pauseForFormerDC delays the first scheduler run in a view by a tenth of the token timeout if the former DC is still a
 // member. Actions that the former DC has just begun on its own node may not be in the CIB yet.
 func (c *Controller) pauseForFormerDC(now time.Time) {
 	former := c.view.node(cib.DCNodeID(c.doc))

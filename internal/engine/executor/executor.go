@@ -80,7 +80,7 @@ func (e *Executor) now() lrm.Now {
 	return lrm.Now{Time: e.opts.Now(), Epoch: e.opts.Runner.Epoch(), NoLease: e.opts.MayActivate != nil && !e.opts.MayActivate()}
 }
 
-// Run blocks until ctx ends. It then stops the monitors, discards the queued operations, and waits up to Options.Drain
+// Run blocks until ctx is done. It then stops the monitors, discards the queued operations, and waits up to Options.Drain
 // for the running actions. It does not stop any resource.
 func (e *Executor) Run(ctx context.Context) error {
 	e.step((*lrm.Core).Tick) // adopts the operations that are in flight
@@ -133,7 +133,7 @@ func (e *Executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 func (e *Executor) run(r lrm.Run, abort chan struct{}) {
 	callID := r.CallID
 	if e.opts.Store == nil {
-		callID = 0 // no later daemon will ask for the exit status
+		callID = 0 // a restarted daemon will not need this exit status
 	}
 	out := e.opts.Runner.Run(e.ctx, runner.Request{Rsc: r.Op.Rsc, Action: r.Op.Operation, IntervalMS: r.Op.IntervalMS,
 		Timeout: time.Duration(r.Op.TimeoutMS) * time.Millisecond, Attrs: r.Op.Attrs, Epoch: r.Epoch, Abort: abort,
@@ -197,8 +197,8 @@ func (e *Executor) Recheck() { e.step((*lrm.Core).Recheck) }
 const stopAllTimeout = time.Minute
 
 // StopAll stops all resources that were last seen active on this node or whose start did not succeed, in reverse start
-// order. It skips the resources in keep, and returns those that failed to stop. It is for a node whose resources are
-// already running on other nodes, and must not be called while Run is running.
+// order. It skips the resources in keep, and returns those that failed to stop. It is intended for a node whose
+// resources are already running on other nodes. It must not be called while Run is running.
 func (e *Executor) StopAll(ctx context.Context, keep ...string) (failed []string) {
 	e.mu.Lock()
 	e.core.Close() // prevents adopting operations in flight; the runner waits for them before each stop

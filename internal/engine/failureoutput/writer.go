@@ -19,7 +19,7 @@ import (
 	"gpcs/internal/cluster/node"
 )
 
-// backlog is the number of failures whose output can wait to be stored. Further output is only logged.
+// backlog is the capacity of the queue of failures. If the queue is full, the output is only logged.
 const backlog = 256
 
 // Cluster is the part of cluster.Cluster that a Writer uses.
@@ -86,7 +86,7 @@ func (w *Writer) Run(ctx context.Context) error {
 	}
 }
 
-// collect stores what the agent printed, and then adds what it logged, which takes longer to obtain.
+// collect stores the agent's output. It then adds the agent's journal entries, which take longer to read.
 func (w *Writer) collect(ctx context.Context, r ophistory.Result) {
 	printed := r.Stdout + "\n" + r.Stderr
 	w.store(ctx, r, printed)

@@ -17,7 +17,7 @@ type Config struct {
 	ID   string // unique to this daemon start; used in order and request IDs
 }
 
-// Cluster is this node's current knowledge of the cluster.
+// Cluster is a snapshot of the cluster state as this node sees it.
 type Cluster struct {
 	DC   uint32 // node ID of the DC, or 0 while a new view is forming
 	View controller.View
@@ -30,8 +30,8 @@ type Core struct {
 	cluster Cluster
 	// lastID is the counter for order and request IDs. It only increases.
 	lastID int
-	// plans holds the plans in progress. Only the DC has any. A Fence effect of the controller adds one, and endPlan
-	// removes it.
+	// plans holds the plans in progress. It is empty except on the DC. A Fence effect of the controller adds one, and
+	// endPlan removes it.
 	plans []*plan
 	// orders holds the orders that this node has accepted. handleOrder adds one, and reply removes it.
 	orders []*order

@@ -1,4 +1,4 @@
-// Package fencer implements one node's part in fencing as a pure state machine.
+// Package fencer implements the per-node fencing logic as a pure state machine.
 //
 // On the DC, it executes the controller's fencing plans by sending orders to members. On every member, it executes the
 // DC's orders, forwards administrator requests to the DC, and schedules tests of the fence devices. If the DC is lost,

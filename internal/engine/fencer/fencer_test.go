@@ -349,7 +349,7 @@ func TestCore_WatchdogFencing(t *testing.T) {
 	c.wantLog("n2 reset")
 	c.lose(2)
 	c.pass(4 * time.Second)
-	c.wantLog() // the request to reset may have been lost, so the wait counts from the loss
+	c.wantLog() // the reset request may have been lost, so the wait starts when the node is lost
 	c.pass(time.Second)
 	c.wantLog("n1 proven: watchdog time over", "n1 ended: true ")
 

@@ -45,7 +45,7 @@ func (c *Core) handleOrder(now time.Time, from uint32, m orderMessage) {
 		c.reply(now, o, fence.Reply{Stale: true, Reason: "the order came from a node that is not the DC"})
 		return
 	}
-	if o.byWatchdog() && (o.Order.TimeoutMS <= 0 || o.Order.Action == fence.On) { // release cd97f134 can send such orders
+	if o.byWatchdog() && (o.Order.TimeoutMS <= 0 || o.Order.Action == fence.On) { // a DC built from commit cd97f134 can send such orders
 		c.reply(now, o, fence.Reply{Reason: "the node's watchdog cannot be relied on for this action"})
 		return
 	}
@@ -138,7 +138,7 @@ func (c *Core) reply(now time.Time, o *order, r fence.Reply) {
 // result.
 const proofRetention = time.Minute
 
-// proof is a successful fencing that a device on this node has performed.
+// proof records a successful fencing operation that this node has executed.
 type proof struct {
 	controller.FencingResult
 	// sentTo is the term of the last DC that was sent the result. It is cleared if sending fails.

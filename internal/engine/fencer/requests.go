@@ -17,7 +17,7 @@ type request struct {
 	retryAt time.Time
 }
 
-// notDCRetryDelay is how long a new DC is given to learn of its role before a request is resent.
+// notDCRetryDelay is the delay before a request is resent to a node that does not know yet that it is the DC.
 const notDCRetryDelay = 50 * time.Millisecond
 
 // Request sends an administrator's request to the DC, and resends it whenever the DC changes. It returns the ID that

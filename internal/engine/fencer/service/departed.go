@@ -30,7 +30,7 @@ type departedFile struct {
 func departedPath(root paths.Root) string { return filepath.Join(root.RunDir(), "departed.xml") }
 
 // update writes the file if the entries have changed. If that fails, it removes the file:
-// a missing entry gets a node fenced needlessly, but a stale one can prevent necessary fencing.
+// a missing entry causes unnecessary fencing, but a stale one can prevent necessary fencing.
 func (f *departedFile) update(states []*cib.Element) {
 	if f.text != nil && slices.Equal(states, f.states) {
 		return

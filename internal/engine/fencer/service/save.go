@@ -73,7 +73,7 @@ func (f *watchdogFile) get() fence.Watchdogs {
 	return f.timeouts
 }
 
-// update merges the announcements in doc and reports whether anything changed.
+// update merges the watchdog timeouts that nodes have announced in doc, and reports whether anything changed.
 func (f *watchdogFile) update(doc *cib.Document, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
