@@ -58,7 +58,7 @@ func LoadCertificate(root paths.Root, hostname string, now time.Time) (tls.Certi
 	}
 	pair, err := tls.X509KeyPair(charset.Text(certPEM), charset.Text(keyPEM))
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("%s and %s are not a valid certificate and key pair (%w). Install a matching pair, "+
+		return tls.Certificate{}, fmt.Errorf("certificate %s and key %s cannot be used together (%w). Install a matching pair, "+
 			"or remove both so that a new pair is generated (then run 'pcs host auth' for this node again)", crt, key, err)
 	}
 	return pair, nil
