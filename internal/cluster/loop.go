@@ -185,7 +185,7 @@ func (c *Cluster) snapshot() State {
 	}
 	for _, id := range c.configMismatches() {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("Node %s uses another corosync.conf than this node. Resources keep running, but a node cannot join "+
-			"unless every copy lists it. Run 'pcs cluster sync' on a node that has the correct file", c.name(id)))
+			"unless it is listed in corosync.conf on every node. Run 'pcs cluster sync' on a node that has the correct file", c.name(id)))
 	}
 	slices.Sort(s.Warnings)
 	return s
@@ -204,10 +204,10 @@ func (c *Cluster) configMismatches() []uint32 {
 func incompatibilityWarning(own membership.Features, r membership.IncompatiblePeer, name string) string {
 	if r.Features.Level < own.Oldest {
 		return fmt.Sprintf("Node %s cannot join the cluster: its gpcs is too old (feature level %d, this node needs at least %d). "+
-			"Nothing else is affected. Upgrade gpcs on %s and start cluster services there again", name, r.Features.Level, own.Oldest, name)
+			"The other nodes are not affected. Upgrade gpcs on %s and restart cluster services there", name, r.Features.Level, own.Oldest, name)
 	}
-	return fmt.Sprintf("Node %s does not let this node join the cluster: gpcs here is too old (feature level %d, %s needs at least %d). "+
-		"Upgrade gpcs on this node and start cluster services here again", name, own.Level, name, r.Features.Oldest)
+	return fmt.Sprintf("Node %s refused this node's request to join the cluster: gpcs here is too old (feature level %d, %s needs at least %d). "+
+		"Upgrade gpcs on this node and restart cluster services", name, own.Level, name, r.Features.Oldest)
 }
 
 // setWarning sets the text of the administrator warning that key identifies. An empty text clears it. The caller must

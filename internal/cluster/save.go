@@ -161,7 +161,7 @@ func (s *saver) report() {
 		if s.c.setWarning(diskWarning, text); s.c.diskFailing() {
 			s.c.opt.Log.Error("failed to store the CIB", "err", err)
 		} else {
-			s.c.opt.Log.Info("the CIB can be stored again")
+			s.c.opt.Log.Info("CIB writes to disk are succeeding again")
 		}
 		s.c.publish()
 	})
@@ -218,10 +218,10 @@ func (s *saver) saveLost(ctx context.Context) error {
 		name, err = lostchanges.Save(s.c.opt.Root, time.Now(), l)
 		return err
 	}); err != nil {
-		return fmt.Errorf("save the replaced CIB, which has lost changes: %w", err)
+		return fmt.Errorf("save lost changes of the replaced CIB: %w", err)
 	}
 	s.lost = s.lost[1:]
-	s.c.opt.Log.Warn("CIB replaced by one that lacks some of its changes; see 'pcs cluster lost-changes'",
+	s.c.opt.Log.Warn("the local CIB was replaced and some of its changes were lost; see 'pcs cluster lost-changes'",
 		"version", l.Version.String(), "winner", l.Winner.String(), "requests", l.Changes.Requests(), "saved", name)
 	s.c.notify(CIBReplaced{Name: name, Version: l.Version, Changes: l.Changes})
 	s.c.inbox.Put(s.c.publish)

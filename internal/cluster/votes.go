@@ -16,7 +16,7 @@ import (
 func (c *Cluster) ExpectVotes(ctx context.Context, votes int) error {
 	s := c.state.get()
 	if s.View == nil {
-		return errors.New("this node is not in a view yet")
+		return errors.New("this node has not joined the cluster membership yet")
 	}
 	if needed := votes/2 + 1; votes < 1 || needed > s.Quorum.Total {
 		return fmt.Errorf("with %d expected votes, quorum requires %d votes, but the current members have %d", votes, needed, s.Quorum.Total)

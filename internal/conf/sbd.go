@@ -210,7 +210,7 @@ func WithoutEffect(settings []Attr) []string {
 			case !clean && !strings.EqualFold(a.Value, "always"):
 				instead = "the value must be always or clean"
 			case clean && !disks:
-				instead = "without SBD devices, a node cannot tell that it was fenced"
+				instead = "without SBD devices, a node cannot detect that it was fenced"
 			}
 		case "SBD_OPTS":
 			if a.Value != "" && !strings.HasPrefix(a.Value, "-n ") && !strings.HasPrefix(a.Value, "-s ") {
@@ -237,7 +237,7 @@ func WithoutEffect(settings []Attr) []string {
 		case "SBD_DEVICE", "SBD_WATCHDOG_DEV", "SBD_WATCHDOG_TIMEOUT":
 		default:
 			if strings.HasPrefix(a.Name, "SBD_") {
-				instead = "SBD has no such setting"
+				instead = "it is not a known SBD setting"
 			}
 		}
 		if instead != "" && a.Value != "" {

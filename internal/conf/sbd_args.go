@@ -49,10 +49,10 @@ var sbdOptionSettings = map[string]string{"r": "SBD_TIMEOUT_ACTION", "w": "SBD_W
 
 // sbdIgnoredOptions explains, for each option in SBD_OPTS that has no effect, what gpcs does instead.
 var sbdIgnoredOptions = map[string]string{
-	"D": "sbd ignores it too",
+	"D": "the sbd daemon also ignores this option",
 	"C": "the watchdog is stopped before a crash dump", "F": "a lost device is retried every second",
 	"I": "the device I/O timeout is always 3 s", "R": "gpcsd-watchdog always requests real-time priority",
-	"T": "gpcs reads and uses the watchdog's actual timeout", "Z": "fencing messages are always executed as sent",
+	"T": "gpcs reads and uses the watchdog's actual timeout", "Z": "the requested fencing action is always executed unchanged",
 	"c": "a node in a quorate partition is not reset when it loses its devices",
 	"p": "gpcsd replaces the sbd daemon", "t": "a lost device is retried every second",
 	"v": "the gpcsd log level applies", "z": "a node keeps running while it can access its devices or is in a quorate partition",

@@ -41,7 +41,7 @@ func (d *Daemon) killNode(ctx context.Context, nodeID uint32, reason string) err
 			return i.cluster.SendJSON(ctx, nodeID, kindKill, k)
 		}
 	}
-	return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("no member has the id %d", nodeID)}
+	return &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("no cluster member has node ID %d", nodeID)}
 }
 
 // handleKill handles a kindKill message from another node. The kill stops i, so it runs in a goroutine of the daemon.

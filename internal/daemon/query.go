@@ -16,7 +16,7 @@ func (i *instance) sendQuery(ctx context.Context, q controller.Query) {
 func (i *instance) respondToQuery(dc uint32, payload []byte) {
 	var keys []string
 	if err := json.Unmarshal(payload, &keys); err != nil {
-		i.log.Error("invalid query about actions in flight", "node", dc, "err", err)
+		i.log.Error("received an invalid query for in-flight actions from the DC", "node", dc, "err", err)
 		return
 	}
 	i.mu.Lock()

@@ -78,7 +78,7 @@ func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error
 	}
 	err = d.withCommandLock(func() error {
 		if d.current() != i || !i.evacuator.Evacuated() || !i.mayLeave() {
-			return errors.New("it cannot leave the cluster cleanly")
+			return errors.New("the node cannot leave the cluster cleanly")
 		}
 		left = true
 		return d.leave()

@@ -66,7 +66,7 @@ func (i *instance) reportExited(ctx context.Context, keys []string) {
 func (i *instance) handleExited(from uint32, payload []byte) {
 	var keys []string
 	if err := json.Unmarshal(payload, &keys); err != nil {
-		i.log.Error("invalid message about exited agents", "node", from, "err", err)
+		i.log.Error("received an invalid agent exit notification", "node", from, "err", err)
 		return
 	}
 	i.postExited(keys)

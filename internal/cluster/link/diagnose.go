@@ -121,11 +121,11 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	var known *problem
 	switch works := path.works(now, m.opt.Token); {
 	case works && p.streamlessSince != 0 && now-p.streamlessSince >= m.reportAfter():
-		return problem{ReasonTCPPort, "heartbeats get through, but connections to " + pcsdPort + " do not, and QUIC cannot replace them. " +
+		return problem{ReasonTCPPort, "heartbeats arrive, but connections to " + pcsdPort + " fail, and the QUIC fallback is not usable. " +
 			"Check the firewalls and the MTU, and that both nodes run the same version of gpcs"}
 	case works && path.losesLargeFrames():
 		return problem{ReasonLargeFrames, fmt.Sprintf("packets of %d bytes are lost, but small ones get through. "+
-			"Streams avoid the link or use small packets. Check the MTU of the interfaces, switches and tunnels", path.probeMTU())}
+			"Cluster traffic uses another link or smaller packets. Check the MTU of the interfaces, switches and tunnels", path.probeMTU())}
 	case works:
 		return problem{}
 	case m.hasKeyMismatchLocked(p, now):
@@ -135,8 +135,8 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	case errors.As(path.addressProblem, &known):
 		return *known
 	case path.isOneWay(now, m.reportAfter()):
-		return problem{ReasonUDPPort, fmt.Sprintf("its heartbeats arrive, but it does not receive this node's heartbeats on UDP port %d. "+
-			"Check its firewall, and how it resolves the node names", port)}
+		return problem{ReasonUDPPort, fmt.Sprintf("the node's heartbeats arrive here, but it does not receive this node's heartbeats on UDP port %d. "+
+			"Check the firewall and the name resolution on that node", port)}
 	case now-max(path.heard, m.runningSince) < m.reportAfter():
 		return problem{}
 	}
@@ -148,7 +148,7 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	}
 	switch reason {
 	case ReasonUDPPort:
-		return problem{reason, fmt.Sprintf("its cluster services run, but no heartbeat arrives on UDP port %d. "+
+		return problem{reason, fmt.Sprintf("cluster services are running on the node, but no heartbeat arrives on UDP port %d. "+
 			"Check the network and the firewalls of both nodes", port)}
 	case ReasonNotRunning:
 		return problem{reason, "the host responds, but its cluster services do not. Run 'pcs status' on that node"}
@@ -165,7 +165,7 @@ func (m *Mesh) OwnProblems() []string {
 	var out []string
 	for link, err := range m.bindProblems {
 		if err != nil {
-			out = append(out, fmt.Sprintf("This node cannot use link %d and keeps trying: %v", link, err))
+			out = append(out, fmt.Sprintf("This node cannot use link %d and will keep retrying: %v", link, err))
 		}
 	}
 	return out

@@ -283,7 +283,7 @@ func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr
 	case firstErr != nil || sockets == nil:
 		return cmp.Or(first, found[0]), 0, firstErr
 	}
-	return found[0], 0, &problem{ReasonName, fmt.Sprintf("its address %s and this node's address %s are of different IP versions. "+
+	return found[0], 0, &problem{ReasonName, fmt.Sprintf("the node's address %s and this node's address %s use different IP versions. "+
 		"Check the names and ip_version in corosync.conf", found[0], sockets[0].own)}
 }
 

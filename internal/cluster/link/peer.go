@@ -90,7 +90,7 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 			pause = shortest
 			continue
 		}
-		m.opt.Log.Debug("cannot establish stream with node yet", "node", p.Name, "err", err)
+		m.opt.Log.Debug("cannot connect to node yet", "node", p.Name, "err", err)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -137,7 +137,7 @@ func (m *Mesh) probeHost(ctx context.Context, p *peer) error {
 		return err
 	}
 	_ = conn.Close()
-	return errors.New("the host responds, but its cluster services do not yet")
+	return errors.New("the host responds, but its cluster services are not responding yet")
 }
 
 // installStream installs an authenticated connection as the peer's current stream, and retransmits the unconfirmed
@@ -275,7 +275,7 @@ func (m *Mesh) SendApp(to uint32, kind string, payload []byte) error {
 		return fmt.Errorf("node %s cannot be reached", p.Name)
 	}
 	if len(p.app.waiting) >= maxUnconfirmed {
-		return fmt.Errorf("node %s has not confirmed the last %d messages", p.Name, maxUnconfirmed)
+		return fmt.Errorf("node %s has not acknowledged the last %d messages", p.Name, maxUnconfirmed)
 	}
 	p.app.lastSent++
 	frame := binary.BigEndian.AppendUint64([]byte{frameApp}, p.app.lastSent)

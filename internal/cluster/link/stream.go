@@ -42,7 +42,7 @@ type greeting struct {
 	Proof   []byte          `json:"proof"`
 }
 
-var errNoEndpoints = errors.New("the link has no usable pair of addresses")
+var errNoEndpoints = errors.New("the link's local or remote address is unknown")
 
 var errProof = errors.New("the other end does not have this cluster's key")
 
@@ -103,7 +103,7 @@ func (m *Mesh) awaitStartSlot(ctx context.Context) (release func()) {
 // authenticateOutgoing exchanges greetings on a connection that this node has dialled, and returns the peer's greeting.
 func (m *Mesh) authenticateOutgoing(conn secureConn, p *peer, purpose string) (greeting, error) {
 	if got := conn.ConnectionState().NegotiatedProtocol; got != ALPN {
-		return greeting{}, fmt.Errorf("the other end does not support the protocol %s", ALPN)
+		return greeting{}, fmt.Errorf("the peer does not support protocol %s", ALPN)
 	}
 	_ = conn.SetDeadline(time.Now().Add(helloTimeout))
 	if err := m.sendGreeting(conn, p.ID, purpose, "dialler"); err != nil {

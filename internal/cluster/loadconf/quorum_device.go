@@ -122,7 +122,7 @@ func readDevice(d *conf.Device, name string) (*cluster.Device, []string, error) 
 	case d.ModelOpts["host"] == "":
 		return nil, nil, fmt.Errorf("no host is configured; run %s", recreate)
 	case name == "":
-		return nil, nil, errors.New("the cluster has no name, which the qnetd server needs to identify it; set totem.cluster_name in corosync.conf")
+		return nil, nil, errors.New("the qnetd server requires a cluster name, but none is configured; set totem.cluster_name in corosync.conf")
 	}
 	out := &cluster.Device{}
 	out.Algorithm = algorithm

@@ -30,7 +30,7 @@ func (c *Core) updateWarning(now time.Duration) {
 	switch {
 	case p.cause == "":
 	case c.published.Votes:
-		p.impact = "this node keeps the vote for now"
+		p.impact = "this node temporarily keeps the quorum device's vote"
 	case c.quorateWithoutDevice():
 		p.impact = "the cluster has quorum without the quorum device"
 	default:
@@ -58,7 +58,7 @@ func (c *Core) currentProblem(now time.Duration) problem {
 		return problem{cause: "the vote was granted to other nodes", remedy: "To see which nodes are unreachable, run: pcs status"}
 	case now >= max(c.ringChangedAt, c.connectedAt)+c.cfg.Sync:
 		return problem{cause: "the server has not decided which partition gets the vote",
-			remedy: "It waits until all connected nodes report the same membership and corosync.conf. On the qnetd host, run: pcs qdevice status net --full"}
+			remedy: "The server waits until all connected nodes report the same membership and corosync.conf. On the qnetd host, run: pcs qdevice status net --full"}
 	}
 	return problem{}
 }

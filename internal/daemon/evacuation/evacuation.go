@@ -179,7 +179,7 @@ func (e *Evacuator) run(ctx context.Context) error {
 			if overlooked = e.opts.Active(); len(overlooked) == 0 {
 				return nil
 			}
-			e.opts.Log.Warn("the DC released this node, but its operation record shows active resources", "resources", overlooked)
+			e.opts.Log.Warn("the DC approved the shutdown, but this node's operation record shows active resources", "resources", overlooked)
 			if resubmitted {
 				cancel()
 				break
@@ -236,7 +236,7 @@ func (e *Evacuator) DescribeRemaining() string {
 const maxListedResources = 5
 
 // ErrInterrupted is the result of an evacuation during which cluster services stopped.
-var ErrInterrupted = errors.New("cluster services ended before the resources were stopped. Resources may still be active on this node")
+var ErrInterrupted = errors.New("cluster services exited before the resources were stopped. Resources may still be active on this node")
 
 // interrupted returns the reason why an evacuation ended early. It never returns nil.
 func (e *Evacuator) interrupted(ctx context.Context) error {

@@ -13,7 +13,7 @@ const maxIterations = 2_000_000
 
 var (
 	errIterations = fmt.Errorf("key derivation has more than %d iterations", maxIterations)
-	errNoKeyBag   = errors.New("no private key found outside the encrypted certificates")
+	errNoKeyBag   = errors.New("no private key found in the unencrypted parts of the PKCS#12 file")
 )
 
 // limitKeyDerivation checks the iteration counts in a DER-encoded AuthenticatedSafe (RFC 7292, section 4.1), because

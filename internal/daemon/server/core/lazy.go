@@ -37,7 +37,7 @@ func (v *Lazy[T]) Get(log *slog.Logger, now func() time.Time, interval time.Dura
 				// net/http recovers only the goroutine of the request. Without this recover, a panic here would crash
 				// gpcsd at every scrape.
 				if r := recover(); r != nil {
-					log.Error("refresh of metrics panicked", "err", r, "stack", string(debug.Stack()))
+					log.Error("panic while refreshing metrics", "err", r, "stack", string(debug.Stack()))
 				}
 				v.mu.Lock()
 				defer v.mu.Unlock()

@@ -21,7 +21,7 @@ func (b *Backend) ChangePermissions(ctx context.Context, user auth.User, record 
 	if !user.Super() { // this node may have missed the change that revoked the user's permission
 		if err := b.Syncer.RequireCurrentSettings(ctx); err != nil {
 			return fmt.Errorf("cannot verify that this node has the current permissions: %w. "+
-				"Try again when all nodes are reachable and agree, or save the permissions as hacluster", err), nil
+				"Try again when all nodes are reachable and have the same permissions, or save the permissions as hacluster", err), nil
 		}
 	}
 	err, sendErr = b.Syncer.PublishSettings(context.WithoutCancel(ctx), func() error {

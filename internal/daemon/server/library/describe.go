@@ -38,7 +38,7 @@ func describeOption(o option.Property) api.AgentParameter {
 }
 
 // errDescribing makes a planFunc return as soon as it has read its parameters.
-var errDescribing = errors.New("the command is only being described")
+var errDescribing = errors.New("command not run: only its parameter description was requested")
 
 // describe runs the command's decoder without values and records how it reads each parameter. The types in the
 // descriptor are therefore the ones that the command accepts.

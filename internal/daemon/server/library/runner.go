@@ -119,7 +119,7 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 	}
 	if c.PlanContactsHosts && !caller.Allowed(c.Need) {
 		return nil, &api.Error{Code: api.CodeDenied,
-			Message: fmt.Sprintf("the plan of '%s' contacts the new host, so it requires the '%s' permission", c.Name, c.Need)}
+			Message: fmt.Sprintf("planning '%s' contacts the new host, so it requires the '%s' permission", c.Name, c.Need)}
 	}
 	mayRunAgents := func() bool { return caller.Allowed(c.Need) && !caller.Restricted(ctx) }
 	_, request, err := decode(c, withCurrentCloneIDs(ctx, caller, c, call), mayRunAgents)
