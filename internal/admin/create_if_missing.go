@@ -122,7 +122,7 @@ func (w tokenSet) sameAttributes(e, wanted *cib.Element) bool {
 	return true
 }
 
-// missing returns the children of wanted that no child of e covers.
+// missing returns the children of wanted that have no matching child in e, as determined by covers.
 func (w tokenSet) missing(e, wanted *cib.Element) (parts []*cib.Element) {
 	children, next := e.ChildElements(), 0
 	for _, c := range wanted.ChildElements() {

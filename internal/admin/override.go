@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib/override"
 )
 
-// OverrideTargets returns the overrides of one kind for nodes or resources.
+// OverrideTargets returns an OverrideTarget of the given kind for each node or resource name.
 func OverrideTargets(kind string, names []string) []cib.OverrideTarget {
 	var targets []cib.OverrideTarget
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
@@ -31,7 +31,7 @@ func UnmanagedIDs(doc *cib.Document, ids []string) []string {
 	return all
 }
 
-// CancelExpiries requests that the overrides no longer expire. If ACLs hide the status section, the existing expiries
+// CancelExpiries requests that the overrides become permanent. If ACLs hide the status section, the existing expiries
 // are not visible, so the request covers all targets.
 func CancelExpiries(doc *cib.Document, targets []cib.OverrideTarget) report.List {
 	var out report.List
@@ -74,14 +74,14 @@ func SetExpiries(doc *cib.Document, targets []cib.OverrideTarget, duration time.
 	return out
 }
 
-// drainedForReboot reports whether a node is in a standby that a rolling reboot will remove.
+// drainedForReboot reports whether a node was put in standby by a rolling reboot, which will also end the standby.
 func drainedForReboot(doc *cib.Document, node string) bool {
 	job := doc.RebootJob()
 	return job.Unfinished() && StandbyValue(doc, node) == cib.RebootStandby &&
 		slices.ContainsFunc(job.Nodes, func(n cib.RebootNode) bool { return n.Name == node && n.OwnStandby })
 }
 
-// CheckTimedBan refuses a ban with an expiry if the end of the ban would not restore the earlier constraints.
+// CheckTimedBan rejects a temporary ban if the previous constraints could not be restored when it expires.
 func CheckTimedBan(doc *cib.Document, s MoveConstraint) report.List {
 	if !s.Until.IsZero() {
 		return stopf("Only one of '--for', 'lifetime' can be used")

@@ -159,7 +159,7 @@ func checkProperties(wanted edit.Pairs, o PropertyOptions) report.List {
 	return append(out, fencingNotes(wanted)...)
 }
 
-// fencingNotes warns about the consequences if wanted disables fencing.
+// fencingNotes returns a warning if the requested property values disable fencing.
 func fencingNotes(wanted edit.Pairs) report.List {
 	var out report.List
 	for _, name := range []string{"stonith-enabled", "fencing-enabled"} {

@@ -27,7 +27,7 @@ func (c attrCheck) kind() string {
 	return "resource"
 }
 
-// created checks the attributes of a new resource.
+// created validates the instance attributes of a new resource.
 func (c attrCheck) created(attrs edit.Pairs) report.List {
 	if c.agent.Void {
 		return nil

@@ -73,7 +73,7 @@ func (r Resources) WithoutStonith() (Resources, report.List) {
 	return kept, out
 }
 
-// partition splits ids into the unmarked and the marked ones.
+// partition splits ids into those that are not set in marked and those that are.
 func partition(ids []string, marked map[string]bool) (plain, hit []string) {
 	for _, id := range ids {
 		if marked[id] {

@@ -24,7 +24,7 @@ const (
 	maxDepth = 100
 )
 
-// The keys of a reference to a secret.
+// YAML keys of the secret references {env: NAME} and {file: PATH}.
 const (
 	keyEnv  = "env"
 	keyFile = "file"
@@ -56,7 +56,7 @@ type File struct {
 	lines  map[*cib.Element]int
 	// unset maps each attribute that refers to an unset environment variable to the name of the variable.
 	unset map[attribute]string
-	// secrets holds the values that references resolved to.
+	// secrets holds the resolved values of the file's secret references.
 	secrets []secret
 }
 
@@ -208,7 +208,7 @@ func (p *parser) newElement(tag string, at *yaml.Node, pairs ...string) *cib.Ele
 	return e
 }
 
-// element converts a mapping to an element. name is the key of the mapping in a formNamed field, and otherwise empty.
+// element converts a mapping to an element. name is the mapping's key in a formNamed field, or "" in other fields.
 func (p *parser) element(tag string, n *yaml.Node, name string) *cib.Element {
 	e := p.newElement(tag, n)
 	if name != "" {
@@ -246,7 +246,7 @@ func (p *parser) element(tag string, n *yaml.Node, name string) *cib.Element {
 	return e
 }
 
-// hasType reports whether the mapping of an element may have the key "type" that names its tag.
+// hasType reports whether the YAML mapping for an element may specify the element's tag with a "type" key.
 func hasType(tag string) bool {
 	return slices.ContainsFunc(vocabulary["configuration"], func(f field) bool { return len(f.tags) > 1 && slices.Contains(f.tags, tag) })
 }
@@ -301,7 +301,7 @@ func (p *parser) field(parent *cib.Element, f field, en entry) {
 	}
 }
 
-// tagOf returns the tag that the key "type" of a named mapping selects.
+// tagOf returns the XML tag for an entry of field f, as selected by the entry's "type" key.
 func (p *parser) tagOf(f field, named entry) string {
 	if !hasType(f.tags[0]) {
 		return f.tags[0]

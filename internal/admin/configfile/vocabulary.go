@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-// form is the YAML representation of the child elements with one tag.
+// form specifies how the child elements of a field are represented in YAML.
 type form int
 
 const (
@@ -101,7 +101,7 @@ var vocabulary = map[string][]field{
 	"acl_role": {children("permissions", formList, "acl_permission")}, "acl_target": {aclRoles}, "acl_group": {aclRoles},
 }
 
-// Keys that are neither attributes nor fields.
+// Special YAML keys that do not map directly to an XML attribute or child element.
 const (
 	keyType  = "type"  // selects one of a field's tags; a resource without it is a primitive
 	keyAgent = "agent" // class, provider and type of a primitive or template

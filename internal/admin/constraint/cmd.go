@@ -141,7 +141,7 @@ func (l Location) target() string {
 	return edit.ShellQuote("regexp%" + deref(l.Pattern))
 }
 
-// commands returns one command for each rule, or one for the node.
+// commands returns the pcs commands that recreate the constraint: one per rule, or a single one if it has no rules.
 func (l Location) commands() (commands []string) {
 	a := l.Attributes
 	discovery := joinPairs(edit.OptionalPair("resource-discovery", a.Discovery))

@@ -18,7 +18,7 @@ var (
 		Summary: "What to do with the resources if the ticket is revoked"}
 )
 
-// optionNames returns the names in a table in alphabetical order, as error messages list them.
+// optionNames returns the sorted names of the options in table, for use in error messages.
 func optionNames(table []option.Property) []string {
 	return slices.Sorted(slices.Values(option.Names(table)))
 }

@@ -165,7 +165,7 @@ func orderSummary(c *cib.Element) string {
 	return strings.TrimSpace(strings.Join(fields, " "))
 }
 
-// DeleteOrders removes all order constraints of the resources. Like pcs, it also removes the resources from the
+// DeleteOrders removes all order constraints that refer to the resources. Like pcs, it also removes the resources from the
 // resource sets of constraints of every type.
 func DeleteOrders(doc *cib.Document, resources []string) report.List {
 	section := constraintSection(doc)

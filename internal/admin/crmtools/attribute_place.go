@@ -174,7 +174,7 @@ func (p AttributePlace) Put(doc *cib.Document, name, id, value string) cib.Op {
 	return cib.Op{Kind: cib.Modify, XML: string(cib.Print(root))}
 }
 
-// Named returns the names of the attributes at the location that match the pattern.
+// Named returns the attribute names at p that match the regular expression.
 func (p AttributePlace) Named(doc *cib.Document, names *regexp.Regexp) []string {
 	var found []string
 	for _, pair := range p.Pairs(doc) {

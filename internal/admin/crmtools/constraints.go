@@ -44,7 +44,7 @@ func (c Constraints) Text() string {
 	return o.b.String()
 }
 
-// location is the score that one constraint or rule gives a resource on a node.
+// location is a resource's score on one node, from one location constraint or rule.
 type location struct{ id, node, score string }
 
 // locations returns the location scores of a resource in reverse constraint order.

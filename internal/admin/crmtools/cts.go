@@ -59,7 +59,7 @@ func writeCTSResource(b *strings.Builder, r *model.Resource, fencing bool) {
 	}
 }
 
-// firstNode returns the name of the first node on which a resource or a part of it is active, or "".
+// firstNode returns the name of the first node on which a resource or one of its children is active, or "".
 func firstNode(r *model.Resource) string {
 	if len(r.RunningOn) > 0 {
 		return r.RunningOn[0].Name

@@ -91,7 +91,7 @@ func toLegacyMetadata(o metadata.Parameter) metadata.Parameter {
 	return o
 }
 
-// ServiceMetadata returns the metadata of an init script or a systemd unit in the form of an OCF agent's.
+// ServiceMetadata returns the metadata of an init script or a systemd unit in the OCF metadata format.
 func ServiceMetadata(service metadata.Agent) *cib.Element {
 	agent := OptionList{Name: service.Name.Type, Title: service.ShortDesc, Text: service.LongDesc}.XML("0.1")
 	actions := agent.CreateElement("actions")

@@ -53,7 +53,7 @@ func Patch(old, diff *cib.Element) (*cib.Element, error) {
 }
 
 // asDocument copies an element into a new document. If wrapped is true, the element becomes the only child of a <cib>
-// element, which has the version that Pacemaker assumes for XML other than a CIB.
+// element. That wrapper has the version that Pacemaker assumes for non-CIB XML.
 func asDocument(e *cib.Element, wrapped bool) (*cib.Document, error) {
 	if wrapped {
 		root := cib.NewElement("cib", "admin_epoch", "1", "epoch", "1", "num_updates", "1")

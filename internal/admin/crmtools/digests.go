@@ -39,7 +39,7 @@ func (d Digests) Text() string {
 	return b.String()
 }
 
-// XML returns the digests together with the parameters that each covers.
+// XML returns the digests together with the parameters from which each digest is computed.
 func (d Digests) XML() *cib.Element {
 	root := cib.NewElement("digests", "resource", d.Resource, "node", d.Node, "task", d.Task, "interval", fmt.Sprintf("%dms", d.IntervalMS))
 	for _, r := range d.rows() {

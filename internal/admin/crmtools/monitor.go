@@ -12,14 +12,14 @@ import (
 )
 
 // Notifier finds the results that crm_mon --external-agent reports. It compares successive CIBs, so it
-// misses a result that was overwritten between two of them.
+// misses a result that was overwritten before the next CIB was read.
 type Notifier struct {
 	Fencing bool // report fencing results too
 
 	seen map[string]bool // nil before the first CIB
 }
 
-// NewResults returns the agent's environment for each result that the previous CIB did not have.
+// NewResults returns the agent's environment for each result that is new since the previous CIB.
 // It returns nothing for the first CIB.
 func (n *Notifier) NewResults(doc *cib.Document) [][]string {
 	var results [][]string

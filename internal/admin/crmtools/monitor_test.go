@@ -14,7 +14,7 @@ func TestNotifier_ReportsEachNewResultOnce(t *testing.T) {
 	var n Notifier
 	for _, step := range []struct {
 		callID, rc, execStatus int
-		want                   string // a variable of the only result, or "" for no result
+		want                   string // an environment variable of the single expected result, or "" if none is expected
 	}{
 		{1, 0, 0, ""}, // existed before crm_mon started
 		{-1, 193, -1, ""},

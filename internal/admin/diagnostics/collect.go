@@ -89,7 +89,7 @@ func (c *collector) recordMissing(what string, err error) {
 	c.files.Missing = append(c.files.Missing, fmt.Sprintf("%s: %v", what, err))
 }
 
-// addCIB adds the CIB with its secrets masked, and records those secrets in secrets.
+// addCIB adds the CIB with its secrets masked, and records the masked values in secrets.
 func (c *collector) addCIB(secrets *redact.Secrets) {
 	doc := c.Doc
 	if doc == nil {

@@ -25,7 +25,7 @@ func loadSecrets(root paths.Root) redact.Secrets {
 		found, _ := filepath.Glob(root.Join(pattern)) // the patterns are valid
 		for _, name := range found {
 			if strings.HasSuffix(name, ".sign") {
-				continue // the digest of a secret, not a secret
+				continue // this file holds only the secret's checksum
 			}
 			data, err := os.ReadFile(name)
 			if err != nil {

@@ -66,7 +66,7 @@ func (n Node) needs() doctor.Needs {
 	return doctor.NeedsOf(c, n.Name)
 }
 
-// Facts returns the facts that are read from the node's file systems. It blocks if a file system hangs.
+// Facts collects the "pcs doctor" data that is read from local files. It blocks if a file system hangs.
 func (n Node) Facts() api.NodeFacts {
 	facts := api.NodeFacts{Disks: n.disks()}
 	key, err := bounded.ReadFile(n.Root.CorosyncAuthkey(), conf.MaxKey)
@@ -100,7 +100,7 @@ func (n Node) Facts() api.NodeFacts {
 	return facts
 }
 
-// digest returns a MAC, so that a reader of the facts cannot test guesses about the content of a file.
+// digest returns a MAC of content. Unlike a plain hash, it cannot be used to brute-force the content of a file.
 func digest(key, content []byte) string {
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte("gpcs doctor\x00"))

@@ -19,7 +19,7 @@ import (
 
 // Probes are UDP datagrams between the heartbeat ports, so that firewalls treat them like heartbeats. They are sent and
 // received on raw sockets, which get a copy of each datagram that has passed the firewall. The port is never bound, so
-// a test neither takes a datagram from running cluster services nor keeps them from starting. Those services drop a
+// a test cannot intercept cluster traffic or keep cluster services from starting. Those services drop a
 // probe, because its first byte is not a protocol version.
 //
 //	UDP header | magic u32 | round u32 | sender u32 | receiver u32 | link u8 | flags u8 | padding
@@ -37,7 +37,7 @@ const (
 
 type route struct{ from, to netip.Addr }
 
-// path is the test of one link to one peer.
+// path holds the state of the connectivity test for one link to one peer.
 type path struct {
 	api.PathFact
 	ownID, peerID uint32
@@ -50,7 +50,7 @@ func (p *path) isComplete() bool {
 	return p.Small && p.Large && p.peerFlags&flagHasSmall != 0 && p.peerFlags&flagHasLarge != 0
 }
 
-// probePaths fills in the results of paths. It returns as soon as all tests have passed, or after probeWindow.
+// probePaths tests each path and stores the result in it. It returns as soon as all tests have passed, or after probeWindow.
 func probePaths(ctx context.Context, round uint32, paths []*path) error {
 	ctx, cancel := context.WithTimeout(ctx, probeWindow)
 	var readers, dialers sync.WaitGroup

@@ -102,7 +102,7 @@ func (n Node) clusterToProbe(r api.ProbeRequest) (*conf.Corosync, error) {
 	return setup.Create(), nil
 }
 
-// resolveAll resolves the addresses of the nodes in only, or of all nodes if only is empty.
+// resolveAll resolves node addresses. If the list only is not empty, other nodes are skipped.
 func resolveAll(ctx context.Context, c *conf.Corosync, only []string) []*endpoint {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -129,7 +129,7 @@ func resolveAll(ctx context.Context, c *conf.Corosync, only []string) []*endpoin
 	return endpoints
 }
 
-// resolve follows the rules of package cluster/link: a literal address is used as it is, and a name never yields a
+// resolve looks up the endpoint's address as package cluster/link does. A literal IP is used as is. A name never yields a
 // loopback address.
 func (e *endpoint) resolve(ctx context.Context, network string) {
 	literal, err := netip.ParseAddr(e.Host)
@@ -205,7 +205,7 @@ func (n Node) probeVirtualIPs(ctx context.Context) ([]api.VirtualIPFact, error) 
 // address.
 func hardwareAddresses(endpoints []*endpoint) []string {
 	var list []string
-	interfaces, _ := net.Interfaces() // a failure only makes the list shorter
+	interfaces, _ := net.Interfaces() // best effort: on error, the local addresses are omitted
 	for _, i := range interfaces {
 		list = append(list, i.HardwareAddr.String())
 	}

@@ -51,7 +51,7 @@ func (s *snapshot) checkCluster(job *cib.RebootJob) error {
 	return nil
 }
 
-// absentMember returns a node that has left the cluster although the job did not tell it to, or "".
+// absentMember returns a node that has left the cluster unexpectedly during the job, or "".
 func (c Cluster) absentMember(job *cib.RebootJob) string {
 	for _, name := range job.Members {
 		if !c.isMember(name) && rebootingNode(job, name) == nil {
@@ -67,7 +67,7 @@ type QuorumLoss struct {
 	// job is the ID of the job during which this node last had quorum. A node that has just booted can receive the
 	// record before it has quorum, which is not a loss.
 	job  string
-	node string // the node that was absent while that job had no quorum, or ""
+	node string // the node that was missing while the cluster had no quorum, or ""
 }
 
 // Observe returns the step that halts the job if quorum was lost and has now returned. Otherwise it returns nil.
@@ -110,7 +110,7 @@ func offlineError(node string) error {
 	return fmt.Errorf("node %s is offline. Start it, or run a new rolling reboot that excludes it", node)
 }
 
-// findHost returns the facts of a host, or the reason why it cannot be rebooted.
+// findHost returns the entry for node in hosts, or an error if the node cannot be rebooted.
 func findHost(hosts []api.RebootHost, node string) (api.RebootHost, error) {
 	i := slices.IndexFunc(hosts, func(h api.RebootHost) bool { return h.Node == node })
 	switch {
@@ -122,13 +122,13 @@ func findHost(hosts []api.RebootHost, node string) (api.RebootHost, error) {
 	return hosts[i], nil
 }
 
-// IsDue reports whether a job tells a node to reboot. bootID is the node's current boot ID. job may be nil.
+// IsDue reports whether node must reboot now for job. bootID is the node's current boot ID. job may be nil.
 func IsDue(job *cib.RebootJob, node, bootID string) bool {
 	n := rebootingNode(job, node)
 	return n != nil && n.BootID == bootID
 }
 
-// rebootingNode returns the entry of a node if it is the current node of a running job and is in the "rebooting" phase.
+// rebootingNode returns the job's entry for node if the job is running and is rebooting that node, or else nil.
 func rebootingNode(job *cib.RebootJob, node string) *cib.RebootNode {
 	if job == nil || job.State != cib.RebootRunning {
 		return nil

@@ -53,7 +53,7 @@ func (c Cluster) members() (names []string) {
 func (c Cluster) isMember(node string) bool { return slices.Contains(c.members(), node) }
 
 // keepsQuorum reports whether the cluster stays quorate if node leaves. The quorum device's vote is counted only if the
-// local node and all remaining hosts have it. hosts may be nil.
+// local node and all remaining hosts receive that vote. hosts may be nil.
 func (c Cluster) keepsQuorum(node string, hosts []api.RebootHost) bool {
 	t := nodestate.Tally(c.State)
 	others := slices.DeleteFunc(c.members(), func(name string) bool { return name == node })
@@ -132,7 +132,7 @@ func runningServices(c *model.Cluster, node string) services {
 	return running
 }
 
-// lostIn returns the services that run in s but not in after, sorted by name.
+// lostIn returns the services that are running in s but are no longer running in after, sorted by name.
 func (s services) lostIn(after services) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(name string) bool { return after[name] > 0 })
 }
@@ -161,7 +161,7 @@ func (s *snapshot) isEnabled(service string) bool {
 	})
 }
 
-// DescribeServices returns a list of services for a message.
+// DescribeServices formats service names for use in a message. It truncates long lists.
 func DescribeServices(names []string) string {
 	const limit = 10
 	text := strings.Join(names[:min(len(names), limit)], ", ")

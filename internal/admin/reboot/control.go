@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-// The default and the bounds of a job's timeout.
+// Default, minimum and maximum timeout of a rolling reboot.
 const (
 	DefaultTimeout = 15 * time.Minute
 	MinTimeout     = 10 * time.Second
@@ -82,7 +82,7 @@ func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.Reb
 		host, err := findHost(hosts, n.Name)
 		switch {
 		case n.Phase == cib.PhaseRecovering && !n.OwnStandby:
-			job.Expected = nil // the user accepts the resources as they are
+			job.Expected = nil // resuming accepts the current resource state as the new baseline
 		case n.Phase == cib.PhaseRecovering:
 		case n.Phase == cib.PhaseRebooting && host.BootID != "" && host.BootID != n.BootID:
 			n.Phase = cib.PhaseRecovering

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/status/explain"
 )
 
-// NodePlan predicts what a job does to one node.
+// NodePlan is the predicted effect of a rolling reboot on one node.
 type NodePlan struct {
 	Node string
 	// Drain is the effect of putting the node in standby. It is nil if the node will not be rebooted.
@@ -22,7 +22,7 @@ type NodePlan struct {
 	Outages []string
 }
 
-// Plan simulates a request. job is the job as Control has changed it. The result is in the order of execution.
+// Plan simulates a rolling reboot. job is the job that Control produced. The result is in the order of execution.
 //
 // For a new job, Plan chooses that order. It always takes the node with the fewest resources to move, so that resources
 // move to nodes that are already done. In a tie, the local node goes last.
@@ -54,7 +54,7 @@ func Plan(c Cluster, job *cib.RebootJob) ([]NodePlan, error) {
 	return plans, nil
 }
 
-// simulation is a CIB in which every action has succeeded. A node stays online in it, so that it keeps the promotion
+// simulation holds a CIB on which all actions are assumed to succeed. Nodes stay online, so each keeps the promotion
 // scores and other attributes that it is expected to regain after a reboot.
 type simulation struct {
 	doc   *cib.Document
@@ -62,7 +62,7 @@ type simulation struct {
 	model *model.Cluster // unpacked from doc
 }
 
-// apply edits the CIB, and returns how the cluster reacts.
+// apply edits the simulated CIB and returns the predicted effect on the cluster.
 func (s *simulation) apply(edit func(*cib.Document)) (*explain.Outlook, error) {
 	after := s.doc.Copy()
 	edit(after)
@@ -78,7 +78,7 @@ func (s *simulation) apply(edit func(*cib.Document)) (*explain.Outlook, error) {
 	return outlook, nil
 }
 
-// cost ranks a node by the number of resources that its drain moves. Clone instances only stop, unless they are promoted.
+// cost ranks a node by how many resources must move to drain it. Unpromoted clone instances stop and do not count.
 func (s *simulation) cost(node, local string) (cost int) {
 	if n := s.model.Node(node); n != nil {
 		for _, r := range n.Active {

@@ -29,7 +29,7 @@ func TestNext_RebootsOneNodeAtATime(t *testing.T) {
 func TestNext_Disturbances(t *testing.T) {
 	expire := func(w *world) { w.Now = w.Now.Add(DefaultTimeout + time.Second) }
 	for _, c := range []struct {
-		name, after string // the disturbance follows this step of a job for n1 and n2
+		name, after string // the fault is injected after this step; the job reboots n1 and n2
 		disturb     func(*world)
 		want        string // the start of the next step; empty if the job must wait
 		wantLater   string // if the job waits: the error once the timeout has passed

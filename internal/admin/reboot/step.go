@@ -41,7 +41,7 @@ func (c Cluster) step(job *cib.RebootJob, edited *cib.Document, format string, a
 	return &Step{Text: text, Request: r}
 }
 
-// Halt returns the step that halts the job, or nil if no job is running. It leaves the standby as it is.
+// Halt returns the step that halts the job, or nil if no job is running. It does not take any node out of standby.
 func Halt(c Cluster, reason error) *Step {
 	job := c.Doc.RebootJob()
 	if job == nil || job.State != cib.RebootRunning {
@@ -51,7 +51,7 @@ func Halt(c Cluster, reason error) *Step {
 	return c.step(job, nil, "halted: %s", job.Error)
 }
 
-// Rejoin returns the step with which a node reports that it has rebooted, or nil if there is nothing to report.
+// Rejoin returns the step that marks node as rebooted, or nil if no such step is due.
 func Rejoin(c Cluster, node, bootID string) *Step {
 	job := c.Doc.RebootJob()
 	n := rebootingNode(job, node)
@@ -91,7 +91,8 @@ func Next(c Cluster) *Step {
 
 const awaitedIdle = "the cluster to become idle"
 
-// advance returns the next step, what the job is waiting for, or the reason to halt it. It modifies job.
+// advance returns one of: the next step, a description of what the job is waiting for, or an error that halts the job.
+// It modifies job.
 func (s *snapshot) advance(job *cib.RebootJob) (step *Step, awaited string, err error) {
 	n := job.Current()
 	switch {

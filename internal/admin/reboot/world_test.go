@@ -122,7 +122,7 @@ func (w *world) start(nodes ...string) {
 	w.must(w.control(api.RebootRequest{Do: api.RebootStart, Nodes: nodes}))
 }
 
-// runUntil stores steps, and reboots the nodes that are due, until the given step is stored or nothing is left to do.
+// runUntil advances the job, rebooting nodes as required, until the step named last has run or no steps remain.
 func (w *world) runUntil(last string) {
 	w.t.Helper()
 	for len(w.log) == 0 || w.log[len(w.log)-1] != last {

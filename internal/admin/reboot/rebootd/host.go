@@ -20,7 +20,7 @@ type Host struct {
 	root    paths.Root
 	enabled func() bool
 
-	mu      sync.Mutex // guards the following, and the permit
+	mu      sync.Mutex // guards the following fields and the permit file
 	job     string     // ID of the job whose permit was used last
 	failure error      // why the departure for that job failed; nil while it is in progress
 }
@@ -40,7 +40,7 @@ func (h *Host) bootID() (string, error) {
 	return id, nil
 }
 
-// check returns the reason why this host cannot reboot and rejoin by itself, or nil.
+// check returns an error if this host cannot reboot and rejoin the cluster unattended.
 func (h *Host) check() error {
 	if !h.enabled() {
 		return errors.New("cluster services do not start at boot on that node. Run 'pcs cluster enable --all'")
@@ -59,7 +59,7 @@ func (h *Host) permits() []string {
 	return strings.Fields(string(data))
 }
 
-// storePermit adds a permit. It keeps the earlier ones, because any of several concurrent requests can become the job.
+// storePermit adds a permit. It keeps earlier permits, because any of several concurrent start requests may win.
 func (h *Host) storePermit(job string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -89,7 +89,7 @@ func (h *Host) usePermit(job string) (bool, error) {
 	return true, nil
 }
 
-// Failed records why the departure for a job did not end in a reboot. The service then halts the job.
+// Failed records why this host could not leave the cluster and reboot. The service then halts the job.
 func (h *Host) Failed(job string, reason error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

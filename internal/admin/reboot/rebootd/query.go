@@ -18,7 +18,7 @@ const (
 	KindHost  = "reboot-host"  // the response to KindQuery: a hostResponse
 )
 
-// hostQuery requests the facts of a host. If the host is in Permitted, it first stores a permit for Job.
+// hostQuery requests a host's api.RebootHost. A host that is listed in Permitted first stores a reboot permit for Job.
 type hostQuery struct {
 	ID        string   `json:"id"`
 	Job       string   `json:"job,omitempty"`
@@ -30,10 +30,11 @@ type hostResponse struct {
 	Host api.RebootHost `json:"host"`
 }
 
-// queryTimeout is how long a query waits for the members.
+// queryTimeout is how long to wait for all members to respond to a hostQuery.
 const queryTimeout = 10 * time.Second
 
-// Hosts returns the facts of the members that respond in time, sorted by name. It is empty during a rolling upgrade.
+// Hosts queries all members and returns the responses that arrive in time, sorted by name.
+// The result is empty during a rolling upgrade.
 func (s *Service) Hosts(ctx context.Context) []api.RebootHost { return s.queryHosts(ctx, hostQuery{}) }
 
 func (s *Service) queryHosts(ctx context.Context, query hostQuery) []api.RebootHost {

@@ -39,12 +39,12 @@ type Options struct {
 	Host     *Host
 	// WaitIdle returns nil once the cluster has no pending or running action.
 	WaitIdle func(context.Context) error
-	// Depart starts to take this node out of the cluster and to reboot it. It must not block. The departure must pass
+	// Depart begins leaving the cluster and rebooting this node. It must not block. The departure must pass
 	// Service.CheckDeparture, and must call Host.Failed if it does not end in a reboot.
 	Depart func(job *cib.RebootJob)
 }
 
-// Service drives the job while this node is the DC, and performs this node's own part of it.
+// Service coordinates a rolling reboot while this node is the DC, and reboots this node when its turn comes.
 type Service struct {
 	ctx     context.Context
 	opts    Options
@@ -88,7 +88,7 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-// observe returns the cluster with the given CIB, and the membership that it includes.
+// observe combines doc with the current membership state. It returns the result and that state.
 func (s *Service) observe(doc *cib.Document) (reboot.Cluster, cluster.State) {
 	c, state := reboot.Cluster{Doc: doc, State: api.State{Running: true}, Now: time.Now()}, s.opts.Cluster.State()
 	state.Fill(&c.State)
