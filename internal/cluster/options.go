@@ -40,7 +40,7 @@ type Config struct {
 	TwoNode    bool  // quorum.two_node
 	WaitForAll *bool // quorum.wait_for_all; nil means the value of TwoNode
 	TieBreaker *quorum.TieBreaker
-	// Window is last_man_standing_window. It is 0 if last_man_standing is off.
+	// Window is the last_man_standing_window option. It is 0 if last_man_standing is off.
 	Window      time.Duration
 	ActiveLinks bool // totem.link_mode: active
 	// Priorities holds knet_link_priority by link number. A missing entry means 1. Unless ActiveLinks is set, the
@@ -97,7 +97,7 @@ type Options struct {
 	// sender. Receive may block, which delays later messages.
 	Receive func(from uint32, kind string, payload []byte)
 	// ReleaseVirtualIPs is called by the heartbeat thread when this node loses its lease. It must remove the virtual
-	// IPs and wait for nothing else. State reports the loss shortly afterwards. It may be nil.
+	// IPs without blocking on anything else. State reports the loss shortly afterwards. It may be nil.
 	ReleaseVirtualIPs func()
 	// OnConfigMismatch is called repeatedly while another node uses a different configuration, because this node may
 	// have missed a change of its own files. It runs in the loop, so it must not wait for the Cluster. If it is nil,

@@ -15,8 +15,8 @@ func (c *Cluster) SendJSON(ctx context.Context, to uint32, kind string, message 
 }
 
 // SendState is like SendJSON, but for a message that replaces this node's previous message of the same kind. empty is
-// true if the message has no content. An empty message is not sent if the two nodes have postponed their first stream,
-// because the receiver has nothing to replace.
+// true if the message has no content. An empty message is skipped if the stream between the two nodes is still
+// postponed, because the receiver cannot have an earlier message.
 func (c *Cluster) SendState(ctx context.Context, to uint32, kind string, message any, empty bool) error {
 	if empty && c.mesh.StreamPostponed(to) {
 		return nil

@@ -17,8 +17,8 @@ func (c *Cluster) reportReach() {
 	}))
 }
 
-// publishRosterChange publishes the state shortly after the roster has changed. A node that joins the roster learns of all
-// other nodes at once, and each of them counts as a change.
+// publishRosterChange publishes the state shortly after the roster has changed. The delay coalesces the burst of
+// changes that occurs when this node joins the roster and learns of all other nodes.
 func (c *Cluster) publishRosterChange() {
 	if c.rosterChanged.Swap(true) {
 		return

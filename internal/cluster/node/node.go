@@ -159,7 +159,8 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 	return c.takeEffects()
 }
 
-// Remembered tells the core that the write requested by r has finished. If the write failed, the caller must retry it.
+// Remembered tells the core that the disk write requested by r has finished. If the write failed, the caller must retry
+// it.
 func (c *Core) Remembered(r Remember, succeeded bool) []Effect {
 	if succeeded {
 		c.journal.ballotsOnDisk = max(c.journal.ballotsOnDisk, r.Ballots)
@@ -199,7 +200,7 @@ func (c *Core) StepView(ev membership.Event, now time.Time) []Effect {
 	c.now = now
 	c.stepView(ev)
 	if _, leaves := ev.(membership.Leave); leaves {
-		return c.journal.release(c.takeEffects()) // no later step could send a held Bye
+		return c.journal.release(c.takeEffects()) // send all held messages now, because no step follows a Leave
 	}
 	return c.takeEffects()
 }

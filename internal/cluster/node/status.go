@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
-// Heartbeats is the part of the node that exchanges heartbeats. The core calls it during
+// Heartbeats is the core's interface to the heartbeat and lease layer. The core calls it during
 // a step, so its methods must not block.
 type Heartbeats interface {
 	// SetLeaseTerms applies new lease terms before any later heartbeat is sent.
@@ -24,7 +24,7 @@ type Heartbeats interface {
 	Token() time.Duration
 }
 
-// Status is a snapshot of the membership as this node knows it.
+// Status is a snapshot of this node's membership state.
 type Status struct {
 	Self membership.Peer
 	// View is the view that was installed last, or nil before the first.
@@ -113,7 +113,7 @@ func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 // noteGrants records when one member's lease grants end. A delayed report can only overestimate these times, which is
 // safe.
 func (a *absences) noteGrants(left map[uint32]time.Duration, now time.Time) {
-	if left == nil { // a release without leases may have acknowledged any node just now
+	if left == nil { // an older release reports no leases, so assume that it has just granted one to every node
 		left = map[uint32]time.Duration{0: a.heartbeats.Token()}
 	}
 	for id, d := range left {
@@ -129,9 +129,9 @@ func (a *absences) describe(id uint32, open bool) Absence {
 	}
 	token, end := a.heartbeats.Token(), later(a.grantEnds[0], a.grantEnds[id])
 	if q := a.installed.Quorum; q.Device && !q.Majority {
-		// The node may have had the quorum device's vote until this view received it.
-		// The device passes the vote on as soon as that node's daemon exits, but the stored
-		// lease lasts for up to a token, and a restarted daemon keeps its addresses that long.
+		// The absent node may have held the quorum device's vote until this view received it. The device reassigns the
+		// vote as soon as that node's daemon exits. However, the node's stored lease lasts for up to one token timeout,
+		// and a restarted daemon keeps its virtual IPs until then.
 		end = later(end, a.entered.Add(token))
 	}
 	out.LeaseEnd, out.ReleasedBy = end, end.Add(lease.Guard(token, a.level))

@@ -15,8 +15,8 @@ type connection struct {
 	// conn numbers the connection attempts. Events that carry an older number are ignored.
 	conn  int
 	phase phase
-	// due depends on the phase. It is the time of the next attempt while disconnected, the deadline during the
-	// handshake, and the time to disconnect while closing.
+	// due is the next timer expiry, whose meaning depends on the phase. It is the time of the next attempt while
+	// disconnected, the deadline during the handshake, and the time to disconnect while closing.
 	due time.Duration
 	// failures counts the consecutive failed connections. A vote in a reply from the server resets it.
 	failures int

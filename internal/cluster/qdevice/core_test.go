@@ -152,7 +152,7 @@ func (st *fixture) replyToAll(v wire.Vote) {
 	}
 }
 
-// grantVote grants the vote to node 1 alone, and waits until the client uses it.
+// grantVote grants the vote to a ring that contains only node 1, and waits until the client uses the vote.
 func (st *fixture) grantVote(ring uint64) {
 	st.sendVoteInfo(1, wire.ACK, ring, 1)
 	for !st.vote.Votes && st.now < time.Minute {

@@ -14,7 +14,7 @@ type Effect interface{ effect() }
 // with Dialed within Timeout.
 type Dial struct {
 	Conn      int
-	Host      string // with the port
+	Host      string // host:port
 	IPVersion int    // 4, 6, or 0 for either
 	Timeout   time.Duration
 }
@@ -28,7 +28,7 @@ type Send struct {
 	Message *wire.Message
 }
 
-// HangUp requests that the connection be closed.
+// HangUp tells the caller to close the connection.
 type HangUp struct{ Conn int }
 
 // Check requests a run of the heuristics, and cancels any earlier run. All commands run concurrently, and the run

@@ -25,8 +25,8 @@ type grant struct {
 	// renewBy is when the vote expires unless the server confirms it again, or 0 if no confirmation is needed. It is
 	// used only with the lms algorithm of corosync-qnetd.
 	renewBy time.Duration
-	// othersReleasedAt is the time by which all other nodes have released a vote from an earlier run of the server. See
-	// serverForgets.
+	// othersReleasedAt is the time by which other nodes have released any vote that the server granted before it
+	// restarted. See serverForgets.
 	othersReleasedAt time.Duration
 	// heldAtDisconnect is true if this node held the vote when a connection broke. It lets the node use the next ACK
 	// for the same ring without waiting. A NACK clears it, and so does reconnecting after the lease has ended.
@@ -39,7 +39,7 @@ type grant struct {
 	replyAt  time.Duration
 }
 
-// releaseTime returns how long a node may need to stop the resources that it runs because of the vote.
+// releaseTime returns the time that a node is allowed for stopping its resources after it loses the vote.
 func (c *Core) releaseTime() time.Duration { return c.cfg.Token / 4 }
 
 // allNodesPresent reports whether all configured nodes are members of the ring.
@@ -54,7 +54,7 @@ func (c *Core) allNodesPresent() bool { return len(c.members) >= len(c.cfg.Nodes
 func (c *Core) serverForgets() bool { return !c.gpcsServer && !c.lms() }
 
 // handleVote processes a vote from the server. sentAt is when the corresponding request was sent, or 0 if the vote is
-// unsolicited. A vote for an earlier ring can revoke the vote but cannot grant it.
+// unsolicited. For an earlier ring, a NACK takes effect but an ACK does not.
 func (c *Core) handleVote(now, sentAt time.Duration, v wire.Vote, ring wire.Ring) {
 	refused := c.verdict == wire.NACK
 	if v == wire.ACK || v == wire.NACK {

@@ -20,8 +20,8 @@ func (c *Core) longLease() time.Duration { return c.slowHeartbeat() * 3 / 2 }
 
 func (c *Core) lms() bool { return c.cfg.Algorithm != wire.FFSplit }
 
-// contested reports whether nodes outside this ring could get the vote just by requesting it. That cannot happen with a
-// gpcs server, which revokes the vote from its holders first, as with ffsplit.
+// contested reports whether the server could grant the vote to nodes outside this ring without revoking it from this
+// node. That cannot happen with a gpcs server, which revokes the vote from its holders first, as with ffsplit.
 func (c *Core) contested() bool { return c.lms() && !c.gpcsServer && !c.allNodesPresent() }
 
 // handleContestedACK handles an ACK for a contested vote. sentAt is when the corresponding request was sent.

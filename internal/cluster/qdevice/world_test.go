@@ -40,7 +40,7 @@ type node struct {
 	id                uint32
 	core              *Core
 	view              *membership.View
-	next              *membership.View // the view that the node will install at the time given by the at field
+	next              *membership.View // the next view, which the node installs at time at
 	at                time.Duration
 	group             int  // nodes in the same group can reach each other
 	serverUnreachable bool // the node cannot reach the server

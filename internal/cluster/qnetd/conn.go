@@ -102,7 +102,7 @@ func (s *Server) unregister(ctx context.Context, c *conn, cause error) {
 		<-wait.Done()
 	}
 	if ctx.Err() != nil {
-		return // keep the vote holders for the next run
+		return // on shutdown, keep the vote holders so that they are restored after a restart
 	}
 	s.step(func(now time.Duration) []vote.Send { return s.core.Remove(now, c.number) })
 }
@@ -197,7 +197,7 @@ func (c *conn) write(stream net.Conn, done <-chan struct{}) {
 	put := func(m *wire.Message) {
 		_ = stream.SetWriteDeadline(time.Now().Add(writeTimeout))
 		if _, err := stream.Write(m.Bytes()); errors.Is(err, os.ErrDeadlineExceeded) {
-			_ = c.plain.Close() // the reader notices all other errors itself
+			_ = c.plain.Close() // the reader goroutine detects all other errors
 		}
 	}
 	for {

@@ -23,8 +23,8 @@ type Memory struct {
 	// BaseCIB is the sort key of the CIB with which the last quorate view began. Keys are compared lexicographically. A
 	// node with an older CIB must not derive quorum from its memory of that view. See AfterRestart.
 	BaseCIB []int64 `json:"began,omitempty"`
-	// Booted is true if this state was saved before the last boot. Such state cannot give the node quorum. It can still
-	// deny quorum, because other nodes may be quorate with the lowered expected votes that it records.
+	// Booted is true if this state was saved before the last boot. Such state is never used to gain quorum. It can
+	// still prevent quorum, because other nodes may be quorate with the lowered expected votes that it records.
 	Booted bool `json:"booted,omitempty"`
 	// Before is the previous Memory. Settled removes it once all members of the view are known to have the new value.
 	// Until then, other nodes may act on the previous value, so a partition needs quorum under both.
@@ -49,8 +49,8 @@ func (m *Memory) containsEquivalent(o Memory) bool {
 }
 
 // MustPersist reports whether m must be on disk before other nodes learn that this node is in m's view. That is the
-// case if a node that lost m and reverted to before could join a second quorate partition. This can happen because
-// Memory decides ties and records lowered expected votes.
+// case if losing m in a crash, and reverting to the older state before, could let the node join a second quorate
+// partition. This can happen because Memory decides ties and records lowered expected votes.
 func (c Config) MustPersist(before, m Memory) bool {
 	return c.dependsOnMemory(before, m) && (before.Expected != m.Expected || before.Booted != m.Booted || !slices.Equal(before.Last, m.Last))
 }
@@ -95,7 +95,7 @@ type Outcome struct {
 	Total    int  `json:"total"`  // votes of the members and the device
 	Needed   int  `json:"needed"` // minimum votes for quorum
 	// Majority is true if any set of members that has Needed votes overlaps every other possible quorum. It is false
-	// under two_node, for a partition that won a tie, and if fewer votes are expected than exist.
+	// under two_node, for a partition that won a tie, and if the expected votes are below the configured total.
 	Majority bool `json:"majority"`
 	// WaitsForAll is true if wait_for_all is in effect and not yet satisfied.
 	WaitsForAll bool `json:"waits,omitempty"`
@@ -104,7 +104,7 @@ type Outcome struct {
 	// ShrinkTo is the number of votes to expect if the view still exists after last_man_standing_window. It is 0 if the
 	// expected votes stay as they are.
 	ShrinkTo int      `json:"shrinks,omitempty"`
-	Memory   Memory   `json:"memory"` // the quorum state that the members save after this evaluation
+	Memory   Memory   `json:"memory"` // quorum state that the members save after this evaluation
 	Flags    []string `json:"flags"`
 }
 
@@ -139,8 +139,8 @@ func Merge(list []Memory) Memory {
 // If the expected votes were lowered, only members of the view that lowered them count. votequorum counts every node
 // that is present, so nodes that were lost earlier could form a quorum with a minority of that view while its majority
 // is also quorate.
-// If the members remember such a view only from before their boot, they need a quorum of both that view and the
-// configured votes. votequorum forgets the view in that case.
+// If the members have rebooted since that view, they need a quorum of both that view and the configured votes.
+// votequorum forgets the view in that case.
 func (c Config) IsQuorum(members []uint32, m Memory, device bool) bool {
 	for before := m.Before; before != nil; before = before.Before {
 		if !c.IsQuorum(members, before.Settled(), device) {

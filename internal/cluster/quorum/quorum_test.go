@@ -74,7 +74,7 @@ func TestEvaluate_TrackingAndDownscale(t *testing.T) {
 	if got := cfg.Downscaled([]uint32{1, 2}); got != 3 {
 		t.Errorf("Downscaled(two nodes) = %d, want the configured 3", got)
 	}
-	// Node 5 and one member of the four-node view must not be quorate, because the other three members may be.
+	// Nodes 4 and 5 must not have quorum, because the other three members of the four-node view may have quorum.
 	if o := cfg.Evaluate([]uint32{4, 5}, Merge([]Memory{four.Memory, booted}), false, Override{}); o.Quorate {
 		t.Errorf("nodes 4 and 5: %+v, want no quorum", o)
 	}
@@ -214,8 +214,8 @@ func TestEvaluate_ViewWithoutQuorumKeepsExpectedVotes(t *testing.T) {
 	}
 }
 
-// A node whose CIB is older than the one with which the last quorate view began is treated as if it had booted. It
-// waits for all nodes and wins no tie.
+// A node whose CIB is older than the one with which the last quorate view began is treated as if it had booted.
+// wait_for_all applies again, and the node cannot win a tie.
 func TestMemory_OlderCIBCountsAsBoot(t *testing.T) {
 	yes := true
 	cfg := Config{Votes: map[uint32]int{1: 1, 2: 1, 3: 1, 4: 1}, TieBreaker: &TieBreaker{}, WaitForAll: &yes}

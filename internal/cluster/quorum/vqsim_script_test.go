@@ -13,7 +13,7 @@ type script struct {
 	rnd        *rand.Rand
 	n          int // number of nodes
 	cfg        Config
-	deviceNode uint32 // id of the node that plays the quorum device, or 0; see device
+	deviceNode uint32 // id of the node that simulates the quorum device, or 0; see device
 	conf       string
 	opts       []string
 	m          *model
@@ -74,7 +74,7 @@ func (s *script) device() {
 	s.set("device {\n  model: net\n  votes: %d\n }", s.cfg.DeviceVotes)
 }
 
-// expected picks expected_votes and the options that go with it.
+// expected picks random values for expected_votes and its related options.
 func (s *script) expected(device bool) {
 	sum := s.cfg.allVotes()
 	switch s.rnd.IntN(6) {
@@ -84,7 +84,7 @@ func (s *script) expected(device bool) {
 		if device || s.cfg.TwoNode {
 			return
 		}
-		// Expecting fewer votes than exist is useful only with one of these two options.
+		// Setting expected_votes below the total is useful only with tracking or allow_downscale.
 		s.cfg.Expected = 1 + s.rnd.IntN(sum)
 		if s.cfg.Downscale = s.rnd.IntN(2) == 0; s.cfg.Downscale {
 			s.set("allow_downscale: 1")
@@ -176,7 +176,7 @@ func (s *script) step() string {
 			m.part[id] = to
 		}
 		if m.voting == from {
-			m.voting = to // the node that plays the device moves too
+			m.voting = to // also move the node that simulates the quorum device
 		}
 		return fmt.Sprintf("join %d %d", to, from)
 	default:

@@ -81,7 +81,7 @@ func TestAgainstVotequorum(t *testing.T) {
 		}
 	})
 	if os.Getenv("VQSIM_SCRIPTS") != "" {
-		fmt.Print(sum) // make vqsim shows this summary
+		fmt.Print(sum) // "make vqsim" shows this summary
 	}
 	t.Log(sum)
 }

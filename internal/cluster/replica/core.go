@@ -30,8 +30,8 @@ type Core struct {
 	lineage membership.Lineage
 	// digest caches the digest of doc. setCIB clears it, and Stamp computes it on demand.
 	digest string
-	// recent lists the latest requests that doc contains, oldest first. It prevents a repeated request from being applied
-	// twice.
+	// recent lists the latest requests that were applied to doc, oldest first. It prevents a repeated request from
+	// being applied twice.
 	recent []Applied
 	// recentByID indexes recent. It is nil until appliedVersion builds it, and is reset whenever recent is replaced.
 	recentByID map[string]cib.Version
@@ -79,8 +79,8 @@ type Core struct {
 	// lastFetchTick is the tick at which the last Fetch was sent.
 	lastFetchTick int
 
-	// storeRequested is N of the last Store effect, and storeCompleted is N of the last one that succeeded. The disk is up
-	// to date if they are equal.
+	// storeRequested is Store.N of the last requested write, and storeCompleted is Store.N of the last successful
+	// write. The disk is up to date if they are equal.
 	storeRequested int
 	storeCompleted int
 	// durableSeq is the sequence number up to which all configuration changes of this view are on disk. It is -1 until the
@@ -297,7 +297,7 @@ func (c *Core) advance(id string, to Changed) {
 // store emits a Store effect for the current CIB.
 func (c *Core) store() {
 	c.storeRequested++
-	c.doc.Final() // serialize the CIB before the goroutine that writes it receives it
+	c.doc.Final() // serialize the CIB before handing it to the writer goroutine
 	u := c.unshared
 	if c.view == nil || !c.isSharedView() {
 		u = c.Unshared()

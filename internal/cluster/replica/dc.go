@@ -42,7 +42,7 @@ type dcState struct {
 type entry struct {
 	id            string
 	seq           int64 // sequence number that members must acknowledge
-	needsDisk     bool  // a member counts only when it has the change on disk
+	needsDisk     bool  // an acknowledgement counts only if the member has the change on disk
 	minDurableSeq int64 // for a read: the sequence number up to which the configuration must be on disk
 	version       cib.Version
 	read          *cib.Document // the result of a read; nil for a change
@@ -144,7 +144,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		return
 	}
 	if next == c.doc && change.View != "" {
-		// As with a read, the response proves that a quorum of members was still in the view that the request names.
+		// Require acknowledgements, as for a read. They prove that a quorum of members was still in the request's view.
 		c.seq++
 		c.queue(&entry{id: id, version: c.doc.Version(), waiters: []uint32{from}})
 		c.broadcast(Message{ID: id, Version: c.doc.Version()})
@@ -253,8 +253,8 @@ func (c *Core) isAckQuorum(members []uint32) bool {
 	return len(members) == len(c.view.Members)
 }
 
-// holders returns the members that have acknowledged an entry. For a read, they must also have the configuration that
-// it shows on disk, unless too many disks have failed for that to be possible.
+// holders returns the members that have acknowledged an entry. For a read, they must also have stored the returned
+// configuration on disk, unless too many disks have failed.
 func (c *Core) holders(e *entry) []uint32 {
 	safe := e.read != nil && c.checkStorable() == nil
 	return c.filterMembers(func(id uint32) bool {

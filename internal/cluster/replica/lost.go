@@ -7,9 +7,10 @@ import (
 	"gpcs/internal/cib"
 )
 
-// Unshared holds the edits in a node's CIB that neither a majority nor all nodes are known to have. They were made
-// without quorum, by a partition that won a tie or by one of two nodes, or they were not yet acknowledged when the view
-// ended. The edits are stored with the CIB, so that they can be saved if another CIB replaces it. See Lost.
+// Unshared holds the edits in a node's CIB that neither a majority nor all nodes are known to have. These are edits
+// made without quorum, in a partition that won a tie, or on a lone node of a two-node cluster, and edits that were
+// still unacknowledged when the view ended. The edits are stored with the CIB, so that they can be saved if another CIB
+// replaces it. See Lost.
 type Unshared []UnsharedPatch
 
 // UnsharedPatch combines consecutive edits. Each patch applies on top of the previous one.
@@ -172,7 +173,7 @@ func (c *Core) lacksOlderEdits(winner cib.Version, recent []Applied, missing Uns
 			return false
 		}
 		if slices.ContainsFunc(recent, func(a Applied) bool { return a.Version == last.Version }) {
-			return true // another request produced that epoch
+			return true // the winner reached that epoch through a different request
 		}
 	}
 	return winner.Compare(last.Version) < 0

@@ -69,7 +69,7 @@ func (c *Core) onSnapshot(m Message) {
 	if !c.loadSnapshot(m.Document) {
 		return // tick repeats the Fetch
 	}
-	// The snapshot already has the DC's lineage, so no reservation is awaited.
+	// The snapshot already has the DC's lineage, so this member need not wait for a ballot reservation.
 	c.seq, c.needsSnapshot, c.awaitsReservation = m.Seq, false, false
 	c.acknowledge()
 }

@@ -43,8 +43,8 @@ func ticketStates(doc *cib.Document) map[string]ticketState {
 	return states
 }
 
-// isBlank reports whether this CIB has never been configured. A blank CIB keeps the zero lineage, which loses
-// against any other. A CIB that an administrator has emptied is not blank.
+// isBlank reports whether this CIB has never been configured. A blank CIB keeps the zero lineage, so any other CIB
+// takes precedence over it. A CIB that an administrator has emptied is not blank.
 func (c *Core) isBlank() bool { return c.lineage == membership.Lineage{} }
 
 // restoreLineage corrects the stored lineage if the CIB was not stored together with it: the CIB file was deleted,
@@ -88,7 +88,7 @@ func (c *Core) raiseOnChange(edit bool) bool {
 		c.lineage.Agreed, c.ballotDeferred = c.doc.Version(), true
 		return c.raiseAsSurvivor()
 	default:
-		// Among copies of one configuration, prefer the status that was kept up to date with quorum.
+		// If two CIBs have the same configuration, prefer the one whose status section was updated in a quorate view.
 		c.lineage.Agreed.NumUpdates++
 	}
 	return false

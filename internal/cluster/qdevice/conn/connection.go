@@ -32,8 +32,9 @@ type connection struct {
 	post      func(Event)
 	cancel    context.CancelFunc
 	abandoned atomic.Bool // set when the connection is abandoned; suppresses further events
-	// secured gives the reader the stream to use after the PreinitReply. A TLS handshake may follow that reply, so the
-	// reader must not consume any bytes until the writer provides the stream.
+	// secured passes the connection to use after the PreinitReply from the writer goroutine to the reader goroutine. A
+	// TLS handshake may follow that reply, so the reader must not consume any bytes until the writer provides the
+	// stream.
 	secured chan net.Conn
 }
 

@@ -103,8 +103,8 @@ func matchesKey(cert *x509.Certificate, key crypto.Signer) bool {
 	return ok && public.Equal(key.Public())
 }
 
-// normalizeBag converts the outer and inner layers of a PKCS#12 file to DER. It drops the MAC, which covers the
-// original encoding and proves nothing without a password.
+// normalizeBag converts the outer and inner layers of a PKCS#12 file to DER. It drops the MAC, which is valid only for
+// the original encoding and gives no protection with an empty password.
 func normalizeBag(data []byte) ([]byte, error) {
 	outer, err := berToDER(data)
 	if err != nil {

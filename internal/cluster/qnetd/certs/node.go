@@ -22,7 +22,7 @@ import (
 // of a cluster share the same certificate and key.
 type Node string
 
-// File names in a Node. They match those of corosync-qdevice-net-certutil where it has an equivalent.
+// File names in a Node. Files that corosync-qdevice-net-certutil also creates have the same names.
 const (
 	nodeFile    = "qdevice-net-node.crt"
 	nodeKey     = "qdevice-net-node.key"

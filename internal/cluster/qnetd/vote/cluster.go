@@ -13,7 +13,7 @@ type Client struct {
 	Cluster    string // cluster name
 	ID         uint32
 	Heartbeat  time.Duration
-	Silence    time.Duration // silence timeout after which the client has released the vote; 0 if it announced none
+	Silence    time.Duration // time without messages after which the client releases the vote; 0 if not announced
 	MaxSilence time.Duration // longest silence timeout that any client of this cluster announces
 	// KeepActive requests that the partition that last held the vote win a tie.
 	KeepActive bool
@@ -41,7 +41,8 @@ type Client struct {
 
 	// released is set when the client replies to a NACK, and cleared when it is sent an ACK.
 	released bool
-	// mustRevoke is set by whenVoteIsFree if the client blocks another ring. revokeVotes sends the NACK and clears it.
+	// mustRevoke is set by whenVoteIsFree if this client must release the vote before another ring can get it.
+	// revokeVotes sends the NACK and clears it.
 	mustRevoke bool
 	// ranked is true if the ranking of partitions has decided this client's vote since it connected. A client that is
 	// not ranked yet cannot displace a partition that holds the vote.

@@ -25,11 +25,11 @@ func (c *Cluster) decideLMS(now time.Duration, client *Client) wire.Vote {
 	return vote
 }
 
-// whenVoteIsFree returns the current time if no other ring can hold the vote that client is about to get. Otherwise it
+// whenVoteIsFree returns now if the vote can be granted to client because no other ring can still hold it. Otherwise it
 // returns the time to check again, and marks the clients in other rings for revocation.
 //
-// Only clients that announce a silence timeout are considered. corosync-qdevice clients are treated as corosync-qnetd
-// treats them, so two of their rings may briefly hold the vote at the same time.
+// Only clients that announce a silence timeout are considered. For corosync-qdevice clients, the server behaves like
+// corosync-qnetd, so two of their rings may briefly hold the vote at the same time.
 func (c *Cluster) whenVoteIsFree(now time.Duration, client *Client) time.Duration {
 	if until := c.startupWaitEnd(client.Config, client.Members); until > now {
 		return until

@@ -75,7 +75,7 @@ func list(kind wire.ListType, ring uint64, nodes []uint32) *wire.Message {
 	return m
 }
 
-// form makes each node listed in the by argument report the given membership.
+// form sends the given membership to the server from each node in by.
 func (c *cluster) form(ring uint64, h wire.Heuristics, members []uint32, by ...uint32) {
 	c.t.Helper()
 	for _, n := range by {
@@ -109,7 +109,7 @@ func (c *cluster) remove(node uint32) {
 	c.deliver(c.server.Remove(c.now, Conn(node)))
 }
 
-// Each case splits a complete cluster into two partitions.
+// The server grants the vote to the expected partition when a fully connected cluster splits in two.
 func TestCore_ChoosesPartition(t *testing.T) {
 	lms, highest, third := wire.LMS, wire.TieBreaker{Mode: wire.Highest}, wire.TieBreaker{Mode: wire.ByID, Node: 3}
 	for name, test := range map[string]struct {
@@ -300,7 +300,7 @@ func TestFFSplit_WaitsWhileMembershipsOverlap(t *testing.T) {
 	c.want("both have changed", 2)
 }
 
-// A restarted server remembers which partition is the active one.
+// After a restart, the server still knows which partition last held the vote.
 func TestFFSplit_KeepsActivePartitionAcrossRestart(t *testing.T) {
 	for first := range uint32(2) {
 		c := newCluster(t, wire.FFSplit)
