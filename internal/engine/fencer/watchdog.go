@@ -12,8 +12,8 @@ import (
 // be lost, so the wait for the reset starts only when the target is lost. It starts one token timeout after the
 // target's last heartbeat, but not before the first view in which this node found the target missing.
 //
-// The order fails if the lost target returns. It may have rebooted faster than the wait, and repeating the request
-// would cause a reset loop.
+// The order fails if the lost target returns. The target may have rebooted before the wait ended, and repeating the
+// request would cause a reset loop.
 func (c *Core) awaitReset(now time.Time, o *order) {
 	if !o.byWatchdog() || o.targetReturned {
 		return
@@ -21,7 +21,7 @@ func (c *Core) awaitReset(now time.Time, o *order) {
 	n := c.named(o.Order.Target)
 	timeout := time.Duration(o.Order.TimeoutMS) * time.Millisecond
 	switch {
-	case n.ID == 0: // a remote node; the view says nothing about its loss
+	case n.ID == 0: // a remote node, which views do not include
 		if !o.targetLost {
 			o.targetLost, o.dueAt = true, now.Add(timeout)
 		}

@@ -99,8 +99,8 @@ func (c *Core) Do(now Now, op ophistory.Op) (int, []Effect) {
 	return j.callID, c.advance(now)
 }
 
-// remainingDelay returns how long a state-changing operation of a resource still waits for its start-delay. An
-// operation that is ordered later, such as a probe, must not overtake it.
+// remainingDelay returns the remaining start-delay of a resource's queued state-changing operation. An operation that
+// is requested later, such as a probe, must not run before it.
 func (c *Core) remainingDelay(now Now, r *resource) (delay time.Duration) {
 	for _, w := range c.delayed {
 		if w.r == r && w.j.recurring == nil && ChangesState(w.j.op.Operation) {

@@ -28,7 +28,8 @@ type Save struct{ Entry Entry }
 // Abort tells the caller to kill the agent of a Run whose outcome is no longer needed.
 type Abort struct{ ID int }
 
-// Ran is a result for the log. It is emitted for every run, whether or not the result is reported to the cluster.
+// Ran tells the caller to log a result. It is emitted for every run, whether or not the result is reported to the
+// cluster.
 type Ran struct{ Result ophistory.Result }
 
 // Report is a result that must be reported to the cluster. Every result of a one-time operation is reported. For a

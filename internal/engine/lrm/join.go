@@ -45,8 +45,8 @@ func (c *Core) Submitted() { c.submitting, c.updating = false, false }
 // Joined reports whether the cluster has received this daemon's operation record.
 func (c *Core) Joined() bool { return c.membershipID != "" && !c.submitting }
 
-// Resubmit reports the record again and probes every resource in it that has not failed. Call it if the DC has
-// overlooked a resource that is active on this node.
+// Resubmit reports the operation record again and probes every resource in it that has not failed. Call it if the DC is
+// unaware of a resource that is active on this node.
 func (c *Core) Resubmit(now Now) []Effect {
 	if c.membershipID != "" && !c.closed {
 		c.submit(now, func(string) bool { return false })
@@ -132,7 +132,7 @@ func (c *Core) submitUpdate(now Now) {
 	c.report(ophistory.Result{Record: record})
 }
 
-// nextChange returns the last of the state-changing jobs of a resource that have no result yet, or nil.
+// nextChange returns a resource's last unfinished state-changing job, or nil.
 func (c *Core) nextChange(r *resource) (last *job) {
 	consider := func(j *job) {
 		if j != nil && j.recurring == nil && j.op.RecordsPending() && !j.unkillable && recorded(r.rsc) && (last == nil || j.callID > last.callID) {

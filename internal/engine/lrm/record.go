@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// Entry is what the node's operation record holds about one resource. The record outlives the daemon, but not a
+// Entry is the state of one resource in the node's operation record. The record outlives the daemon, but not a
 // reboot. A resource that is known to be inactive has no entry.
 type Entry struct {
 	Rsc graph.Resource `json:"resource"`
@@ -26,7 +26,7 @@ type Entry struct {
 	Attrs     []value.Attr `json:"attrs,omitempty"`
 	TimeoutMS int64        `json:"timeout_ms,omitempty"`
 
-	// Last is the latest one-time operation that left the resource active. It gives the role of the resource.
+	// Last is the latest one-time operation that left the resource active. It determines the role of the resource.
 	Last *ophistory.Result `json:"last,omitempty"`
 
 	// Failure is the latest failure from which the resource has not recovered. It is cleared by a later successful
@@ -51,7 +51,7 @@ type InFlight struct {
 	Unkillable bool `json:"unkillable,omitempty"`
 }
 
-// Empty reports whether the entry holds nothing that needs to be stored.
+// Empty reports whether the entry has no active state, failure or operation in flight, and so need not be stored.
 func (e Entry) Empty() bool { return !e.Active && e.Failure == nil && e.InFlight == nil }
 
 // mayBeActive reports whether the resource may be running here, or may begin to run.
@@ -59,8 +59,8 @@ func (e Entry) mayBeActive() bool {
 	return e.Active || e.InFlight != nil || e.Failure != nil && e.Failure.Op.Operation == ophistory.Stop
 }
 
-// recorded reports whether the operation record covers a resource. It does not cover fence devices and connections to
-// remote nodes, because they do not outlive the daemon.
+// recorded reports whether a resource is tracked in the operation record. Fence devices and connections to remote nodes
+// are not tracked, because they do not outlive the daemon.
 func recorded(rsc graph.Resource) bool { return rsc.Class != "stonith" && !rsc.RemoteConnection() }
 
 // Restore loads the record that an earlier daemon saved. It must be called before any other method. The next call
@@ -153,7 +153,7 @@ func (c *Core) clearFailure(r *resource) {
 	}
 }
 
-// recordBegin records that a job is about to run.
+// recordBegin updates the operation record before a job runs.
 func (c *Core) recordBegin(r *resource, j *job) {
 	if j.recurring == nil && ChangesState(j.op.Operation) {
 		e := r.entry
@@ -162,7 +162,7 @@ func (c *Core) recordBegin(r *resource, j *job) {
 	}
 }
 
-// recordResult records a result that is reported to the cluster.
+// recordResult updates the operation record with a result that is reported to the cluster.
 func (c *Core) recordResult(r *resource, j *job, res ophistory.Result) {
 	if res.Op.Operation == ophistory.Notify || res.Status == cib.ExecCancelled && c.closed {
 		return // an agent that was left running stays in flight for the next daemon

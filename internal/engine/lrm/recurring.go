@@ -18,7 +18,8 @@ type recurring struct {
 	reported bool
 	last     ophistory.Outcome
 	rcChange int64 // Unix time of the first run that had the current outcome
-	// outdated is set by RunMonitorsNow during a run, which may have missed the change. finishRecurringRun clears it.
+	// outdated is set if RunMonitorsNow is called during a run, because that run may have missed the state change.
+	// finishRecurringRun clears it.
 	outdated bool
 }
 

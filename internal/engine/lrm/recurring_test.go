@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// A monitor in progress may have checked the resource before the change that RunMonitorsNow announces.
+// A monitor in progress may have checked the resource before the state change that prompted RunMonitorsNow.
 func TestCore_RunMonitorsNowRepeatsMonitorInProgress(t *testing.T) {
 	runs := func(effects []Effect) (ids []int) {
 		for _, e := range effects {

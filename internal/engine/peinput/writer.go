@@ -103,7 +103,8 @@ func (w *Writer) Run(ctx context.Context) error {
 	}
 }
 
-// write saves one input. If the disk hangs, it discards the inputs that pile up meanwhile, and gives up when ctx ends.
+// write saves one input. If the disk hangs, it discards the inputs that are queued in the meantime, and returns when
+// ctx is done.
 func (w *Writer) write(ctx context.Context, archive *Store, in input) error {
 	result := make(chan error, 1)
 	go func() { result <- archive.Save(ctx, in.at, in.doc) }()

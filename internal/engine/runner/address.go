@@ -22,8 +22,8 @@ type addresses struct {
 	dir      string // directory of the state files for the next daemon
 	state    string // the agents' run state directory
 	announce *announcer
-	// grace is how long a fault may last before monitors report it. It is also how long an interface must work again
-	// before it is considered recovered.
+	// grace is how long an address or its interface may be down before monitors report a failure. It is also how long
+	// an interface must stay up before it is considered recovered.
 	grace time.Duration
 
 	mu        sync.Mutex
@@ -69,7 +69,8 @@ type virtualIP struct {
 }
 
 const (
-	// faultGrace is long enough to cover the reconfiguration of an interface or the failover of a bond.
+	// faultGrace is the default of addresses.grace. It is long enough to cover the reconfiguration of an interface or
+	// the failover of a bond.
 	faultGrace = 2 * time.Second
 	// negotiationTimeout is how long a start waits for the carrier of an interface that it has just brought up.
 	negotiationTimeout = 10 * time.Second

@@ -13,7 +13,7 @@ import (
 )
 
 // followNetlink calls changed whenever an interface or an address may have changed, until ctx ends. The content of
-// the events is not used, so a lost event does no harm as long as changed is called for it.
+// the events is not used, so after events are lost it is enough to call changed once.
 func followNetlink(ctx context.Context, log *slog.Logger, changed func()) {
 	for logged := false; ; {
 		socket, err := subscribeNetlink()

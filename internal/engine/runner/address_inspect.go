@@ -12,8 +12,9 @@ import (
 	"gpcs/internal/agent/builtin"
 )
 
-// site records where an address was added. It is stored because the routes from which it was derived vanish when the
-// interface goes down or is reconfigured, and because a recreated interface keeps only its name.
+// site records the interface and netmask with which an address was added. It is stored because the routes from which it
+// was derived disappear when the interface goes down or is reconfigured, and because a recreated interface keeps only
+// its name.
 type site struct {
 	NIC       string
 	Prefix    int

@@ -26,7 +26,7 @@ func (r *Runner) runAddress(ctx context.Context, req Request) ophistory.Outcome 
 		if cfg.NeedsAgent != "" {
 			unknown = append(unknown, cfg.NeedsAgent)
 		}
-		// Probes, monitors and stops still run, because the address may be up.
+		// Reject only start and validate-all. Probes, monitors and stops must still run, because the address may be up.
 		if len(unknown) > 0 && (req.Action == ophistory.Start || req.Action == "validate-all") {
 			return notInstalled("the built-in IPaddr2 does not implement %s, and the agent is not installed on this node. "+
 				"Install resource-agents or remove the setting", strings.Join(unknown, ", "))
@@ -61,7 +61,8 @@ type installedIPaddr2 struct {
 	retryAt  time.Time // when to query the agent again after an error
 }
 
-// metadataTimeout is short, so that an operation keeps most of its own timeout if the installed agent hangs.
+// metadataTimeout limits the metadata query of the installed agent. It is short, so that a hung agent uses up only a
+// small part of the operation's timeout.
 const metadataTimeout = 5 * time.Second
 
 // parameters returns the defaults of all parameters that the agent at path declares.

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/agent/builtin"
 )
 
-// Suffixes of the state files that a daemon leaves for its successor.
+// Suffixes of the state files that preserve virtual IP state across a daemon restart.
 const (
 	addressSuffix     = ".address"     // the address is up
 	linkFailureSuffix = ".linkfailure" // the resource failed because of its interface
@@ -18,7 +18,7 @@ const (
 type addressRecord struct {
 	Rsc    string
 	Params map[string]string
-	Site   site `json:",omitzero"` // missing in files from release cd97f134
+	Site   site `json:",omitzero"` // missing in files written by gpcs at commit cd97f134
 }
 
 // loadRecords reads the state files that an earlier daemon left.

@@ -48,7 +48,7 @@ func SurveyAddresses(ctx context.Context, list []builtin.Address, wait time.Dura
 		if uses[i].Unplaceable = err; err != nil || cfg.IPv6() || p.loopback() {
 			continue
 		}
-		// A link that is down cannot send, and has no other host that could respond.
+		// Skip a link that is down, because it can neither send the probe nor receive a reply.
 		if w, ok := linkLayerOf(p.link); ok &&
 			out.send(w, unix.ETH_P_ARP, w.broadcast(), w.arp(1, [4]byte{}, make(net.HardwareAddr, len(w.hwAddr)), cfg.IP.As4())) == nil {
 			probed[i] = w

@@ -24,8 +24,8 @@ type AddressSupervisor struct {
 }
 
 const (
-	// checkSpacing is the minimum time between two checks. It bounds the work during a storm of events, and in a
-	// conflict with a program that keeps removing an address.
+	// checkSpacing is the minimum time between two checks. It limits CPU usage during a burst of netlink events, or if
+	// another program keeps removing an address.
 	checkSpacing = 100 * time.Millisecond
 	// recheckInterval is the time between checks while a fault lasts.
 	recheckInterval = 250 * time.Millisecond
@@ -147,7 +147,7 @@ func (a *addresses) repair(h *virtualIP, permitted func() bool) bool {
 	s := inspect(h, h.cfg, listLinkAddrs)
 	fault := s.fault()
 	if s.found == nil && !s.unreadable && !permitted() {
-		// Do not restore the address later either, because it may be on another node by then.
+		// Clear started so that the address is not restored later, when it may be on another node.
 		h.started = false
 		return false
 	}

@@ -20,7 +20,7 @@ import (
 
 const testVIP = "10.9.0.100"
 
-// fakeCluster is the cluster's side of an AddressSupervisor.
+// fakeCluster implements the callbacks of an AddressSupervisor.
 type fakeCluster struct {
 	unmanaged, noLease atomic.Bool
 	monitors           chan string

@@ -44,7 +44,7 @@ func (a *addresses) releaseNow() {
 	}
 }
 
-// unlock releases h.mu and serves any request that releaseNow made while the lock was held.
+// unlock releases h.mu. If releaseNow requested a withdrawal while the lock was held, unlock also removes the address.
 func (a *addresses) unlock(h *virtualIP) {
 	h.mu.Unlock()
 	a.serveWithdrawRequest(h)

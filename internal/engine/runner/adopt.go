@@ -22,7 +22,7 @@ import (
 type agentStatus struct {
 	callID   int
 	deadline time.Duration // measured from boot
-	launched bool          // the waiter has reached the point of starting the agent
+	launched bool          // the waiter is about to start the agent, or has started it
 	process  process
 	timedOut bool
 	exited   bool
@@ -96,7 +96,7 @@ func (s agentStatus) outcome() ophistory.Outcome {
 	return waitOutcome(s.wait)
 }
 
-// adopt waits for the action that an earlier daemon began and returns its outcome. It kills the agent at the original
+// adopt waits for an action that the previous daemon started, and returns its outcome. It kills the agent at the original
 // deadline. If no agent process was started for the action, the outcome is Cancelled.
 func (r *Runner) adopt(ctx context.Context, req Request) ophistory.Outcome {
 	s, _, err := r.readStatus(req.Rsc.ID)

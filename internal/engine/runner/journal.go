@@ -28,7 +28,7 @@ const (
 	journalDelay = 300 * time.Millisecond
 	// journalTimeout limits one run of journalctl.
 	journalTimeout = 5 * time.Second
-	// journalEntries is the number of recent entries that are searched for those of one action.
+	// journalEntries is the number of recent journal entries that are searched for an action's messages.
 	journalEntries = 100
 )
 
@@ -89,7 +89,7 @@ func (r *Runner) JournalText(ctx context.Context, res ophistory.Result) (string,
 func (f failedRun) journalQuery() (matches []string, from, to time.Time) {
 	switch rsc := f.req.Rsc; rsc.Class {
 	case "ocf":
-		// Any user can log under any tag, so accept only the user that runs the agents.
+		// Any user can log under any tag, so match only the entries of the user that runs the agents.
 		return []string{"SYSLOG_IDENTIFIER=" + rsc.Type + "(" + rsc.ID + ")", "_UID=" + strconv.Itoa(os.Getuid())}, f.began, f.ended
 	case "systemd", "service":
 		// If a monitor finds a unit stopped, the unit may have failed at any time since the previous monitor.

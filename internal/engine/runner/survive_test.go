@@ -17,7 +17,8 @@ import (
 // daemonEnv makes the test binary act as the daemon. Its value is the root directory.
 const daemonEnv = "GPCS_TEST_DAEMON"
 
-// beDaemon starts a resource and a slow monitor, prints "ready" and blocks until it is killed.
+// beDaemon acts as the daemon process: it starts a resource and a slow monitor, prints "ready" and blocks until it is
+// killed.
 func (n *node) beDaemon(root paths.Root) {
 	n.root = root
 	n.reopen()

@@ -11,10 +11,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Only the parent of a process can read its exit status. So that the status of a state-changing action survives the
-// daemon, the agent's parent is a waiter: the daemon's binary, started again under the name waiterName. The waiter
-// appends the agent's process id and wait status to a status file, and holds a lock on that file until it has written
-// the wait status.
+// Only the parent of a process can read its exit status. The exit status of a state-changing action must survive a
+// daemon restart, so the agent runs as the child of a waiter process. The waiter is the daemon's binary, re-executed
+// under the name waiterName. The waiter appends the agent's process id and wait status to a status file, and holds a
+// lock on that file until it has written the wait status.
 //
 // Starting a waiter costs about as much as a simple agent, so a waiter runs any number of agents, one at a time. For
 // each agent, the daemon sends one byte with the agent's files, followed by a launchRequest. The waiter responds with a
@@ -46,7 +46,7 @@ type launchReply struct {
 }
 
 // RunWaiter runs the waiter if args are a waiter's command line, and then returns its exit status and true. A program
-// that sets Request.CallID must call RunWaiter first thing in main.
+// that sets Request.CallID must call RunWaiter at the start of main.
 func RunWaiter(args []string) (status int, ok bool) {
 	if len(args) != 1 || args[0] != waiterName {
 		return 0, false

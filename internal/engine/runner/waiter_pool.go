@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// waiterIdleTimeout is how long a waiter without an agent is kept for the next one.
+// waiterIdleTimeout is how long an idle waiter process is kept for reuse.
 const waiterIdleTimeout = 2 * time.Second
 
 // waiter is the daemon's handle of a waiter process; see RunWaiter. Only one goroutine uses it at a time.
@@ -89,7 +89,7 @@ func (p *waiterPool) get() *waiter {
 	return w
 }
 
-// put keeps a waiter for waiterIdleTimeout.
+// put returns an idle waiter to the pool, where it expires after waiterIdleTimeout.
 func (p *waiterPool) put(w *waiter) {
 	p.mu.Lock()
 	closed := p.closed

@@ -29,8 +29,9 @@ func (p *planner) assignAll() {
 	}
 }
 
-// assign chooses a node for r and its descendants. The node prefer is chosen unless another node has a higher score. If
-// stopIfFail is true, a resource that gets no node is stopped. The result is always nil for clones and bundles.
+// assign chooses a node for r and its descendants. The preferred node, prefer, is chosen unless another node has a
+// higher score. If stopIfFail is true, a resource that gets no node is stopped. The result is always nil for clones and
+// bundles.
 func (p *planner) assign(r *resource, prefer *node, stopIfFail bool) *node {
 	switch r.Kind {
 	case model.Clone:
@@ -204,8 +205,8 @@ func (p *planner) bestNode(r *resource) (best *node) {
 	return best
 }
 
-// nodeBefore reports whether a is a better node than b according to the scores in t and the placement strategy. now is
-// the resource's current node, or nil.
+// nodeBefore reports whether node a is preferred over node b according to the scores in t and the placement strategy.
+// now is the resource's current node, or nil.
 func (p *planner) nodeBefore(t model.NodeTable, a, b, now *node) bool {
 	score := func(n *node) int {
 		if !n.Available() {

@@ -9,7 +9,8 @@ import (
 	"gpcs/internal/engine/sched"
 )
 
-// The scheduler limits excessive configurations. Without the limits, each of these cases would exceed the test timeout.
+// The scheduler bounds its work on pathological configurations. Without the limits, each of these cases would exceed
+// the test timeout.
 func TestSchedule_LimitsExcessiveConfigurations(t *testing.T) {
 	primitive := func(id string) string {
 		return `<primitive id="` + id + `" class="ocf" provider="pacemaker" type="Dummy"/>`

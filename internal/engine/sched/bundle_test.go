@@ -57,7 +57,8 @@ func TestBundle_Placement(t *testing.T) {
 	}
 }
 
-// Pacemaker ignores a bundle whose primitive it cannot reach. Host networking is not enough without a control port.
+// Pacemaker ignores a bundle with a primitive if it cannot connect to the container. Host networking is not enough
+// without a control port.
 func TestBundle_IgnoredIfUnreachable(t *testing.T) {
 	for network, want := range map[string]int{`<network host-interface="eth0">`: 0, `<network control-port="3121">`: 2} {
 		text := strings.Replace(bundleCIB, `<network ip-range-start="10.0.0.254" host-netmask="24">`, network, 1)

@@ -30,8 +30,8 @@ const (
 	affectsRole
 )
 
-// roleHolder returns the resource whose role applies to r. For a member of a cloned group, that is the group. For a
-// container, it is the primitive inside. Otherwise it is r.
+// roleHolder returns the resource whose role is used for r in colocations. For a member of a cloned group, that is the
+// group. For a container, it is the primitive inside. Otherwise it is r.
 func roleHolder(r *resource) *resource {
 	if r.Parent != nil && r.Parent.Kind == model.Group && r.Parent.Number >= 0 {
 		return r.Parent

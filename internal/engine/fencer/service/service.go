@@ -96,7 +96,8 @@ func New(opt Options) *Service {
 	return s
 }
 
-// Run handles timeouts and reports until ctx ends. It then stops all fence agents and waits for them.
+// Run processes timer events and forwards reports to the controller until ctx is done. It then stops all fence agents
+// and waits for them.
 func (s *Service) Run(ctx context.Context) error {
 	saved := make(chan struct{})
 	go func() {
@@ -131,7 +132,7 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-// Update makes the Service act on the current membership and CIB. Call it after either has changed.
+// Update passes the current membership and CIB to the fencer. Call it after either has changed.
 func (s *Service) Update() { s.step(s.core.Tick) }
 
 // step passes the current cluster state and one event to the fencer, and starts the resulting effects.

@@ -110,7 +110,7 @@ func TestService_RestoreDeparted(t *testing.T) {
 			if err := tc.change(s, node); err != nil {
 				t.Fatal(err)
 			}
-			for range 2 { // a second start must not bring back the stale record either
+			for range 2 { // the stale record must stay deleted after a second start too
 				next, _ := newService(root, doc)
 				if got := next.RestoreDeparted(doc); len(got) != tc.want {
 					t.Errorf("RestoreDeparted() returned %d entries, want %d", len(got), tc.want)
