@@ -104,7 +104,7 @@ func newConfigApply() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:     "apply <file> [--prune] [--yes]",
 		Summary: "Change the configuration to match a YAML file.",
-		Details: "The command shows the differences and the cluster's reaction, asks for confirmation, and makes one " +
+		Details: "The command shows the differences and the resulting cluster actions, asks for confirmation, and makes one " +
 			"change that 'pcs undo' reverts. The file name - means standard input.",
 		Options: opt.List{
 			opt.File, opt.Yes, opt.Prune.WithHelp("Delete everything that the file does not list."),
@@ -140,7 +140,7 @@ func configApply(ctx context.Context, c *console.Call) error {
 	return request.Run(ctx, c)
 }
 
-// reviewConfig prints a change and the cluster's reaction to it, and reports whether to proceed.
+// reviewConfig prints a configuration change and the resulting cluster actions, and reports whether to proceed.
 func reviewConfig(ctx context.Context, c *console.Call, before, after *cib.Document, differences []configfile.Difference) (bool, error) {
 	if len(differences) == 0 {
 		fmt.Fprintln(c.Stdout, "Nothing to change.")

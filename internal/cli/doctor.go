@@ -59,7 +59,7 @@ func runDoctor(ctx context.Context, c *console.Call) (status int, err error) {
 	ignored := strings.FieldsFunc(codes, func(r rune) bool { return r == ',' })
 	for _, code := range ignored {
 		if !slices.Contains(doctor.Codes, doctor.Code(code)) {
-			return 0, console.Fail("'%s' is not the code of a finding. 'pcs doctor' prints each code in brackets", code)
+			return 0, console.Fail("'%s' is not a valid finding code. 'pcs doctor' prints the code of each finding in brackets", code)
 		}
 	}
 	e, err := newCheckup(c)

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cli/console"
 )
 
-// awkwardTexts have a special meaning for the option parser, the shell or the command grammar.
+// awkwardTexts holds strings that have a special meaning to the option parser, the shell or the command grammar.
 var awkwardTexts = []string{"- do not stop -", "--force", "--", "-", "-5", "-f/x", "--device", "--clone", "help", "meta", "db-master",
 	`it's "quoted" \`, "$HOME `id` $(id) *", "a;b&c|d #e", "two\nlines \\\nmore", " padded\t", "a=b", "größe"}
 
@@ -47,7 +47,7 @@ func parseWithShell(t *testing.T, script string) [][]string {
 	return commands
 }
 
-// commandsWithText returns commands that put text into every place of the CIB that takes free text.
+// commandsWithText returns commands that store text in every free-text field of the CIB.
 func commandsWithText(text string) [][]string {
 	pair := strings.ReplaceAll(text, "=", "") + "x=" + text
 	commands := [][]string{
@@ -113,7 +113,8 @@ func TestOutputFormatCmd_QuotesClusterSetup(t *testing.T) {
 	}
 }
 
-// The rule syntax has no quoting, so a command for such a rule would create a different rule or fail.
+// The export omits rules whose values would need quoting. The rule syntax has no quoting, so the exported command would
+// fail or create a different rule.
 func TestOutputFormatCmd_OmitsRulesThatItCannotExpress(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "cib.xml")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Each subcommand of a group that has its own package must be in a file named after it, so that "pcs resource move" is
+// If a command group has its own package, each subcommand must be in a file of the same name: "pcs resource move" is
 // in resource/move.go. A subcommand that two groups share may be in the package of either group.
 func TestLayout_EachSubcommandHasItsOwnFile(t *testing.T) {
 	packages := map[string][]string{"resource": {"resource"}, "stonith": {"stonith", "resource"}, "constraint": {"constraint"}, "status": {"status", "cluster"}}

@@ -42,7 +42,7 @@ func newMigrate() *subcommand.Command {
 	}))
 }
 
-// exitUnsupported is the exit status of a check that found something that gpcs cannot take over.
+// exitUnsupported is the exit status of "pcs migrate check" if the cluster uses a feature that gpcs does not support.
 const exitUnsupported = 2
 
 func migrateCheck(_ context.Context, c *console.Call) error {
@@ -152,7 +152,7 @@ func certificateProblem(c *console.Call) string {
 	case certErr != nil && keyErr != nil:
 		return "does not exist, so a new certificate will be created. Run 'pcs host auth' on the other nodes afterwards"
 	case certErr != nil || keyErr != nil:
-		return "and pcsd.key are a pair, but one of them is missing. Restore the missing file or remove the other"
+		return "and pcsd.key must both exist, but one of them is missing. Restore the missing file or remove the other"
 	}
 	return ""
 }

@@ -107,7 +107,7 @@ func displayOptions(options opt.List, w *console.CommandLine) []string {
 	return list
 }
 
-// oldAuth rewrites "cluster auth <node>..." to "host auth <node>...". Today "cluster auth" takes no arguments and
+// oldAuth rewrites "cluster auth <node>..." to "host auth <node>...". The current "cluster auth" takes no arguments and
 // applies to the cluster's nodes. The option --force is dropped, because new tokens are always issued. The option
 // --local keeps the tokens on this node.
 func oldAuth(w *console.CommandLine, rest []string) []string {

@@ -47,7 +47,7 @@ func newPlanCollector(c *console.Call, argv []string) *planCollector {
 	return &planCollector{line: console.Env{Root: c.Root}.WithCommandLine("pcs", argv).HistoryLine, private: c.Agents().PrivateParameters}
 }
 
-// attach redirects the reports and the standard error of c to h, unless h is nil.
+// attach redirects the reports and the standard error of c to the collector. It does not redirect them if h is nil.
 func (h *planCollector) attach(c *console.Call) {
 	delete(c.Values, "--output-format") // the option applies to the plan, not to the inner command
 	if h != nil {

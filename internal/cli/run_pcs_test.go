@@ -30,7 +30,7 @@ func echoTree() *subcommand.Command {
 	return root
 }
 
-// Every command is requested by every kind of caller, and the result is compared with testdata/commands.txt.
+// The test requests every command at every permission level, and compares the results with testdata/commands.txt.
 func TestRunDelegated_FollowsAccessTable(t *testing.T) {
 	root := echoTree()
 	levels := []string{"none", "read", "write", "full"}
@@ -67,7 +67,7 @@ func TestRunDelegated_AuthorizesWhatRuns(t *testing.T) {
 		// Arguments never become options, and options never become arguments.
 		{all, "cluster node add --device -f /x", "", "pcs cluster node add [--device -f /x] map[]"},
 		{none, "cluster stop", "n1 -- n2", api.RunPCSAccessDenied},
-		// An older syntax is authorized as the command to which it is rewritten.
+		// A command in a legacy syntax requires the permission of its modern equivalent.
 		{none, "cluster auth n1", "", api.RunPCSAccessDenied},
 		{all, "cluster auth n1", "", "pcs host auth [n1] map[]"},
 		{all, "cluster verify /x", "", api.RunPCSBadCommand},

@@ -73,7 +73,7 @@ func mistypedNames(ctx context.Context, c *console.Call, message string) (typed,
 	}
 	words := strings.FieldsFunc(message, func(r rune) bool { return strings.ContainsRune(" ':,\n", r) })
 	for _, arg := range c.Args {
-		// An argument such as "resource" or "group" is part of the command and also occurs in the message.
+		// An argument such as "resource" or "group" can occur in the message although it is part of the command name.
 		arg = strings.TrimPrefix(arg, "node=")
 		if strings.Contains(message, "'"+arg+"'") || words[len(words)-1] == arg {
 			typed = append(typed, arg)

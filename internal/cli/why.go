@@ -20,7 +20,7 @@ func newWhy() *subcommand.Command {
 		Use:     "why (<resource id> | <node>) [--output-format text|json]",
 		Summary: "Explain why a resource is stopped or runs where it does, or explain the state of a node.",
 		Details: "The explanation covers failures, constraints and nodes that cannot run the resource. It " +
-			"suggests commands that change the result.",
+			"also suggests commands that would change this state.",
 		Options:    opt.List{opt.File, opt.TextOrJSON},
 		Examples:   []string{"db", "node1"},
 		Permission: subcommand.Read,

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-// Between the read and the write, the cluster rolls the change back and another user makes a new one.
+// A confirmation must not apply to another user's change that replaced the original between the read and the write.
 func TestWorker_ConfirmDoesNotConfirmAnotherChange(t *testing.T) {
 	for _, id := range []string{"c6", ""} {
 		d := startCIBDaemon(t)

@@ -38,7 +38,7 @@ type cibDaemon struct {
 	mu       sync.Mutex
 	doc      *cib.Document
 	commands []string // the command line of each applied change
-	// rivalBefore lists request numbers, starting at 1. Another client changes the configuration just before each of them.
+	// rivalBefore lists the requests, numbered from 1, before which another client changes the configuration.
 	rivalBefore []int
 	requests    int
 	// rival, if not nil, is the other client's edit. Otherwise that client only increases the epoch.

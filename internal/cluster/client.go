@@ -55,7 +55,7 @@ func (c *Cluster) await(ctx context.Context, id string, ev replica.Event) (repli
 	case <-ctx.Done():
 		c.withdraw(id, response)
 		if s := c.state.get(); s.DC == 0 {
-			return replica.Reply{}, fmt.Errorf("the cluster has no DC at the moment: %w", ctx.Err())
+			return replica.Reply{}, fmt.Errorf("the cluster currently has no DC: %w", ctx.Err())
 		}
 		return replica.Reply{}, fmt.Errorf("the cluster did not respond in time: %w", ctx.Err())
 	}

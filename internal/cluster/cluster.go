@@ -29,7 +29,7 @@ var ErrStopped = errors.New("the cluster is stopped on this node")
 // ErrLineage is returned by New if Options.Lineage cannot be parsed.
 var ErrLineage = errors.New("the replication metadata stored with the CIB is damaged")
 
-// Cluster is this node's part of the cluster. Its methods are safe for concurrent use. Methods that wait for a result
+// Cluster runs the cluster protocols on this node. It is safe for concurrent use. Methods that wait for a result
 // make progress only while Run is running.
 type Cluster struct {
 	opt    Options
@@ -158,7 +158,7 @@ func clearStatus(doc *cib.Document) {
 // name returns a node's name, or its id if it has no name. Only the loop may call it.
 func (c *Cluster) name(id uint32) string { return c.config.name(id) }
 
-// Run runs the cluster protocols until ctx is cancelled or Leave is called. If it returns without Leave, the other nodes
+// Run runs the cluster protocols until ctx is cancelled or Leave is called. If Leave was not called, the other nodes
 // assume that the daemon has exited and may restart.
 func (c *Cluster) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)

@@ -27,9 +27,9 @@ type device struct {
 	client *conn.Client
 	// core is nil if no quorum device is configured or its client is stopped.
 	core *qdevice.Core
-	// steps queues the calls of core that stepDevice has not finished. It is empty outside stepDevice.
+	// steps queues the calls to core that stepDevice has yet to complete. It is empty outside stepDevice.
 	steps []func(now time.Duration) []qdevice.Effect
-	// trialEnd is the time, on the clock of SinceBoot, until which votes are still counted without a newly added device.
+	// trialEnd is the time, on the clock of SinceBoot, until which quorum is computed without a newly added device.
 	// startDeviceTrial sets it, and applyVotes resets it to 0.
 	trialEnd time.Duration
 	// status is the status after the last step, or nil if core is nil. Any goroutine may read it.

@@ -21,9 +21,9 @@ func startWriteTimeout(root paths.Root) time.Duration {
 	return 500 * time.Millisecond
 }
 
-var errDiskTimeout = errors.New("the disk does not respond")
+var errDiskTimeout = errors.New("the disk is not responding")
 
-// lastWriters maps each directory to a channel. The channel is closed when the last goWrite for that directory is done.
+// lastWriters maps each directory to a channel that is closed when the most recent goWrite for it has finished.
 var lastWriters sync.Map
 
 // goWrite runs write in the background, after all earlier writers of dir have returned. A writer that was abandoned

@@ -14,7 +14,7 @@ import (
 type Installed struct {
 	At           time.Time
 	Before, View *membership.View // Before is nil for the first view
-	// Left lists the members of Before that left cleanly. Silent covers the other missing members: it is the longest
+	// Left lists the members of Before that left cleanly. Silent applies to the other missing members: it is the longest
 	// time without a heartbeat from one of them when the view was installed.
 	Left   []uint32
 	Silent time.Duration
@@ -22,7 +22,7 @@ type Installed struct {
 	Heard []uint32
 }
 
-// recordDepartures fills in Left, Silent and Heard. A silent node failed between its last heartbeat and the next one,
+// recordDepartures fills in Left, Silent and Heard. A silent node failed within one interval of its last heartbeat,
 // so Silent assumes the midpoint. interval is the heartbeat interval. self is this node's id.
 func (i *Installed) recordDepartures(self uint32, lost map[uint32]node.Absence, interval time.Duration) {
 	if i.Before == nil {

@@ -47,7 +47,7 @@ func (c *Cluster) releaseIfLeaseLost(e link.Event) {
 	}
 }
 
-// noteLoopRan informs the heartbeat thread and other processes that the loop is running.
+// noteLoopRan informs the heartbeat thread and other processes that the event loop is making progress.
 func (c *Cluster) noteLoopRan() {
 	c.leaseFile.SetLoopTime(leasefile.Now())
 	c.mesh.LoopRan(max(c.config.SilenceTimeout, c.config.Token))

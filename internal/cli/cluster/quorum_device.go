@@ -56,7 +56,7 @@ func newQuorumDeviceAdd() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:     "add [<generic options>] model <device model> [<model options>] [heuristics <heuristics options>]",
 		Summary: "Add a quorum device to the cluster.",
-		Details: "Model 'net' requires host (a qnetd server known from 'pcs host auth') and algorithm (ffsplit or " +
+		Details: "Model 'net' requires host (a qnetd server authenticated with 'pcs host auth') and algorithm (ffsplit or " +
 			"lms). It also accepts connect_timeout, force_ip_version, keep_active_partition_tie_breaker, " +
 			"port, tie_breaker and tls.",
 		Options:    opt.List{forceOptions, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},

@@ -22,7 +22,7 @@ func newClusterReboot() *subcommand.Command {
 		Use:     "reboot (--rolling [<node>...] | --resume | --abort | --status) [--step-timeout <time>] [--yes] [--follow]",
 		Summary: "Reboot all nodes or the named nodes, one at a time.",
 		Details: "Each node is drained, rebooted and returned to service before the next one begins. The command shows its " +
-			"plan, asks for confirmation and prints the progress. The cluster continues if the command is interrupted, and " +
+			"plan, asks for confirmation and prints the progress. The rolling reboot continues if the command is interrupted, and " +
 			"halts at the first failure.",
 		Options: opt.List{
 			opt.Rolling.WithHelp("Start a rolling reboot. The order is chosen so that few resources move."),
@@ -51,7 +51,7 @@ func clusterReboot(ctx context.Context, c *console.Call) error {
 	runs := r.Do == api.RebootStart || r.Do == api.RebootResume
 	switch {
 	case len(c.Args) > 0 && r.Do != api.RebootStart:
-		return console.Fail("nodes can be named only with --rolling")
+		return console.Fail("node arguments require --rolling")
 	case c.Has("--follow") && r.Do != "":
 		return console.Fail("--follow requires --status")
 	case c.Has("--step-timeout") && !runs:
@@ -73,14 +73,14 @@ func clusterReboot(ctx context.Context, c *console.Call) error {
 	case err != nil || c.Plan != nil:
 		return err
 	case !runs:
-		c.Done("The rolling reboot is aborted. A node that has already left the cluster still reboots")
+		c.Done("The rolling reboot is aborted. A node that has already left the cluster will still reboot")
 		return nil
 	}
-	fmt.Fprintln(c.Stdout, "The cluster continues without this command. To watch from any node, run 'pcs cluster reboot --status --follow'.")
+	fmt.Fprintln(c.Stdout, "The rolling reboot runs in the background. To follow it from any node, run 'pcs cluster reboot --status --follow'.")
 	return followReboot(ctx, c)
 }
 
-// reviewReboot prints a plan. If confirm is true, it returns an error unless the user agrees.
+// reviewReboot prints the rolling reboot plan. If confirm is true, it prompts and returns an error if the user declines.
 func reviewReboot(ctx context.Context, c *console.Call, plans []reboot.NodePlan, confirm bool) error {
 	for i, p := range plans {
 		fmt.Fprintf(c.Stdout, "%d. %s: %s\n", i+1, p.Node, p.Action())
@@ -103,7 +103,7 @@ func reviewReboot(ctx context.Context, c *console.Call, plans []reboot.NodePlan,
 	return err
 }
 
-// readRebootJob returns the latest job, or nil if there is none. It returns an unfinished job only if this node has
+// readRebootJob returns the latest rolling reboot job, or nil. It returns an unfinished job only if this node has
 // quorum, because a node that has just booted may have a stale copy.
 func readRebootJob(ctx context.Context, c *console.Call) (*cib.RebootJob, error) {
 	state, err := c.LocalState(ctx)
@@ -116,7 +116,7 @@ func readRebootJob(ctx context.Context, c *console.Call) (*cib.RebootJob, error)
 	}
 	job := doc.RebootJob()
 	if job.Unfinished() && !state.View.Quorate {
-		return nil, console.Fail("this node has no quorum, so it does not know the progress of the rolling reboot. Try another node")
+		return nil, console.Fail("this node has no quorum, so its status of the rolling reboot may be stale. Try another node")
 	}
 	return job, nil
 }
@@ -173,7 +173,7 @@ func followReboot(ctx context.Context, c *console.Call) error {
 		case ctx.Err() != nil:
 			return console.Fail("Interrupted. The rolling reboot continues. To end it, run 'pcs cluster reboot --abort'")
 		case err == nil && job == nil:
-			return console.Fail("the record of the rolling reboot is gone. See 'pcs history'")
+			return console.Fail("the rolling reboot is no longer recorded in the CIB. See 'pcs history'")
 		case err == nil:
 			lastRead = time.Now()
 			printPhases(c, job, printed)
@@ -196,7 +196,7 @@ func followReboot(ctx context.Context, c *console.Call) error {
 	}
 }
 
-// printPhases prints the phases that differ from those in printed, and updates printed.
+// printPhases prints each node's reboot phase if it differs from the one in the map printed, and updates that map.
 func printPhases(c *console.Call, job *cib.RebootJob, printed map[string]cib.RebootPhase) {
 	for _, n := range job.Nodes {
 		if n.Phase != cib.PhasePending && n.Phase != printed[n.Name] {

@@ -58,7 +58,7 @@ func newClusterNodeAddGuest() *subcommand.Command {
 		Summary: "Turn a virtual machine or container resource into a guest node.",
 		Details: "The guest receives the Pacemaker Remote key and starts pacemaker_remote.",
 		Options: opt.List{
-			opt.Force.WithHelp("Continue even if the checks of the host fail."),
+			opt.Force.WithHelp("Continue even if the host checks fail."),
 			opt.Wait, opt.File, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline,
 		},
 		Examples:   []string{"guest1 vm1 remote-addr=192.0.2.31"},

@@ -22,7 +22,7 @@ func newClusterSetup() *subcommand.Command {
 			"<crypto options>] ] [totem <totem options>] [quorum <quorum options>] [--no-cluster-uuid] " +
 			"([--enable] [--start [--wait[=<n>]]] [--no-keys-sync]) | [--corosync_conf <path>]",
 		Summary: "Create a cluster from the named nodes.",
-		Details: "Either all nodes receive the configuration or none. A node's address defaults to the one given " +
+		Details: "The configuration is written to all nodes or to none. A node's address defaults to the one given " +
 			"to 'pcs host auth'.",
 		Options: opt.List{
 			opt.Force.WithHelp("Overwrite existing cluster configurations, and allow addresses that cannot be " +
@@ -30,7 +30,7 @@ func newClusterSetup() *subcommand.Command {
 			opt.NoClusterUUID.WithHelp("Do not generate a cluster UUID."),
 			opt.Start.WithHelp("Start the cluster afterwards."),
 			opt.Enable.WithHelp("Start cluster services at boot on all nodes."),
-			opt.NoKeysSync.WithHelp("Do not create or distribute keys. The nodes keep the keys that they have."),
+			opt.NoKeysSync.WithHelp("Do not create or distribute keys. The nodes keep their existing keys."),
 			opt.CorosyncConf.WithHelp("Write the configuration to this file without contacting any node."),
 			opt.Overwrite.WithHelp("With --corosync_conf, replace an existing file."),
 			waitForStart, opt.RequestTimeout,

@@ -39,7 +39,7 @@ func clusterStart(ctx context.Context, c *console.Call) error {
 	return command.StartCluster{NodeSelection: command.NodeSelection{Nodes: nodes}, Wait: command.WaitFor(wait)}.Run(ctx, c)
 }
 
-// startWait returns the --wait timeout of a command that starts nodes. A negative value means not to wait.
+// startWait returns the --wait timeout of a command that starts nodes. A negative value disables waiting.
 func startWait(c *console.Call) (time.Duration, error) {
 	wait, err := c.WaitSeconds()
 	if v, given := c.Value("--wait"); given && v == "" && err == nil {

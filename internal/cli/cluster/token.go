@@ -24,8 +24,8 @@ func newToken() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "token", Summary: "Manage the tokens that this node has issued.", NotInPcs: true},
 		subcommand.New(subcommand.Spec{
 			Use:        "list",
-			Summary:    "List the tokens of this node, without their values.",
-			Details:    "Users without the full permission see only their own tokens. Times are in UTC.",
+			Summary:    "List the tokens that this node has issued, without their secret values.",
+			Details:    "Users without the 'full' permission see only their own tokens. Times are in UTC.",
 			Options:    opt.List{opt.TextOrJSON},
 			Examples:   []string{""},
 			Permission: subcommand.Anyone,
@@ -43,9 +43,9 @@ func newToken() *subcommand.Command {
 		}),
 		subcommand.New(subcommand.Spec{
 			Use:     "revoke [<id or name>]... [user=<user>]",
-			Summary: "Revoke tokens of this node.",
-			Details: "With only user=, revoke all tokens and web UI sessions of that user, except node tokens. " +
-				"Revoking the tokens of another user needs the full permission.",
+			Summary: "Revoke tokens that this node has issued.",
+			Details: "If only user=<user> is given, revoke all tokens and web UI sessions of that user, except node tokens. " +
+				"Revoking another user's tokens requires the 'full' permission.",
 			Examples:   []string{"prometheus", "user=anna"},
 			Permission: subcommand.Anyone,
 			Run:        subcommand.AtLeast(1, tokenRevoke),

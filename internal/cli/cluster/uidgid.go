@@ -60,7 +60,7 @@ func parseUIDGID(c *console.Call) (uid, gid, file string, err error) {
 	case uid == "" && gid == "":
 		return "", "", "", console.ErrUsage
 	case strings.ContainsAny(uid+gid, "/{}\n\r"):
-		return "", "", "", console.Fail("'%s' is not a name or number of a user or group", strings.Join(c.Args, " "))
+		return "", "", "", console.Fail("'%s' is not a valid user or group name or numeric ID", strings.Join(c.Args, " "))
 	}
 	return uid, gid, filepath.Join(c.Root.UIDGIDDir(), "pcs-uidgid-"+uid+"-"+gid), nil
 }

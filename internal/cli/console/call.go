@@ -49,7 +49,7 @@ func (e Env) WithCommandLine(program string, argv []string) Env {
 		e.HistoryLine, e.Invocation = program, RandomID()[:16]
 		for _, arg := range redact.Args(program, moveOptionsLast(argv)) {
 			if rest := strings.ReplaceAll(arg, redact.Mark, "x"); admin.CommandLine([]string{rest}) != rest {
-				arg = admin.CommandLine([]string{arg}) // quote the argument, unless only the mask would need quoting
+				arg = admin.CommandLine([]string{arg}) // shell-quote the argument, unless only its secret mask needs quoting
 			}
 			e.HistoryLine += " " + arg
 		}
@@ -99,14 +99,14 @@ type Call struct {
 	Job command.Job
 }
 
-// Done reports what the command has done. It reports nothing in a dry run.
+// Done prints a success message as an info report. It prints nothing in a dry run.
 func (c *Call) Done(text string) { c.Report(report.NewInfo("", text)) }
 
 // Report prints reports on stderr, each on its own line.
 func (c *Call) Report(reports ...report.Report) {
 	for _, r := range reports {
 		if c.Plan != nil && r.Severity == report.Info {
-			continue // an info report describes work done, and a dry run does none
+			continue // skip info reports in a dry run, because they describe completed work
 		}
 		if c.OnReport != nil {
 			c.OnReport(r)

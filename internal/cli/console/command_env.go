@@ -55,7 +55,7 @@ func (c *Call) Refresh(ctx context.Context, request api.RefreshRequest) error {
 	return nil
 }
 
-// NodeOverrides returns the options --force and --skip-offline.
+// NodeOverrides returns the values of the --force and --skip-offline flags.
 func (c *Call) NodeOverrides() command.NodeOverrides {
 	return command.NodeOverrides{Force: c.Has("--force"), SkipOffline: c.Has("--skip-offline")}
 }

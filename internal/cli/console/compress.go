@@ -73,7 +73,7 @@ func (c *Call) Compress(ctx context.Context, data []byte) ([]byte, error) {
 		err := cmd.Run()
 		return out.Bytes(), err
 	}
-	c.Report(report.NewWarning("BACKUP_COMPRESSION", bzip2Program.Missing()+"; the archive is compressed with gzip, which pcs and tar read too"))
+	c.Report(report.NewWarning("BACKUP_COMPRESSION", bzip2Program.Missing()+"; the archive is compressed with gzip, which pcs and tar can also read"))
 	z := gzip.NewWriter(&out)
 	if _, err := z.Write(data); err != nil {
 		return nil, err

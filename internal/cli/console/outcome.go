@@ -23,7 +23,7 @@ func (h *editHistory) record(err error) {
 	h.uncertain = h.uncertain || (err != nil && !wasRefused(err))
 }
 
-// summary returns the sentence that ends an error message.
+// summary returns a sentence, appended to error messages, that says whether the command has changed the CIB.
 func (h *editHistory) summary() string {
 	switch {
 	case h.uncertain:

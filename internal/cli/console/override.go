@@ -38,11 +38,11 @@ func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([
 	case err != nil:
 		return nil, err
 	case changesRecord && c.ConfirmWithin > 0:
-		obstacle = "a rollback would not restore the earlier expiry. Run the command without --confirm-within"
+		obstacle = "a rollback would not restore the previous expiry time. Run the command without --confirm-within"
 	case obstacle == "":
 		return expiries, nil
 	case !changesRecord && !slices.ContainsFunc(expiries, func(x cib.Expiry) bool { return x.Seconds > 0 }):
-		return nil, nil // these only cancel expiries that ACLs might hide
+		return nil, nil // the edit only cancels expiries that are not visible here, possibly because of ACLs
 	}
 	return nil, command.Errorf(command.CodeCannotExpire, nil, "unable to set or cancel an expiry: %s. %s", obstacle, c.edits.summary())
 }
@@ -54,7 +54,7 @@ func (c *Call) expiryObstacle(ctx context.Context) (string, error) {
 	}
 	state, err := c.LocalState(ctx)
 	if err == nil && state.View.Level < override.FeatureLevel {
-		return "a node that can become the DC runs a gpcs release without --for. Upgrade all nodes first", nil
+		return "a node that can become the DC runs a gpcs release that does not support --for. Upgrade all nodes first", nil
 	}
 	return "", err
 }
@@ -86,7 +86,7 @@ func (c *Call) expiryReports(ctx context.Context, expiries []cib.Expiry) report.
 	return out
 }
 
-// changeOps returns the operations that apply a diff and the expiries that belong to it.
+// changeOps returns the CIB operations that apply a diff and set or cancel its expiry times.
 func changeOps(diff *cib.Element, expiries []cib.Expiry) []cib.Op {
 	ops := []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}
 	for _, x := range expiries {

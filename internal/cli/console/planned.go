@@ -23,11 +23,11 @@ type Planned struct {
 	Stopped   []string      // the resources that would stay stopped, and why
 	Downtimes []string      // the estimated downtime of resources, if known
 	Touched   bool          // the command has edited the CIB
-	HasEvents bool          // the command has caused an event other than an edit
+	HasEvents bool          // the command has caused a simulated event, such as a node stop
 	Outlooks  []*explain.Outlook
 	Before    *cib.Document // the CIB at the start, or as it settled after the last wait
 	Now       time.Time
-	Work      *rollout.Plan // the steps on nodes, which replace or precede an edit
+	Work      *rollout.Plan // steps to run on the nodes, instead of or before a CIB edit
 	File      bool          // the CIB comes from -f, so there are no nodes to contact
 }
 
@@ -100,7 +100,7 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 	return nil
 }
 
-// fence simulates that a node is fenced or is confirmed to be off.
+// fence simulates fencing a node, or confirming that the node is powered off.
 func (p *Planned) fence(request api.FenceRequest, tally *explain.Tally) error {
 	if p.Doc == nil || cib.NodeStateByName(p.Doc, request.Node) == nil {
 		return Fail("node '%s' is not known to the cluster", request.Node)

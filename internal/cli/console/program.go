@@ -20,7 +20,7 @@ const programTimeout = 2 * time.Minute
 // messages, and Path is the executable.
 type Program struct{ Name, Path string }
 
-// Missing returns the message that reports that the program is not installed.
+// Missing returns the "not installed" error message for the program.
 func (f Program) Missing() string {
 	return f.Name + " is not installed on this node: " + f.Path + " does not exist"
 }

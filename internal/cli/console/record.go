@@ -17,7 +17,7 @@ type pendingRecord struct {
 	stored bool
 }
 
-// recorded runs an action that is not a CIB edit, such as stopping a node, and records the command in the history.
+// recorded runs an action other than a CIB edit, such as stopping a node, and records the command in the history.
 // stops and starts are the nodes that leave or join the cluster. A command with several actions has one record.
 //
 // The record is sent first, because the action may stop this node. If cluster services do not run here yet, it is sent

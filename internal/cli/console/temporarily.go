@@ -92,7 +92,7 @@ func startFallback(c *Call, undo command.Change) (*fallback, error) {
 	return &fallback{line: line}, nil
 }
 
-// cancel tells the fallback that there is nothing left to do.
+// cancel tells the fallback process to exit without running its undo job.
 func (h *fallback) cancel() {
 	if h.line != nil {
 		_, _ = io.WriteString(h.line, "done\n") // if the write fails, the fallback has already exited
@@ -100,7 +100,7 @@ func (h *fallback) cancel() {
 	}
 }
 
-// takeOver closes the pipe, which makes the fallback run its job unless it was canceled.
+// takeOver closes the pipe, which makes the fallback process run its undo job unless it was canceled.
 func (h *fallback) takeOver() {
 	if h.line != nil {
 		_ = h.line.Close()

@@ -14,8 +14,8 @@ import (
 // DefaultWaitTimeout is the timeout of --wait without a value.
 const DefaultWaitTimeout = command.DefaultWaitTimeout
 
-// WaitSeconds returns the timeout given with --wait. The result is negative if the option is absent, and 0, which
-// stands for DefaultWaitTimeout, if it has no value.
+// WaitSeconds returns the timeout given with --wait. The result is negative if the option is absent. It is 0, meaning
+// DefaultWaitTimeout, if the option has no value.
 func (c *Call) WaitSeconds() (time.Duration, error) {
 	v, given := c.Value("--wait")
 	if !given {
@@ -34,7 +34,7 @@ func (c *Call) WaitSeconds() (time.Duration, error) {
 	return value.Seconds(n), nil
 }
 
-// ResourceWait is like WaitSeconds, but also prints the warning with which pcs deprecates --wait in resource commands.
+// ResourceWait is like WaitSeconds, but also prints pcs's deprecation warning for --wait in resource commands.
 func (c *Call) ResourceWait() (time.Duration, error) {
 	if c.Has("--wait") {
 		c.Report(report.NewDeprecation("DEPRECATED_OPTION", "Using '--wait' is deprecated. Instead, use the 'pcs status wait' command to wait "+

@@ -46,8 +46,8 @@ func showConstraints(kind string) subcommand.Handler {
 	}
 }
 
-// showOnly runs show for a command that lists constraints if it has no arguments and creates a constraint otherwise. It
-// rejects the options that apply only to creation.
+// showOnly rejects the options that apply only to creating a constraint, and then runs show. It is for commands that
+// list constraints when called without arguments, and create a constraint otherwise.
 func showOnly(ctx context.Context, c *console.Call, show subcommand.Handler) error {
 	if err := subcommand.CheckOptions(c, showOptions.Names()); err != nil {
 		return err

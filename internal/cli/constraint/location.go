@@ -138,7 +138,7 @@ func addLocation(ctx context.Context, c *console.Call) error {
 	})
 }
 
-// locationArgs is a location constraint whose arguments are being parsed.
+// locationArgs accumulates the parsed arguments of a new location constraint.
 type locationArgs struct{ constraint.NewLocation }
 
 // addOption parses one name=value option. If force is true, it accepts unknown names and values.

@@ -86,7 +86,7 @@ func printEventGroups(c *console.Call, from, to time.Time) error {
 	if err != nil {
 		return err
 	}
-	now, q := c.Clock(), archive.Query(from.Add(-store.CauseLookback), to) // the causes of the first events may be earlier
+	now, q := c.Clock(), archive.Query(from.Add(-store.CauseLookback), to) // include earlier events that may be causes
 	groups := store.RenderGroups(q, filter(c), 0, func(_ *store.Excerpt, s *history.EventGroup) ([]string, bool) {
 		switch {
 		case s.Root.At < from.UnixMilli():
@@ -112,7 +112,7 @@ func printEventGroups(c *console.Call, from, to time.Time) error {
 	return nil
 }
 
-// filter returns the filter that the options describe.
+// filter builds a history filter from the command-line options.
 func filter(c *console.Call) history.Filter {
 	values := func(option string) []string {
 		if v, given := c.Value(option); given {

@@ -15,8 +15,8 @@ import (
 // lookback is how far back "pcs why" and "pcs plan" search the history.
 const lookback = 30 * 24 * time.Hour
 
-// Since returns lines that explain since when, and because of which event, a resource has been in the state that doc
-// shows. The result is empty if this node has no record.
+// Since returns lines that explain when a resource entered its state in doc, and which event caused that. The result is
+// empty if this node's history has no such event.
 func Since(ctx context.Context, c *console.Call, doc *cib.Document, resource string) []string {
 	catchUp(ctx, c)
 	now := c.Clock()

@@ -65,7 +65,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 	}
 	fmt.Fprintf(c.Stdout, "Undo %s\n", h.DescribeChange(cmd.Changes[len(cmd.Changes)-1], c.Clock()))
 	if cmd.ActsOutsideCIB {
-		c.Report(report.NewWarning("", "Only the command's changes to the CIB are reverted, not what it did on the nodes"))
+		c.Report(report.NewWarning("", "Only the command's changes to the CIB are reverted. Its actions on the nodes are not undone"))
 	}
 	var steps []func(*cib.Document) error
 	remaining := &h
@@ -105,7 +105,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 	return nil
 }
 
-// awaitLastCommand waits until this node's history has the node's latest change. Otherwise, an undo of the last
+// awaitLastCommand waits until this node's history contains the latest CIB change. Otherwise, an undo of the last
 // command would revert the command before it. The wait is not required if the user names the change by its ID.
 func awaitLastCommand(ctx context.Context, c *console.Call, request command.Undo) error {
 	if _, err := openArchive(c); err != nil {
@@ -140,7 +140,7 @@ func commandToUndo(h *history.History, id string) (history.UserCommand, error) {
 	case len(cmd.Changes) == 0:
 		return cmd, console.Fail("%s, '%s', cannot be undone, because it did not change the CIB configuration. %s", subject, line, remedy)
 	case cmd.LeavesNothing():
-		return cmd, console.Fail("%s, '%s', left nothing in the configuration to undo. %s", subject, line, remedy)
+		return cmd, console.Fail("%s, '%s', made no lasting configuration change to undo. %s", subject, line, remedy)
 	case cmd.ActsOutsideCIB && id == "":
 		return cmd, console.Fail("%s, '%s', also acted on the nodes, which cannot be undone. "+
 			"To revert only its changes to the CIB, run 'pcs undo %s'. Nothing was changed", subject, line, h.Name(cmd.First.ID))

@@ -133,7 +133,7 @@ var (
 	NoStrict             = flag("no-strict").WithHelp("Allow other resources to move, but not to stop or be demoted.")
 	NoWatchdogValidation = flag("no-watchdog-validation").WithHelp("Do not check that the watchdog device is usable.")
 	OutputFormat         = valued("output-format", "format").WithHelp("Print text (the default), cmd (pcs commands) or json.")
-	Fix                  = flag("fix").exact().WithHelp("Apply the repairs that are not disruptive, and check again.")
+	Fix                  = flag("fix").exact().WithHelp("Apply the non-disruptive repairs, then run the checks again.")
 	Ignore               = valued("ignore", "codes").exact().WithHelp("Omit the findings with these comma-separated codes.")
 	Password             = short('p', "password").WithHelp("Log in with this password instead of prompting for it.")
 	Promoted             = flag("promoted").WithHelp("Apply only to the promoted role of a promotable clone.")

@@ -28,7 +28,7 @@ func newCreate() *subcommand.Command {
 			opt.After.WithHelp("With --group, insert the resource after this member."),
 			opt.Before.WithHelp("With --group, insert the resource before this member."),
 			opt.Force.WithHelp("Allow an agent that is not installed, and options that fail validation."),
-			opt.Future.WithHelp("Use the newer syntax: 'meta' precedes clone options, and 'group <id> [before <id>, " +
+			opt.Future.WithHelp("Use the newer syntax, in which 'meta' precedes clone options, and 'group <id> [before <id>, " +
 				"or after <id>]' replaces --group."),
 			opt.Group.WithHelp("Add the resource to this group. The group is created if necessary."),
 			opt.File, opt.AgentValidation, opt.Disabled, opt.IfNotExists, opt.NoDefaultOps,
@@ -58,7 +58,7 @@ func create(ctx context.Context, c *console.Call) error {
 	return command.CreateResource{Resource: r, AgentName: c.Args[1], Validation: command.ValidationFor(c.Has("--agent-validation")), Wait: wait}.Run(ctx, c)
 }
 
-// createArgs is a new resource whose arguments are being parsed.
+// createArgs accumulates the parsed arguments of "pcs resource create".
 type createArgs struct {
 	admin.NewResource
 	parentCount int // number of groups, clones and bundles requested; at most one is valid
@@ -127,7 +127,7 @@ func (w *createArgs) groupOptions(c *console.Call) error {
 	return nil
 }
 
-// group returns the keyword "group" of the --future syntax, which selects a group and a position in it.
+// group returns the parser for the "group" keyword of the --future syntax, which selects a group and a position in it.
 func (w *createArgs) group() subcommand.Keyword {
 	var m admin.GroupPosition
 	position := func(name string) subcommand.Keyword {
@@ -150,7 +150,7 @@ func (w *createArgs) group() subcommand.Keyword {
 	}}
 }
 
-// bundle returns the keyword "bundle", which selects the bundle that will contain the resource.
+// bundle returns the parser for the "bundle" keyword, which selects the bundle that will contain the resource.
 func (w *createArgs) bundle(once bool, then ...subcommand.Keyword) subcommand.Keyword {
 	return subcommand.Keyword{Name: "bundle", Takes: "bundle id", Once: once, Then: append(then, subcommand.Keyword{Read: func(s *subcommand.Clause) error {
 		w.Bundle = new(string)
@@ -159,7 +159,7 @@ func (w *createArgs) bundle(once bool, then ...subcommand.Keyword) subcommand.Ke
 	}})}
 }
 
-// clone returns the keyword "clone" or "promotable" of the deprecated syntax. As in pcs, "op" and "meta" after this
+// clone returns the parser for "clone" or "promotable" in the deprecated syntax. As in pcs, "op" and "meta" after this
 // keyword apply to the resource, not to its clone.
 func (w *createArgs) clone(c *console.Call, kind string) subcommand.Keyword {
 	var options []string
@@ -193,7 +193,7 @@ func misplacedKeyword(c *console.Call, after, keyword, what, future string) subc
 	}}
 }
 
-// futureClone returns the keyword "clone" or "promotable" of the --future syntax.
+// futureClone returns the parser for the "clone" or "promotable" keyword of the --future syntax.
 func (w *createArgs) futureClone(kind string) subcommand.Keyword {
 	clone := admin.Clone{Promotable: kind == "promotable"}
 	return subcommand.Keyword{Name: kind, Once: true, Then: subcommand.Form{

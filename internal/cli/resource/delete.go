@@ -16,7 +16,7 @@ func newDelete() *subcommand.Command {
 		Summary: "Stop and delete resources.",
 		Details: "Constraints that refer to them are deleted too, as are groups and clones that become empty.",
 		Options: opt.List{
-			opt.Force.WithHelp("Do not stop the resources first, and override errors that can be overridden."),
+			opt.Force.WithHelp("Do not stop the resources first, and treat forceable errors as warnings."),
 			opt.File, opt.Future.Ignored(), opt.NoStop,
 		},
 		Examples:   []string{"web"},

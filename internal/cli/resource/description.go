@@ -17,7 +17,7 @@ func NewDescription(group, example string) *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "description <" + group + " id> [<text>]",
 		Summary:    "Show or set the description.",
-		Details:    "An empty text removes the description. Put '--' before a text that starts with a dash.",
+		Details:    "An empty string removes the description. Put '--' before a description that starts with a dash.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{example + " 'Managed by the storage team'"},
 		Permission: subcommand.Write,

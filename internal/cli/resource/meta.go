@@ -30,7 +30,7 @@ func NewMeta(stonith bool) *subcommand.Command {
 
 func setMeta(ctx context.Context, c *console.Call, stonith bool) error {
 	pairs, syntaxErr := subcommand.ParsePairs(c.Args[1:])
-	if syntaxErr != nil || c.Has("--wait") { // pcs reports the wrong kind of resource first
+	if syntaxErr != nil || c.Has("--wait") { // pcs reports a resource/fence device mismatch before these errors
 		if err := cmp.Or(command.CheckKind(ctx, c, c.Args[:1], stonith, "meta"), syntaxErr); err != nil {
 			return err
 		}

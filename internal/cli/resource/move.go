@@ -28,7 +28,7 @@ func newMove() *subcommand.Command {
 
 func move(ctx context.Context, c *console.Call) error {
 	if c.ConfirmWithin > 0 {
-		return console.Fail("'pcs resource move' leaves nothing in the configuration that the cluster could roll back. " +
+		return console.Fail("'pcs resource move' makes no lasting configuration change, so it cannot be rolled back. " +
 			"Use 'pcs resource move-with-constraint'. Nothing was done.")
 	}
 	if err := ChangedSyntax(c, "-f"); err != nil {

@@ -29,7 +29,7 @@ func NewRefresh() *subcommand.Command {
 }
 
 func refresh(ctx context.Context, c *console.Call) error {
-	if c.Has("--full") { // earlier releases accept it, so scripts may use it
+	if c.Has("--full") { // earlier releases accept --full, so scripts may use it
 		c.Report(report.NewDeprecation("DEPRECATED_OPTION", "Option '--full' is deprecated and might be removed in a future release, "+
 			"the history of all resources is deleted if no resource is specified"))
 	}

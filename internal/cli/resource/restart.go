@@ -14,7 +14,7 @@ func newRestart() *subcommand.Command {
 		Use:     "restart <resource id> [node] [--wait=n]",
 		Summary: "Stop a resource and start it again.",
 		Details: "For a clone or a bundle, name a node to restart only the instance on that node. The command fails " +
-			"unless everything that it stopped is running again.",
+			"if a resource that it stopped does not start again.",
 		Options:    opt.List{opt.Wait.WithHelp("Wait at most this long for the restart.")},
 		Examples:   []string{"web", "db-clone node2 --wait=120"},
 		Permission: subcommand.Write,

@@ -16,7 +16,7 @@ func StateArguments(ctx context.Context, c *console.Call, stonith bool, subcomma
 		return command.Wait{}, console.Fail("You must specify stonith resource(s) to %s", subcommand)
 	case len(c.Args) == 0:
 		return command.Wait{}, console.Fail("You must specify resource(s) to %s", subcommand)
-	case c.Has("--wait"): // pcs reports the wrong kind of resource before it reads --wait
+	case c.Has("--wait"): // pcs reports a resource/fence device mismatch before it parses --wait
 		if err := command.CheckKind(ctx, c, c.Args, stonith, subcommand); err != nil {
 			return command.Wait{}, err
 		}

@@ -16,7 +16,7 @@ import (
 
 // NewTag returns the command group "pcs tag".
 func NewTag() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "tag", Summary: "Manage tags, which name a set of resources."},
+	return subcommand.Group(subcommand.Spec{Use: "tag", Summary: "Manage tags, which are named sets of resources."},
 		newTagConfig(), newTagCreate(), newTagDelete(), newTagUpdate(), newTagList(),
 	)
 }
@@ -65,8 +65,8 @@ func newTagUpdate() *subcommand.Command {
 		Use:     "update <tag id> [add <id>... [--before <id> | --after <id>]] [remove <id>...]",
 		Summary: "Add resources to a tag, reorder them, or remove them.",
 		Options: opt.List{
-			opt.After.WithHelp("Insert the resources after this one."),
-			opt.Before.WithHelp("Insert the resources before this one."),
+			opt.After.WithHelp("Insert the resources after this tag member."),
+			opt.Before.WithHelp("Insert the resources before this tag member."),
 			opt.File,
 		},
 		Examples:   []string{"shop add cache --after web remove db"},

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Child runs the internal subcommands that start the hub, a node's init and the BMCs. args are the arguments after the
-// program name. For any other command line, ok is false. The program named by Options.Executable must call Child before
-// anything else.
+// Child runs the internal subcommands that start the network hub, a node's init and the BMCs. args are the arguments
+// after the program name. For any other command line, ok is false. The program named by Options.Executable must call
+// Child before anything else.
 func Child(args []string) (status int, ok bool) {
 	if len(args) != 4 || args[0] != argSandbox || (args[1] != argHub && args[1] != argInit && args[1] != argBMC) {
 		return 0, false

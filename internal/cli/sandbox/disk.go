@@ -48,7 +48,7 @@ func enterDisk(b childConfig) error {
 	return pivot(root)
 }
 
-// overlayRoot mounts the node's distribution at root.
+// overlayRoot mounts an overlay of the node's base file system at root.
 func overlayRoot(b childConfig, root string) error {
 	disk := filepath.Join(b.Dir, b.Node, "disk")
 	if b.Root != "" {

@@ -190,7 +190,7 @@ func (s *Sandbox) setPortState(node string, state byte) error {
 	defer h.Close()
 	link, err := h.LinkByName(portName(node))
 	if err != nil {
-		return fmt.Errorf("port of %s: %w", node, err)
+		return fmt.Errorf("find the bridge port of %s: %w", node, err)
 	}
 	socket, err := nl.GetNetlinkSocketAt(ns, netns.None(), unix.NETLINK_ROUTE)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-var errPowerButton = errors.New("the node requested a reboot: power off")
+var errPowerButton = errors.New("powering off because the node requested a reboot")
 
 // setBootID gives the node its own boot ID. Otherwise, all nodes would share the host's boot ID, which does not change
 // when a node reboots. It must run in the node's mount namespace.

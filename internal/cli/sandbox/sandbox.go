@@ -17,7 +17,7 @@ import (
 // BaseDir contains one directory for each sandbox.
 const BaseDir = "/run/gpcs-sandbox"
 
-// Client is the pseudo-node from which a sandbox is observed. It has the host's file system and the bridge's network.
+// Client names a pseudo-node for accessing the sandbox from outside. It uses the host's files and the bridge's network.
 // Methods such as Run and Network accept it as a node name.
 const Client = "client"
 
@@ -69,7 +69,7 @@ type Sandbox struct {
 	children map[int]*exec.Cmd // processes that this Sandbox started, by PID
 }
 
-// config is the part of the options that Boot needs later. It is stored in sandbox.json.
+// config holds the options that are needed to boot a node after Up. It is stored in sandbox.json.
 type config struct {
 	Options
 	Nodes []string `json:"nodes"`

@@ -35,8 +35,8 @@ type service struct {
 }
 
 // supervise reaps orphaned processes and restarts command whenever it exits. It calls up once, when the command has
-// sent READY=1, or immediately if there is no command. It returns only with an error. Closing watchdogExpired or
-// powerButton also causes one.
+// sent READY=1, or immediately if there is no command. It returns an error on failure, or when watchdogExpired or
+// powerButton is closed. It never returns nil.
 func supervise(command []string, watchdogExpired, powerButton <-chan struct{}, up func()) error {
 	children := make(chan os.Signal, 1)
 	signal.Notify(children, unix.SIGCHLD)

@@ -34,7 +34,7 @@ func New(shared SharedHandlers) *subcommand.Command {
 		newStatusNodes(), newStatusPcsd(),
 		subcommand.New(subcommand.Spec{
 			Use:        "booth",
-			Summary:    "Show the tickets, the peers and the booth daemon on this node.",
+			Summary:    "Show the status of the booth daemon on this node, its tickets and its peers.",
 			Options:    opt.List{opt.Name.WithHelp("Use this booth instance instead of 'booth'.")},
 			Examples:   []string{""},
 			Permission: subcommand.Root,
@@ -42,7 +42,7 @@ func New(shared SharedHandlers) *subcommand.Command {
 		}),
 		subcommand.New(subcommand.Spec{
 			Use:        "qdevice <device model> [--full] [<cluster name>]",
-			Summary:    "Show the qnetd server on this host and the clusters that are connected to it.",
+			Summary:    "Show the status of the local qnetd server and its connected clusters.",
 			Options:    opt.List{opt.Full.WithHelp("Show more details of each client.")},
 			Examples:   []string{"net"},
 			Permission: subcommand.Root,
@@ -259,8 +259,8 @@ func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
 	return err
 }
 
-// bothOrNone returns an error if only one of two options is given. Combining a file with data from the live cluster
-// would show a state that never existed.
+// bothOrNone returns an error if exactly one of the options a and b is given. Combining a file with data from the live
+// cluster would show a state that never existed.
 func bothOrNone(c *console.Call, a, b string) error {
 	if c.Has(a) == c.Has(b) {
 		return nil

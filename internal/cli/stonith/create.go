@@ -11,8 +11,8 @@ import (
 	"gpcs/internal/cli/subcommand"
 )
 
-// noGroups returns o with help text saying that it is rejected. Older pcs versions accepted the group options for fence
-// devices.
+// noGroups returns o with help text saying that the option is rejected. Older pcs versions accepted the group options for
+// fence devices.
 func noGroups(o opt.Option) opt.Option {
 	return o.WithHelp("Rejected, because a fence device cannot be in a group.")
 }

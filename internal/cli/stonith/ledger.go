@@ -16,7 +16,7 @@ import (
 func newLedger() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "ledger [--verify]",
-		Summary:    "Show each fencing action with the proof that recovery relied on.",
+		Summary:    "Show each fencing action and how its success was verified.",
 		Options:    opt.List{opt.Verify.WithHelp("Check that no record was altered or removed.")},
 		Examples:   []string{"--verify"},
 		Permission: subcommand.Root,

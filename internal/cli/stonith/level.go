@@ -73,7 +73,7 @@ func newLevelDelete() *subcommand.Command {
 func newLevelClear() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "clear [target <target> | stonith <stonith id>...]",
-		Summary:    "Delete all fencing levels, or those of a target or of devices.",
+		Summary:    "Delete all fencing levels, or only the levels for the given target or devices.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{"target node1"},
 		Permission: subcommand.Write,

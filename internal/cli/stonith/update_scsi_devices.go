@@ -26,7 +26,7 @@ func newUpdateScsiDevices() *subcommand.Command {
 			"[<device-path>...] delete|remove <device-path> [<device-path>...])",
 		Summary:    "Change the disks of a fence_scsi or fence_mpath device.",
 		Details:    "The online nodes are unfenced on the added disks first. Other resources are not restarted.",
-		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline.WithHelp("Not needed. Offline nodes are unfenced when they join.")},
+		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline.WithHelp("Has no effect, because offline nodes are unfenced when they join.")},
 		Examples:   []string{"scsi-fence add /dev/disk/by-id/scsi-data2"},
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanEffects,
@@ -77,7 +77,7 @@ func (u *scsiUpdate) run(ctx context.Context) error {
 	u.members = fence.UnfencedMembers(doc, u.id, u.Clock().Unix())
 	switch err = u.unfenceMembers(ctx); {
 	case isUpgrading(err):
-		u.Report(report.NewWarning("SCSI_RESTART", "A member runs an older release of gpcs, so resources that require unfencing are restarted"))
+		u.Report(report.NewWarning("SCSI_RESTART", "A cluster node runs an older release of gpcs, so resources that require unfencing are restarted"))
 		return u.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateScsiDevices(doc, u.id, u.change) })
 	case err == nil:
 		err = u.EditCIB(ctx, u.edit)
@@ -132,7 +132,7 @@ func (u *scsiUpdate) edit(doc *cib.Document) report.List {
 	if slices.Equal(added, u.added) && maps.Equal(fence.UnfencedMembers(before, u.id, now), u.members) {
 		err = model.CarryOverUnfencing(before, doc, u.id, slices.Collect(maps.Keys(u.members)), now)
 	} else {
-		err = errors.New("the membership or the device changed in the meantime")
+		err = errors.New("the cluster membership or the fence device changed during the update")
 	}
 	if err != nil {
 		return report.List{report.NewError("STONITH_RESTARTLESS_UPDATE_UNABLE_TO_PERFORM",

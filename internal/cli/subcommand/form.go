@@ -207,8 +207,8 @@ func LoosePairs(to *edit.Pairs) func(*Clause) error {
 	}
 }
 
-// One returns a Keyword.Read function that stores a single argument. If there is not exactly one, it fails with
-// message.
+// One returns a Keyword.Read function that stores a single argument. The function returns message as an error unless
+// there is exactly one argument.
 func One(to *string, message string) func(*Clause) error {
 	return func(s *Clause) error {
 		if len(s.Args) != 1 {

@@ -86,7 +86,7 @@ func Requirements(cmd *Command) string {
 		text = "Requires root."
 	}
 	if spec.WrapsCommand {
-		text += " The inner command has its own requirements."
+		text += " The nested command may require further permissions."
 	}
 	if spec.Plan != 0 && spec.Permission != Read && spec.Permission != Anyone {
 		text += " Use 'pcs plan' for a dry run."

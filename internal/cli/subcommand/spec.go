@@ -109,8 +109,8 @@ func (s *Spec) LocalPermission(args []string) auth.Level {
 	return s.Permission
 }
 
-// Dispatches reports whether the command does no work of its own with these
-// arguments: it is a group that prints help or reports an unknown subcommand.
+// Dispatches reports whether the command is a group that, given these arguments,
+// only prints help or reports an unknown subcommand.
 func (s *Spec) Dispatches(args []string) bool {
 	return s.isGroup && (len(args) > 0 || s.Run == nil)
 }
@@ -125,7 +125,7 @@ func New(spec Spec, subcommands ...*Command) *Command {
 	if spec.ReplacedBy != "" {
 		spec.Hidden, spec.Summary = true, "Deprecated. Use 'pcs "+spec.ReplacedBy+"'."
 	}
-	// cobra provides the tree, the lookup and the suggestions. Run executes the
+	// cobra is used only for the command tree, lookup and suggestions. Run executes the
 	// command, so the command's context is free to hold the declaration.
 	cmd := &Command{Use: spec.Use, Hidden: spec.Hidden, Args: cobra.ArbitraryArgs, SuggestionsMinimumDistance: 2}
 	cmd.Run = func(*Command, []string) {} // cobra suggests only commands that have a Run function

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cli/console"
 )
 
-// Help prints the help of the command below c.Cmd that args name.
+// Help prints the help of the subcommand of c.Cmd that is named by args.
 func Help(c *console.Call, args []string) error {
 	cmd, rest := Resolve(c.Cmd, args)
 	if isTopLevel(cmd) && len(rest) > 0 {

@@ -141,14 +141,14 @@ func (u attributeUpdate) apply(ctx context.Context, name string) error {
 
 // awaitChange waits until the attribute's value differs from before, because of the delayed change or a later one.
 func (u attributeUpdate) awaitChange(ctx context.Context, place crmtools.AttributePlace, name string, before *string) error {
-	// Allow more than one delay, because a change on another node restarts the delay.
+	// Wait longer than the delay, because a change on another node restarts the delay timer.
 	timeout := 2*time.Duration(u.delayMS)*time.Millisecond + 15*time.Second
 	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		if doc, err := u.loadCIB(ctx); err != nil || !reflect.DeepEqual(place.Value(doc, name), before) {
 			return err
 		}
 	}
-	return console.Fail("The change of %s has not taken effect within %v. It may still do so.", name, timeout)
+	return console.Fail("The change of %s has not taken effect within %v. It may still be applied later.", name, timeout)
 }
 
 // parseDelayMS returns the value of --delay in milliseconds, or 0 if the option is absent.

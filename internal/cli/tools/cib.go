@@ -150,12 +150,12 @@ func (t *toolCall) submit(ctx context.Context, request cib.Request) error {
 func (t *toolCall) checkArgText() error {
 	for _, w := range t.given {
 		if fault := cib.DescribeInvalidText(w.value); fault != "" {
-			return fmt.Errorf("the value of --%s has %s; nothing was changed", w.name, fault)
+			return fmt.Errorf("the value of --%s contains %s; nothing was changed", w.name, fault)
 		}
 	}
 	for _, arg := range t.rest {
 		if fault := cib.DescribeInvalidText(arg); fault != "" {
-			return fmt.Errorf("an argument has %s; nothing was changed", fault)
+			return fmt.Errorf("an argument contains %s; nothing was changed", fault)
 		}
 	}
 	return nil

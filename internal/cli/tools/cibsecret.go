@@ -192,7 +192,7 @@ func (s *secretTool) sendToAllNodes(ctx context.Context, command string, files m
 		}
 	})
 	if len(failed) == len(targets) && uncertain {
-		return errors.New("no node has confirmed the change, but some may have made it. Run the command again")
+		return errors.New("no node has confirmed the change, but some nodes may have applied it. Run the command again")
 	}
 	if len(failed) == len(targets) {
 		return errors.New("no node accepted the change, so nothing was changed")

@@ -78,7 +78,7 @@ func cmapctl(ctx context.Context, t *toolCall) int {
 		return code
 	}
 	if len(t.rest) > 0 {
-		code = exitError // unless a key matches one of the prefixes
+		code = exitError // reset below if a key matches one of the prefixes
 	}
 	for _, k := range keys {
 		if len(t.rest) == 0 || slices.ContainsFunc(t.rest, func(p string) bool { return strings.HasPrefix(k.Name, p) }) {

@@ -210,7 +210,7 @@ func (a *attributeTool) query(found []*cib.Element) int {
 	return a.end(exitOK, "")
 }
 
-// reportAmbiguous lists several attributes that have the same name, and fails with a request to choose one by ID.
+// reportAmbiguous lists the attributes that share a name, and returns an error that tells the user to select one by ID.
 func (a *attributeTool) reportAmbiguous(found []*cib.Element) int {
 	a.put(nil, "Multiple attributes match name=%s\n", a.name)
 	for _, p := range found {

@@ -58,7 +58,7 @@ func crmFailcount(ctx context.Context, t *toolCall) int {
 	text, _ := t.value("interval")
 	interval, ok := intervalMS(text)
 	if !ok {
-		return t.errorf(exitUsage, "'%s' is not an interval", text)
+		return t.errorf(exitUsage, "'%s' is not a valid interval", text)
 	}
 	if t.has("query") {
 		name, count := failcount(doc, place, rsc, operation, interval)

@@ -153,7 +153,7 @@ func (a *bufferedCall) checkMonOptions() string {
 // printStatus prints the view in the requested format and returns the exit status.
 func (a *bufferedCall) printStatus(view *status.View, show status.Show) int {
 	if view.Summary.DC == nil {
-		show.Sections |= status.DC // always show that there is no DC
+		show.Sections |= status.DC // always show the DC line if the cluster has no DC
 	}
 	switch {
 	case a.has("as-xml"):

@@ -62,7 +62,7 @@ func crmMon(ctx context.Context, t *toolCall) int {
 	return t.updatePageLoop(ctx, file, options.last("pid-file"), interval)
 }
 
-// redraws reports whether the options request a status that is updated on a terminal.
+// redraws reports whether the options request a continuously refreshed status on a terminal.
 func (t *toolCall) redraws() bool {
 	return t.has("interval") && t.lastOf("one-shot", "disable-ncurses", "as-xml", "simple-status", "output-to", "xml-file") == "" &&
 		cmp.Or(t.last("output-as"), "console") == "console" && console.IsTerminal(console.UnwrapWriter(t.Stdout))

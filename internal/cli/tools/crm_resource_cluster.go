@@ -38,7 +38,7 @@ func (a *bufferedCall) cleanup(ctx context.Context) int {
 	return a.runPcs(ctx, args...)
 }
 
-// skipCleanup replaces cleanup if the CIB is a file. It only checks that the resource and the node exist.
+// skipCleanup runs instead of cleanup if the CIB is a file. It only checks that the resource and the node exist.
 func (a *bufferedCall) skipCleanup(ctx context.Context) int {
 	r := &resourceTool{bufferedCall: a, id: a.last("resource")}
 	if code := r.open(ctx, resourceCommand{option: "cleanup"}); code != exitOK {
@@ -64,7 +64,7 @@ func (a *bufferedCall) waitIdle(ctx context.Context) int {
 	if _, err := a.runningState(ctx); err != nil {
 		return a.cibError(err)
 	}
-	timeout, _ := a.timeout() // crmResource has checked it
+	timeout, _ := a.timeout() // crmResource has already validated --timeout
 	timeout = cmp.Or(timeout, console.DefaultWaitTimeout)
 	idle, err := a.WaitIdle(ctx, timeout)
 	switch {
@@ -76,8 +76,8 @@ func (a *bufferedCall) waitIdle(ctx context.Context) int {
 	return a.end(exitOK, "")
 }
 
-// checkFileIdle replaces waitIdle if the CIB is a file. It fails immediately if actions are pending, because no cluster
-// will run them.
+// checkFileIdle runs instead of waitIdle if the CIB is a file. It fails immediately if actions are pending, because no
+// cluster will run them.
 func (a *bufferedCall) checkFileIdle(ctx context.Context) int {
 	doc, err := a.loadCIB(ctx)
 	if err != nil {
@@ -88,12 +88,12 @@ func (a *bufferedCall) checkFileIdle(ctx context.Context) int {
 	case err != nil:
 		return a.cibError(err)
 	case len(result.Summary) > 0:
-		return a.end(exitTimeout, "%s has pending actions, and no cluster runs them", a.cibFile())
+		return a.end(exitTimeout, "%s has pending actions, which cannot complete without a live cluster", a.cibFile())
 	}
 	return a.end(exitOK, "")
 }
 
-// refuseRestart replaces restart if the CIB is a file.
+// refuseRestart reports an error for --restart if the CIB is a file, because a restart needs a running cluster.
 func (a *bufferedCall) refuseRestart(ctx context.Context) int {
 	r := &resourceTool{bufferedCall: a, id: a.last("resource")}
 	if code := r.open(ctx, resourceCommand{option: "restart"}); code != exitOK {

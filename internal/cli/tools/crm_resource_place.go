@@ -193,7 +193,7 @@ func (r *resourceTool) clear(ctx context.Context) int {
 	var ops []cib.Op
 	ids := admin.MoveConstraints(r.Doc, s, r.has("expired"), r.Clock())
 	if prefer := "cli-prefer-" + r.id; r.has("force") && !r.has("expired") && !slices.Contains(ids, prefer) && r.location(prefer) != nil {
-		ids = append(ids, prefer) // with --force, remove it even if it names another node
+		ids = append(ids, prefer) // with --force, remove the move constraint even if it is for another node
 	}
 	for _, id := range ids {
 		if r.has("expired") && r.has("promoted") && !isForPromoted(r.location(id)) {
@@ -244,7 +244,7 @@ func (r *resourceTool) fail(ctx context.Context) int {
 		return r.end(exitOK, "")
 	}
 	if r.rsc.Kind != model.Primitive {
-		return r.end(exitInvalidParameter, "Only a primitive can fail, and '%s' is not a primitive. Specify one of its members\nError performing operation: %s",
+		return r.end(exitInvalidParameter, "Only a primitive can be marked as failed, and '%s' is not a primitive. Specify one of its members\nError performing operation: %s",
 			r.id, exitText(exitInvalidParameter))
 	}
 	name := r.historyName()

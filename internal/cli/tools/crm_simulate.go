@@ -159,7 +159,7 @@ type simulation struct {
 	doc         *cib.Document
 	options     sched.Options
 	Now         time.Time
-	timeMessage string // message that says where Now comes from; empty if Now is the current time
+	timeMessage string // message that names the source of Now; empty if Now is the current time
 }
 
 // NewSimulation returns a crm_simulate invocation for doc with the given long options. It uses the DC's scheduler

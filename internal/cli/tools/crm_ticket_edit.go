@@ -42,7 +42,7 @@ func (k *ticketTool) path() string {
 }
 
 // edit changes attributes of the ticket's state. Granting or revoking requires --force, because a manual change can
-// start a resource at two sites. The check precedes any contact with the cluster: at startup, booth provokes this error
+// start a resource at two sites. The check precedes any contact with the cluster: at startup, booth triggers this error
 // to detect the tool's capabilities, possibly while gpcsd is not running.
 func (k *ticketTool) edit(ctx context.Context) int {
 	set, drop, err := k.attributes()
@@ -162,7 +162,7 @@ func (k *ticketTool) refuseRevoke() int {
 	return k.refuse()
 }
 
-// refuse prints the explanation that the caller has added, and the error for a missing --force.
+// refuse prints the buffered error messages, followed by the error that --force is required.
 func (k *ticketTool) refuse() int {
 	if k.has("cleanup") {
 		return k.end(exitDenied, "")

@@ -70,7 +70,7 @@ func crmadmin(ctx context.Context, t *toolCall) int {
 		fmt.Sprintf("Controller on %s in state %s: ok", node, role))
 }
 
-// printValue prints a sentence, or with --quiet only the value that the sentence is about.
+// printValue prints a full message or, with --quiet, only the bare value.
 func (a *bufferedCall) printValue(xml *cib.Element, value, sentence string) int {
 	if a.has("quiet") {
 		sentence = value
@@ -115,10 +115,10 @@ func (a *bufferedCall) awaitResponse(ctx context.Context, node string, timeout t
 		case state.View.Members[i].SilentMS <= elapsed.Milliseconds():
 			return ""
 		case elapsed > timeout:
-			return fmt.Sprintf("it has been silent for %d ms", state.View.Members[i].SilentMS)
+			return fmt.Sprintf("no message has been received from it for %d ms", state.View.Members[i].SilentMS)
 		}
 		if daemon, err := a.Local(); err == nil {
-			_ = daemon.RequestHeartbeat(ctx, node) // the next query reports a failure
+			_ = daemon.RequestHeartbeat(ctx, node) // ignore the error; the next state query detects an unresponsive node
 		}
 		time.Sleep(20 * time.Millisecond)
 	}

@@ -31,7 +31,7 @@ func qdeviceTool(ctx context.Context, t *toolCall) int {
 	}
 	command := t.lastOf("shutdown", "status")
 	if command == "" || len(t.rest) > 0 {
-		return t.errorf(exitError, "specify a command: -s shows the quorum device client on this node, -H stops it")
+		return t.errorf(exitError, "specify a command: -s shows the status of the quorum device client, -H stops it")
 	}
 	const absent = "Can't connect to QDevice socket (is QDevice running?): %v"
 	if socket, ok := t.value("socket"); ok {

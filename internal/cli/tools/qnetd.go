@@ -41,7 +41,7 @@ func qnetdTool(ctx context.Context, t *toolCall) int {
 		}
 	}
 	if request == "" || len(t.rest) > 0 {
-		return t.errorf(exitError, "specify a command: -s shows the qnetd server, -l lists its clusters, -H stops it")
+		return t.errorf(exitError, "specify a command: -s shows the qnetd server's status, -l lists its clusters, -H stops it")
 	}
 	if t.has("verbose") {
 		request += " verbose"

@@ -89,7 +89,7 @@ func sbdTool(ctx context.Context, t *toolCall) int {
 	}
 	s.args = t.rest[1:]
 	if !command(ctx) {
-		fmt.Fprintln(t.Stderr, "sbd failed; the reason is above.")
+		fmt.Fprintln(t.Stderr, "sbd failed; see the errors above.")
 		return exitError
 	}
 	return exitOK

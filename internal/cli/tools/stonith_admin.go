@@ -62,7 +62,7 @@ html-title=TEXT            With --output-as=html, set the title of the page.
 type stonithCall struct {
 	*bufferedCall
 	page    strings.Builder // the body of the HTML output
-	subject string          // the value of the command's option
+	subject string          // the device or node given as the value of the command option
 	params  edit.Pairs
 
 	timeout, delay, tolerance, index int32
@@ -153,7 +153,7 @@ func (s *stonithCall) readValues() error {
 			ms, ok := value.Milliseconds(w.value)
 			if !ok || ms < 0 {
 				s.addError("%s: ignoring invalid --tolerance value %q: expected a duration such as 30s", s.name, w.value)
-				ms = 0 // a mistake here must not prevent the fencing
+				ms = 0 // an invalid tolerance must not prevent fencing
 			}
 			s.tolerance = int32(min(ms/1000, math.MaxInt32))
 		case "timeout", "delay", "index":

@@ -152,7 +152,7 @@ func (s *stonithCall) canFence(ctx context.Context, d fence.Device) bool {
 	}
 	result, err := s.useDevice(ctx, api.DeviceCheck, d.ID, s.subject)
 	if err != nil {
-		s.addError("%s: cannot tell whether %s can fence %s: %s", s.name, d.ID, s.subject, console.ErrorReason(err))
+		s.addError("%s: cannot determine whether %s can fence %s: %s", s.name, d.ID, s.subject, console.ErrorReason(err))
 	}
 	return result.CanFence
 }

@@ -12,7 +12,7 @@ import (
 // the limit, Open returns false, so senders wait for the slowest member.
 const MaxWaiting = 4 << 20
 
-// overhead is the number of bytes that is charged for an entry in addition to its data.
+// overhead is the number of bytes that each entry counts toward the size limits, in addition to its data.
 const overhead = 256
 
 func cost(e Entry) int { return len(e.Data) + overhead }
@@ -45,9 +45,9 @@ type Core struct {
 	unordered []Entry
 	// lastN is the Entry.N of the newest local entry.
 	lastN uint64
-	// pendingBytes is the total cost of unordered and retained.
+	// pendingBytes is the total size, including overhead, of the entries in unordered and retained.
 	pendingBytes int
-	// unreportedBytes is the cost of the entries that were applied since the last progress report to the DC.
+	// unreportedBytes is the size, including overhead, of the entries applied since the last progress report to the DC.
 	unreportedBytes int
 	// reportedProgress is the last Message.Progress that was reported to the DC. Enter resets it to 0.
 	reportedProgress uint64
@@ -271,8 +271,8 @@ func (c *Core) dropOrdered(n uint64) {
 	}
 }
 
-// begin begins the view in c.ready. If a node was not in this node's previous view or is not in the new one, begin
-// reports that node's processes as joined or lost.
+// begin starts the view in c.ready. It reports the processes of nodes that were not in this node's previous view as
+// joined, and the processes of nodes that are not in the new view as lost.
 func (c *Core) begin() []Effect {
 	b, before, after := c.ready, c.groups, map[string][]Process{}
 	for _, m := range b.Groups {
@@ -326,12 +326,12 @@ func (c *Core) Submit(reason Reason, pid uint32, group string, data []byte) []Ef
 	c.unordered = append(c.unordered, e)
 	c.pendingBytes += cost(e)
 	if !c.begun() {
-		return nil // the entry is offered when the view begins
+		return nil // the entry is sent to the DC when the view begins
 	}
 	return c.offer([]Entry{e})
 }
 
-// maxBatchBytes is the maximum cost of the entries in one message, unless a single entry is larger.
+// maxBatchBytes is the maximum size, including overhead, of the entries in one message, unless a single entry is larger.
 const maxBatchBytes = 1 << 16
 
 // splitBatches splits a list of entries into batches of at most maxBatchBytes.

@@ -32,7 +32,7 @@ func encodeReport(unreachable []uint32) []byte {
 		b = binary.BigEndian.AppendUint32(b, id)
 	}
 	if len(b) > memberlist.MetaMaxSize {
-		return nil // a partial list would claim that the remaining nodes are reachable
+		return nil // a truncated list would imply that the omitted nodes are reachable
 	}
 	return b
 }

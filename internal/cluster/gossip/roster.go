@@ -44,7 +44,7 @@ type Options struct {
 	Changed func()
 }
 
-// Roster is this node's participant in the gossip protocol.
+// Roster runs the gossip protocol on this node and tracks which daemons are running.
 type Roster struct {
 	opt       Options
 	transport *transport
@@ -91,7 +91,7 @@ func (r *Roster) config() *memberlist.Config {
 	return conf
 }
 
-// Run gossips, and periodically joins any missing configured nodes, until ctx is cancelled.
+// Run runs the gossip protocol until ctx is cancelled. It periodically contacts configured nodes that are missing.
 func (r *Roster) Run(ctx context.Context) error {
 	list, err := memberlist.Create(r.config())
 	if err != nil {
@@ -108,7 +108,7 @@ func (r *Roster) Run(ctx context.Context) error {
 		case <-tick.C:
 		case <-r.wake:
 		case <-r.reportChanged:
-			_ = list.UpdateNode(time.Nanosecond) // the only error is that the report has not spread within this time
+			_ = list.UpdateNode(time.Nanosecond) // the only possible error is a broadcast timeout
 		}
 		for r.rejoin(list) {
 			select {
@@ -128,7 +128,7 @@ func (r *Roster) Wake() {
 	}
 }
 
-// rejoin joins one reachable node that is missing from the roster, and reports whether it did. One join is usually
+// rejoin joins one reachable node that is missing from the roster, and reports whether it succeeded. One join is usually
 // enough, because the two nodes exchange their lists and gossip spreads the result.
 func (r *Roster) rejoin(list *memberlist.Memberlist) bool {
 	seen, nodes := r.Seen(), *r.nodes.Load()
@@ -142,7 +142,7 @@ func (r *Roster) rejoin(list *memberlist.Memberlist) bool {
 		if err == nil {
 			return true
 		}
-		r.opt.Log.Debug("gossip cannot join node yet", "node", id, "err", err)
+		r.opt.Log.Debug("failed to join gossip peer", "node", id, "err", err)
 	}
 	return false
 }
@@ -169,7 +169,7 @@ func (r *Roster) Leave(d time.Duration) {
 		return
 	}
 	if err := list.Leave(d); err != nil {
-		r.opt.Log.Debug("failed to gossip this node's departure", "err", err)
+		r.opt.Log.Debug("failed to broadcast gossip leave message", "err", err)
 	}
 }
 
@@ -191,7 +191,7 @@ func addressOf(id uint32) netip.AddrPort {
 func idOf(address string) (uint32, error) {
 	a, err := netip.ParseAddrPort(address)
 	if err != nil || !a.Addr().Is6() {
-		return 0, fmt.Errorf("%q is not a roster address", address)
+		return 0, fmt.Errorf("invalid gossip address %q", address)
 	}
 	b := a.Addr().As16()
 	return binary.BigEndian.Uint32(b[12:]), nil

@@ -66,7 +66,7 @@ func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
 	select {
 	case <-t.closed:
-		return nil, errors.New("the roster is closed")
+		return nil, errors.New("the gossip transport is closed")
 	default:
 	}
 	id, err := idOf(address)

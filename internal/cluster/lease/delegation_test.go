@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
-// withGrantors returns the terms of a view of five nodes.
+// withGrantors returns the lease terms of a five-node view with the given grantors.
 func withGrantors(counter uint64, grantors ...uint32) membership.LeaseTerms {
 	t := terms(counter, 5, 1, 2, 3, 4, 5)
 	t.View.Grantors = grantors

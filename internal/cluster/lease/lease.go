@@ -42,17 +42,17 @@ type Grant struct {
 	Supported bool
 	// Ballot identifies the sender's view. It is zero if the receiver is not a member.
 	Ballot membership.Ballot
-	// For is the sender's token timeout.
+	// For is how long the grant is valid, which is the sender's token timeout.
 	For time.Duration
 	// DeviceFor is how long the sender is certain to keep the quorum device's vote.
 	DeviceFor time.Duration
-	// QuorumFor is how long the sender, a grantor, is certain to have the grants of a quorum. It is at most For.
+	// QuorumFor is how long the sender, a grantor, is certain to hold grants from a quorum of nodes. It is at most For.
 	QuorumFor time.Duration
 	// Delegable is true if the receiver is a grantor of the sender's view, and may count this grant toward QuorumFor.
 	Delegable bool
 }
 
-// Change tells whether this node has acquired or lost its lease.
+// Change indicates whether this node has acquired or lost its lease.
 type Change int
 
 // The results of Holder.Check.
@@ -80,7 +80,7 @@ type Holder struct {
 
 	held   bool
 	expiry time.Duration // end of the lease; in the past if it is not held, and 0 before the first quorate view since boot
-	// grantedUntil is the part of the lease that depends only on the grants of nodes. Unlike the quorum device's vote,
+	// grantedUntil is the end of the lease if only the grants from nodes are counted. Unlike the quorum device's vote,
 	// such a grant cannot be withdrawn.
 	grantedUntil time.Duration
 	// delegatedUntil is the end of the lease that the grantors have delegated to this node. delegableUntil is the time
@@ -196,7 +196,7 @@ func (h *Holder) record(from uint32, r received) {
 	h.received[from] = r
 }
 
-// Given returns the time left on the grants to nodes outside the installed view, by node id.
+// Given returns the time left on this node's grants to nodes outside the installed view, by node id.
 // A negative value means that the grants have ended. The entry for id 0 applies to every node.
 func (h *Holder) Given(now time.Duration) map[uint32]time.Duration {
 	left := map[uint32]time.Duration{0: h.inheritedUntil - now}

@@ -18,7 +18,7 @@ func peer(id uint32) membership.Peer { return membership.Peer{ID: id, Incarnatio
 
 func ballot(counter uint64) membership.Ballot { return membership.Ballot{Counter: counter, Node: 1} }
 
-// terms returns the terms of a quorate view of the given members in a cluster of n nodes.
+// terms returns the lease terms of a quorate view of the given members in a cluster of n nodes.
 func terms(counter uint64, n uint32, members ...uint32) membership.LeaseTerms {
 	t := membership.LeaseTerms{
 		View:  &membership.View{Ballot: ballot(counter), Level: membership.LeaseLevel, Quorum: quorum.Outcome{Quorate: true}},

@@ -69,7 +69,7 @@ func Open(root paths.Root) (*File, error) {
 // It returns 0 if this node has not held a lease since it booted.
 func (f *File) Expiry() time.Duration { return time.Duration(f.record.expiry.Load()) }
 
-// SetExpiry stores the end of the lease. It may move the end in either direction.
+// SetExpiry stores the expiry time of the lease, which may be earlier or later than the previous value.
 func (f *File) SetExpiry(t time.Duration) { f.record.expiry.Store(int64(t)) }
 
 // LoopTime returns the time at which the membership loop last ran, or 0 if it never did.

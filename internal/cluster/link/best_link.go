@@ -83,7 +83,7 @@ func (m *Mesh) bestLink(p *peer) int {
 	return m.bestLinkLocked(p, m.now())
 }
 
-// superviseLinksLocked does the periodic work for the links after the heartbeats were sent. It runs in the
+// superviseLinksLocked runs the periodic link checks after the heartbeats were sent. It runs in the
 // heartbeat thread, which is awake anyway, so it must not block or allocate.
 func (m *Mesh) superviseLinksLocked(now time.Duration) {
 	m.updateSlackLocked(now)
@@ -92,7 +92,7 @@ func (m *Mesh) superviseLinksLocked(now time.Duration) {
 	m.sendProbesLocked(now)
 }
 
-// updateSlackLocked adapts the timeouts of the paths to the rate of their heartbeats. A peer without a working stream
+// updateSlackLocked adapts the timeout of each network path to its heartbeat rate. A peer without a working stream
 // is monitored at the full heartbeat rate, so that the state of its links is current when a new stream is dialled.
 func (m *Mesh) updateSlackLocked(now time.Duration) {
 	for _, p := range m.peers {

@@ -61,14 +61,14 @@ const (
 	ciphersUnknown cipherSupport = iota
 	standardOnly                 // an older release, which has only ChaCha20-Poly1305
 	bothCiphers                  // the peer has both ciphers and uses ChaCha20-Poly1305
-	approvedOnly                 // the peer is in FIPS mode, or is responding to a node that is
+	approvedOnly                 // the peer is in FIPS mode, or is responding to a node in FIPS mode
 )
 
 // bothCiphersMarker is the last byte of a heartbeat from a release that has both ciphers. Older releases read the end
 // of a heartbeat in 8-byte units and ignore the extra byte.
 const bothCiphersMarker = 1
 
-// cipherSupportOf returns what a heartbeat reveals about its sender's ciphers.
+// cipherSupportOf returns the ciphers that the sender of a heartbeat supports.
 func cipherSupportOf(h header, heartbeat []byte) cipherSupport {
 	switch {
 	case h.approved:

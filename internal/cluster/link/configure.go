@@ -144,7 +144,7 @@ func (m *Mesh) setPeer(n Node, samePorts bool) {
 		delete(m.retired, n.ID)
 		m.peers[n.ID] = p
 		m.detector.Add(n.ID)
-		if p.app.inc != 0 { // a retired peer has had a stream
+		if p.app.inc != 0 { // the peer had a stream before it was removed and added again
 			m.detector.NeedStream(n.ID)
 		}
 	}

@@ -42,7 +42,7 @@ type Detector struct {
 	suspendedUntil time.Duration
 	// lastDelayAt is the time of the last scheduling delay of at least notableDelay.
 	lastDelayAt time.Duration
-	// jitter is the worst delay of the peers' heartbeats.
+	// jitter is the maximum recent delay of the peers' heartbeats.
 	jitter slidingMax
 	lease  *lease.Holder
 	// loopDeadline is the time by which LoopRan must be called again. It is 0 if the loop is not monitored.
@@ -91,7 +91,7 @@ type peerState struct {
 	// refusedAt is the last time at which the peer's host refused a connection, which proves that the host is up and the
 	// daemon is not.
 	refusedAt time.Duration
-	// jitter is the worst heartbeat delay that the peer has reported.
+	// jitter is the maximum heartbeat delay that the peer has reported.
 	jitter time.Duration
 }
 
@@ -164,13 +164,13 @@ func (j *Detector) acceptsIncarnation(id uint32, inc uint64, now time.Duration) 
 type Heartbeat struct {
 	Hears uint64        // incarnation of the receiver that the sender hears, or 0
 	Sent  time.Duration // send time by the sender's clock
-	Acked time.Duration // Sent of the newest heartbeat from the receiver
+	Acked time.Duration // Sent field of the newest heartbeat from the receiver
 	Grant lease.Grant
-	// Jitter is the worst delay of the heartbeats that the sender has received.
+	// Jitter is the maximum delay of the heartbeats that the sender has received.
 	Jitter time.Duration
 	// Relaxed is true if the sender does not need a heartbeat from the receiver at every interval.
 	Relaxed bool
-	// Postpones is true if the sender has never had a stream with the receiver's node, and needs none yet.
+	// Postpones is true if the sender has never opened a stream with the receiver's node, and does not need one yet.
 	Postpones bool
 }
 
@@ -223,8 +223,8 @@ func (j *Detector) NextHeartbeat(id uint32, now time.Duration) Heartbeat {
 	return b
 }
 
-// StreamConnected records that a stream with a peer was established. It returns an Up event if that was the last
-// missing condition.
+// StreamConnected records that a stream with a peer was established. It returns an Up event if the peer now meets
+// all conditions for being up.
 func (j *Detector) StreamConnected(p membership.Peer) []Event {
 	s := j.peers[p.ID]
 	if s == nil {
@@ -238,7 +238,7 @@ func (j *Detector) StreamConnected(p membership.Peer) []Event {
 }
 
 // StreamClosed records that a peer has closed its end of the stream. Either its daemon has exited, or it has declared
-// this node lost. Only a refused connection proves the former.
+// this node lost. Only a refused connection proves that the daemon has exited.
 func (j *Detector) StreamClosed(p membership.Peer, now time.Duration) {
 	if s := j.peers[p.ID]; s != nil && s.up == p.Incarnation {
 		s.streamClosedAt, s.refusedAt = now, 0
@@ -354,7 +354,7 @@ func (j *Detector) LastHeard(id uint32, now time.Duration) time.Duration {
 	return 0
 }
 
-// IsUp reports whether a peer is up according to the events so far, and in which incarnation.
+// IsUp returns a peer's incarnation, and reports whether the last event for the peer was Up.
 func (j *Detector) IsUp(id uint32) (incarnation uint64, up bool) {
 	if s := j.peers[id]; s != nil {
 		return s.up, s.up != 0

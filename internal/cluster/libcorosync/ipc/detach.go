@@ -78,7 +78,7 @@ func (s *Server) Adopt(list []DetachedConn) {
 	for _, k := range list {
 		c, err := k.open()
 		if err == nil && !s.register(c) {
-			err = errors.Join(errors.New("the server is full or closed"), c.release(), c.socket.Close())
+			err = errors.Join(errors.New("the server is closed or has reached its connection limit"), c.release(), c.socket.Close())
 		}
 		if err != nil {
 			s.opts.Log.Warn("failed to resume libcorosync client connection", "service", k.Service, "process", k.Peer.PID, "err", err)
@@ -115,7 +115,7 @@ func (k DetachedConn) open() (*Conn, error) {
 		c.backlogBytes += len(e)
 	}
 	owner := k.Peer.UID
-	if os.Geteuid() != 0 { // only root can give the files to the client
+	if os.Geteuid() != 0 { // only root can chown the files to the client
 		owner = os.Geteuid()
 	}
 	for i, r := range []**ring{&c.requests, &c.responses, &c.events} {
@@ -129,7 +129,7 @@ func (k DetachedConn) open() (*Conn, error) {
 	return c, k.Socket.Close()
 }
 
-// Drop closes a connection that will not be adopted, and deletes its files.
+// Drop closes a detached connection that no daemon will resume, and deletes its files.
 func (k DetachedConn) Drop() {
 	_ = k.Socket.Close()
 	_ = os.RemoveAll(k.Dir)

@@ -117,7 +117,7 @@ func mapExisting(name string, owner, size int, exactSize bool) ([]byte, error) {
 	case owner != anyOwner && int(info.Uid) != owner:
 		return nil, fmt.Errorf("%s does not belong to user %d", name, owner)
 	case exactSize && info.Size != int64(size):
-		return nil, fmt.Errorf("%s does not have %d bytes", name, size)
+		return nil, fmt.Errorf("%s does not have the expected size of %d bytes", name, size)
 	}
 	return unix.Mmap(int(f.Fd()), 0, size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 }
@@ -163,7 +163,7 @@ func (r *ring) nextPosition(position, length uint32) uint32 {
 	return (position + 2 + (length+3)/4) % r.words()
 }
 
-// words returns the size of the data in words.
+// words returns the size of the ring's data area in 32-bit words.
 func (r *ring) words() uint32 { return uint32(len(r.data) / 4) }
 
 // put appends a message to the ring. It returns false if the message does not fit.

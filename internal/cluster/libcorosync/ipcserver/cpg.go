@@ -32,7 +32,7 @@ type peerMessage struct {
 // HandleCPG queues a message of kind KindCPG. It does not block.
 func (s *Server) HandleCPG(from uint32, payload []byte) { s.inbox.Put(peerMessage{from, payload}) }
 
-// enterViewLocked passes an open view to the core. Process groups are paused while any member does not support them.
+// enterViewLocked passes an open view to the CPG core. Process groups are paused unless all members support them.
 func (s *Server) enterViewLocked(state cluster.State) {
 	if s.core == nil && s.savedCore == nil {
 		s.core = cpg.New(state.Self)
@@ -46,7 +46,7 @@ func (s *Server) enterViewLocked(state cluster.State) {
 	s.updateFlowControlLocked()
 }
 
-// processInbox passes the queued messages of other nodes to the core.
+// processInbox passes the queued messages from other nodes to the CPG core.
 func (s *Server) processInbox() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,7 +73,7 @@ func (s *Server) retransmitIf(due bool) bool {
 	return s.core.Busy()
 }
 
-// applyEffectsLocked sends the core's messages to other nodes and delivers its events to clients.
+// applyEffectsLocked sends the CPG core's messages to other nodes and delivers its events to clients.
 func (s *Server) applyEffectsLocked(effects []cpg.Effect) {
 	for _, e := range effects {
 		if send, ok := e.(cpg.Send); ok {
@@ -117,7 +117,7 @@ func (s *Server) submitCPGLocked(a *service.Operation) {
 	}
 }
 
-// removeDisconnectedLocked tells the groups about local processes whose connections did not survive the restart.
+// removeDisconnectedLocked removes local processes from their groups if their connections were lost in a daemon restart.
 func (s *Server) removeDisconnectedLocked() {
 	for _, name := range s.core.Groups() {
 		for _, m := range s.core.Members(name) {

@@ -146,7 +146,7 @@ func (s *Server) listen() {
 	listener, err := ipc.Listen(ipc.Options{Services: service.Names, Memory: s.opts.Root.SharedMemory(), MaxConns: maxClients,
 		Admit: s.isAuthorized, Ready: s.ready, Open: s.openSession, Resume: s.resumeSession, Log: s.opts.Log})
 	if err != nil {
-		s.opts.Warn("Programs that link Corosync's libraries cannot reach the cluster on " + s.opts.NodeName + ": " +
+		s.opts.Warn("Programs that use the Corosync libraries cannot reach the cluster on " + s.opts.NodeName + ": " +
 			err.Error() + ". If corosync is running there, stop it, then run 'pcs cluster stop' and 'pcs cluster start'")
 	}
 	s.mu.Lock()
@@ -207,7 +207,7 @@ func (s *Server) notifyClientsLocked() {
 	}
 }
 
-// factsLocked returns the data that clients can query. It computes the data on demand.
+// factsLocked returns the snapshot of the cluster state that clients can query. It builds the snapshot on demand.
 func (s *Server) factsLocked() *service.Facts {
 	if s.facts == nil {
 		state := api.State{Running: true}

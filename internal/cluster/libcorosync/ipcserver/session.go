@@ -48,7 +48,7 @@ func (s *Server) resumeSession(name string, conn *ipc.Conn, state []byte) ipc.Se
 		conn.SetPaused(true)
 	}
 	if err := json.Unmarshal(state, target); err != nil {
-		s.opts.Log.Warn("failed to restore libcorosync client state; session starts over",
+		s.opts.Log.Warn("failed to restore libcorosync client state; resetting the session",
 			"service", name, "process", conn.Peer.PID, "err", err)
 	}
 	s.mu.Lock()
@@ -148,7 +148,7 @@ func (s *Server) pollShutdown() bool {
 	return s.shutdownPoll.End()
 }
 
-// wakePoll makes pollShutdown check the responses again.
+// wakePoll makes pollShutdown check the clients' responses to the shutdown request again.
 func (s *Server) wakePoll() {
 	select {
 	case s.pollChanged <- struct{}{}:

@@ -21,10 +21,10 @@ type cfgSession struct {
 	Tracks bool // the client wants to be consulted before cluster services stop
 
 	poll     *Poll
-	notified bool // the client has been sent the shutdown request of the open poll
+	notified bool // the client has been notified of the pending shutdown request
 }
 
-// Notifications returns the shutdown request event if a poll is open and the client has not received the event yet.
+// Notifications returns the shutdown request event if a request is pending and the client has not been notified yet.
 func (s *cfgSession) Notifications(*Facts) [][]byte {
 	if s.notified || !s.poll.open || !s.poll.clients[s] {
 		return nil

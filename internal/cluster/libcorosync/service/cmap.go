@@ -10,7 +10,7 @@ import (
 // maxValueSize is the largest value buffer that a client may request.
 const maxValueSize = 1 << 20
 
-// Flags that select the changes that a tracker is notified of.
+// Flags that select which key changes a cmap tracker is notified of.
 const (
 	keyDeleted = 1
 	keyChanged = 2

@@ -28,7 +28,7 @@ func (p *Poll) Leave(s Session) {
 	}
 }
 
-// begin opens a poll among all tracking clients except the requester.
+// begin starts a shutdown poll of all clients that track shutdown requests, except the requester.
 func (p *Poll) begin(requester *cfgSession, informOnly bool) {
 	p.open, p.informOnly, p.refused = true, informOnly, false
 	for c := range p.clients {

@@ -5,7 +5,7 @@ import "slices"
 // quorumSession implements the quorum service, which reports the members and whether they are quorate.
 type quorumSession struct {
 	Model           uint32 // event format; model 1 also lists the nodes that joined and left
-	TrackingStarted bool   `json:"Asked"`  // the client has started tracking, if only for the current state
+	TrackingStarted bool   `json:"Asked"`  // the client has started tracking, possibly of the current state only
 	TrackFlags      uint32 `json:"Tracks"` // tracking flags; 0 if the client does not want notifications
 
 	// Quorate, Ring and Members are the state that the client was last notified of.

@@ -25,7 +25,7 @@ const (
 
 // votequorumSession implements the votequorum service, which reports votes and quorum.
 type votequorumSession struct {
-	TrackingStarted bool   `json:"Asked"` // the client has started tracking, if only for the current state
+	TrackingStarted bool   `json:"Asked"` // the client has started tracking, possibly of the current state only
 	TrackFlags      uint32 `json:"Tracks"`
 	Context         uint64 // opaque value from the client, returned in each event
 	Ring            Ring
