@@ -128,14 +128,14 @@ func (p *planner) addColocation(c *colocation) {
 func (c colocation) primaryResource() *resource   { return c.primary }
 func (c colocation) dependentResource() *resource { return c.dependent }
 
-// insertColocation inserts c into list, which is kept in processing order. The order depends on the priority, kind and
-// ID of the resource that side returns.
+// insertColocation inserts c into list, which is kept in processing order. The function side selects the resource of
+// each colocation whose priority, kind and ID determine the order.
 func insertColocation(list []*colocation, c *colocation, side func(colocation) *resource) []*colocation {
 	at := sort.Search(len(list), func(i int) bool { return !colocatedLater(side(*c), side(*list[i])) })
 	return slices.Insert(list, at, c)
 }
 
-// colocatedLater reports whether a colocation with a is processed after a colocation with b.
+// colocatedLater reports whether the colocations with resource a are processed after those with resource b.
 func colocatedLater(a, b *resource) bool {
 	if a.Priority != b.Priority {
 		return a.Priority < b.Priority

@@ -16,7 +16,7 @@ import (
 // takes much less time.
 const connectWaitSeconds = 3
 
-// preferConnected returns the node on which to start r. The result is normally the node chosen. If that node is not
+// preferConnected returns the node on which to start r. It normally returns the argument chosen. If that node is not
 // connected yet, the result may be another usable node.
 func (p *planner) preferConnected(r *resource, chosen *node) *node {
 	if connected(chosen) || chosen.InBundle || slices.Contains(r.RunningOn, chosen) || r.top.Kind >= model.Clone || !chosen.Available() {
@@ -85,7 +85,8 @@ func awaitsReconnect(n *node) bool {
 	return n.Kind == model.RemoteNode && isReleased(n) && !connected(n)
 }
 
-// countAssigned adds r to the resources that are assigned to n if by is 1, and removes it if by is -1.
+// countAssigned updates the counts of resources assigned to n. by is 1 if r is being assigned, and -1 if it is being
+// unassigned.
 func (p *planner) countAssigned(n *node, r *resource, by int) {
 	n.assigned += by
 	if !p.nativeRules() || !r.IsRemoteConnection {
@@ -108,7 +109,7 @@ func (n *node) resourceCount(now *node) int {
 }
 
 // avoidGuests bans a bundle container from all guest nodes if the container has a remote connection. Such containers
-// are not probed on guest nodes, so one that kept running there would be started a second time.
+// are not probed on guest nodes, so a container that kept running on a guest would be started a second time.
 func (p *planner) avoidGuests(container *resource) {
 	for _, n := range p.Nodes {
 		if n.Kind == model.GuestNode && container.Allowed[n.Index].In {
@@ -140,9 +141,9 @@ func (p *planner) connectFailedOrOverdue(n *node) bool {
 	return p.Now >= since+connectWaitSeconds
 }
 
-// mayHideResources reports whether n is a guest node that has no history and will not be probed, for example after all
-// daemons have restarted. The guest's container may still be running, so starts must wait until the container is known
-// to be stopped.
+// mayHideResources reports whether n is a guest node that may run resources unknown to the cluster. That is the case if
+// n has no history and will not be probed, for example after all daemons have restarted. The guest's container may
+// still be running, so starts must wait until the container is known to be stopped.
 func (p *planner) mayHideResources(n *node) bool {
 	container := n.launcher()
 	return p.nativeRules() && container != nil && !n.InBundle && n.State == nil &&

@@ -174,7 +174,7 @@ func (p *planner) memberConstraints(m *resource, g *groupOrder) {
 // internalGroup is the ID of the implicit colocations between group members.
 const internalGroup = "#group-members"
 
-// memberSequence orders a group member relative to the previous member.
+// memberSequence orders the actions of a group member relative to the previous member.
 func (p *planner) memberSequence(m *resource, g *groupOrder) {
 	prev := g.previous
 	switch {

@@ -14,27 +14,27 @@ import (
 type orderFlags uint32
 
 const (
-	ordered                  orderFlags = 1 << iota // if both run, first runs before then
+	ordered                  orderFlags = 1 << iota // if both actions run, "first" runs before "then"
 	ifOnSameNode                                    // applies only if both actions are on the same node
 	ifOnSameNodeOrTarget                            // like ifOnSameNode, but uses the target node of a migration
 	ifRequiredOnSameNode                            // applies only if both are required and on the same node
-	firstImpliesThen                                // if first is required, so is then
-	firstImpliesSameNodeThen                        // like firstImpliesThen, but only on first's node
-	thenImpliesFirst                                // if then is required, so is first
-	promotedThenImpliesFirst                        // like thenImpliesFirst, but only if then's resource is promoted
-	unmigratableThenBlocks                          // if then is not migratable, first is unrunnable
-	unrunnableFirstBlocks                           // if first is unrunnable, so is then
-	firstElseThen                                   // if first is unrunnable, then becomes a real action
+	firstImpliesThen                                // if "first" is required, "then" is required too
+	firstImpliesSameNodeThen                        // like firstImpliesThen, but only on the node of "first"
+	thenImpliesFirst                                // if "then" is required, "first" is required too
+	promotedThenImpliesFirst                        // like thenImpliesFirst, but only if the resource of "then" is promoted
+	unmigratableThenBlocks                          // if "then" is not migratable, "first" is unrunnable
+	unrunnableFirstBlocks                           // if "first" is unrunnable, "then" is unrunnable too
+	firstElseThen                                   // if "first" is unrunnable, "then" becomes a real action
 	nestedRemoteProbe                               // "then" is the probe of the connection to a bundle container
-	asymmetric                                      // then cannot run unless first can
-	thenCancelsFirst                                // if then is required, first becomes optional
-	firstImpliesThenGraphed                         // if first is in the graph, so is then
-	thenImpliesFirstGraphed                         // if then is in the graph, so is first
+	asymmetric                                      // "then" cannot run unless "first" can
+	thenCancelsFirst                                // if "then" is required, "first" becomes optional
+	firstImpliesThenGraphed                         // if "first" is in the graph, "then" is too
+	thenImpliesFirstGraphed                         // if "then" is in the graph, "first" is too
 	guestAllowed                                    // allowed between a guest node and its launcher
-	serialize                                       // the two never run concurrently
-	needsMinRunnable                                // first counts towards then's minRunnable
-	intermediateStop                                // first and then are the stop and start of a restart
-	ifFirstUnmigratable                             // applies only if first is not part of a migration
+	serialize                                       // the two actions never run concurrently
+	needsMinRunnable                                // "first" counts towards the minimum of runnable inputs of "then"
+	intermediateStop                                // "first" and "then" are the stop and start of a restart
+	ifFirstUnmigratable                             // applies only if "first" is not part of a migration
 )
 
 // ordering requires one action to run before another. Each side is either a specific action, or a resource and the key

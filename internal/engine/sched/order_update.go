@@ -88,8 +88,8 @@ func (p *planner) updatePlain(first, then *action, flags, filter actionFlags, ki
 	return ch
 }
 
-// unset clears a flag of a. It records the action "because" as the reason, unless both actions belong to the same
-// resource.
+// unset clears a flag of action a. It records the action in the parameter because as the reason, unless both actions
+// belong to the same resource.
 func (a *action) unset(flag actionFlags, because *action) {
 	if !a.is(flag) {
 		return

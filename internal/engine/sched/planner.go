@@ -16,7 +16,7 @@ type planner struct {
 	Resources       []*resource // top-level resources, in assignment order
 	All             []*resource
 	opts            Options
-	recheckBy       int64     // Unix time at which the decisions may change; 0 if none
+	recheckBy       int64     // Unix time at which the scheduler must run again; 0 if none
 	actions         []*action // in order of creation
 	orderings       []*ordering
 	locs            []*model.Location
@@ -128,7 +128,7 @@ func newPlanner(c *model.Cluster, opts Options) *planner {
 	return p
 }
 
-// linkResource points the references in r at the planner's resources and nodes.
+// linkResource sets the references in r to the planner's copies of the resources and nodes.
 func (p *planner) linkResource(r *resource) {
 	src := r.Resource
 	r.Parent, r.ContainedBy, r.top = p.resource(src.Parent), p.resource(src.ContainedBy), p.resource(src.Top())

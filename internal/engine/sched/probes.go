@@ -148,7 +148,7 @@ func (p *planner) makeProbe(r *resource, n *node) {
 }
 
 // orderProbes orders the probes of each resource before the actions that follow its stop, and before the restart of its
-// dependents. If a probe finds the resource active, nothing else has been changed yet.
+// dependents. This ensures that none of those actions has run if a probe finds the resource active.
 func (p *planner) orderProbes() {
 	for _, r := range p.Resources {
 		r.eachLeaf(p.probesBeforeRestarts)

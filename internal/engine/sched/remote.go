@@ -35,12 +35,12 @@ func (p *planner) orderRemote() {
 	}
 }
 
-// stopsAfterConnection keeps a resource that moves to a remote node running on its old node until the connection has
+// stopsAfterConnection delays the stop of a resource that moves to a remote node until the connection to that node has
 // started.
 //
 // Unlike in Pacemaker, the stop does not wait for a connection that is open and in use. If that connection
-// restarts, the resources behind it stop first, and their stops may in turn wait for the stop of the moving resource. A
-// stop on an unclean node does not wait either, because fencing takes the resource down anyway.
+// restarts, the resources on its remote node stop first, and their stops may in turn wait for the stop of the moving
+// resource. A stop on an unclean node does not wait either, because fencing takes the resource down anyway.
 func (p *planner) stopsAfterConnection(start *action, conn *resource) {
 	if p.nativeRules() && connected(start.node) && len(start.node.Active) > 0 {
 		return
@@ -130,7 +130,7 @@ func (p *planner) connectionState(n *node) connectionState {
 		case !conn.Failed:
 			return connStopped
 		case conn.NextRole == model.RoleStopped && conn.ReconnectMS > 0 && n.Fenced && !n.ShutdownRequested():
-			return connUnknown // until the next attempt to connect
+			return connUnknown // the state is unknown until the next connection attempt
 		}
 		return connFailed
 	}

@@ -183,8 +183,8 @@ func (p *planner) createPrimitiveActions(r *resource) {
 	}
 }
 
-// checkMultiple reports whether r must be stopped for being active on several nodes, and whether it is multiply active
-// at all. A partial migration is treated as multiply active only if it cannot continue.
+// checkMultiple checks whether r is active on several nodes. It returns multiple if it is, and needStop if r must be
+// stopped as a result. A partial migration is treated as multiply active only if it cannot continue.
 func (p *planner) checkMultiple(r *resource, now *node) (needStop, multiple bool) {
 	count := 0
 	// An instance on a lost node is counted only if the resource requires fencing. Otherwise the resource may start

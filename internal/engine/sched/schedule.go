@@ -54,7 +54,7 @@ func schedule(c *model.Cluster, opts Options) *Result {
 	return &Result{Cluster: c, Graph: g, Summary: p.summarize(), Scores: p.scores, Colocations: Colocations{p}}
 }
 
-// nativeRules reports whether gpcs's own scheduling rules apply, which differ from Pacemaker's.
+// nativeRules reports whether the scheduling rules in which gpcs differs from Pacemaker are enabled.
 func (p *planner) nativeRules() bool { return !p.opts.PacemakerCompat }
 
 // distinctNodes reports whether all node names are unique and there are no bundle nodes.

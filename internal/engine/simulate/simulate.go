@@ -1,5 +1,5 @@
 // Package simulate simulates the execution of a transition graph. It walks the graph as the transition engine would,
-// assumes that each action succeeds unless told otherwise, and writes the results into a CIB. It implements the
+// assumes that each action succeeds unless a failure is injected, and writes the results into a CIB. It implements the
 // execution step of crm_simulate and runs no agents.
 package simulate
 

@@ -22,15 +22,15 @@ type Limits struct {
 
 // connectionLimit is the maximum number of concurrent actions on remote node connections, per cluster node. These
 // actions run no agent and mostly wait for the network, so Limits.Node does not apply to them. With a higher limit,
-// moving the connections of a lost node takes the CPU from the resources that recover at the same time.
+// moving the connections of a lost node would compete for CPU with the recovery of other resources.
 const connectionLimit = 8
 
 // Load counts the actions in flight across all transitions that share it.
 type Load struct {
 	Limits
 	// PostponeConnections delays the start of remote node connections while any action in flight changes the state of
-	// another resource. Connections that another resource waits for are not delayed. The caller must limit how long it
-	// is true.
+	// another resource. Connections that another resource waits for are not delayed. The caller must reset it after a
+	// limited time.
 	PostponeConnections bool
 
 	total       int
