@@ -74,7 +74,7 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	return c.advance(now)
 }
 
-// Tick handles the passage of time.
+// Tick handles a timer event and performs the work that is due.
 func (c *Core) Tick(now time.Time) []Effect { return c.advance(now) }
 
 // advance delivers the local messages and performs all work that is due. It returns and clears the collected effects.

@@ -142,7 +142,7 @@ func (c *Core) RunMonitorsNow(now Now, rsc string) []Effect {
 	return c.advance(now)
 }
 
-// Tick handles the passage of time.
+// Tick handles a timer event and performs the work that is due.
 func (c *Core) Tick(now Now) []Effect { return c.advance(now) }
 
 // schedule queues a job after a delay, or at once if the delay is not positive.
