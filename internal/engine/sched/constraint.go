@@ -112,7 +112,8 @@ func (p *planner) applyTicket(r *resource, tc *model.TicketConstraint) {
 	}
 }
 
-// ticketsForbidPromotion reports whether the clone's Promoted role depends on a ticket that this site does not hold.
+// ticketsForbidPromotion reports whether the clone's Promoted role requires a ticket that is missing; see
+// model.TicketConstraint.Lacking.
 func (p *planner) ticketsForbidPromotion(clone *resource) bool {
 	return slices.ContainsFunc(p.tickets, func(tc *model.TicketConstraint) bool {
 		return tc.Resource == clone.Resource && tc.Role == model.RolePromoted && tc.Lacking()
