@@ -249,7 +249,7 @@ func readClone(e *cib.Element, now time.Time) CloneInfo {
 	return c
 }
 
-// masterMeta returns the meta attributes that a <master> would have as a <clone>, which adds promotable=true.
+// masterMeta converts the meta attributes of a legacy <master> to those of a <clone> by adding promotable=true.
 func masterMeta(sets []Nvset) []Nvset {
 	promotable := Nvpair{Name: "promotable", Value: "true"}
 	if len(sets) == 0 {

@@ -74,7 +74,7 @@ func keptStopped(meta edit.Pairs) bool {
 	return strings.EqualFold(role, "Stopped")
 }
 
-// hasNoInstances reports whether a clone's meta attributes allow no instances.
+// hasNoInstances reports whether a clone's meta attributes limit it to zero instances.
 func hasNoInstances(meta edit.Pairs) bool {
 	for _, name := range []string{"clone-max", "clone-node-max"} {
 		if text, given := meta.Get(name); given {

@@ -172,7 +172,7 @@ func CloneOrBundleOf(doc *cib.Document, resource string) string {
 	return id
 }
 
-// element builds the constraint.
+// element builds the rsc_location element for s with the given ID.
 func (s MoveConstraint) element(doc *cib.Document, id string) *cib.Element {
 	role, score := "Started", "INFINITY"
 	if s.Promoted {

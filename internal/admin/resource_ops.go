@@ -114,8 +114,8 @@ func checkIntervals(ops []edit.Pairs) report.List {
 		"multiple specification of the same operation with the same interval:\n"+strings.Join(lines, "\n"))}
 }
 
-// newOperations validates the operations requested for a new resource, adds the agent's default operations for all
-// other names, and returns the result sorted by name.
+// newOperations validates the operations requested for a new resource, adds the agent's defaults for
+// operations that were not requested, and returns the result sorted by name.
 func newOperations(requested []edit.Pairs, agent metadata.Agent, monitorsOnly, force bool) ([]edit.Pairs, report.List) {
 	var out report.List
 	allowed := agent.ActionNames()

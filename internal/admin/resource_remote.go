@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib/edit"
 )
 
-// notSufficient returns a forceable error which says that adding or removing a node requires more than a CIB change.
+// notSufficient returns a forceable error that tells the user to add or remove the node with "pcs cluster node".
 func notSufficient(what, command string, force bool) report.Report {
 	return report.NewOverridable("USE_COMMAND_"+command, fmt.Sprintf(
 		"this command is not sufficient for %s, use 'pcs cluster node %s'", what, command), report.Force, force)

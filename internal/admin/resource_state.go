@@ -163,7 +163,7 @@ func UnmanageResources(doc *cib.Document, ids []string, monitors bool) report.Li
 	return out
 }
 
-// unmanageable returns the resources that carry is-managed=false if e is unmanaged.
+// unmanageable returns the resources on which is-managed=false must be set to unmanage e.
 func unmanageable(e *cib.Element) []*cib.Element {
 	if e.Tag == "bundle" {
 		return append(cib.Primitives(e), e)

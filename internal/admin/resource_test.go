@@ -118,7 +118,7 @@ func TestCreateResource_RejectsInvalidInput(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*NewResource)
 		want   string
-		forced string // output with force, or "" if force does not help
+		forced string // expected output with force, or "" if force does not override the error
 	}{
 		"id taken": {func(r *NewResource) { r.ID = "old" }, "Error: 'old' already exists", ""},
 		"bad id": {func(r *NewResource) { r.ID = "2bad" },

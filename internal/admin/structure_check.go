@@ -65,7 +65,7 @@ func (c *structureCheck) refuse(e *cib.Element, format string, args ...any) {
 	c.add(e, report.NewOverridable("CONFIG_INCONSISTENT", fmt.Sprintf(format, args...), report.Force, c.force))
 }
 
-// check checks e and its descendants.
+// check validates e and its descendants, and records the findings in c.
 func (c *structureCheck) check(e *cib.Element) {
 	switch e.Tag {
 	case cib.UnconfirmedTag:

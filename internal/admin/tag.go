@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/cib/edit"
 )
 
-// Tag is a name for several resources.
+// Tag is a CIB tag: a named list of resources.
 type Tag struct {
 	ID   string   `json:"id"`
 	Refs []string `json:"idref_list"`
@@ -150,7 +150,7 @@ type TagChange struct {
 	Before      bool
 }
 
-// UpdateTag changes the references of a tag.
+// UpdateTag adds resources to a tag, removes them or reorders them.
 func UpdateTag(doc *cib.Document, id string, c TagChange) report.List {
 	e, out := edit.LookUp(doc, id, "tag")
 	var refs []string

@@ -27,7 +27,7 @@ type confChange struct {
 	// The remaining fields hold the result of the last call of send.
 	updated      []*client.Target
 	maybeUpdated []*client.Target // nodes that did not respond and may have stored the file
-	conflict     bool             // a concurrent change won, so no node stored the file
+	conflict     bool             // no node stored the file, because of a concurrent change
 }
 
 // CorosyncConf returns a plan that distributes next, a modified corosync.conf, to its nodes. base is the file that next
@@ -231,7 +231,7 @@ func (e *Env) reload(ctx context.Context, targets []*client.Target) (reports rep
 	for _, t := range targets {
 		err := failures[t.Name]
 		switch {
-		case err != nil && codes[t.Name] != "": // the node responded, and does not use the new configuration
+		case err != nil && codes[t.Name] != "": // the node responded, but the reload failed
 			reports = append(reports, report.NewError("COROSYNC_CONFIG_RELOAD_ERROR", err.Error()))
 		case err != nil:
 			reports = append(reports, report.NewWarning("COROSYNC_CONFIG_RELOAD_ERROR", err.Error()))

@@ -71,7 +71,7 @@ func (l *lab) must(err error) {
 	}
 }
 
-// setup creates a cluster from the first members nodes.
+// setup creates a cluster from the first nodes of the lab. members is the cluster size.
 func (l *lab) setup(members int) {
 	s := rollout.Setup{Setup: conf.Setup{Name: "c"}, Startup: rollout.Startup{Wait: -1}}
 	for _, n := range l.nodes[:members] {
@@ -112,7 +112,7 @@ func (l *lab) files() map[string]string {
 	return all
 }
 
-// operations lists the operations under test. Each starts with three nodes, of which the first members form a cluster.
+// operations lists the operations under test. Each uses three nodes; the field members is the initial cluster size.
 var operations = []struct {
 	name    string
 	members int

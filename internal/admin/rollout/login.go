@@ -48,7 +48,7 @@ func (e *Env) LogIn(ctx context.Context, cluster *conf.Corosync, login Login) er
 	return failure
 }
 
-// PlanLogIn returns a plan that runs LogIn. Creating the plan contacts no host, so a preview cannot test a password.
+// PlanLogIn returns a plan that runs LogIn. No host is contacted until the plan runs, so a preview cannot test a password.
 func (e *Env) PlanLogIn(cluster *conf.Corosync, login Login) *Plan {
 	storedOn := "this node"
 	if cluster != nil {

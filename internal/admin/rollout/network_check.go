@@ -55,10 +55,10 @@ func probeNetwork(ctx context.Context, targets map[string]*client.Target, reques
 	return results
 }
 
-// maxFullCheck is the largest cluster in which a command tests the links between all pairs of nodes.
+// maxFullCheck is the maximum cluster size for which a command tests the links between all pairs of nodes.
 const maxFullCheck = 15
 
-// neighbors returns a member and the two members on either side of it, or nil if the cluster is small. Testing only
+// neighbors returns name and its nearest neighbors in the member list, or nil if the cluster is small. Testing only
 // these links still finds a node's firewall or MTU problem, and does not slow down a large cluster while it starts.
 func neighbors(members []string, name string) (names []string) {
 	n, at := len(members), slices.Index(members, name)

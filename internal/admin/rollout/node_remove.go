@@ -52,7 +52,7 @@ func (e *Env) RemoveNodes(ctx context.Context, base []byte, cluster *conf.Corosy
 	}}, nil
 }
 
-// check sorts the nodes into leaving and remaining ones, and returns the problems that prevent the removal.
+// check separates the nodes to remove from the remaining nodes, and returns the problems that prevent the removal.
 func (r *nodeRemoval) check(ctx context.Context, cluster *conf.Corosync) report.List {
 	all, reports := r.Members(cluster.NodeNames(), true)
 	online, unreachable := r.online(ctx, all)

@@ -15,7 +15,7 @@ import (
 // ErrFailed is returned by an operation that has failed and has already reported the reasons.
 var ErrFailed = errors.New("the operation failed; see the errors above")
 
-// errExplained wraps ErrFailed. A step returns it if it has also reported how to recover.
+// errExplained wraps ErrFailed. A step returns it after reporting both the failure and the recovery instructions.
 var errExplained = fmt.Errorf("%w", ErrFailed)
 
 // pcsErrorf returns an error whose text is shown to the user unchanged. Such text follows pcs and may start with a
@@ -30,7 +30,7 @@ type Plan struct {
 	Done report.List
 	// Then holds the steps that run after Steps. If one of them fails, the plan stops without a rollback.
 	Then []Step
-	// Stops and Starts list the nodes that the plan takes out of the cluster or brings into it, for the history.
+	// Stops and Starts list the nodes that the plan stops and starts. They are recorded in the history.
 	Stops, Starts []string
 
 	deliver func(...report.Report)
@@ -44,7 +44,7 @@ type Step struct {
 	// do runs the step and reports its progress. It returns ErrFailed or a descriptive error unless all nodes
 	// succeeded.
 	do func(context.Context) error
-	// undo rolls the step back, and reports the nodes on which it cannot. It is nil if no rollback is needed.
+	// undo rolls the step back, and reports the nodes on which that fails. It is nil if no rollback is needed.
 	undo func(context.Context)
 	// manualCommand is the command with which the user can complete the step later, or "" if none is needed.
 	manualCommand string

@@ -78,7 +78,7 @@ func encodeBase64(data []byte) string { return base64.StdEncoding.EncodeToString
 var certificateSetupStarted = report.NewInfo("QDEVICE_CERTIFICATE_DISTRIBUTION_STARTED", "Setting up qdevice certificates on nodes...")
 
 // certificateStep returns the step that installs a new qdevice certificate on the nodes. On rollback, the nodes get the
-// certificate that this node had before.
+// previous certificate of this node.
 func (g *group) certificateStep(server *client.Target, cluster string) Step {
 	var before *QdeviceCertificate
 	started := false

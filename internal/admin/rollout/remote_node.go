@@ -240,7 +240,7 @@ func (e *Env) sendMissingKeys(ctx context.Context, members []*client.Target, key
 	})
 }
 
-// reportFailedRollback reports the manual remedy if err, the result of a rollback, is not nil.
+// reportFailedRollback tells the user how to finish a rollback manually. It does nothing if err is nil.
 func (h *remoteHosts) reportFailedRollback(err error, manualCommand string) {
 	if err != nil {
 		h.Report(report.NewError("", fmt.Sprintf("The changes on %s were not fully rolled back. When the host is reachable, %s", report.Quote(h.names), manualCommand)))
@@ -250,7 +250,7 @@ func (h *remoteHosts) reportFailedRollback(err error, manualCommand string) {
 // LeavingRemoteNodes describes remote or guest nodes to remove.
 type LeavingRemoteNodes struct {
 	Names []string
-	// Before holds the steps that make the cluster release the nodes. Each of them can be rolled back.
+	// Before holds the steps that make the cluster disconnect from the nodes. Each step can be rolled back.
 	Before []Step
 	Then   []Step
 }

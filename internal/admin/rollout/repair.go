@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/base/report"
 )
 
-// Repair returns a plan that applies a repair of "pcs doctor" to some nodes. Each node checks that the repair applies.
+// Repair returns a plan that runs a "pcs doctor" repair on the named nodes. Each node validates the request.
 func (e *Env) Repair(names []string, repair api.Repair) (*Plan, error) {
 	description := repair.Description()
 	if description == "" {

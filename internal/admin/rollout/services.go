@@ -234,7 +234,7 @@ func retryOnTimeout(command string, form url.Values) func(context.Context, *clie
 	}
 }
 
-// After pendingStopDelay, a stop reports the resources that it is waiting for. It then checks for changes every
+// A cluster stop reports the resources that it is waiting for after pendingStopDelay, and then checks for changes every
 // pendingStopInterval.
 const (
 	pendingStopDelay    = 10 * time.Second

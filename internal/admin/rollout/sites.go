@@ -63,7 +63,7 @@ func (s Site) Names() []string {
 // sitesType is the file type of the disaster-recovery file in requests.
 const sitesType = "pcs_disaster_recovery_conf"
 
-// RecoverySite returns a plan that makes the cluster of node the recovery site of the local cluster.
+// RecoverySite returns a plan that configures node's cluster as the disaster-recovery site of the local cluster.
 func (e *Env) RecoverySite(ctx context.Context, cluster *conf.Corosync, node string) (*Plan, error) {
 	var out report.List
 	if _, err := os.Stat(e.Root.DisasterRecovery()); err == nil {

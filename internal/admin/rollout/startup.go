@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/base/report"
 )
 
-// startup returns the steps that enable, start and wait for the cluster on configured nodes.
+// startup returns the steps that s selects: enable cluster services, start them, and wait for the nodes to join.
 func (g *group) startup(s Startup) (steps []Step) {
 	add := func(description, manualCommand string, do func(context.Context) error) {
 		steps = append(steps, Step{Description: description, Nodes: g.names, manualCommand: manualCommand, do: do})
@@ -77,7 +77,7 @@ func (g *group) waitStarted(ctx context.Context, wait time.Duration) error {
 // startPollInterval is the interval at which a starting node is polled.
 const startPollInterval = 200 * time.Millisecond
 
-// WaitStarted returns a function that polls a node until it is online, it returns an HTTP error, or wait expires. The
+// WaitStarted returns a function that polls a node until the node is online, an HTTP error occurs or wait expires. The
 // result and error texts match pcs.
 func WaitStarted(wait time.Duration) func(context.Context, *client.Target) (string, error) {
 	return func(ctx context.Context, t *client.Target) (string, error) {

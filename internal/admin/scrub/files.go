@@ -23,7 +23,7 @@ import (
 	"gpcs/internal/status/history/store"
 )
 
-// pass is one walk over the files.
+// pass holds the state of one scrubbing run over the files.
 type pass struct {
 	ctx     context.Context
 	root    paths.Root

@@ -25,10 +25,10 @@ import (
 )
 
 const (
-	// The delay between two passes starts at firstDelay and doubles. The series ends once a pass has waited lastDelay.
+	// The delay between passes starts at firstDelay and doubles each time. Passes stop after the delay reaches lastDelay.
 	firstDelay = 500 * time.Millisecond
 	lastDelay  = 64 * time.Second
-	// timestampSlack covers the coarse timestamps of file systems.
+	// timestampSlack is a margin for the limited resolution of file timestamps.
 	timestampSlack = time.Second
 )
 
@@ -65,7 +65,8 @@ func New(root paths.Root, log *slog.Logger) *Scrubber {
 	return &Scrubber{root: root, log: log, wake: make(chan struct{}, 1)}
 }
 
-// Update starts a series of passes for the current CIB, which must not be modified afterwards. It does not block.
+// Update schedules scrubbing of the secrets stashed in doc. The caller must not modify doc afterwards.
+// Update does not block.
 func (s *Scrubber) Update(doc *cib.Document) {
 	if doc == nil {
 		return

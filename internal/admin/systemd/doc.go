@@ -1,7 +1,7 @@
 // Package systemd mirrors the state of cluster services in the systemd units corosync.service, pacemaker.service and
 // corosync-qdevice.service, and forwards starts and stops of these units to the daemon.
 //
-// The services are components of gpcsd. The process of a unit only waits, and the unit is active while its component
+// The services are components of gpcsd. Each unit runs only a placeholder process, and is active while its component
 // runs. As a result, systemctl has the same effect as with Corosync and Pacemaker, and a host shutdown stops the
 // components in the order that the units define.
 //

@@ -17,7 +17,7 @@ func EnabledMarker(root paths.Root) string { return filepath.Join(root.StateDir(
 // down.
 func RunningMarker(root paths.Root) string { return filepath.Join(root.RunDir(), "running") }
 
-// DoneWithoutDaemon reports whether a command for cluster services failed with err only because no daemon is running,
+// DoneWithoutDaemon reports whether err can be ignored. That is the case if the command failed because no daemon runs,
 // and the host is already in the state that the command asks for.
 func DoneWithoutDaemon(root paths.Root, do string, err error) bool {
 	running := []string{RunningMarker(root)}

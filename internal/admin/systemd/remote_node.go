@@ -13,7 +13,7 @@ import (
 
 const remoteUnit = "pacemaker_remote.service"
 
-// remoteTimeout limits one command to the unit. pcs waits about as long. A stop may take longer, because it waits for
+// remoteTimeout limits each unit command, and is close to the timeout of pcs. A stop may take longer, as it waits for
 // the cluster to move the node's resources.
 const remoteTimeout = 50 * time.Second
 

@@ -163,7 +163,7 @@ func (k *Keeper) setJob(j job) {
 }
 
 const (
-	// stopTimeout exceeds the maximum time that stopping cluster services may take.
+	// stopTimeout limits a stop command. It is longer than the maximum time that cluster services may take to stop.
 	stopTimeout = 21 * time.Minute
 	// daemonRestartTimeout is how long to wait for a daemon that is restarting.
 	daemonRestartTimeout = 10 * time.Second

@@ -155,7 +155,7 @@ func TestKeeper_OrdersQdeviceUnit(t *testing.T) {
 	}
 }
 
-// Only the command of the job that the Keeper is waiting for is the Keeper's own. Any other command is a user's request.
+// IsOwnJob is true only for the job that the Keeper queued and is waiting for. Any other command is a user's request.
 func TestKeeper_IsOwnJob(t *testing.T) {
 	s := &fakeSystemd{state: map[string]string{"corosync.service": "inactive", "pacemaker.service": "inactive"}, result: "done"}
 	k := newTestKeeper(s, State{Corosync: true, Pacemaker: true})

@@ -28,9 +28,9 @@ type Address struct {
 	Label         string // alias label, without the interface name
 	Broadcast     string // "+", "-" or an address; empty means copy it from the interface's own address
 	ARPInterval   time.Duration
-	ARPCount      int   // number of announcements after a start
-	ARPRefresh    int   // number of announcements at each monitor
-	Foreground    bool  // the start waits until all announcements are sent
+	ARPCount      int   // number of gratuitous ARP packets to send on start
+	ARPRefresh    int   // number of gratuitous ARP packets to send on each monitor
+	Foreground    bool  // the start action waits until all ARP packets are sent
 	NoDAD         bool  // IPv6: skip duplicate address detection
 	NoPrefixRoute bool  // do not add a network route for this address
 	PreferredLft  int64 // IPv6: preferred lifetime in seconds, or Forever
@@ -39,7 +39,7 @@ type Address struct {
 	Detect        bool  // IPv4: refuse to start if another host has the address
 	// ARPRequestsOnly is true if announcements are ARP requests without replies, as arping sends them.
 	ARPRequestsOnly bool
-	// CheckLink is true if an interface that is down or has no carrier is a failure.
+	// CheckLink is true if the resource fails when its interface is down or has no carrier.
 	CheckLink bool
 	// AddrLabel is true if the IPv6 address gets the address label AddrLabelValue.
 	AddrLabel      bool
