@@ -48,7 +48,7 @@ func splits(c *failover.Cluster, times int) error {
 			}
 		}
 		s, err := c.SplitTwo(survivor, cut, waitTimeout)
-		fmt.Printf("  %2d: %s disconnected: detection %d ms, fencing %d ms, virtual IP start %d ms; switched off: %s\n", i+1, cut,
+		fmt.Printf("  %2d: %s disconnected: detected after %d ms, powered off after %d ms, virtual IP up after %d ms; switched off: %s\n", i+1, cut,
 			ms(s.Noticed.Sub(s.FailedAt)), ms(s.Off.Sub(s.FailedAt)), max(0, ms(s.Started.Sub(s.FailedAt))), strings.Join(s.Offs, " "))
 		switch {
 		case err != nil:

@@ -48,7 +48,7 @@ type stepGenerator struct {
 	constraints []string
 	serial      int
 	queue       []planStep
-	// reverts holds the commands that end the current overrides, so that these do not accumulate until nothing runs.
+	// reverts holds the commands that end the current overrides, so that overrides do not pile up and stop every resource.
 	reverts []string
 }
 
@@ -145,7 +145,7 @@ func (g *stepGenerator) create() planStep {
 		r.id = id + "-clone"
 		line += " clone" + g.pick("", " clone-max=2", " interleave=true")
 	case "promotable":
-		// The agent sets its promotion scores only after it has started, so no plan can know them. Which instance is
+		// The agent sets its promotion scores only after it has started, so a plan cannot predict them. The instance to be
 		// promoted is predictable only if constraints outweigh those scores.
 		r.id = id + "-clone"
 		line = createCommand(id, "Stateful") + " promotable" + g.pick("", " notify=true", " promoted-max=2") + " --disabled"
@@ -252,7 +252,7 @@ func (g *stepGenerator) constrain() planStep {
 	return s.then(func() { g.constraints = append(g.constraints, id) })
 }
 
-// followPromoted colocates a resource with a promoted instance and then moves it, which has to move the promoted role.
+// followPromoted colocates a resource with a promoted instance and then moves the resource. The promoted role must follow.
 func (g *stepGenerator) followPromoted() planStep {
 	i := slices.IndexFunc(g.resources, func(r *generatedResource) bool { return r.kind == "promotable" })
 	j := slices.IndexFunc(g.resources[i+1:], func(r *generatedResource) bool { return r.kind == "group" || r.kind == "primitive" })

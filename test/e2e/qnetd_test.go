@@ -106,7 +106,7 @@ func (c *corosyncCluster) partition(verb string) {
 	sh(c.t, c.Cluster, "node2", "ip route "+verb+" blackhole 192.168.1.10")
 }
 
-// checkPartitions partitions the cluster in each way and checks which node stays quorate. The result must not depend on
+// checkPartitions applies each kind of partition and checks which node stays quorate. The result must not depend on
 // the qnetd server in use.
 func (c *corosyncCluster) checkPartitions(server string) {
 	c.t.Helper()

@@ -31,7 +31,7 @@ type trio struct {
 	hangs          bool    // qnetd is suspended
 	forgets        bool    // qnetd forgets the vote holder when it restarts
 	overlapAllowed bool    // both nodes may briefly be quorate, because corosync-qnetd reassigns the vote too early
-	// alone is the number of the node that was last quorate on its own. It is 0 if the nodes were quorate together, and
+	// alone is the number of the node that was last quorate on its own. It is 0 if both nodes were quorate together, or
 	// the constant unknown if the test cannot tell.
 	alone int
 }
@@ -75,7 +75,7 @@ func (s *trio) blockRoute(a, b int, apart bool) {
 	}
 }
 
-// cut partitions or reconnects the two nodes (i is 0), or node i and the qnetd server.
+// cut blocks or restores a network path: between the two nodes if i is 0, and otherwise between node i and qnetd.
 func (s *trio) cut(i int, apart bool) {
 	if s.partitioned[i] == apart {
 		return
@@ -431,8 +431,8 @@ func (n corosyncNodes) setQnetd(on bool) {
 	}
 }
 
-// Under random faults of two nodes and their qnetd server, the expected partition stays quorate, and never both. The
-// test covers each combination of gpcs and Corosync programs.
+// Under random faults of two nodes and their qnetd server, the expected partition stays quorate. The two
+// partitions are never quorate at once. The test covers each combination of gpcs and Corosync programs.
 func TestQuorumDevice_SurvivesRandomFaults(t *testing.T) {
 	slowTier(t)
 	for name, program := range qnetdCommands(t) {

@@ -82,7 +82,7 @@ exec /usr/bin/python3 -c 'from pcs.daemon.run import main; main()' >/var/log/pcs
 `
 
 // gpcs can authenticate to a real pcsd, query it and deauthenticate. Such a host cannot be a member. Commands that
-// would make it one fail with the reason before they change the host.
+// would add it to a cluster fail with an explanation before they change the host.
 func TestRealPcsd_AuthenticatesButCannotJoin(t *testing.T) {
 	slowTier(t)
 	realPCS(t)

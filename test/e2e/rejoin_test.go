@@ -88,7 +88,7 @@ func TestRejoin_DoesNotDisturbOtherNodes(t *testing.T) {
 					t.Errorf("%s came back, and %s was disturbed:\n%s", dc, node, actions)
 				}
 			}
-			// A concurrent change can repeat a notification.
+			// A concurrent change can cause a notification to be sent twice.
 			if n := strings.Count(actions, "pre-start one") + strings.Count(actions, "pre-start two"); n < 2 || n > 6 {
 				t.Errorf("%s came back, and %s received %d pre-start notifications, want 2 to 6:\n%s", dc, node, n, actions)
 			}

@@ -23,7 +23,7 @@ const (
 	format2 = "fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
 )
 
-// Nodes that start with the files of an earlier release need no manual step and lose nothing.
+// Nodes can start with the files of an earlier release, without manual steps or data loss.
 func TestStoredByARelease_Format1(t *testing.T) {
 	slowTier(t)
 	c := storedNodes(t, binDir, format1, 3)

@@ -58,7 +58,7 @@ func TestRemoteNode_AddAndRemove(t *testing.T) {
 	if r := runOn(t, c, "node1", "pcs", "cluster", "node", "add-remote", "node4"); r.Code != 1 || !strings.Contains(r.Stderr, "'node4' already exists") {
 		t.Errorf("adding the node twice = %+v, want a refusal", r)
 	}
-	for range 2 { // the first round must leave nothing that blocks the second
+	for range 2 { // the first round must not leave state behind that makes the second fail
 		sh(t, c, "node1", "pcs cluster node remove-remote node4")
 		awaitStartedOn(t, c, "web", "node2")
 		checkClean(t, c, "node4")

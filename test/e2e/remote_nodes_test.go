@@ -21,7 +21,7 @@ type remoteCluster struct {
 	*failover.Cluster
 	t      *testing.T
 	power  *powerSwitch
-	remote []string // named after their hosts
+	remote []string // names of the remote nodes, which equal their host names
 }
 
 // members returns the hosts that are not remote nodes.

@@ -35,7 +35,7 @@ func stackRoot(t *testing.T) string {
 // optional environment assignments.
 func installFromRoot(t *testing.T, c *failover.Cluster, node, root, env string, programs ...string) {
 	t.Helper()
-	// The link gives the process the name of the program, which pgrep and pidof look for.
+	// The link makes the process name equal the program name, so that pgrep and pidof find it.
 	const script = `root=$1 env=$2; shift 2
 libraries=$(echo $root/usr/lib/*-linux-gnu)
 mkdir -p /usr/lib/loader

@@ -97,7 +97,7 @@ func TestSBD_InteroperatesWithDebian(t *testing.T) {
 		t.Errorf("dump:\n%s\nDebian's:\n%s", ours, theirs("node2", "dump"))
 	}
 
-	// Debian's daemon obeys gpcs messages. It runs without the right to reboot and only logs what it would do.
+	// Debian's daemon obeys gpcs messages. It has no permission to reboot and only logs what it would do.
 	theirs("node2", "allocate", "guest")
 	must(t, c, "node2", "env", "SBD_PACEMAKER=no", "SBD_SYNC_RESOURCE_STARTUP=no", "SBD_WATCHDOG_DEV=/dev/null",
 		"setpriv", "--bounding-set=-sys_boot", "--inh-caps=-sys_boot", "sh", "-c", debianSBD, "sh", root,

@@ -32,7 +32,7 @@ var plantedSecret = regexp.MustCompile(`Tulip[A-Za-z]+`)
 
 // secretsBelong matches the only places that may hold a secret that is in the CIB.
 var secretsBelong = regexp.MustCompile(`^(` + strings.Join([]string{
-	// The configuration, for callers who may read it.
+	// The CIB itself, which requires read permission.
 	`GET /api/gpcs/v1/cib`,
 	`(pcs cluster cib|cibadmin|pcs( resource| alert| property)? config|pcs node attribute)\b.*`,
 	// Machine-readable output that includes node attributes.
@@ -178,7 +178,7 @@ func plantEverySecret(t *testing.T, c *failover.Cluster) {
 	runOn(t, c, "node1", "curl", "-sk", "-d", "username=TulipTypedAsUserName", "-d", "password=TulipWrong", "https://node1:2224/remote/auth")
 }
 
-// searchSecrets returns an error if the text from a place holds a secret that does not belong there.
+// searchSecrets returns an error if text contains a secret that is not allowed in the named place.
 func searchSecrets(place, text string) error {
 	if secretsBelongOnNode.MatchString(place) {
 		return nil
@@ -260,7 +260,7 @@ func searchFiles(t *testing.T, c *failover.Cluster) []error {
 }
 
 // searchRoutes requests every route that accepts GET, and the previews. The user may only read, so routes that would
-// change something refuse.
+// change something reject the request.
 func searchRoutes(t *testing.T, c *failover.Cluster) {
 	sh(t, c, "node1", `useradd -M -G haclient reader && echo reader:reader | chpasswd && echo '{"format_version": 2, "data_version": 99, "clusters": [],
 		"permissions": {"local_cluster": [{"type": "user", "name": "reader", "allow": ["read"]}]}}' >/var/lib/pcsd/pcs_settings.conf`)

@@ -24,7 +24,7 @@ func TestTools_DelayAndExternalAgent(t *testing.T) {
 		chmod +x /tmp/notify; touch /tmp/events; crm_mon --daemonize --external-agent /tmp/notify --external-recipient ops
 		pcs resource create app ocf:pacemaker:Dummy && crm_resource --wait`)
 	eventually(t, func() error {
-		// crm_mon reports only the results that follow its first read of the CIB.
+		// crm_mon reports only the operation results that arrive after it first reads the CIB.
 		if events := sh(t, c, "node1", "crm_resource --restart -r app >/dev/null; cat /tmp/events"); !strings.Contains(events, "ops app start") {
 			return fmt.Errorf("the external agent received %q, want the start of app", events)
 		}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The monitor interval is an hour, so every reaction comes from a netlink event.
+// The monitor interval is an hour, so any recovery in this test is triggered by a netlink event.
 func TestVirtualIP_FollowsTheNetwork(t *testing.T) {
 	fastTier(t)
 	c := newCluster(t, 2)
@@ -44,7 +44,7 @@ func TestVirtualIP_FollowsTheNetwork(t *testing.T) {
 		t.Errorf("a restored address counts as a failure:\n%s", got)
 	}
 
-	// In maintenance mode the address is not restored, and the following monitor reports that.
+	// In maintenance mode the address is not restored, and the next monitor reports it as missing.
 	sh(t, c, "node1", "pcs property set maintenance-mode=true && pcs status wait 60 && "+remove)
 	failCounts()
 	awaitOwner("")

@@ -81,7 +81,7 @@ func (c *Cluster) SplitTwo(survivor, cut string, timeout time.Duration) (Split, 
 	return s, errors.Join(err, ownersErr, powerErr)
 }
 
-// watchSplit waits for the phases of a split, one after the other.
+// watchSplit waits for the loss to be detected, the loser to be fenced and the virtual IP to start, in that order.
 func (c *Cluster) watchSplit(s *Split, owners *Owners, timeout time.Duration) error {
 	await := func(what string, at *time.Time, check func() (time.Time, bool)) error {
 		return Await(timeout, 2*time.Millisecond, func() error {

@@ -86,7 +86,7 @@ func (p *Pings) receiveReplies() {
 	}
 }
 
-// Stop ends the pings and returns them as requests without a body.
+// Stop stops pinging and returns one Request, with an empty Body, for each ping.
 func (p *Pings) Stop() []Request {
 	p.stop()
 	p.wg.Wait()

@@ -84,7 +84,7 @@ func Released(t testing.TB, file string, have []string) {
 	}
 }
 
-// ReleasedText checks that have matches the released text in file. It compares the texts section by section, where each
+// ReleasedText compares the text in have with the released text in file, section by section. Each
 // section starts with a line that begins with mark. have may contain additional sections at the end.
 func ReleasedText(t testing.TB, file, mark, have string) {
 	t.Helper()

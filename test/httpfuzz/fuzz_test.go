@@ -25,7 +25,7 @@ import (
 	"gpcs/test/fuzztest"
 )
 
-// fakeCluster counts the reads and changes that requests cause.
+// fakeCluster counts how often HTTP requests read or change the cluster.
 type fakeCluster struct {
 	server.Cluster
 	doc            *cib.Document
@@ -109,7 +109,7 @@ const (
 )
 
 // FuzzAnonymous checks that a request without valid credentials reaches only the web UI's files and the login routes,
-// and that it gets no credentials.
+// and that the response contains no credentials.
 func FuzzAnonymous(f *testing.F) {
 	f.Add("POST /remote/auth HTTP/1.1\r\n"+formType, []byte("username=hacluster&password=%ff&bidirectional=1"))
 	f.Add("POST /ui/login HTTP/1.1\r\n"+formType, []byte("username=reader%0a&password="))

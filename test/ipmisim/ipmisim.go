@@ -1,6 +1,6 @@
 // Package ipmisim runs OpenIPMI's BMC simulator, ipmi_sim, as an independent IPMI implementation for tests and
 // benchmarks. The power state of the simulated machine is kept in a file. A shell command updates that file, so a test
-// can simulate a BMC that lies or is slow.
+// can simulate a BMC that is slow or falsely reports success.
 package ipmisim
 
 import (

@@ -39,7 +39,7 @@ func up(t *testing.T, count int) *testLab {
 	return boot(t, count, "recommended").install()
 }
 
-// bootWithAutomation boots nodes that have rpm and Ansible, and not yet gpcs.
+// bootWithAutomation boots nodes that have rpm and Ansible installed, but not gpcs.
 func bootWithAutomation(t *testing.T, count int) *testLab {
 	t.Helper()
 	t.Setenv("LAB_PKGS", "resource-agents pacemaker-common rpm ansible-core python3-apt libxml2-utils")

@@ -200,7 +200,8 @@ func (l *testLab) migrate(name string, blocks []*docs.Block) {
 // migrationPage is the document whose commands the migration tests run.
 const migrationPage = "docs/migrate.md"
 
-// A Pacemaker cluster is migrated to gpcs while its service runs. It must work, and must migrate back in the same way.
+// A Pacemaker cluster is migrated to gpcs while its service runs. The migrated cluster must work, and the
+// migration back to Pacemaker must succeed too.
 func TestMigration_ToGpcsAndBack(t *testing.T) {
 	l := bootPacemaker(t, 2)
 	l.tutorial()

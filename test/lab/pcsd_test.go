@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// onAll runs a line in the shell of every node.
+// onAll runs a shell command on every node.
 func (l *testLab) onAll(line string) {
 	l.t.Helper()
 	for _, n := range l.names {

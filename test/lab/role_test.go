@@ -2,8 +2,8 @@ package lab
 
 import "testing"
 
-// The calls of the Ansible role ha_cluster, in its order. The role runs each task on all nodes before the next task.
-// Tasks whose result depends on an Ansible module use that module.
+// These are the commands that the Ansible role ha_cluster runs, in order. The role runs each task on all nodes before
+// the next task. Tasks whose result depends on an Ansible module use that module.
 const (
 	ansibleModule = "ansible localhost -c local -e ansible_python_interpreter=/usr/bin/python3 -m "
 
@@ -19,7 +19,7 @@ const (
 
 	authenticate = `pcs status pcsd -- node1 node2 || { test $? = 2 && printf hacluster | pcs host auth -u hacluster -- node1 node2; }`
 
-	// pushCIB builds the configuration from scratch and applies the difference. It prints whether there was one.
+	// pushCIB builds the configuration from scratch and applies the difference. It prints whether the CIB changed.
 	pushCIB = `set -e; cd /root; cibadmin --query | tee old.xml >new.xml
 		c=/cib/configuration
 		CIB_file=new.xml cibadmin --force --delete-all --xpath "$c/resources/* | $c/constraints/* | $c/crm_config//nvpair[@name='stonith-enabled']"
@@ -32,7 +32,7 @@ const (
 		cibadmin --verbose --patch --xml-file diff.xml >/dev/null 2>&1; echo changed`
 )
 
-// runRole makes the calls of one run of the role, and checks whether it changes the CIB.
+// runRole runs the role's commands once, and checks whether they change the CIB.
 func (l *testLab) runRole(wantCIB string) {
 	l.t.Helper()
 	first := l.names[0]

@@ -2,7 +2,7 @@ package lab
 
 import "testing"
 
-// The test goes from the installed package to a cluster that survives the reboot of its nodes.
+// The test installs the package, runs the tutorial, and checks that the cluster survives reboots of its nodes.
 func TestTutorial(t *testing.T) {
 	l := up(t, 2)
 	l.wantUnits("node1", "is-active", "active inactive inactive")

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// packageFormats has the commands that install or upgrade /root/package.FORMAT.
+// packageFormats lists the commands that install or upgrade /root/package.FORMAT.
 var packageFormats = []struct{ name, pattern, install string }{
 	{"deb", "gpcs_*.deb", "apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 /root/package.deb"},
 	{"rpm", "gpcs-*.rpm", "rpm -U --nodeps /root/package.rpm"},

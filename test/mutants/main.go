@@ -99,7 +99,7 @@ func selectMutants(all []mutant, patterns []string) ([]mutant, error) {
 	return selected, nil
 }
 
-// check builds the mutant in dir and returns a line that says what caught it.
+// check builds the mutant in dir and returns a one-line description of the failure that detected it.
 func (m mutant) check(dir string, compileOnly bool) (string, error) {
 	overlay, err := m.writeOverlay(dir)
 	if err != nil {

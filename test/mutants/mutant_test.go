@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A change to code that a mutant quotes must update the mutant too.
+// Every mutant must still apply. If you change code that a mutant patches, update the mutant too.
 func TestMutants_ApplyToCurrentSource(t *testing.T) {
 	const root = "../.."
 	mutants, err := loadMutants(root)

@@ -217,7 +217,7 @@ func itemsIn(e *cib.Element) []string {
 	return items
 }
 
-// clear removes the items that have been checked from the CIB, which would otherwise grow without bound.
+// clear deletes the verified set items from the CIB, so that the CIB does not grow without bound.
 func (r *run) clear(set []string) error {
 	if len(set) == 0 {
 		return nil

@@ -202,8 +202,8 @@ func restartDaemons(signal unix.Signal) func(*run, []*node) (healFunc, error) {
 	}
 }
 
-// restartDaemon sends a signal to a daemon and waits for its successor. It gives up waiting after commandTimeout,
-// since another fault may keep the successor from responding.
+// restartDaemon sends a signal to a daemon and waits for it to restart. It gives up waiting after commandTimeout,
+// since another fault may keep the new daemon from responding.
 func (r *run) restartDaemon(n *node, signal unix.Signal) error {
 	if _, err := n.state(); err != nil {
 		return err
@@ -316,7 +316,7 @@ func (r *run) administer(n *node, line string, revert ...string) (healFunc, erro
 	return nothingToHeal, nil
 }
 
-// leave stops the cluster services of a node. They are started before any other repair, which may need the node.
+// leave stops the cluster services of a node. They are restarted first, because other repairs may need the node.
 func leave(r *run, victims []*node) (healFunc, error) {
 	r.repairs = slices.Insert(r.repairs, 0, repair{victims[0], "pcs cluster start"})
 	return r.administer(victims[0], "pcs cluster stop --force")

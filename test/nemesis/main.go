@@ -1,8 +1,8 @@
 // Command nemesis injects faults into real nodes in a sandbox and then checks the recorded history.
 //
 // Each cluster runs a virtual IP and a promotable resource that appends to a file shared by all nodes, while
-// clients change the CIB. A run passes if no resource was active twice where the guarantees exclude that, no
-// acknowledged change was lost, and the cluster recovered from every fault. docs/sandbox.md describes the set-ups.
+// clients change the CIB. A run passes if no resource was active on two nodes in violation of the guarantees,
+// no acknowledged change was lost, and the cluster recovered from every fault. docs/sandbox.md describes the set-ups.
 //
 // Nemesis needs root, bash, nft and tc. "nemesis -check FILE" checks a recorded history again.
 package main

@@ -24,7 +24,7 @@ const (
 	sampleInterval = 5 * time.Millisecond
 	// stallThreshold is the gap between two samples that is recorded as a sign of an overloaded machine.
 	stallThreshold = 250 * time.Millisecond
-	// bootPollInterval is the time between two checks whether a node that is off has been booted.
+	// bootPollInterval is how often a powered-off node is checked to see whether it has booted.
 	bootPollInterval = 100 * time.Millisecond
 )
 

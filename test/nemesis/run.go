@@ -151,7 +151,7 @@ func (r *run) addNode(ctx context.Context, name string) error {
 	return r.restartDaemon(n, unix.SIGKILL)
 }
 
-// injectFaults runs rounds of faults until the time is over or ctx is done. The cluster must recover after each round.
+// injectFaults runs rounds of faults until the run's duration has elapsed or ctx is done. The cluster must recover after each round.
 func (r *run) injectFaults(ctx context.Context) error {
 	for end := time.Now().Add(r.duration); time.Now().Before(end) && ctx.Err() == nil; {
 		if err := errors.Join(r.runRound(), r.runRepairs()); err != nil {
@@ -181,7 +181,7 @@ func (r *run) runRound() error {
 	if long {
 		duration += r.randomDuration(2 * r.setup.takeoverTime())
 	}
-	// A writer that stops promptly when its node loses quorum would hide a fencing that has no effect.
+	// If the writer always stopped promptly on quorum loss, the test could not detect ineffective fencing.
 	orderly := slices.ContainsFunc(faults, func(f fault) bool { return f.orderly })
 	if r.random.IntN(3) > 0 && r.setup.fencing != noFencing && !orderly {
 		if err := os.WriteFile(r.sharedPath(slowStopFile), nil, 0o644); err != nil {

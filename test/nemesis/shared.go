@@ -128,7 +128,7 @@ func (l *logPipe) close() error {
 	return errors.Join(err, l.file.Close())
 }
 
-// readWrites passes what has been appended to the shared file since the last call to r.writes.
+// readWrites reads the data appended to the shared file since the previous call, and feeds it to r.writes.
 func (r *run) readWrites() error {
 	_, err := io.Copy(r.writes, r.writesFile)
 	return err

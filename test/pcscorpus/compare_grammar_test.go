@@ -36,7 +36,7 @@ type realPCS struct {
 	in          io.Writer
 	out         *bufio.Reader
 	streams     string
-	sameRelease bool // whether it is the release that gpcs follows
+	sameRelease bool // true if the installed pcs is the release that gpcs is compatible with
 }
 
 func startReal(t *testing.T) *realPCS {

@@ -154,8 +154,8 @@ func poolsOf(cibXML string) map[string][]string {
 	return pools
 }
 
-// spread splits the values of the pools op, permission and rule into several arguments. A rule is also kept as a single
-// argument, because pcs accepts both forms.
+// spread splits the values of the "op", "permission" and "rule" pools into several arguments. A rule is also kept as a
+// single argument, because pcs accepts both forms.
 func spread(values []string, pool string) []string {
 	many := strings.Contains("op permission rule", pool)
 	var list []string

@@ -105,7 +105,7 @@ func packageDir(t *testing.T) string {
 	return dir
 }
 
-// underRoot maps each pcs setting that a recording redirects to the file's standard path below the root directory.
+// underRoot maps the pcs file settings that recordings override to each file's standard path below the root directory.
 var underRoot = map[string]string{
 	"corosync_conf_file":        "etc/corosync/corosync.conf",
 	"corosync_uidgid_dir":       "etc/corosync/uidgid.d",

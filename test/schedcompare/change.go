@@ -8,7 +8,7 @@ import (
 )
 
 // A change is one kind of small mutation of an input. apply returns a description of what it changed, or "" if the
-// input has nothing of that kind.
+// change does not apply to the input.
 type change struct {
 	kind   string
 	weight int

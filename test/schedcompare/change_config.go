@@ -238,7 +238,7 @@ func wrapInClone(r *rand.Rand, in *input) string {
 	return "clone of " + id(e)
 }
 
-// changeAnyAttribute inverts a random attribute if its value has an opposite, and otherwise removes it.
+// changeAnyAttribute picks a random attribute. It inverts the value if possible, and otherwise removes the attribute.
 func changeAnyAttribute(r *rand.Rand, _ *input, e *cib.Element) string {
 	if len(e.Attr) == 0 {
 		return ""

@@ -10,7 +10,7 @@ import (
 	"gpcs/test/simulator"
 )
 
-// namedMixes can be given to -mix in place of a list.
+// namedMixes holds the predefined mixes, whose names -mix accepts in place of a list of weights.
 var namedMixes = map[string]string{
 	// The default mix spends most of its time on the kinds of history that are fast to simulate.
 	"default": "core=193,qdevice=50,disks=50,engine=4,workloads=4,stress=2,remote=1",

@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cluster/replica"
 )
 
-// term identifies a ballot together with the disk generation of the node that proposed it. A node that has lost its
+// term is a ballot together with the disk generation of the node that proposed it. A node that has lost its
 // disk may reuse a ballot number.
 type term struct {
 	membership.Ballot

@@ -29,7 +29,7 @@ type daemon struct {
 
 	steps       int // number of steps that the next tick covers; see tickAligned
 	loopStalled bool
-	loopBacklog []func() // steps that wait for the stalled loop
+	loopBacklog []func() // work that is queued while the event loop is stalled
 
 	remembered int // sequence number N of the newest node.Remember that is on disk
 	saves      []replica.Store
@@ -84,7 +84,7 @@ func (d *daemon) start() {
 	d.after(d.h.w.between(0, time.Millisecond), timer, d.beating)
 }
 
-// exit marks the daemon as dead, whatever the cause.
+// exit marks the daemon as dead. It is called however the daemon terminates.
 func (d *daemon) exit() {
 	d.h.w.fences.daemonEnded(d)
 	d.h.d, d.dead = nil, true

@@ -139,7 +139,7 @@ func (h *host) resumeAgents() {
 	paused := h.paused
 	h.paused = nil
 	for _, next := range paused {
-		h.w.fences.recordFault() // a delayed agent may hit a node that has rejoined
+		h.w.fences.recordFault() // a delayed agent may fence a node that has rejoined
 		next()
 	}
 }
@@ -186,7 +186,7 @@ func (u *deviceRun) invokeAgent(act func(), then func(ok bool)) {
 	late := w.now+took > u.deadline
 	f.runAgent(u.by.h, took, func() {
 		if u.by.h.incarnation != u.by.self.Incarnation {
-			return // the next daemon has killed the agent
+			return // the restarted daemon has killed the agent
 		}
 		reached := u.device.reachable(u.by.h, u.target)
 		if reached && (!late || w.chance(2)) {
@@ -233,7 +233,7 @@ func (u *deviceRun) try() {
 			return
 		}
 		if u.target.boots != boots || off && u.target.power {
-			u.f.recordFault() // the order was so slow that it hits a machine that has restarted since
+			u.f.recordFault() // the machine restarted while the fencing order was delayed
 		}
 		u.f.setPower(u.device, u.target, on)
 		if u.order.Action == fence.Reboot {

@@ -22,7 +22,7 @@ import (
 )
 
 // engine connects the controller, the executor and the cluster core, as package daemon does. The methods that the
-// daemon calls do nothing on a nil engine.
+// daemon calls are no-ops if the engine is nil.
 type engine struct {
 	d        *daemon
 	ctl      *controller.Controller

@@ -151,7 +151,7 @@ func (e *executor) withdraw() {
 	connections := e.router.core.Connections()
 	e.router.step((*connection.Core).HangUp)
 	maxDelay := 2 * time.Millisecond
-	if w.qnetd != nil { // a longer delay exposes a node that responds to qnetd before its virtual IPs are gone
+	if w.qnetd != nil { // use a longer delay, to detect a node that responds to qnetd before removing its virtual IPs
 		maxDelay = 25 * time.Millisecond
 	}
 	e.after(w.between(500*time.Microsecond, maxDelay), timer, func() {

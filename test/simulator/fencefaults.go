@@ -38,7 +38,7 @@ func (w *world) fenceDeviceFault(h *host) {
 		dev.refuses = true
 		restore(dev.id+" refuses", func() { dev.refuses = false })
 	case 1:
-		if f.layout != nativeReboot { // nativeReboot has no status check that could expose the lie
+		if f.layout != nativeReboot { // nativeReboot has no status check that could detect a false success
 			dev.lies = true
 			restore(dev.id+" lies", func() { dev.lies = false })
 		}

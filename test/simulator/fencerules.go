@@ -74,7 +74,7 @@ type departedFile struct {
 	endedAt time.Duration // when the daemon that wrote it ended
 }
 
-// daemonEnded records the start of a host's downtime. A clean stop removes the file.
+// daemonEnded records the start of a host's downtime. A clean stop removes the host's departedFile.
 func (f *fenceState) daemonEnded(d *daemon) {
 	if f == nil {
 		return

@@ -187,7 +187,7 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		}
 		return inForce
 	}, func(r fence.Reply) {
-		if target := w.hostNamed(e.Order.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis { // turning off one of two feeds proves nothing
+		if target := w.hostNamed(e.Order.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis { // turning off one of two power feeds does not prove that the machine is off
 			w.fences.verifiedOff[target.name] = verifiedOff{d, w.now, target.boots}
 		}
 		f.step(func(c *fencer.Core, now time.Time) []fencer.Effect { return c.DeviceFinished(now, e.ID, r) })

@@ -44,8 +44,8 @@ type host struct {
 	diskFull         bool
 	lastWriteFailure time.Duration // when a disk write last failed
 	diskGeneration   int           // number of times that the disk was replaced
-	memory           quorum.Memory // quorum history of past views; reset by a boot
-	savedMemory      quorum.Memory // the copy of memory on disk
+	memory           quorum.Memory // quorum state carried over from earlier views; reset by a boot
+	savedMemory      quorum.Memory // the on-disk copy of the memory field
 	seenAll          bool          // whether checkWaitForAll considers all nodes seen since the boot
 
 	lastBallot     membership.Ballot // the latest ballot that any incarnation has installed

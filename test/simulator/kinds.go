@@ -2,14 +2,14 @@ package simulator
 
 import "fmt"
 
-// Kind is a family of histories. Its name is a flag of test/sim and a key of that command's -mix.
+// Kind is a family of histories. test/sim accepts its name as a flag, and as a key in -mix.
 type Kind struct {
 	Name, Description string
 	// option returns the field that selects the kind. It is nil for CoreKind.
 	option func(*Options) *bool
 }
 
-// CoreKind names the histories that run no engine.
+// CoreKind is the kind of history that simulates only membership and CIB replication.
 const CoreKind = "core"
 
 // Kinds lists all kinds. A kind comes before the kinds that it implies.
@@ -25,7 +25,7 @@ var Kinds = []Kind{
 	{CoreKind, "membership and CIB replication only", nil},
 }
 
-// Select returns opt with the option set that selects the kind.
+// Select returns a copy of opt in which this kind of history is enabled.
 func (k Kind) Select(opt Options) Options {
 	if k.option != nil {
 		*k.option(&opt) = true

@@ -58,7 +58,8 @@ func (w *world) features() membership.Features {
 	return membership.Features{Level: node.LeaseLevel, Oldest: 1}
 }
 
-// grantors returns the number of grantors in a view. It is lower than in package cluster for most seeds, so that small
+// grantors returns the number of members that grant leases in a view.
+// It is lower than in package cluster for most seeds, so that small
 // clusters have members that are not grantors.
 func (w *world) grantors() int {
 	if !w.opt.Grantors {

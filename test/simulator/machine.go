@@ -56,7 +56,7 @@ func (m *machine) off() {
 // releaseTime is how long a running daemon needs to notice an expired lease and remove its virtual IPs.
 const releaseTime = 30 * time.Millisecond
 
-// maxCoveredStall is the longest stall that the guard time covers.
+// maxCoveredStall is the longest stall after which a node still releases its virtual IPs within the guard time.
 const maxCoveredStall = token/8 - releaseTime
 
 // hasVirtualIP reports whether any virtual IP is active on this machine.

@@ -73,7 +73,7 @@ func (t *mailboxWatcher) disksReadSince(at time.Duration) (n int) {
 	return n
 }
 
-// await calls then(true) once enough disks have been read from now on, or then(false) after the timeout.
+// await calls then(true) once enough disks have been read again, or then(false) after the timeout.
 func (t *mailboxWatcher) await(timeout time.Duration, then func(ok bool)) {
 	w, from, over := t.s.w, t.s.w.now, false
 	end := func(ok bool) {

@@ -23,7 +23,7 @@ func newWorkloadCluster(t *testing.T) scriptedCluster {
 	return startScripted(t, w)
 }
 
-// Each fault hits a live migration, and the preferred node changes at the same time. If the DC overlooks the instance
+// Each fault interrupts a live migration, and the preferred node changes at the same time. If the DC overlooks the instance
 // on the migration target, it therefore starts a second instance on the third node.
 func TestWorkloads_InterruptedMigrationLeavesOneCopy(t *testing.T) {
 	const long = 10 * token

@@ -48,8 +48,8 @@ func (h *host) replaceDisk(image diskImage) {
 }
 
 // checkDiskLoss gives some nodes, possibly a majority, an empty disk or a disk restored from a snapshot, and starts
-// them before the others. An empty CIB must not replace the configured one. Any other CIB may, but then the losing
-// CIB must be saved. These faults void linearizability, so they come after the history has been checked.
+// them before the others. An empty CIB must not replace the configured one. A non-empty CIB may replace it, but
+// then the replaced CIB must be saved. These faults break linearizability, so they come after the history has been checked.
 func (w *world) checkDiskLoss() {
 	if w.violation != nil || w.plan != nil || w.opt.Seed%3 != 0 {
 		return

@@ -123,7 +123,7 @@ func (f *fenceState) checkSwitchOff(h *host) {
 	f.fencedAt[h] = w.now
 	switch {
 	case w.forbidFencing:
-		w.fail("%s was fenced although no fault was injected", h.name)
+		w.fail("%s was fenced although no fault required fencing", h.name)
 	case before && last > f.lastFault && last >= f.networkFaultUntil: // a delayed order is itself recorded as a fault
 		w.fail("%s was fenced again after %v, with no fault in between", h.name, w.now-last)
 	}
@@ -134,7 +134,7 @@ func (f *fenceState) checkSwitchOff(h *host) {
 		f.recordFault() // the node fenced itself, so no survivor has a proof
 	}
 	if f.orderedInMinority[h] {
-		f.recordFault() // the quorate partition knows nothing of the order, and sees the loss of a member
+		f.recordFault() // the quorate partition is unaware of the fencing order and sees only that a member was lost
 	}
 	if !f.oneSurvives() || w.now < f.degradedUntil {
 		return

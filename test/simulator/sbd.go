@@ -122,7 +122,7 @@ func (h *host) feedWatchdog() {
 func (h *host) reset() {
 	w := h.w
 	if w.forbidFencing {
-		w.fail("%s reset itself although no fault was injected", h.name)
+		w.fail("%s reset itself although no fault required fencing", h.name)
 	}
 	w.fences.recordFault()
 	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+25*token)

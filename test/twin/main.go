@@ -50,7 +50,7 @@ func main() {
 	flag.IntVar(&o.steps, "steps", 15, "number of steps in each sequence")
 	flag.IntVar(&o.parallel, "parallel", 4, "number of clusters that run at the same time")
 	flag.IntVar(&o.attempts, "attempts", 2, "maximum number of times to run a sequence on the real stack if the results differ")
-	flag.StringVar(&o.cacheDir, "cache", filepath.Join(userCache, "gpcs-twin"), "directory of the recordings")
+	flag.StringVar(&o.cacheDir, "cache", filepath.Join(userCache, "gpcs-twin"), "directory in which recordings are cached")
 	flag.StringVar(&o.binDir, "bin", "bin", "directory that contains the gpcs and gpcsd binaries")
 	flag.BoolVar(&o.cachedOnly, "cached", false, "compare existing recordings only, and start no cluster")
 	flag.BoolVar(&o.isList, "list", false, "print the sequences and exit")
@@ -129,7 +129,7 @@ type tester struct {
 func newTester(o options) (*tester, error) {
 	root := os.Getenv("GPCS_STACK_ROOT")
 	if root == "" {
-		return nil, errors.New("GPCS_STACK_ROOT is not set. Set it to the root directory of a Debian 13 with pcs and pacemaker-remote")
+		return nil, errors.New("GPCS_STACK_ROOT is not set. Set it to the root directory of a Debian 13 system with pcs and pacemaker-remote")
 	}
 	page, err := os.ReadFile("docs/differences.md")
 	if err != nil {

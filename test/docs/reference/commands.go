@@ -15,8 +15,8 @@ import (
 	"gpcs/internal/cli/tools"
 )
 
-// visibleSubcommands returns the subcommands that are listed in the help text. If a subcommand has an alias, only the first name is
-// returned.
+// visibleSubcommands returns the subcommands that are listed in the help text. If a subcommand has an alias,
+// only the first name is returned.
 func visibleSubcommands(cmd *subcommand.Command) (list []*subcommand.Command) {
 	seen := map[string]bool{}
 	for _, sub := range cmd.Commands() {

@@ -95,7 +95,7 @@ func TestCheck_FindsViolations(t *testing.T) {
 			nthEvent(h, Converge, 1).Holds = map[string]string{"node1": "0.9.0 abc", "node2": "0.9.0 abd"}
 			return h
 		}},
-		{"no convergence", "no convergence, 10.000 s to 11.000 s: node2 is not online", func(h []Event) []Event {
+		{"no convergence", "the cluster did not converge, 10.000 s to 11.000 s: node2 is not online", func(h []Event) []Event {
 			*nthEvent(h, Converge, 1) = Event{Kind: Converge, Outcome: Unknown, Text: "node2 is not online", Begun: 10 * s, Ended: 11 * s}
 			return h
 		}},

@@ -21,7 +21,7 @@ const (
 	Fault      = "fault"    // the fault Name affected Nodes from Begun to Ended
 	Write      = "write"    // a client set Key to Value
 	Add        = "add"      // a client added Value to the set
-	Remove     = "remove"   // all of Set was removed from the set
+	Remove     = "remove"   // the items listed in Set were removed from the set
 	Read       = "read"     // a client read all keys
 	Hold       = "hold"     // Node held the virtual IP at least from Begun to Ended
 	Tenure     = "tenure"   // a promoted instance on Node wrote to the shared file from Begun to Ended
@@ -30,7 +30,7 @@ const (
 	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect
 	Converge   = "converge" // the state of the nodes after the faults of a round were healed
 	Stall      = "stall"    // Node was not sampled because the machine was overloaded; informational only
-	Note       = "note"     // a remark for the reader
+	Note       = "note"     // a free-form note for human readers
 )
 
 // Outcomes of a client operation.

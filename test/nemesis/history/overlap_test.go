@@ -121,5 +121,5 @@ func TestCheck_ServiceDuringFault(t *testing.T) {
 	e := Event{Kind: Service, Name: "power", Nodes: []string{"node1"}, Outcome: Acked}
 	checkFinds(t, []Event{e}, "")
 	e.Outcome = Unknown
-	checkFinds(t, []Event{e}, "no service during power of [node1]")
+	checkFinds(t, []Event{e}, "service unavailable during fault power on [node1]")
 }

@@ -10,7 +10,7 @@ import (
 // WriteLog turns the lines of the shared file into Tenure events. A line is "NODE TENURE SECONDS.MICROSECONDS".
 //
 // The order of the lines decides whether two writers overlap. A writer that is paused after it has read the clock
-// appends a line with an old time, so each line counts as later than the one before it.
+// appends a line with an old time, so each line is treated as later than the previous line.
 type WriteLog struct {
 	at      func(time.Time) time.Duration
 	partial []byte // the start of a line whose end has not been written yet

@@ -14,7 +14,7 @@ import (
 
 // Stack is a cluster stack to test.
 type Stack struct {
-	// Root is the root directory of a Debian 13 with pcs, Pacemaker, Pacemaker Remote and Corosync.
+	// Root is the root directory of a Debian 13 system with pcs, Pacemaker, Pacemaker Remote and Corosync.
 	Root string
 	// BinDir contains gpcs and gpcsd, which then replace those packages. It is empty for the real stack.
 	BinDir string
