@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// State is a snapshot of the cluster as this node knows it. It is never modified after it was returned.
+// State is an immutable snapshot of this node's cluster state.
 type State struct {
 	node.Status
 	leased bool // this node held its lease when the state was published
@@ -47,9 +47,9 @@ type Member struct {
 	FeatureSet  string // crm_feature_set of the node's engine; set only if Online
 	Address     string // address on the node's first link
 	Incarnation uint64 // set only if Online
-	// Since is the ballot counter since which the node has been a member without interruption. If the value changes,
-	// the node has left and rejoined, which a reader can thus detect even if it has skipped states. The reader must
-	// then recheck what it knows about the node.
+	// Since is the ballot counter since which the node has been a member without interruption. A changed value tells a
+	// reader that the node has left and rejoined, even if the reader skipped the states in between. The reader must
+	// then refresh any information that it has cached about the node.
 	Since uint64
 	// Seen is true if this node or another node reaches the node's daemon with gossip probes. It can be several seconds
 	// out of date.

@@ -24,7 +24,7 @@ func (c *Cluster) ExpectVotes(ctx context.Context, votes int) error {
 	return c.applyOverride(ctx, quorum.Override{Expected: votes})
 }
 
-// Unblock cancels the wait of wait_for_all.
+// Unblock stops waiting for all nodes under wait_for_all, like "pcs quorum unblock".
 func (c *Cluster) Unblock(ctx context.Context) error {
 	return c.applyOverride(ctx, quorum.Override{Unblock: true})
 }

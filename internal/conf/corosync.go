@@ -131,8 +131,8 @@ func (c *Corosync) NodeNames() []string {
 	return names
 }
 
-// DefaultToken is the token timeout if corosync.conf does not set one. It is shorter
-// than Corosync's default, so it only triggers reversible actions; see SilenceTimeout.
+// DefaultToken is the token timeout if corosync.conf does not set one. Because it is shorter than Corosync's default,
+// its expiry triggers only reversible actions; see SilenceTimeout.
 const DefaultToken = 1000 * time.Millisecond
 
 // corosyncDefaultToken is the default of totem.token since Corosync 3.1.
@@ -149,8 +149,8 @@ func (c *Corosync) Token() time.Duration {
 }
 
 // SilenceTimeout returns the token timeout that Corosync would use with this file.
-// Without evidence that a node is down, gpcs does nothing irreversible to it until
-// it has been silent for this long. If totem.token is set, the result equals Token.
+// Unless there is evidence that a node is down, gpcs takes no irreversible action, such as fencing, until the node has
+// been silent for this long. If totem.token is set, the result equals Token.
 func (c *Corosync) SilenceTimeout() time.Duration {
 	token, ok := c.milliseconds("totem", "token")
 	if !ok {

@@ -89,8 +89,7 @@ func indent(lines []string) []string {
 	return out
 }
 
-// Command returns the command that would create the configuration. quote must
-// protect one argument from the shell.
+// Command returns the command that would create the configuration. quote must shell-quote a single argument.
 func (c *Corosync) Command(quote func(string) string) string {
 	hasDash := false
 	arg := func(value string) string {

@@ -80,8 +80,8 @@ type component struct {
 	run  func(context.Context) error
 }
 
-// components lists the goroutines of cluster services. They start concurrently and stop together, so the order has no
-// meaning.
+// components lists the goroutines of cluster services. They start concurrently and stop together, so their order does
+// not matter.
 func (i *instance) components() []component {
 	return []component{
 		// Membership and the CIB.

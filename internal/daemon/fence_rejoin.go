@@ -35,9 +35,9 @@ func (i *instance) handleOwnFencing(doc *cib.Document) bool {
 		reaction := controller.FenceReaction(doc, time.Now())
 		if reaction == controller.Panic {
 			action := cmp.Or(os.Getenv("PCMK_panic_action"), "reboot")
-			i.log.Error("fencing-reaction is panic: forcing this machine to reboot or power off", "action", action)
+			i.log.Error("fencing-reaction is panic: running the panic action on this machine", "action", action)
 			if err := watchdog.OpenMachine(i.root).Reset(watchdog.PanicAction(action), nil); err != nil {
-				i.log.Error("failed to reboot or power off this machine; leaving the cluster instead", "err", err)
+				i.log.Error("failed to run the panic action; leaving the cluster instead", "err", err)
 			}
 		}
 		i.restart(i, reaction != controller.Rejoin)

@@ -101,7 +101,7 @@ type instance struct {
 	batcher        resultBatcher
 	remoteOrders   *queue.Queue[remoteOrder]
 	waitingAgents  atomic.Int64
-	waitingChanged chan struct{} // receives when waitingAgents has changed
+	waitingChanged chan struct{} // signaled when waitingAgents changes
 	idleRequestSeq atomic.Int64  // generates the IDs of idle requests to the DC
 	idleRequests   sync.Map      // maps a request ID to the channel that is closed when the DC responds
 
@@ -121,8 +121,8 @@ type instance struct {
 	accepted ophistory.Commands // the commands that this node has accepted from DCs
 }
 
-// newInstance reads this node's cluster configuration and creates the components without starting them. For resumed,
-// see controller.Config.
+// newInstance reads this node's cluster configuration and creates the components without starting them. The parameter
+// resumed is described in controller.Config.
 func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	file, err := readConf(d.opts.Root)
 	if err != nil {
@@ -192,7 +192,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		Resumed: resumed, Cluster: i.cluster, Executor: i.executor})
 	i.addServices(d, file, events)
 	i.engine = i.newEngine(cfg, resumed)
-	i.runner.SetUnmanaged(controller.UnmanagedResources(i.cluster.Document())) // an inherited lease may have expired
+	i.runner.SetUnmanaged(controller.UnmanagedResources(i.cluster.Document())) // set now, because the lease inherited from the previous daemon may already have expired
 	i.handlers = i.messageHandlers(d)
 	return i, nil
 }

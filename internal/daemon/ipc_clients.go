@@ -44,5 +44,5 @@ func (d *Daemon) takeOverClients() {
 	}
 }
 
-// Hold runs the process that holds the sockets of libcorosync clients between two daemons.
+// Hold runs the helper process that keeps the sockets of libcorosync clients open while gpcsd restarts.
 func Hold(socketCount string) error { return ipcserver.Hold(socketCount) }

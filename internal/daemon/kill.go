@@ -10,8 +10,8 @@ import (
 	"gpcs/internal/cluster/node"
 )
 
-// A client of Corosync's cfg API can kill a node, which stops cluster services on that node. dlm_controld kills a node
-// whose locks the other nodes have reassigned.
+// A client of Corosync's cfg API can kill a node, which stops cluster services on that node. dlm_controld does this to
+// a node whose locks have been reassigned to other nodes.
 
 // kindKill tells a node to stop cluster services as if it had crashed. The payload is a killRequest.
 const kindKill = "kill"

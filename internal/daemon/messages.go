@@ -129,7 +129,7 @@ func (i *instance) handleEnded(from uint32, payload []byte) {
 func (i *instance) handleIdleRequest(from uint32, requestID []byte) {
 	i.group.Go(func() error {
 		if i.engine.waitIdle(i.ctx) == nil {
-			_ = i.cluster.Send(i.ctx, from, kindIsIdle, requestID) // the requester retries
+			_ = i.cluster.Send(i.ctx, from, kindIsIdle, requestID) // on an error, the requester retries
 		}
 		return nil
 	})

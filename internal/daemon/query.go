@@ -7,7 +7,8 @@ import (
 	"gpcs/internal/engine/controller"
 )
 
-// sendQuery asks a node about actions in flight. If the node is lost, the next view ends the wait for them.
+// sendQuery asks a node which actions are still in flight. If the node is lost, the DC stops waiting for those actions
+// at the next view change.
 func (i *instance) sendQuery(ctx context.Context, q controller.Query) {
 	_ = i.cluster.SendJSON(ctx, q.Node, kindQuery, q.Keys)
 }

@@ -65,14 +65,14 @@ func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
 	d.units.Changed()
 }
 
-// leaveFor stops cluster services for a rolling reboot. Unlike a normal stop, it never leaves without announcing a clean
-// departure. left reports whether cluster services were stopped.
+// leaveFor stops cluster services for a rolling reboot. Unlike a normal stop, it fails if the node cannot announce a
+// clean departure. left reports whether cluster services were stopped.
 func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error) {
 	if err := d.evacuate(i.ctx); err != nil {
 		return false, fmt.Errorf("stop resources: %w", err)
 	}
-	// The shutdown request is now in the CIB. Either this check sees an abort of the job, or the next job sees the
-	// shutdown request.
+	// Check only after the shutdown request is in the CIB, to avoid a race with an abort. Either this check detects
+	// that the job was aborted, or the next job detects the shutdown request.
 	if err := i.reboots.CheckDeparture(i.ctx, job.ID); err != nil {
 		return false, err
 	}

@@ -57,8 +57,8 @@ func hasReturned(doc *cib.Document, host remotenode.Host, wasOpen map[string]boo
 	if open, checked := wasOpen[host.Node]; checked {
 		return !open
 	}
-	// The port was never seen closed. In that case, a failed connection was not caused by an unreachable host, and an
-	// unregistered node is only waiting for its first connection.
+	// No check has found the port closed. A connection failure therefore had another cause than an unreachable host,
+	// and an unregistered node is just waiting for its first connection.
 	return !host.Failed && remotenode.Registered(doc, host.Node)
 }
 

@@ -13,7 +13,8 @@ import (
 
 // Every CIB update costs CPU time on all nodes, almost regardless of how many results it has. While a node works
 // through hundreds of short operations and all its CPUs are busy, a result therefore waits briefly for the results of
-// operations that began at about the same time. The node's next operation could not have run sooner anyway.
+// operations that began at about the same time. The wait costs no time, because no CPU is free for the node's next
+// operation.
 const (
 	// burstLength is the number of operations at the beginning of a burst whose results never wait, so that an ordinary
 	// failover is not delayed.
@@ -23,8 +24,8 @@ const (
 	// maxResultDelay is the maximum time for which a result waits for running operations. A result waits only for
 	// operations that began less than maxResultDelay ago.
 	maxResultDelay = 50 * time.Millisecond
-	// maxBacklogDelay is the time after which results stop waiting for later operations if the DC has a backlog for
-	// this node. The DC is told that their agents have exited, so that it sends those operations meanwhile.
+	// maxBacklogDelay limits how long results are held back while the DC has more operations queued for this node. The
+	// DC is notified that the agents have exited, so it can send the queued operations during the wait.
 	maxBacklogDelay = 250 * time.Millisecond
 )
 
@@ -79,7 +80,8 @@ func (b *resultBatcher) delay(now, since time.Time, results []ophistory.Result) 
 	return max(0, maxResultDelay-max(now.Sub(since), now.Sub(b.running[len(b.running)-1].began)))
 }
 
-// isUrgent reports whether a result is a failure, a pending entry or an operation record. These never wait.
+// isUrgent reports whether a result is a failure, a pending entry or an operation record. Such results are submitted
+// without delay.
 func isUrgent(r ophistory.Result) bool {
 	return r.Record != nil || r.Status != cib.ExecDone || r.Failed()
 }
@@ -102,7 +104,7 @@ func (b *resultBatcher) takeBacklog(results []ophistory.Result) (keys []string) 
 }
 
 // next waits for results and returns them in their order. It returns nil if ctx ends before the first one. It calls
-// exited with the transition keys of the results that wait for later operations.
+// exited with the transition keys of any results that it holds back.
 func (b *resultBatcher) next(ctx context.Context, results *queue.Queue[ophistory.Result], exited func(keys []string)) []ophistory.Result {
 	first := results.Wait(ctx)
 	waitCtx, cancel := context.WithTimeout(ctx, maxBacklogDelay)

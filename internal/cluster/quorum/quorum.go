@@ -81,7 +81,7 @@ func (m Memory) AfterRestart(cibKey []int64) Memory {
 // allow_downscale.
 type Override struct {
 	Expected int  `json:"expected,omitempty"` // new expected votes; 0 leaves them unchanged
-	Unblock  bool `json:"unblock,omitempty"`  // cancels the wait of wait_for_all
+	Unblock  bool `json:"unblock,omitempty"`  // stop waiting for all nodes under wait_for_all
 }
 
 // IsZero reports whether the override changes nothing.

@@ -25,7 +25,7 @@ type testCluster struct {
 	stores map[uint32]int
 	log    strings.Builder
 
-	unreserved []uint32 // the nodes whose disks do not reserve ballots
+	unreserved []uint32 // nodes that fail to reserve ballots on disk
 }
 
 type envelope struct {

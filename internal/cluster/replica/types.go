@@ -21,9 +21,9 @@ type Config struct {
 	Unshared Unshared
 	// BallotDeferred is the stored value of Store.BallotDeferred. It applies only if Restarted is true.
 	BallotDeferred bool
-	// Restarted is true if only the daemon has restarted since this node's last quorate view.
+	// Restarted is true if the daemon has restarted since this node's last quorate view, but the host has not rebooted.
 	Restarted bool
-	// IsReserved reports whether this node's disk has reserved a ballot. It is called only if View.Unreserved lists
+	// IsReserved reports whether this node has reserved a ballot on disk. It is called only if View.Unreserved lists
 	// this node.
 	IsReserved func(membership.Ballot) bool
 	// Retry is the number of ticks after which a message without a response is sent again.
@@ -220,7 +220,7 @@ func (m Message) String() string {
 type Applied struct {
 	ID      string      `json:"id"`
 	Version cib.Version `json:"version"`
-	// Automatic is true for a configuration change that was only the DC's own bookkeeping.
+	// Automatic is true for a configuration change that the DC made for its own bookkeeping, not on behalf of a client.
 	Automatic bool `json:"automatic,omitempty"`
 }
 

@@ -13,12 +13,12 @@ import (
 	"gpcs/internal/cib"
 )
 
-// File holds the site's tickets while cluster services run. It survives a daemon restart, but not a cluster
-// stop or a reboot.
+// File returns the path of the file that holds the site's tickets while cluster services run. The file survives a
+// daemon restart, but not a cluster stop or a reboot.
 func File(root paths.Root) string { return filepath.Join(root.RunDir(), "tickets.xml") }
 
-// Load returns the tickets that the site had when its daemons exited, or nil. Meanwhile, the booth daemon and the
-// resources that depend on a ticket keep running.
+// Load returns the tickets that the site had when its daemons exited, or nil. The booth daemon and the resources that
+// depend on a ticket keep running during such a restart.
 func Load(root paths.Root, log *slog.Logger) *cib.Element {
 	text, err := os.ReadFile(File(root))
 	if err != nil || len(text) == 0 {

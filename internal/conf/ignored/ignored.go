@@ -14,8 +14,8 @@ import (
 type Finding struct {
 	Kind, Name string
 	Why        string // reason, without a final period
-	// Usual is true if tools commonly write this value by default. A user who sets it explicitly gets a warning, but an
-	// existing configuration that contains it does not.
+	// Usual is true if tools commonly write this value by default. Setting such a value explicitly causes a warning,
+	// but finding it in an existing configuration does not.
 	Usual bool
 }
 

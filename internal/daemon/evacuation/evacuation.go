@@ -1,7 +1,7 @@
 // Package evacuation makes the cluster stop or move all resources of this node before its cluster services stop.
 //
-// The node sets its shutdown attribute and waits until the DC releases it. The evacuation succeeds only if the node's
-// own operation record agrees that no managed resource is active.
+// The node sets its shutdown attribute and waits until the DC reports that its resources have stopped. The evacuation
+// succeeds only if the node's own operation record also shows no active managed resource.
 package evacuation
 
 import (
@@ -63,7 +63,7 @@ type Evacuator struct {
 
 	evacuated        atomic.Bool   // true from a successful attempt until Cancel
 	mu               sync.Mutex    // guards the following
-	released         chan struct{} // receives when the DC reports that nothing runs here any more; set by Start
+	released         chan struct{} // signaled when the DC reports that all local resources have stopped; set by Start
 	attempt          *Attempt      // the running or successful attempt, or nil
 	lastShutdownTime int64         // time of the last shutdown request, in Unix seconds
 }
@@ -144,7 +144,7 @@ func (e *Evacuator) renewShutdownRequest(ctx context.Context) {
 }
 
 // nextShutdownTime returns the value for the shutdown attribute, in Unix seconds. It is always greater than the
-// previous value. The DC may miss the CIB in which a request was withdrawn, and must still notice the new request.
+// previous value. This lets the DC detect a new request even if it never saw that the previous one was withdrawn.
 func (e *Evacuator) nextShutdownTime(now time.Time) int64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -200,7 +200,8 @@ func (e *Evacuator) run(ctx context.Context) error {
 	if err != nil {
 		e.opts.Log.Warn("failed to repeat the shutdown request", "err", err)
 	}
-	// The evacuation timed out. Remain a full member, which is safer than being partly stopped.
+	// The evacuation timed out. Withdraw the shutdown request, because staying in the cluster is safer than a partial
+	// shutdown.
 	if err := e.withdrawShutdownRequest(); err != nil {
 		e.opts.Log.Warn("failed to cancel shutdown request; node stays in the cluster", "err", err)
 	}

@@ -70,8 +70,7 @@ func (s *StartState) Changes(doc *cib.Document, batch []ophistory.Result) []cib.
 }
 
 // Settle stops applying the start state once this node has joined a quorate partition and the CIB has the state. Until
-// then the state must be applied at every join, because the CIB of the other nodes may replace the CIB that has the
-// change.
+// then, the state must be reapplied at every join, because the other nodes' CIB may overwrite the change.
 func (s *StartState) Settle() {
 	if !s.Pending() || !s.opts.Executor.Joined() {
 		return

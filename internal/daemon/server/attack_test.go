@@ -121,7 +121,7 @@ func TestRoutes_UnauthenticatedCallersChangeNothing(t *testing.T) {
 	}
 }
 
-// File paths come from a fixed list, never from the request.
+// A request to write a file can select only from a fixed list of paths, and cannot supply its own path.
 func TestPutFile_RejectsArbitraryPaths(t *testing.T) {
 	n := start(t, nil)
 	n.token = n.login("hacluster")

@@ -11,7 +11,7 @@ import (
 
 const (
 	certificateCheckInterval = time.Hour
-	// certificateWarningTime is how long before its expiry a certificate that was not renewed is reported.
+	// certificateWarningTime is the remaining validity below which a certificate that was not renewed causes a warning.
 	certificateWarningTime = 30 * 24 * time.Hour
 	topicCertificateExpiry = "certificate expiry"
 )

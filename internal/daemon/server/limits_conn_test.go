@@ -67,7 +67,8 @@ func TestServe_IdleConnectionsEvictOnlyEachOther(t *testing.T) {
 		t.Error("the oldest idle connection was not evicted")
 	}
 	ping()
-	// Log in before the request ends. Once idle, its connection could evict the login's, because the quota is two.
+	// Log in before the request ends. The quota is two connections, so the request's connection could evict the login
+	// connection once it becomes idle.
 	n.login("hacluster")
 	fmt.Fprint(request, "{}")
 	wantStatus(http.StatusOK)

@@ -90,8 +90,8 @@ func requestToken(r *http.Request) string {
 }
 
 // onBehalfOf returns the user that a request from sender acts as. A superuser can name any user in the cookies. Other
-// senders act as themselves. They are refused if they name another ordinary user, who would otherwise get the sender's
-// permissions.
+// senders act as themselves. If such a sender names another unprivileged user, the request is refused, because that
+// user would get the sender's permissions.
 func onBehalfOf(r *http.Request, sender auth.User) (auth.User, error) {
 	named, err := client.CallerFromHeader(r.Header)
 	switch {

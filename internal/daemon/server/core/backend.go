@@ -42,7 +42,7 @@ type Cluster interface {
 	RecordCommand(api.CommandRecord) error
 	// FlushHistory waits until all events that this node has seen can be read from its history.
 	FlushHistory(context.Context) error
-	// Follow returns a reader for the history events that follow the event whose ID is since. If since is empty, the
+	// Follow returns a reader for the history events after the event with the ID since. If since is empty, the
 	// reader starts with the next event.
 	Follow(since string) (*store.Reader, error)
 }

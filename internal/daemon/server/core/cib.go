@@ -88,7 +88,7 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request cib.Reques
 		if err != nil {
 			return cib.Version{}, err
 		}
-		// Other errors are left to the DC, which knows whether it has applied this request before.
+		// Let the DC report any other error, because only the DC knows whether this request was already applied.
 		if _, err := option.Apply(doc, request, ""); errors.Is(err, option.ErrNeedsGrant) {
 			return cib.Version{}, err
 		}

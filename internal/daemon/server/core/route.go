@@ -90,7 +90,7 @@ func (b *Backend) admit(r *http.Request, rt *Route) (auth.User, error) {
 	case rt.Need != PerCommand:
 		return user, b.Authorize(user, rt.Need)
 	}
-	// A handler can report only that a command is denied, not the reason. If the permissions cannot be read, refuse the
+	// A handler can report that a command is denied, but not why. If the permissions cannot be read, refuse the
 	// request here, so that the client learns the cause.
 	var denied *Denial
 	if errors.As(b.Authorize(user, auth.Read), &denied) && denied.reason != "" {

@@ -176,7 +176,7 @@ func agentDTO(m metadata.Agent) map[string]any {
 		parameters = append(parameters, map[string]any{"name": p.Name, "shortdesc": orNull(p.ShortDesc), "longdesc": orNull(p.LongDesc), "type": p.Type,
 			"default": def, "enum_values": p.Enum, "required": p.Required, "advanced": p.Advanced, "deprecated": p.Deprecated,
 			"deprecated_by": append([]string{}, p.DeprecatedBy...), "deprecated_desc": orNull(p.DeprecatedDesc), "unique_group": orNull(p.UniqueGroup),
-			"reloadable": p.Reloadable || strings.HasPrefix(p.UniqueGroup, metadata.ImplicitGroupPrefix)}) // OCF 1.0 has only "unique" for both flags
+			"reloadable": p.Reloadable || strings.HasPrefix(p.UniqueGroup, metadata.ImplicitGroupPrefix)}) // in OCF 1.0, "unique" also stands for "reloadable"
 	}
 	for _, a := range m.Actions {
 		actions = append(actions, map[string]any{"name": a.Name, "timeout": orNull(a.Timeout), "interval": orNull(a.Interval), "role": orNull(a.Role),

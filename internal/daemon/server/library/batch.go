@@ -57,13 +57,13 @@ func (p *params) stepRequests() ([]stepRequest, error) {
 	case p.force || p.skipOffline:
 		return nil, errors.New(`a batch cannot be forced as a whole. Set "force" in the steps that need it`)
 	case len(data) > MaxBatchBytes:
-		return nil, fmt.Errorf("the batch size is %d bytes, which exceeds the limit of %d. Split the batch", len(data), MaxBatchBytes)
+		return nil, fmt.Errorf("the batch size is %d bytes, and the limit is %d. Split the batch", len(data), MaxBatchBytes)
 	case decoder.Decode(&steps) != nil:
 		return nil, errors.New(`wrong value type for field "steps" - should be a list of objects with "command", "params" and optionally "force"`)
 	case len(steps) == 0:
 		return nil, errors.New(`field "steps" is empty`)
 	case len(steps) > command.MaxBatchSteps:
-		return nil, fmt.Errorf("the batch has %d steps, which exceeds the limit of %d. Split the batch", len(steps), command.MaxBatchSteps)
+		return nil, fmt.Errorf("the batch has %d steps, and the limit is %d. Split the batch", len(steps), command.MaxBatchSteps)
 	}
 	return steps, nil
 }

@@ -37,7 +37,7 @@ func describeOption(o option.Property) api.AgentParameter {
 	return out
 }
 
-// errDescribing makes a planFunc return as soon as it has read its parameters.
+// errDescribing makes a planFunc return right after it has read its parameters, so that describe can record them.
 var errDescribing = errors.New("command not run: only its parameter description was requested")
 
 // describe runs the command's decoder without values and records how it reads each parameter. The types in the

@@ -10,8 +10,8 @@ import (
 	"gpcs/internal/conf"
 )
 
-// doctorCommands returns the commands of "pcs doctor". They need the same permission as the requests that they send to
-// each node.
+// doctorCommands returns the commands of "pcs doctor". Each command needs the same permission as the requests that it
+// sends to the nodes.
 func doctorCommands() []Command {
 	return notInV1(auth.Full, []Command{
 		{Name: "doctor.check", Params: "nodes?", NeedsWholeCIB: true, decode: runDoctor},

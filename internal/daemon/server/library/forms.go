@@ -89,7 +89,7 @@ func (f *Form) update(stonith bool) command.Request {
 	r := command.UpdateResource{ID: f.required("resource_id"), Stonith: stonith}
 	r.Attributes = slices.DeleteFunc(f.matching("_res_paramne_", ""), func(p edit.Pair) bool { return p.Value == redact.Mark })
 	for _, p := range r.Attributes {
-		if strings.Contains(p.Value, redact.Mark) { // storing it would replace the password inside the value
+		if strings.Contains(p.Value, redact.Mark) { // storing the masked value would overwrite the embedded password
 			f.reject(p.Name, "partly masked: enter the whole value, including the password")
 		}
 	}
@@ -175,7 +175,7 @@ func (f *Form) AddConstraint() command.Request {
 	case "ord":
 		r := command.AddOrder{First: resource, FirstAction: f.get("res_action"), Then: f.required("target_res_id"),
 			ThenAction: f.get("target_action"), Options: optionalPair("score", f.get("score")), Force: force}
-		if f.get("order") == "before" { // the target comes first
+		if f.get("order") == "before" { // the target resource is ordered first
 			r.First, r.FirstAction, r.Then, r.ThenAction = r.Then, r.ThenAction, r.First, r.FirstAction
 		}
 		return r

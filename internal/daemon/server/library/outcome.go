@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/base/report"
 )
 
-// The ways in which a command ends, as API v2 names them in task_finish_type.
+// Command results, named as in the task_finish_type field of API v2.
 const (
 	Success   = "SUCCESS"
 	Fail      = "FAIL"

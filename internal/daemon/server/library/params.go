@@ -27,7 +27,7 @@ type params struct {
 	mayRunAgents func() bool
 	// validationDenied is set if the call requires validation by an agent, and mayRunAgents reports false.
 	validationDenied bool
-	// findCommand is set to Find. A direct reference from the command table would be an initialization cycle. steps
+	// findCommand is set to Find, which the command table cannot reference directly without an initialization cycle. steps
 	// holds the commands of a batch.
 	findCommand func(name string) (Command, bool)
 	steps       []Command
@@ -258,7 +258,7 @@ func MaskParams(name string, value any) any {
 	switch v := value.(type) {
 	case map[string]any:
 		for key, item := range v {
-			if name == "secrets" { // its keys are arbitrary variable names
+			if name == "secrets" { // the keys of this object are arbitrary variable names
 				v[key] = redact.Mark
 			} else {
 				v[key] = MaskParams(key, item)

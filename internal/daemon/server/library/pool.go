@@ -8,7 +8,7 @@ import (
 
 // The maximum numbers of concurrent commands on one node.
 const (
-	MaxChanges       = 16 // a change mostly waits for the cluster
+	MaxChanges       = 16 // the highest limit, because a change spends most of its time waiting for the cluster
 	MaxRecovery      = 8  // fencing, its confirmation, and stopping cluster services
 	MaxWriterQueries = 8  // plans and queries of users with the write permission
 	MaxReaderQueries = 4  // plans and queries of other users

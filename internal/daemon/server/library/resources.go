@@ -135,7 +135,7 @@ func resourceStateCommands() []Command {
 		}},
 		{Name: "resource.move_autoclean", Params: placement + "wait_timeout? strict?", decode: func(p *params) command.Request {
 			r := command.MoveResource{Placement: p.placement(), Strict: p.isTrue("strict")}
-			if !strings.HasPrefix(p.text("wait_timeout"), "-") { // pcs uses a negative number for the default
+			if !strings.HasPrefix(p.text("wait_timeout"), "-") { // in pcs, a negative number selects the default timeout
 				r.Timeout = p.seconds("wait_timeout")
 			}
 			return r

@@ -230,7 +230,7 @@ type confChange struct {
 }
 
 // checkReplace decides whether data may replace old as corosync.conf. A strict change is refused if it is based on a
-// version other than old. A delayed change is ignored without an error if a later change that builds on it was already
+// version other than old. A change that arrives late is silently ignored if a newer change based on it was already
 // applied. The caller must hold s.files.
 func (s *Server) checkReplace(r api.Replace, old, data []byte) (apply, refused bool) {
 	const reorderWindow = 2 * time.Second
