@@ -49,7 +49,7 @@ var (
 		{"wait_for_all", oneOf("0", "1")}}}
 )
 
-// totemSet returns the valid totem options. Most of them take a non-negative integer.
+// totemSet returns the valid totem options. All except block_unlisted_ips take a non-negative integer.
 func totemSet() optionSet {
 	set := optionSet{kind: "totem", names: totemNames}
 	for _, n := range totemNames {
