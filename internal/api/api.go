@@ -42,7 +42,7 @@ type Error struct {
 	WaitMS int64 `json:"wait,omitempty"`
 	// MayBeApplied is true if the DC refused a change that a previous DC may have applied.
 	MayBeApplied bool `json:"may_be_applied,omitempty"`
-	// Cause classifies a failed fencing, whose Code is always CodeInvalid. It is a fence.Cause, or empty.
+	// Cause classifies a fencing failure; Code is always CodeInvalid in that case. It is a fence.Cause, or empty.
 	Cause string `json:"cause,omitempty"`
 }
 
@@ -52,7 +52,7 @@ func (e *Error) Error() string { return e.Message }
 // The values of Error.Code.
 const (
 	CodeConflict   = "CONFLICT"    // the CIB has changed since Base; read it again
-	CodeNoQuorum   = "NO_QUORUM"   // this partition has no quorum and may not make changes
+	CodeNoQuorum   = "NO_QUORUM"   // changes are rejected because this partition has no quorum
 	CodeNotRunning = "NOT_RUNNING" // cluster services are not started on this node
 	CodeInvalid    = "INVALID"     // the request is invalid
 	CodeDenied     = "DENIED"      // the user lacks the permission
@@ -95,7 +95,7 @@ type State struct {
 	Private map[string]map[string]string `json:"private,omitempty"`
 }
 
-// FenceTest is the result of one member's tests of a fence device.
+// FenceTest holds the results of testing one fence device from one node.
 type FenceTest struct {
 	Device  string `json:"device"`
 	Node    string `json:"node"`            // the node that ran the test
@@ -126,7 +126,7 @@ type Member struct {
 	// empty, the node is running and the network is at fault.
 	ReachedBy   []string `json:"reached_by,omitempty"`
 	UnreachedBy []string `json:"unreached_by,omitempty"`
-	// SilentMS is the age of this daemon's last heartbeat that the member acknowledged. It is 0 in responses from older
+	// SilentMS is the time since this daemon sent the last heartbeat that the member acknowledged. It is 0 for older
 	// releases, which omit the field.
 	SilentMS int64 `json:"silent_ms,omitempty"`
 }
@@ -135,7 +135,7 @@ type Member struct {
 type Quorum struct {
 	Expected        int      `json:"expected"`
 	HighestExpected int      `json:"highest_expected"`
-	Total           int      `json:"total"`            // votes of the members
+	Total           int      `json:"total"`            // total votes of the current members
 	Needed          int      `json:"needed"`           // votes required for quorum
 	Flags           []string `json:"flags"`            // "2Node", "Quorate", "WaitForAll", "LastManStanding", "AutoTieBreaker", "Qdevice"
 	WaitsForAll     bool     `json:"waits,omitempty"`  // wait_for_all: not all nodes have been seen yet

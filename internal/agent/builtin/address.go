@@ -28,9 +28,9 @@ type Address struct {
 	Label         string // alias label, without the interface name
 	Broadcast     string // "+", "-" or an address; empty means copy it from the interface's own address
 	ARPInterval   time.Duration
-	ARPCount      int   // number of gratuitous ARP packets to send on start
-	ARPRefresh    int   // number of gratuitous ARP packets to send on each monitor
-	Foreground    bool  // the start action waits until all ARP packets are sent
+	ARPCount      int   // number of announcements (gratuitous ARP or IPv6 NA) to send on start
+	ARPRefresh    int   // number of announcements to send on each monitor
+	Foreground    bool  // the start action waits until all announcements are sent
 	NoDAD         bool  // IPv6: skip duplicate address detection
 	NoPrefixRoute bool  // do not add a network route for this address
 	PreferredLft  int64 // IPv6: preferred lifetime in seconds, or Forever

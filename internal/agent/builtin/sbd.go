@@ -1,6 +1,6 @@
 package builtin
 
-// SBDAgent is the name of the fence agent for SBD shared disks. The built-in agent is used if it is not installed.
+// SBDAgent is the name of the fence agent for SBD shared disks. If it is not installed, gpcs uses a built-in version.
 const SBDAgent = "fence_sbd"
 
 // sbdParameters are the parameters that the built-in fence_sbd supports.

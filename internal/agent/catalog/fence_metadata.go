@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// completeFenceMetadata adds the actions that the cluster performs for a fence device. It also marks the parameters
+// completeFenceMetadata adds the cluster's start and stop actions to fence agent metadata. It also marks the parameters
 // that the cluster supplies as optional. It returns text unchanged if text is not XML.
 func completeFenceMetadata(text []byte) []byte {
 	agent, err := cib.ParseElement(text)

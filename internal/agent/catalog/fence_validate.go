@@ -20,7 +20,7 @@ type Validation struct {
 	Stdout, Stderr string
 }
 
-// validationTarget stands in for the node to fence, because most agents require one.
+// validationTarget is a placeholder for the node to fence, because most agents require a target.
 const validationTarget = "node1"
 
 // ValidateFenceDevice runs a fence agent's validate-all action with params. It returns an error if the agent produces
@@ -49,7 +49,7 @@ func (f Finder) ValidateFenceDevice(ctx context.Context, typ string, params map[
 	values["action"] = "validate-all"
 	var input strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if strings.ContainsAny(key+values[key], "\r\n") { // the next line could select another action
+		if strings.ContainsAny(key+values[key], "\r\n") { // a line break could inject a different action
 			return Validation{}, fmt.Errorf("parameter %q contains a line break", key)
 		}
 		if !strings.HasPrefix(key, "pcmk_") {

@@ -93,7 +93,7 @@ func isFileName(part string) bool {
 	return part != "" && part != "." && part != ".." && len(part) <= maxFileName && !strings.ContainsRune(part, '/')
 }
 
-// fenceTools are daemons and utilities that are named like fence agents.
+// fenceTools lists the fence_* programs that are daemons or utilities, not fence agents.
 var fenceTools = []string{"fence_ack_manual", "fence_check", "fence_kdump_send", "fence_node", "fence_nss_wrapper",
 	"fence_sanlockd", "fence_tool", "fence_virtd", "fence_vmware_helper"}
 

@@ -3,7 +3,7 @@ package metadata
 import "slices"
 
 // ClusterActions are the actions that the cluster itself performs for a fence device. Every fence agent has them,
-// whether or not its metadata says so.
+// even if its metadata does not list them.
 var ClusterActions = []string{"stop", "start"}
 
 // ClusterActionTimeout is the suggested timeout of the ClusterActions.

@@ -63,7 +63,7 @@ func (n netInfo) bondSpeed(name string, depth int) int {
 	return n.speedAt(n.read(name+"/bonding/active_slave"), depth+1)
 }
 
-// forwarding is BR_STATE_FORWARDING of linux/if_bridge.h.
+// forwarding is the value of BR_STATE_FORWARDING in linux/if_bridge.h.
 const forwarding = "3"
 
 // bridgePorts returns the ports selected by n.ports that are in the forwarding state.
