@@ -38,7 +38,7 @@ var envFile = param{name: "envfile", reloadable: true, kind: "string", value: wi
 
 func describeDummy(c *Call) meta {
 	return meta{short: "Example stateless resource agent",
-		long: "Only records whether it has been started. Use it to test a cluster: its actions can be configured to fail or to be slow.",
+		long: "Runs no service and only tracks its state in a file. Use it to test a cluster: its actions can be configured to fail or to be slow.",
 		params: []param{
 			stateParam(c, "Dummy"),
 			{name: "passwd", reloadable: true, kind: "string", value: withDefault(""),

@@ -17,7 +17,7 @@ func stateful() agent {
 
 func describeStateful(c *Call) meta {
 	return meta{short: "Example stateful resource agent",
-		long: "Only records whether it has been started and promoted. Use it to test promotable clones.",
+		long: "Runs no service and only tracks its role in a file. Use it to test promotable clones.",
 		params: []param{
 			{name: "state", group: "state", kind: "string", value: withDefault(c.runDir() + "/Stateful-" + c.instance() + ".state"),
 				short: "State file", long: "File that stores the current role of the resource."},
