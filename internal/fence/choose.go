@@ -73,7 +73,8 @@ func (p *Plan) delay(d Device) int64 {
 	return ms
 }
 
-// canFence reports whether d might fence the target, given its parameters on at least one member.
+// canFence reports whether d might be able to fence the target from at least one member. The parameters of d can differ
+// between members.
 func (p *Plan) canFence(d Device) bool {
 	return slices.ContainsFunc(append([]Member{p.target}, p.req.Members...), func(m Member) bool {
 		return p.devices.From(m.Name, d).CanFence(p.req.Target) != No

@@ -61,7 +61,7 @@ func (d Device) namesTargets() bool {
 	return d.Params["pcmk_host_list"] != "" || d.Params["pcmk_host_map"] != ""
 }
 
-// Answer states whether a device can fence a node.
+// Answer is the result of checking whether a device can fence a node: yes, no or unknown.
 type Answer int
 
 // Results of Device.CanFence.
@@ -153,8 +153,8 @@ func (d Device) hasDefaultHostCheckTimeout() bool {
 	return d.Params["pcmk_list_timeout"] == "" && d.Params["pcmk_status_timeout"] == ""
 }
 
-// TimeoutMS returns the pcmk_ACTION_timeout of the first of actions that has one. Otherwise it returns fallback, which
-// is usually the cluster's fencing-timeout.
+// TimeoutMS returns the first pcmk_ACTION_timeout that is set for one of the given actions. If none is set, it returns
+// fallback, which is usually the cluster's fencing-timeout.
 func (d Device) TimeoutMS(fallback int64, actions ...string) int64 {
 	for _, action := range actions {
 		if ms, ok := value.Milliseconds(d.Params["pcmk_"+action+"_timeout"]); ok && ms > 0 {
@@ -164,8 +164,8 @@ func (d Device) TimeoutMS(fallback int64, actions ...string) int64 {
 	return fallback
 }
 
-// Retries returns the maximum number of attempts within an action's timeout. That is the pcmk_ACTION_retries of the
-// first of actions that has one, or 2.
+// Retries returns the maximum number of attempts within an action's timeout. That is the first pcmk_ACTION_retries that
+// is set for one of the given actions. The default is 2.
 func (d Device) Retries(actions ...string) int {
 	for _, action := range actions {
 		if n, err := strconv.Atoi(d.Params["pcmk_"+action+"_retries"]); err == nil && n > 0 {
@@ -187,8 +187,8 @@ func (d Device) Limit() int {
 	return n
 }
 
-// DelayMS returns the delay before target is fenced. The delay lies between pcmk_delay_base and pcmk_delay_max, at the
-// position given by random, which must be in [0,1). pcmk_delay_max also caps the base delay.
+// DelayMS returns the delay before target is fenced. The argument random, in [0,1), selects a delay between
+// pcmk_delay_base and pcmk_delay_max. pcmk_delay_max also caps the base delay.
 func (d Device) DelayMS(target string, random float64) int64 {
 	text := d.Params["pcmk_delay_base"]
 	if strings.ContainsAny(text, ":=") {

@@ -14,7 +14,7 @@ const (
 // conflictRetry is the maximum interval at which a held order is rechecked for conflicts with other plans.
 const conflictRetry = 250 * time.Millisecond
 
-// hold makes run the current order and sends it unless it is delayed or conflicts with another plan.
+// hold stores the given Run as the current order. It sends the order unless it is delayed or conflicts with another plan.
 //
 // If the target is a member, the plan waits for the delay itself instead of leaving it to the executor. If two members
 // are to fence each other, the order with the shorter delay is then sent first, regardless of which request arrived
@@ -52,8 +52,8 @@ func (p *Plan) dispatch(now time.Time) []Effect {
 
 // conflicts reports whether the held order conflicts with an order that another plan has sent. They conflict if the
 // other order fences the held order's executor, or if this plan's target is the other order's executor. Two such orders
-// together could switch both nodes off and leave no node to switch them on. Only sent orders block, so two plans cannot
-// wait for each other.
+// together could switch both nodes off and leave no node to switch them on. Only an order that has been sent can block
+// another, so two plans cannot wait for each other.
 func (p *Plan) conflicts() bool {
 	if p.req.Action == On || p.req.Concurrent == nil {
 		return false

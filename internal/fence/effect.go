@@ -69,7 +69,7 @@ const (
 	TimedOut Cause = "timeout"   // the last device that can fence the target did not respond in time
 )
 
-// ProvedBy returns the proof that results from the claim p and the reply r. It returns false if the claim is empty, the
+// ProvedBy completes p, the Claim of an order, with the data in the order's reply r. It returns false if p is empty, the
 // order failed, or the reply does not identify the incarnation that was fenced.
 func (p Proven) ProvedBy(r Reply) (Proven, bool) {
 	if len(p.Devices) == 0 || !r.OK || r.TargetIncarnation == 0 {
@@ -90,7 +90,8 @@ type Reply struct {
 	// Verified is true if the device's status action confirmed the result.
 	Verified bool `json:"verified"`
 	Unfit    bool `json:"unfit"` // the device cannot fence this target
-	// PoweredOff answers a Status order: the device controls the target's power and reports that it is off.
+	// PoweredOff is true in the reply to a Status order if the device controls the target's power and reports that it
+	// is off.
 	// Nodes below feature level 4 never set it.
 	PoweredOff bool `json:"powered_off,omitempty"`
 	// Slow is true if the host check (whether the device can fence the target) exceeded Order.HostCheckTimeoutMS.

@@ -46,7 +46,7 @@ func ParseLedger(data []byte) (list []Record, bad int) {
 	return list, bad
 }
 
-// Missing returns the records that are in the have argument but not in list.
+// Missing returns the records of the first list that are absent from the second.
 func Missing(have, list []Record) []Record {
 	known := make(map[string]bool, len(list))
 	for _, r := range list {

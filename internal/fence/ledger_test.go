@@ -88,7 +88,7 @@ func TestDiffer_DetectsForgedRecord(t *testing.T) {
 		t.Error("Differ reported a difference between equal lists")
 	}
 	b[1].Proof = "none"
-	b[1] = Chain(b[1], b[1].Prev) // a forger can recompute the hash
+	b[1] = Chain(b[1], b[1].Prev) // simulate tampering that also recomputes the hash
 	if r, differ := Differ(a, b); !differ || r.ID != "r1" || Verify(b) != nil {
 		t.Error("want Differ, but not Verify, to detect the forged record r1")
 	}

@@ -59,7 +59,7 @@ type Request struct {
 	NoDelay bool
 	// External is true if the target is not a node of the cluster. Only devices that list the target are used.
 	External bool
-	// Device and Disks limit an unfencing to one SCSI device, and to these comma-separated disks instead of its own.
+	// Device limits an unfencing to one SCSI device. Disks is a comma-separated list that replaces that device's disks.
 	Device, Disks string
 }
 
@@ -394,7 +394,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 	return append([]Effect{proven}, p.next(now)...)
 }
 
-// claim returns the proof that would result if all devices in done succeed. last is the order for the last device.
+// claim returns the Proven effect to report if all the given devices succeed. last is the order for the last device.
 func (p *Plan) claim(done []string, last Run) Proven {
 	c := Proven{Proof: offReported, Devices: done, Delegate: last.Node.Name, Rebooted: last.Action == Reboot}
 	watchdog := slices.Contains(done, watchdogDevice)
@@ -412,7 +412,7 @@ func (p *Plan) claim(done []string, last Run) Proven {
 	return c
 }
 
-// cancelMargin is the time allowed for a cancellation to reach a member that is waiting for an order's delay.
+// cancelMargin is the time allowed for a cancellation to reach a member before the order's delay expires.
 const cancelMargin = 250 * time.Millisecond
 
 // Spare notifies the plan that its target has rejoined. If no device can have acted yet, the plan ends, and the caller
@@ -431,7 +431,7 @@ func (p *Plan) Spare(now time.Time) []Effect {
 	return nil
 }
 
-// Abandoning reports whether the plan only waits for the reply to its current order before it spares the target.
+// Abandoning reports whether the target has rejoined and the plan is only waiting for the reply to its current order.
 // The caller should cancel that order. If the device has not acted yet, for example during
 // the delay parameter of a built-in agent, it then does not act at all.
 func (p *Plan) Abandoning() bool { return p.spared && !p.ended && !p.poweringOn && len(p.done) == 0 }

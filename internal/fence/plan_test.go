@@ -206,8 +206,8 @@ func TestDevice_DelayMS(t *testing.T) {
 	}
 }
 
-// An order's claim lets the next DC derive the proof. Only the last device of a level has a claim, and it proves
-// something only for a known incarnation of the target.
+// Run.Claim lets the next DC conclude that the target was fenced. It is set only for the last device of a level, and is
+// valid only if the target's incarnation is known.
 func TestPlan_OnlyLastDeviceClaimsProof(t *testing.T) {
 	doc := parseConfig(t, "device a pcmk_host_list=n2\ndevice b pcmk_host_list=n2\nlevel 1 target=n2 a,b")
 	now := time.Unix(1000, 0)

@@ -55,8 +55,8 @@ func LastSuccess(doc *cib.Document, target string) (Record, bool) {
 	return Record{}, false
 }
 
-// DoneWithin reports whether the last successful action on target was the given action and is younger than the duration
-// within. It ignores a record from the future, which was written with a different clock.
+// DoneWithin reports whether the last successful action on target was the given action and completed within the given
+// duration. It ignores a record from the future, which was written with a different clock.
 func DoneWithin(doc *cib.Document, target, action string, within time.Duration, now time.Time) bool {
 	r, found := LastSuccess(doc, target)
 	age := now.Sub(time.UnixMilli(r.CompletedMS))

@@ -20,7 +20,7 @@ type SelfFenceConfig struct {
 	Disks int
 	// DisksOnly is true if a node that loses its disks must reset itself even while it holds a lease (SBD_PACEMAKER=no).
 	DisksOnly bool
-	// Preempt is true if the software must act before the watchdog does: either there
+	// Preempt is true if the timeout action must run before the watchdog fires: either there
 	// is no watchdog, or SBD_TIMEOUT_ACTION asks for something other than a reset.
 	Preempt bool
 }
@@ -37,9 +37,9 @@ type Evidence struct {
 	// last time at which the peer was a member.
 	TwoNode  bool
 	PeerSeen time.Duration
-	// Idle is the last time at which the daemon stated that nothing runs on the node.
+	// Idle is the last time at which the daemon reported that no resources are active on the node.
 	Idle time.Duration
-	// DiskRead is, for each disk, the start of the last successful read of the mailbox.
+	// DiskRead holds, for each disk, the start time of the last successful read of the mailbox.
 	DiskRead [MaxDisks]time.Duration
 	// Ordered is true if a peer has told the node to fence itself.
 	Ordered bool
@@ -104,7 +104,7 @@ func (c *SelfFenceConfig) resetDelay() time.Duration {
 	return c.Watchdog * 21 / 20
 }
 
-// feedUntil returns the time until which the evidence permits feeding.
+// feedUntil returns the time until which the watchdog may be fed, given e.
 func (c *SelfFenceConfig) feedUntil(e *Evidence) time.Duration {
 	if e.Ordered {
 		return 0
@@ -119,7 +119,7 @@ func (c *SelfFenceConfig) feedUntil(e *Evidence) time.Duration {
 	return until
 }
 
-// leaseUntil returns the time until which the lease permits feeding.
+// leaseUntil returns the time until which the membership lease allows the watchdog to be fed.
 func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
 	if e.LeaseExpiry == 0 || c.Disks > 0 && c.DisksOnly {
 		return 0
@@ -131,7 +131,7 @@ func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
 		return until
 	}
 	// The node may have missed a message on the disks since it was last acknowledged.
-	// It has to be down within msgwait, however long the token is.
+	// It must reset within msgwait-timeout, regardless of the token timeout.
 	until = min(until, acknowledged+(c.MsgWait-c.Watchdog)*4/5)
 	if e.TwoNode {
 		until = min(until, e.PeerSeen+c.feedInterval())

@@ -10,7 +10,7 @@ import (
 func TestSelfFence_LastFeed(t *testing.T) {
 	const (
 		s     = time.Second
-		start = 100 * s // the evidence stops changing here
+		start = 100 * s // time of the last update of the Evidence
 		never = start + 60*s
 	)
 	alone := SelfFenceConfig{Timeouts: sbd.Timeouts{Watchdog: 5 * s}}

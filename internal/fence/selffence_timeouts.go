@@ -105,13 +105,13 @@ func (t Timeouts) Check() report.List {
 			"Run 'pcs property set stonith-watchdog-timeout=%ds'", t.WatchdogWait, watchdog, minWait, seconds(minWait))
 	}
 	if t.Token+watchdog > wait {
-		warn("The token (%v) plus the watchdog timeout (%v) exceeds %s (%v): a node that loses its network while it is being "+
-			"fenced may be reset too late. Shorten the token, or set %s to at least %ds",
+		warn("The token timeout (%v) plus the watchdog timeout (%v) exceeds %s (%v): a node that loses its network while it is being "+
+			"fenced may be reset too late. Lower the token timeout, or set %s to at least %ds",
 			t.Token, watchdog, waitName, wait, waitName, seconds(t.Token+watchdog))
 	}
-	effect := "all nodes can be reset while they wait for its vote"
+	effect := "all nodes can be reset while they wait for the quorum device's vote"
 	if t.Disk.MsgWait > 0 {
-		effect = "nodes that have lost their disks can be reset while they wait for its vote"
+		effect = "nodes that have lost their disks can be reset while they wait for the quorum device's vote"
 	}
 	if t.HeuristicsSync >= watchdog {
 		warn("The sync_timeout of the quorum device's heuristics (%v) is not shorter than the watchdog timeout (%v): %s. Raise the watchdog "+
@@ -126,7 +126,7 @@ func (t Timeouts) Check() report.List {
 
 func (t Timeouts) checkDisks(warn func(string, ...any)) {
 	if effective, _ := t.Disk.Effective(); effective.Watchdog < t.Disk.Watchdog {
-		warn("The msgwait-timeout of the SBD disks (%v) is too short for their watchdog-timeout, so a node without disks and quorum "+
+		warn("The msgwait-timeout of the SBD disks (%v) is too short for their watchdog-timeout, so a node that loses both its disks and quorum "+
 			"resets itself %v sooner than configured. Stop the cluster and set both with 'pcs stonith sbd device setup'",
 			t.Disk.MsgWait, t.Disk.Watchdog-effective.Watchdog)
 	}

@@ -74,7 +74,7 @@ func (p *Plan) powerChecked(now time.Time, seq int, r Reply) []Effect {
 	return p.next(now)
 }
 
-// withoutDelay returns the device without the delay parameter that its agent would wait for.
+// withoutDelay returns a copy of the device without the agent's delay parameter.
 func (d Device) withoutDelay() Device {
 	d.Params = maps.Clone(d.Params)
 	delete(d.Params, "delay")

@@ -94,7 +94,7 @@ func (d DeviceTests) Tested() bool {
 // WorksNowhere reports whether the last test failed on every online member that may run the device.
 func (d DeviceTests) WorksNowhere() bool { return d.failsWithout("") }
 
-// OnlyTargets returns each target of the device that is itself the only member that can reach the device. The device
+// OnlyTargets returns the device's targets for which the device works only from the target itself. The device
 // cannot fence such a node once the node is lost.
 func (d DeviceTests) OnlyTargets() []string {
 	if d.WorksNowhere() {

@@ -116,9 +116,9 @@ func (b *builder) link() {
 	}
 }
 
-// allowedNodes returns the nodes on which a clone could be active, according to its table of allowed nodes. In an
-// asymmetric cluster, that table is empty until constraints are applied. In that case, allowedNodes returns the nodes
-// on which the clone was probed.
+// allowedNodes returns the nodes on which a clone could be active, according to the scheduler's table of allowed nodes.
+// In an asymmetric cluster, that table is empty until constraints are applied. In that case, allowedNodes returns the
+// nodes on which the clone was probed.
 func (b *builder) allowedNodes(r *model.Resource) []*Node {
 	var list, known []*Node
 	for _, n := range b.cluster.Nodes {

@@ -6,7 +6,7 @@ import (
 	"gpcs/internal/api"
 )
 
-// OverrideList returns the overrides that expire, as the JSON status and the API list them. The result is never nil.
+// OverrideList returns the temporary overrides in the form that the JSON status and the API use. The result is never nil.
 func (v *View) OverrideList() []api.Override {
 	list := []api.Override{}
 	for _, r := range v.Overrides {

@@ -87,7 +87,7 @@ func (v *View) InstanceIDs() []string {
 }
 
 // ResourceText formats one resource and its descendants as crm_resource --query-xml does. It also appends their XML
-// form to the element given as to.
+// form to the given element.
 func (v *View) ResourceText(id string, to *cib.Element) string {
 	r := v.Aggregate(id)
 	if r == nil {

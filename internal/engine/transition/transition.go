@@ -41,10 +41,10 @@ const (
 
 // Abort priorities. After an abort, only synapses with at least the abort's priority still run.
 const (
-	// Infinity allows only the synapses that complete work in progress, such as the post-notifications of a clone whose
-	// pre-notifications have been sent.
+	// Infinity is the abort priority that allows only the synapses that complete work in progress, such as the
+	// post-notifications of a clone whose pre-notifications have been sent.
 	Infinity = 1000000
-	// Always prevents all further actions from starting.
+	// Always is the abort priority that prevents all further actions from starting.
 	Always = math.MaxInt
 )
 
@@ -61,7 +61,7 @@ type Transition struct {
 	synapseOf   map[int]*graph.Synapse // by action ID
 	ready       []int                  // indices of the synapses whose inputs are complete and that Next will fire
 	throttled   map[limitKey][]int     // sorted indices of the ready synapses that wait for each limit
-	postponable map[int]bool           // indices of the synapses that Next must put into postponed first; see findPostponable
+	postponable map[int]bool           // indices of the synapses that Next may postpone; see findPostponable
 	postponed   []int                  // indices of the ready synapses that wait for other resources
 	numInFlight int                    // number of actions in flight
 	open        int                    // number of actions that are neither confirmed nor failed
@@ -242,8 +242,8 @@ func (t *Transition) Withhold(id int) {
 	}
 }
 
-// Release stops waiting for an action in flight, and marks it as withheld. Use it if the action did not start after
-// all, or if another transition has adopted it.
+// Release stops waiting for an action in flight, and marks it as withheld. Use it if the action could not be started,
+// or if another transition has adopted it.
 func (t *Transition) Release(id int) {
 	if t.states[id] == inFlight {
 		t.numInFlight--
@@ -346,8 +346,8 @@ func (t *Transition) Aborted() string { return t.aborted }
 // Throttled reports whether any action is ready but held back by a load limit.
 func (t *Transition) Throttled() bool { return len(t.throttled) > 0 }
 
-// Backlog returns the number of ready actions that are throttled by the same agent limit as action a. It returns 0 if a
-// counts against any other limit, or against none.
+// Backlog returns the number of ready actions that are throttled by the same agent limit as action a. It returns 0 if
+// the action is not subject to an agent limit.
 func (t *Transition) Backlog(a *graph.Action) int {
 	if t.load.Batch > 0 || a.Router != "" || migrates(a) || ManagesConnection(a) || len(chargedNodes(a)) == 0 {
 		return 0

@@ -37,7 +37,7 @@ type Options struct {
 	Runner   Runner
 	// Monitor runs the recurring monitors of a resource immediately.
 	Monitor func(resource string)
-	// Evacuated reports whether this node has been evacuated. It must not block.
+	// Evacuated reports whether all resources have been moved off this node. It must not block.
 	Evacuated func() bool
 	// Refresh deletes operation history from the CIB.
 	Refresh func(context.Context, api.RefreshRequest) error
@@ -92,8 +92,8 @@ func (s *Supervisor) ClearLinkFailures(ctx context.Context) error {
 	}
 }
 
-// cleanUpStranded clears this node's failures of each given resource that is stranded (see isStranded). It reports
-// whether it succeeded.
+// cleanUpStranded clears this node's failures of the given resources that are stopped everywhere (see isStranded). It
+// reports whether it succeeded.
 func (s *Supervisor) cleanUpStranded(ctx context.Context, doc *cib.Document, resources []string) bool {
 	now := time.Now().Unix()
 	c, err := model.UnpackForExecution(doc, now)
@@ -126,8 +126,8 @@ func (s *Supervisor) cleanUpStranded(ctx context.Context, doc *cib.Document, res
 }
 
 // isStranded reports whether r is stopped on all nodes. For a clone instance, it reports whether no instance of the
-// same resource is active on node. A resource that runs elsewhere keeps its failure, so that an unreliable link cannot
-// pull it back.
+// same resource is active on node. A resource that runs elsewhere keeps its failure, so that it does not move back to a
+// node with an unreliable link.
 func isStranded(c *model.Cluster, r *model.Resource, node string) bool {
 	if r.Number < 0 {
 		return len(r.RunningOn) == 0

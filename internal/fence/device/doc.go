@@ -1,7 +1,7 @@
 // Package device runs fence devices on the local node. It runs installed fence agents with their parameters on standard
 // input, including those that pacemaker-fenced adds. It also has built-in agents for IPMI over LAN (fence_ipmilan and
-// its variants) and, if that agent is not installed, for fence_sbd. Parameters can contain passwords, so they never
-// appear in command lines or logs.
+// its variants) and for SBD. The SBD agent is used only if fence_sbd is not installed. Parameters can contain
+// passwords, so they never appear in command lines or logs.
 //
 // Package fence decides what to run. This package handles timeouts and retries, and verifies that a machine is off.
 package device

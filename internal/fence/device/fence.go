@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/fence"
 )
 
-// Order is a fence.Order with additional state from the local node.
+// Order is a fence.Order with the context that this node needs to execute it.
 type Order struct {
 	fence.Order
 	// Reboot is true if the order is part of a reboot of the target.
@@ -211,7 +211,7 @@ func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout time.Durat
 	}
 	release, err := r.acquire(ctx, d)
 	if err != nil {
-		return fmt.Errorf("the device stayed busy with other actions: %w", err)
+		return fmt.Errorf("wait for other actions on the device to finish: %w", err)
 	}
 	defer release()
 	u := r.newHandle(d, "")

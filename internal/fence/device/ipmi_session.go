@@ -68,14 +68,14 @@ func sendWithRetry(ctx context.Context, command func(context.Context) error) err
 	return err
 }
 
-// call runs an action as fence_ipmilan does, and returns the same exit status.
+// call runs a fence action on the BMC, and returns the exit status that fence_ipmilan would return.
 func (s *session) call(ctx context.Context, action string) result {
 	failed := func(err error) result {
 		s.close()
 		return result{code: exitFailed, reason: fmt.Sprintf("BMC %s: %v", s.bmc.host, err)}
 	}
 	if !slices.Contains(ipmiActions, action) {
-		return result{code: exitFailed, reason: fmt.Sprintf("the built-in agent has no action %q", action)}
+		return result{code: exitFailed, reason: fmt.Sprintf("the built-in IPMI agent does not support the action %q", action)}
 	}
 	if s.bmc.host == "" {
 		return result{} // with port_as_ip, each target has its own BMC, so there is none to monitor
@@ -144,8 +144,8 @@ func runPasswordScript(ctx context.Context, line string) (string, error) {
 }
 
 // connect opens a session with the first cipher suite that the BMC accepts. An older BMC may ignore a request for an
-// unknown suite, so a timeout leads to the next suite. If the BMC does not respond even to the first request, connect
-// gives up.
+// unknown suite, so a timeout leads to the next suite. If the BMC does not respond at all, connect returns an error
+// without trying further suites.
 func (s *session) connect(ctx context.Context) error {
 	b := s.bmc
 	password := b.password

@@ -26,7 +26,7 @@ const (
 	serviceVariable = "PCMK_service=" + serviceName
 )
 
-// orphanTimeout limits the wait for killed agents. A process that lasts longer is stuck in
+// orphanTimeout limits the wait for killed agents. A process that has not exited by then is stuck in
 // the kernel, and its pending SIGKILL keeps it from running any more of its own code.
 const orphanTimeout = 2 * time.Second
 
@@ -97,7 +97,7 @@ func killSession(session int) bool {
 			return true
 		}
 		for _, p := range running {
-			_ = syscall.Kill(p.pid, syscall.SIGKILL) // the next round checks the result
+			_ = syscall.Kill(p.pid, syscall.SIGKILL) // the next iteration checks whether it has exited
 		}
 	}
 	return false
@@ -115,7 +115,7 @@ func readProcess(pid int) (process, error) {
 	if err != nil {
 		return process{}, err
 	}
-	const state, session, startTime = 0, 3, 19 // counted from after the command name
+	const state, session, startTime = 0, 3, 19 // field indices, counted from the field after the command name
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) <= startTime {
 		return process{}, fmt.Errorf("parse /proc/%d/stat: too few fields", pid)
@@ -128,7 +128,7 @@ func readProcess(pid int) (process, error) {
 // sessionProcesses returns the processes of a session that have not exited.
 func sessionProcesses(session int) []process {
 	var found []process
-	entries, _ := os.ReadDir("/proc") // returns what it could read
+	entries, _ := os.ReadDir("/proc") // on error, ReadDir still returns the entries that it has read
 	for _, entry := range entries {
 		pid, err := strconv.Atoi(entry.Name())
 		if err != nil {

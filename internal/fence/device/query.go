@@ -67,7 +67,7 @@ func (r *Runner) Targets(ctx context.Context, d fence.Device, timeout time.Durat
 	return targets, err
 }
 
-// CanFence reports whether a device can fence target. It runs the agent if the configuration does not determine that.
+// CanFence reports whether a device can fence target. It queries the agent if the configuration is not enough to decide.
 func (r *Runner) CanFence(ctx context.Context, d fence.Device, target string, timeout time.Duration) (can bool, err error) {
 	if answer := d.CanFence(target); answer != fence.Ask {
 		return answer == fence.Yes, nil
@@ -105,5 +105,5 @@ func (r *Runner) queryWatchdog(d fence.Device, action string) result {
 		}
 		return result{}
 	}
-	return result{code: exitFailed, reason: fmt.Sprintf("%s has no action %q", d.Agent, action)}
+	return result{code: exitFailed, reason: fmt.Sprintf("%s does not support the action %q", d.Agent, action)}
 }

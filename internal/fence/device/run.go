@@ -75,7 +75,7 @@ func (r result) ok() bool { return r.code == exitOK }
 // killGrace is how long an agent has to exit after SIGTERM.
 const killGrace = time.Second
 
-// handle is a device in use for one order or test, which can consist of several actions.
+// handle holds the state of a device during one fencing order or test, which can run several actions.
 type handle struct {
 	r       *Runner
 	d       fence.Device

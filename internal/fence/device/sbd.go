@@ -23,7 +23,7 @@ func (r *Runner) sbdDisks(d fence.Device) ([]string, error) {
 	}
 	s, err := watchdog.Load(r.root)
 	if err == nil && len(s.Disks) == 0 {
-		err = errors.New("the fence device names no devices, and no SBD disk is configured on this node")
+		err = errors.New("the fence device has no 'devices' parameter, and no SBD disk is configured on this node")
 	}
 	return s.Disks, err
 }
@@ -31,8 +31,8 @@ func (r *Runner) sbdDisks(d fence.Device) ([]string, error) {
 // sbdMessages maps an action to the message that fence_sbd writes for it.
 var sbdMessages = map[string]sbd.Message{fence.Reboot: sbd.Reset, fence.Off: sbd.Off, fence.On: sbd.Clear}
 
-// runBuiltinSBD runs an action as fence_sbd does, and returns the same exit status. It is used if fence_sbd is not
-// installed.
+// runBuiltinSBD runs a fence action on the SBD disks, and returns the exit status that fence_sbd would return. It is
+// used if fence_sbd is not installed.
 func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, target string) result {
 	failed := func(err error) result { return result{code: exitFailed, reason: err.Error()} }
 	disks, err := r.sbdDisks(d)
@@ -82,7 +82,7 @@ func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, targ
 		}
 	case "monitor":
 	default:
-		return failed(fmt.Errorf("the built-in %s has no action %q", builtin.SBDAgent, action))
+		return failed(fmt.Errorf("the built-in %s does not support the action %q", builtin.SBDAgent, action))
 	}
 	return result{}
 }

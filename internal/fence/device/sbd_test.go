@@ -98,7 +98,7 @@ func TestBuiltinSBD_StatusIgnoresMessageOnOneDisk(t *testing.T) {
 func TestBuiltinSBD_DefaultsToLocalDisks(t *testing.T) {
 	root := rootWithDisks(t, "/dev/a")
 	d := fence.Device{ID: "sbd", Agent: "fence_sbd"}
-	if err := New(root, nil).Monitor(context.Background(), d, time.Minute); err == nil || !strings.Contains(err.Error(), "names no devices") {
+	if err := New(root, nil).Monitor(context.Background(), d, time.Minute); err == nil || !strings.Contains(err.Error(), "no 'devices' parameter") {
 		t.Errorf("Monitor() without disks = %v, want an error about missing devices", err)
 	}
 	filetest.Write(t, root.Join("/etc/default/sbd"), "SBD_DEVICE=/dev/a\n", 0o644)

@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/base/shebang"
 )
 
-// DiskUpdate is a change of the disks of a SCSI fence device, as it applies to this host.
+// DiskUpdate describes a change to the disk list of a SCSI fence device that this host has to apply.
 type DiskUpdate struct {
 	Agent             string // fence_scsi or fence_mpath
 	Plug              string // the node name for fence_scsi, or the reservation key for fence_mpath

@@ -36,7 +36,7 @@ type Ledger struct {
 
 	mu      sync.Mutex // guards the fields below
 	list    []fence.Record
-	unsaved []fence.Record // the records of list that are not in the file yet
+	unsaved []fence.Record // records that have not been written to the file yet
 	count   int            // count and last cache the results of fence.Count for the CIB that was last passed to Add
 	last    string
 }

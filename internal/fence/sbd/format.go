@@ -158,7 +158,7 @@ func Same(a, b string) bool { return strings.EqualFold(truncateName(a), truncate
 
 func truncateName(name string) string { return name[:min(len(name), nameSize-1)] }
 
-// encodeNamed returns a sector with the argument first in byte 0, followed by name.
+// encodeNamed returns a sector that starts with the given byte, followed by name.
 func encodeNamed(first byte, name string, sectorSize int) []byte {
 	b := make([]byte, sectorSize)
 	b[0] = first

@@ -31,7 +31,7 @@ func (m Message) String() string {
 	return "undefined"
 }
 
-// Fatal reports whether the message takes its recipient down.
+// Fatal reports whether the message resets, powers off or crashes its recipient.
 func (m Message) Fatal() bool { return m == Reset || m == Off || m == Crashdump }
 
 // Mail is the content of a mailbox: a message and its sender.

@@ -31,16 +31,17 @@ type Observation struct {
 	Idle                bool
 	TwoNode, PeerOnline bool
 	Token               time.Duration
-	// Silence is fence.Evidence.Silence, or 0 if it is unknown. With 0, the previous value stays in effect.
+	// Silence is the minimum time that peers wait before they fence a silent node. If it is 0 (unknown), the previous
+	// value stays in effect.
 	Silence time.Duration
 }
 
-// Node is the daemon that a Session serves. Only Run calls its methods.
+// Node is the interface through which a Session queries and notifies the daemon. Only Run calls its methods.
 type Node interface {
 	Observe() Observation
 	// Fenced is called once when the node has been told to fence itself.
 	Fenced()
-	// Exit is called once when a disk has the message "exit".
+	// Exit is called once when this node's mailbox on an SBD disk contains the message "exit".
 	Exit()
 	// WarningsChanged is called when the result of Session.Warnings has changed.
 	WarningsChanged()
@@ -85,8 +86,8 @@ func (s *Session) DiskTimeouts() sbd.Timeouts {
 // Inherited reports whether an earlier daemon may have left resources running.
 func (s *Session) Inherited() bool { return s.inherited }
 
-// RequireLease tells the watchdog process to feed the watchdog only while fence.Evidence permits it, even if the node
-// has not held a lease yet.
+// RequireLease enables self-fencing even if the node has not held a membership lease yet. From then on, the watchdog is
+// fed only while fence.Evidence permits it.
 func (s *Session) RequireLease() { s.state.mayRun.Store(true) }
 
 // RenewLease renews the lease of a remote node, which has no membership loop. If confirm returns true, the lease
@@ -222,7 +223,7 @@ func (s *Session) relayMessages(node Node) {
 		log := s.opts.Log.With("disk", path, "message", m, "from", d.sender.load())
 		switch {
 		case m.Fatal():
-			log.Error("this node is fenced by disk")
+			log.Error("received fence message on SBD disk")
 		case m == sbd.Exit && !s.logged.exit:
 			s.logged.exit = true
 			log.Warn("received exit message on SBD disk; stopping cluster services")
@@ -272,7 +273,7 @@ func (s *Session) Warnings() []string {
 	}
 	effect := "nodes can still be fenced through the other disks"
 	if !sbd.Delivered(usable, len(st.Disks)) {
-		effect = "this node cannot fence other nodes by disk"
+		effect = "this node cannot fence other nodes through SBD disks"
 	}
 	for n, path := range st.Disks {
 		if failures[n] != "" {

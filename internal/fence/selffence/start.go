@@ -103,11 +103,11 @@ func Start(ctx context.Context, o Options) (*Session, error) {
 func (s *Session) warnWithoutWatchdog() {
 	if s.state.Device == conf.NoWatchdog {
 		s.opts.Warn(fmt.Sprintf("%s has no watchdog (SBD_WATCHDOG_DEV=%s): if its kernel hangs, the node is considered off after "+
-			"being fenced by disk, but may resume running", s.opts.Node, s.state.Device))
+			"disk-based fencing, but may resume running", s.opts.Node, s.state.Device))
 	}
 }
 
-// begin starts a new session.
+// begin creates the state file for a new session and arms the watchdog.
 func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err error) {
 	c := config{Device: settings.Device, Timeout: settings.Timeout, Disks: settings.Disks, Node: settings.Node, Clean: settings.Clean,
 		DisksOnly: settings.DisksOnly || s.opts.Remote, TimeoutEnd: settings.TimeoutAction, PriorExpiry: max(s.lease.Expiry(), leasefile.Now())}
@@ -190,7 +190,7 @@ func (s *Session) delayStart(ctx context.Context, delay time.Duration) error {
 	return s.awaitDisks(ctx, leasefile.Now(), diskTimeout)
 }
 
-// awaitDisks waits until enough disks have a successful read that is later than the since argument.
+// awaitDisks waits until enough disks have been read successfully after the given time.
 func (s *Session) awaitDisks(ctx context.Context, since, timeout time.Duration) error {
 	st := s.state
 	if len(st.Disks) == 0 {

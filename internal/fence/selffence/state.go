@@ -26,7 +26,7 @@ const configOffset = 16 << 10
 
 func statePath(root paths.Root) string { return filepath.Join(root.RunDir(), "selffence") }
 
-// config is the part of the state that never changes.
+// config is the immutable part of the shared state file.
 type config struct {
 	Device      string
 	Timeout     time.Duration // SBD_WATCHDOG_TIMEOUT
@@ -38,7 +38,7 @@ type config struct {
 	PriorExpiry time.Duration // see fence.Evidence
 }
 
-// record is the part of the state that changes. Times are on the clock of leasefile.Now.
+// record is the mutable part of the shared state file. Times are on the clock of leasefile.Now.
 type record struct {
 	// The daemon sets these fields. The six from token to ordered correspond to the fields of fence.Evidence.
 	token, silence, peerSeen, idle duration
@@ -59,7 +59,7 @@ type record struct {
 	deviceError       text
 
 	// diskTimeouts is set once, by the first disk process that finds a valid header.
-	// It is valid once diskTimeoutsState has the value published.
+	// It is valid once diskTimeoutsState == published.
 	diskTimeoutsState atomic.Uint32
 	diskTimeouts      sbd.Timeouts
 	disks             [fence.MaxDisks]diskRecord

@@ -75,7 +75,7 @@ func (f *feeder) openDevice(root paths.Root) {
 func (f *feeder) step(now time.Duration) {
 	evidence := f.evidence(f.lease.Expiry())
 	if m := f.fatalMessage(); m != sbd.Clear {
-		// If this fails, the watchdog fires.
+		// If Reset fails, the watchdog still resets the machine.
 		_ = f.machine.Reset(watchdog.ResetAction{Flush: true, Off: m == sbd.Off, Crashdump: m == sbd.Crashdump}, f.device)
 		return
 	}

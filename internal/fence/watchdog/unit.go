@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/base/paths"
 )
 
-// unit is the systemd unit whose enablement selects whether SBD is in use, because manuals and Ansible roles run
+// SBD is in use if its systemd unit is enabled, because manuals and Ansible roles run
 // 'systemctl enable sbd' and query systemd. The unit has no process of its own; gpcsd starts the processes that feed
 // the watchdog. If the unit is not installed, a marker file is used instead.
 
@@ -89,7 +89,7 @@ func Enable(root paths.Root, on bool) error {
 	return removeMarker(root)
 }
 
-// Adopt enables the systemd unit and removes the marker file, if the unit has been installed since the marker was
+// Adopt enables sbd.service and removes the marker file, if the unit has been installed since the marker was
 // written.
 func Adopt(root paths.Root) error {
 	if _, err := os.Stat(marker(root)); err != nil || unitFile(root, unit) == "" {

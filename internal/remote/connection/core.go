@@ -33,7 +33,7 @@ type Core struct {
 // New returns a Core without connections.
 func New() *Core { return &Core{links: map[string]*link{}, dials: map[int]*link{}} }
 
-// link is the state of the connection to one remote node, from the start of its connection resource to the stop.
+// link is the state of the connection to one remote node. It lasts while the connection resource is started.
 // Core.flush deletes a link when it is idle.
 type link struct {
 	node    string
@@ -180,7 +180,7 @@ func (c *Core) Tick(now time.Time) []Effect {
 	return c.flush(now)
 }
 
-// handleDeadline handles a link's expired deadline. It completes a stop, starts or fails a connection attempt, or
+// handleDeadline runs when a link's deadline expires. It completes a stop, starts or fails a connection attempt, or
 // closes an unresponsive connection.
 func (c *Core) handleDeadline(now time.Time, l *link) {
 	due := func(at time.Time) bool { return !now.Before(at) }

@@ -278,7 +278,7 @@ func TestTick_ClosesUnresponsiveConnection(t *testing.T) {
 	k = newFixture(t)
 	k.up(1)
 	k.manage(ophistory.Monitor)
-	k.expect(k.reply(1, 0)) // the notification never follows
+	k.expect(k.reply(1, 0)) // the result notification is never delivered
 	k.tick(60*time.Second, "hang up 1", "managed 2: 1 Timed Out 0 connection lost: no response", "broken r1")
 }
 

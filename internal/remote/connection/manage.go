@@ -173,7 +173,7 @@ func (c *Core) attemptFailed(now time.Time, l *link, err error) {
 	}
 	if unreachable := out.RC != ophistory.RCArgs && !errors.Is(err, errVersion); unreachable && t.op.Operation == ophistory.Start &&
 		now.Sub(t.began) >= retryDelay && c.inMaintenance(now, l.node) {
-		out = ophistory.NotStarted(out.Reason) // the DC orders the start again
+		out = ophistory.NotStarted(out.Reason) // the DC schedules the start again
 	}
 	l.starting = nil
 	c.emit(Managed{t.id, out})

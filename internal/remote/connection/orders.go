@@ -111,7 +111,7 @@ func (c *Core) send(now time.Time, l *link, r *resource, o *order) {
 	}, wire.Timeout, fmt.Sprint(op.TimeoutMS), wire.CallOpt, changesOnly)
 }
 
-// is reports whether o is the recurring operation with the given name and interval.
+// is reports whether o matches the recurring operation with the given name and interval.
 func (o *order) is(operation string, intervalMS int64) bool {
 	return o.op.IntervalMS > 0 && o.op.Operation == operation && o.op.IntervalMS == intervalMS
 }
@@ -141,8 +141,8 @@ func (c *Core) cancelAll(now time.Time, l *link, rsc string) {
 	}
 }
 
-// drop removes the matching orders. Orders that have no result yet are reported as cancelled, because the DC waits for
-// the first result.
+// drop removes the operations of r that satisfy match. Operations that have no result yet are reported as cancelled,
+// because the DC waits for the first result.
 func (c *Core) drop(now time.Time, r *resource, match func(*order) bool) {
 	if r == nil {
 		return
@@ -171,8 +171,8 @@ func (l *link) unconnected() ophistory.Outcome {
 	return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecNotConnected, Reason: fmt.Sprintf("no connection to remote node %s", l.node)}
 }
 
-// abandon ends all requests and orders of a closed connection. out is the outcome to report for orders that have no
-// result yet.
+// abandon fails all pending requests and operations of a closed connection. out is the outcome to report for operations
+// that have no result yet.
 func (c *Core) abandon(now time.Time, l *link, out ophistory.Outcome) {
 	pending, resources := l.pending, l.resources
 	l.pending, l.resources = nil, map[string]*resource{}
@@ -190,7 +190,8 @@ func (c *Core) abandon(now time.Time, l *link, out ophistory.Outcome) {
 	}
 }
 
-// handleExecReply handles the reply to an order. rc is the call ID if it is positive, and otherwise an error number.
+// handleExecReply handles the remote node's reply to an operation request. rc is the call ID if it is positive, and
+// otherwise an error number.
 func (c *Core) handleExecReply(now time.Time, l *link, o *order, rc int) {
 	r := l.resources[o.op.Rsc.ID]
 	if r == nil || !slices.Contains(r.orders, o) {
@@ -239,7 +240,7 @@ func (c *Core) handleResult(now time.Time, l *link, received ophistory.Result) {
 	o.lastChange = c.report(now, op, received)
 }
 
-// orderFor returns the order to which a result belongs, or nil.
+// orderFor returns the pending or recurring operation to which a result belongs, or nil.
 func (r *resource) orderFor(received ophistory.Result) *order {
 	i := slices.IndexFunc(r.orders, func(o *order) bool {
 		return o.op.Operation == received.Op.Operation && o.op.IntervalMS == received.Op.IntervalMS &&

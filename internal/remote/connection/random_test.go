@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/remote/wire"
 )
 
-// storm drives a Core with random events.
+// storm is a test driver that sends random events to a Core.
 type storm struct {
 	*rand.Rand
 	core      *Core

@@ -58,8 +58,8 @@ func (r *resource) has(op ophistory.Op) bool {
 	return false
 }
 
-// adopt takes over a recurring operation that another router started. The DC does not order it again, so this node must
-// report its results from now on. adopt returns nil if op is not recurring.
+// adopt takes over a recurring operation that another router started. The DC does not schedule it again, so this node
+// must report its results from now on. adopt returns nil if op is not recurring.
 func (c *Core) adopt(now time.Time, l *link, op ophistory.Op) *order {
 	if op.IntervalMS == 0 {
 		return nil
@@ -95,8 +95,8 @@ func (c *Core) handleResourceInfo(now time.Time, r *resource, id string, m *cib.
 	}
 }
 
-// learn fills in the unknown fields of an adopted order from a result. If the resource's agent is not known yet, it
-// holds the result and returns false.
+// learn uses a result to fill in the unknown fields of an operation that another router started. If the resource's
+// agent is not known yet, it saves the result in o.held and returns false.
 func (o *order) learn(r *resource, received ophistory.Result) bool {
 	o.op.Attrs, o.op.TransitionKey, o.op.TimeoutMS, o.callID = received.Op.Attrs, received.Op.TransitionKey, received.Op.TimeoutMS, received.CallID
 	if r.rsc == (graph.Resource{}) {

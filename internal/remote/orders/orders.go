@@ -125,7 +125,7 @@ func (c *Core) dropResource(r *resource) int {
 	return 0
 }
 
-// order starts an operation. It returns the call ID, or a negative error number.
+// order starts the requested operation on r. It returns the call ID, or a negative error number.
 func (c *Core) order(r *resource, data *cib.Element) int {
 	switch {
 	case wire.Attr(data, wire.ResourceID) == "" || wire.Attr(data, wire.Action) == "":
@@ -178,7 +178,7 @@ func (c *Core) cancel(r *resource, e recurringKey) int {
 	if !c.exec.Cancel(r.ID, e.operation, e.intervalMS) {
 		return wire.Unsupported
 	}
-	c.Flush() // if it has no result yet, the executor has reported it as cancelled
+	c.Flush() // the executor reports an operation without a result as cancelled
 	if s := r.recurring[e]; s != nil && s.last != nil {
 		s.last.Status = cib.ExecCancelled
 		c.broadcast(wire.Result(*s.last, false))

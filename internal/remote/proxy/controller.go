@@ -136,7 +136,7 @@ func (p *Proxy) forget(now time.Time, f Facts, r request, msg *cib.Element) {
 	})
 }
 
-// change returns a CIB request on behalf of the remote node, to which the node's ACLs apply.
+// change returns a CIB request on behalf of the remote node. The request is subject to that node's ACLs.
 func (s *session) change(f Facts, ops []cib.Op) cib.Request {
 	return cib.Request{Origin: f.Node, Client: s.client, User: s.node, As: &cib.Caller{User: s.node}, Ops: ops}
 }

@@ -137,8 +137,9 @@ func (p *Proxy) event(s *session, m *cib.Element) { p.send(s.sessionKey, wire.Ev
 // isOpen reports whether the session is still open.
 func (p *Proxy) isOpen(s *session) bool { return p.sessions[s.sessionKey] == s }
 
-// submit queues a change behind the earlier changes from the same node. When its turn comes, build computes the request
-// from the CIB of that moment. The request may be empty. done is then called with the result.
+// submit queues a change behind the earlier changes from the same node. When the change reaches the head of the queue,
+// build computes the request from the current CIB. build may return an empty request. done is then called with the
+// result.
 func (p *Proxy) submit(f Facts, node string, build func(Facts) (cib.Request, error), done func(Facts, error)) {
 	p.changes[node] = append(p.changes[node], &change{build: build, done: done})
 	if len(p.changes[node]) == 1 {

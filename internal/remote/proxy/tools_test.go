@@ -209,7 +209,7 @@ type toolCase struct {
 	line   string
 	code   int
 	output string
-	old    bool // the gpcs tools use the wording of later releases
+	old    bool // the output is specific to 2.1.5; gpcs follows later releases
 }
 
 func (c toolCase) wordingDiffers(m machine) bool { return c.old && m.node != "r1" }
@@ -219,7 +219,7 @@ var toolCases = []toolCase{
 	{"crm_node -l", 0, "1 node1 member\n2 node2 lost\n", false},
 	{"crm_node -p | xargs; crm_node -q; crm_node -N 1", 0, "node1\n1\nnode1\n", false},
 	{"crmadmin -D; crmadmin -S node1", 0, "Designated Controller is: node1\nController on node1 in state S_", false},
-	{"crmadmin -S node1", 0, "Controller on node1 in state S_IDLE: ok\n", true}, // gpcs sees that this CIB has pending actions
+	{"crmadmin -S node1", 0, "Controller on node1 in state S_IDLE: ok\n", true}, // gpcs reports another state, because this CIB has pending actions
 
 	{"crm_attribute -n perm -v 5 && crm_attribute -N r1 -n color -v red && crm_attribute -N r1 -n color -G -q", 0, "red\n", false},
 	{`cibadmin -Q -A "//node[@id='r1']"`, 0, `<node type="remote" id="r1" uname="r1">

@@ -87,7 +87,7 @@ func (cfg *config) negotiateWithServer(c *Conn) (*cipherSuite, *keySchedule, err
 	return suite, newKeySchedule(suite.hash, cfg.key, shared, append(transcript, hello.raw...)), nil
 }
 
-// useGroup generates the key share.
+// useGroup selects the key exchange group g and generates a key share for it.
 func (o *clientOffer) useGroup(g *group) (err error) {
 	o.group = g
 	o.private, err = o.generateKey(g)
@@ -119,7 +119,7 @@ func (o *clientOffer) applyRetry(request *serverHello, suite *cipherSuite) error
 	o.cookie, o.hashes = request.cookie, []crypto.Hash{suite.hash}
 	if request.share == nil {
 		if request.cookie == nil {
-			return abort(alertIllegalParameter, "the server sent a HelloRetryRequest that changes nothing")
+			return abort(alertIllegalParameter, "the server sent a HelloRetryRequest that requests no change")
 		}
 		return nil
 	}

@@ -111,7 +111,7 @@ func (c *Conn) setReadCipher(r *recordCipher) error {
 }
 
 // Read reads application data. It returns io.EOF if the peer closed the connection cleanly.
-// Every error is permanent, including a timeout, because a record may have been lost.
+// After any error, including a timeout, all further reads fail, because a record may have been lost.
 func (c *Conn) Read(p []byte) (int, error) {
 	for len(c.unread) == 0 && c.readErr == nil {
 		c.readErr = c.receive()

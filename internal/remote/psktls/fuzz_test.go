@@ -52,8 +52,8 @@ func recordSessions(f *testing.F) []*session {
 	return sessions
 }
 
-// checkOnlyGenuine checks that a connection that was established from modified input is one of the recorded
-// connections: it has the same secret, and delivers only the recorded data.
+// checkOnlyGenuine checks that fuzzed input cannot forge a connection. An established connection must have the secret
+// of a recorded session and deliver only the recorded data.
 func checkOnlyGenuine(t *testing.T, sessions []*session, c *Conn, clientSecret []byte) {
 	if !slices.ContainsFunc(sessions, func(s *session) bool { return bytes.Equal(clientSecret, s.clientSecret) }) {
 		t.Fatal("a modified handshake was accepted")

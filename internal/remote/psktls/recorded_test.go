@@ -17,7 +17,7 @@ var recorded = []struct {
 			"da8d9e28cfee47ede5bff2562c624bd553c6fff52c29e14f9bd5fd5f434fe8961994bcce3f1a0dc6a0a8dadc77f651d8e444456ec65b4f5bcc6f363f" +
 			"ae28002b00020304002900020000"}, // ServerHello
 	{false,
-		"140303000101"}, // change_cipher_spec: skip it
+		"140303000101"}, // change_cipher_spec, which the client ignores
 	{false,
 		"1703030017c2f44384414e41067a9397a4d22891977eebc129a8b921"}, // EncryptedExtensions
 	{false,

@@ -30,7 +30,7 @@ type client struct {
 	// provider is true if the client registered as an IPC provider, that is, as a cluster node. The newest provider
 	// serves proxied requests and shutdown requests.
 	provider bool
-	// refused is set if the client relies on a watchdog that this host cannot offer. Its further messages are ignored.
+	// refused is set if this host cannot meet the client's stonith-watchdog-timeout. Its further messages are ignored.
 	refused bool
 	// broken receives the first write error.
 	broken chan error

@@ -54,7 +54,7 @@ type Host struct {
 	private       map[string]bool     // names of the private attributes that local tools have set
 	shutdownReply string              // wire.ShutdownAck or wire.ShutdownNack, or "" before a reply
 
-	// needsLease is true once a cluster has relied on this host's watchdog. Nothing clears it.
+	// needsLease is true once a cluster has announced that it uses watchdog fencing for this host. Nothing clears it.
 	needsLease bool
 	// unknownResources is true if an earlier daemon may have left resources running. It is
 	// cleared when the cluster shows that none is active.
@@ -177,7 +177,7 @@ func (h *Host) leave() {
 		h.mu.Unlock()
 		switch {
 		case !connected:
-			h.log.Info("the cluster has released this host")
+			h.log.Info("the cluster disconnected after the shutdown request")
 			return
 		case answer == wire.ShutdownNack:
 			h.log.Warn("the cluster refused the shutdown request; resources are left running")

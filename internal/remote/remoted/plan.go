@@ -31,7 +31,7 @@ func planChange(doc *cib.Document, r cib.Request) (p plan, err error) {
 			return plan{attributes: requested}, nil
 		}
 	}
-	// The cluster enforces the ACLs and records the author of the change itself.
+	// Clear the identity fields: the cluster enforces the ACLs and records the author.
 	r.As, r.Origin, r.Client, r.User = nil, "", "", ""
 	next, err := cib.Apply(doc, r, "")
 	if err != nil {
@@ -41,7 +41,7 @@ func planChange(doc *cib.Document, r cib.Request) (p plan, err error) {
 		return p, err
 	}
 	if p.attributes == nil {
-		p.attributes = requested // the value is unchanged, but the update must replace a pending dampened one
+		p.attributes = requested // send it even if unchanged, to replace a pending dampened update
 	}
 	if diff := diffWithoutNodeStates(doc, next); !cib.DiffEmpty(diff) {
 		p.operations = operations(doc, diff, r.Ops)

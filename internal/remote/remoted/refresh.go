@@ -43,7 +43,7 @@ func (c *Cluster) Refresh(ctx context.Context, r api.RefreshRequest) error {
 }
 
 // deleteHistoryRequest returns the request that deletes a resource's history on a node. It is addressed to the node's
-// controller or, for a remote node, to that of its router.
+// controller or, for a remote node, to the controller of its router node.
 func deleteHistoryRequest(cluster *model.Cluster, g controller.Forgotten) *cib.Element {
 	order, router := cib.NewElement("rsc_op", "transition-key", cib.TransitionKey{UUID: cib.NoTransition}.String(), "on_node", g.Node), g.Node
 	n := cluster.Node(g.Node)

@@ -46,15 +46,15 @@ func (h *Host) checkWatchdog(c *client, m *cib.Element) {
 	case s == nil:
 		reason = "SBD is not enabled on this node; configure it and run 'systemctl enable sbd_remote'"
 	case s.Disks() > 0:
-		reason = "this node keeps running as long as it can read its SBD disks; unset the property"
+		reason = "this node keeps running as long as it can read its SBD disks; unset stonith-watchdog-timeout"
 	case strings.HasPrefix(text, "-"): // a negative value means twice the watchdog timeout, which is always long enough
 	case time.Duration(ms)*time.Millisecond < fence.MinWatchdogWait(s.Timeout()):
-		reason = fmt.Sprintf("this node's watchdog needs at least %v; raise the property", fence.MinWatchdogWait(s.Timeout()))
+		reason = fmt.Sprintf("the timeout is too short for this node's watchdog; set stonith-watchdog-timeout to at least %v", fence.MinWatchdogWait(s.Timeout()))
 	}
 	if reason != "" {
 		c.refused = true
 		_ = c.conn.SetDeadline(time.Now()) // ends reading and writing
-		h.log.Error("refused a cluster that relies on this node's watchdog", "stonith-watchdog-timeout", text, "reason", reason)
+		h.log.Error("rejected cluster connection: this node cannot honor stonith-watchdog-timeout", "stonith-watchdog-timeout", text, "reason", reason)
 		return
 	}
 	s.RequireLease()
@@ -108,7 +108,7 @@ func (h *Host) confirmMembership(ctx context.Context) error {
 		return err
 	}
 	if info == nil || wire.Attr(info, "have-quorum") != "true" {
-		return errors.New("the connected node has no quorum")
+		return errors.New("the connected cluster node has no quorum")
 	}
 	doc, err := h.Cluster().Document(ctx, true)
 	if err != nil {

@@ -25,7 +25,7 @@ const (
 	backlog      = 4096
 	writeTimeout = 30 * time.Second
 	// deadPeerTimeout is how long a host may be unresponsive at the TCP level before its connection is lost. The
-	// monitor, which runs every minute by default, would notice much later.
+	// recurring monitor, which runs every minute by default, would detect the loss much later.
 	deadPeerTimeout = 6 * time.Second
 	// drainTimeout limits the writing of the remaining messages after the core has closed a connection.
 	drainTimeout = time.Second

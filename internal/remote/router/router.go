@@ -104,7 +104,7 @@ func (r *Router) do(e connection.Effect) {
 	switch e := e.(type) {
 	case connection.Dial:
 		if r.ctx.Err() != nil {
-			return // Run has ended, and the caller of Manage will soon give up
+			return // Run has ended, so the waiting Manage call is about to be canceled
 		}
 		c := &conn{id: e.ID, node: e.Node}
 		c.ctx, c.cancel = context.WithCancel(r.ctx)

@@ -53,7 +53,7 @@ var limit = 20 * time.Second
 // manage runs an action of the connection to r1 and returns a summary of the outcome.
 func (b *fixture) manage(action string) string { return b.act("r1", "127.0.0.1", action) }
 
-// act is like manage, for any remote node and address.
+// act runs an action of the connection to the given remote node and address, and summarizes the outcome.
 func (b *fixture) act(node, address, action string) string {
 	out := b.Manage(b.t.Context(), runner.Request{Rsc: graph.Resource{ID: node, Class: "ocf", Provider: "pacemaker", Type: "remote"}, Action: action, Timeout: limit,
 		Attrs: []value.Attr{{Name: "server", Value: address}, {Name: "port", Value: strconv.Itoa(b.port)}}})
@@ -67,7 +67,7 @@ func (b *fixture) expect(want, action string) {
 	}
 }
 
-// do runs an operation of a Dummy on the remote node.
+// do runs an operation of a Dummy resource on the remote node.
 func (b *fixture) do(operation string, intervalMS int64) {
 	b.Do(ophistory.Op{Node: "r1", Rsc: graph.Resource{ID: "app", Class: "ocf", Provider: "pacemaker", Type: "Dummy"}, Operation: operation, IntervalMS: intervalMS,
 		TimeoutMS: 20000, TransitionKey: fmt.Sprintf("%d:2:0:10c2fb5e-8b3b-4fcd-9a5c-0e5a4b5b7d3d", len(operation))})

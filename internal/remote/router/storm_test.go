@@ -65,7 +65,7 @@ func TestRouter_OneResultPerOperationDespiteDisconnects(t *testing.T) {
 			b.Do(ophistory.Op{Node: "r1", Rsc: graph.Resource{ID: fmt.Sprint("app", i%7), Class: "ocf", Type: "Dummy"},
 				Operation: ophistory.Start, TransitionKey: strconv.Itoa(round*perRound + i)})
 			switch i {
-			case 0: // one operation completes before the cut, and the others are in flight or follow it
+			case 0: // one operation completes before the disconnect; the others are in flight or later
 				collect(1)
 			case 4 * (round + 1):
 				l.cut()

@@ -11,8 +11,8 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// Protocol is the version of the executor API that gpcs implements. Pacemaker requests schema files from a peer that
-// announces a higher version.
+// Protocol is the version of the executor API that gpcs implements. It is not higher, because Pacemaker would then
+// request schema files from gpcs.
 const Protocol = "1.1"
 
 // Values of the attribute lrmd_op.

@@ -10,8 +10,8 @@ import (
 )
 
 // Pacemaker stops escaping an attribute value after a non-ASCII letter such as é, and passes on agent output in any
-// encoding. Its own parser recovers from the resulting invalid XML. This file repairs such XML too, so that one bad
-// value does not cause the whole message to be dropped.
+// encoding. Pacemaker's own parser recovers from the resulting invalid XML. This file repairs such XML too, so that one
+// bad value does not cause the whole message to be dropped.
 
 var (
 	entity = lazyregexp.Of(`^&(?:#([0-9]+)|#x([0-9a-fA-F]+)|amp|lt|gt|quot|apos);`)

@@ -35,7 +35,7 @@ const (
 func CheckConfiguration(in Cluster) []Finding {
 	c, err := model.Unpack(in.CIB, in.Now.Unix())
 	if err != nil {
-		return []Finding{Incomplete("the CIB cannot be interpreted: " + err.Error())}
+		return []Finding{Incomplete("cannot read the CIB: " + err.Error())}
 	}
 	found := slices.Concat(checkFencing(in, c), checkQuorum(in, c), checkOperations(c), checkOverrides(c), checkConstraints(c))
 	if in.State != nil {
@@ -73,7 +73,7 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 		if !d.WorksNowhere() && len(d.OnlyTargets()) == 0 {
 			continue
 		}
-		f := newFinding(Error, FenceDeviceFailing, "The fence device %s fails on all nodes that would have to use it", d.Device).forResource(d.Device).
+		f := newFinding(Error, FenceDeviceFailing, "The fence device %s fails on every node that would need to run it", d.Device).forResource(d.Device).
 			withFix("correct the device with 'pcs stonith update %s', then run: pcs stonith cleanup %s", d.Device, d.Device)
 		for _, n := range d.Nodes {
 			if n.Tested && n.Error != "" {
@@ -90,7 +90,7 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 }
 
 // whyUnfenceable returns why no other member can fence target, or "" if one can. A device that lists its targets only
-// at run time counts as capable.
+// at run time is assumed to be able to fence target.
 func whyUnfenceable(devices *fence.Devices, levels [][]string, target string, members []string) string {
 	var capable []string
 	all := devices.On("")
@@ -146,7 +146,8 @@ func checkQuorum(in Cluster, c *model.Cluster) []Finding {
 	return found
 }
 
-// winsTieWithout reports whether auto_tie_breaker gives quorum to half of the votes after the loss of a member.
+// winsTieWithout reports whether the remaining members would win a tie through auto_tie_breaker if the given member
+// were lost.
 func winsTieWithout(q conf.Quorum, members []api.Member, lost api.Member) bool {
 	if !q.AutoTieBreaker {
 		return false
@@ -237,7 +238,7 @@ func ownerOfMeta(c *model.Cluster, r *model.Resource, name string) string {
 // checkStatus returns the findings about unclean nodes and about failed or stopped resources.
 func checkStatus(in Cluster, c *model.Cluster) []Finding {
 	if !c.Quorate && c.Config.NoQuorumPolicy != model.QuorumIgnore {
-		return nil // checkMembership reports the cause
+		return nil // checkMembership already reports this problem
 	}
 	overview, err := explain.Inspect(in.CIB, explain.Votes{}, in.Now)
 	if err != nil {

@@ -13,7 +13,7 @@ type edge struct {
 	to, source string
 }
 
-// relations holds the edges that leave each resource.
+// relations is a directed graph that maps a resource ID to its outgoing edges.
 type relations map[string][]edge
 
 // findPath returns the shortest chain of edges between two resources, or nil if there is none.
@@ -123,13 +123,13 @@ func checkConstraints(c *model.Cluster) []Finding {
 	for _, p := range slices.Backward(m.orders) { // the newest constraint is the most likely mistake
 		if path := m.before.findPath(p.to, p.from); path != nil && !slices.Contains(reported, p.id) {
 			reported = append(reported, sources(path)...)
-			found = append(found, newFinding(Error, OrderCycle, "%s and %s each wait for the other to start", p.from, p.to).forResource(p.to).
+			found = append(found, newFinding(Error, OrderCycle, "The start order of %s and %s forms a cycle", p.from, p.to).forResource(p.to).
 				withEvidence("%s contradicts %s", p.id, joinNames(sources(path))).withFix("pcs constraint delete %s", p.id))
 		}
 	}
 	for _, p := range m.apart {
 		if path := m.together.findPath(p.from, p.to); path != nil {
-			found = append(found, newFinding(Error, ColocationConflict, "%s must run both with and apart from %s", p.from, p.to).forResource(p.from).
+			found = append(found, newFinding(Error, ColocationConflict, "%s is both colocated and anti-colocated with %s", p.from, p.to).forResource(p.from).
 				withEvidence("%s contradicts %s", p.id, joinNames(sources(path))).withFix("pcs constraint delete %s", p.id))
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/api"
 )
 
-// Node is the outcome of the requests to one cluster node.
+// Node holds the responses of one cluster node to the requests of "pcs doctor".
 type Node struct {
 	Name string
 	// Facts is nil if the request failed. Failure and Reason then say why.
@@ -115,7 +115,7 @@ func checkSystem(n Node, now time.Time) []Finding {
 	}
 	if n.Facts.SELinuxDenials > 0 {
 		add(newFinding(Warning, SELinuxDenial, "SELinux has denied access to cluster processes").
-			withEvidence("%s: %d in the last 24 hours, most recently %s", n.Name, n.Facts.SELinuxDenials, n.Facts.LastDenial).
+			withEvidence("%s: %d denials in the last 24 hours, most recently %s", n.Name, n.Facts.SELinuxDenials, n.Facts.LastDenial).
 			withFix("on the node: ausearch -m avc -ts yesterday | audit2why"))
 	}
 	if n.Facts.Incomplete {
@@ -147,7 +147,7 @@ func checkResourceNeeds(n Node) []Finding {
 	return found
 }
 
-// daemonWarnings returns the warnings of a node's daemon. Their last sentence is the remedy.
+// daemonWarnings returns the warnings of a node's daemon. The last sentence of a warning is its remedy.
 func daemonWarnings(n Node) []Finding {
 	var found []Finding
 	for _, text := range appendNew(n.Facts.UnsafeTimeouts, n.Facts.State.Warnings...) {
@@ -220,7 +220,8 @@ func compareNodes(nodes []Node) []Finding {
 	return found
 }
 
-// compareFiles compares the files that resource parameters name. total is the number of cluster nodes.
+// compareFiles reports files named in resource parameters that are missing or differ between nodes. total is the number
+// of cluster nodes.
 func compareFiles(nodes []Node, total int) []Finding {
 	type copies struct {
 		missing, present []string
@@ -249,7 +250,7 @@ func compareFiles(nodes []Node, total int) []Finding {
 	var found []Finding
 	for _, file := range order {
 		c := byFile[file]
-		missing := newFinding(Error, FileMissing, "%s, the %s of %s, does not exist", file.Path, file.Parameter, file.Resource).
+		missing := newFinding(Error, FileMissing, "The file %s (parameter %s of resource %s) does not exist", file.Path, file.Parameter, file.Resource).
 			onNodes(c.missing...).forResource(file.Resource)
 		switch {
 		case len(c.missing) > 0 && len(c.digests.values) > 0:
@@ -259,7 +260,7 @@ func compareFiles(nodes []Node, total int) []Finding {
 				withFix("create the file, or run: pcs resource update %s %s=PATH", file.Resource, shellWord(file.Parameter)))
 		}
 		if len(c.digests.values) > 1 && len(c.keys) == 1 {
-			f := newFinding(Warning, FileDiffers, "%s, the %s of %s, differs between the nodes", file.Path, file.Parameter, file.Resource)
+			f := newFinding(Warning, FileDiffers, "The file %s (parameter %s of resource %s) differs between the nodes", file.Path, file.Parameter, file.Resource)
 			found = append(found, c.digests.describe(f, true).forResource(file.Resource).withFix("copy the correct file to the other nodes"))
 		}
 	}
@@ -291,9 +292,9 @@ func checkMembership(nodes []Node) []Finding {
 		if !state.View.Quorate {
 			f := newFinding(Error, NoQuorum, "The partition has no quorum").onNodes(n.Name).
 				withEvidence("%s has %d of %d votes and needs %d", n.Name, state.Quorum.Total, state.Quorum.Expected, state.Quorum.Needed).
-				withFix("fix the findings about nodes and the network, then run: pcs cluster start --all")
+				withFix("fix the reported node and network problems, then run: pcs cluster start --all")
 			if state.Quorum.WaitsForAll {
-				f = f.withEvidence("wait_for_all requires that all nodes join once")
+				f = f.withEvidence("wait_for_all withholds quorum until all nodes have joined at least once")
 			}
 			found = append(found, f)
 		}
@@ -304,7 +305,7 @@ func checkMembership(nodes []Node) []Finding {
 	}
 	if len(views.values) > 1 {
 		found = append(found, views.describe(newFinding(Error, ClusterSplit, "The running nodes do not form one cluster"), false).
-			withFix("fix the findings about the network, the key and corosync.conf"))
+			withFix("fix the reported problems with the network, the cluster key and corosync.conf"))
 	}
 	return found
 }

@@ -22,7 +22,7 @@ type Needs struct {
 	mounts     []string // mount points of Filesystem resources
 }
 
-// AgentNeed is the agent of a resource.
+// AgentNeed identifies an agent that must be installed for a resource.
 type AgentNeed struct {
 	Resource string
 	Agent    metadata.Name
@@ -40,7 +40,7 @@ var usualUnits = map[string][]string{
 	"named": {"named"}, "nfsserver": {"nfs-server"}, "nginx": {"nginx"}, "redis": {"redis", "redis-server"}, "slapd": {"slapd"},
 }
 
-// NeedsOf returns the needs of the resources that may run on a cluster node.
+// NeedsOf returns the agents, files and other prerequisites of the resources that may run on a cluster node.
 func NeedsOf(c *model.Cluster, node string) Needs {
 	var needs Needs
 	n := c.Node(node)

@@ -47,7 +47,7 @@ func checkName(n Node, name api.NameFact, nodes []Node) (Finding, bool) {
 			withEvidence("on %s, it resolves to %s", n.Name, name.Loopback).withFix(fix, name.Host, name.Node, name.Link), true
 	case len(name.Addresses) == 0:
 		return newFinding(Error, NameUnresolved, "The name %s does not resolve", name.Host).
-			withEvidence("%s finds no address for it", n.Name).withFix(fix, name.Host, name.Node, name.Link), true
+			withEvidence("the lookup on %s returned no address", n.Name).withFix(fix, name.Host, name.Node, name.Link), true
 	case name.Node == n.Name && len(name.Local) == 0:
 		return newFinding(Error, AddressNotLocal, "%s does not have its address on link %d", n.Name, name.Link).
 			withEvidence("no interface has %s", joinNames(name.Addresses)).
@@ -94,7 +94,7 @@ func checkPath(n, peer Node, path api.PathFact) []Finding {
 			withEvidence("%s receives nothing from %s", n.Name, peer.Name)
 		found = append(found, withFirewallFix(f, n, "UDP", path.UDPPort))
 	case !path.Large:
-		found = append(found, newFinding(Error, MTUTooLarge, "Link %d loses full-size packets", path.Link).onNodes(n.Name).
+		found = append(found, newFinding(Error, MTUTooLarge, "Link %d drops MTU-sized packets", path.Link).onNodes(n.Name).
 			withEvidence("%s (MTU %d) receives small packets from %s, but none of %d bytes", n.Name, path.MTU, peer.Name, reverse.MTU).
 			withFix("set an MTU that all interfaces, switches and tunnels of the link support: ip link set INTERFACE mtu BYTES"))
 	}
@@ -106,7 +106,7 @@ func checkPath(n, peer Node, path api.PathFact) []Finding {
 	return found
 }
 
-// withFirewallFix attributes a blocked port to the receiving node.
+// withFirewallFix adds the receiving node and advice on opening the blocked port to f.
 func withFirewallFix(f Finding, receiver Node, protocol string, port int) Finding {
 	f = f.onNodes(receiver.Name)
 	inService := protocol == "TCP" && port == 2224 || protocol == "UDP" && port >= 5404 && port <= 5412

@@ -65,9 +65,9 @@ func Change(before, after *cib.Document, now time.Time) (out *Outlook, err error
 	return out, nil
 }
 
-// describeOpenPromotions returns a sentence for each promotable clone whose promotion cannot be predicted. That is a
-// clone that a selected action starts, that has no promoted instance in the forecast, and whose agent has not set a
-// promotion score yet.
+// describeOpenPromotions returns a sentence for each promotable clone whose promotion cannot be predicted. This applies
+// if a selected action starts the clone, the forecast has no promoted instance, and the agent has not set a promotion
+// score yet.
 func describeOpenPromotions(f *Forecast, selected func(*graph.Action) bool) (out []string) {
 	for _, a := range f.Actions {
 		if a.Operation != "start" || !selected(a) {
@@ -89,7 +89,7 @@ func describeOpenPromotions(f *Forecast, selected func(*graph.Action) bool) (out
 			slices.ContainsFunc(f.End.All, promoted) || slices.ContainsFunc(r.RunningOn, scored) {
 			continue
 		}
-		text := clone.ID + " may then be promoted. Its agent sets the promotion scores after the start, so the plan cannot say where."
+		text := clone.ID + " may then be promoted. Its agent sets the promotion scores after the start, so the node cannot be predicted."
 		if !slices.Contains(out, text) {
 			out = append(out, text)
 		}
@@ -119,7 +119,7 @@ func sameDecision(a, b sched.Decision) bool {
 	return a.Change == b.Change && a.Blocked == b.Blocked && a.Resource == b.Resource && a.From == b.From && a.To == b.To && a.NextRole == b.NextRole
 }
 
-// describer phrases decisions and actions as text.
+// describer formats the scheduler's decisions and actions as sentences.
 type describer struct {
 	old, new *model.Cluster // stable state without and with the change
 }

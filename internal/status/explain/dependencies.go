@@ -81,7 +81,7 @@ func (e *explainer) waitsFor(r *model.Resource, f prerequisite) *Cause {
 	if f.promoted {
 		state = "not promoted"
 	}
-	return &Cause{Text: fmt.Sprintf("constraint '%s' lets it start only after %s, which is %s", f.constraint, f.resource, state), From: e.chainOf(f.resource)}
+	return &Cause{Text: fmt.Sprintf("constraint '%s' allows it to start only after %s, which is %s", f.constraint, f.resource, state), From: e.chainOf(f.resource)}
 }
 
 // colocationCause returns a cause if another resource prevents r from running on n. That resource may be a mandatory
@@ -105,13 +105,13 @@ func (e *explainer) colocationCause(r *model.Resource, n *model.Node) *Cause {
 			}
 			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("lets it run only beside %s, which is not %s", p.Primary.ID, is)), Undo: undo}
 		case p.Score <= -model.Infinity && there:
-			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("keeps it apart from %s, which is %s", p.Primary.ID, is)), Undo: undo}
+			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("forbids it to share a node with %s, which is %s", p.Primary.ID, is)), Undo: undo}
 		case p.Score <= -model.Infinity && p.PrimaryRole != model.RolePromoted && e.assignedTo(p.Primary, n):
-			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("keeps it apart from %s, which is about to start there", p.Primary.ID)), Undo: undo}
+			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("forbids it to share a node with %s, which is about to start there", p.Primary.ID)), Undo: undo}
 		}
 	}
 	if prev := e.memberBefore(r); prev != nil && !onNode(prev, n) {
-		cause := &Cause{Text: fmt.Sprintf("%s comes before it in group %s and is not running there", prev.ID, r.Parent.ID)}
+		cause := &Cause{Text: fmt.Sprintf("%s precedes it in group %s and is not running there", prev.ID, r.Parent.ID)}
 		if !active(prev) {
 			cause.From = e.chainOf(prev.ID)
 		}
@@ -136,7 +136,7 @@ func (e *explainer) dependentCause(r *model.Resource, n *model.Node) *Cause {
 	for k := r; k != nil; k = k.Parent {
 		for _, f := range e.result.Followers(k) {
 			if f.Score <= -model.Infinity && f.PrimaryRole != model.RolePromoted && f.Dependent.Top() != r.Top() && (onNode(f.Dependent, n) || e.assignedTo(f.Dependent, n)) {
-				return &Cause{Text: byConstraint(f.ID, fmt.Sprintf("keeps it apart from %s, which is there", f.Dependent.ID)), Undo: "pcs constraint delete " + f.ID}
+				return &Cause{Text: byConstraint(f.ID, fmt.Sprintf("forbids it to share a node with %s, which is there", f.Dependent.ID)), Undo: "pcs constraint delete " + f.ID}
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func (e *explainer) dependentCause(r *model.Resource, n *model.Node) *Cause {
 	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.fatalCause, e.failCountCause, e.hardErrorCause, e.banned, e.insufficientCapacity, e.avoided} {
 		for _, k := range with {
 			if cause := find(k, n); cause != nil {
-				cause.Text = fmt.Sprintf("%s must run with it but cannot run there: %s", k.ID, cause.Text)
+				cause.Text = fmt.Sprintf("%s is colocated with it but cannot run there: %s", k.ID, cause.Text)
 				return cause
 			}
 		}
@@ -153,7 +153,7 @@ func (e *explainer) dependentCause(r *model.Resource, n *model.Node) *Cause {
 }
 
 // mustRunWith returns the primitives that must run on the same node as r: the members of its group and, transitively,
-// the resources with a mandatory colocation on them.
+// the resources that have a mandatory colocation with those members.
 func (e *explainer) mustRunWith(r *model.Resource) (list []*model.Resource) {
 	seen := map[*model.Resource]bool{}
 	var add func(k *model.Resource)
@@ -186,7 +186,7 @@ func (e *explainer) mustRunWith(r *model.Resource) (list []*model.Resource) {
 func (e *explainer) antiColocationCause(r *model.Resource, n *model.Node) *Cause {
 	for _, p := range e.partners(r) {
 		if p.Score < 0 && (onNode(p.Primary, n) || e.assignedTo(p.Primary, n)) {
-			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("makes it avoid %s, which is there, with score %s", p.Primary.ID, model.ScoreText(p.Score))),
+			return &Cause{Text: byConstraint(p.ID, fmt.Sprintf("discourages sharing a node with %s, which runs there (score %s)", p.Primary.ID, model.ScoreText(p.Score))),
 				Undo: "pcs constraint delete " + p.ID}
 		}
 	}

@@ -43,7 +43,7 @@ func TestWhy_FailuresAndNodes(t *testing.T) {
 			"another process is using a port that web needs; to find that process, run on n1: ss -ltunp", "debug-start"},
 		{"no output", primitives, "1", "", "web", "run on n1: pcs resource debug-start web", "|"},
 		{"fatal", primitives, "6", "", "web", fatal, "score"},
-		{"fatal in a group", group, "6", "", "web", fatal, "comes before"},
+		{"fatal in a group", group, "6", "", "web", fatal, "precedes it"},
 		{"fatal in a clone", clone, "6", "", "web-clone", fatal, "score"},
 		{"on-fail=stop", stops, "1", "", "web", "on-fail setting keeps it stopped on all nodes", "score"},
 		{"node with a failure", primitives, "1", output, "n1", "* web: its start failed", "ip: its"},

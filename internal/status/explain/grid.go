@@ -57,8 +57,8 @@ func (e *explainer) grid() map[string]map[string]Cell {
 	return rows
 }
 
-// inheritFailures marks a group as failed on each node on which one of its members has failed. This covers a member
-// that is no longer active, so that a group always shows the worst state of its members.
+// inheritFailures marks a group as failed on each node on which one of its members has failed. This includes members
+// that are no longer active, so that a group always shows the worst state of its members.
 func inheritFailures(groupRow map[string]Cell, member string, memberRow map[string]Cell) {
 	for node, cell := range memberRow {
 		if cell.State == Failed && groupRow[node].State != Failed && groupRow[node].State != Lost {

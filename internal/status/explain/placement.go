@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/rule/syntax"
 )
 
-// whyHere returns the causes that keep the active resource r on its node and off the other nodes.
+// whyHere explains why the active resource r runs on its current node and not on any other.
 func (e *explainer) whyHere(r *model.Resource) []Cause {
 	here := r.RunningOn[0]
 	if !reachable(here) {
@@ -34,7 +34,7 @@ func (e *explainer) whyHere(r *model.Resource) []Cause {
 	if out == nil {
 		consequence := "stops all running resources"
 		if e.c.Config.NoQuorumPolicy == model.QuorumFreeze {
-			consequence = "keeps running resources but does not start any others (no-quorum-policy=freeze)"
+			consequence = "leaves active resources running but does not start any others (no-quorum-policy=freeze)"
 		}
 		if cause := e.noQuorum(consequence); cause != nil {
 			return []Cause{*cause}
@@ -107,7 +107,7 @@ func (e *explainer) alternativeNodes(r *model.Resource, here *model.Node, free b
 		}
 	}
 	if free && equal != nil && out == nil {
-		out = append(out, Cause{Text: fmt.Sprintf("it could equally run on %s, because no node is preferred", strings.Join(equal, " or ")),
+		out = append(out, Cause{Text: fmt.Sprintf("it could also run on %s, because no node is preferred", strings.Join(equal, " or ")),
 			Undo: fmt.Sprintf("pcs constraint location %s prefers %s", r.Top().ConfiguredID(), equal[0])})
 	}
 	return out
@@ -153,7 +153,7 @@ func (e *explainer) describeRule(p preference, r *model.Resource, n *model.Node)
 	text := ""
 	if until := e.c.HoldsUntil(p.rule, r, n); until > 0 {
 		if until%60 == 1 {
-			until-- // a range includes its last second, so show the full minute
+			until-- // a date range includes its last second, so round down to the minute
 		}
 		text = " until " + e.formatTime(until)
 	}

@@ -21,7 +21,7 @@ type Overview struct {
 
 // Problem is a condition that needs the administrator's attention.
 type Problem struct {
-	Resource, Node string // empty if the problem concerns none, or more than one
+	Resource, Node string // each is empty unless the problem concerns exactly one
 	Text           string // description without a final period
 	Fix            string // command or action that fixes the problem, or "" if there is none
 	Summary        string // one short line without the cause

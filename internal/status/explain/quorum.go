@@ -93,7 +93,7 @@ func (t *Tally) remove(node string, withoutQuorum Event) Event {
 }
 
 // Start returns an event in which the nodes join the cluster. A node that was lost is assumed to have rebooted. Its
-// history, which the CIB keeps if the node was not fenced, no longer says what runs there.
+// operation history, which the CIB keeps if the node was not fenced, is therefore stale.
 func (t *Tally) Start(nodes []string) Event {
 	return func(doc *cib.Document, now time.Time) {
 		for _, node := range nodes {

@@ -177,5 +177,5 @@ func (e *explainer) replicaLimitCause(r *model.Resource, n *model.Node) *Cause {
 	if there == 0 || there < bundle.CloneNodeMax {
 		return nil
 	}
-	return &Cause{Text: fmt.Sprintf("another container of %s is there (replicas-per-host=%d)", bundle.ID, bundle.CloneNodeMax)}
+	return &Cause{Text: fmt.Sprintf("another container of %s already runs there (replicas-per-host=%d)", bundle.ID, bundle.CloneNodeMax)}
 }

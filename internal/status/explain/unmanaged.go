@@ -50,8 +50,9 @@ func (e *explainer) setBy(r *model.Resource, option, normal, state string, undo 
 	return &Cause{Text: fmt.Sprintf("it %s (%s=%s in the resource defaults)", state, option, r.Meta.Get(option)), Undo: "pcs resource defaults update " + option + "="}
 }
 
-// resetCommand returns the command that restores the normal value of a meta attribute. This is undo if r sets the
-// attribute directly. If the value comes from a template or a shared set, the command overrides the value on r instead.
+// resetCommand returns the command that restores the normal value of a meta attribute. If r sets the attribute
+// directly, it returns the undo argument. If the value comes from a template or a shared set, the command overrides the
+// value on r instead.
 func (e *explainer) resetCommand(r *model.Resource, option, normal, undo string) string {
 	for _, own := range cib.OwnPairs(cib.FindResource(e.doc, r.ConfiguredID(), r.XML.Tag), cib.MetaAttributes) {
 		if cib.Name(own) == option {

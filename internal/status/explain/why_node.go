@@ -87,7 +87,7 @@ func (e *explainer) absentResources(n *model.Node) []Cause {
 	return out
 }
 
-// whyAbsent returns the reason why the resource that consists of the primitives in list cannot run on n, or nil.
+// whyAbsent returns the reason why a resource cannot run on n, or nil if it can. list holds the resource's primitives.
 func (e *explainer) whyAbsent(list []*model.Resource, n *model.Node) *Cause {
 	r := list[0]
 	if stopped := slices.IndexFunc(list, func(k *model.Resource) bool { return !active(k) }); r.Number >= 0 && stopped > 0 {

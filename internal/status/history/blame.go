@@ -17,7 +17,7 @@ import (
 type BlameEntry struct {
 	Option  string `json:"option"`               // such as "op monitor timeout=40s"; secrets are masked
 	Change  string `json:"change,omitempty"`     // the change's ID; empty if the option is older than the history
-	At      int64  `json:"at,omitempty"`         // Unix ms; the start of the history if the option is older
+	At      int64  `json:"at,omitempty"`         // Unix ms; the start of the history if Change is empty
 	User    string `json:"user,omitempty"`       // empty if unknown
 	Command string `json:"command,omitempty"`    // the command line, or else the name of the client
 	Cluster bool   `json:"by-cluster,omitempty"` // true if the cluster made the change, not a user
@@ -25,7 +25,7 @@ type BlameEntry struct {
 	Unrecorded bool `json:"unrecorded,omitempty"`
 }
 
-// Blame returns the change in h that last set each option of e. See the function Blame.
+// Blame returns the change in h that last set each option of e. See the package-level function Blame.
 func (h *History) Blame(e *cib.Element) []BlameEntry {
 	oldest := h.Oldest
 	if oldest == 0 && len(h.Records) > 0 {

@@ -48,7 +48,7 @@ func (t *lineage) firstRecordOfCommand(i int) int {
 	case r.Command == "" || r.isUndo() || c.Command != r.Command || c.User != r.User || c.Origin != r.Origin:
 		return -1
 	case first != j && c.undoes(&t.list[first], nil, true):
-		return -1 // that command had finished, so the user ran it again
+		return -1 // the earlier command had finished, so this is a new invocation
 	}
 	t.firstRecords[i] = first
 	return first
@@ -104,7 +104,7 @@ func (h *History) LastCommand() (c UserCommand, ok bool) {
 	return UserCommand{}, false
 }
 
-// LeavesNothing reports whether the command has reverted its own change. For example, "pcs resource move" adds a
+// LeavesNothing reports whether the command's changes cancel each other out. For example, "pcs resource move" adds a
 // constraint and then removes it.
 func (c UserCommand) LeavesNothing() bool {
 	return len(c.Changes) == 2 && c.Changes[0].revertsSameCommand(c.Changes[1])

@@ -18,9 +18,9 @@ func (h *History) conflictError(change *Record, found reversal) error {
 	name := h.changeName(change)
 	later, _ := h.laterChanges(change, true)
 	if !slices.ContainsFunc(later, func(r *Record) bool { return slices.ContainsFunc(conflicts, r.touches) }) {
-		later, _ = h.laterChanges(change, false) // two opposite changes may still have reordered elements
+		later, _ = h.laterChanges(change, false) // changes that cancel out may still have reordered elements
 	}
-	text := fmt.Sprintf("%s (%s) cannot be undone alone: ", name, change.brief())
+	text := fmt.Sprintf("%s (%s) cannot be undone on its own: ", name, change.brief())
 	undone := !found.revertedAny && !slices.ContainsFunc(conflicts, func(c conflict) bool { return !c.restored })
 	for _, r := range slices.Backward(later) {
 		for _, c := range conflicts {

@@ -33,8 +33,8 @@ func (h *History) EstimateDowntimeAmong(resources []string, lost bool, include f
 	outages := map[string][]Outage{}
 	for _, o := range h.Outages("") {
 		cause, known := position[o.Cause]
-		// Skip an outage that one command began and another ended. Also skip a failure that a monitor detected, because
-		// its start time is unknown.
+		// Skip an outage whose start and end have different root causes. Also skip a failure that a monitor detected,
+		// because its start time is unknown.
 		if !known || !include(o.Cause) || o.To == 0 || o.AtMost || root(o.Cause) != root(o.End) ||
 			lost != (h.Records[cause].Kind == View || h.Records[cause].Kind == Fencing) {
 			continue

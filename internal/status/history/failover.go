@@ -13,14 +13,14 @@ type Failover struct {
 	NodeLost bool  // a node was lost; otherwise a monitor of a resource failed
 	Ended    int64 // Unix ms
 
-	// Detection begins when the node was last heard, or when the monitor last succeeded.
+	// Detection is the time to detect the failure, measured from the node's last message or the last successful monitor.
 	Detection int64
-	// Fencing lasts until the node was fenced. Without fencing, it lasts until the DC planned the recovery, which it
-	// does once the node's lease has expired.
+	// Fencing is the time from detection until the node was fenced. Without fencing, the phase ends when the node's
+	// lease has expired and the DC schedules the recovery.
 	Fencing int64
-	// Scheduling lasts until the first action began.
+	// Scheduling is the time from the end of the Fencing phase until the first action began.
 	Scheduling int64
-	// Stop lasts until the last stop or demote action ended.
+	// Stop is the time from the first action until the last stop or demote action ended.
 	Stop  int64
 	Start int64
 }

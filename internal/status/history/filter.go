@@ -110,8 +110,8 @@ func (h *History) DescribeChange(r *Record, now time.Time) string {
 	return printable.Line(text + ": " + r.commandText())
 }
 
-// ChainErrors describes each change whose initial configuration is not the result of an earlier recorded change. This
-// means that a record in between was altered or removed.
+// ChainErrors returns a message for each change whose starting configuration does not match the result of any earlier
+// change. Such a mismatch means that a record was altered or removed.
 func (h *History) ChainErrors() (problems []string) {
 	reached := map[string]bool{}
 	first := true
@@ -121,7 +121,7 @@ func (h *History) ChainErrors() (problems []string) {
 			continue
 		}
 		if !first && !reached[r.Before] {
-			problems = append(problems, fmt.Sprintf("%s of %s starts from a configuration that no recorded change produced", h.changeName(r), time.UnixMilli(r.At).UTC().Format(time.DateTime+" UTC")))
+			problems = append(problems, fmt.Sprintf("%s of %s was applied to a configuration that does not match any earlier recorded change", h.changeName(r), time.UnixMilli(r.At).UTC().Format(time.DateTime+" UTC")))
 		}
 		reached[r.Before], reached[r.After], first = true, true, false
 	}

@@ -59,7 +59,8 @@ func (s *EventGroup) Title() string {
 	return string(s.Root.Kind)
 }
 
-// viewText describes a view of the group. A node counts as having left cleanly if the group has a record of that.
+// viewText describes a membership change in the group. A node is shown as having left cleanly if the group has a leave
+// record for it.
 func (s *EventGroup) viewText(view *Record) string {
 	m := *view.Members
 	s.each(func(f *Record) {

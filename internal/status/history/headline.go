@@ -14,7 +14,7 @@ import (
 
 // Headline is the shortest description of an event group. It says what happened, not which command was run.
 type Headline struct {
-	// Text is empty if a command had no recorded effect.
+	// Text is the headline. It is empty for a command that had no recorded effect.
 	Text string
 	// Failed is true if a node was lost, or if an action, a command or a fencing attempt failed.
 	Failed bool
@@ -35,7 +35,7 @@ func (s *EventGroup) Headline(now time.Time) Headline {
 		return cmp.Or(a.last-b.last, cmp.Compare(a.id, b.id))
 	})
 	for _, f := range outcomes {
-		// An outage that began in another group belongs to this one only if the resource was recovered here.
+		// Count an outage that began in another event group only if the resource was recovered in this group.
 		if o := f.outage; o != nil && o.To != 0 && o.Length(0) > h.DowntimeMS && s.Has(func(r *Record) bool { return r.ID == o.End }) {
 			h.DowntimeMS, h.AtMost = o.Length(0), o.AtMost
 		}
@@ -89,7 +89,7 @@ func (s *EventGroup) incidents() (failures, membership []string) {
 	return failures, membership
 }
 
-// departures divides the nodes that a view removed into those that were lost and those that left cleanly.
+// departures returns the nodes that a membership change removed, split into lost nodes and nodes that left cleanly.
 func (s *EventGroup) departures(view *Record) (lost, left []string) {
 	for _, node := range view.Gone {
 		if slices.Contains(view.Left, node) || s.Has(func(r *Record) bool { return r.Kind == Fencing && r.Act == fence.Leave && r.Target == node }) {
@@ -108,7 +108,7 @@ func (s *EventGroup) effects(outcomes []*resourceOutcome, now time.Time) []strin
 	for _, f := range outcomes {
 		text := s.outcomeText(f, now)
 		if text == "" || len(f.failures) > 0 && len(f.started) == 0 {
-			continue // the stop after a failed start is not worth a mention
+			continue // omit the stop that follows a failed start
 		}
 		if ids[text] == nil {
 			texts = append(texts, text)

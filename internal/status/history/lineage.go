@@ -26,12 +26,12 @@ func (h *History) parents() []int {
 	return parent
 }
 
-// recordedCause returns the position of the first cause that record i names, or -1. The cause of an action is the
-// transition that first decided on it.
+// recordedCause returns the position of the first cause that record i names, or -1. For an action, the cause is the
+// first transition that scheduled it.
 func (t *lineage) recordedCause(i int) int {
 	r := &t.list[i]
 	if r.Kind == Transition && r.Trigger != "" && slices.ContainsFunc(r.Moves, func(m Move) bool { return m.PlannedIn == "" }) {
-		return -1 // r.Cause explains only the resumed decisions; the trigger caused the new ones
+		return -1 // r.Cause covers only decisions carried over from an aborted transition
 	}
 	for _, id := range r.Cause {
 		at := t.known.find(id, r)
@@ -48,7 +48,7 @@ func (t *lineage) recordedCause(i int) int {
 	return -1
 }
 
-// plannedIn returns Move.PlannedIn of the decision for which a transition ran an action, or "".
+// plannedIn returns the ID of the aborted transition that first scheduled an action (see Move.PlannedIn), or "".
 func (t *lineage) plannedIn(transition int, action *Record) string {
 	byPlace, ok := t.resumed[transition]
 	if !ok {
@@ -78,8 +78,8 @@ type lineage struct {
 	known index
 	// orphans maps the ID of each transition that has no record to the position of its first action.
 	orphans map[string]int
-	// firstRecords maps the position of each later record of a command, or of each repeated fencing attempt, to the
-	// position of the first one.
+	// firstRecords maps a record's position to the position of the first record of the same command, or of the first
+	// attempt of the same fencing.
 	firstRecords map[int]int
 	// resumed caches, by the position of a transition, Move.PlannedIn for each resource and node.
 	resumed map[int]map[string]string
@@ -108,7 +108,7 @@ func (t *lineage) guess(i int) int {
 	case r.Kind == View:
 		return t.guessView(i)
 	case r.Kind == Fencing && IsUserClient(r.Requester):
-		return t.causeWithin(commandGapMS, i, func(c *Record) bool { return c.stops(r.Target) }) // a device may be slow
+		return t.causeWithin(commandGapMS, i, func(c *Record) bool { return c.stops(r.Target) }) // search further back, because a fence device may be slow
 	case r.Kind == Fencing:
 		return t.guessFencing(i)
 	case r.Kind == Change && !r.byUser():
@@ -119,7 +119,7 @@ func (t *lineage) guess(i int) int {
 	return -1
 }
 
-// guessTransition returns the position of the event that led to the trigger of transition i, or -1.
+// guessTransition returns the position of the record that probably caused transition i, or -1.
 func (t *lineage) guessTransition(i int) int {
 	switch r := &t.list[i]; {
 	case r.Trigger == "" || r.TriggerKind.isConsequence():
@@ -162,7 +162,7 @@ func (t *lineage) guessFencing(i int) int {
 func (t *lineage) guessView(i int) int {
 	r := &t.list[i]
 	changed := slices.Concat(r.Gone, r.Joined)
-	// The search ends at an earlier view about these nodes, because a command explains only one departure or arrival.
+	// Stop at an earlier membership change of these nodes, because one command causes only one join or leave.
 	at := t.recentCause(i, func(c *Record) bool { return slices.ContainsFunc(changed, c.changesMembership) })
 	if at < 0 {
 		return -1
@@ -213,7 +213,7 @@ func (t *lineage) causeWithin(ms int64, i int, match func(*Record) bool) int {
 	return -1
 }
 
-// mayCauseTransition reports whether the cluster may have to act as a result of r.
+// mayCauseTransition reports whether the event r can trigger a transition.
 func (r *Record) mayCauseTransition() bool {
 	switch r.Kind {
 	case View, Fencing:

@@ -21,7 +21,7 @@ func WithMembers(doc *cib.Document, ids []string) []string {
 	return slices.Compact(all)
 }
 
-// Placements returns the placements to look up in the history to find when a resource entered its current state. For a
+// Placements returns the (primitive, node) pairs whose history shows when a resource entered its current state. For a
 // group, it uses the last member, which starts last. It returns the active placements or, if there are none, the
 // stopped ones.
 func Placements(doc *cib.Document, id string) []Placement {

@@ -25,8 +25,8 @@ func Merge(lists ...[]Record) []Record {
 	return sortRecords(all)
 }
 
-// moreComplete compares two records with the same ID and returns the one that has more information. For example, a
-// record may have been written again when more was known, or by a member that knew its time and view.
+// moreComplete returns whichever of two records with the same ID has more information. Copies differ if a record was
+// updated later, or if only one member knew its time and view.
 func moreComplete(a, b Record) Record {
 	c := cmp.Compare(a.completeness(), b.completeness())
 	if c == 0 {

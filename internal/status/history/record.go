@@ -111,7 +111,7 @@ type Decision struct {
 	Complete bool `json:"complete,omitempty"`
 }
 
-// TriggerKind is the kind of event that caused a transition, if that event has no record.
+// TriggerKind classifies the cause of a transition, for causes that are not recorded as separate events.
 type TriggerKind string
 
 // The kinds of triggers.

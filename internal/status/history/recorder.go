@@ -22,7 +22,7 @@ type Attribution struct {
 	// Diff is the change in the format of cib.Diff. If it is nil, the recorder computes it.
 	Diff *cib.Element
 	// Replaced is true if the whole CIB was received from other nodes. No change record is created then, because only
-	// those nodes know who changed the configuration and in how many steps.
+	// those nodes know the individual changes and their authors.
 	Replaced bool
 }
 
@@ -39,8 +39,8 @@ type Recorder struct {
 	latest, previous Record
 }
 
-// Document returns the records for the differences between two consecutive CIBs: configuration changes, action results
-// and fencing actions. If by.Diff is set, the cost is proportional to the size of the diff.
+// Document returns the history records for the differences between two consecutive CIBs: configuration changes, action
+// results and fencing actions. If by.Diff is set, the cost is proportional to the size of the diff.
 func (r *Recorder) Document(before, after *cib.Document, by Attribution) []Record {
 	if before == nil || after == nil {
 		return nil
@@ -54,7 +54,7 @@ func (r *Recorder) Document(before, after *cib.Document, by Attribution) []Recor
 	return append(list, r.fencings(before, after, diff, by)...)
 }
 
-// stamped returns r with the view and order of by. It also sets the time if r has none.
+// stamped returns r with View and Order copied from the attribution. It also sets r.At if that is zero.
 func (by Attribution) stamped(r Record) Record {
 	r.At, r.View, r.Order = cmp.Or(r.At, by.At), by.View, by.Order
 	return r
@@ -84,8 +84,8 @@ func (r *Recorder) change(before, after *cib.Document, by Attribution) []Record 
 		Text: e.summary()})}
 }
 
-// learn loads the digest and the secrets of a configuration. The secrets of earlier configurations are kept, because a
-// password that was changed may still be in use elsewhere.
+// learn caches the configuration digest and the secret values of doc. The secrets of earlier configurations are kept,
+// because a password that was changed may still be in use elsewhere.
 func (r *Recorder) learn(doc *cib.Document) {
 	r.seen, r.digest = doc, doc.Base().Digest
 	r.secrets.LearnCIB(doc.Root(), r.Private)

@@ -61,8 +61,8 @@ type conflict struct {
 	name     string // the attribute's name; empty if the conflict concerns the whole element
 	gone     bool   // the element no longer exists
 	restored bool   // it already has the value from before the change
-	// uses is set if the undo would leave the element with a dangling reference, and is then the missing ID. If
-	// duplicate is true, uses is instead an ID that the undo would make occur twice.
+	// uses is the ID that the element would refer to after the undo, although that ID no longer exists. If duplicate is
+	// true, uses is instead an ID that the undo would duplicate.
 	uses      string
 	duplicate bool
 }
@@ -77,7 +77,7 @@ type reversal struct {
 func (r *reversal) addConflict(c conflict) { r.conflicts = append(r.conflicts, c) }
 
 // element reverts the changes to one element. from is the element after the change, and to is the element before it.
-// Their differences are applied to current, which is the element as it is now.
+// The difference between the two is applied to current, the element in the present CIB.
 func (r *reversal) element(path string, current, from, to *cib.Element) {
 	switch {
 	case same(from, to):
@@ -133,7 +133,7 @@ func (r *reversal) attributes(path string, current, from, to *cib.Element) {
 	}
 }
 
-// insertAttr adds attribute a to e. It keeps the attribute order of the reference element, like.
+// insertAttr adds attribute a to e. It inserts a at the position that a has in the reference element.
 func insertAttr(e, like *cib.Element, a cib.Attr) {
 	at := 0
 	for _, b := range like.Attr {
@@ -144,7 +144,7 @@ func insertAttr(e, like *cib.Element, a cib.Attr) {
 			at = i + 1
 		}
 	}
-	e.CreateAttr(a.FullKey(), a.Value) // appends it
+	e.CreateAttr(a.FullKey(), a.Value) // appends the attribute at the end
 	last := e.Attr[len(e.Attr)-1]
 	e.Attr = slices.Insert(e.Attr[:len(e.Attr)-1], at, last)
 }
@@ -321,7 +321,7 @@ func referenceErrors(doc *cib.Document) []conflict {
 		path := fmt.Sprintf("/%s[@id='%s']", f.Element, f.ID)
 		list = append(list, conflict{path: path, uses: cmp.Or(f.DuplicateID, f.MissingID, f.Text), duplicate: f.DuplicateID != ""})
 	}
-	// The schema does not declare these references.
+	// Check these references separately, because the schema does not declare them.
 	for _, path := range []string{"fencing-topology/fencing-level", "tags/tag"} {
 		for _, e := range doc.Configuration().FindElements(path) {
 			names := strings.Split(e.SelectAttrValue("devices", ""), ",")

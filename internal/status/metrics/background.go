@@ -20,7 +20,7 @@ func doctorFamilies(run *DoctorRun) []*Family {
 	if run == nil {
 		return nil
 	}
-	findings := gauge("gpcs_doctor_findings", "Number of findings of 'pcs doctor' with a code and severity; absent if there are none")
+	findings := gauge("gpcs_doctor_findings", "Number of 'pcs doctor' findings, by code and severity; absent if there are none")
 	counts := map[[2]string]float64{}
 	for _, f := range run.Findings {
 		counts[[2]string{string(f.Code), string(f.Severity)}]++
@@ -30,8 +30,8 @@ func doctorFamilies(run *DoctorRun) []*Family {
 		findings.add(counts[[2]string{code, severity}], "code", code, "severity", severity)
 	}
 	return []*Family{findings,
-		gauge("gpcs_doctor_success", "Whether the last run of the checks of 'pcs doctor' on this node produced a result").flag(run.Succeeded),
-		gauge("gpcs_doctor_last_run_timestamp_seconds", "When the checks of 'pcs doctor' last ran on this node").add(float64(run.Ended.Unix()))}
+		gauge("gpcs_doctor_success", "Whether the last run of the 'pcs doctor' checks on this node produced a result").flag(run.Succeeded),
+		gauge("gpcs_doctor_last_run_timestamp_seconds", "When the 'pcs doctor' checks last ran on this node").add(float64(run.Ended.Unix()))}
 }
 
 func failoverFamilies(f *history.Failover) []*Family {

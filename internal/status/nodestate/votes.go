@@ -40,7 +40,8 @@ func ExplainVotes(state api.State) explain.Votes {
 	return explain.Votes{WaitForAll: state.Quorum.WaitsForAll, DeviceRefused: slices.Contains(state.Quorum.Flags, "Qdevice") && !state.Quorum.Device}
 }
 
-// Tally returns the vote counts that a preview needs. It returns nil if cluster services are not running.
+// Tally returns the vote counts needed to predict whether a change would lose quorum. It returns nil if cluster
+// services are not running.
 func Tally(state api.State) *explain.Tally {
 	q := state.Quorum
 	if !state.Running || q.Needed == 0 {

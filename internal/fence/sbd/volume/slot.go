@@ -90,7 +90,7 @@ func (v *Volume) Slots() ([]Slot, error) {
 	return list, err
 }
 
-// scan calls the callback each for every slot until the callback returns false. It reads all slots with one request,
+// scan invokes the callback for every slot until the callback returns false. It reads all slots with one request,
 // because the disk may be slow.
 func (v *Volume) scan(h sbd.Header, each func(n int, owner string, mailbox []byte) (more bool)) error {
 	all, err := v.read(sbd.SlotSector(0), 2*h.Slots)
@@ -169,7 +169,7 @@ func (v *Volume) Post(node string, m sbd.Mail) (sbd.Header, error) {
 		return h, err
 	}
 	if have, err := v.Read(sbd.MailSector(n)); err != nil || !bytes.Equal(have, want) {
-		return h, errors.Join(errors.New("the message is not on the disk after it was written"), err)
+		return h, errors.Join(errors.New("verification failed: could not read the message back from the disk"), err)
 	}
 	return h, nil
 }

@@ -19,8 +19,8 @@ type Observer interface {
 	Accept(sbd.Header) error
 	// Started is called once, after any stale message from before the node started has been cleared from the mailbox.
 	Started()
-	// Read reports the message in the mailbox, or sbd.Clear if there is none. The watcher has seen every message that
-	// was written before the time at.
+	// Read reports the message in the mailbox, or sbd.Clear if there is none. The first argument is the time of the
+	// read: the watcher has seen every message written before then.
 	Read(at time.Duration, m sbd.Mail)
 	// Status reports why the disk cannot be used for fencing, or nil if it can.
 	Status(error)
@@ -42,12 +42,13 @@ func (e *FencedError) Error() string {
 // from exiting, so run each Watcher in a process of its own.
 type Watcher struct {
 	Path string
-	// Node is the name of this node's slot. If the disk already has a slot with the name in Older, that slot is used
-	// instead.
+	// Node is the name of this node's slot. Older is an alternative name: if the disk already has a slot with that
+	// name, that slot is used instead.
 	Node, Older string
 	// First is true until the Watcher has cleared any message that was in the mailbox when the node started.
 	First bool
-	// Clean makes the Watcher report a message from before the start as a FencedError instead of removing it.
+	// Clean makes the Watcher report a message that was written before the node started as a FencedError instead of
+	// removing it.
 	Clean bool
 	// Now is the clock for Observer.Read.
 	Now      func() time.Duration

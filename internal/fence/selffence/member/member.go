@@ -37,7 +37,7 @@ type Options struct {
 	// Group tracks the goroutines that update the CIB.
 	Group *errgroup.Group
 
-	// Start calls the following functions; see selffence.Options.
+	// Warn receives warnings, and Waiting receives progress messages. Start calls both; see selffence.Options.
 	Warn, Waiting func(string)
 
 	// Only Run calls the following functions.
@@ -73,7 +73,7 @@ func (f *Service) Start(ctx context.Context) error {
 	return nil
 }
 
-// Run serves the self-fencing processes until ctx ends. Without SBD, it returns immediately.
+// Run reports this node's state to the self-fencing processes until ctx ends. Without SBD, it returns immediately.
 func (f *Service) Run(ctx context.Context) error {
 	if f.session == nil {
 		return nil

@@ -48,7 +48,7 @@ const (
 	messageInterval            = 200 * time.Millisecond
 )
 
-// broadcast sends peers a record that they cannot derive themselves.
+// broadcast sends a record to peers. It is used for events that only this node observes.
 func (r *Recorder) broadcast(record history.Record, peers []uint32) {
 	for _, id := range peers {
 		// An unreachable peer gets the record when it rejoins.
@@ -133,7 +133,7 @@ func (r *Recorder) requestDay(peer uint32, day, firstDay string) {
 	}
 }
 
-// sendMissing responds to an encoded syncRequest.
+// sendMissing responds to an encoded syncRequest with the records and CIBs that the peer lacks.
 func (r *Recorder) sendMissing(peer uint32, payload []byte) {
 	var req syncRequest
 	if err := json.Unmarshal(payload, &req); err != nil {
@@ -164,7 +164,7 @@ func (r *Recorder) sendMissing(peer uint32, payload []byte) {
 	}
 }
 
-// sendMissingDocuments sends the CIBs that the requester lacks. It returns false as soon as send does.
+// sendMissingDocuments sends the CIBs that the requester lacks. It stops and returns false if send returns false.
 func (r *Recorder) sendMissingDocuments(req syncRequest, send func(syncResponse) bool) bool {
 	var batch []store.CIBCopy
 	size, ok := 0, true

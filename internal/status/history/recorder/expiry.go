@@ -10,7 +10,8 @@ import (
 	"gpcs/internal/cib/override"
 )
 
-// expirer ends the overrides that were set with --for. Every member tracks their deadlines, and the DC acts on them.
+// expirer removes temporary overrides (set with --for) when they expire. Every member tracks the deadlines, but only
+// the DC removes the overrides.
 type expirer struct {
 	opts    Options
 	started time.Time     // origin of the monotonic clock
@@ -35,7 +36,7 @@ func (x *expirer) observe(doc *cib.Document, live bool) {
 	}
 }
 
-// run ends overdue overrides until ctx ends.
+// run removes expired overrides until ctx is done.
 func (x *expirer) run(ctx context.Context) {
 	for pause := time.Duration(0); ; {
 		x.mu.Lock()
@@ -57,7 +58,7 @@ func (x *expirer) run(ctx context.Context) {
 	}
 }
 
-// endOverdue ends the overdue overrides of one change, if this node is the DC of a partition with quorum.
+// endOverdue removes the expired overrides of one change, if this node is the DC of a partition with quorum.
 func (x *expirer) endOverdue(ctx context.Context) {
 	if s := x.opts.Cluster.State(); !s.Quorate() || !s.IsDC() {
 		return
@@ -74,6 +75,6 @@ func (x *expirer) endOverdue(ctx context.Context) {
 	case err == nil:
 		x.opts.Log.Info("override expired", "change", request.Command, "user", request.User)
 	case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict):
-		x.opts.Log.Warn("failed to end an expired override; retrying", "change", request.Command, "err", err)
+		x.opts.Log.Warn("failed to remove an expired override; retrying", "change", request.Command, "err", err)
 	}
 }

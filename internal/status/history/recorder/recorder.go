@@ -364,7 +364,7 @@ func (r *Recorder) TransitionBegan(b controller.Began, decisions []sched.Decisio
 		}
 	}
 	if len(t.Causes) > 0 {
-		t.Trigger, t.TriggerKind, t.TriggerNode = "", "", "" // the causes already cover the trigger
+		t.Trigger, t.TriggerKind, t.TriggerNode = "", "", "" // redundant, because the causes are recorded
 	}
 	r.running = &t
 	r.opts.Inbox.Put(t)

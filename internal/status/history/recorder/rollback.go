@@ -12,7 +12,7 @@ import (
 )
 
 // pendingRollback tracks the changes that are rolled back unless they are confirmed in time.
-// Every member runs a timer for them, and the DC acts first.
+// Every member runs a rollback timer, and the DC's timer fires first.
 type pendingRollback struct {
 	changeIDs []string
 	// snapshots is not modified after the timer has started, because the timer's goroutine reads it.

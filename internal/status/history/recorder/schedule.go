@@ -111,7 +111,7 @@ func (s *syncSchedule) takeDue(now time.Time) (tasks []syncTask) {
 	return tasks
 }
 
-// isJoining reports whether a member compares its whole history with the DC at joinSyncAt.
+// isJoining reports whether a member is due for a full history comparison with the DC, because either has just joined.
 func (s *syncSchedule) isJoining(id uint32) bool { return s.joined[id] || s.joined[s.view.DC] }
 
 // task returns the task for a peer. Its delay depends on how many members with lower ids take part in the same round.

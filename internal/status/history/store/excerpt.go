@@ -168,16 +168,15 @@ func (e *Excerpt) loadRelated(seeds []history.Record, periods periods) {
 	}
 }
 
-// loadContext loads context records: for each subject in the given topics, the records nearest to each period. The type
-// subject defines subjects and topics. If d is newestFirst, it loads the records before each period, and otherwise
-// those after it.
+// loadContext loads context records: for each subject in the given topics, the records nearest to each period. See type
+// subject for both terms. If d is newestFirst, it loads the records before each period, and otherwise those after it.
 func (e *Excerpt) loadContext(topics map[uint32]bool, periods periods, d direction) {
 	type slot struct {
 		subject  subject
 		interval int // index of the gap between two periods
 	}
 	taken := map[slot]int{}
-	unneeded := 0 // the outermost interval, which has no period on the side that needs context
+	unneeded := 0 // index of the first or last gap, which needs no context in this direction
 	if d == newestFirst {
 		unneeded = len(periods)
 	}

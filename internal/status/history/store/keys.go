@@ -49,8 +49,8 @@ func isNumber(word []byte) bool {
 	return !slices.ContainsFunc(word, func(c byte) bool { return c > '9' })
 }
 
-// stem cuts a word at its first dot, or at its second dot if it may be a transition ID. As a result, a short ID has the
-// same key as the full ID, and an action has the same key as its transition.
+// stem truncates a word at its first dot, or at its second dot if it may be a transition ID. As a result, a short ID
+// has the same key as the full ID, and an action has the same key as its transition.
 func stem(word []byte) []byte {
 	dot := bytes.IndexByte(word, '.')
 	if dot < 0 {
@@ -77,7 +77,7 @@ func hash(data []byte) uint32 {
 // keySet is a sorted list of word keys. A record matches if it has one of them. Every record matches a nil set.
 type keySet []uint32
 
-// keysOf returns a set that matches at least the records that contain one of the names.
+// keysOf returns the index keys for finding the records that contain any of the names. Other records may match too.
 func keysOf(names ...string) keySet {
 	var set keySet
 	for _, name := range names {

@@ -217,7 +217,7 @@ func (q *Query) decode(line []byte) (r history.Record, ok bool) {
 	return r, true
 }
 
-// search returns the records that match all key sets, and possibly others.
+// search returns a superset of the records that match all key sets. The caller must check each record.
 func (q *Query) search(d direction, sets ...keySet) iter.Seq[history.Record] {
 	return func(yield func(history.Record) bool) {
 		for b := range q.eachBlock(d) {

@@ -26,7 +26,7 @@ func (q *Query) Lookup(id string) *history.History {
 	if len(found) > 0 && found[0].ID == id {
 		return &history.History{Records: history.Merge(found)}
 	}
-	for r := range q.search(oldestFirst, kindKeys(history.Fencing, history.Command)) { // these may be abbreviated
+	for r := range q.search(oldestFirst, kindKeys(history.Fencing, history.Command)) { // the IDs of these kinds may be abbreviated
 		if len(id) >= 4 && strings.HasPrefix(r.ID, id) {
 			found = append(found, r)
 		}
@@ -47,8 +47,8 @@ func (q *Query) GroupOf(r *history.Record) *Excerpt {
 	return q.excerpt([]history.Record{*r})
 }
 
-// Limits on one page of seeds, the records from which a query loads related records. Seeds that are far apart cost
-// more, because each needs its own context.
+// Limits on the size of one page of a query. A page is a batch of matching records (seeds) whose related records are
+// loaded together. Seeds that are far apart in time cost more, because each needs its own context records.
 const (
 	firstPageSeeds = 32
 	pageSeeds      = 1024
@@ -124,7 +124,7 @@ func RenderGroups[T any](q *Query, filter history.Filter, last int, render func(
 	return values
 }
 
-// candidates returns the records that match a filter, and possibly others.
+// candidates returns a superset of the records that match a filter. The caller must check each record.
 func (q *Query) candidates(d direction, filter history.Filter) iter.Seq[history.Record] {
 	return q.search(d, keysOf(filter.Nodes...), keysOf(filter.Resources...), keysOf(filter.Users...), keysOf(filter.Kinds...))
 }
@@ -182,8 +182,8 @@ func (q *Query) Changes() iter.Seq[*history.Record] {
 // maxPlacements is the maximum number of placements that Since examines. Each needs its own search.
 const maxPlacements = 32
 
-// Since returns a sentence that describes the event which caused the most recent of the placements. If there are
-// several placements, the sentence says which one it describes. The result is empty if the range has no such event. See
+// Since describes the most recent event that led to one of the given placements. If there are several placements, the
+// text names the one that the event concerns. The result is empty if the range has no such event. See
 // history.History.Since.
 func (q *Query) Since(placements []history.Placement, now time.Time) []string {
 	var lines []string
@@ -201,14 +201,14 @@ func (q *Query) Since(placements []history.Placement, now time.Time) []string {
 	return lines
 }
 
-// since returns the event that led to a placement, or nil, together with the records around it.
+// since returns the event that put a resource on a node, or nil, together with the surrounding records.
 func (q *Query) since(resource, node string) (*history.Since, *history.History) {
 	candidates := q.search(newestFirst, keysOf(resource))
 	if node != "" {
 		candidates = q.actions(resource, node)
 	}
 	for e, oldestSeed := range q.pages(candidates, func(r *history.Record) bool { return r.Edit == nil && r.Touches(resource) }) {
-		// If the clock was set back, a fragment from the old edge of the excerpt can sort last. It must not hide the result.
+		// If the clock was set back, an incomplete group from the start of the excerpt can sort last. Skip such groups.
 		notOldFragment := func(s *history.Since) bool { return s.At >= oldestSeed || e.isComplete(s.Cause) }
 		since := e.SinceAmong(resource, node, notOldFragment)
 		for since != nil && since.At >= oldestSeed && !e.isComplete(since.Cause) {
@@ -288,7 +288,7 @@ func (e *Excerpt) Reverted() map[string]bool {
 // maxUndos is the number of recent undo commands that Reverted considers in a large range.
 const maxUndos = 256
 
-// undoContext returns the changes that may be undo commands, with the changes just before them.
+// undoContext returns the changes that may have been made by "pcs undo", together with the changes that precede them.
 func (q *Query) undoContext() []history.Record {
 	if q.undos == nil {
 		q.undos = &Excerpt{query: q, lines: map[linePlace]bool{}}

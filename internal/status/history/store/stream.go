@@ -152,7 +152,7 @@ func recordsAfter(id string, list []history.Record) (missed []Notification, foun
 	return missed, true
 }
 
-// maxReplay is how many bytes of the newest records are searched for the event after which a reader resumes.
+// maxReplay limits how many bytes of recent records are searched for the last event that a reconnecting reader saw.
 const maxReplay = 2 << 20
 
 // readMissed reads the events after the event with the ID since from the disk. recent holds the latest records, which

@@ -230,7 +230,7 @@ func TestWriter_SavesCIBs(t *testing.T) {
 	}
 	for i := range int64(3) {
 		b.SaveCIB(document(t, 41+i), day.Add(time.Duration(i)*time.Minute).UnixMilli())
-		// A duplicate, which is not stored.
+		// Saving the same CIB again must not create another snapshot.
 		b.SaveCIB(document(t, 41+i), day.Add(time.Duration(i)*time.Minute+time.Second).UnixMilli())
 	}
 	flush(b)
