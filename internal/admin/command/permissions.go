@@ -78,7 +78,7 @@ func permissionLockout(caller auth.User, before, after []auth.Permission) report
 	if len(lost) == 0 {
 		return nil
 	}
-	text := fmt.Sprintf("You (%s) will lose these permissions: %s.", caller.Name, strings.Join(lost, ", "))
+	text := fmt.Sprintf("You (%s) lose these permissions: %s.", caller.Name, strings.Join(lost, ", "))
 	if slices.Contains(lost, string(auth.Grant)) || slices.Contains(lost, string(auth.Full)) {
 		text += " You cannot undo this yourself. root and hacluster always keep their access."
 	}

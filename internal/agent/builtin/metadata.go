@@ -136,7 +136,7 @@ entries on other hosts after a network partition.</longdesc>
       <content type="integer" default="0"/>
     </parameter>
     <parameter name="arp_bg">
-      <longdesc lang="en">Whether the start returns after the first announcement (the default) or after the last.</longdesc>
+      <longdesc lang="en">Whether to send announcements in the background. If true (the default), the start action returns after the first one.</longdesc>
       <shortdesc lang="en">ARP/NA from background</shortdesc>
       <content type="string" default=""/>
     </parameter>

@@ -35,12 +35,12 @@ func (f Finder) Secret(resource, parameter, value string) (string, error) {
 	file := f.Root.Join(filepath.Join(SecretsDir, resource, parameter))
 	data, err := os.ReadFile(file)
 	if err != nil {
-		return "", fmt.Errorf("secret parameter %s of resource %s is not on this node (%v). Run 'cibsecret sync' on a node that has it", parameter, resource, err)
+		return "", fmt.Errorf("the secret %s of %s is not on this node (%v). Run 'cibsecret sync' on a node that has it", parameter, resource, err)
 	}
 	secret := strings.TrimRight(string(data), " \t\r\n")
 	if sum, err := os.ReadFile(file + ".sign"); err == nil {
 		if want, _, _ := strings.Cut(strings.TrimSpace(string(sum)), " "); want != SecretSum(secret) {
-			return "", fmt.Errorf("secret parameter %s of resource %s does not match its checksum. Run 'cibsecret sync' on another node", parameter, resource)
+			return "", fmt.Errorf("the secret %s of %s does not match its checksum. Run 'cibsecret sync' on another node", parameter, resource)
 		}
 	}
 	return secret, nil
