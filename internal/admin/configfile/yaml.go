@@ -11,7 +11,7 @@ import (
 
 var (
 	canonicalScalar = lazyregexp.Of(`^(true|false|0|-?[1-9][0-9]{0,14})$`)
-	// yaml11Scalar matches text that YAML 1.1 parsers, such as Ansible's, read as a boolean, number or other non-string type. Later
+	// yaml11Scalar matches text that YAML 1.1 parsers, such as Ansible's, read as a non-string type. Later
 	// YAML versions read it as a string.
 	yaml11Scalar = lazyregexp.Of(`^((?i:y|n|yes|no|on|off)|[-+]?[0-9][0-9_]*(:[0-5]?[0-9])+|=|<<)$`)
 )
