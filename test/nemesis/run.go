@@ -151,7 +151,8 @@ func (r *run) addNode(ctx context.Context, name string) error {
 	return r.restartDaemon(n, unix.SIGKILL)
 }
 
-// injectFaults runs rounds of faults until the run's duration has elapsed or ctx is done. The cluster must recover after each round.
+// injectFaults runs rounds of faults until the run's duration has elapsed or ctx is done. The cluster must recover
+// after each round.
 func (r *run) injectFaults(ctx context.Context) error {
 	for end := time.Now().Add(r.duration); time.Now().Before(end) && ctx.Err() == nil; {
 		if err := errors.Join(r.runRound(), r.runRepairs()); err != nil {

@@ -29,7 +29,7 @@ type daemon struct {
 
 	steps       int // number of steps that the next tick covers; see tickAligned
 	loopStalled bool
-	loopBacklog []func() // work that is queued while the event loop is stalled
+	loopBacklog []func() // work that is queued while the membership loop is stalled
 
 	remembered int // sequence number N of the newest node.Remember that is on disk
 	saves      []replica.Store

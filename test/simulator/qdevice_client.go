@@ -148,7 +148,7 @@ func (l *qnetdConn) dial(deadline time.Duration) {
 	}
 }
 
-// finishTLS completes the TLS handshake as soon as both sides can take part.
+// finishTLS completes the TLS handshake as soon as the node and qnetd can communicate.
 func (l *qnetdConn) finishTLS() {
 	p, d, w := l.p, l.p.d, l.p.d.h.w
 	switch {

@@ -9,7 +9,7 @@ import (
 
 // Mutants that disable quorum device rules. Most of them alter the messages to or from the client.
 const (
-	// keepVote keeps the vote however long qnetd is silent.
+	// keepVote keeps the vote indefinitely while qnetd does not respond.
 	keepVote Mutant = "keep the vote while qnetd is silent"
 	// answerAtOnce acknowledges the loss of the vote before the virtual IPs are removed.
 	answerAtOnce Mutant = "acknowledge a lost vote before removing virtual IPs"

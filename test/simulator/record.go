@@ -61,7 +61,7 @@ func (e *executor) reportUnkillable(r lrm.Run, run agentRun) {
 	}
 }
 
-// hangInKernel injects the fault startUnkillable, if it is due: the start times out, survives SIGKILL, and takes
+// hangInKernel injects the startUnkillable fault, if it is armed: the start times out, survives SIGKILL, and takes
 // effect later. It returns how long the agent outlives its timeout, or 0.
 func (m *machine) hangInKernel(op ophistory.Op) time.Duration {
 	w, rsc := m.h.w, op.Rsc.ID
@@ -86,7 +86,7 @@ func (e *engine) syncRecord() {
 // where it runs.
 const unprobed = "unprobed"
 
-// hasUnprobed reports whether a history may include the resource unprobed. Rolling upgrades exclude it, because the DC
+// hasUnprobed reports whether a history may include the "unprobed" resource. Rolling upgrades exclude it, because the DC
 // does not wait for operation records then; see docs/restarts.md.
 func (w *world) hasUnprobed() bool { return w.opt.Seed%3 == 0 && !w.legacy() }
 

@@ -85,7 +85,7 @@ func remoteMaintenanceXML(node string, on bool) string {
 
 func TestRemote_DaemonRestartInMaintenanceDisturbsNothing(t *testing.T) {
 	for _, setting := range maintenanceSettings {
-		for _, downtime := range []time.Duration{2 * time.Second, 90 * time.Second} { // the latter outlasts every start timeout
+		for _, downtime := range []time.Duration{2 * time.Second, 90 * time.Second} { // 90 s is longer than every start timeout
 			t.Run(fmt.Sprint(setting.name, "/", downtime), func(t *testing.T) {
 				c := newRemoteCluster(t)
 				before := c.stats

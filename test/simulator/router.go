@@ -21,7 +21,7 @@ type router struct {
 	core  *connection.Core
 	wake  alarm
 	conns map[int]*remoteConn // by the ID of their connection.Dial
-	// announcing is the number of operations that wait for their pending record to reach the CIB.
+	// announcing is the number of operations that cannot start until they are recorded as pending in the CIB.
 	announcing int
 }
 

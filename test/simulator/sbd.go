@@ -191,7 +191,7 @@ type selfFenceClient struct {
 	s       *sbdSetup
 	process *selfFencer
 	fenced  bool
-	// announcing is true while the announcement of the watchdog is in flight.
+	// announcing is true while the request that advertises this node's watchdog to the cluster is in flight.
 	announcing bool
 }
 
@@ -365,7 +365,7 @@ func (l *sbdDelivery) try() {
 			l.s.inFlightUntil = max(l.s.inFlightUntil, w.now+d.slow+20*time.Millisecond)
 			d.request(l.by.h, func() {
 				if l.to.boots != boots || off && l.to.power || l.replied {
-					f.recordFault() // the write is so late that it may hit a node that has restarted
+					f.recordFault() // the write is so late that it may fence a node that has since restarted
 				}
 				w.logf("disk %d: %s for %s", d.id, l.message, l.to.name)
 				d.mail[l.to] = l.message
@@ -393,8 +393,8 @@ func (l *sbdDelivery) delivered() {
 	}
 }
 
-// reportsOff reports whether enough disks hold a fencing message for target. Only disks that are readable from the host
-// "by" count.
+// reportsOff reports whether enough disks hold a fencing message for target. It considers only the disks that the
+// observing host (by) can read.
 func (s *sbdSetup) reportsOff(by, target *host) bool {
 	count := 0
 	for _, d := range s.disks {

@@ -7,7 +7,7 @@ import (
 )
 
 // This file contains the faults in which heartbeats continue although the node cannot make progress.
-// Stalled loops and blocked streams are left out of rolling upgrades; see docs/guarantees.md.
+// Histories that simulate a rolling upgrade have no stalled loops or blocked streams; see docs/guarantees.md.
 
 // inLoop runs a step of the membership loop, or queues it while the loop is stalled.
 func (d *daemon) inLoop(step func()) {
@@ -29,13 +29,13 @@ func (w *world) stallLoop(h *host) {
 		return
 	}
 	length := w.between(token/4, 2*loopLimit)
-	w.logf("FAULT the event loop of %s stalls for %v", h.name, length)
+	w.logf("FAULT the membership loop of %s stalls for %v", h.name, length)
 	w.fences.recordNetworkFault(length)
 	d.loopStalled = true
 	if limit := max(loopLimit, w.longestToken()*(loopLimit/token)) + token/2; length > limit {
 		w.after(limit, func() {
 			if !d.dead && !h.stalled && h.resumed < w.now-limit-token && h.holdsLease() {
-				w.fail("%s still holds its lease %v after its event loop stalled", h.name, limit)
+				w.fail("%s still holds its lease %v after its membership loop stalled", h.name, limit)
 			}
 		})
 	}
@@ -50,7 +50,7 @@ func (w *world) stallLoop(h *host) {
 	})
 }
 
-// blockStreams drops the TCP traffic of a node. Its datagrams pass.
+// blockStreams drops the TCP traffic of a node. Its datagrams are still delivered.
 func (w *world) blockStreams(h *host) {
 	if w.legacy() {
 		return

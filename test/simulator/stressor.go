@@ -23,7 +23,7 @@ type stressor struct {
 	// independent lists the stressor's resources that depend on nothing slow or broken. They must recover within the same
 	// time bound as the plan's own resources.
 	independent []string
-	// independentOn maps a cloned resource to a predicate that selects the nodes on which its instance is independent.
+	// independentOn maps a cloned resource to a predicate that selects the nodes on which no stressor delays it.
 	independentOn map[string]func(h *host) bool
 	// disturb, if not nil, changes the stressor's state. It is called at random before node faults.
 	disturb func(w *world)

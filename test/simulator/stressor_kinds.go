@@ -155,7 +155,7 @@ var stressorKinds = []stressorKind{
 		}
 		return b
 	}},
-	// The ticket is granted and revoked in turn. It is granted at the end.
+	// The ticket is alternately granted and revoked. It is left granted at the end.
 	{"a ticket", func(*rand.Rand, int) *stressor {
 		set := func(granted bool) func(w *world) {
 			return func(w *world) {

@@ -81,7 +81,7 @@ func (w *world) expectActive(when string, want map[*host][]string) {
 	}
 }
 
-// checkNoQuorumPolicy partitions every node from every other, and checks what each then does with its resources.
+// checkNoQuorumPolicy partitions every node from every other, and checks that each node applies no-quorum-policy.
 func (w *world) checkNoQuorumPolicy() {
 	votes, policy := w.conf.votes, w.plan.workloads.policy
 	quorateAlone := func(id uint32) bool { return votes.IsQuorum([]uint32{id}, quorum.Memory{Last: w.conf.nodes}, false) }

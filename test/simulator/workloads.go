@@ -13,7 +13,7 @@ import (
 const (
 	replicated = "sql" // a promotable clone
 	migratable = "domain"
-	// promotedRole is a key of machine.active. It is set while the machine's instance of replicated is promoted, so
+	// promotedRole is a key of machine.active. It is set while the machine's clone instance is promoted, so
 	// the checks for resources that must run only once apply to the role too.
 	promotedRole = replicated + " (promoted)"
 )
@@ -26,8 +26,8 @@ type workloads struct {
 	migrationTime time.Duration
 }
 
-// newWorkloadPlan returns a plan with workloads. Three in four plans have fencing. The others use only the policies
-// that are safe without it.
+// newWorkloadPlan returns a plan with workloads. Three in four plans have fencing. The others use only the
+// no-quorum-policy values that are safe without fencing.
 func newWorkloadPlan(w *world) *plan {
 	p := &plan{fences: !w.chance(4), virtualIPs: []string{"vip"}, isVirtualIP: map[string]bool{"vip": true},
 		single: []string{"vip", "db", migratable, promotedRole}}

@@ -15,7 +15,7 @@ import (
 const (
 	token       = time.Second
 	tick        = token / ticks
-	ticks       = 20 // state machine ticks per token
+	ticks       = 20 // state machine ticks per token timeout
 	beat        = token / 10
 	grace       = 3 * token
 	faultPhase  = 30 * token // duration of the fault phase

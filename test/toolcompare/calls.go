@@ -28,7 +28,7 @@ func parseHelp(help string) []option {
 	return options
 }
 
-// sample is one line of a tool's file in testdata.
+// sample is an example invocation of a tool: one line of testdata/TOOL.txt.
 type sample struct{ setup, args string }
 
 // option returns the option with which the arguments start.
@@ -65,7 +65,7 @@ type plan struct {
 	base    string
 	setup   string            // setup command for the samples that have none of their own
 	samples []sample          // samples that start with an option
-	extra   []sample          // samples that belong to no option
+	extra   []sample          // samples that do not test a specific option
 	skipped map[string]string // reason for skipping, by option
 }
 
@@ -102,7 +102,7 @@ type kind int
 
 const (
 	optionCall    kind = iota // the first call of a listed option
-	optionCallXML             // the same with --output-as=xml
+	optionCallXML             // an optionCall with --output-as=xml
 	furtherCall               // other uses, errors and unlisted options, as text or XML
 	kinds
 )

@@ -53,7 +53,7 @@ func (c *comparison) listCalls(tool string, p plan) ([]call, error) {
 	return p.calls(tool, options)
 }
 
-// runAll runs the selected calls of all tools, and prints the options that are left out.
+// runAll runs the selected calls of all tools, and prints the options that are skipped.
 func (c *comparison) runAll(selected *regexp.Regexp) ([]outcome, error) {
 	plans, err := readTestdata(".txt")
 	if err != nil {
@@ -90,7 +90,7 @@ func (c *comparison) runAll(selected *regexp.Regexp) ([]outcome, error) {
 	return outcomes, nil
 }
 
-// runCall fills in the results of o.
+// runCall runs a call with gpcs and with each release, and stores the results in o.
 func (c *comparison) runCall(o *outcome) (err error) {
 	for _, r := range c.releases {
 		want, err := r.runReal(o.command, c.files)

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// count is the number of calls in a group, and how many of them had the same result.
+// count is the number of calls in a group, and how many of them matched the real tool.
 type count struct{ calls, identical int }
 
 func (c count) plus(other count) count {
@@ -73,7 +73,7 @@ func (c *comparison) printTables(outcomes []outcome) float64 {
 	return total.options().percent()
 }
 
-// printDifferences lists the calls that are identical to no release, and those in which a real tool crashes.
+// printDifferences lists the calls whose gpcs result matches no release, and those in which a real tool crashes.
 func (c *comparison) printDifferences(outcomes []outcome) error {
 	for _, o := range outcomes {
 		for i, want := range o.want {

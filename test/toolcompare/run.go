@@ -44,7 +44,7 @@ type request struct {
 	Files         map[string]string
 }
 
-// run runs the request. The process must be a sandbox.
+// run runs the request. It must be called inside a sandbox process.
 func (r request) run() (result, error) {
 	for _, dir := range []string{workDir, agentStateDir} {
 		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o755)); err != nil {
@@ -96,7 +96,7 @@ var versionStrings = []struct {
 	{regexp.MustCompile(`(?m)^ +<feature>[^<]*</feature>\n`), ""},
 }
 
-// normalize masks version strings, and the times between start and end, when the call ran.
+// normalize masks version strings, and any timestamps between the call's start and end.
 func normalize(text string, start, end time.Time) string {
 	for _, v := range versionStrings {
 		text = v.pattern.ReplaceAllString(text, v.replacement)

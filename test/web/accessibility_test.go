@@ -137,7 +137,7 @@ func TestAccessibility_OtherScreens(t *testing.T) {
 	}
 }
 
-// Every button, field and cell of the main screens has an accessible name. A golden file records those of the controls.
+// Every button, field and cell of the main screens has an accessible name. A golden file records the controls' names.
 func TestAccessibility_AccessibleNames(t *testing.T) {
 	tier.Fast(t)
 	s := adminSession(t, "node1")

@@ -103,7 +103,7 @@ func (s session) awaitRows(want ...string) {
 	}))
 }
 
-// The controls that change only the view do what their labels say.
+// The filter and theme controls work. They change only what is displayed.
 func TestView_FiltersAndTheme(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")

@@ -76,7 +76,7 @@ const (
 )
 
 // restoreSample restores the sample's configuration if a test has changed it, and waits until the cluster is idle. It
-// also clears all failures except those of mail, which is meant to fail.
+// also clears all failures except those of the resource "mail", which is meant to fail.
 func restoreSample(t testing.TB) {
 	if sh(t, "node1", queryConfiguration) != fixture.configuration {
 		sh(t, "node1", "cibadmin -R -o configuration -x "+sampleFile)
@@ -262,8 +262,8 @@ func kill(t testing.TB, node string) (boot func()) {
 	return boot
 }
 
-// powerOn boots a node until it has rejoined. It retries, because a pending fencing action may power the node off
-// again.
+// powerOn boots a node and waits until it has rejoined. It retries, because a pending fencing action may power the
+// node off again.
 func powerOn(t testing.TB, node string) {
 	t.Helper()
 	if err := failover.Await(4*stepTimeout, 500*time.Millisecond, func() error {

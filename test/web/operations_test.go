@@ -11,7 +11,8 @@ import (
 	"gpcs/test/tier"
 )
 
-// awaitMatch waits until the output of a command line on node2 matches a regular expression, or until it does not.
+// awaitMatch waits until the output of a command line on node2 matches a regular expression. If want is false, it waits
+// until the output no longer matches.
 func awaitMatch(t *testing.T, line, pattern string, want bool) {
 	t.Helper()
 	if err := failover.Await(stepTimeout, 100*time.Millisecond, func() error {

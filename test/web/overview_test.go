@@ -90,7 +90,7 @@ func TestDiagram_LabelIsNotCovered(t *testing.T) {
 	}
 }
 
-// The timeline shows both nodes of a move, and screen readers get the same facts.
+// The timeline shows both nodes of a move, and screen readers get the same information.
 func TestEvents_TimelineShowsMove(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")

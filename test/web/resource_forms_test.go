@@ -42,7 +42,7 @@ type formCase struct {
 	// submits the form. "$ LINE" runs a shell command line, and "cell RESOURCE NODE_OR_STATE" opens a cell of the
 	// overview. Any other step is an argument of session.fill.
 	steps string
-	// The output of the shell command check must match the pattern want, or must not if want starts with "!".
+	// check is a shell command whose output must match the pattern in want. A leading "!" negates the pattern.
 	check, want string
 }
 

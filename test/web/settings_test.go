@@ -16,7 +16,7 @@ type settingsStep struct {
 	button string // the button's whole name
 	// fields holds the arguments of submitSettingsForm. It is nil if the button opens the plan directly.
 	fields []string
-	// The output of the shell command check must match want, or must not match it if want starts with "!".
+	// check is a shell command whose output must match the pattern in want. A leading "!" negates the pattern.
 	check, want string
 }
 

@@ -23,8 +23,8 @@ var (
 	seed    = flag.Uint64("seed", 1, "random seed of the soak test")
 )
 
-// After many random changes, a tab that stayed open shows the same as a new tab, and its table agrees with "pcs
-// status".
+// After many random changes, a tab that stayed open shows the same content as a new tab, and its table agrees with
+// "pcs status".
 func TestSoak_OpenTabStaysCurrent(t *testing.T) {
 	tier.Fast(t)
 	s := adminSession(t, "node1")

@@ -82,7 +82,7 @@ func (t *Tab) recordProblem(event any) {
 	}
 }
 
-// trackRequest maintains t.requests.
+// trackRequest updates the set of in-flight requests from a browser event.
 func (t *Tab) trackRequest(event any) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -125,7 +125,8 @@ func query[T any](t *Tab, action chromedp.Action[T]) (T, error) {
 	return chromedp.Run(ctx, action)
 }
 
-// Open navigates to a URL. It retries while the node does not respond. The problems of an attempt that is retried are discarded.
+// Open navigates to a URL. It retries while the node does not respond. Browser errors from failed attempts
+// are discarded.
 func (t *Tab) Open(url string) error {
 	return t.await(func() error {
 		before := len(t.Problems())

@@ -106,7 +106,7 @@ func dependencies(doc *cib.Document) [][2]string {
 }
 
 // addOrder adds a fact for each way in which the calls violate the ordering of two resources, where "then" depends on
-// "first". A resource may start and stop several times in a step. It counts as inactive if its next call is a start,
+// "first". A resource may start and stop several times in a step. It is treated as inactive if its next call is a start,
 // and as active if its next call is a stop. A live migration counts as neither a start nor a stop.
 func (f Facts) addOrder(calls []call, first, then string) {
 	// next returns the first action after index i that changes whether a resource is active on a matching node.

@@ -9,7 +9,7 @@ import (
 type Rule struct {
 	Name    string
 	accepts func(*step, Difference) bool
-	// endsComparison is true if the two clusters are in different states afterwards.
+	// endsComparison is true if the difference leaves the clusters in different states, so later steps are not compared.
 	endsComparison bool
 	// joinsNextStep is true if the next step removes the difference. The two steps are then compared as one.
 	joinsNextStep bool

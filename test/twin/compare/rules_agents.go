@@ -7,7 +7,7 @@ import (
 	"gpcs/test/twin/sequence"
 )
 
-// This file has the rules for single calls of the resource agent.
+// This file has the rules for differences in individual resource agent calls.
 
 // notification parses the subject of a notification. It returns the event, such as "post-start", and the resource and
 // node of the instance that the event is about.
@@ -71,13 +71,13 @@ func isProbeAfterUnfinishedMigration(s *step, d Difference) bool {
 	return d.Aspect == Probes && d.Real == "" && s.gpcs.ran(resource, "migrate_to") && !s.gpcs.ran(resource, "migrate_from")
 }
 
-// isRepeatedProbe accepts that the real stack probes a node that has stayed online while another node joins.
+// isRepeatedProbe reports whether the real stack re-probed a node that stayed online while another node joined.
 func isRepeatedProbe(s *step, d Difference) bool {
 	_, node := d.instance()
 	return d.Aspect == Probes && d.Gpcs == "" && s.Kind == sequence.StartNode && s.gpcs.before.has(node, "online")
 }
 
-// isFailureFoundByRepeatedProbe accepts that a repeated probe by the real stack (see isRepeatedProbe) detects the
+// isFailureFoundByRepeatedProbe reports whether a repeated probe by the real stack (see isRepeatedProbe) detected the
 // failure of an unmonitored resource.
 func isFailureFoundByRepeatedProbe(s *step, d Difference) bool {
 	return slices.ContainsFunc(s.real.calls, func(c call) bool {

@@ -24,22 +24,22 @@ func isMoveErrorStatus(s *step, d Difference) bool {
 	return s.runs("crm_resource --move") && d == Difference{Key{ExitStatus, ""}, "109", "108"}
 }
 
-// isMoveThatReturns accepts that gpcs refuses a move which the real stack runs, reverts and reports as failed.
+// isMoveThatReturns reports whether gpcs refused a move that the real stack ran, reverted and reported as failed.
 func isMoveThatReturns(s *step, d Difference) bool {
 	status := Key{ExitStatus, ""}
 	return s.runs("pcs resource move ") && s.real.facts[status] == "1" && s.gpcs.facts[status] == "1" &&
 		len(s.gpcs.calls) == 0 && s.samePlacement() && (d.Aspect == Calls || d.Aspect == Notifications)
 }
 
-// isSwitchoverTried accepts that gpcs promotes another instance for a move that pcs refuses after its simulation.
+// isSwitchoverTried reports whether gpcs promoted another instance for a move that pcs refused after simulating it.
 func isSwitchoverTried(s *step, _ Difference) bool {
 	return s.runs("pcs resource move ") && s.real.facts[Key{ExitStatus, ""}] == "1" && len(s.real.calls) == 0 &&
 		strings.Contains(s.real.output, "Unable to ensure that moved resource") &&
 		slices.ContainsFunc(s.gpcs.calls, func(c call) bool { return c.action == "promote" })
 }
 
-// isRestartWithoutEffect accepts that gpcs refuses a restart for which the real stack reports success, although it has
-// stopped nothing.
+// isRestartWithoutEffect reports whether gpcs refused a restart for which the real stack reported success without
+// stopping anything.
 func isRestartWithoutEffect(s *step, d Difference) bool {
 	return s.runs("pcs resource restart") && d == Difference{Key{ExitStatus, ""}, "0", "1"} && len(s.real.calls) == 0
 }

@@ -21,8 +21,8 @@ func isRemoteReturn(s *step, _ Difference) bool {
 		!s.real.facts.has(remote, "online")
 }
 
-// isRemoteNotReconnected accepts that the real stack does not connect to a remote node even after a cleanup, because it
-// has made no attempt whose failure the cleanup could remove.
+// isRemoteNotReconnected reports whether the real stack left a remote node disconnected even after a cleanup. That
+// happens if it never tried to connect, so that the cleanup has no failure to clear.
 func isRemoteNotReconnected(s *step, d Difference) bool {
 	remote := s.seq.Remote
 	if !s.runs("--cleanup -r "+remote) || s.real.facts.has(remote, "online") || !s.gpcs.facts.has(remote, "online") {
@@ -49,7 +49,7 @@ func isRemoteReconnect(s *step, d Difference) bool {
 		d.Aspect == Attribute && (name == "fail-count-"+remote+"#start_0" || name == "last-failure-"+remote+"#start_0")
 }
 
-// isRemoteFencedWhileDown accepts that the real stack fences a remote node that has been fenced already or has shut
+// isRemoteFencedWhileDown reports whether the real stack fenced a remote node that was already fenced or had shut
 // down cleanly.
 func isRemoteFencedWhileDown(s *step, d Difference) bool {
 	remote := s.seq.Remote
@@ -77,8 +77,8 @@ func isConnectionWithUnmanagedResource(s *step, d Difference) bool {
 	return s.hasUnmanagedResource(remote) && (isNodeState || d.Aspect == Attribute && d.Real == "" && strings.HasSuffix(d.Subject, "@"+remote))
 }
 
-// isLeftInMaintenance accepts the consequences if the real stack forgets a resource on a node that has left with that
-// resource running, and gpcs still shows it there.
+// isLeftInMaintenance accepts the differences that arise when a node leaves with a resource still running. The real
+// stack forgets the resource, while gpcs still shows it on that node.
 func isLeftInMaintenance(s *step, d Difference) bool {
 	return s.Kind == sequence.StopNode && d.followsFromPlacement() && slices.ContainsFunc(s.gpcs.facts.activeOn(s.Node), func(resource string) bool {
 		key := Key{Resource, resource}
@@ -86,8 +86,8 @@ func isLeftInMaintenance(s *step, d Difference) bool {
 	})
 }
 
-// isAttributeAfterJoin accepts that only the real stack keeps a transient attribute that was set while its node was
-// down, and the consequences.
+// isAttributeAfterJoin accepts the differences that arise when a transient attribute is set while its node is down.
+// Only the real stack keeps the attribute.
 func isAttributeAfterJoin(s *step, d Difference) bool {
 	for subject := range s.gpcs.before.subjects(Attribute) {
 		key := Key{Attribute, subject}

@@ -100,7 +100,7 @@ func (s *step) skipsRestart(resource string) bool {
 	return s.real.ran(resource, "stop") && !s.gpcs.ran(resource, "stop") && s.mayNeedRestart(resource)
 }
 
-// isIntermediateMove accepts that the two stacks reach the same placement through different actions.
+// isIntermediateMove reports whether the two stacks reached the same placement through different actions.
 func isIntermediateMove(s *step, d Difference) bool {
 	resource, _ := d.instance()
 	if d.Aspect == Notifications {
@@ -120,8 +120,8 @@ func (s *step) sameCalls(resource, node string) bool {
 	return s.real.facts[key] == s.gpcs.facts[key]
 }
 
-// isEquivalentPlacement accepts that resources run on other nodes, if each has the same number of instances in each
-// role, and gpcs would not change the real stack's placement either.
+// isEquivalentPlacement reports whether the two placements differ but are equivalent: each resource has the same number
+// of instances in each role, and gpcs's scheduler would leave the real stack's placement unchanged.
 func isEquivalentPlacement(s *step, d Difference) bool {
 	roles := func(f Facts) map[string]int {
 		counts := map[string]int{}
@@ -139,7 +139,7 @@ func isEquivalentPlacement(s *step, d Difference) bool {
 	return ok && maps.Equal(settled, s.real.facts.subjects(Placement))
 }
 
-// isLeftForRecheck accepts that the real stack is idle although a scheduler run on its CIB would produce the actions
+// isLeftForRecheck reports whether the real stack is idle although a scheduler run on its CIB would produce the actions
 // that gpcs has run.
 func isLeftForRecheck(s *step, d Difference) bool {
 	if !d.followsFromPlacement() || s.samePlacement() {

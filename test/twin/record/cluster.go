@@ -22,8 +22,8 @@ import (
 type nodeState int
 
 const (
-	stopped nodeState = iota // booted, without cluster services
-	running                  // with cluster services
+	stopped nodeState = iota // booted, but cluster services are stopped
+	running                  // cluster services are running
 	off
 )
 

@@ -47,8 +47,8 @@ func fillSharedDir(dir string, seq sequence.Sequence) error {
 		os.WriteFile(filepath.Join(dir, "calls"), nil, 0o644))
 }
 
-// certificate returns the TLS certificate and the key that all gpcs nodes use. Generating an RSA key on each node can
-// take longer on a busy host than a node may take to boot.
+// certificate returns the TLS certificate and the key that all gpcs nodes use. On a busy host, generating an RSA
+// key on each node could exceed the boot timeout.
 var certificate = sync.OnceValues(func() (pair [2][]byte, err error) {
 	pair[0], pair[1], err = auth.NewCertificate("twin", time.Now())
 	return pair, err

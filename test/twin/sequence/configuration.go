@@ -117,7 +117,7 @@ func (g *generator) constraintsXML() string {
 	return xml
 }
 
-// orderedPair returns two resources of which the second may depend on the first.
+// orderedPair returns two resources such that the second can depend on the first without creating a cycle.
 func (g *generator) orderedPair() (first, then resource) {
 	i := 1 + g.rand.IntN(len(g.resources)-1)
 	return g.resources[g.rand.IntN(i)], g.resources[i]

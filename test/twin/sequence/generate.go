@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// generator holds what is known about the cluster after the steps generated so far. The knowledge is approximate,
+// generator tracks the expected cluster state after the steps generated so far. This state is approximate,
 // so a generated command may be invalid. Both stacks must then refuse it.
 type generator struct {
 	Sequence

@@ -51,7 +51,7 @@ func (s Step) String() string {
 	return strings.Join(strings.Fields(line), " ")
 }
 
-// Sequence is everything that the twin test does to one cluster.
+// Sequence is one twin test case: a cluster layout and the steps to run on it.
 type Sequence struct {
 	Seed    uint64   `json:"seed"`
 	Members []string `json:"members"`          // the cluster nodes

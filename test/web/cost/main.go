@@ -1,4 +1,4 @@
-// Command cost benchmarks the web UI. It measures the time and the bytes that the first view takes, and the CPU time
+// Command cost benchmarks the web UI. It measures the duration and size of the first page load, and the CPU time
 // that an idle open tab costs the node.
 //
 //	go run ./test/web/cost -nodes 16 -resources 200
