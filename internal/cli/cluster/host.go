@@ -22,8 +22,8 @@ func NewHost() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:     "auth (<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
 			Summary: "Log in to hosts and store their tokens.",
-			Details: "The address defaults to the host name. The certificate that a host presents now is pinned, " +
-				"and later connections fail if the host presents a different one.",
+			Details: "The address defaults to the host name. The command pins each host's TLS certificate. " +
+				"Later connections accept only that certificate or a renewal of it.",
 			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout, opt.Token},
 			Examples:   []string{"node1 node2 -u hacluster", "node3 addr=192.0.2.13:2224"},
 			Permission: subcommand.Full,
