@@ -38,7 +38,7 @@ func (s *snapshot) checkCluster(job *cib.RebootJob) error {
 		isCurrent := current != nil && current.Name == name
 		switch n := s.model.Node(name); {
 		case isCurrent && current.Phase == cib.PhaseRebooting:
-		case isCurrent && current.Phase == cib.PhaseRecovering: // the DC has yet to clear its old shutdown request
+		case isCurrent && current.Phase == cib.PhaseRecovering: // the node's shutdown request may still be in the CIB
 		case n != nil && n.ShuttingDown:
 			return fmt.Errorf("node %s is leaving the cluster. Wait until it has left", name)
 		}

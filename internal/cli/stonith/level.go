@@ -59,7 +59,8 @@ func newLevelDelete() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "delete <level> [target <target>] [stonith <stonith id>...]",
 		Synonym:    "remove",
-		Summary:    "Delete the fencing levels that match.",
+		Summary:    "Delete the fencing levels with the given level number.",
+		Details:    "If a target or devices are given, only the levels that have that target and exactly those devices are deleted.",
 		Options:    opt.List{opt.File},
 		Examples:   []string{"1 target node1"},
 		Permission: subcommand.Write,

@@ -9,10 +9,11 @@ import (
 	"sync"
 )
 
-// Epoch returns the number of withdrawals so far; see Request.Epoch.
+// Epoch returns a counter that increases whenever ReleaseAddresses or Withdraw starts to remove this node's virtual IPs.
+// See Request.Epoch.
 func (r *Runner) Epoch() int64 { return r.addresses.currentEpoch() }
 
-// currentEpoch returns the number of withdrawals so far.
+// currentEpoch implements Runner.Epoch.
 func (a *addresses) currentEpoch() int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
