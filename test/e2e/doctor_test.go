@@ -78,7 +78,7 @@ func runningClusterMistakes() []mistake {
 		{"node1", createDummy + "state=/absent/state", doctor.ResourceStopped, "d is stopped", deleteDummy},
 		{"node1", "pcs constraint order web_server then virtual_ip id=wrong --force", doctor.OrderCycle, "wrong", "pcs constraint delete wrong"},
 		{"node1", createDummy + "&& pcs constraint colocation add d with web_server && pcs constraint colocation add d with virtual_ip score=-INFINITY",
-			doctor.ColocationConflict, "apart from virtual_ip", deleteDummy},
+			doctor.ColocationConflict, "anti-colocated with virtual_ip", deleteDummy},
 		{"node1", "pcs property set maintenance-mode=true", doctor.Maintenance, "maintenance-mode", "pcs property set maintenance-mode=false"},
 		{"node1", "pcs node standby node3", doctor.NodeStandby, "node3", "pcs node unstandby node3"},
 		{"node1", "pcs cluster stop node3", doctor.QuorumAtRisk, "2 of 3 votes", "pcs cluster start node3 --wait"},
