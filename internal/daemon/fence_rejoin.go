@@ -20,8 +20,8 @@ import (
 // nodes may then start the resources that run here.
 //
 // The node releases its virtual IPs immediately and restarts cluster services, so that the cluster probes it again.
-// Depending on fencing-reaction, the node either leaves the cluster after the probes or brings the machine down right
-// away.
+// Depending on fencing-reaction, the node then stays in the cluster or leaves it. With panic, it brings the machine
+// down instead of restarting cluster services.
 func (i *instance) handleOwnFencing(doc *cib.Document) bool {
 	s := i.cluster.CachedState()
 	for _, m := range s.Members {

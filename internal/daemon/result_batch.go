@@ -104,7 +104,7 @@ func (b *resultBatcher) takeBacklog(results []ophistory.Result) (keys []string) 
 }
 
 // next waits for results and returns them in their order. It returns nil if ctx ends before the first one. It calls
-// exited with the transition keys of any results that it holds back.
+// exited with the transition keys of the results that it holds back for operations that the DC still has queued.
 func (b *resultBatcher) next(ctx context.Context, results *queue.Queue[ophistory.Result], exited func(keys []string)) []ophistory.Result {
 	first := results.Wait(ctx)
 	waitCtx, cancel := context.WithTimeout(ctx, maxBacklogDelay)

@@ -271,8 +271,8 @@ func (c *Core) dropOrdered(n uint64) {
 	}
 }
 
-// begin starts the view in c.ready. It reports the processes of nodes that were not in this node's previous view as
-// joined, and the processes of nodes that are not in the new view as lost.
+// begin starts the view in c.ready. For each node that does not come from the same previous view as this node, it
+// reports the old processes as lost and the current ones as joined. A node that is in both views can get both events.
 func (c *Core) begin() []Effect {
 	b, before, after := c.ready, c.groups, map[string][]Process{}
 	for _, m := range b.Groups {

@@ -170,7 +170,7 @@ type Heartbeat struct {
 	Jitter time.Duration
 	// Relaxed is true if the sender does not need a heartbeat from the receiver at every interval.
 	Relaxed bool
-	// Postpones is true if the sender has never opened a stream with the receiver's node, and does not need one yet.
+	// Postpones is true if the sender has never had a stream with the receiver's node, and does not need one yet.
 	Postpones bool
 }
 

@@ -133,7 +133,7 @@ func (m *Mesh) phasedTime() time.Duration {
 	return time.Duration(time.Now().UnixNano()) - phaseOf(m.opt.Self.ID, len(m.opt.Nodes), m.detector.lease.IsGrantor(m.opt.Self.ID), m.interval)
 }
 
-// Beats returns the wall-clock time in units of period, rounded to the nearest integer. If clocks are
+// Beats returns phasedTime in units of period, rounded to the nearest integer, modulo 2^30. If clocks are
 // synchronized, all nodes reach the same number within one heartbeat interval.
 func (m *Mesh) Beats(period time.Duration) int {
 	m.mu.Lock()

@@ -98,7 +98,7 @@ func (c *Core) mismatchTicks() int {
 }
 
 // followsOtherDC reports whether p is in the view of a DC that is not in set. Such a peer ignores this node's proposals
-// while it stays in that view. A member of this node's own view gets two token timeouts to notice that the DC is gone,
+// while it reaches that DC. A member of this node's own view gets two token timeouts to notice that the DC is gone,
 // unless this node loses its lease first.
 func (c *Core) followsOtherDC(p Peer, set []Peer) bool {
 	if p == c.cfg.Self {

@@ -20,7 +20,7 @@ type LeaseTerms struct {
 	// DeviceRefused is true if the quorum device has denied its vote to this view.
 	// A vote that another member still reports does not count then.
 	DeviceRefused bool
-	// DeviceBorrowed is true if the quorum device's vote is counted only because a peer's hello reported it.
+	// DeviceBorrowed is true if the quorum device's vote counts because this node or a reachable peer has it.
 	// It is only set below LeaseLevel, where heartbeats may not carry the vote.
 	DeviceBorrowed bool
 	// Revoked ends the lease regardless of grants, because this node knows or must assume that

@@ -139,8 +139,8 @@ func Merge(list []Memory) Memory {
 // If the expected votes were lowered, only members of the view that lowered them count. votequorum counts every node
 // that is present, so nodes that were lost earlier could form a quorum with a minority of that view while its majority
 // is also quorate.
-// If the members have rebooted since that view, they need a quorum of both that view and the configured votes.
-// votequorum forgets the view in that case.
+// If every member that remembers that view has rebooted since, the members need a quorum of both that view and the
+// configured votes. votequorum forgets the view in that case.
 func (c Config) IsQuorum(members []uint32, m Memory, device bool) bool {
 	for before := m.Before; before != nil; before = before.Before {
 		if !c.IsQuorum(members, before.Settled(), device) {

@@ -21,7 +21,7 @@ type Config struct {
 	Unshared Unshared
 	// BallotDeferred is the stored value of Store.BallotDeferred. It applies only if Restarted is true.
 	BallotDeferred bool
-	// Restarted is true if the daemon has restarted since this node's last quorate view, but the host has not rebooted.
+	// Restarted is true if only the daemon has restarted since this node's last quorate view: no reboot or cluster stop.
 	Restarted bool
 	// IsReserved reports whether this node has reserved a ballot on disk. It is called only if View.Unreserved lists
 	// this node.

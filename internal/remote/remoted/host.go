@@ -54,7 +54,7 @@ type Host struct {
 	private       map[string]bool     // names of the private attributes that local tools have set
 	shutdownReply string              // wire.ShutdownAck or wire.ShutdownNack, or "" before a reply
 
-	// needsLease is true once a cluster has announced that it uses watchdog fencing for this host. Nothing clears it.
+	// needsLease is set if a cluster relies on this host's watchdog, or if SelfFence is inherited. Nothing clears it.
 	needsLease bool
 	// unknownResources is true if an earlier daemon may have left resources running. It is
 	// cleared when the cluster shows that none is active.
