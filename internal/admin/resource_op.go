@@ -44,8 +44,8 @@ func AddOperation(doc *cib.Document, id string, op edit.Pairs, agents Agents, st
 	return addOneOperation(doc, e, op, agents, nil, true, force)
 }
 
-// ReplaceOperation replaces the operation opID of a primitive with op. It fails if the old operation has attributes
-// other than OCF_CHECK_LEVEL, because op cannot express them.
+// ReplaceOperation replaces the operation opID of a primitive with op. It fails if the attribute sets of the old
+// operation contain anything other than OCF_CHECK_LEVEL, because op cannot express them.
 func ReplaceOperation(doc *cib.Document, id, opID string, op edit.Pairs, agents Agents, stonith, force bool) report.List {
 	e, out := onlyPrimitive(doc, id, stonith, "update")
 	if out.Failed() {

@@ -252,7 +252,7 @@ func (d *Document) Final() []byte {
 	return d.text
 }
 
-// Version is the version of a CIB. A CIB that is derived from another has a higher version.
+// Version is the version of a CIB. It defines an order only among CIBs that were derived from one another.
 type Version struct {
 	AdminEpoch, Epoch, NumUpdates int64
 }

@@ -14,7 +14,7 @@ type AddToGroup struct {
 	IDs      []string
 	Position admin.GroupPosition
 	Wait     Wait
-	// IfMissing skips the resources that are already in the group.
+	// IfMissing skips the resources that are already in the group at the requested position.
 	IfMissing bool
 }
 

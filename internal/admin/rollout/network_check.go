@@ -58,7 +58,7 @@ func probeNetwork(ctx context.Context, targets map[string]*client.Target, reques
 // maxFullCheck is the maximum cluster size for which a command tests the links between all pairs of nodes.
 const maxFullCheck = 15
 
-// neighbors returns name and the two members before and after it in the list, or nil in a small cluster. Testing only
+// neighbors returns name and two members on each side of it in the list, or nil in a small cluster. Testing only
 // these links still finds a node's firewall or MTU problem, and does not slow down a large cluster while it starts.
 func neighbors(members []string, name string) (names []string) {
 	n, at := len(members), slices.Index(members, name)

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	// The delay between passes starts at firstDelay and doubles each time. Passes stop after the delay reaches lastDelay.
+	// The delay between passes doubles from firstDelay to lastDelay. A successful pass after lastDelay is the last one.
 	firstDelay = 500 * time.Millisecond
 	lastDelay  = 64 * time.Second
 	// timestampSlack is a margin for the limited resolution of file timestamps.

@@ -40,7 +40,7 @@ func Args(program string, args []string) []string {
 			masked[i] = name + "=" + s.mask(value, inValue)
 		}
 	}
-	// An argument that happens to equal a secret is a resource or user name, and must not be masked.
+	// Another argument that equals a secret is a resource or user name, and must not be masked.
 	for _, arg := range masked {
 		if s.values[arg] {
 			s.AddIdentifier(arg)

@@ -116,8 +116,8 @@ type Controller struct {
 	// reasons holds the causes recorded since the last scheduler run.
 	reasons []reason
 	// longRunning counts the agents that have been in flight for at least longRunningAfter, by node name.
-	// hungConnections counts the actions on remote node connections that have been in flight that long. It is shared
-	// with c.load.
+	// hungConnections counts the actions on remote node connections that have been in flight that long, also by node
+	// name. That map is shared with c.load.
 	longRunning, hungConnections map[string]int
 	// exited counts the actions in flight whose agent has exited, by node name.
 	exited map[string]int

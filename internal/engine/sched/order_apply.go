@@ -97,7 +97,7 @@ func byKey(r *resource, key string) []*action {
 
 // waitsForCompletedStep reports whether o orders a stop or demote after a stop or demote that has already happened.
 // The first action is then absent, which must not block the second one. Otherwise a transition that is recomputed
-// between the two actions would never stop the second resource.
+// between the two actions would never stop or demote the second resource.
 func (o *ordering) waitsForCompletedStep() bool {
 	firstTask, _, _ := splitKey(o.firstKey)
 	thenTask, _, _ := splitKey(o.thenKey)

@@ -347,7 +347,7 @@ func (t *Transition) Aborted() string { return t.aborted }
 func (t *Transition) Throttled() bool { return len(t.throttled) > 0 }
 
 // Backlog returns the number of ready actions that are throttled by the same agent limit as action a. It returns 0 if
-// the action is not subject to an agent limit.
+// the action is not subject to an agent limit, or is also subject to another limit, such as batch-limit.
 func (t *Transition) Backlog(a *graph.Action) int {
 	if t.load.Batch > 0 || a.Router != "" || migrates(a) || ManagesConnection(a) || len(chargedNodes(a)) == 0 {
 		return 0

@@ -37,7 +37,7 @@ type Options struct {
 	Runner   Runner
 	// Monitor runs the recurring monitors of a resource immediately.
 	Monitor func(resource string)
-	// Evacuated reports whether all resources have been moved off this node. It must not block.
+	// Evacuated reports whether this node has been evacuated. Unmanaged resources may remain. It must not block.
 	Evacuated func() bool
 	// Refresh deletes operation history from the CIB.
 	Refresh func(context.Context, api.RefreshRequest) error
@@ -92,8 +92,8 @@ func (s *Supervisor) ClearLinkFailures(ctx context.Context) error {
 	}
 }
 
-// cleanUpStranded clears this node's failures of the given resources that are stopped everywhere (see isStranded). It
-// reports whether it succeeded.
+// cleanUpStranded clears this node's failures of the given resources that are stopped everywhere or, for a clone
+// instance, stopped on this node (see isStranded). It reports whether it succeeded.
 func (s *Supervisor) cleanUpStranded(ctx context.Context, doc *cib.Document, resources []string) bool {
 	now := time.Now().Unix()
 	c, err := model.UnpackForExecution(doc, now)

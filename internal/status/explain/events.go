@@ -38,7 +38,7 @@ func NodesStop(nodes []string) Event {
 	}
 }
 
-// NodesStart returns an event in which the nodes join the cluster. It assumes one vote per node. See Tally.Start.
+// NodesStart returns an event in which the nodes join the cluster. It assumes defaultTally's votes. See Tally.Start.
 func NodesStart(nodes []string) Event { return (*Tally)(nil).Start(nodes) }
 
 // NodeLost returns an event in which a node fails. It does not change the quorum; Tally.Lose does.

@@ -133,7 +133,7 @@ func (r *reversal) attributes(path string, current, from, to *cib.Element) {
 	}
 }
 
-// insertAttr adds attribute a to e. It inserts a at the position that a has in the reference element.
+// insertAttr adds attribute a to e, at the same relative position that a has in the reference element, like.
 func insertAttr(e, like *cib.Element, a cib.Attr) {
 	at := 0
 	for _, b := range like.Attr {

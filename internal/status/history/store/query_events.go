@@ -201,7 +201,7 @@ func (q *Query) Since(placements []history.Placement, now time.Time) []string {
 	return lines
 }
 
-// since returns the event that put a resource on a node, or nil, together with the surrounding records.
+// since returns the event that put a resource on node (or stopped it, if node is ""), or nil, and the nearby records.
 func (q *Query) since(resource, node string) (*history.Since, *history.History) {
 	candidates := q.search(newestFirst, keysOf(resource))
 	if node != "" {
