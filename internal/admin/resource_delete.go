@@ -103,7 +103,7 @@ func PrimitivesOf(doc *cib.Document, ids []string) ([]string, report.List) {
 	return going, out
 }
 
-// checkFencingRemains returns a forceable error if removing the devices in without leaves no enabled fence device. It
+// checkFencingRemains returns a forceable error if the devices in without are the last enabled fence devices. It
 // returns nil if fencing is disabled or watchdog fencing is in use.
 func checkFencingRemains(doc *cib.Document, without []string, force bool) report.List {
 	if !fencingOn(doc) || fence.ByWatchdogs(doc, 0) {
