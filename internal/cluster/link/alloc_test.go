@@ -28,7 +28,7 @@ func TestHeartbeatThread_DoesNotAllocate(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.alarm.wait(0, true)
-		m.readAll(buf)
+		m.readAllLocked(buf)
 		now := m.now()
 		m.mu.Lock()
 		defer m.mu.Unlock()

@@ -37,7 +37,7 @@ func TestRosterPacket_DuplicatesAreDropped(t *testing.T) {
 		body := append(binary.BigEndian.AppendUint64([]byte{kindRoster}, uint64(n+1)), text...)
 		for link := range 2 {
 			h := header{from: remote, to: 1, link: uint8(link), seq: uint64(n + 1)}
-			m.handleDatagram(link, new(datagramBuffers).seal(m.keys.ciphersFor(remote), h, body), m.now())
+			m.handleDatagramLocked(link, new(datagramBuffers).seal(m.keys.ciphersFor(remote), h, body), m.now())
 		}
 	}
 	if len(got) != 2 || got[0] != "first" || got[1] != "second" {
@@ -117,8 +117,8 @@ func TestDatagram_RejectsReplayAcrossIncarnations(t *testing.T) {
 	}
 	older := membership.Peer{ID: remote.ID, Incarnation: remote.Incarnation - 1}
 	for range 3 {
-		m.handleDatagram(0, packet(older), m.now())
-		m.handleDatagram(0, packet(remote), m.now())
+		m.handleDatagramLocked(0, packet(older), m.now())
+		m.handleDatagramLocked(0, packet(remote), m.now())
 	}
 	if got != 2 {
 		t.Errorf("accepted %d packets, want one for each of the 2 incarnations", got)
@@ -136,11 +136,11 @@ func TestConfigure_GapInLinkNumbers(t *testing.T) {
 		t.Errorf("Status() = %+v, want only link 1", s)
 	}
 	beat := heartbeat{sent: 1, hears: 5}.append(nil)
-	m.handleDatagram(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 0, seq: 1}, beat), m.now())
+	m.handleDatagramLocked(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 0, seq: 1}, beat), m.now())
 	if m.MayJoin(2) {
 		t.Error("a heartbeat on the removed link was accepted")
 	}
-	m.handleDatagram(1, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 1, seq: 1}, beat), m.now())
+	m.handleDatagramLocked(1, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 1, seq: 1}, beat), m.now())
 	if p := m.peers[2]; !m.MayJoin(2) || m.bestLinkLocked(p, m.now()) != 1 {
 		t.Error("a heartbeat on the remaining link was not accepted")
 	}

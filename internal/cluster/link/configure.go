@@ -2,6 +2,7 @@ package link
 
 import (
 	"context"
+	"maps"
 	"net/netip"
 	"slices"
 	"time"
@@ -40,7 +41,11 @@ func (m *Mesh) Configure(c Change) error {
 	}
 	m.mu.Lock()
 	events := m.apply(c)
+	retired := slices.Collect(maps.Values(m.retired))
 	m.mu.Unlock()
+	for _, p := range retired {
+		p.app.drop()
+	}
 	for _, e := range events {
 		m.opt.Deliver(e)
 	}
@@ -107,6 +112,8 @@ func (m *Mesh) apply(c Change) []Event {
 		}
 	}
 	m.updateTunnelLocked()
+	m.publishLocked()
+	m.applyLoopDeadlineLocked()
 	m.detector.SetTimeouts(c.Token, m.interval, c.Grace, m.now(), max(old, c.Token))
 	return events
 }
@@ -120,7 +127,6 @@ func (m *Mesh) removePeers(nodes []Node) []Event {
 			continue
 		}
 		p.cancel()
-		p.app.drop()
 		if p.stream != nil {
 			p.stream.close()
 		}
@@ -138,15 +144,14 @@ func (m *Mesh) setPeer(n Node, samePorts bool) {
 		return
 	}
 	if !known {
-		if p = m.retired[n.ID]; p == nil {
+		m.detector.Add(n.ID)
+		if p = m.retired[n.ID]; p != nil {
+			m.detector.NeedStream(n.ID) // the peer may have had a stream before it was removed
+		} else {
 			p = &peer{Node: Node{ID: n.ID, Name: n.Name}, wake: make(chan struct{}, 1), resolveWake: make(chan struct{}, 1)}
 		}
 		delete(m.retired, n.ID)
 		m.peers[n.ID] = p
-		m.detector.Add(n.ID)
-		if p.app.inc != 0 { // the peer had a stream before it was removed and added again
-			m.detector.NeedStream(n.ID)
-		}
 	}
 	p.setAddresses(n.Addresses, samePorts)
 	if m.running {

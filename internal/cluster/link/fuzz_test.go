@@ -41,7 +41,7 @@ func FuzzDatagram(f *testing.F) {
 	f.Add(h.append(nil))
 	f.Add([]byte{datagramVersion})
 	f.Fuzz(func(t *testing.T, data []byte) {
-		m.handleDatagram(0, data, m.now())
+		m.handleDatagramLocked(0, data, m.now())
 		if *delivered != 0 || m.MayJoin(2) || m.peers[2].inc != 0 {
 			t.Errorf("an unauthenticated datagram was accepted: %x", data)
 		}
@@ -59,7 +59,7 @@ func FuzzSealedBody(f *testing.F) {
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, body []byte) {
 		seq++
-		m.handleDatagram(0, new(datagramBuffers).seal(aead, header{from: remote, to: 1, seq: seq}, body), m.now())
+		m.handleDatagramLocked(0, new(datagramBuffers).seal(aead, header{from: remote, to: 1, seq: seq}, body), m.now())
 		now := m.now()
 		if p := &m.peers[2].paths[0]; p.heard > now || p.acked > now || p.rtt < 0 {
 			t.Errorf("path has heard %v, acked %v, rtt %v at time %v, want no future time and no negative rtt", p.heard, p.acked, p.rtt, now)

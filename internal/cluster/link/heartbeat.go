@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"net"
+	"net/netip"
 	"runtime"
 	"slices"
 	"syscall"
@@ -40,16 +41,17 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 		if rung {
 			due = 0
 		}
-		m.readAll(buf)
+		m.mu.Lock() // only once per iteration, because each wait for the lock can be long; see published.go
+		m.applyLoopDeadlineLocked()
+		events := m.readAllLocked(buf)
 		now := m.now()
-		m.mu.Lock()
 		if !rung && wake != 0 {
 			m.detector.RecordDelay(now-wake, now)
 		}
-		events := m.detector.Check(now)
+		events = append(events, m.detector.Check(now)...)
 		expiry = m.detector.lease.Expiry()
 		if now >= due {
-			due = now + m.untilBeat(m.interval)
+			due = now + m.UntilBeat(m.interval)
 			for id := range m.detector.Beat() {
 				m.sendHeartbeat(m.peers[id], now)
 			}
@@ -86,7 +88,7 @@ func (m *Mesh) nextRead(now time.Duration) time.Duration {
 		}
 		return now + m.interval/10
 	}
-	return now + m.untilBeat(min(m.interval, maxReadDelay))
+	return now + m.UntilBeat(min(m.interval, maxReadDelay))
 }
 
 // fewNodes is the largest cluster size at which the nodes stagger their heartbeats within the interval; see phaseOf.
@@ -110,38 +112,6 @@ func phaseOf(id uint32, nodes int, grantor bool, interval time.Duration) time.Du
 	return interval * eighths[id%8] / 8
 }
 
-// UntilBeat returns the time until the next multiple of period on the wall clock, shifted by this node's heartbeat
-// phase. Periodic work that is scheduled this way runs when the daemon wakes up anyway. The result is between 0.25 and
-// 1.25 periods.
-func (m *Mesh) UntilBeat(period time.Duration) time.Duration {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.untilBeat(period)
-}
-
-// untilBeat implements UntilBeat. The caller must hold m.mu.
-func (m *Mesh) untilBeat(period time.Duration) time.Duration {
-	wait := period - m.phasedTime()%period
-	if wait < period/4 {
-		wait += period
-	}
-	return wait
-}
-
-// phasedTime returns the wall-clock time minus this node's heartbeat phase. The caller must hold m.mu.
-func (m *Mesh) phasedTime() time.Duration {
-	return time.Duration(time.Now().UnixNano()) - phaseOf(m.opt.Self.ID, len(m.opt.Nodes), m.detector.lease.IsGrantor(m.opt.Self.ID), m.interval)
-}
-
-// Beats returns phasedTime in units of period, rounded to the nearest integer, modulo 2^30. If clocks are
-// synchronized, all nodes reach the same number within one heartbeat interval.
-func (m *Mesh) Beats(period time.Duration) int {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	const modulus = 1 << 30 // fits a 32-bit int
-	return int((m.phasedTime() + period/2) / period % modulus)
-}
-
 // sendHeartbeat sends a heartbeat to a peer on all links, unless the membership loop has hung. The caller must hold
 // m.mu.
 func (m *Mesh) sendHeartbeat(p *peer, now time.Duration) {
@@ -163,41 +133,57 @@ func (m *Mesh) sendHeartbeat(p *peer, now time.Duration) {
 // transmit seals and sends one datagram. It ignores send errors, which the peer detects like any other packet loss. The
 // caller must hold m.mu.
 func (m *Mesh) transmit(p *peer, link int, body []byte) {
-	if link >= len(m.sockets) || m.sockets[link] == nil || link >= len(p.addrs) || !p.addrs[link].IsValid() {
-		return
-	}
-	path := &p.paths[link]
-	path.seq++
-	h := header{from: m.opt.Self, to: p.ID, link: uint8(link), seq: firstSeq(p.ID) + path.seq, approved: p.cipherSupport.useApproved(m.opt.FIPS)}
-	if b := m.buffers.seal(m.ownCiphers, h, body); b != nil {
+	if b := m.sealLocked(p, link, body); b != nil {
 		_ = m.sockets[link].send(b, p.addrs[link])
 	}
 }
 
+// sealLocked returns the next datagram for a peer on a link, or nil if the link is unusable. The result is valid until
+// the next call.
+func (m *Mesh) sealLocked(p *peer, link int, body []byte) []byte {
+	if link >= len(m.sockets) || m.sockets[link] == nil || link >= len(p.addrs) || !p.addrs[link].IsValid() {
+		return nil
+	}
+	path := &p.paths[link]
+	path.seq++
+	h := header{from: m.opt.Self, to: p.ID, link: uint8(link), seq: firstSeq(p.ID) + path.seq, approved: p.cipherSupport.useApproved(m.opt.FIPS)}
+	return m.buffers.seal(m.ownCiphers, h, body)
+}
+
 // SendPacket sends a roster datagram on the best link, or on all links in active mode.
 func (m *Mesh) SendPacket(to uint32, body []byte) {
+	type datagram struct {
+		from socketSet
+		to   netip.AddrPort
+		data []byte
+	}
+	var out []datagram
+	const prefixSize = 1 + 8 // kind and sequence number
+	packet := append(make([]byte, prefixSize, prefixSize+len(body)), body...)
 	m.mu.Lock()
-	defer m.mu.Unlock()
 	if p := m.peers[to]; p != nil {
 		p.rosterSeq++
-		packet := append(binary.BigEndian.AppendUint64([]byte{kindRoster}, p.rosterSeq), body...)
-		if !m.opt.Active {
-			m.transmit(p, m.bestLinkLocked(p, m.now()), packet)
-			return
+		packet[0] = kindRoster
+		binary.BigEndian.PutUint64(packet[1:], p.rosterSeq)
+		best := m.bestLinkLocked(p, m.now())
+		for link := range p.links() {
+			if link != best && !m.opt.Active {
+				continue
+			}
+			if b := m.sealLocked(p, link, packet); b != nil {
+				out = append(out, datagram{m.sockets[link], p.addrs[link], slices.Clone(b)})
+			}
 		}
-		for i := range p.links() {
-			m.transmit(p, i, packet)
-		}
+	}
+	m.mu.Unlock()
+	for _, d := range out {
+		_ = d.from.send(d.data, d.to) // gossip tolerates lost packets
 	}
 }
 
-// readAll processes the pending datagrams on all links.
-func (m *Mesh) readAll(buf []byte) {
-	m.mu.Lock()
-	sockets := m.sockets // the slice is replaced on a change, never modified
-	before := m.lastRead
-	m.mu.Unlock()
-	for link, conn := range sockets {
+// readAllLocked processes the pending datagrams on all links, and returns the resulting events.
+func (m *Mesh) readAllLocked(buf []byte) (events []Event) {
+	for link, conn := range m.sockets {
 		// Read at most about one receive buffer. The limit keeps a flood of datagrams from blocking the heartbeat thread.
 		for range 4096 {
 			if conn == nil {
@@ -209,52 +195,44 @@ func (m *Mesh) readAll(buf []byte) {
 			}
 			if err == nil { // ignore other errors, such as an ICMP error for an earlier send
 				m.arrivedOn = local
-				m.handleDatagram(link, buf[:n], arrivalTime(ago, before, m.now()))
+				events = append(events, m.handleDatagramLocked(link, buf[:n], arrivalTime(ago, m.lastRead, m.now()))...)
 			}
 		}
 	}
-	m.mu.Lock()
 	m.lastRead = m.now()
-	m.mu.Unlock()
+	return events
 }
 
 // arrivalTime returns when a datagram arrived, given its age by the wall clock. The result is clamped between the
 // previous read and now, because the wall clock may have been set.
 func arrivalTime(ago, before, now time.Duration) time.Duration { return min(max(now-ago, before), now) }
 
-// handleDatagram processes one datagram that arrived at the time now. It drops datagrams that fail authentication or
-// are replays.
-func (m *Mesh) handleDatagram(link int, b []byte, now time.Duration) {
+// handleDatagramLocked processes one datagram that arrived at the time now, and returns the resulting events. It drops
+// datagrams that fail authentication or are replays.
+func (m *Mesh) handleDatagramLocked(link int, b []byte, now time.Duration) []Event {
 	h, err := parseHeader(b)
 	if err != nil || h.to != m.opt.Self.ID || int(h.link) != link {
-		return
+		return nil
 	}
-	m.mu.Lock()
 	p, body := m.unseal(h, b, now)
 	if p == nil {
-		m.mu.Unlock()
-		return
+		return nil
 	}
-	var events []Event
 	switch body[0] {
 	case kindHeartbeat:
 		m.followIPVersionLocked(p, link)
-		events = m.handleHeartbeat(p, h, body, now)
+		return m.handleHeartbeat(p, h, body, now)
 	case kindProbe, kindProbeQuery, kindProbeReply:
 		m.handleProbeLocked(p, link, body, now)
 	case kindLastMessage:
-		events = []Event{Frame{h.from, slices.Clone(body[1:])}}
+		return []Event{Frame{h.from, slices.Clone(body[1:])}}
 	case kindRoster:
 		fresh := len(body) >= 9 && p.rosterWindow.Accept(binary.BigEndian.Uint64(body[1:])) // false for a duplicate from another link
-		body = slices.Clone(body)
-		m.mu.Unlock()
 		if fresh && m.roster.Packet != nil {
-			m.roster.Packet(p.ID, body[9:], time.Now())
+			m.roster.Packet(p.ID, slices.Clone(body[9:]), time.Now())
 		}
-		return
 	}
-	m.mu.Unlock()
-	m.deliverFromHeartbeatThread(events)
+	return nil
 }
 
 // unseal authenticates and decrypts a datagram, and returns its sender and body. It returns nil for a datagram that is

@@ -16,7 +16,7 @@ func TestMesh_ReportsPersistentKeyMismatch(t *testing.T) {
 	receive := func(key string, ago time.Duration) {
 		seq++
 		h := header{from: remote, to: 1, seq: seq}
-		m.handleDatagram(0, new(datagramBuffers).seal(keyring{[]byte(key), "alpha"}.ciphersFor(remote), h, heartbeat{sent: seq}.append(nil)), m.now()-ago)
+		m.handleDatagramLocked(0, new(datagramBuffers).seal(keyring{[]byte(key), "alpha"}.ciphersFor(remote), h, heartbeat{sent: seq}.append(nil)), m.now()-ago)
 	}
 	for _, c := range []struct {
 		what string

@@ -2,6 +2,7 @@ package link
 
 import (
 	"encoding/binary"
+	"reflect"
 	"time"
 
 	"gpcs/internal/cluster/lease"
@@ -44,29 +45,33 @@ func (m *Mesh) InheritLease(left time.Duration) {
 	m.detector.lease.Inherit(m.now() + left)
 }
 
-// SetLeaseTerms implements node.Heartbeats.
+// SetLeaseTerms implements node.Heartbeats. Calls must not overlap.
 func (m *Mesh) SetLeaseTerms(t membership.LeaseTerms) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.detector.lease.SetTerms(t, m.now()) {
-		m.beatNow()
+	if last := m.leaseTerms.Load(); last != nil && last.View == t.View && reflect.DeepEqual(last, &t) {
+		return // the core sets the terms after each step, and they rarely change
 	}
+	m.leaseTerms.Store(&t)
+	m.mu.Lock()
+	urgent := m.detector.lease.SetTerms(t, m.now())
+	m.publishLocked()
+	m.unlockAndBeat(urgent)
 }
 
 // SetDeviceVote implements node.Heartbeats.
 func (m *Mesh) SetDeviceVote(left time.Duration) {
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	if now := m.now(); m.detector.lease.SetDeviceVote(now+left, now) {
-		m.beatNow()
-	}
+	now := m.now()
+	m.unlockAndBeat(m.detector.lease.SetDeviceVote(now+left, now))
 }
 
-// beatNow makes the heartbeat thread check the lease and send heartbeats at once, and then poll for the replies. The
-// caller must hold m.mu.
-func (m *Mesh) beatNow() {
-	m.fastPollUntil = max(m.fastPollUntil, m.now()+m.opt.Token/2)
-	m.alarm.ring()
+// unlockAndBeat unlocks m.mu. If urgent is true, it makes the heartbeat thread check the lease and send heartbeats at
+// once, and then poll for the replies. That thread preempts its waker, so it must not be woken under the lock.
+func (m *Mesh) unlockAndBeat(urgent bool) {
+	if urgent {
+		m.fastPollUntil = max(m.fastPollUntil, m.now()+m.opt.Token/2)
+		defer m.alarm.ring()
+	}
+	m.mu.Unlock()
 }
 
 // GrantedLeases implements node.Heartbeats.
@@ -85,18 +90,14 @@ func (m *Mesh) Silence(id uint32) (time.Duration, bool) {
 	return now - heard, heard != 0
 }
 
-// Token implements node.Heartbeats.
-func (m *Mesh) Token() time.Duration {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.detector.token
-}
-
 // LoopRan records that the membership loop ran; see Detector.LoopRan.
-func (m *Mesh) LoopRan(limit time.Duration) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.detector.LoopRan(m.now(), limit)
+func (m *Mesh) LoopRan(limit time.Duration) { m.loopDeadline.Store(int64(m.now() + limit)) }
+
+// applyLoopDeadlineLocked passes the last call of LoopRan to the detector.
+func (m *Mesh) applyLoopDeadlineLocked() {
+	if deadline := m.loopDeadline.Swap(0); deadline != 0 {
+		m.detector.loopDeadline = time.Duration(deadline)
+	}
 }
 
 // A grant follows the fixed part of a heartbeat as 32-bit words, each preceded by four zero bytes. Release cd97f134

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -69,6 +70,12 @@ type Mesh struct {
 	alarm          *alarm // wakes the heartbeat thread
 	isRealtime     bool   // the heartbeat thread has real-time priority; used only by that thread
 
+	published atomic.Pointer[published]
+	// leaseTerms is the argument of the last call of SetLeaseTerms, or nil.
+	leaseTerms atomic.Pointer[membership.LeaseTerms]
+	// loopDeadline is the deadline that LoopRan has set. It is 0 once the detector has it.
+	loopDeadline atomic.Int64
+
 	tunnel *tunnel
 	quic   *quicEndpoint // set by Run
 
@@ -79,7 +86,7 @@ type Mesh struct {
 	binding     sync.Mutex
 	resolveWake chan struct{} // wakes maintainOwnAddresses
 
-	mu         sync.Mutex // guards the following fields
+	mu         sync.Mutex // guards the following fields; see published.go
 	running    bool       // set by Run; peers that are added later start their goroutines at once
 	keys       keyring
 	ownCiphers *ciphers      // encrypts this node's datagrams
@@ -93,7 +100,7 @@ type Mesh struct {
 	retired map[uint32]*peer
 	// rejected counts the datagrams that failed authentication.
 	rejected int
-	// lastRead is the time at which readAll last finished. It is the lower bound for the arrival time of unread
+	// lastRead is the time at which readAllLocked last finished. It is the lower bound for the arrival time of unread
 	// datagrams.
 	lastRead time.Duration
 	// fastPollUntil is the time until which the heartbeat thread reads several times per interval. It is extended
@@ -107,13 +114,13 @@ type Mesh struct {
 	nextOwnResolve time.Duration // earliest time for the next lookup of this node's names
 }
 
-// RosterHooks receive the datagrams and streams of package gossip.
+// RosterHooks receive the datagrams and streams of package gossip. Packet must not block or call the mesh.
 type RosterHooks struct {
 	Packet func(from uint32, body []byte, at time.Time)
 	Stream func(from uint32, conn net.Conn)
 }
 
-// peer holds the transport state for another node. It is guarded by Mesh.mu.
+// peer holds the transport state for another node. It is guarded by Mesh.mu, except for the outbox.
 type peer struct {
 	Node
 	addrs []netip.AddrPort // by link; invalid until the name is resolved
@@ -239,6 +246,7 @@ func New(opt Options) (*Mesh, error) {
 		}
 		m.setPeer(n, true)
 	}
+	m.publishLocked()
 	if !hasAddress(own) {
 		return nil, errNoAddress
 	}
@@ -284,12 +292,6 @@ func (m *Mesh) closeSockets() {
 
 // UseRoster sets the receivers of the roster's datagrams and streams. It must be called before Run.
 func (m *Mesh) UseRoster(h RosterHooks) { m.roster = h }
-
-func (m *Mesh) token() time.Duration {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.opt.Token
-}
 
 func (m *Mesh) currentKeys() keyring {
 	m.mu.Lock()
@@ -356,11 +358,11 @@ func (m *Mesh) handleQUICStream(conn net.Conn) {
 func (m *Mesh) deliver(events []Event) {
 	for _, e := range events {
 		if e, down := e.(Down); down {
-			m.mu.Lock()
-			if p := m.peers[e.Peer.ID]; p != nil && p.stream != nil {
-				p.stream.close()
+			if p := m.published.Load().peers[e.Peer.ID]; p != nil {
+				if s := p.app.stream.Load(); s != nil {
+					s.close()
+				}
 			}
-			m.mu.Unlock()
 		}
 		m.opt.Deliver(e)
 		if _, stalled := e.(Stalled); stalled {

@@ -112,7 +112,7 @@ func TestHeartbeat_SwitchesToThePeersIPVersion(t *testing.T) {
 	p, four := m.peers[2], netip.MustParseAddr("127.0.0.2")
 	p.addrs[0], p.paths[0].otherVersion = netip.MustParseAddrPort("[2001:db8::2]:5405"), four
 	m.arrivedOn = m.sockets[0][0].own
-	m.handleDatagram(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, seq: 1}, heartbeat{sent: 1}.append(nil)), m.now())
+	m.handleDatagramLocked(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, seq: 1}, heartbeat{sent: 1}.append(nil)), m.now())
 	m.resolve(t.Context(), p)
 	if got := m.tunnel.table.Load().targets[tunnelAddr{2, 0}].to.Addr(); p.addrs[0].Addr() != four || got != four {
 		t.Errorf("after a heartbeat over IPv4: heartbeats go to %s and QUIC to %s, want %s", p.addrs[0], got, four)

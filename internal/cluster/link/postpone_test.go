@@ -176,10 +176,9 @@ func TestSendLast_ReachesPeerWithoutStream(t *testing.T) {
 	sender.peers[2].addrs[0] = netip.AddrPortFrom(sender.peers[2].addrs[0].Addr(), uint16(receiver.opt.Ports[0]))
 	sender.detector.peers[2].up = to.Incarnation
 	var got []Event
-	receiver.opt.Deliver = func(e Event) { got = append(got, e) }
 	sender.SendLast(to, []byte("bye"))
 	for deadline := time.Now().Add(time.Minute); len(got) == 0 && time.Now().Before(deadline); {
-		receiver.readAll(make([]byte, maxDatagram))
+		got = receiver.readAllLocked(make([]byte, maxDatagram))
 	}
 	if want := (Frame{sender.opt.Self, []byte("bye")}); len(got) == 0 || !reflect.DeepEqual(got[0], want) {
 		t.Errorf("received %v, want %v", got, want)

@@ -140,7 +140,7 @@ type attempt struct {
 func (m *Mesh) dialFirst(ctx context.Context, p *peer, plan func(now time.Duration) []route) (secureConn, route, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results, responded, token := make(chan attempt), make(chan struct{}, 1), m.token()
+	results, responded, token := make(chan attempt), make(chan struct{}, 1), m.Token()
 	var tried []route
 	var firstErr error
 	for pending := 0; ; {

@@ -21,13 +21,12 @@ type socket struct {
 	own    netip.Addr
 	port   int
 	tunnel *tunnelSocket // nil if the kernel does not support it
-	mu     sync.Mutex    // guards the following fields
+	mu     sync.RWMutex  // guards fd
 	fd     int           // -1 after Close
-	// These buffers let receive and send avoid allocations; see datagramBuffers.
+	// These buffers let receive avoid allocations; see datagramBuffers.
 	oob    [64]byte
 	into   unix.Iovec
 	header unix.Msghdr
-	to     sockaddr
 }
 
 // openSocket binds a UDP socket to an address of this node. The address need not exist yet, and it may be removed and
@@ -59,10 +58,10 @@ func openSocket(ctx context.Context, addr string) (*socket, error) {
 }
 
 // receive reads one datagram and returns its age by the wall clock. It returns syscall.EAGAIN if none is pending, and
-// net.ErrClosed after Close. Other errors may refer to an earlier send.
+// net.ErrClosed after Close. Other errors may refer to an earlier send. Calls must not overlap.
 func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	if s.fd < 0 {
 		return 0, 0, net.ErrClosed
 	}
@@ -92,15 +91,16 @@ func (s *socket) arrivalAge() time.Duration {
 
 // send sends one datagram. It fails instead of blocking.
 func (s *socket) send(b []byte, to netip.AddrPort) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	if s.fd < 0 {
 		return net.ErrClosed
 	}
 	if !s.own.Is6() && !to.Addr().Is4() {
 		return unix.EAFNOSUPPORT
 	}
-	address, size, err := s.to.set(to, s.own.Is6())
+	var buffer sockaddr
+	address, size, err := buffer.set(to, s.own.Is6())
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func TestReadAll_UsesArrivalTime(t *testing.T) {
 	arrived := m.now()
 	time.Sleep(50 * time.Millisecond) // the datagrams wait unread
 	read := m.now()
-	m.readAll(make([]byte, maxDatagram))
+	m.readAllLocked(make([]byte, maxDatagram))
 	path := &m.peers[2].paths[1]
 	if path.echo != 3 {
 		t.Fatalf("last heartbeat read = %d, want 3", path.echo)

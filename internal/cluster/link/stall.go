@@ -73,13 +73,11 @@ func (m *Mesh) watchProgress(p *peer, s *stream, conn syscall.Conn) {
 		case <-s.wrote:
 		}
 		for last, since := sampleProgress(conn), m.now(); last.waiting; {
-			m.mu.Lock()
-			token, wait := m.opt.Token, m.untilBeat(max(m.opt.Token/10, 50*time.Millisecond))
-			m.mu.Unlock()
+			token := m.Token()
 			select {
 			case <-s.done:
 				return
-			case <-time.After(wait):
+			case <-time.After(m.UntilBeat(intervalOf(token))):
 			}
 			now := m.now()
 			sample := sampleProgress(conn)

@@ -51,7 +51,7 @@ var errProof = errors.New("the other end does not have this cluster's key")
 func (m *Mesh) connect(ctx context.Context, p *peer, purpose string, plan func(now time.Duration) []route) (secureConn, route, greeting, error) {
 	// Use a short timeout. A connection that was started during a partition would otherwise delay the next attempt
 	// until the kernel's retries have ended.
-	ctx, cancel := context.WithTimeout(ctx, min(helloTimeout, 2*m.token()))
+	ctx, cancel := context.WithTimeout(ctx, min(helloTimeout, 2*m.Token()))
 	defer cancel()
 	conn, via, err := m.dialFirst(ctx, p, plan)
 	if err != nil {
@@ -72,7 +72,7 @@ const maxHandshakes = 4
 // acquireHandshakeSlot waits until fewer than maxHandshakes are in progress, and returns a function that releases the
 // slot. It waits at most a quarter of the token timeout, so that unresponsive peers cannot block other handshakes.
 func (m *Mesh) acquireHandshakeSlot(ctx context.Context) (release func()) {
-	timeout := time.NewTimer(m.token() / 4)
+	timeout := time.NewTimer(m.Token() / 4)
 	defer timeout.Stop()
 	select {
 	case m.handshakeSlots <- struct{}{}:
@@ -123,11 +123,9 @@ func (m *Mesh) sendGreeting(conn secureConn, to uint32, purpose, role string) er
 		return err
 	}
 	g := greeting{From: m.opt.Self, To: to, Purpose: purpose, Proof: m.currentKeys().proof(exporter, role+purpose, m.opt.Self, to)}
-	m.mu.Lock()
-	if p := m.peers[to]; p != nil {
-		g.AppSeen = p.app.seen
+	if p := m.published.Load().peers[to]; p != nil {
+		g.AppSeen = p.app.lastSeen()
 	}
-	m.mu.Unlock()
 	data, err := json.Marshal(g)
 	if err != nil {
 		return err
@@ -192,9 +190,7 @@ func (m *Mesh) HandleStream(c net.Conn) error {
 		_ = conn.Close()
 		return fmt.Errorf("stream from %s refused: %w", c.RemoteAddr(), err)
 	}
-	m.mu.Lock()
-	p := m.peers[hello.From.ID]
-	m.mu.Unlock()
+	p := m.published.Load().peers[hello.From.ID]
 	if p == nil {
 		_ = conn.Close()
 		return fmt.Errorf("node %d was just removed from corosync.conf", hello.From.ID)
@@ -221,10 +217,7 @@ func (m *Mesh) authenticateIncoming(conn secureConn) (greeting, error) {
 	if err != nil {
 		return greeting{}, err
 	}
-	m.mu.Lock()
-	_, known := m.peers[hello.From.ID]
-	m.mu.Unlock()
-	if !known {
+	if m.published.Load().peers[hello.From.ID] == nil {
 		return greeting{}, fmt.Errorf("node %d is not in this node's corosync.conf", hello.From.ID)
 	}
 	if hello.Purpose != purposePeer && hello.Purpose != purposeRoster {

@@ -223,7 +223,7 @@ func TestSendApp_NewStreamAcceptsFullBacklog(t *testing.T) {
 	remote := membership.Peer{ID: 2, Incarnation: 7}
 	p := m.peers[remote.ID]
 	m.detector.peers[remote.ID].up = remote.Incarnation
-	p.app.setIncarnation(remote.Incarnation)
+	p.app.setIncarnationLocked(remote.Incarnation)
 	for n := range maxUnconfirmed {
 		if err := m.SendApp(remote.ID, "op", []byte{byte(n)}); err != nil {
 			t.Fatal(err)

@@ -39,15 +39,25 @@ type stream struct {
 	stalled, peerStalled atomic.Bool
 }
 
-// close closes the stream. It returns false if this end had already closed it.
+// close ends the stream. It returns false if this end had already done so. Closing a connection can block, so close
+// only interrupts the reader, which then closes the connection.
 func (s *stream) close() bool {
 	first := false
 	s.once.Do(func() {
 		first = true
 		close(s.done)
-		_ = s.conn.Close()
+		_ = s.conn.SetReadDeadline(time.Unix(1, 0))
 	})
 	return first
+}
+
+func (s *stream) isClosed() bool {
+	select {
+	case <-s.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // put queues a frame without blocking. If the queue is full, it closes the stream.
@@ -99,7 +109,7 @@ func (s *stream) write() {
 			return
 		case <-s.queued:
 		}
-		for batch := s.nextBatch(); batch != nil; batch = s.nextBatch() {
+		for batch := s.nextBatch(); batch != nil && !s.isClosed(); batch = s.nextBatch() {
 			_ = s.conn.SetWriteDeadline(time.Now().Add(writeTimeout))
 			poke(s.wrote) // wake watchProgress before the write too, because the write may block
 			if _, err := s.conn.Write(batch); err != nil {

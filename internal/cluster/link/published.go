@@ -1,0 +1,54 @@
+package link
+
+import (
+	"maps"
+	"time"
+)
+
+// The heartbeat thread needs Mesh.mu, but the other threads have no real-time priority. If one of them is preempted
+// while it holds the lock, a busy machine can delay the heartbeats for longer than a token timeout. Code that runs for
+// each message or tick therefore avoids the lock, and reads published instead. No code may block, or wait for another
+// goroutine, while it holds the lock.
+
+// published is an immutable copy of the mesh state that rarely changes.
+type published struct {
+	token time.Duration
+	phase time.Duration // see phaseOf
+	// peers is a copy of Mesh.peers. Only the ID, the name, the channels and the outbox of a peer may be used without
+	// Mesh.mu.
+	peers map[uint32]*peer
+}
+
+// publishLocked updates m.published. It must be called after a change of the configuration or of the lease terms.
+func (m *Mesh) publishLocked() {
+	phase := phaseOf(m.opt.Self.ID, len(m.opt.Nodes), m.detector.lease.IsGrantor(m.opt.Self.ID), m.interval)
+	if old := m.published.Load(); old == nil || old.token != m.opt.Token || old.phase != phase || !maps.Equal(old.peers, m.peers) {
+		m.published.Store(&published{m.opt.Token, phase, maps.Clone(m.peers)})
+	}
+}
+
+// Token returns the token timeout. It implements node.Heartbeats.
+func (m *Mesh) Token() time.Duration { return m.published.Load().token }
+
+// UntilBeat returns the time until the next multiple of period on the wall clock, shifted by this node's heartbeat
+// phase. Periodic work that is scheduled this way runs when the daemon wakes up anyway. The result is between 0.25 and
+// 1.25 periods.
+func (m *Mesh) UntilBeat(period time.Duration) time.Duration {
+	wait := period - m.phasedTime()%period
+	if wait < period/4 {
+		wait += period
+	}
+	return wait
+}
+
+// phasedTime returns the wall-clock time minus this node's heartbeat phase.
+func (m *Mesh) phasedTime() time.Duration {
+	return time.Duration(time.Now().UnixNano()) - m.published.Load().phase
+}
+
+// Beats returns phasedTime in units of period, rounded to the nearest integer, modulo 2^30. If clocks are
+// synchronized, all nodes reach the same number within one heartbeat interval.
+func (m *Mesh) Beats(period time.Duration) int {
+	const modulus = 1 << 30 // fits a 32-bit int
+	return int((m.phasedTime() + period/2) / period % modulus)
+}
