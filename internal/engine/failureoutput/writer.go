@@ -24,7 +24,7 @@ const backlog = 256
 
 // Cluster is the part of cluster.Cluster that a Writer uses.
 type Cluster interface {
-	State() cluster.State
+	CachedState() cluster.State
 	Document() *cib.Document
 	Submit(context.Context, cib.Request) (cib.Version, error)
 }
@@ -108,7 +108,7 @@ func (w *Writer) store(ctx context.Context, r ophistory.Result, text string) {
 		return
 	}
 	doc := w.opts.Cluster.Document()
-	if !mayStoreOutput(doc, w.opts.Cluster.State().View.Level, r.Op, time.Now()) {
+	if !mayStoreOutput(doc, w.opts.Cluster.CachedState().View.Level, r.Op, time.Now()) {
 		return
 	}
 	// pacemaker-remoted does not mask secrets, and an agent may print the secrets of another resource.

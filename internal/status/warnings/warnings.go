@@ -24,7 +24,7 @@ const recheckInterval = 5 * time.Second
 
 // Cluster is the part of cluster.Cluster that the exchange uses.
 type Cluster interface {
-	State() cluster.State
+	CachedState() cluster.State
 	Watch() (<-chan cluster.State, func())
 	SendState(ctx context.Context, to uint32, kind string, message any, empty bool) error
 }
@@ -156,7 +156,7 @@ func (e *Exchange) HandleMessage(from uint32, payload []byte) {
 // List returns the warnings of this node's cluster services, followed by the warnings of each online peer, labelled
 // with the peer's name.
 func (e *Exchange) List() []string {
-	members, timeouts := e.opts.Cluster.State().Members, e.opts.Timeouts()
+	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	list := slices.Concat(e.added, e.alerts, e.opts.Devices(), timeouts)

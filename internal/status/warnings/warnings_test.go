@@ -14,7 +14,7 @@ type fixedCluster struct {
 	members []cluster.Member
 }
 
-func (c fixedCluster) State() cluster.State { return cluster.State{Members: c.members} }
+func (c fixedCluster) CachedState() cluster.State { return cluster.State{Members: c.members} }
 
 func TestList_ShowsLatestWarningsOfOnlinePeers(t *testing.T) {
 	fixed := func(text string) func() []string { return func() []string { return []string{text} } }

@@ -23,7 +23,7 @@ import (
 
 // Cluster is the part of cluster.Cluster that the dispatcher uses.
 type Cluster interface {
-	State() cluster.State
+	CachedState() cluster.State
 	Document() *cib.Document
 }
 
@@ -114,7 +114,7 @@ func (d *Dispatcher) CIBChanged(doc *cib.Document) {
 		d.attributes = alert.Attributes{}
 		return
 	}
-	if events := d.attributes.Changed(doc); d.opts.Cluster.State().IsDC() {
+	if events := d.attributes.Changed(doc); d.opts.Cluster.CachedState().IsDC() {
 		d.sendLocked(doc, events...)
 	}
 }

@@ -29,7 +29,6 @@ const (
 
 // Cluster is the part of cluster.Cluster that the service uses.
 type Cluster interface {
-	State() cluster.State
 	CachedState() cluster.State
 	Document() *cib.Document
 	WatchDocument() (<-chan *cib.Document, func())

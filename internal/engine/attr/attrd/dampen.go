@@ -16,7 +16,7 @@ import (
 // dampen passes an attribute change to the DC, which delays the changes of all nodes together. If the DC fails while
 // it holds a change, the agent's next monitor repeats the change.
 func (s *Service) dampen(ctx context.Context, r cib.Request) error {
-	v := s.opts.Cluster.State().View
+	v := s.opts.Cluster.CachedState().View
 	switch {
 	case v == nil:
 		return &api.Error{Code: api.CodeNotRunning, Message: "this node has not joined the cluster yet"}
@@ -78,6 +78,6 @@ func TransientValue(doc *cib.Document, nodeID, name string) *string {
 // include remote nodes, so they are always treated as members.
 func (s *Service) isMember(nodeID string) bool {
 	id, err := strconv.ParseUint(nodeID, 10, 32)
-	v := s.opts.Cluster.State().View
+	v := s.opts.Cluster.CachedState().View
 	return err != nil || v != nil && slices.ContainsFunc(v.Members, func(p membership.Peer) bool { return uint64(p.ID) == id })
 }

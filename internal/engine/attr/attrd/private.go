@@ -55,7 +55,7 @@ func (s *Service) setOwnPrivate(ctx context.Context, name string, value *string)
 	if err != nil {
 		s.opts.Log.Warn("failed to save private attributes; they will be lost if gpcsd restarts", "err", err)
 	}
-	s.sendPrivateLocked(ctx, s.opts.Cluster.State().OnlinePeers())
+	s.sendPrivateLocked(ctx, s.opts.Cluster.CachedState().OnlinePeers())
 }
 
 // ForgetRemote deletes the private attributes of a remote node whose connection this node holds.
@@ -68,7 +68,7 @@ func (s *Service) updateRemote(ctx context.Context, update func(*attr.Private)) 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	update(&s.private)
-	s.sendPrivateLocked(ctx, s.opts.Cluster.State().OnlinePeers())
+	s.sendPrivateLocked(ctx, s.opts.Cluster.CachedState().OnlinePeers())
 }
 
 // sendPrivateLocked sends peers the attributes of this node and of its remote nodes.
@@ -111,7 +111,7 @@ func (s *Service) Private() map[string]map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	byNode := map[string]map[string]string{}
-	for _, m := range s.opts.Cluster.State().Members {
+	for _, m := range s.opts.Cluster.CachedState().Members {
 		if all := s.private.Of(m.ID); len(all) > 0 && (m.Online || m.ID == s.opts.NodeID) {
 			byNode[strconv.FormatUint(uint64(m.ID), 10)] = all
 		}

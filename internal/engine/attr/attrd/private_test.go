@@ -12,7 +12,9 @@ import (
 // singleNode is a cluster that consists of node 1. Only State is implemented.
 type singleNode struct{ Cluster }
 
-func (singleNode) State() cluster.State { return cluster.State{Members: []cluster.Member{{ID: 1}}} }
+func (singleNode) CachedState() cluster.State {
+	return cluster.State{Members: []cluster.Member{{ID: 1}}}
+}
 
 func newService(t *testing.T, root paths.Root) *Service {
 	return New(t.Context(), Options{Root: root, Log: slog.New(slog.DiscardHandler), NodeID: 1, Cluster: singleNode{}})

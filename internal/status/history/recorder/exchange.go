@@ -204,7 +204,7 @@ func (r *Recorder) mergeResponse(from uint32, payload []byte) {
 	if added.Documents, err = r.store.ImportCIBs(resp.Documents); err != nil {
 		r.opts.Log.Warn("invalid CIB in another node's history", "node", from, "err", err)
 	}
-	if s := r.opts.Cluster.State(); s.IsDC() && len(added.Records)+len(added.Documents) > 0 {
+	if s := r.opts.Cluster.CachedState(); s.IsDC() && len(added.Records)+len(added.Documents) > 0 {
 		for _, id := range s.OnlinePeers() {
 			if id != from {
 				_ = r.opts.Cluster.SendJSON(r.ctx, id, KindSyncResponse, added)
