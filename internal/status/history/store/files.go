@@ -20,15 +20,15 @@ import (
 // file if the last one is full or compressed.
 func (b *Writer) recordFile(day string) string {
 	files, _ := b.files() // if the directory cannot be read, the write reports the error
-	last := -1
+	last, lastName := -1, ""
 	for _, name := range files {
-		if !strings.HasPrefix(name, day) {
-			continue
+		if strings.HasPrefix(name, day) {
+			lastName = filepath.Join(b.dir, name)
+			_, _ = fmt.Sscanf(strings.TrimPrefix(name, day+"-"), "%d", &last)
 		}
-		if info, err := os.Stat(filepath.Join(b.dir, name)); err == nil && info.Size() < b.fileLimit() {
-			return filepath.Join(b.dir, name)
-		}
-		_, _ = fmt.Sscanf(strings.TrimPrefix(name, day+"-"), "%d", &last)
+	}
+	if info, err := os.Stat(lastName); err == nil && info.Size() < b.fileLimit() {
+		return lastName
 	}
 	return filepath.Join(b.dir, fmt.Sprintf("%s-%d%s", day, last+1, recordSuffix))
 }
