@@ -205,11 +205,7 @@ func (r *Recorder) mergeResponse(from uint32, payload []byte) {
 		r.opts.Log.Warn("invalid CIB in another node's history", "node", from, "err", err)
 	}
 	if s := r.opts.Cluster.CachedState(); s.IsDC() && len(added.Records)+len(added.Documents) > 0 {
-		for _, id := range s.OnlinePeers() {
-			if id != from {
-				_ = r.opts.Cluster.SendJSON(r.ctx, id, KindSyncResponse, added)
-			}
-		}
+		r.forward(added, from, s.OnlinePeers())
 	}
 	if resp.NextDay != "" {
 		r.requestDay(from, resp.NextDay, resp.FirstDay)

@@ -64,6 +64,9 @@ type Recorder struct {
 	// views passes each installed view from Run to runSyncSchedule.
 	views *queue.Queue[*membership.View]
 
+	// forwards holds the records that this node, as the DC, has yet to forward.
+	forwards forwardQueue
+
 	// expirer receives CIB updates from Run, and runs in its own goroutine.
 	expirer *expirer
 
@@ -388,7 +391,7 @@ func (r *Recorder) recordTransition(t transition) {
 	record.Node = r.opts.NodeName
 	r.store.Add(record)
 	if r.doc != nil {
-		r.store.SaveLatestCIB(r.doc, time.Now().UnixMilli())
+		r.store.SaveLatestCIB(r.doc, cmp.Or(record.Ended, record.At)) // the time that the members use
 	}
 	r.broadcast(record, r.peers())
 }

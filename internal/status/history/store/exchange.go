@@ -7,6 +7,7 @@ import (
 	"hash/fnv"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -134,9 +135,17 @@ func (b *Writer) FreeBytes(day string) int64 {
 	return b.effectiveLimit(used).Bytes - used + older
 }
 
-// ImportCIBs queues the CIBs from another member that are not stored yet, as SaveCIB does, and returns them.
+// ImportCIBs queues the CIBs from another member that are not stored yet, as SaveCIB does, and returns them. It skips
+// a CIB that only repeats a stored one; see Snapshot.repeats.
 func (b *Writer) ImportCIBs(list []CIBCopy) (added []CIBCopy, err error) {
-	held := map[string][]string{}
+	if len(list) == 0 {
+		return nil, nil
+	}
+	stored, err := b.Snapshots()
+	if err != nil {
+		return nil, err
+	}
+	queued := map[[2]string]bool{} // by day and key
 	for _, c := range list {
 		text, err := decompress(bytes.NewReader(c.Text))
 		if err != nil {
@@ -146,18 +155,31 @@ func (b *Writer) ImportCIBs(list []CIBCopy) (added []CIBCopy, err error) {
 		if err != nil {
 			return added, err
 		}
-		day := dayOf(c.At)
-		if held[day] == nil {
-			if held[day], err = b.CIBKeys(day); err != nil {
-				return added, err
-			}
-		}
 		e := entry{doc: doc, at: c.At, imported: true, digest: c.Digest}
-		if name := e.snapshot().key(); !slices.Contains(held[day], name) {
-			held[day] = append(held[day], name)
+		m := e.snapshot()
+		if id := [2]string{dayOf(c.At), m.key()}; !queued[id] && !slices.ContainsFunc(stored, m.repeats) {
+			queued[id] = true
 			added = append(added, c)
 			b.enqueueCIB(e)
 		}
 	}
 	return added, nil
+}
+
+// repeats reports whether a stored snapshot makes m redundant. It does if it is the same CIB on the same day, or if m
+// is a status update of the same configuration with the same time. Each member saves the CIB that it has when it learns
+// of a transition, with the time of that transition. Exchanging all those CIBs would cost n² imports.
+func (m Snapshot) repeats(stored Snapshot) bool {
+	if stored.key() == m.key() {
+		return dayOf(stored.At.UnixMilli()) == dayOf(m.At.UnixMilli())
+	}
+	config, updates := splitVersion(m.Version)
+	storedConfig, _ := splitVersion(stored.Version)
+	return stored.At.Equal(m.At) && stored.Digest == m.Digest && storedConfig == config && updates != "0"
+}
+
+// splitVersion splits a CIB version into "admin_epoch.epoch." and num_updates.
+func splitVersion(version string) (config, updates string) {
+	at := strings.LastIndexByte(version, '.') + 1
+	return version[:at], version[at:]
 }

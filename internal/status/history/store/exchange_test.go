@@ -5,6 +5,7 @@ import (
 	"context"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -43,5 +44,42 @@ func TestImportCIBs_KeepsDigestOfRewrittenCIB(t *testing.T) {
 	must(err)
 	if got, err := receiver.CIBKeys(dayOf(at)); err != nil || len(want) != 1 || !slices.Equal(got, want) {
 		t.Errorf("the receiver holds %q, %v, want %q", got, err, want)
+	}
+}
+
+func TestSnapshot_Repeats(t *testing.T) {
+	noon := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
+	stored := Snapshot{At: noon, Version: "0.5.7", Digest: "a"}
+	for _, tc := range []struct {
+		name string
+		m    Snapshot
+		want bool
+	}{
+		{"same CIB", Snapshot{At: noon.Add(time.Hour), Version: "0.5.7", Digest: "a"}, true},
+		{"same CIB on another day", Snapshot{At: noon.AddDate(0, 0, 1), Version: "0.5.7", Digest: "a"}, false},
+		{"status update of the same time", Snapshot{At: noon, Version: "0.5.9", Digest: "a"}, true},
+		{"later status update", Snapshot{At: noon.Add(time.Millisecond), Version: "0.5.9", Digest: "a"}, false},
+		{"result of a change", Snapshot{At: noon, Version: "0.5.0", Digest: "a"}, false},
+		{"another epoch", Snapshot{At: noon, Version: "0.6.9", Digest: "a"}, false},
+		{"another configuration", Snapshot{At: noon, Version: "0.5.9", Digest: "b"}, false},
+	} {
+		if got := tc.m.repeats(stored); got != tc.want {
+			t.Errorf("%s: repeats() = %t, want %t", tc.name, got, tc.want)
+		}
+	}
+}
+
+// The size at which a file is full grows with the free disk space.
+func TestRecordFile_NeverReturnsToAnEarlierFile(t *testing.T) {
+	b := Open(paths.Root(t.TempDir()), history.DefaultLimit)
+	first := b.recordFile("2026-01-02")
+	second := strings.TrimSuffix(first, "0"+recordSuffix) + "1" + recordSuffix
+	for _, name := range []string{first, second} {
+		if err := b.appendToFile(name, []byte("{}\n")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := b.recordFile("2026-01-02"); got != second {
+		t.Errorf("recordFile() = %s, want %s", got, second)
 	}
 }
