@@ -61,7 +61,7 @@ type Cluster struct {
 	previous *membership.View           // view that was installed last; becomes the next Installed.Before
 	leased   bool                       // true if the last link.Lease event reported a valid lease
 	warnings map[string]string          // warnings for the administrator, keyed by cause; see setWarning
-	encoder  encoder
+	sender   sender
 	decoder  decoder
 	device   device
 }
@@ -106,6 +106,7 @@ func New(opt Options) (*Cluster, error) {
 	if c.mesh, err = link.New(c.meshOptions()); err != nil {
 		return nil, err
 	}
+	c.sender.network = c.mesh
 	c.inheritLease()
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,

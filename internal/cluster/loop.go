@@ -39,6 +39,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 				c.handle(item)
 			}
 		}
+		c.sender.flush()
 	}
 }
 
@@ -79,6 +80,9 @@ func (c *Cluster) receive(f link.Frame) {
 		c.opt.Log.Warn("cannot decode message from node", "node", c.name(f.From.ID), "err", err)
 		return
 	}
+	if m.View != nil && m.View.Kind == membership.Bye {
+		c.mesh.MarkLeft(f.From)
+	}
 	c.applyEffects(c.core.Receive(f.From, m, time.Now()))
 }
 
@@ -88,11 +92,7 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case node.Send:
-			if m := e.Message.View; m != nil && m.Kind == membership.Bye {
-				c.mesh.SendLast(e.To, c.encoder.encode(e.Message))
-			} else {
-				c.mesh.Send(e.To, c.encoder.encode(e.Message))
-			}
+			c.sender.send(e)
 		case node.Remember:
 			c.memory.request(e)
 		case membership.Entered:

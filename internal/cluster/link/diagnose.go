@@ -50,7 +50,11 @@ type diagnosis struct {
 	delay  time.Duration // time to wait before the next attempt
 }
 
-const maxDiagnosisDelay = 8 * time.Second
+const (
+	maxDiagnosisDelay = 8 * time.Second
+	// maxDiagnoses limits concurrent diagnoses. Each may cost a TLS handshake, and overload can silence many peers.
+	maxDiagnoses = 2
+)
 
 // reportAfter returns how long a fault must last before it is reported. The delay hides the transient faults of a node
 // start or a key change.
@@ -69,6 +73,12 @@ func (m *Mesh) diagnose(ctx context.Context, p *peer) {
 	m.mu.Unlock()
 	if !due || starting { // before the first view, a peer in a large cluster is probably just slow to start
 		return
+	}
+	select {
+	case m.diagnosisSlots <- struct{}{}:
+		defer func() { <-m.diagnosisSlots }()
+	default:
+		return // the next name lookup for the peer tries again
 	}
 	// Probe with a roster stream, because every gpcs release accepts it and closing it does not affect membership.
 	conn, _, _, err := m.connect(ctx, p, purposeRoster, func(time.Duration) []route { return []route{{link, overTCP}} })

@@ -289,7 +289,8 @@ func (m *Mesh) handleHeartbeat(p *peer, h header, body []byte, now time.Duration
 	if reply {
 		m.sendHeartbeat(p, m.now())
 	}
-	if reply || len(events) > 0 || m.detector.peers[p.ID].up != h.from.Incarnation {
+	// A reply to a member of a large cluster is routine while the grantors renew this node's lease.
+	if reply && m.detector.lease.NeedsHeartbeats(h.from, now) || len(events) > 0 || m.detector.peers[p.ID].up != h.from.Incarnation {
 		m.fastPollUntil = m.now() + m.opt.Token
 	}
 	if m.detector.StreamPostponed(p.ID) {

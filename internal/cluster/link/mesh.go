@@ -62,7 +62,8 @@ type Mesh struct {
 	opt            Options       // opt.Change is guarded by mu
 	start          time.Duration // origin of the mesh's times, on the clock of leasefile.Now
 	handshakeSlots chan struct{} // semaphore that limits concurrent outgoing TLS handshakes
-	startSlot      chan struct{} // serializes connection attempts at startup; see awaitStartSlot
+	dialSlot       chan struct{} // serializes connection attempts; see awaitDialTurn
+	diagnosisSlots chan struct{} // semaphore that limits concurrent diagnoses
 	roster         RosterHooks
 	group          sync.WaitGroup // goroutines that Run waits for
 	stopped        context.Context
@@ -120,7 +121,8 @@ type RosterHooks struct {
 	Stream func(from uint32, conn net.Conn)
 }
 
-// peer holds the transport state for another node. It is guarded by Mesh.mu, except for the outbox.
+// peer holds the transport state for another node. It is guarded by Mesh.mu, except for the ID, the name, the
+// channels, app and left.
 type peer struct {
 	Node
 	addrs []netip.AddrPort // by link; invalid until the name is resolved
@@ -140,6 +142,9 @@ type peer struct {
 	rosterWindow ReplayWindow       // drops roster datagrams that arrive on several links
 	keyMismatch  keyMismatch        // reset by each valid datagram
 	cancel       context.CancelFunc // stops the peer's goroutines when it is removed
+
+	// left is the last incarnation that has announced its departure; see MarkLeft.
+	left atomic.Uint64
 
 	lastStreamID  streamID // ID of the current stream, or of the last one if there is none
 	streamEndedAt time.Duration
@@ -226,7 +231,8 @@ func New(opt Options) (*Mesh, error) {
 		keys:           keyring{opt.Key, opt.Cluster},
 		start:          leasefile.Now() - time.Second, // start one second early, because a time of 0 means never
 		handshakeSlots: make(chan struct{}, maxHandshakes),
-		startSlot:      make(chan struct{}, 1),
+		dialSlot:       make(chan struct{}, 1),
+		diagnosisSlots: make(chan struct{}, maxDiagnoses),
 		interval:       intervalOf(opt.Token),
 		peers:          map[uint32]*peer{},
 		retired:        map[uint32]*peer{},

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"time"
+
+	"gpcs/internal/cluster/membership"
 )
 
 // maintainStream keeps a working stream with a peer until ctx is cancelled. The node with the lower id dials, and
@@ -31,7 +33,7 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 		m.mu.Unlock()
 		var err error
 		switch {
-		case streamOK || (heard == 0 && !awaitsRestart):
+		case streamOK || (heard == 0 && !awaitsRestart) || heard != 0 && heard == p.left.Load():
 			pause = shortest
 			continue
 		case m.opt.Self.ID < p.ID && heard != 0:
@@ -60,7 +62,7 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 
 // dial opens a new stream to the given incarnation of a peer. The new stream replaces any existing one.
 func (m *Mesh) dial(ctx context.Context, p *peer, incarnation uint64) error {
-	defer m.awaitStartSlot(ctx)()
+	defer m.awaitDialTurn(ctx, p)()
 	m.mu.Lock()
 	old := p.stream
 	if old != nil && old.isStalled() && old.transport == overTCP && old.link >= 0 && old.link < len(p.paths) {
@@ -157,6 +159,14 @@ func (m *Mesh) receive(p *peer, s *stream) {
 	}
 	m.mu.Unlock()
 	poke(p.wake)
+}
+
+// MarkLeft records that a peer has announced its departure. The mesh does not dial that incarnation again. When a
+// whole cluster stops, each node would otherwise dial every peer that has left before it.
+func (m *Mesh) MarkLeft(peer membership.Peer) {
+	if p := m.published.Load().peers[peer.ID]; p != nil {
+		p.left.Store(peer.Incarnation)
+	}
 }
 
 // StreamPostponed reports whether the stream to a peer is not needed yet; see Detector.StreamPostponed.

@@ -14,8 +14,7 @@ import (
 type published struct {
 	token time.Duration
 	phase time.Duration // see phaseOf
-	// peers is a copy of Mesh.peers. Only the ID, the name, the channels and the outbox of a peer may be used without
-	// Mesh.mu.
+	// peers is a copy of Mesh.peers. The comment of peer says which fields may be used without Mesh.mu.
 	peers map[uint32]*peer
 }
 

@@ -65,41 +65,6 @@ func (m *Mesh) connect(ctx context.Context, p *peer, purpose string, plan func(n
 	return conn, via, hello, nil
 }
 
-// maxHandshakes limits the TLS handshakes that a node starts at the same time. With many more, each would take so long
-// that the other end would time out.
-const maxHandshakes = 4
-
-// acquireHandshakeSlot waits until fewer than maxHandshakes are in progress, and returns a function that releases the
-// slot. It waits at most a quarter of the token timeout, so that unresponsive peers cannot block other handshakes.
-func (m *Mesh) acquireHandshakeSlot(ctx context.Context) (release func()) {
-	timeout := time.NewTimer(m.Token() / 4)
-	defer timeout.Stop()
-	select {
-	case m.handshakeSlots <- struct{}{}:
-		return func() { <-m.handshakeSlots }
-	case <-timeout.C:
-	case <-ctx.Done():
-	}
-	return func() {}
-}
-
-// awaitStartSlot lets only one connection attempt run at a time while a large cluster is starting, and returns a function
-// that ends the attempt. All pairs of nodes connect then. If the nodes share a machine, concurrent attempts would time out
-// and be repeated, so that no view would ever form. An attempt's timeout starts only after it has acquired the slot.
-func (m *Mesh) awaitStartSlot(ctx context.Context) (release func()) {
-	m.mu.Lock()
-	starting := m.detector.lease.Starting()
-	m.mu.Unlock()
-	if starting {
-		select {
-		case m.startSlot <- struct{}{}:
-			return func() { <-m.startSlot }
-		case <-ctx.Done():
-		}
-	}
-	return func() {}
-}
-
 // authenticateOutgoing exchanges greetings on a connection that this node has dialled, and returns the peer's greeting.
 func (m *Mesh) authenticateOutgoing(conn secureConn, p *peer, purpose string) (greeting, error) {
 	if got := conn.ConnectionState().NegotiatedProtocol; got != ALPN {

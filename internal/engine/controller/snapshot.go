@@ -55,7 +55,8 @@ type opResult struct {
 
 func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	v := doc.Version()
-	s := snapshot{config: cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}, nodes: map[string]*nodeSnapshot{}, listed: map[string]*results{}}
+	s := snapshot{config: cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}, nodes: make(map[string]*nodeSnapshot, len(last.nodes)),
+		listed: map[string]*results{}}
 	status := doc.Find("status")
 	if status == nil {
 		return s
