@@ -67,7 +67,7 @@ const (
 
 // New returns a roster that is empty until Run is called.
 func New(opt Options) *Roster {
-	t := &transport{opt: opt, packets: make(chan *memberlist.Packet, 256), streams: make(chan net.Conn, 16), closed: make(chan struct{})}
+	t := newTransport(opt)
 	opt.Network.UseRoster(link.RosterHooks{Packet: t.packet, Stream: t.stream})
 	r := &Roster{opt: opt, transport: t, wake: make(chan struct{}, 1), reportChanged: make(chan struct{}, 1),
 		reports: &reports{changed: opt.Changed, unreachable: map[uint32][]uint32{}}}
@@ -99,6 +99,7 @@ func (r *Roster) Run(ctx context.Context) error {
 	}
 	r.list.Store(list)
 	defer r.close(list)
+	defer context.AfterFunc(ctx, r.transport.close)()
 	tick := time.NewTicker(rejoinInterval)
 	defer tick.Stop()
 	for {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -15,8 +14,31 @@ type transport struct {
 	opt     Options
 	packets chan *memberlist.Packet
 	streams chan net.Conn
-	closed  chan struct{}
-	once    sync.Once
+	// closed is cancelled by Shutdown. That ends all streams, because memberlist would otherwise wait up to ten seconds
+	// for a peer that is stopping too.
+	closed context.Context
+	close  context.CancelFunc
+}
+
+func newTransport(opt Options) *transport {
+	t := &transport{opt: opt, packets: make(chan *memberlist.Packet, 256), streams: make(chan net.Conn, 16)}
+	t.closed, t.close = context.WithCancel(context.Background())
+	return t
+}
+
+// trackedConn is a stream that is closed together with its transport.
+type trackedConn struct {
+	net.Conn
+	untrack func() bool
+}
+
+func (t *transport) track(conn net.Conn) net.Conn {
+	return trackedConn{conn, context.AfterFunc(t.closed, func() { _ = conn.Close() })}
+}
+
+func (c trackedConn) Close() error {
+	c.untrack()
+	return c.Conn.Close()
 }
 
 func (t *transport) packet(from uint32, body []byte, at time.Time) {
@@ -29,10 +51,9 @@ func (t *transport) packet(from uint32, body []byte, at time.Time) {
 }
 
 func (t *transport) stream(_ uint32, conn net.Conn) {
+	conn = t.track(conn)
 	select {
 	case t.streams <- conn:
-	case <-t.closed:
-		_ = conn.Close()
 	default:
 		_ = conn.Close()
 	}
@@ -64,18 +85,20 @@ func (t *transport) PacketCh() <-chan *memberlist.Packet { return t.packets }
 
 // DialTimeout opens a stream to the node with the given synthetic address.
 func (t *transport) DialTimeout(address string, timeout time.Duration) (net.Conn, error) {
-	select {
-	case <-t.closed:
+	if t.closed.Err() != nil {
 		return nil, errors.New("the gossip transport is closed")
-	default:
 	}
 	id, err := idOf(address)
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(t.closed, timeout)
 	defer cancel()
-	return t.opt.Network.DialRoster(ctx, id)
+	conn, err := t.opt.Network.DialRoster(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	return t.track(conn), nil
 }
 
 // DialAddressTimeout is like DialTimeout, but takes a memberlist.Address.
@@ -88,6 +111,6 @@ func (t *transport) StreamCh() <-chan net.Conn { return t.streams }
 
 // Shutdown closes the transport.
 func (t *transport) Shutdown() error {
-	t.once.Do(func() { close(t.closed) })
+	t.close()
 	return nil
 }
