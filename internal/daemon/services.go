@@ -28,6 +28,12 @@ import (
 // destroyStallTimeout is how long destroy keeps waiting for resources to stop while no action runs in the cluster.
 const destroyStallTimeout = 30 * time.Second
 
+// These timeouts limit the two steps of a clean departure. If the announcement fails, the other nodes fence this node.
+const (
+	drainTimeout = 2 * time.Second  // for the departures of libcorosync clients
+	leaveTimeout = 10 * time.Second // for the announcement
+)
+
 // Do runs a command on this node's cluster services, and updates the systemd units to reflect the result.
 func (d *Daemon) Do(ctx context.Context, c api.ClusterCommand) error {
 	if c.Do == systemd.SyncAPI {
@@ -201,9 +207,11 @@ func (d *Daemon) leave() error {
 		}
 	default:
 		i.executor.Left()
-		leaving, cancel := context.WithTimeout(d.ctx, 2*time.Second)
+		draining, cancelDrain := context.WithTimeout(d.ctx, drainTimeout)
+		defer cancelDrain()
+		i.ipcServer.Leave(draining)
+		leaving, cancel := context.WithTimeout(d.ctx, leaveTimeout)
 		defer cancel()
-		i.ipcServer.Leave(leaving)
 		if err := i.cluster.Leave(leaving); err != nil {
 			d.log.Warn("failed to announce departure to the other nodes", "err", err)
 		}
