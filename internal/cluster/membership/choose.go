@@ -305,7 +305,7 @@ func (c *Core) nodesStillArriving() bool {
 	}
 	limit := c.cfg.TokenTicks + c.cfg.PauseTicks*c.cfg.HelloTicks
 	recentArrival := c.nowTick < limit && c.nowTick-c.lastArrivalTick <= c.cfg.HelloTicks+c.cfg.PauseTicks
-	if !recentArrival && (c.nowTick >= max(limit, connectWaitTokens*c.cfg.TokenTicks) || !c.peerIsConnecting()) {
+	if !recentArrival && (c.nowTick >= max(limit, connectWaitTokens*c.cfg.TokenTicks) || !c.peerIsConnecting() && !c.lacksMostNodes()) {
 		return false
 	}
 	for p := range c.reachablePeers() {
@@ -314,6 +314,19 @@ func (c *Core) nodesStillArriving() bool {
 		}
 	}
 	return true
+}
+
+// lacksMostNodes reports whether this node reaches at most half of a cluster that uses grantors, and no node that has
+// been in a view. A node that started slightly early would otherwise form a view, and then admit the others one by one.
+func (c *Core) lacksMostNodes() bool {
+	present := 1
+	for p := range c.reachablePeers() {
+		if p.hello != nil && p.hello.WasInView {
+			return false
+		}
+		present++
+	}
+	return c.hasGrantors() && 2*present <= len(c.cfg.Nodes)
 }
 
 // peerIsConnecting reports whether this node hears a peer that has no stream with it yet.

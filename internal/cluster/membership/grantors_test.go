@@ -49,3 +49,30 @@ func TestNodesStillArriving_OutlastsTheWaitForHubs(t *testing.T) {
 		}
 	}
 }
+
+// A node that starts slightly before the others must not form a view of its own.
+func TestNodesStillArriving_WaitsForMostNodes(t *testing.T) {
+	const token = 10
+	for _, tc := range []struct {
+		name      string
+		tick      int
+		peers     int
+		wasInView bool
+		want      bool
+	}{
+		{"alone", 2 * token, 0, false, true},
+		{"half of the nodes", 2 * token, 7, false, true},
+		{"most nodes", 2 * token, 8, false, false},
+		{"a peer has been in a view", 2 * token, 1, true, false},
+		{"the wait is over", connectWaitTokens * token, 0, false, false},
+	} {
+		c := &Core{nowTick: tc.tick,
+			cfg: Config{Nodes: make([]uint32, 16), Grantors: 3, LargeCluster: 16, TokenTicks: token, HelloTicks: 5, PauseTicks: 1}}
+		for range tc.peers {
+			c.byID = append(c.byID, &peer{up: true, hello: &Message{WasInView: tc.wasInView}})
+		}
+		if got := c.nodesStillArriving(); got != tc.want {
+			t.Errorf("%s: nodesStillArriving() = %t, want %t", tc.name, got, tc.want)
+		}
+	}
+}
