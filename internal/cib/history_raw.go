@@ -79,6 +79,11 @@ func (r *RawEntry) Completed() bool { return r.ExecStatus == "0" }
 // Probe reports whether the operation is a probe. Unlike HistoryEntry.Probe, it requires a recorded interval.
 func (r *RawEntry) Probe() bool { return r.Task == "monitor" && r.IntervalMS == "0" }
 
+// NotInstalled reports whether the agent is missing (status 7), or has completed with "not installed" (exit code 5).
+func (r *RawEntry) NotInstalled() bool {
+	return r.ExecStatus == "7" || r.Completed() && r.ExitStatus == "5"
+}
+
 // ExitedActive reports whether the exit code is 0 (success) or 8 (running in the promoted role).
 func (r *RawEntry) ExitedActive() bool { return r.ExitStatus == "0" || r.ExitStatus == "8" }
 

@@ -86,6 +86,14 @@ func (r *relations) addResource(e *cib.Element, named map[string]bool) {
 	}
 }
 
+// inBundle reports whether a primitive may belong to a bundle, as its member or as one of its implicit resources.
+func inBundle(doc *cib.Document, primitive string) bool {
+	return slices.ContainsFunc(cib.TopResources(doc), func(e *cib.Element) bool {
+		return e.Tag == "bundle" && (strings.HasPrefix(primitive, cib.ID(e)+"-") ||
+			slices.ContainsFunc(cib.Members(e), func(member *cib.Element) bool { return cib.ID(member) == primitive }))
+	})
+}
+
 // precedence indexes the actions of a transition graph and their inputs by action ID.
 type precedence struct {
 	inputs  map[int][]int

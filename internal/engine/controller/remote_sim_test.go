@@ -461,3 +461,20 @@ func TestRemote_FailedFencingBlocksOnlyItsResources(t *testing.T) {
 		t.Errorf("db is on %q, web on %q; want n3 and no node; actions: %s", s.where("db"), s.where("web"), s.drainLog())
 	}
 }
+
+// A missing agent aborts the transition only if the resource was going to run on that node.
+func TestController_MissingAgentAbortsOnlyIfItMatters(t *testing.T) {
+	for lacking, want := range map[string]struct {
+		node    string
+		aborted bool
+	}{"n3": {"n2", false}, "n2": {"n3", true}} {
+		s := newSimCluster(t, 3, fenceDevice+primitive("web", "Dummy"), prefers("web", "n2", 100)+prefers("web", "n3", 50))
+		s.lacks = map[string]bool{lacking + " web": true}
+		s.view()
+		s.pass(time.Minute)
+		log := s.drainLog()
+		if s.where("web") != want.node || (s.aborts > 0) != want.aborted || strings.Contains(log, lacking+" web_start_0") || !s.c.Idle() {
+			t.Errorf("agent missing on %s: web runs on %s after %d aborts, want %+v; actions: %s", lacking, s.where("web"), s.aborts, want, log)
+		}
+	}
+}

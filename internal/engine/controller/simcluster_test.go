@@ -43,6 +43,8 @@ type simCluster struct {
 
 	slow          map[string]bool // keys of operations that stay pending, such as "web_start_0"
 	fails         map[string]bool // keys of operations that fail
+	lacks         map[string]bool // "NODE RESOURCE" if the resource's agent is not installed on the node
+	aborts        int             // transitions that did not complete
 	pending       []func()        // each function completes one pending operation
 	broken        bool            // fence devices fail
 	fencingStalls bool            // all fencing stays pending
@@ -190,6 +192,10 @@ func (s *simCluster) do(effects []controller.Effect) {
 			s.fence(e)
 		case controller.FenceAnswer:
 			s.answers[e.ID] = e.Error
+		case controller.Finished:
+			if !e.Complete {
+				s.aborts++
+			}
 		case controller.Wake:
 			s.wake = e.At
 		case controller.Note:
@@ -290,6 +296,9 @@ func (s *simCluster) outcome(by uint32, node string, op ophistory.Op) ophistory.
 	}
 	if s.fails[op.Key()] {
 		return ophistory.Outcome{RC: ophistory.RCError}
+	}
+	if s.lacks[node+" "+rsc] {
+		return ophistory.Outcome{RC: ophistory.RCInstalled, Status: cib.ExecNotInstalled}
 	}
 	if s.runs[node] == nil {
 		s.runs[node] = map[string]bool{}

@@ -51,6 +51,7 @@ type opResult struct {
 	ok               bool   // the result is what the transition expected
 	pending          bool   // the operation has begun but has no result yet
 	probe            bool   // the operation is a probe
+	notInstalled     bool   // a probe has found that the agent or its software is missing
 }
 
 func snapshotOf(doc *cib.Document, last snapshot) snapshot {
@@ -188,11 +189,12 @@ func readResults(rsc *cib.Element) *results {
 		op := cib.ReadRawEntry(e)
 		migratesTo = cmp.Or(migratesTo, migrationTarget(rsc, &op))
 		ops[op.ID] = opResult{
-			key:         op.TransitionKey,
-			fingerprint: op.Magic + " " + op.CallID + " " + op.LastChange,
-			ok:          op.AsExpected(),
-			pending:     op.Pending(),
-			probe:       op.Probe(),
+			key:          op.TransitionKey,
+			fingerprint:  op.Magic + " " + op.CallID + " " + op.LastChange,
+			ok:           op.AsExpected(),
+			pending:      op.Pending(),
+			probe:        op.Probe(),
+			notInstalled: op.Probe() && op.NotInstalled(),
 		}
 	}
 	if len(ops) == 0 {
@@ -335,6 +337,7 @@ func (c *Controller) handleResult(resultPath string, result opResult) {
 		ok := result.ok || f.act.Operation == "notify" // the exit status of a notification is ignored
 		if !ok {
 			c.addReason(reason{path: resultPath})
+			ok, c.dirty = result.notInstalled && c.survivesBan(f, result.key), true
 		}
 		c.actionDone(result.key, ok)
 		return
@@ -344,7 +347,7 @@ func (c *Controller) handleResult(resultPath string, result opResult) {
 		return
 	}
 	if c.tr != nil {
-		if key, ok := cib.ParseTransitionKey(result.key); ok && result.ok && c.tr.OwnsKey(key) {
+		if key, ok := cib.ParseTransitionKey(result.key); ok && (result.ok || result.notInstalled) && c.tr.OwnsKey(key) {
 			return
 		}
 	}
