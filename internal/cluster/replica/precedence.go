@@ -19,7 +19,7 @@ const controllerClient = "crmd"
 
 // isEdit reports whether a change is a configuration change other than the DC's own bookkeeping.
 func isEdit(old, next *cib.Document, by By) bool {
-	return configChanged(old, next) && (by.Client != controllerClient || !settingsOf(old).equal(settingsOf(next)))
+	return configChanged(old, next) && (by.Client != controllerClient || !sameSettings(old, next))
 }
 
 // ticketsChanged reports whether a ticket was granted, revoked, put in standby or activated. Tickets are in
