@@ -21,6 +21,13 @@ const (
 // transition has in flight.
 const maxUnconfirmed = 16 * queueLength
 
+// A confirmation only frees the sender's memory, because the greeting of a new stream also confirms messages. A node
+// therefore confirms only every confirmEvery messages, and each message of at least confirmBytes.
+const (
+	confirmEvery = 32
+	confirmBytes = 8 << 10
+)
+
 // outbox holds the App messages for one incarnation of a peer until the peer confirms them. A broken stream therefore
 // neither loses nor duplicates messages. It has its own lock, so that messages do not delay the heartbeat thread.
 type outbox struct {
@@ -121,7 +128,9 @@ func (m *Mesh) handleAppFrame(p *peer, s *stream, body []byte) {
 	if p.app.accept(s, seq) {
 		m.opt.Deliver(App{s.peer, string(body[9 : 9+int(body[8])]), body[9+int(body[8]):]})
 	}
-	s.put(binary.BigEndian.AppendUint64([]byte{frameSeen}, seq))
+	if seq%confirmEvery == 0 || len(body) >= confirmBytes {
+		s.put(binary.BigEndian.AppendUint64([]byte{frameSeen}, seq))
+	}
 }
 
 // Send queues a message on the stream with a peer's incarnation. The message is lost if the stream is missing or
