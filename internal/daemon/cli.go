@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
+	"gpcs/internal/base/timerslack"
 	"gpcs/internal/daemon/server"
 )
 
@@ -33,7 +34,7 @@ func (d *Daemon) runCLI(ctx context.Context, run server.Invocation) (server.Outp
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = "/", strings.NewReader(run.Stdin), &out, &errs
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = cliExitTimeout
-	err = cmd.Run()
+	err = timerslack.Run(cmd)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) && exit.ExitCode() >= 0 {
 		err = nil

@@ -32,17 +32,15 @@ var defaultProcs = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 // size. It does not override values that are set in the environment.
 func (i *instance) maintainPriority(ctx context.Context) error {
 	large := len(i.cluster.CachedState().Members) > largeCluster
-	if large {
-		if os.Getenv("GOGC") == "" {
-			defer debug.SetGCPercent(debug.SetGCPercent(largeGCPercent))
-		}
-		i.group.Go(func() error {
-			if err := timerslack.SlowMonitor(ctx); err != nil {
-				i.log.Debug("failed to slow down the runtime's monitor thread", "err", err)
-			}
-			return nil
-		})
+	if large && os.Getenv("GOGC") == "" {
+		defer debug.SetGCPercent(debug.SetGCPercent(largeGCPercent))
 	}
+	i.group.Go(func() error {
+		if err := timerslack.SlowMonitor(ctx); err != nil {
+			i.log.Debug("failed to slow down the runtime's monitor thread", "err", err)
+		}
+		return nil
+	})
 	if os.Getenv("GOMAXPROCS") == "" {
 		i.group.Go(func() error { i.setMaxProcs(ctx, large); return nil })
 	}

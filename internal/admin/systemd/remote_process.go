@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/timerslack"
 )
 
 // remoteProcess controls the remote node daemon on a host without systemd, such as a container. gpcsd starts the daemon
@@ -85,7 +86,7 @@ func (p remoteProcess) start() error {
 	cmd := exec.Command(p.program, "remote")
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := cmd.Start(); err != nil {
+	if err := timerslack.Start(cmd); err != nil {
 		return fmt.Errorf("start remote node daemon: %w", err)
 	}
 	exited := make(chan error, 1)

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/shebang"
+	"gpcs/internal/base/timerslack"
 	"gpcs/internal/base/version"
 )
 
@@ -101,7 +102,7 @@ func (f Finder) run(ctx context.Context, name metadata.Name, path string, args, 
 	cmd.WaitDelay = time.Second
 	out, errs := bounded.Buffer{Limit: bounded.SmallFile}, bounded.Buffer{Limit: bounded.SmallFile}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &errs
-	err := cmd.Run()
+	err := timerslack.Run(cmd)
 	if out.Exceeded || errs.Exceeded {
 		return nil, fmt.Errorf("the output of %s is %w", path, bounded.TooLargeError{Limit: out.Limit})
 	}

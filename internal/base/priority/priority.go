@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"runtime"
 	"strconv"
 	"time"
 
@@ -13,9 +14,13 @@ import (
 
 // The daemon's threads have a higher priority than agents and services. A node that is late in agreeing on a view or in
 // storing a change delays the whole cluster. Heartbeats run on a real-time thread; see package cluster/link.
+const priority = -10 // nice value
+
 const (
-	priority         = -10 // nice value
-	priorityInterval = 2 * time.Second
+	threadCheckInterval = 2 * time.Second
+	// forcedAdjustEvery is the number of checks after which the threads are adjusted although their number is unchanged.
+	// A new thread may have replaced one that has exited.
+	forcedAdjustEvery = 15
 )
 
 // lockMemory locks the daemon's pages, including its code, as they are touched. Heartbeats must not wait for the disk
@@ -32,18 +37,29 @@ func lockMemory() error {
 }
 
 // Maintain locks the daemon's memory and raises the priority of its threads. Neither child processes nor new
-// threads inherit the nice value. Agents therefore run at normal priority, and new threads are adjusted every
-// priorityInterval.
+// threads inherit the nice value. Agents therefore run at normal priority, and new threads are adjusted shortly after
+// their start.
 func Maintain(ctx context.Context, log *slog.Logger) error {
 	if err := lockMemory(); err != nil {
 		log.Debug("failed to lock memory", "err", err)
 	}
-	tick := time.NewTicker(priorityInterval)
+	if err := OnNewThreads(ctx, raisePriority); err != nil {
+		log.Debug("failed to raise process priority", "err", err)
+	}
+	return nil
+}
+
+// OnNewThreads calls adjust at once, and again within threadCheckInterval after the number of the process's threads has
+// changed. It returns when ctx ends or adjust fails.
+func OnNewThreads(ctx context.Context, adjust func() error) error {
+	tick := time.NewTicker(threadCheckInterval)
 	defer tick.Stop()
-	for {
-		if err := raisePriority(); err != nil {
-			log.Debug("failed to raise process priority", "err", err)
-			return nil
+	for known, checks := 0, 0; ; checks++ {
+		if count, _ := runtime.ThreadCreateProfile(nil); count != known || checks%forcedAdjustEvery == 0 {
+			known = count
+			if err := adjust(); err != nil {
+				return err
+			}
 		}
 		select {
 		case <-ctx.Done():

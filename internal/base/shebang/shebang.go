@@ -4,9 +4,9 @@ package shebang
 
 import (
 	"bytes"
-	"io"
-	"os"
 	"slices"
+
+	"gpcs/internal/base/smallfile"
 )
 
 // Command returns the program and arguments that run the file at path.
@@ -34,16 +34,11 @@ func Diagnose(path string) string {
 // firstLine returns the first line of a file, truncated to 256 bytes. It returns nil if the file is empty or
 // unreadable.
 func firstLine(path string) []byte {
-	f, err := os.Open(path)
-	if err != nil {
+	const maxLength = 256 // the kernel also reads only this many bytes of a #! line
+	head, _ := smallfile.Read(path)
+	if len(head) == 0 {
 		return nil
 	}
-	defer f.Close()
-	head := make([]byte, 256) // the kernel also reads only this many bytes of a #! line
-	n, err := io.ReadFull(f, head)
-	if n == 0 || err != nil && err != io.ErrUnexpectedEOF {
-		return nil
-	}
-	line, _, _ := bytes.Cut(head[:n], []byte("\n"))
+	line, _, _ := bytes.Cut(head[:min(len(head), maxLength)], []byte("\n"))
 	return line
 }

@@ -8,10 +8,15 @@ import (
 	"os/exec"
 	"runtime"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
+
+	"gpcs/internal/base/priority"
+	"gpcs/internal/base/smallfile"
+
+	"golang.org/x/sys/unix"
 )
 
 const (
@@ -20,8 +25,6 @@ const (
 	monitorSlack = 4 * time.Millisecond
 	// spareThreads is the number of idle threads that SlowMonitor creates.
 	spareThreads = 12
-	// resetInterval is the time between two checks for new threads.
-	resetInterval = 2 * time.Second
 	// mainSlackFile holds the timer slack of the main thread.
 	mainSlackFile = "/proc/self/timerslack_ns"
 )
@@ -35,9 +38,19 @@ func Start(cmd *exec.Cmd) error {
 	if normal := normalSlack.Load(); normal != nil {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
-		_ = setSlack(strconv.Itoa(syscall.Gettid()), *normal) // a thread may always change its own slack
+		if ns, err := strconv.ParseUint(strings.TrimSpace(*normal), 10, 32); err == nil {
+			_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(ns), 0, 0, 0) // a thread may always change its own slack
+		}
 	}
 	return cmd.Start()
+}
+
+// Run is like Start, but also waits for the command.
+func Run(cmd *exec.Cmd) error {
+	if err := Start(cmd); err != nil {
+		return err
+	}
+	return cmd.Wait()
 }
 
 // SlowMonitor makes the monitor thread of the Go runtime poll less often until ctx ends. The runtime then notices a
@@ -45,7 +58,7 @@ func Start(cmd *exec.Cmd) error {
 // CAP_SYS_NICE.
 //
 // A thread inherits the timer slack from its creator, which can be the monitor. SlowMonitor therefore creates spare
-// threads first, and resets the slack of any later ones every resetInterval. See also Start.
+// threads first, and resets the slack of any later ones. See also Start.
 func SlowMonitor(ctx context.Context) error {
 	createThreads(spareThreads)
 	text, err := os.ReadFile(mainSlackFile)
@@ -54,33 +67,26 @@ func SlowMonitor(ctx context.Context) error {
 	}
 	normal := string(text)
 	normalSlack.Store(&normal)
-	known := map[string]bool{}
-	tick := time.NewTicker(resetInterval)
-	defer tick.Stop()
-	for {
-		threads, err := threadsByAge()
-		if err != nil {
-			return err
-		}
-		monitor := threads[1] // the runtime starts it before any other thread
-		if len(known) == 0 {
-			if err := setSlack(monitor, strconv.FormatInt(monitorSlack.Nanoseconds(), 10)); err != nil {
-				return err
-			}
-			defer func() { _ = setSlack(monitor, normal) }()
-		}
-		for _, id := range threads {
-			if !known[id] && id != monitor {
-				_ = setSlack(id, normal) // fails if the thread has exited
-			}
-			known[id] = true
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
+	threads, err := threadsByAge()
+	if err != nil {
+		return err
 	}
+	monitor := threads[1] // the runtime starts it before any other thread
+	if err := setSlack(monitor, strconv.FormatInt(monitorSlack.Nanoseconds(), 10)); err != nil {
+		return err
+	}
+	defer func() { _ = setSlack(monitor, normal) }()
+	known := map[string]bool{monitor: true}
+	return priority.OnNewThreads(ctx, func() error {
+		threads, err := threadsByAge()
+		for _, id := range threads {
+			if !known[id] {
+				_ = setSlack(id, normal) // fails if the thread has exited
+				known[id] = true
+			}
+		}
+		return err
+	})
 }
 
 // threadsByAge returns the ids of this process's threads in the order of their creation.
@@ -98,7 +104,7 @@ func threadsByAge() ([]string, error) {
 }
 
 func setSlack(thread, nanoseconds string) error {
-	return os.WriteFile("/proc/"+thread+"/timerslack_ns", []byte(nanoseconds), 0)
+	return smallfile.Write("/proc/"+thread+"/timerslack_ns", []byte(nanoseconds), 0)
 }
 
 // createThreads makes the runtime create n threads, which it keeps for later use.

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/smallfile"
 	"gpcs/internal/engine/lrm"
 )
 
@@ -58,10 +59,12 @@ func (s *Store) Save(e lrm.Entry) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
-		return err
+	if err = smallfile.Write(name+".new", data, 0o600); errors.Is(err, fs.ErrNotExist) {
+		if err = os.MkdirAll(s.dir, 0o700); err == nil {
+			err = smallfile.Write(name+".new", data, 0o600)
+		}
 	}
-	if err := os.WriteFile(name+".new", data, 0o600); err != nil {
+	if err != nil {
 		return err
 	}
 	return os.Rename(name+".new", name+".json")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/smallfile"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -37,7 +39,7 @@ func (r *Runner) statusFile(rsc string) string {
 func (r *Runner) createStatus(c command) (*os.File, error) {
 	name := r.statusFile(c.rsc)
 	_ = os.Remove(name) // a concurrently forked process may still hold the lock on the old file
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
+	f, err := smallfile.Open(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -61,13 +63,13 @@ func (r *Runner) markTimedOut(rsc string) {
 
 // readStatus reads the status file of a resource, and reports whether a waiter held its lock just before.
 func (r *Runner) readStatus(rsc string) (s agentStatus, waiterAlive bool, err error) {
-	f, err := os.Open(r.statusFile(rsc))
+	f, err := smallfile.Open(r.statusFile(rsc), os.O_RDONLY, 0)
 	if err != nil {
 		return s, false, err
 	}
 	defer f.Close()
 	waiterAlive = unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
-	data, err := os.ReadFile(f.Name())
+	data, err := io.ReadAll(f)
 	for line := range strings.Lines(string(data)) {
 		switch key, rest, _ := strings.Cut(strings.TrimSpace(line), " "); key {
 		case "call":

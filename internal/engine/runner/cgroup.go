@@ -2,6 +2,7 @@ package runner
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"hash/fnv"
@@ -17,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/smallfile"
 )
 
 // cgroups manages one cgroup per resource under the cgroup2 directory base; see cgroups(7). The path of base depends on
@@ -153,10 +155,13 @@ func (c *cgroups) open(rsc string) (*os.File, error) {
 	if c == nil {
 		return nil, nil
 	}
-	if err := os.MkdirAll(c.dir(rsc), 0o755); err != nil {
-		return nil, err
+	dir := c.dir(rsc)
+	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+		if err := os.MkdirAll(dir, 0o755); err != nil {
+			return nil, err
+		}
 	}
-	return os.Open(c.dir(rsc))
+	return smallfile.Open(dir, os.O_RDONLY, 0)
 }
 
 // killAll terminates all processes in the resource's cgroup, first with SIGTERM and then with SIGKILL. It returns the
@@ -165,10 +170,10 @@ func (c *cgroups) killAll(rsc string) (int, error) {
 	if c == nil {
 		return 0, nil
 	}
-	first := c.signal(rsc, unix.SIGTERM)
-	if first == 0 && !c.populated(rsc) {
+	if events, err := smallfile.Read(filepath.Join(c.dir(rsc), "cgroup.events")); err == nil && bytes.Contains(events, []byte("populated 0")) {
 		return 0, nil
 	}
+	first := c.signal(rsc, unix.SIGTERM)
 	if c.awaitEmpty(rsc, termGrace) {
 		return first, nil
 	}
@@ -217,11 +222,6 @@ func (c *cgroups) processes(rsc string) (pids []int) {
 		}
 	}
 	return pids
-}
-
-func (c *cgroups) populated(rsc string) bool {
-	data, err := readSmallFile(filepath.Join(c.dir(rsc), "cgroup.events"))
-	return err == nil && strings.Contains(string(data), "populated 1")
 }
 
 // awaitEmpty waits until the cgroup has no processes, and reports whether that happened within timeout. It uses poll(2)

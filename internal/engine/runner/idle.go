@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"sync"
 	"time"
+
+	"gpcs/internal/base/smallfile"
 )
 
 // A node limits the number of concurrent agents to protect its CPUs. An agent that only waits, for example for a
@@ -24,10 +27,9 @@ type idleCounter struct {
 
 // Overloaded reports whether there are more runnable processes than CPUs.
 func Overloaded() bool {
-	var averages [3]float64
-	var runnable int
-	text, _ := readSmallFile("/proc/loadavg")
-	_, err := fmt.Sscanf(string(text), "%f %f %f %d/", &averages[0], &averages[1], &averages[2], &runnable)
+	text, _ := smallfile.Read("/proc/loadavg")
+	before, _, _ := bytes.Cut(text, []byte("/")) // the fourth field is "runnable/total"
+	runnable, err := strconv.Atoi(string(before[bytes.LastIndexByte(before, ' ')+1:]))
 	return err != nil || runnable > runtime.NumCPU()
 }
 
@@ -43,7 +45,7 @@ type cpuTracker struct {
 	r    *Runner
 	rsc  string
 	used time.Duration // CPU time of the resource's cgroup at the last sample
-	at   time.Time
+	at   time.Time     // time of the last sample, or zero
 	idle bool
 }
 
@@ -51,7 +53,7 @@ func (r *Runner) trackCPU(c command) *cpuTracker {
 	if r.cgroups == nil || r.idle.onChange == nil || !c.limited {
 		return nil
 	}
-	return &cpuTracker{r: r, rsc: c.rsc, used: r.cgroups.cpuTime(c.rsc), at: time.Now()}
+	return &cpuTracker{r: r, rsc: c.rsc}
 }
 
 // maxIdleCPUShare is the fraction of one CPU below which an agent is considered idle.
@@ -63,7 +65,7 @@ func (w *cpuTracker) sample() {
 		return
 	}
 	used, now := w.r.cgroups.cpuTime(w.rsc), time.Now()
-	w.setIdle((used-w.used).Seconds() < maxIdleCPUShare*now.Sub(w.at).Seconds() && !w.r.idle.busy())
+	w.setIdle(!w.at.IsZero() && (used-w.used).Seconds() < maxIdleCPUShare*now.Sub(w.at).Seconds() && !w.r.idle.busy())
 	w.used, w.at = used, now
 }
 
@@ -77,7 +79,7 @@ func (w *cpuTracker) setIdle(idle bool) {
 
 // cpuTime returns the total CPU time of a resource's processes, from the cgroup's cpu.stat.
 func (c *cgroups) cpuTime(rsc string) time.Duration {
-	data, _ := readSmallFile(filepath.Join(c.dir(rsc), "cpu.stat"))
+	data, _ := smallfile.Read(filepath.Join(c.dir(rsc), "cpu.stat"))
 	for s := bufio.NewScanner(bytes.NewReader(data)); s.Scan(); {
 		var us int64
 		if n, _ := fmt.Sscanf(s.Text(), "usage_usec %d", &us); n == 1 {

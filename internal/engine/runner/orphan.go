@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/smallfile"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/lrm"
@@ -27,7 +28,7 @@ func (r *Runner) processFile(rsc string) string {
 
 func (r *Runner) recordProcess(c command, p process) {
 	text := fmt.Sprintf("%d %s %d %s\n", p.pid, p.started, sinceBoot().Milliseconds()+c.timeout.Milliseconds(), c.action)
-	if err := os.WriteFile(r.processFile(c.rsc), []byte(text), 0o600); err != nil {
+	if err := smallfile.Write(r.processFile(c.rsc), []byte(text), 0o600); err != nil {
 		r.log.Warn("failed to record running action; gpcsd will not find it after a restart", "rsc", c.rsc, "op", c.action, "err", err)
 	}
 }
@@ -37,7 +38,7 @@ func (r *Runner) forgetProcess(rsc string) { _ = os.Remove(r.processFile(rsc)) }
 // killAgent sends SIGKILL to the process group of the resource's running agent, if there is one. It does not wait.
 func (r *Runner) killAgent(rsc string) {
 	var p process
-	data, _ := readSmallFile(r.processFile(rsc))
+	data, _ := smallfile.Read(r.processFile(rsc))
 	if _, err := fmt.Sscan(string(data), &p.pid, &p.started); err == nil && p.alive() {
 		_ = unix.Kill(-p.pid, unix.SIGKILL)
 	}
@@ -47,7 +48,7 @@ func (r *Runner) killAgent(rsc string) {
 // deadline. If the request must not run, awaitOrphan returns the outcome to report for the request, and false.
 func (r *Runner) awaitOrphan(ctx context.Context, req Request) (ophistory.Outcome, bool) {
 	rsc := req.Rsc.ID
-	data, err := readSmallFile(r.processFile(rsc))
+	data, err := smallfile.Read(r.processFile(rsc))
 	if err != nil {
 		return ophistory.Outcome{}, true
 	}
@@ -158,7 +159,7 @@ const (
 
 // procStat returns the fields of /proc/PID/stat that follow the command name, or nil if the process is gone.
 func procStat(pid int) []string {
-	data, err := readSmallFile(fmt.Sprintf("/proc/%d/stat", pid))
+	data, err := smallfile.Read(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return nil
 	}

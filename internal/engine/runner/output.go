@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"gpcs/internal/base/smallfile"
 )
 
 // Agents write to files rather than pipes, because a service that an agent starts inherits its descriptors. With a
@@ -35,7 +37,7 @@ type output struct {
 func (r *Runner) openOutput(rsc, action string) (*output, error) {
 	base := r.outputBase(rsc, action)
 	open := func(suffix string) (*os.File, error) {
-		return os.OpenFile(base+suffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600)
+		return smallfile.Open(base+suffix, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND, 0o600)
 	}
 	out, err := open(".out")
 	if err != nil {

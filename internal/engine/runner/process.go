@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/shebang"
+	"gpcs/internal/base/smallfile"
 	"gpcs/internal/base/timerslack"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -26,6 +27,8 @@ const (
 	// maxTimerDelay is how late an agent's timeout may fire and still be enforced. A longer delay means that the node
 	// was stalled or starved of CPU, so the agent could not run either. The timeout is then extended by the delay.
 	maxTimerDelay = 250 * time.Millisecond
+	// firstTick is how long an agent runs before its CPU use and its output are watched. Most agents exit earlier.
+	firstTick = 150 * time.Millisecond
 )
 
 type command struct {
@@ -124,6 +127,9 @@ func (r *Runner) startProcess(c command, out *output) (startedAgent, error) {
 		cmd := exec.Command(program, argv...)
 		cmd.Env, cmd.Dir = c.env, "/"
 		cmd.Stdout, cmd.Stderr = out.out, out.err
+		if null, err := devNull(); err == nil {
+			cmd.Stdin = null
+		}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 		if dir != nil {
 			cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(dir.Fd())
@@ -144,6 +150,9 @@ func (r *Runner) startProcess(c command, out *output) (startedAgent, error) {
 		}
 	}
 }
+
+// devNull returns the standard input of all agents. Package exec would open it for each process.
+var devNull = sync.OnceValues(func() (*os.File, error) { return os.Open(os.DevNull) })
 
 // isCgroupError reports whether err is one of the clone3(2) errors that the target cgroup can cause.
 func isCgroupError(err error) bool {
@@ -167,13 +176,13 @@ func startFailed(c command, err error) ophistory.Outcome {
 	return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: fmt.Sprintf("cannot run %s: %v", c.path, err)}
 }
 
-// supervise waits for the agent's outcome, its timeout, an abort or the end of ctx, and calls onTick every second. It
-// reports whether the agent has exited.
+// supervise waits for the agent's outcome, its timeout, an abort or the end of ctx, and calls onTick after
+// firstTick and then every second. It reports whether the agent has exited.
 func supervise(ctx context.Context, c command, done <-chan ophistory.Outcome, onTick func()) (ophistory.Outcome, bool) {
 	deadline := time.Now().Add(c.timeout)
 	timer := time.NewTimer(c.timeout)
 	defer timer.Stop()
-	tick := time.NewTicker(time.Second)
+	tick := time.NewTimer(firstTick)
 	defer tick.Stop()
 	for {
 		select {
@@ -185,6 +194,7 @@ func supervise(ctx context.Context, c command, done <-chan ophistory.Outcome, on
 			return cancelled(), false
 		case <-tick.C:
 			onTick()
+			tick.Reset(time.Second)
 		case now := <-timer.C:
 			if late := now.Sub(deadline); late > maxTimerDelay {
 				deadline = now.Add(late)
@@ -239,12 +249,12 @@ type oomStarter struct{ mu sync.Mutex }
 func (o *oomStarter) start(cmd *exec.Cmd) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	own, err := readSmallFile(oomScoreFile)
+	own, err := smallfile.Read(oomScoreFile)
 	if own = bytes.TrimSpace(own); err != nil || len(own) == 0 || own[0] != '-' {
 		return timerslack.Start(cmd)
 	}
-	if os.WriteFile(oomScoreFile, []byte("0"), 0) == nil {
-		defer os.WriteFile(oomScoreFile, own, 0) // restore the daemon's score
+	if smallfile.Write(oomScoreFile, []byte("0"), 0) == nil {
+		defer smallfile.Write(oomScoreFile, own, 0) // restore the daemon's score
 	}
 	return timerslack.Start(cmd)
 }

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"testing"
+
+	"gpcs/internal/base/smallfile"
 )
 
 func TestReadSmallFile_MatchesReadFile(t *testing.T) {
@@ -14,9 +16,9 @@ func TestReadSmallFile_MatchesReadFile(t *testing.T) {
 	n.file("/text", "two\nlines\n")
 	for _, name := range []string{n.root.Join("/empty"), n.root.Join("/text"), n.root.Join("/missing"), n.root.Join("/"), oomScoreFile, "/proc/self/cgroup"} {
 		want, wantErr := os.ReadFile(name)
-		got, err := readSmallFile(name)
+		got, err := smallfile.Read(name)
 		if !bytes.Equal(got, want) || (err == nil) != (wantErr == nil) || errors.Is(err, fs.ErrNotExist) != errors.Is(wantErr, fs.ErrNotExist) {
-			t.Errorf("readSmallFile(%s) = %q, %v, want %q, %v", name, got, err, want, wantErr)
+			t.Errorf("smallfile.Read(%s) = %q, %v, want %q, %v", name, got, err, want, wantErr)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/timerslack"
 )
 
 // Command is the first argument with which the daemon's binary is started as a self-fencing
@@ -51,7 +52,7 @@ func spawn(root paths.Root, r role) (int, error) {
 	}
 	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{r.processName(), Command, strconv.Itoa(int(r))}, Dir: "/",
 		Env: []string{paths.Env + "=" + string(root)}, ExtraFiles: []*os.File{f}, SysProcAttr: &unix.SysProcAttr{Setsid: true}}
-	if err := cmd.Start(); err != nil {
+	if err := timerslack.Start(cmd); err != nil {
 		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
 	}
 	pid := cmd.Process.Pid

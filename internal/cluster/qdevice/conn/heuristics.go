@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/shebang"
+	"gpcs/internal/base/timerslack"
 	"gpcs/internal/cluster/qdevice"
 )
 
@@ -81,7 +82,7 @@ func run(ctx context.Context, line string) error {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = killGrace
-	err = cmd.Run()
+	err = timerslack.Run(cmd)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -22,6 +22,7 @@ import (
 
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/base/shebang"
+	"gpcs/internal/base/timerslack"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/engine/alert"
 )
@@ -229,7 +230,7 @@ func (r *Runner) runProcess(c call) (output string, err error) {
 	cmd.WaitDelay = time.Second
 	out := &tailBuffer{}
 	cmd.Stdout, cmd.Stderr = out, out
-	err = cmd.Run()
+	err = timerslack.Run(cmd)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		err = fmt.Errorf("agent did not end within %s and was killed", c.target.Timeout)
