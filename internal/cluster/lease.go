@@ -47,10 +47,11 @@ func (c *Cluster) releaseIfLeaseLost(e link.Event) {
 	}
 }
 
-// noteLoopRan informs the heartbeat thread and other processes that the event loop is making progress.
-func (c *Cluster) noteLoopRan() {
+// noteLoopRan informs the heartbeat thread and other processes that the event loop is making progress. extraSleep
+// is how long the loop intends to rest, which does not count as a hang.
+func (c *Cluster) noteLoopRan(extraSleep time.Duration) {
 	c.leaseFile.SetLoopTime(leasefile.Now())
-	c.mesh.LoopRan(max(c.config.SilenceTimeout, c.config.Token))
+	c.mesh.LoopRan(max(c.config.SilenceTimeout, c.config.Token) + extraSleep)
 }
 
 // HoldsLease reports whether this node's membership lease is valid now. It never blocks.

@@ -15,32 +15,51 @@ import (
 
 // loop feeds events to the core state machine until ctx is cancelled. No other goroutine may use the core.
 func (c *Cluster) loop(ctx context.Context) error {
-	steps := 1 // number of ticks that the current timer covers
-	tick := time.NewTimer(c.mesh.UntilBeat(c.config.tick()))
-	defer tick.Stop()
+	clock := newTickClock(c.mesh.UntilBeat, c.config.tick())
+	defer clock.timer.Stop()
 	defer c.openDevice(ctx)()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick.C:
-			for n := steps; n > 0; n-- {
-				c.applyEffects(c.core.Tick(c.mesh.Beats(c.config.tick())-n+1, time.Now()))
-			}
+		case <-clock.timer.C:
+			c.runTicks(clock.ticks)
 			c.tickDevice()
-			c.noteLoopRan()
-			steps = 1
-			if c.core.Idle() {
-				steps = 2 // coincides with the next heartbeat, which wakes the process anyway
-			}
-			tick.Reset(c.mesh.UntilBeat(time.Duration(steps) * c.config.tick()))
+			clock.arm(c.config.tick(), c.ticksPerWake(true))
+			c.noteLoopRan(clock.extraSleep())
 		case <-c.inbox.Ready():
+			resting := clock.resting()
+			if resting {
+				c.runTicks(clock.elapsed()) // the core must not timestamp the events with an old tick
+				c.noteLoopRan(0)
+			}
 			for _, item := range c.inbox.Take() {
 				c.handle(item)
+			}
+			if resting {
+				clock.arm(c.config.tick(), c.ticksPerWake(false))
 			}
 		}
 		c.sender.flush()
 	}
+}
+
+// runTicks advances the core by the n ticks that end now.
+func (c *Cluster) runTicks(n int) {
+	for ; n > 0; n-- {
+		c.applyEffects(c.core.Tick(c.mesh.Beats(c.config.tick())-n+1, time.Now()))
+	}
+}
+
+// ticksPerWake returns how many ticks the loop may combine. It may rest only if it has just run a tick.
+func (c *Cluster) ticksPerWake(mayRest bool) int {
+	switch {
+	case !c.core.Idle():
+		return 1
+	case mayRest && c.device.core == nil && restingTicks*c.config.tick() <= maxRest:
+		return restingTicks
+	}
+	return idleTicks
 }
 
 func (c *Cluster) handle(item any) {

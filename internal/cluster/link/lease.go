@@ -2,7 +2,6 @@ package link
 
 import (
 	"encoding/binary"
-	"reflect"
 	"time"
 
 	"gpcs/internal/cluster/lease"
@@ -47,10 +46,10 @@ func (m *Mesh) InheritLease(left time.Duration) {
 
 // SetLeaseTerms implements node.Heartbeats. Calls must not overlap.
 func (m *Mesh) SetLeaseTerms(t membership.LeaseTerms) {
-	if last := m.leaseTerms.Load(); last != nil && last.View == t.View && reflect.DeepEqual(last, &t) {
+	if last := m.leaseTerms.Load(); last != nil && last.Equal(t) {
 		return // the core sets the terms after each step, and they rarely change
 	}
-	m.leaseTerms.Store(&t)
+	m.leaseTerms.Store(new(t))
 	m.mu.Lock()
 	urgent := m.detector.lease.SetTerms(t, m.now())
 	m.publishLocked()

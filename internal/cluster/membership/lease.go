@@ -33,6 +33,12 @@ type LeaseTerms struct {
 	Hubs int
 }
 
+// Equal reports whether t and o are the same terms. Views are compared by identity.
+func (t LeaseTerms) Equal(o LeaseTerms) bool {
+	return t.View == o.View && t.DeviceRefused == o.DeviceRefused && t.DeviceBorrowed == o.DeviceBorrowed && t.Revoked == o.Revoked &&
+		t.Starting == o.Starting && t.Hubs == o.Hubs && t.Memory.Equal(&o.Memory) && t.Votes.Equal(o.Votes)
+}
+
 // LeaseTerms returns the terms that apply until the next step.
 func (c *Core) LeaseTerms() LeaseTerms {
 	t := LeaseTerms{View: c.view, Votes: c.cfg.Quorum, Memory: c.memory, DeviceRefused: c.device.Refused}

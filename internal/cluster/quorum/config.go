@@ -2,6 +2,7 @@ package quorum
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 )
@@ -40,7 +41,12 @@ type TieBreaker struct {
 }
 
 // Equal reports whether two configurations are identical.
-func (c Config) Equal(o Config) bool { return reflect.DeepEqual(c, o) }
+func (c Config) Equal(o Config) bool {
+	return c.Expected == o.Expected && c.TwoNode == o.TwoNode && c.LastManStanding == o.LastManStanding && c.Tracking == o.Tracking &&
+		c.Downscale == o.Downscale && c.DeviceVotes == o.DeviceVotes && maps.Equal(c.Votes, o.Votes) &&
+		(c.WaitForAll == o.WaitForAll || reflect.DeepEqual(c.WaitForAll, o.WaitForAll)) &&
+		(c.TieBreaker == o.TieBreaker || reflect.DeepEqual(c.TieBreaker, o.TieBreaker))
+}
 
 // waitForAll reports whether wait_for_all is in effect. two_node implies it, unless it is set explicitly.
 func (c Config) waitForAll() bool {

@@ -31,6 +31,15 @@ type Memory struct {
 	Before *Memory `json:"before,omitempty"`
 }
 
+// Equal reports whether m and o, including their predecessors, have the same values. Either may be nil.
+func (m *Memory) Equal(o *Memory) bool {
+	if m == nil || o == nil {
+		return m == o
+	}
+	return m.Expected == o.Expected && m.Tracked == o.Tracked && m.SeenAll == o.SeenAll && m.Round == o.Round && m.Booted == o.Booted &&
+		slices.Equal(m.Last, o.Last) && slices.Equal(m.BaseCIB, o.BaseCIB) && m.Before.Equal(o.Before)
+}
+
 // Settled returns m without Before. Call it when all members of the view are known to have m.
 func (m Memory) Settled() Memory {
 	m.Before = nil
