@@ -45,7 +45,7 @@ func (s setup) unsupported() string {
 }
 
 // measureFailovers measures all failover cells. Pacemaker's clusters spend most of their time waiting for timeouts, so
-// each runs as a separate concurrent job. Every other stack gets one job, which measures its clusters sequentially.
+// each is a separate job, and runs concurrently with -serial=false. Every other stack gets one job.
 func (b *benchmark) measureFailovers() {
 	var jobs []func()
 	for _, s := range setups(stackPacemaker) {
@@ -58,7 +58,7 @@ func (b *benchmark) measureFailovers() {
 			}
 		})
 	}
-	b.sideBySide(jobs)
+	runJobs(jobs, b.serial)
 }
 
 // setups returns all setups that a stack supports.

@@ -52,14 +52,13 @@ func (b *benchmark) measureIdle() {
 			created := sync.OnceFunc(creating.Done)
 			defer created()
 			b.results.fail("idle/"+stack, b.withCluster(setup{stack, tokenDefault, unfenced}, bin, func(c *cluster) error {
-				if created(); !b.serial {
-					creating.Wait()
-				}
+				created()
+				creating.Wait()
 				return b.measureIdleCluster(c)
 			}))
 		})
 	}
-	b.sideBySide(jobs)
+	runJobs(jobs, false)
 }
 
 // measureIdleCluster records the highest memory use of any node, and the mean CPU use of the nodes.

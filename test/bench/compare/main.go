@@ -62,7 +62,7 @@ func parseArguments() (*benchmark, error) {
 	b := &benchmark{}
 	flag.IntVar(&b.rounds, "rounds", 5, "number of measurements for each cell")
 	flag.IntVar(&b.nodes, "nodes", 3, "number of nodes in each cluster")
-	flag.BoolVar(&b.serial, "serial", false, "run only one cluster at a time")
+	flag.BoolVar(&b.serial, "serial", true, "measure the failovers of one cluster at a time; false is quicker, but lengthens them")
 	flag.StringVar(&b.release, "release", "cd97f134", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
 	flag.Parse()
 	if b.rounds < 1 || b.nodes < 2 {
@@ -104,12 +104,12 @@ func (b *benchmark) run() error {
 // selected reports whether the named cell is to be measured.
 func (b *benchmark) selected(cell string) bool { return b.selection.MatchString(cell) }
 
-// sideBySide runs the jobs concurrently, or in order with -serial, and waits for them.
-func (b *benchmark) sideBySide(jobs []func()) {
+// runJobs runs the jobs in order if serial is true, and concurrently otherwise. It waits for them.
+func runJobs(jobs []func(), serial bool) {
 	var wg sync.WaitGroup
 	for _, job := range jobs {
 		wg.Go(job)
-		if b.serial {
+		if serial {
 			wg.Wait()
 		}
 	}
