@@ -22,7 +22,8 @@ type syncRequest struct {
 	Day string `json:"day"`
 	// Checksums describes the sender's records; see store.Archive.Checksums.
 	Checksums map[string]string `json:"sums"`
-	// Documents lists the CIBs of that day that the sender has. If it is nil, the sender does not accept CIBs.
+	// Documents lists the CIBs of that day that the sender has; see store.Archive.HeldCIBs. If it is nil, the sender
+	// does not accept CIBs.
 	Documents []string `json:"held"`
 	// FreeBytes is the space that the sender has for further CIBs.
 	FreeBytes int64 `json:"room"`
@@ -126,7 +127,7 @@ func (r *Recorder) requestDay(peer uint32, day, firstDay string) {
 		return
 	}
 	checksums, checksumErr := r.store.Checksums(day)
-	documents, documentErr := r.store.CIBKeys(day)
+	documents, documentErr := r.store.HeldCIBs(day)
 	if checksumErr == nil && documentErr == nil {
 		req := syncRequest{day, checksums, documents, r.store.FreeBytes(day), firstDay}
 		_ = r.opts.Cluster.SendJSON(r.ctx, peer, KindSyncRequest, req)

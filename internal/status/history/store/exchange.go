@@ -84,8 +84,28 @@ func (s Archive) CIBKeys(day string) ([]string, error) {
 	return held, err
 }
 
-// EachMissingCIB calls yield for each snapshot of a day whose key is not in held, newest first. It stops when the total
-// size would exceed freeBytes, or when yield returns false.
+// HeldCIBs returns the argument for another member's call of EachMissingCIB. It has the key and the moment of each
+// snapshot of a day. Older releases ignore the moments.
+func (s Archive) HeldCIBs(day string) ([]string, error) {
+	list, err := s.Snapshots()
+	held := []string{}
+	for _, m := range list {
+		if dayOf(m.At.UnixMilli()) == day {
+			held = append(held, m.key(), m.moment())
+		}
+	}
+	return held, err
+}
+
+// moment identifies the configuration and the time of a snapshot. Each member saves the CIB that it has when it learns
+// of a transition, with the time of that transition. Those CIBs differ only by status updates, and exchanging them all
+// would cost n² imports.
+func (m Snapshot) moment() string {
+	return fmt.Sprint(m.Version[:strings.LastIndexByte(m.Version, '.')+1], m.Digest, "@", m.At.UnixMilli())
+}
+
+// EachMissingCIB calls yield for each snapshot of a day whose key is not in held, newest first. It skips a status
+// update whose moment is in held. It stops when the total size would exceed freeBytes, or when yield returns false.
 func (s Archive) EachMissingCIB(day string, held []string, freeBytes int64, yield func(CIBCopy) bool) {
 	list, _ := s.Snapshots() // if the directory cannot be read, there is nothing to send
 	skip := map[string]bool{}
@@ -93,7 +113,7 @@ func (s Archive) EachMissingCIB(day string, held []string, freeBytes int64, yiel
 		skip[name] = true
 	}
 	for _, m := range slices.Backward(list) {
-		if skip[m.key()] || dayOf(m.At.UnixMilli()) != day {
+		if skip[m.key()] || skip[m.moment()] && !strings.HasSuffix(m.Version, ".0") || dayOf(m.At.UnixMilli()) != day {
 			continue
 		}
 		skip[m.key()] = true
@@ -135,17 +155,9 @@ func (b *Writer) FreeBytes(day string) int64 {
 	return b.effectiveLimit(used).Bytes - used + older
 }
 
-// ImportCIBs queues the CIBs from another member that are not stored yet, as SaveCIB does, and returns them. It skips
-// a CIB that only repeats a stored one; see Snapshot.repeats.
+// ImportCIBs queues the CIBs from another member that are not stored yet, as SaveCIB does, and returns them.
 func (b *Writer) ImportCIBs(list []CIBCopy) (added []CIBCopy, err error) {
-	if len(list) == 0 {
-		return nil, nil
-	}
-	stored, err := b.Snapshots()
-	if err != nil {
-		return nil, err
-	}
-	queued := map[[2]string]bool{} // by day and key
+	held := map[string][]string{}
 	for _, c := range list {
 		text, err := decompress(bytes.NewReader(c.Text))
 		if err != nil {
@@ -155,31 +167,18 @@ func (b *Writer) ImportCIBs(list []CIBCopy) (added []CIBCopy, err error) {
 		if err != nil {
 			return added, err
 		}
+		day := dayOf(c.At)
+		if held[day] == nil {
+			if held[day], err = b.CIBKeys(day); err != nil {
+				return added, err
+			}
+		}
 		e := entry{doc: doc, at: c.At, imported: true, digest: c.Digest}
-		m := e.snapshot()
-		if id := [2]string{dayOf(c.At), m.key()}; !queued[id] && !slices.ContainsFunc(stored, m.repeats) {
-			queued[id] = true
+		if name := e.snapshot().key(); !slices.Contains(held[day], name) {
+			held[day] = append(held[day], name)
 			added = append(added, c)
 			b.enqueueCIB(e)
 		}
 	}
 	return added, nil
-}
-
-// repeats reports whether a stored snapshot makes m redundant. It does if it is the same CIB on the same day, or if m
-// is a status update of the same configuration with the same time. Each member saves the CIB that it has when it learns
-// of a transition, with the time of that transition. Exchanging all those CIBs would cost n² imports.
-func (m Snapshot) repeats(stored Snapshot) bool {
-	if stored.key() == m.key() {
-		return dayOf(stored.At.UnixMilli()) == dayOf(m.At.UnixMilli())
-	}
-	config, updates := splitVersion(m.Version)
-	storedConfig, _ := splitVersion(stored.Version)
-	return stored.At.Equal(m.At) && stored.Digest == m.Digest && storedConfig == config && updates != "0"
-}
-
-// splitVersion splits a CIB version into "admin_epoch.epoch." and num_updates.
-func splitVersion(version string) (config, updates string) {
-	at := strings.LastIndexByte(version, '.') + 1
-	return version[:at], version[at:]
 }

@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -47,24 +48,38 @@ func TestImportCIBs_KeepsDigestOfRewrittenCIB(t *testing.T) {
 	}
 }
 
-func TestSnapshot_Repeats(t *testing.T) {
-	noon := time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
-	stored := Snapshot{At: noon, Version: "0.5.7", Digest: "a"}
-	for _, tc := range []struct {
-		name string
-		m    Snapshot
-		want bool
+func TestEachMissingCIB_SkipsStatusUpdateOfTheSameMoment(t *testing.T) {
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	noon := time.Now().UTC().Truncate(24 * time.Hour).Add(12 * time.Hour).UnixMilli()
+	storeWith := func(epoch, updates int, at int64) *Writer {
+		doc, err := cib.Parse(fmt.Appendf(nil, `<cib epoch="%d" num_updates="%d" admin_epoch="0"><configuration/></cib>`, epoch, updates))
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := Open(paths.Root(t.TempDir()), history.DefaultLimit)
+		w.SaveCIB(doc, at)
+		w.Run(stopped)
+		return w
+	}
+	held, err := storeWith(5, 7, noon).HeldCIBs(dayOf(noon))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, tc := range map[string]struct {
+		sender *Writer
+		want   bool
 	}{
-		{"same CIB", Snapshot{At: noon.Add(time.Hour), Version: "0.5.7", Digest: "a"}, true},
-		{"same CIB on another day", Snapshot{At: noon.AddDate(0, 0, 1), Version: "0.5.7", Digest: "a"}, false},
-		{"status update of the same time", Snapshot{At: noon, Version: "0.5.9", Digest: "a"}, true},
-		{"later status update", Snapshot{At: noon.Add(time.Millisecond), Version: "0.5.9", Digest: "a"}, false},
-		{"result of a change", Snapshot{At: noon, Version: "0.5.0", Digest: "a"}, false},
-		{"another epoch", Snapshot{At: noon, Version: "0.6.9", Digest: "a"}, false},
-		{"another configuration", Snapshot{At: noon, Version: "0.5.9", Digest: "b"}, false},
+		"same CIB":                       {storeWith(5, 7, noon+1), false},
+		"status update of the same time": {storeWith(5, 9, noon), false},
+		"later status update":            {storeWith(5, 9, noon+1), true},
+		"result of a change":             {storeWith(5, 0, noon), true},
+		"another epoch":                  {storeWith(6, 9, noon), true},
 	} {
-		if got := tc.m.repeats(stored); got != tc.want {
-			t.Errorf("%s: repeats() = %t, want %t", tc.name, got, tc.want)
+		sent := false
+		tc.sender.EachMissingCIB(dayOf(noon), held, 1<<20, func(CIBCopy) bool { sent = true; return true })
+		if sent != tc.want {
+			t.Errorf("%s: sent = %t, want %t", name, sent, tc.want)
 		}
 	}
 }
