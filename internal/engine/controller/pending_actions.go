@@ -61,16 +61,17 @@ func (c *Controller) actionDone(key string, ok bool) {
 
 // survivesBan reports whether the current transition stays valid although the probe f has found that its resource is
 // not installed. The scheduler treats the resource as stopped on that node, as the probe expected, and bans it from the
-// node. That matters only if the transition uses the resource there. Remote nodes often lack most agents, and aborting
-// would run the scheduler once for each probe.
+// node. That matters only if the transition uses it or a related resource there. Remote nodes often lack most agents,
+// and aborting would run the scheduler once for each probe.
 func (c *Controller) survivesBan(f *sentAction, key string) bool {
 	expected, _ := cib.ParseTransitionKey(key)
 	primitive := primitiveOf(f.act.Rsc.ID)
 	if f.tr == nil || f.tr != c.tr || expected.TargetRC != ophistory.RCNotRunning || inBundle(c.doc, primitive) {
 		return false
 	}
+	related := relationsOf(c.doc)
 	return !c.tr.Has(func(a *graph.Action) bool {
-		return a.Rsc != nil && a.NodeID == f.act.NodeID && primitiveOf(a.Rsc.ID) == primitive && !isProbe(a)
+		return a.Rsc != nil && a.NodeID == f.act.NodeID && !isProbe(a) && related.root(a.Rsc.ID) == related.root(primitive)
 	})
 }
 
