@@ -46,9 +46,10 @@ func (c *Cluster) loop(ctx context.Context) error {
 
 // runTicks advances the core by the n ticks that end now.
 func (c *Cluster) runTicks(n int) {
-	for ; n > 0; n-- {
-		c.applyEffects(c.core.Tick(c.mesh.Beats(c.config.tick())-n+1, time.Now()))
-	}
+	runWhileIdle(n, func(left int) bool {
+		c.applyEffects(c.core.Tick(c.mesh.Beats(c.config.tick())-left, time.Now()))
+		return c.core.Idle()
+	})
 }
 
 // ticksPerWake returns how many ticks the loop may combine. It may rest only if it has just run a tick.

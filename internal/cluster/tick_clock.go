@@ -18,10 +18,11 @@ type tickClock struct {
 	untilBeat func(period time.Duration) time.Duration // see link.Mesh.UntilBeat
 	timer     *time.Timer
 
-	// ticks is the number of ticks, each of the given length, from armedAt until the timer fires.
-	ticks   int
-	length  time.Duration
-	armedAt time.Time
+	// ticks is the number of ticks, each of the given length, that end after the last call of arm. The timer fires at
+	// dueAt, when the last of them ends.
+	ticks  int
+	length time.Duration
+	dueAt  time.Time
 }
 
 func newTickClock(untilBeat func(time.Duration) time.Duration, length time.Duration) *tickClock {
@@ -33,20 +34,36 @@ func newTickClock(untilBeat func(time.Duration) time.Duration, length time.Durat
 // arm sets the timer to the next multiple of the given number of ticks.
 func (t *tickClock) arm(length time.Duration, multiple int) {
 	wait := t.untilBeat(time.Duration(multiple) * length)
-	t.ticks, t.length, t.armedAt = max(1, int((wait+length/2)/length)), length, time.Now()
-	if multiple <= idleTicks {
-		t.ticks = min(t.ticks, multiple)
+	t.length, t.dueAt = length, time.Now().Add(wait)
+	if t.ticks = max(1, t.ticksWithin(wait)); multiple == 1 {
+		t.ticks = 1
 	}
 	t.timer.Reset(wait)
+}
+
+// ticksWithin returns the number of ticks that end within the last period d before the timer fires.
+func (t *tickClock) ticksWithin(d time.Duration) int {
+	const tolerance = time.Millisecond // for a timer that fires slightly early by the wall clock
+	return int((max(d, 0) + t.length - tolerance) / t.length)
 }
 
 // resting reports whether the timer is too distant for the core to process an event without its elapsed ticks.
 func (t *tickClock) resting() bool { return t.ticks > idleTicks }
 
-// elapsed returns the number of whole ticks that have passed since arm. A stall does not add to them.
-func (t *tickClock) elapsed() int { return min(t.ticks, int(time.Since(t.armedAt)/t.length)) }
+// elapsed returns the number of ticks that have ended since arm. A stall does not add to them.
+func (t *tickClock) elapsed() int { return max(0, t.ticks-t.ticksWithin(time.Until(t.dueAt))) }
 
 // extraSleep returns how much longer than idleTicks the loop may sleep.
 func (t *tickClock) extraSleep() time.Duration {
 	return time.Duration(max(0, t.ticks-idleTicks)) * t.length
+}
+
+// runWhileIdle calls tick n times, with the number of calls that are left, but stops when tick returns false. A tick may
+// start a proposal, and the remaining ticks would use up its timeout before any member could respond.
+func runWhileIdle(n int, tick func(left int) (idle bool)) {
+	for left := n - 1; left >= 0; left-- {
+		if !tick(left) {
+			return
+		}
+	}
 }

@@ -1,12 +1,13 @@
 package cluster
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 )
 
-// Timeouts are measured in ticks, so resting must not make the ticks run ahead of the time.
+// Timeouts are measured in ticks, so resting must neither add nor lose ticks.
 func TestTickClock_CountsTheTicksThatPass(t *testing.T) {
 	const length = 50 * time.Millisecond
 	for _, tc := range []struct {
@@ -16,8 +17,8 @@ func TestTickClock_CountsTheTicksThatPass(t *testing.T) {
 		extraSleep        time.Duration
 	}{
 		{1, 20 * time.Millisecond, 0, 1, 0, 0},
-		{idleTicks, 125 * time.Millisecond, 60 * time.Millisecond, 2, 1, 0},
-		{restingTicks, 499 * time.Millisecond, 249 * time.Millisecond, 10, 4, 400 * time.Millisecond},
+		{idleTicks, 55 * time.Millisecond, 10 * time.Millisecond, 2, 1, 0},
+		{restingTicks, 499 * time.Millisecond, 245 * time.Millisecond, 10, 4, 400 * time.Millisecond},
 		{restingTicks, 150 * time.Millisecond, time.Minute, 3, 3, 50 * time.Millisecond},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -28,5 +29,16 @@ func TestTickClock_CountsTheTicksThatPass(t *testing.T) {
 				t.Errorf("%+v: got %d ticks, %d elapsed, an extra sleep of %v, resting %t", tc, clock.ticks, clock.elapsed(), clock.extraSleep(), clock.resting())
 			}
 		})
+	}
+}
+
+func TestRunWhileIdle_StopsWhenTheCoreBecomesBusy(t *testing.T) {
+	var got []int
+	runWhileIdle(10, func(left int) bool {
+		got = append(got, left)
+		return left > 8
+	})
+	if want := []int{9, 8}; !slices.Equal(got, want) {
+		t.Errorf("ran the ticks %v, want %v", got, want)
 	}
 }
