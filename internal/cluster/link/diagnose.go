@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"sync"
 	"syscall"
 	"time"
 )
@@ -54,6 +55,8 @@ const (
 	maxDiagnosisDelay = 8 * time.Second
 	// maxDiagnoses limits concurrent diagnoses. Each may cost a TLS handshake, and overload can silence many peers.
 	maxDiagnoses = 2
+	// diagnosisSlotTime is how long a diagnosis counts toward that limit, so that dead hosts do not delay the others.
+	diagnosisSlotTime = 250 * time.Millisecond
 )
 
 // reportAfter returns how long a fault must last before it is reported. The delay hides the transient faults of a node
@@ -63,22 +66,16 @@ func (m *Mesh) reportAfter() time.Duration { return max(2*m.opt.Token, 2*time.Se
 // diagnose checks over TCP whether cluster services are running on a peer that is silent on all links.
 // It does nothing if the peer was heard recently or if the last result is recent.
 func (m *Mesh) diagnose(ctx context.Context, p *peer) {
-	m.mu.Lock()
-	now, last := m.now(), p.diagnosis
-	if last.at < p.lastHeard() {
-		last = diagnosis{}
-	}
-	due := now-max(m.silentSinceLocked(p, now), m.runningSince) >= m.reportAfter() && now >= last.at+last.delay
-	link, starting := m.bestLinkLocked(p, now), m.detector.lease.Starting()
-	m.mu.Unlock()
-	if !due || starting { // before the first view, a peer in a large cluster is probably just slow to start
+	if _, _, due := m.diagnosisDue(p); !due {
 		return
 	}
-	select {
-	case m.diagnosisSlots <- struct{}{}:
-		defer func() { <-m.diagnosisSlots }()
-	default:
-		return // the next name lookup for the peer tries again
+	release := sync.OnceFunc(acquire(ctx, m.diagnosisSlots))
+	defer release()
+	defer time.AfterFunc(diagnosisSlotTime, release).Stop()
+	now := m.now()
+	last, link, due := m.diagnosisDue(p)
+	if !due {
+		return
 	}
 	// Probe with a roster stream, because every gpcs release accepts it and closing it does not affect membership.
 	conn, _, _, err := m.connect(ctx, p, purposeRoster, func(time.Duration) []route { return []route{{link, overTCP}} })
@@ -95,6 +92,20 @@ func (m *Mesh) diagnose(ctx context.Context, p *peer) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	p.diagnosis = diagnosis{reason: reason, at: now, delay: min(max(2*last.delay, time.Second), maxDiagnosisDelay)}
+}
+
+// diagnosisDue reports whether a peer should be diagnosed now. It also returns the diagnosis of the peer's current
+// silence, if any, and the link to use.
+func (m *Mesh) diagnosisDue(p *peer) (last diagnosis, link int, due bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := m.now()
+	if p.diagnosis.at >= p.lastHeard() {
+		last = p.diagnosis
+	}
+	// Before the first view, a peer in a large cluster is probably just slow to start.
+	due = now-max(m.silentSinceLocked(p, now), m.runningSince) >= m.reportAfter() && now >= last.at+last.delay && !m.detector.lease.Starting()
+	return last, m.bestLinkLocked(p, now), due
 }
 
 // lastHeard returns when the last heartbeat arrived on any link, or 0.

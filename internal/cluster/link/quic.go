@@ -137,7 +137,7 @@ func (c *quicConn) ConnectionState() tls.ConnectionState { return c.conn.Connect
 // HandshakeContext returns nil, because QUIC completes the handshake before a stream exists.
 func (c *quicConn) HandshakeContext(context.Context) error { return nil }
 
-// Close does not block, because the heartbeat thread closes the streams of lost peers.
+// Close does not block. awaitClose delivers the remaining data and closes the connection.
 func (c *quicConn) Close() error {
 	poke(c.closeRequested)
 	return nil
