@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/timerslack"
 )
 
 // Outcome is the result of an agent action.
@@ -54,7 +55,7 @@ func (f Finder) Run(ctx context.Context, name metadata.Name, action string, env 
 	cmd.WaitDelay = time.Second
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	err = cmd.Run()
+	err = timerslack.Run(cmd)
 	outcome := Outcome{Code: cmd.ProcessState.ExitCode(), Output: out.String() + errs.String()}
 	var exit *exec.ExitError
 	switch {

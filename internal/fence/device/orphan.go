@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"gpcs/internal/base/timerslack"
 )
 
 // A fence agent outlives a daemon that is killed. It could then switch off a node that has
@@ -41,7 +43,7 @@ func (r *Runner) runRecorded(cmd *exec.Cmd, input string) error {
 	if err != nil {
 		return err
 	}
-	if err := cmd.Start(); err != nil {
+	if err := timerslack.Start(cmd); err != nil {
 		return err
 	}
 	record := filepath.Join(r.agentDir(), strconv.Itoa(cmd.Process.Pid))

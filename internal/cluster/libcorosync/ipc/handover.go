@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/base/timerslack"
+
 	"golang.org/x/sys/unix"
 )
 
@@ -46,7 +48,7 @@ func HandOver(address string, list []DetachedConn, arguments ...string) error {
 	for _, k := range list {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, k.Socket)
 	}
-	return cmd.Start()
+	return timerslack.Start(cmd)
 }
 
 // Hold is the main function of the holder process. It passes the inherited sockets to the first process that connects.

@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"sync/atomic"
+
+	"gpcs/internal/base/timerslack"
 )
 
 // HelperCommand is the first argument with which a helper process is started. The second
@@ -43,7 +45,7 @@ func openInHelper(path string) (*Volume, error) {
 	}
 	responses, err := cmd.StdoutPipe()
 	if err == nil {
-		err = cmd.Start()
+		err = timerslack.Start(cmd)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("start disk helper: %w", err)
