@@ -38,7 +38,8 @@ func (m *Mesh) awaitDialTurn(ctx context.Context, p *peer) (release func()) {
 
 // mustDialSerially reports whether an attempt to dial a peer must wait for the other such attempts. That is the case
 // while a large cluster starts, and while many peers that are heard have lost their streams. In the second case, the
-// streams of grantors and of peers that are still up do not wait. Neither does a restarted daemon while its inherited lease lasts.
+// streams of grantors and of peers that are still up do not wait. Neither does a restarted daemon while its
+// inherited lease lasts.
 func (j *Detector) mustDialSerially(id uint32, now time.Duration) bool {
 	if j.lease.Starting() {
 		return true

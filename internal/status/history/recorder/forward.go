@@ -31,8 +31,8 @@ func (q *forwardQueue) add(records []history.Record) (queued, first bool) {
 	return true, first
 }
 
-// take empties the queue and returns the most complete copy of each record.
-func (q *forwardQueue) take() []history.Record {
+// drain empties the queue and returns the most complete copy of each record.
+func (q *forwardQueue) drain() []history.Record {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	records := q.records
@@ -61,7 +61,7 @@ func (r *Recorder) forwardQueuedAfter(delay time.Duration) {
 	if !r.sleep(delay) {
 		return
 	}
-	for batch := range slices.Chunk(r.forwards.take(), maxRecordsPerMessage) {
+	for batch := range slices.Chunk(r.forwards.drain(), maxRecordsPerMessage) {
 		r.sendResponse(syncResponse{Records: batch}, r.opts.Cluster.CachedState().OnlinePeers())
 		if !r.sleep(messageInterval) {
 			return
