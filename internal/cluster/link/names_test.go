@@ -125,22 +125,22 @@ func TestLinkProblem(t *testing.T) {
 	for _, tc := range []struct {
 		name         string
 		first, other path
-		peer         peer
+		peer         *peer
 		want         Reason
 	}{
-		{"works", working, working, peer{}, ""},
-		{"no stream", working, working, peer{streamlessSince: time.Second}, ReasonTCPPort},
-		{"no stream for a moment", working, working, peer{streamlessSince: now - time.Second}, ""},
-		{"unresolved", path{addressProblem: &problem{reason: ReasonName}}, path{}, peer{}, ReasonName},
-		{"another key", path{}, path{}, peer{keyMismatch: keyMismatch{time.Second, now}}, ReasonKey},
-		{"one way", path{heard: now, since: time.Second}, path{}, peer{}, ReasonUDPPort},
-		{"heard on another link", path{}, working, peer{}, ReasonUDPPort},
-		{"runs but is silent", path{}, path{}, peer{diagnosis: diagnosis{reason: ReasonUDPPort, at: now}}, ReasonUDPPort},
-		{"heard after the diagnosis", path{heard: now / 2}, path{}, peer{diagnosis: diagnosis{reason: ReasonUDPPort, at: time.Second}}, ""},
+		{"works", working, working, &peer{}, ""},
+		{"no stream", working, working, &peer{streamlessSince: time.Second}, ReasonTCPPort},
+		{"no stream for a moment", working, working, &peer{streamlessSince: now - time.Second}, ""},
+		{"unresolved", path{addressProblem: &problem{reason: ReasonName}}, path{}, &peer{}, ReasonName},
+		{"another key", path{}, path{}, &peer{keyMismatch: keyMismatch{time.Second, now}}, ReasonKey},
+		{"one way", path{heard: now, since: time.Second}, path{}, &peer{}, ReasonUDPPort},
+		{"heard on another link", path{}, working, &peer{}, ReasonUDPPort},
+		{"runs but is silent", path{}, path{}, &peer{diagnosis: diagnosis{reason: ReasonUDPPort, at: now}}, ReasonUDPPort},
+		{"heard after the diagnosis", path{heard: now / 2}, path{}, &peer{diagnosis: diagnosis{reason: ReasonUDPPort, at: time.Second}}, ""},
 	} {
 		m, _ := twoLinks(t)
 		tc.peer.paths = []path{tc.first, tc.other}
-		if got := m.linkProblemLocked(&tc.peer, 0, now); got.reason != tc.want {
+		if got := m.linkProblemLocked(tc.peer, 0, now); got.reason != tc.want {
 			t.Errorf("%s: reason = %q, want %q", tc.name, got.reason, tc.want)
 		}
 	}
