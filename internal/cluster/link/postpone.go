@@ -26,13 +26,8 @@ type postponement struct {
 	peerPostpones, sentPostpones bool
 }
 
-const (
-	// hubWaitTokens is how long a starting node waits for a hub before it connects to all peers. If it exchanges heartbeats
-	// with a hub, it waits one additional token timeout per peer.
-	hubWaitTokens = membership.HubWaitTokens
-	// settleTokens is the number of token timeouts from the first view to the first postponed connection.
-	settleTokens = 5
-)
+// settleTokens is the number of token timeouts from the first view to the first postponed connection.
+const settleTokens = 5
 
 // StreamPostponed reports whether the stream to a peer is postponed, because neither end needs it yet. If it is true,
 // the peer's daemon has never had a stream with this node.
@@ -63,11 +58,11 @@ func (j *Detector) canPostpone(s *peerState, now time.Duration) bool {
 		if len(hubs) < j.lease.Hubs() || slices.Contains(hubs, s) {
 			return false
 		}
-		wait := hubWaitTokens
+		wait := membership.HubWait(j.token)
 		if slices.ContainsFunc(hubs, func(hub *peerState) bool { return hub.hearsUs && j.HeardIncarnation(hub.id, now) != 0 }) {
-			wait += len(j.byID) // the wait stays limited, because the hub may be unable to form a view
+			wait += time.Duration(len(j.byID)) * j.token // the wait stays limited, because the hub may be unable to form a view
 		}
-		return now-j.startedAt < time.Duration(wait)*j.token
+		return now-j.startedAt < wait
 	}
 	if !j.lease.ReliesOnGrantors(membership.Peer{ID: s.id, Incarnation: s.up}) ||
 		!slices.ContainsFunc(j.byID, func(p *peerState) bool { return p.up != 0 && j.lease.IsGrantor(p.id) }) {

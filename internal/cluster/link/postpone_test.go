@@ -96,7 +96,7 @@ func TestPostpone_EndsWithoutHubs(t *testing.T) {
 	const withoutHubs = 17 * 16 / 2
 	n := newStartingNet(t, startSize)
 	n.split(3)
-	n.run((hubWaitTokens - 1) * paceToken)
+	n.run(membership.HubWait(paceToken) - paceToken)
 	if _, up := n.nodes[4].IsUp(4); up {
 		t.Error("a peer is up although no node could propose a view")
 	}
@@ -104,16 +104,27 @@ func TestPostpone_EndsWithoutHubs(t *testing.T) {
 	n.check(t, "without hubs", 4, 3+withoutHubs)
 }
 
+func TestPostpone_EndsWithoutHubsWithinALongToken(t *testing.T) {
+	const token = 12 * time.Second
+	n := newStartingNet(t, startSize)
+	for _, j := range n.nodes {
+		j.SetTimeouts(token, paceInterval, 3*token, n.now, 0)
+	}
+	n.split(3)
+	n.run(token * 3 / 4)
+	n.check(t, "without hubs", 4, 3+17*16/2)
+}
+
 func TestPostpone_EndsIfHubsFormNoView(t *testing.T) {
 	n := newStartingNet(t, startSize)
-	n.run((hubWaitTokens + startSize) * paceToken)
+	n.run(membership.HubWait(paceToken) + startSize*paceToken)
 	n.check(t, "without a view", 1, allStreams)
 }
 
 func TestPostpone_EndsIfHubsReceiveNothing(t *testing.T) {
 	n := newStartingNet(t, startSize)
 	n.drops = func(_, to uint32) bool { return to <= 3 }
-	n.run((hubWaitTokens + 1) * paceToken)
+	n.run(membership.HubWait(paceToken) + paceToken)
 	n.check(t, "with hubs behind a firewall", 4, 17*16/2)
 }
 

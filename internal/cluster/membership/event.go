@@ -19,6 +19,9 @@ type Config struct {
 	// TokenTicks is totem.token. A node that has just started waits this long for the other nodes before it forms a
 	// view without them.
 	TokenTicks int
+	// ConnectWaitTicks is how long after its start a node of a large cluster waits for peers that send heartbeats but are
+	// not up yet, or for more than half of the nodes.
+	ConnectWaitTicks int
 	// ResponseTicks is how long a proposer waits for a member's response before it continues without that member. It is
 	// half of totem.token.
 	ResponseTicks int

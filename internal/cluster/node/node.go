@@ -132,7 +132,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
 		TokenTicks: cfg.Token, ResponseTicks: cfg.Token / 2, CutOffTicks: cfg.Token / 5, ResendTicks: max(cfg.Token/20, 1), HelloTicks: max(cfg.Token/2, 1), PauseTicks: helloPause(len(cfg.Nodes), cmp.Or(cfg.LargeCluster, defaultLargeCluster)),
 		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID, Grantors: cfg.Grantors,
-		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster),
+		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), ConnectWaitTicks: membership.ConnectWaitTicks(cfg.Heartbeats.Token(), cfg.Token),
 		Hears: func(id uint32) bool {
 			silence, heard := cfg.Heartbeats.Silence(id)
 			return heard && silence < cfg.Heartbeats.Token()
