@@ -27,7 +27,7 @@ func newHistory() *subcommand.Command {
 			opt.Node.WithHelp("Show only events that involve this node."),
 			opt.Resource.WithHelp("Show only events that involve this resource, or the members of this group, clone, bundle or tag."),
 			opt.User.WithHelp("Show only events that this user caused."),
-			opt.Kind.WithHelp("Show only one kind of event: change, view, transition, action, fencing or command."),
+			opt.Kind.WithHelp("Show only events of this kind, and in text output their related events: change, view, transition, action, fencing or command."),
 			opt.Full.WithHelp("Print each event on its own line instead of grouping related events."),
 			opt.Follow.WithHelp("Keep printing events as they happen."),
 			opt.Verify.WithHelp("Check that no recorded change was altered or removed."),
