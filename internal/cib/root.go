@@ -10,6 +10,14 @@ func FeatureSet(doc *Document) string { return Value(doc.Root(), "crm_feature_se
 // HasQuorum reports whether the DC has recorded its partition as quorate.
 func HasQuorum(doc *Document) bool { return value.True(Value(doc.Root(), "have-quorum")) }
 
+// ClearDC removes the record of the DC and of its quorum.
+func ClearDC(doc *Document) {
+	doc.Root().RemoveAttr("dc-uuid")
+	if HasQuorum(doc) {
+		doc.Root().CreateAttr("have-quorum", "0")
+	}
+}
+
 // Update describes a configuration change. Any field may be empty.
 type Update struct {
 	Time   string // in ctime(3) format

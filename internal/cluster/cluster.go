@@ -136,11 +136,12 @@ func (c *Cluster) meshOptions() link.Options {
 	}
 }
 
-// clearStatus empties the status section, which dates from before this daemon started. It keeps expiries and the record of an
-// unconfirmed change, because they belong to the configuration. It also keeps an unfinished rolling reboot, but halts
+// clearStatus removes the status and the DC, which date from before this daemon started. It keeps expiries and the record
+// of an unconfirmed change, because they belong to the configuration. It also keeps an unfinished rolling reboot, but halts
 // it: the CIB file may be old or come from a backup. If the node joins a running cluster, it gets that cluster's reboot
 // record.
 func clearStatus(doc *cib.Document) {
+	cib.ClearDC(doc)
 	status, job := doc.Section("status"), doc.RebootJob()
 	for _, e := range status.ChildElements() {
 		if !store.SurvivesRestart(e.Tag) || e.Tag == cib.RebootTag {

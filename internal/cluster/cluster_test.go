@@ -262,3 +262,13 @@ func awaitLink(t *testing.T, c *Cluster, link int, up bool) {
 	}
 	t.Fatalf("link %d did not become up=%v", link, up)
 }
+
+// A node that has not joined a view must not report the DC and the quorum that were saved with its CIB.
+func TestClearStatus_RemovesDCAndQuorum(t *testing.T) {
+	doc, err := cib.Parse([]byte(`<cib epoch="3" num_updates="0" admin_epoch="0" dc-uuid="2" have-quorum="1"><configuration/><status/></cib>`))
+	must(t, err)
+	clearStatus(doc)
+	if dc, quorate := cib.DCNodeID(doc), cib.HasQuorum(doc); dc != "" || quorate {
+		t.Errorf("DC = %q, quorum = %t, want none", dc, quorate)
+	}
+}

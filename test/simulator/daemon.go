@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
@@ -52,6 +53,7 @@ func newDaemon(h *host) *daemon {
 	floor := max(h.ballots, h.runBallots, h.lineage.Ballot.Counter)
 	h.ballots = floor + node.BallotReserve
 	doc := h.doc.Copy()
+	cib.ClearDC(doc)
 	status := doc.Section("status")
 	for _, e := range status.ChildElements() {
 		status.RemoveChild(e)
