@@ -48,10 +48,10 @@ func (c *Cluster) notify(event any) {
 	}
 }
 
-// CIBReplaced reports that this node's CIB was replaced by one that lacks some of its edits. Version is the version of
-// the replaced CIB. Name is the name under which package lostchanges has saved it.
+// CIBReplaced reports that this node's CIB was replaced by one that lacks some of its edits. Doc is the replaced CIB.
+// Name is the name under which package lostchanges has saved it.
 type CIBReplaced struct {
 	Name    string
-	Version cib.Version
+	Doc     *cib.Document
 	Changes replica.Unshared
 }

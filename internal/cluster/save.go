@@ -223,7 +223,7 @@ func (s *saver) saveLost(ctx context.Context) error {
 	s.lost = s.lost[1:]
 	s.c.opt.Log.Warn("the local CIB was replaced and some of its changes were lost; see 'pcs cluster lost-changes'",
 		"version", l.Version.String(), "winner", l.Winner.String(), "requests", l.Changes.Requests(), "saved", name)
-	s.c.notify(CIBReplaced{Name: name, Version: l.Version, Changes: l.Changes})
+	s.c.notify(CIBReplaced{Name: name, Doc: l.Doc, Changes: l.Changes})
 	s.c.inbox.Put(s.c.publish)
 	return nil
 }

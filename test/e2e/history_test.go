@@ -174,6 +174,38 @@ func TestHistory_MergesAfterPartition(t *testing.T) {
 	}
 }
 
+// A node that reboots between its change and the rejoin must still mark the change as discarded.
+func TestHistory_MarksChangeDiscardedAfterReboot(t *testing.T) {
+	slowTier(t)
+	c := newCluster(t, 3)
+	must(t, c, "node1", "pcs", "resource", "create", "a", "ocf:heartbeat:Dummy", "meta", "priority=1", "--wait")
+	if _, err := c.Cut("node3"); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, func() error { // succeeds once node3 has formed a one-node view
+		_, err := c.Sh("node3", "pcs resource meta a priority=2")
+		return err
+	})
+	sh(t, c, "node3", "pcs history | grep priority=2")
+	if _, err := c.Kill("node3"); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Boot("node3"); err != nil {
+		t.Fatal(err)
+	}
+	for _, node := range c.Nodes() {
+		eventually(t, func() error {
+			if out := runOn(t, c, node, "pcs", "history").Stdout; !strings.Contains(out, "discarded: overwritten") {
+				return fmt.Errorf("%s does not show node3's change as discarded:\n%s", node, out)
+			}
+			return nil
+		})
+		if out := must(t, c, node, "pcs", "blame", "a"); strings.Contains(out, "not recorded") {
+			t.Errorf("pcs blame on %s does not find the change that set priority=1:\n%s", node, out)
+		}
+	}
+}
+
 // A member that was down can show and restore the configurations that it missed.
 func TestHistory_ReplicatesMissedConfigurations(t *testing.T) {
 	slowTier(t)

@@ -83,8 +83,6 @@ type Recorder struct {
 	docTimeMS int64
 	// savedConfig is the version of the last configuration that was stored as a restorable snapshot.
 	savedConfig cib.Version
-	// replacedDoc is the last CIB that was replaced as a whole by the CIB of other nodes.
-	replacedDoc *cib.Document
 	// cleanupCommand is the crm_resource command whose status changes are currently arriving.
 	cleanupCommand string
 	// lastCommand is the last record of a userCommand.
@@ -232,9 +230,6 @@ func (r *Recorder) recordChange(c replica.Changed) {
 	case c.By.Command == "" && c.Diff != nil:
 		r.cleanupCommand = ""
 	}
-	if by.Replaced {
-		r.replacedDoc = r.doc
-	}
 	r.doc, r.docTimeMS = c.Doc, by.At
 	r.store.PublishVersion(c.Doc.Version().String())
 }
@@ -262,7 +257,7 @@ func configVersion(doc *cib.Document) cib.Version {
 
 // markDiscarded marks the changes that were lost when this node's CIB was replaced.
 func (r *Recorder) markDiscarded(g cluster.CIBReplaced) {
-	if r.replacedDoc == nil || r.replacedDoc.Version() != g.Version || len(g.Changes) == 0 {
+	if len(g.Changes) == 0 {
 		return
 	}
 	first, err := cib.ParseElement([]byte(g.Changes[0].Diff))
@@ -273,10 +268,10 @@ func (r *Recorder) markDiscarded(g cluster.CIBReplaced) {
 	if err != nil {
 		return
 	}
-	now, replaced, peers := time.Now(), r.replacedDoc, r.peers()
+	now, peers := time.Now(), r.peers()
 	r.goDetached(func() {
 		if h, err := r.store.History(now.AddDate(0, 0, -7), now, history.Change); err == nil {
-			for _, record := range history.MarkDiscarded(h.Records, replaced, since, g.Name) {
+			for _, record := range history.MarkDiscarded(h.Records, g.Doc, since, g.Name) {
 				r.store.Add(record)
 				r.broadcast(record, peers)
 			}
