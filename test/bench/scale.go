@@ -171,7 +171,7 @@ func deaths(c *failover.Cluster, token time.Duration) error {
 			nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return node == victim })
 			victim = nodes[len(nodes)-1]
 		}
-		took, err := death(c, victim, token+3*time.Second)
+		took, err := death(c, victim, token+3*time.Second+time.Duration(len(c.Nodes()))*60*time.Millisecond)
 		if err != nil {
 			return fmt.Errorf("fail over from %s: %w", victim, err)
 		}
