@@ -23,24 +23,28 @@ func (c *Cluster) loop(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-clock.timer.C:
+			if clock.resting() {
+				c.noteLoopRan(0) // the rest is over, so it must not lengthen the timeout for a hang
+			}
 			c.runTicks(clock.ticks)
 			c.tickDevice()
+			c.sender.flush()
 			clock.arm(c.config.tick(), c.ticksPerWake(true))
 			c.noteLoopRan(clock.extraSleep())
 		case <-c.inbox.Ready():
 			resting := clock.resting()
 			if resting {
-				c.runTicks(clock.elapsed()) // the core must not timestamp the events with an old tick
 				c.noteLoopRan(0)
+				c.runTicks(clock.elapsed()) // the core must not timestamp the events with an old tick
 			}
 			for _, item := range c.inbox.Take() {
 				c.handle(item)
 			}
+			c.sender.flush()
 			if resting {
 				clock.arm(c.config.tick(), c.ticksPerWake(false))
 			}
 		}
-		c.sender.flush()
 	}
 }
 
