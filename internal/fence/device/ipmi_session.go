@@ -17,6 +17,7 @@ import (
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"gpcs/internal/base/charset"
+	"gpcs/internal/base/timerslack"
 	"gpcs/internal/fence"
 )
 
@@ -136,11 +137,12 @@ func (s *session) power(ctx context.Context, control chassis.ChassisControl, on 
 func runPasswordScript(ctx context.Context, line string) (string, error) {
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
 	cmd.WaitDelay = time.Second
-	out, err := cmd.Output()
-	if err != nil {
+	var out bytes.Buffer
+	cmd.Stdout = &out
+	if err := timerslack.Run(cmd); err != nil {
 		return "", fmt.Errorf("run password script: %w", err)
 	}
-	return strings.TrimLeft(strings.TrimRight(string(charset.Text(out)), " \t\n"), "\n"), nil
+	return strings.TrimLeft(strings.TrimRight(string(charset.Text(out.Bytes())), " \t\n"), "\n"), nil
 }
 
 // connect opens a session with the first cipher suite that the BMC accepts. An older BMC may ignore a request for an

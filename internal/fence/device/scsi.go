@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/shebang"
+	"gpcs/internal/base/timerslack"
 )
 
 // DiskUpdate describes a change to the disk list of a SCSI fence device that this host has to apply.
@@ -70,12 +71,14 @@ func (u DiskUpdate) call(ctx context.Context, root paths.Root, action string, di
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = killGrace
-	out, err := cmd.CombinedOutput()
+	var out strings.Builder
+	cmd.Stdout, cmd.Stderr = &out, &out
+	err = timerslack.Run(cmd)
 	switch {
 	case err == nil:
 		return result{}
 	case ctx.Err() != nil:
 		return result{code: exitFailed, reason: fmt.Sprintf("agent %s timed out", u.Agent)}
 	}
-	return result{code: max(cmd.ProcessState.ExitCode(), exitFailed), reason: lastLine(string(out), err.Error())}
+	return result{code: max(cmd.ProcessState.ExitCode(), exitFailed), reason: lastLine(out.String(), err.Error())}
 }
