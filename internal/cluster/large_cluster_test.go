@@ -143,3 +143,34 @@ func TestLargeCluster_MessageCountIsLinear(t *testing.T) {
 		}
 	}
 }
+
+// fixedToken is noHeartbeats with another token timeout.
+type fixedToken struct {
+	noHeartbeats
+	token time.Duration
+}
+
+func (h fixedToken) Token() time.Duration { return h.token }
+
+func TestLargeCluster_LoneNodeWaitsALimitedTime(t *testing.T) {
+	ids, votes := []uint32{}, quorum.Config{Votes: map[uint32]int{}}
+	for id := uint32(1); id <= 17; id++ {
+		votes.Votes[id], ids = 1, append(ids, id)
+	}
+	for _, tc := range []struct{ token, earliest, latest time.Duration }{
+		{time.Second, 6 * time.Second, 7 * time.Second},
+		{12 * time.Second, 12 * time.Second, 20 * time.Second},
+	} {
+		core := node.New(node.Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: ids, Quorum: votes, Token: ticksPerToken,
+			Grantors: grantors, Heartbeats: fixedToken{token: tc.token}, Name: func(id uint32) string { return fmt.Sprint(id) }},
+			cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
+		var waited time.Duration
+		for tick := 1; core.View() == nil && waited <= tc.latest; tick++ {
+			waited += tc.token / ticksPerToken
+			core.Tick(tick, time.Unix(1e9, 0).Add(waited))
+		}
+		if waited < tc.earliest || waited > tc.latest {
+			t.Errorf("token %v: waited %v for the first view, want %v to %v", tc.token, waited, tc.earliest, tc.latest)
+		}
+	}
+}
