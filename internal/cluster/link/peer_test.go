@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,9 +21,9 @@ func TestMarkLeft_StopsDiallingOnlyThatIncarnation(t *testing.T) {
 		{"peer has restarted", 7, 8, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dialled := false
+			var dialled atomic.Bool // a connection attempt can outlive maintainStream
 			m := testMesh(t, 1, "secret", "alpha", func() (net.Conn, error) {
-				dialled = true
+				dialled.Store(true)
 				return nil, errors.New("unreachable")
 			})
 			m.detector.token = time.Hour // the heartbeat must not expire during the test
@@ -37,8 +38,8 @@ func TestMarkLeft_StopsDiallingOnlyThatIncarnation(t *testing.T) {
 				p.wake <- struct{}{}
 			}
 			cancel()
-			if err := <-done; err != nil || dialled != tt.wantDial {
-				t.Errorf("maintainStream() = %v, dialled = %t, want nil, %t", err, dialled, tt.wantDial)
+			if err := <-done; err != nil || dialled.Load() != tt.wantDial {
+				t.Errorf("maintainStream() = %v, dialled = %t, want nil, %t", err, dialled.Load(), tt.wantDial)
 			}
 		})
 	}
