@@ -34,6 +34,7 @@ type fenceState struct {
 	verifiedOff       map[string]verifiedOff   // the last verified power-off, by target
 	targetIncarnation map[*host]uint64         // incarnation of each target when a device was last ordered to fence it
 	executedBy        map[*host]*host          // the node that ran the device for that order
+	targetWasMember   map[*host]bool           // true if the target was in that node's view
 	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
 	departed          map[*host]departedFile
 }
@@ -167,6 +168,7 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 	}
 	if target := f.w.hostNamed(r.Target); r.Action == fence.Off || r.Action == fence.Reboot {
 		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
+		f.targetWasMember[target] = by.h.hasMember(target)
 		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
 	}
 	if f.sbd != nil {

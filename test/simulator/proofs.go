@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/fence"
 )
 
@@ -113,6 +114,19 @@ func (f *fenceState) recordStall(d time.Duration) {
 	}
 }
 
+// joinedSinceOrder reports whether h has started a daemon or has joined since a device was last ordered to fence it.
+func (f *fenceState) joinedSinceOrder(h *host) bool {
+	return f.targetIncarnation[h] != h.incarnation || !f.targetWasMember[h] && f.executedBy[h].hasMember(h)
+}
+
+// hasMember reports whether the current daemon of other is in the view of h, which may be nil.
+func (h *host) hasMember(other *host) bool {
+	if h == nil || h.d == nil || h.d.core.View() == nil {
+		return false
+	}
+	return slices.Contains(h.d.core.View().Members, membership.Peer{ID: other.id, Incarnation: other.incarnation})
+}
+
 // checkSwitchOff is called when a device powers off a running machine. It checks three invariants. A healthy cluster
 // must not fence any node. A node must not be fenced twice for one fault. In a two-node fencing race with working
 // devices, one node must survive.
@@ -127,8 +141,8 @@ func (f *fenceState) checkSwitchOff(h *host) {
 	case before && last > f.lastFault && last >= f.networkFaultUntil: // a delayed order is itself recorded as a fault
 		w.fail("%s was fenced again after %v, with no fault in between", h.name, w.now-last)
 	}
-	if f.sbd != nil && f.targetIncarnation[h] != h.incarnation {
-		f.recordFault() // the node joined while the message was being written, so the message proves nothing about its new daemon
+	if f.sbd != nil && f.joinedSinceOrder(h) {
+		f.recordFault() // the cluster cannot tell whether the daemon started before or after the message was written
 	}
 	if f.executedBy[h] == h {
 		f.recordFault() // the node fenced itself, so no survivor has a proof

@@ -1,6 +1,9 @@
 package simulator
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // This test runs a few SBD histories. `make sim` runs thousands.
 func TestRun_SBDDiskHistories(t *testing.T) {
@@ -13,5 +16,34 @@ func TestRun_SBDDiskHistories(t *testing.T) {
 func TestRun_WatchdogHistories(t *testing.T) {
 	if total := runSeeds(t, 20, Options{Watchdogs: true}); total.Proofs == 0 {
 		t.Errorf("no resource was recovered after a watchdog reset: %+v", total)
+	}
+}
+
+// A second reset is justified only if the node joined while its first reset message was on its way.
+func TestCheckSwitchOff_SecondSBDResetNeedsJoinSinceOrder(t *testing.T) {
+	for _, tc := range []struct {
+		name                string
+		wasMember, isMember bool
+		wantViolation       bool
+	}{
+		{"joined since the order", false, true, false},
+		{"member throughout", true, true, true},
+		{"never joined", false, false, true},
+	} {
+		w := newWorld(Options{Disks: true})
+		w.fences.degradedUntil = time.Hour // do not check that one of two nodes survives
+		c := startScripted(t, w)
+		c.forbidFencing = false
+		f, executor, target := w.fences, w.hosts[0], w.hosts[1]
+		if !tc.isMember {
+			target.incarnation++ // a daemon that is not in the view
+		}
+		f.targetIncarnation[target], f.executedBy[target], f.targetWasMember[target] = target.incarnation, executor, tc.wasMember
+		f.checkSwitchOff(target)
+		c.now += token
+		f.checkSwitchOff(target)
+		if (w.violation != nil) != tc.wantViolation {
+			t.Errorf("%s: violation = %v, want one: %v", tc.name, w.violation, tc.wantViolation)
+		}
 	}
 }

@@ -47,7 +47,7 @@ const headStart = 5 * time.Second
 func newFenceState(w *world, remotes []string) *fenceState {
 	f := &fenceState{w: w, fencedAt: map[*host]time.Duration{}, owners: map[string]ownership{}, requestedAt: map[string]time.Duration{}, verifiedOff: map[string]verifiedOff{},
 		departed: map[*host]departedFile{}, targetIncarnation: map[*host]uint64{}, executedBy: map[*host]*host{},
-		orderedInMinority: map[*host]bool{}}
+		targetWasMember: map[*host]bool{}, orderedInMinority: map[*host]bool{}}
 	for _, id := range w.conf.nodes {
 		f.hosts = append(f.hosts, hostName(id))
 	}
