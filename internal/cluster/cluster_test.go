@@ -272,3 +272,25 @@ func TestClearStatus_RemovesDCAndQuorum(t *testing.T) {
 		t.Errorf("DC = %q, quorum = %t, want none", dc, quorate)
 	}
 }
+
+// Heartbeats come from their own thread. They must stop if the event loop hangs, or a hung DC would never be replaced.
+func TestCluster_ReplacesDCWhoseLoopHangs(t *testing.T) {
+	noLeaks(t)
+	l := newLab(t, 3, 1)
+	l.form(1, 2, 3)
+	dc := l.await(1, "a DC", members(1, 2, 3)).DC
+	others := slices.DeleteFunc([]uint32{1, 2, 3}, func(id uint32) bool { return id == dc })
+
+	hang, resume := context.WithCancel(t.Context())
+	defer resume()
+	l.nodes[dc].inbox.Put(func() { <-hang.Done() })
+	s := l.await(others[0], "a view without the hung DC", members(others...))
+	if silent := time.Since(s.Absent[dc].LastHeard); silent < labToken/2 {
+		t.Errorf("the hung DC sent a heartbeat %v ago, want none since it hung", silent)
+	}
+	l.submit(others[0], "during")
+
+	resume()
+	l.await(dc, "all back", members(1, 2, 3))
+	l.awaitDocument(dc, "during")
+}
