@@ -15,17 +15,18 @@ import (
 
 // runResult describes one result of an operation of the resource db.
 type runResult struct {
-	operation string
-	callID    int
-	rc        int
-	at        int64
+	operation  string
+	intervalMS int64
+	callID, rc int
+	at         int64
 }
+
+var nodeNames = map[string]string{"1": "n1", "far": "far"}
 
 // clusterWithHistory returns a CIB in which db has the given results on node, which is the cluster node "1" or the
 // remote node "far". Its failures expire after 60 s.
 func clusterWithHistory(t *testing.T, node string, results ...runResult) *cib.Document {
 	t.Helper()
-	name := map[string]string{"1": "n1", "far": "far"}[node]
 	doc := applyOps(t, cib.New("pacemaker-3.9", "3.16.1"), cib.Op{Kind: cib.Modify, XML: `<cib have-quorum="1"><configuration>
 		<crm_config><cluster_property_set id="o">
 			<nvpair id="o-f" name="stonith-enabled" value="false"/><nvpair id="o-p" name="enable-startup-probes" value="false"/>
@@ -35,10 +36,13 @@ func clusterWithHistory(t *testing.T, node string, results ...runResult) *cib.Do
 			<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>
 			<primitive id="db" class="ocf" provider="heartbeat" type="Dummy">
 				<meta_attributes id="m"><nvpair id="m-t" name="failure-timeout" value="60"/></meta_attributes>
-				<operations><op id="db-m" name="monitor" interval="10s" timeout="20s"/></operations>
+				<operations>
+					<op id="db-10" name="monitor" interval="10s" timeout="20s" on-fail="ignore"/>
+					<op id="db-30" name="monitor" interval="30s" timeout="20s" on-fail="ignore"/>
+				</operations>
 			</primitive>
 		</resources>
-		<constraints><rsc_location id="l" rsc="db" node="` + name + `" score="INFINITY"/></constraints>
+		<constraints><rsc_location id="l" rsc="db" node="` + nodeNames[node] + `" score="INFINITY"/></constraints>
 		</configuration><status>
 		<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
 			<lrm id="1"><lrm_resources><lrm_resource id="far" class="ocf" provider="pacemaker" type="remote">
@@ -49,17 +53,17 @@ func clusterWithHistory(t *testing.T, node string, results ...runResult) *cib.Do
 		</node_state>
 		<node_state id="far" uname="far" remote_node="true" in_ccm="true"/>
 		</status></cib>`})
+	return addResults(t, doc, node, results...)
+}
+
+func addResults(t *testing.T, doc *cib.Document, node string, results ...runResult) *cib.Document {
+	t.Helper()
 	for _, r := range results {
-		op := ophistory.Op{Rsc: graph.Resource{ID: "db"}, Operation: r.operation, TransitionKey: fmt.Sprintf("%d:1:0:u", r.callID)}
-		if r.operation == ophistory.Monitor {
-			op.IntervalMS, op.Attrs = 10000, []value.Attr{{Name: "CRM_meta_timeout", Value: "20000"}}
-		}
+		op := ophistory.Op{Rsc: graph.Resource{ID: "db", Class: "ocf", Provider: "heartbeat", Type: "Dummy"},
+			Operation: r.operation, IntervalMS: r.intervalMS, TransitionKey: fmt.Sprintf("%d:1:0:u", r.callID),
+			Attrs: []value.Attr{{Name: "CRM_meta_timeout", Value: "20000"}}}
 		result := ophistory.Result{Op: op, Outcome: ophistory.Outcome{RC: r.rc}, CallID: r.callID, RunAt: r.at}
-		for _, e := range ophistory.Record(name, result, ophistory.Agent{}) {
-			doc = applyOps(t, doc, cib.Op{Kind: cib.Modify, XML: fmt.Sprintf(`<status><node_state id="%s"><lrm id="%[1]s"><lrm_resources>
-				<lrm_resource id="db" class="ocf" provider="heartbeat" type="Dummy">%s</lrm_resource>
-				</lrm_resources></lrm></node_state></status>`, node, cib.Line(e))})
-		}
+		doc = applyOps(t, doc, ophistory.Changes(doc, ophistory.Node{ID: node, Name: nodeNames[node]}, result, ophistory.Agent{}, r.at)...)
 	}
 	return doc
 }
@@ -73,56 +77,74 @@ func applyOps(t *testing.T, doc *cib.Document, ops ...cib.Op) *cib.Document {
 	return next
 }
 
+// scheduledForDB returns the keys of the actions that the scheduler plans for the resource db, sorted.
+func scheduledForDB(t *testing.T, doc *cib.Document) (keys []string) {
+	t.Helper()
+	r, err := sched.Schedule(doc, sched.Options{Now: 1000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range r.Graph.Synapses {
+		for _, a := range s.Actions {
+			if a.Rsc != nil && a.Rsc.ID == "db" {
+				keys = append(keys, a.Key)
+			}
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+func monitorResult(intervalS int64, callID, rc int, at int64) runResult {
+	return runResult{ophistory.Monitor, 1000 * intervalS, callID, rc, at}
+}
+
 // The transition that clears an expired failure can be aborted before it restarts the monitor. The next transition must
-// then restart a monitor that may still be failing, and must not disturb the resource.
-func TestClearFailures_NextTransitionRestartsFailingMonitor(t *testing.T) {
-	start, healthy := runResult{ophistory.Start, 1, 0, 100}, runResult{ophistory.Monitor, 2, 0, 101}
-	failed := runResult{ophistory.Monitor, 2, ophistory.RCNotRunning, 110}
-	restart := []string{"db_monitor_10000"}
+// then restart every monitor that may still be failing, and must not disturb the resource.
+func TestClearFailures_NextTransitionRestartsFailingMonitors(t *testing.T) {
+	start := runResult{ophistory.Start, 0, 1, 0, 100}
+	fastOK, slowOK := monitorResult(10, 2, 0, 101), monitorResult(30, 3, 0, 101)
+	fastFails, slowFails := monitorResult(10, 2, ophistory.RCNotRunning, 110), monitorResult(30, 3, ophistory.RCError, 120)
+	fast := []string{"db_monitor_10000"}
 	for _, tc := range []struct {
 		name    string
 		results []runResult
-		want    []string
+		// racing is applied after the DC has built its request, and later after that request.
+		racing, later []runResult
+		want          []string
 	}{
-		{"still failing", []runResult{start, healthy, failed}, restart},
-		{"failing since its first run", []runResult{start, failed}, restart},
-		{"failing since it was restarted", []runResult{start, healthy, {ophistory.Monitor, 3, ophistory.RCError, 110}}, restart},
-		{"healthy again", []runResult{start, failed, {ophistory.Monitor, 2, 0, 120}}, nil},
-		{"recovered", []runResult{start, failed, {ophistory.Start, 4, 0, 110}, {ophistory.Monitor, 5, 0, 110}}, nil},
-		{"no failure", []runResult{start, healthy}, nil},
+		{name: "still failing", results: []runResult{start, fastOK, slowOK, fastFails}, want: fast},
+		{name: "failing since its first run", results: []runResult{start, slowOK, fastFails}, want: fast},
+		{name: "failing since a restart", results: []runResult{start, fastOK, slowOK, monitorResult(10, 4, 1, 110)}, want: fast},
+		{name: "both failing", results: []runResult{start, fastOK, slowOK, fastFails, slowFails},
+			want: []string{"db_monitor_10000", "db_monitor_30000"}},
+		{name: "another monitor failed later and is healthy again",
+			results: []runResult{start, fastOK, slowOK, fastFails, slowFails, monitorResult(30, 3, 0, 150)}, want: fast},
+		{name: "healthy again", results: []runResult{start, slowOK, fastFails, monitorResult(10, 2, 0, 120)}},
+		{name: "recovered", results: []runResult{start, fastFails, {ophistory.Start, 0, 4, 0, 110},
+			monitorResult(10, 5, 0, 110), monitorResult(30, 6, 0, 110)}},
+		{name: "no failure", results: []runResult{start, fastOK, slowOK}},
+		{name: "the restart succeeds first", results: []runResult{start, fastOK, slowOK, fastFails},
+			racing: []runResult{monitorResult(10, 4, 0, 999)}},
+		{name: "the restart fails first", results: []runResult{start, fastOK, slowOK, fastFails},
+			racing: []runResult{monitorResult(10, 4, 1, 999)}, want: fast},
+		{name: "a new failure is kept until it expires", results: []runResult{start, fastOK, slowOK, fastFails},
+			later: []runResult{monitorResult(10, 4, 1, 999)}},
+		{name: "only the monitor shows that the resource is active",
+			results: []runResult{{ophistory.Stop, 0, 1, 0, 100}, fastOK, fastFails}, want: []string{"db_monitor_30000"}},
 	} {
-		for _, node := range []string{"1", "far"} {
+		for node := range nodeNames {
 			t.Run(tc.name+"/"+node, func(t *testing.T) {
 				doc := clusterWithHistory(t, node, tc.results...)
-				doc = applyOps(t, doc, clearFailures(doc, node, "db")...)
+				request := clearFailures(doc, node, "db")
+				doc = applyOps(t, addResults(t, doc, node, tc.racing...), request...)
 				if e := cib.FindEntry(doc, node, "db", "db_last_failure_0"); e != nil {
 					t.Errorf("the history still contains %s", cib.Line(e))
 				}
-				r, err := sched.Schedule(doc, sched.Options{Now: 1000})
-				if err != nil {
-					t.Fatal(err)
-				}
-				var got []string
-				for _, s := range r.Graph.Synapses {
-					for _, a := range s.Actions {
-						if a.Rsc != nil && a.Rsc.ID == "db" {
-							got = append(got, a.Key)
-						}
-					}
-				}
-				if !slices.Equal(got, tc.want) {
+				if got := scheduledForDB(t, addResults(t, doc, node, tc.later...)); !slices.Equal(got, tc.want) {
 					t.Errorf("actions after the failure was cleared = %v, want %v", got, tc.want)
 				}
 			})
 		}
-	}
-}
-
-func TestClearFailures_DoesNotRecreateDeletedEntry(t *testing.T) {
-	doc := clusterWithHistory(t, "1", runResult{ophistory.Monitor, 2, 0, 101}, runResult{ophistory.Monitor, 2, ophistory.RCError, 110})
-	ops := clearFailures(doc, "1", "db")
-	doc = applyOps(t, doc, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath("1", "db") + "/lrm_rsc_op[@id='db_monitor_10000']"})
-	if _, err := cib.Apply(doc, cib.Request{Ops: ops}, ""); err == nil {
-		t.Error("the request was applied after the monitor's entry was deleted, want an error")
 	}
 }
