@@ -177,7 +177,8 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 	}
 	switch a.Operation {
 	case graph.ClearFailCount:
-		c.submit(current, clearFailures(c.doc, a.NodeID, a.Rsc.ID)...)
+		c.submit(current, append(ForgetFailures(a.NodeID, a.Rsc.ID), cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(a.NodeID, a.Rsc.ID) +
+			fmt.Sprintf("/lrm_rsc_op[@id='%s']", a.Rsc.ID+"_last_failure_0")})...)
 	case "delete", graph.DeleteHistory:
 		if c.view.executingNode(a).Online { // for an offline node, only the CIB is updated
 			c.execute(tr, a)
@@ -230,4 +231,11 @@ func actionTimeout(a *graph.Action) time.Duration {
 		ms = option.DefaultTimeout.Milliseconds()
 	}
 	return time.Duration(ms+max(0, startDelay)) * time.Millisecond
+}
+
+// ForgetFailures returns the operations that remove a resource's fail counts
+// on a node.
+func ForgetFailures(nodeID, rsc string) []cib.Op {
+	path := fmt.Sprintf("%s[starts-with(@name,'fail-count-%s#') or starts-with(@name,'last-failure-%s#')]", cib.TransientPath(nodeID), rsc, rsc)
+	return []cib.Op{{Kind: cib.Delete, Path: path}}
 }

@@ -138,7 +138,7 @@ func (r Refresh) selectsFailCount(name string) bool {
 // forgetFailures returns the operations that delete the selected fail counts of a resource and their timestamps.
 func (r Refresh) forgetFailures(nodeID, rsc string, failCounts []string) []cib.Op {
 	if r.Operation == "" {
-		return deleteFailCounts(nodeID, rsc)
+		return ForgetFailures(nodeID, rsc)
 	}
 	var ops []cib.Op
 	for _, name := range failCounts {

@@ -67,11 +67,12 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 	c.cleanups.unchecked = nil
 	var cleaned []string
 	for r := range unchecked {
+		id := r.rsc.ID
+		history := c.cleanups.history(id)
+		r.followExpiry(history)
 		if r.entry.Empty() {
 			continue
 		}
-		id := r.rsc.ID
-		history := c.cleanups.history(id)
 		listed, failureListed := history != nil, hasResult(history, r.entry.Failure)
 		if r.listed && !listed || r.failureListed && !failureListed {
 			cleaned = append(cleaned, id)
@@ -93,11 +94,30 @@ func (c *Core) followCleanups(doc *cib.Document, state *cib.Element) {
 	}
 }
 
+// followExpiry makes the failing recurring operations report their next result if the last failure was deleted from
+// the resource's history, but the rest was kept. That happens when the failure expires. The DC then restarts the monitor,
+// but that command can be lost in a view change. The resource would appear healthy from then on.
+func (r *resource) followExpiry(history *cib.Element) {
+	hadFailure := r.historyHasFailure
+	r.historyHasFailure = history != nil && slices.ContainsFunc(cib.Operations(history), func(e *cib.Element) bool {
+		return strings.HasSuffix(cib.ID(e), lastFailureSuffix)
+	})
+	if !hadFailure || r.historyHasFailure || history == nil {
+		return
+	}
+	for _, t := range r.recurring {
+		t.failureCleared = t.reported && ophistory.Result{Op: t.op, Outcome: t.last}.Failed()
+	}
+}
+
+// lastFailureSuffix ends the ID of the history entry that holds a resource's last failure.
+const lastFailureSuffix = "_last_failure_0"
+
 // hasResult reports whether the history of a resource contains an entry for a failure.
 func hasResult(rsc *cib.Element, failure *ophistory.Result) bool {
 	return rsc != nil && failure != nil && slices.ContainsFunc(cib.Operations(rsc), func(e *cib.Element) bool {
 		op := cib.ReadRawEntry(e)
 		return op.CallID == strconv.Itoa(failure.CallID) &&
-			(strings.HasSuffix(op.ID, "_last_failure_0") || failure.Op.IntervalMS == 0 && !op.Pending())
+			(strings.HasSuffix(op.ID, lastFailureSuffix) || failure.Op.IntervalMS == 0 && !op.Pending())
 	})
 }

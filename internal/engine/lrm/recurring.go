@@ -18,6 +18,9 @@ type recurring struct {
 	reported bool
 	last     ophistory.Outcome
 	rcChange int64 // Unix time of the first run that had the current outcome
+	// failureCleared is true if last is a failure that the CIB no longer shows, so that the next result is reported even
+	// if it is the same.
+	failureCleared bool
 	// outdated is set if RunMonitorsNow is called during a run, because that run may have missed the state change.
 	// finishRecurringRun clears it.
 	outdated bool
@@ -60,11 +63,11 @@ func (c *Core) finishRecurringRun(now Now, r *resource, t *recurring, res *ophis
 	if t.cancelled || res.Status == cib.ExecCancelled {
 		return false
 	}
-	changed := !suppress && (!t.reported || t.last.RC != res.RC || t.last.Status != res.Status)
+	changed := !suppress && (!t.reported || t.failureCleared || t.last.RC != res.RC || t.last.Status != res.Status)
 	if changed {
 		// The history orders results by whole seconds, so each change needs a later timestamp.
 		t.rcChange = max(res.RunAt, t.rcChange+1)
-		t.reported, t.last = true, res.Outcome
+		t.reported, t.last, t.failureCleared = true, res.Outcome, false
 	}
 	res.RCChange = t.rcChange
 	delay := time.Duration(t.op.IntervalMS) * time.Millisecond

@@ -34,7 +34,9 @@ type resource struct {
 	// listed is true if the latest CIB of this membership has history for the resource. failureListed is true if that
 	// history contains entry.Failure. followCleanups uses them to detect a cleanup.
 	listed, failureListed bool
-	blockedSince          time.Time // when the running operation was found to be unkillable
+	// historyHasFailure is true if that history has a last failure of any operation; see followExpiry.
+	historyHasFailure bool
+	blockedSince      time.Time // when the running operation was found to be unkillable
 }
 
 // job is one run of one operation.
