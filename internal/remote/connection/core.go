@@ -81,6 +81,8 @@ type link struct {
 
 	// resources holds the resources used through the current connection, by ID. abandon empties it.
 	resources map[string]*resource
+	// failing holds the recurring operations whose latest result is a failure. abandon empties it.
+	failing []*failingOrder
 }
 
 // replyTimeout is how long a remote node may take to reply to a request, as in Pacemaker. It does not apply to the
@@ -167,6 +169,11 @@ func (l *link) nextDeadline() (next time.Time) {
 	for _, t := range l.polls {
 		earliest(t.until)
 	}
+	for _, f := range l.failing {
+		if !f.repeatAt.IsZero() {
+			earliest(f.repeatAt)
+		}
+	}
 	return next
 }
 
@@ -181,8 +188,9 @@ func (c *Core) Tick(now time.Time) []Effect {
 }
 
 // handleDeadline runs when a link's deadline expires. It completes a stop, starts or fails a connection attempt, or
-// closes an unresponsive connection.
+// closes an unresponsive connection. It also repeats the reports of expired failures.
 func (c *Core) handleDeadline(now time.Time, l *link) {
+	c.repeatFailures(now, l)
 	due := func(at time.Time) bool { return !now.Before(at) }
 	if t := l.stopping; t != nil && due(t.until) {
 		c.finishStop(now, l)
@@ -331,6 +339,7 @@ func (c *Core) Document(now time.Time, doc *cib.Document) []Effect {
 	fenced := remotenode.FencedNodes(doc)
 	for node, l := range c.links {
 		l.joined = l.joined || l.up && !fenced[node]
+		l.followExpiry(now, doc)
 	}
 	for _, node := range slices.Sorted(maps.Keys(fenced)) {
 		if l := c.links[node]; l != nil && l.up && l.joined {

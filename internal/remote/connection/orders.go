@@ -175,7 +175,7 @@ func (l *link) unconnected() ophistory.Outcome {
 // that have no result yet.
 func (c *Core) abandon(now time.Time, l *link, out ophistory.Outcome) {
 	pending, resources := l.pending, l.resources
-	l.pending, l.resources = nil, map[string]*resource{}
+	l.pending, l.resources, l.failing = nil, map[string]*resource{}, nil
 	for _, a := range pending {
 		if a.done != nil {
 			a.done(now, nil)
@@ -238,6 +238,7 @@ func (c *Core) handleResult(now time.Time, l *link, received ophistory.Result) {
 	op.Attrs = o.params(received)
 	received.RCChange = o.lastChange + 1
 	o.lastChange = c.report(now, op, received)
+	l.trackFailure(o, op, received)
 }
 
 // orderFor returns the pending or recurring operation to which a result belongs, or nil.
