@@ -17,10 +17,6 @@ const origin = "do_update_resource"
 // A non-recurring operation is recorded as RSC_last_0, and a recurring one as RSC_OPERATION_INTERVAL. A failure is
 // recorded as RSC_last_failure_0, and also as RSC_last_0 if the operation is not recurring. A cancelled operation has
 // no entries, unless its outcome comes from NotStarted.
-//
-// An ignored failure of a recurring operation is also recorded as RSC_OPERATION_INTERVAL. That operation keeps running,
-// and the scheduler would restart it in every transition if another failure replaced its only entry. Connections to
-// remote nodes are exempt, because an expired failure in that entry can cause the remote node to be fenced.
 func Record(node string, r Result, a Agent) []*cib.Element {
 	if r.Status == cib.ExecCancelled {
 		if r.Op.Operation != Start || r.Outcome.RC != RCNotRunning {
@@ -36,8 +32,6 @@ func Record(node string, r Result, a Agent) []*cib.Element {
 	}
 	rsc, last := r.Op.Rsc.ID, OpKey(r.Op.Rsc.ID, "last", 0)
 	switch {
-	case r.Failed() && r.Op.IntervalMS > 0 && r.Op.Attr("CRM_meta_on_fail") == "ignore" && !r.Op.Rsc.RemoteConnection():
-		return []*cib.Element{entry(OpKey(rsc, "last_failure", 0), node, r, a), entry(r.Op.Key(), node, r, a)}
 	case r.Failed() && r.Op.IntervalMS > 0:
 		return []*cib.Element{entry(OpKey(rsc, "last_failure", 0), node, r, a)}
 	case r.Failed():
