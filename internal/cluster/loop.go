@@ -18,6 +18,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 	clock := newTickClock(c.mesh.UntilBeat, c.config.tick())
 	defer clock.timer.Stop()
 	defer c.openDevice(ctx)()
+	c.noteLoopRan(0) // the node can join and hang before its first tick
 	for {
 		select {
 		case <-ctx.Done():

@@ -82,6 +82,7 @@ func newDaemon(h *host) *daemon {
 }
 
 func (d *daemon) start() {
+	d.noteLoopRan()
 	d.after(d.h.w.between(0, tick), timer, d.ticking)
 	d.after(d.h.w.between(0, time.Millisecond), timer, d.beating)
 }
@@ -98,8 +99,10 @@ func (d *daemon) exit() {
 	}
 }
 
+func (d *daemon) noteLoopRan() { d.judge.LoopRan(d.h.w.now, d.conf.token*(loopLimit/token)) }
+
 func (d *daemon) tick() {
-	d.judge.LoopRan(d.h.w.now, d.conf.token*(loopLimit/token))
+	d.noteLoopRan()
 	if d.h.w.reconfigures {
 		d.tickAligned()
 		return
