@@ -267,7 +267,13 @@ func TestChanges_NoneForCancelAndDelete(t *testing.T) {
 
 // The DC must not wait for a start that the node refused, nor count it as failed.
 func TestChanges_RefusedStartIsNotAFailure(t *testing.T) {
-	r := result(Start, 0, 0, 0)
+	for _, operation := range []string{Start, MigrateFrom} {
+		t.Run(operation, func(t *testing.T) { checkRefusalIsRecordedAsProbe(t, operation) })
+	}
+}
+
+func checkRefusalIsRecordedAsProbe(t *testing.T, operation string) {
+	r := result(operation, 0, 0, 0)
 	r.Op.TransitionKey = "3:4:0:uuid"
 	r.Outcome = NotStarted("no quorum")
 	doc := cib.New("pacemaker-3.9", version.Features)

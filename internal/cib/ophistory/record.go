@@ -19,11 +19,11 @@ const origin = "do_update_resource"
 // no entries, unless its outcome comes from NotStarted.
 func Record(node string, r Result, a Agent) []*cib.Element {
 	if r.Status == cib.ExecCancelled {
-		if r.Op.Operation != Start || r.Outcome.RC != RCNotRunning {
+		if r.Op.Operation != Start && r.Op.Operation != MigrateFrom || r.Outcome.RC != RCNotRunning {
 			return nil
 		}
 		// Record a refused start as a probe that found the resource stopped. That is not a failure, and the DC stops
-		// waiting for the start.
+		// waiting for the start. The same applies to the migrate_from of a connection that this node has abandoned.
 		r.Op.Operation, r.Status = Monitor, cib.ExecDone
 		return []*cib.Element{entry(OpKey(r.Op.Rsc.ID, "last", 0), node, r, a)}
 	}
