@@ -74,6 +74,9 @@ func (w *world) hangDisk(h *host) {
 	length := w.between(token, 10*token)
 	w.logf("FAULT the disk of %s hangs for %v", h.name, length)
 	h.diskHungUntil = max(h.diskHungUntil, w.now+length)
+	if w.conf.votes.TieBreaker != nil {
+		w.fences.recordNetworkFault(length) // the node cannot record a view, so it is excluded whenever it joins
+	}
 }
 
 // diskDelay returns how long a write that begins now must wait for a hung disk.
