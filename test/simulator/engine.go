@@ -33,6 +33,7 @@ type engine struct {
 	stateDue        bool
 	documentDue     bool
 	seenCIB         *cib.Document
+	membershipID    string // as of the latest call of syncRecord
 	tracker         coordinator.Tracker
 	view            controller.View
 	commands        ophistory.Commands

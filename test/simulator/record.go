@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/lrm"
+	"gpcs/internal/remote/connection"
 )
 
 // agentRun is the latest recorded action of a resource on a machine. It outlives the daemon.
@@ -77,8 +78,13 @@ func (m *machine) hangInKernel(op ophistory.Op) time.Duration {
 
 // syncRecord passes the current CIB and membership to the executor's lrm.Core.
 func (e *engine) syncRecord() {
+	before := e.membershipID
+	if e.membershipID = e.currentView().MembershipID(); before != "" && before != e.membershipID {
+		e.executor.step((*lrm.Core).CancelConnectionMonitors)
+		e.router.step((*connection.Core).HangUp)
+	}
 	e.executor.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect {
-		return c.Document(now, e.d.core.Document(), e.d.h.idText(), e.currentView().MembershipID())
+		return c.Document(now, e.d.core.Document(), e.d.h.idText(), e.membershipID)
 	})
 }
 

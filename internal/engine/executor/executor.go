@@ -37,6 +37,8 @@ type Options struct {
 	// MayActivate reports whether a start or promote operation may begin. It must not block.
 	// If it is nil, these operations are always allowed.
 	MayActivate func() bool
+	// DisconnectRemotes closes all connections to remote nodes. It is called without the executor's lock, and may be nil.
+	DisconnectRemotes func() (resources []string)
 	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
 }
@@ -48,6 +50,10 @@ type Executor struct {
 	ctx    context.Context // canceled when Run stops waiting for running actions
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
+
+	// documentMu serializes the calls of Document, and guards membershipID. It is acquired before mu.
+	documentMu   sync.Mutex
+	membershipID string // as of the latest call of Document
 
 	// mu guards the following fields. It is held while the core's effects are performed, which keeps them in order.
 	mu     sync.Mutex

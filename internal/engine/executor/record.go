@@ -17,12 +17,18 @@ func (e *Executor) save(entry lrm.Entry) error {
 }
 
 // Document submits the operation record if this node has joined, and applies cleanups to it; see lrm.Core.Document.
-// It calls current under the executor's lock, so that concurrent callers cannot deliver CIBs out of order.
-func (e *Executor) Document(current func() (doc *cib.Document, nodeID, life string)) {
-	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect {
-		doc, nodeID, life := current()
-		return c.Document(now, doc, nodeID, life)
-	})
+// If the node has rejoined, Document first closes its connections to remote nodes. It calls current under a lock, so
+// that concurrent callers cannot deliver CIBs out of order.
+func (e *Executor) Document(current func() (doc *cib.Document, nodeID, membershipID string)) {
+	e.documentMu.Lock()
+	defer e.documentMu.Unlock()
+	doc, nodeID, membershipID := current()
+	if e.membershipID != "" && e.membershipID != membershipID && e.opts.DisconnectRemotes != nil {
+		e.step((*lrm.Core).CancelConnectionMonitors)
+		e.opts.DisconnectRemotes()
+	}
+	e.membershipID = membershipID
+	e.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect { return c.Document(now, doc, nodeID, membershipID) })
 }
 
 // Submitted tells the executor that the cluster has applied the operation record. Call Document next.

@@ -70,6 +70,20 @@ func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID
 	c.submit(now, probedByDC(doc, now.Unix()))
 }
 
+// CancelConnectionMonitors cancels the monitors of all connections to remote nodes. If this node's membership ID changes,
+// the caller must call it and close those connections before it calls Document.
+//
+// The results that this node recorded for its remote nodes while it was outside the cluster are lost with its CIB.
+// Reconnecting makes the cluster check that their history is complete, and probe them if it is not.
+func (c *Core) CancelConnectionMonitors(now Now) []Effect {
+	for _, r := range c.sorted() {
+		if r.rsc.RemoteConnection() {
+			c.cancelRecurring(r, nil)
+		}
+	}
+	return c.advance(now)
+}
+
 // incarnation returns the part of a membership ID that identifies the daemon.
 func incarnation(membershipID string) string {
 	daemon, _, _ := strings.Cut(membershipID, "-")
