@@ -166,7 +166,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	}
 	i.facts = i.runner.NewMetadataCache(catalog.Finder{Root: d.opts.Root}.Metadata)
 	i.executor = executor.New(executor.Options{Runner: i.runner, Log: componentLog(d.log, logging.Execd), Results: i.queueResult, Store: executor.NewStore(d.opts.Root),
-		MayActivate: i.mayActivate, LastCallID: ophistory.LastCallID(loaded.Doc, i.node().ID), DisconnectRemotes: i.router.HangUp})
+		MayActivate: i.mayActivate, LastCallID: ophistory.LastCallID(loaded.Doc, i.node().ID), DisconnectRemotes: i.router.HangUpManaged})
 	events := queue.New[any]()
 	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: componentLog(d.log, logging.Corosync), Self: self, Config: cfg, Key: key,
 		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: tickets.Load(i.root, i.log), Departed: i.fencing.RestoreDeparted(loaded.Doc),

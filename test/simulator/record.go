@@ -81,7 +81,7 @@ func (e *engine) syncRecord() {
 	before := e.membershipID
 	if e.membershipID = e.currentView().MembershipID(); before != "" && before != e.membershipID {
 		e.executor.step((*lrm.Core).CancelConnectionMonitors)
-		e.router.step((*connection.Core).HangUp)
+		e.router.step((*connection.Core).HangUpManaged)
 	}
 	e.executor.step(func(c *lrm.Core, now lrm.Now) []lrm.Effect {
 		return c.Document(now, e.d.core.Document(), e.d.h.idText(), e.membershipID)

@@ -37,8 +37,9 @@ type Options struct {
 	// MayActivate reports whether a start or promote operation may begin. It must not block.
 	// If it is nil, these operations are always allowed.
 	MayActivate func() bool
-	// DisconnectRemotes closes all connections to remote nodes. It is called without the executor's lock, and may be nil.
-	DisconnectRemotes func() (resources []string)
+	// DisconnectRemotes closes the managed connections to remote nodes. It is called without the executor's lock, and may
+	// be nil.
+	DisconnectRemotes func()
 	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
 }

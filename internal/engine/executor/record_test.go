@@ -13,7 +13,7 @@ import (
 func TestDocument_ClosesRemoteConnectionsAfterRejoin(t *testing.T) {
 	withTestBed(t, func(b *testBed) {
 		closed := 0
-		b.opts.DisconnectRemotes = func() []string { closed++; return nil }
+		b.opts.DisconnectRemotes = func() { closed++ }
 		deliver := func(membershipID string) {
 			b.Document(func() (*cib.Document, string, string) { return cib.New("pacemaker-3.9", "3.16.1"), "1", membershipID })
 		}

@@ -71,7 +71,7 @@ func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID
 }
 
 // CancelConnectionMonitors cancels the monitors of all connections to remote nodes. If this node's membership ID changes,
-// the caller must call it and close those connections before it calls Document.
+// the caller must call it and close the managed connections before it calls Document.
 //
 // The results that this node recorded for its remote nodes while it was outside the cluster are lost with its CIB.
 // Reconnecting makes the cluster check that their history is complete, and probe them if it is not.

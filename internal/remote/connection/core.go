@@ -353,8 +353,20 @@ func (c *Core) Document(now time.Time, doc *cib.Document) []Effect {
 // HangUp closes all connections immediately, because this node is isolated or shutting down. It reports no failures,
 // because other nodes take over the connections. Their results would be newer than any failure from this node.
 func (c *Core) HangUp(now time.Time) []Effect {
+	return c.hangUpExcept(now, func(string) bool { return false })
+}
+
+// HangUpManaged is like HangUp, but keeps the connections to nodes in maintenance. The cluster could not open them
+// again, and does not start or stop resources through them.
+func (c *Core) HangUpManaged(now time.Time) []Effect {
+	return c.hangUpExcept(now, func(node string) bool { return c.inMaintenance(now, node) })
+}
+
+func (c *Core) hangUpExcept(now time.Time, keep func(node string) bool) []Effect {
 	for _, node := range slices.Sorted(maps.Keys(c.links)) {
-		c.end(now, c.links[node], ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled, Reason: closedLocally})
+		if !keep(node) {
+			c.end(now, c.links[node], ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled, Reason: closedLocally})
+		}
 	}
 	return c.flush(now)
 }

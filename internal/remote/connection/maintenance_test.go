@@ -32,3 +32,18 @@ func TestCore_MaintenanceFollowsCIBAndTime(t *testing.T) {
 		}
 	}
 }
+
+func TestHangUpManaged_KeepsUnmanagedConnection(t *testing.T) {
+	for managed, want := range map[bool][]string{true: {"hang up 1"}, false: nil} {
+		doc, err := cib.Parse(fmt.Appendf(nil, `<cib><configuration><resources>
+			<primitive id="r1" class="ocf" provider="pacemaker" type="remote"><meta_attributes id="m">
+			<nvpair id="n" name="is-managed" value="%t"/></meta_attributes></primitive></resources></configuration><status/></cib>`, managed))
+		if err != nil {
+			t.Fatal(err)
+		}
+		k := newFixture(t)
+		k.up(1)
+		k.expect(k.core.Document(k.now, doc))
+		k.expect(k.core.HangUpManaged(k.now), want...)
+	}
+}

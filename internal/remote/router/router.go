@@ -192,6 +192,9 @@ func (r *Router) HangUp() (resources []string) {
 	return resources
 }
 
+// HangUpManaged closes the connections that the cluster can open again. It is called when this node has rejoined.
+func (r *Router) HangUpManaged() { r.step((*connection.Core).HangUpManaged) }
+
 // Document passes the latest CIB to the core. See connection.Core.Document.
 func (r *Router) Document(doc *cib.Document) {
 	r.step(func(c *connection.Core, now time.Time) []connection.Effect { return c.Document(now, doc) })
