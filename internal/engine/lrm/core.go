@@ -130,7 +130,14 @@ func (c *Core) Cancel(now Now, rsc, operation string, intervalMS int64) (bool, [
 
 // RunMonitorsNow runs the recurring operations of a resource immediately, without waiting for their interval. It is for
 // callers that know that the resource's state has changed. A run in progress is repeated unless it fails.
+//
+// Without the lease, a connection to a remote node counts as withdrawn instead. Another node may have taken it over while
+// this node was stalled, and a failure would make this node fence a healthy remote node.
 func (c *Core) RunMonitorsNow(now Now, rsc string) []Effect {
+	if r := c.resources[rsc]; r != nil && r.rsc.RemoteConnection() && now.NoLease {
+		c.withdrawn[rsc] = true
+		return c.advance(now)
+	}
 	if r := c.resources[rsc]; r != nil && r.running != nil && r.running.recurring != nil {
 		r.running.recurring.outdated = true
 	}

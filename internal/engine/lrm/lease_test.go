@@ -40,3 +40,24 @@ func TestCore_DelayedActivationNeedsTheLease(t *testing.T) {
 		}
 	}
 }
+
+// A node that resumes after a stall finds its connection replaced. That is not a failure of the remote node.
+func TestCore_LostConnectionIsNoFailureWithoutLease(t *testing.T) {
+	for _, noLease := range []bool{false, true} {
+		n := newTestNode(t)
+		monitor := dbOp(ophistory.Monitor)
+		monitor.Rsc = graph.Resource{ID: "far", Class: "ocf", Provider: "pacemaker", Type: "remote"}
+		n.request(monitor)
+		n.end(ophistory.Outcome{})
+		n.now.NoLease = noLease
+		n.apply(n.core.RunMonitorsNow(n.now, "far"))
+		if ran := len(n.runs) > 0; ran == noLease {
+			t.Fatalf("NoLease = %t: the monitor ran = %t, want %t", noLease, ran, !noLease)
+		}
+		if n.now.NoLease = false; noLease {
+			if n.apply(n.core.Recheck(n.now)); len(n.runs) != 1 || !n.runs[0].Op.Probe() {
+				t.Errorf("runs after the lease has returned = %+v, want one probe", n.runs)
+			}
+		}
+	}
+}
