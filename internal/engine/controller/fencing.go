@@ -119,6 +119,9 @@ func (c *fenceCoordinator) fencingOf(target string) *fencing {
 // spareReturned cancels the fencing of nodes that have rejoined since it began. The fencing was meant for a lost node
 // or an earlier daemon, and probes will find out what the node runs now. Fencing that an administrator requested
 // continues.
+//
+// It also cancels the fencing of a member that began without quorum, if quorum has returned. With no-quorum-policy=fence,
+// that fencing could cost the quorum again. If there is another reason, the scheduler requests the fencing again.
 func (c *fenceCoordinator) spareReturned() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]
@@ -126,7 +129,7 @@ func (c *fenceCoordinator) spareReturned() {
 		// by an earlier DC.
 		requested := slices.ContainsFunc(f.waiters, func(a FenceRequest) bool { return !a.Repeated })
 		if n := c.view.node(f.targetID); !f.proven && !requested && f.request.Action != fence.On &&
-			(n.Online && n.membershipID() != f.membershipID || c.rejoinedAndLostAgain(f)) {
+			(n.Online && n.membershipID() != f.membershipID || c.rejoinedAndLostAgain(f) || f.params.Member && c.view.Quorate) {
 			c.out = append(c.out, Spare{Seq: seq})
 		}
 	}

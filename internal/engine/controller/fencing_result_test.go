@@ -189,3 +189,24 @@ func TestRequestFencing_RepeatedRequestWaitsForStoredProof(t *testing.T) {
 		t.Errorf("answered = %v with %q, %d fencings, %d records; want success, 0 and 1", answered, text, len(b.fenced), len(fence.Records(b.doc)))
 	}
 }
+
+// A partition without quorum fences its own members under no-quorum-policy=fence. That reason ends when quorum returns.
+func TestFencing_OfMemberIsCancelledWhenQuorumReturns(t *testing.T) {
+	for _, tc := range []struct{ before, after, wantCancelled bool }{{false, true, true}, {false, false, false}, {true, true, false}} {
+		b := newTestBed(t)
+		b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
+		b.graphs = append(b.graphs, fenceThenStart())
+		first, second := view(2, node(1), node(2), lost(3)), view(3, node(1), node(2), node(3))
+		first.Quorate, second.Quorate = tc.before, tc.after
+		b.do(b.c.View(b.now, first))
+		b.now = b.now.Add(5 * time.Second)
+		b.do(b.c.Tick(b.now))
+		if len(b.fenced) != 1 {
+			t.Fatalf("%+v: fencing requests = %+v, want one", tc, b.fenced)
+		}
+		b.do(b.c.View(b.now, second))
+		if got := b.spared == b.fenced[0].Seq; got != tc.wantCancelled {
+			t.Errorf("%+v: cancelled = %t", tc, got)
+		}
+	}
+}
