@@ -50,10 +50,8 @@ func (f *fenceState) checkProof(d *daemon, on *host, rsc string) {
 	if held.on == nil || held.on == on || held.on.remote.launcher != "" || !f.w.plan.isSingle(rsc) || d.core.View().Has(held.on.id) {
 		return
 	}
-	records := fence.Records(d.core.Document())
-	if d.loopStalled { // commands still arrive, but this node's copy of the CIB lags behind the DC's
-		records = f.w.hosts[d.core.View().DC-1].ledger.list
-	}
+	// The DC must have the proof. This node's CIB can lag behind, if its loop is stalled or it has missed a patch.
+	records := slices.Concat(fence.Records(d.core.Document()), f.w.hosts[d.core.View().DC-1].ledger.list)
 	for _, r := range records {
 		since := f.w.wall().Add(held.since - f.w.now).UnixMilli()
 		if r.Target == held.on.name && r.State == fence.Success && r.Action != fence.On && r.CompletedMS >= since && r.Proof != "" {
