@@ -120,8 +120,9 @@ func (c *fenceCoordinator) fencingOf(target string) *fencing {
 // or an earlier daemon, and probes will find out what the node runs now. Fencing that an administrator requested
 // continues.
 //
-// It also cancels the fencing of a member that began without quorum, if quorum has returned. With no-quorum-policy=fence,
-// that fencing could cost the quorum again. If there is another reason, the scheduler requests the fencing again.
+// If quorum has returned, it also cancels any fencing that began without quorum and targets a member. With
+// no-quorum-policy=fence, the loss of that member could cost the quorum again. The scheduler requests a new fencing if
+// the member needs one for another reason, such as a failed stop.
 func (c *fenceCoordinator) spareReturned() {
 	for _, seq := range slices.Sorted(maps.Keys(c.fencings)) {
 		f := c.fencings[seq]

@@ -17,8 +17,8 @@ func (e *Executor) save(entry lrm.Entry) error {
 }
 
 // Document submits the operation record if this node has joined, and applies cleanups to it; see lrm.Core.Document.
-// If the node has rejoined, Document first closes its managed connections to remote nodes. It calls current under a lock, so
-// that concurrent callers cannot deliver CIBs out of order.
+// If the node has rejoined, Document first closes its managed connections to remote nodes. It calls current under a
+// lock, so that concurrent callers cannot deliver CIBs out of order.
 func (e *Executor) Document(current func() (doc *cib.Document, nodeID, membershipID string)) {
 	e.documentMu.Lock()
 	defer e.documentMu.Unlock()

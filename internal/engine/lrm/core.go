@@ -32,7 +32,8 @@ type Core struct {
 	// nextDue is the time of the earliest job in delayed. Any change to delayed other than by addDelayed sets it to
 	// zero, which makes advance recompute it.
 	nextDue time.Time
-	// withdrawn holds the resources whose virtual IP was removed. Withdrawn adds them, and Recheck removes them.
+	// withdrawn holds the resources whose virtual IP or remote connection was lost together with the lease. Withdrawn
+	// and RunMonitorsNow add them, and Recheck removes them.
 	withdrawn map[string]bool
 	wakeAt    time.Time   // time of the last Wake effect, to suppress duplicates
 	out       []Effect    // effects of the current event

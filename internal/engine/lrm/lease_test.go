@@ -42,7 +42,7 @@ func TestCore_DelayedActivationNeedsTheLease(t *testing.T) {
 }
 
 // A node that resumes after a stall finds its connection replaced. That is not a failure of the remote node.
-func TestCore_LostConnectionIsNoFailureWithoutLease(t *testing.T) {
+func TestCore_LostConnectionIsNotAFailureWithoutLease(t *testing.T) {
 	for _, noLease := range []bool{false, true} {
 		n := newTestNode(t)
 		monitor := dbOp(ophistory.Monitor)

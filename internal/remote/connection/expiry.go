@@ -26,7 +26,8 @@ type failingOrder struct {
 // trackFailure updates l.failing after a result of o has been reported as a result of op.
 func (l *link) trackFailure(o *order, op ophistory.Op, result ophistory.Result) {
 	l.failing = slices.DeleteFunc(l.failing, func(f *failingOrder) bool { return f.order == o })
-	if result.Op = op; op.IntervalMS > 0 && result.Failed() {
+	result.Op = op
+	if op.IntervalMS > 0 && result.Failed() {
 		l.failing = append(l.failing, &failingOrder{order: o, result: result})
 	}
 }
