@@ -214,7 +214,7 @@ func (c *Core) enter(ev Enter) {
 		c.fetch()
 	}
 	c.foldUnshared()
-	c.awaitsReservation = c.view.Quorum.Quorate && c.isSharedView() && !c.isBallotSafe(c.view.Unreserved)
+	c.awaitsReservation = c.view.Quorum.Quorate && !c.isBallotSafe(c.view.Unreserved)
 	if c.awaitsReservation || c.raiseOnEntry() || c.staleDeferral {
 		c.store() // if awaitsReservation is set, this write only tests whether the disk reports an error
 	}

@@ -25,9 +25,11 @@ func (c *Core) onPatch(m Message) {
 // apply applies a patch message. It reports whether the result has the DC's version and digest.
 func (c *Core) apply(m Message) bool {
 	if m.Diff == "" {
-		if m.Raise && c.awaitsReservation {
+		switch {
+		case !m.Raise:
+		case m.ID == "": // sent by checkReservation; no edit has been made
 			c.raiseReserved()
-		} else if m.Raise && c.raiseOnChange(true) {
+		case c.raiseOnChange(true):
 			c.store()
 		}
 		return true

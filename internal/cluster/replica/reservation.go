@@ -9,11 +9,11 @@ import (
 
 // A CIB's lineage may be raised to a view's ballot only if enough members would still honour that ballot after a power
 // failure. Otherwise they could form a view with a lower ballot and acknowledge changes in it, and this CIB would
-// replace those changes.
+// replace those changes. A DC could also use the same ballot again for a different CIB.
 //
-// A member whose disk hangs promises without having reserved the ballot. If the view depends on such members, no
-// lineage is raised when the view is entered. The DC holds reads and edits until the disks have caught up, and then
-// raises all lineages.
+// A member whose disk hangs promises without having reserved the ballot. If a quorate view depends on such members, no
+// lineage is raised, and the DC holds reads and edits until the disks have caught up. A view without a majority of all
+// votes depends on every member.
 
 // isBallotSafe reports whether enough members have reserved the view's ballot. unreserved lists those that have not.
 func (c *Core) isBallotSafe(unreserved []uint32) bool {
@@ -65,7 +65,7 @@ func (c *Core) checkReservation(ticked bool, now time.Time) {
 	c.completePending()
 }
 
-// raiseReserved ends the wait for the reservation, and raises the CIB's lineage to the view's ballot.
+// raiseReserved ends the wait for the reservation, and raises the CIB's lineage if entering the view would have.
 func (c *Core) raiseReserved() {
 	if c.awaitsReservation = false; c.raiseOnEntry() {
 		c.store()

@@ -40,6 +40,7 @@ func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 	for id := uint32(1); id <= uint32(n); id++ {
 		s.cfg.Votes[id] = 1
 	}
+	d.MaybeScanArgs(t, "device_votes", &s.cfg.DeviceVotes)
 	for id := range s.cfg.Votes {
 		doc := cib.New("pacemaker-3.9", "3.16.2")
 		if !d.HasArg("blank") {
@@ -97,7 +98,7 @@ func (s *testCluster) install(d *datadriven.TestData) {
 		}
 		v.Members = append(v.Members, membership.Peer{ID: id})
 	}
-	v.Quorum = s.cfg.Evaluate(v.IDs(), quorum.Memory{SeenAll: true}, false, quorum.Override{})
+	v.Quorum = s.cfg.Evaluate(v.IDs(), quorum.Memory{SeenAll: true}, s.cfg.DeviceVotes > 0, quorum.Override{})
 	s.view, v.Unreserved = v, s.unreserved
 	fmt.Fprintf(&s.log, "%s\n", v)
 	for _, m := range v.Members {

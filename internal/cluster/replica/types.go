@@ -177,7 +177,7 @@ type Message struct {
 	Version  cib.Version       `json:"version,omitzero"`   // result, patch
 	Diff     string            `json:"diff,omitempty"`     // patch: empty if the patch only needs an acknowledgement
 	Digest   string            `json:"digest,omitempty"`   // patch of the configuration: digest of the result
-	Raise    bool              `json:"raise,omitempty"`    // patch without a diff: raise lineage to this ballot
+	Raise    bool              `json:"raise,omitempty"`    // patch without a diff: see Core.apply
 	By       By                `json:"by,omitzero"`        // patch
 	Document []byte            `json:"document,omitempty"` // snapshot; result of a read: the CIB as XML
 	Error    string            `json:"error,omitempty"`    // result; ack: why the sender cannot store the CIB
