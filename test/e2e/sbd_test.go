@@ -292,3 +292,44 @@ func diskLossRounds(t *testing.T) int {
 	}
 	return n
 }
+
+// A fenced node reboots and rejoins within msgwait, and the network then splits. The first fencing must not delay the
+// second one, or the preferred node would lose the race.
+func TestSBD_PartitionDuringEarlierFencing(t *testing.T) {
+	slowTier(t)
+	c := newNodesWith(t, 2, failover.UpWithWatchdog)
+	if err := c.Tutorial(); err != nil {
+		t.Fatal(err)
+	}
+	loops := sharedDisk(t, c)
+	must(t, c, "node1", "pcs", "stonith", "sbd", "device", "setup", "device=/dev/shared", "watchdog-timeout=5", "msgwait-timeout=25", "--yes")
+	must(t, c, "node1", "pcs", "stonith", "sbd", "enable", "device=/dev/shared")
+	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
+	must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
+	must(t, c, "node1", "pcs", "stonith", "create", "disk", "fence_sbd", "pcmk_delay_base=node1:5s;node2:0s")
+	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=true")
+	if err := c.AwaitSettled(stepTimeout); err != nil {
+		t.Fatal(err)
+	}
+	survivor := daemonPID(t, c, "node1")
+	for range 2 {
+		if _, err := c.Cut("node2"); err != nil {
+			t.Fatal(err)
+		}
+		awaitReset(t, c, "node2")
+		if err := c.Boot("node2"); err != nil {
+			t.Fatal(err)
+		}
+		attachDisk(t, c, "node2", loops["node2"])
+		must(t, c, "node2", "pcs", "cluster", "start")
+		if err := c.AwaitOnline(stepTimeout, c.Nodes()...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if now := daemonPID(t, c, "node1"); now != survivor {
+		t.Errorf("gpcsd on node1 has process ID %s, want %s", now, survivor)
+	}
+	if out := must(t, c, "node1", "pcs", "stonith", "history"); !strings.Contains(out, "rejoined and was lost again") {
+		t.Errorf("the history does not show the abandoned fencing:\n%s", out)
+	}
+}

@@ -297,6 +297,9 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	for _, text := range e.Failures {
 		c.log(c.transitionNum, text)
 	}
+	if e.Outlived { // the target may have been reset, so the attempt belongs in the history
+		c.recordFailure(now, f, e.Failures[len(e.Failures)-1])
+	}
 	if e.Spared {
 		c.planSpared(now, f)
 		return
@@ -312,15 +315,20 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	if !f.recordOnly {
 		c.failures[f.request.Target]++
 	}
-	r := c.newRecord(now, f)
-	r.State, r.Reason = fence.Failed, reason
-	c.submit(step{}, append(c.addRecord(r), fence.ClearPending(c.doc, r)...)...)
+	c.recordFailure(now, f, reason)
 	for _, req := range f.waiters {
 		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: reason, Cause: e.Cause})
 	}
 	if f.step.tr != nil || f.orphan {
 		c.scheduleRetry(now, f)
 	}
+}
+
+// recordFailure adds a failed operation to the fencing history.
+func (c *fenceCoordinator) recordFailure(now time.Time, f *fencing, reason string) {
+	r := c.newRecord(now, f)
+	r.State, r.Reason = fence.Failed, reason
+	c.submit(step{}, append(c.addRecord(r), fence.ClearPending(c.doc, r)...)...)
 }
 
 // scheduleRetry makes the scheduler request a failed fencing again after a delay. After fencing-max-attempts failures

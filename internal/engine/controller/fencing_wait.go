@@ -102,8 +102,12 @@ func (c *Controller) unseenUntil(now time.Time) time.Time {
 // The fencer may notice the return before the controller gets the new view. Fencing again at that moment would reset
 // the returning node, and a node that reboots faster than the watchdog wait would be reset forever. The retry is
 // therefore delayed. Only an administrator's request that is not a resend is executed at once.
+//
+// There is no delay if the controller already knows of the return and the target is lost again. The delay would
+// cancel out tieDelay, and both halves of the cluster would fence at the same time.
 func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
-	if n := c.view.node(f.targetID); n.ID != 0 && !n.Online {
+	returnSeen := c.rejoinedAndLostAgain(f) || c.lastMembershipID(f.targetID) != f.lastMembershipID
+	if n := c.view.node(f.targetID); n.ID != 0 && !n.Online && !returnSeen {
 		c.retryAt[f.request.Target] = now.Add(fenceRetry)
 	}
 	c.decider.decideAgain()

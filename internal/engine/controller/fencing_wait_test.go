@@ -144,3 +144,20 @@ func TestController_SparedNodeIsNotFencedFromStaleView(t *testing.T) {
 		t.Errorf("plans after the pause for a node that stays away = %d, want 2", len(b.fenced))
 	}
 }
+
+// A retry delay would cancel out the tie delay of the other node.
+func TestFencing_TargetLostAgainIsFencedWithoutRetryDelay(t *testing.T) {
+	for _, ended := range []fence.Ended{{Spared: true}, {Spared: true, Outlived: true, Failures: []string{"lost again"}}} {
+		b, f := newFenceBed(t, fenceThenStart())
+		target := lost(2)
+		target.LastView = 3
+		b.graphs = append(b.graphs, fenceThenStart(), fenceThenStart())
+		b.do(b.c.View(b.now, view(4, node(1), target)))
+		if again := b.fences(b.c.Ended(b.now, f.Seq, ended)); len(again) != 1 {
+			t.Errorf("after %+v: %d plans began at once, want 1", ended, len(again))
+		}
+		if recorded := len(fence.Records(b.doc)) > 0; recorded != ended.Outlived {
+			t.Errorf("after %+v: attempt is in the history = %v, want %v", ended, recorded, ended.Outlived)
+		}
+	}
+}

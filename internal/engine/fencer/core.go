@@ -68,8 +68,9 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	c.tests.setMembers(s)
 	c.sendProofsToNewDC(now)
 	c.sendRequestsToNewDC()
-	for _, o := range c.orders {
+	for _, o := range slices.Clone(c.orders) {
 		c.awaitReset(now, o)
+		c.abortIfOutlived(now, o)
 	}
 	return c.advance(now)
 }

@@ -31,6 +31,9 @@ type RunDevice struct {
 	Reboot bool // the order is part of a reboot
 }
 
+// AbortDevice tells the caller to kill the agent of the RunDevice effect with the same ID. Its outcome is ignored.
+type AbortDevice struct{ ID string }
+
 // Test tells the caller to test a fence device from this node, and to pass the outcome to Tested.
 type Test struct{ Device fence.Device }
 
@@ -57,14 +60,15 @@ type Wake struct{ At time.Time }
 // Note is a message for the log.
 type Note struct{ Text string }
 
-func (Send) effect()      {}
-func (RunDevice) effect() {}
-func (Test) effect()      {}
-func (Reset) effect()     {}
-func (Report) effect()    {}
-func (Answer) effect()    {}
-func (Wake) effect()      {}
-func (Note) effect()      {}
+func (Send) effect()        {}
+func (RunDevice) effect()   {}
+func (AbortDevice) effect() {}
+func (Test) effect()        {}
+func (Reset) effect()       {}
+func (Report) effect()      {}
+func (Answer) effect()      {}
+func (Wake) effect()        {}
+func (Note) effect()        {}
 
 // Deliver passes the report to the controller and returns the controller's effects.
 func (r Report) Deliver(c *controller.Controller, now time.Time) []controller.Effect {

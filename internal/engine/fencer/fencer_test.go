@@ -27,6 +27,7 @@ type testCluster struct {
 	log        []string         // effects, each prefixed with its node's name
 
 	lastHeard time.Time // LastHeard of every node
+	lastView  uint64    // LastView of every node
 }
 
 // newTestCluster returns a cluster of n nodes whose DC is n1.
@@ -76,7 +77,7 @@ func (c *testCluster) cluster(id uint32) Cluster {
 	s := Cluster{DC: c.dc, Doc: c.doc, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
 	for i, incarnation := range c.alive {
 		s.View.Nodes = append(s.View.Nodes, controller.Node{ID: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), Online: incarnation > 0,
-			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard})
+			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard, LastView: c.lastView})
 	}
 	return s
 }
@@ -99,6 +100,8 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 		case RunDevice:
 			c.running = append(c.running, e)
 			c.logf(id, "%s %s with %s", e.Order.Action, e.Order.Target, e.Order.Device.ID)
+		case AbortDevice:
+			c.logf(id, "abort")
 		case Test:
 			c.logf(id, "test %s", e.Device.ID)
 			effects = append(effects, f.Tested(c.now, e.Device, c.testErrors[id])...)

@@ -26,6 +26,11 @@ type order struct {
 	// fencedIncarnation is the target's incarnation when the latest attempt began, or 0 if the target was not a member
 	// or connected. InForce sets it.
 	fencedIncarnation uint64
+	// attemptTarget is the target's state when the latest attempt began. InForce sets it. It is zero before the first
+	// attempt, and if the target is not a cluster node.
+	attemptTarget controller.Node
+	// targetRestarted is true if a daemon other than fencedIncarnation has been a member since the latest attempt began.
+	targetRestarted bool
 	// resetSentTo is the target's incarnation to which awaitReset last sent a reset request, or 0.
 	resetSentTo uint64
 	// targetLost is true once the wait of a watchdog order is measured from the loss of its target.
@@ -110,10 +115,29 @@ func (c *Core) InForce(id string) bool {
 		return false
 	}
 	o.fencedIncarnation = remotenode.Incarnation(c.cluster.Doc, o.Order.Target) // 0 for cluster nodes
-	if n := c.named(o.Order.Target); n.Online {
-		o.fencedIncarnation = n.Incarnation
+	o.attemptTarget, o.targetRestarted = c.named(o.Order.Target), false
+	if o.attemptTarget.Online {
+		o.fencedIncarnation = o.attemptTarget.Incarnation
 	}
 	return c.isValid(o)
+}
+
+// abortIfOutlived fails a running SBD disk order if its target has joined since the attempt began and is lost again.
+//
+// The target may have booted after the reset message was written, so it must be fenced again. The agent would block
+// the device for the rest of msgwait. In a two-node cluster, that delay could cancel out the fencing delay of the other
+// node, and both nodes would be reset.
+func (c *Core) abortIfOutlived(now time.Time, o *order) {
+	if o.attemptTarget.ID == 0 || !fence.ByDisk(o.Order.Device.Agent) || o.Order.Action != fence.Off && o.Order.Action != fence.Reboot {
+		return
+	}
+	switch n := c.named(o.Order.Target); {
+	case n.Online:
+		o.targetRestarted = o.targetRestarted || n.Incarnation != o.fencedIncarnation
+	case o.targetRestarted || !o.attemptTarget.Online && n.LastView != o.attemptTarget.LastView:
+		c.out = append(c.out, AbortDevice{o.ID})
+		c.reply(now, o, fence.Reply{Outlived: true, Reason: "the node rejoined and was lost again before msgwait-timeout had passed"})
+	}
 }
 
 // DeviceFinished handles the outcome of a RunDevice effect.

@@ -70,6 +70,7 @@ type Service struct {
 	core     *fencer.Core
 	departed departedFile
 	waiters  map[string]chan fencer.Answer // callers that wait in Request, by request ID
+	aborts   map[string]context.CancelFunc // kills the agent of each running order, by order ID
 }
 
 // New kills the fence agents that an earlier daemon left behind and loads the saved state.
@@ -79,6 +80,7 @@ func New(opt Options) *Service {
 		Devices: device.New(opt.Root, opt.Log), opt: opt, reports: queue.New[fencer.Report](),
 		timer: time.NewTimer(time.Hour), unsaved: make(chan struct{}, 1), core: fencer.New(opt.Fencer),
 		departed: departedFile{root: opt.Root, log: opt.Log}, waiters: map[string]chan fencer.Answer{},
+		aborts: map[string]context.CancelFunc{},
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.Devices.Node = opt.Fencer.Name
@@ -153,7 +155,16 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 				effects = append(effects, s.core.SendFailed(now, e, err)...)
 			}
 		case fencer.RunDevice:
-			s.workers.Go(func() { s.useDevice(e) })
+			ctx, abort := context.WithCancel(s.ctx)
+			s.aborts[e.ID] = abort
+			s.workers.Go(func() {
+				defer abort()
+				s.useDevice(ctx, e)
+			})
+		case fencer.AbortDevice:
+			if abort := s.aborts[e.ID]; abort != nil {
+				abort()
+			}
 		case fencer.Test:
 			s.workers.Go(func() { s.Devices.Test(s.ctx, e.Device, option.DefaultTimeout) })
 		case fencer.Reset:
@@ -172,12 +183,15 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 	}
 }
 
-func (s *Service) useDevice(e fencer.RunDevice) {
-	reply := s.Devices.Fence(s.ctx, device.Order{Order: e.Order, Reboot: e.Reboot, IsValid: func() (inForce bool) {
+func (s *Service) useDevice(ctx context.Context, e fencer.RunDevice) {
+	reply := s.Devices.Fence(ctx, device.Order{Order: e.Order, Reboot: e.Reboot, IsValid: func() (inForce bool) {
 		s.step(func(time.Time) []fencer.Effect { inForce = s.core.InForce(e.ID); return nil })
 		return inForce
 	}})
-	s.step(func(now time.Time) []fencer.Effect { return s.core.DeviceFinished(now, e.ID, reply) })
+	s.step(func(now time.Time) []fencer.Effect {
+		delete(s.aborts, e.ID)
+		return s.core.DeviceFinished(now, e.ID, reply)
+	})
 }
 
 // Document records the new fencing records and watchdog timeouts of a CIB, and calls Update.
