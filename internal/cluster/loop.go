@@ -212,6 +212,10 @@ func (c *Cluster) snapshot() State {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("Node %s uses another corosync.conf than this node. Resources keep running, but a node cannot join "+
 			"unless it is listed in corosync.conf on every node. Run 'pcs cluster sync' on a node that has the correct file", c.name(id)))
 	}
+	if s.Quorum.Withheld {
+		s.Warnings = append(s.Warnings, fmt.Sprintf("Quorum is withheld because the votes were changed just before nodes were lost, and those nodes "+
+			"may still have quorum under the old votes. Reconnect them. If they are powered off, run 'pcs quorum expected-votes %d'", s.Quorum.Expected))
+	}
 	slices.Sort(s.Warnings)
 	return s
 }

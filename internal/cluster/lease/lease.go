@@ -228,7 +228,7 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 	until := time.Duration(0)
 	switch {
 	case !responsive || h.terms.Revoked:
-	case len(h.terms.Votes.Votes) == 1 && h.held:
+	case len(h.terms.Votes.Votes) == 1 && h.terms.VoteChange == nil && h.held:
 		until = now + h.token // no other node exists that could take over
 	case !stalled || !h.held:
 		until = h.renew(now)
@@ -290,7 +290,7 @@ func (h *Holder) quorumUntil(withDevice bool) time.Duration {
 	for _, e := range h.ends {
 		i, _ := slices.BinarySearch(h.ids, e.id)
 		h.ids = slices.Insert(h.ids, i, e.id)
-		if h.terms.Votes.IsQuorum(h.ids, h.terms.Memory, withDevice) {
+		if h.terms.IsQuorum(h.ids, withDevice) {
 			return e.until
 		}
 	}

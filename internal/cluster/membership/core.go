@@ -27,6 +27,9 @@ type Core struct {
 
 	// memory is the quorum memory of the installed view, or the stored memory before the first view.
 	memory quorum.Memory
+	// voteChange records the quorum settings that were replaced while this node had quorum, until a quorate view uses the
+	// new ones. It is nil otherwise. The value is never modified. See vote_change.go.
+	voteChange *quorum.Change
 	// device is the last Device event, with TicksLeft and For cleared.
 	device Device
 	// deviceLeaseEndTick is the tick until which this node is certain to have the quorum device's vote. It is meaningful
@@ -271,14 +274,15 @@ func (c *Core) leave() {
 // configure applies a new configuration and forgets the peers that are not in it. If the quorum settings have changed,
 // the DC forms a new view, and any override of the expected votes ends.
 func (c *Core) configure(ev Configure) {
-	c.setPeers(ev.Nodes)
 	if !c.cfg.Quorum.Equal(ev.Quorum) {
+		c.recordVoteChange(ev.Quorum)
 		c.recount.votesChanged = true
 		c.memory.Expected = ev.Quorum.ResetExpected()
 		// Adding nodes must not make a quorate node wait for all nodes. According to votequorum(5), wait_for_all
 		// applies only after a boot.
 		c.memory.SeenAll = c.memory.SeenAll || (c.view != nil && c.view.Quorum.Quorate && !c.stalled)
 	}
+	c.setPeers(ev.Nodes)
 	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.ConfigID = ev.Nodes, ev.Quorum, ev.Window, ev.ConfigID
 	for p := range c.reachablePeers() {
 		// Record the mismatch now, so that a later hello with a matching configuration causes a ConfigMismatch effect.

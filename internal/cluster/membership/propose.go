@@ -254,7 +254,7 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 	mine := c.cfg.Stamp()
 	better := mine.Compare(m.Stamp) > 0
 	c.send(p.Peer, Message{Kind: Promise, Ballot: m.Ballot, Stamp: mine, Memory: c.memory, View: c.view,
-		Restarting: c.isRestarting(), Features: c.cfg.Features}, better)
+		Restarting: c.isRestarting(), Features: c.cfg.Features, VoteChange: c.voteChange}, better)
 }
 
 // onInstall installs the view to which this node has promised. It never installs a view twice, or after a stall that
@@ -277,6 +277,7 @@ func (c *Core) onInstall(p *peer, m *Message) {
 func (c *Core) enter(v *View, document []byte) {
 	c.view, c.phase, c.stalled, c.memberLeftView = v, phaseInstalled, false, false
 	c.memory, c.recount = v.Quorum.Memory, recountReasons{}
+	c.updateVoteChange()
 	c.mismatchSinceTick = -1
 	if v.DC != c.cfg.Self.ID {
 		c.inferMemberHellos()

@@ -2,6 +2,8 @@ package membership
 
 import (
 	"fmt"
+	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -22,6 +24,7 @@ type testCluster struct {
 	self        map[uint32]Peer
 	pause       int
 	muted       uint32
+	quiet       bool // log only the views that are opened, and the results of queries
 	stamp       map[uint32]Stamp
 	features    map[uint32]Features
 	cut         map[[2]uint32]bool
@@ -49,6 +52,7 @@ func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 	if on := d.HasArg("wait_for_all"); on {
 		s.cfg.WaitForAll = &on
 	}
+	s.quiet = d.HasArg("quiet")
 	d.MaybeScanArgs(t, "device_votes", &s.cfg.DeviceVotes)
 	for id := uint32(1); id <= uint32(n); id++ {
 		s.ids = append(s.ids, id)
@@ -202,6 +206,17 @@ func (s *testCluster) run(d *datadriven.TestData) {
 			ev := Configure{Nodes: s.ids, Quorum: s.cfg, Window: 20}
 			fmt.Sscan(arg.Vals[0], &ev.ConfigID)
 			s.step(s.node(arg.Key), ev)
+		case "votes": // node=votes; takes effect on each node at its next "configure"
+			n := 0
+			fmt.Sscan(arg.Vals[0], &n)
+			s.cfg.Votes = maps.Clone(s.cfg.Votes)
+			s.cfg.Votes[s.node(arg.Key)] = n
+		case "grants": // node=(grantors)
+			var grantors []uint32
+			for _, id := range arg.Vals {
+				grantors = append(grantors, s.node(id))
+			}
+			fmt.Fprintf(&s.log, "%s has a lease from %v: %v\n", arg.Key, grantors, s.cores[s.node(arg.Key)].LeaseTerms().IsQuorum(grantors, false))
 		case "revoked":
 			fmt.Fprintf(&s.log, "%s revoked: %v\n", arg.Key, s.cores[s.node(arg.Key)].LeaseTerms().Revoked)
 		case "mute": // drops all messages to the node, although it still reaches its peers
@@ -258,6 +273,8 @@ func (s *testCluster) run(d *datadriven.TestData) {
 	s.deliver()
 }
 
+var quietLines = regexp.MustCompile(`(?m)^\d+ (opened|has a lease) .*\n`)
+
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var s *testCluster
@@ -269,6 +286,9 @@ func TestScripts(t *testing.T) {
 			s.t = t
 			s.log.Reset()
 			s.run(d)
+			if s.quiet {
+				return strings.Join(quietLines.FindAllString(s.log.String(), -1), "")
+			}
 			return s.log.String()
 		})
 	})

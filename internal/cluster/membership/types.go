@@ -48,6 +48,9 @@ type View struct {
 	Members  []Peer          `json:"members"` // sorted by id
 	Quorum   quorum.Outcome  `json:"quorum"`
 	Override quorum.Override `json:"order,omitzero"` // the override that was applied in this view; see Adjust
+	// VotesID is the quorum.Config.ID of the settings from which Quorum was computed. It is 0 if the DC runs an older
+	// release.
+	VotesID uint64 `json:"votes_id,omitempty"`
 	// Ring identifies the set of members. It is the ballot of the view in which these members came together. A view
 	// that is formed only to recount the votes keeps the ring of its predecessor.
 	Ring Ballot `json:"ring,omitzero"`
@@ -209,6 +212,8 @@ type Message struct {
 	Impaired bool `json:"impaired,omitempty"`
 	// Unreserved is set in a promise if the sender has stopped waiting for its disk to reserve the ballot.
 	Unreserved bool `json:"unreserved,omitempty"`
+	// VoteChange is set in a promise if no quorate view has confirmed the sender's quorum settings; see vote_change.go.
+	VoteChange *quorum.Change `json:"vote_change,omitempty"`
 	// Grants is set in Installed messages at LeaseLevel and above. It is the sender's lease.Holder.Given.
 	Grants map[uint32]time.Duration `json:"grants,omitempty"`
 }

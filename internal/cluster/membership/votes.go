@@ -50,14 +50,17 @@ func (c *Core) buildView(pr *proposal) *View {
 	}
 	ring := c.ringID(pr)
 	device := c.deviceVotedFor(pr.members, ring)
-	outcome := c.cfg.Quorum.Evaluate(ids(pr.members), memory, device, order)
-	awaits := !outcome.Quorate && c.deviceWillDecide(pr.members) && c.cfg.Quorum.Evaluate(ids(pr.members), memory, true, order).Quorate
+	evaluate := func(device bool) quorum.Outcome {
+		return c.cfg.Quorum.Evaluate(ids(pr.members), memory, device, order, c.voteChanges(pr)...)
+	}
+	outcome := evaluate(device)
+	awaits := !outcome.Quorate && c.deviceWillDecide(pr.members) && evaluate(true).Quorate
 	if outcome.Quorate {
 		outcome.Memory.BaseCIB = pr.best.sortKey()
 	}
 	level, sets := c.negotiate(pr)
 	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, Level: level, Sets: sets, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
-		Since: c.memberSince(pr), Unreserved: c.unreserved(pr)}
+		Since: c.memberSince(pr), Unreserved: c.unreserved(pr), VotesID: c.cfg.Quorum.ID()}
 	v.Grantors = c.chooseGrantors(v)
 	return v
 }

@@ -108,6 +108,8 @@ type Outcome struct {
 	Majority bool `json:"majority"`
 	// WaitsForAll is true if wait_for_all is in effect and not yet satisfied.
 	WaitsForAll bool `json:"waits,omitempty"`
+	// Withheld is true if the members have enough votes, but lack quorum because of Change.MaySplit.
+	Withheld bool `json:"withheld,omitempty"`
 	// Device is true if Total includes the quorum device's votes.
 	Device bool `json:"device,omitempty"`
 	// ShrinkTo is the number of votes to expect if the view still exists after last_man_standing_window. It is 0 if the
@@ -185,7 +187,10 @@ func (c Config) winsTie(members []uint32, m Memory, total, expected int) bool {
 
 // Evaluate computes the quorum of a view. members must be sorted by id, and m is their merged quorum state (see Merge).
 // device is true if they have the quorum device's votes. override is applied on top of m.
-func (c Config) Evaluate(members []uint32, m Memory, device bool, override Override) Outcome {
+//
+// changes lists the changes of the settings that no quorate view has confirmed yet. They can withhold quorum, unless
+// override sets the expected votes.
+func (c Config) Evaluate(members []uint32, m Memory, device bool, override Override, changes ...Change) Outcome {
 	remembered := m
 	if override.Expected > 0 {
 		m.Expected, m.Last, m.Booted = override.Expected, members, false
@@ -202,7 +207,9 @@ func (c Config) Evaluate(members []uint32, m Memory, device bool, override Overr
 	expected := c.expectedVotes(m, total)
 	o := Outcome{Expected: expected, Highest: expected, Total: total, Needed: c.votesNeeded(expected), Device: device}
 	seen := m.SeenAll || override.Unblock || total >= expected || !c.waitForAll()
-	o.Quorate, o.WaitsForAll = enough && seen, !seen
+	o.Withheld = enough && seen && override.Expected == 0 &&
+		slices.ContainsFunc(changes, func(ch Change) bool { return !ch.Old.Equal(c) && ch.MaySplit(members, device) })
+	o.Quorate, o.WaitsForAll = enough && seen && !o.Withheld, !seen
 	o.Majority = !c.twoNode(expected) && expected >= c.allVotes() && c.Total(members) >= o.Needed
 	if c.lastManStanding() && o.Quorate && total < expected && c.Total(m.Last) > total && (total > 1 || c.autoTieBreaker()) {
 		o.ShrinkTo = total
