@@ -54,11 +54,10 @@ type Ended struct {
 	// Unfinished is true if the target is off and should have been powered on, but the members rejected the order
 	// because they follow a different DC or are waiting for a new one.
 	Unfinished bool
-	// Spared is true if the target rejoined before it was fenced.
+	// Spared is true if the plan ended without a proof because the target rejoined.
 	Spared bool
-	// Outlived is true if the plan ended because of Reply.Outlived. It implies Spared, although the target may have been
-	// reset.
-	Outlived bool
+	// Aborted is true if the plan ended because of Reply.Aborted. It implies Spared. The target may have been reset.
+	Aborted bool
 	// Cause classifies the failure.
 	Cause Cause
 }
@@ -104,9 +103,9 @@ type Reply struct {
 	// StaysOff is true if the agent lacks the reboot or on action, so a reboot must not switch the target on with this
 	// device. That is typical of devices that disconnect a node from its storage or network.
 	StaysOff bool `json:"stays,omitempty"`
-	// Outlived is true if the member abandoned an SBD disk order, because the target joined after the agent had started
+	// Aborted is true if the member aborted an SBD disk order, because the target joined after the agent had started
 	// and was lost again. The order's success would have proved nothing about the second loss.
-	Outlived bool `json:"outlived,omitempty"`
+	Aborted bool `json:"aborted,omitempty"`
 	// Stale is true if the member rejected the order because its sender is not, or is no longer, the DC.
 	Stale  bool   `json:"stale,omitempty"`
 	Reason string `json:"reason"`

@@ -289,9 +289,9 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	}
 	p.failures = append(p.failures, fmt.Sprintf("%s of %s with device %s on %s: %s", run.Action, run.Target, run.Device.ID, run.Node.Name, r.Reason))
 	switch {
-	case r.Outlived:
+	case r.Aborted:
 		p.ended = true
-		return []Effect{Ended{Spared: true, Outlived: true, Failures: p.failures}}
+		return []Effect{Ended{Spared: true, Aborted: true, Failures: p.failures}}
 	case r.Unfit:
 		for _, m := range p.req.Members {
 			p.tried[m.Name] = true

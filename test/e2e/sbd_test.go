@@ -302,7 +302,8 @@ func TestSBD_PartitionDuringEarlierFencing(t *testing.T) {
 		t.Fatal(err)
 	}
 	loops := sharedDisk(t, c)
-	must(t, c, "node1", "pcs", "stonith", "sbd", "device", "setup", "device=/dev/shared", "watchdog-timeout=5", "msgwait-timeout=25", "--yes")
+	must(t, c, "node1", "pcs", "stonith", "sbd", "device", "setup", "device=/dev/shared",
+		"watchdog-timeout=5", "msgwait-timeout=25", "--yes")
 	must(t, c, "node1", "pcs", "stonith", "sbd", "enable", "device=/dev/shared")
 	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
 	must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
@@ -330,6 +331,6 @@ func TestSBD_PartitionDuringEarlierFencing(t *testing.T) {
 		t.Errorf("gpcsd on node1 has process ID %s, want %s", now, survivor)
 	}
 	if out := must(t, c, "node1", "pcs", "stonith", "history"); !strings.Contains(out, "rejoined and was lost again") {
-		t.Errorf("the history does not show the abandoned fencing:\n%s", out)
+		t.Errorf("the history does not show the aborted fencing:\n%s", out)
 	}
 }

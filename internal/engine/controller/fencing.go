@@ -297,8 +297,8 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	for _, text := range e.Failures {
 		c.log(c.transitionNum, text)
 	}
-	if e.Outlived { // the target may have been reset, so the attempt belongs in the history
-		c.recordFailure(now, f, e.Failures[len(e.Failures)-1])
+	if e.Aborted {
+		c.reportAborted(now, f, e.Failures[len(e.Failures)-1])
 	}
 	if e.Spared {
 		c.planSpared(now, f)

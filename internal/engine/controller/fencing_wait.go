@@ -104,7 +104,7 @@ func (c *Controller) unseenUntil(now time.Time) time.Time {
 // therefore delayed. Only an administrator's request that is not a resend is executed at once.
 //
 // There is no delay if the controller already knows of the return and the target is lost again. The delay would
-// cancel out tieDelay, and both halves of the cluster would fence at the same time.
+// cancel out tieDelay, and both partitions would fence at the same time.
 func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 	returnSeen := c.rejoinedAndLostAgain(f) || c.lastMembershipID(f.targetID) != f.lastMembershipID
 	if n := c.view.node(f.targetID); n.ID != 0 && !n.Online && !returnSeen {
@@ -119,4 +119,15 @@ func (c *fenceCoordinator) planSpared(now time.Time, f *fencing) {
 		}
 		c.dispatchRequest(now, &fencing{request: req, waiters: []FenceRequest{req}, targetID: f.targetID})
 	}
+}
+
+// reportAborted records an aborted operation, which may have reset its target, and fails the administrator requests
+// that wait for it. Only the scheduler may decide whether to fence the target again. A repeated administrator request
+// would run without quorum and without the tie delay.
+func (c *fenceCoordinator) reportAborted(now time.Time, f *fencing, reason string) {
+	c.recordFailure(now, f, reason)
+	for _, req := range f.waiters {
+		c.out = append(c.out, FenceAnswer{ID: req.ID, Error: reason})
+	}
+	f.waiters = nil
 }

@@ -145,9 +145,11 @@ func TestController_SparedNodeIsNotFencedFromStaleView(t *testing.T) {
 	}
 }
 
+var abortedPlan = fence.Ended{Spared: true, Aborted: true, Failures: []string{"lost again"}}
+
 // A retry delay would cancel out the tie delay of the other node.
 func TestFencing_TargetLostAgainIsFencedWithoutRetryDelay(t *testing.T) {
-	for _, ended := range []fence.Ended{{Spared: true}, {Spared: true, Outlived: true, Failures: []string{"lost again"}}} {
+	for _, ended := range []fence.Ended{{Spared: true}, abortedPlan} {
 		b, f := newFenceBed(t, fenceThenStart())
 		target := lost(2)
 		target.LastView = 3
@@ -156,8 +158,22 @@ func TestFencing_TargetLostAgainIsFencedWithoutRetryDelay(t *testing.T) {
 		if again := b.fences(b.c.Ended(b.now, f.Seq, ended)); len(again) != 1 {
 			t.Errorf("after %+v: %d plans began at once, want 1", ended, len(again))
 		}
-		if recorded := len(fence.Records(b.doc)) > 0; recorded != ended.Outlived {
-			t.Errorf("after %+v: attempt is in the history = %v, want %v", ended, recorded, ended.Outlived)
+		if recorded := len(fence.Records(b.doc)) > 0; recorded != ended.Aborted {
+			t.Errorf("after %+v: attempt is in the history = %v, want %v", ended, recorded, ended.Aborted)
 		}
+	}
+}
+
+// The DC may be the isolated node. It must not repeat the request against a member of the majority.
+func TestRequestFencing_AbortedRequestIsNotRepeated(t *testing.T) {
+	b := newTestBed(t)
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n2", Action: fence.Reboot}))
+	alone := view(4, node(1), lost(2))
+	alone.Quorate = false
+	b.do(b.c.View(b.now, alone))
+	b.do(b.c.Ended(b.now, b.fenced[0].Seq, abortedPlan))
+	if len(b.fenced) != 1 || b.answers["a"] != "lost again" {
+		t.Errorf("got %d plans and the response %q, want 1 and %q", len(b.fenced), b.answers["a"], "lost again")
 	}
 }

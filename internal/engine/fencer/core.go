@@ -70,7 +70,7 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	c.sendRequestsToNewDC()
 	for _, o := range slices.Clone(c.orders) {
 		c.awaitReset(now, o)
-		c.abortIfOutlived(now, o)
+		c.abortIfLostAgain(now, o)
 	}
 	return c.advance(now)
 }

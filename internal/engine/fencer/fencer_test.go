@@ -28,6 +28,7 @@ type testCluster struct {
 
 	lastHeard time.Time // LastHeard of every node
 	lastView  uint64    // LastView of every node
+	left      bool      // the offline nodes have left cleanly
 }
 
 // newTestCluster returns a cluster of n nodes whose DC is n1.
@@ -77,7 +78,8 @@ func (c *testCluster) cluster(id uint32) Cluster {
 	s := Cluster{DC: c.dc, Doc: c.doc, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
 	for i, incarnation := range c.alive {
 		s.View.Nodes = append(s.View.Nodes, controller.Node{ID: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), Online: incarnation > 0,
-			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard, LastView: c.lastView})
+			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard, LastView: c.lastView,
+			Left: c.left && incarnation == 0})
 	}
 	return s
 }

@@ -122,23 +122,30 @@ func (c *Core) InForce(id string) bool {
 	return c.isValid(o)
 }
 
-// abortIfOutlived fails a running SBD disk order if its target has joined since the attempt began and is lost again.
+// abortIfLostAgain aborts a running SBD disk order if its target has joined since the attempt began and is lost again.
 //
-// The target may have booted after the reset message was written, so it must be fenced again. The agent would block
-// the device for the rest of msgwait. In a two-node cluster, that delay could cancel out the fencing delay of the other
-// node, and both nodes would be reset.
-func (c *Core) abortIfOutlived(now time.Time, o *order) {
-	if o.attemptTarget.ID == 0 || !fence.ByDisk(o.Order.Device.Agent) || o.Order.Action != fence.Off && o.Order.Action != fence.Reboot {
+// The target may have booted after the reset message was written, so the order can no longer prove anything. The agent
+// would block the device for the rest of msgwait. In a two-node cluster, that wait could cancel out the fencing delay
+// of the other node, and both nodes would be reset.
+//
+// An order is aborted only if its device is the only one in its level. Otherwise the plan must continue, because it has
+// to switch the other devices on again.
+func (c *Core) abortIfLostAgain(now time.Time, o *order) {
+	if o.attemptTarget.ID == 0 || !fence.ByDisk(o.Order.Device.Agent) || len(o.Claim.Devices) != 1 {
 		return
 	}
 	switch n := c.named(o.Order.Target); {
 	case n.Online:
 		o.targetRestarted = o.targetRestarted || n.Incarnation != o.fencedIncarnation
+	case n.Left:
 	case o.targetRestarted || !o.attemptTarget.Online && n.LastView != o.attemptTarget.LastView:
 		c.out = append(c.out, AbortDevice{o.ID})
-		c.reply(now, o, fence.Reply{Outlived: true, Reason: "the node rejoined and was lost again before msgwait-timeout had passed"})
+		c.reply(now, o, fence.Reply{Aborted: true, Reason: lostAgainReason})
 	}
 }
+
+const lostAgainReason = "the node rejoined and was lost again before msgwait-timeout had passed; " +
+	"if it boots that fast, set SBD_DELAY_START=yes"
 
 // DeviceFinished handles the outcome of a RunDevice effect.
 func (c *Core) DeviceFinished(now time.Time, id string, r fence.Reply) []Effect {

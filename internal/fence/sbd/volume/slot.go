@@ -215,7 +215,8 @@ func send(ctx context.Context, path, node string, m sbd.Mail) error {
 		return v.awaitRead(ctx, node, h.MsgWait)
 	}
 	if err := sleep(ctx, h.MsgWait); err != nil {
-		return fmt.Errorf("message written, but timed out before the disk's msgwait-timeout of %v had passed: %w", h.MsgWait, err)
+		return fmt.Errorf("message written, but the wait ended before the disk's msgwait-timeout of %v had passed: %w",
+			h.MsgWait, err)
 	}
 	return nil
 }
