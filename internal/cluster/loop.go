@@ -213,8 +213,7 @@ func (c *Cluster) snapshot() State {
 			"unless it is listed in corosync.conf on every node. Run 'pcs cluster sync' on a node that has the correct file", c.name(id)))
 	}
 	if s.Quorum.Withheld {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("Quorum is withheld because the votes were changed just before nodes were lost, and those nodes "+
-			"may still have quorum under the old votes. Reconnect them. If they are powered off, run 'pcs quorum expected-votes %d'", s.Quorum.Expected))
+		s.Warnings = append(s.Warnings, s.voteChangeWarning())
 	}
 	slices.Sort(s.Warnings)
 	return s

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"gpcs/internal/cluster/membership"
@@ -22,6 +23,23 @@ func (c *Cluster) ExpectVotes(ctx context.Context, votes int) error {
 		return fmt.Errorf("with %d expected votes, quorum requires %d votes, but the current members have %d", votes, needed, s.Quorum.Total)
 	}
 	return c.applyOverride(ctx, quorum.Override{Expected: votes})
+}
+
+// voteChangeWarning explains quorum.Outcome.Withheld. It suggests a number of votes that ExpectVotes accepts.
+func (s State) voteChangeWarning() string {
+	var absent []string
+	for _, m := range s.Members {
+		if !m.Online {
+			absent = append(absent, m.Name)
+		}
+	}
+	nodes := "removed nodes"
+	if len(absent) > 0 {
+		nodes = "absent nodes (" + strings.Join(absent, ", ") + ")"
+	}
+	return fmt.Sprintf("This partition has no quorum because the %s may have quorum under other votes. "+
+		"Reconnect those nodes and run 'pcs cluster sync'. If they are powered off, run 'pcs quorum expected-votes %d'",
+		nodes, min(s.Quorum.Expected, 2*s.Quorum.Total-1))
 }
 
 // Unblock stops waiting for all nodes under wait_for_all, like "pcs quorum unblock".

@@ -73,7 +73,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{9477, "a node with a full disk won a tie based on a view whose CIB it had lost"},
 		{17353, "one of two nodes with a full disk did not wait for the other after a start of its daemon"},
 		{9214, "a DC treated a view that never opened as final"},
-		{8054, "a partition had quorum under changed votes while a node that missed the change had it under the old ones"},
+		{8054, "a partition during a change of votes left one quorum under the old votes and one under the new"},
 		{14509, "false positive: a node that had not won a tie held the votes of a partition that had"},
 	} {
 		opt := Options{Seed: c.seed}

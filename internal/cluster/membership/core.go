@@ -27,8 +27,8 @@ type Core struct {
 
 	// memory is the quorum memory of the installed view, or the stored memory before the first view.
 	memory quorum.Memory
-	// voteChange records the quorum settings that were replaced while this node had quorum, until a quorate view uses the
-	// new ones. It is nil otherwise. The value is never modified. See vote_change.go.
+	// voteChange holds the quorum settings of the last quorate view if they differ from this node's. It is nil
+	// otherwise. The value is never modified. See vote_change.go.
 	voteChange *quorum.Change
 	// device is the last Device event, with TicksLeft and For cleared.
 	device Device

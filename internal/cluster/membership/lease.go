@@ -17,8 +17,8 @@ type LeaseTerms struct {
 	// Votes and Memory decide whether a set of grantors is a quorum.
 	Votes  quorum.Config
 	Memory quorum.Memory
-	// VoteChange is the change that led to Votes, or nil once a quorate view has confirmed it. Grantors do not make a
-	// quorum if the other nodes may have one under the old settings.
+	// VoteChange is set if the last quorate view used other settings than Votes. Grantors do not form a quorum if the
+	// other nodes may have one under those settings.
 	VoteChange *quorum.Change
 	// DeviceRefused is true if the quorum device has denied its vote to this view.
 	// A vote that another member still reports does not count then.
@@ -39,17 +39,19 @@ type LeaseTerms struct {
 // Equal reports whether t and o are the same terms. Views and vote changes are compared by identity.
 func (t LeaseTerms) Equal(o LeaseTerms) bool {
 	return t.View == o.View && t.DeviceRefused == o.DeviceRefused && t.DeviceBorrowed == o.DeviceBorrowed && t.Revoked == o.Revoked &&
-		t.Starting == o.Starting && t.Hubs == o.Hubs && t.VoteChange == o.VoteChange && t.Memory.Equal(&o.Memory) && t.Votes.Equal(o.Votes)
+		t.Starting == o.Starting && t.Hubs == o.Hubs && t.VoteChange == o.VoteChange &&
+		t.Memory.Equal(&o.Memory) && t.Votes.Equal(o.Votes)
 }
 
-// IsQuorum reports whether grants from the given nodes make a lease. device is true if the quorum device's vote counts.
+// IsQuorum reports whether the given grantors form a quorum. device is true if the quorum device's vote counts.
 func (t LeaseTerms) IsQuorum(ids []uint32, device bool) bool {
 	return t.Votes.IsQuorum(ids, t.Memory, device) && (t.VoteChange == nil || !t.VoteChange.MaySplit(ids, device))
 }
 
 // LeaseTerms returns the terms that apply until the next step.
 func (c *Core) LeaseTerms() LeaseTerms {
-	t := LeaseTerms{View: c.view, Votes: c.cfg.Quorum, Memory: c.memory, VoteChange: c.voteChange, DeviceRefused: c.device.Refused}
+	t := LeaseTerms{View: c.view, Votes: c.cfg.Quorum, Memory: c.memory, VoteChange: c.voteChange,
+		DeviceRefused: c.device.Refused}
 	switch {
 	case c.view == nil:
 		if t.Starting = c.hasGrantors() && c.bootstrapPause() > 0; t.Starting {

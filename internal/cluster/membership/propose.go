@@ -254,7 +254,8 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 	mine := c.cfg.Stamp()
 	better := mine.Compare(m.Stamp) > 0
 	c.send(p.Peer, Message{Kind: Promise, Ballot: m.Ballot, Stamp: mine, Memory: c.memory, View: c.view,
-		Restarting: c.isRestarting(), Features: c.cfg.Features, VoteChange: c.voteChange}, better)
+		Restarting: c.isRestarting(), Features: c.cfg.Features,
+		VotesID: c.cfg.Quorum.ID(), VoteChange: c.voteChange}, better)
 }
 
 // onInstall installs the view to which this node has promised. It never installs a view twice, or after a stall that

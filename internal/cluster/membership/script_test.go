@@ -216,7 +216,8 @@ func (s *testCluster) run(d *datadriven.TestData) {
 			for _, id := range arg.Vals {
 				grantors = append(grantors, s.node(id))
 			}
-			fmt.Fprintf(&s.log, "%s has a lease from %v: %v\n", arg.Key, grantors, s.cores[s.node(arg.Key)].LeaseTerms().IsQuorum(grantors, false))
+			terms := s.cores[s.node(arg.Key)].LeaseTerms()
+			fmt.Fprintf(&s.log, "%s has a lease from %v: %v\n", arg.Key, grantors, terms.IsQuorum(grantors, false))
 		case "revoked":
 			fmt.Fprintf(&s.log, "%s revoked: %v\n", arg.Key, s.cores[s.node(arg.Key)].LeaseTerms().Revoked)
 		case "mute": // drops all messages to the node, although it still reaches its peers

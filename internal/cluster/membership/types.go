@@ -51,6 +51,8 @@ type View struct {
 	// VotesID is the quorum.Config.ID of the settings from which Quorum was computed. It is 0 if the DC runs an older
 	// release.
 	VotesID uint64 `json:"votes_id,omitempty"`
+	// Votes holds those settings if a member has reported different ones in its promise. It is nil otherwise.
+	Votes *quorum.Config `json:"votes,omitempty"`
 	// Ring identifies the set of members. It is the ballot of the view in which these members came together. A view
 	// that is formed only to recount the votes keeps the ring of its predecessor.
 	Ring Ballot `json:"ring,omitzero"`
@@ -212,7 +214,9 @@ type Message struct {
 	Impaired bool `json:"impaired,omitempty"`
 	// Unreserved is set in a promise if the sender has stopped waiting for its disk to reserve the ballot.
 	Unreserved bool `json:"unreserved,omitempty"`
-	// VoteChange is set in a promise if no quorate view has confirmed the sender's quorum settings; see vote_change.go.
+	// VotesID is set in a promise to the quorum.Config.ID of the sender's settings.
+	VotesID uint64 `json:"votes_id,omitempty"`
+	// VoteChange is set in a promise if the sender's last quorate view used other settings; see vote_change.go.
 	VoteChange *quorum.Change `json:"vote_change,omitempty"`
 	// Grants is set in Installed messages at LeaseLevel and above. It is the sender's lease.Holder.Given.
 	Grants map[uint32]time.Duration `json:"grants,omitempty"`

@@ -6,40 +6,45 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// Nodes load new quorum settings one by one, and a partition can keep some of them from loading the settings at all. A
-// node that had quorum therefore keeps the replaced settings in Core.voteChange until it installs a quorate view with
-// the new ones. Its promises carry that record to the proposer, and the record restricts its lease too.
+// Nodes load new quorum settings one by one, and some may not load them at all. If a node's settings differ from those
+// of its last quorate view, the node therefore keeps that view's settings in Core.voteChange. Its promises carry the
+// record to the proposer, and the record also restricts its lease.
 
 // recordVoteChange is called before next replaces the quorum settings.
 //
-// A change on a node without quorum is not recorded. It is the administrator's way to regain quorum after nodes have
-// been lost for good. No record is needed either if the DC has already formed the installed view with next.
+// A change on a node that lacks the votes for quorum discards the record. Such a change is the administrator's way to
+// regain quorum after nodes have been lost for good.
 func (c *Core) recordVoteChange(next quorum.Config) {
 	switch v := c.view; {
-	case v == nil || !v.Quorum.Quorate && !v.AwaitsDevice || v.VotesID == 0 || v.Quorum.Quorate && v.VotesID == next.ID():
+	case v == nil || v.VotesID == 0 || !v.Quorum.Quorate && !v.Quorum.Withheld && !v.AwaitsDevice:
 		c.voteChange = nil
-	case c.voteChange == nil:
-		c.voteChange = &quorum.Change{Old: c.cfg.Quorum, Memory: c.memory, Members: c.remainingMembers()}
+	case v.Quorum.Quorate && v.VotesID == next.ID() || c.voteChange != nil && c.voteChange.Old.Equal(next):
+		c.voteChange = nil // the last quorate view already used next
+	case c.voteChange == nil && !v.Quorum.Withheld:
+		c.setVoteChange(c.cfg.Quorum)
 	}
 }
 
 // updateVoteChange is called after a view has been installed.
 func (c *Core) updateVoteChange() {
 	switch v := c.view; {
-	case c.voteChange == nil || !v.Quorum.Quorate:
-	case v.VotesID == c.voteChange.Old.ID(): // the DC has not loaded the new settings yet
-		c.voteChange = &quorum.Change{Old: c.voteChange.Old, Memory: c.memory, Members: c.remainingMembers()}
+	case !v.Quorum.Quorate:
+	case v.Votes != nil && !v.Votes.Equal(c.cfg.Quorum):
+		c.setVoteChange(*v.Votes)
+	case c.voteChange != nil && v.VotesID == c.voteChange.Old.ID(): // this node loaded a change after its promise
+		c.setVoteChange(c.voteChange.Old)
 	default:
 		c.voteChange = nil
 	}
 }
 
-// remainingMembers returns the members of the installed view that have not left cleanly.
-func (c *Core) remainingMembers() []uint32 {
-	return ids(slices.DeleteFunc(slices.Clone(c.view.Members), func(m Peer) bool {
+// setVoteChange records that the installed view was formed with the settings old.
+func (c *Core) setVoteChange(old quorum.Config) {
+	remaining := slices.DeleteFunc(slices.Clone(c.view.Members), func(m Peer) bool {
 		p := c.peers[m.ID]
 		return p != nil && p.leftIncarnation == m.Incarnation
-	}))
+	})
+	c.voteChange = &quorum.Change{Old: old, Memory: c.memory, Members: ids(remaining)}
 }
 
 // voteChanges returns the unconfirmed changes that the members of a proposal know of.
@@ -53,4 +58,14 @@ func (c *Core) voteChanges(pr *proposal) (changes []quorum.Change) {
 		}
 	}
 	return changes
+}
+
+// describeVotes sets VotesID and Votes in the view of a proposal.
+func (c *Core) describeVotes(v *View, pr *proposal) {
+	v.VotesID = c.cfg.Quorum.ID()
+	for _, promise := range pr.promises {
+		if promise.VotesID != 0 && promise.VotesID != v.VotesID {
+			v.Votes = new(c.cfg.Quorum)
+		}
+	}
 }

@@ -60,7 +60,8 @@ func (c *Core) buildView(pr *proposal) *View {
 	}
 	level, sets := c.negotiate(pr)
 	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, Level: level, Sets: sets, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
-		Since: c.memberSince(pr), Unreserved: c.unreserved(pr), VotesID: c.cfg.Quorum.ID()}
+		Since: c.memberSince(pr), Unreserved: c.unreserved(pr)}
+	c.describeVotes(v, pr)
 	v.Grantors = c.chooseGrantors(v)
 	return v
 }

@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// Change records that the quorum settings were replaced while a node had quorum. Nodes that miss the change keep the
-// old settings, and a quorum under the old settings need not overlap a quorum under the new ones.
+// Change records that a node's quorum settings differ from those of its last quorate view. Other nodes may still use
+// the old settings, and a quorum under the old settings need not overlap a quorum under the new ones.
 type Change struct {
-	// Old holds the replaced settings.
+	// Old holds the settings of that view.
 	Old Config `json:"old"`
-	// Memory is the quorum state of the last quorate view under Old.
+	// Memory is the quorum state of that view.
 	Memory Memory `json:"memory"`
 	// Members lists the members of that view, except those that had left cleanly.
 	Members []uint32 `json:"members"`
@@ -20,8 +20,8 @@ type Change struct {
 // MaySplit reports whether nodes other than members may have quorum under the old settings. If so, members must not
 // have quorum under the new ones. device is true if members have the quorum device's vote.
 //
-// The result is false if members include the whole view in which the change was made, because that view had already
-// excluded the other nodes. It is also false under two_node, where fencing decides between two quorate partitions.
+// The result is false if members include the whole last quorate view, because that view had already excluded the
+// other nodes. It is also false under two_node, where fencing decides between two quorate partitions.
 func (ch Change) MaySplit(members []uint32, device bool) bool {
 	isAbsent := func(id uint32) bool { return !slices.Contains(members, id) }
 	if !slices.ContainsFunc(ch.Members, isAbsent) || ch.Old.twoNode(ch.Old.configuredExpected()) {

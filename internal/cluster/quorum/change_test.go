@@ -6,6 +6,8 @@ func TestChange_MaySplit(t *testing.T) {
 	two := map[uint32]int{1: 1, 2: 1}
 	four := map[uint32]int{1: 1, 2: 1, 3: 1, 4: 1}
 	all := []uint32{1, 2, 3, 4}
+	tie := Config{Votes: four, TieBreaker: &TieBreaker{}}
+	device := Config{Votes: two, DeviceVotes: 1}
 	for _, tc := range []struct {
 		name    string
 		change  Change
@@ -16,13 +18,13 @@ func TestChange_MaySplit(t *testing.T) {
 		{"absent majority", Change{Old: Config{Votes: four}, Members: all}, []uint32{1}, false, true},
 		{"absent half", Change{Old: Config{Votes: four}, Members: all}, []uint32{1, 2}, false, false},
 		{"absent half with the tie breaker",
-			Change{Old: Config{Votes: four, TieBreaker: &TieBreaker{}}, Memory: Memory{Last: all}, Members: all}, []uint32{3, 4}, false, true},
+			Change{Old: tie, Memory: Memory{Last: all}, Members: all}, []uint32{3, 4}, false, true},
 		{"absent half wins the tie under the previous memory",
-			Change{Old: Config{Votes: four, TieBreaker: &TieBreaker{}}, Memory: Memory{Last: all[1:], Before: &Memory{Last: all}}, Members: all[1:]},
+			Change{Old: tie, Memory: Memory{Last: all[1:], Before: &Memory{Last: all}}, Members: all[1:]},
 			[]uint32{2, 3}, false, true},
-		{"absent node may have the device", Change{Old: Config{Votes: two, DeviceVotes: 1}, Members: all[:2]}, []uint32{1}, false, true},
-		{"members have the device", Change{Old: Config{Votes: two, DeviceVotes: 1}, Members: all[:2]}, []uint32{1}, true, false},
-		{"absent node was already excluded", Change{Old: Config{Votes: two, DeviceVotes: 1}, Members: all[:1]}, []uint32{1}, false, false},
+		{"absent node may have the device", Change{Old: device, Members: all[:2]}, []uint32{1}, false, true},
+		{"members have the device", Change{Old: device, Members: all[:2]}, []uint32{1}, true, false},
+		{"absent node was already excluded", Change{Old: device, Members: all[:1]}, []uint32{1}, false, false},
 		{"two_node", Change{Old: Config{Votes: two, TwoNode: true}, Members: all[:2]}, []uint32{1, 3}, false, false},
 	} {
 		if got := tc.change.MaySplit(tc.members, tc.device); got != tc.want {

@@ -7,37 +7,38 @@ import (
 	"slices"
 )
 
-// Config holds the quorum section of corosync.conf and the votes from its nodelist.
+// Config holds the quorum section of corosync.conf and the votes from its nodelist. Its JSON encoding is sent
+// to other nodes and determines ID, so a new field must be omitted if it is empty.
 type Config struct {
 	// Votes holds quorum_votes of each configured node, by node id.
-	Votes map[uint32]int
+	Votes map[uint32]int `json:"votes,omitempty"`
 	// Expected is expected_votes. If it is 0, the sum of Votes and DeviceVotes applies.
-	Expected int
+	Expected int `json:"expected,omitempty"`
 	// TwoNode is two_node, which makes one of two votes a quorum.
-	TwoNode bool
+	TwoNode bool `json:"two_node,omitempty"`
 	// WaitForAll is wait_for_all. If it is nil, it defaults to the value of TwoNode.
-	WaitForAll *bool
+	WaitForAll *bool `json:"wait_for_all,omitempty"`
 	// TieBreaker holds auto_tie_breaker_node. It is nil if auto_tie_breaker is off.
-	TieBreaker *TieBreaker
+	TieBreaker *TieBreaker `json:"tie_breaker,omitempty"`
 	// LastManStanding is last_man_standing. When a quorate view has lasted for last_man_standing_window, the votes of
 	// absent nodes are no longer expected. See Outcome.ShrinkTo.
-	LastManStanding bool
+	LastManStanding bool `json:"last_man_standing,omitempty"`
 	// Tracking is expected_votes_tracking. The highest number of votes that was ever expected also applies after a
 	// boot. See Memory.Tracked.
-	Tracking bool
+	Tracking bool `json:"tracking,omitempty"`
 	// Downscale is allow_downscale. The votes of nodes that leave cleanly are no longer expected, down to a minimum of
 	// Expected. It implies Tracking.
-	Downscale bool
+	Downscale bool `json:"downscale,omitempty"`
 	// DeviceVotes is quorum.device.votes. It is 0 if there is no quorum device.
-	DeviceVotes int
+	DeviceVotes int `json:"device_votes,omitempty"`
 }
 
 // TieBreaker selects the partition that stays quorate after an even split. By default, that is the partition with the
 // lowest node id of the last quorate view. Highest selects the highest id instead. If Nodes is not empty, the first
 // listed node that was in that view decides.
 type TieBreaker struct {
-	Highest bool
-	Nodes   []uint32
+	Highest bool     `json:"highest,omitempty"`
+	Nodes   []uint32 `json:"nodes,omitempty"`
 }
 
 // Equal reports whether two configurations are identical.

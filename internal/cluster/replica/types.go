@@ -168,20 +168,22 @@ const (
 // Message is a message of the replication protocol. The comment on each field lists the kinds that use it. The field is
 // empty in other kinds.
 type Message struct {
-	Kind     Kind              `json:"kind"`
-	Ballot   membership.Ballot `json:"ballot"`             // all except forward and result: the view
-	Seq      int64             `json:"seq,omitempty"`      // patch, snapshot, settled; ack, fetch: last one applied
-	Durable  int64             `json:"durable,omitempty"`  // ack: the sender's Core.durableSeq
-	ID       string            `json:"id,omitempty"`       // forward of a read, result, patch: the request id
-	Request  *cib.Request      `json:"request,omitempty"`  // forward: nil for a read
-	Version  cib.Version       `json:"version,omitzero"`   // result, patch
-	Diff     string            `json:"diff,omitempty"`     // patch: empty if the patch only needs an acknowledgement
-	Digest   string            `json:"digest,omitempty"`   // patch of the configuration: digest of the result
-	Raise    bool              `json:"raise,omitempty"`    // patch without a diff: see Core.apply
-	By       By                `json:"by,omitzero"`        // patch
-	Document []byte            `json:"document,omitempty"` // snapshot; result of a read: the CIB as XML
-	Error    string            `json:"error,omitempty"`    // result; ack: why the sender cannot store the CIB
-	Code     string            `json:"code,omitempty"`     // result: a key of errorsByCode
+	Kind    Kind              `json:"kind"`
+	Ballot  membership.Ballot `json:"ballot"`            // all except forward and result: the view
+	Seq     int64             `json:"seq,omitempty"`     // patch, snapshot, settled; ack, fetch: last one applied
+	Durable int64             `json:"durable,omitempty"` // ack: the sender's Core.durableSeq
+	ID      string            `json:"id,omitempty"`      // forward of a read, result, patch: the request id
+	Request *cib.Request      `json:"request,omitempty"` // forward: nil for a read
+	Version cib.Version       `json:"version,omitzero"`  // result, patch
+	Diff    string            `json:"diff,omitempty"`    // patch: empty if the patch only needs an acknowledgement
+	Digest  string            `json:"digest,omitempty"`  // patch of the configuration: digest of the result
+	// Raise is set in a patch without a diff. With an ID, it confirms an edit from an earlier view, and the member raises
+	// its lineage as for an edit. Without an ID, it ends the wait for the ballot reservation.
+	Raise    bool   `json:"raise,omitempty"`
+	By       By     `json:"by,omitzero"`        // patch
+	Document []byte `json:"document,omitempty"` // snapshot; result of a read: the CIB as XML
+	Error    string `json:"error,omitempty"`    // result; ack: why the sender cannot store the CIB
+	Code     string `json:"code,omitempty"`     // result: a key of errorsByCode
 
 	// Reserved is set in an ack from a member in View.Unreserved once its disk has reserved the view's ballot.
 	Reserved bool `json:"reserved,omitempty"`
