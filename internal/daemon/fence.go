@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 
 	"gpcs/internal/api"
+	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
 	"gpcs/internal/status/history"
@@ -16,7 +17,8 @@ type fencingNode struct{ i *instance }
 
 func (n fencingNode) Cluster() fencer.Cluster {
 	s := n.i.cluster.CachedState()
-	return fencer.Cluster{DC: s.DC, View: n.i.views.of(s), Doc: n.i.cluster.Document()}
+	return fencer.Cluster{DC: s.DC, View: n.i.views.of(s), Doc: n.i.cluster.Document(),
+		NoLease: !coordinator.MayActivate(s.Status, n.i.cluster.HoldsLease())}
 }
 
 func (n fencingNode) Send(ctx context.Context, m fencer.Send) error {

@@ -55,7 +55,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 		return
 	}
 	d, w := f.e.d, f.e.d.h.w
-	s := fencer.Cluster{View: f.e.currentView(), Doc: d.core.Document()}
+	s := fencer.Cluster{View: f.e.currentView(), Doc: d.core.Document(), NoLease: !d.h.mayActivate()}
 	if d.core.Open() {
 		s.DC = d.core.View().DC
 	}
@@ -181,6 +181,9 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Order.Action != fence.On && !asked && targetIncarnation == 0 &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
+		}
+		if inForce && !d.h.mayActivate() && (e.Order.Action == fence.Off || e.Order.Action == fence.Reboot) {
+			w.fail("%s fences %s in a quorate view, but without a lease", d.h.name, target.name)
 		}
 		if inForce {
 			f.checkReprieve(e.Order)

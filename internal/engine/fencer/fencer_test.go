@@ -29,6 +29,7 @@ type testCluster struct {
 	lastHeard time.Time // LastHeard of every node
 	lastView  uint64    // LastView of every node
 	left      bool      // the offline nodes have left cleanly
+	noLease   bool      // no node holds its lease
 }
 
 // newTestCluster returns a cluster of n nodes whose DC is n1.
@@ -75,7 +76,7 @@ func (c *testCluster) lose(id uint32) {
 
 // cluster returns the cluster state as the given node sees it.
 func (c *testCluster) cluster(id uint32) Cluster {
-	s := Cluster{DC: c.dc, Doc: c.doc, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
+	s := Cluster{DC: c.dc, Doc: c.doc, NoLease: c.noLease, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
 	for i, incarnation := range c.alive {
 		s.View.Nodes = append(s.View.Nodes, controller.Node{ID: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), Online: incarnation > 0,
 			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard, LastView: c.lastView,

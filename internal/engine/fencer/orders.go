@@ -66,6 +66,15 @@ func (c *Core) isValid(o *order) bool {
 		fence.OrderStillValid(o.Quorate, o.Member, c.cluster.View.Quorate, c.named(o.Order.Target).Online)
 }
 
+// leasePollInterval is how often an order that waits for the lease is checked again.
+const leasePollInterval = 10 * time.Millisecond
+
+// awaitsLease reports whether an order must not start because it would take down its target on the strength of a view
+// that may be outdated. A DC that resumes after a pause could otherwise fence a member of the new quorate partition.
+func (c *Core) awaitsLease(o *order) bool {
+	return c.cluster.NoLease && (o.Order.Action == fence.Off || o.Order.Action == fence.Reboot)
+}
+
 // handleCancel marks an order as cancelled.
 func (c *Core) handleCancel(id string) {
 	if o := c.orderOf(id); o != nil {
@@ -88,6 +97,8 @@ func (c *Core) runDueOrders(now time.Time) {
 		case o.started || now.Before(o.dueAt):
 		case !o.byWatchdog() && !c.isValid(o):
 			c.reply(now, o, fence.Reply{Stale: true, Reason: "the node that sent the order is no longer the DC"})
+		case !o.byWatchdog() && c.awaitsLease(o):
+			o.dueAt = now.Add(leasePollInterval)
 		case !o.byWatchdog():
 			o.started = true
 			if n := c.named(o.Order.Target); n.Online && fence.ByDisk(o.Order.Device.Agent) && o.Order.Action != fence.On {
@@ -119,7 +130,7 @@ func (c *Core) InForce(id string) bool {
 	if o.attemptTarget.Online {
 		o.fencedIncarnation = o.attemptTarget.Incarnation
 	}
-	return c.isValid(o)
+	return c.isValid(o) && !c.awaitsLease(o)
 }
 
 // abortIfLostAgain aborts a running SBD disk order if its target has joined since the attempt began and is lost again.
