@@ -34,3 +34,11 @@ func TestRun_DetectsQuorumDeviceAndSBDMutants(t *testing.T) {
 		}
 	}
 }
+
+// In this history, a DC resumed after a stall and opened a quorate view with a vote that had passed to the other node.
+func TestRun_QuorumDeviceVoteExpiresDuringStall(t *testing.T) {
+	opt := Options{Seed: 13714008, QuorumDevice: true}
+	if _, err := Run(opt); err != nil {
+		t.Errorf("%v\nreplay: %s", err, opt.Replay())
+	}
+}

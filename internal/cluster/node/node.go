@@ -112,6 +112,7 @@ type Core struct {
 	isolations int
 	tokenTicks int
 	votes      quorum.Config
+	deviceVote deviceVote
 	journal    journal
 	disk       diskHealth
 	entered    *quorum.Memory // quorum memory of the view that the current step installed, or nil
@@ -233,6 +234,9 @@ func (c *Core) takeEffects() []Effect {
 func (c *Core) emit(e Effect) { c.out = append(c.out, e) }
 
 func (c *Core) stepView(ev membership.Event) {
+	if withdrawal, ok := c.deviceVote.withdrawal(ev, c.now); ok {
+		c.stepView(withdrawal)
+	}
 	c.observe(ev)
 	effects := c.membershipCore.Step(ev)
 	// Stop granting leases to excluded nodes before reporting when those leases expire.
