@@ -116,20 +116,22 @@ func (w *world) checkFailureDetector(d *daemon) {
 }
 
 // checkWaitForAll checks wait_for_all: after a boot, a node must not be quorate until all nodes have been seen. It is
-// enough that one member of the view has seen them.
+// enough that one member of the view has seen them, even if that member has died while the view was on its way.
 func (w *world) checkWaitForAll(h *host, v *membership.View) {
 	votes := w.conf.votes
 	if votes.WaitForAll == nil || w.reconfigures {
 		return // if the votes can change, "all nodes" is not well defined
 	}
 	seen := votes.Total(v.IDs()) >= votes.Total(w.conf.nodes)
-	for _, id := range v.IDs() {
-		seen = seen || w.hosts[id-1].seenAll
+	for _, m := range v.Members {
+		seen = seen || w.hosts[m.ID-1].seenAll || w.hosts[m.ID-1].lastToSeeAll == m.Incarnation
 	}
 	if v.Quorum.Quorate && !seen {
 		w.fail("%s entered %s, but no member has seen all nodes since it booted (wait_for_all)", h.name, v)
 	}
-	h.seenAll = seen
+	if h.seenAll = seen; seen {
+		h.lastToSeeAll = h.incarnation
+	}
 }
 
 // unsettled returns the reason why the cluster has not settled, or "" if it has. A settled cluster has one view that

@@ -47,6 +47,7 @@ type host struct {
 	memory           quorum.Memory // quorum state carried over from earlier views; reset by a boot
 	savedMemory      quorum.Memory // the on-disk copy of the memory field
 	seenAll          bool          // whether checkWaitForAll considers all nodes seen since the boot
+	lastToSeeAll     uint64        // the last incarnation for which seenAll was true
 
 	lastBallot     membership.Ballot // the latest ballot that any incarnation has installed
 	d              *daemon           // nil if the daemon is not running
