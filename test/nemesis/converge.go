@@ -106,27 +106,49 @@ func (r *run) saveStatus() {
 
 // checkMembership returns an error unless all nodes are online in one quorate view.
 func (r *run) checkMembership() error {
+	_, err := r.fullView()
+	return err
+}
+
+// inFullView calls do. It returns an error unless all nodes were in one quorate view throughout the call.
+func (r *run) inFullView(do func() error) error {
+	before, err := r.fullView()
+	if err != nil {
+		return err
+	}
+	if err := do(); err != nil {
+		return err
+	}
+	after, err := r.fullView()
+	if err == nil && after.Counter != before.Counter {
+		return errors.New("the view changed during the command")
+	}
+	return err
+}
+
+// fullView returns the quorate view in which all nodes are online, or an error if there is none.
+func (r *run) fullView() (api.View, error) {
 	var view api.View
 	for _, n := range r.nodes {
 		s, err := n.state()
 		switch {
 		case err != nil:
-			return err
+			return view, err
 		case !s.Running || s.View.DC == 0 || !s.View.Quorate:
-			return fmt.Errorf("%s: running %v, DC %d, quorate %v", n.name, s.Running, s.View.DC, s.View.Quorate)
+			return view, fmt.Errorf("%s: running %v, DC %d, quorate %v", n.name, s.Running, s.View.DC, s.View.Quorate)
 		case slices.ContainsFunc(s.Warnings, func(text string) bool { return strings.Contains(text, "cannot be stored") }):
-			return fmt.Errorf("%s cannot store its CIB, so it may not have saved its lost changes", n.name)
+			return view, fmt.Errorf("%s cannot store its CIB, so it may not have saved its lost changes", n.name)
 		case view.Counter != 0 && s.View.Counter != view.Counter:
-			return fmt.Errorf("%s and %s are in different views", n.name, r.nodes[0].name)
+			return view, fmt.Errorf("%s and %s are in different views", n.name, r.nodes[0].name)
 		}
 		for _, m := range s.View.Members {
 			if !m.Online {
-				return fmt.Errorf("%s: %s is not online", n.name, m.Name)
+				return view, fmt.Errorf("%s: %s is not online", n.name, m.Name)
 			}
 		}
 		view = s.View
 	}
-	return nil
+	return view, nil
 }
 
 // checkResources returns an error unless each resource is active on exactly one node and the virtual IP is reachable.

@@ -302,13 +302,16 @@ const commandTimeout = 12 * time.Second
 type repair struct {
 	node *node
 	line string
+	// needsAllNodes is true if the command changes the CIB. A change in one partition of a split cluster is
+	// acknowledged, but may be replaced when the partitions merge.
+	needsAllNodes bool
 }
 
 // administer runs a command on a node and schedules the commands that revert it. They also run if the command
 // fails or times out, because it may have taken effect nevertheless.
 func (r *run) administer(n *node, line string, revert ...string) (healFunc, error) {
 	for _, line := range revert {
-		r.repairs = append(r.repairs, repair{n, line})
+		r.repairs = append(r.repairs, repair{node: n, line: line})
 	}
 	if err := n.shell(commandTimeout, line); err != nil {
 		r.Note("%v", err)
@@ -318,15 +321,14 @@ func (r *run) administer(n *node, line string, revert ...string) (healFunc, erro
 
 // leave stops the cluster services of a node. They are restarted first, because other repairs may need the node.
 func leave(r *run, victims []*node) (healFunc, error) {
-	r.repairs = slices.Insert(r.repairs, 0, repair{victims[0], "pcs cluster start"})
+	r.repairs = slices.Insert(r.repairs, 0, repair{node: victims[0], line: "pcs cluster start"})
 	return r.administer(victims[0], "pcs cluster stop --force")
 }
 
-// standby puts a node in standby. The repair waits for the node to rejoin, so that the unstandby is not lost when a
-// partition heals.
 func standby(r *run, victims []*node) (healFunc, error) {
 	n := victims[0]
-	return r.administer(n, "pcs node standby "+n.name, "pcs cluster start --all --wait=10 && pcs node unstandby "+n.name)
+	r.repairs = append(r.repairs, repair{node: n, line: "pcs node unstandby " + n.name, needsAllNodes: true})
+	return r.administer(n, "pcs node standby "+n.name)
 }
 
 func changeToken(r *run, victims []*node) (healFunc, error) {
@@ -343,7 +345,12 @@ func changeKey(r *run, victims []*node) (healFunc, error) {
 
 func (r *run) runRepairs() error {
 	for _, p := range r.repairs {
-		try := func() error { return p.node.shell(commandTimeout, p.line) }
+		try := func() error {
+			if !p.needsAllNodes {
+				return p.node.shell(commandTimeout, p.line)
+			}
+			return r.inFullView(func() error { return p.node.shell(commandTimeout, p.line) })
+		}
 		if err := failover.Await(recoveryTimeout, time.Second, try); err != nil {
 			return fmt.Errorf("repair still fails %v after the faults were healed: %w", recoveryTimeout, err)
 		}
