@@ -184,7 +184,9 @@ func (c *Cluster) readHistories(states []*cib.Element, filter func(*Node, *cib.E
 // remoteAttributes reads the state and transient attributes of a remote or guest node.
 func (c *Cluster) remoteAttributes(n *Node, state *cib.Element) {
 	n.State = state
-	if !n.RequiresReset {
+	// Setting an attribute also creates a node_state, but says nothing about the resources of an unreachable node.
+	unknown := c.forExecution && n.Kind == RemoteNode && !n.Online && state.SelectAttr("in_ccm") == nil
+	if !n.RequiresReset && !unknown {
 		n.Unclean, n.Unseen = false, false
 	}
 	c.transientAttributes(n)

@@ -60,7 +60,13 @@ func NextIncarnation(doc *cib.Document, node string, now int64) int64 {
 // Left returns the operations that record that the cluster disconnected from a node at the Unix time now. If the node
 // had not yet reported any probe results, its state is still unknown, so its node_state is
 // deleted. Resources that it may be running then wait until it is reconnected or fenced.
+//
+// For the same reason, nothing is recorded if a registered node has no recorded state. The status was lost then,
+// and stopping a connection that failed to start says nothing about the node.
 func Left(doc *cib.Document, node string, now int64) []cib.Op {
+	if s := cib.NodeState(doc, node); (s == nil || s.SelectAttr("in_ccm") == nil) && Registered(doc, node) {
+		return nil
+	}
 	if awaitsProbes(doc, node, now) {
 		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(node)}}
 	}
