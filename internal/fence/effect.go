@@ -106,7 +106,8 @@ type Reply struct {
 	// Aborted is true if the member aborted an SBD disk order, because the target joined after the agent had started
 	// and was lost again. The order's success would have proved nothing about the second loss.
 	Aborted bool `json:"aborted,omitempty"`
-	// Stale is true if the member rejected the order because its sender is not, or is no longer, the DC.
+	// Stale is true if the member rejected the order because its sender is not, or is no longer, the DC, or because the
+	// member has lost its lease.
 	Stale  bool   `json:"stale,omitempty"`
 	Reason string `json:"reason"`
 	// TargetIncarnation is the incarnation of the target that was in the executing member's view when the device

@@ -102,7 +102,7 @@ type Plan struct {
 	// poweringOn is true once the target of a reboot is proven to be off and only has to be powered on. It is never
 	// cleared.
 	poweringOn bool
-	// stale is true if the last order was rejected because its sender is not the DC; see Reply.Stale.
+	// stale is true if the last order was rejected as outdated; see Reply.Stale.
 	stale bool
 	// requestDelayUsed is true once Request.DelayMS has been added to an order.
 	requestDelayUsed bool

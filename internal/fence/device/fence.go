@@ -168,8 +168,8 @@ func (r *Runner) staysOff(o Order, err error) fence.Reply {
 
 func (u *handle) runWithRetries(ctx context.Context, o Order, action string) fence.Reply {
 	var last result
-	for n := range max(1, o.Retries) {
-		if n > 0 && !o.valid() {
+	for range max(1, o.Retries) {
+		if !o.valid() { // also before the first attempt, because the host check can take long
 			return staleReply
 		}
 		if last = u.call(ctx, u.d.Action(action), o.Target); last.ok() {

@@ -20,7 +20,8 @@ func TestFence_RetriesWhileOrderIsValid(t *testing.T) {
 	}{
 		"once":                      {1, 9, fence.Reply{Reason: "no answer"}},
 		"twice":                     {2, 9, fence.Reply{OK: true, Verified: true}},
-		"canceled between attempts": {2, 1, staleReply},
+		"canceled between attempts": {2, 2, staleReply},
+		"canceled after the checks": {1, 1, staleReply},
 		"canceled at the start":     {2, 0, staleReply},
 	} {
 		r, dir := newFakeRunner(t)
