@@ -18,7 +18,7 @@ type fencingNode struct{ i *instance }
 func (n fencingNode) Cluster() fencer.Cluster {
 	s := n.i.cluster.CachedState()
 	return fencer.Cluster{DC: s.DC, View: n.i.views.of(s), Doc: n.i.cluster.Document(),
-		NoLease: !coordinator.MayActivate(s.Status, n.i.cluster.HoldsLease())}
+		NoLease: !coordinator.MayFence(s.Status, n.i.cluster.HoldsLease())}
 }
 
 func (n fencingNode) Send(ctx context.Context, m fencer.Send) error {

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
 )
@@ -55,7 +56,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 		return
 	}
 	d, w := f.e.d, f.e.d.h.w
-	s := fencer.Cluster{View: f.e.currentView(), Doc: d.core.Document(), NoLease: !d.h.mayActivate()}
+	s := fencer.Cluster{View: f.e.currentView(), Doc: d.core.Document(), NoLease: !coordinator.MayFence(d.core.Status(), d.h.holdsLease())}
 	if d.core.Open() {
 		s.DC = d.core.View().DC
 	}
@@ -182,7 +183,7 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
-		if inForce && !d.h.mayActivate() && (e.Order.Action == fence.Off || e.Order.Action == fence.Reboot) {
+		if inForce && !d.h.mayActivate() && !w.conf.votes.TwoNode && (e.Order.Action == fence.Off || e.Order.Action == fence.Reboot) {
 			w.fail("%s fences %s in a quorate view, but without a lease", d.h.name, target.name)
 		}
 		if inForce {

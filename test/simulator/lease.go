@@ -131,7 +131,7 @@ func (w *world) checkLeases(holder *daemon) {
 		if v.DC != h.id || !v.Quorum.Quorate || w.conf.votes.TwoNode || v.Has(holder.self.ID) || v.Ballot.Compare(own.Ballot) <= 0 {
 			continue
 		}
-		if w.qnetd != nil && h.leaseExpired() {
+		if v.Quorum.Device && !v.Quorum.Majority && h.leaseExpired() {
 			continue // the vote may have passed to the holder, whose view can have a lower ballot although it is later
 		}
 		if by := h.d.core.Status().Absent[holder.self.ID].ReleasedBy; w.wall().After(by) {

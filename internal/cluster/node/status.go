@@ -36,6 +36,8 @@ type Status struct {
 	// Isolations counts how often Isolated became true. It lets a reader that skips snapshots detect a brief loss of
 	// the lease.
 	Isolations int
+	// TwoNode is true if two_node is set, so that both nodes can be quorate during a partition.
+	TwoNode bool
 	// Absent describes the configured nodes outside the view, by node id.
 	Absent map[uint32]Absence
 }
@@ -147,7 +149,8 @@ func later(a, b time.Time) time.Time {
 
 // Status returns a snapshot of the membership.
 func (c *Core) Status() Status {
-	s := Status{Self: c.self, View: c.View(), Open: c.Open(), Isolated: c.Isolated(), Isolations: c.isolations}
+	s := Status{Self: c.self, View: c.View(), Open: c.Open(), Isolated: c.Isolated(), Isolations: c.isolations,
+		TwoNode: c.votes.TwoNode}
 	for _, id := range c.nodes {
 		if id == c.self.ID || s.View.Has(id) {
 			continue

@@ -99,6 +99,13 @@ func MayActivate(s node.Status, holdsLease bool) bool {
 	return holdsLease || s.View == nil || !s.View.Quorum.Quorate
 }
 
+// MayFence reports whether this node may begin to power off or reset a node. In a quorate view,
+// that requires the lease, except under two_node. There, a node grants itself the lease, and
+// rejecting an order would use up its head start in the fencing race.
+func MayFence(s node.Status, holdsLease bool) bool {
+	return s.TwoNode || MayActivate(s, holdsLease)
+}
+
 // AcceptingView returns the number of the view in which this node accepts a command from the
 // node dc, or 0 if the node must refuse it.
 func AcceptingView(s node.Status, holdsLease bool, dc uint32, operation string) uint64 {

@@ -22,8 +22,8 @@ type Cluster struct {
 	DC   uint32 // node ID of the DC, or 0 while a new view is forming
 	View controller.View
 	Doc  *cib.Document
-	// NoLease is true if View is quorate, but this node's lease has expired or has not been granted yet. The other
-	// nodes may then have formed a view without this node.
+	// NoLease is true if this node needs its lease to fence, but the lease has expired or has not been granted yet. The
+	// other nodes may then have formed a view without this node. See coordinator.MayFence.
 	NoLease bool
 }
 

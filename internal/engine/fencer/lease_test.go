@@ -15,7 +15,7 @@ func TestCore_DelayedOrderWaitsForLease(t *testing.T) {
 		c.wantLog()
 		return c
 	}
-	t.Run("lease returns", func(t *testing.T) {
+	t.Run("lease is granted", func(t *testing.T) {
 		c := pause(t)
 		if wait := c.wakes[0].Sub(c.now); wait <= 0 || wait > leasePollInterval {
 			t.Errorf("the next tick is due in %v, want at most %v", wait, leasePollInterval)
