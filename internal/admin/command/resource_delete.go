@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/rollout"
@@ -12,6 +13,8 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/status/explain"
 )
 
@@ -159,10 +162,30 @@ func CheckNodesEmpty(ctx context.Context, env Env, nodes []string) error {
 		return err
 	}
 	stay, err := explain.WhyStillActive(doc, nodes, env.Clock())
-	if err != nil || len(stay) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(stay) == 0 {
+		return checkNodesKnown(doc, nodes, env.Clock())
 	}
 	return Errorf("RESOURCES_STILL_ON_NODE", report.Payload{"node_list": nodes},
 		"%s. The resource could be started on a second node, so %s stays in the configuration. Retry after the resource has stopped. If the host is "+
 			"permanently powered off, run 'pcs stonith confirm %s' first. Use --force to override", stay[0].Sentence(), report.Quote(nodes), nodes[0])
+}
+
+// checkNodesKnown fails if one of the nodes was connected before the cluster lost its status, and has been neither
+// reached nor fenced since. The CIB then lists no resources on the node, although they may still run.
+func checkNodesKnown(doc *cib.Document, nodes []string, now time.Time) error {
+	cluster, err := model.UnpackForExecution(doc, now.Unix())
+	if err != nil || !cluster.Config.Fencing {
+		return err
+	}
+	for _, n := range cluster.Nodes {
+		if n.Kind == model.RemoteNode && n.Unclean && n.Unseen && slices.Contains(nodes, n.Name) && remotenode.Registered(doc, n.Name) {
+			return Errorf("RESOURCES_STILL_ON_NODE", report.Payload{"node_list": []string{n.Name}},
+				"The cluster does not know which resources run on '%[1]s'. They could be started on a second node, so '%[1]s' stays in the "+
+					"configuration. If the host is powered off, run 'pcs stonith confirm %[1]s' first. Use --force to override", n.Name)
+		}
+	}
+	return nil
 }
