@@ -99,8 +99,10 @@ func TestCreate_Monitors(t *testing.T) {
 
 	s.navigate("#/create?kind=any&agent=ocf:heartbeat:nginx")
 	s.awaitText("create resource ocf:heartbeat:nginx")
+	// With the default file, the probe would find the sample's web server, and the cluster would stop it.
+	s.fill("configfile=/etc/nginx/other.conf")
 	s.press("", "^Meta attributes$")
-	s.fill("target-role=Stopped") // the sample cluster already uses nginx's port
+	s.fill("target-role=Stopped")
 	s.press("button", "^See the plan$")
 	s.apply()
 	if out := sh(t, "node1", "pcs resource config resource"); strings.Count(out, "monitor:") != 1 || strings.Contains(out, "OCF_CHECK_LEVEL") {

@@ -90,6 +90,23 @@ func restoreSample(t testing.TB) {
 			awaitSettled(t)
 		}
 	}
+	checkWebServer(t)
+}
+
+// checkWebServer fails the test if it has stopped the sample's web server without the cluster's knowledge. The next
+// monitor would otherwise restart the server during a later test.
+func checkWebServer(t testing.TB) {
+	status, err := statusOn("node1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	nodes := status.runsOn("web_server")
+	if len(nodes) != 1 {
+		t.Fatalf("after the test, web_server runs on %v, want one node", nodes)
+	}
+	if _, err := fixture.Sh(nodes[0], "crm_resource --force-check --resource web_server"); err != nil {
+		t.Errorf("after the test, the monitor of web_server fails: %v", err)
+	}
 }
 
 func skipUnlessSupported(t testing.TB) {
