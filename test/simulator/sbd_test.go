@@ -47,3 +47,11 @@ func TestCheckSwitchOff_SecondSBDResetNeedsJoinSinceOrder(t *testing.T) {
 		}
 	}
 }
+
+// In this history, a new DC reset a booting node again while the lost DC's order was still waiting for msgwait.
+func TestRun_NewDCAwaitsRunningSBDOrder(t *testing.T) {
+	opt := Options{Seed: 13913003, Disks: true}
+	if _, err := Run(opt); err != nil {
+		t.Errorf("%v\nreplay: %s", err, opt.Replay())
+	}
+}

@@ -2,7 +2,6 @@ package fencer
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
 	"gpcs/internal/cib/remotenode"
@@ -20,6 +19,8 @@ type order struct {
 	dueAt time.Time
 	// started is true once the RunDevice effect has been emitted. The order then waits for DeviceFinished.
 	started bool
+	// attempting is true if InForce has allowed the latest attempt, so that the agent may be running.
+	attempting bool
 	// cancelled is true once the DC has cancelled the order. It prevents further attempts, but does not interrupt a
 	// running agent.
 	cancelled bool
@@ -41,6 +42,11 @@ type order struct {
 
 // byWatchdog reports whether the order only waits for the target to reset itself.
 func (o *order) byWatchdog() bool { return o.Order.Device.Agent == fence.WatchdogAgent }
+
+// takesDown reports whether the order powers off or reboots its target.
+func (o *order) takesDown() bool {
+	return o.Order.Action == fence.Off || o.Order.Action == fence.Reboot
+}
 
 // handleOrder accepts an order. It replies with a failure at once if the order is invalid, for example because the
 // sender is not the DC.
@@ -72,7 +78,7 @@ const leasePollInterval = 10 * time.Millisecond
 // awaitsLease reports whether an order must not start because it would take down its target on the strength of a view
 // that may be outdated. A DC that resumes after a pause could otherwise fence a member of the new quorate partition.
 func (c *Core) awaitsLease(o *order) bool {
-	return c.cluster.NoLease && (o.Order.Action == fence.Off || o.Order.Action == fence.Reboot)
+	return c.cluster.NoLease && o.takesDown()
 }
 
 // handleCancel marks an order as cancelled.
@@ -99,6 +105,8 @@ func (c *Core) runDueOrders(now time.Time) {
 			c.reply(now, o, fence.Reply{Stale: true, Reason: "the node that sent the order is no longer the DC"})
 		case !o.byWatchdog() && c.awaitsLease(o):
 			o.dueAt = now.Add(leasePollInterval)
+		case !o.byWatchdog() && c.awaitsFormerOrder(now, o):
+			o.dueAt = now.Add(formerOrderPollInterval)
 		case !o.byWatchdog():
 			o.started = true
 			if n := c.named(o.Order.Target); n.Online && fence.ByDisk(o.Order.Device.Agent) && o.Order.Action != fence.On {
@@ -130,7 +138,8 @@ func (c *Core) InForce(id string) bool {
 	if o.attemptTarget.Online {
 		o.fencedIncarnation = o.attemptTarget.Incarnation
 	}
-	return c.isValid(o) && !c.awaitsLease(o)
+	o.attempting = c.isValid(o) && !c.awaitsLease(o)
+	return o.attempting
 }
 
 // abortIfLostAgain aborts a running SBD disk order if its target has joined since the attempt began and is lost again.
@@ -174,74 +183,4 @@ func (c *Core) reply(now time.Time, o *order, r fence.Reply) {
 	m.Order, m.Reply = fence.Order{Target: m.Order.Target}, &r
 	c.send(Send{To: o.from, Kind: kindReply}, m)
 	c.keepProof(now, m, o)
-}
-
-// proofRetention is how long a node keeps the result of an order, in case the DC is lost before it has stored the
-// result.
-const proofRetention = time.Minute
-
-// proof records a successful fencing operation that this node has executed.
-type proof struct {
-	controller.FencingResult
-	// sentTo is the term of the last DC that was sent the result. It is cleared if sending fails.
-	sentTo term
-	// until is when the proof is discarded.
-	until time.Time
-}
-
-// result returns the fencing result that the message's reply proves. The boolean is false if it proves nothing.
-func (m orderMessage) result() (controller.FencingResult, bool) {
-	p, ok := m.Claim.ProvedBy(*m.Reply)
-	return controller.FencingResult{Target: m.Order.Target, Action: m.Goal, Proven: p}, ok
-}
-
-// keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without the result, the
-// next DC would fence the target a second time if the DC is lost, for example because the DC was the target.
-func (c *Core) keepProof(now time.Time, m orderMessage, o *order) {
-	r, ok := m.result()
-	if !ok {
-		return
-	}
-	if o.from != c.cfg.Self {
-		c.out = append(c.out, Report{Event: r}) // this node may become the next DC
-	}
-	c.proofs = append(c.proofs, &proof{r, o.dc, now.Add(proofRetention)})
-	c.sendProofsToNewDC(now)
-}
-
-// sendProofsToNewDC sends each proof to the current DC, unless that DC already has it. It discards the proofs that have
-// expired or are found in the CIB.
-func (c *Core) sendProofsToNewDC(now time.Time) {
-	c.proofs = slices.DeleteFunc(c.proofs, func(p *proof) bool {
-		switch dc := c.currentTerm(); {
-		case !now.Before(p.until):
-			return true
-		case dc == term{} || dc == p.sentTo:
-			return false
-		case c.isRecorded(p.FencingResult):
-			return true
-		default:
-			p.sentTo = dc
-			c.send(Send{To: dc.node, Kind: kindResult}, p.FencingResult)
-			return false
-		}
-	})
-}
-
-// isRecorded reports whether the CIB already contains a fencing result.
-func (c *Core) isRecorded(r controller.FencingResult) bool {
-	n := c.named(r.Target)
-	if n.ID == 0 {
-		return remotenode.Incarnation(c.cluster.Doc, r.Target) != r.Proven.TargetIncarnation
-	}
-	return controller.WasFenced(c.cluster.Doc, strconv.FormatUint(uint64(n.ID), 10), r.Proven.TargetIncarnation)
-}
-
-// markProofsUnsent records that sending proofs to a DC has failed. They are sent again at the next membership change.
-func (c *Core) markProofsUnsent(dc uint32) {
-	for _, p := range c.proofs {
-		if p.sentTo.node == dc {
-			p.sentTo = term{}
-		}
-	}
 }

@@ -1,0 +1,106 @@
+package fencer
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/fence"
+)
+
+// proofRetention is how long a node keeps the result of an order, in case the DC is lost before it has stored the
+// result.
+const proofRetention = time.Minute
+
+// proof records a successful fencing operation that this node has executed.
+type proof struct {
+	controller.FencingResult
+	// sentTo is the term of the last DC that was sent the result. It is cleared if sending fails.
+	sentTo term
+	// orderedBy is the node ID of the DC that gave the order.
+	orderedBy uint32
+	provenAt  time.Time
+}
+
+// result returns the fencing result that the message's reply proves. The boolean is false if it proves nothing.
+func (m orderMessage) result() (controller.FencingResult, bool) {
+	p, ok := m.Claim.ProvedBy(*m.Reply)
+	return controller.FencingResult{Target: m.Order.Target, Action: m.Goal, Proven: p}, ok
+}
+
+// keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without the result, the
+// next DC would fence the target a second time if the DC is lost, for example because the DC was the target.
+func (c *Core) keepProof(now time.Time, m orderMessage, o *order) {
+	r, ok := m.result()
+	if !ok {
+		return
+	}
+	if o.from != c.cfg.Self {
+		c.out = append(c.out, Report{Event: r}) // this node may become the next DC
+	}
+	c.proofs = append(c.proofs, &proof{FencingResult: r, sentTo: o.dc, orderedBy: o.from, provenAt: now})
+	c.sendProofsToNewDC(now)
+}
+
+// sendProofsToNewDC sends each proof to the current DC, unless that DC already has it. It discards the proofs that have
+// expired or are found in the CIB.
+func (c *Core) sendProofsToNewDC(now time.Time) {
+	c.proofs = slices.DeleteFunc(c.proofs, func(p *proof) bool {
+		switch dc := c.currentTerm(); {
+		case !now.Before(p.provenAt.Add(proofRetention)):
+			return true
+		case dc == term{} || dc == p.sentTo:
+			return false
+		case c.isRecorded(p.FencingResult):
+			return true
+		default:
+			p.sentTo = dc
+			c.send(Send{To: dc.node, Kind: kindResult}, p.FencingResult)
+			return false
+		}
+	})
+}
+
+// isRecorded reports whether the CIB already contains a fencing result.
+func (c *Core) isRecorded(r controller.FencingResult) bool {
+	n := c.named(r.Target)
+	if n.ID == 0 {
+		return remotenode.Incarnation(c.cluster.Doc, r.Target) != r.Proven.TargetIncarnation
+	}
+	return controller.WasFenced(c.cluster.Doc, strconv.FormatUint(uint64(n.ID), 10), r.Proven.TargetIncarnation)
+}
+
+// markProofsUnsent records that sending proofs to a DC has failed. They are sent again at the next membership change.
+func (c *Core) markProofsUnsent(dc uint32) {
+	for _, p := range c.proofs {
+		if p.sentTo.node == dc {
+			p.sentTo = term{}
+		}
+	}
+}
+
+const (
+	// formerOrderPollInterval is how often an order that waits for a former DC's order is checked again.
+	formerOrderPollInterval = 100 * time.Millisecond
+	// proofDeliveryTime is how long a new DC is given to record a proof and to cancel its own order for the target.
+	proofDeliveryTime = time.Second
+)
+
+// awaitsFormerOrder reports whether an order must not start because this node is fencing the same target for a former
+// DC, or has just done so. That result may make the order unnecessary, and the target may already be booting.
+//
+// Only an order that uses the same device is waited for, so a hanging device does not delay other devices.
+func (c *Core) awaitsFormerOrder(now time.Time, o *order) bool {
+	if !o.takesDown() {
+		return false
+	}
+	running := slices.ContainsFunc(c.orders, func(former *order) bool {
+		return former.from != o.from && former.attempting && former.takesDown() &&
+			former.Order.Target == o.Order.Target && former.Order.Device.ID == o.Order.Device.ID
+	})
+	return running || slices.ContainsFunc(c.proofs, func(p *proof) bool {
+		return p.orderedBy != o.from && p.Target == o.Order.Target && p.Action != fence.On && now.Before(p.provenAt.Add(proofDeliveryTime))
+	})
+}

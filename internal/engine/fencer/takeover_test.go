@@ -1,0 +1,62 @@
+package fencer
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/engine/controller"
+)
+
+// repeatOrder returns a cluster in which n2 is fencing n1 for n1, the former DC. n2 has become the DC and has ordered the
+// fencing of target.
+func repeatOrder(t *testing.T, target string) *testCluster {
+	t.Helper()
+	c := newTestCluster(t, 3, board, bannedOnN1)
+	c.fence("n1", 0)
+	c.wantLog("n2 off n1 with board")
+	if !c.inForce(2) {
+		t.Fatal("the order is not in force")
+	}
+	c.lose(1)
+	c.dc = 2
+	c.fence(target, 0)
+	return c
+}
+
+func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
+	t.Run("the new DC accepts the result", func(t *testing.T) {
+		c := repeatOrder(t, "n1")
+		c.pass(5 * time.Second)
+		c.wantLog()
+		c.finishDevice(2, true)
+		c.pass(proofDeliveryTime / 2)
+		c.step(2, func(f *Core, now time.Time) []Effect { return f.Controller(now, controller.StopFencing{Seq: 1}) })
+		c.pass(5 * time.Second)
+		c.wantLog("n2 result: n1 10", "n2 result: n1 10")
+	})
+	t.Run("the new DC cannot use the result", func(t *testing.T) {
+		c := repeatOrder(t, "n1")
+		c.finishDevice(2, true)
+		c.log = nil
+		c.pass(proofDeliveryTime + formerOrderPollInterval)
+		c.wantLog("n2 off n1 with board")
+	})
+	t.Run("the former order fails", func(t *testing.T) {
+		c := repeatOrder(t, "n1")
+		c.finishDevice(2, false)
+		c.wantLog()
+		c.pass(formerOrderPollInterval)
+		c.wantLog("n2 off n1 with board")
+	})
+	t.Run("the former order has not reached its device", func(t *testing.T) {
+		c := newTestCluster(t, 3, board, bannedOnN1)
+		c.fence("n1", 0)
+		c.lose(1)
+		c.dc = 2
+		c.fence("n1", 0)
+		c.wantLog("n2 off n1 with board", "n2 off n1 with board")
+	})
+	t.Run("another target", func(t *testing.T) {
+		repeatOrder(t, "n3").wantLog("n2 off n3 with board")
+	})
+}
