@@ -21,6 +21,18 @@ func (w *world) checkQuorumDevice() {
 	w.checkSurvivorsKeepQuorum()
 }
 
+// checkReleasedBeforeReply checks that a node that has lost quorum with the vote has removed its virtual IPs by the
+// time qnetd receives its reply. qnetd then gives the vote to the other partition.
+func (l *qnetdConn) checkReleasedBeforeReply() {
+	h := l.p.d.h
+	if !l.lostDecidingVote || l.p.d.dead || h.w.plan == nil || h.holdsLease() || h.cannotRelease() != "" {
+		return
+	}
+	if h.machine.hasVirtualIP() {
+		h.w.fail("%s acknowledged the loss of the quorum device's vote while it still had a virtual IP", h.name)
+	}
+}
+
 // checkQnetdLossIsHarmless makes qnetd unavailable for longer than any timeout. No node may lose quorum, and no
 // resource may start or stop.
 func (w *world) checkQnetdLossIsHarmless() {

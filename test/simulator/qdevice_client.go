@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/qdevice"
+	"gpcs/internal/cluster/qnetd/wire"
 )
 
 // qdeviceClient is a node's quorum device client. It models the client in package cluster. It is nil without a quorum
@@ -28,6 +29,8 @@ type qnetdConn struct {
 	id      int
 	conn    *conn // nil until the connection is established
 	session *qnetdSession
+	// lostDecidingVote is true if the last VoteInfo took away a vote on which the node's quorum depended.
+	lostDecidingVote bool
 }
 
 func newQdeviceClient(d *daemon) *qdeviceClient {
@@ -171,7 +174,12 @@ func (l *qnetdConn) handleFrame(_ *conn, f frame) {
 		p.step(p.core.Lost(w.now, l.id, errors.New("connection closed")))
 	default:
 		l.mutateIncoming(f.vote)
+		v := p.d.core.View()
+		needsVote := p.deviceState.Votes && v != nil && !v.Quorum.Majority
 		p.step(p.core.Received(w.now, l.id, f.vote))
+		if f.vote.Type == wire.VoteInfo {
+			l.lostDecidingVote = needsVote && !p.deviceState.Votes
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ func TestRun_QuorumDeviceHistories(t *testing.T) {
 // The checks must detect the quorum device and SBD mutants. `make sim-mutants` also covers the slow ones.
 func TestRun_DetectsQuorumDeviceAndSBDMutants(t *testing.T) {
 	for _, m := range Mutants() {
-		if !m.QuorumDevice && !m.Disks || slices.Contains([]Mutant{answerAtOnce, feedAlways, ignoreWriteErrors, oneDiskSuffices}, m.Rule) {
+		if !m.QuorumDevice && !m.Disks || slices.Contains([]Mutant{feedAlways, ignoreWriteErrors, oneDiskSuffices}, m.Rule) {
 			continue // too slow for a unit test
 		}
 		detected := false

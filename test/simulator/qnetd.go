@@ -35,6 +35,7 @@ type qnetdProcess struct {
 type qnetdSession struct {
 	q                 *qnetdProcess
 	conn              *conn
+	client            *qnetdConn
 	number            vote.Conn
 	idleTimer         alarm
 	secure            bool
@@ -88,7 +89,7 @@ func (q *qnetdProcess) tick() {
 // accept creates the session for a new client connection.
 func (q *qnetdProcess) accept(l *qnetdConn) *qnetdSession {
 	q.lastConn++
-	s := &qnetdSession{q: q, number: q.lastConn}
+	s := &qnetdSession{q: q, client: l, number: q.lastConn}
 	s.conn = &conn{ends: [2]endpoint{l, s}, resets: true}
 	q.sessions[s.number] = s
 	s.resetIdleTimer()
@@ -145,6 +146,9 @@ func (s *qnetdSession) receive(f frame) {
 		return
 	}
 	m := f.vote
+	if m.Type == wire.VoteInfoReply {
+		s.client.checkReleasedBeforeReply()
+	}
 	if q.a.upstream {
 		m = withoutExtensions(m)
 	}
