@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/conf"
 	"gpcs/test/failover"
 )
 
@@ -31,6 +32,9 @@ type trio struct {
 	hangs          bool    // qnetd is suspended
 	forgets        bool    // qnetd forgets the vote holder when it restarts
 	overlapAllowed bool    // both nodes may briefly be quorate, because corosync-qnetd reassigns the vote too early
+	// noticeTime is how long a node may go on reporting quorum after a partition, even if its peer has the vote. A gpcs
+	// node can be excluded before its token timeout has passed; see docs/guarantees.md.
+	noticeTime time.Duration
 	// alone is the number of the node that was last quorate on its own. It is 0 if both nodes were quorate together, or
 	// the constant unknown if the test cannot tell.
 	alone int
@@ -270,12 +274,15 @@ func (s *trio) watch(node string) (stop func() []quorumSample) {
 }
 
 // findSplitBrain returns the times at which one node was quorate on its own while the other node was still quorate in
-// the old two-node view.
-func findSplitBrain(alone, other []quorumSample) (found []string) {
+// the old two-node view. It ignores the samples of the first node that begin in one of the exempt periods.
+func findSplitBrain(alone, other []quorumSample, exempt [][2]time.Time) (found []string) {
 	var together time.Time // the last time at which the node was not quorate on its own
 	for i, m := range alone[:len(alone)-1] {
 		if m.nodes != 1 || !m.quorate {
 			together = m.from
+			continue
+		}
+		if slices.ContainsFunc(exempt, func(span [2]time.Time) bool { return m.from.After(span[0]) && m.from.Before(span[1]) }) {
 			continue
 		}
 		for _, o := range other {
@@ -297,13 +304,14 @@ func findSplitBrain(alone, other []quorumSample) (found []string) {
 	return found
 }
 
-// run injects random faults. After each fault the expected nodes must be quorate. The nodes must never both be quorate
-// while partitioned, and neither may lose quorum while they can reach each other.
+// run injects random faults. After each fault the expected nodes must be quorate. The nodes must not both be quorate
+// once a partition has lasted for noticeTime, and neither may lose quorum while they can reach each other.
 func (s *trio) run() {
 	r := newRandom(s.t)
 	s.await("at first")
 	watchers := [2]func() []quorumSample{s.watch("node1"), s.watch("node2")}
 	var connected [][2]time.Time // periods in which the nodes could reach each other
+	var unnoticed [][2]time.Time // periods in which a node may not have noticed a partition
 	since := time.Now()
 	for i := range *qdeviceFaults {
 		time.Sleep(time.Duration(r.Int64N(int64(3 * time.Second)))) // a fault may come at any moment
@@ -316,6 +324,9 @@ func (s *trio) run() {
 		}
 		if broke && !since.IsZero() {
 			connected, since = append(connected, [2]time.Time{since, before}), time.Time{}
+			if s.noticeTime > 0 {
+				unnoticed = append(unnoticed, [2]time.Time{before, time.Now().Add(s.noticeTime)})
+			}
 		}
 		s.await(what)
 		if s.nodesConnected() && since.IsZero() {
@@ -327,7 +338,7 @@ func (s *trio) run() {
 	s.clearFaults()
 	s.await("at the end")
 	one, other := watchers[0](), watchers[1]()
-	for _, found := range append(findSplitBrain(one, other), findSplitBrain(other, one)...) {
+	for _, found := range append(findSplitBrain(one, other, unnoticed), findSplitBrain(other, one, unnoticed)...) {
 		s.t.Logf("both nodes were quorate while partitioned: %s", found)
 		if !s.overlapAllowed {
 			s.t.Fail()
@@ -431,8 +442,8 @@ func (n corosyncNodes) setQnetd(on bool) {
 	}
 }
 
-// Under random faults of two nodes and their qnetd server, the expected partition stays quorate. The two
-// partitions are never quorate at once. The test covers each combination of gpcs and Corosync programs.
+// Under random faults of two nodes and their qnetd server, the expected partition stays quorate, and the virtual
+// IP never has two owners. The test covers each combination of gpcs and Corosync programs.
 func TestQuorumDevice_SurvivesRandomFaults(t *testing.T) {
 	slowTier(t)
 	for name, program := range qnetdCommands(t) {
@@ -440,7 +451,7 @@ func TestQuorumDevice_SurvivesRandomFaults(t *testing.T) {
 			t.Parallel()
 			c := newQdeviceCluster(t, program, *qdeviceAlgorithm)
 			ours := &gpcsNodes{c, watchOwners(t, c.Cluster)}
-			(&trio{Cluster: c.Cluster, t: t, stack: ours, forgets: name == "corosync-qnetd"}).run()
+			(&trio{Cluster: c.Cluster, t: t, stack: ours, forgets: name == "corosync-qnetd", noticeTime: conf.DefaultToken}).run()
 			ours.checkSingleOwner()
 		})
 	}
