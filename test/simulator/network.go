@@ -147,8 +147,9 @@ type conn struct {
 	resets bool    // if true, sending to a dead process resets the connection
 	pipes  [2]pipe // by sending endpoint
 
-	// greeted makes the daemon that dialled adopt the connection. Only the first call has an effect.
-	greeted func()
+	// finishDial makes the daemon that dialled adopt the connection, as it does when the peer's greeting arrives. Only the
+	// first call has an effect.
+	finishDial func()
 }
 
 // pipe is one direction of a conn.
@@ -305,11 +306,11 @@ func (d *daemon) dial(p *peer, adopt bool) {
 		seen := p.outbox.seenFrom(other.self.Incarnation)
 		theirs := other.peers[d.h.index].outbox.seenFrom(d.self.Incarnation)
 		other.after(w.delay(), arrival, func() { other.adopt(other.peers[d.h.index], c, d.self, seen) })
-		c.greeted = sync.OnceFunc(func() {
+		c.finishDial = sync.OnceFunc(func() {
 			p.dialPending, p.backoff = false, minBackoff
 			d.adopt(d.peers[p.host.index], c, other.self, theirs)
 		})
-		d.after(w.delay()+2*time.Millisecond, arrival, c.greeted)
+		d.after(w.delay()+2*time.Millisecond, arrival, c.finishDial)
 		return
 	}
 	d.after(p.backoff, timer, func() { p.dialPending = false; d.maintainStream(p) })
@@ -362,7 +363,7 @@ func (d *daemon) streamClosed(p *peer, c *conn) {
 func (d *daemon) handleFrame(c *conn, f frame) {
 	from := c.remotePeer(d)
 	if f.kind == frameCommand && c.indexOf(d) == 0 {
-		c.greeted() // the greeting precedes the command on the connection
+		c.finishDial() // the greeting precedes the command on the connection
 	}
 	p := d.peers[from.ID-1]
 	if c.closed[c.indexOf(d)] || p == nil {
