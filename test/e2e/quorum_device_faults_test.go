@@ -315,18 +315,19 @@ func (s *trio) run() {
 	since := time.Now()
 	for i := range *qdeviceFaults {
 		time.Sleep(time.Duration(r.Int64N(int64(3 * time.Second)))) // a fault may come at any moment
-		before := time.Now()
+		before, wereConnected := time.Now(), s.nodesConnected()
 		what := s.fault(r)
 		broke := !s.nodesConnected()
 		for r.IntN(3) == 0 { // sometimes add another fault at the same time
+			wereConnected = wereConnected || s.nodesConnected()
 			what += ", " + s.fault(r)
 			broke, s.alone = broke || !s.nodesConnected(), unknown
 		}
 		if broke && !since.IsZero() {
 			connected, since = append(connected, [2]time.Time{since, before}), time.Time{}
-			if s.noticeTime > 0 {
-				unnoticed = append(unnoticed, [2]time.Time{before, time.Now().Add(s.noticeTime)})
-			}
+		}
+		if broke && wereConnected && s.noticeTime > 0 {
+			unnoticed = append(unnoticed, [2]time.Time{before, time.Now().Add(s.noticeTime)})
 		}
 		s.await(what)
 		if s.nodesConnected() && since.IsZero() {
