@@ -17,6 +17,10 @@ type order struct {
 	dc term
 	// dueAt is when the order's delay ends. For a watchdog order, awaitReset sets it to the end of the wait.
 	dueAt time.Time
+	// heldSince is when the order, although due, first had to wait. It is zero if the order has never been held.
+	heldSince time.Time
+	// heldFor names what the order last waited for.
+	heldFor string
 	// started is true once the RunDevice effect has been emitted. The order then waits for DeviceFinished.
 	started bool
 	// attempting is true if InForce has allowed the latest attempt, so that the agent may be running.
@@ -46,6 +50,23 @@ func (o *order) byWatchdog() bool { return o.Order.Device.Agent == fence.Watchdo
 // takesDown reports whether the order powers off or reboots its target.
 func (o *order) takesDown() bool {
 	return o.Order.Action == fence.Off || o.Order.Action == fence.Reboot
+}
+
+// hold postpones a due order by interval, because it waits for what.
+func (o *order) hold(now time.Time, interval time.Duration, what string) {
+	if o.heldSince.IsZero() {
+		o.heldSince = now
+	}
+	o.dueAt, o.heldFor = now.Add(interval), what
+}
+
+// remainingMS returns the order's timeout minus the time for which it has been held. The DC does not know of the hold,
+// and the agent must have ended by the time the DC tries another device.
+func (o *order) remainingMS(now time.Time) int64 {
+	if o.heldSince.IsZero() {
+		return o.Order.TimeoutMS
+	}
+	return o.Order.TimeoutMS - now.Sub(o.heldSince).Milliseconds()
 }
 
 // handleOrder accepts an order. It replies with a failure at once if the order is invalid, for example because the
@@ -103,17 +124,19 @@ func (c *Core) runDueOrders(now time.Time) {
 		case o.started || now.Before(o.dueAt):
 		case !o.byWatchdog() && !c.isValid(o):
 			c.reply(now, o, fence.Reply{Stale: true, Reason: "the node that sent the order is no longer the DC"})
+		case !o.heldSince.IsZero() && o.remainingMS(now) <= 0:
+			c.reply(now, o, fence.Reply{TimedOut: true, Reason: "timed out waiting for " + o.heldFor})
 		case !o.byWatchdog() && c.awaitsLease(o):
-			o.dueAt = now.Add(leasePollInterval)
+			o.hold(now, leasePollInterval, "the membership lease")
 		case !o.byWatchdog() && c.awaitsFormerOrder(now, o):
-			o.dueAt = now.Add(formerOrderPollInterval)
+			o.hold(now, formerOrderPollInterval, "an order of the former DC")
 		case !o.byWatchdog():
 			o.started = true
 			if n := c.named(o.Order.Target); n.Online && fence.ByDisk(o.Order.Device.Agent) && o.Order.Action != fence.On {
 				c.send(Send{To: n.ID, Kind: kindReset}, nil)
 			}
 			run := o.Order
-			run.DelayMS = 0
+			run.DelayMS, run.TimeoutMS = 0, o.remainingMS(now)
 			c.out = append(c.out, RunDevice{o.ID, run, o.Goal == fence.Reboot})
 		case o.targetReturned:
 			c.reply(now, o, fence.Reply{Reason: "the node rejoined before stonith-watchdog-timeout had passed; if it boots that fast, set SBD_DELAY_START=yes"})

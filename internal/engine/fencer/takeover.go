@@ -91,13 +91,14 @@ const (
 // awaitsFormerOrder reports whether an order must not start because this node is fencing the same target for a former
 // DC, or has just done so. That result may make the order unnecessary, and the target may already be booting.
 //
-// Only an order that uses the same device is waited for, so a hanging device does not delay other devices.
+// Only an order that uses the same device is waited for, so a hanging device does not delay other devices. An order for a
+// target that was already lost is not waited for, because its result is not sent to the next DC.
 func (c *Core) awaitsFormerOrder(now time.Time, o *order) bool {
 	if !o.takesDown() {
 		return false
 	}
 	running := slices.ContainsFunc(c.orders, func(former *order) bool {
-		return former.from != o.from && former.attempting && former.takesDown() &&
+		return former.from != o.from && former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
 			former.Order.Target == o.Order.Target && former.Order.Device.ID == o.Order.Device.ID
 	})
 	return running || slices.ContainsFunc(c.proofs, func(p *proof) bool {

@@ -56,6 +56,30 @@ func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
 		c.fence("n1", 0)
 		c.wantLog("n2 off n1 with board", "n2 off n1 with board")
 	})
+	t.Run("the target was lost before the former order", func(t *testing.T) {
+		c := newTestCluster(t, 5, board, bannedOnN1)
+		c.lose(5)
+		c.fence("n5", 0)
+		c.inForce(2)
+		c.lose(1)
+		c.dc = 2
+		c.fence("n5", 0)
+		c.wantLog("n2 off n5 with board", "n2 off n5 with board")
+	})
+	t.Run("the wait counts towards the timeout", func(t *testing.T) {
+		c := repeatOrder(t, "n1")
+		c.pass(4 * time.Second)
+		c.finishDevice(2, false)
+		c.pass(formerOrderPollInterval)
+		if got := c.running[0].Order.TimeoutMS; got != 5900 {
+			t.Errorf("timeout after a wait of 4.1 s = %d ms, want 5900 of 10000", got)
+		}
+	})
+	t.Run("the former order outlasts the timeout", func(t *testing.T) {
+		c := repeatOrder(t, "n1")
+		c.pass(10 * time.Second)
+		c.wantLog("n3 off n1 with board")
+	})
 	t.Run("another target", func(t *testing.T) {
 		repeatOrder(t, "n3").wantLog("n2 off n3 with board")
 	})
