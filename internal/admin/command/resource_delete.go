@@ -184,7 +184,8 @@ func checkNodesKnown(doc *cib.Document, nodes []string, now time.Time) error {
 		if n.Kind == model.RemoteNode && n.Unclean && n.Unseen && slices.Contains(nodes, n.Name) && remotenode.Registered(doc, n.Name) {
 			return Errorf("RESOURCES_STILL_ON_NODE", report.Payload{"node_list": []string{n.Name}},
 				"The cluster does not know which resources run on '%[1]s'. They could be started on a second node, so '%[1]s' stays in the "+
-					"configuration. If the host is powered off, run 'pcs stonith confirm %[1]s' first. Use --force to override", n.Name)
+					"configuration. If its connection resource is disabled, enable it. If the host is powered off, "+
+					"run 'pcs stonith confirm %[1]s' first. Use --force to override", n.Name)
 		}
 	}
 	return nil
