@@ -315,7 +315,9 @@ func (j *Detector) deadline(s *peerState, now time.Duration) time.Duration {
 	if s.streamClosedAt != 0 {
 		d = max(d, min(s.refusedAt+j.token, s.streamClosedAt+j.grace))
 	}
-	if s.inc != s.up { // the peer has restarted, and its new incarnation is about to come up
+	// If the peer has restarted, its new incarnation is about to come up. An older incarnation may be a replay, so it
+	// counts only if the peer has closed its stream.
+	if s.inc > s.up || s.inc != s.up && s.streamClosedAt != 0 {
 		d = max(d, s.firstHeard+j.token)
 	}
 	return d

@@ -114,6 +114,24 @@ func TestDetector_Scripts(t *testing.T) {
 	})
 }
 
+// Before the first view, a peer may be silent for long enough that a heartbeat of an older incarnation is accepted.
+func TestDetector_OtherIncarnationDelaysLoss(t *testing.T) {
+	for _, tc := range []struct{ name, script, want string }{
+		{"newer", "3500 hear 1/6 0", "4500 down 1/5"},
+		{"older, possibly replayed", "3500 hear 1/4 0", "4100 down 1/5"},
+		{"older, after the daemon exited", "200 ended 1/5\n3500 hear 1/4 0", "4500 down 1/5"},
+	} {
+		b := &detectorScript{t: t, at: time.Millisecond}
+		b.j = NewDetector(time.Second, 100*time.Millisecond, 3*time.Second, membership.Peer{Incarnation: 9}, []uint32{1}, 0)
+		for line := range strings.SplitSeq("100 connect 1/5\n100 hear 1/5 9\n"+tc.script+"\n6000 wait", "\n") {
+			b.line(line)
+		}
+		if got, want := b.log.String(), "100 up 1/5\n"+tc.want+"\n"; got != want {
+			t.Errorf("%s: events = %q, want %q", tc.name, got, want)
+		}
+	}
+}
+
 // A single-node cluster reports no stall, because no other node can have taken over.
 func TestDetector_IgnoresStallWithoutPeers(t *testing.T) {
 	j := NewDetector(time.Second, 100*time.Millisecond, 3*time.Second, membership.Peer{Incarnation: 9}, nil, 0)
