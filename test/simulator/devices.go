@@ -90,9 +90,12 @@ func (f *fenceState) setPower(d *device, target *host, on bool) {
 		f.w.after(f.w.between(token/2, 3*token), target.applyPower)
 	}
 	if !on {
-		f.w.after(f.w.between(12*token, 20*token), func() { f.restorePower(d, target) })
+		f.w.after(f.w.between(12*token, maxPowerOnDelay), func() { f.restorePower(d, target) })
 	}
 }
+
+// maxPowerOnDelay is the maximum time after which the administrator looks at a machine that was powered off.
+const maxPowerOnDelay = 20 * token
 
 // restorePower simulates an administrator who powers a machine on if the cluster has not done so. It waits while the
 // machine is being fenced.

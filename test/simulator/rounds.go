@@ -87,6 +87,9 @@ func (w *world) runStress() {
 		w.logf("fault %s on %s is repaired", f.name, h.name)
 		w.fences.recordFault()
 		repair()
+		if w.fences != nil && w.fences.off { // the time that the administrator takes to power the node on is not recovery time
+			w.runUntil(w.now+maxPowerOnDelay, h.shouldRun)
+		}
 		w.checkRecovery("the end of "+f.name+" of "+h.name, nil)
 	}
 	for _, b := range w.plan.stressors.list {
