@@ -95,7 +95,7 @@ type Controller struct {
 
 	confirmation viewConfirmation
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
-	migrations map[migration]bool
+	migrations map[migration]migrationState
 
 	// deferredScores holds, by primitive, the latest change of a promotion score that has not triggered a scheduler run
 	// yet.
@@ -130,7 +130,7 @@ type Controller struct {
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
 	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{},
-		hungConnections: map[string]int{}, exited: map[string]int{}, migrations: map[migration]bool{}}
+		hungConnections: map[string]int{}, exited: map[string]int{}, migrations: map[migration]migrationState{}}
 	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.resetDCState()
 	return c
@@ -242,7 +242,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.abortWithCause("the recheck timer expired")
 	}
 	c.applyDeferredScores()
-	reprobes := c.reprobeTargets()
+	reprobes := c.reprobeTargets(now)
 	if c.restartDelay {
 		c.restartDelay, c.delayUntil = false, now.Add(c.options(now).Duration("transition-delay"))
 	}

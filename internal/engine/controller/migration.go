@@ -2,8 +2,8 @@ package controller
 
 import (
 	"cmp"
-	"maps"
 	"slices"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -12,11 +12,19 @@ import (
 
 // A migrate_to operation runs on the source, but it makes the resource active on the target. Until migrate_from has
 // run, the target's history still says that the resource is stopped, and only the source's history says otherwise.
-// That evidence disappears when the source stops the resource, rejoins, is fenced or is cleaned up. Every node
-// therefore remembers the migrations that it has seen, and the DC probes the target of each one that was not finished.
+// That evidence disappears when the source stops the resource, rejoins, is fenced or is cleaned up. The scheduler also
+// ignores it if the source is lost and fencing is disabled. Every node therefore remembers the migrations that it has
+// seen, and the DC probes the target of each one that was not finished.
 
 // migration is a live migration that may have begun. source is a node ID, and target is a node name.
 type migration struct{ rsc, source, target string }
+
+// migrationState is what a node knows about the target of a migration.
+type migrationState struct {
+	// reprobed is true if the target's outdated history has been seen removed since the source went down. The history of
+	// a node that is down does not change, so the target would otherwise be probed endlessly.
+	reprobed bool
+}
 
 // migrationTarget returns the target's name if the latest operation in a resource's history is migrate_to. It returns
 // "" for a remote connection resource, which does not move until migrate_from.
@@ -33,7 +41,7 @@ func migrationTarget(rsc *cib.Element, op *cib.RawEntry) string {
 // trackCommand remembers a migration that this DC orders. The source may be lost before it can write to the CIB.
 func (c *Controller) trackCommand(a *graph.Action) {
 	if a.Operation == ophistory.MigrateTo && !a.Rsc.RemoteConnection() {
-		c.migrations[migration{a.Rsc.ID, a.NodeID, destination(a)}] = true
+		c.migrations[migration{a.Rsc.ID, a.NodeID, destination(a)}] = migrationState{}
 	}
 }
 
@@ -41,10 +49,25 @@ func (c *Controller) trackCommand(a *graph.Action) {
 func (c *Controller) trackMigrations() {
 	for _, n := range c.snapshot.nodes {
 		for _, m := range n.migrations {
-			c.migrations[m] = true
+			if _, known := c.migrations[m]; !known {
+				c.migrations[m] = migrationState{}
+			}
 		}
 	}
-	maps.DeleteFunc(c.migrations, func(m migration, _ bool) bool { return c.hasLeftSource(m) && c.staleTarget(m) == "" })
+	for m, state := range c.migrations {
+		current := c.staleTarget(m) == ""
+		if current && c.hasLeftSource(m) {
+			delete(c.migrations, m)
+		} else {
+			c.migrations[m] = migrationState{reprobed: c.isSourceDown(m) && (state.reprobed || current)}
+		}
+	}
+}
+
+// isSourceDown reports whether the CIB shows the source node as down.
+func (c *Controller) isSourceDown(m migration) bool {
+	state := cib.NodeState(c.doc, m.source)
+	return state != nil && cib.RecordedDown(state)
 }
 
 // hasLeftSource reports whether the source node's history shows the resource as neither active nor migrating.
@@ -72,9 +95,10 @@ func isStopped(state *cib.Element, rsc string) bool {
 
 // reprobeTargets aborts the current transition if a migration was left unfinished. It returns the operations that
 // delete the resource's history on the target, which makes the scheduler probe it there before any start.
-func (c *Controller) reprobeTargets() (ops []cib.Op) {
-	for m := range c.migrations {
-		if target := c.staleTarget(m); target != "" && c.hasLeftSource(m) {
+func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
+	for m, state := range c.migrations {
+		abandoned := !state.reprobed && c.isSourceDown(m) && !c.options(now).fencing
+		if target := c.staleTarget(m); target != "" && (c.hasLeftSource(m) || abandoned) {
 			ops = append(ops, cib.Op{Kind: cib.Delete, Path: cib.HistoryPath(target, m.rsc) + "/lrm_rsc_op"})
 		}
 	}
