@@ -106,7 +106,7 @@ func (i *instance) components() []component {
 
 		// Remote nodes.
 		{"remote connections", i.router.Run},
-		{"remote operations", i.runRemoteOrders},
+		{"announced operations", i.runAnnouncedOrders},
 		{"remote reconnection", i.reconnectRemotes},
 		{"remote proxy", i.remoteProxy.Run},
 

@@ -97,13 +97,13 @@ type instance struct {
 
 	views viewCache
 
-	results        *queue.Queue[ophistory.Result]
-	batcher        resultBatcher
-	remoteOrders   *queue.Queue[remoteOrder]
-	waitingAgents  atomic.Int64
-	waitingChanged chan struct{} // signaled when waitingAgents changes
-	idleRequestSeq atomic.Int64  // generates the IDs of idle requests to the DC
-	idleRequests   sync.Map      // maps a request ID to the channel that is closed when the DC responds
+	results         *queue.Queue[ophistory.Result]
+	batcher         resultBatcher
+	announcedOrders *queue.Queue[announcedOrder]
+	waitingAgents   atomic.Int64
+	waitingChanged  chan struct{} // signaled when waitingAgents changes
+	idleRequestSeq  atomic.Int64  // generates the IDs of idle requests to the DC
+	idleRequests    sync.Map      // maps a request ID to the channel that is closed when the DC responds
 
 	settings nodesettings.Settings
 
@@ -147,7 +147,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	i := &instance{name: name, self: self, uuid: d.newUUID(), base: d.log, log: componentLog(d.log, logging.Pacemakerd),
 		root: d.opts.Root, clusterName: cfg.Name, active: activeConfig{cfg, key}, settings: settings,
 		restart: d.restartAfterFencing, depart: d.depart, reportStartWait: d.reportStartWait,
-		results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: runner.Overloaded}, remoteOrders: queue.New[remoteOrder](),
+		results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: runner.Overloaded}, announcedOrders: queue.New[announcedOrder](),
 		waitingChanged: make(chan struct{}, 1), group: &errgroup.Group{}, done: make(chan struct{})}
 	i.ctx, i.cancel = context.WithCancel(d.ctx)
 	defer func() {

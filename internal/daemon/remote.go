@@ -34,11 +34,16 @@ func (i *instance) manageConnection(ctx context.Context, req runner.Request) oph
 // startOperation starts an operation that the DC issued in the given view, either on this node or on a remote node.
 func (i *instance) startOperation(view membership.Ballot, op ophistory.Op) {
 	i.facts.WhenLoaded(op.Rsc, func() {}) // prefetch the agent's metadata, which is needed to record the result
-	switch {
-	case op.Node != "" && op.RecordsPending():
-		i.remoteOrders.Put(remoteOrder{op, view})
+	if op.NeedsAnnouncement() {
+		i.announcedOrders.Put(announcedOrder{op, view})
 		return
-	case op.Node != "":
+	}
+	i.runOperation(op)
+}
+
+// runOperation passes an operation to the local executor, or to the connection of its remote node.
+func (i *instance) runOperation(op ophistory.Op) {
+	if op.Node != "" {
 		i.router.Do(op)
 		return
 	}

@@ -310,13 +310,20 @@ func (d *daemon) handleCommand(c command) {
 		if op.Operation != ophistory.Delete {
 			w.checkCommand(d, op, c.view)
 		}
-		if op.Node != "" && op.RecordsPending() && w.opt.Mutant != noRemotePendingRecord {
+		if op.NeedsAnnouncement() && w.opt.Mutant != noRemotePendingRecord {
 			e.router.announceAndRun(op, membership.Ballot{Counter: c.view, Node: c.from})
-		} else if op.Node != "" {
-			e.router.step(func(c *connection.Core, now time.Time) []connection.Effect { return c.Do(now, op) })
-		} else if call := e.executor.do(op); op.RecordsPending() {
-			e.result(ophistory.PendingOp(op, call, d.h.timeOfDay()))
+		} else {
+			e.run(op)
 		}
+	}
+}
+
+// run passes an operation to the local executor, or to the connection of its remote node.
+func (e *engine) run(op ophistory.Op) {
+	if op.Node != "" {
+		e.router.step(func(c *connection.Core, now time.Time) []connection.Effect { return c.Do(now, op) })
+	} else if call := e.executor.do(op); op.RecordsPending() {
+		e.result(ophistory.PendingOp(op, call, e.d.h.timeOfDay()))
 	}
 }
 

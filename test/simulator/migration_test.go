@@ -74,3 +74,41 @@ func TestWorkloads_InterruptedMigrationLeavesOneCopy(t *testing.T) {
 		}
 	}
 }
+
+// A DC that has not noticed a partition yet must not migrate a resource, because no other node would learn of it.
+func TestWorkloads_MigrationByPartitionedDCLeavesOneCopy(t *testing.T) {
+	for offset := range 2 {
+		c := newWorkloadCluster(t)
+		c.forbidFencing = false
+		c.plan.workloads.migrationTime, c.plan.workloads.migrationNetwork = token/4, true
+		prefer := func(h *host) string {
+			return fmt.Sprintf(`<constraints><rsc_location id="prefer" rsc="%s" node="%s" score="1000"/></constraints>`, migratable, h.name)
+		}
+		source := c.quorateDC().h
+		target, third := c.hosts[(source.index+1+offset)%3], c.hosts[(source.index+2-offset)%3]
+		c.modify(prefer(source))
+		c.wait(5 * token)
+		c.settle("the move to the DC")
+
+		parts := make([]int, len(c.hosts))
+		parts[source.index] = 1
+		c.blockPartitions(parts, 10*token)
+		c.after(10*token, func() { clear(c.net.blocked) })
+		c.submitChangeVia(source.d, "the preferred node changes", cib.Op{Kind: cib.Modify, XML: prefer(target)})
+		c.wait(3 * token / 2)
+		c.submitChangeVia(third.d, "the preferred node changes", cib.Op{Kind: cib.Modify, XML: prefer(third)})
+		c.wait(10 * token)
+		c.settle("the partition")
+		if got := c.hostOf(migratable); got != third {
+			t.Errorf("%s runs on %s, want %s", migratable, got.name, third.name)
+		}
+	}
+}
+
+// In this history without fencing, the source was lost after migrate_to, and the resource was started on a third node.
+func TestRun_MigrationSourceIsLostWithoutFencing(t *testing.T) {
+	opt := Options{Seed: 14201009, Workloads: true}
+	if _, err := Run(opt); err != nil {
+		t.Errorf("%v\nreplay: %s", err, opt.Replay())
+	}
+}

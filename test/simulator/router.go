@@ -84,8 +84,8 @@ func (r *router) report(res ophistory.Result) {
 	r.e.result(res)
 }
 
-// announceAndRun records op as pending in the CIB and then starts it on the remote node, as package daemon does. view
-// is the view in which the DC ordered the operation.
+// announceAndRun records op as pending in the CIB and then starts it, as package daemon does. view is the
+// view in which the DC ordered the operation.
 func (r *router) announceAndRun(op ophistory.Op, view membership.Ballot) {
 	e, before := r.e, r.e.d.core.Document()
 	r.announcing++
@@ -95,14 +95,15 @@ func (r *router) announceAndRun(op ophistory.Op, view membership.Ballot) {
 	}
 	e.requestSeq++
 	id := fmt.Sprintf("%s-begin-%d", e.uuid, e.requestSeq)
-	ops := ophistory.PendingChanges(before, ophistory.Node{ID: e.d.h.idText(), Name: e.d.h.name}, []ophistory.Op{op}, e.d.h.timeOfDay())
+	self := ophistory.Node{ID: e.d.h.idText(), Name: e.d.h.name}
+	ops := ophistory.PendingChanges(before, self, []ophistory.Op{op}, e.d.h.timeOfDay())
 	r.submitWithRetry(cib.Request{ID: id, View: view.String(), Ops: ops}, func(err error) {
 		if err != nil || e.d.obeyedView(view.Node) != view.Counter {
-			r.submitWithRetry(cib.Request{ID: id + "-not", Ops: []cib.Op{ophistory.UndoPending(before, op)}}, func(error) { end() })
+			r.submitWithRetry(cib.Request{ID: id + "-not", Ops: []cib.Op{ophistory.UndoPending(before, self, op)}}, func(error) { end() })
 			return
 		}
 		r.announcing--
-		r.step(func(c *connection.Core, now time.Time) []connection.Effect { return c.Do(now, op) })
+		e.run(op)
 	})
 }
 

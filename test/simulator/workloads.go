@@ -24,6 +24,8 @@ type workloads struct {
 	policy string
 	// migrationTime is added to the duration of migrate_to.
 	migrationTime time.Duration
+	// migrationNetwork is true if migrations use their own network, which network faults do not affect.
+	migrationNetwork bool
 }
 
 // newWorkloadPlan returns a plan with workloads. Three in four plans have fencing. The others use only the
@@ -108,7 +110,8 @@ func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish fu
 // migrate moves the migratable resource to target, as a hypervisor does. The daemon on target is not involved.
 func (m *machine) migrate(target *host) (out ophistory.Outcome, finish func(), handled bool) {
 	w, boots := m.h.w, target.boots
-	if !target.power || target.stalled || !w.bothWays(m.h, target) || m.faults[migratable] == startFails {
+	reachable := w.plan.workloads.migrationNetwork || w.bothWays(m.h, target)
+	if !target.power || target.stalled || !reachable || m.faults[migratable] == startFails {
 		return ophistory.Outcome{RC: ophistory.RCError, Reason: "the migration failed"}, nil, true
 	}
 	return out, func() {

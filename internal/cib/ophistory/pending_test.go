@@ -40,11 +40,55 @@ func TestPendingChanges_RecordAndUndo(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if back, err := cib.Apply(next, cib.Request{Ops: []cib.Op{UndoPending(doc, op)}}, ""); err == nil {
+		if back, err := cib.Apply(next, cib.Request{Ops: []cib.Op{UndoPending(doc, Node{ID: "1", Name: "n1"}, op)}}, ""); err == nil {
 			next = back
 		}
 		if got := lastEntry(next); got != c.after {
 			t.Errorf("%s: entry after undo = %q, want %q", name, got, c.after)
+		}
+	}
+}
+
+func TestPendingChanges_LocalMigration(t *testing.T) {
+	doc, err := cib.Parse([]byte(`<cib><configuration/><status><node_state id="1"><lrm id="1"><lrm_resources><lrm_resource id="vm">` +
+		`<lrm_rsc_op id="vm_last_0" operation="start" call-id="5"/></lrm_resource></lrm_resources></lrm></node_state></status></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	self := Node{ID: "1", Name: "n1"}
+	op := Op{Rsc: graph.Resource{ID: "vm", Class: "ocf", Type: "Dummy"}, Operation: MigrateTo, TransitionKey: "8:8:0:u"}
+	next := doc
+	for _, step := range []struct {
+		ops  []cib.Op
+		want string
+	}{
+		{PendingChanges(doc, self, []Op{op}, 7), "migrate_to 6"},
+		{[]cib.Op{UndoPending(doc, self, op)}, "start 5"},
+	} {
+		if next, err = cib.Apply(next, cib.Request{Ops: step.ops}, ""); err != nil {
+			t.Fatal(err)
+		}
+		if last := cib.ReadRawEntry(cib.FindEntry(next, "1", "vm", "vm_last_0")); last.Task+" "+last.CallID != step.want {
+			t.Errorf("last operation and call ID = %s %s, want %s", last.Task, last.CallID, step.want)
+		}
+	}
+}
+
+func TestOp_NeedsAnnouncement(t *testing.T) {
+	vm := graph.Resource{ID: "vm", Class: "ocf", Provider: "heartbeat", Type: "VirtualDomain"}
+	connection := graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}
+	for _, tc := range []struct {
+		op   Op
+		want bool
+	}{
+		{Op{Rsc: vm, Operation: Start}, false},
+		{Op{Rsc: vm, Operation: MigrateTo}, true},
+		{Op{Rsc: vm, Operation: Start, Node: "r1"}, true},
+		{Op{Rsc: vm, Operation: Monitor, Node: "r1"}, false},
+		{Op{Rsc: connection, Operation: MigrateTo}, false},
+	} {
+		if got := tc.op.NeedsAnnouncement(); got != tc.want {
+			t.Errorf("NeedsAnnouncement() of %s of %s on %q = %t, want %t", tc.op.Operation, tc.op.Rsc.ID, tc.op.Node, got, tc.want)
 		}
 	}
 }

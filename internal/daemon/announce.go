@@ -11,21 +11,23 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
-// remoteOrder is an operation for a remote node, with the view in which the DC issued it.
-type remoteOrder struct {
+// announcedOrder is an operation that needs an announcement, with the view in which the DC issued it.
+type announcedOrder struct {
 	ophistory.Op
 	view membership.Ballot
 }
 
 // isCurrent reports whether this node is still in the view in which o was issued.
-func (i *instance) isCurrent(o remoteOrder) bool { return i.commandView(o.view.Node) == o.view.Counter }
+func (i *instance) isCurrent(o announcedOrder) bool {
+	return i.commandView(o.view.Node) == o.view.Counter
+}
 
-// runRemoteOrders starts operations on remote nodes after it has recorded them as pending in the CIB; see
-// ophistory.Announced. Orders that are queued together are recorded in one request.
-func (i *instance) runRemoteOrders(ctx context.Context) error {
+// runAnnouncedOrders starts operations after it has recorded them as pending in the CIB; see
+// ophistory.Op.NeedsAnnouncement. Orders that are queued together are recorded in one request.
+func (i *instance) runAnnouncedOrders(ctx context.Context) error {
 	for sent := 0; ; sent++ {
-		var orders, skipped []remoteOrder
-		for _, o := range i.remoteOrders.Wait(ctx) {
+		var orders, skipped []announcedOrder
+		for _, o := range i.announcedOrders.Wait(ctx) {
 			if i.isCurrent(o) && (len(orders) == 0 || o.view == orders[0].view) {
 				orders = append(orders, o)
 			} else {
@@ -36,7 +38,7 @@ func (i *instance) runRemoteOrders(ctx context.Context) error {
 			return nil
 		}
 		if len(orders) > 0 {
-			a := announcer{node: i.node(), document: i.cluster.Document, submit: i.submitWithRetry, isCurrent: i.isCurrent, run: i.router.Do}
+			a := announcer{node: i.node(), document: i.cluster.Document, submit: i.submitWithRetry, isCurrent: i.isCurrent, run: i.runOperation}
 			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", i.uuid, sent), orders)...)
 		}
 		for _, o := range skipped { // if the DC is unchanged, it schedules these again
@@ -46,18 +48,18 @@ func (i *instance) runRemoteOrders(ctx context.Context) error {
 	}
 }
 
-// announcer records operations in the CIB before they run on remote nodes.
+// announcer records operations in the CIB before they run.
 type announcer struct {
 	node      ophistory.Node
 	document  func() *cib.Document
 	submit    func(context.Context, cib.Request) error
-	isCurrent func(remoteOrder) bool
+	isCurrent func(announcedOrder) bool
 	run       func(ophistory.Op)
 }
 
 // begin announces operations and starts them. It returns the orders that it did not start, because the view changed or
 // the announcement failed.
-func (a announcer) begin(ctx context.Context, id string, orders []remoteOrder) (skipped []remoteOrder) {
+func (a announcer) begin(ctx context.Context, id string, orders []announcedOrder) (skipped []announcedOrder) {
 	before := a.document()
 	ops := make([]ophistory.Op, len(orders))
 	for n, o := range orders {
@@ -71,7 +73,7 @@ func (a announcer) begin(ctx context.Context, id string, orders []remoteOrder) (
 		}
 		// Withdraw the announcement, or the DC would wait for the operation. An earlier attempt may have been applied
 		// even if the last one failed.
-		_ = a.submit(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{ophistory.UndoPending(before, o.Op)}})
+		_ = a.submit(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{ophistory.UndoPending(before, a.node, o.Op)}})
 		skipped = append(skipped, o)
 	}
 	return skipped
@@ -86,7 +88,7 @@ func (i *instance) submitWithRetry(ctx context.Context, r cib.Request) error {
 		if err == nil || errors.Is(err, cib.ErrViewChanged) || errors.Is(err, cib.ErrNotFound) || ctx.Err() != nil {
 			return err
 		}
-		i.log.Warn("failed to record pending remote operation; retrying", "err", err)
+		i.log.Warn("failed to record pending operation; retrying", "err", err)
 		select {
 		case <-time.After(resultRetryDelay):
 		case <-ctx.Done():
