@@ -26,17 +26,20 @@ func sortedByBegin(events []Event) []Event {
 
 // markSurvivors relabels the operations of a lone node as Quorate if its peer has been powered off since the two were
 // last in one view. Such a node is the survivor, and no change that it acknowledges may be discarded. Before that
-// point, both nodes accept changes, and one node's changes end up in lost-changes. With a quorum device and no fencing, that
-// also happens if the vote passes to the peer and the peer is changed; see docs/guarantees.md.
+// point, both nodes accept changes, and one node's changes end up in lost-changes. That also happens in two cases
+// that docs/guarantees.md states: the quorum device's vote passes to the peer and the peer is changed, or the survivor
+// loses power before it can have confirmed the fencing.
 //
 // The events must be sorted by Begun. They are modified in place.
 func markSurvivors(events []Event) []Event {
-	device := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.QuorumDevice && !e.Fencing })
+	device := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.QuorumDevice })
 	poweredOff := "" // the node that was powered off last; cleared when the nodes rejoin
 	for i, e := range events {
 		switch {
 		case e.Kind == PowerOff:
-			poweredOff = e.Node
+			if poweredOff = e.Node; peerFollowsAtOnce(events[i:]) {
+				poweredOff = ""
+			}
 		case e.Kind == Converge, e.Outcome == Acked && e.Quorate == Quorate:
 			poweredOff = ""
 		case e.Quorate == Alone && poweredOff != "" && poweredOff != e.Node && !(device && changedAloneBeforeRejoin(events[i:], poweredOff)):
@@ -44,6 +47,16 @@ func markSurvivors(events []Event) []Event {
 		}
 	}
 	return events
+}
+
+// minConfirmTime is the time after a power loss in which the peer cannot be expected to have confirmed the fencing.
+const minConfirmTime = time.Second
+
+// peerFollowsAtOnce reports whether another node is powered off within minConfirmTime of the first event.
+func peerFollowsAtOnce(events []Event) bool {
+	return slices.ContainsFunc(events, func(e Event) bool {
+		return e.Kind == PowerOff && e.Node != events[0].Node && e.Begun-events[0].Begun < minConfirmTime
+	})
 }
 
 // changedAloneBeforeRejoin reports whether a node acknowledges a change on its own before the two nodes are in one view.

@@ -192,19 +192,13 @@ func TestMarkSurvivors(t *testing.T) {
 		{"the peer gets the vote and is only read", true, []Event{readByPeer}, Quorate},
 		{"the peer is changed after a rejoin", true, []Event{{Kind: Converge}, byPeer}, Quorate},
 		{"the fenced peer is changed", false, []Event{byPeer}, Quorate},
+		{"the survivor loses power at once", false, []Event{{Kind: PowerOff, Node: "node1", Begun: minConfirmTime / 2}}, Alone},
+		{"the survivor loses power later", false, []Event{{Kind: PowerOff, Node: "node1", Begun: minConfirmTime}}, Quorate},
 	} {
-		events := append([]Event{{Kind: Setup, QuorumDevice: tc.device}, {Kind: PowerOff, Node: "node2"},
+		events := append([]Event{{Kind: Setup, QuorumDevice: tc.device, Fencing: true}, {Kind: PowerOff, Node: "node2"},
 			{Kind: Add, Node: "node1", Outcome: Acked, Quorate: Alone}}, tc.later...)
 		if got := markSurvivors(events)[2].Quorate; got != tc.want {
 			t.Errorf("%s: the survivor's change counts as %q, want %q", tc.name, got, tc.want)
 		}
-	}
-}
-
-func TestMarkSurvivors_QuorumDeviceDoesNotExcuseFencedCluster(t *testing.T) {
-	events := []Event{{Kind: Setup, QuorumDevice: true, Fencing: true}, {Kind: PowerOff, Node: "node2"},
-		{Kind: Add, Node: "node1", Outcome: Acked, Quorate: Alone}, {Kind: Add, Node: "node2", Outcome: Acked, Quorate: Alone}}
-	if got := markSurvivors(events)[2].Quorate; got != Quorate {
-		t.Errorf("the survivor's change counts as %q, want %q", got, Quorate)
 	}
 }
