@@ -34,7 +34,7 @@ type fenceState struct {
 	verifiedOff       map[string]verifiedOff   // the last verified power-off, by target
 	targetIncarnation map[*host]uint64         // incarnation of each target when a device was last ordered to fence it
 	executedBy        map[*host]*host          // the node that ran the device for that order
-	targetWasMember   map[*host]bool           // true if the target was in that node's view
+	targetWasMember   map[*host]bool           // true if the target was in that node's view, or was connected
 	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
 	departed          map[*host]departedFile
 }
@@ -171,7 +171,7 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 	}
 	if target := f.w.hostNamed(r.Target); r.Action == fence.Off || r.Action == fence.Reboot {
 		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
-		f.targetWasMember[target] = by.h.hasMember(target)
+		f.targetWasMember[target] = by.h.hasMember(target) || target.router() != nil
 		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
 	}
 	if f.sbd != nil {

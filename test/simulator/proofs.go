@@ -142,6 +142,9 @@ func (f *fenceState) checkSwitchOff(h *host) {
 	if f.sbd != nil && f.joinedSinceOrder(h) {
 		f.recordFault() // the cluster cannot tell whether the daemon started before or after the message was written
 	}
+	if h.isRemote() && !f.targetWasMember[h] && h.router() != nil {
+		f.recordFault() // the node was connected while the device ran, and the result proves nothing about that connection
+	}
 	if f.executedBy[h] == h {
 		f.recordFault() // the node fenced itself, so no survivor has a proof
 	}
