@@ -44,6 +44,7 @@ type engine struct {
 	lastTransition  int // number of the latest transition that this node began as the DC
 	leaving         bool
 	shutdownPending bool          // true while a change of the shutdown attribute is in flight
+	nextShutdown    *string       // value to submit when the pending request has ended, or nil
 	fencing         *fencerDriver // nil without fencing
 	router          *router
 }
@@ -400,14 +401,26 @@ func (e *engine) cancelLeave() {
 	e.setShutdown("")
 }
 
+// setShutdown sets the shutdown attribute, or removes it if value is "". As in package evacuation, one request never
+// overtakes another.
 func (e *engine) setShutdown(value string) {
+	if e.shutdownPending {
+		e.nextShutdown = &value
+		return
+	}
 	op := attr.Set(e.d.h.idText(), "shutdown", value)
 	if value == "" {
 		op = attr.Unset(e.d.h.idText(), "shutdown")
 	}
 	e.requestSeq++
 	e.shutdownPending = true
-	e.submit(cib.Request{ID: fmt.Sprintf("%s-shutdown-%d", e.uuid, e.requestSeq), Ops: []cib.Op{op}}, func(error) { e.shutdownPending = false })
+	e.submit(cib.Request{ID: fmt.Sprintf("%s-shutdown-%d", e.uuid, e.requestSeq), Ops: []cib.Op{op}}, func(error) {
+		e.shutdownPending = false
+		if next := e.nextShutdown; next != nil {
+			e.nextShutdown = nil
+			e.setShutdown(*next)
+		}
+	})
 }
 
 func (e *engine) unsettled() string {
