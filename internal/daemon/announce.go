@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,7 +43,7 @@ func (i *instance) runAnnouncedOrders(ctx context.Context) error {
 			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", i.uuid, sent), orders)...)
 		}
 		for _, o := range skipped { // if the DC is unchanged, it schedules these again
-			i.log.Warn("skipping operation from an earlier view", "op", o.Key(), "node", o.Node)
+			i.log.Warn("skipping operation from an earlier view", "op", o.Key(), "node", cmp.Or(o.Node, i.name))
 			i.results.Put(ophistory.Result{Op: o.Op, Outcome: ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled}})
 		}
 	}
