@@ -19,7 +19,7 @@ import (
 // migration is a live migration that may have begun. source is a node ID, and target is a node name.
 type migration struct{ rsc, source, target string }
 
-// migrationState is what a node knows about the target of a migration.
+// migrationState tracks the probe of the target after the source of a migration has gone down.
 type migrationState struct {
 	// reprobed is true if the target's outdated history has been seen removed since the source went down. The history of
 	// a node that is down does not change, so the target would otherwise be probed endlessly.

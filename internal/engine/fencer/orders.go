@@ -52,12 +52,12 @@ func (o *order) takesDown() bool {
 	return o.Order.Action == fence.Off || o.Order.Action == fence.Reboot
 }
 
-// hold postpones a due order by interval, because it waits for what.
-func (o *order) hold(now time.Time, interval time.Duration, what string) {
+// hold postpones a due order by interval. reason names the awaited condition, for the timeout error.
+func (o *order) hold(now time.Time, interval time.Duration, reason string) {
 	if o.heldSince.IsZero() {
 		o.heldSince = now
 	}
-	o.dueAt, o.heldFor = now.Add(interval), what
+	o.dueAt, o.heldFor = now.Add(interval), reason
 }
 
 // remainingMS returns the order's timeout minus the time for which it has been held. The DC does not know of the hold,
