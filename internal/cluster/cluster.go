@@ -111,7 +111,8 @@ func New(opt Options) (*Cluster, error) {
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
 		Token: ticksPerToken, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
-		Grantors: grantors, Features: opt.Features, ConfigID: opt.Config.id(), Heartbeats: c.mesh, BallotDeferred: meta.BallotDeferred,
+		Grantors: grantors, Features: opt.Features, ConfigID: opt.Config.id(), Heartbeats: c.mesh,
+		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback,
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Network: c.mesh, Log: c.opt.Log,

@@ -24,7 +24,8 @@ type cibMetadata struct {
 	Recent   []replica.Applied `json:"recent,omitempty"`
 	Unshared replica.Unshared  `json:"unshared,omitempty"`
 
-	BallotDeferred bool `json:"ballot_deferred,omitempty"`
+	BallotDeferred bool               `json:"ballot_deferred,omitempty"`
+	Fallback       membership.Lineage `json:"fallback,omitzero"`
 }
 
 func decodeCIBMetadata(data []byte) (cibMetadata, error) {
@@ -232,7 +233,7 @@ func (c *Cluster) writeCIB(s replica.Store) error {
 	var lineage bytes.Buffer
 	enc := json.NewEncoder(&lineage)
 	enc.SetEscapeHTML(false) // the unshared patches are XML, which would double in size
-	if err := enc.Encode(cibMetadata{s.Lineage, s.Recent, s.Unshared, s.BallotDeferred}); err != nil {
+	if err := enc.Encode(cibMetadata{s.Lineage, s.Recent, s.Unshared, s.BallotDeferred, s.Fallback}); err != nil {
 		return err
 	}
 	return c.opt.Store.Save(s.Doc, bytes.TrimSuffix(lineage.Bytes(), []byte("\n")))

@@ -15,6 +15,7 @@
  *   -DON_ENTRY    a CIB takes the ballot of every quorate view on entry
  *   -DANY_WRITE   the DC's bookkeeping counts as an edit
  *   -DNO_WAIT     a lone node of two takes the ballot before it has fenced its peer
+ *   -DNO_FALLBACK a rebooted node of two keeps the ballot of a view that its peer may not have installed
  */
 
 #if defined(TWO_NODE) || defined(QDEVICE)
@@ -38,6 +39,8 @@ typedef CIB {
     byte ballot;  /* lineage: counter * N + the DC's number */
     bool survivor;  /* lineage: just above that ballot */
     byte agreed;  /* lineage: the epoch that a quorate view agreed on */
+    byte fallbackRank;  /* the lineage that a reboot restores, if fallbackAgreed is not 0 */
+    byte fallbackAgreed;  /* one more than that lineage's agreed epoch */
     byte epoch;
     byte edits
 }
@@ -83,10 +86,23 @@ hidden byte i, best, top, holders;
 
 inline copyCIB(to, from) {
     cib[to].ballot = cib[from].ballot; cib[to].survivor = cib[from].survivor; cib[to].agreed = cib[from].agreed;
+    cib[to].fallbackRank = cib[from].fallbackRank; cib[to].fallbackAgreed = cib[from].fallbackAgreed;
     cib[to].epoch = cib[from].epoch; cib[to].edits = cib[from].edits
 }
 
-inline takeBallot(n) { cib[n].ballot = view[n]; cib[n].survivor = false; cib[n].agreed = cib[n].epoch; deferred[n] = false }
+inline clearFallback(n) { cib[n].fallbackRank = 0; cib[n].fallbackAgreed = 0 }
+
+inline takeBallot(n) {
+#if defined(TWO_NODE) && !defined(NO_FALLBACK)
+    if
+    :: members[n] != ALL -> clearFallback(n)
+    :: members[n] == ALL && !cib[n].fallbackAgreed ->
+        cib[n].fallbackRank = RANK(n); cib[n].fallbackAgreed = 1 + (BLANK(n) -> cib[n].epoch : cib[n].agreed)
+    :: else -> skip
+    fi;
+#endif
+    cib[n].ballot = view[n]; cib[n].survivor = false; cib[n].agreed = cib[n].epoch; deferred[n] = false
+}
 
 /* formView makes dc the DC of the nodes in set. Only the nodes in installed enter the view. */
 inline formView(dc, set, installed, deviceVote) {
@@ -163,7 +179,13 @@ inline write(dc, reached, isEdit) {
 /* A booted node skips the ballots that it had reserved. */
 inline boot(n) {
     view[n] = 0; members[n] = 0; quorate[n] = false; seenAll[n] = false; fencedPeer[n] = false; deferred[n] = false;
-    counter[n] = counter[n] + 2
+    counter[n] = counter[n] + 2;
+    if
+    :: cib[n].fallbackAgreed ->
+        cib[n].ballot = cib[n].fallbackRank / 2; cib[n].survivor = cib[n].fallbackRank % 2;
+        cib[n].agreed = cib[n].fallbackAgreed - 1; clearFallback(n)
+    :: else -> skip
+    fi
 }
 
 #define SELF (1 << _pid)
@@ -200,8 +222,11 @@ end:
     :: d_step { view[_pid] != 0 && quorate[_pid] && members[_pid] == SELF && !fencedPeer[_pid] ->
         boot(1 - _pid); fencedPeer[_pid] = true;
         if :: deferred[_pid] -> takeBallot(_pid) :: else -> skip fi }
-    /* The node hears that its peer has rebooted, although no fencing is confirmed. */
-    :: d_step { deferred[_pid] && view[_pid] != 0 && !seenAll[1 - _pid] -> cib[_pid].survivor = true }
+    /* The node hears that its peer has rebooted, although no fencing is confirmed. Its edits must now be kept. */
+    :: d_step { deferred[_pid] && view[_pid] != 0 && !seenAll[1 - _pid] ->
+        cib[_pid].survivor = true; clearFallback(_pid); durable = durable | cib[_pid].edits }
+    /* The node learns that both nodes have stored the view's ballot. */
+    :: d_step { view[_pid] != 0 && cib[0].ballot == view[_pid] && cib[1].ballot == view[_pid] -> clearFallback(_pid) }
 #endif
 #ifdef WIPE
     :: d_step { boots < MAX_BOOTS -> boots++; boot(_pid); counter[_pid] = 0;

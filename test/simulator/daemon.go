@@ -72,8 +72,8 @@ func newDaemon(h *host) *daemon {
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
 		Heartbeats: heartbeats{d}, Grantors: w.grantors(), Features: w.features(),
-		BallotDeferred: h.ballotDeferred,
-		Window:         lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, Token: ticks, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
+		BallotDeferred: h.ballotDeferred, Fallback: h.fallback,
+		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, Token: ticks, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
 	}
@@ -359,7 +359,7 @@ func (d *daemon) save() {
 
 func (h *host) persist(s replica.Store) {
 	h.doc, h.lineage, h.recent, h.unshared = s.Doc, s.Lineage, s.Recent, s.Unshared
-	h.ballotDeferred = s.BallotDeferred
+	h.ballotDeferred, h.fallback = s.BallotDeferred, s.Fallback
 }
 
 func (d *daemon) reply(r replica.Reply) {

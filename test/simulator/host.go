@@ -30,6 +30,7 @@ type host struct {
 	conf             *configuration // nil if the host is not a cluster node
 	doc              *cib.Document
 	lineage          membership.Lineage
+	fallback         membership.Lineage
 	recent           []replica.Applied
 	unshared         replica.Unshared
 	ballotDeferred   bool
@@ -163,7 +164,7 @@ func (h *host) powerOff() {
 
 func (h *host) loseDisk() {
 	h.w.logf("%s has a new, empty disk", h.name)
-	h.doc, h.lineage, h.recent, h.ballots = h.initialCIB, membership.Lineage{}, nil, 0
+	h.doc, h.lineage, h.fallback, h.recent, h.ballots = h.initialCIB, membership.Lineage{}, membership.Lineage{}, nil, 0
 	h.lastBallot, h.memory, h.savedMemory, h.ledger = membership.Ballot{}, quorum.Memory{}, quorum.Memory{}, ledger{}
 	h.diskGeneration++
 	if h.w.extendedFaults {

@@ -30,6 +30,7 @@ func (k *call) showedDiscardedEdit(final map[string]int64) bool {
 type diskImage struct {
 	doc      *cib.Document
 	lineage  membership.Lineage
+	fallback membership.Lineage
 	recent   []replica.Applied
 	unshared replica.Unshared
 	ballots  uint64
@@ -37,12 +38,12 @@ type diskImage struct {
 }
 
 func (h *host) diskImage() diskImage {
-	return diskImage{h.doc, h.lineage, h.recent, h.unshared, h.ballots, h.savedMemory}
+	return diskImage{h.doc, h.lineage, h.fallback, h.recent, h.unshared, h.ballots, h.savedMemory}
 }
 
 // replaceDisk gives a host that is powered off a disk with other contents.
 func (h *host) replaceDisk(image diskImage) {
-	h.doc, h.lineage, h.recent, h.unshared = image.doc, image.lineage, image.recent, image.unshared
+	h.doc, h.lineage, h.fallback, h.recent, h.unshared = image.doc, image.lineage, image.fallback, image.recent, image.unshared
 	h.ballots, h.savedMemory, h.memory, h.lastBallot = image.ballots, image.kept, image.kept.AfterBoot(), membership.Ballot{}
 	h.diskGeneration++
 }

@@ -29,6 +29,8 @@ type Config struct {
 	Unshared replica.Unshared
 	// BallotDeferred is the stored value of replica.Store.BallotDeferred.
 	BallotDeferred bool
+	// Fallback is the stored value of replica.Store.Fallback.
+	Fallback membership.Lineage
 	// Window is last_man_standing_window.
 	Window int
 	// Floor is an upper bound of the ballot counters that this node used before its start. It prevents the reuse of a
@@ -127,7 +129,8 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	c := &Core{features: cfg.Features}
 	c.replicaCore = replica.New(replica.Config{
 		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: cfg.Token, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
-		BallotDeferred: cfg.BallotDeferred, Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted, IsReserved: c.journal.isReserved,
+		BallotDeferred: cfg.BallotDeferred, Fallback: cfg.Fallback,
+		Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted, IsReserved: c.journal.isReserved,
 	}, doc, lineage)
 	c.membershipCore = membership.New(membership.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),

@@ -37,7 +37,8 @@ func (n *loneNode) start(memory quorum.Memory, ticks int) {
 	n.Core = New(Config{
 		Self: membership.Peer{ID: 1, Incarnation: n.incarnation}, Nodes: []uint32{1, 2}, Token: 20, Heartbeats: &fakeHeartbeats{},
 		Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TwoNode: true},
-		Memory: memory, BallotDeferred: n.disk.BallotDeferred, Name: func(id uint32) string { return fmt.Sprint(id) },
+		Memory: memory, BallotDeferred: n.disk.BallotDeferred, Fallback: n.disk.Fallback,
+		Name: func(id uint32) string { return fmt.Sprint(id) },
 	}, n.disk.Doc, n.disk.Lineage)
 	for range ticks {
 		n.apply(n.Tick(0, time.Time{}))

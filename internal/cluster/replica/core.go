@@ -28,6 +28,10 @@ type Core struct {
 	doc *cib.Document
 	// lineage is the lineage of doc. See precedence.go.
 	lineage membership.Lineage
+	// fallback is the lineage that doc had before it took the ballot of a view with both nodes of a two-node cluster.
+	// takeBallot sets it. It is cleared when both nodes are known to have stored that ballot, and when the lineage is
+	// raised for any other reason. Until then, a reboot restores it. See revertUnconfirmedBallot.
+	fallback membership.Lineage
 	// digest caches the digest of doc. setCIB clears it, and Stamp computes it on demand.
 	digest string
 	// recent lists the latest requests that were applied to doc, oldest first. It prevents a repeated request from
@@ -135,7 +139,11 @@ func (c *Core) retryTimeout(bytes int) int { return c.cfg.Retry + c.cfg.Retry*(b
 // New returns a core that starts with the given CIB. The caller must not modify doc afterwards.
 func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	c := &Core{cfg: cfg, doc: doc, lineage: lineage, recent: cfg.Recent, unshared: cfg.Unshared, unsharedStored: true}
+	c.fallback = cfg.Fallback
 	c.restoreLineage()
+	if !cfg.Restarted {
+		c.revertUnconfirmedBallot()
+	}
 	c.ballotDeferred = cfg.BallotDeferred && cfg.Restarted && !c.isBlank()
 	c.staleDeferral = cfg.BallotDeferred && !c.ballotDeferred
 	return c
@@ -155,7 +163,7 @@ func (c *Core) Stamp() membership.Stamp {
 // Snapshot encodes the CIB with its lineage, recent requests and unshared patches, for transfer to another member.
 func (c *Core) Snapshot() []byte {
 	return snapshot{Lineage: c.lineage, Text: string(c.doc.Final()), Recent: c.recent, Unshared: c.Unshared(),
-		UnsharedSeq: c.unsharedSeq}.encode()
+		UnsharedSeq: c.unsharedSeq, Fallback: c.fallback}.encode()
 }
 
 // StoreError returns why this node cannot store its CIB, or "" if it can.
@@ -265,7 +273,7 @@ func (c *Core) loadSnapshot(data []byte) bool {
 		return false
 	}
 	c.unshared = c.discardFor(doc, s.Recent, s.Unshared)
-	c.lineage, c.recent, c.recentByID = s.Lineage, s.Recent, nil
+	c.lineage, c.fallback, c.recent, c.recentByID = s.Lineage, s.Fallback, s.Recent, nil
 	c.unsharedBase, c.unsharedIDs, c.unsharedSeq, c.ballotDeferred = nil, nil, s.UnsharedSeq, false
 	c.setCIB(Changed{Doc: doc})
 	c.store()
@@ -306,7 +314,7 @@ func (c *Core) store() {
 	c.staleDeferral = false
 	c.emit(Store{
 		N: c.storeRequested, Doc: c.doc, Lineage: c.lineage, Recent: configChanges(c.recent), Unshared: u,
-		BallotDeferred: c.ballotDeferred,
+		BallotDeferred: c.ballotDeferred, Fallback: c.fallback,
 	})
 }
 
@@ -439,6 +447,7 @@ func (c *Core) receive(from uint32, m Message, now time.Time) {
 			c.onFetch(from)
 		case Settled:
 			if from == c.view.DC {
+				c.confirmBallot()
 				c.clearUnshared(m.Seq)
 			}
 		}

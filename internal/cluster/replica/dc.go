@@ -334,6 +334,7 @@ func (c *Core) updateSafeSeq() {
 	}
 	if c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.progress[id].durable >= c.configSeq })) {
 		c.dc.safeSeq = c.configSeq
+		c.confirmBallot()
 		c.clearUnshared(c.seq)
 	}
 }

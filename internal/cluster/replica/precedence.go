@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"strconv"
@@ -51,7 +52,7 @@ func (c *Core) isBlank() bool { return c.lineage == membership.Lineage{} }
 // or was written by Pacemaker or restored from a backup.
 func (c *Core) restoreLineage() {
 	if v := c.doc.Version(); v.AdminEpoch == 0 && v.Epoch == 0 && c.lineage.Agreed.Epoch > 0 {
-		c.lineage, c.recent, c.unshared = membership.Lineage{}, nil, nil
+		c.lineage, c.fallback, c.recent, c.unshared = membership.Lineage{}, membership.Lineage{}, nil, nil
 	}
 	if c.isBlank() && len(settingsOf(c.doc)) > 0 {
 		c.lineage.Agreed = c.doc.Version()
@@ -67,6 +68,23 @@ func (c *Core) raiseOnEntry() bool {
 	}
 	c.takeBallot()
 	return true
+}
+
+// confirmBallot makes the lineage's ballot permanent if it is the view's ballot. It is called when enough members
+// have stored the view's CIB. It causes no write, because the fallback is safe to keep on disk.
+func (c *Core) confirmBallot() {
+	if c.lineage.Ballot == c.view.Ballot {
+		c.fallback = membership.Lineage{}
+	}
+}
+
+// revertUnconfirmedBallot gives up, after a reboot, a ballot that the peer in a two-node cluster may never have taken.
+// The DC installs a view first, and the connection can fail before the peer does. The ballot would then be above the one
+// that raiseAsSurvivor gives the peer's CIB.
+//
+// No acknowledged change depends on that ballot; see needsBothNodes.
+func (c *Core) revertUnconfirmedBallot() {
+	c.lineage, c.fallback = cmp.Or(c.fallback, c.lineage), membership.Lineage{}
 }
 
 // raiseOnChange updates the lineage after a change in the current view. It reports whether the lineage's ballot has
@@ -94,8 +112,21 @@ func (c *Core) raiseOnChange(edit bool) bool {
 	return false
 }
 
+// takeBallot raises the lineage to the view's ballot.
 func (c *Core) takeBallot() {
-	c.lineage, c.ballotDeferred = membership.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}, false
+	var fallback membership.Lineage
+	if c.needsBothNodes() {
+		fallback = cmp.Or(c.fallback, c.lineage, membership.Lineage{Agreed: c.doc.Version()}) // never that of a blank CIB
+	}
+	c.lineage = membership.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}
+	c.fallback, c.ballotDeferred = fallback, false
+}
+
+// needsBothNodes reports whether the view contains both nodes of a two-node cluster, and acknowledges a change only when
+// both have stored it.
+func (c *Core) needsBothNodes() bool {
+	ids := c.view.IDs()
+	return c.cfg.Quorum.TwoNode && len(ids) == 2 && !c.isAckQuorum(ids[:1]) && !c.isAckQuorum(ids[1:])
 }
 
 // survivorNode is a pseudo node id. raiseAsSurvivor puts it into the lineage's ballot if the peer in a two-node cluster
@@ -112,7 +143,7 @@ func (c *Core) raiseAsSurvivor() bool {
 	if !c.ballotDeferred || !c.peerRebooted || c.lineage.Ballot.Node == survivorNode {
 		return false
 	}
-	c.lineage.Ballot.Node = survivorNode
+	c.lineage.Ballot.Node, c.fallback = survivorNode, membership.Lineage{}
 	return true
 }
 

@@ -22,7 +22,7 @@ type testCluster struct {
 	cfg    quorum.Config
 	view   *membership.View
 	queue  []envelope
-	stores map[uint32]int
+	stores map[uint32]Store // each node's last write
 	log    strings.Builder
 
 	unreserved []uint32 // nodes that fail to reserve ballots on disk
@@ -36,7 +36,7 @@ type envelope struct {
 func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 	n := 3
 	d.MaybeScanArgs(t, "nodes", &n)
-	s := &testCluster{t: t, cores: map[uint32]*Core{}, stores: map[uint32]int{}, cfg: quorum.Config{Votes: map[uint32]int{}, TwoNode: d.HasArg("two_node")}}
+	s := &testCluster{t: t, cores: map[uint32]*Core{}, stores: map[uint32]Store{}, cfg: quorum.Config{Votes: map[uint32]int{}, TwoNode: d.HasArg("two_node")}}
 	for id := uint32(1); id <= uint32(n); id++ {
 		s.cfg.Votes[id] = 1
 	}
@@ -60,7 +60,7 @@ func (s *testCluster) step(id uint32, ev Event) {
 			s.queue = append(s.queue, envelope{id, e})
 		case Store:
 			fmt.Fprintf(&s.log, "%d stores %s\n", id, e.Doc.Version())
-			s.stores[id] = e.N
+			s.stores[id] = e
 		case Changed:
 			by := ""
 			if e.By.User != "" {
@@ -85,7 +85,8 @@ func (s *testCluster) step(id uint32, ev Event) {
 	}
 }
 
-// install enters a new view on the nodes in the arguments. The first node is the DC.
+// install enters a new view on the nodes in the arguments. The first node is the DC. A member with the value "misses"
+// does not install the view, which is then not opened.
 func (s *testCluster) install(d *datadriven.TestData) {
 	v := &membership.View{Ballot: membership.Ballot{Counter: 1}}
 	if s.view != nil {
@@ -105,7 +106,10 @@ func (s *testCluster) install(d *datadriven.TestData) {
 		s.step(m.ID, Close{})
 	}
 	best := s.cores[v.DC].Stamp()
-	for _, m := range v.Members {
+	for i, m := range v.Members {
+		if slices.Contains(d.CmdArgs[i].Vals, "misses") {
+			return
+		}
 		var doc []byte
 		if m.ID != v.DC && s.cores[m.ID].Stamp() != best {
 			doc = s.cores[v.DC].Snapshot()
@@ -164,6 +168,11 @@ func (s *testCluster) run(d *datadriven.TestData) {
 		for _, arg := range d.CmdArgs {
 			s.unreserved = append(s.unreserved, s.node(arg.Key))
 		}
+	case "reboot", "restart":
+		id := s.node(d.CmdArgs[0].Key)
+		cfg, disk := s.cores[id].cfg, s.stores[id]
+		cfg.Restarted, cfg.BallotDeferred, cfg.Fallback = d.Cmd == "restart", disk.BallotDeferred, disk.Fallback
+		s.cores[id] = New(cfg, disk.Doc, disk.Lineage)
 	case "peer-rebooted":
 		s.step(s.node(d.CmdArgs[0].Key), PeerRebooted{})
 	case "read":
@@ -178,7 +187,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 		s.deliver(lost)
 	case "stored":
 		for _, arg := range d.CmdArgs {
-			ev := Stored{N: s.stores[s.node(arg.Key)]}
+			ev := Stored{N: s.stores[s.node(arg.Key)].N}
 			if len(arg.Vals) > 0 {
 				ev.Err = strings.ReplaceAll(arg.Vals[0], "_", " ")
 			}
@@ -216,7 +225,7 @@ func TestScripts(t *testing.T) {
 // A large change is not resent while a member may still be processing it. After a longer timeout, the member gets a
 // snapshot.
 func TestCore_LargeChangeIsSentOnce(t *testing.T) {
-	s := &testCluster{t: t, cores: map[uint32]*Core{}, stores: map[uint32]int{}, cfg: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1, 3: 1}}}
+	s := &testCluster{t: t, cores: map[uint32]*Core{}, stores: map[uint32]Store{}, cfg: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1, 3: 1}}}
 	for id := range s.cfg.Votes {
 		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10, Name: func(uint32) string { return "" }}, cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
 	}

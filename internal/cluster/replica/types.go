@@ -21,6 +21,8 @@ type Config struct {
 	Unshared Unshared
 	// BallotDeferred is the stored value of Store.BallotDeferred. It applies only if Restarted is true.
 	BallotDeferred bool
+	// Fallback is the stored value of Store.Fallback. It replaces the lineage unless Restarted is true.
+	Fallback membership.Lineage
 	// Restarted is true if only the daemon has restarted since this node's last quorate view: no reboot or cluster stop.
 	Restarted bool
 	// IsReserved reports whether this node has reserved a ballot on disk. It is called only if View.Unreserved lists
@@ -113,6 +115,8 @@ type Store struct {
 	Unshared Unshared
 	// BallotDeferred is true if Doc was edited while this node was waiting to fence its peer.
 	BallotDeferred bool
+	// Fallback is the lineage that Doc has after a reboot. If it is zero, Lineage stays valid.
+	Fallback membership.Lineage
 }
 
 // Changed reports that this node has a new CIB. A CIB is never modified in place.
@@ -234,6 +238,8 @@ type snapshot struct {
 	Unshared Unshared           `json:"unshared,omitzero"`
 	// UnsharedSeq is the sequence number of the last unshared edit in the sender's view. Older releases omit it.
 	UnsharedSeq int64 `json:"unshared_seq,omitzero"`
+	// Fallback is the sender's Core.fallback. Older releases omit it.
+	Fallback membership.Lineage `json:"fallback,omitzero"`
 }
 
 func (s snapshot) encode() []byte {
