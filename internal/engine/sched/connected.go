@@ -119,11 +119,17 @@ func (p *planner) avoidGuests(container *resource) {
 }
 
 // connected reports whether n is a cluster node, or a remote or guest node whose connection is started on an online,
-// clean node. A connection resource that failed to reach a node that was shut down or fenced counts as active until it
-// is stopped, but the node is not connected.
+// clean node.
 func connected(n *node) bool {
-	return n.Connection == nil || !n.Connection.StartPending && !(n.Connection.Failed && isReleased(n)) &&
+	return n.Connection == nil || !n.Connection.StartPending && !failedToConnect(n) &&
 		slices.ContainsFunc(n.Connection.RunningOn, func(on *node) bool { return on.Online && !on.Unclean })
+}
+
+// failedToConnect reports whether the connection resource of n failed to reach a node that was shut down or fenced, or
+// a remote node of which the CIB has no record. Such a resource counts as active until it is stopped.
+func failedToConnect(n *node) bool {
+	unknown := n.Kind == model.RemoteNode && n.XML == nil && n.State == nil
+	return n.Connection.Failed && (unknown || isReleased(n))
 }
 
 // connectFailedOrOverdue reports whether the connection to n has failed before, or has been starting for at least

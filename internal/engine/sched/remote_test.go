@@ -119,6 +119,27 @@ func TestSchedule_NeverConnectedNodeDelaysOnlyBriefly(t *testing.T) {
 	}
 }
 
+// A failed connection counts as active until it is stopped. The next attempt must not hold up other resources.
+func TestSchedule_FailedFirstConnectionDelaysNothing(t *testing.T) {
+	const resources = `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/><primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>
+		<primitive id="f" class="stonith" type="fence_x"/>`
+	for _, fencing := range []string{"false", "true"} {
+		doc := document(t, `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="`+fencing+`"`, "RESOURCES", resources,
+			"TRANSIENT1", `<transient_attributes id="1"><instance_attributes id="s"><nvpair id="c" name="fail-count-r#start_0" value="INFINITY"/></instance_attributes></transient_attributes>`,
+			"HISTORY1", connection("r", probedStopped, "start 0 2 1 2 0")+device+history("b", probedStopped),
+			"HISTORY2", connection("r", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
+		r, err := sched.Schedule(doc, sched.Options{Now: 1600000100})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := strings.Join(keys(r), " ")
+		if !strings.Contains(got, "b_start_0@n") || !strings.Contains(got, "r_start_0@n2") ||
+			strings.Contains(got, "b_monitor_0@r") || strings.Contains(got, "stonith-r") {
+			t.Errorf("fencing %s: actions = %s, want b and r to start, and no probe or fencing of r", fencing, got)
+		}
+	}
+}
+
 // Resources that launch guest nodes are not probed on guest nodes, so they must not run there.
 func TestSchedule_NoContainerOnGuestNode(t *testing.T) {
 	const resources = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m"><nvpair id="mg" name="remote-node" value="g"/></meta_attributes></primitive>
