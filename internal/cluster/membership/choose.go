@@ -118,7 +118,7 @@ func (c *Core) reduceToClique(set []Peer) []Peer {
 	connected := c.connectivity(set)
 	links, member := make([]int, len(set)), make([]bool, len(set))
 	for i, p := range set {
-		member[i] = c.view.Has(p.ID)
+		member[i] = c.isRunningMember(p)
 		for j := range set {
 			if connected[i*len(set)+j] {
 				links[i]++
@@ -153,6 +153,15 @@ func (c *Core) reduceToClique(set []Peer) []Peer {
 		}
 	}
 	return kept
+}
+
+// isRunningMember reports whether p is a member of the installed view that has not rebooted since. Its daemon may have
+// restarted. p must be this node or a candidate.
+func (c *Core) isRunningMember(p Peer) bool {
+	if !c.view.Has(p.ID) {
+		return false
+	}
+	return p == c.cfg.Self || slices.Contains(c.view.Members, p) || !c.peers[p.ID].hello.Rebooted()
 }
 
 // connectivity returns an n×n matrix that is true where two nodes of set reach each other according to their hellos and

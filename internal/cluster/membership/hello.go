@@ -140,15 +140,22 @@ func (c *Core) announceLoss() {
 
 // announceView informs the peers of the view that this node has installed. Nodes outside the view may have to give up
 // their own view because of it. In a large cluster, it skips the members that infer this hello; see inferMemberHellos.
-func (c *Core) announceView() {
+// previous lists the members of the view before.
+//
+// The DC is not skipped if this node reaches a node that is still waiting to join. The DC cannot infer that connection,
+// and might otherwise exclude this node in order to admit the other.
+func (c *Core) announceView(previous []Peer) {
 	if c.helloDelay() == 0 {
 		c.broadcastHello()
 		return
 	}
 	c.hellos.cancel()
 	m := c.hello()
+	reachesNewcomer := slices.ContainsFunc(m.Reach, func(p Peer) bool {
+		return !slices.Contains(c.view.Members, p) && !slices.Contains(previous, p)
+	})
 	for p := range c.reachablePeers() {
-		if p.hello != nil && !p.hello.InfersHellos || !slices.Contains(c.view.Members, p.Peer) {
+		if p.hello != nil && !p.hello.InfersHellos || !slices.Contains(c.view.Members, p.Peer) || reachesNewcomer && p.ID == c.view.DC {
 			c.emit(Send{To: p.Peer, Message: &m})
 		}
 	}

@@ -267,11 +267,12 @@ func (c *Core) onInstall(p *peer, m *Message) {
 	if c.phase.closed() && (c.promised.Compare(c.stalledBallot) <= 0 || (c.view != nil && c.view.Ballot == c.promised)) {
 		return
 	}
+	previous := c.members()
 	if c.phase.closed() { // a duplicate Install is only acknowledged
 		c.enter(m.View, m.Document)
 	}
 	c.send(p.Peer, Message{Kind: Installed, Ballot: m.View.Ballot}, false)
-	c.announceView()
+	c.announceView(previous)
 }
 
 // enter installs a view on this node and emits Entered. document is the snapshot that came with the view, or nil.
