@@ -24,6 +24,23 @@ func TestCore_DelayedOrderWaitsForLease(t *testing.T) {
 		c.pass(leasePollInterval)
 		c.wantLog("n1 off n2 with board")
 	})
+	t.Run("the wait counts towards the timeout", func(t *testing.T) {
+		c := pause(t)
+		timeoutMS := c.cores[0].orders[0].Order.TimeoutMS
+		c.pass(3 * time.Second)
+		c.noLease = false
+		c.pass(leasePollInterval)
+		if got := c.running[0].Order.TimeoutMS; got <= 0 || got > timeoutMS-3000 {
+			t.Errorf("agent timeout = %d ms, want a maximum of %d ms", got, timeoutMS-3000)
+		}
+	})
+	t.Run("lease is never granted", func(t *testing.T) {
+		c := pause(t)
+		c.pass(time.Duration(c.cores[0].orders[0].Order.TimeoutMS) * time.Millisecond)
+		if len(c.running) > 0 || len(c.cores[0].orders) > 0 {
+			t.Errorf("%d devices run and %d orders wait, want none; log: %q", len(c.running), len(c.cores[0].orders), c.log)
+		}
+	})
 	t.Run("another node is the DC", func(t *testing.T) {
 		c := pause(t)
 		c.dc, c.noLease = 3, false
