@@ -36,6 +36,8 @@ type fenceState struct {
 	executedBy        map[*host]*host          // the node that ran the device for that order
 	targetWasMember   map[*host]bool           // true if the target was in that node's view, or was connected
 	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
+	orderedByPolicy   map[*host]bool           // true if the order applied no-quorum-policy=fence to a member of the partition
+	dcAtOrder         map[*host]*daemon        // the quorate DC at the time of that order, or nil
 	departed          map[*host]departedFile
 }
 
@@ -173,6 +175,9 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
 		f.targetWasMember[target] = by.h.hasMember(target) || target.router() != nil
 		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
+		f.orderedByPolicy[target] = !by.core.View().Quorum.Quorate && by.h.hasMember(target) &&
+			f.w.plan.workloads.noQuorumPolicy() == "fence"
+		f.dcAtOrder[target] = f.w.quorateDC()
 	}
 	if f.sbd != nil {
 		f.sbd.deliver(by, r, stillValid, done)

@@ -136,14 +136,15 @@ func (f *fenceState) checkSwitchOff(h *host) {
 	switch {
 	case w.forbidFencing:
 		w.fail("%s was fenced although no fault required fencing", h.name)
+	case f.orderedByPolicy[h] && f.targetIncarnation[h] == h.incarnation: // it has joined a partition that lost quorum
 	case before && last > f.lastFault && last >= f.networkFaultUntil: // a delayed order is itself recorded as a fault
 		w.fail("%s was fenced again after %v, with no fault in between", h.name, w.now-last)
 	}
 	if f.sbd != nil && f.joinedSinceOrder(h) {
 		f.recordFault() // the cluster cannot tell whether the daemon started before or after the message was written
 	}
-	if h.isRemote() && !f.targetWasMember[h] && h.router() != nil {
-		f.recordFault() // the node was connected while the device ran, and the result proves nothing about that connection
+	if h.isRemote() && !f.targetWasMember[h] && h.router() != nil && f.dcAtOrder[h] != w.quorateDC() {
+		f.recordFault() // the next DC connected while the device ran, and the result proves nothing about that connection
 	}
 	if f.executedBy[h] == h {
 		f.recordFault() // the node fenced itself, so no survivor has a proof

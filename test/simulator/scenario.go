@@ -47,7 +47,8 @@ const headStart = 5 * time.Second
 func newFenceState(w *world, remotes []string) *fenceState {
 	f := &fenceState{w: w, fencedAt: map[*host]time.Duration{}, owners: map[string]ownership{}, requestedAt: map[string]time.Duration{}, verifiedOff: map[string]verifiedOff{},
 		departed: map[*host]departedFile{}, targetIncarnation: map[*host]uint64{}, executedBy: map[*host]*host{},
-		targetWasMember: map[*host]bool{}, orderedInMinority: map[*host]bool{}}
+		targetWasMember: map[*host]bool{}, orderedInMinority: map[*host]bool{},
+		orderedByPolicy: map[*host]bool{}, dcAtOrder: map[*host]*daemon{}}
 	for _, id := range w.conf.nodes {
 		f.hosts = append(f.hosts, hostName(id))
 	}
