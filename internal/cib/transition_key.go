@@ -1,6 +1,7 @@
 package cib
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -17,6 +18,17 @@ type TransitionKey struct {
 
 // NoTransition is the UUID in the key of an operation that was not requested by a transition.
 const NoTransition = "00000000-0000-0000-0000-000000000000"
+
+// CompareTransitions compares the transition numbers in two keys. ok is false if the order is unknown, because the keys
+// do not belong to transitions of the same DC term.
+func CompareTransitions(a, b string) (order int, ok bool) {
+	first, okFirst := ParseTransitionKey(a)
+	second, okSecond := ParseTransitionKey(b)
+	if !okFirst || !okSecond || first.UUID != second.UUID || first.UUID == NoTransition {
+		return 0, false
+	}
+	return cmp.Compare(first.Transition, second.Transition), true
+}
 
 // OutsideTransition reports whether key is invalid or belongs to an operation that no transition requested.
 func OutsideTransition(key string) bool {

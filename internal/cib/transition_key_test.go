@@ -13,3 +13,22 @@ func TestTransitionKey(t *testing.T) {
 		}
 	}
 }
+
+func TestCompareTransitions(t *testing.T) {
+	for _, tc := range []struct {
+		a, b  string
+		order int
+		ok    bool
+	}{
+		{"9:2:0:u", "1:10:0:u", -1, true},
+		{"9:2:0:u", "1:2:7:u", 0, true},
+		{"1:3:0:u", "1:2:0:u", 1, true},
+		{"1:3:0:u", "1:2:0:v", 0, false},
+		{"1:3:0:" + NoTransition, "1:2:0:" + NoTransition, 0, false},
+		{"", "", 0, false},
+	} {
+		if order, ok := CompareTransitions(tc.a, tc.b); order != tc.order || ok != tc.ok {
+			t.Errorf("CompareTransitions(%q, %q) = %d, %t; want %d, %t", tc.a, tc.b, order, ok, tc.order, tc.ok)
+		}
+	}
+}

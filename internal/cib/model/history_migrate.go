@@ -68,7 +68,8 @@ func (s *stateReader) migrationFailed(h *cib.HistoryEntry) {
 	r.Role = RoleStarted
 	if h.Task == ophistory.MigrateFrom {
 		to := c.findMigration(id, ophistory.MigrateTo, source, target, true)
-		if n := c.nodeByName[source]; n != nil && n.Online && !c.unknownOn(id, source) && !c.newerAfterMigration(id, source, to, h) {
+		if n := c.nodeByName[source]; n != nil && n.Online && !c.unknownOn(id, source) &&
+			!c.newerAfterMigration(id, source, to, h) && !c.recoveredAfter(id, source, h) {
 			c.setRunning(r, n, true)
 			r.MigrationSource = n
 		}
@@ -130,6 +131,16 @@ func (c *Cluster) nonMonitorAfter(id, node string, h *cib.HistoryEntry, sameNode
 		}
 	}
 	return false
+}
+
+// recoveredAfter reports whether the history on node has a successful start or stop that the DC ordered after h.
+// Timestamps cannot show that if both ran within one second, or if the nodes' clocks differ.
+func (c *Cluster) recoveredAfter(id, node string, h *cib.HistoryEntry) bool {
+	return slices.ContainsFunc(c.entries(id, node), func(e *cib.HistoryEntry) bool {
+		order, ok := cib.CompareTransitions(e.TransitionKey, h.TransitionKey)
+		return ok && order > 0 && (e.Task == ophistory.Start || e.Task == ophistory.Stop) &&
+			e.ExitStatus == ophistory.RCOK && e.ExecStatus == cib.ExecDone
+	})
 }
 
 // newerAfterMigration reports whether the history on node records a state that is newer than the given migration.
