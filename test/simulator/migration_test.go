@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	cibmodel "gpcs/internal/cib/model"
 )
 
 // newWorkloadCluster returns a settled cluster of three nodes with workloads, fencing and no-quorum-policy=stop.
@@ -101,6 +102,33 @@ func TestWorkloads_MigrationByPartitionedDCLeavesOneCopy(t *testing.T) {
 		c.settle("the partition")
 		if got := c.hostOf(migratable); got != third {
 			t.Errorf("%s runs on %s, want %s", migratable, got.name, third.name)
+		}
+	}
+}
+
+// migrate_from fails and the resource is recovered within the same second, so timestamps do not order the operations.
+func TestWorkloads_FailedMigrationIsRecoveredOnceAndStaysVisible(t *testing.T) {
+	for offset := range 3 {
+		c := newWorkloadCluster(t)
+		c.plan.workloads.migrateFromFails = true
+		source := c.hostOf(migratable)
+		target := c.hosts[(source.index+1)%3]
+		c.wait(time.Second - c.now%time.Second + time.Duration(offset)*100*time.Millisecond)
+		c.modify(fmt.Sprintf(`<constraints><rsc_location id="prefer" rsc="%s" node="%s" score="1000"/></constraints>`, migratable, target.name))
+		c.wait(3 * token)
+
+		doc := c.quorateDC().core.Document()
+		failure := fmt.Sprintf(`//lrm_rsc_op[@id='%s_last_failure_0'][@operation='migrate_from']`, migratable)
+		if doc.Root().FindElement(failure) == nil {
+			t.Errorf("offset %d: the history has no failed migrate_from", offset)
+		}
+		status, err := cibmodel.Unpack(doc, c.wall().Unix())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := status.Resource(migratable); len(r.RunningOn) != 1 || r.Failed || c.countActive(migratable) != 1 {
+			t.Errorf("offset %d: status shows %d instances, failed = %t, and %d are active; want 1 healthy instance",
+				offset, len(r.RunningOn), r.Failed, c.countActive(migratable))
 		}
 	}
 }

@@ -26,6 +26,8 @@ type workloads struct {
 	migrationTime time.Duration
 	// migrationNetwork is true if migrations use their own network, which network faults do not affect.
 	migrationNetwork bool
+	// migrateFromFails is true if the next migrate_from fails.
+	migrateFromFails bool
 }
 
 // newWorkloadPlan returns a plan with workloads. Three in four plans have fencing. The others use only the
@@ -102,6 +104,9 @@ func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish fu
 	case ophistory.MigrateTo:
 		return m.migrate(w.hostNamed(op.Attr("CRM_meta_migrate_target")))
 	case ophistory.MigrateFrom:
+		if l := w.plan.workloads; l.migrateFromFails {
+			l.migrateFromFails, out = false, ophistory.Outcome{RC: ophistory.RCError, Reason: "the migration failed"}
+		}
 		return out, nil, true
 	}
 	return out, nil, false

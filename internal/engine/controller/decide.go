@@ -199,7 +199,7 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 		c.fencing.fence(now, current, a)
 	default:
 		c.execute(tr, a)
-		c.trackCommand(a)
+		c.trackCommand(a, tr.Key(a))
 		c.inFlight[tr.Key(a)] = &sentAction{step: current, act: a, digest: digestOf(a), began: now, deadline: now.Add(actionTimeout(a) + c.options(now).delay)}
 	}
 }

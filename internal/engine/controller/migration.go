@@ -16,8 +16,9 @@ import (
 // ignores it if the source is lost and fencing is disabled. Every node therefore remembers the migrations that it has
 // seen, and the DC probes the target of each one that was not finished.
 
-// migration is a live migration that may have begun. source is a node ID, and target is a node name.
-type migration struct{ rsc, source, target string }
+// migration is a live migration that may have begun. source is a node ID, and target is a node name. key is the
+// transition key of migrate_to.
+type migration struct{ rsc, source, target, key string }
 
 // migrationState tracks the probe of the target after the source of a migration has gone down.
 type migrationState struct {
@@ -39,9 +40,9 @@ func migrationTarget(rsc *cib.Element, op *cib.RawEntry) string {
 }
 
 // trackCommand remembers a migration that this DC orders. The source may be lost before it can write to the CIB.
-func (c *Controller) trackCommand(a *graph.Action) {
+func (c *Controller) trackCommand(a *graph.Action, key string) {
 	if a.Operation == ophistory.MigrateTo && !a.Rsc.RemoteConnection() {
-		c.migrations[migration{a.Rsc.ID, a.NodeID, destination(a)}] = migrationState{}
+		c.migrations[migration{a.Rsc.ID, a.NodeID, destination(a), key}] = migrationState{}
 	}
 }
 
@@ -79,14 +80,32 @@ func (c *Controller) hasLeftSource(m migration) bool {
 	return !ophistory.RecordAwaited(state)
 }
 
-// staleTarget returns the ID of the target if its history says that the resource is stopped, and "" otherwise.
+// staleTarget returns the ID of the target if its history says that the resource is stopped and does not show
+// that the migration has reached it. Otherwise it returns "".
 func (c *Controller) staleTarget(m migration) string {
 	for _, state := range cib.NodeStates(c.doc) {
-		if cib.NodeName(state) == m.target && isStopped(state, m.rsc) {
+		if cib.NodeName(state) == m.target && isStopped(state, m.rsc) && !ranMigrateFrom(state, m) {
 			return cib.ID(state)
 		}
 	}
 	return ""
+}
+
+// ranMigrateFrom reports whether the history in state has a migrate_from that was ordered with or after the migration.
+// A failed migrate_from stays in the history after the resource has been stopped.
+func ranMigrateFrom(state *cib.Element, m migration) bool {
+	for _, h := range cib.Histories(state) {
+		if cib.ID(h) != m.rsc {
+			continue
+		}
+		for _, e := range cib.Operations(h) {
+			op := cib.ReadRawEntry(e)
+			if order, ok := cib.CompareTransitions(op.TransitionKey, m.key); op.Task == ophistory.MigrateFrom && ok && order >= 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func isStopped(state *cib.Element, rsc string) bool {
@@ -106,5 +125,5 @@ func (c *Controller) reprobeTargets(now time.Time) (ops []cib.Op) {
 		c.abortTransition("a live migration was not finished")
 	}
 	slices.SortFunc(ops, func(a, b cib.Op) int { return cmp.Compare(a.Path, b.Path) })
-	return ops
+	return slices.CompactFunc(ops, func(a, b cib.Op) bool { return a.Path == b.Path })
 }

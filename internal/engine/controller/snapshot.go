@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
@@ -138,7 +139,8 @@ func (n *nodeSnapshot) readHistories(was *nodeSnapshot) {
 	}
 	for _, h := range n.histories {
 		if h != nil && h.migratesTo != "" {
-			n.migrations = append(n.migrations, migration{h.rsc, cib.ID(n.element), h.migratesTo})
+			key := h.ops[ophistory.OpKey(h.rsc, "last", 0)].key
+			n.migrations = append(n.migrations, migration{h.rsc, cib.ID(n.element), h.migratesTo, key})
 		}
 	}
 }
