@@ -45,9 +45,9 @@ type Core struct {
 	// clears the flag. It survives a restart of the daemon, but not a reboot, because a node that has rebooted may have
 	// been fenced.
 	ballotDeferred bool
-	// staleDeferral is true if the metadata on disk has BallotDeferred set from before a reboot. The next Store clears
-	// it.
-	staleDeferral bool
+	// staleMetadata is true if the metadata on disk has BallotDeferred or Fallback set from before a reboot. The next
+	// Store clears it.
+	staleMetadata bool
 	// peerRebooted is true if PeerRebooted was received since this node last entered a view.
 	peerRebooted bool
 	// awaitsReservation is set when this node enters a view whose ballot too few members have reserved on disk. It is
@@ -87,6 +87,8 @@ type Core struct {
 	// write. The disk is up to date if they are equal.
 	storeRequested int
 	storeCompleted int
+	// storedLineage is Store.Lineage of the last requested write.
+	storedLineage membership.Lineage
 	// durableSeq is the sequence number up to which all configuration changes of this view are on disk. It is -1 until the
 	// CIB with which the view began is on disk.
 	durableSeq int64
@@ -141,11 +143,11 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	c := &Core{cfg: cfg, doc: doc, lineage: lineage, recent: cfg.Recent, unshared: cfg.Unshared, unsharedStored: true}
 	c.fallback = cfg.Fallback
 	c.restoreLineage()
+	c.ballotDeferred = cfg.BallotDeferred && cfg.Restarted && !c.isBlank()
+	c.staleMetadata = cfg.BallotDeferred && !c.ballotDeferred
 	if !cfg.Restarted {
 		c.revertUnconfirmedBallot()
 	}
-	c.ballotDeferred = cfg.BallotDeferred && cfg.Restarted && !c.isBlank()
-	c.staleDeferral = cfg.BallotDeferred && !c.ballotDeferred
 	return c
 }
 
@@ -223,7 +225,7 @@ func (c *Core) enter(ev Enter) {
 	}
 	c.foldUnshared()
 	c.awaitsReservation = c.view.Quorum.Quorate && !c.isBallotSafe(c.view.Unreserved)
-	if c.awaitsReservation || c.raiseOnEntry() || c.staleDeferral {
+	if c.awaitsReservation || c.raiseOnEntry() || c.staleMetadata {
 		c.store() // if awaitsReservation is set, this write only tests whether the disk reports an error
 	}
 	if c.durableSeq = 0; c.storeRequested > c.storeCompleted {
@@ -303,17 +305,21 @@ func (c *Core) advance(id string, to Changed) {
 }
 
 // store emits a Store effect for the current CIB.
-func (c *Core) store() {
+func (c *Core) store() { c.storeWith(c.lineage) }
+
+// storeWith emits a Store effect for the current CIB with the given lineage.
+func (c *Core) storeWith(lineage membership.Lineage) {
 	c.storeRequested++
+	c.storedLineage = lineage
 	c.doc.Final() // serialize the CIB before handing it to the writer goroutine
 	u := c.unshared
 	if c.view == nil || !c.isSharedView() {
 		u = c.Unshared()
 		c.unsharedStored = true
 	}
-	c.staleDeferral = false
+	c.staleMetadata = false
 	c.emit(Store{
-		N: c.storeRequested, Doc: c.doc, Lineage: c.lineage, Recent: configChanges(c.recent), Unshared: u,
+		N: c.storeRequested, Doc: c.doc, Lineage: lineage, Recent: configChanges(c.recent), Unshared: u,
 		BallotDeferred: c.ballotDeferred, Fallback: c.fallback,
 	})
 }
@@ -447,8 +453,8 @@ func (c *Core) receive(from uint32, m Message, now time.Time) {
 			c.onFetch(from)
 		case Settled:
 			if from == c.view.DC {
-				c.confirmBallot()
 				c.clearUnshared(m.Seq)
+				c.confirmBallot()
 			}
 		}
 	}

@@ -334,8 +334,8 @@ func (c *Core) updateSafeSeq() {
 	}
 	if c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.progress[id].durable >= c.configSeq })) {
 		c.dc.safeSeq = c.configSeq
-		c.confirmBallot()
 		c.clearUnshared(c.seq)
+		c.confirmBallot()
 	}
 }
 

@@ -71,11 +71,16 @@ func (c *Core) raiseOnEntry() bool {
 }
 
 // confirmBallot makes the lineage's ballot permanent if it is the view's ballot. It is called when enough members
-// have stored the view's CIB. It causes no write, because the fallback is safe to keep on disk.
+// have stored the view's CIB.
+//
+// It stores the same lineage as before, without the status updates since. Both nodes thus keep equal lineages on disk,
+// and an edit that either makes alone after a cluster restart wins against the other's unchanged CIB.
 func (c *Core) confirmBallot() {
-	if c.lineage.Ballot == c.view.Ballot {
-		c.fallback = membership.Lineage{}
+	if c.fallback == (membership.Lineage{}) || c.lineage.Ballot != c.view.Ballot {
+		return
 	}
+	c.fallback = membership.Lineage{}
+	c.storeWith(c.storedLineage)
 }
 
 // revertUnconfirmedBallot gives up, after a reboot, a ballot that the peer in a two-node cluster may never have taken.
@@ -84,7 +89,9 @@ func (c *Core) confirmBallot() {
 //
 // No acknowledged change depends on that ballot; see needsBothNodes.
 func (c *Core) revertUnconfirmedBallot() {
-	c.lineage, c.fallback = cmp.Or(c.fallback, c.lineage), membership.Lineage{}
+	if c.fallback != (membership.Lineage{}) {
+		c.lineage, c.fallback, c.staleMetadata = c.fallback, membership.Lineage{}, true
+	}
 }
 
 // raiseOnChange updates the lineage after a change in the current view. It reports whether the lineage's ballot has
