@@ -155,13 +155,18 @@ func (c *Core) reduceToClique(set []Peer) []Peer {
 	return kept
 }
 
-// isRunningMember reports whether p is a member of the installed view that has not rebooted since. Its daemon may have
-// restarted. p must be this node or a candidate.
+// isRunningMember reports whether p is a member of the installed view that may be running resources. A new
+// incarnation counts if its hello shows a restart of only the daemon, or a view since its start. p must be this node or
+// a candidate.
 func (c *Core) isRunningMember(p Peer) bool {
 	if !c.view.Has(p.ID) {
 		return false
 	}
-	return p == c.cfg.Self || slices.Contains(c.view.Members, p) || !c.peers[p.ID].hello.Rebooted()
+	if p == c.cfg.Self || slices.Contains(c.view.Members, p) {
+		return true
+	}
+	h := c.peers[p.ID].hello
+	return h.Restarting || h.WasInView
 }
 
 // connectivity returns an n×n matrix that is true where two nodes of set reach each other according to their hellos and
