@@ -22,6 +22,7 @@ type daemon struct {
 
 	sendSeq        []uint64                               // last datagram sequence number, by receiver
 	windows        map[membership.Peer]*link.ReplayWindow // replay windows, by sender
+	hadQuorum      bool                                   // whether this daemon has been in a quorate view
 	resultQuorate  bool                                   // whether the result being handled was produced with quorum
 	handlingResult bool                                   // true while a replica.Result message is being handled
 
@@ -255,6 +256,7 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 			d.remember(e)
 		case membership.Entered:
 			d.judge.MarkMember()
+			d.hadQuorum = d.hadQuorum || e.View.Quorum.Quorate
 			w.logf("%s: entered %s with CIB version %s", d.h.name, e.View, d.core.Document().Version())
 			d.entered(e.View)
 		case membership.Opened:

@@ -175,7 +175,7 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
 		f.targetWasMember[target] = by.h.hasMember(target) || target.router() != nil
 		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
-		f.orderedByPolicy[target] = !by.core.View().Quorum.Quorate && by.h.hasMember(target) &&
+		f.orderedByPolicy[target] = by.partitionLostQuorum() && by.h.hasMember(target) &&
 			f.w.plan.workloads.noQuorumPolicy() == "fence"
 		f.dcAtOrder[target] = f.w.quorateDC()
 	}

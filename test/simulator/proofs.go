@@ -125,6 +125,13 @@ func (h *host) hasMember(other *host) bool {
 	return slices.Contains(h.d.core.View().Members, membership.Peer{ID: other.id, Incarnation: other.incarnation})
 }
 
+// partitionLostQuorum reports whether the view of d has no quorum, and its DC has had one before.
+func (d *daemon) partitionLostQuorum() bool {
+	v := d.core.View()
+	dc := d.h.w.hosts[v.DC-1].d
+	return !v.Quorum.Quorate && dc != nil && dc.hadQuorum
+}
+
 // checkSwitchOff is called when a device powers off a running machine. It checks three invariants. A healthy cluster
 // must not fence any node. A node must not be fenced twice for one fault. In a two-node fencing race with working
 // devices, one node must survive.
