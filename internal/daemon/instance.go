@@ -25,6 +25,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cluster"
@@ -212,8 +213,8 @@ func (i *instance) addStartWarnings(loaded store.Loaded, settingWarnings []strin
 	}
 }
 
-// loadCIB opens the CIB store and loads the saved CIB. If Pacemaker wrote that CIB with an obsolete schema, loadCIB
-// upgrades it.
+// loadCIB opens the CIB store and loads the saved CIB. If Pacemaker wrote that CIB, loadCIB upgrades an obsolete
+// schema and registers the remote nodes.
 func (d *Daemon) loadCIB() (*store.Store, store.Loaded, error) {
 	disk, err := store.Open(d.opts.Root.CIBDir(), cibOwner(d.opts.Root))
 	if err != nil {
@@ -224,12 +225,16 @@ func (d *Daemon) loadCIB() (*store.Store, store.Loaded, error) {
 		return nil, store.Loaded{}, err
 	}
 	if loaded.Doc != nil && loaded.Lineage == nil {
-		// A CIB without a lineage was written by Pacemaker. The upgrade is deterministic, so all nodes get the same
+		// A CIB without a lineage was written by Pacemaker. The changes are deterministic, so all nodes get the same
 		// result.
-		if upgraded := loaded.Doc.Copy(); upgrade.TakeOver(upgraded) {
+		doc := loaded.Doc.Copy()
+		if upgrade.TakeOver(doc) {
 			d.log.Info("upgraded the CIB from an obsolete schema", "was", cib.SchemaName(loaded.Doc))
-			loaded.Doc = upgraded
 		}
+		if added := remotenode.RegisterInherited(doc); len(added) > 0 {
+			d.log.Info("added remote nodes to the nodes section", "nodes", added)
+		}
+		loaded.Doc = doc
 	}
 	return disk, loaded, nil
 }

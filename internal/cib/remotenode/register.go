@@ -2,8 +2,11 @@ package remotenode
 
 import (
 	"slices"
+	"strings"
 
+	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 )
 
 // RegisterOps returns the operations that add a remote node to the nodes section, or nil if it is already there. The
@@ -14,9 +17,41 @@ func RegisterOps(doc *cib.Document, node string) []cib.Op {
 		return nil
 	}
 	nodes := cib.NewElement("nodes")
-	nodes.AddChild(cib.NewElement("node", "id", node, "type", "remote", "uname", node))
+	nodes.AddChild(nodeEntry(node))
 	return []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(nodes))}}
 }
+
+func nodeEntry(node string) *cib.Element {
+	return cib.NewElement("node", "id", node, "type", "remote", "uname", node)
+}
+
+// RegisterInherited adds the remote nodes of a CIB that Pacemaker has run to the nodes section, because Pacemaker may
+// have left resources running on them. It skips nodes whose connection is disabled. If it adds any node, it increments
+// the epoch. It returns the names of the added nodes.
+func RegisterInherited(doc *cib.Document) (added []string) {
+	if dc := option.Read(doc, 0).Get("dc-version"); dc == "" || version.IsOwnDC(dc) {
+		return nil
+	}
+	reader := option.NewReader(doc)
+	for _, use := range Find(doc) {
+		if use.Kind != Link || Registered(doc, use.Resource) {
+			continue
+		}
+		if role := reader.Inherited(use.element, cib.MetaAttributes, noRule).Get("target-role"); !strings.EqualFold(role, "Stopped") {
+			doc.Section("nodes").AddChild(nodeEntry(use.Resource))
+			added = append(added, use.Resource)
+		}
+	}
+	if len(added) > 0 {
+		v := doc.Version()
+		v.Epoch, v.NumUpdates = v.Epoch+1, 0
+		doc.SetVersion(v)
+	}
+	return added
+}
+
+// noRule treats every rule as false, so that only unconditional settings apply.
+func noRule(*cib.Element) bool { return false }
 
 // Registered reports whether the nodes section has an entry for a node; see RegisterOps.
 func Registered(doc *cib.Document, node string) bool {
