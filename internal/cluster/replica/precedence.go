@@ -123,7 +123,7 @@ func (c *Core) raiseOnChange(edit bool) bool {
 func (c *Core) takeBallot() {
 	var fallback membership.Lineage
 	if c.needsBothNodes() {
-		fallback = cmp.Or(c.fallback, c.lineage, membership.Lineage{Agreed: c.doc.Version()}) // never that of a blank CIB
+		fallback = cmp.Or(c.fallback, c.lineage, membership.Lineage{Agreed: c.doc.Version()}) // must not be blank
 	}
 	c.lineage = membership.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}
 	c.fallback, c.ballotDeferred = fallback, false
