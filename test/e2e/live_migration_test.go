@@ -70,6 +70,8 @@ func TestLiveMigration_PartitionedDCLeavesOneInstance(t *testing.T) {
 		t.Fatalf("status after the migration = %q, want vm started on %s", out, dc)
 	}
 
+	// With a long token timeout, the DC receives the command well before it can notice the partition.
+	sh(t, c, dc, "pcs cluster config update totem token=5000 && pcs status wait 30")
 	if _, err := c.Cut(dc); err != nil {
 		t.Fatal(err)
 	}
