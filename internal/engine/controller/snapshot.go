@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
