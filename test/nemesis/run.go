@@ -274,6 +274,9 @@ func (r *run) judge(healthy bool) (violations int, err error) {
 			r.Add(tenure)
 		}
 	}
+	if r.setup.quorumDevice {
+		err = errors.Join(err, r.addLoneEdits())
+	}
 	found = append(found, history.Check(r.Events())...)
 	r.printf("%s", history.Summary(r.Events()))
 	for _, v := range found {
@@ -295,4 +298,19 @@ func (r *run) tearDown() error {
 		errs = append(errs, r.writesFile.Close())
 	}
 	return errors.Join(append(errs, os.RemoveAll(r.sharedPath("gpcs")), os.RemoveAll(r.sharedPath("gpcsd")))...)
+}
+
+// addLoneEdits adds the changes that each node applied while it was quorate alone, according to its log.
+func (r *run) addLoneEdits() error {
+	start := time.Now().Add(-r.Now())
+	for _, name := range r.cluster.Nodes() {
+		log, err := os.ReadFile(filepath.Join(r.dir, name+".log"))
+		if err != nil {
+			return err
+		}
+		for _, e := range history.LoneEdits(name, string(log), start) {
+			r.Add(e)
+		}
+	}
+	return nil
 }

@@ -59,13 +59,13 @@ func peerFollowsAtOnce(events []Event) bool {
 	})
 }
 
-// changedAloneBeforeRejoin reports whether a node acknowledges a change on its own before the two nodes are in one view.
+// changedAloneBeforeRejoin reports whether a node applies a change on its own before the two nodes are in one view.
 func changedAloneBeforeRejoin(events []Event, node string) bool {
 	for _, e := range events {
 		switch {
 		case e.Kind == Converge, e.Outcome == Acked && e.Quorate == Quorate:
 			return false
-		case e.Node == node && e.Outcome == Acked && e.Quorate == Alone && e.Kind != Read:
+		case e.Node == node && (e.Kind == LoneEdit || e.Outcome == Acked && e.Quorate == Alone && e.Kind != Read):
 			return true
 		}
 	}

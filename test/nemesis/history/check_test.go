@@ -189,6 +189,8 @@ func TestMarkSurvivors(t *testing.T) {
 	}{
 		{"the peer stays off", true, nil, Quorate},
 		{"the peer gets the vote and is changed", true, []Event{byPeer}, Alone},
+		{"only the peer's log shows the change", true, []Event{{Kind: LoneEdit, Node: "node2"}}, Alone},
+		{"the peer's change spans the rejoin", true, []Event{{Kind: Add, Node: "node2", Outcome: Acked, Quorate: ViewChanged}}, Quorate},
 		{"the peer gets the vote and is only read", true, []Event{readByPeer}, Quorate},
 		{"the peer is changed after a rejoin", true, []Event{{Kind: Converge}, byPeer}, Quorate},
 		{"the fenced peer is changed", false, []Event{byPeer}, Quorate},

@@ -27,6 +27,7 @@ const (
 	Tenure     = "tenure"   // a promoted instance on Node wrote to the shared file from Begun to Ended
 	DaemonDown = "down"     // the daemon on Node was paused or dead
 	PowerOff   = "off"      // Node lost power, was fenced or reset itself
+	LoneEdit   = "lone"     // the log of Node shows that it applied a change while it was quorate alone
 	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect
 	Converge   = "converge" // the state of the nodes after the faults of a round were healed
 	Stall      = "stall"    // Node was not sampled because the machine was overloaded; informational only
