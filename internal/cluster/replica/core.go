@@ -32,6 +32,9 @@ type Core struct {
 	// takeBallot sets it. It is cleared when both nodes are known to have stored that ballot, and when the lineage is
 	// raised for any other reason. Until then, a reboot restores it. See revertUnconfirmedBallot.
 	fallback membership.Lineage
+	// ballotSeq is, on a member, the sequence number of the change with which doc took the view's ballot. Enter resets it
+	// to 0.
+	ballotSeq int64
 	// digest caches the digest of doc. setCIB clears it, and Stamp computes it on demand.
 	digest string
 	// recent lists the latest requests that were applied to doc, oldest first. It prevents a repeated request from
@@ -219,7 +222,7 @@ func (c *Core) isDC() bool { return c.view != nil && c.view.DC == c.cfg.Self }
 
 func (c *Core) enter(ev Enter) {
 	c.view, c.dc, c.opened, c.needsSnapshot, c.seq, c.configSeq = ev.View, nil, false, false, 0, 0
-	c.peerRebooted = false
+	c.peerRebooted, c.ballotSeq = false, 0
 	if ev.Document != nil && !c.loadSnapshot(ev.Document) {
 		c.fetch()
 	}
@@ -413,7 +416,7 @@ func (c *Core) tick(now time.Time) {
 	c.nowTick++
 	if c.storeError != "" && c.nowTick-c.storeFailedTick >= c.cfg.Retry {
 		c.storeFailedTick = c.nowTick
-		c.store()
+		c.storeWith(c.storedLineage)
 	}
 	if c.view == nil {
 		return
@@ -442,6 +445,7 @@ func (c *Core) receive(from uint32, m Message, now time.Time) {
 		if c.view == nil || m.Ballot != c.view.Ballot {
 			return
 		}
+		ballot := c.lineage.Ballot
 		switch m.Kind {
 		case Patch:
 			c.onPatch(m)
@@ -453,9 +457,11 @@ func (c *Core) receive(from uint32, m Message, now time.Time) {
 			c.onFetch(from)
 		case Settled:
 			if from == c.view.DC {
-				c.clearUnshared(m.Seq)
-				c.confirmBallot()
+				c.onSettled(m.Seq)
 			}
+		}
+		if c.lineage.Ballot != ballot {
+			c.ballotSeq = c.seq
 		}
 	}
 }

@@ -123,3 +123,11 @@ func (c *Core) onResult(m Message) {
 	}
 	c.reply(r)
 }
+
+// onSettled handles the DC's announcement that the changes up to seq are on enough disks.
+func (c *Core) onSettled(seq int64) {
+	c.clearUnshared(seq)
+	if seq >= c.ballotSeq {
+		c.confirmBallot()
+	}
+}
