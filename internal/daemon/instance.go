@@ -224,16 +224,19 @@ func (d *Daemon) loadCIB() (*store.Store, store.Loaded, error) {
 	if err != nil {
 		return nil, store.Loaded{}, err
 	}
-	if loaded.Doc != nil && loaded.Lineage == nil {
-		// A CIB without a lineage was written by Pacemaker. The changes are deterministic, so all nodes get the same
-		// result.
-		doc := loaded.Doc.Copy()
-		if upgrade.TakeOver(doc) {
-			d.log.Info("upgraded the CIB from an obsolete schema", "was", cib.SchemaName(loaded.Doc))
-		}
-		if added := remotenode.RegisterInherited(doc); len(added) > 0 {
-			d.log.Info("added remote nodes to the nodes section", "nodes", added)
-		}
+	if loaded.Doc == nil {
+		return disk, loaded, nil
+	}
+	// The changes are deterministic, so all nodes get the same result. A CIB without a lineage was written by Pacemaker.
+	// After a rollback to Pacemaker, an outdated lineage can still exist.
+	doc := loaded.Doc.Copy()
+	if loaded.Lineage == nil && upgrade.TakeOver(doc) {
+		d.log.Info("upgraded the CIB from an obsolete schema", "was", cib.SchemaName(loaded.Doc))
+	}
+	if added := remotenode.RegisterInherited(doc); len(added) > 0 {
+		d.log.Info("added remote nodes to the nodes section", "nodes", added)
+	}
+	if doc.Version() != loaded.Doc.Version() {
 		loaded.Doc = doc
 	}
 	return disk, loaded, nil
