@@ -144,7 +144,7 @@ func (m *Result) checkCIB(f FileFact, node *NodeFacts) {
 	}
 	resources := m.checkResources(doc, node)
 	m.checkRemoteNodes(doc, node)
-	m.add(Carried, "CIB", f.Name, fmt.Sprintf("version %s with %s and %s; names, IDs and the version are preserved", m.Version,
+	m.add(Carried, "CIB", f.Name, fmt.Sprintf("version %s with %s and %s; names and IDs are preserved", m.Version,
 		pluralize(resources, "resource"), pluralize(len(doc.Section("constraints").ChildElements()), "constraint")), "")
 	if len(doc.Section("constraints").SelectElements("rsc_ticket")) > 0 {
 		m.add(Differs, "TICKETS", "tickets", "ticket grants are not stored in cib.xml. As with Pacemaker, they are lost when the cluster is stopped on all nodes",

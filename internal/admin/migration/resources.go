@@ -59,7 +59,8 @@ func (m *Result) checkRemoteNodes(doc *cib.Document, node *NodeFacts) {
 	}
 	m.add(Carried, "REMOTE_NODES", "remote nodes, guests and bundles "+report.Quote(names), "need no changes and keep their current pacemaker_remote", "")
 	m.add(Differs, "REMOTE_NODES_AWAY", "remote nodes, guests and bundles", "are not connected while maintenance-mode is set. Their resources keep running, but are shown as stopped",
-		"make sure that pacemaker_remote is running on each of them before you turn maintenance-mode off")
+		"make sure that pacemaker_remote is running on each of them before you turn maintenance-mode off. "+
+			"A remote node that cannot be connected is then fenced, even if its connection resource is only unmanaged or banned")
 	if node != nil && !node.RemoteKey {
 		m.add(Lost, "NO_REMOTE_KEY", "/etc/pacemaker/authkey", "does not exist on this node, so the node cannot connect to remote nodes",
 			"copy it from a node that has it. If Pacemaker used /etc/corosync/authkey instead, copy that file to this path on all cluster nodes and remote nodes")
