@@ -78,7 +78,7 @@ func (j journey) settle() { j.Helper(); j.must(j.c.AwaitSettled(2 * stepTimeout)
 func (j journey) createCluster() {
 	j.find("link", "^Create a cluster$")
 	j.checkAudit("node without a cluster")
-	j.press("link", "^Create a cluster$")
+	j.followLink("^Create a cluster$")
 	j.typeText("^Cluster name", "my_cluster")
 	j.typeText("^Node 2", "node2")
 	j.press("button", "^Add a node$")
@@ -117,8 +117,8 @@ func (j journey) setUpFencing() {
 }
 
 func (j journey) createSite() {
-	j.press("link", "^Create$")
-	j.press("link", "^Virtual IP with a service")
+	j.followLink("^Create$")
+	j.followLink("^Virtual IP with a service")
 	j.typeText(`^ip\b`, failover.VIP)
 	j.typeText(`^cidr_netmask`, "24")
 	j.typeChoice("^Service agent", "ocf:heartbeat:nginx")
@@ -136,7 +136,7 @@ func (j journey) createSite() {
 }
 
 func (j journey) enterAndLeaveMaintenance() {
-	j.press("link", "^Overview$")
+	j.followLink("^Overview$")
 	j.press("button", "^Enter maintenance mode$")
 	j.apply()
 	j.expect("pcs property config", "maintenance-mode=true")
@@ -173,7 +173,7 @@ func (j journey) repairSite() {
 }
 
 func (j journey) createPromotable() {
-	j.press("link", "^Create$")
+	j.followLink("^Create$")
 	j.press("radio", "^Another resource$")
 	j.typeChoice("^Agent", "ocf:heartbeat:Stateful\t")
 	j.awaitText("(?i)stateful resource agent")
@@ -218,7 +218,7 @@ func (j journey) undoBatch() {
 	j.press("button", "^Review and apply$")
 	j.apply()
 	j.expect("pcs resource status", `worker.*Started`)
-	j.press("link", "^Changes$")
+	j.followLink("^Changes$")
 	j.awaitText("worker")
 	j.press("button", "^Undo") // the newest change is first
 	j.apply()

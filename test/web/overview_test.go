@@ -42,7 +42,7 @@ func TestOverview_MoveShowsAllOutcomes(t *testing.T) {
 	sh(t, "node1", "pcs resource move virtual_ip")
 	awaitSettled(t)
 	s.awaitText(`virtual_ip and web_server moved to node\d\s+root pcs resource move virtual_ip\s+[^\n]* ago\s+down for`)
-	s.press("link", "^virtual_ip and web_server moved")
+	s.followLink("^virtual_ip and web_server moved")
 	s.awaitText(`virtual_ip [^\n]*down for[^\n]*\s+web_server [^\n]*down for`)
 	s.navigate("#/changes")
 	s.find("button", "^Undo$")

@@ -52,7 +52,7 @@ func TestRollingReboot_StartAbortResume(t *testing.T) {
 	awaitNodeOutput(t, fixture.Cluster, "node2", status, "halted")
 	s.awaitText(`The rolling reboot is halted.*timed out`)
 	powerOn(t, "node3")
-	s.press("link", "^Show progress$")
+	s.followLink("^Show progress$")
 	s.awaitText("Halted")
 	s.checkAudit("reboot progress")
 	s.press("button", "^Resume$")
