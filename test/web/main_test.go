@@ -216,6 +216,7 @@ func (s session) press(role, name string)    { s.Helper(); s.must(s.Press(role, 
 func (s session) awaitText(pattern string)   { s.Helper(); s.must(s.Await(pattern)) }
 func (s session) awaitNoText(pattern string) { s.Helper(); s.must(s.AwaitGone(pattern)) }
 func (s session) navigate(hash string)       { s.Helper(); s.must(s.Screen(hash)) }
+
 // followLink clicks a link and waits for its screen. The previous screen stays visible while the next one loads, and may
 // have fields with the same names.
 func (s session) followLink(name string) {
