@@ -37,7 +37,7 @@
 
 typedef CIB {
     byte ballot;  /* lineage: counter * N + the DC's number */
-    bool survivor;  /* lineage: just above that ballot */
+    byte survivor;  /* lineage: 2 for a survivor, 1 for lowestBallot; both are just above that ballot */
     byte agreed;  /* lineage: the epoch that a quorate view agreed on */
     byte fallbackRank;  /* the lineage that a reboot restores, if fallbackAgreed is not 0 */
     byte fallbackAgreed;  /* one more than that lineage's agreed epoch */
@@ -62,7 +62,7 @@ bool diverged;     /* an edit was made on a CIB that lacked a durable edit, so o
 hidden byte i, best, top, holders;
 
 #define BLANK(n) (cib[n].ballot == 0 && cib[n].agreed == 0)
-#define RANK(n) (2 * cib[n].ballot + cib[n].survivor)
+#define RANK(n) (3 * cib[n].ballot + cib[n].survivor)
 #define BETTER(a, b) (RANK(a) > RANK(b) || (RANK(a) == RANK(b) && \
     (cib[a].agreed > cib[b].agreed || (cib[a].agreed == cib[b].agreed && cib[a].epoch > cib[b].epoch))))
 
@@ -97,7 +97,8 @@ inline takeBallot(n) {
     if
     :: members[n] != ALL -> clearFallback(n)
     :: members[n] == ALL && !cib[n].fallbackAgreed ->
-        cib[n].fallbackRank = RANK(n); cib[n].fallbackAgreed = 1 + (BLANK(n) -> cib[n].epoch : cib[n].agreed)
+        cib[n].fallbackRank = (RANK(n) -> RANK(n) : 1);
+        cib[n].fallbackAgreed = 1 + (BLANK(n) -> cib[n].epoch : cib[n].agreed)
     :: else -> skip
     fi;
 #endif
@@ -149,7 +150,7 @@ inline write(dc, reached, isEdit) {
     cib[dc].edits = cib[dc].edits | (isEdit << writes);
     if
     :: !quorate[dc] ->
-        if :: RAISES(isEdit) && cib[dc].ballot == 0 -> cib[dc].agreed = cib[dc].epoch :: else -> skip fi
+        if :: RAISES(isEdit) && RANK(dc) == 0 -> cib[dc].agreed = cib[dc].epoch :: else -> skip fi
     :: quorate[dc] && cib[dc].ballot == view[dc] -> cib[dc].agreed = cib[dc].epoch
     :: quorate[dc] && cib[dc].ballot != view[dc] && RAISES(isEdit) ->
         if
@@ -182,7 +183,7 @@ inline boot(n) {
     counter[n] = counter[n] + 2;
     if
     :: cib[n].fallbackAgreed ->
-        cib[n].ballot = cib[n].fallbackRank / 2; cib[n].survivor = cib[n].fallbackRank % 2;
+        cib[n].ballot = cib[n].fallbackRank / 3; cib[n].survivor = cib[n].fallbackRank % 3;
         cib[n].agreed = cib[n].fallbackAgreed - 1; clearFallback(n)
     :: else -> skip
     fi
@@ -224,7 +225,7 @@ end:
         if :: deferred[_pid] -> takeBallot(_pid) :: else -> skip fi }
     /* The node hears that its peer has rebooted, although no fencing is confirmed. Its edits must now be kept. */
     :: d_step { deferred[_pid] && view[_pid] != 0 && !seenAll[1 - _pid] ->
-        cib[_pid].survivor = true; clearFallback(_pid); durable = durable | cib[_pid].edits }
+        cib[_pid].survivor = 2; clearFallback(_pid); durable = durable | cib[_pid].edits }
     /* The node learns that both nodes have stored the view's ballot. */
     :: d_step { view[_pid] != 0 && cib[0].ballot == view[_pid] && cib[1].ballot == view[_pid] -> clearFallback(_pid) }
 #endif

@@ -119,11 +119,16 @@ func (c *Core) raiseOnChange(edit bool) bool {
 	return false
 }
 
+// lowestBallot replaces the zero ballot in a fallback. It is below the ballots of all views and survivors. It still beats
+// the CIB of a peer that has lost its disk and was then edited without quorum.
+var lowestBallot = membership.Ballot{Node: 1}
+
 // takeBallot raises the lineage to the view's ballot.
 func (c *Core) takeBallot() {
 	var fallback membership.Lineage
 	if c.needsBothNodes() {
-		fallback = cmp.Or(c.fallback, c.lineage, membership.Lineage{Agreed: c.doc.Version()}) // must not be blank
+		fallback = cmp.Or(c.fallback, c.lineage, membership.Lineage{Agreed: c.doc.Version()})
+		fallback.Ballot = cmp.Or(fallback.Ballot, lowestBallot)
 	}
 	c.lineage = membership.Lineage{Ballot: c.view.Ballot, Agreed: c.doc.Version()}
 	c.fallback, c.ballotDeferred = fallback, false
