@@ -90,7 +90,7 @@ type Core struct {
 	// write. The disk is up to date if they are equal.
 	storeRequested int
 	storeCompleted int
-	// storedLineage is Store.Lineage of the last requested write.
+	// storedLineage is Store.Lineage of the last requested write, or the initial lineage before the first write.
 	storedLineage membership.Lineage
 	// durableSeq is the sequence number up to which all configuration changes of this view are on disk. It is -1 until the
 	// CIB with which the view began is on disk.
@@ -151,6 +151,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	if !cfg.Restarted {
 		c.revertUnconfirmedBallot()
 	}
+	c.storedLineage = c.lineage
 	return c
 }
 
