@@ -227,8 +227,8 @@ func (d *Daemon) loadCIB() (*store.Store, store.Loaded, error) {
 	if loaded.Doc == nil {
 		return disk, loaded, nil
 	}
-	// The changes are deterministic, so all nodes get the same result. A CIB without a lineage was written by Pacemaker.
-	// After a rollback to Pacemaker, an outdated lineage can still exist.
+	// Both changes are deterministic, so all nodes get the same result. RegisterInherited runs even if a lineage exists,
+	// because a rollback to Pacemaker does not remove the lineage.
 	doc := loaded.Doc.Copy()
 	if loaded.Lineage == nil && upgrade.TakeOver(doc) {
 		d.log.Info("upgraded the CIB from an obsolete schema", "was", cib.SchemaName(loaded.Doc))
