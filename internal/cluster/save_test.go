@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
 )
 
@@ -40,5 +42,37 @@ func TestSaver_HungDiskIsReportedAndAbandoned(t *testing.T) {
 	<-done
 	if !strings.Contains(s.reported, "the disk has not responded") {
 		t.Errorf("warning = %q, want one about the hung disk", s.reported)
+	}
+}
+
+// Node 1 has stored the higher ballot. If that ballot is unconfirmed, the reboot must revert it to the fallback.
+func TestWriteCIB_FallbackAppliesAfterReboot(t *testing.T) {
+	lineage := func(counter uint64) membership.Lineage {
+		return membership.Lineage{Ballot: membership.Ballot{Counter: counter, Node: 1}}
+	}
+	for _, test := range []struct {
+		name     string
+		fallback membership.Lineage
+		want     string
+	}{
+		{"confirmed ballot", membership.Lineage{}, "from-node1"},
+		{"unconfirmed ballot", lineage(3), "from-node2"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			l := newLab(t, 2, 1)
+			for id, stored := range map[uint32]replica.Store{
+				1: {Lineage: lineage(9), Fallback: test.fallback},
+				2: {Lineage: lineage(5)},
+			} {
+				stored.Doc = cib.New("pacemaker-3.9", "3.16.2")
+				stored.Doc.Section("resources").AddChild(cib.NewElement("primitive",
+					"id", fmt.Sprintf("from-node%d", id), "class", "ocf", "provider", "heartbeat", "type", "Dummy"))
+				stored.Doc.SetVersion(cib.Version{Epoch: 7})
+				must(t, (&Cluster{opt: Options{Store: l.nodes[id].store}}).writeCIB(stored))
+			}
+			l.form(1, 2)
+			l.awaitDocument(1, test.want)
+			l.awaitDocument(2, test.want)
+		})
 	}
 }
