@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 )
 
 const small = `<cib admin_epoch="0" epoch="5" num_updates="7" validate-with="pacemaker-3.9">
@@ -218,4 +219,25 @@ func TestApply_EnforcesSizeLimit(t *testing.T) {
 		doc = next
 	}
 	t.Error("Apply never returned ErrTooLarge")
+}
+
+func TestRequest_Stamped(t *testing.T) {
+	const pairs = `<set><nvpair id="a" value="%s"/><nvpair id="b" value="1"/></set>`
+	for _, c := range []struct{ name, stamp, xml, want string }{
+		{"nested pair", "a", fmt.Sprintf(pairs, "1"), fmt.Sprintf(pairs, "99")},
+		{"root pair", "a", `<nvpair id="a" value="1"/>`, `<nvpair id="a" value="99"/>`},
+		{"no stamp", "", `<nvpair value="1"/>`, `<nvpair value="1"/>`},
+		{"unknown ID", "c", fmt.Sprintf(pairs, "1"), fmt.Sprintf(pairs, "1")},
+		{"other element", "a", `<op id="a"/>`, `<op id="a"/>`},
+		{"invalid XML", "a", `<nvpair id="a"`, `<nvpair id="a"`},
+	} {
+		r := Request{Ops: []Op{{Kind: Modify, XML: c.xml, Stamp: c.stamp}}}
+		got := r.Stamped(time.Unix(99, 0)).Ops[0].XML
+		if strings.Join(strings.Fields(got), "") != strings.Join(strings.Fields(c.want), "") {
+			t.Errorf("%s: Stamped() has XML %s, want %s", c.name, got, c.want)
+		}
+		if r.Ops[0].XML != c.xml {
+			t.Errorf("%s: Stamped() changed the original request to %s", c.name, r.Ops[0].XML)
+		}
+	}
 }

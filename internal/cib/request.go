@@ -1,6 +1,11 @@
 package cib
 
-import "errors"
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+)
 
 // OpKind is the type of a CIB operation.
 type OpKind string
@@ -27,6 +32,9 @@ type Op struct {
 	Kind OpKind `json:"kind"`
 	Path string `json:"path,omitempty"`
 	XML  string `json:"xml,omitempty"`
+	// Stamp, if set, is the ID of an nvpair in XML whose value is a Unix time. The DC replaces that value with its own
+	// time; see Request.Stamped. A DC of release 0.1.0 keeps the sender's value.
+	Stamp string `json:"stamp,omitempty"`
 }
 
 // ErrMayBeApplied is joined to the error for a request that a previous DC received and may have applied.
@@ -62,6 +70,28 @@ type Request struct {
 	// Reboot, if set, replaces the record of the rolling reboot. Only gpcsd may set it. The API refuses a client
 	// request that has it set.
 	Reboot *RebootJob `json:"reboot,omitempty"`
+}
+
+// Stamped returns a copy of r in which the nvpair that each Op.Stamp names has now as its value. It leaves an operation
+// with invalid XML unchanged, for Apply to reject.
+func (r Request) Stamped(now time.Time) Request {
+	r.Ops = slices.Clone(r.Ops)
+	for i, op := range r.Ops {
+		if op.Stamp == "" {
+			continue
+		}
+		e, err := ParseElement([]byte(op.XML))
+		if err != nil {
+			continue
+		}
+		for _, pair := range append(e.FindElements(".//nvpair"), e) {
+			if pair.Tag == "nvpair" && ID(pair) == op.Stamp {
+				pair.CreateAttr("value", strconv.FormatInt(now.Unix(), 10))
+			}
+		}
+		r.Ops[i].XML = string(Print(e))
+	}
+	return r
 }
 
 // Dampen describes the node attribute change in a request, and how long to wait for further changes to that attribute

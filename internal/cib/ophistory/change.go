@@ -17,8 +17,10 @@ type Node struct {
 }
 
 // Changes returns the CIB changes for a result: its history entries and, for a failure, the fail count. The current
-// fail count is read from doc. nowS is the Unix time to record as the time of the failure. Cancel and delete
-// operations, and operations that were cancelled, produce no changes.
+// fail count is read from doc. Cancel and delete operations, and operations that were cancelled, produce no changes.
+//
+// nowS is the Unix time of the failure. The DC replaces it with its own time, because it also decides when the failure
+// expires. If this node's clock were behind by more than failure-timeout, the failure would expire without a recovery.
 func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op {
 	if r.Op.Operation == Cancel || r.Op.Operation == Delete {
 		return nil
@@ -34,10 +36,13 @@ func Changes(doc *cib.Document, n Node, r Result, a Agent, nowS int64) []cib.Op 
 	if lock := shutdownLock(doc, n, r); lock != "" {
 		state.FindElement("lrm/lrm_resources/lrm_resource").CreateAttr("shutdown-lock", lock)
 	}
-	if attrs := failureAttributes(doc, n, r, nowS); attrs != nil {
+	attrs, lastFailureID := failureAttributes(doc, n, r, nowS)
+	if attrs != nil {
 		state.AddChild(attrs)
 	}
-	return append(remoteNodeChanges(doc, r), cib.ModifyStatus(state))
+	op := cib.ModifyStatus(state)
+	op.Stamp = lastFailureID
+	return append(remoteNodeChanges(doc, r), op)
 }
 
 // shutdownLock returns the new value of the shutdown-lock attribute in the resource's history, or "" to leave it
@@ -126,15 +131,16 @@ func failureName(prefix string, o Op) string {
 	return fmt.Sprintf("%s-%s#%s_%d", prefix, o.Rsc.ID, o.Operation, o.IntervalMS)
 }
 
-// failureAttributes returns the <transient_attributes> to set for a failed result, or nil if there are none.
+// failureAttributes returns the <transient_attributes> to set for a failed result, or nil if there are none. It also
+// returns the ID of their last-failure attribute.
 //
 // A failed recurring operation, promote or demote increments the fail count, as does an externally reported failure. A
 // failed stop sets the count to INFINITY. So does a failed start, unless start-failure-is-fatal is false. Probes,
 // notifications and migrations are not counted. With on-fail=ignore, only failures of recurring operations are counted,
 // as in Pacemaker.
-func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) *cib.Element {
+func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) (attrs *cib.Element, lastFailureID string) {
 	if !r.Failed() {
-		return nil
+		return nil, ""
 	}
 	final := false
 	switch {
@@ -144,7 +150,7 @@ func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) *cib.Ele
 	case r.Op.Operation == Start:
 		final = doc == nil || option.Read(doc, nowS).Flag("start-failure-is-fatal")
 	default:
-		return nil
+		return nil, ""
 	}
 	var pairs []*cib.Element
 	if r.Op.IntervalMS > 0 || r.Op.Attr("CRM_meta_on_fail") != "ignore" {
@@ -154,7 +160,8 @@ func failureAttributes(doc *cib.Document, n Node, r Result, nowS int64) *cib.Ele
 		}
 		pairs = append(pairs, attribute(doc, n, FailCountName(r.Op), score(count)))
 	}
-	return cib.NewTransient(n.ID, append(pairs, attribute(doc, n, LastFailureName(r.Op), strconv.FormatInt(nowS, 10)))...)
+	last := attribute(doc, n, LastFailureName(r.Op), strconv.FormatInt(nowS, 10))
+	return cib.NewTransient(n.ID, append(pairs, last)...), cib.ID(last)
 }
 
 // attribute returns the nvpair for a transient node attribute. An existing attribute keeps its ID. A new one gets the

@@ -131,7 +131,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 	}
 	next, err := c.doc, error(cib.ErrViewChanged)
 	if change.View == "" || change.View == c.view.Ballot.String() {
-		next, err = override.Apply(c.doc, *change, now)
+		next, err = override.Apply(c.doc, change.Stamped(now), now)
 	}
 	if err == nil && configChanged(c.doc, next) {
 		err = c.checkStorable()
