@@ -71,8 +71,14 @@ func newNode(t *testing.T, inCluster bool, before ...func(paths.Root)) *testNode
 	go func() { ended <- n.Run(ctx) }()
 	t.Cleanup(func() {
 		cancel()
-		if err := <-ended; err != nil {
-			t.Errorf("Run() = %v, want nil", err)
+		select {
+		case err := <-ended:
+			if err != nil {
+				t.Errorf("Run() = %v, want nil", err)
+			}
+		case <-time.After(testTimeout): // a panic in the test is printed only after this function has returned
+			t.Errorf("Run() did not return within %v of its cancellation", testTimeout)
+			return
 		}
 		if n.management != nil {
 			n.management.Wait()
