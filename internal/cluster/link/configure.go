@@ -126,7 +126,9 @@ func (m *Mesh) removePeers(nodes []Node) []Event {
 		if slices.ContainsFunc(nodes, func(n Node) bool { return n.ID == id }) {
 			continue
 		}
-		p.cancel()
+		if m.running {
+			p.cancel()
+		}
 		if p.stream != nil {
 			p.stream.close()
 		}

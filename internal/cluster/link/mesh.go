@@ -141,7 +141,7 @@ type peer struct {
 	rosterSeq    uint64             // sequence number of the last roster datagram that was sent
 	rosterWindow ReplayWindow       // drops roster datagrams that arrive on several links
 	keyMismatch  keyMismatch        // reset by each valid datagram
-	cancel       context.CancelFunc // stops the peer's goroutines when it is removed
+	cancel       context.CancelFunc // stops the peer's goroutines when it is removed; nil before Run
 
 	// left is the last incarnation that has announced its departure; see MarkLeft.
 	left atomic.Uint64
