@@ -118,16 +118,19 @@ func (s *stateReader) expired(h *cib.HistoryEntry) bool {
 		return false
 	}
 	expired, effective := false, 0
+	lastFailure := strings.HasSuffix(h.ID, "_last_failure_0")
 	if r.failureTimeoutS > 0 && h.LastChange > 0 {
 		expired = c.Now >= h.LastChange+r.failureTimeoutS && !c.blockingFailure(r, n, h)
 		var last int64
 		effective, last = c.failCount(r, n, true, h)
 		if effective > 0 && last > 0 {
 			c.recheck(last + r.failureTimeoutS + 1)
+		} else if lastFailure && !expired && last > 0 {
+			// The fail count expired before h, because the reporting node's clock is ahead. Clearing it requires both.
+			c.recheck(h.LastChange + r.failureTimeoutS)
 		}
 	}
 	reason := ""
-	lastFailure := strings.HasSuffix(h.ID, "_last_failure_0")
 	if expired {
 		if all, _ := c.failCount(r, n, false, h); all > 0 {
 			if effective == 0 {
