@@ -105,15 +105,24 @@ func (r *Recorder) Cause(ctx context.Context, id string) string { return r.store
 type flushRequest chan struct{}
 
 // Flush waits until all events that this node has seen can be read from its history, or until ctx ends.
+// It returns cluster.ErrStopped if cluster services stop first.
 func (r *Recorder) Flush(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(r.ctx, cancel)()
+
 	processed := make(flushRequest)
 	r.opts.Inbox.Put(processed)
+	err := store.ErrDiskTimeout
 	select {
 	case <-processed:
-		return r.store.Flush(ctx)
+		err = r.store.Flush(ctx)
 	case <-ctx.Done():
-		return store.ErrDiskTimeout
 	}
+	if err != nil && r.ctx.Err() != nil {
+		return cluster.ErrStopped
+	}
+	return err
 }
 
 // diskTimeout limits the wait for the disk, both for a read and for the last writes when cluster services stop.
