@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -50,6 +51,7 @@ type Roster struct {
 	transport *transport
 	list      atomic.Pointer[memberlist.Memberlist] // nil before and after Run
 	wake      chan struct{}
+	leaveMu   sync.Mutex // serializes Leave and close, because memberlist panics if Leave follows Shutdown
 
 	reports       *reports
 	reportChanged chan struct{} // makes Run gossip this node's report
@@ -165,6 +167,8 @@ func (r *Roster) Seen() map[uint32]bool {
 
 // Leave announces that this daemon is leaving. It waits at most d.
 func (r *Roster) Leave(d time.Duration) {
+	r.leaveMu.Lock()
+	defer r.leaveMu.Unlock()
 	list := r.list.Load()
 	if list == nil {
 		return
@@ -175,6 +179,8 @@ func (r *Roster) Leave(d time.Duration) {
 }
 
 func (r *Roster) close(list *memberlist.Memberlist) {
+	r.leaveMu.Lock()
+	defer r.leaveMu.Unlock()
 	r.list.Store(nil)
 	if err := list.Shutdown(); err != nil {
 		r.opt.Log.Debug("failed to shut down gossip", "err", err)
