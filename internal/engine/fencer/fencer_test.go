@@ -30,6 +30,7 @@ type testCluster struct {
 	lastView  uint64    // LastView of every node
 	left      bool      // the offline nodes have left cleanly
 	noLease   bool      // no node holds its lease
+	forming   uint32    // ID of a node that has begun to form a new view, which the others do not know yet
 }
 
 // newTestCluster returns a cluster of n nodes whose DC is n1.
@@ -77,6 +78,9 @@ func (c *testCluster) lose(id uint32) {
 // cluster returns the cluster state as the given node sees it.
 func (c *testCluster) cluster(id uint32) Cluster {
 	s := Cluster{DC: c.dc, Doc: c.doc, NoLease: c.noLease, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
+	if id == c.forming {
+		s.DC, s.View.DC = 0, false
+	}
 	for i, incarnation := range c.alive {
 		s.View.Nodes = append(s.View.Nodes, controller.Node{ID: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), Online: incarnation > 0,
 			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard, LastView: c.lastView,

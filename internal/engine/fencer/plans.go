@@ -103,7 +103,7 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 			m := orderMessage{ID: fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID), Order: e.Order, Goal: p.req.Action, Claim: e.Claim,
 				Quorate: p.req.Quorate, Member: p.req.Member}
 			p.open = append(p.open, sentOrder{m.ID, e.Seq, e.Node.ID})
-			c.send(Send{To: e.Node.ID, Kind: kindOrder, order: m.ID}, m)
+			c.sendOrder(e.Node.ID, m)
 		case fence.Proven:
 			c.out = append(c.out, Report{p.seq, e})
 			c.dropExecutor(now, p)
@@ -112,6 +112,17 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 			c.out = append(c.out, Report{p.seq, e})
 		}
 	}
+}
+
+// sendOrder sends an order to a member, or fails it if this node is no longer the DC of its own view. A member that has
+// not heard of the change yet would execute the order, and the change may be the return of the target.
+func (c *Core) sendOrder(to uint32, m orderMessage) {
+	if c.cluster.DC != c.cfg.Self {
+		m.Reply = &fence.Reply{Stale: true, Reason: "the order was not sent, because the membership is changing"}
+		c.send(Send{To: c.cfg.Self, Kind: kindReply}, m)
+		return
+	}
+	c.send(Send{To: to, Kind: kindOrder, order: m.ID}, m)
 }
 
 // endPlan removes a plan and cancels its orders. Devices that are already running continue, and handleReply still

@@ -80,6 +80,14 @@ func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
 		c.pass(10 * time.Second)
 		c.wantLog("n3 off n1 with board")
 	})
+	t.Run("the DC begins a new view during the wait", func(t *testing.T) {
+		c := repeatOrder(t, "n1")
+		c.forming = 2
+		c.pass(formerOrderPollInterval)
+		if len(c.running) != 1 || c.cores[1].Fencing("n1") {
+			t.Errorf("got %d running devices and the log %q, want only the former order, and a plan that has ended", len(c.running), c.log)
+		}
+	})
 	t.Run("another target", func(t *testing.T) {
 		repeatOrder(t, "n3").wantLog("n2 off n3 with board")
 	})
