@@ -51,8 +51,8 @@ type Proven struct {
 type Ended struct {
 	OK       bool
 	Failures []string
-	// Unfinished is true if the target is off and should have been powered on, but the members rejected the order
-	// because they follow a different DC or are waiting for a new one.
+	// Unfinished is true if the target is off and should have been powered on, but the order was stale; see
+	// Reply.Stale.
 	Unfinished bool
 	// Spared is true if the plan ended without a proof because the target rejoined.
 	Spared bool
@@ -107,7 +107,7 @@ type Reply struct {
 	// and was lost again. The order's success would have proved nothing about the second loss.
 	Aborted bool `json:"aborted,omitempty"`
 	// Stale is true if the member rejected the order because its sender is not, or is no longer, the DC, or because the
-	// member has lost its lease.
+	// member has lost its lease. It is also true if the DC did not send the order because a new view was forming.
 	Stale  bool   `json:"stale,omitempty"`
 	Reason string `json:"reason"`
 	// TargetIncarnation is the incarnation of the target that was in the executing member's view when the device

@@ -439,6 +439,9 @@ func (p *Plan) Spare(now time.Time) []Effect {
 // the delay parameter of a built-in agent, it then does not act at all.
 func (p *Plan) Abandoning() bool { return p.spared && !p.ended && !p.poweringOn && len(p.done) == 0 }
 
+// LevelBegun reports whether a device of the current level has succeeded, and the level is not complete yet.
+func (p *Plan) LevelBegun() bool { return len(p.done) > 0 && !p.poweringOn }
+
 func (p *Plan) spare() []Effect {
 	p.ended = true
 	return []Effect{Ended{Spared: true, Failures: []string{p.req.Target + " came back before it was fenced, and is spared"}}}

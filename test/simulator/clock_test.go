@@ -9,8 +9,8 @@ import (
 
 const failureTimeout = 30 * time.Second
 
-// failResourceOnSkewedNode starts the resource "fragile" on a member whose clock differs from the DC's by offset, and then
-// makes the resource fail.
+// failResourceOnSkewedNode starts the resource "fragile" on a member whose clock differs from the DC's by offset, and
+// then makes the resource fail.
 func failResourceOnSkewedNode(t *testing.T, offset time.Duration) (scriptedCluster, *host) {
 	t.Helper()
 	c := newWorkloadCluster(t)
@@ -18,8 +18,9 @@ func failResourceOnSkewedNode(t *testing.T, offset time.Duration) (scriptedClust
 	h.clockOffset = offset
 	c.modify(`<resources><primitive id="fragile" class="ocf" provider="heartbeat" type="Dummy">` +
 		meta("fragile", "failure-timeout", failureTimeout.String()) +
-		`<operations><op id="fragile-monitor" name="monitor" interval="1s" timeout="5s"/></operations></primitive></resources>`)
-	c.modify(fmt.Sprintf(`<constraints><rsc_location id="pin" rsc="fragile" node="%s" score="INFINITY"/></constraints>`, h.name))
+		`<operations><op id="fragile-monitor" name="monitor" interval="1s" timeout="5s"/></operations>` +
+		`</primitive></resources>`)
+	c.modify(`<constraints><rsc_location id="pin" rsc="fragile" node="` + h.name + `" score="INFINITY"/></constraints>`)
 	c.wait(3 * token)
 	if !h.machine.active["fragile"] {
 		t.Fatalf("the resource did not start on %s", h.name)

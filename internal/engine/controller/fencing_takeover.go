@@ -16,7 +16,7 @@ import (
 // complete, the target's node_state lists the devices that have to power it on, so that any DC can finish the job.
 
 // finishSwitchOn handles the end of a plan whose target is already off. It clears cib.SwitchOnAttr whether or not powering
-// on succeeded. If the members refused the order, no attempt was made, and takeOverFencing tries again later.
+// on succeeded. If the order was stale, no attempt was made, and takeOverFencing tries again later.
 func (c *fenceCoordinator) finishSwitchOn(now time.Time, f *fencing, e fence.Ended) {
 	switch {
 	case !f.switchingOn:

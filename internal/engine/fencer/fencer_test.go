@@ -421,3 +421,18 @@ func TestCore_MessageFormatOfEarlierReleases(t *testing.T) {
 	}
 	t.Error("no reply was sent")
 }
+
+// If the second device did not run, the target would keep running with one of its two power feeds off.
+func TestCore_LevelContinuesWhileViewIsForming(t *testing.T) {
+	feeds := ""
+	for _, id := range []string{"feed-a", "feed-b"} {
+		feeds += strings.NewReplacer(`"board"`, `"`+id+`"`, `"b"`, `"`+id+`-a"`, `"bh"`, `"`+id+`-h"`).Replace(board)
+	}
+	c := newTestCluster(t, 3, feeds, "")
+	level := cib.NewElement("fencing-level", "id", "l", "target", "n3", "index", "1", "devices", "feed-a,feed-b")
+	c.doc.Section("resources").Parent().CreateElement("fencing-topology").AddChild(level)
+	c.fence("n3", 0)
+	c.forming = 1
+	c.finishDevice(1, true)
+	c.wantLog("n1 off n3 with feed-a", "n2 off n3 with feed-b")
+}

@@ -103,7 +103,7 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 			m := orderMessage{ID: fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID), Order: e.Order, Goal: p.req.Action, Claim: e.Claim,
 				Quorate: p.req.Quorate, Member: p.req.Member}
 			p.open = append(p.open, sentOrder{m.ID, e.Seq, e.Node.ID})
-			c.sendOrder(e.Node.ID, m)
+			c.sendOrder(p, e.Node.ID, m)
 		case fence.Proven:
 			c.out = append(c.out, Report{p.seq, e})
 			c.dropExecutor(now, p)
@@ -114,11 +114,12 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 	}
 }
 
-// sendOrder sends an order to a member, or fails it if this node is no longer the DC of its own view. A member that has
-// not heard of the change yet would execute the order, and the change may be the return of the target.
-func (c *Core) sendOrder(to uint32, m orderMessage) {
-	if c.cluster.DC != c.cfg.Self {
-		m.Reply = &fence.Reply{Stale: true, Reason: "the order was not sent, because the membership is changing"}
+// sendOrder sends an order of p to a member, or fails it if this node is not the DC of an open view. A member that has
+// not yet learned of the new view would execute the order, although the target may have rejoined. A level that has
+// begun is exempt, because it continues even if the target rejoins.
+func (c *Core) sendOrder(p *plan, to uint32, m orderMessage) {
+	if c.cluster.DC != c.cfg.Self && !p.LevelBegun() {
+		m.Reply = &fence.Reply{Stale: true, Reason: "the membership was changing, so the device was not run; try again"}
 		c.send(Send{To: c.cfg.Self, Kind: kindReply}, m)
 		return
 	}

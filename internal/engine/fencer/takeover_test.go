@@ -85,7 +85,7 @@ func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
 		c.forming = 2
 		c.pass(formerOrderPollInterval)
 		if len(c.running) != 1 || c.cores[1].Fencing("n1") {
-			t.Errorf("got %d running devices and the log %q, want only the former order, and a plan that has ended", len(c.running), c.log)
+			t.Errorf("%d devices run, log %q; want only the former order, and an ended plan", len(c.running), c.log)
 		}
 	})
 	t.Run("another target", func(t *testing.T) {

@@ -28,7 +28,8 @@ func TestFlush_ReportsWhyItGaveUp(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				services, stop := context.WithTimeout(t.Context(), tc.stopAfter)
 				defer stop()
-				r := New(services, Options{Root: paths.Root(t.TempDir()), Log: slog.New(slog.DiscardHandler), Inbox: queue.New[any]()})
+				r := New(services, Options{Root: paths.Root(t.TempDir()), Log: slog.New(slog.DiscardHandler),
+					Inbox: queue.New[any]()})
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				defer cancel()
 				begin := time.Now()
