@@ -13,6 +13,10 @@
 // test/models/lease.pml checks this argument. In a large cluster, most members receive their
 // lease from a few grantors instead; see delegation.go.
 //
+// With a tie breaker, or if the votes change, successive quorums need not share a node. For one
+// token timeout after the earlier rule has ended, a node therefore reports that any absent node
+// may hold a lease.
+//
 // The package is deterministic and performs no I/O. Times are durations since an arbitrary
 // start on the local clock; 0 means never. Clocks need not be synchronized.
 package lease
@@ -76,7 +80,9 @@ type Holder struct {
 	givenDelegable  map[uint32]time.Duration // like given, but only for delegable grants
 	// inheritedUntil is the latest time at which a grant from an earlier daemon on this node can end.
 	inheritedUntil time.Duration
-	deviceUntil    time.Duration // end of this node's own vote from the quorum device
+	// formerQuorumUntil is the latest time at which a lease can end whose grantors were a quorum only under earlier terms.
+	formerQuorumUntil time.Duration
+	deviceUntil       time.Duration // end of this node's own vote from the quorum device
 
 	held   bool
 	expiry time.Duration // end of the lease; in the past if it is not held, and 0 before the first quorate view since boot
@@ -137,6 +143,9 @@ func (h *Holder) SetToken(token, now time.Duration) {
 func (h *Holder) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bool) {
 	old := h.terms
 	h.terms = t
+	if t.Votes.DropsRule(old.Memory, t.Memory) || old.VoteChange != nil && t.VoteChange == nil {
+		h.formerQuorumUntil = now + h.token
+	}
 	if t.View == old.View {
 		return t.Revoked && !old.Revoked || t.DeviceRefused && !old.DeviceRefused
 	}
@@ -199,7 +208,7 @@ func (h *Holder) record(from uint32, r received) {
 // Given returns the time left on this node's grants to nodes outside the installed view, by node id.
 // A negative value means that the grants have ended. The entry for id 0 applies to every node.
 func (h *Holder) Given(now time.Duration) map[uint32]time.Duration {
-	left := map[uint32]time.Duration{0: h.inheritedUntil - now}
+	left := map[uint32]time.Duration{0: max(h.inheritedUntil, h.formerQuorumUntil) - now}
 	for id, until := range h.given {
 		if !h.terms.View.Has(id) {
 			left[id] = until - now

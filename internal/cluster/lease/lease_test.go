@@ -171,3 +171,35 @@ func TestHolder_StopsGrantingToExcludedNode(t *testing.T) {
 		t.Errorf("Given() = %v, want 750ms for node 3 and one token after the start for all", given)
 	}
 }
+
+func TestHolder_ReportsLeasesOfFormerQuorums(t *testing.T) {
+	const inherited = time.Second + token - start // the daemon starts at 1 s
+	earlier := quorum.Memory{Round: 1, Last: []uint32{2, 4}}
+	settled := quorum.Memory{Round: 2, Last: []uint32{1, 3, 4}}
+	unsettled := settled
+	unsettled.Before = &earlier
+	lowered := quorum.Memory{Round: 3, Last: settled.Last, Expected: 3}
+	for _, tc := range []struct {
+		name          string
+		tieBreaker    *quorum.TieBreaker
+		before, after quorum.Memory
+		voteChange    *quorum.Change // set before, and confirmed afterwards
+		want          time.Duration
+	}{
+		{"new members without a tie breaker", nil, earlier, settled, nil, inherited},
+		{"the earlier members still decide ties", &quorum.TieBreaker{}, earlier, unsettled, nil, inherited},
+		{"the earlier members no longer decide ties", &quorum.TieBreaker{}, unsettled, settled, nil, token},
+		{"lowered expected votes", nil, settled, lowered, nil, token},
+		{"a confirmed change of the votes", nil, settled, settled, &quorum.Change{}, token},
+	} {
+		terms := terms(5, 4, 1, 3, 4)
+		terms.Votes.TieBreaker, terms.Memory, terms.VoteChange = tc.tieBreaker, tc.before, tc.voteChange
+		h := New(1, token, time.Second)
+		h.SetTerms(terms, time.Second)
+		terms.Memory, terms.VoteChange = tc.after, nil
+		h.SetTerms(terms, start)
+		if got := h.Given(start)[0]; got != tc.want {
+			t.Errorf("%s: Given()[0] = %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}

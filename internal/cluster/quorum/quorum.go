@@ -64,6 +64,18 @@ func (c Config) MustPersist(before, m Memory) bool {
 	return c.dependsOnMemory(before, m) && (before.Expected != m.Expected || before.Booted != m.Booted || !slices.Equal(before.Last, m.Last))
 }
 
+// DropsRule reports whether the step from before to m ends the obligation to have quorum under an earlier state. A quorum
+// under m then need not overlap a quorum under that state.
+func (c Config) DropsRule(before, m Memory) bool { return c.MustPersist(before.oldest(), m.oldest()) }
+
+// oldest returns the earliest state that still restricts quorum.
+func (m Memory) oldest() Memory {
+	for m.Before != nil {
+		m = *m.Before
+	}
+	return m
+}
+
 // dependsOnMemory reports whether the quorum decision can differ between the saved states before and m.
 func (c Config) dependsOnMemory(before, m Memory) bool {
 	return c.TieBreaker != nil || before.Expected > 0 || m.Expected > 0
