@@ -134,8 +134,11 @@ func (w *world) checkLeases(holder *daemon) {
 		if v.Quorum.Device && !v.Quorum.Majority && h.leaseExpired() {
 			continue // the vote may have passed to the holder, whose view can have a lower ballot although it is later
 		}
-		if w.legacy() && w.conf.votes.TieBreaker != nil && h.diskHungUntil > 0 && w.now < h.diskHungUntil+token {
-			continue // the DC's messages wait for its disk, and only a message ends the lease; see docs/guarantees.md
+		// In a rolling upgrade, only a message ends the lease; see docs/guarantees.md. A lone DC sends none while its
+		// disk hangs, and the holder needs some time to receive them afterwards.
+		diskHung := h.diskHungUntil > 0 && w.now < h.diskHungUntil+token
+		if w.legacy() && w.conf.votes.TieBreaker != nil && len(v.Members) == 1 && diskHung {
+			continue
 		}
 		if by := h.d.core.Status().Absent[holder.self.ID].ReleasedBy; w.wall().After(by) {
 			w.fail("%s still holds its lease in %s, but the DC of %s assumes that the lease expired %v ago", holder.h.name, own, v, w.wall().Sub(by))

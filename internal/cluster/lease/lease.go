@@ -80,7 +80,8 @@ type Holder struct {
 	givenDelegable  map[uint32]time.Duration // like given, but only for delegable grants
 	// inheritedUntil is the latest time at which a grant from an earlier daemon on this node can end.
 	inheritedUntil time.Duration
-	// formerQuorumUntil is the latest time at which a lease can end whose grantors were a quorum only under earlier terms.
+	// formerQuorumUntil is the latest end of a lease that was granted under an earlier quorum rule. SetTerms sets it
+	// when such a rule is dropped.
 	formerQuorumUntil time.Duration
 	deviceUntil       time.Duration // end of this node's own vote from the quorum device
 

@@ -64,16 +64,15 @@ func (c Config) MustPersist(before, m Memory) bool {
 	return c.dependsOnMemory(before, m) && (before.Expected != m.Expected || before.Booted != m.Booted || !slices.Equal(before.Last, m.Last))
 }
 
-// DropsRule reports whether the step from before to m ends the obligation to have quorum under an earlier state. A quorum
-// under m then need not overlap a quorum under that state.
-func (c Config) DropsRule(before, m Memory) bool { return c.MustPersist(before.oldest(), m.oldest()) }
-
-// oldest returns the earliest state that still restricts quorum.
-func (m Memory) oldest() Memory {
-	for m.Before != nil {
-		m = *m.Before
+// DropsRule reports whether before, or one of its predecessors, restricts quorum in a way that m does not. A quorum
+// under m then need not overlap a quorum under the dropped state.
+func (c Config) DropsRule(before, m Memory) bool {
+	for b := &before; b != nil; b = b.Before {
+		if c.dependsOnMemory(*b, m) && !m.containsEquivalent(*b) {
+			return true
+		}
 	}
-	return m
+	return false
 }
 
 // dependsOnMemory reports whether the quorum decision can differ between the saved states before and m.
