@@ -2,6 +2,8 @@ package runner
 
 import (
 	"context"
+	"os"
+	"os/signal"
 	"strconv"
 	"strings"
 	"sync"
@@ -14,6 +16,13 @@ import (
 )
 
 func TestWaiter_AgentSeesTheSameAsWithoutWaiter(t *testing.T) {
+	// Under nohup or in a background job, this process ignores these signals, and a direct child would inherit that.
+	// gpcsd does not ignore them. A signal that is caught has its default action in a child.
+	for _, sig := range []os.Signal{unix.SIGHUP, unix.SIGINT} {
+		if signal.Ignored(sig) {
+			signal.Notify(make(chan os.Signal, 1), sig)
+		}
+	}
 	n := newNode(t)
 	n.agent("show", `echo "$0 $*"; pwd; umask; ulimit -n; ls /proc/$$/fd/; readlink /proc/$$/fd/0
 tr '\0' '\n' </proc/$$/environ | cksum; cat /proc/$$/cgroup /proc/$$/oom_score_adj; grep SigIgn /proc/$$/status
