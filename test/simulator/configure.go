@@ -106,6 +106,7 @@ func (w *world) reconfigure(*host) {
 		w.remove(h)
 	case w.chance(3):
 		next.token = []time.Duration{token / 2, token, maxToken}[w.rnd.IntN(3)]
+		w.tokenChanged = true
 		w.logf("FAULT the token timeout changes to %v", next.token)
 	default:
 		votes := next.votes.Votes

@@ -120,7 +120,7 @@ func (h *host) mayActivate() bool {
 // that the node has released its virtual IPs.
 func (w *world) checkLeases(holder *daemon) {
 	own := holder.core.View()
-	if own == nil || !holder.h.holdsLease() || w.reconfigures {
+	if own == nil || !holder.h.holdsLease() || w.tokenChanged {
 		return
 	}
 	for _, h := range w.hosts {

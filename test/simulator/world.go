@@ -129,6 +129,7 @@ type world struct {
 	faultsEnded    bool // true once the fault phase has ended
 	extendedFaults bool // enables additional faults; false for some seeds, so that their regression tests stay valid
 	reconfigures   bool // nodes and votes change while the cluster runs
+	tokenChanged   bool // a lease may outlast the current token timeout; see docs/guarantees.md
 	violation      error
 	stats          Stats
 
