@@ -126,7 +126,8 @@ func (s *stateReader) expired(h *cib.HistoryEntry) bool {
 		if effective > 0 && last > 0 {
 			c.recheck(last + r.failureTimeoutS + 1)
 		} else if lastFailure && !expired && last > 0 {
-			// The fail count expired before h, because the reporting node's clock is ahead. Clearing it requires both.
+			// The fail count is cleared only after h has expired too. If the reporting node's clock is ahead, h
+			// expires later than the count.
 			c.recheck(h.LastChange + r.failureTimeoutS)
 		}
 	}

@@ -13,9 +13,10 @@
 // test/models/lease.pml checks this argument. In a large cluster, most members receive their
 // lease from a few grantors instead; see delegation.go.
 //
-// With a tie breaker, or if the votes change, successive quorums need not share a node. For one
-// token timeout after the earlier rule has ended, a node therefore reports that any absent node
-// may hold a lease.
+// With a tie breaker, or if the votes change, the rule for what counts as a quorum changes
+// between views. A quorum under the old rule need not share a node with one under the new rule.
+// When a node stops applying the old rule, it therefore assumes that any absent node may hold a
+// lease for one more token timeout.
 //
 // The package is deterministic and performs no I/O. Times are durations since an arbitrary
 // start on the local clock; 0 means never. Clocks need not be synchronized.
