@@ -57,13 +57,21 @@ func (s session) planDummyWithAddress() {
 	s.press("button", "^See the plan$")
 }
 
+// addWizardToBatch adds a wizard's plan to the batch. It waits for the screen that the wizard opens next, because that
+// navigation would replace one that the test starts earlier.
+func (s session) addWizardToBatch() {
+	s.Helper()
+	s.press("button", "^Add to batch$")
+	s.find("button", "^Group existing resources")
+}
+
 func TestBatch_AppliesDependentEditsAsOneChange(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")
 	before := fixture.configuration
 	cleanUp(t, "pcs apply --confirm || true")
 	s.planDummyWithAddress()
-	s.press("button", "^Add to batch$")
+	s.addWizardToBatch()
 	s.awaitText("Batch of 2 edits")
 	s.previewStandby()
 	s.press("button", "^Add to batch$")
@@ -139,7 +147,7 @@ func TestBatch_KeepsPasswordsOutOfStorageAndEndsAtLogout(t *testing.T) {
 	tier.Slow(t)
 	s := adminSession(t, "node1")
 	s.planSharedFenceDevice(sandbox.BMCAddress(1), sandbox.BMCUser, "Tulip-4711")
-	s.press("button", "^Add to batch$")
+	s.addWizardToBatch()
 	s.awaitText("Batch of 2 edits")
 	if stored := s.browserStorage(); strings.Contains(stored, "Tulip") || !strings.Contains(stored, "stonith create") {
 		t.Errorf("browser storage = %s, want the batch without its password", stored)

@@ -213,7 +213,7 @@ func (j journey) undoBatch() {
 	before, err := j.c.Sh("node1", queryConfiguration)
 	j.must(err)
 	j.planDummyWithAddress()
-	j.press("button", "^Add to batch$")
+	j.addWizardToBatch()
 	j.press("DisclosureTriangle", "^Batch of 2 edits")
 	j.press("button", "^Review and apply$")
 	j.apply()
