@@ -13,8 +13,8 @@ export GO
 SEED ?= 1
 export SEED
 
-# The commits of the earlier releases with which gpcs must stay compatible.
-RELEASES ?= 5a88f8d,cd97f134
+# The commits of the earlier releases with which gpcs must stay compatible, oldest first.
+RELEASES ?= 5a88f8d,cd97f134,b16bfb6d
 VERSION ?= $(shell sed -n 's/^var Version = "\(.*\)"/\1/p' internal/base/version/release.go)
 NODES ?= 5
 FROM ?= 0
