@@ -108,6 +108,9 @@ type instance struct {
 
 	settings nodesettings.Settings
 
+	// departing is true once destroy has begun to leave the cluster. The node then starts no resource.
+	departing atomic.Bool
+
 	// fabricFenced is true if this node survived fencing by a device that unfences nodes when they join. It is set
 	// before restart is called.
 	fabricFenced bool

@@ -12,26 +12,11 @@ import (
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/base/atomicfile"
-	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/daemon/crashloop"
-	"gpcs/internal/daemon/evacuation"
-	"gpcs/internal/daemon/server"
 	"gpcs/internal/engine/attr/attrd"
-	"gpcs/internal/engine/controller"
-	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/fencer/service"
-)
-
-// destroyStallTimeout is how long destroy keeps waiting for resources to stop while no action runs in the cluster.
-const destroyStallTimeout = 30 * time.Second
-
-// These timeouts limit the two steps of a clean departure. If the announcement fails, the other nodes fence this node.
-const (
-	drainTimeout = 2 * time.Second  // for the departures of libcorosync clients
-	leaveTimeout = 10 * time.Second // for the announcement
 )
 
 // Do runs a command on this node's cluster services, and updates the systemd units to reflect the result.
@@ -142,83 +127,6 @@ func (d *Daemon) tryStart() error {
 	return nil
 }
 
-// stopServices stops this node's resources and then leaves the cluster. pcs requests the two steps separately, as the
-// components "pacemaker" and "corosync".
-func (d *Daemon) stopServices(ctx context.Context, c api.ClusterCommand) error {
-	if c.Component != "corosync" {
-		if err := d.evacuate(ctx); err != nil {
-			return err
-		}
-	}
-	if c.Component == "pacemaker" {
-		return nil
-	}
-	return d.withCommandLock(d.leave)
-}
-
-// depart stops this node's resources and then leaves the cluster.
-func (d *Daemon) depart() {
-	d.work.Go(func() {
-		if err := d.stopServices(d.ctx, api.ClusterCommand{}); err != nil {
-			d.log.Error("failed to stop cluster services", "err", err)
-		}
-	})
-}
-
-// evacuate asks the cluster to stop or move all resources of this node, and waits until it has. Other commands may run
-// in the meantime: a start cancels the evacuation, and a kill ends the wait. If ctx ends first, the evacuation
-// continues, as it does in pcs after a client timeout. A later call waits for the same evacuation.
-func (d *Daemon) evacuate(ctx context.Context) error {
-	var attempt *evacuation.Attempt
-	_ = d.withCommandLock(func() error {
-		if i := d.current(); i != nil {
-			attempt = i.evacuator.Start()
-		}
-		return nil
-	})
-	if attempt == nil {
-		return nil
-	}
-	select {
-	case <-attempt.Done():
-		return attempt.Err()
-	case <-ctx.Done():
-		return &api.Error{Code: api.CodeTimeout, Message: "resources on " + d.name + " have not stopped yet. The node is still " +
-			"stopping them; run 'pcs cluster start' to cancel the shutdown" + d.describeRemaining()}
-	}
-}
-
-func (d *Daemon) describeRemaining() string {
-	if i := d.current(); i != nil {
-		return i.evacuator.DescribeRemaining()
-	}
-	return ""
-}
-
-// leave ends cluster services. It announces a clean departure only if no managed resource may be active here.
-// Otherwise the other nodes treat this node as lost.
-func (d *Daemon) leave() error {
-	switch i := d.current(); {
-	case i == nil:
-	case !i.mayLeave():
-		d.log.Warn("not announcing a clean departure; the other nodes will treat this node as lost", "active", i.activeManaged())
-		if controller.DropsWhenIsolated(i.cluster.Document(), i.name) {
-			i.executor.Withdraw()
-		}
-	default:
-		i.executor.Left()
-		draining, cancelDrain := context.WithTimeout(d.ctx, drainTimeout)
-		defer cancelDrain()
-		i.ipcServer.Leave(draining)
-		leaving, cancel := context.WithTimeout(d.ctx, leaveTimeout)
-		defer cancel()
-		if err := i.cluster.Leave(leaving); err != nil {
-			d.log.Warn("failed to announce departure to the other nodes", "err", err)
-		}
-	}
-	return d.killServices()
-}
-
 // killServices stops cluster services immediately and deletes their runtime state. Resources keep running.
 func (d *Daemon) killServices() error {
 	d.shutDownInstance()
@@ -240,61 +148,6 @@ func (d *Daemon) shutDownInstance() {
 		i.stop()
 		d.ipcSessions = i.ipcServer.Detached()
 	}
-}
-
-// destroy stops the resources of this node and removes the node from its cluster. Each stop gets its full timeout.
-// If a managed resource stays active while other members could start it, destroy fails and changes nothing else.
-func (d *Daemon) destroy(ctx context.Context) error {
-	waiting, cancel := context.WithCancel(ctx)
-	defer cancel()
-	if i := d.current(); i != nil {
-		go cancelWhenStalled(waiting, cancel, i.cluster.Document)
-	}
-	evacuateErr := d.evacuate(waiting)
-	if evacuateErr != nil && ctx.Err() != nil {
-		return evacuateErr
-	}
-	return d.withCommandLock(func() error {
-		if i := d.current(); i != nil && len(i.cluster.State().OnlinePeers()) > 0 {
-			if active := i.activeManaged(); len(active) > 0 {
-				return fmt.Errorf("%s %s: %s. Stop them and run 'pcs resource refresh', or run 'pcs cluster kill' on that node "+
-					"to leave them running. Then try again", api.ResourcesStillActive, i.name, report.Quote(active))
-			}
-		}
-		if evacuateErr != nil {
-			d.log.Warn("failed to stop all resources before destroying the cluster", "err", evacuateErr)
-		}
-		if err := d.leave(); err != nil {
-			return err
-		}
-		return errors.Join(d.enable(ctx, false), d.disableRemoteService(ctx), executor.NewStore(d.opts.Root).Remove(),
-			server.RemoveClusterFiles(d.opts.Root))
-	})
-}
-
-// cancelWhenStalled calls cancel once the CIB has shown no pending action for destroyStallTimeout.
-func cancelWhenStalled(ctx context.Context, cancel func(), document func() *cib.Document) {
-	for lastBusy := time.Now(); time.Since(lastBusy) < destroyStallTimeout; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
-		if ophistory.HasPending(document()) {
-			lastBusy = time.Now()
-		}
-	}
-	cancel()
-}
-
-// disableRemoteService disables and stops pacemaker_remote, so that this host is no longer a remote node of any
-// cluster.
-func (d *Daemon) disableRemoteService(ctx context.Context) error {
-	s, err := d.remote.Service(ctx)
-	if err != nil || !s.Enabled && !s.Running {
-		return err
-	}
-	return errors.Join(d.remote.Do(ctx, "disable"), d.remote.Do(ctx, "stop"))
 }
 
 // Document returns this node's copy of the CIB if local is true, and the DC's copy otherwise.

@@ -80,6 +80,40 @@ func TestStop_ContinuesAfterClientTimeout(t *testing.T) {
 	}
 }
 
+func TestStop_CorosyncStopsResourcesFirst(t *testing.T) {
+	n, _, _, allow := newBusyNode(t)
+	allow()
+	i := n.current()
+	n.mustDo("stop corosync")
+	if active := i.executor.Active(); len(active) > 0 || n.current() != nil {
+		t.Errorf("after the stop: active = %v, running = %v; want none, false", active, n.current() != nil)
+	}
+}
+
+// A resource that the first step of a stop left running becomes managed before the second step.
+func TestStop_WaitsForResourceThatIsManagedAgain(t *testing.T) {
+	n, stopping, _, allow := newBusyNode(t)
+	setManaged := func(value string) {
+		_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<resources><primitive id="slow">` +
+			`<meta_attributes id="m"><nvpair id="r" name="is-managed" value="` + value + `"/></meta_attributes></primitive></resources>`}}})
+		must(t, err)
+	}
+	setManaged("false")
+	n.mustDo("stop pacemaker")
+	setManaged("true")
+	stopping()
+	i, result := n.current(), make(chan error, 1)
+	go func() { result <- n.do("stop corosync") }()
+	n.awaitCondition("the node is evacuated again or has left", func() bool { return !i.evacuator.Evacuated() || n.current() == nil })
+	if n.current() == nil {
+		t.Error("the node left while its resource was stopping")
+	}
+	allow()
+	if err := <-result; err != nil || n.current() != nil {
+		t.Errorf("stop = %v, want success and stopped cluster services", err)
+	}
+}
+
 // deleteShutdownRequest deletes the shutdown attribute, as the DC does when a node rejoins.
 func (n *testNode) deleteShutdownRequest() {
 	n.t.Helper()

@@ -77,7 +77,8 @@ func (i *instance) withdraw(s cluster.State) {
 // executor is created first, so i.evacuator and i.cluster may still be nil. i.evacuator is set after i.cluster. An
 // evacuated node activates nothing, because it has disarmed its watchdog.
 func (i *instance) mayActivate() bool {
-	return i.evacuator != nil && !i.evacuator.Evacuated() && coordinator.MayActivate(i.cluster.CachedState().Status, i.cluster.HoldsLease())
+	return i.evacuator != nil && !i.evacuator.Evacuated() && !i.departing.Load() &&
+		coordinator.MayActivate(i.cluster.CachedState().Status, i.cluster.HoldsLease())
 }
 
 func configuredNodes(s cluster.State) []coordinator.Node {

@@ -94,7 +94,7 @@ func newClusterStop() *subcommand.Command {
 		Options: opt.List{
 			opt.Wait.WithHelp("Has no effect, because the command always waits."),
 			opt.Pacemaker.WithHelp("Stop only the resource manager on this node."),
-			opt.Corosync.WithHelp("Stop only the membership layer on this node."),
+			opt.Corosync.WithHelp("Stop the membership layer on this node. Its resources are stopped or moved first."),
 			opt.All.WithHelp("Stop all cluster nodes."),
 			opt.Force.WithHelp("Stop even if the remaining nodes lose quorum."),
 			opt.RequestTimeout,

@@ -18,10 +18,9 @@ func clusterStop(ctx context.Context, c *console.Call, nodes []string) error {
 	return command.StopCluster{NodeSelection: command.NodeSelection{Nodes: nodes}, AllowQuorumLoss: c.Has("--force")}.Run(ctx, c)
 }
 
-// stopComponent stops "pacemaker" or "corosync" on this node. While Pacemaker is stopping, it prints the resources that
-// the shutdown is waiting for.
+// stopComponent stops "pacemaker" or "corosync" on this node. It prints the resources that the shutdown is waiting for.
 func stopComponent(ctx context.Context, c *console.Call, component string) error {
-	if state, err := c.LocalState(ctx); err == nil && component == "pacemaker" && c.Plan == nil {
+	if state, err := c.LocalState(ctx); err == nil && state.Running && c.Plan == nil {
 		if peers, err := c.Daemons(); err == nil {
 			defer (&rollout.Env{Peers: peers, Report: c.Report}).ReportPendingStops(ctx, []string{state.Node})()
 		}

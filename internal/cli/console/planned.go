@@ -89,7 +89,7 @@ func (p *Planned) planLocalCommand(ctx context.Context, c *Call, request api.Clu
 		p.ApplyEvent(command.PreviewTally(ctx, c).Start([]string{name}))
 	case request.Do == "stop" && request.Component == "pacemaker" && c.Has("--pacemaker") && !c.Has("--corosync"):
 		p.ApplyEvent(explain.NodesStop([]string{name})) // the node keeps its vote
-	case request.Do == "stop" && request.Component != "corosync":
+	case request.Do == "stop" && (request.Component != "corosync" || c.Has("--corosync") && !c.Has("--pacemaker")):
 		return command.AssumeStop(ctx, c, []string{name})
 	case request.Do == "kill":
 		p.ApplyEvent(command.PreviewTally(ctx, c).Lose(name))

@@ -91,9 +91,17 @@ func (a *Attempt) Err() error { return a.err }
 // ErrStarted cancels an evacuation because cluster services were started again.
 var ErrStarted = errors.New("cluster services were started again in the meantime")
 
-// Start asks the cluster to stop all resources on this node. If an evacuation is in progress or has succeeded, it
-// returns that attempt.
+// Requested reports whether an attempt is in progress, or has succeeded and has not been canceled.
+func (e *Evacuator) Requested() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.attempt != nil
+}
+
+// Start asks the cluster to stop all resources on this node. If an evacuation is in progress, or has succeeded and no
+// managed resource has become active since, it returns that attempt.
 func (e *Evacuator) Start() *Attempt {
+	e.discardOutdatedSuccess()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.attempt != nil {
@@ -119,6 +127,22 @@ func (e *Evacuator) Start() *Attempt {
 		return nil
 	})
 	return a
+}
+
+// discardOutdatedSuccess ends a successful attempt if managed resources are active on this node. That happens if a
+// resource that the attempt left running becomes managed again.
+func (e *Evacuator) discardOutdatedSuccess() {
+	if !e.Evacuated() || len(e.opts.Active()) == 0 {
+		return
+	}
+	e.mu.Lock()
+	a := e.attempt
+	e.attempt = nil
+	e.mu.Unlock()
+	a.cancel(nil)
+	<-a.exited
+	e.opts.Scores.Discard()
+	e.evacuated.Store(false)
 }
 
 // renewShutdownRequest keeps the shutdown attribute of an evacuated node set until ctx ends. The DC deletes the
