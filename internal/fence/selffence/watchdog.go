@@ -62,7 +62,11 @@ func runWatchdog(root paths.Root, s *state) error {
 // openDevice opens the watchdog, which restarts its timer. That does not postpone the timeout action,
 // which depends only on lastFeed.
 func (f *feeder) openDevice(root paths.Root) {
-	device, err := watchdog.Open(root, watchdog.Settings{Device: f.Device, Timeout: f.wantedTimeouts().Watchdog})
+	open := watchdog.Open
+	if f.timeout.load() > 0 { // an earlier process has armed the device
+		open = watchdog.Reopen
+	}
+	device, err := open(root, watchdog.Settings{Device: f.Device, Timeout: f.wantedTimeouts().Watchdog})
 	if err != nil {
 		f.deviceError.store(err.Error())
 		return

@@ -198,8 +198,14 @@ type Timer struct {
 }
 
 // Open opens and starts a watchdog. If the watchdog is not a character device, as in a sandbox, Open writes the timeout
-// to it as text.
-func Open(root paths.Root, s Settings) (*Timer, error) {
+// to it as text. If the timeout can be neither set nor read, Open stops the watchdog again and returns an error.
+func Open(root paths.Root, s Settings) (*Timer, error) { return open(root, s, (*Timer).Disarm) }
+
+// Reopen is like Open, for a watchdog that an earlier process has left running. It never stops the watchdog, because
+// other nodes may rely on it.
+func Reopen(root paths.Root, s Settings) (*Timer, error) { return open(root, s, (*Timer).Abandon) }
+
+func open(root paths.Root, s Settings, closeOnError func(*Timer) error) (*Timer, error) {
 	name := root.Join(s.Device)
 	f, err := os.OpenFile(name, os.O_WRONLY|unix.O_NONBLOCK, 0)
 	if err != nil {
@@ -215,7 +221,7 @@ func Open(root paths.Root, s Settings) (*Timer, error) {
 		_, err = fmt.Fprintf(f, "timeout=%d\n", s.Timeout/time.Second)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("set timeout of watchdog %s to %v: %w", s.Device, s.Timeout, err), f.Close())
+		return nil, errors.Join(fmt.Errorf("set timeout of watchdog %s to %v: %w", s.Device, s.Timeout, err), closeOnError(t))
 	}
 	return t, nil
 }

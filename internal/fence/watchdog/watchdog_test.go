@@ -1,11 +1,16 @@
 package watchdog
 
 import (
+	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
 	"gpcs/test/filetest"
@@ -113,6 +118,32 @@ func TestTimer_WritesToSandboxWatchdog(t *testing.T) {
 	}
 	if text, _ := os.ReadFile(file); string(text) != "timeout=3\n\nV" {
 		t.Errorf("the watchdog received %q, want the timeout, one feed and the magic close", text)
+	}
+}
+
+// A pseudo-terminal stands in for a watchdog whose timeout can be neither set nor read: it is a character device that
+// rejects the watchdog ioctls.
+func TestOpen_UnusableTimeout(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		open func(paths.Root, Settings) (*Timer, error)
+		want string
+	}{{"Open", Open, "V"}, {"Reopen", Reopen, ""}} {
+		master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+		if err != nil {
+			t.Skipf("NOT RUN: no pseudo-terminal: %v", err)
+		}
+		defer master.Close()
+		number, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
+		if err = errors.Join(err, unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.open("/", Settings{Device: fmt.Sprintf("/dev/pts/%d", number), Timeout: DefaultTimeout}); !errors.Is(err, unix.ENOTTY) {
+			t.Fatalf("%s() = %v, want ENOTTY", c.name, err)
+		}
+		if got, _ := io.ReadAll(master); string(got) != c.want { // ends with EIO, because the other side is closed
+			t.Errorf("%s() wrote %q before it closed the device, want %q", c.name, got, c.want)
+		}
 	}
 }
 
