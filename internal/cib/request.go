@@ -67,6 +67,9 @@ type Request struct {
 	Ops  []Op   `json:"ops"`
 	// Dampen, if set, delays a node attribute change so that it can be combined with later ones.
 	Dampen *Dampen `json:"dampen,omitempty"`
+	// Automatic is set if the cluster makes the change by itself, and makes it again if the change is discarded. Such a
+	// change does not give its CIB precedence over the CIB of another partition. Only gpcsd may set it.
+	Automatic bool `json:"automatic,omitempty"`
 	// Reboot, if set, replaces the record of the rolling reboot. Only gpcsd may set it. The API refuses a client
 	// request that has it set.
 	Reboot *RebootJob `json:"reboot,omitempty"`

@@ -108,7 +108,7 @@ func (i *instance) actionsCompleted(ctx context.Context, keys []string) {
 // use the same request ID, so the batch is applied only once.
 func (i *instance) submitResults(ctx context.Context, id string, batch []ophistory.Result) {
 	for ctx.Err() == nil {
-		r, doc := cib.Request{ID: id, Origin: i.name, Client: "crmd", User: "hacluster"}, i.cluster.Document()
+		r, doc := cib.Request{ID: id, Origin: i.name, Client: "crmd", User: "hacluster", Automatic: true}, i.cluster.Document()
 		r.Ops = slices.Concat(i.startState.Changes(doc, batch), remoteStartStates(doc, batch),
 			ophistory.Batch(doc, i.node(), batch, func(op ophistory.Op) ophistory.Agent { return i.facts.Cached(op.Rsc) }, time.Now().Unix()))
 		if len(r.Ops) == 0 {

@@ -70,7 +70,7 @@ func (t *Timer) EndRequest(doc *cib.Document, wall time.Time, monotonic time.Dur
 	if len(due) > 1 {
 		subject += fmt.Sprintf(" and %d more", len(due)-1)
 	}
-	return cib.Request{Client: "gpcs", User: first.User, Reason: first.Reason, Undoes: []string{},
+	return cib.Request{Client: "gpcs", User: first.User, Reason: first.Reason, Undoes: []string{}, Automatic: true,
 		Command: fmt.Sprintf("expiry of change %d: %s ended after %s", first.Change, subject, FormatDuration(first.Duration)),
 		Base:    doc.Base(), Ops: patch(doc, Ended(doc, due...))}, true
 }

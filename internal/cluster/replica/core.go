@@ -301,7 +301,7 @@ func (c *Core) advance(id string, to Changed) {
 		c.recordUnshared(id, to.Seq)
 	}
 	c.addRecent(Applied{ID: id, Version: to.Doc.Version(), Automatic: config && !edit})
-	raises := edit || ticketsChanged(c.doc, to.Doc)
+	raises := edit || !to.By.Automatic && ticketsChanged(c.doc, to.Doc)
 	c.setCIB(to)
 	if c.raiseOnChange(raises) || config {
 		c.store()

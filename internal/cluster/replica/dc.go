@@ -126,7 +126,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		return
 	}
 	if v, done := c.appliedVersion(id); done {
-		c.confirm(from, id, v, v.NumUpdates == 0 && change.Client != controllerClient)
+		c.confirm(from, id, v, v.NumUpdates == 0 && change.Client != controllerClient && !change.Automatic)
 		return
 	}
 	next, err := c.doc, error(cib.ErrViewChanged)
@@ -155,7 +155,8 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		return
 	}
 	c.commit(from, id, next, By{At: now.UnixMilli(), User: change.User, Client: change.Client, Origin: change.Origin,
-		Command: change.Command, Reason: change.Reason, Undoes: change.Undoes, Invocation: change.Invocation})
+		Command: change.Command, Reason: change.Reason, Undoes: change.Undoes, Invocation: change.Invocation,
+		Automatic: change.Automatic})
 }
 
 // confirm responds to a request that was applied in an earlier view, once enough members of the current view have its

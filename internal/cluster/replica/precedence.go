@@ -18,9 +18,11 @@ import (
 // controllerClient is the client name under which the DC's controller writes to the CIB.
 const controllerClient = "crmd"
 
-// isEdit reports whether a change is a configuration change other than the DC's own bookkeeping.
+// isEdit reports whether a change is a configuration change that a client asked for. The cluster's own changes
+// are not edits, because a node would make them in a stale CIB too. Release 0.2.0 does not set By.Automatic, so its
+// bookkeeping is recognized by the content.
 func isEdit(old, next *cib.Document, by By) bool {
-	return configChanged(old, next) && (by.Client != controllerClient || !sameSettings(old, next))
+	return configChanged(old, next) && !by.Automatic && (by.Client != controllerClient || !sameSettings(old, next))
 }
 
 // ticketsChanged reports whether a ticket was granted, revoked, put in standby or activated. Tickets are in

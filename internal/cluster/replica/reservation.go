@@ -28,7 +28,7 @@ func (c *Core) hasReservedLate() bool {
 
 // holdForReservation queues a request on the DC if it must wait until the view's ballot is reserved on disk. It reports
 // whether the request was queued. next is the result of a change, or nil for a read. Nothing is held if disks have
-// reported errors, because edits are refused then.
+// reported errors, because edits are refused then. Automatic changes of the settings wait like edits.
 func (c *Core) holdForReservation(request heldRequest, next *cib.Document) bool {
 	if !c.awaitsReservation || c.checkStorable() != nil ||
 		next != nil && !isEdit(c.doc, next, By{Client: request.change.Client}) && !ticketsChanged(c.doc, next) {

@@ -148,7 +148,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 	case "view":
 		s.install(d)
 	case "submit":
-		r := cib.Request{ID: d.CmdArgs[1].Key}
+		r := cib.Request{ID: d.CmdArgs[1].Key, Automatic: d.HasArg("automatic")}
 		d.MaybeScanArgs(s.t, "of", &r.View)
 		d.MaybeScanArgs(s.t, "by", &r.User)
 		d.MaybeScanArgs(s.t, "client", &r.Client)

@@ -140,6 +140,7 @@ type By struct {
 	Reason     string   `json:"reason,omitempty"`
 	Undoes     []string `json:"undoes,omitzero"`
 	Invocation string   `json:"invocation,omitempty"`
+	Automatic  bool     `json:"automatic,omitempty"`
 }
 
 // Reply is the response to a Submit or Read.
@@ -226,7 +227,7 @@ func (m Message) String() string {
 type Applied struct {
 	ID      string      `json:"id"`
 	Version cib.Version `json:"version"`
-	// Automatic is true for a configuration change that the DC made for its own bookkeeping, not on behalf of a client.
+	// Automatic is true for a configuration change that the cluster made by itself, not on behalf of a client.
 	Automatic bool `json:"automatic,omitempty"`
 }
 

@@ -1,12 +1,14 @@
 package nodesettings
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/cluster"
 )
 
 // StandbyChange returns the CIB operation that puts a node in the start state "standby" or "online", or nil if the node
@@ -23,6 +25,7 @@ func StandbyChange(doc *cib.Document, node ophistory.Node, state string) []cib.O
 // Cluster is the part of cluster.Cluster that a StartState uses.
 type Cluster interface {
 	Document() *cib.Document
+	CachedState() cluster.State
 }
 
 // Executor is the part of executor.Executor that a StartState uses.
@@ -69,13 +72,20 @@ func (s *StartState) Changes(doc *cib.Document, batch []ophistory.Result) []cib.
 	return nil
 }
 
-// Settle stops applying the start state once this node has joined a quorate partition and the CIB has the state. Until
-// then, the state must be reapplied at every join, because the other nodes' CIB may overwrite the change.
+// Settle stops applying the start state once it is in the CIB of a partition with a majority or with all nodes. Until
+// then, the state must be reapplied at every join, because the other nodes' CIB may overwrite the change. In any other
+// partition with quorum, Settle stops applying the state once an administrator has changed it.
 func (s *StartState) Settle() {
 	if !s.Pending() || !s.opts.Executor.Joined() {
 		return
 	}
-	if doc := s.opts.Cluster.Document(); cib.HasQuorum(doc) && StandbyChange(doc, s.opts.Node, s.opts.State) == nil {
+	view, doc := s.opts.Cluster.CachedState(), s.opts.Cluster.Document()
+	own := cib.NodeState(doc, s.opts.Node.ID)
+	if !cib.HasQuorum(doc) || own == nil || !cib.ControllerOnline(own) || ophistory.RecordAwaited(own) {
+		return // doc may be another partition's CIB, which this node has not joined yet
+	}
+	complete := !slices.ContainsFunc(view.Members, func(m cluster.Member) bool { return !m.Online })
+	if view.Quorum.Majority || complete || StandbyChange(doc, s.opts.Node, s.opts.State) != nil {
 		s.pending.Store(false)
 	}
 }

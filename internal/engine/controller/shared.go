@@ -37,6 +37,7 @@ func (c *shared) submitRequest(confirms step, r cib.Request) int {
 	c.seq++
 	c.pending[c.seq] = confirms
 	r.ID, r.Client, r.User = fmt.Sprintf("%s-%d", c.cfg.UUID, c.seq), "crmd", "hacluster"
+	r.Automatic = true
 	c.out = append(c.out, Submit{Seq: c.seq, Request: r})
 	return c.seq
 }

@@ -114,6 +114,7 @@ func (s *Service) nextStep(ctx context.Context) *reboot.Step {
 	}
 	if step != nil {
 		step.Request.View = state.View.Ballot.String() // the decision depends on the membership
+		step.Request.Automatic = true
 	}
 	return step
 }

@@ -91,7 +91,7 @@ func (r *Recorder) rollBackAfter(ctx context.Context, delay time.Duration, chang
 
 // rollbackRequest returns the request that rolls back the changes, or that records why they cannot be rolled back.
 func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapshots map[string]snapshot) cib.Request {
-	req := cib.Request{Origin: r.opts.NodeName, Client: "gpcs", User: "hacluster", Base: doc.Base(),
+	req := cib.Request{Origin: r.opts.NodeName, Client: "gpcs", User: "hacluster", Base: doc.Base(), Automatic: true,
 		Reason: "not confirmed by " + u.Until.Format(time.TimeOnly)}
 	reverted, err := r.revertChanges(doc, u, snapshots)
 	if err != nil {
