@@ -5,6 +5,8 @@ package ipmisim
 
 import (
 	"context"
+	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,6 +28,7 @@ set_working_mc 0x20
 startlan 1
   addr 127.0.0.1 PORT
   priv_limit admin
+  allowed_auths_operator none md2 md5 straight
   allowed_auths_admin none md2 md5 straight
   guid a123456789abcdefa123456789abcdef
 endlan
@@ -78,7 +81,31 @@ func Start(dir string, port int, powerCommand string) (*Board, error) {
 	}
 	b.sim = exec.Command(Program, "-c", "lan.conf", "-f", "sim.emu", "-s", filepath.Join(dir, "persist"), "-n")
 	b.sim.Dir, b.sim.SysProcAttr = dir, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	return b, b.sim.Start()
+	if err := b.sim.Start(); err != nil {
+		return nil, err
+	}
+	if err := b.awaitReady(); err != nil {
+		b.Stop()
+		return nil, fmt.Errorf("wait for ipmi_sim: %w", err)
+	}
+	return b, nil
+}
+
+// awaitReady waits until the BMC responds to an RMCP presence ping.
+func (b *Board) awaitReady() error {
+	const ping = "\x06\x00\xff\x06\x00\x00\x11\xbe\x80\x00\x00\x00"
+	conn, err := net.Dial("udp", "127.0.0.1:"+b.port)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		_, _ = conn.Write([]byte(ping)) // if this fails, so does the read
+		_ = conn.SetReadDeadline(time.Now().Add(time.Second))
+		if _, err = conn.Read(make([]byte, 64)); err == nil || time.Now().After(deadline) {
+			return err
+		}
+	}
 }
 
 // Stop kills the BMC and waits for it to exit.
@@ -105,14 +132,17 @@ func (b *Board) Parameters() map[string]string {
 }
 
 // Off powers the machine off with the same code that the cluster uses for fencing. extraParams are additional device
-// parameters in the form name=value.
+// parameters in the form name=value. An empty value removes the parameter.
 func (b *Board) Off(timeout time.Duration, extraParams ...string) fence.Reply {
 	params := b.Parameters()
 	for _, m := range extraParams {
 		name, value, _ := strings.Cut(m, "=")
-		params[name] = value
+		if params[name] = value; value == "" {
+			delete(params, name)
+		}
 	}
+	d := fence.Device{ID: "bmc", Agent: "fence_ipmilan", Params: params}
 	return device.New(paths.Root("/"), nil).Fence(context.Background(), device.Order{Order: fence.Order{
-		Device: fence.Device{ID: "bmc", Agent: "fence_ipmilan", Params: params}, Action: fence.Off, Target: "machine",
-		TimeoutMS: timeout.Milliseconds(), Retries: 5}})
+		Device: d, Action: fence.Off, Target: "machine",
+		TimeoutMS: timeout.Milliseconds(), Retries: d.Retries(fence.Off)}})
 }

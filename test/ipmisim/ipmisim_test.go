@@ -3,6 +3,7 @@ package ipmisim
 import (
 	"net"
 	"os"
+	"strings"
 	"testing"
 	"time"
 )
@@ -72,5 +73,47 @@ func TestOff_WaitsForSlowBMC(t *testing.T) {
 	reply := b.Off(time.Minute)
 	if on, err := b.On(); !reply.OK || !reply.Verified || on || err != nil {
 		t.Errorf("Off() = %+v, On() = %v, %v; want a verified power-off", reply, on, err)
+	}
+}
+
+// The built-in agent works with the same parameters as the installed one. ipmi_sim lacks cipher suite 17.
+func TestOff_SameParametersAsInstalledAgent(t *testing.T) {
+	for _, params := range []string{"cipher=", "cipher=0", "cipher=1", "cipher=2", "privlvl=operator", `password="secret"`,
+		"lanplus=0", "lanplus=0 auth=password", "lanplus=0 auth=none"} {
+		t.Run(params, func(t *testing.T) {
+			t.Parallel()
+			b := start(t, Obey)
+			for name, extraParams := range agents(t) {
+				if err := b.SetOn(); err != nil {
+					t.Fatal(err)
+				}
+				if name == "installed" && params == "cipher=" {
+					continue // ipmitool waits in vain for the list of suites in each call
+				}
+				reply := b.Off(time.Minute, append(strings.Fields(params), extraParams...)...)
+				if on, err := b.On(); !reply.OK || on || err != nil {
+					t.Errorf("%s: Off() = %+v, On() = %v, %v; want a power-off", name, reply, on, err)
+				}
+			}
+		})
+	}
+}
+
+// The refused logins outnumber the session slots of ipmi_sim.
+func TestOff_RefusedLoginsLeaveNoSessions(t *testing.T) {
+	b := start(t, Obey)
+	for range 70 {
+		if reply := b.Off(time.Minute, "password=guess", "pcmk_off_retries=1"); !strings.Contains(reply.Reason, "password is incorrect") {
+			t.Fatalf("Off() with a wrong password = %+v, want a refused login", reply)
+		}
+	}
+	if reply := b.Off(time.Minute); !reply.OK {
+		t.Errorf("Off() = %+v, want success", reply)
+	}
+}
+
+func TestOff_ReportsReasonOfBMC(t *testing.T) {
+	if reply := start(t, Obey).Off(time.Minute, "username=nobody"); !strings.Contains(reply.Reason, "login refused: Unauthorized name (0x0d") {
+		t.Errorf("Off() with an unknown user = %+v, want the BMC's status code", reply)
 	}
 }

@@ -29,7 +29,7 @@ func IPMIAgent(typ string) (lanplus, known bool) {
 // ipmiParameters are the fence_ipmilan parameters that the built-in agent supports.
 var ipmiParameters = []fenceParameter{
 	{"action", "string", "reboot", "Action to run: on, off, reboot, status, monitor or metadata"},
-	{"auth", "select", "", "IPMI 1.5 authentication type (none, password, md5); the strongest type that the BMC offers is used"},
+	{"auth", "select", "", "IPMI 1.5 authentication type (none, password, md5); by default, the strongest type that the BMC offers"},
 	{"cipher", "integer", "", "Cipher suite; by default, suite 17 is tried first and then suite 3"},
 	{"delay", "second", "0", "Seconds to wait before the power is switched off"},
 	{"disable_timeout", "string", "", "Ignore power_timeout and rely on the cluster's timeouts; enabled unless set to false"},
@@ -37,11 +37,11 @@ var ipmiParameters = []fenceParameter{
 	{"inet6_only", "boolean", "", "Use IPv6 if the BMC's host name resolves to both IPv4 and IPv6 addresses"},
 	{"ip", "string", "", "Address or host name of the BMC"},
 	{"ipaddr", "string", "", "Address or host name of the BMC"},
-	{"ipmitool_timeout", "string", "2", "Seconds to wait for a response from the BMC"},
+	{"ipmitool_timeout", "string", "2", "Seconds to wait for a response before a request is repeated; it is sent a minimum of four times"},
 	{"ipport", "integer", "623", "UDP port of the BMC"},
 	{"lanplus", "boolean", "", "Use IPMI 2.0"},
 	{"login", "string", "", "BMC login name"},
-	{"login_timeout", "second", "5", "Seconds to keep trying to open a session before the BMC is considered unreachable"},
+	{"login_timeout", "second", "5", "Minimum number of seconds to keep trying to log in if the BMC is silent or has no free session"},
 	{"method", "select", "onoff", "Reboot method: onoff (power off, verify, power on) or cycle (the BMC power-cycles the machine)"},
 	{"passwd", "string", "", "BMC login password"},
 	{"passwd_script", "string", "", "Program that prints the password"},
@@ -51,11 +51,11 @@ var ipmiParameters = []fenceParameter{
 	{"port", "string", "", "Address of the BMC if port_as_ip is set; otherwise ignored, because a BMC controls one machine"},
 	{"port_as_ip", "boolean", "", "Use plug as the BMC's address, so that one device can fence several nodes with pcmk_host_map"},
 	{"power_timeout", "second", "20", "Seconds to wait for the power state to change; applies only if disable_timeout=false"},
-	{"power_wait", "second", "2", "Seconds to wait between power-off and power-on during a reboot"},
+	{"power_wait", "second", "2", "Seconds to wait between power-off and power-on during a reboot, and after a power cycle"},
 	{"privlvl", "select", "administrator", "Privilege level of the session: callback, user, operator or administrator"},
 	{"quiet", "boolean", "", "Ignored; the agent never writes to standard error"},
-	{"retry_on", "integer", "1", "Number of times to retry power-on if the machine stays off"},
-	{"shell_timeout", "second", "3", "Seconds to wait for the response to a command, if greater than ipmitool_timeout"},
+	{"retry_on", "integer", "", "Number of times to retry power-on if the machine stays off; by default, until the action times out"},
+	{"shell_timeout", "second", "3", "Minimum number of seconds to keep repeating a command if the BMC is silent or busy"},
 	{"stonith_status_sleep", "second", "", "Seconds between status polls while the power state changes; by default, the interval starts short and grows"},
 	{"username", "string", "", "BMC login name"},
 	{"verbose", "boolean", "", "Log each action and its outcome"},
@@ -72,8 +72,8 @@ func IPMISupports(name string) bool {
 	return false
 }
 
-// ipmiDefault returns the default that the installed agent typ uses for a parameter. value is the generic default.
-func ipmiDefault(typ, name, value string) string {
+// IPMIDefault returns the default of a parameter of the built-in IPMI agent typ, or "" if there is none.
+func IPMIDefault(typ, name string) string {
 	lanplus, _ := IPMIAgent(typ)
 	switch {
 	case name == "lanplus" && lanplus:
@@ -83,7 +83,10 @@ func ipmiDefault(typ, name, value string) string {
 	case name == "power_wait" && typ == "fence_ilo3":
 		return "4"
 	}
-	return value
+	if i := slices.IndexFunc(ipmiParameters, func(p fenceParameter) bool { return p.name == name }); i >= 0 {
+		return ipmiParameters[i].value
+	}
+	return ""
 }
 
 // deprecatedNames maps deprecated parameter names to their replacements.
@@ -93,7 +96,7 @@ var deprecatedNames = map[string]string{"ipaddr": "ip", "login": "username", "pa
 func ipmiMetadata(typ string) string {
 	parameters := slices.Clone(ipmiParameters)
 	for i, p := range parameters {
-		parameters[i].value = ipmiDefault(typ, p.name, p.value)
+		parameters[i].value = IPMIDefault(typ, p.name)
 	}
 	return fenceMetadata(typ, "Fence agent for IPMI 2.0 over LAN",
 		"Controls the power of a machine through its BMC, without ipmitool. The off action succeeds once the BMC reports that the power is off.", parameters, nil)

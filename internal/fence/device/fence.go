@@ -168,15 +168,15 @@ func (r *Runner) staysOff(o Order, err error) fence.Reply {
 
 func (u *handle) runWithRetries(ctx context.Context, o Order, action string) fence.Reply {
 	var last result
-	for range max(1, o.Retries) {
+	for try := range max(1, o.Retries) {
+		if try > 0 && !wait(ctx, statusPause) {
+			break
+		}
 		if !o.valid() { // also before the first attempt, because the host check can take long
 			return staleReply
 		}
 		if last = u.call(ctx, u.d.Action(action), o.Target); last.ok() {
 			return fence.Reply{OK: true}
-		}
-		if !wait(ctx, statusPause) {
-			break
 		}
 	}
 	return fence.Reply{Reason: last.reason}

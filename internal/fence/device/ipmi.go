@@ -13,100 +13,129 @@ import (
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
+	"gpcs/internal/fence/device/ipmi"
 )
 
-// ipmi holds the BMC connection settings from a device's parameters.
-type ipmi struct {
-	network        string // "udp", "udp4" or "udp6"
-	host           string
-	port           int
-	lanplus        bool // IPMI 2.0
-	user, password string
-	script         string // shell command that prints the password
-	ciphers        []types.CipherSuiteID
-	privilege      types.PrivilegeLevel
-	delay          time.Duration // delay before powering off
-	setupTimeout   time.Duration // timeout for each response during session setup
-	commandTimeout time.Duration // timeout for the response to a command
-	loginTimeout   time.Duration // how long to retry a request during session setup
+// bmcSettings holds the parameters of a device that uses the built-in IPMI agent.
+type bmcSettings struct {
+	ipmi.Config
+	host      string        // "" if port_as_ip is set and there is no target
+	script    string        // shell command that prints the password
+	cycle     bool          // method=cycle
+	delay     time.Duration // delay before powering off
+	powerWait time.Duration // time that the machine needs to follow a power command
 }
 
-// ipmiPort is the default UDP port of a BMC.
-const ipmiPort = 623
-
-// defaultIPMITimeout is the default timeout for a response from the BMC, as in fence_ipmilan.
-const defaultIPMITimeout = 2 * time.Second
+var (
+	privileges = map[string]types.PrivilegeLevel{"callback": types.PrivilegeLevelCallback, "user": types.PrivilegeLevelUser,
+		"operator": types.PrivilegeLevelOperator}
+	authTypes = map[string]types.AuthType{"md5": types.AuthTypeMD5, "password": types.AuthTypePassword, "none": types.AuthTypeNone}
+)
 
 // parseIPMI returns the BMC settings of a device for target, which may be "". It returns false if the built-in agent
 // cannot handle the device.
-func parseIPMI(d fence.Device, target string) (ipmi, bool) {
-	plus, known := builtin.IPMIAgent(d.Agent)
-	if v, given := d.Params["lanplus"]; given {
-		plus = isTrue(v)
-	}
-	if !known {
-		return ipmi{}, false
+func parseIPMI(d fence.Device, target string) (bmcSettings, bool) {
+	if _, known := builtin.IPMIAgent(d.Agent); !known {
+		return bmcSettings{}, false
 	}
 	for name := range d.Params {
 		if !builtin.IPMISupports(name) && name != "timeout" && !strings.HasPrefix(name, "pcmk_") && !strings.HasPrefix(name, "CRM_meta_") && name != "crm_feature_set" {
-			return ipmi{}, false
+			return bmcSettings{}, false
 		}
 	}
-	either := func(name, older string) string { return cmp.Or(d.Params[name], d.Params[older]) }
-	b := ipmi{network: "udp", host: either("ip", "ipaddr"), port: ipmiPort, lanplus: plus, user: either("username", "login"),
-		password: either("password", "passwd"), script: either("password_script", "passwd_script"),
-		ciphers: []types.CipherSuiteID{types.CipherSuiteID17, types.CipherSuiteID3}, privilege: privilege(d.Params["privlvl"])}
-	if isTrue(d.Params["port_as_ip"]) {
-		if b.host = either("plug", "port"); b.host == "" && target != "" {
-			b.host = d.Plug(target)
-		}
+	p := ipmiParams{d}
+	b := bmcSettings{Config: p.config(), host: p.text("ip", "ipaddr"), script: p.text("password_script", "passwd_script"),
+		cycle: p.keyword("method") == methodCycle, delay: p.duration("delay"), powerWait: p.duration("power_wait")}
+	portAsIP := isTrue(p.text("port_as_ip"))
+	if plug := p.text("plug", "port"); portAsIP && plug != "" && plug != "dynamic" {
+		b.host = plug
+	} else if portAsIP && target != "" {
+		b.host = d.Plug(target)
 	}
 	b.host = strings.Trim(b.host, "[]")
-	switch d.Params["method"] {
-	case "", "onoff", "cycle":
-	default:
-		return ipmi{}, false
+	b.Address = net.JoinHostPort(b.host, p.text("ipport"))
+	return b, (b.host != "" || portAsIP) && (b.cycle || p.keyword("method") == methodOnOff)
+}
+
+// ipmiParams reads a device's parameters as the installed agent does, with the defaults of the built-in agent's
+// metadata.
+type ipmiParams struct{ d fence.Device }
+
+func (p ipmiParams) config() ipmi.Config {
+	c := ipmi.Config{
+		Network:        "udp",
+		User:           p.text("username", "login"),
+		Password:       p.text("password", "passwd"),
+		Privilege:      cmp.Or(privileges[p.keyword("privlvl")], types.PrivilegeLevelAdministrator),
+		Suites:         []types.CipherSuiteID{types.CipherSuiteID17, types.CipherSuiteID3},
+		AuthTypes:      []types.AuthType{types.AuthTypeMD5, types.AuthTypeMD2, types.AuthTypePassword, types.AuthTypeNone},
+		Timeout:        p.duration("ipmitool_timeout"),
+		CommandTimeout: p.duration("shell_timeout"),
+		LoginTimeout:   p.duration("login_timeout"),
+	}
+	if c.Timeout == 0 { // ipmitool then uses its own default
+		c.Timeout = time.Second
 	}
 	switch {
-	case isTrue(d.Params["inet6_only"]):
-		b.network = "udp6"
-	case isTrue(d.Params["inet4_only"]):
-		b.network = "udp4"
+	case !isTrue(p.text("lanplus")):
+		c.Version = ipmi.V15
+	case p.d.Params["lanplus"] == "": // for some names, the installed agent defaults to IPMI 1.5
+		c.Version = ipmi.V20OrV15
+	default:
+		c.Version = ipmi.V20
 	}
-	if n, err := strconv.Atoi(d.Params["ipport"]); err == nil {
-		b.port = n
+	switch {
+	case isTrue(p.text("inet6_only")):
+		c.Network = "udp6"
+	case isTrue(p.text("inet4_only")):
+		c.Network = "udp4"
 	}
-	if n, err := strconv.Atoi(d.Params["cipher"]); err == nil {
-		b.ciphers = []types.CipherSuiteID{types.CipherSuiteID(n)}
+	if n, err := strconv.ParseUint(p.text("cipher"), 10, 8); err == nil {
+		c.Suites = []types.CipherSuiteID{types.CipherSuiteID(n)}
 	}
-	b.delay = durationParam(d, "delay", 0)
-	b.setupTimeout = max(durationParam(d, "ipmitool_timeout", defaultIPMITimeout), 100*time.Millisecond)
-	b.commandTimeout = max(b.setupTimeout, durationParam(d, "shell_timeout", 0))
-	b.loginTimeout = durationParam(d, "login_timeout", 0)
-	return b, b.host != "" || isTrue(d.Params["port_as_ip"])
+	if t, ok := authTypes[p.keyword("auth")]; ok {
+		c.AuthTypes = []types.AuthType{t}
+	}
+	return c
 }
 
-func privilege(level string) types.PrivilegeLevel {
-	switch strings.ToLower(level) {
-	case "operator":
-		return types.PrivilegeLevelOperator
-	case "user":
-		return types.PrivilegeLevelUser
-	case "callback":
-		return types.PrivilegeLevelCallback
+// text returns the value of the first of the given parameters that is set, or else the default of the first one. It
+// removes trailing white space and enclosing double quotes.
+func (p ipmiParams) text(names ...string) string {
+	for _, name := range names {
+		v := strings.TrimRight(p.d.Params[name], " \t\r\n")
+		if len(v) >= 2 && v[0] == '"' && v[len(v)-1] == '"' {
+			return v[1 : len(v)-1]
+		} else if v != "" {
+			return v
+		}
 	}
-	return types.PrivilegeLevelAdministrator
+	return builtin.IPMIDefault(p.d.Agent, names[0])
 }
 
-func durationParam(d fence.Device, name string, fallback time.Duration) time.Duration {
-	if ms, ok := value.Milliseconds(d.Params[name]); ok && ms >= 0 {
+func (p ipmiParams) keyword(name string) string { return strings.ToLower(p.text(name)) }
+
+func (p ipmiParams) duration(name string) time.Duration {
+	return parseDuration(p.text(name), parseDuration(builtin.IPMIDefault(p.d.Agent, name), 0))
+}
+
+func parseDuration(text string, fallback time.Duration) time.Duration {
+	if ms, ok := value.Milliseconds(text); ok && ms >= 0 {
 		return time.Duration(ms) * time.Millisecond
 	}
 	return fallback
+}
+
+func durationParam(d fence.Device, name string, fallback time.Duration) time.Duration {
+	return parseDuration(d.Params[name], fallback)
 }
 
 func isTrue(v string) bool {
 	return slices.Contains([]string{"1", "on", "true", "yes"}, strings.ToLower(v))
 }
 
-func (b ipmi) address() string { return net.JoinHostPort(b.host, strconv.Itoa(b.port)) }
+// Values of the method parameter of fence agents.
+const (
+	methodOnOff = "onoff"
+	methodCycle = "cycle"
+)

@@ -1,84 +1,41 @@
 package device
 
 import (
-	"context"
-	"net"
 	"path/filepath"
-	"strings"
-	"sync"
 	"testing"
+	"time"
 
-	"github.com/bougou/go-ipmi/pkg/bmc"
-	"github.com/bougou/go-ipmi/pkg/hal"
-	"github.com/bougou/go-ipmi/pkg/hal/mock"
-	"github.com/bougou/go-ipmi/pkg/server"
-	"github.com/bougou/go-ipmi/pkg/transport/udp"
-
-	"gpcs/internal/base/paths"
 	"gpcs/internal/fence"
+	"gpcs/internal/fence/device/ipmi"
 	"gpcs/test/filetest"
 )
 
-type board struct {
-	*mock.HAL
-	chassis hal.ChassisHAL
-}
-
-func (b *board) Chassis() hal.ChassisHAL { return b.chassis }
-
-// startBMC runs a BMC with a machine that is on and returns its port.
-func startBMC(t *testing.T) (*mock.Chassis, string) {
-	t.Helper()
-	machine := &mock.Chassis{On: true}
-	return machine, startBMCOf(t, machine)
-}
-
-func startBMCOf(t *testing.T, machine hal.ChassisHAL) (port string) {
-	t.Helper()
-	conn, err := udp.Listen("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
+func TestParseIPMI_Parameters(t *testing.T) {
+	for _, c := range []struct {
+		agent, name, value string
+		ok                 func(bmcSettings) bool
+	}{
+		{"fence_ipmilan", "quiet", "1", func(b bmcSettings) bool { // the defaults in the metadata
+			return b.Timeout == 2*time.Second && b.CommandTimeout == 3*time.Second && b.LoginTimeout == 5*time.Second &&
+				b.powerWait == 2*time.Second && b.Address == "h:623" && b.Version == ipmi.V15
+		}},
+		{"fence_ilo3", "quiet", "1", func(b bmcSettings) bool { return b.powerWait == 4*time.Second }},
+		{"fence_idrac", "quiet", "1", func(b bmcSettings) bool { return b.Version == ipmi.V20OrV15 }},
+		{"fence_idrac", "lanplus", "1", func(b bmcSettings) bool { return b.Version == ipmi.V20 }},
+		{"fence_ipmilan", "ipmitool_timeout", "10", func(b bmcSettings) bool { return b.Timeout == 10*time.Second }},
+		{"fence_ipmilan", "shell_timeout", "7", func(b bmcSettings) bool { return b.CommandTimeout == 7*time.Second }},
+		{"fence_ipmilan", "login_timeout", "9s", func(b bmcSettings) bool { return b.LoginTimeout == 9*time.Second }},
+		{"fence_ipmilan", "delay", "15", func(b bmcSettings) bool { return b.delay == 15*time.Second }},
+		{"fence_ipmilan", "inet6_only", "1", func(b bmcSettings) bool { return b.Network == "udp6" }},
+		{"fence_ipmilan", "inet4_only", "1", func(b bmcSettings) bool { return b.Network == "udp4" }},
+		{"fence_ipmilan", "method", "Cycle", func(b bmcSettings) bool { return b.cycle }},
+		{"fence_ipmilan", "port_as_ip", "1", func(b bmcSettings) bool { return b.host == "n1" }},
+	} {
+		b, ok := parseIPMI(fence.Device{Agent: c.agent, Params: map[string]string{"ip": "h", c.name: c.value}}, "n1")
+		if !ok || !c.ok(b) {
+			t.Errorf("%s %s=%s was not applied: %+v", c.agent, c.name, c.value, b)
+		}
 	}
-	b := bmc.New(bmc.DeviceInfo{DeviceID: 32, IPMIVersion: 0x20}, [16]byte{1}, &board{mock.New(), machine})
-	user, err := b.Users.Add(2, "admin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	user.SetPassword([]byte("secret"))
-	user.Enabled = true
-	user.ChannelAccess[1] = bmc.UserChannelAccess{MaxPrivilege: bmc.PrivilegeLevelAdministrator, Enabled: true}
-	srv := server.NewServer(b, conn)
-	var wg sync.WaitGroup
-	wg.Go(func() { _ = srv.Serve(context.Background()) })
-	t.Cleanup(func() { _ = srv.Close(); _ = conn.Close(); wg.Wait() })
-	if _, port, err = net.SplitHostPort(conn.LocalAddr().String()); err != nil {
-		t.Fatal(err)
-	}
-	return port
-}
-
-func TestIPMI_WorksWithoutInstalledAgent(t *testing.T) {
-	machine, port := startBMC(t)
-	r := New(paths.Root(t.TempDir()), nil)
-	o := order(map[string]string{"ip": "127.0.0.1", "ipport": port, "username": "admin", "password": "secret", "lanplus": "1", "pcmk_host_list": "n1"})
-	o.Device.Agent = "fence_ipmilan"
-	if reply := r.Fence(context.Background(), o); !reply.OK || !reply.Verified {
-		t.Fatalf("Fence(off) = %+v, want a verified success", reply)
-	}
-	if on, _ := machine.PowerState(context.Background()); on {
-		t.Error("the machine is still on")
-	}
-	o.Action = fence.On
-	if reply := r.Fence(context.Background(), o); !reply.OK {
-		t.Fatalf("Fence(on) = %+v, want success", reply)
-	}
-	o.Device.Params["password"] = "wrong"
-	o.Action = fence.Off
-	reply := r.Fence(context.Background(), o)
-	if reply.OK || strings.Contains(reply.Reason, "wrong") {
-		t.Errorf("Fence() with a wrong password = %+v, want a failure that does not reveal it", reply)
-	}
-	t.Log("wrong password:", reply.Reason)
 }
 
 // A device that the built-in agent cannot handle is left to the installed agent.
@@ -112,7 +69,10 @@ func TestRunPasswordScript_NormalizesEncodings(t *testing.T) {
 			t.Errorf("%s: password = %q, %v, want \"se cret\"", how, got, err)
 		}
 	}
-	if _, err := runPasswordScript(t.Context(), "echo x; exit 3"); err == nil {
+	if _, err := runPasswordScript(t.Context(), "exit 3"); err == nil {
 		t.Error("a failing password script returned no error")
+	}
+	if got, err := runPasswordScript(t.Context(), "echo x; exit 3"); got != "x" || err != nil {
+		t.Errorf("password of a script that fails after its output = %q, %v, want \"x\" as with the installed agent", got, err)
 	}
 }

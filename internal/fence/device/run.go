@@ -16,14 +16,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bougou/go-ipmi/pkg/types"
-
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/fence"
+	"gpcs/internal/fence/device/ipmi"
 )
 
 // Exit statuses of a fence agent's status and monitor actions (FenceAgentAPI).
@@ -51,7 +50,7 @@ type Runner struct {
 	meta       map[string]metadata.Agent // cached metadata, by agent name
 	semaphores map[string]chan struct{}  // semaphores for pcmk_action_limit, by device ID
 
-	suites map[string]types.CipherSuiteID // last cipher suite that worked, by BMC address
+	suites sync.Map // see session.suites
 }
 
 // New returns a Runner. log may be nil.
@@ -60,14 +59,16 @@ func New(root paths.Root, log *slog.Logger) *Runner {
 		log = slog.New(slog.DiscardHandler)
 	}
 	return &Runner{root: root, log: log, meta: map[string]metadata.Agent{}, semaphores: map[string]chan struct{}{},
-		suites: map[string]types.CipherSuiteID{}, queries: map[*context.CancelCauseFunc]string{},
-		tests: map[string]context.CancelFunc{}, Tested: func(fence.Device, error) {}}
+		queries: map[*context.CancelCauseFunc]string{},
+		tests:   map[string]context.CancelFunc{}, Tested: func(fence.Device, error) {}}
 }
 
 type result struct {
 	code   int
 	out    string // standard output
 	reason string // error message, or "" after success
+	// loginRefused is true if the built-in IPMI agent knows that the credentials are wrong.
+	loginRefused bool
 }
 
 func (r result) ok() bool { return r.code == exitOK }
@@ -85,29 +86,19 @@ type handle struct {
 func (r *Runner) newHandle(d fence.Device, target string) *handle {
 	u := &handle{r: r, d: d}
 	if b, ok := r.builtIn(d, target); ok {
-		address := b.address()
-		u.session = &session{bmc: b, cachedSuite: func() (types.CipherSuiteID, bool) {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			id, ok := r.suites[address]
-			return id, ok
-		}, cacheSuite: func(id types.CipherSuiteID) {
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.suites[address] = id
-		}}
+		u.session = &session{bmc: b, suites: &r.suites}
 	}
 	return u
 }
 
 // builtIn returns the BMC settings of a device that the built-in IPMI agent should run. An installed agent is preferred
 // for IPMI 1.5 and for a device that uses an action which is not built in, such as diag.
-func (r *Runner) builtIn(d fence.Device, target string) (ipmi, bool) {
+func (r *Runner) builtIn(d fence.Device, target string) (bmcSettings, bool) {
 	b, ok := parseIPMI(d, target)
 	isMissing := func(action string) bool { return !slices.Contains(ipmiActions, d.Action(action)) }
-	if ok && (!b.lanplus || slices.ContainsFunc([]string{fence.Reboot, fence.Off, fence.On, fence.Status, "monitor"}, isMissing)) {
+	if ok && (b.Version == ipmi.V15 || slices.ContainsFunc([]string{fence.Reboot, fence.Off, fence.On, fence.Status, "monitor"}, isMissing)) {
 		if _, err := r.agentPath(d); err == nil {
-			return ipmi{}, false
+			return bmcSettings{}, false
 		}
 	}
 	return b, ok

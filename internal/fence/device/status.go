@@ -58,7 +58,9 @@ func (u *handle) hasStatus(ctx context.Context) bool { return u.r.supports(ctx, 
 // explicitly false. As for installed agents, disable_timeout defaults to true in a cluster.
 func (u *handle) powerTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if off := u.d.Params["disable_timeout"]; u.session != nil && off != "" && !isTrue(off) {
-		return context.WithTimeout(ctx, durationParam(u.d, "power_timeout", 20*time.Second))
+		if timeout := (ipmiParams{u.d}).duration("power_timeout"); timeout > 0 {
+			return context.WithTimeout(ctx, timeout)
+		}
 	}
 	return context.WithCancel(ctx)
 }
@@ -153,3 +155,6 @@ func (u *handle) runReadOnly(ctx context.Context, action, target string) (res re
 	}
 	return res
 }
+
+// statusSleep returns the configured minimum interval between status polls, or 0 if there is none.
+func statusSleep(d fence.Device) time.Duration { return durationParam(d, "stonith_status_sleep", 0) }

@@ -1,0 +1,188 @@
+package ipmi
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"time"
+
+	"github.com/bougou/go-ipmi/pkg/types"
+)
+
+// Version selects the protocol.
+type Version int
+
+// Protocol versions.
+const (
+	V15      Version = iota // IPMI 1.5, ipmitool's interface "lan"
+	V20                     // IPMI 2.0, ipmitool's interface "lanplus"
+	V20OrV15                // IPMI 2.0 if the BMC offers it
+)
+
+// Config describes how to log in to a BMC.
+type Config struct {
+	Network        string // "udp", "udp4" or "udp6"
+	Address        string // host and port
+	User, Password string
+	Privilege      types.PrivilegeLevel
+	Version        Version
+	// Suites are the cipher suites for IPMI 2.0, in order of preference. There must be at least one.
+	Suites []types.CipherSuiteID
+	// AuthTypes are the authentication types for IPMI 1.5, in order of preference.
+	AuthTypes []types.AuthType
+	// Timeout is the time after which a request is repeated for the first time. It must be positive.
+	Timeout time.Duration
+	// CommandTimeout is the minimum time for which an unanswered command is repeated.
+	CommandTimeout time.Duration
+	// LoginTimeout is the minimum time for which a login is repeated if the BMC is silent or has no free session.
+	LoginTimeout time.Duration
+}
+
+// Client is a session with a BMC. It is not safe for concurrent use.
+type Client struct {
+	cfg  Config
+	conn net.Conn
+	// session frames the messages. Before the login, it is a zero session15.
+	session session
+	// sessionID is the BMC's ID of a session that may be active and has to be closed, or 0.
+	sessionID uint32
+	// requestSeq is the sequence number (rqSeq) of the latest request.
+	requestSeq uint8
+	// icmpErr is the latest error that the network reported since the BMC last responded.
+	icmpErr error
+	logins  logins
+}
+
+// Dial logs in to a BMC. The caller must close the client.
+func Dial(ctx context.Context, cfg Config) (*Client, error) {
+	if len(cfg.User) > maxUserLength {
+		return nil, fmt.Errorf("the user name is longer than %d bytes", maxUserLength)
+	}
+	conn, err := new(net.Dialer).DialContext(ctx, cfg.Network, cfg.Address)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{cfg: cfg, conn: conn, session: &session15{}, logins: newLogins()}
+	if err := c.login(ctx); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+const maxUserLength = 16
+
+// Fields of Get Channel Authentication Capabilities (22.13).
+const (
+	currentChannel = 0x0e
+	extendedData   = 0x80 // requests or announces the IPMI 2.0 fields
+	supportsV20    = 0x02
+)
+
+func (c *Client) login(ctx context.Context) error {
+	retryUntil := time.Now().Add(c.cfg.LoginTimeout)
+	capabilities := func(channel byte) ([]byte, error) {
+		return c.request(ctx, types.CommandGetChannelAuthCapabilities, []byte{channel, byte(c.cfg.Privilege)}, 4, retryUntil)
+	}
+	channel := byte(currentChannel)
+	if c.cfg.Version != V15 {
+		channel |= extendedData
+	}
+	offer, err := capabilities(channel)
+	if _, rejected := errors.AsType[*CommandError](err); rejected && c.cfg.Version != V15 { // a BMC that predates IPMI 2.0
+		offer, err = capabilities(currentChannel)
+	}
+	switch {
+	case err != nil:
+		return err
+	case c.cfg.Version == V15, c.cfg.Version == V20OrV15 && (offer[1]&extendedData == 0 || offer[3]&supportsV20 == 0):
+		err = c.login15(ctx, offer[1], retryUntil)
+	case offer[1]&extendedData == 0:
+		return errors.New("IPMI 2.0 is not supported; set lanplus=0")
+	default:
+		err = c.login20(ctx, retryUntil)
+	}
+	if err != nil || c.cfg.Privilege <= types.PrivilegeLevelUser { // a session starts at the user level
+		return err
+	}
+	_, err = c.command(ctx, types.CommandSetSessionPrivilegeLevel, []byte{byte(c.cfg.Privilege)}, 0)
+	if hasCode(err, 0x80, 0x81) { // the level is not available to this user
+		return fmt.Errorf("%w: %w", ErrLoginRefused, err)
+	}
+	return err
+}
+
+// awaitFreeSession pauses before a login is repeated on a BMC that had no free session. It returns false if there is no
+// time left. The pause is random, so that two clients do not collide again.
+func awaitFreeSession(ctx context.Context, refusals int, retryUntil time.Time) bool {
+	if !time.Now().Before(retryUntil) {
+		return false
+	}
+	pause := 10 * time.Millisecond << min(refusals, 5)
+	select {
+	case <-time.After(pause + rand.N(pause)):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// Suite returns the cipher suite of the session. It returns false for IPMI 1.5.
+func (c *Client) Suite() (types.CipherSuiteID, bool) {
+	if s, ok := c.session.(*session20); ok {
+		return s.suite, true
+	}
+	return 0, false
+}
+
+// IsOn reports whether the machine's power is on.
+func (c *Client) IsOn(ctx context.Context) (bool, error) {
+	status, err := c.command(ctx, types.CommandGetChassisStatus, nil, 1)
+	return err == nil && status[0]&1 != 0, err
+}
+
+// Control is an argument of the Chassis Control command (28.3).
+type Control byte
+
+// Power controls.
+const (
+	PowerDown  Control = 0
+	PowerUp    Control = 1
+	PowerCycle Control = 2
+)
+
+// SetPower sends a power control. The BMC can respond before the power has changed.
+func (c *Client) SetPower(ctx context.Context, control Control) error {
+	_, err := c.command(ctx, types.CommandChassisControl, []byte{byte(control)}, 0)
+	return err
+}
+
+// closeTimeout limits each wait during Close. A session that cannot be closed expires on the BMC, usually after 60 s.
+const closeTimeout = 200 * time.Millisecond
+
+// Close releases the session slot on the BMC and closes the socket. It waits for the BMC for a maximum of twice
+// closeTimeout.
+func (c *Client) Close() {
+	if c.sessionID != 0 {
+		c.closeSession()
+	} else if len(c.logins.opening) > 0 { // receive aborts each session that the BMC still opens
+		_ = c.receive(context.Background(), 2*closeTimeout, func(packet []byte) bool {
+			c.abortLateSession(packet)
+			return len(c.logins.opening) == 0
+		})
+	}
+	_ = c.conn.Close()
+}
+
+func (c *Client) closeSession() {
+	r := c.newRequest(types.CommandCloseSession, binary.LittleEndian.AppendUint32(nil, c.sessionID))
+	for range 2 {
+		if _, err := c.exchange(context.Background(), r, closeTimeout); !errors.Is(err, ErrNoResponse) {
+			break
+		}
+	}
+	c.sessionID = 0
+}

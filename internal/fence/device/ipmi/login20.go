@@ -1,0 +1,223 @@
+package ipmi
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/bougou/go-ipmi/pkg/crypto"
+	"github.com/bougou/go-ipmi/pkg/protocol"
+	"github.com/bougou/go-ipmi/pkg/rmcpplus"
+	"github.com/bougou/go-ipmi/pkg/types"
+)
+
+const maxPasswordLength20 = 20
+
+// logins tracks a client's attempts to open an IPMI 2.0 session. Each attempt has its own console session ID, so that
+// a late response is not mistaken for the response to a later attempt.
+type logins struct {
+	// firstID and nextID delimit the console session IDs that have been used.
+	firstID, nextID uint32
+	// opening holds the attempts whose Open Session request is unanswered, by console session ID.
+	opening map[uint32]*session20
+}
+
+func newLogins() logins {
+	id := 1 + rand.Uint32N(1<<31)
+	return logins{firstID: id, nextID: id, opening: map[uint32]*session20{}}
+}
+
+// concerns reports whether a response belongs to the attempt s. An error response may lack a valid session ID.
+func (l *logins) concerns(r setupResponse, s *session20) bool {
+	return r.consoleID == s.consoleID || r.status != 0 && (r.consoleID < l.firstID || r.consoleID >= l.nextID)
+}
+
+// setupResponse is an Open Session response, or RAKP message 2 or 4.
+type setupResponse struct {
+	status    types.RmcpStatusCode
+	consoleID uint32 // 0 if an error response ends before this field
+	payload   []byte
+}
+
+func parseSetupResponse(packet []byte, want types.PayloadType) (setupResponse, bool) {
+	_, _, kind, _, payload, ok := protocol.ParseRMCPPlusHeader(packet)
+	if !ok || types.AuthType(packet[len(rmcpHeader)]) != types.AuthTypeRMCPPlus || types.PayloadType(kind) != want || len(payload) == 0 {
+		return setupResponse{}, false
+	}
+	r := setupResponse{payload: payload, status: types.RmcpStatusCode(payload[min(1, len(payload)-1)])} // ipmi_sim sends only the status
+	if len(payload) >= 8 {
+		r.consoleID = binary.LittleEndian.Uint32(payload[4:])
+	}
+	return r, true
+}
+
+// login20 opens an IPMI 2.0 session (13.15). It skips a cipher suite that the BMC rejects. If the BMC is silent or
+// busy, it alternates between the suites, because some BMCs react like that to a suite that they lack. A refused user
+// name or password is not tried again.
+func (c *Client) login20(ctx context.Context, retryUntil time.Time) error {
+	if len(c.cfg.Password) > maxPasswordLength20 {
+		return fmt.Errorf("the password is longer than %d bytes", maxPasswordLength20)
+	}
+	suites := slices.Clone(c.cfg.Suites)
+	for timeouts, refusals := 0, 0; ; {
+		err := c.handshake(ctx, suites[0], c.responseTimeout(timeouts/len(suites)))
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return err
+		case dependsOnSuite(err) && len(suites) > 1:
+			suites = suites[1:]
+			continue
+		case errors.Is(err, ErrNoFreeSession) && awaitFreeSession(ctx, refusals, retryUntil):
+			refusals++
+		case errors.Is(err, ErrNoResponse) && (timeouts+1 < tries*len(suites) || time.Now().Before(retryUntil)):
+			timeouts++
+		default:
+			return err
+		}
+		suites = append(suites[1:], suites[0])
+	}
+}
+
+// handshake makes one attempt to open a session. timeout applies to each of its three steps. If the attempt fails,
+// handshake releases the session slot.
+func (c *Client) handshake(ctx context.Context, suite types.CipherSuiteID, timeout time.Duration) error {
+	s, err := c.openSession(ctx, suite, timeout)
+	if err != nil {
+		return err
+	}
+	if err = c.authenticate(ctx, s, timeout); err != nil {
+		if c.sessionID != 0 {
+			c.closeSession()
+		}
+		c.abortSession(s.bmcID)
+	}
+	return err
+}
+
+// openSession sends an Open Session request (13.17). It also accepts a late response to an earlier request, and then
+// returns that request's session.
+func (c *Client) openSession(ctx context.Context, suite types.CipherSuiteID, timeout time.Duration) (*session20, error) {
+	s, ok := newSession20(suite, c.cfg.Password)
+	if !ok {
+		return nil, fmt.Errorf("cipher suite %d is not supported", suite)
+	}
+	s.consoleID = c.logins.nextID
+	c.logins.nextID++
+	request := rmcpplus.OpenSessionRequest{RemoteConsoleSessionID: s.consoleID}
+	if c.cfg.Privilege != types.PrivilegeLevelAdministrator { // as in ipmitool; 0 requests the suite's highest level
+		request.RequestedMaximumPrivilegeLevel = c.cfg.Privilege
+	}
+	request.AuthenticationPayload, request.IntegrityPayload, request.ConfidentialityPayload =
+		rmcpplus.NewAlgorithmPayloads(s.auth, s.integrity, s.encryption)
+	if err := c.sendSetup(ctx, types.PayloadTypeRmcpOpenSessionRequest, request.Pack()); err != nil {
+		return nil, err
+	}
+	c.logins.opening[s.consoleID] = s
+	var r setupResponse
+	if err := c.receive(ctx, timeout, func(packet []byte) (ok bool) {
+		r, ok = parseSetupResponse(packet, types.PayloadTypeRmcpOpenSessionResponse)
+		if earlier := c.logins.opening[r.consoleID]; ok && r.status == 0 && earlier != nil {
+			s = earlier
+		}
+		return ok && c.logins.concerns(r, s)
+	}); err != nil {
+		return nil, err
+	}
+	delete(c.logins.opening, s.consoleID)
+	if r.status != 0 {
+		return nil, statusError{r.status, s.suite}
+	}
+	var opened rmcpplus.OpenSessionResponse
+	if err := opened.Unpack(r.payload); err != nil {
+		return nil, fmt.Errorf("parse Open Session response: %w", err)
+	}
+	s.bmcID = opened.ManagedSystemSessionID
+	if opened.AuthAlg != uint8(s.auth) || opened.IntegrityAlg != uint8(s.integrity) || opened.CryptAlg != uint8(s.encryption) {
+		c.abortSession(s.bmcID)
+		return nil, statusError{types.RmcpStatusCodeNoCipherSuiteMatch, s.suite}
+	}
+	return s, nil
+}
+
+// authenticate exchanges the RAKP messages (13.20 to 13.23), which prove that both sides know the password.
+func (c *Client) authenticate(ctx context.Context, s *session20, timeout time.Duration) error {
+	user, key := c.cfg.User, crypto.PadPassword20([]byte(c.cfg.Password))
+	first := rmcpplus.RAKPMessage1{ManagedSystemSessionID: s.bmcID, RemoteConsoleRandomNumber: [16]byte(crypto.RandomBytes(16)),
+		NameOnlyLookup: true, RequestedMaximumPrivilegeLevel: c.cfg.Privilege, UsernameLength: uint8(len(user)), Username: []byte(user)}
+	second := rmcpplus.RAKPMessage2{AuthAlg: s.auth}
+	if err := c.exchangeRAKP(ctx, s, types.PayloadTypeRAKPMessage1, first.Pack(), second.Unpack, timeout); err != nil {
+		return err
+	}
+	ownRandom, bmcRandom, guid := first.RemoteConsoleRandomNumber[:], second.ManagedSystemRandomNumber[:], second.ManagedSystemGUID[:]
+	secondCode, err1 := crypto.RAKP2AuthCode(s.auth, s.consoleID, s.bmcID, ownRandom, bmcRandom, guid, first.Role(), user, key)
+	thirdCode, err2 := crypto.RAKP3AuthCode(s.auth, bmcRandom, s.consoleID, first.Role(), user, key)
+	sik, k1, k2, err3 := crypto.DeriveSessionKeys(s.auth, ownRandom, bmcRandom, first.Role(), user, key)
+	fourthCode, err4 := crypto.RAKP4ICV(s.auth, ownRandom, s.bmcID, guid, sik)
+	if err := errors.Join(err1, err2, err3, err4); err != nil {
+		return fmt.Errorf("derive session keys: %w", err)
+	}
+	if !crypto.Equal(secondCode, second.KeyExchangeAuthenticationCode) {
+		return errWrongPassword
+	}
+	s.k1, s.k2 = k1, k2
+	c.session, c.sessionID = s, s.bmcID // the BMC may activate the session even if its response is lost
+	third := rmcpplus.RAKPMessage3{ManagedSystemSessionID: s.bmcID, KeyExchangeAuthenticationCode: thirdCode}
+	fourth := rmcpplus.RAKPMessage4{AuthAlg: s.auth}
+	err := c.exchangeRAKP(ctx, s, types.PayloadTypeRAKPMessage3, third.Pack(), fourth.Unpack, timeout)
+	if _, rejected := errors.AsType[statusError](err); rejected {
+		c.sessionID = 0
+	}
+	if err == nil && !crypto.Equal(fourthCode, fourth.IntegrityCheckValue) {
+		return fmt.Errorf("%w: the session key is incorrect; the BMC may need hexadecimal_kg", ErrLoginRefused)
+	}
+	return err
+}
+
+// exchangeRAKP sends a RAKP message and passes the response to unpack. The message is not repeated, because a BMC may
+// choose a new random number for each copy.
+func (c *Client) exchangeRAKP(ctx context.Context, s *session20, kind types.PayloadType, message []byte, unpack func([]byte) error, timeout time.Duration) error {
+	if err := c.sendSetup(ctx, kind, message); err != nil {
+		return err
+	}
+	var r setupResponse
+	if err := c.receive(ctx, timeout, func(packet []byte) (ok bool) {
+		r, ok = parseSetupResponse(packet, kind+1)
+		return ok && c.logins.concerns(r, s)
+	}); err != nil {
+		return err
+	}
+	if r.status != 0 {
+		return statusError{r.status, s.suite}
+	}
+	if err := unpack(r.payload); err != nil {
+		return fmt.Errorf("parse RAKP message: %w", err)
+	}
+	return nil
+}
+
+func (c *Client) sendSetup(ctx context.Context, kind types.PayloadType, message []byte) error {
+	return c.send(ctx, protocol.BuildRMCPPlusPacket(uint8(kind), 0, 0, 0, message))
+}
+
+// abortSession releases the slot of a session that is not active yet. RAKP message 3 with any error status does that
+// (13.22). The status does not name the password, so that the BMC has no reason to count a failed login.
+func (c *Client) abortSession(bmcID uint32) {
+	abort := rmcpplus.RAKPMessage3{ManagedSystemSessionID: bmcID, RmcpStatusCode: types.RmcpStatusCodeNoResToCreateSess}
+	_ = c.sendSetup(context.Background(), types.PayloadTypeRAKPMessage3, abort.Pack()) // otherwise the session expires
+}
+
+// abortLateSession aborts the session that packet opens, if it is the response to an abandoned Open Session request.
+func (c *Client) abortLateSession(packet []byte) {
+	r, ok := parseSetupResponse(packet, types.PayloadTypeRmcpOpenSessionResponse)
+	if !ok || c.logins.opening[r.consoleID] == nil {
+		return
+	}
+	delete(c.logins.opening, r.consoleID)
+	if opened := new(rmcpplus.OpenSessionResponse); r.status == 0 && opened.Unpack(r.payload) == nil {
+		c.abortSession(opened.ManagedSystemSessionID)
+	}
+}
