@@ -22,19 +22,10 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	d = p.deviceOn(m, d)
 	p.seq++
 	r := Run{Seq: p.seq, Node: m, Order: Order{Device: d, Action: p.req.Action, Target: p.req.Target, NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
-	timeoutActions := []string{r.Action}
-	switch {
-	case p.poweringOn:
-		r.Action, timeoutActions = On, []string{On}
-	case r.Action == Reboot && len(p.levels[p.level]) > 1:
-		r.Action, timeoutActions = Off, []string{Off}
-	case r.Action == Reboot && !d.usesNativeReboot() && m.Name != p.req.Target: // a node that powers itself off cannot power itself on
-		r.Action, timeoutActions = Off, []string{Reboot, Off}
-	}
+	p.chooseAction(&r)
 	if r.NeedsHostCheck && !p.fullTimeout && d.hasDefaultHostCheckTimeout() {
 		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()
 	}
-	r.TimeoutMS, r.Retries = d.TimeoutMS(p.req.TimeoutMS, timeoutActions...), d.Retries(timeoutActions...)
 	if d.Agent == WatchdogAgent {
 		r.TimeoutMS, r.TokenMS = p.req.WatchdogMS, p.req.TokenMS
 	}
@@ -47,6 +38,28 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 		r.Claim = p.claim(append(slices.Clone(p.done), d.ID), r)
 	}
 	return r, true
+}
+
+// chooseAction sets the action of r, with its timeout and retries.
+//
+// As in Pacemaker, the devices of a level with several devices are all switched off before any is switched on, with the
+// settings for off and on. A single device is entitled to the settings for reboot, even if the reboot is split.
+func (p *Plan) chooseAction(r *Run) {
+	d, single := r.Device, len(p.levels[p.level]) == 1
+	switch {
+	case p.poweringOn:
+		r.Action, single = On, len(p.done) <= 1 && len(p.req.SwitchOn) <= 1
+	case r.Action != Reboot:
+	case !single:
+		r.Action = Off
+	case !d.usesNativeReboot() && r.Node.Name != p.req.Target: // a node that powers itself off cannot power itself on
+		r.Action, r.MayReboot = Off, !d.staysOff() && d.Agent != WatchdogAgent
+	}
+	r.TimeoutMS, r.Retries = d.TimeoutMS(p.req.TimeoutMS, r.Action), d.Retries(r.Action)
+	if single && p.req.Action == Reboot { // without settings for reboot, those for the step can only raise the defaults
+		r.TimeoutMS = d.TimeoutMS(max(r.TimeoutMS, p.req.TimeoutMS), Reboot)
+		r.Retries = d.retriesOr(max(r.Retries, defaultRetries), Reboot)
+	}
 }
 
 // hostCheckTimeout is how long a member may take to find out whether a device can fence the target before another

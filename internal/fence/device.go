@@ -135,14 +135,14 @@ func (d Device) Action(action string) string {
 	return cmp.Or(d.Params["pcmk_"+action+"_action"], action)
 }
 
-// usesNativeReboot reports whether the device reboots with a single agent action, rather than with the sequence off,
-// status, on.
+// usesNativeReboot reports whether the configuration alone rules out the sequence off, status, on for a reboot. See
+// also Order.MayReboot.
 func (d Device) usesNativeReboot() bool {
-	own, method := d.Params["pcmk_reboot_action"], d.Params["method"]
+	method := strings.ToLower(d.Params["method"])
 	if method == "" && ByDisk(d.Agent) { // SBD cannot power on a machine that has powered itself off
 		method = "cycle"
 	}
-	return own != "" && own != Reboot || own == "" && method == "cycle"
+	return d.Action(Reboot) != Reboot || method == "cycle"
 }
 
 // staysOff reports whether the configuration forbids the device to switch the target on during a reboot.
@@ -164,15 +164,16 @@ func (d Device) TimeoutMS(fallback int64, actions ...string) int64 {
 	return fallback
 }
 
-// Retries returns the maximum number of attempts within an action's timeout. That is the first pcmk_ACTION_retries that
-// is set for one of the given actions. The default is 2.
-func (d Device) Retries(actions ...string) int {
-	for _, action := range actions {
-		if n, err := strconv.Atoi(d.Params["pcmk_"+action+"_retries"]); err == nil && n > 0 {
-			return n
-		}
+const defaultRetries = 2
+
+// Retries returns pcmk_ACTION_retries, the maximum number of attempts within an action's timeout.
+func (d Device) Retries(action string) int { return d.retriesOr(defaultRetries, action) }
+
+func (d Device) retriesOr(fallback int, action string) int {
+	if n, err := strconv.Atoi(d.Params["pcmk_"+action+"_retries"]); err == nil && n > 0 {
+		return n
 	}
-	return 2
+	return fallback
 }
 
 // Limit returns the maximum number of concurrent actions on the device, or 0 if it is unlimited.

@@ -14,6 +14,10 @@ type Order struct {
 	DelayMS        int64  `json:"delay_ms"`
 	TimeoutMS      int64  `json:"timeout_ms"`
 	Retries        int    `json:"retries"`
+	// MayReboot is true if the order is the Off of a reboot that uses no other device. Only the executor has the
+	// agent's metadata. Unless that shows the agent's reboot to be off followed by on, the executor runs reboot
+	// instead, and sets Reply.RanReboot. Release 0.2.0 ignores the field.
+	MayReboot bool `json:"may_reboot,omitempty"`
 	// HostCheckTimeoutMS limits the check that NeedsHostCheck requests, because another member may have a faster route
 	// to the device. If it is 0, only TimeoutMS applies.
 	HostCheckTimeoutMS int64 `json:"ask_ms,omitempty"`
@@ -80,6 +84,9 @@ func (p Proven) ProvedBy(r Reply) (Proven, bool) {
 	if p.TargetIncarnation = r.TargetIncarnation; !r.Verified {
 		p.Proof = offReported
 	}
+	if r.RanReboot {
+		p.Rebooted, p.SwitchOn = true, nil
+	}
 	if last := p.Devices[len(p.Devices)-1]; r.StaysOff {
 		p.SwitchOn = slices.DeleteFunc(slices.Clone(p.SwitchOn), func(id string) bool { return id == last })
 	}
@@ -92,6 +99,8 @@ type Reply struct {
 	// Verified is true if the device's status action confirmed the result.
 	Verified bool `json:"verified"`
 	Unfit    bool `json:"unfit"` // the device cannot fence this target
+	// RanReboot is true if the executor ran reboot instead of off; see Order.MayReboot.
+	RanReboot bool `json:"ran_reboot,omitempty"`
 	// PoweredOff is true in the reply to a Status order if the device controls the target's power and reports that it
 	// is off.
 	// Nodes below feature level 4 never set it.

@@ -57,7 +57,7 @@ func TestDevice_ActionOptions(t *testing.T) {
 	if d.TimeoutMS(60000, Off) != 90000 || d.TimeoutMS(60000, On) != 60000 || d.TimeoutMS(0, "monitor") != 60000 || d.TimeoutMS(1, Reboot, Off) != 90000 {
 		t.Errorf("timeouts do not match %v: off %d ms, on %d ms", d.Params, d.TimeoutMS(60000, Off), d.TimeoutMS(60000, On))
 	}
-	if d.Retries(Off) != 4 || d.Retries(On) != 2 || d.Retries(Reboot, Off) != 4 || d.Limit() != 0 {
+	if d.Retries(Off) != 4 || d.Retries(On) != 2 || d.Limit() != 0 {
 		t.Errorf("Retries(off), Retries(on), Limit() = %d, %d, %d, want 4, 2, 0", d.Retries(Off), d.Retries(On), d.Limit())
 	}
 	for value, want := range map[string]int{"": 1, "3": 3, "0": 1, "-1": 0, "x": 1} {

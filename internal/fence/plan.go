@@ -274,6 +274,9 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	if p.ended || p.phase == awaitingSilence || seq != p.running.Seq {
 		return nil
 	}
+	if r.RanReboot {
+		p.running.Action = Reboot
+	}
 	run := p.running
 	p.stale = r.Stale
 	if r.OK {

@@ -43,7 +43,8 @@ func TestPlan(t *testing.T) {
 				d.ScanArgs(t, "device", &device)
 				return formatEffects(plan.HandleReply(now, queries[device], Reply{OK: true, PoweredOff: d.HasArg("off")}), &last)
 			case "answer":
-				r := Reply{OK: d.HasArg("ok"), Verified: d.HasArg("verified"), Unfit: d.HasArg("unfit"), StaysOff: d.HasArg("stays"), Reason: "no route"}
+				r := Reply{OK: d.HasArg("ok"), Verified: d.HasArg("verified"), Unfit: d.HasArg("unfit"), StaysOff: d.HasArg("stays"),
+					RanReboot: d.HasArg("rebooted"), Reason: "no route"}
 				return formatEffects(plan.HandleReply(now, last.Seq, r), &last)
 			case "stale":
 				return formatEffects(plan.HandleReply(now, last.Seq-1, Reply{OK: true}), &last)
@@ -236,6 +237,29 @@ func TestPlan_OnlyLastDeviceClaimsProof(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%+v: %q, want %q", c.reply, got, c.want)
+		}
+	}
+}
+
+// The executor may replace off by reboot only if the device is alone and is meant to start the target again. The next DC
+// must then neither power the target on nor take a new incarnation for the fenced one.
+func TestPlan_MayReboot(t *testing.T) {
+	for _, c := range []struct {
+		action, config string
+		want           bool
+	}{
+		{Reboot, "device a", true},
+		{Off, "device a", false},
+		{Reboot, "device a provides=unfencing", false},
+		{Reboot, "device a\ndevice b\nlevel 1 target=n2 a,b", false},
+	} {
+		p := NewPlan(parseConfig(t, c.config), Request{Target: "n2", Action: c.action, Members: []Member{{1, "n1"}}})
+		run := p.Begin(time.Unix(1000, 0))[0].(Run)
+		if run.Action != Off || run.MayReboot != c.want {
+			t.Errorf("%s with %q: order = %+v, want off with MayReboot = %t", c.action, c.config, run.Order, c.want)
+		}
+		if proven, _ := run.Claim.ProvedBy(Reply{OK: true, RanReboot: true, TargetIncarnation: 7}); c.want && (!proven.Rebooted || proven.SwitchOn != nil) {
+			t.Errorf("ProvedBy() after a reboot = %+v, want Rebooted without SwitchOn", proven)
 		}
 	}
 }

@@ -23,6 +23,7 @@ if len(sys.argv) > 1:
 <longdesc>power switch of the tests</longdesc><parameters>
 <parameter name="action" required="1"><content type="string" default="reboot"/></parameter>
 <parameter name="plug" required="1"><content type="string"/></parameter>
+<parameter name="method" required="0"><content type="string" default="onoff"/></parameter>
 <parameter name="socket" required="0"><content type="string"/></parameter>
 <parameter name="board" required="0"><content type="string"/></parameter></parameters>
 <actions><action name="on"/><action name="off"/><action name="reboot"/><action name="status"/>

@@ -19,7 +19,8 @@ import (
 const fakeAgent = `#!/bin/sh
 cd DIR
 if [ "$1" = -o ]; then
-  echo '<resource-agent name="fence_fake"><parameters><parameter name="plug"><content type="string"/></parameter></parameters>
+  echo '<resource-agent name="fence_fake"><parameters><parameter name="plug"><content type="string"/></parameter>
+  <parameter name="method"><content type="string" default="onoff"/></parameter></parameters>
   <actions><action name="on"/><action name="off"/><action name="reboot"/><action name="status"/><action name="list"/><action name="monitor"/></actions></resource-agent>'
   exit 0
 fi
@@ -199,8 +200,8 @@ func TestRunner_RenamedActions(t *testing.T) {
 	o := order(map[string]string{"pcmk_host_check": "dynamic-list", "pcmk_off_action": "poweroff", "pcmk_status_action": "state",
 		"pcmk_list_action": "nodes", "pcmk_monitor_action": "ping"})
 	o.Target, o.NeedsHostCheck = "m7", true
-	if reply := r.Fence(context.Background(), o); !reply.OK || !reply.Verified {
-		t.Errorf("Fence() = %+v, want a verified success", reply)
+	if reply := r.Fence(context.Background(), o); !reply.OK {
+		t.Errorf("Fence() = %+v, want success", reply)
 	}
 	if err := r.Monitor(context.Background(), o.Device, 20*time.Second); err != nil {
 		t.Error(err)

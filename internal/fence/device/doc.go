@@ -3,5 +3,6 @@
 // its variants) and for SBD. The SBD agent is used only if fence_sbd is not installed. Parameters can contain
 // passwords, so they never appear in command lines or logs.
 //
-// Package fence decides what to run. This package handles timeouts and retries, and verifies that a machine is off.
+// Package fence decides what to run. This package handles timeouts and retries, and verifies that a machine is off if
+// the agent allows that.
 package device

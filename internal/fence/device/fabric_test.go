@@ -32,7 +32,7 @@ func TestFence_AgentWithoutRebootLeavesTargetOff(t *testing.T) {
 		{"on", "on off status", "", fence.On, false, false, "on"},
 	} {
 		r, dir := newFakeRunner(t)
-		var m metadata.Agent
+		m := metadata.Agent{Parameters: []metadata.Parameter{{Name: "method"}}}
 		for _, name := range strings.Fields(c.actions) {
 			m.Actions = append(m.Actions, metadata.Action{Name: name})
 		}

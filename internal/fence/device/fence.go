@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gpcs/internal/agent/catalog"
-	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
@@ -38,8 +37,7 @@ const (
 )
 
 // Fence executes an order whose DelayMS has already passed. If requested, it first checks that the device can fence the
-// target. It then runs the action and, after off, polls the status until the machine is off. It returns within the
-// order's timeout.
+// target. It then runs the action and, if the agent allows, verifies the result. It returns within the order's timeout.
 func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(o.TimeoutMS)*time.Millisecond)
 	defer cancel()
@@ -102,84 +100,6 @@ func (r *Runner) preActionDelay(ctx context.Context, o Order) time.Duration {
 		}
 	}
 	return durationParam(o.Device, "power_wait", fallback)
-}
-
-func (u *handle) execute(ctx context.Context, o Order) fence.Reply {
-	r, d := u.r, o.Device
-	reboots, err := r.canReboot(ctx, d)
-	switchesOn := reboots && r.supports(ctx, d, fence.On)
-	if o.Reboot && o.Action == fence.On && (err != nil || !switchesOn) {
-		return r.staysOff(o, err)
-	}
-	if o.Action == fence.On && !o.Reboot && r.Node != "" && r.Node != o.Target && !d.Unfences && r.unfencesOnlyItself(ctx, d) {
-		return fence.Reply{Reason: fmt.Sprintf("agent %s can unfence only the node that runs it", d.Agent)}
-	}
-	action := o.Action
-	switch {
-	case action == fence.Off && d.Action(fence.Off) == fence.Off && !r.hasAction(ctx, d, fence.Off):
-		action = fence.Reboot
-	case action != fence.Reboot:
-	case d.Action(fence.Reboot) == fence.Off, d.Action(fence.Reboot) == fence.Reboot && err == nil && !reboots:
-		action = fence.Off
-	}
-	reply := u.runWithRetries(ctx, o, action)
-	switch {
-	case !reply.OK:
-	case action == fence.Off && d.Action(fence.Off) == fence.Reboot: // off is mapped to reboot, so the status cannot confirm it
-	case action == fence.Off:
-		reply = u.verifyOff(ctx, o)
-		reply.StaysOff = err == nil && !switchesOn
-	case action == fence.On && o.Reboot:
-		reply = u.awaitPowerOn(ctx, o)
-	}
-	return reply
-}
-
-// canReboot reports whether the device's agent has a reboot action. An agent without one disconnects a node from its
-// storage or network. Reconnecting a node that was not rebooted would let it write to data that other nodes now use. If
-// the metadata cannot be read, canReboot returns an error, and the caller must not switch the node on.
-func (r *Runner) canReboot(ctx context.Context, d fence.Device) (bool, error) {
-	if _, builtIn := r.builtIn(d, ""); builtIn {
-		return true, nil
-	}
-	m, err := r.metadata(ctx, d.Agent)
-	if err != nil {
-		return false, err
-	}
-	return slices.ContainsFunc(m.Actions, func(a metadata.Action) bool { return a.Name == fence.Reboot }), nil
-}
-
-// unfencesOnlyItself reports whether the agent's on action must run on the target. It returns true if that cannot be
-// determined.
-func (r *Runner) unfencesOnlyItself(ctx context.Context, d fence.Device) bool {
-	m, err := r.metadata(ctx, d.Agent)
-	return err != nil || slices.ContainsFunc(m.Actions, func(a metadata.Action) bool { return a.Name == fence.On && a.OnTarget })
-}
-
-// staysOff returns the reply to the on step of a reboot if the device must not switch the target on. err is the error
-// from canReboot.
-func (r *Runner) staysOff(o Order, err error) fence.Reply {
-	if err != nil {
-		return fence.Reply{Reason: fmt.Sprintf("cannot determine whether agent %s supports reboot: %v", o.Device.Agent, err)}
-	}
-	r.log.Info("node stays off: the fence agent lacks the reboot or on action", "device", o.Device.ID, "target", o.Target)
-	return fence.Reply{OK: true, StaysOff: true}
-}
-
-func (u *handle) runWithRetries(ctx context.Context, o Order, action string) fence.Reply {
-	var last result
-	for try := range max(1, o.Retries) {
-		if try > 0 && !wait(ctx, statusPause) {
-			break
-		}
-		if !o.valid() { // also before the first attempt, because the host check can take long
-			return staleReply
-		}
-		if last = u.call(ctx, u.d.Action(action), o.Target); last.ok() {
-			return fence.Reply{OK: true}
-		}
-	}
-	return fence.Reply{Reason: last.reason}
 }
 
 // withSecrets returns d with its cibsecret placeholders replaced by the values stored on this node.

@@ -204,6 +204,7 @@ func TestIPMI_PowerCommands(t *testing.T) {
 	}{
 		{fence.Off, "", false, "down", false},
 		{fence.On, "", true, "up", true},
+		{fence.Off, "pcmk_off_action=reboot", true, "down up", true},
 		{fence.Reboot, "method=cycle", true, "cycle", true},
 		{fence.Reboot, "method=cycle", false, "cycle up", true},
 	} {

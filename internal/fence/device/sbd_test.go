@@ -49,8 +49,8 @@ func TestBuiltinSBD_FencesWithDiskMajority(t *testing.T) {
 		t.Error(err)
 	}
 	start := time.Now()
-	if reply := order("node1", fence.Off); !reply.OK || !reply.Verified || time.Since(start) < 2*time.Second {
-		t.Errorf("Fence(off) = %+v after %v, want a verified success after msgwait", reply, time.Since(start))
+	if reply := order("node1", fence.Off); !reply.OK || time.Since(start) < 2*time.Second {
+		t.Errorf("Fence(off) = %+v after %v, want success after msgwait", reply, time.Since(start))
 	}
 	if reply := order("node3", fence.Off); reply.OK || !reply.Unfit {
 		t.Errorf("Fence() of a node without a slot = %+v, want an unknown target", reply)

@@ -10,17 +10,13 @@ import (
 	"gpcs/internal/fence"
 )
 
-// verifyOff polls the machine's status until it is off. If the agent has no status action, the reply is successful but
-// not verified.
+// verifyOff polls the machine's status until it is off.
 func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
-	if !u.hasStatus(ctx) {
-		return fence.Reply{OK: true}
-	}
 	ctx, cancel := u.powerTimeout(ctx)
 	defer cancel()
 	reason := ""
 	for pause := firstPause; ; pause = min(2*pause, statusPause) {
-		res := u.call(ctx, u.d.Action(fence.Status), o.Target)
+		res := u.call(ctx, fence.Status, o.Target)
 		switch {
 		case res.code == exitOff:
 			return fence.Reply{OK: true, Verified: true}
@@ -29,7 +25,7 @@ func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
 		case reason == "" || ctx.Err() == nil: // after a timeout, keep the more specific earlier reason
 			reason = "cannot read the machine's status after switching it off: " + res.reason
 		}
-		if !wait(ctx, max(pause, statusSleep(u.d))) {
+		if res.loginRefused || !wait(ctx, max(pause, statusSleep(u.d))) {
 			return fence.Reply{Reason: reason}
 		}
 	}
@@ -38,7 +34,7 @@ func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
 // checkPower checks whether the target is off. Only an agent that can reboot controls power. For other agents, "off"
 // means that the target is disconnected from its storage or network.
 func (u *handle) checkPower(ctx context.Context, o Order) fence.Reply {
-	if reboots, err := u.r.canReboot(ctx, u.d); err != nil || !reboots || !u.hasStatus(ctx) {
+	if reboots, err := u.r.canReboot(ctx, u.d); err != nil || !reboots || !u.r.supports(ctx, u.d, fence.Status) {
 		return fence.Reply{Reason: "the device does not report the power status"}
 	}
 	switch res := u.runReadOnly(ctx, fence.Status, o.Target); res.code {
@@ -51,8 +47,6 @@ func (u *handle) checkPower(ctx context.Context, o Order) fence.Reply {
 		return fence.Reply{Reason: res.reason}
 	}
 }
-
-func (u *handle) hasStatus(ctx context.Context) bool { return u.r.supports(ctx, u.d, fence.Status) }
 
 // powerTimeout applies the power_timeout parameter to ctx if the built-in agent is used and disable_timeout is
 // explicitly false. As for installed agents, disable_timeout defaults to true in a cluster.
@@ -71,21 +65,18 @@ const powerOnRetryInterval = 5 * time.Second
 // awaitPowerOn polls until the machine is on, and repeats the on action while it stays off. It returns success if the
 // status cannot be read.
 func (u *handle) awaitPowerOn(ctx context.Context, o Order) fence.Reply {
-	if !u.hasStatus(ctx) {
-		return fence.Reply{OK: true}
-	}
 	retries, err := strconv.Atoi(u.d.Params["retry_on"])
 	limited := err == nil
 	lastOn := time.Now()
 	for pause := firstPause; ; pause = min(2*pause, statusPause) {
-		if res := u.call(ctx, u.d.Action(fence.Status), o.Target); res.code != exitOff {
+		if res := u.call(ctx, fence.Status, o.Target); res.code != exitOff {
 			return fence.Reply{OK: true, Verified: res.ok()}
 		}
 		if time.Since(lastOn) >= powerOnRetryInterval {
 			if retries--; limited && retries < 0 {
 				break
 			}
-			u.call(ctx, u.d.Action(fence.On), o.Target)
+			u.call(ctx, fence.On, o.Target)
 			lastOn = time.Now()
 		}
 		if !wait(ctx, max(pause, statusSleep(u.d))) {

@@ -1,0 +1,69 @@
+package device
+
+import (
+	"strings"
+	"testing"
+
+	"gpcs/internal/agent/metadata"
+	"gpcs/internal/fence"
+)
+
+func TestFence_SplitsRebootOnlyForMethodOnOff(t *testing.T) {
+	const all, none = "on off reboot status", "(no method parameter)"
+	split, native := fence.Reply{OK: true, Verified: true}, fence.Reply{OK: true, RanReboot: true}
+	for _, c := range []struct {
+		actions, method, param string
+		want                   fence.Reply
+		wantActions            string
+	}{
+		{all, "onoff", "", split, "off status"},
+		{all, "", "", split, "off status"},
+		{all, "cycle", "method=OnOff", split, "off status"},
+		{all, "onoff", "pcmk_status_action=monitor", split, "off status"},
+		{all, "cycle", "", native, "reboot"}, // fence_gce
+		{all, none, "", native, "reboot"},    // fence_xvm, fence_azure_arm
+		{all, none, "method=onoff", native, "reboot"},
+		{all, "POST", "", native, "reboot"},
+		{all, "onoff", "pcmk_off_action=poweroff", native, "reboot"},
+		{all, "onoff", "pcmk_on_action=off", native, "reboot"},
+		{"on off reboot", "onoff", "", native, "reboot"},
+		{"off reboot status", "onoff", "", native, "reboot"},
+		{"on off status", none, "", fence.Reply{OK: true, StaysOff: true}, "off"}, // fence_scsi
+	} {
+		r, dir := newFakeRunner(t)
+		var m metadata.Agent
+		for name := range strings.FieldsSeq(c.actions) {
+			m.Actions = append(m.Actions, metadata.Action{Name: name})
+		}
+		if c.method != none {
+			m.Parameters = []metadata.Parameter{{Name: "method", Default: c.method}}
+		}
+		r.meta["fence_fake"] = m
+		o := order(map[string]string{})
+		if name, value, given := strings.Cut(c.param, "="); given {
+			o.Device.Params[name] = value
+		}
+		o.Reboot, o.MayReboot = true, true
+		if got := r.Fence(t.Context(), o); got != c.want || agentActions(t, dir) != c.wantActions {
+			t.Errorf("actions %q, method %q, %s: Fence() = %+v after %q, want %+v after %q",
+				c.actions, c.method, c.param, got, agentActions(t, dir), c.want, c.wantActions)
+		}
+	}
+}
+
+// Pacemaker never reads the status after off or on, so an agent whose status is always "on" works with it.
+func TestFence_TrustsAgentWithUnknownStatus(t *testing.T) {
+	r, dir := newFakeRunner(t)
+	touch(t, dir, "deaf")
+	r.meta["fence_fake"] = metadata.Agent{Actions: []metadata.Action{{Name: "on"}, {Name: "off"}, {Name: "reboot"}, {Name: "status"}}}
+	o := order(nil)
+	o.Reboot = true
+	for _, o.Action = range []string{fence.Off, fence.On} {
+		if got := r.Fence(t.Context(), o); got != (fence.Reply{OK: true}) {
+			t.Errorf("Fence(%s) = %+v, want an unverified success", o.Action, got)
+		}
+	}
+	if got := agentActions(t, dir); got != "off on" {
+		t.Errorf("agent actions = %q, want \"off on\"", got)
+	}
+}
