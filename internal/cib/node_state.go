@@ -64,6 +64,13 @@ func ExpectedUp(state *Element) bool { return Value(state, "expected") == "membe
 // ExpectedDown reports whether the DC expects the node to be down, as it does after a clean shutdown or fencing.
 func ExpectedDown(state *Element) bool { return Value(state, "expected") == "down" }
 
+// KnownInactive reports whether a cluster node is known to run no resource, not even an unmanaged one. That is the case
+// if the node is expected to be down and has no lrm element. The DC adds that element when the node joins, and deletes
+// it when the node is fenced or confirmed to be off. state may be nil.
+func KnownInactive(state *Element) bool {
+	return state != nil && ExpectedDown(state) && state.SelectElement("lrm") == nil
+}
+
 // Incarnation returns the ID of the node's recorded membership. It changes whenever the node joins again.
 func Incarnation(state *Element) string { return Value(state, "incarnation") }
 

@@ -292,7 +292,7 @@ func (d *Daemon) State() api.State {
 		s.Fencing = i.fenceTests()
 		s.Warnings = append(s.Warnings, i.warnings.List()...)
 		if u := i.cluster.Document().Unconfirmed(); u != nil {
-			s.Warnings = append(s.Warnings, unconfirmedWarning(u))
+			s.Warnings = append(s.Warnings, unconfirmedWarning(u, i.recorder.RollbackHold(u)))
 		}
 		if text := reboot.Warning(i.cluster.Document().RebootJob()); text != "" {
 			s.Warnings = append(s.Warnings, text)

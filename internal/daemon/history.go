@@ -57,11 +57,15 @@ func (d *Daemon) Follow(since string) (*store.Reader, error) {
 	return i.recorder.Follow(since)
 }
 
-// unconfirmedWarning returns the status warning about changes that an administrator has not confirmed.
-func unconfirmedWarning(u *cib.Unconfirmed) string {
+// unconfirmedWarning returns the status warning about changes that an administrator has not confirmed. hold is the
+// condition for which the rollback is waiting, or "".
+func unconfirmedWarning(u *cib.Unconfirmed, hold string) string {
 	if u.Failed != "" {
 		return u.String() + " was not confirmed in time, and the cluster could not roll it back: " + strings.ReplaceAll(u.Failed, "\n", ". ") +
 			". Correct the configuration, then run 'pcs apply --confirm'"
+	}
+	if hold != "" {
+		return u.String() + " was not confirmed in time, but is not rolled back until " + hold + ". To keep the change, run 'pcs apply --confirm'"
 	}
 	return u.String() + " will be rolled back at " + u.Until.Format(time.TimeOnly) + " unless it is confirmed: pcs apply --confirm"
 }

@@ -4,7 +4,20 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"gpcs/test/failover"
 )
+
+// eventuallyPrints runs a shell command line until its output contains want.
+func eventuallyPrints(t *testing.T, c *failover.Cluster, node, line, want string) {
+	t.Helper()
+	eventually(t, func() error {
+		if out := sh(t, c, node, line+" 2>&1 || true"); !strings.Contains(out, want) {
+			return fmt.Errorf("%s printed:\n%s\nwant %q", line, out, want)
+		}
+		return nil
+	})
+}
 
 // An override expires after the duration given with --for, even after a restart of all nodes and after the loss of the
 // DC.
@@ -13,12 +26,7 @@ func TestOverrides_ExpireAcrossRestartAndNewDC(t *testing.T) {
 	c := newCluster(t, 3)
 	prints := func(node, line, want string) {
 		t.Helper()
-		eventually(t, func() error {
-			if out := sh(t, c, node, line+" 2>&1 || true"); !strings.Contains(out, want) {
-				return fmt.Errorf("%s printed:\n%s\nwant %q", line, out, want)
-			}
-			return nil
-		})
+		eventuallyPrints(t, c, node, line, want)
 	}
 	const settings = "cibadmin --query --scope configuration | grep -cE 'standby|maintenance|Stopped|is-managed|enabled=.false|cli-ban' | sed 's/.*/[&]/'"
 	sh(t, c, "node1", "pcs resource create a ocf:heartbeat:Dummy && pcs resource create b ocf:heartbeat:Dummy")
@@ -42,7 +50,28 @@ func TestOverrides_ExpireAcrossRestartAndNewDC(t *testing.T) {
 	if _, err := c.Kill(dc); err != nil {
 		t.Fatal(err)
 	}
-	prints(other, settings, "[0]")
 	prints(other, "pcs history", "standby of node node3 ended after 8s")
+	must(t, c, other, "pcs", "stonith", "confirm", dc, "--force") // unmanaged resources may have been running there
+	prints(other, settings, "[0]")
 	t.Log(sh(t, c, other, "pcs history --kind change"))
+}
+
+// A node that has missed a change gets quorum alone. Its expiry does not make its CIB replace the changed one, and its
+// rollback waits for the node that may be running unmanaged resources.
+func TestAutomaticChanges_YieldToAbsentNode(t *testing.T) {
+	slowTier(t)
+	c := newCluster(t, 2)
+	sh(t, c, "node1", "pcs resource create a ocf:heartbeat:Dummy && pcs cluster stop --all && pcs quorum update wait_for_all=0 && "+
+		"pcs cluster start --all --wait")
+	sh(t, c, "node1", "pcs node standby node2 --for 8s && pcs apply --confirm-within 8s -- property set maintenance-mode=true && "+
+		"pcs cluster stop node2 --force && pcs node attribute node1 rack=7 && pcs cluster stop --force")
+	sh(t, c, "node2", "pcs cluster start --wait")
+	eventuallyPrints(t, c, "node2", "pcs history", "standby of node node2 ended after 8s")
+	eventuallyPrints(t, c, "node2", "pcs status", "not rolled back until node node1 has rejoined, because a may still be running there")
+
+	sh(t, c, "node1", "pcs cluster start --wait")
+	eventuallyPrints(t, c, "node2", "cibadmin --query --scope configuration | grep -cE 'standby|maintenance' | sed 's/.*/[&]/'", "[0]")
+	if out := sh(t, c, "node2", "pcs node attribute"); !strings.Contains(out, "rack=7") {
+		t.Errorf("node attributes after both nodes have joined:\n%s\nwant rack=7", out)
+	}
 }

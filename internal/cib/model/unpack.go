@@ -26,14 +26,14 @@ func UnpackForExecution(doc *cib.Document, now int64) (*Cluster, error) {
 	return unpack(doc, now, unpackMode{forExecution: true})
 }
 
-// UnpackWithDeparted is like Unpack, but also reads the history of members that left cleanly while fencing is disabled.
-// The model then shows the unmanaged resources that they left running.
-func UnpackWithDeparted(doc *cib.Document, now int64) (*Cluster, error) {
-	return unpack(doc, now, unpackMode{withDeparted: true})
+// UnpackConfiguration is like Unpack, but ignores the status section. The model shows what the configuration alone says
+// about each resource and node, for example whether it is in maintenance.
+func UnpackConfiguration(doc *cib.Document, now int64) (*Cluster, error) {
+	return unpack(doc, now, unpackMode{withoutStatus: true})
 }
 
 // unpackMode records which variant of Unpack builds a model.
-type unpackMode struct{ forExecution, withDeparted bool }
+type unpackMode struct{ forExecution, withoutStatus bool }
 
 func unpack(doc *cib.Document, now int64, mode unpackMode) (*Cluster, error) {
 	if doc.Root().SelectElement("configuration") == nil {
@@ -53,6 +53,12 @@ func unpack(doc *cib.Document, now int64, mode unpackMode) (*Cluster, error) {
 	c.unpackNodes()
 	c.unpackResources()
 	c.unpackTags()
+	if mode.withoutStatus {
+		for _, n := range c.Nodes {
+			n.Maintenance = value.True(n.Attributes.Get("maintenance"))
+		}
+		return c, nil
+	}
 	c.unpackStatus()
 	return c, nil
 }

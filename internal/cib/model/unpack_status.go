@@ -220,12 +220,7 @@ func (c *Cluster) historyReadable(n *Node, _ *cib.Element) bool {
 		return conn != nil && (c.Config.ShutdownLock || conn.Role == RoleStarted)
 	}
 	// Without fencing, the history of an offline node is normally ignored.
-	return c.Config.Fencing || c.Config.ShutdownLock || n.Online || n.leftInMaintenance() || c.withDeparted && n.LeftCleanly()
-}
-
-// LeftCleanly reports whether a member is offline because its cluster services were stopped.
-func (n *Node) LeftCleanly() bool {
-	return n.Kind == Member && !n.Online && n.State != nil && cib.Value(n.State, "expected") == "down"
+	return c.Config.Fencing || c.Config.ShutdownLock || n.Online || n.leftInMaintenance()
 }
 
 // leftInMaintenance reports whether an offline member stopped its cluster services while it was in maintenance. Its

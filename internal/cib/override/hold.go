@@ -2,7 +2,9 @@ package override
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -21,31 +23,21 @@ func (r Record) unmanages() bool {
 	return r.Kind == NodeMaintenance || r.Kind == ClusterMaintenance || r.Kind == Unmanage
 }
 
-// setHolds sets the field Hold of the records that must not end yet. A node can leave the cluster while unmanaged
-// resources keep running on it. If they became managed again, the cluster would start them a second time or fence the
-// node. The records of one change are held together, because they end together.
+// setHolds sets the field Hold of the records that must not end yet. The records of one change are held together,
+// because they end together.
 func setHolds(doc *cib.Document, records []Record, now time.Time) {
-	if !slices.ContainsFunc(records, Record.unmanages) {
-		return
-	}
-	before, beforeErr := strandedResources(doc, now)
-	if beforeErr == nil && len(before) == 0 {
-		return
-	}
 	byChange := map[int64][]Record{}
 	for _, r := range records {
 		if r.unmanages() {
 			byChange[r.Change] = append(byChange[r.Change], r)
 		}
 	}
+	if len(byChange) == 0 || len(absentNodes(doc)) == 0 {
+		return
+	}
 	holds := map[int64]string{}
 	for change, group := range byChange {
-		after, err := strandedResources(Ended(doc, group...), now)
-		if beforeErr != nil || err != nil {
-			holds[change] = "the CIB can be read. See 'pcs cluster verify'"
-		} else if i := slices.IndexFunc(before, func(s stranded) bool { return !slices.Contains(after, s) }); i >= 0 {
-			holds[change] = fmt.Sprintf("node %s has rejoined, because %s may still be running there", before[i].node, before[i].resource)
-		}
+		holds[change] = Hold(doc, Ended(doc, group...), now)
 	}
 	for i, r := range records {
 		if r.unmanages() {
@@ -54,21 +46,74 @@ func setHolds(doc *cib.Document, records []Record, now time.Time) {
 	}
 }
 
-// stranded is an unmanaged resource that a node left running when it stopped its cluster services. Lost nodes are
-// excluded, because the cluster must be able to fence them.
-type stranded struct{ resource, node string }
-
-func strandedResources(doc *cib.Document, now time.Time) (list []stranded, err error) {
-	cluster, err := model.UnpackWithDeparted(doc, now.Unix())
-	if err != nil {
-		return nil, err
+// Hold returns the condition that must be met before the cluster may replace the configuration of doc with that of next
+// by itself. It returns "" if there is no reason to wait.
+//
+// A resource that may be running on an absent node is safe while it is unmanaged there, or while it waits for the
+// node's fencing. If a change removed that protection, the cluster would start the resource a second time or fence the
+// node, at a time when nobody is watching.
+func Hold(doc, next *cib.Document, now time.Time) string {
+	absent := absentNodes(doc)
+	if len(absent) == 0 {
+		return ""
 	}
-	for _, n := range cluster.Nodes {
-		for _, r := range n.Active {
-			if n.LeftCleanly() && !r.Managed && !r.IsFenceDevice && !r.IsRemoteConnection {
-				list = append(list, stranded{r.ConfiguredID(), n.Name})
-			}
+	before, beforeErr := model.UnpackConfiguration(doc, now.Unix())
+	after, afterErr := model.UnpackConfiguration(next, now.Unix())
+	if beforeErr != nil || afterErr != nil {
+		return "the CIB can be read. See 'pcs cluster verify'"
+	}
+	for _, node := range absent {
+		name, state := cib.NodeName(node), cib.NodeState(doc, cib.ID(node))
+		running := mayBeRunning(before, state)
+		managed, exposed := before.ManagedOn(name, running), after.ManagedOn(name, running)
+		awaitsFencing := before.Config.Fencing && (state == nil || !cib.ExpectedDown(state) && !cib.RecordedOnline(state))
+		if !awaitsFencing || after.Config.Fencing {
+			exposed = slices.DeleteFunc(exposed, func(id string) bool { return slices.Contains(managed, id) })
+		}
+		if len(exposed) > 0 {
+			return fmt.Sprintf("node %s has rejoined, because %s may still be running there", name, exposed[0])
 		}
 	}
-	return list, nil
+	return ""
+}
+
+// absentNodes returns the entries of the cluster nodes that are down or shutting down, and that may run resources.
+func absentNodes(doc *cib.Document) []*cib.Element {
+	return slices.DeleteFunc(slices.Clone(cib.Nodes(doc)), func(node *cib.Element) bool {
+		state := cib.NodeState(doc, cib.ID(node))
+		leaving := slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool { return cib.Name(pair) == "shutdown" })
+		return cib.Value(node, "type") == "remote" || cib.KnownInactive(state) || state != nil && cib.RecordedOnline(state) && !leaving
+	})
+}
+
+// mayBeRunning returns the resources that a node's operation history does not show as stopped. A resource without
+// history is included, because a refresh or a restart of the cluster deletes the history of an absent node. Fence
+// devices and connections to remote nodes are omitted, because they end with the node's cluster services. state may be
+// nil.
+func mayBeRunning(c *model.Cluster, state *cib.Element) (ids []string) {
+	stopped := map[string]bool{} // by the ID of the primitive
+	if state != nil {
+		for _, history := range cib.Histories(state) {
+			id, _, _ := strings.Cut(cib.ID(history), ":")
+			others, seen := stopped[id]
+			stopped[id] = cib.Stopped(history) && (others || !seen)
+		}
+	}
+	for _, r := range c.All {
+		if r.Kind != model.Primitive {
+			continue
+		}
+		inContainer := r.InBundle() && r.Parent.Kind != model.Bundle
+		if id := r.ConfiguredID(); r.IsFenceDevice || r.IsRemoteConnection || inContainer {
+			stopped[id] = true
+		} else if _, seen := stopped[id]; !seen {
+			stopped[id] = false
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(stopped)) {
+		if !stopped[id] {
+			ids = append(ids, id)
+		}
+	}
+	return ids
 }

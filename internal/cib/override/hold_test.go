@@ -9,26 +9,54 @@ import (
 	"gpcs/internal/cib"
 )
 
-// dbOnN1 returns the operation that reports db as started on n1, and n1 as online or as cleanly stopped.
-func dbOnN1(online bool) cib.Op {
-	state := `in_ccm="false" crmd="offline" join="down" expected="down"`
-	if online {
-		state = `in_ccm="true" crmd="online" join="member" expected="member"`
-	}
-	return cib.Op{Kind: cib.Modify, XML: fmt.Sprintf(`<status><node_state id="1" uname="n1" %s><lrm id="1"><lrm_resources>
-<lrm_resource id="db" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="db_last_0" operation_key="db_start_0" operation="start"
- transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u" call-id="1" rc-code="0" op-status="0" interval="0"/>
-</lrm_resource></lrm_resources></lrm></node_state></status>`, state)}
+// The attributes of a node_state.
+const (
+	online = `in_ccm="true" crmd="online" join="member" expected="member"`
+	left   = `in_ccm="false" crmd="offline" join="down" expected="down"`
+	lost   = `in_ccm="false" crmd="offline" join="down" expected="member"`
+)
+
+// history returns an lrm element in which the last operation of a resource has succeeded.
+func history(resource, operation string) string {
+	return fmt.Sprintf(`<lrm id="1"><lrm_resources><lrm_resource id="%[1]s" class="ocf" provider="heartbeat" type="Dummy">
+<lrm_rsc_op id="%[1]s_last_0" operation_key="%[1]s_%[2]s_0" operation="%[2]s" transition-key="1:1:0:u" transition-magic="0:0;1:1:0:u"
+ call-id="1" rc-code="0" op-status="0" interval="0"/></lrm_resource></lrm_resources></lrm>`, resource, operation)
 }
 
-func TestTimer_WaitsForNodeThatLeftWithUnmanagedResources(t *testing.T) {
+// n1Is returns the operation that reports n2 as online, and gives the node_state of n1 these attributes and children.
+// If attributes is empty, n1 has no node_state.
+func n1Is(attributes, children string) cib.Op {
+	n1 := ""
+	if attributes != "" {
+		n1 = `<node_state id="1" uname="n1" ` + attributes + `>` + children + `</node_state>`
+	}
+	return cib.Op{Kind: cib.Modify, XML: `<status>` + n1 + `<node_state id="2" uname="n2" ` + online + `/></status>`}
+}
+
+func TestTimer_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
+	const shutdown = `<transient_attributes id="1"><instance_attributes id="s"><nvpair id="s1" name="shutdown" value="9"/>` +
+		`</instance_attributes></transient_attributes>`
 	maintenance := func(node string) cib.Request {
 		return root(set(node, "maintenance", "on"), after(cib.OverrideTarget{Kind: NodeMaintenance, Target: node}, 60))
+	}
+	states := []struct {
+		name   string
+		status cib.Op
+		mayRun bool
+	}{
+		{"online", n1Is(online, history("db", "start")), false},
+		{"shutting down", n1Is(online, history("db", "start")+shutdown), true},
+		{"left", n1Is(left, history("db", "start")), true},
+		{"left after a stop", n1Is(left, history("db", "stop")), false},
+		{"left, then refreshed", n1Is(left, `<lrm id="1"><lrm_resources/></lrm>`), true},
+		{"lost", n1Is(lost, history("db", "start")), true},
+		{"fenced", n1Is(left, ""), false},
+		{"not seen since the cluster started", n1Is("", ""), true},
 	}
 	for _, tc := range []struct {
 		name     string
 		requests []cib.Request
-		held     bool
+		manages  bool // the expiry makes db managed on n1
 	}{
 		{"node maintenance", []cib.Request{maintenance("n1")}, true},
 		{"maintenance mode", []cib.Request{root(set("o", "maintenance-mode", "true"), after(cib.OverrideTarget{Kind: ClusterMaintenance}, 60))}, true},
@@ -38,19 +66,57 @@ func TestTimer_WaitsForNodeThatLeftWithUnmanagedResources(t *testing.T) {
 		{"standby", []cib.Request{root(set("n1", "maintenance", "on")), root(standbyOn, after(standby, 60))}, false},
 	} {
 		for _, fencing := range []string{"true", "false"} {
-			for _, online := range []bool{false, true} {
-				doc, err := run(t, append(tc.requests, root(set("o", "stonith-enabled", fencing), dbOnN1(online)))...)
+			for _, n1 := range states {
+				doc, err := run(t, append(tc.requests, root(set("o", "stonith-enabled", fencing), n1.status))...)
 				if err != nil {
 					t.Fatal(err)
 				}
 				var timer Timer
 				timer.Observe(doc, false, start, 0)
-				_, due := timer.EndRequest(doc, start, time.Minute)
-				hold, want := Current(doc, start)[0].Hold, tc.held && !online
+				request, due := timer.EndRequest(doc, start, time.Minute)
+				hold, want := Current(doc, start)[0].Hold, tc.manages && n1.mayRun
 				if due == want || strings.HasPrefix(hold, "node n1 has rejoined, because db") != want {
-					t.Errorf("%s, fencing %s, online %t: due = %t with the hold %q, want due = %t", tc.name, fencing, online, due, hold, !want)
+					t.Errorf("%s, fencing %s, n1 %s: due = %t with the hold %q, want due = %t", tc.name, fencing, n1.name, due, hold, !want)
+				}
+				if due && !request.Automatic {
+					t.Errorf("%s: the request is not marked as automatic", tc.name)
 				}
 			}
+		}
+	}
+}
+
+func TestHold_NamesResourceThatLosesItsProtection(t *testing.T) {
+	add := func(xml string) cib.Op { return cib.Op{Kind: cib.Create, Path: "//resources", XML: xml} }
+	maintain, manage := set("o", "maintenance-mode", "true"), set("o", "maintenance-mode", "false")
+	noFencing, dbStopped := set("o", "stonith-enabled", "false"), n1Is(left, history("db", "stop"))
+	for _, tc := range []struct {
+		name   string
+		before []cib.Op
+		change cib.Op
+		want   string // the resource that the hold names
+	}{
+		{"fencing is disabled for a lost node", []cib.Op{n1Is(lost, history("db", "start"))}, noFencing, "db"},
+		{"fencing is disabled after a clean stop", []cib.Op{n1Is(left, `<lrm id="1"/>`)}, noFencing, ""},
+		{"another change with a lost node", []cib.Op{n1Is(lost, history("db", "start"))}, disableOn, ""},
+		{"an unmanaged resource is deleted", []cib.Op{unmanageOn[0], remove("//acls"), n1Is(left, history("db", "start"))}, remove("//primitive"), "db"},
+		{"a deleted resource", []cib.Op{maintain, remove("//acls"), remove("//primitive"), n1Is(left, history("db", "start"))}, manage, "db"},
+		{"a fence device", []cib.Op{maintain, dbStopped, add(`<primitive id="f" class="stonith" type="fence_xvm"/>`)}, manage, ""},
+		{"a clone", []cib.Op{dbStopped, add(`<clone id="c"><meta_attributes id="m"/><primitive id="web" class="lsb" type="web"/></clone>`),
+			set("m", "is-managed", "false")}, set("m", "is-managed", "true"), "web"},
+		{"a bundle", []cib.Op{maintain, dbStopped, add(`<bundle id="b"><podman image="i"/><network control-port="3121"/>` +
+			`<primitive id="app" class="lsb" type="app"/></bundle>`)}, manage, "b-podman-0"},
+	} {
+		doc, err := run(t, root(tc.before...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		next, err := Apply(doc, root(tc.change), start)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := Hold(doc, next, start); (got == "") != (tc.want == "") || got != "" && !strings.Contains(got, "because "+tc.want+" may") {
+			t.Errorf("%s: Hold() = %q, want a hold for %q", tc.name, got, tc.want)
 		}
 	}
 }

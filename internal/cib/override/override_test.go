@@ -78,7 +78,7 @@ func TestTimer_RestoresEarlierConfiguration(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			original, _ := run(t)
-			doc, err := run(t, requests...)
+			doc, err := run(t, append(requests, root(n1Is(online, "")))...)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -53,28 +53,28 @@ func (x *expirer) run(ctx context.Context) {
 			pause = 0
 		case <-due:
 			x.endOverdue(ctx)
-			pause = rollbackRetryInterval
+			pause = automaticRetryInterval
 		}
 	}
 }
 
 // endOverdue removes the expired overrides of one change, if this node is the DC of a partition with quorum.
 func (x *expirer) endOverdue(ctx context.Context) {
-	if s := x.opts.Cluster.State(); !s.Quorate() || !s.IsDC() {
+	doc, view, ok := automaticBasis(x.opts.Cluster)
+	if !ok || !x.opts.Cluster.CachedState().IsDC() {
 		return
 	}
-	doc := x.opts.Cluster.Document()
 	x.mu.Lock()
 	request, overdue := x.timer.EndRequest(doc, time.Now(), time.Since(x.started))
 	x.mu.Unlock()
 	if !overdue {
 		return
 	}
-	request.Origin = x.opts.NodeName
+	request.Origin, request.View = x.opts.NodeName, view
 	switch _, err := x.opts.Cluster.Submit(ctx, request); {
 	case err == nil:
 		x.opts.Log.Info("override expired", "change", request.Command, "user", request.User)
-	case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict):
+	case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict) && !errors.Is(err, cib.ErrViewChanged):
 		x.opts.Log.Warn("failed to remove an expired override; retrying", "change", request.Command, "err", err)
 	}
 }

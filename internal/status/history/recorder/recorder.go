@@ -13,6 +13,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -69,6 +70,9 @@ type Recorder struct {
 
 	// expirer receives CIB updates from Run, and runs in its own goroutine.
 	expirer *expirer
+
+	// rollbackHold is set by the goroutine of the rollback timer.
+	rollbackHold atomic.Pointer[rollbackHold]
 
 	// running is the transition in progress, or nil. Only the controller's goroutine uses it.
 	running *transition

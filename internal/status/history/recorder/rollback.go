@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/status/history"
 )
@@ -61,11 +62,8 @@ func (r *Recorder) updateRollback(before, after *cib.Document, records []history
 	r.opts.Group.Go(func() error { r.rollBackAfter(ctx, delay, unconfirmed.Changes, snapshots); return nil })
 }
 
-// rollbackRetryInterval is the time between two rollback attempts. Other members also wait this much longer than the DC
-// before their first attempt.
-const rollbackRetryInterval = 3 * time.Second
-
-// rollBackAfter waits for delay, and then tries to roll back the changes for as long as they are unconfirmed.
+// rollBackAfter waits for delay, and then tries to roll back the changes for as long as they are unconfirmed. Members
+// other than the DC skip the first attempt.
 func (r *Recorder) rollBackAfter(ctx context.Context, delay time.Duration, changeIDs []string, snapshots map[string]snapshot) {
 	for attempt := 0; ; attempt++ {
 		select {
@@ -73,24 +71,44 @@ func (r *Recorder) rollBackAfter(ctx context.Context, delay time.Duration, chang
 			return
 		case <-time.After(delay):
 		}
-		delay = rollbackRetryInterval
-		doc := r.opts.Cluster.Document()
+		delay = automaticRetryInterval
+		doc, view, ok := automaticBasis(r.opts.Cluster)
+		if !ok || attempt == 0 && !r.opts.Cluster.CachedState().IsDC() {
+			continue
+		}
 		unconfirmed := doc.Unconfirmed()
 		if unconfirmed == nil || unconfirmed.Failed != "" || !slices.Equal(unconfirmed.Changes, changeIDs) {
 			return
 		}
-		if s := r.opts.Cluster.State(); !s.Quorate() || !s.IsDC() && attempt == 0 {
+		request, hold := r.rollbackRequest(doc, unconfirmed, snapshots)
+		if r.rollbackHold.Store(&rollbackHold{changeIDs, hold}); hold != "" {
 			continue
 		}
-		_, err := r.opts.Cluster.Submit(ctx, r.rollbackRequest(doc, unconfirmed, snapshots))
-		if err != nil && ctx.Err() == nil {
+		request.View = view
+		if _, err := r.opts.Cluster.Submit(ctx, request); err != nil && ctx.Err() == nil {
 			r.opts.Log.Warn("failed to roll back unconfirmed changes; retrying", "changes", changeIDs, "err", err)
 		}
 	}
 }
 
-// rollbackRequest returns the request that rolls back the changes, or that records why they cannot be rolled back.
-func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapshots map[string]snapshot) cib.Request {
+// rollbackHold is the result of override.Hold for the latest attempt to roll back some changes.
+type rollbackHold struct {
+	changeIDs []string
+	condition string
+}
+
+// RollbackHold returns the condition for which the overdue rollback of u is waiting, or "". It is safe for concurrent
+// use.
+func (r *Recorder) RollbackHold(u *cib.Unconfirmed) string {
+	if h := r.rollbackHold.Load(); h != nil && slices.Equal(h.changeIDs, u.Changes) {
+		return h.condition
+	}
+	return ""
+}
+
+// rollbackRequest returns the request that rolls back the changes, or that records why they cannot be rolled back. If the
+// rollback must wait, it returns the result of override.Hold instead.
+func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapshots map[string]snapshot) (_ cib.Request, hold string) {
 	req := cib.Request{Origin: r.opts.NodeName, Client: "gpcs", User: "hacluster", Base: doc.Base(), Automatic: true,
 		Reason: "not confirmed by " + u.Until.Format(time.TimeOnly)}
 	reverted, err := r.revertChanges(doc, u, snapshots)
@@ -98,13 +116,16 @@ func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapsh
 		r.opts.Log.Warn("unconfirmed changes cannot be rolled back", "changes", u.Changes, "err", err)
 		req.Command, req.Reason = "change "+u.Numbers(", ")+" was not confirmed and could not be rolled back", err.Error()
 		req.Ops = u.RollbackFailedOps(err.Error())
-		return req
+		return req, ""
+	}
+	if hold := override.Hold(doc, reverted, time.Now()); hold != "" {
+		return cib.Request{}, hold
 	}
 	r.opts.Log.Warn("rolling back unconfirmed changes", "changes", u.Changes, "command",
 		redact.FromCIB(doc, r.builder.Private).Text(u.Command))
 	req.Command, req.Undoes = "pcs undo "+u.Numbers(" "), u.Changes
 	req.Ops = append([]cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, reverted)))}}, cib.ClearUnconfirmedOps()...)
-	return req
+	return req, ""
 }
 
 // revertChanges returns a copy of doc without the unconfirmed changes. It reverts the newest change first.
