@@ -31,8 +31,9 @@ type Device struct {
 	// Unfences is true if the "on" action restores a node's access to shared storage (provides=unfencing). The node
 	// runs that action itself, and it must succeed on all such devices.
 	Unfences bool `json:"unfences,omitempty"`
-	// IntervalMS is the interval of the device's monitor operation, or 0 if it has none.
-	IntervalMS int64 `json:"-"`
+	// Testable is true if a device test that follows the device's monitor cannot collide with another monitor. The device
+	// must be managed, have a single monitor in the cluster, and not share its address with another device.
+	Testable bool `json:"-"`
 }
 
 // Values of pcmk_host_check, which selects how the targets of a device are determined.
@@ -128,6 +129,14 @@ func nodeMap(text string) map[string]string {
 // Plug returns the name by which the device identifies target.
 func (d Device) Plug(target string) string {
 	return cmp.Or(d.mapped(target), target)
+}
+
+// address returns the network address of the device, or "" if its parameters name none.
+func (d Device) address() string {
+	if host := cmp.Or(d.Params["ip"], d.Params["ipaddr"]); host != "" {
+		return strings.ToLower(host) + " " + d.Params["ipport"]
+	}
+	return ""
 }
 
 // Action returns the agent action that implements a cluster action, as set by pcmk_ACTION_action.
@@ -280,7 +289,7 @@ func (s *Devices) On(node string) []Device {
 	list := make([]Device, 0, len(s.list))
 	for _, d := range s.list {
 		seen := Device{ID: d.ID, Agent: d.Agent, Params: d.Params(node).Map(), Priority: d.Priority, Banned: map[string]bool{},
-			Unfences: d.Unfences, IntervalMS: d.MonitorMS}
+			Unfences: d.Unfences, Testable: d.HasSoleMonitor}
 		for _, name := range d.Banned {
 			seen.Banned[name] = true
 		}
@@ -288,6 +297,13 @@ func (s *Devices) On(node string) []Device {
 			s.adjust(&seen)
 		}
 		list = append(list, seen)
+	}
+	users := map[string]int{} // number of devices, by address
+	for _, d := range list {
+		users[d.address()]++
+	}
+	for i, d := range list {
+		list[i].Testable = d.Testable && (d.address() == "" || users[d.address()] == 1)
 	}
 	s.seen[node] = list
 	return list

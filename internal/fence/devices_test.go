@@ -88,10 +88,10 @@ func TestDevices_InheritDefaultsAndGroupAttributes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []Device{{ID: "a", IntervalMS: 90_000, Params: map[string]string{"ip": "10.0.0.1", "username": "u"}},
-		{ID: "b", IntervalMS: 60_000, Params: map[string]string{"username": "u"}}}
+	want := []Device{{ID: "a", Testable: true, Params: map[string]string{"ip": "10.0.0.1", "username": "u"}},
+		{ID: "b", Testable: true, Params: map[string]string{"username": "u"}}}
 	for i, d := range DevicesOf(doc, 0).On("") {
-		if w := want[i]; d.ID != w.ID || d.IntervalMS != w.IntervalMS || !maps.Equal(d.Params, w.Params) {
+		if w := want[i]; d.ID != w.ID || d.Testable != w.Testable || !maps.Equal(d.Params, w.Params) {
 			t.Errorf("device = %+v, want %+v", d, w)
 		}
 	}

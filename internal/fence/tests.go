@@ -3,12 +3,14 @@ package fence
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"gpcs/internal/cib"
 )
 
-// Every member tests every device that it may run, not only those whose monitor the scheduler placed on it. A device is
-// useless if the only member that can reach it is the one to be fenced.
+// A device is useless if the only member that can reach it is the one to be fenced. The members therefore take turns
+// to run a device's monitor action, in the pauses of the resource's own monitor. That is a device test. The results of
+// the resource's starts and monitors count as tests too.
 
 // Test is the result of a member's latest test of a device.
 type Test struct {
@@ -20,22 +22,22 @@ type Test struct {
 	Error   string `json:"error,omitempty"`
 }
 
-// FirstTestWindowMS is the time within which all members test a device that they have not tested before.
-const FirstTestWindowMS = 10_000
+// MonitorRun describes a successful start, probe or monitor of a device.
+type MonitorRun struct {
+	Interval time.Duration // time until the next monitor, or 0 for a start or a probe
+	Timeout  time.Duration
+	Duration time.Duration
+}
 
-// NextTest returns the time of a device's next test, in ms since 1970. Each pair of device and member has its own slot
-// in the interval, so that tests do not coincide. lastMS is the time of the last test. If it is 0, the slots are spread
-// over FirstTestWindowMS.
-func NextTest(nowMS, lastMS, intervalMS int64, slot, slots int) int64 {
-	offset := int64(slot) * intervalMS / int64(slots)
-	if lastMS == 0 {
-		return nowMS + int64(slot)*min(FirstTestWindowMS, intervalMS)/int64(slots)
-	}
-	next := lastMS - (lastMS-offset)%intervalMS
-	for next <= lastMS+intervalMS/2 { // the resource's own monitor also counts as a test
-		next += intervalMS
-	}
-	return max(next, nowMS)
+// TestRequest asks a member to test a device now. It comes from the member that has just monitored the device.
+type TestRequest struct {
+	Device    string `json:"device"`
+	TimeoutMS int64  `json:"timeout_ms"` // the monitor's timeout
+	// WindowMS is the time for which the test may occupy the device.
+	WindowMS int64 `json:"window_ms"`
+	// First is true for the member's first test since the device was started or probed. The device may have been
+	// repaired, so the member tries it even if it refused an earlier login.
+	First bool `json:"first,omitempty"`
 }
 
 // NodeTest is the test status of a device on one node.

@@ -23,9 +23,6 @@ func cibWithDevice(t *testing.T) *cib.Document {
 func TestDeviceTests_DetectUnusableDevices(t *testing.T) {
 	doc := cibWithDevice(t)
 	device := DevicesOf(doc, 0).On("")[0]
-	if device.IntervalMS != 60000 {
-		t.Errorf("IntervalMS = %d, want 60000", device.IntervalMS)
-	}
 	good, bad := "", "no route"
 	for _, c := range []struct {
 		name        string
@@ -57,32 +54,6 @@ func TestDeviceTests_DetectUnusableDevices(t *testing.T) {
 	old := []Test{{Device: "d", Node: "n1", Config: "another", Error: bad}, {Device: "d", Node: "n2", Config: "another", Error: bad}}
 	if row := TestsByDevice(doc, []string{"n1", "n2"}, old, 0)[0]; row.Tested() || row.WorksNowhere() {
 		t.Error("tests of an earlier device configuration were not ignored")
-	}
-}
-
-// Each slot has its own offset in the interval, and the resource's own monitor counts as a test.
-func TestNextTest_SpreadsSlots(t *testing.T) {
-	const interval, slots = 60_000, 6
-	taken := map[int64]bool{}
-	for slot := range slots {
-		if at := NextTest(1_000_000, 0, interval, slot, slots); at < 1_000_000 || at >= 1_000_000+FirstTestWindowMS {
-			t.Errorf("first test at %d, want it within %d ms", at, FirstTestWindowMS)
-		}
-		last := int64(1_000_000)
-		for range 3 {
-			next := NextTest(last, last, interval, slot, slots)
-			if next-last <= interval/2 || next-last > interval*3/2 {
-				t.Errorf("slot %d: next test %d ms after the last, want 0.5 to 1.5 intervals", slot, next-last)
-			}
-			last = next
-		}
-		if taken[last%interval] {
-			t.Error("two slots have the same offset")
-		}
-		taken[last%interval] = true
-		if late := NextTest(last+10*interval, last, interval, slot, slots); late != last+10*interval {
-			t.Error("an overdue test is not scheduled immediately")
-		}
 	}
 }
 

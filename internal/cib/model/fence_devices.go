@@ -3,6 +3,7 @@ package model
 import (
 	"strings"
 
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 )
 
@@ -12,9 +13,10 @@ type FenceDevice struct {
 	Agent         string // "fence_ipmilan"
 	Priority      int
 	Unfences      bool     // provides=unfencing
-	MonitorMS     int64    // shortest monitor interval; 0 if there is no monitor
 	Banned        []string // names of the nodes that must not use the device
 	HasRuleParams bool     // the parameters depend on rules
+	// HasSoleMonitor is true if the device is managed, is not cloned, and has exactly one recurring monitor.
+	HasSoleMonitor bool
 
 	c   *Cluster
 	rsc *Resource
@@ -36,9 +38,7 @@ func (c *Cluster) FenceDevices() []FenceDevice {
 			continue
 		}
 		d := FenceDevice{ID: r.ConfiguredID(), Agent: r.Type, Priority: r.Priority, Unfences: r.Unfences(), HasRuleParams: c.ParamsVary(r), c: c, rsc: r}
-		if m := c.FastestMonitor(r); m != nil {
-			d.MonitorMS = OpInterval(m)
-		}
+		d.HasSoleMonitor = r.Meta.Flag("is-managed") && !r.Maintenance && r.Top().Kind != Clone && c.countMonitors(r) == 1
 		table := c.allowedNodes(r)
 		for _, n := range c.Nodes {
 			if cell := &table[n.Index]; !cell.In || cell.Score < 0 {
@@ -48,6 +48,15 @@ func (c *Cluster) FenceDevices() []FenceDevice {
 		list = append(list, d)
 	}
 	return list
+}
+
+func (c *Cluster) countMonitors(r *Resource) (n int) {
+	for _, op := range c.Ops(r) {
+		if op.Name == ophistory.Monitor && op.Enabled && op.IntervalMS > 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // allowedNodes returns the node table of a primitive after applying the location constraints on the primitive and its

@@ -42,7 +42,7 @@ type Core struct {
 	proofs []*proof
 	// requests holds the administrator requests made on this node that have no response yet.
 	requests []*request
-	tests    testSchedule
+	tests    deviceTests
 	// local queues the messages that this node sends to itself. advance empties it before it returns.
 	local []message
 	// wakeAt is the time of the last Wake effect. It suppresses duplicates.
@@ -54,7 +54,7 @@ type Core struct {
 }
 
 // New returns a Core that has no cluster state yet.
-func New(cfg Config) *Core { return &Core{cfg: cfg, tests: newTestSchedule(cfg.Name)} }
+func New(cfg Config) *Core { return &Core{cfg: cfg, tests: newDeviceTests(cfg.Name)} }
 
 // Cluster updates the membership and the CIB. The caller must also call it before every other event, so that no
 // decision is based on stale state.
@@ -94,7 +94,7 @@ func (c *Core) advance(now time.Time) []Effect {
 		}
 		c.runDueOrders(now)
 		c.retryRequests(now)
-		c.testDevices(now)
+		c.broadcastTests()
 	}
 	c.requestWake(now)
 	out := c.out
@@ -121,7 +121,6 @@ func (c *Core) requestWake(now time.Time) {
 	for _, r := range c.requests {
 		earlier(r.retryAt)
 	}
-	earlier(c.tests.nextAt)
 	if !at.IsZero() && (!at.Equal(c.wakeAt) || !now.Before(c.wakeAt)) {
 		c.wakeAt = at
 		c.out = append(c.out, Wake{at})

@@ -8,12 +8,20 @@ import (
 	"gpcs/internal/fence"
 )
 
-// busyPause is the minimum time before a test is requested again, for example because the device was busy.
-const busyPause = 5 * time.Second
+// Device tests have no timer. After each successful recurring monitor, the member that ran it may ask one other member
+// for a test. A test therefore does not overlap the monitor or another test. A device that is stopped, failing or in
+// maintenance is not monitored successfully, so it is not tested either.
 
-// testSchedule holds the device test results of all members, and schedules this node's own tests. The results are kept
-// only in memory: results from before a daemon start are useless, and storing them would cause CIB updates.
-type testSchedule struct {
+const (
+	// retestMonitors is the minimum number of monitors between two tests on a member where the device works.
+	retestMonitors = 5
+	// minTestWindow is the shortest time between two monitors that is offered to a test.
+	minTestWindow = 2 * time.Second
+)
+
+// deviceTests holds the device test results of all members, and whose turn is next. The results are kept only
+// in memory: results from before a daemon start are useless, and storing them would cause CIB updates.
+type deviceTests struct {
 	node   string      // name of this node
 	config cib.Version // configuration version from which devices was read
 	// ruled is true if the device configuration contains rules. It can then change without a new configuration version.
@@ -21,39 +29,37 @@ type testSchedule struct {
 	devices []fence.Device
 	results map[string]map[string]fence.Test // latest results, by node name and device ID
 	online  []uint32                         // the current members; empty while a new view is forming
-
-	// firstTestAt holds the time of the first test of each untested device. scheduleNext sets an entry once, and Tested
-	// removes it.
-	firstTestAt map[string]time.Time
-	// notBefore holds the earliest time of each device's next test. testDevices sets it when it requests a test.
-	notBefore map[string]time.Time
-	// changed is true if next and nextAt are out of date. scheduleNext clears it.
-	changed bool
-	// needsBroadcast is true if a member may lack this node's latest results. testDevices sends them and clears it.
+	// rotations has an entry for each device that this node has monitored since it last started or probed that device.
+	rotations map[string]*rotation
+	// needsBroadcast is true if a member may lack this node's latest results. broadcastTests clears it.
 	needsBroadcast bool
-	// next is the device to test next, and nextAt is when. Both are zero if no test is scheduled.
-	nextAt time.Time
-	next   *fence.Device
 }
 
-func newTestSchedule(node string) testSchedule {
-	return testSchedule{node: node, results: map[string]map[string]fence.Test{node: {}}, firstTestAt: map[string]time.Time{}, notBefore: map[string]time.Time{}}
+// rotation records which members this node has asked to test a device.
+type rotation struct {
+	monitors int // number of successful recurring monitors
+	// askedAt holds the value of monitors at the latest request to each member, by node ID. It is 0 before the first.
+	askedAt map[uint32]int
 }
 
-func (t *testSchedule) configure(doc *cib.Document, now time.Time) {
+func newDeviceTests(node string) deviceTests {
+	return deviceTests{node: node, results: map[string]map[string]fence.Test{node: {}}, rotations: map[string]*rotation{}}
+}
+
+func (t *deviceTests) configure(doc *cib.Document, now time.Time) {
 	v := doc.Version()
 	v = cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch}
 	if v == t.config && !t.ruled {
 		return
 	}
 	devices := fence.DevicesOf(doc, now.Unix())
-	t.config, t.ruled, t.devices, t.changed = v, devices.HasRules, nil, true
+	t.config, t.ruled, t.devices = v, devices.HasRules, nil
 	if !fence.Disabled(doc, now.Unix()) {
 		t.devices = devices.On(t.node)
 	}
 }
 
-func (t *testSchedule) setMembers(s Cluster) {
+func (t *deviceTests) setMembers(s Cluster) {
 	var online []uint32
 	for _, n := range s.View.Nodes {
 		if s.DC != 0 && n.Online {
@@ -61,11 +67,11 @@ func (t *testSchedule) setMembers(s Cluster) {
 		}
 	}
 	if !slices.Equal(online, t.online) {
-		t.online, t.changed, t.needsBroadcast = online, true, true
+		t.online, t.needsBroadcast = online, true
 	}
 }
 
-func (t *testSchedule) setResults(node string, list []fence.Test) {
+func (t *deviceTests) setResults(node string, list []fence.Test) {
 	if node == "" {
 		return
 	}
@@ -76,7 +82,7 @@ func (t *testSchedule) setResults(node string, list []fence.Test) {
 	}
 }
 
-func (t *testSchedule) ownResults() []fence.Test {
+func (t *deviceTests) ownResults() []fence.Test {
 	list := []fence.Test{}
 	for _, d := range t.devices {
 		if test, ok := t.results[t.node][d.ID]; ok {
@@ -86,46 +92,62 @@ func (t *testSchedule) ownResults() []fence.Test {
 	return list
 }
 
-// scheduleNext finds the next device to test. The time of a device's first test does not change once it is set. self is
-// this node's ID.
-func (t *testSchedule) scheduleNext(self uint32, now time.Time) {
-	t.changed, t.next, t.nextAt = false, nil, time.Time{}
-	rank := slices.Index(t.online, self)
-	for n, d := range t.devices {
-		if rank < 0 || d.Banned[t.node] || d.IntervalMS == 0 {
-			continue
+// testableDevice returns the device with the given ID, if it may be tested now. No device is tested while the
+// membership changes or a fencing is pending.
+func (c *Core) testableDevice(id string) (fence.Device, bool) {
+	i := slices.IndexFunc(c.tests.devices, func(d fence.Device) bool { return d.ID == id && d.Testable })
+	if i < 0 || !slices.Contains(c.tests.online, c.cfg.Self) || len(fence.Pending(c.cluster.Doc)) > 0 {
+		return fence.Device{}, false
+	}
+	return c.tests.devices[i], true
+}
+
+// Monitored handles a successful start, probe or monitor of a device on this node, after its session has ended.
+func (c *Core) Monitored(now time.Time, id string, run fence.MonitorRun) []Effect {
+	d, testable := c.testableDevice(id)
+	switch window := run.Interval / 2; {
+	case run.Interval == 0: // the recurring monitor follows immediately
+		delete(c.tests.rotations, id)
+	case testable && window >= max(minTestWindow, 2*run.Duration):
+		c.requestTest(d, fence.TestRequest{Device: id, TimeoutMS: run.Timeout.Milliseconds(), WindowMS: window.Milliseconds()})
+	}
+	return c.advance(now)
+}
+
+// requestTest sends req to the member that has waited longest, if a test is due there. Among equals, it prefers the
+// members that follow this one, so that the tests of different devices are spread over the cluster.
+func (c *Core) requestTest(d fence.Device, req fence.TestRequest) {
+	t := &c.tests
+	r := t.rotations[d.ID]
+	if r == nil {
+		r = &rotation{askedAt: map[uint32]int{}}
+		t.rotations[d.ID] = r
+	}
+	r.monitors++
+	self, next := slices.Index(t.online, c.cfg.Self), uint32(0)
+	for _, id := range slices.Concat(t.online[self+1:], t.online[:self]) {
+		name, askedAt := c.node(id).Name, r.askedAt[id]
+		due := askedAt == 0 || r.monitors-askedAt >= retestMonitors || t.results[name][d.ID].Error != ""
+		if due && !d.Banned[name] && (next == 0 || askedAt < r.askedAt[next]) {
+			next = id
 		}
-		last := t.results[t.node][d.ID]
-		if last.Config != fence.ConfigOf(d) {
-			last.TriedMS = 0
-		}
-		at := time.UnixMilli(fence.NextTest(now.UnixMilli(), last.TriedMS, d.IntervalMS, rank*len(t.devices)+n, len(t.online)*len(t.devices)))
-		if last.TriedMS == 0 {
-			if set, known := t.firstTestAt[d.ID]; known {
-				at = set
-			}
-			t.firstTestAt[d.ID] = at
-		}
-		if notBefore := t.notBefore[d.ID]; notBefore.After(at) {
-			at = notBefore
-		}
-		if t.next == nil || at.Before(t.nextAt) {
-			t.next, t.nextAt = &t.devices[n], at
-		}
+	}
+	if next != 0 {
+		req.First = r.askedAt[next] == 0
+		r.askedAt[next] = r.monitors
+		c.send(Send{To: next, Kind: kindTestRequest}, req)
 	}
 }
 
-// testDevices requests a test of each device that is due, and sends new results to the other members.
-func (c *Core) testDevices(now time.Time) {
+func (c *Core) handleTestRequest(req fence.TestRequest) {
+	if d, ok := c.testableDevice(req.Device); ok && !d.Banned[c.cfg.Name] {
+		c.out = append(c.out, Test{d, req})
+	}
+}
+
+// broadcastTests sends this node's results to the other members, if they may lack them.
+func (c *Core) broadcastTests() {
 	t := &c.tests
-	if t.changed {
-		t.scheduleNext(c.cfg.Self, now)
-	}
-	for t.next != nil && !now.Before(t.nextAt) {
-		t.notBefore[t.next.ID] = now.Add(busyPause)
-		c.out = append(c.out, Test{*t.next})
-		t.scheduleNext(c.cfg.Self, now)
-	}
 	if !t.needsBroadcast {
 		return
 	}
@@ -148,8 +170,7 @@ func (c *Core) Tested(now time.Time, d fence.Device, err error) []Effect {
 		}
 	}
 	c.tests.results[c.cfg.Name][d.ID] = test
-	delete(c.tests.firstTestAt, d.ID)
-	c.tests.changed, c.tests.needsBroadcast = true, true
+	c.tests.needsBroadcast = true
 	return c.advance(now)
 }
 

@@ -35,7 +35,10 @@ type RunDevice struct {
 type AbortDevice struct{ ID string }
 
 // Test tells the caller to test a fence device from this node, and to pass the outcome to Tested.
-type Test struct{ Device fence.Device }
+type Test struct {
+	Device  fence.Device
+	Request fence.TestRequest
+}
 
 // Reset tells the caller to stop feeding this node's watchdog, at the request of the node From.
 type Reset struct{ From uint32 }

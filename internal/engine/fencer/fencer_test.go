@@ -110,7 +110,7 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 		case AbortDevice:
 			c.logf(id, "abort")
 		case Test:
-			c.logf(id, "test %s", e.Device.ID)
+			c.logf(id, "test %s first=%t within %d/%d", e.Device.ID, e.Request.First, e.Request.TimeoutMS, e.Request.WindowMS)
 			effects = append(effects, f.Tested(c.now, e.Device, c.testErrors[id])...)
 		case Reset:
 			c.logf(id, "reset")
@@ -367,33 +367,6 @@ func TestCore_WatchdogFencing(t *testing.T) {
 	fenced()
 	c.pass(6 * time.Second)
 	c.wantLog("n2 reset", "n1 ended: false off of n2 with device watchdog on n1: the node is still a member, so it has not reset itself")
-}
-
-// Each member tests the devices that it may use, at staggered times, and shares the results. A device is tested again
-// when its configuration changes.
-func TestCore_TestsDevices(t *testing.T) {
-	monitored := strings.Replace(board, "</primitive>", `<operations><op id="bm" name="monitor" interval="60s"/></operations></primitive>`, 1)
-	c := newTestCluster(t, 3, monitored, bannedOnN1)
-	c.testErrors = map[uint32]error{2: errors.New("no route")}
-	c.pass(11 * time.Second)
-	c.wantLog("n2 test board", "n3 test board")
-	for i, f := range c.cores {
-		if got := f.Tests(c.now); len(got) != 2 || got[0].Node != "n2" || got[0].Error != "no route" || got[1].Error != "" {
-			t.Errorf("n%d: Tests() = %+v, want a failure on n2 and a success on n3", i+1, got)
-		}
-	}
-	c.pass(70 * time.Second)
-	c.wantLog("n3 test board", "n2 test board")
-	c.doc = c.modifiedCIB(`<configuration><resources><primitive id="board"><instance_attributes id="b"><nvpair id="bi" name="ip" value="192.0.2.1"/>` +
-		`</instance_attributes></primitive></resources></configuration>`)
-	c.tickAll()
-	if got := c.cores[0].Tests(c.now); len(got) > 0 {
-		t.Errorf("Tests() after a configuration change = %+v, want none", got)
-	}
-	c.pass(11 * time.Second)
-	c.wantLog("n2 test board", "n3 test board")
-	c.fence("n1", 0)
-	c.wantLog("n3 off n1 with board") // the device passed its test on n3
 }
 
 // Members may run different releases, so the message format must not change.

@@ -19,6 +19,8 @@ const (
 	kindAnswer  = "answer"       // the response to an administrator's request
 	kindTests   = "fence-tested" // the results of a member's device tests
 	kindReset   = "self-fence"   // tells the receiver to reset itself through its watchdog
+
+	kindTestRequest = "fence-test" // asks the receiver to test a device; release 0.2.0 ignores it
 )
 
 // orderMessage is an order, or the reply to an order if Reply is set.
@@ -76,6 +78,8 @@ func (c *Core) Receive(now time.Time, from uint32, kind string, payload []byte) 
 		body, err = decode[controller.FenceAnswer](payload)
 	case kindTests:
 		body, err = decode[[]fence.Test](payload)
+	case kindTestRequest:
+		body, err = decode[fence.TestRequest](payload)
 	case kindReset:
 	default:
 		return nil
@@ -111,14 +115,16 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 		c.handleAnswer(now, body)
 	case []fence.Test:
 		c.tests.setResults(c.node(from).Name, body)
+	case fence.TestRequest:
+		c.handleTestRequest(body)
 	case nil:
 		c.out = append(c.out, Reset{from})
 	}
 }
 
 // SendFailed handles a Send effect whose message could not be sent. A lost response to an administrator needs no
-// handling, because its outcome is also in the fencing history. Lost test results need none either, because they are
-// sent again.
+// handling, because its outcome is also in the fencing history. Lost test requests and results need none either,
+// because they are sent again.
 func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	switch s.Kind {
 	case kindOrder:

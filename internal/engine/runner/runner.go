@@ -201,7 +201,9 @@ func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr,
 	if secretErr != nil && req.Action != ophistory.Stop { // most agents can stop without their secrets
 		return ophistory.Outcome{RC: ophistory.RCArgs, Status: cib.ExecNoSecrets, Reason: secretErr.Error()}
 	}
-	req.Attrs = attrs
+	if req.Rsc.Class != "stonith" { // a device's results are matched with the CIB's parameters, so it reads its own secrets
+		req.Attrs = attrs
+	}
 	return r.finishAction(req, run(ctx, req))
 }
 

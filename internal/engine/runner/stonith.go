@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -44,7 +45,7 @@ func (r *Runner) runStonith(ctx context.Context, req Request) ophistory.Outcome 
 			}
 		}()
 	}
-	err := r.devices.Monitor(ctx, d, req.Timeout)
+	err := r.devices.Monitor(ctx, d, req.Timeout, time.Duration(req.IntervalMS)*time.Millisecond)
 	switch {
 	case err == nil:
 		r.startedDevices.Store(id, true)

@@ -27,6 +27,7 @@ fi
 echo "$@" >>argv
 input=$(cat)
 echo "$input" >>input
+[ -e hang ] && { rm hang; exec sleep 3600; }
 while [ -e hold ]; do sleep 0.02; done
 for once in list status monitor; do
   case "$input" in *action=$once*) [ -e flaky ] && { rm flaky; echo "not now" >&2; exit 1; };; esac
@@ -104,7 +105,7 @@ func TestFence_ResolvesLocalSecrets(t *testing.T) {
 	if reply := r.Fence(context.Background(), o); reply.OK || !strings.Contains(reply.Reason, "the secret passwd of d is not on this node") {
 		t.Errorf("Fence() without the secret = %+v, want an error that names the secret", reply)
 	}
-	if err := r.Monitor(context.Background(), o.Device, time.Minute); err == nil || tested == nil {
+	if err := r.Monitor(context.Background(), o.Device, time.Minute, 0); err == nil || tested == nil {
 		t.Error("Monitor() succeeded without the secret")
 	}
 	filetest.Write(t, r.root.Join("/var/lib/pacemaker/lrm/secrets/d/passwd"), "hush", 0o600)
@@ -143,19 +144,19 @@ func TestFence_ChecksTargetList(t *testing.T) {
 func TestMonitor(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	d := order(nil).Device
-	if err := r.Monitor(context.Background(), d, 20*time.Second); err != nil {
+	if err := r.Monitor(context.Background(), d, 20*time.Second, 0); err != nil {
 		t.Error(err)
 	}
 	touch(t, dir, "broken")
-	if err := r.Monitor(context.Background(), d, 20*time.Second); err == nil || err.Error() != "no route to host" {
+	if err := r.Monitor(context.Background(), d, 20*time.Second, 0); err == nil || err.Error() != "no route to host" {
 		t.Errorf("Monitor() of a broken device = %v, want the agent's message", err)
 	}
 	d.Agent = "fence_missing"
-	if err := r.Monitor(context.Background(), d, 20*time.Second); err == nil || !strings.Contains(err.Error(), "not installed") {
+	if err := r.Monitor(context.Background(), d, 20*time.Second, 0); err == nil || !strings.Contains(err.Error(), "not installed") {
 		t.Errorf("Monitor() with a missing agent = %v, want \"not installed\"", err)
 	}
 	d.Agent = "../bin/sh"
-	if err := r.Monitor(context.Background(), d, 20*time.Second); err == nil {
+	if err := r.Monitor(context.Background(), d, 20*time.Second, 0); err == nil {
 		t.Error("a path was accepted as an agent name")
 	}
 }
@@ -203,7 +204,7 @@ func TestRunner_RenamedActions(t *testing.T) {
 	if reply := r.Fence(context.Background(), o); !reply.OK {
 		t.Errorf("Fence() = %+v, want success", reply)
 	}
-	if err := r.Monitor(context.Background(), o.Device, 20*time.Second); err != nil {
+	if err := r.Monitor(context.Background(), o.Device, 20*time.Second, 0); err != nil {
 		t.Error(err)
 	}
 }
@@ -244,7 +245,7 @@ func TestQueryCanFence(t *testing.T) {
 		if c.off {
 			remove(t, dir, "on")
 		}
-		if got, err := r.newHandle(order(params).Device, c.target).queryCanFence(context.Background(), c.target); got != c.want || err != nil != c.wantErr {
+		if got, err := r.newHandle(order(params).Device, c.target, forFencing).queryCanFence(context.Background(), c.target); got != c.want || err != nil != c.wantErr {
 			t.Errorf("%s: host check = %t, %v, want %t and error = %t", c.name, got, err, c.want, c.wantErr)
 		}
 	}
@@ -260,7 +261,7 @@ func TestMonitor_TimeoutAndRetries(t *testing.T) {
 		if name, value, given := strings.Cut(params, "="); given {
 			d.Params[name] = value
 		}
-		if err := r.Monitor(context.Background(), d, 0); (err == nil) != works {
+		if err := r.Monitor(context.Background(), d, 0, 0); (err == nil) != works {
 			t.Errorf("%q: Monitor() = %v, want success = %t", params, err, works)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gpcs/internal/agent/catalog"
-	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
 )
 
@@ -37,7 +36,10 @@ const (
 )
 
 // Fence executes an order whose DelayMS has already passed. If requested, it first checks that the device can fence the
-// target. It then runs the action and, if the agent allows, verifies the result. It returns within the order's timeout.
+// target. It then runs the action and, if the agent allows, verifies the result. It returns within the order's timeout, plus
+// the time to end the session.
+//
+// A Status order is a query about a silent node. It yields to fencing, and fails at once during a back-off.
 func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(o.TimeoutMS)*time.Millisecond)
 	defer cancel()
@@ -45,20 +47,22 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 	if o.Device, err = r.withSecrets(o.Device); err != nil {
 		return fence.Reply{Reason: err.Error()}
 	}
-	r.cancelQueries(o.Device.ID)
-	if delay := r.preActionDelay(ctx, o); !wait(ctx, delay) {
+	u := r.newHandle(o.Device, o.Target, forFencing)
+	defer u.close()
+	if o.Action == fence.Status {
+		if u.purpose = forPowerQuery; u.backsOff() {
+			return fence.Reply{Reason: "the power status was not queried, because the device recently failed on this node"}
+		}
+	}
+	if delay := u.preActionDelay(ctx, o); !wait(ctx, delay) {
 		return fence.Reply{Reason: fmt.Sprintf("the device's own delay (%v) exceeds the action's timeout", delay)}
 	}
-	release, err := r.acquire(ctx, o.Device)
-	if err != nil {
+	if ctx, err = u.acquire(ctx); err != nil {
 		return fence.Reply{Reason: "timed out while the device was busy with other actions"}
 	}
-	defer release()
 	if !o.valid() {
 		return staleReply
 	}
-	u := r.newHandle(o.Device, o.Target)
-	defer u.close()
 	if o.NeedsHostCheck {
 		if ok, refusal := u.checkTarget(ctx, o); !ok {
 			return refusal
@@ -78,28 +82,20 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 // preActionDelay returns how long to wait before the action. Before off or reboot, that is the delay parameter of the
 // built-in IPMI agent; installed agents apply it themselves. Before the on step of a reboot, it is power_wait, because
 // a power supply that is still shutting down ignores "on".
-func (r *Runner) preActionDelay(ctx context.Context, o Order) time.Duration {
-	if o.Action == fence.Status {
+func (u *handle) preActionDelay(ctx context.Context, o Order) time.Duration {
+	switch {
+	case o.Action == fence.Status, o.Action == fence.On && !o.Reboot, o.Action != fence.On && u.session == nil:
 		return 0
-	}
-	if o.Action != fence.On {
-		if b, builtIn := r.builtIn(o.Device, o.Target); builtIn {
-			return b.delay
-		}
-		return 0
-	}
-	if !o.Reboot {
-		return 0
+	case o.Action != fence.On:
+		return u.session.bmc.delay
+	case u.session != nil:
+		return u.session.bmc.powerWait
 	}
 	fallback := time.Duration(0)
-	if m, err := r.metadata(ctx, o.Device.Agent); err == nil {
-		if p := m.Parameter("power_wait"); p != nil {
-			if ms, ok := value.Milliseconds(p.Default); ok {
-				fallback = time.Duration(ms) * time.Millisecond
-			}
-		}
+	if m, err := u.r.metadata(ctx, u.d.Agent); err == nil && m.Parameter("power_wait") != nil {
+		fallback = parseDuration(m.Parameter("power_wait").Default, 0)
 	}
-	return durationParam(o.Device, "power_wait", fallback)
+	return durationParam(u.d, "power_wait", fallback)
 }
 
 // withSecrets returns d with its cibsecret placeholders replaced by the values stored on this node.
@@ -117,67 +113,6 @@ func (r *Runner) withSecrets(d fence.Device) (fence.Device, error) {
 	}
 	d.Params = params
 	return d, nil
-}
-
-// Monitor runs the device's monitor action and returns nil if the device works. It reports the result to r.Tested.
-func (r *Runner) Monitor(ctx context.Context, d fence.Device, timeout time.Duration) error {
-	timeout = time.Duration(d.TimeoutMS(timeout.Milliseconds(), "monitor")) * time.Millisecond
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	d, err := r.withSecrets(d)
-	if err != nil {
-		r.Tested(d, err)
-		return err
-	}
-	release, err := r.acquire(ctx, d)
-	if err != nil {
-		return fmt.Errorf("wait for other actions on the device to finish: %w", err)
-	}
-	defer release()
-	u := r.newHandle(d, "")
-	defer u.close()
-	err = u.runReadOnly(ctx, "monitor", "").err()
-	if !errors.Is(ctx.Err(), context.Canceled) {
-		r.Tested(d, err)
-	}
-	if err != nil && ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return err
-}
-
-// Test runs a periodic test of a device with Monitor, which passes the result to r.Tested. It does nothing if the
-// device is busy, and fencing with the device cancels it.
-func (r *Runner) Test(ctx context.Context, d fence.Device, timeout time.Duration) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	r.mu.Lock()
-	semaphore, busy := r.semaphores[d.ID], r.tests[d.ID] != nil
-	if busy = busy || semaphore != nil && len(semaphore) == cap(semaphore); !busy {
-		r.tests[d.ID] = cancel
-	}
-	r.mu.Unlock()
-	if busy {
-		return
-	}
-	_ = r.Monitor(ctx, d, timeout)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.tests, d.ID)
-}
-
-// cancelQueries cancels the running Test and all queries of a device.
-func (r *Runner) cancelQueries(device string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if cancel := r.tests[device]; cancel != nil {
-		cancel()
-	}
-	for cancel, id := range r.queries {
-		if id == device {
-			(*cancel)(errNeededForFencing)
-		}
-	}
 }
 
 // wait sleeps for d. It returns false if ctx is done first.

@@ -12,32 +12,18 @@ import (
 	"gpcs/internal/fence/watchdog"
 )
 
-var errNeededForFencing = errors.New("the query was canceled because the device is needed for fencing")
-
-// query runs an administrator's query, which must not change the device. The device's own timeout for action takes
-// precedence over timeout. Fencing with the device cancels the query.
-func (r *Runner) query(ctx context.Context, d fence.Device, action string, timeout time.Duration, run func(context.Context, *handle) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	r.mu.Lock()
-	r.queries[&cancel] = d.ID
-	r.mu.Unlock()
-	defer func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		delete(r.queries, &cancel)
-	}()
-	ctx, stop := context.WithTimeout(ctx, time.Duration(d.TimeoutMS(timeout.Milliseconds(), action))*time.Millisecond)
-	defer stop()
+// query runs an administrator's query, which must not change the device. target may be "". The device's own timeout for
+// action takes precedence over timeout. Fencing with the device cancels the query.
+func (r *Runner) query(ctx context.Context, d fence.Device, action, target string, timeout time.Duration, run func(context.Context, *handle) error) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(d.TimeoutMS(timeout.Milliseconds(), action))*time.Millisecond)
+	defer cancel()
 	d, err := r.withSecrets(d)
 	if err != nil {
 		return err
 	}
-	release, err := r.acquire(ctx, d)
-	if err == nil {
-		defer release()
-		u := r.newHandle(d, "")
-		defer u.close()
+	u := r.newHandle(d, target, forAdminQuery)
+	defer u.close()
+	if ctx, err = u.acquire(ctx); err == nil {
 		err = run(ctx, u)
 	}
 	if err != nil && ctx.Err() != nil {
@@ -46,16 +32,21 @@ func (r *Runner) query(ctx context.Context, d fence.Device, action string, timeo
 	return err
 }
 
-// Query runs the monitor action of a device, and returns nil if the device works.
+// Query runs the monitor action of a device, and returns nil if the device works. If the action completes, Query passes
+// the result to r.Tested.
 func (r *Runner) Query(ctx context.Context, d fence.Device, timeout time.Duration) error {
-	return r.query(ctx, d, "monitor", timeout, func(ctx context.Context, u *handle) error {
-		return u.runReadOnly(ctx, "monitor", "").err()
+	return r.query(ctx, d, "monitor", "", timeout, func(ctx context.Context, u *handle) error {
+		err := u.runReadOnly(ctx, "monitor", "").err()
+		if ctx.Err() == nil {
+			r.Tested(d, err)
+		}
+		return err
 	})
 }
 
 // Targets runs the list action of a device, and returns the names and aliases of the machines that it controls.
 func (r *Runner) Targets(ctx context.Context, d fence.Device, timeout time.Duration) (targets []string, err error) {
-	err = r.query(ctx, d, "list", timeout, func(ctx context.Context, u *handle) error {
+	err = r.query(ctx, d, "list", "", timeout, func(ctx context.Context, u *handle) error {
 		res := u.runReadOnly(ctx, "list", "")
 		if res.ok() {
 			targets = slices.DeleteFunc(fence.SplitList(u.d.Hide(res.out)), func(word string) bool {
@@ -72,9 +63,7 @@ func (r *Runner) CanFence(ctx context.Context, d fence.Device, target string, ti
 	if answer := d.CanFence(target); answer != fence.Ask {
 		return answer == fence.Yes, nil
 	}
-	err = r.query(ctx, d, "list", timeout, func(ctx context.Context, u *handle) (err error) {
-		u = r.newHandle(u.d, target) // the address of a BMC can depend on the target
-		defer u.close()
+	err = r.query(ctx, d, "list", target, timeout, func(ctx context.Context, u *handle) (err error) {
 		can, err = u.queryCanFence(ctx, target)
 		return err
 	})

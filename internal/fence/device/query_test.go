@@ -35,7 +35,7 @@ func TestRunner_FencingCancelsAQuery(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	running, result := make(chan struct{}), make(chan error)
 	go func() {
-		result <- r.query(context.Background(), order(nil).Device, "monitor", time.Hour, func(ctx context.Context, _ *handle) error {
+		result <- r.query(context.Background(), order(nil).Device, "monitor", "", time.Hour, func(ctx context.Context, _ *handle) error {
 			close(running)
 			<-ctx.Done()
 			return ctx.Err()
@@ -56,13 +56,13 @@ func TestRunner_WatchdogDeviceNeverFences(t *testing.T) {
 	r.Node = "n1"
 	o := order(map[string]string{"pcmk_host_list": "n1", "pcmk_monitor_retries": "1"})
 	o.Device.Agent, o.Retries = fence.WatchdogAgent, 1
-	if err := r.Monitor(context.Background(), o.Device, time.Minute); err == nil {
+	if err := r.Monitor(context.Background(), o.Device, time.Minute, 0); err == nil {
 		t.Error("Monitor() on a listed node without SBD succeeded")
 	}
 	if err := watchdog.Enable(r.root, true); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.Monitor(context.Background(), o.Device, time.Minute); err != nil {
+	if err := r.Monitor(context.Background(), o.Device, time.Minute, 0); err != nil {
 		t.Errorf("Monitor() with SBD = %v, want success", err)
 	}
 	if reply := r.Fence(context.Background(), o); reply.OK {

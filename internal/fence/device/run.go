@@ -22,7 +22,6 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/fence"
-	"gpcs/internal/fence/device/ipmi"
 )
 
 // Exit statuses of a fence agent's status and monitor actions (FenceAgentAPI).
@@ -42,13 +41,13 @@ type Runner struct {
 	// Tested is called with the result of each completed device test. err is nil if the device works. It may be called
 	// concurrently, and must be set before the first use.
 	Tested func(d fence.Device, err error)
+	// Monitored is called after each successful Monitor, once the device is free again. Set it before the first use.
+	Monitored func(id string, run fence.MonitorRun)
 
-	mu    sync.Mutex                    // guards the maps below
-	tests map[string]context.CancelFunc // cancels the running Test, by device ID
-	// queries maps the cancel function of each running administrator's query to its device ID. Fencing cancels them.
-	queries    map[*context.CancelCauseFunc]string
-	meta       map[string]metadata.Agent // cached metadata, by agent name
-	semaphores map[string]chan struct{}  // semaphores for pcmk_action_limit, by device ID
+	mu        sync.Mutex                // guards the maps below
+	meta      map[string]metadata.Agent // cached metadata, by agent name
+	slotsByID map[string]*slots
+	backoffs  map[loginKey]backoff
 
 	suites sync.Map // see session.suites
 }
@@ -58,9 +57,8 @@ func New(root paths.Root, log *slog.Logger) *Runner {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &Runner{root: root, log: log, meta: map[string]metadata.Agent{}, semaphores: map[string]chan struct{}{},
-		queries: map[*context.CancelCauseFunc]string{},
-		tests:   map[string]context.CancelFunc{}, Tested: func(fence.Device, error) {}}
+	return &Runner{root: root, log: log, meta: map[string]metadata.Agent{}, slotsByID: map[string]*slots{}, backoffs: map[loginKey]backoff{},
+		Tested: func(fence.Device, error) {}, Monitored: func(string, fence.MonitorRun) {}}
 }
 
 type result struct {
@@ -75,55 +73,6 @@ func (r result) ok() bool { return r.code == exitOK }
 
 // killGrace is how long an agent has to exit after SIGTERM.
 const killGrace = time.Second
-
-// handle holds the state of a device during one fencing order or test, which can run several actions.
-type handle struct {
-	r       *Runner
-	d       fence.Device
-	session *session // IPMI session of the built-in agent, or nil for other agents
-}
-
-func (r *Runner) newHandle(d fence.Device, target string) *handle {
-	u := &handle{r: r, d: d}
-	if b, ok := r.builtIn(d, target); ok {
-		u.session = &session{bmc: b, suites: &r.suites}
-	}
-	return u
-}
-
-// builtIn returns the BMC settings of a device that the built-in IPMI agent should run. An installed agent is preferred
-// for IPMI 1.5 and for a device that uses an action which is not built in, such as diag.
-func (r *Runner) builtIn(d fence.Device, target string) (bmcSettings, bool) {
-	b, ok := parseIPMI(d, target)
-	isMissing := func(action string) bool { return !slices.Contains(ipmiActions, d.Action(action)) }
-	if ok && (b.Version == ipmi.V15 || slices.ContainsFunc([]string{fence.Reboot, fence.Off, fence.On, fence.Status, "monitor"}, isMissing)) {
-		if _, err := r.agentPath(d); err == nil {
-			return bmcSettings{}, false
-		}
-	}
-	return b, ok
-}
-
-func (u *handle) close() {
-	if u.session != nil {
-		u.session.close()
-	}
-}
-
-// call runs one action on target, which may be "". Secrets are masked in the result's reason.
-func (u *handle) call(ctx context.Context, action, target string) result {
-	var res result
-	if u.session != nil {
-		res = u.session.call(ctx, action)
-		if level := u.d.Params["verbose_level"]; isTrue(u.d.Params["verbose"]) || level != "" && level != "0" {
-			u.r.log.Info("IPMI action completed", "device", u.d.ID, "op", action, "code", res.code, "reason", u.d.Hide(res.reason))
-		}
-	} else {
-		res = u.r.run(ctx, u.d, action, target)
-	}
-	res.reason = u.d.Hide(res.reason)
-	return res
-}
 
 // agentPath returns the path of the device's agent. See catalog.Finder.
 func (r *Runner) agentPath(d fence.Device) (path string, missing error) {
@@ -262,26 +211,4 @@ func (r *Runner) hasAction(ctx context.Context, d fence.Device, action string) b
 // either under its usual name or under a name from pcmk_ACTION_action.
 func (r *Runner) supports(ctx context.Context, d fence.Device, action string) bool {
 	return d.Action(action) != action || r.hasAction(ctx, d, action)
-}
-
-// acquire waits until pcmk_action_limit allows another action on the device. It returns a function that releases the
-// slot.
-func (r *Runner) acquire(ctx context.Context, d fence.Device) (func(), error) {
-	limit := d.Limit()
-	if limit == 0 {
-		return func() {}, nil
-	}
-	r.mu.Lock()
-	semaphore := r.semaphores[d.ID]
-	if semaphore == nil || cap(semaphore) != limit {
-		semaphore = make(chan struct{}, limit)
-		r.semaphores[d.ID] = semaphore
-	}
-	r.mu.Unlock()
-	select {
-	case semaphore <- struct{}{}:
-		return func() { <-semaphore }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }

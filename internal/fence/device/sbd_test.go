@@ -45,7 +45,7 @@ func TestBuiltinSBD_FencesWithDiskMajority(t *testing.T) {
 	order := func(target, action string) fence.Reply {
 		return r.Fence(context.Background(), Order{Order: fence.Order{Target: target, Action: action, Device: d, TimeoutMS: 10000, NeedsHostCheck: true}})
 	}
-	if err := r.Monitor(context.Background(), d, time.Minute); err != nil {
+	if err := r.Monitor(context.Background(), d, time.Minute, 0); err != nil {
 		t.Error(err)
 	}
 	start := time.Now()
@@ -60,14 +60,14 @@ func TestBuiltinSBD_FencesWithDiskMajority(t *testing.T) {
 	if reply := order("node2", fence.Reboot); !reply.OK {
 		t.Errorf("Fence() with two of three disks = %+v, want success", reply)
 	}
-	if err := r.Monitor(context.Background(), d, time.Minute); err != nil {
+	if err := r.Monitor(context.Background(), d, time.Minute, 0); err != nil {
 		t.Errorf("Monitor() with two of three disks = %v, want success", err)
 	}
 	filetest.Write(t, root.Join("/dev/c"), "", 0o600)
 	if reply := order("node2", fence.Reboot); reply.OK {
 		t.Error("Fence() succeeded with only one of three disks")
 	}
-	if err := r.Monitor(context.Background(), d, time.Minute); err == nil || !strings.Contains(err.Error(), "/dev/c: disk is too small") {
+	if err := r.Monitor(context.Background(), d, time.Minute, 0); err == nil || !strings.Contains(err.Error(), "/dev/c: disk is too small") {
 		t.Errorf("Monitor() with one of three disks = %v, want an error that names /dev/c", err)
 	}
 }
@@ -98,11 +98,11 @@ func TestBuiltinSBD_StatusIgnoresMessageOnOneDisk(t *testing.T) {
 func TestBuiltinSBD_DefaultsToLocalDisks(t *testing.T) {
 	root := rootWithDisks(t, "/dev/a")
 	d := fence.Device{ID: "sbd", Agent: "fence_sbd"}
-	if err := New(root, nil).Monitor(context.Background(), d, time.Minute); err == nil || !strings.Contains(err.Error(), "no 'devices' parameter") {
+	if err := New(root, nil).Monitor(context.Background(), d, time.Minute, 0); err == nil || !strings.Contains(err.Error(), "no 'devices' parameter") {
 		t.Errorf("Monitor() without disks = %v, want an error about missing devices", err)
 	}
 	filetest.Write(t, root.Join("/etc/default/sbd"), "SBD_DEVICE=/dev/a\n", 0o644)
-	if err := New(root, nil).Monitor(context.Background(), d, time.Minute); err != nil {
+	if err := New(root, nil).Monitor(context.Background(), d, time.Minute, 0); err != nil {
 		t.Error(err)
 	}
 }

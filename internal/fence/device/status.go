@@ -138,9 +138,9 @@ func (u *handle) runReadOnly(ctx context.Context, action, target string) (res re
 		defer cancel()
 		ctx = limited
 	}
-	for range u.d.Retries(action) {
+	for tries := u.d.Retries(action); ; tries-- {
 		res = u.call(ctx, u.d.Action(action), target)
-		if res.ok() || action == fence.Status && res.code == exitOff || !wait(ctx, statusPause) {
+		if res.ok() || action == fence.Status && res.code == exitOff || tries <= 1 || u.purpose.isOptional() || !wait(ctx, statusPause) {
 			break
 		}
 	}

@@ -17,7 +17,6 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/fence"
@@ -87,6 +86,9 @@ func New(opt Options) *Service {
 	s.Devices.KillOrphans()
 	s.Devices.Tested = func(d fence.Device, err error) {
 		s.step(func(now time.Time) []fencer.Effect { return s.core.Tested(now, d, err) })
+	}
+	s.Devices.Monitored = func(id string, run fence.MonitorRun) {
+		s.step(func(now time.Time) []fencer.Effect { return s.core.Monitored(now, id, run) })
 	}
 	var err error
 	if s.ledger, err = ledger.Open(opt.Root); err != nil {
@@ -166,7 +168,7 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 				abort()
 			}
 		case fencer.Test:
-			s.workers.Go(func() { s.Devices.Test(s.ctx, e.Device, option.DefaultTimeout) })
+			s.workers.Go(func() { s.Devices.Test(s.ctx, e.Device, e.Request) })
 		case fencer.Reset:
 			s.opt.Node.Reset(e.From)
 		case fencer.Report:

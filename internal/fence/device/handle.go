@@ -1,0 +1,78 @@
+package device
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/device/ipmi"
+)
+
+// handle holds the state of a device during one order, monitor, query or test, which can run several actions.
+type handle struct {
+	r       *Runner
+	d       fence.Device // with its secrets
+	purpose purpose
+	session *session // IPMI session of the built-in agent, or nil for other agents
+	release func()   // frees the device; nil until it has been acquired
+}
+
+// newHandle returns a handle for d, whose secrets must have been resolved. target may be "".
+func (r *Runner) newHandle(d fence.Device, target string, p purpose) *handle {
+	u := &handle{r: r, d: d, purpose: p}
+	if b, ok := r.builtIn(d, target); ok {
+		u.session = &session{bmc: b, suites: &r.suites}
+	}
+	return u
+}
+
+// builtIn returns the BMC settings of a device that the built-in IPMI agent should run. An installed agent is preferred
+// for IPMI 1.5 and for a device that uses an action which is not built in, such as diag.
+func (r *Runner) builtIn(d fence.Device, target string) (bmcSettings, bool) {
+	b, ok := parseIPMI(d, target)
+	isMissing := func(action string) bool { return !slices.Contains(ipmiActions, d.Action(action)) }
+	if ok && (b.Version == ipmi.V15 || slices.ContainsFunc([]string{fence.Reboot, fence.Off, fence.On, fence.Status, "monitor"}, isMissing)) {
+		if _, err := r.agentPath(d); err == nil {
+			return bmcSettings{}, false
+		}
+	}
+	return b, ok
+}
+
+// close ends the session and then frees the device. It may be called more than once.
+func (u *handle) close() {
+	if u.session != nil {
+		u.session.close()
+	}
+	if u.release != nil {
+		u.release()
+		u.release = nil
+	}
+}
+
+// finishGrace is how long an installed agent may continue an optional action that has been canceled. A killed agent
+// cannot log out, and its session can then block the device for a minute.
+const finishGrace = time.Second
+
+// call runs one action on target, which may be "". Secrets are masked in the result's reason.
+func (u *handle) call(ctx context.Context, action, target string) result {
+	var res result
+	switch {
+	case u.session != nil:
+		res = u.session.call(ctx, action)
+		if level := u.d.Params["verbose_level"]; isTrue(u.d.Params["verbose"]) || level != "" && level != "0" {
+			u.r.log.Info("IPMI action completed", "device", u.d.ID, "op", action, "code", res.code, "reason", u.d.Hide(res.reason))
+		}
+	case u.purpose.isOptional() && ctx.Err() == nil:
+		lingering, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		defer cancel()
+		defer context.AfterFunc(ctx, func() { time.AfterFunc(finishGrace, cancel) })()
+		res = u.r.run(lingering, u.d, action, target)
+	default:
+		res = u.r.run(ctx, u.d, action, target)
+	}
+	u.recordLogin(ctx, res, action)
+	res.reason = u.d.Hide(res.reason)
+	return res
+}
