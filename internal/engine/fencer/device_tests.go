@@ -174,7 +174,8 @@ func (c *Core) Tested(now time.Time, d fence.Device, err error) []Effect {
 	return c.advance(now)
 }
 
-// Tests returns the latest test results of the online members. It omits results for an outdated device configuration.
+// Tests returns the latest test results of the online members. It omits results for an outdated device configuration,
+// and those of members that may no longer use the device.
 func (c *Core) Tests(now time.Time) []fence.Test {
 	if c.cluster.Doc == nil {
 		return nil
@@ -183,7 +184,7 @@ func (c *Core) Tests(now time.Time) []fence.Test {
 	devices := fence.DevicesOf(c.cluster.Doc, now.Unix())
 	for _, d := range c.tests.devices {
 		for _, n := range c.cluster.View.Nodes {
-			if test, ok := c.tests.results[n.Name][d.ID]; ok && n.Online && test.Config == fence.ConfigOf(devices.From(n.Name, d)) {
+			if test, ok := c.tests.results[n.Name][d.ID]; ok && n.Online && !d.Banned[n.Name] && test.Config == fence.ConfigOf(devices.From(n.Name, d)) {
 				list = append(list, test)
 			}
 		}

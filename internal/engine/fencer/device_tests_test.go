@@ -47,6 +47,11 @@ func TestCore_MembersTakeTurnsToTestAfterMonitors(t *testing.T) {
 	c.fence("n1", 0)
 	c.wantLog("n4 off n1 with board") // the device passed its test on n4
 
+	c.doc = c.modifiedCIB(`<configuration><constraints><rsc_location id="l2" rsc="board" node="n2" score="-INFINITY"/></constraints></configuration>`)
+	c.tickAll()
+	if got := c.cores[0].Tests(c.now); len(got) != 1 || got[0].Node != "n4" {
+		t.Errorf("Tests() after a ban on n2 = %+v, want only the result of n4", got)
+	}
 	c.doc = c.modifiedCIB(`<configuration><resources><primitive id="board"><instance_attributes id="b"><nvpair id="bi" name="ip" value="192.0.2.1"/>` +
 		`</instance_attributes></primitive></resources></configuration>`)
 	c.tickAll()
