@@ -84,7 +84,8 @@ lint-packages: ## Check the packages in dist/ with lintian, rpmlint and systemd-
 	packaging/verify-rpm
 
 # This checks the commands, options, routes, outputs and stored files of the releases. It then builds each release and
-# upgrades a cluster from it, node by node and all at once.
+# upgrades a cluster from it on all nodes at once. From the last release it also upgrades node by node: with the stored
+# data, with watchdogs, and with 16 nodes.
 compat: setup ## Check compatibility with RELEASES and upgrade from them (root)
 	$(GO) test -count=1 -run Released ./internal/cli ./internal/daemon/server ./internal/cib/store ./internal/cluster
 	$(GO) test -count=1 -timeout 30m -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)

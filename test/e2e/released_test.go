@@ -3,15 +3,13 @@ package e2e
 import (
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
-	"gpcs/internal/base/version"
 	"gpcs/internal/cli/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/recordings"
@@ -21,6 +19,7 @@ import (
 const (
 	format1 = "fixtures/format-1/" // 5a88f8d: three members
 	format2 = "fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
+	format3 = "fixtures/format-3/" // b16bfb6d: the same nodes as in format 2
 )
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.
@@ -39,76 +38,6 @@ func TestStoredByARelease_Format1(t *testing.T) {
 		t.Errorf("the backup was made when cluster-delay was 45s:\n%s", output)
 	}
 	eventually(t, func() error { return format1Runs(c) })
-}
-
-var releases = flag.String("releases", "", "comma-separated commits of the releases to build and upgrade from")
-
-// A cluster that runs a release is upgraded node by node, and all at once. Its resources keep running, both versions
-// work in one cluster, and nothing is lost.
-func TestUpgradeFromReleases(t *testing.T) {
-	slowTier(t)
-	if *releases == "" {
-		t.Skip("NOT RUN: builds whole releases, which takes minutes; run 'make compat'")
-	}
-	for _, commit := range strings.Split(*releases, ",") {
-		old := buildRelease(t, commit)
-		// The first release does not report its version, and has no quorum device and no remote nodes.
-		isFirst := strings.HasPrefix(commit, "5a88f8d")
-		upgrade := func(c *failover.Cluster, node string) {
-			replaceProgram(t, c, node, filepath.Join(binDir, "gpcs"))
-			replaceProgram(t, c, node, filepath.Join(binDir, "gpcsd"))
-			restartDaemon(t, c, node)
-		}
-		t.Run(commit+" node by node", func(t *testing.T) {
-			c := storedNodes(t, old, format1, 3)
-			checkFormat1(t, c)
-			for i, n := range c.Nodes() {
-				upgrade(c, n)
-				if output := must(t, c, "node1", "pcs", "version"); isFirst && strings.Count(output, "an older gpcs") != 2-i {
-					t.Errorf("after %s was upgraded pcs version does not list the remaining old nodes:\n%s", n, output)
-				}
-				checkFormat1(t, c)
-				eventually(t, func() error { return checkSameCIB(c) })
-			}
-		})
-		if !isFirst {
-			t.Run(commit+" with a quorum device and a remote node", func(t *testing.T) {
-				upgradeFormat2(t, old, upgrade)
-			})
-		}
-		t.Run(commit+" all at once", func(t *testing.T) {
-			c := storedNodes(t, old, format1, 3)
-			checkFormat1(t, c)
-			must(t, c, "node1", "pcs", "cluster", "stop", "--all")
-			for _, n := range c.Nodes() {
-				upgrade(c, n)
-			}
-			must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
-			checkFormat1(t, c)
-		})
-	}
-}
-
-// buildRelease builds the programs of a commit and returns their directory.
-func buildRelease(t *testing.T, commit string) string {
-	t.Helper()
-	dir := t.TempDir()
-	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // agents may run them as another user
-		t.Fatal(err)
-	}
-	source := filepath.Join(dir, "source")
-	run := func(in string, argv ...string) {
-		cmd := exec.Command(argv[0], argv[1:]...)
-		cmd.Dir = in
-		if output, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", strings.Join(argv, " "), err, output)
-		}
-	}
-	run(repository(t), "git", "worktree", "add", "--detach", source, commit)
-	t.Cleanup(func() { run(repository(t), "git", "worktree", "remove", "--force", source) })
-	// The first release's sandbox works only in programs that were built with cgo.
-	run(source, "nice", "env", "CGO_ENABLED=1", "go", "build", "-o", dir+"/", "./cmd/...")
-	return dir
 }
 
 // storedNodes returns nodes that have booted with the files that a release stored.
@@ -159,8 +88,8 @@ func checkFormat1(t *testing.T, c *failover.Cluster) {
 		"quorum-config.txt": "pcs quorum config",
 		"corosync.conf":     "cat /etc/corosync/corosync.conf",
 	} {
-		got := withReleasedDCVersion(must(t, c, "node1", strings.Fields(command)...))
-		if want := releasedOutput(t, format1, name); got != want {
+		got := maskDCVersion(must(t, c, "node1", strings.Fields(command)...))
+		if want := maskDCVersion(releasedOutput(t, format1, name)); got != want {
 			t.Errorf("%s: %q prints\n%s\nbut the release printed\n%s", name, command, got, want)
 		}
 	}
@@ -175,11 +104,10 @@ func checkFormat1(t *testing.T, c *failover.Cluster) {
 	eventually(t, func() error { return format1Runs(c) })
 }
 
-// withReleasedDCVersion replaces this build's dc-version with the one that the releases wrote.
-// Each DC writes its own version, so an upgrade changes this one property.
-func withReleasedDCVersion(text string) string {
-	return strings.ReplaceAll(text, version.DC, "2.1.5-gpcs")
-}
+var dcVersion = regexp.MustCompile(`\d+\.\d+\.\d+-gpcs`)
+
+// maskDCVersion hides the value of dc-version. Each DC writes its own version, so an upgrade can change this property.
+func maskDCVersion(text string) string { return dcVersion.ReplaceAllString(text, "VERSION") }
 
 // checkCountersAdvance checks that no ballot number or quorum round of the release is used again.
 func checkCountersAdvance(t *testing.T, c *failover.Cluster) {

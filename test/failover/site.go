@@ -19,6 +19,9 @@ const (
 	RequestInterval = 10 * time.Millisecond
 	// requestTimeout is how long a request may take before it counts as lost.
 	requestTimeout = 250 * time.Millisecond
+	// LongRequestTimeout tolerates a busy machine. A request whose SYN is dropped still counts as lost, because TCP
+	// repeats a SYN only after one second.
+	LongRequestTimeout = 900 * time.Millisecond
 )
 
 // Request is the result of one HTTP GET on a new connection.
@@ -32,6 +35,7 @@ type Request struct {
 type Site struct {
 	network *sandbox.Network
 	address string
+	timeout time.Duration
 
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
@@ -41,8 +45,13 @@ type Site struct {
 
 // WatchSite polls http://ADDRESS/ from a network until Stop is called.
 func WatchSite(network *sandbox.Network, address string) *Site {
+	return WatchSiteWithTimeout(network, address, requestTimeout)
+}
+
+// WatchSiteWithTimeout is like WatchSite, with another timeout for each request.
+func WatchSiteWithTimeout(network *sandbox.Network, address string, timeout time.Duration) *Site {
 	ctx, cancel := context.WithCancel(context.Background())
-	s := &Site{network: network, address: address, cancel: cancel}
+	s := &Site{network: network, address: address, timeout: timeout, cancel: cancel}
 	s.wg.Go(func() {
 		ticker := time.NewTicker(RequestInterval)
 		defer ticker.Stop()
@@ -59,7 +68,7 @@ func WatchSite(network *sandbox.Network, address string) *Site {
 }
 
 func (s *Site) request() {
-	r := Get(s.network, s.address)
+	r := timedGet(s.network, s.address, s.timeout)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.done = append(s.done, r)
@@ -83,14 +92,18 @@ func (s *Site) Stop() []Request {
 
 // Get requests the front page of a web server once.
 func Get(network *sandbox.Network, address string) Request {
+	return timedGet(network, address, requestTimeout)
+}
+
+func timedGet(network *sandbox.Network, address string, timeout time.Duration) Request {
 	r := Request{At: time.Now()}
-	r.Body, r.Err = get(network, address)
+	r.Body, r.Err = get(network, address, timeout)
 	r.End = time.Now()
 	return r
 }
 
-func get(network *sandbox.Network, address string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+func get(network *sandbox.Network, address string, timeout time.Duration) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	conn, err := network.Dial(ctx, "tcp", address+":80")
 	if err != nil {

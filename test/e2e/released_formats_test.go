@@ -1,0 +1,157 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/api"
+	"gpcs/test/failover"
+)
+
+// storedMembers are the members of the cluster in formats 2 and 3. node4 is its qnetd server and node5 a remote node.
+var storedMembers = []string{"node1", "node2", "node3"}
+
+// Data stored by release cd97f134 still works without any manual step: the history, secrets, quorum device certificates
+// and remote node configuration.
+func TestStoredByARelease_Format2(t *testing.T) {
+	slowTier(t)
+	c := startStored(t, binDir, format2)
+	checkStored(t, c, format2)
+	checkUndo(t, c)
+}
+
+// Release 0.2.0 also stored named tokens, permissions, overrides and exported configurations.
+func TestStoredByARelease_Format3(t *testing.T) {
+	fastTier(t)
+	c := startStored(t, binDir, format3)
+	checkStored(t, c, format3)
+	// The exported file takes its passwords from the environment.
+	diff := runOn(t, c, "node1", "env", "SECRET_FENCE_NODE1_PASSWORD=secret", "SECRET_FENCE_NODE2_PASSWORD=secret",
+		"SECRET_FENCE_NODE3_PASSWORD=secret", "pcs", "config", "diff", "/root/backup.yaml")
+	if diff != (failover.Result{}) {
+		t.Errorf("pcs config diff of the exported file = %+v, want no difference", diff)
+	}
+	checkUndo(t, c, "c22")
+	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
+	must(t, c, "node1", "pcs", "config", "restore", "/root/backup.tar.bz2")
+	must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
+	eventually(t, func() error { return storedResourcesRun(c) })
+}
+
+// checkUndo checks that "pcs undo" with the given arguments reverts the release's last change.
+func checkUndo(t *testing.T, c *failover.Cluster, args ...string) {
+	t.Helper()
+	must(t, c, "node1", append([]string{"pcs", "undo", "--yes"}, args...)...)
+	if config := must(t, c, "node1", "pcs", "resource", "config", "keeper"); strings.Contains(config, "last-change") {
+		t.Errorf("pcs undo did not revert the release's last change:\n%s", config)
+	}
+}
+
+// startStored starts the cluster of format 2 or 3 with the programs in the given directory.
+func startStored(t *testing.T, programs, format string) *failover.Cluster {
+	t.Helper()
+	c := storedNodes(t, programs, format, 5)
+	eventually(t, func() error { // all daemons have booted
+		_, err := c.Sh("node1", "pcs pcsd status node1 node2 node3 node4 node5")
+		return err
+	})
+	sh(t, c, "node4", "setsid gpcsd qnetd >>/var/log/qnetd.log 2>&1 </dev/null &")
+	must(t, c, "node1", "pcs", "cluster", "start", "--all", "--wait=60")
+	return c
+}
+
+// checkStored compares the cluster of format 2 or 3 with what the release reported before it stopped.
+func checkStored(t *testing.T, c *failover.Cluster, format string) {
+	t.Helper()
+	if err := c.AwaitOnline(stepTimeout, storedMembers...); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, func() error { return storedResourcesRun(c) })
+	for name, command := range map[string]string{
+		"configuration.xml": "pcs cluster cib scope=configuration",
+		"quorum-config.txt": "pcs quorum config",
+		"blame.txt":         "pcs blame web_server",
+	} {
+		got := maskDCVersion(must(t, c, "node1", strings.Fields(command)...))
+		if want := maskDCVersion(releasedOutput(t, format, name)); got != want {
+			t.Errorf("%q prints\n%s\nwant\n%s", command, got, want)
+		}
+	}
+	ledger := must(t, c, "node1", "pcs", "stonith", "ledger", "--verify")
+	if want := releasedOutput(t, format, "ledger.txt"); !strings.HasPrefix(ledger, want) {
+		t.Errorf("the ledger is\n%s\nwant it to begin with\n%s", ledger, want)
+	}
+	checkpoints := must(t, c, "node1", "pcs", "config", "checkpoint")
+	if want := releasedOutput(t, format, "checkpoints.txt"); strings.Count(checkpoints, "\n") < strings.Count(want, "\n") {
+		t.Errorf("the checkpoints are\n%s\nwant at least\n%s", checkpoints, want)
+	}
+	must(t, c, "node1", "cibsecret", "check", "keeper", "passwd")
+	history := eventIDs(t, must(t, c, "node1", "pcs", "history", "--since", "2026-12-25", "--output-format=json"))
+	for _, id := range eventIDs(t, releasedOutput(t, format, "history.json")) {
+		if !slices.Contains(history, id) {
+			t.Errorf("the history lacks the release's event %s", id)
+		}
+	}
+	if format == format3 {
+		checkFormat3Additions(t, c)
+	}
+}
+
+// checkFormat3Additions checks the permissions, the named token and the override. The last two expire on 2027-12-29.
+func checkFormat3Additions(t *testing.T, c *failover.Cluster) {
+	t.Helper()
+	for _, node := range storedMembers {
+		got := must(t, c, node, "pcs", "pcsd", "permissions", "list")
+		if want := releasedOutput(t, format3, "permissions.txt"); got != want {
+			t.Errorf("the permissions on %s are\n%s\nwant\n%s", node, got, want)
+		}
+	}
+	if time.Now().After(time.Date(2027, 12, 29, 0, 0, 0, 0, time.UTC)) {
+		t.Log("NOT RUN: the checks of the stored token and override, which have expired")
+		return
+	}
+	header := "Authorization: Bearer " + strings.TrimSpace(releasedOutput(t, format3, "token.txt"))
+	for path, want := range map[string]string{"/metrics": "200", api.PathState: "403"} { // the token's scope is metrics
+		got := must(t, c, "node1", "curl", "-sk", "-o", "/dev/null", "-w", "%{http_code}", "-H", header, "https://node1:2224"+path)
+		if got != want {
+			t.Errorf("GET %s with the stored token = status %s, want %s", path, got, want)
+		}
+	}
+	const override = "at 2027-12-29 03:37:53 (set by root: an override that has not expired)"
+	if status := must(t, c, "node1", "env", "TZ=UTC", "pcs", "status"); !strings.Contains(status, override) {
+		t.Errorf("the status lacks %q:\n%s", override, status)
+	}
+}
+
+func eventIDs(t *testing.T, text string) (ids []string) {
+	t.Helper()
+	var history struct{ Events []struct{ ID string } }
+	if err := json.Unmarshal([]byte(text), &history); err != nil || len(history.Events) == 0 {
+		t.Fatalf("the history has no events: %v\n%s", err, text)
+	}
+	for _, e := range history.Events {
+		ids = append(ids, e.ID)
+	}
+	return ids
+}
+
+// storedResourcesRun returns an error unless all resources run, the quorum device votes, and no change was lost.
+func storedResourcesRun(c *failover.Cluster) error {
+	status, err := c.Sh("node1", "pcs status && pcs quorum status")
+	if err != nil {
+		return err
+	}
+	for _, want := range []string{"RemoteOnline: [ node5 ]", "* Promoted: [ node", "Total votes:      4"} {
+		if !strings.Contains(status, want) {
+			return fmt.Errorf("the status lacks %q:\n%s", want, status)
+		}
+	}
+	if strings.Count(status, "Started node") != 7 || strings.Contains(status, "Failed") || strings.Contains(status, "lost-changes") {
+		return fmt.Errorf("want 7 started resources, no failure and no lost changes:\n%s", status)
+	}
+	return nil
+}

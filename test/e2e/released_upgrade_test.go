@@ -1,0 +1,189 @@
+package e2e
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/cluster"
+	"gpcs/test/failover"
+	"gpcs/test/tier"
+)
+
+var releases = flag.String("releases", "", "comma-separated commits of the releases to upgrade from, oldest first")
+
+// releaseFormats maps each release to the files that it stored.
+var releaseFormats = map[string]string{"5a88f8d": format1, "cd97f134": format2, "b16bfb6d": format3}
+
+// A cluster that runs any release can be upgraded on all nodes at once, and one that runs the previous release also
+// node by node. The resources keep running, and nothing is lost.
+func TestUpgradeFromReleases(t *testing.T) {
+	tier.Slow(t) // a busy machine would lose requests
+	if *releases == "" {
+		t.Skip("NOT RUN: builds whole releases, which takes minutes; run 'make compat'")
+	}
+	commits := strings.Split(*releases, ",")
+	for i, commit := range commits {
+		t.Run(commit, func(t *testing.T) {
+			format, ok := releaseFormats[commit]
+			if !ok {
+				t.Fatalf("releaseFormats has no entry for %s", commit)
+			}
+			old := buildRelease(t, commit)
+			t.Run("all at once", func(t *testing.T) { upgradeAllAtOnce(t, old, format) })
+			if i == len(commits)-1 {
+				t.Run("rolling with stored data", func(t *testing.T) { upgradeStoredNodeByNode(t, old, format) })
+				t.Run("rolling with watchdogs", func(t *testing.T) { upgradeWithWatchdogs(t, old) })
+				t.Run("rolling with 16 nodes", func(t *testing.T) { upgradeLargeCluster(t, old) })
+			}
+		})
+	}
+}
+
+// upgradeAllAtOnce upgrades a cluster in maintenance mode, while cluster services are stopped on all members.
+func upgradeAllAtOnce(t *testing.T, old, format string) {
+	var c *failover.Cluster
+	check, storedMode := func() { checkStored(t, c, format) }, ""
+	if format == format1 {
+		c, check, storedMode = storedNodes(t, old, format, 3), func() { checkFormat1(t, c) }, "false"
+	} else {
+		c = startStored(t, old, format)
+	}
+	check()
+	undisturbed := watchDisturbances(t, c)
+	sh(t, c, "node1", "pcs property set maintenance-mode=true && pcs status wait 60 && pcs cluster stop --all")
+	for _, node := range c.Nodes() {
+		upgradeNode(t, c, node)
+	}
+	sh(t, c, "node1", "pcs cluster start --all --wait=60 && pcs status wait 60 && pcs property set maintenance-mode="+storedMode)
+	check()
+	undisturbed()
+}
+
+// upgradeStoredNodeByNode upgrades the members of a cluster that has a quorum device and a remote node.
+func upgradeStoredNodeByNode(t *testing.T, old, format string) {
+	c := startStored(t, old, format)
+	checkStored(t, c, format)
+	undisturbed := watchDisturbances(t, c)
+	for _, node := range storedMembers {
+		upgradeNode(t, c, node)
+		checkStored(t, c, format)
+		for _, from := range storedMembers { // old and new nodes both replicate changes
+			must(t, c, from, "pcs", "property", "set", "cluster-delay=61s")
+			must(t, c, from, "pcs", "property", "set", "cluster-delay=")
+		}
+	}
+	undisturbed()
+	checkFeatureLevel(t, c)
+}
+
+// upgradeWithWatchdogs upgrades three nodes whose only means of fencing is their watchdogs.
+func upgradeWithWatchdogs(t *testing.T, old string) {
+	c := newNodesWith(t, 3, func(name, _ string, n int) (*failover.Cluster, error) {
+		return failover.UpWithWatchdog(name, old, n)
+	})
+	if err := c.Tutorial(); err != nil {
+		t.Fatal(err)
+	}
+	enableWatchdogs(t, c)
+	// A reset would follow within the watchdog timeout of 2 s, and a fencing within the 4 s that the peers wait for it.
+	upgradeNodeByNode(t, c, 5*time.Second)
+}
+
+// upgradeLargeCluster upgrades 16 nodes with the token timeout that cloud providers recommend.
+func upgradeLargeCluster(t *testing.T, old string) {
+	c := newNodesWith(t, 16, func(name, _ string, n int) (*failover.Cluster, error) { return failover.Up(name, old, n) })
+	all := strings.Join(c.Nodes(), " ")
+	sh(t, c, "node1", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password)
+	sh(t, c, "node1", "pcs cluster setup large "+all+" totem token=30000 --enable --start --wait=80")
+	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false")
+	if err := c.Resources(); err != nil {
+		t.Fatal(err)
+	}
+	upgradeNodeByNode(t, c, time.Second)
+}
+
+// upgradeNodeByNode upgrades a cluster that runs the tutorial's resources. Each mix of versions stays under observation
+// for the given time.
+func upgradeNodeByNode(t *testing.T, c *failover.Cluster, observe time.Duration) {
+	undisturbed := watchDisturbances(t, c)
+	for _, node := range c.Nodes() {
+		upgradeNode(t, c, node)
+		if err := c.AwaitSettled(stepTimeout); err != nil {
+			t.Fatalf("after the upgrade of %s: %v", node, err)
+		}
+		time.Sleep(observe)
+	}
+	undisturbed()
+	checkFeatureLevel(t, c)
+}
+
+// watchDisturbances starts a client that polls the web site. The returned function stops the client, and fails the
+// test if a request was lost, nginx was restarted or a node was fenced.
+func watchDisturbances(t *testing.T, c *failover.Cluster) (check func()) {
+	t.Helper()
+	active := activeNode(t, c)
+	nginx := func() string { return sh(t, c, active, "pgrep -xo nginx") }
+	ledger := func() string { return sh(t, c, "node1", "pcs stonith ledger | sed '/ left after /d'") } // only fencings
+	pid, fencings := nginx(), ledger()
+	site := failover.WatchSiteWithTimeout(c.Client, failover.VIP, failover.LongRequestTimeout)
+	t.Cleanup(func() { site.Stop() })
+	return func() {
+		t.Helper()
+		requests := site.Stop()
+		if outage := failover.FindOutage(requests); outage.Lost > 0 {
+			t.Errorf("%d of %d requests were lost: %+v", outage.Lost, len(requests), outage)
+		}
+		if got := nginx(); got != pid {
+			t.Errorf("nginx is process %s after the upgrade, want %s", got, pid)
+		}
+		if got := ledger(); got != fencings {
+			t.Errorf("the ledger after the upgrade is\n%s\nwant\n%s", got, fencings)
+		}
+	}
+}
+
+// upgradeNode installs the programs under test on a node and restarts its daemon, as the package does.
+func upgradeNode(t *testing.T, c *failover.Cluster, node string) {
+	t.Helper()
+	replaceProgram(t, c, node, filepath.Join(binDir, "gpcs"))
+	replaceProgram(t, c, node, filepath.Join(binDir, "gpcsd"))
+	restartDaemon(t, c, node)
+}
+
+func checkFeatureLevel(t *testing.T, c *failover.Cluster) {
+	t.Helper()
+	if state, err := c.State("node1"); err != nil || state.View.Level != cluster.FeatureLevel {
+		t.Errorf("feature level after the upgrade = %d, %v; want %d", state.View.Level, err, cluster.FeatureLevel)
+	}
+}
+
+// buildRelease builds the programs of a commit and returns their directory.
+func buildRelease(t *testing.T, commit string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil { // agents may run them as another user
+		t.Fatal(err)
+	}
+	source := filepath.Join(dir, "source")
+	run := func(in string, argv ...string) {
+		cmd := exec.Command(argv[0], argv[1:]...)
+		cmd.Dir = in
+		if output, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v\n%s", strings.Join(argv, " "), err, output)
+		}
+	}
+	run(repository(t), "git", "worktree", "add", "--detach", source, commit)
+	t.Cleanup(func() { run(repository(t), "git", "worktree", "remove", "--force", source) })
+	cgo := "CGO_ENABLED=0"
+	if commit == "5a88f8d" { // its sandbox works only in programs that were built with cgo
+		cgo = "CGO_ENABLED=1"
+	}
+	run(source, "nice", "env", cgo, "go", "build", "-o", dir+"/", "./cmd/...")
+	return dir
+}
