@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/ocf"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
@@ -24,6 +25,7 @@ func main() {
 	if status, ok := sandbox.Child(os.Args[1:]); ok {
 		os.Exit(status)
 	}
+	launch.WithoutLauncher()
 	ctx, stop := signalContext(os.Args[1:])
 	defer stop()
 	if typ, ok := ocf.TypeFromPath(os.Args[0]); ok {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/remote/remoted"
@@ -36,6 +37,7 @@ func runAsInit(debug bool) error {
 	if err != nil {
 		return err
 	}
+	launch.WithoutLauncher() // this is the only child
 	status, err := remoted.RunInit(append([]string{self}, os.Args[1:]...), out)
 	if err != nil {
 		return err

@@ -18,21 +18,18 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
 	gpcsd "gpcs/internal/daemon"
 	"gpcs/internal/daemon/server"
-	"gpcs/internal/engine/runner"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/status/history"
 )
 
 func main() {
-	if status, ok := runner.RunWaiter(os.Args); ok {
-		os.Exit(status)
-	}
 	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // dispatch this before any other code reads the system disk
 		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
 		return
@@ -97,6 +94,7 @@ func dispatch(debug bool, args []string) error {
 }
 
 func run(ctx context.Context, debug bool) error {
+	launch.Prepare()
 	log := logging.New(os.Stderr, logLevel(debug))
 	log.Info("gpcsd starts", "version", version.Current().String(), "fips", fips140.Enabled())
 	historyLimit, err := history.ParseLimit(os.Getenv("GPCS_HISTORY_SIZE"), os.Getenv("GPCS_HISTORY_DAYS"))

@@ -15,6 +15,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
@@ -35,6 +36,7 @@ func runRemote(ctx context.Context, debug bool, args []string) error {
 	if os.Getpid() == 1 {
 		return runAsInit(debug)
 	}
+	launch.Prepare()
 	port := remotePort
 	if text := os.Getenv("PCMK_remote_port"); text != "" {
 		n, err := strconv.ParseUint(text, 10, 16)

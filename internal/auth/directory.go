@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 )
 
@@ -36,9 +36,9 @@ func runSystemTool(root paths.Root, program string, args ...string) (string, err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, name, args...)
+	cmd := launch.Command(name, args...)
 	cmd.Env = systemEnv
-	out, err := cmd.Output()
+	out, err := cmd.Output(ctx)
 	if err != nil {
 		err = fmt.Errorf("run %s: %w", program, err)
 	}
@@ -46,8 +46,8 @@ func runSystemTool(root paths.Root, program string, args ...string) (string, err
 }
 
 func exitedWith(err error, status int) bool {
-	var exit *exec.ExitError
-	return errors.As(err, &exit) && exit.ExitCode() == status
+	code, _ := launch.ExitCode(err)
+	return code == status
 }
 
 // getent returns the fields of an entry in a name service database, or nil if there is none.

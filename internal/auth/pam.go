@@ -1,17 +1,15 @@
 package auth
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"strings"
-	"syscall"
-	"time"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 )
 
@@ -50,22 +48,19 @@ func runPAM(ctx context.Context, root paths.Root, r pamRequest) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	// -I and -S exclude the environment, the working directory and site packages. -B writes no files.
-	cmd := exec.CommandContext(ctx, interpreter, "-I", "-S", "-B", "-c", pamProgram)
+	cmd := launch.Command(interpreter, "-I", "-S", "-B", "-c", pamProgram)
 	cmd.Env, cmd.Dir = systemEnv, "/"
 	cmd.Stdin = strings.NewReader(strings.Join(fields, "\x00"))
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // PAM modules must not have a controlling terminal
-	cmd.WaitDelay = time.Second
-	var stdout bytes.Buffer
-	cmd.Stdout = &stdout
-	err := cmd.Run()
-	result := strings.TrimSpace(stdout.String())
+	cmd.Setsid = true // PAM modules must not have a controlling terminal
+	stdout, err := cmd.Output(ctx)
+	result := strings.TrimSpace(string(stdout))
 	switch {
 	case err == nil && result == pamAccepted:
 		return nil
 	case ctx.Err() != nil:
 		return fmt.Errorf("wait for PAM: %w", ctx.Err())
 	case result == "":
-		return fmt.Errorf("%s did not report a PAM result: %s", interpreter, cmd.ProcessState)
+		return fmt.Errorf("%s did not report a PAM result: %v", interpreter, cmp.Or(err, errors.New("exit status 0")))
 	}
 	return fmt.Errorf("%w: %s", errPAMRefused, result)
 }

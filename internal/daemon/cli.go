@@ -3,9 +3,7 @@ package daemon
 import (
 	"bytes"
 	"context"
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -13,7 +11,7 @@ import (
 
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
-	"gpcs/internal/base/timerslack"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/daemon/server"
 )
 
@@ -26,18 +24,17 @@ func (d *Daemon) runCLI(ctx context.Context, run server.Invocation) (server.Outp
 	if err != nil {
 		return server.Output{}, err
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(filepath.Dir(self), "gpcs"), run.Args...)
+	cmd := launch.Command(filepath.Join(filepath.Dir(self), "gpcs"), run.Args...)
 	cmd.Args[0] = "pcs"
 	cmd.Env = append(catalog.Inherited(), "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", "HOME=/root")
 	cmd.Env = append(cmd.Env, client.CallerEnviron(run.User)...)
 	var out, errs bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = "/", strings.NewReader(run.Stdin), &out, &errs
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = cliExitTimeout
-	err = timerslack.Run(cmd)
-	var exit *exec.ExitError
-	if errors.As(err, &exit) && exit.ExitCode() >= 0 {
+	cmd.StopSignal, cmd.Grace = syscall.SIGTERM, cliExitTimeout
+	err = cmd.Run(ctx)
+	code, _ := launch.ExitCode(err)
+	if code >= 0 {
 		err = nil
 	}
-	return server.Output{Stdout: out.String(), Stderr: errs.String(), Code: cmd.ProcessState.ExitCode()}, err
+	return server.Output{Stdout: out.String(), Stderr: errs.String(), Code: code}, err
 }

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
@@ -23,7 +22,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/server"
-	"gpcs/internal/engine/runner"
 	"gpcs/internal/status/history"
 )
 
@@ -383,9 +381,6 @@ func TestHandleStream_ClosesWithoutCluster(t *testing.T) {
 }
 
 func TestMain(m *testing.M) {
-	if status, ok := runner.RunWaiter(os.Args); ok {
-		syscall.Exit(status) // os.Exit waits a second under the race detector
-	}
 	goleak.VerifyTestMain(m)
 }
 

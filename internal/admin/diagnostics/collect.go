@@ -14,13 +14,13 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/agent/catalog"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
@@ -159,13 +159,12 @@ func (c *collector) addCommandOutput(ctx context.Context) {
 		"journal.txt": {"journalctl", "--no-pager", "-o", "short-iso-precise", "--since", at(c.From), "--until", at(c.To), "-u", "gpcsd.service",
 			"-u", "pcsd.service", "-u", "pacemaker.service", "-u", "corosync.service", "-u", "pacemaker_remote.service"},
 	} {
-		program, err := exec.LookPath(argv[0])
+		program, err := launch.LookPath(argv[0])
 		if err != nil {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(ctx, commandTimeout)
-		cmd := exec.CommandContext(ctx, program, argv[1:]...)
-		out, err := cmd.Output()
+		out, err := launch.Command(program, argv[1:]...).Output(ctx)
 		cancel()
 		if err != nil {
 			c.recordMissing(strings.Join(argv, " "), err)

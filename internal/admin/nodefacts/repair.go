@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strconv"
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/base/launch"
 )
 
 const repairTimeout = 30 * time.Second
@@ -44,9 +44,7 @@ func (n Node) Repair(ctx context.Context, r api.Repair) error {
 }
 
 func (n Node) run(ctx context.Context, program string, args ...string) error {
-	cmd := exec.CommandContext(ctx, n.Root.Join("/usr/bin/"+program), args...)
-	cmd.WaitDelay = time.Second
-	if out, err := cmd.CombinedOutput(); err != nil {
+	if out, err := launch.Command(n.Root.Join("/usr/bin/"+program), args...).CombinedOutput(ctx); err != nil {
 		return fmt.Errorf("run %s: %w: %s", program, err, bytes.TrimSpace(out))
 	}
 	return nil

@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
@@ -181,9 +181,9 @@ func (p *pass) schedulerInput(f file) error {
 		return nil
 	}
 	if compressed {
-		cmd := exec.CommandContext(p.ctx, p.root.Join("/usr/bin/bzip2"), "-c")
+		cmd := launch.Command(p.root.Join("/usr/bin/bzip2"), "-c")
 		cmd.Stdin = bytes.NewReader(text)
-		if text, err = cmd.Output(); err != nil {
+		if text, err = cmd.Output(p.ctx); err != nil {
 			return fmt.Errorf("run bzip2: %v", err) // not %w: a missing bzip2 is not a missing file
 		}
 	}

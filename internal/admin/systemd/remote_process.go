@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -15,8 +14,8 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/base/timerslack"
 )
 
 // remoteProcess controls the remote node daemon on a host without systemd, such as a container. gpcsd starts the daemon
@@ -83,19 +82,23 @@ func (p remoteProcess) start() error {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(p.program, "remote")
+	cmd := launch.Command(p.program, "remote")
 	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	if err := timerslack.Start(cmd); err != nil {
+	cmd.Setsid = true
+	if err := cmd.Start(context.Background()); err != nil {
 		return fmt.Errorf("start remote node daemon: %w", err)
 	}
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Wait() }()
-	if err := atomicfile.Write(p.pidFile(), []byte(strconv.Itoa(cmd.Process.Pid)), 0o600); err != nil {
-		return errors.Join(err, cmd.Process.Kill())
+	go func() { exited <- cmd.Wait(context.Background()) }()
+	if err := atomicfile.Write(p.pidFile(), []byte(strconv.Itoa(cmd.PID())), 0o600); err != nil {
+		cmd.Signal(syscall.SIGKILL)
+		return err
 	}
 	select {
-	case <-exited:
+	case err := <-exited:
+		if _, ran := launch.ExitCode(err); !ran {
+			return fmt.Errorf("start remote node daemon: %w", err)
+		}
 		return fmt.Errorf("the remote node daemon exited immediately. See %s on this host", remoteLog)
 	case <-time.After(startCheckDelay):
 		go func() {
@@ -105,7 +108,7 @@ func (p remoteProcess) start() error {
 			// The daemon has crashed. Restart it, because its resources are still running and the cluster must monitor
 			// them.
 			time.Sleep(restartPause)
-			if last, err := os.ReadFile(p.pidFile()); err == nil && string(last) == strconv.Itoa(cmd.Process.Pid) { // stop has not been called
+			if last, err := os.ReadFile(p.pidFile()); err == nil && string(last) == strconv.Itoa(cmd.PID()) { // stop has not been called
 				_ = p.start() // the reason for a failure is in remoteLog
 			}
 		}()

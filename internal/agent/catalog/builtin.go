@@ -1,11 +1,9 @@
 package catalog
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,8 +11,8 @@ import (
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/agent/ocf"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/base/shebang"
 )
 
 // builtinAgents returns the agents that ship with gpcs. They are available even if no agent package is installed.
@@ -82,7 +80,7 @@ func (f Finder) Program(name metadata.Name) (path string, err error) {
 
 // command returns the command that runs an agent. If a built-in ocf:pacemaker agent is not installed or is outdated,
 // the command runs gpcs with the agent's path as argv[0].
-func (f Finder) command(ctx context.Context, name metadata.Name, env []string, args ...string) (*exec.Cmd, error) {
+func (f Finder) command(name metadata.Name, env []string, args ...string) (*launch.Cmd, error) {
 	path, err := f.Program(name)
 	if f.IsOutdatedFor(name, func(param string) bool {
 		return slices.ContainsFunc(env, func(pair string) bool { return strings.HasPrefix(pair, "OCF_RESKEY_"+param+"=") })
@@ -90,8 +88,7 @@ func (f Finder) command(ctx context.Context, name metadata.Name, env []string, a
 		err = fmt.Errorf("%w: a recent release of %s", ErrNotInstalled, name)
 	}
 	if err == nil {
-		program, argv := shebang.Command(path, args...)
-		return exec.CommandContext(ctx, program, argv...), nil
+		return launch.Command(path, args...), nil
 	}
 	if !name.IsOCF() || name.Provider != paths.OCFProvider || f.builtinMetadata(name) == nil {
 		return nil, err
@@ -100,7 +97,7 @@ func (f Finder) command(ctx context.Context, name metadata.Name, env []string, a
 	if selfErr != nil || !slices.Contains([]string{"gpcs", "gpcsd"}, filepath.Base(self)) {
 		return nil, err
 	}
-	cmd := exec.CommandContext(ctx, filepath.Join(filepath.Dir(self), "gpcs"), args...)
+	cmd := launch.Command(filepath.Join(filepath.Dir(self), "gpcs"), args...)
 	cmd.Args[0] = path
 	return cmd, nil
 }

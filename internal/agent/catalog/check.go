@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/launch"
 )
 
 // unimplemented is the OCF exit code for an action that the agent does not implement.
@@ -39,14 +39,13 @@ func (f Finder) Check(ctx context.Context, name metadata.Name, params []string) 
 	var failed *runError
 	if errors.As(err, &failed) {
 		output = strings.TrimSpace(failed.output + "\n" + string(out))
-		var exit *exec.ExitError
-		switch {
-		case !errors.As(err, &exit):
+		switch code, exited := launch.ExitCode(err); {
+		case !exited:
 			return false, err.Error()
-		case exit.ExitCode() == unimplemented:
+		case code == unimplemented:
 			return true, ""
-		case output == "" && exit.ExitCode() != 1:
-			output = describeExit(exit.ExitCode())
+		case output == "" && code != 1:
+			output = describeExit(code)
 		}
 		return false, output
 	}

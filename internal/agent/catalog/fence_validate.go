@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os/exec"
 	"slices"
 	"strings"
 
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/launch"
 )
 
 // Validation is the result of a fence agent's validate-all action.
@@ -58,9 +58,8 @@ func (f Finder) ValidateFenceDevice(ctx context.Context, typ string, params map[
 	}
 	out, err := f.run(ctx, name, agent.path, nil, nil, input.String())
 	var failed *runError
-	var exit *exec.ExitError
-	if errors.As(err, &failed) && errors.As(err, &exit) {
-		return Validation{ExitCode: exit.ExitCode(), Stdout: string(out), Stderr: strings.TrimLeft(failed.output+"\n", "\n")}, nil
+	if code, exited := launch.ExitCode(err); exited && errors.As(err, &failed) {
+		return Validation{ExitCode: code, Stdout: string(out), Stderr: strings.TrimLeft(failed.output+"\n", "\n")}, nil
 	}
 	return Validation{Valid: err == nil, Stdout: string(out)}, err
 }

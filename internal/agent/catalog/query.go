@@ -5,15 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/bounded"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/shebang"
-	"gpcs/internal/base/timerslack"
 	"gpcs/internal/base/version"
 )
 
@@ -96,13 +95,11 @@ func (f Finder) run(ctx context.Context, name metadata.Name, path string, args, 
 	timeout := cmp.Or(f.Timeout, defaultTimeout)
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	program, argv := shebang.Command(path, args...)
-	cmd := exec.CommandContext(ctx, program, argv...)
+	cmd := launch.Command(path, args...)
 	cmd.Env = append(f.environ(name), env...)
-	cmd.WaitDelay = time.Second
 	out, errs := bounded.Buffer{Limit: bounded.SmallFile}, bounded.Buffer{Limit: bounded.SmallFile}
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &errs
-	err := timerslack.Run(cmd)
+	err := cmd.Run(ctx)
 	if out.Exceeded || errs.Exceeded {
 		return nil, fmt.Errorf("the output of %s is %w", path, bounded.TooLargeError{Limit: out.Limit})
 	}

@@ -3,13 +3,11 @@ package catalog
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"os/exec"
 	"time"
 
 	"gpcs/internal/agent/metadata"
-	"gpcs/internal/base/timerslack"
+	"gpcs/internal/base/launch"
 )
 
 // Outcome is the result of an agent action.
@@ -42,7 +40,7 @@ func (f Finder) Run(ctx context.Context, name metadata.Name, action string, env 
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	cmd, err := f.command(ctx, name, env, action)
+	cmd, err := f.command(name, env, action)
 	if err != nil {
 		if outcome, isBuiltin := validateAddress(name, action, env); isBuiltin {
 			return outcome, nil
@@ -50,18 +48,15 @@ func (f Finder) Run(ctx context.Context, name metadata.Name, action string, env 
 		return Outcome{}, err
 	}
 	cmd.Env = append(f.environ(name), env...)
-	// A service that the agent starts may inherit the output pipes and keep them open, so do not wait for them to
-	// close.
-	cmd.WaitDelay = time.Second
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
-	err = timerslack.Run(cmd)
-	outcome := Outcome{Code: cmd.ProcessState.ExitCode(), Output: out.String() + errs.String()}
-	var exit *exec.ExitError
+	err = cmd.Run(ctx)
+	code, exited := launch.ExitCode(err)
+	outcome := Outcome{Code: code, Output: out.String() + errs.String()}
 	switch {
 	case ctx.Err() == context.DeadlineExceeded:
 		return outcome, fmt.Errorf("%s of %s did not finish within %s", action, name, timeout)
-	case err == nil, errors.As(err, &exit), errors.Is(err, exec.ErrWaitDelay):
+	case exited:
 		return outcome, nil
 	}
 	return outcome, err

@@ -2,15 +2,14 @@ package ocf
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 )
 
@@ -124,15 +123,9 @@ func Main(ctx context.Context, c Call, args []string, tool Program) int {
 
 // execute is a Program that runs an installed command and returns its combined output.
 func execute(ctx context.Context, name string, args ...string) (string, int) {
-	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.WaitDelay = time.Second
-	out, err := cmd.CombinedOutput()
-	var exit *exec.ExitError
-	switch {
-	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		return string(out), 0
-	case errors.As(err, &exit):
-		return string(out), exit.ExitCode()
+	out, err := launch.Command(name, args...).CombinedOutput(ctx)
+	if code, exited := launch.ExitCode(err); exited || ctx.Err() != nil {
+		return string(out), code
 	}
 	return err.Error(), noProgram
 }

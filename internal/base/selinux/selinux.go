@@ -5,10 +5,10 @@ import (
 	"context"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 )
 
@@ -38,7 +38,7 @@ func RestoreLabels(ctx context.Context, root paths.Root, log *slog.Logger) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, restoreconTimeout)
 	defer cancel()
-	if out, err := exec.CommandContext(ctx, root.Join("/usr/sbin/restorecon"), args...).CombinedOutput(); err != nil {
+	if out, err := launch.Command(root.Join("/usr/sbin/restorecon"), args...).CombinedOutput(ctx); err != nil {
 		log.Warn("failed to set SELinux labels in /run", "err", err, "output", string(out))
 	}
 }

@@ -1,22 +1,11 @@
-// Package shebang determines how to run a user-supplied script. Linux cannot execute a script without a "#!" line.
-// Pacemaker starts agents with execvp(3), which runs such a script with the shell, and this package does the same.
+// Package shebang explains why Linux cannot run a user-supplied script.
 package shebang
 
 import (
 	"bytes"
-	"slices"
 
 	"gpcs/internal/base/smallfile"
 )
-
-// Command returns the program and arguments that run the file at path.
-func Command(path string, args ...string) (program string, argv []string) {
-	line := firstLine(path)
-	if line == nil || bytes.HasPrefix(line, []byte("#!")) || bytes.ContainsRune(line, 0) {
-		return path, args
-	}
-	return "/bin/sh", slices.Concat([]string{path}, args)
-}
 
 // Diagnose explains why Linux cannot run a script if the cause is its encoding or its line endings. Otherwise it
 // returns "".

@@ -1,15 +1,15 @@
 package shebang
 
 import (
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"gpcs/internal/base/launch"
 	"gpcs/test/filetest"
 )
 
-func TestCommand_HandlesEncodingsAndMissingShebang(t *testing.T) {
+func TestDiagnose_ExplainsScriptsThatCannotRun(t *testing.T) {
 	const text = "#!/bin/sh\necho \"$0 $1\"\n"
 	for how, c := range map[string]struct{ text, fault string }{
 		"plain":                     {text, ""},
@@ -21,8 +21,7 @@ func TestCommand_HandlesEncodingsAndMissingShebang(t *testing.T) {
 	} {
 		file := filepath.Join(t.TempDir(), "agent")
 		filetest.Write(t, file, c.text, 0o755)
-		program, argv := Command(file, "start")
-		out, err := exec.Command(program, argv...).Output()
+		out, err := launch.Command(file, "start").Output(t.Context())
 		if c.fault == "" && (err != nil || string(out) != file+" start\n") {
 			t.Errorf("%s: output = %q, %v, want the script's path and argument", how, out, err)
 		}
@@ -30,10 +29,7 @@ func TestCommand_HandlesEncodingsAndMissingShebang(t *testing.T) {
 			t.Errorf("%s: script ran: %v, diagnosis = %q, want %q", how, err == nil, fault, c.fault)
 		}
 	}
-	if program, argv := Command("/bin/true", "x"); program != "/bin/true" || len(argv) != 1 {
-		t.Errorf("Command(/bin/true, x) = %s %q, want the binary to run directly", program, argv)
-	}
-	if program, _ := Command("/no/such"); program != "/no/such" || Diagnose("/no/such") != "" {
-		t.Errorf("Command(/no/such) = %s, want the same path and no diagnosis", program)
+	if fault := Diagnose("/no/such"); fault != "" {
+		t.Errorf("Diagnose(/no/such) = %q, want no diagnosis", fault)
 	}
 }

@@ -5,18 +5,13 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"runtime"
 	"strconv"
-	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"gpcs/internal/base/priority"
 	"gpcs/internal/base/smallfile"
-
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -29,36 +24,12 @@ const (
 	mainSlackFile = "/proc/self/timerslack_ns"
 )
 
-// normalSlack is the timer slack of the process before SlowMonitor was called, or nil if SlowMonitor has not been called.
-var normalSlack atomic.Pointer[string]
-
-// Start starts a command with the normal timer slack. The calling thread may have inherited the larger slack of the
-// runtime's monitor thread, and a service that an agent starts would keep that slack permanently.
-func Start(cmd *exec.Cmd) error {
-	if normal := normalSlack.Load(); normal != nil {
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		if ns, err := strconv.ParseUint(strings.TrimSpace(*normal), 10, 32); err == nil {
-			_ = unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(ns), 0, 0, 0) // a thread may always change its own slack
-		}
-	}
-	return cmd.Start()
-}
-
-// Run is like Start, but also waits for the command.
-func Run(cmd *exec.Cmd) error {
-	if err := Start(cmd); err != nil {
-		return err
-	}
-	return cmd.Wait()
-}
-
 // SlowMonitor makes the monitor thread of the Go runtime poll less often until ctx ends. The runtime then notices a
 // blocked thread up to monitorSlack later, so GOMAXPROCS should exceed the number of processors. It requires
 // CAP_SYS_NICE.
 //
 // A thread inherits the timer slack from its creator, which can be the monitor. SlowMonitor therefore creates spare
-// threads first, and resets the slack of any later ones. See also Start.
+// threads first, and resets the slack of any later ones. Package launch resets it for child processes.
 func SlowMonitor(ctx context.Context) error {
 	createThreads(spareThreads)
 	text, err := os.ReadFile(mainSlackFile)
@@ -66,7 +37,6 @@ func SlowMonitor(ctx context.Context) error {
 		return err
 	}
 	normal := string(text)
-	normalSlack.Store(&normal)
 	threads, err := threadsByAge()
 	if err != nil {
 		return err

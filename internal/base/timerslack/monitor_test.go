@@ -3,11 +3,7 @@ package timerslack
 import (
 	"context"
 	"os"
-	"os/exec"
-	"runtime"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 )
@@ -41,28 +37,5 @@ func TestSlowMonitor_ChangesOnlyOneThreadUntilCancelled(t *testing.T) {
 	cancel()
 	if err := <-result; err != nil || slowThreads() != 0 {
 		t.Errorf("SlowMonitor() = %v and leaves %d slow threads, want nil and 0", err, slowThreads())
-	}
-}
-
-func TestStart_ChildDoesNotInheritTheMonitorsSlack(t *testing.T) {
-	text, err := os.ReadFile(mainSlackFile)
-	if err != nil {
-		t.Skip("NOT RUN: cannot read the timer slack:", err)
-	}
-	want := string(text)
-	normalSlack.Store(&want)
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	if err := setSlack(strconv.Itoa(syscall.Gettid()), "4000000"); err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	cmd := exec.Command("cat", "/proc/self/timerslack_ns")
-	cmd.Stdout = &out
-	if err := Start(cmd); err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Wait(); err != nil || out.String() != want {
-		t.Errorf("child's timer slack = %q, %v, want %q", out.String(), err, want)
 	}
 }

@@ -13,13 +13,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 )
@@ -145,13 +145,13 @@ func removeIfExists(name string) error {
 // compress runs bzip2 on text at the lowest CPU priority.
 func (s *Store) compress(ctx context.Context, text []byte) ([]byte, error) {
 	var out bytes.Buffer
-	cmd := exec.CommandContext(ctx, s.bzip2Path, "-c")
+	cmd := launch.Command(s.bzip2Path, "-c")
 	cmd.Stdin, cmd.Stdout = bytes.NewReader(text), &out
-	if err := cmd.Start(); err != nil {
+	if err := cmd.Start(ctx); err != nil {
 		return nil, err
 	}
 	const idle = 19
-	_ = unix.Setpriority(unix.PRIO_PROCESS, cmd.Process.Pid, idle) // the process may have exited already
-	err := cmd.Wait()
+	_ = unix.Setpriority(unix.PRIO_PROCESS, cmd.PID(), idle) // the process may have exited already
+	err := cmd.Wait(ctx)
 	return out.Bytes(), err
 }

@@ -20,11 +20,12 @@ import (
 )
 
 // agentStatus is the content of a status file, which describes the latest state-changing action of a resource. The
-// daemon writes the lines "call" and "timeout". The waiter writes the others.
+// daemon writes the lines "call" and "timeout". The launcher writes the others, because only the parent of a process
+// can read its exit status, and the launcher outlives the daemon.
 type agentStatus struct {
 	callID   int
 	deadline time.Duration // measured from boot
-	launched bool          // the waiter is about to start the agent, or has started it
+	launched bool          // the agent is about to run, or has run
 	process  process
 	timedOut bool
 	exited   bool
@@ -35,23 +36,26 @@ func (r *Runner) statusFile(rsc string) string {
 	return filepath.Join(r.outputDir(), fileName(rsc)+".status")
 }
 
-// createStatus creates and locks the status file for a command. The lock passes to the waiter with the file.
+// createStatus creates and locks the status file for a command. The lock passes to the launcher with the file.
 func (r *Runner) createStatus(c command) (*os.File, error) {
 	name := r.statusFile(c.rsc)
 	_ = os.Remove(name) // a concurrently forked process may still hold the lock on the old file
 	f, err := smallfile.Open(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|os.O_APPEND, 0o600)
 	if err != nil {
-		return nil, err
+		return nil, statusError(err)
 	}
 	if err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
 		_, err = fmt.Fprintln(f, "call", c.callID, (sinceBoot() + c.timeout).Milliseconds())
 	}
 	if err != nil {
 		f.Close()
-		return nil, err
+		return nil, statusError(err)
 	}
 	return f, nil
 }
+
+// statusError does not wrap err, because the cause must not be mistaken for a problem with the agent.
+func statusError(err error) error { return fmt.Errorf("create status file: %v", err) }
 
 // markTimedOut records a timeout before the agent is signalled, because an agent may exit with 0 on SIGTERM.
 func (r *Runner) markTimedOut(rsc string) {
@@ -61,14 +65,14 @@ func (r *Runner) markTimedOut(rsc string) {
 	}
 }
 
-// readStatus reads the status file of a resource, and reports whether a waiter held its lock just before.
-func (r *Runner) readStatus(rsc string) (s agentStatus, waiterAlive bool, err error) {
+// readStatus reads the status file of a resource, and reports whether a launcher held its lock just before.
+func (r *Runner) readStatus(rsc string) (s agentStatus, launcherAlive bool, err error) {
 	f, err := smallfile.Open(r.statusFile(rsc), os.O_RDONLY, 0)
 	if err != nil {
 		return s, false, err
 	}
 	defer f.Close()
-	waiterAlive = unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
+	launcherAlive = unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
 	data, err := io.ReadAll(f)
 	for line := range strings.Lines(string(data)) {
 		switch key, rest, _ := strings.Cut(strings.TrimSpace(line), " "); key {
@@ -87,7 +91,7 @@ func (r *Runner) readStatus(rsc string) (s agentStatus, waiterAlive bool, err er
 			s.exited = scanErr == nil
 		}
 	}
-	return s, waiterAlive, err
+	return s, launcherAlive, err
 }
 
 // outcome returns the outcome of an agent that has exited. If its wait status is missing, the action has failed.
@@ -126,7 +130,7 @@ func (r *Runner) awaitAdopted(ctx context.Context, req Request) ophistory.Outcom
 		r.markTimedOut(rsc)
 		s.timedOut = true
 	}
-	if err == nil && !s.launched && !alive {
+	if err == nil && !s.launched && (s.exited || !alive) {
 		return cancelled()
 	}
 	out := s.outcome()
@@ -143,8 +147,6 @@ func (r *Runner) awaitAdopted(ctx context.Context, req Request) ophistory.Outcom
 			out.RC = lsbToOCF(req.Action, out.RC)
 		}
 	}
-	// The waiter of an earlier release is in the resource's cgroup. Let it exit before the cgroup is emptied.
-	poll(ctx, killTimeout, func() bool { running(); return !alive })
 	r.forgetProcess(rsc)
 	return r.finishAction(req, out)
 }

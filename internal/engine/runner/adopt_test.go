@@ -33,7 +33,7 @@ func TestRunner_AdoptReturnsOutcomeOfEarlierDaemonsAction(t *testing.T) {
 		{name: "success", script: "exit 0"},
 		{name: "failure", script: "echo ocf-exit-reason:busy >&2; exit 1", want: ophistory.Outcome{RC: 1, Reason: "busy", Stderr: "ocf-exit-reason:busy\n"}},
 		{name: "signal", script: "kill -9 $$", want: ophistory.Outcome{RC: 1, Status: cib.ExecError, Reason: "Process interrupted by signal 9"}},
-		{name: "waiter killed", script: "kill -9 $PPID; exit 0",
+		{name: "launcher killed", script: "kill -9 $PPID; exit 0",
 			want: ophistory.Outcome{RC: 1, Status: cib.ExecError, Reason: "The exit status of the resource agent was lost"}},
 		{name: "timeout, exit 0 on SIGTERM", hangs: true, want: timedOut(2 * time.Second)},
 	} {
@@ -75,13 +75,13 @@ func TestRunner_ProbeFailsAfterKillingUnrecordedStop(t *testing.T) {
 	}
 }
 
-func TestRunner_WaiterReportsWhyAgentCannotStart(t *testing.T) {
+func TestRunner_RecordedActionReportsWhyAgentCannotStart(t *testing.T) {
 	n := newNode(t)
 	n.file("/usr/lib/ocf/resource.d/test/broken", "#!/no/such/interpreter\n")
 	req := ocf("broken", "start")
 	want := n.Run(context.Background(), req)
 	req.CallID = 1
 	if got := n.Run(context.Background(), req); got != want || got.Status != cib.ExecNotInstalled {
-		t.Errorf("Run() through a waiter = %+v, want %+v", got, want)
+		t.Errorf("Run() with a call ID = %+v, want %+v", got, want)
 	}
 }

@@ -3,20 +3,20 @@ package runner
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"hash/fnv"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/smallfile"
 )
@@ -69,6 +69,7 @@ func (c *cgroups) ensureUsable() error {
 	if err := os.WriteFile(filepath.Join(dir, "cgroup.procs"), []byte("0"), 0); err != nil {
 		return err
 	}
+	launch.ReplaceLauncher()
 	return c.startTestProcess()
 }
 
@@ -80,9 +81,9 @@ func (c *cgroups) startTestProcess() error {
 	}
 	defer c.remove(probe)
 	defer dir.Close()
-	cmd := exec.Command("/bin/sh", "-c", ":")
-	cmd.SysProcAttr = &syscall.SysProcAttr{UseCgroupFD: true, CgroupFD: int(dir.Fd())}
-	if err := cmd.Run(); err != nil {
+	cmd := launch.Command("/bin/sh", "-c", ":")
+	cmd.Cgroup = dir
+	if err := cmd.Run(context.Background()); err != nil {
 		return fmt.Errorf("start a process in a cgroup: %w", err)
 	}
 	return nil

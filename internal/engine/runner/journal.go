@@ -7,12 +7,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -73,10 +73,9 @@ func (r *Runner) JournalText(ctx context.Context, res ophistory.Result) (string,
 	}
 	ctx, cancel := context.WithTimeout(ctx, journalTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, program, append([]string{"--quiet", "--no-pager", "--boot", "--output=json",
+	cmd := launch.Command(program, append([]string{"--quiet", "--no-pager", "--boot", "--output=json",
 		"--output-fields=MESSAGE,_SOURCE_REALTIME_TIMESTAMP", "--lines=" + strconv.Itoa(journalEntries)}, matches...)...)
-	cmd.WaitDelay = time.Second
-	data, err := cmd.Output()
+	data, err := cmd.Output(ctx)
 	if err != nil {
 		return "", fmt.Errorf("run journalctl: %w", err)
 	}

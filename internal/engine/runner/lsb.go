@@ -13,21 +13,29 @@ import (
 // runLSB runs an init script (LSB Core, "Init Script Actions"). The monitor action maps to status, which has its own
 // exit codes.
 func (r *Runner) runLSB(ctx context.Context, req Request) ophistory.Outcome {
-	path := r.lsbPath(req.Rsc.Type)
-	if path == "" || !executable(path) {
-		return notInstalled("init script %q is not installed on this node (%s not found)", req.Rsc.Type, r.opts.Root.Join("/etc/init.d/"+req.Rsc.Type))
+	path, out := findAgent(ctx, req, r.findLSB)
+	if path == "" {
+		return out
 	}
 	action := req.Action
 	if action == ophistory.Monitor {
 		action = "status"
 	}
-	out := r.run(ctx, command{rsc: req.Rsc.ID, action: req.Action, path: path, args: []string{action},
+	out = r.run(ctx, command{rsc: req.Rsc.ID, action: req.Action, path: path, args: []string{action},
 		env: catalog.Environment("pacemaker-execd"), timeout: req.Timeout, abort: req.Abort, limited: req.IntervalMS == 0,
 		callID: req.CallID, unkillable: req.Unkillable})
 	if out.Status == cib.ExecDone {
 		out.RC = lsbToOCF(action, out.RC)
 	}
 	return out
+}
+
+// findLSB returns the path of an init script, or "" and the outcome of the action.
+func (r *Runner) findLSB(req Request) (string, ophistory.Outcome) {
+	if path := r.lsbPath(req.Rsc.Type); path != "" && executable(path) {
+		return path, ophistory.Outcome{}
+	}
+	return "", notInstalled("init script %q is not installed on this node (%s not found)", req.Rsc.Type, r.opts.Root.Join("/etc/init.d/"+req.Rsc.Type))
 }
 
 func (r *Runner) lsbPath(name string) string {

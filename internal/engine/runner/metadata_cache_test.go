@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
@@ -18,9 +17,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if status, ok := RunWaiter(os.Args); ok {
-		syscall.Exit(status) // os.Exit waits a second under the race detector
-	}
 	goleak.VerifyTestMain(m)
 }
 

@@ -31,20 +31,9 @@ func (r *Runner) hasBuiltin(rsc graph.Resource) bool {
 
 // runInstalledOCF runs the installed executable of an OCF agent.
 func (r *Runner) runInstalledOCF(ctx context.Context, req Request) ophistory.Outcome {
-	path, _ := r.program(req.Rsc)
+	path, out := findAgent(ctx, req, r.findOCF)
 	if path == "" {
-		return notInstalled("%q is not a valid agent name", req.Rsc.Provider+":"+req.Rsc.Type)
-	}
-	if _, err := os.Stat(path); err != nil {
-		return notInstalled("agent ocf:%s:%s is not installed on this node (%s not found)", req.Rsc.Provider, req.Rsc.Type, path)
-	}
-	finder := catalog.Finder{Root: r.opts.Root}
-	name := metadata.Name{Standard: req.Rsc.Class, Provider: req.Rsc.Provider, Type: req.Rsc.Type}
-	if finder.IsOutdatedFor(name, func(param string) bool { return req.params()[param] != "" }) {
-		var err error
-		if path, err = finder.LinkBuiltinAgent(name.Type); err != nil {
-			return failed("link the built-in agent %s: %v", name, err)
-		}
+		return out
 	}
 	run := func(req Request, env ...string) ophistory.Outcome {
 		return r.run(ctx, command{rsc: req.Rsc.ID, action: req.Action, path: path, args: []string{req.Action},
@@ -55,6 +44,26 @@ func (r *Runner) runInstalledOCF(ctx context.Context, req Request) ophistory.Out
 		return r.startContainer(ctx, req, run)
 	}
 	return run(req)
+}
+
+// findOCF returns the executable of an OCF agent, or "" and the outcome of the action.
+func (r *Runner) findOCF(req Request) (string, ophistory.Outcome) {
+	path, _ := r.program(req.Rsc)
+	if path == "" {
+		return "", notInstalled("%q is not a valid agent name", req.Rsc.Provider+":"+req.Rsc.Type)
+	}
+	if _, err := os.Stat(path); err != nil {
+		return "", notInstalled("agent ocf:%s:%s is not installed on this node (%s not found)", req.Rsc.Provider, req.Rsc.Type, path)
+	}
+	finder := catalog.Finder{Root: r.opts.Root}
+	name := metadata.Name{Standard: req.Rsc.Class, Provider: req.Rsc.Provider, Type: req.Rsc.Type}
+	if finder.IsOutdatedFor(name, func(param string) bool { return req.params()[param] != "" }) {
+		var err error
+		if path, err = finder.LinkBuiltinAgent(name.Type); err != nil {
+			return "", failed("link the built-in agent %s: %v", name, err)
+		}
+	}
+	return path, ophistory.Outcome{}
 }
 
 func (r Request) params() map[string]string {

@@ -1,20 +1,16 @@
 package runner
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"slices"
-	"sync"
 	"syscall"
 	"time"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/shebang"
-	"gpcs/internal/base/smallfile"
-	"gpcs/internal/base/timerslack"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
@@ -38,8 +34,25 @@ type command struct {
 	timeout     time.Duration
 	abort       <-chan struct{}
 	limited     bool                    // counts toward the node's limit on concurrent agents
-	callID      int                     // if not 0, the agent runs as the child of a waiter process; see RunWaiter
+	callID      int                     // if not 0, the launcher saves the exit status in the status file
 	unkillable  func(ophistory.Outcome) // see Request
+}
+
+// findAgent returns the results of find, which looks up an agent's executable. That blocks if the agent's file system
+// hangs, so the action's timeout applies. If the path is "", the outcome is that of the action.
+func findAgent(ctx context.Context, req Request, find func(Request) (string, ophistory.Outcome)) (string, ophistory.Outcome) {
+	var path string
+	done := make(chan ophistory.Outcome, 1)
+	go func() {
+		var out ophistory.Outcome
+		path, out = find(req)
+		done <- out
+	}()
+	out, found := supervise(ctx, command{timeout: req.Timeout, abort: req.Abort}, done, func() {})
+	if !found {
+		return "", out
+	}
+	return path, out
 }
 
 // run runs the command in a new session and process group, inside the resource's cgroup. The outcome's RC is the exit
@@ -50,24 +63,22 @@ func (r *Runner) run(ctx context.Context, c command) ophistory.Outcome {
 		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: err.Error()}
 	}
 	defer out.close()
-	agent, err := r.startProcess(c, out)
-	if err != nil {
-		return startFailed(c, err)
-	}
-	p := process{agent.pid, startTime(agent.pid)}
-	r.recordProcess(c, p)
-	done := make(chan ophistory.Outcome, 1)
-	go func() { done <- agent.wait() }()
+	startCtx, cancelStart := context.WithCancel(ctx)
+	defer cancelStart()
+	started, done := make(chan process, 1), make(chan ophistory.Outcome, 1)
+	go func() { done <- r.runProcess(startCtx, c, out, started) }()
 	cpu := r.trackCPU(c)
 	o, exited := supervise(ctx, c, done, func() {
 		out.truncateIfLarge()
 		cpu.sample()
 	})
 	cpu.setIdle(false)
+	cancelStart()
+	p := <-started
 	if o.Status == cib.ExecTimeout && c.callID != 0 {
 		r.markTimedOut(c.rsc)
 	}
-	// The agent itself may still be running if its waiter was killed.
+	// The agent itself may still be running if the launcher was killed.
 	if ctx.Err() == nil && (!exited || o.Status == cib.ExecError && p.alive()) {
 		if exited = p.killGroup(); !exited {
 			r.log.Error("resource agent cannot be killed; the action stays in flight", "rsc", c.rsc, "op", c.action, "pid", p.pid)
@@ -84,37 +95,36 @@ func (r *Runner) run(ctx context.Context, c command) ophistory.Outcome {
 	return o
 }
 
-// startedAgent is an agent process that has been started.
-type startedAgent struct {
-	pid  int
-	wait func() ophistory.Outcome // blocks until the agent has exited; must be called exactly once
-}
-
-// startDirectly starts cmd as a child of the daemon.
-func (r *Runner) startDirectly(cmd *exec.Cmd) (startedAgent, error) {
-	if err := r.starter.start(cmd); err != nil {
-		return startedAgent{}, err
-	}
-	return startedAgent{pid: cmd.Process.Pid, wait: func() ophistory.Outcome {
-		if err := cmd.Wait(); cmd.ProcessState == nil {
-			return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: err.Error()}
+// runProcess starts the agent and waits for it to exit. It first sends the agent's process to started, or the zero
+// value if the agent will never run. ctx applies only until then.
+func (r *Runner) runProcess(ctx context.Context, c command, out *output, started chan<- process) ophistory.Outcome {
+	cmd, err := r.startProcess(ctx, c, out)
+	if err != nil {
+		started <- process{}
+		if ctx.Err() != nil {
+			return cancelled()
 		}
-		return waitOutcome(cmd.ProcessState.Sys().(syscall.WaitStatus))
-	}}, nil
+		return startFailed(c, err)
+	}
+	p := process{cmd.PID(), startTime(cmd.PID())}
+	r.recordProcess(c, p)
+	started <- p
+	var exit *launch.ExitError
+	switch err := cmd.Wait(context.Background()); {
+	case err == nil:
+		return ophistory.Outcome{}
+	case errors.As(err, &exit):
+		return waitOutcome(exit.Status)
+	case errors.Is(err, launch.ErrStatusLost): // the launcher may still have recorded it
+		s, _, _ := r.readStatus(c.rsc)
+		return s.outcome()
+	default:
+		return startFailed(c, err)
+	}
 }
 
 // startProcess starts the command, outside the resource's cgroup if necessary.
-func (r *Runner) startProcess(c command, out *output) (startedAgent, error) {
-	start := r.startDirectly
-	if c.callID != 0 {
-		status, err := r.createStatus(c)
-		if err != nil {
-			// Not %w, because the cause must not be mistaken for a problem with the agent.
-			return startedAgent{}, fmt.Errorf("create status file: %v", err)
-		}
-		defer status.Close()
-		start = func(cmd *exec.Cmd) (startedAgent, error) { return r.startThroughWaiter(c.rsc, cmd, out, status) }
-	}
+func (r *Runner) startProcess(ctx context.Context, c command, out *output) (*launch.Cmd, error) {
 	dir, err := r.cgroups.open(c.rsc)
 	if err != nil {
 		r.log.Warn("failed to create resource cgroup", "rsc", c.rsc, "err", err)
@@ -122,37 +132,19 @@ func (r *Runner) startProcess(c command, out *output) (startedAgent, error) {
 	if dir != nil {
 		defer dir.Close()
 	}
-	for try := 0; ; try++ {
-		program, argv := shebang.Command(c.path, c.args...)
-		cmd := exec.Command(program, argv...)
-		cmd.Env, cmd.Dir = c.env, "/"
-		cmd.Stdout, cmd.Stderr = out.out, out.err
-		if null, err := devNull(); err == nil {
-			cmd.Stdin = null
+	for cgroup := dir; ; cgroup = nil {
+		// The agent and the services that it starts must not share the daemon's protection from the OOM killer.
+		cmd := &launch.Cmd{Path: c.path, Args: append([]string{c.path}, c.args...), Env: c.env, Dir: "/",
+			Stdout: out.out, Stderr: out.err, Setsid: true, Cgroup: cgroup, ResetOOMScore: true}
+		if c.callID != 0 {
+			cmd.CreateRecord = func() (*os.File, error) { return r.createStatus(c) }
 		}
-		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-		if dir != nil {
-			cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(dir.Fd())
+		if err = cmd.Start(ctx); cgroup == nil || !isCgroupError(err) {
+			return cmd, err
 		}
-		agent, err := start(cmd)
-		switch {
-		case err == nil:
-			return agent, nil
-		case errors.Is(err, syscall.ETXTBSY) && try < 10:
-			// The file is still open for writing, typically during a package upgrade.
-			time.Sleep(10 * time.Millisecond)
-		case dir != nil && isCgroupError(err):
-			r.log.Warn("failed to start agent in the resource cgroup; retrying without the cgroup", "rsc", c.rsc, "err", err)
-			dir.Close()
-			dir = nil
-		default:
-			return startedAgent{}, err
-		}
+		r.log.Warn("failed to start agent in the resource cgroup; retrying without the cgroup", "rsc", c.rsc, "err", err)
 	}
 }
-
-// devNull returns the standard input of all agents. Package exec would open it for each process.
-var devNull = sync.OnceValues(func() (*os.File, error) { return os.Open(os.DevNull) })
 
 // isCgroupError reports whether err is one of the clone3(2) errors that the target cgroup can cause.
 func isCgroupError(err error) bool {
@@ -236,25 +228,4 @@ func formatDuration(d time.Duration) string {
 		}
 	}
 	return text
-}
-
-// oomScoreFile holds the process's OOM score adjustment; see proc(5).
-const oomScoreFile = "/proc/self/oom_score_adj"
-
-// oomStarter starts processes with the default OOM score, even if the daemon has a lower one (OOMScoreAdjust=). A child
-// inherits its parent's score and may fork immediately, so adjusting it afterwards would be too late. The daemon
-// therefore resets its own score for the duration of the fork. The zero value is ready to use.
-type oomStarter struct{ mu sync.Mutex }
-
-func (o *oomStarter) start(cmd *exec.Cmd) error {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	own, err := smallfile.Read(oomScoreFile)
-	if own = bytes.TrimSpace(own); err != nil || len(own) == 0 || own[0] != '-' {
-		return timerslack.Start(cmd)
-	}
-	if smallfile.Write(oomScoreFile, []byte("0"), 0) == nil {
-		defer smallfile.Write(oomScoreFile, own, 0) // restore the daemon's score
-	}
-	return timerslack.Start(cmd)
 }

@@ -77,8 +77,6 @@ type Runner struct {
 	addresses *addresses
 	ipaddr2   installedIPaddr2
 	devices   *device.Runner
-	starter   oomStarter
-	waiters   waiterPool
 	overrides *overrides
 	idle      idleCounter
 	metadata  *MetadataCache // nil until NewMetadataCache is called
@@ -117,12 +115,11 @@ func New(opts Options) (*Runner, error) {
 	return r, nil
 }
 
-// Close stops address announcements, metadata queries and idle waiters, and flushes pending systemd overrides. It does
-// not stop any resource or running action.
+// Close stops address announcements and metadata queries, and flushes pending systemd overrides. It does not stop
+// any resource or running action.
 func (r *Runner) Close() {
 	r.addresses.announce.close()
 	r.overrides.close()
-	r.waiters.close()
 	if r.metadata != nil {
 		r.metadata.close()
 	}

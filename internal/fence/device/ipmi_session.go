@@ -1,11 +1,9 @@
 package device
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -14,7 +12,7 @@ import (
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"gpcs/internal/base/charset"
-	"gpcs/internal/base/timerslack"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
 )
@@ -115,14 +113,11 @@ func (s *session) cyclePower(ctx context.Context) error {
 // the output is normalized for the encodings and line endings that editors produce. The exit status matters only if the
 // command prints nothing.
 func runPasswordScript(ctx context.Context, line string) (string, error) {
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", line)
-	cmd.WaitDelay = time.Second
-	var out bytes.Buffer
-	cmd.Stdout = &out
-	if err := timerslack.Run(cmd); err != nil && (out.Len() == 0 || ctx.Err() != nil) {
+	out, err := launch.Command("/bin/sh", "-c", line).Output(ctx)
+	if err != nil && (len(out) == 0 || ctx.Err() != nil) {
 		return "", fmt.Errorf("run password script: %w", err)
 	}
-	return strings.TrimLeft(strings.TrimRight(string(charset.Text(out.Bytes())), " \t\n"), "\n"), nil
+	return strings.TrimLeft(strings.TrimRight(string(charset.Text(out)), " \t\n"), "\n"), nil
 }
 
 // connect logs in, unless a session is open. It starts with the cipher suite that last worked.

@@ -2,11 +2,11 @@ package device
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"gpcs/internal/base/timerslack"
+	"gpcs/internal/base/launch"
 )
 
 // A fence agent outlives a daemon that is killed. It could then switch off a node that has
@@ -38,16 +38,20 @@ func (r *Runner) agentDir() string { return filepath.Join(r.root.RunDir(), "fenc
 
 // runRecorded runs an agent in its own session. The agent gets its input only after it has been recorded,
 // so an unrecorded agent does not know which device or node to act on.
-func (r *Runner) runRecorded(cmd *exec.Cmd, input string) error {
-	stdin, err := cmd.StdinPipe()
+func (r *Runner) runRecorded(ctx context.Context, cmd *launch.Cmd, input string) error {
+	agentEnd, stdin, err := os.Pipe()
 	if err != nil {
 		return err
 	}
-	if err := timerslack.Start(cmd); err != nil {
+	defer stdin.Close() // ends a blocked write
+	cmd.Stdin = agentEnd
+	err = cmd.Start(ctx)
+	agentEnd.Close()
+	if err != nil {
 		return err
 	}
-	record := filepath.Join(r.agentDir(), strconv.Itoa(cmd.Process.Pid))
-	p, err := readProcess(cmd.Process.Pid)
+	record := filepath.Join(r.agentDir(), strconv.Itoa(cmd.PID()))
+	p, err := readProcess(cmd.PID())
 	if err == nil {
 		err = errors.Join(os.MkdirAll(r.agentDir(), 0o700), os.WriteFile(record, []byte(p.startTime), 0o600))
 	}
@@ -55,11 +59,11 @@ func (r *Runner) runRecorded(cmd *exec.Cmd, input string) error {
 		r.log.Warn("cannot record a running fence agent", "err", err)
 	}
 	defer os.Remove(record)
-	go func() { // Wait closes stdin, which ends a blocked write
+	go func() {
 		_, _ = io.WriteString(stdin, input) // an agent may exit without reading
 		_ = stdin.Close()
 	}()
-	return cmd.Wait()
+	return cmd.Wait(ctx)
 }
 
 // KillOrphans kills the agents of an earlier daemon, with their children, and waits until they have exited.

@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"gpcs/internal/agent/builtin"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/shebang"
 	"gpcs/internal/fence"
@@ -90,8 +90,7 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 	if path == "" || !strings.HasPrefix(d.Agent, "fence_") {
 		return result{code: exitFailed, reason: fmt.Sprintf("invalid fence agent name %q", d.Agent)}
 	}
-	program, args := shebang.Command(path)
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := launch.Command(path)
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	cmd.Env = append(catalog.Environment(serviceName), "HOME=/root")
@@ -101,17 +100,11 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 		}
 	}
 	cmd.Dir = "/"
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	// Signal the whole process group, so that children such as ipmitool or ssh exit too.
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
-	cmd.WaitDelay = killGrace
-	err := r.runRecorded(cmd, r.input(ctx, d, action, target))
-	if ctx.Err() != nil && cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
-	}
+	cmd.Setsid, cmd.StopSignal, cmd.Grace = true, syscall.SIGTERM, killGrace
+	err := r.runRecorded(ctx, cmd, r.input(ctx, d, action, target))
 	res := result{out: out.String()}
-	var exit *exec.ExitError
-	switch {
+	switch code, exited := launch.ExitCode(err); {
 	case ctx.Err() != nil:
 		res.code, res.reason = exitFailed, fmt.Sprintf("agent %s timed out", d.Agent)
 	case err == nil:
@@ -120,8 +113,8 @@ func (r *Runner) run(ctx context.Context, d fence.Device, action, target string)
 		if fault := shebang.Diagnose(path); fault != "" {
 			res.reason = fmt.Sprintf("%s cannot be run: %s", path, fault)
 		}
-	case errors.As(err, &exit):
-		res.code, res.reason = exit.ExitCode(), lastLine(errs.String(), fmt.Sprintf("agent %s exited with status %d", d.Agent, exit.ExitCode()))
+	case exited:
+		res.code, res.reason = code, lastLine(errs.String(), fmt.Sprintf("agent %s exited with status %d", d.Agent, code))
 	default:
 		res.code, res.reason = exitFailed, err.Error()
 	}

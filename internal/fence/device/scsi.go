@@ -4,16 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
 
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/base/shebang"
-	"gpcs/internal/base/timerslack"
 )
 
 // DiskUpdate describes a change to the disk list of a SCSI fence device that this host has to apply.
@@ -65,20 +62,17 @@ func (u DiskUpdate) call(ctx context.Context, root paths.Root, action string, di
 	if err != nil {
 		return result{code: exitFailed, reason: fmt.Sprintf("agent %s is not installed", u.Agent)}
 	}
-	program, args := shebang.Command(path, "--action="+action, "--devices="+strings.Join(disks, ","), "--plug="+u.Plug)
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Env, cmd.Dir = catalog.Environment(serviceName), "/"
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = killGrace
+	cmd := launch.Command(path, "--action="+action, "--devices="+strings.Join(disks, ","), "--plug="+u.Plug)
+	cmd.Env, cmd.Dir, cmd.Setsid = catalog.Environment(serviceName), "/", true
 	var out strings.Builder
 	cmd.Stdout, cmd.Stderr = &out, &out
-	err = timerslack.Run(cmd)
+	err = cmd.Run(ctx)
 	switch {
 	case err == nil:
 		return result{}
 	case ctx.Err() != nil:
 		return result{code: exitFailed, reason: fmt.Sprintf("agent %s timed out", u.Agent)}
 	}
-	return result{code: max(cmd.ProcessState.ExitCode(), exitFailed), reason: lastLine(out.String(), err.Error())}
+	code, _ := launch.ExitCode(err)
+	return result{code: max(code, exitFailed), reason: lastLine(out.String(), err.Error())}
 }

@@ -1,10 +1,10 @@
 package selffence
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime"
 	"strconv"
@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/base/timerslack"
 )
 
 // Command is the first argument with which the daemon's binary is started as a self-fencing
@@ -50,14 +50,13 @@ func spawn(root paths.Root, r role) (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("start %s: lock %s: %w", r.processName(), f.Name(), err)
 	}
-	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{r.processName(), Command, strconv.Itoa(int(r))}, Dir: "/",
-		Env: []string{paths.Env + "=" + string(root)}, ExtraFiles: []*os.File{f}, SysProcAttr: &unix.SysProcAttr{Setsid: true}}
-	if err := timerslack.Start(cmd); err != nil {
+	cmd := &launch.Cmd{Path: "/proc/self/exe", Args: []string{r.processName(), Command, strconv.Itoa(int(r))}, Dir: "/",
+		Env: []string{paths.Env + "=" + string(root)}, ExtraFiles: []*os.File{f}, Setsid: true}
+	if err := cmd.Start(context.Background()); err != nil {
 		return 0, fmt.Errorf("start %s: %w", r.processName(), err)
 	}
-	pid := cmd.Process.Pid
-	go func() { _ = cmd.Wait() }() // failures are reported in the state file
-	return pid, nil
+	go func() { _ = cmd.Wait(context.Background()) }() // failures are reported in the state file
+	return cmd.PID(), nil
 }
 
 // Main runs a self-fencing process. args are the arguments after Command.

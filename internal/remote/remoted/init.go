@@ -1,14 +1,16 @@
 package remoted
 
 import (
+	"context"
 	"errors"
 	"io"
 	"os"
-	"os/exec"
 	"os/signal"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/launch"
 )
 
 // forwardedSignals are the signals that RunInit forwards to its command.
@@ -37,9 +39,9 @@ func RunInit(command []string, out io.Writer) (status int, err error) {
 		_, _ = io.Copy(out, reader)
 		close(drained)
 	}()
-	cmd := exec.Command(command[0], command[1:]...)
+	cmd := launch.Command(command[0], command[1:]...)
 	cmd.Stdout, cmd.Stderr = writer, writer
-	err = cmd.Start()
+	err = cmd.Start(context.Background())
 	writer.Close()
 	if err != nil {
 		return 0, err
@@ -47,9 +49,13 @@ func RunInit(command []string, out io.Writer) (status int, err error) {
 	for {
 		select {
 		case s := <-signals:
-			_ = cmd.Process.Signal(s) // the command may have exited
+			cmd.Signal(s.(unix.Signal))
 		case <-children:
-			if ended, exitStatus := reap(cmd.Process.Pid); ended {
+			if ended, exitStatus := reap(cmd.PID()); ended {
+				var notRun *os.PathError
+				if errors.As(cmd.Wait(context.Background()), &notRun) { // any other error only says that reap came first
+					return 0, notRun
+				}
 				select {
 				case <-drained:
 				case <-time.After(drainTimeout):

@@ -1,17 +1,16 @@
 package ipc
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
-	"syscall"
 	"time"
 
-	"gpcs/internal/base/timerslack"
-
 	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/launch"
 )
 
 // During a daemon restart, a separate holder process keeps the client sockets open. The next daemon retrieves them from
@@ -42,13 +41,13 @@ func HandOver(address string, list []DetachedConn, arguments ...string) error {
 		return err
 	}
 	defer func() { _ = listenerFile.Close() }()
-	cmd := exec.Command("/proc/self/exe", append(arguments, fmt.Sprint(len(list)))...) // works even if the executable was replaced
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd := launch.Command("/proc/self/exe", append(arguments, fmt.Sprint(len(list)))...) // works even if the executable was replaced
+	cmd.Setsid = true
 	cmd.ExtraFiles = []*os.File{listenerFile}
 	for _, k := range list {
 		cmd.ExtraFiles = append(cmd.ExtraFiles, k.Socket)
 	}
-	return timerslack.Start(cmd)
+	return cmd.Start(context.Background())
 }
 
 // Hold is the main function of the holder process. It passes the inherited sockets to the first process that connects.

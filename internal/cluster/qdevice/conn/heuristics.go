@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"gpcs/internal/base/shebang"
-	"gpcs/internal/base/timerslack"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/cluster/qdevice"
 )
 
@@ -78,15 +76,9 @@ func run(ctx context.Context, line string) error {
 	if err != nil {
 		return err
 	}
-	program, args := shebang.Command(argv[0], argv[1:]...)
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	cmd.WaitDelay = killGrace
-	err = timerslack.Run(cmd)
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return err
+	cmd := launch.Command(argv[0], argv[1:]...)
+	cmd.StopSignal, cmd.Grace = syscall.SIGTERM, killGrace
+	return cmd.Run(ctx)
 }
 
 // splitCommand splits a command line into arguments. It supports double quotes and backslash escapes.

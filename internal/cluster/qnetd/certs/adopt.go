@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"gpcs/internal/base/launch"
 )
 
 // commandTimeout limits each command that reads an NSS database.
@@ -72,8 +73,8 @@ func export(ctx context.Context, database, nickname string) (b bag, err error) {
 func run(ctx context.Context, program, packages string, args ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
-	text, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
-	if errors.Is(err, exec.ErrNotFound) {
+	text, err := launch.Command(program, args...).CombinedOutput(ctx)
+	if errors.Is(err, launch.ErrNotFound) {
 		return fmt.Errorf("%s is not installed (package %s)", program, packages)
 	}
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 
 	"gpcs/internal/base/atomicfile"
+	"gpcs/internal/base/launch"
 )
 
 // Node is the directory that holds the client certificate that a cluster node presents to the qnetd server. All nodes
@@ -221,7 +221,7 @@ func (n Node) AdoptionProblem() string {
 	if !Store(n).hasNSSDatabase() {
 		return "has no certificate for the qnetd server"
 	}
-	if _, err := exec.LookPath(exporter); err != nil {
+	if _, err := launch.LookPath(exporter); err != nil {
 		return "must be imported with " + exporter + ", which is not installed. Install the package " + exporterPackages
 	}
 	return ""

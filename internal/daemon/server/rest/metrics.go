@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/auth"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/status/metrics"
@@ -70,7 +70,7 @@ func (s *Server) drbdStatus(ctx context.Context) (state []byte, splitBrains []st
 	}
 	ctx, cancel := context.WithTimeout(ctx, drbdTimeout)
 	defer cancel()
-	state, err := exec.CommandContext(ctx, program, "status", "--json").Output()
+	state, err := launch.Command(program, "status", "--json").Output(ctx)
 	if err != nil {
 		s.Log.Warn("failed to get DRBD status for metrics", "err", err)
 		return []byte{}, nil

@@ -12,17 +12,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"gpcs/internal/agent/catalog"
+	"gpcs/internal/base/launch"
 	"gpcs/internal/base/shebang"
-	"gpcs/internal/base/timerslack"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/engine/alert"
 )
@@ -204,18 +200,17 @@ func secretsOf(t alert.Target) *redact.Secrets {
 }
 
 func (r *Runner) runProcess(c call) (output string, err error) {
-	var account *syscall.Credential
+	var account *launch.User
 	if r.opts.Account != nil {
 		uid, gid, ok := r.opts.Account()
 		if !ok {
 			return "", errors.New("user hacluster does not exist. Create it with the group haclient, or install the gpcs package, which creates it")
 		}
-		account = &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid), Groups: []uint32{uint32(gid)}}
+		account = &launch.User{UID: uint32(uid), GID: uint32(gid)}
 	}
 	ctx, cancel := context.WithTimeout(r.ctx, c.target.Timeout)
 	defer cancel()
-	program, args := shebang.Command(c.target.Path)
-	cmd := exec.CommandContext(ctx, program, args...)
+	cmd := launch.Command(c.target.Path)
 	cmd.Env = append(catalog.Environment("pacemaker-execd"), "SHELL=/bin/sh", "HOME=/var/lib/pacemaker", "USER=hacluster", "LOGNAME=hacluster")
 	cmd.Env = append(cmd.Env, c.env...)
 	if c.cause != nil {
@@ -223,19 +218,13 @@ func (r *Runner) runProcess(c call) (output string, err error) {
 			cmd.Env = append(cmd.Env, alert.Environ(alert.Var{Name: "cause", Value: text})...)
 		}
 	}
-	cmd.Dir = "/"
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Credential: account}
-	cmd.Cancel = func() error { return unix.Kill(-cmd.Process.Pid, unix.SIGKILL) } // kill the process group
-	// A leftover child process may keep the output pipe open.
-	cmd.WaitDelay = time.Second
+	cmd.Dir, cmd.Setsid, cmd.User = "/", true, account
 	out := &tailBuffer{}
 	cmd.Stdout, cmd.Stderr = out, out
-	err = timerslack.Run(cmd)
+	err = cmd.Run(ctx)
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		err = fmt.Errorf("agent did not end within %s and was killed", c.target.Timeout)
-	case errors.Is(err, exec.ErrWaitDelay):
-		err = nil
 	case errors.Is(err, os.ErrNotExist):
 		if fault := shebang.Diagnose(c.target.Path); fault != "" {
 			err = errors.New(fault)

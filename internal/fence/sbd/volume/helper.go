@@ -1,15 +1,17 @@
 package volume
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"sync/atomic"
 
-	"gpcs/internal/base/timerslack"
+	"golang.org/x/sys/unix"
+
+	"gpcs/internal/base/launch"
 )
 
 // HelperCommand is the first argument with which a helper process is started. The second
@@ -32,25 +34,31 @@ type response struct {
 
 // helper is the parent's connection to a helper process.
 type helper struct {
-	requests  io.WriteCloser
+	socket    *os.File // the helper's standard input and output
 	responses *json.Decoder
-	cmd       *exec.Cmd
 }
 
-func openInHelper(path string) (*Volume, error) {
-	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{"gpcsd-disk", HelperCommand, path}}
-	requests, err := cmd.StdinPipe()
+func startHelper(path string) (*helper, error) {
+	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, err
 	}
-	responses, err := cmd.StdoutPipe()
-	if err == nil {
-		err = timerslack.Start(cmd)
+	ours, theirs := os.NewFile(uintptr(pair[0]), "helper"), os.NewFile(uintptr(pair[1]), "daemon")
+	defer theirs.Close()
+	cmd := &launch.Cmd{Path: "/proc/self/exe", Args: []string{"gpcsd-disk", HelperCommand, path}, Stdin: theirs, Stdout: theirs}
+	if err := cmd.Start(context.Background()); err != nil {
+		ours.Close()
+		return nil, err
 	}
+	go func() { _ = cmd.Wait(context.Background()) }() // failures are reported in responses
+	return &helper{socket: ours, responses: json.NewDecoder(ours)}, nil
+}
+
+func openInHelper(path string) (*Volume, error) {
+	h, err := startHelper(path)
 	if err != nil {
 		return nil, fmt.Errorf("start disk helper: %w", err)
 	}
-	h := &helper{requests: requests, responses: json.NewDecoder(responses), cmd: cmd}
 	opened, err := h.receive()
 	if err != nil {
 		_ = h.close()
@@ -60,7 +68,7 @@ func openInHelper(path string) (*Volume, error) {
 }
 
 func (h *helper) call(r request) (response, error) {
-	if err := json.NewEncoder(h.requests).Encode(r); err != nil {
+	if err := json.NewEncoder(h.socket).Encode(r); err != nil {
 		return response{}, fmt.Errorf("send to disk helper: %w", err)
 	}
 	return h.receive()
@@ -77,11 +85,7 @@ func (h *helper) receive() (r response, err error) {
 }
 
 // close tells the helper to exit, and does not wait for it.
-func (h *helper) close() error {
-	err := h.requests.Close()
-	go func() { _ = h.cmd.Wait() }() // failures have been reported in responses
-	return err
-}
+func (h *helper) close() error { return h.socket.Close() }
 
 // ServeHelper opens a disk and executes requests until the input ends.
 func ServeHelper(path string, in io.Reader, out io.Writer) {
