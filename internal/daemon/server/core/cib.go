@@ -73,7 +73,9 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request cib.Reques
 		return cib.Version{}, &api.Error{Code: api.CodeDenied,
 			Message: "only gpcsd may change the record of a rolling reboot. Use 'pcs cluster reboot'"}
 	}
-	request.Automatic = false
+	if request.Automatic {
+		return cib.Version{}, &api.Error{Code: api.CodeDenied, Message: "only gpcsd may mark a change as automatic. Omit that field"}
+	}
 	if request.User == "" || !user.Super() {
 		request.User = ACLSubject(user).Author()
 	}
