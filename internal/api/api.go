@@ -95,6 +95,10 @@ type State struct {
 	Private map[string]map[string]string `json:"private,omitempty"`
 }
 
+// IsMember reports whether the node takes part in the cluster membership. Unlike Running, it stays true after
+// "pcs cluster stop --pacemaker".
+func (s State) IsMember() bool { return s.Running || s.View.Counter > 0 }
+
 // FenceTest holds the results of testing one fence device from one node.
 type FenceTest struct {
 	Device  string `json:"device"`

@@ -138,7 +138,7 @@ func configRestore(ctx context.Context, c *console.Call) error {
 		if c.Plan != nil {
 			return console.Fail("a restore with --local cannot be planned: it only writes files on this node and contacts no other node")
 		}
-		if state, err := c.LocalState(ctx); err == nil && state.Running {
+		if state, err := c.LocalState(ctx); err == nil && state.IsMember() {
 			return console.Fail("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.")
 		}
 		return restoreLocally(ctx, c, archive, data)

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"gpcs/internal/admin/backup"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/admin/systemd"
@@ -126,6 +127,9 @@ func (d *Daemon) Run(ctx context.Context) error {
 	// pcs lists this directory and fails if it is missing.
 	if err := os.MkdirAll(d.opts.Root.UIDGIDDir(), 0o755); err != nil {
 		d.log.Warn("failed to create the uidgid.d directory", "err", err)
+	}
+	if err := backup.RollBackInterrupted(d.opts.Root); err != nil {
+		d.log.Error("failed to revert an interrupted restore", "err", err)
 	}
 	selinux.RestoreLabels(ctx, d.opts.Root, d.log)
 	group, ctx := errgroup.WithContext(ctx)

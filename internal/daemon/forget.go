@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/backup"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
@@ -42,6 +43,9 @@ func (d *Daemon) forgetNodes(ctx context.Context, nodes []string, as *cib.Caller
 func (d *Daemon) forgetInFile(r cib.Request) error {
 	if d.current() != nil {
 		return errors.New("cluster services were started in the meantime, try again")
+	}
+	if err := backup.RollBackInterrupted(d.opts.Root); err != nil {
+		return err
 	}
 	disk, err := store.Open(d.opts.Root.CIBDir(), cibOwner(d.opts.Root))
 	if err != nil {

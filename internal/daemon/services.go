@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"gpcs/internal/admin/backup"
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/base/atomicfile"
@@ -104,6 +105,9 @@ func (d *Daemon) reportStartWait(what string) {
 func (d *Daemon) tryStart() error {
 	if i := d.current(); i != nil {
 		return i.evacuator.Cancel()
+	}
+	if err := backup.RollBackInterrupted(d.opts.Root); err != nil {
+		return err
 	}
 	wasRunning := exists(d.runningFile())
 	if err := setMarker(d.runningFile(), true); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/admin/backup"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -146,7 +147,7 @@ func (d *Daemon) destroy(ctx context.Context) error {
 			return err
 		}
 		return errors.Join(d.enable(ctx, false), d.disableRemoteService(ctx), executor.NewStore(d.opts.Root).Remove(),
-			server.RemoveClusterFiles(d.opts.Root))
+			backup.RollBackInterrupted(d.opts.Root), server.RemoveClusterFiles(d.opts.Root))
 	})
 }
 

@@ -67,7 +67,7 @@ func TestStop_ContinuesAfterClientTimeout(t *testing.T) {
 	}
 	allow()
 	n.mustDo("stop pacemaker")
-	if n.State().Running || n.current() == nil {
+	if n.State().Running || !n.State().IsMember() {
 		t.Error("the node did not remain a member after its resources stopped")
 	}
 	n.mustDo("start")

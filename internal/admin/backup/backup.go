@@ -22,7 +22,6 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/store"
@@ -66,6 +65,9 @@ func files(root paths.Root) map[string]file {
 // Pack returns an uncompressed tar archive of a node's configuration. It fails if a required file is missing or a file
 // cannot be read.
 func Pack(root paths.Root, now time.Time) ([]byte, error) {
+	if err := RollBackInterrupted(root); err != nil {
+		return nil, err
+	}
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
 	add := func(name string, mode os.FileMode, data []byte) error {
@@ -194,33 +196,4 @@ func (a Archive) Check() (warning string, err error) {
 		return "", fmt.Errorf("unable to restore the cluster, corosync.conf in the backup is not valid: %w", err)
 	}
 	return warning, nil
-}
-
-// Restore writes the archive's files below root. It removes the CIB's digest, lineage and journal files, because they
-// belong to the replaced CIB.
-func (a Archive) Restore(root paths.Root) error {
-	all := files(root)
-	for _, name := range slices.Sorted(maps.Keys(a)) {
-		f, known := all[name]
-		if dir, base := path.Split(name); !known && all[path.Clean(dir)].dir {
-			f, known = all[path.Clean(dir)], true
-			f.path = filepath.Join(f.path, base)
-		}
-		if !known || f.dir && name == path.Base(f.path) {
-			continue
-		}
-		err := os.MkdirAll(filepath.Dir(f.path), 0o755)
-		if err == nil {
-			err = auth.WriteFile(root, f.path, a[name], f.mode, f.hacluster)
-		}
-		if err != nil {
-			return fmt.Errorf("unable to restore the cluster: %w", err)
-		}
-	}
-	for _, stale := range []string{"cib.journal", "cib.xml.sig", "cib.lineage"} {
-		if err := os.Remove(filepath.Join(root.CIBDir(), stale)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("unable to remove %s: %w", stale, err)
-		}
-	}
-	return nil
 }

@@ -112,6 +112,23 @@ func TestPackAndRestore_HandleCIBJournal(t *testing.T) {
 	}
 }
 
+func TestRestore_FailureKeepsPreviousCIB(t *testing.T) {
+	root := paths.Root(t.TempDir())
+	previous := map[string]string{"cib.xml": "<cib/>", "cib.xml.sig": "digest", "cib.lineage": "lineage"}
+	for name, text := range previous {
+		write(t, filepath.Join(root.CIBDir(), name), text)
+	}
+	write(t, filepath.Dir(root.CorosyncConf()), "a file in place of the directory")
+	if err := (Archive{"cib.xml": []byte(`<cib epoch="1"/>`), "corosync.conf": []byte("totem {\n}\n")}).Restore(root); err == nil {
+		t.Error("Restore() succeeded, want an error")
+	}
+	for name, want := range previous {
+		if got, err := os.ReadFile(filepath.Join(root.CIBDir(), name)); string(got) != want {
+			t.Errorf("%s after the failed restore = %q, %v; want %q", name, got, err, want)
+		}
+	}
+}
+
 func TestPack_FailsWithoutConfiguration(t *testing.T) {
 	if _, err := Pack(paths.Root(t.TempDir()), time.Unix(0, 0)); err == nil {
 		t.Error("Pack() succeeded without a configuration, want an error")

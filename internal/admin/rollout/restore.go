@@ -43,7 +43,8 @@ func (g *group) restore(ctx context.Context, archive []byte) error {
 		g.info("%s: Succeeded", t.Name)
 	})
 	if len(failed) > 0 {
-		return fmt.Errorf("unable to restore all nodes\n%s", strings.Join(failed, "\n"))
+		return fmt.Errorf("unable to restore all nodes\n%s\nDo not start the cluster until the restore has succeeded on all nodes. "+
+			"The previous CIB of any node would replace the restored one", strings.Join(failed, "\n"))
 	}
 	return nil
 }

@@ -18,7 +18,6 @@ import (
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/conf"
-	"gpcs/internal/daemon/server/core"
 )
 
 // fileType describes a kind of file that other nodes may write or remove on this node.
@@ -251,7 +250,7 @@ func (s *Server) checkReplace(r api.Replace, old, data []byte) (apply, refused b
 
 // configRestore restores this node's cluster configuration from a backup archive.
 func (s *Server) configRestore(c Call) Response {
-	if s.Cluster.State().Running || s.remoteService(c.Context()).Running {
+	if s.Cluster.State().IsMember() || s.remoteService(c.Context()).Running {
 		return Failure("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.")
 	}
 	if err := s.RequireWriteAccess(c.Context(), c.User, ""); err != nil {
@@ -268,7 +267,7 @@ func (s *Server) configRestore(c Call) Response {
 	defer s.files.Unlock()
 	if err := archive.Restore(s.Root); err != nil {
 		s.Log.Error("failed to restore configuration", "err", err)
-		return Failure("unable to restore the cluster: " + core.ReasonOf(err))
+		return Failure(err.Error())
 	}
 	s.Log.Info("configuration restored from an archive", "user", c.User.Name, "from", c.RemoteAddr)
 	return Success("Succeeded")

@@ -32,7 +32,7 @@ func (s *Server) services(ctx context.Context) map[string]api.Service {
 	}
 	return map[string]api.Service{
 		"pacemaker":        service(version.Pacemaker, state.Enabled, state.Running),
-		"corosync":         service(version.Corosync, state.Enabled, state.Running),
+		"corosync":         service(version.Corosync, state.Enabled, state.IsMember()),
 		"pcsd":             service(version.PCS, systemd.APIEnabled(s.Root), systemd.APIStarted(s.Root)),
 		"pacemaker_remote": s.remoteService(ctx), "sbd": s.sbdService(), "qdevice": s.qdeviceService(state), "booth": {},
 	}
@@ -240,7 +240,7 @@ func (s *Server) manageRemoteNode(ctx context.Context, command string) error {
 // HostStatus returns this node's uptime, the state of its services and its SBD configuration.
 func (s *Server) HostStatus(ctx context.Context) viewmodel.Host {
 	state := s.Cluster.State()
-	h := viewmodel.Host{ID: strconv.Itoa(int(state.NodeID)), Uptime: viewmodel.Uptime(uptime()), Corosync: state.Running, CorosyncEnabled: state.Enabled,
+	h := viewmodel.Host{ID: strconv.Itoa(int(state.NodeID)), Uptime: viewmodel.Uptime(uptime()), Corosync: state.IsMember(), CorosyncEnabled: state.Enabled,
 		Pacemaker: state.Running, PacemakerEnabled: state.Enabled, PcsdEnabled: true, Services: s.services(ctx)}
 	if data, err := os.ReadFile(watchdog.File(s.Root)); err == nil {
 		h.SBD = map[string]string{}
