@@ -111,7 +111,7 @@ type Controller struct {
 	firstViewAt time.Time // when the first view was installed
 
 	// lostNodes describes the nodes that were lost while this node was the DC, by node ID. An entry is removed when its
-	// node rejoins.
+	// node rejoins, and all are removed when this DC loses its majority.
 	lostNodes map[string]lostNode
 	// reasons holds the causes recorded since the last scheduler run.
 	reasons []reason

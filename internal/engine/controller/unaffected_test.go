@@ -36,6 +36,23 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		{"no majority", func(b *testBed) {
 			b.do(b.c.View(b.now, view(3, node(1), Node{ID: 2, Name: "n2", Left: true}, lost(3))))
 		}, ""},
+		{"a later view with the same majority", func(b *testBed) {
+			b.do(b.c.View(b.now, view(3, node(1), node(2), lost(3))))
+		}, "vip_start_0@1 nfs_start_0@1 later_start_0@1"},
+		{"the majority was lost meanwhile", func(b *testBed) {
+			b.do(b.c.View(b.now, view(3, node(1), Node{ID: 2, Name: "n2", Left: true}, lost(3))))
+			b.do(b.c.View(b.now, view(4, node(1), node(2), lost(3))))
+		}, ""},
+		{"a member was in a view that this DC missed", func(b *testBed) {
+			rejoined := node(2)
+			rejoined.Since = 4
+			b.do(b.c.View(b.now, view(4, node(1), rejoined, lost(3))))
+		}, ""},
+		{"the lost node was in a view that this DC missed", func(b *testBed) {
+			lostAgain := lost(3)
+			lostAgain.LastView = 3
+			b.do(b.c.View(b.now, view(4, node(1), node(2), lostAgain)))
+		}, ""},
 		{"no-quorum-policy=ignore", func(b *testBed) { b.change(setOption("no-quorum-policy", "ignore")) }, ""},
 	} {
 		b := newTestBed(t)
@@ -51,6 +68,28 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		b.change(setOption("z", "1"))
 		if got := b.sentSince(0); got != c.want || len(b.fenced) != 1 {
 			t.Errorf("%s: sent %q before the node was fenced, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// The fencing of the remote node r1 is pending, and the resource is stopped there.
+func TestController_NoEarlyStartOnNodeBeingFenced(t *testing.T) {
+	for _, tc := range []struct {
+		node, router string
+		wantInputs   int
+	}{{"n1", "", 0}, {"r1", "n1", 1}, {"r2", "r1", 1}} {
+		b := newTestBed(t)
+		b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
+		b.change(cib.Op{Kind: cib.Modify, XML: `<configuration><resources><primitive id="vip"/></resources></configuration>`})
+		b.change(cib.Op{Kind: cib.Modify, XML: `<status><node_state id="r1" uname="r1" remote_node="true"><lrm id="r1"><lrm_resources>
+			<lrm_resource id="vip"><lrm_rsc_op id="vip_last_0" operation="stop" rc-code="0" op-status="0"/></lrm_resource>
+			</lrm_resources></lrm></node_state></status>`})
+		g := buildGraph("stonith 1", "vip_start_0 1 1")
+		fencing, start := g.Synapses[0].Actions[0], g.Synapses[1].Actions[0]
+		fencing.Kind, fencing.Operation, fencing.Node, fencing.NodeID = graph.Cluster, graph.Fence, "r1", "r1"
+		start.Node, start.Router = tc.node, tc.router
+		if b.c.startUnaffected(b.now, g); len(g.Synapses[1].Inputs) != tc.wantInputs {
+			t.Errorf("start on %s via %q: inputs = %v, want %d", tc.node, tc.router, g.Synapses[1].Inputs, tc.wantInputs)
 		}
 	}
 }

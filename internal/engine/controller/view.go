@@ -64,7 +64,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 			tr.Abort("the membership changed", v.abortPriority(before))
 		}
 	}
-	c.recordLostNodes(before)
+	c.recordLostNodes(now, before)
 	c.abandonLostActions(now, before)
 	c.queryInFlight()
 	c.fencing.viewChanged(now, before)
