@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+	"weak"
 
 	"gpcs/internal/cib"
 )
@@ -41,9 +42,14 @@ func (b *Writer) encodeBundle(list []encodedCIB) (name string, data []byte) {
 
 // compress appends data to a buffer as a separate gzip member.
 func (b *Writer) compress(to *bytes.Buffer, data []byte) {
-	b.compressor.Reset(to)
-	_, _ = b.compressor.Write(data) // writes to a buffer do not fail
-	_ = b.compressor.Close()
+	z := b.compressor.Value()
+	if z == nil {
+		z, _ = gzip.NewWriterLevel(to, gzip.BestSpeed) // the level is valid
+		b.compressor = weak.Make(z)
+	}
+	z.Reset(to)
+	_, _ = z.Write(data) // writes to a buffer do not fail
+	_ = z.Close()
 }
 
 // readBundle returns the snapshots in a bundle file, or nil if the file cannot be read.

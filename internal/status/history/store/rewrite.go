@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"compress/gzip"
 	"encoding/json"
 	"io"
 	"path/filepath"
@@ -52,7 +51,7 @@ func (s Archive) RewriteDocuments(path string, rewrite func([]byte) []byte) ([]b
 	if !changed {
 		return nil, nil
 	}
-	_, data = (&Writer{compressor: gzip.NewWriter(io.Discard)}).encodeBundle(list)
+	_, data = new(Writer).encodeBundle(list)
 	return data, nil
 }
 
@@ -67,7 +66,7 @@ func RewriteCompressed(path string, rewrite func([]byte) []byte) ([]byte, error)
 		return nil, nil
 	}
 	var out bytes.Buffer
-	(&Writer{compressor: gzip.NewWriter(io.Discard)}).compress(&out, text)
+	new(Writer).compress(&out, text)
 	return out.Bytes(), nil
 }
 

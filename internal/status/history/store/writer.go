@@ -6,12 +6,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"io/fs"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+	"weak"
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
@@ -51,7 +51,8 @@ type Writer struct {
 	lastLimitBytes int64           // the size limit that the disk allowed at the last cleanUp
 	dirty          map[string]bool // files that need an fsync
 	unchecked      []string        // record files that may lack an index; see addIndexes
-	compressor     *gzip.Writer    // reused for all CIBs, because each new writer allocates about 1 MiB
+	// compressor is reused, because it takes more than 1 MiB. The pointer is weak, so that an idle daemon does not keep it.
+	compressor weak.Pointer[gzip.Writer]
 
 	stream stream
 }
@@ -77,8 +78,7 @@ func (e entry) snapshot() Snapshot {
 
 // Open returns the Writer for a node's history. It does not access the disk; Run does.
 func Open(root paths.Root, limit history.Limit) *Writer {
-	compressor, _ := gzip.NewWriterLevel(io.Discard, gzip.BestSpeed) // the level is valid
-	b := &Writer{Archive: OpenArchive(root), limit: limit, queue: queue.New[entry](), dirty: map[string]bool{}, compressor: compressor}
+	b := &Writer{Archive: OpenArchive(root), limit: limit, queue: queue.New[entry](), dirty: map[string]bool{}}
 	b.write, b.space = b.appendToFile, diskSpace
 	return b
 }
