@@ -67,3 +67,12 @@ func TestFence_TrustsAgentWithUnknownStatus(t *testing.T) {
 		t.Errorf("agent actions = %q, want \"off on\"", got)
 	}
 }
+
+// The verification must not fail an off that is good enough for Pacemaker, for example by using up the timeout.
+func TestFence_UnreadableStatusDoesNotOverruleAgent(t *testing.T) {
+	r, dir := newFakeRunner(t)
+	touch(t, dir, "flaky")
+	if got := r.Fence(t.Context(), order(nil)); got != (fence.Reply{OK: true}) || agentActions(t, dir) != "off status" {
+		t.Errorf("Fence() = %+v after %q, want an unverified success after \"off status\"", got, agentActions(t, dir))
+	}
+}

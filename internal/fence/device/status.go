@@ -10,7 +10,8 @@ import (
 	"gpcs/internal/fence"
 )
 
-// verifyOff polls the machine's status until it is off.
+// verifyOff polls the machine's status until it is off. An installed agent has already waited for that itself, so only
+// a status of "on" can overrule it. If its status cannot be read, the reply is successful but not verified.
 func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
 	ctx, cancel := u.powerTimeout(ctx)
 	defer cancel()
@@ -22,6 +23,9 @@ func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
 			return fence.Reply{OK: true, Verified: true}
 		case res.ok():
 			reason = "the device reports that the machine is still on"
+		case reason == "" && u.session == nil:
+			u.r.log.Warn("cannot verify that the node is off; relying on the fence agent", "device", u.d.ID, "target", o.Target, "reason", res.reason)
+			return fence.Reply{OK: true}
 		case reason == "" || ctx.Err() == nil: // after a timeout, keep the more specific earlier reason
 			reason = "cannot read the machine's status after switching it off: " + res.reason
 		}
