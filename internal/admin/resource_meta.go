@@ -16,12 +16,14 @@ func checkMeta(meta edit.Pairs, stonith bool) report.List {
 	return unknownMeta("Resource", metaWithEffect(false), meta)
 }
 
-// metaWithEffect returns the names of the meta attributes that affect a primitive. For fence devices, it includes
-// "provides".
+// metaWithEffect returns the names of Pacemaker's meta attributes that affect a primitive. For fence devices, it
+// includes "provides".
 func metaWithEffect(stonith bool) []string {
 	var names []string
 	for _, p := range option.MetaAttributes() {
-		names = append(names, p.Name)
+		if p.Name != option.KillLeftovers { // the warning lists the same names as that of pcs
+			names = append(names, p.Name)
+		}
 	}
 	if stonith {
 		names = append(names, "provides")
@@ -29,9 +31,9 @@ func metaWithEffect(stonith bool) []string {
 	return names
 }
 
-// unknownMeta warns about meta attributes that are not in allowed.
+// unknownMeta warns about meta attributes that are neither in allowed nor specific to gpcs.
 func unknownMeta(kind string, allowed []string, meta edit.Pairs) report.List {
-	ok := map[string]bool{}
+	ok := map[string]bool{option.KillLeftovers: true}
 	for _, a := range allowed {
 		ok[a] = true
 	}

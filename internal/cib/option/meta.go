@@ -2,7 +2,10 @@ package option
 
 import "gpcs/internal/cib"
 
-// MetaAttributes returns the meta attributes of primitives that Pacemaker 3.0 supports.
+// KillLeftovers is the name of the meta attribute that decides whether a start first kills the resource's old processes.
+const KillLeftovers = "kill-leftover-processes"
+
+// MetaAttributes returns the meta attributes of primitives that Pacemaker 3.0 supports, followed by those of gpcs.
 func MetaAttributes() []Property {
 	return []Property{
 		{Name: "priority", Type: "score", Default: "0", Summary: "Priority of the resource",
@@ -41,6 +44,8 @@ func MetaAttributes() []Property {
 			Description: "If no connection is established within this time, the guest node is considered lost."},
 		{Name: "remote-allow-migrate", Type: "boolean", Default: "true", Summary: "Whether the connection supports live migration",
 			Description: "Whether the connection to the guest node can be migrated."},
+		{Name: KillLeftovers, Type: "boolean", Default: "true", Summary: "Whether leftover processes are killed before a start",
+			Description: "If true, processes that the resource's agent started earlier on a node are killed before the resource starts there again. Pacemaker ignores this attribute and never kills them."},
 	}
 }
 

@@ -10,9 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
 )
 
-// A service that keeps the agent's output open must not block the action, and only the stop may kill it.
+// A service that keeps the agent's output open must not block the action, and only the next start may kill it.
 func TestRun_ServiceOutlivesAgent(t *testing.T) {
 	n := newNode(t)
 	n.agent("daemon", `
@@ -37,14 +38,20 @@ esac`)
 	if !alive(pid) {
 		t.Fatal("the service was killed by a probe or by the daemon's restart")
 	}
+	if out := n.Run(context.Background(), ocf("daemon", "stop")); out.RC != 0 || !alive(pid) {
+		t.Fatalf("stop = %+v, process alive = %v, want success and the process left alone", out, alive(pid))
+	}
 	if n.cgroups == nil {
 		t.Skip("NOT RUN, the rest: killing leftover processes requires a writable cgroup2 hierarchy")
 	}
-	if out := n.Run(context.Background(), ocf("daemon", "stop")); out.RC != 0 {
-		t.Fatalf("stop: %+v", out)
+	start := ocf("daemon", "start")
+	start.Attrs = []value.Attr{{Name: "CRM_meta_kill_leftover_processes", Value: "false"}}
+	if n.Run(context.Background(), start); !alive(pid) {
+		t.Fatal("a start with kill-leftover-processes=false killed the leftover process")
 	}
-	if alive(pid) {
-		t.Error("the process left in the resource's cgroup survived the stop")
+	n.Run(context.Background(), ocf("daemon", "stop"))
+	if n.Run(context.Background(), ocf("daemon", "start")); alive(pid) {
+		t.Error("the leftover process survived the next start")
 	}
 }
 
@@ -68,12 +75,16 @@ esac`)
 			t.Fatalf("start %d: %+v", i, out)
 		}
 	}
-	pid := n.read("/run/resource-agents/pid")
-	n.Run(context.Background(), ocf("messy", "stop"))
-	if alive(pid) {
-		t.Error("a process that ignores SIGTERM survived the stop")
+}
+
+func TestRun_StopRemovesEmptyCgroup(t *testing.T) {
+	n := newNode(t)
+	if n.cgroups == nil {
+		t.Skip("NOT RUN: requires a writable cgroup2 hierarchy (run as root)")
 	}
-	if _, err := os.Stat(n.cgroups.dir("r-messy")); err == nil {
+	n.agent("tidy", "exit 0")
+	n.Run(context.Background(), ocf("tidy", "stop"))
+	if _, err := os.Stat(n.cgroups.dir("r-tidy")); err == nil {
 		t.Error("the empty cgroup was not removed")
 	}
 }

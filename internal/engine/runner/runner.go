@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"strings"
 	"context"
 	"errors"
 	"fmt"
@@ -106,7 +107,7 @@ func New(opts Options) (*Runner, error) {
 			r.log.Debug("per-resource cgroups are unavailable in a container", "err", err)
 			r.cgroups = nil
 		} else if err != nil {
-			r.log.Warn("per-resource cgroups are unavailable; processes left behind after a stop will not be killed", "err", err)
+			r.log.Warn("per-resource cgroups are unavailable; leftover processes will not be killed before a start", "err", err)
 			r.cgroups = nil
 		}
 	}
@@ -188,12 +189,8 @@ func (r *Runner) runAction(ctx context.Context, req Request, attrs []value.Attr,
 	if out, proceed := r.awaitOrphan(ctx, req); !proceed {
 		return out
 	}
-	// Kill leftover processes from an earlier run before a start. Skip this if the resource is already up. A DC that
-	// took over during the first start requests the start again, and the processes then belong to the running resource.
-	if _, up := r.up.Load(req.Rsc.ID); req.Action == ophistory.Start && !up {
-		if err := r.killLeftovers(req.Rsc.ID, "before start"); err != nil {
-			return leftoversSurvived()
-		}
+	if !r.killLeftovers(req) {
+		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: "Processes of the resource are still running after SIGKILL"}
 	}
 	if secretErr != nil && req.Action != ophistory.Stop { // most agents can stop without their secrets
 		return ophistory.Outcome{RC: ophistory.RCArgs, Status: cib.ExecNoSecrets, Reason: secretErr.Error()}
@@ -218,9 +215,8 @@ func (r *Runner) withSecrets(req Request) ([]value.Attr, error) {
 	return attrs, nil
 }
 
-// finishAction updates r.up from the outcome of an action. Only a successful start marks the resource as up, and any
-// failure or stop clears the mark. After a successful stop, finishAction kills the processes left in the resource's
-// cgroup. It returns the final outcome, which is a failure if any of them survive.
+// finishAction updates r.up from the outcome of an action, and returns the outcome. Only a successful start marks the
+// resource as up, and any failure or stop clears the mark.
 func (r *Runner) finishAction(req Request, out ophistory.Outcome) ophistory.Outcome {
 	good := out.Status == cib.ExecDone && out.RC == ophistory.RCOK
 	if req.Action == ophistory.Start && good {
@@ -229,29 +225,33 @@ func (r *Runner) finishAction(req Request, out ophistory.Outcome) ophistory.Outc
 		r.up.Delete(req.Rsc.ID)
 	}
 	if req.Action == ophistory.Stop && good {
-		if err := r.killLeftovers(req.Rsc.ID, "after stop"); err != nil {
-			return leftoversSurvived()
-		}
 		r.cgroups.remove(req.Rsc.ID)
 	}
 	return out
 }
 
-func leftoversSurvived() ophistory.Outcome {
-	return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecError, Reason: "Processes of the resource are still running after SIGKILL"}
-}
-
-// killLeftovers kills the processes in the resource's cgroup. It returns an error if any of them survive.
-func (r *Runner) killLeftovers(rsc, when string) error {
+// killLeftovers kills the processes in the resource's cgroup if req is a start. It returns false if any of them survive.
+//
+// Nothing is killed after a stop, because an agent may leave work to finish in the background. Nothing is killed either
+// if the resource is up. A DC that took over during the first start requests the start again, and the processes then
+// belong to the running resource.
+func (r *Runner) killLeftovers(req Request) bool {
+	rsc := req.Rsc.ID
+	if _, up := r.up.Load(rsc); req.Action != ophistory.Start || up || !value.BoolOr(req.params()[killLeftoversAttr], true) {
+		return true
+	}
 	n, err := r.cgroups.killAll(rsc)
 	switch {
 	case err != nil:
-		r.log.Warn("failed to kill processes that the resource left behind", "rsc", rsc, "when", when, "err", err)
+		r.log.Warn("failed to kill processes that the resource left behind", "rsc", rsc, "err", err)
 	case n > 0:
-		r.log.Warn("killed processes that the resource left behind", "rsc", rsc, "when", when, "count", n)
+		r.log.Warn("killed processes that the resource left behind; to keep them, set "+option.KillLeftovers+"=false", "rsc", rsc, "count", n)
 	}
-	return err
+	return err == nil
 }
+
+// killLeftoversAttr is the action attribute for the meta attribute option.KillLeftovers.
+var killLeftoversAttr = "CRM_meta_" + strings.ReplaceAll(option.KillLeftovers, "-", "_")
 
 func cancelled() ophistory.Outcome {
 	return ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled, Reason: "the daemon stopped before the action completed"}

@@ -91,8 +91,8 @@ echo first > $HA_RSCTMP/slow.new; mv $HA_RSCTMP/slow.new $HA_RSCTMP/slow; until 
 	if n.cgroups == nil {
 		t.Skip("NOT RUN, the rest: requires a writable cgroup2 hierarchy")
 	}
-	n.Run(context.Background(), ocf("daemon", "stop"))
+	n.Run(context.Background(), ocf("daemon", "start"))
 	if alive(pid) {
-		t.Error("the stop did not kill the resource: the next daemon did not find its cgroup")
+		t.Error("a start did not kill the old process: the next daemon did not find its cgroup")
 	}
 }

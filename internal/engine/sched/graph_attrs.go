@@ -61,6 +61,9 @@ func (p *planner) addResourceMeta(v *option.Values, r *resource) {
 		if r.GuestName != "" {
 			addMeta(v, "remote-node", r.GuestName)
 		}
+		if !r.Meta.Flag(option.KillLeftovers) {
+			addMeta(v, option.KillLeftovers, "false")
+		}
 		if ip := r.Meta.Get("external-ip"); ip != "" {
 			v.SetDefault("pcmk_external_ip", ip)
 		}

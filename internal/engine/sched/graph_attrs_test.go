@@ -4,7 +4,8 @@ import "testing"
 
 // A start action carries the resource's parameters and those meta-attributes that agents need.
 func TestSchedule_ActionAttributes(t *testing.T) {
-	r := schedule(t, document(t, "RESOURCES", `<clone id="c"><meta_attributes id="cm"><nvpair id="cm1" name="promotable" value="true"/><nvpair id="cm2" name="clone-max" value="1"/></meta_attributes>
+	r := schedule(t, document(t, "RESOURCES", `<clone id="c"><meta_attributes id="cm"><nvpair id="cm1" name="promotable" value="true"/><nvpair id="cm2" name="clone-max" value="1"/>
+		<nvpair id="cm3" name="kill-leftover-processes" value="no"/></meta_attributes>
 		<primitive id="a" class="ocf" provider="heartbeat" type="Stateful"><instance_attributes id="i"><nvpair id="i1" name="state" value="/run/x"/></instance_attributes>
 		<meta_attributes id="m"><nvpair id="m1" name="priority" value="7"/></meta_attributes></primitive></clone>`))
 	attrs := map[string]string{}
@@ -19,7 +20,7 @@ func TestSchedule_ActionAttributes(t *testing.T) {
 	}
 	for name, want := range map[string]string{
 		"state": "/run/x", "CRM_meta_clone": "0", "CRM_meta_clone_max": "1", "CRM_meta_notify": "false", "CRM_meta_promoted_max": "1",
-		"CRM_meta_on_node": "n1", "CRM_meta_timeout": "20000",
+		"CRM_meta_on_node": "n1", "CRM_meta_timeout": "20000", "CRM_meta_kill_leftover_processes": "false",
 		"priority": "", "CRM_meta_priority": "", // used only by the scheduler
 	} {
 		if got := attrs[name]; got != want {
