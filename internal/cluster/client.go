@@ -94,3 +94,6 @@ func (c *Cluster) Send(ctx context.Context, to uint32, kind string, payload []by
 	}
 	return c.mesh.SendApp(to, kind, payload)
 }
+
+// Flush waits until the messages that were passed to Send have been written, for a maximum of timeout.
+func (c *Cluster) Flush(timeout time.Duration) { c.mesh.Flush(timeout) }

@@ -18,7 +18,11 @@ type activeConfig struct {
 	key []byte
 }
 
-const reloadTimeout = 10 * time.Second
+const (
+	reloadTimeout = 10 * time.Second
+	// reloadFlushTimeout limits how long a node delays its own reload until the requests to the other members are sent.
+	reloadFlushTimeout = 100 * time.Millisecond
+)
 
 // reload applies a changed corosync.conf and authkey without interrupting resources or membership. If a change cannot
 // be applied at run time, it restarts cluster services, which also leaves resources running. An invalid file is
@@ -111,6 +115,8 @@ func (i *instance) broadcastReload() {
 			i.log.Warn("failed to send reload request", "node", m.Name, "err", err)
 		}
 	}
+	// If a node gets another ID, the reload closes the streams with that node.
+	i.cluster.Flush(reloadFlushTimeout)
 }
 
 func (i *instance) updateTimeouts(token, silenceTimeout time.Duration) {
