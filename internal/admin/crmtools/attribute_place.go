@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/edit"
 )
 
 // ScopeTransientUtilization is the AttributePlace.Scope of the transient utilization attributes of a node.
@@ -133,7 +134,12 @@ func (p AttributePlace) Put(doc *cib.Document, name, id, value string) cib.Op {
 	if p.Set != "" {
 		setID = p.Set
 	} else {
-		setID = UnconditionalSet(p.sets(doc), setID)
+		sets := p.sets(doc)
+		setID = UnconditionalSet(sets, setID)
+		isNew := !slices.ContainsFunc(sets, func(set *cib.Element) bool { return cib.ID(set) == setID })
+		if isNew && (p.Scope == "nodes" || p.Scope == "utilization") {
+			setID = edit.NewIDs(doc).Unique(setID) // a renumbered node keeps the set that is named after its former ID
+		}
 	}
 	if pair := p.WithID(doc, name, id); pair != nil {
 		setID, id = pair.Parent().SelectAttrValue("id", setID), pair.SelectAttrValue("id", id)

@@ -110,3 +110,15 @@ func TestOptionList_HidesAdvancedAndDeprecated(t *testing.T) {
 		t.Errorf("fencing options do not contain pcmk_host_map: %s", xml)
 	}
 }
+
+func TestAttributePlace_PutAvoidsSetOfRenumberedNode(t *testing.T) {
+	doc, err := cib.Parse([]byte(`<cib><configuration><nodes><node id="1" uname="b"><instance_attributes id="nodes-2"/></node>
+<node id="2" uname="a"/></nodes></configuration><status/></cib>`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	op := AttributePlace{Scope: "nodes", NodeID: "2", NodeName: "a"}.Put(doc, "rack", "", "1")
+	if want := `<instance_attributes id="nodes-2-1">`; !strings.Contains(op.XML, want) {
+		t.Errorf("Put() = %s, want %s", op.XML, want)
+	}
+}
