@@ -25,6 +25,9 @@ func NodeStateByName(doc *Document, name string) *Element {
 	return nil
 }
 
+// IsRemoteEntry reports whether an element of the nodes section belongs to a remote or guest node.
+func IsRemoteEntry(node *Element) bool { return Value(node, "type") == "remote" }
+
 // IsRemoteState reports whether a node_state belongs to a remote or guest node.
 func IsRemoteState(state *Element) bool { return Value(state, "remote_node") == "true" }
 
@@ -105,6 +108,24 @@ func SwitchOnDevices(state *Element) []string {
 
 // TransientSets returns the transient_attributes element of a node_state, or nil.
 func TransientSets(state *Element) *Element { return state.SelectElement("transient_attributes") }
+
+// WithNodeID returns a copy of a node or node_state element for another node ID. The copy of a node_state has no transient
+// attributes, because their IDs contain the node ID. A node loses them anyway when it leaves or joins.
+func WithNodeID(e *Element, id string) *Element {
+	moved := NewElement(e.Tag)
+	moved.Attr = slices.Clone(e.Attr)
+	moved.CreateAttr("id", id)
+	for _, child := range e.ChildElements() {
+		if child.Tag == "transient_attributes" {
+			continue
+		}
+		if child = child.Copy(); child.Tag == "lrm" {
+			child.CreateAttr("id", id)
+		}
+		moved.AddChild(child)
+	}
+	return moved
+}
 
 // ExchangeNodeAttribute swaps the values of a permanent or transient attribute between two nodes. It does nothing
 // unless both nodes have the attribute.

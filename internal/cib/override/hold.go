@@ -82,7 +82,7 @@ func absentNodes(doc *cib.Document) []*cib.Element {
 	return slices.DeleteFunc(slices.Clone(cib.Nodes(doc)), func(node *cib.Element) bool {
 		state := cib.NodeState(doc, cib.ID(node))
 		leaving := slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool { return cib.Name(pair) == "shutdown" })
-		return cib.Value(node, "type") == "remote" || cib.KnownInactive(state) || state != nil && cib.RecordedOnline(state) && !leaving
+		return cib.IsRemoteEntry(node) || cib.KnownInactive(state) || state != nil && cib.RecordedOnline(state) && !leaving
 	})
 }
 

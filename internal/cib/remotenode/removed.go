@@ -19,7 +19,7 @@ func ForgetRemoved(doc *cib.Document) (ops []cib.Op) {
 			continue
 		}
 		if configured == nil {
-			configured = configuredNodes(doc)
+			configured = Configured(doc)
 		}
 		node := cib.ID(state)
 		mayBeActive := func(history *cib.Element) bool { return !cib.Stopped(history) }
@@ -32,8 +32,8 @@ func ForgetRemoved(doc *cib.Document) (ops []cib.Op) {
 	return ops
 }
 
-// configuredNodes returns a function that reports whether a resource defines a remote or guest node of that name.
-func configuredNodes(doc *cib.Document) func(node string) bool {
+// Configured returns a function that reports whether a resource defines a remote or guest node of that name.
+func Configured(doc *cib.Document) func(node string) bool {
 	uses, reader := Find(doc), option.NewReader(doc)
 	return func(node string) bool {
 		return slices.ContainsFunc(uses, func(n Use) bool {

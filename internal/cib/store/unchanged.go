@@ -16,7 +16,7 @@ import (
 // SurvivesRestart reports whether a child of the status section is kept when the daemon starts. The rest of the status
 // is not saved when it changes, so no reader may rely on it being current.
 func SurvivesRestart(tag string) bool {
-	return tag == cib.UnconfirmedTag || tag == override.Tag || tag == cib.RebootTag
+	return tag == cib.UnconfirmedTag || tag == override.Tag || tag == cib.RebootTag || tag == cib.NewNodesTag
 }
 
 // volatileAttributes are the attributes of the root element that change with the status.

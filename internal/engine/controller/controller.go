@@ -110,6 +110,13 @@ type Controller struct {
 
 	firstViewAt time.Time // when the first view was installed
 
+	// oldNodes holds the names of the configured nodes that this node, as the DC, has seen outside cib.NewNodes. Such a
+	// node is not taken for a new one if its entry is deleted.
+	oldNodes map[string]bool
+	// renumberedAt holds the time at which a node got its current ID, until the node joins with that ID. Every node
+	// maintains it.
+	renumberedAt map[uint32]time.Time
+
 	// lostNodes describes the nodes that were lost while this node was the DC, by node ID. An entry is removed when its
 	// node rejoins, and all are removed when this DC loses its majority.
 	lostNodes map[string]lostNode
@@ -130,7 +137,8 @@ type Controller struct {
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
 	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{},
-		hungConnections: map[string]int{}, exited: map[string]int{}, migrations: map[migration]migrationState{}}
+		hungConnections: map[string]int{}, exited: map[string]int{}, migrations: map[migration]migrationState{},
+		oldNodes: map[string]bool{}}
 	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.resetDCState()
 	return c
@@ -219,8 +227,11 @@ func (c *Controller) flushEffects() []Effect {
 // partitioned DC may receive the other partition's CIB before the view that goes with it. The changes that it derives
 // from that CIB must not reach the next DC.
 func (c *Controller) submitInView(ops ...cib.Op) int {
-	return c.submitRequest(step{}, cib.Request{View: fmt.Sprintf("%d.%d", c.view.Number, c.view.Self), Ops: ops})
+	return c.submitRequest(step{}, cib.Request{View: c.ballot(), Ops: ops})
 }
+
+// ballot returns the value of cib.Request.View for the current view.
+func (c *Controller) ballot() string { return fmt.Sprintf("%d.%d", c.view.Number, c.view.Self) }
 
 // resetDCState discards all state that only a DC has.
 func (c *Controller) resetDCState() {
@@ -254,16 +265,31 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.pauseForFormerDC(now)
 	c.pauseForResults()
 	if c.tr == nil && c.syncSeq == 0 && !now.Before(c.notBefore) {
-		if ops := slices.Concat(c.configChanges(now), c.featureSetChanges(), membership(c.cfg, c.doc, c.view), c.clearLegacyRemoteState(),
-			remotenode.ForgetRemoved(c.doc), reprobes); len(ops) > 0 {
-			c.syncSeq = c.submitInView(append(ops, c.fencing.departureRecords(now)...)...)
-		}
+		c.syncMembership(now, reprobes)
 	}
 	if c.tr == nil && len(c.pending) == 0 {
 		c.decide(now)
 	}
 	c.requestWake(now)
 	return c.flushEffects()
+}
+
+// syncMembership submits the changes that bring the CIB in line with the view, if there are any, followed by extra.
+func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
+	// The other changes refer to nodes by ID, so they are derived from the result of a renumbering.
+	renumbering := renumberChanges(c.doc, c.view)
+	if renumbering != nil && c.mayAttempt(now, renumbering[:1]) {
+		c.syncSeq = c.submitRequest(step{}, cib.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering})
+		return
+	}
+	var config []cib.Op
+	if renumbering == nil {
+		config = c.configChanges(now)
+	}
+	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, c.view), c.clearLegacyRemoteState(),
+		remotenode.ForgetRemoved(c.doc), extra); len(ops) > 0 {
+		c.syncSeq = c.submitInView(append(ops, c.fencing.departureRecords(now)...)...)
+	}
 }
 
 // SetToken changes the token timeout.

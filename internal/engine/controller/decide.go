@@ -56,7 +56,10 @@ func (c *Controller) decide(now time.Time) {
 // that use DC state which is not in the CIB. Both stages only change which actions wait for fencing. They neither add
 // nor remove actions, so a preview shows the same actions.
 func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
-	doc := c.withQuorumLoss(now, c.doc)
+	doc, err := renumbered(c.withQuorumLoss(now, c.doc), c.view)
+	if err != nil {
+		return nil, err
+	}
 	if c.view.NoRemote {
 		doc = remotenode.Without(doc)
 	}
@@ -88,6 +91,9 @@ func (c *Controller) holdUntil(now time.Time) time.Time {
 		until = c.delayUntil
 	}
 	if at := c.unseenUntil(now); at.After(until) {
+		until = at
+	}
+	if at := c.renumberDeadline(now); at.After(until) {
 		until = at
 	}
 	if at := c.releasedBy(now); at.After(until) {

@@ -37,8 +37,9 @@ func hasAttributes(e, want *cib.Element) bool {
 	return !slices.ContainsFunc(want.Attr, func(a cib.Attr) bool { return e.SelectAttrValue(a.Key, "\x00") != a.Value })
 }
 
-// nodeEntry returns the operation that adds a node to the configuration, or nil if it is already there. A node that
-// left cleanly is not added: it had an entry before, so it is being removed from the cluster.
+// nodeEntry returns the operations that add a node to the configuration, or nil if it is already there. A node that
+// left cleanly is not added: it had an entry before, so it is being removed from the cluster. The entry of a former remote
+// node with the same name is deleted.
 func nodeEntry(doc *cib.Document, n Node) []cib.Op {
 	if n.Left && !n.Online {
 		return nil
@@ -49,7 +50,12 @@ func nodeEntry(doc *cib.Document, n Node) []cib.Op {
 	}
 	section := cib.NewElement("nodes")
 	section.AddChild(want)
-	return []cib.Op{modify(section)}
+	ops := []cib.Op{modify(section)}
+	remote := cib.NewElement("node", "id", n.Name, "type", "remote")
+	if slices.ContainsFunc(cib.Nodes(doc), func(e *cib.Element) bool { return hasAttributes(e, remote) }) && !remotenode.Configured(doc)(n.Name) {
+		ops = append(ops, cib.Op{Kind: cib.Delete, Path: fmt.Sprintf("/cib/configuration/nodes/node[@id='%s' and @type='remote']", n.Name)})
+	}
+	return ops
 }
 
 // WantsToLeave reports whether the CIB contains a node's shutdown request. The DC erases the request with all other

@@ -28,18 +28,24 @@ func (a configAttempt) retryAt() time.Time {
 	return a.at.Add(configRetry)
 }
 
-// configChanges returns the operations that add the DC's own options and the members to the configuration. If the
-// same operations were refused or had no effect within the last configRetry, it returns nil, so that scheduling
-// continues.
+// configChanges returns the operations that add the DC's own options and the configured nodes to the CIB. It returns nil
+// if mayAttempt rejects them.
 func (c *Controller) configChanges(now time.Time) []cib.Op {
 	ops := bootstrapOptions(c.cfg, c.doc)
 	for _, n := range c.view.Nodes {
 		ops = append(ops, nodeEntry(c.doc, n)...)
 	}
-	if len(ops) == 0 {
+	if ops = append(ops, c.newNodeChanges()...); len(ops) == 0 {
 		c.config = configAttempt{}
+	} else if !c.mayAttempt(now, ops) {
 		return nil
 	}
+	return ops
+}
+
+// mayAttempt records an attempt to change the configuration. It returns false if the same operations were refused or had
+// no effect within the last configRetry, so that scheduling continues.
+func (c *Controller) mayAttempt(now time.Time, ops []cib.Op) bool {
 	change := fmt.Sprint(c.view.Number, c.snapshot.config, ops)
 	switch {
 	case change != c.config.change:
@@ -49,11 +55,11 @@ func (c *Controller) configChanges(now time.Time) []cib.Op {
 			c.config.failed = true
 			c.log(0, "the DC's change to the configuration had no effect; scheduling continues without it: "+ops[0].XML)
 		}
-		return nil
+		return false
 	default:
 		c.config.at = now
 	}
-	return ops
+	return true
 }
 
 // bootstrapOptions returns the operations that set the properties which the cluster maintains itself, such as

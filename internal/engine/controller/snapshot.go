@@ -66,7 +66,7 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	for _, state := range status.ChildElements() {
 		switch state.Tag {
 		case "node_state":
-		case fence.HistoryTag, cib.UnconfirmedTag, cib.RebootTag: // irrelevant to scheduling
+		case fence.HistoryTag, cib.UnconfirmedTag, cib.RebootTag, cib.NewNodesTag: // irrelevant to scheduling
 			continue
 		default:
 			s.otherStatus += string(cib.Print(state))

@@ -48,6 +48,7 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 		c.hadOlderPeer = !v.Records
 	}
 	c.trackQuorumLoss(now, before)
+	c.trackRenumbered(now, before)
 	if c.firstViewAt.IsZero() && v.Number > 0 {
 		c.firstViewAt = now
 	}
