@@ -2,7 +2,9 @@
 package priority
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"os"
 	"runtime"
@@ -69,16 +71,38 @@ func OnNewThreads(ctx context.Context, adjust func() error) error {
 	}
 }
 
+// Threads returns the IDs of this process's threads in the order of their creation.
+func Threads() ([]int, error) {
+	dir, err := os.Open("/proc/self/task")
+	if err != nil {
+		return nil, err
+	}
+	defer dir.Close()
+	names, err := dir.Readdirnames(0)
+	var ids []int
+	for _, name := range names {
+		if id, err := strconv.Atoi(name); err == nil {
+			ids = append(ids, id)
+		}
+	}
+	return ids, err
+}
+
+// MonitorThread returns the ID of the Go runtime's monitor thread, which the runtime starts before any other.
+func MonitorThread() (int, error) {
+	ids, err := Threads()
+	if len(ids) < 2 {
+		return 0, cmp.Or(err, errors.New("cannot find the Go runtime's monitor thread"))
+	}
+	return ids[1], nil
+}
+
 func raisePriority() error {
-	threads, err := os.ReadDir("/proc/self/task")
+	threads, err := Threads()
 	if err != nil {
 		return err
 	}
-	for _, t := range threads {
-		id, err := strconv.Atoi(t.Name())
-		if err != nil {
-			continue
-		}
+	for _, id := range threads {
 		attr, err := unix.SchedGetAttr(id, 0)
 		if err != nil || attr.Policy != unix.SCHED_NORMAL || attr.Nice <= priority {
 			continue // the thread has exited, or its priority is already high enough

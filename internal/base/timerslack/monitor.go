@@ -3,7 +3,6 @@ package timerslack
 
 import (
 	"context"
-	"errors"
 	"os"
 	"runtime"
 	"strconv"
@@ -37,18 +36,17 @@ func SlowMonitor(ctx context.Context) error {
 		return err
 	}
 	normal := string(text)
-	threads, err := threadsByAge()
+	monitor, err := priority.MonitorThread()
 	if err != nil {
 		return err
 	}
-	monitor := threads[1] // the runtime starts it before any other thread
 	if err := setSlack(monitor, strconv.FormatInt(monitorSlack.Nanoseconds(), 10)); err != nil {
 		return err
 	}
 	defer func() { _ = setSlack(monitor, normal) }()
-	known := map[string]bool{monitor: true}
+	known := map[int]bool{monitor: true}
 	return priority.OnNewThreads(ctx, func() error {
-		threads, err := threadsByAge()
+		threads, err := priority.Threads()
 		for _, id := range threads {
 			if !known[id] {
 				_ = setSlack(id, normal) // fails if the thread has exited
@@ -59,22 +57,8 @@ func SlowMonitor(ctx context.Context) error {
 	})
 }
 
-// threadsByAge returns the ids of this process's threads in the order of their creation.
-func threadsByAge() ([]string, error) {
-	dir, err := os.Open("/proc/self/task")
-	if err != nil {
-		return nil, err
-	}
-	defer dir.Close()
-	ids, err := dir.Readdirnames(0)
-	if err == nil && len(ids) < 2 {
-		err = errors.New("cannot find the Go runtime's monitor thread")
-	}
-	return ids, err
-}
-
-func setSlack(thread, nanoseconds string) error {
-	return smallfile.Write("/proc/"+thread+"/timerslack_ns", []byte(nanoseconds), 0)
+func setSlack(thread int, nanoseconds string) error {
+	return smallfile.Write("/proc/"+strconv.Itoa(thread)+"/timerslack_ns", []byte(nanoseconds), 0)
 }
 
 // createThreads makes the runtime create n threads, which it keeps for later use.

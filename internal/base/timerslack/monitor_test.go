@@ -3,19 +3,22 @@ package timerslack
 import (
 	"context"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"gpcs/internal/base/priority"
 )
 
 func TestSlowMonitor_ChangesOnlyOneThreadUntilCancelled(t *testing.T) {
 	slowThreads := func() (n int) {
-		threads, err := threadsByAge()
+		threads, err := priority.Threads()
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range threads {
-			if slack, _ := os.ReadFile("/proc/" + id + "/timerslack_ns"); strings.TrimSpace(string(slack)) == "4000000" {
+			if slack, _ := os.ReadFile("/proc/" + strconv.Itoa(id) + "/timerslack_ns"); strings.TrimSpace(string(slack)) == "4000000" {
 				n++
 			}
 		}

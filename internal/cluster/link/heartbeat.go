@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"gpcs/internal/base/priority"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -22,11 +23,11 @@ import (
 // and all datagrams are read before the check. While peers are coming up or going down, the thread polls more often.
 func (m *Mesh) runHeartbeats(ctx context.Context) error {
 	runtime.LockOSThread()
-	if err := setRealtimePriority(); err != nil {
+	thread, err := priority.EnterRealTime(1)
+	if err != nil {
 		m.opt.Log.Debug("heartbeats run without real-time priority", "err", err)
-	} else {
-		m.isRealtime = true
 	}
+	defer thread.Stop()
 	defer m.alarm.close()
 	defer context.AfterFunc(ctx, m.alarm.ring)()
 	var due, wake, expiry time.Duration
@@ -62,21 +63,12 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 		if expiry != 0 && m.opt.StoreLease != nil {
 			m.opt.StoreLease(leaseLeft)
 		}
-		m.deliverFromHeartbeatThread(events)
+		if len(events) > 0 {
+			thread.Lower() // handling events allocates memory; see alarm
+			m.deliver(events)
+		}
+		thread.Progress()
 	}
-}
-
-// deliverFromHeartbeatThread calls deliver on the heartbeat thread. Handling events allocates memory, so the thread drops
-// from real-time priority to the highest normal priority meanwhile. See alarm for the reason.
-func (m *Mesh) deliverFromHeartbeatThread(events []Event) {
-	if len(events) == 0 {
-		return
-	}
-	if m.isRealtime {
-		_ = setHighPriority()
-		defer func() { _ = setRealtimePriority() }()
-	}
-	m.deliver(events)
 }
 
 // nextRead returns the latest time at which the sockets must be read again. The limit also applies if heartbeats are

@@ -69,7 +69,6 @@ type Mesh struct {
 	stopped        context.Context
 	stop           context.CancelFunc
 	alarm          *alarm // wakes the heartbeat thread
-	isRealtime     bool   // the heartbeat thread has real-time priority; used only by that thread
 
 	published atomic.Pointer[published]
 	// leaseTerms is the argument of the last call of SetLeaseTerms, or nil.

@@ -199,19 +199,3 @@ func freebind(network, _ string, c syscall.RawConn) error {
 	}
 	return err
 }
-
-// setRealtimePriority gives the calling thread the lowest real-time priority. Threads and processes that it starts do
-// not inherit the priority.
-func setRealtimePriority() error {
-	return unix.SchedSetAttr(0, &unix.SchedAttr{
-		Size:     unix.SizeofSchedAttr,
-		Policy:   unix.SCHED_RR,
-		Priority: 1,
-		Flags:    unix.SCHED_FLAG_RESET_ON_FORK,
-	}, 0)
-}
-
-// setHighPriority gives the calling thread the highest priority that is not real-time.
-func setHighPriority() error {
-	return unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_NORMAL, Nice: -20, Flags: unix.SCHED_FLAG_RESET_ON_FORK}, 0)
-}

@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/base/priority"
 )
 
 // Command is the first argument with which the daemon's binary is started as a self-fencing
@@ -110,9 +111,16 @@ func lockMemory() {
 	}
 }
 
-// takeRealTimePriority binds the goroutine to its thread, and gives that thread real-time priority.
+// takeRealTimePriority binds the goroutine to its thread, and gives that thread real-time priority. The garbage
+// collector must be off.
+//
+// The runtime's monitor thread gets the same priority. The goroutine may have to wait for the monitor when it returns
+// from a system call, and it would spin if the monitor could not get its CPU; see priority.RealTime.
 func takeRealTimePriority() {
 	runtime.LockOSThread()
-	_ = unix.SchedSetAttr(0, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 99,
-		Flags: unix.SCHED_FLAG_RESET_ON_FORK}, 0) // fails in a cgroup without a real-time budget
+	attr := &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: 99, Flags: unix.SCHED_FLAG_RESET_ON_FORK}
+	if monitor, err := priority.MonitorThread(); err == nil {
+		_ = unix.SchedSetAttr(monitor, attr, 0)
+	}
+	_ = unix.SchedSetAttr(0, attr, 0) // fails in a cgroup without a real-time budget
 }

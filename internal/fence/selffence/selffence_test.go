@@ -5,9 +5,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/leasefile"
@@ -109,6 +113,53 @@ func TestSession_DisarmsOnlyIfNothingRuns(t *testing.T) {
 			t.Errorf("%+v: disarmed = %t", test, got)
 		}
 	}
+}
+
+// If only the feeding thread had real-time priority, it could spin while it waits for the runtime's monitor thread.
+func TestWatchdogProcess_MonitorThreadSharesRealTimePriority(t *testing.T) {
+	start(t, newNode(t, "SBD_WATCHDOG_TIMEOUT=60\n"))
+	realTime := 0
+	for _, threads := range watchdogThreads(t) {
+		var priorities []uint32
+		for _, id := range threads {
+			if attr, err := unix.SchedGetAttr(id, 0); err == nil {
+				priorities = append(priorities, attr.Priority)
+			}
+		}
+		if !slices.Contains(priorities, 99) {
+			continue
+		}
+		if realTime++; priorities[1] != 99 {
+			t.Errorf("real-time priorities of the threads = %v, want 99 for the second one", priorities)
+		}
+	}
+	if realTime == 0 {
+		t.Skip("NOT RUN: real-time priority is not permitted")
+	}
+}
+
+// watchdogThreads returns the thread IDs of each watchdog process that this process has started, oldest thread first.
+func watchdogThreads(t *testing.T) (processes [][]int) {
+	files, _ := filepath.Glob("/proc/[0-9]*/status")
+	for _, name := range files {
+		status, _ := os.ReadFile(name)
+		if !strings.HasPrefix(string(status), "Name:\tgpcsd-watchdog\n") || !strings.Contains(string(status), fmt.Sprintf("PPid:\t%d\n", os.Getpid())) {
+			continue
+		}
+		dir, err := os.Open(filepath.Join(filepath.Dir(name), "task"))
+		if err != nil {
+			continue // it belonged to an earlier test
+		}
+		names, _ := dir.Readdirnames(0)
+		must(t, dir.Close())
+		var ids []int
+		for _, name := range names {
+			id, _ := strconv.Atoi(name)
+			ids = append(ids, id)
+		}
+		processes = append(processes, ids)
+	}
+	return processes
 }
 
 func TestStart_AttachesWithoutFeeding(t *testing.T) {
