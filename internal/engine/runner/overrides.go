@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -12,106 +11,126 @@ import (
 	"time"
 )
 
-// overrides manages the systemd drop-in files for the units that the cluster controls. A change requires a
-// daemon-reload, which blocks systemd and takes several times as long as starting a web server. Changes are therefore
-// batched, and are applied shortly after units have been started or stopped.
+// overrides manages the systemd drop-in files for the units that the cluster controls. An override is written before
+// its unit is started. Removing it takes a daemon-reload, which blocks systemd for several times as long as a web server
+// takes to start. Removals are therefore batched, and are applied shortly after the stops.
 type overrides struct {
-	log    *slog.Logger
-	dir    string                      // systemd's runtime unit directory
-	reload func(context.Context) error // runs a daemon-reload
+	log     *slog.Logger
+	dir     string // systemd's runtime unit directory
+	connect func(context.Context) (systemdConn, error)
 
-	flushMu sync.Mutex // serializes flush, including its daemon-reload
+	reloading chan struct{} // holds a value during a daemon-reload
 
-	// mu guards pending and scheduled. pending holds the changes since the last flush: true adds a unit's override and
-	// false removes it. scheduled is true while a delayed flush is outstanding.
+	// mu guards the files, obsolete and scheduled. obsolete holds the units whose overrides the next flush removes.
+	// scheduled is true while a delayed flush is outstanding.
 	mu        sync.Mutex
-	pending   map[string]bool
+	obsolete  map[string]bool
 	scheduled bool
 	ctx       context.Context
 	cancel    context.CancelFunc
 	wg        sync.WaitGroup
 }
 
-// overrideDelay is the time from the first start or stop until the batch of overrides is applied.
-const overrideDelay = 2 * time.Second
+const (
+	// removalDelay is the time from the first stop until a batch of overrides is removed.
+	removalDelay = 2 * time.Second
+	// removalTimeout limits the daemon-reload after a batch, for which the exit of gpcsd waits.
+	removalTimeout = 30 * time.Second
+)
 
-func newOverrides(dir string, reload func(context.Context) error, log *slog.Logger) *overrides {
-	o := &overrides{log: log, dir: dir, reload: reload, pending: map[string]bool{}}
+func newOverrides(dir string, connect func(context.Context) (systemdConn, error), log *slog.Logger) *overrides {
+	o := &overrides{log: log, dir: dir, connect: connect, reloading: make(chan struct{}, 1), obsolete: map[string]bool{}}
 	o.ctx, o.cancel = context.WithCancel(context.Background())
 	return o
 }
 
-// close applies any pending changes immediately and waits for them.
+// close applies any pending removals immediately and waits for them.
 func (o *overrides) close() {
 	o.cancel()
 	o.wg.Wait()
-}
-
-// schedule arranges for a unit's override to be written, or removed if managed is false, within overrideDelay.
-func (o *overrides) schedule(unit string, managed bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.pending[unit] = managed; o.scheduled {
-		return
-	}
-	o.scheduled = true
-	o.wg.Go(func() {
-		select {
-		case <-time.After(overrideDelay):
-		case <-o.ctx.Done():
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-		defer cancel()
-		if err := o.flush(ctx, false); err != nil {
-			o.log.Warn("failed to update systemd overrides; systemd may restart cluster-managed services itself", "err", err)
-		}
-	})
-}
-
-// flush applies the pending changes. It runs a daemon-reload if a file has changed or if reload is true.
-func (o *overrides) flush(ctx context.Context, reload bool) error {
-	o.flushMu.Lock() // a caller that waits here may find its changes already applied
-	defer o.flushMu.Unlock()
-	o.mu.Lock()
-	pending := o.pending
-	o.pending, o.scheduled = map[string]bool{}, false
-	o.mu.Unlock()
-	var errs []error
-	for unit, managed := range pending {
-		changed, err := o.set(unit, managed)
-		reload, errs = reload || changed, append(errs, err)
-	}
-	if reload {
-		errs = append(errs, o.reload(ctx))
-	}
-	return errors.Join(errs...)
 }
 
 func (o *overrides) file(unit string) string {
 	return filepath.Join(o.dir, unit+".d", "50-pacemaker.conf")
 }
 
-// set writes or removes a unit's override, and reports whether the file has changed.
-func (o *overrides) set(unit string, managed bool) (changed bool, err error) {
+// add writes a unit's override, unless it exists. It does not run a daemon-reload.
+func (o *overrides) add(unit string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	delete(o.obsolete, unit)
 	file, text := o.file(unit), overrideText(unit)
-	if !managed {
-		if os.Remove(file) != nil {
-			return false, nil
-		}
-		_ = os.Remove(filepath.Dir(file))
-		return true, nil
-	}
 	if data, err := os.ReadFile(file); err == nil && string(data) == text {
-		return false, nil
+		return nil
 	}
-	err = os.MkdirAll(filepath.Dir(file), 0o755)
+	err := os.MkdirAll(filepath.Dir(file), 0o755)
 	if err == nil {
 		err = os.WriteFile(file, []byte(text), 0o644)
 	}
 	if err != nil {
-		return false, fmt.Errorf("write systemd override for unit %s: %w", unit, err)
+		return fmt.Errorf("write systemd override for unit %s: %w", unit, err)
 	}
-	return true, nil
+	return nil
+}
+
+// removeLater arranges for a unit's override to be removed within removalDelay.
+func (o *overrides) removeLater(unit string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.obsolete[unit] = true; o.scheduled {
+		return
+	}
+	o.scheduled = true
+	o.wg.Go(func() {
+		select {
+		case <-time.After(removalDelay):
+		case <-o.ctx.Done():
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), removalTimeout)
+		defer cancel()
+		if err := o.flush(ctx); err != nil {
+			o.removeObsolete() // in case the flush did not get its turn
+			o.log.Warn("failed to reload systemd after removing overrides", "err", err)
+		}
+	})
+}
+
+// flush removes the obsolete overrides, and runs a daemon-reload if there were any.
+func (o *overrides) flush(ctx context.Context) error {
+	return o.exclusively(ctx, func() error { // a caller that waits here may find its removal already applied
+		if !o.removeObsolete() {
+			return nil
+		}
+		m := &manager{connect: o.connect, log: o.log}
+		defer m.close()
+		return m.reload(ctx)
+	})
+}
+
+// exclusively runs f, which may run a daemon-reload, when no other such function is running.
+func (o *overrides) exclusively(ctx context.Context, f func() error) error {
+	select {
+	case o.reloading <- struct{}{}:
+		defer func() { <-o.reloading }()
+		return f()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// removeObsolete deletes the files of the obsolete overrides, and reports whether there were any.
+func (o *overrides) removeObsolete() (removed bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for unit := range o.obsolete {
+		if os.Remove(o.file(unit)) == nil {
+			_ = os.Remove(filepath.Dir(o.file(unit)))
+			removed = true
+		}
+	}
+	clear(o.obsolete)
+	o.scheduled = false
+	return removed
 }
 
 // overrideText returns the same drop-in that Pacemaker writes. It keeps systemd from restarting a service that the

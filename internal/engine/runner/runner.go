@@ -1,13 +1,13 @@
 package runner
 
 import (
-	"strings"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -111,7 +111,7 @@ func New(opts Options) (*Runner, error) {
 			r.cgroups = nil
 		}
 	}
-	r.overrides = newOverrides(r.opts.Root.Join("/run/systemd/system"), reloadSystemd, r.log)
+	r.overrides = newOverrides(r.opts.Root.Join("/run/systemd/system"), connectSystemd, r.log)
 	r.addresses = newAddresses(r.outputDir(), r.opts.Root.Join(stateDir), r.log)
 	return r, nil
 }

@@ -6,58 +6,37 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
-
-	"github.com/coreos/go-systemd/v22/dbus"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 )
 
-// systemdConn is the subset of systemd's D-Bus API that the runner uses.
-type systemdConn interface {
-	StartUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
-	StopUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
-	ReloadUnitContext(ctx context.Context, name, mode string, ch chan<- string) (int, error)
-	GetUnitPropertiesContext(ctx context.Context, unit string) (map[string]any, error)
-	GetUnitTypePropertiesContext(ctx context.Context, unit, unitType string) (map[string]any, error)
-	Close()
-}
-
-// connectSystemd connects to the host's systemd. It fails under an alternate root directory, because the host's units
-// do not belong to that node.
-func (r *Runner) connectSystemd(ctx context.Context) (systemdConn, error) {
+// checkSystemd returns an error unless the node has a systemd. Under an alternate root directory it has none, because
+// the host's units do not belong to that node.
+func (r *Runner) checkSystemd() error {
 	if r.opts.Root.Join("/") != "/" {
-		return nil, errors.New("systemd is not available under an alternate root directory")
+		return errors.New("systemd is not available under an alternate root directory")
 	}
 	if _, err := os.Stat("/run/systemd/system"); err != nil {
-		return nil, errors.New("systemd is not running on this node")
+		return errors.New("systemd is not running on this node")
 	}
-	return dbus.NewWithContext(ctx)
+	return nil
 }
 
 func (r *Runner) runSystemd(ctx context.Context, req Request) ophistory.Outcome {
-	ctx, cancel := context.WithTimeout(ctx, req.Timeout)
-	defer cancel()
-	conn, err := r.connectSystemd(ctx)
-	if err != nil {
+	if err := r.checkSystemd(); err != nil {
 		r.log.Error("failed to connect to systemd", "rsc", req.Rsc.ID, "op", req.Action, "err", err)
 		return notInstalled("systemd:%s cannot be managed on this node: %v", req.Rsc.Type, err)
 	}
-	defer conn.Close()
-	u := unit{conn: conn, name: unitName(req.Rsc.Type), overrides: r.overrides}
+	ctx, cancel := context.WithTimeout(ctx, req.Timeout)
+	defer cancel()
+	m := &manager{connect: connectSystemd, log: r.log.With("rsc", req.Rsc.ID, "op", req.Action)}
+	defer m.close()
+	u := unit{manager: m, name: unitName(req.Rsc.Type), overrides: r.overrides, jobCheck: time.Second}
 	return u.runWithin(ctx, req.Action, req.Timeout)
-}
-
-// reloadSystemd runs the equivalent of systemctl daemon-reload.
-func reloadSystemd(ctx context.Context) error {
-	conn, err := dbus.NewWithContext(ctx)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	return conn.ReloadContext(ctx)
 }
 
 // unitName appends ".service" to name unless it already has a unit type suffix.
@@ -71,9 +50,10 @@ func unitName(name string) string {
 
 // unit is one systemd unit under the cluster's control.
 type unit struct {
-	conn      systemdConn
+	manager   *manager
 	name      string
 	overrides *overrides
+	jobCheck  time.Duration // how often a running job is checked
 }
 
 // runWithin runs the action and, after a start, verifies that the unit stays active. ctx must expire after timeout, in
@@ -82,6 +62,9 @@ func (u unit) runWithin(ctx context.Context, action string, timeout time.Duratio
 	out := u.run(ctx, action)
 	if action == ophistory.Start && out.RC == ophistory.RCOK {
 		out = u.verifyStarted(ctx, min(minUptime, timeout/10))
+	}
+	if errors.Is(ctx.Err(), context.Canceled) && out.RC != ophistory.RCOK {
+		return cancelled()
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecTimeout,
@@ -95,17 +78,16 @@ func (u unit) run(ctx context.Context, action string) ophistory.Outcome {
 	case ophistory.Monitor, "status":
 		return u.monitor(ctx)
 	case ophistory.Start:
-		if out, ok := u.ensureLoaded(ctx); !ok {
+		if out, ok := u.prepareStart(ctx); !ok {
 			return out
 		}
-		defer u.overrides.schedule(u.name, true)
-		return u.runJob(ctx, action, u.conn.StartUnitContext)
+		return u.runJob(ctx, action, systemdConn.StartUnitContext)
 	case ophistory.Stop:
-		defer u.overrides.schedule(u.name, false)
+		defer u.overrides.removeLater(u.name)
 		u.removeOverrideOnShutdown(ctx)
-		return u.runJob(ctx, action, u.conn.StopUnitContext)
+		return u.runJob(ctx, action, systemdConn.StopUnitContext)
 	case ophistory.Reload:
-		return u.runJob(ctx, action, u.conn.ReloadUnitContext)
+		return u.runJob(ctx, action, systemdConn.ReloadUnitContext)
 	}
 	return unimplemented(action)
 }
@@ -115,12 +97,12 @@ func (u unit) run(ctx context.Context, action string) ophistory.Outcome {
 // stop, which would deadlock.
 func (u unit) removeOverrideOnShutdown(ctx context.Context) {
 	for _, name := range clusterUnits {
-		p, err := u.conn.GetUnitPropertiesContext(ctx, name)
+		p, err := u.manager.properties(ctx, name)
 		if err != nil || p["ActiveState"] != "deactivating" && !hasJob(p) {
 			continue
 		}
-		u.overrides.schedule(u.name, false)
-		_ = u.overrides.flush(ctx, false)
+		u.overrides.removeLater(u.name)
+		_ = u.overrides.flush(ctx)
 		return
 	}
 }
@@ -131,49 +113,90 @@ func hasJob(properties map[string]any) bool {
 	return len(job) > 0 && job[0] != uint32(0)
 }
 
-// ensureLoaded reports whether systemd has the unit, and returns a failed outcome if not. If the unit file has changed,
-// it runs a daemon-reload so that the new version is started.
-func (u unit) ensureLoaded(ctx context.Context) (ophistory.Outcome, bool) {
-	p, err := u.conn.GetUnitPropertiesContext(ctx, u.name)
+// prepareStart reports whether systemd has the unit, and returns a failed outcome if not. It puts the override into
+// effect before the start, because systemd must not restart a service that fails at once. That takes a daemon-reload if
+// systemd has the unit loaded already, as does a unit file that has changed.
+func (u unit) prepareStart(ctx context.Context) (ophistory.Outcome, bool) {
+	writeErr := u.overrides.add(u.name)
+	p, err := u.manager.properties(ctx, u.name)
 	if err != nil {
 		return failed("failed to query systemd unit %s: %v", u.name, err), false
 	}
 	if p["LoadState"] == "not-found" {
+		u.overrides.removeLater(u.name)
 		return notInstalled("systemd unit %s is not installed on this node", u.name), false
 	}
-	if p["NeedDaemonReload"] == true {
-		if err := u.overrides.flush(ctx, true); err != nil {
-			return failed("failed to reload systemd after unit %s changed: %v", u.name, err), false
-		}
+	if u.needsReload(p) {
+		err = u.overrides.exclusively(ctx, func() error {
+			if p, err := u.manager.properties(ctx, u.name); err != nil || !u.needsReload(p) {
+				return err // the reload for another unit has covered this one
+			}
+			return u.manager.reload(ctx)
+		})
+	}
+	if err = errors.Join(writeErr, err); err != nil { // a service that systemd may restart is better than none
+		u.manager.log.Warn("failed to apply the systemd override; systemd may restart the service itself", "err", err)
 	}
 	return ophistory.Outcome{}, true
 }
 
-// runJob submits a systemd job for the unit and waits for it to finish.
+// needsReload reports whether the unit's properties show that systemd has not read the override or the latest files.
+func (u unit) needsReload(properties map[string]any) bool {
+	dropIns, _ := properties["DropInPaths"].([]string)
+	return properties["NeedDaemonReload"] == true || !slices.Contains(dropIns, u.overrides.file(u.name))
+}
+
+// runJob submits a systemd job for the unit and waits for it to finish. The signal that reports the result is lost if
+// systemd is not on the bus at that moment, so runJob also watches the unit.
 func (u unit) runJob(ctx context.Context, action string,
-	begin func(context.Context, string, string, chan<- string) (int, error)) ophistory.Outcome {
+	submit func(systemdConn, context.Context, string, string, chan<- string) (int, error)) ophistory.Outcome {
 	done := make(chan string, 1)
-	if _, err := begin(ctx, u.name, "replace", done); err != nil {
+	err := u.manager.call(ctx, func(c systemdConn) error {
+		_, err := submit(c, ctx, u.name, "replace", done)
+		return err
+	})
+	if err != nil {
 		if action == ophistory.Stop && strings.Contains(err.Error(), "not loaded") {
 			return ophistory.Outcome{} // a unit that is not loaded is already stopped
 		}
 		return failed("systemd rejected the job for unit %s: %v", u.name, err)
 	}
-	late := time.NewTicker(time.Second)
-	defer late.Stop()
-	for {
+	check := time.NewTicker(u.jobCheck)
+	defer check.Stop()
+	for wasGone := false; ; {
 		select {
 		case result := <-done:
 			if result == "done" || result == "skipped" {
 				return ophistory.Outcome{}
 			}
 			return failed("systemd job for unit %s: %s (see journalctl -u %s)", u.name, result, u.name)
-		case <-late.C:
+		case <-check.C:
 			u.removeOverrideOnShutdown(ctx) // the cluster may have begun to shut down
+			p, err := u.manager.properties(ctx, u.name)
+			gone := err == nil && !hasJob(p)
+			if gone && wasGone && len(done) == 0 { // the signal has had one interval to arrive
+				return u.outcomeFromState(ctx, action)
+			}
+			wasGone = gone
 		case <-ctx.Done():
 			return cancelled()
 		}
 	}
+}
+
+// outcomeFromState returns the outcome of a finished job whose result is unknown.
+func (u unit) outcomeFromState(ctx context.Context, action string) ophistory.Outcome {
+	want := ophistory.RCOK
+	if action == ophistory.Stop {
+		want = ophistory.RCNotRunning
+	}
+	switch out := u.monitor(ctx); {
+	case out.RC == want:
+		return ophistory.Outcome{}
+	case out.RC != ophistory.RCOK && out.RC != ophistory.RCNotRunning:
+		return out
+	}
+	return failed("the %s of systemd unit %s has failed (see journalctl -u %s)", action, u.name, u.name)
 }
 
 // minUptime is how long a service that does not signal readiness must stay active for its start to succeed.
@@ -207,7 +230,11 @@ func (u unit) signalsReadiness(ctx context.Context) bool {
 	if !u.isService() {
 		return true
 	}
-	p, err := u.conn.GetUnitTypePropertiesContext(ctx, u.name, "Service")
+	var p map[string]any
+	err := u.manager.call(ctx, func(c systemdConn) (err error) {
+		p, err = c.GetUnitTypePropertiesContext(ctx, u.name, "Service")
+		return err
+	})
 	return err == nil && p["Type"] != "simple" && p["Type"] != "exec" && p["Type"] != "idle"
 }
 
@@ -218,7 +245,7 @@ func (u unit) monitor(ctx context.Context) ophistory.Outcome {
 	tick := time.NewTicker(500 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		p, err := u.conn.GetUnitPropertiesContext(ctx, u.name)
+		p, err := u.manager.properties(ctx, u.name)
 		if err != nil {
 			return failed("failed to query systemd unit %s: %v", u.name, err)
 		}
