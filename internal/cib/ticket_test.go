@@ -10,6 +10,8 @@ func TestLeaseEnd(t *testing.T) {
 		`<ticket_state id="t" granted="true" last-granted="100"/>`:                0, // granted manually
 		`<ticket_state id="t" granted="true" last-granted="800" expires="700"/>`:  0, // granted manually after booth held it
 		`<ticket_state id="t" granted="true" last-granted="100" expires="95"/>`:   0, // booth's manual mode
+		`<ticket_state id="t" granted="true" last-granted="100" expires="101"/>`:  0, // the same, rounded up
+		`<ticket_state id="t" granted="true" last-granted="100" expires="105"/>`:  105,
 		`<ticket_state id="t" granted="true" last-granted="100" expires="soon"/>`: 0,
 	} {
 		e, err := ParseElement([]byte(state))

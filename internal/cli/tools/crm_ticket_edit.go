@@ -62,14 +62,29 @@ func (k *ticketTool) edit(ctx context.Context) int {
 	if err := k.read(ctx); err != nil {
 		return k.failChange(err)
 	}
-	// Booth grants the ticket again at each renewal, so set last-granted only for the first grant.
-	if grants != nil && value.True(grants.Value) && !k.granted() && set.SelectAttr("last-granted") == nil {
+	if grants != nil && value.True(grants.Value) && beginsGrant(k.state, set, k.Clock().Unix()) && set.SelectAttr("last-granted") == nil {
 		set.CreateAttr("last-granted", strconv.FormatInt(k.Clock().Unix(), 10))
 	}
 	if err := k.change(ctx, k.operations(set, drop)...); err != nil {
 		return k.failChange(err)
 	}
 	return k.end(exitOK, "")
+}
+
+// manualRegrantSeconds is the maximum age of the expiry time with which a restarted booth daemon grants a manually
+// managed ticket again. It takes that time when a peer responds, and writes it after its startup delay.
+const manualRegrantSeconds = 60
+
+// beginsGrant reports whether a grant with the attributes in set counts as a new one. Booth grants a ticket again at each
+// renewal, which continues the earlier grant. A manually managed ticket that booth grants again has an expiry time that has
+// just passed. That grant must count as new, or cib.LeaseEnd would take the expiry for the end of a lease.
+func beginsGrant(state, set *cib.Element, now int64) bool {
+	if state == nil || !cib.TicketGranted(state) {
+		return true
+	}
+	expires, ok := value.Int(cib.Value(set, "expires"))
+	lastGranted, _ := value.Int(cib.Value(state, "last-granted"))
+	return ok && cib.IsLease(expires, lastGranted) && !cib.IsLease(expires, now) && expires >= now-manualRegrantSeconds
 }
 
 // operations returns the CIB operations that set the attributes in set and delete those in drop. They preserve
