@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
 	"gpcs/internal/status/history/store"
 )
 
@@ -74,6 +75,12 @@ func unconfirmedWarning(u *cib.Unconfirmed, hold string) string {
 const uuidSearchTimeout = 250 * time.Millisecond
 
 // newUUID returns the UUID for a run of cluster services.
-func (d *Daemon) newUUID() string {
-	return store.OpenArchive(d.opts.Root).UnusedUUID(auth.NewUUID, uuidSearchTimeout)
+func (d *Daemon) newUUID(cfg cluster.Config, self uint32) string {
+	index := 0
+	for _, n := range cfg.Nodes {
+		if n.ID < self {
+			index++
+		}
+	}
+	return store.OpenArchive(d.opts.Root).UnusedUUID(store.UUIDsOfNode(auth.NewUUID, index, len(cfg.Nodes)), uuidSearchTimeout)
 }

@@ -148,7 +148,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &instance{name: name, self: self, uuid: d.newUUID(), base: d.log, log: componentLog(d.log, logging.Pacemakerd),
+	i := &instance{name: name, self: self, uuid: d.newUUID(cfg, self), base: d.log, log: componentLog(d.log, logging.Pacemakerd),
 		root: d.opts.Root, clusterName: cfg.Name, active: activeConfig{cfg, key}, settings: settings,
 		restart: d.restartAfterFencing, depart: d.depart, reportStartWait: d.reportStartWait,
 		results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: runner.Overloaded}, announcedOrders: queue.New[announcedOrder](),

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -31,6 +32,20 @@ func (s Archive) UnusedUUID(generate func() string, timeout time.Duration) strin
 		return uuid
 	case <-timer.C:
 		return unchecked
+	}
+}
+
+// UUIDsOfNode returns a function that picks those UUIDs from generate which belong to one node. index is the node's
+// position among the count nodes of its cluster. The UUIDs of different nodes never yield the same transition IDs.
+// UnusedUUID alone cannot ensure that, because the UUID of a running daemon is not in the history until it is the DC.
+func UUIDsOfNode(generate func() string, index, count int) func() string {
+	return func() string {
+		for {
+			uuid := generate()
+			if prefix, _ := strconv.ParseUint(uuid[:4], 16, 16); int(prefix)%count == index {
+				return uuid
+			}
+		}
 	}
 }
 
