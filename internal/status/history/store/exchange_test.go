@@ -87,14 +87,14 @@ func TestEachMissingCIB_SkipsStatusUpdateOfTheSameMoment(t *testing.T) {
 // The size at which a file is full grows with the free disk space.
 func TestRecordFile_NeverReturnsToAnEarlierFile(t *testing.T) {
 	b := Open(paths.Root(t.TempDir()), history.DefaultLimit)
-	first := b.recordFile("2026-01-02")
+	first, _, _ := b.recordFile("2026-01-02")
 	second := strings.TrimSuffix(first, "0"+recordSuffix) + "1" + recordSuffix
 	for _, name := range []string{first, second} {
 		if err := b.appendToFile(name, []byte("{}\n")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got := b.recordFile("2026-01-02"); got != second {
+	if got, _, _ := b.recordFile("2026-01-02"); got != second {
 		t.Errorf("recordFile() = %s, want %s", got, second)
 	}
 }

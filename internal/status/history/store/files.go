@@ -16,10 +16,13 @@ import (
 	"gpcs/internal/status/history"
 )
 
-// recordFile returns the path of the file to which a day's records are appended. That is the day's last file, or a new
-// file if the last one is full or compressed.
-func (b *Writer) recordFile(day string) string {
-	files, _ := b.files() // if the directory cannot be read, the write reports the error
+// recordFile returns the path of the file to which a day's records are appended, and how many bytes the file can take
+// until it is full. That is the day's last file, or a new file if the last one is full or compressed.
+func (b *Writer) recordFile(day string) (name string, room int64, err error) {
+	files, err := b.files()
+	if err != nil { // without the list, the name of an earlier file could be used again
+		return "", 0, err
+	}
 	last, lastName := -1, ""
 	for _, name := range files {
 		if strings.HasPrefix(name, day) {
@@ -28,15 +31,15 @@ func (b *Writer) recordFile(day string) string {
 		}
 	}
 	if info, err := os.Stat(lastName); err == nil && info.Size() < b.fileLimit() {
-		return lastName
+		return lastName, b.fileLimit() - info.Size(), nil
 	}
-	return filepath.Join(b.dir, fmt.Sprintf("%s-%d%s", day, last+1, recordSuffix))
+	return filepath.Join(b.dir, fmt.Sprintf("%s-%d%s", day, last+1, recordSuffix)), b.fileLimit(), nil
 }
 
 // fileLimit returns the size at which a new record file is started. cleanUp removes whole files, so a file must be much
 // smaller than the size limit. Otherwise the newest records would be removed together with the oldest.
 func (b *Writer) fileLimit() int64 {
-	const minFileBytes = 64 << 10
+	const minFileBytes = 16 << 10
 	return min(maxFileBytes, max(minFileBytes, cmp.Or(b.lastLimitBytes, b.limit.Bytes)/4))
 }
 

@@ -221,7 +221,7 @@ func (b *Writer) Run(ctx context.Context) {
 	}
 }
 
-// writeBatch writes a batch of entries, with one write for the records of each day.
+// writeBatch writes a batch of entries, with one write for each record file.
 func (b *Writer) writeBatch(list []entry) {
 	days := map[string][]history.Record{}
 	for _, e := range list {
@@ -231,7 +231,9 @@ func (b *Writer) writeBatch(list []entry) {
 		}
 	}
 	for day, records := range days {
-		b.writeRecords(day, records)
+		for len(records) > 0 {
+			records = b.writeRecords(day, records)
+		}
 	}
 	if kept := slices.DeleteFunc(list, func(e entry) bool { return e.doc == nil }); len(kept) > 0 {
 		b.writeCIBs(kept...)
@@ -241,7 +243,10 @@ func (b *Writer) writeBatch(list []entry) {
 	}
 }
 
-func (b *Writer) writeRecords(day string, records []history.Record) {
+// writeRecords appends records to the day's current file until that file is full, and returns the remaining records. If
+// the write fails, the records count as a gap.
+func (b *Writer) writeRecords(day string, records []history.Record) (rest []history.Record) {
+	name, room, err := b.recordFile(day)
 	var text bytes.Buffer
 	gap := b.PendingGap()
 	if gap.Lost > 0 {
@@ -252,11 +257,15 @@ func (b *Writer) writeRecords(day string, records []history.Record) {
 		text.Write(append(encoded, '\n'))
 	}
 	for i := range records {
-		text.Write(records[i].Line())
+		if text.Write(records[i].Line()); err == nil && int64(text.Len()) >= room {
+			records, rest = records[:i+1], records[i+1:]
+			break
+		}
 	}
-	err := errDiskNearlyFull
-	if !b.diskNearlyFull() {
-		err = b.write(b.recordFile(day), text.Bytes())
+	if b.diskNearlyFull() {
+		err = errDiskNearlyFull
+	} else if err == nil {
+		err = b.write(name, text.Bytes())
 	}
 	b.written += int64(text.Len())
 	b.mu.Lock()
@@ -264,13 +273,14 @@ func (b *Writer) writeRecords(day string, records []history.Record) {
 	b.queuedRecords -= len(records)
 	if err != nil {
 		b.recordDropped(writeErrorText(err), records...)
-		return
+		return rest
 	}
 	if b.gap == gap {
 		b.gap = history.Gap{}
 	} else { // more records were dropped during the write
 		b.gap.Lost -= gap.Lost
 	}
+	return rest
 }
 
 // errDiskNearlyFull means that a write was skipped to leave the remaining disk space for other files.

@@ -361,6 +361,40 @@ func TestCleanUp_SmallLimitKeepsNewestRecords(t *testing.T) {
 	}
 }
 
+func TestCleanUp_BatchAboveLimitKeepsNewestRecords(t *testing.T) {
+	for _, limit := range []int64{32 << 10, 1 << 20} {
+		const count = 15_000
+		b := Open(paths.Root(t.TempDir()), history.Limit{Bytes: limit, Days: 400})
+		for i := range count {
+			b.Add(record(i, day.Add(time.Duration(i)*time.Second)))
+		}
+		flush(b)
+		b.cleanUp(day)
+		if got := ids(t, b, day.Add((count-1)*time.Second), day.AddDate(0, 0, 1)); got != "v14999" {
+			t.Errorf("limit %d: newest record = %q, want v14999", limit, got)
+		}
+	}
+}
+
+// If the list of files is unavailable, a write to the day's first file would hide its compressed version.
+func TestWriter_SlowDirectoryKeepsCompressedRecords(t *testing.T) {
+	b := Open(paths.Root(t.TempDir()), history.DefaultLimit)
+	b.Add(record(1, day))
+	flush(b)
+	b.cleanUp(day.AddDate(0, 0, 1))
+	timeout := readTimeout
+	readTimeout = 0
+	for i := range 20 { // a read can finish before its timer fires
+		b.Add(record(2+i, day.Add(time.Minute)))
+		flush(b)
+	}
+	readTimeout = timeout
+	b.cleanUp(day.AddDate(0, 0, 1))
+	if got := ids(t, b.Archive, day, day.Add(time.Second)); got != "v1" {
+		t.Errorf("records of the first file = %q, want v1", got)
+	}
+}
+
 // Two members have the same records after each has sent the records that the other lacks.
 func TestChecksums_ExchangeConverges(t *testing.T) {
 	a, b := Open(paths.Root(t.TempDir()), history.DefaultLimit), Open(paths.Root(t.TempDir()), history.DefaultLimit)
