@@ -32,7 +32,8 @@ var errLauncherFailed = errors.New("the process " + launcher.Name + " died or do
 var starting = make(chan struct{}, 16)
 
 // start creates a child. cgroup and createRecord may be nil.
-func start(ctx context.Context, r launcher.Request, files []*os.File, cgroup *os.File, createRecord func() (*os.File, error)) (*process, error) {
+func start(ctx context.Context, r launcher.Request, files []*os.File, cgroup *os.File,
+	createRecord func() (*os.File, error)) (*process, error) {
 	a := attempt{request: r, files: files, cgroup: cgroup, createRecord: createRecord}
 	if direct.Load() && createRecord == nil {
 		return a.run(ctx)

@@ -167,7 +167,8 @@ const sigIgnore = 1
 func (c *child) resetSignals() {
 	var byDefault, old sigaction
 	for sig := uintptr(1); sig <= lastSignal; sig++ {
-		_, _, errno := syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, uintptr(unsafe.Pointer(&byDefault)), uintptr(unsafe.Pointer(&old)), sigsetSize, 0, 0)
+		_, _, errno := syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, uintptr(unsafe.Pointer(&byDefault)),
+			uintptr(unsafe.Pointer(&old)), sigsetSize, 0, 0)
 		if errno == 0 && old.handler == sigIgnore && c.keepIgnoredSignals { // as under nohup
 			syscall.RawSyscall6(unix.SYS_RT_SIGACTION, sig, uintptr(unsafe.Pointer(&old)), 0, sigsetSize, 0, 0)
 		}
@@ -181,11 +182,12 @@ func (c *child) resetSignals() {
 //go:norace
 func (c *child) exec() syscall.Errno {
 	pause := unix.Timespec{Nsec: 10e6}
+	env := uintptr(unsafe.Pointer(&c.table[c.envIndex]))
 	for try := 0; ; try++ {
-		_, errno := call(unix.SYS_EXECVE, c.table[pathIndex], uintptr(unsafe.Pointer(&c.table[argsIndex])), uintptr(unsafe.Pointer(&c.table[c.envIndex])))
+		_, errno := call(unix.SYS_EXECVE, c.table[pathIndex], uintptr(unsafe.Pointer(&c.table[argsIndex])), env)
 		if errno == unix.ENOEXEC && c.isPlainScript() {
 			c.table[argsIndex] = c.table[pathIndex]
-			_, errno = call(unix.SYS_EXECVE, c.table[shellIndex], uintptr(unsafe.Pointer(&c.table[shellIndex])), uintptr(unsafe.Pointer(&c.table[c.envIndex])))
+			_, errno = call(unix.SYS_EXECVE, c.table[shellIndex], uintptr(unsafe.Pointer(&c.table[shellIndex])), env)
 		}
 		if errno != unix.ETXTBSY || try == busyRetries {
 			return errno

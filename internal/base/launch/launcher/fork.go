@@ -70,7 +70,8 @@ func fork(request []byte, fds []int, socket int, inLauncher bool) int {
 //go:norace
 func (c *child) clone(args *cloneArgs) (pid uintptr, errno syscall.Errno) {
 	all, previous := ^uint64(0), uint64(0)
-	syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&all)), uintptr(unsafe.Pointer(&previous)), sigsetSize, 0, 0)
+	syscall.RawSyscall6(unix.SYS_RT_SIGPROCMASK, unix.SIG_SETMASK, uintptr(unsafe.Pointer(&all)),
+		uintptr(unsafe.Pointer(&previous)), sigsetSize, 0, 0)
 	if c.HasCgroup {
 		pid, _, errno = syscall.RawSyscall6(unix.SYS_CLONE3, uintptr(unsafe.Pointer(args)), unsafe.Sizeof(*args), 0, 0, 0, 0)
 	} else { // the seccomp filters of containers refuse clone3
