@@ -11,15 +11,11 @@ import (
 	"gpcs/internal/cib/model"
 )
 
-var errOldRelease = errors.New("a member runs an earlier release of gpcs. Finish the rolling upgrade first")
-
 // checkCluster returns an error if the state of the cluster prevents the job from continuing.
 func (s *snapshot) checkCluster(job *cib.RebootJob) error {
 	switch {
 	case !s.State.View.Quorate:
 		return errors.New("the cluster has no quorum. See 'pcs quorum status'")
-	case s.State.View.Level < MinLevel:
-		return errOldRelease
 	case s.model.Config.Maintenance:
 		return errors.New("the cluster is in maintenance mode, so resources cannot move. Run 'pcs property set maintenance-mode=false'")
 	case s.Doc.Unconfirmed() != nil:

@@ -14,9 +14,6 @@ import (
 	"gpcs/internal/status/nodestate"
 )
 
-// MinLevel is the lowest feature level at which members protect the job's record and respond to host queries.
-const MinLevel = 4
-
 // Cluster is the state of the cluster as one node sees it at a point in time. The functions of this package do not
 // modify it.
 type Cluster struct {

@@ -30,8 +30,6 @@ func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) 
 		return nil, errors.New("nodes can be specified only when starting a rolling reboot")
 	case r.TimeoutS != 0 && (timeout < MinTimeout || timeout > MaxTimeout):
 		return nil, errors.New("the timeout must be from 10 seconds to 24 hours")
-	case c.State.View.Level < MinLevel:
-		return nil, errOldRelease
 	case r.Do == api.RebootStart && job.Unfinished():
 		return nil, fmt.Errorf("a rolling reboot by %s is already %s. See 'pcs cluster reboot --status'", job.User, job.State)
 	case r.Do == api.RebootStart:

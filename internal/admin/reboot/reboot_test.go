@@ -1,6 +1,7 @@
 package reboot
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,7 +52,6 @@ func TestNext_Disturbances(t *testing.T) {
 			w.Doc.Section("status").AddChild(cib.NewElement(cib.UnconfirmedTag, "id", cib.UnconfirmedTag))
 		}, "halted: ", ""},
 		{"quorum gets tight", "drain n1", func(w *world) { w.State.Quorum.Needed = 3 }, "halted: the cluster would lose quorum", ""},
-		{"downgrade", "drain n1", func(w *world) { w.State.View.Level-- }, "halted: a member runs an earlier release", ""},
 		{"node ignores the order", "reboot n1", func(*world) {}, "", "n1 to reboot"},
 		{"node stays down", "reboot n1", func(w *world) { w.leave("n1") }, "", "n1 to come back"},
 		{"node crashes", "reboot n1", func(w *world) {
@@ -212,7 +212,6 @@ func TestControl_Start(t *testing.T) {
 		{"unmanaged resource", 3, func(w *world) { w.add("//meta_attributes", `<nvpair id="u" name="is-managed" value="false"/>`) }, nil, "web is active on n1"},
 		{"host problem", 3, func(w *world) { w.hosts[2].Problem = "no systemd" }, nil, "n3 cannot be rebooted: no systemd"},
 		{"silent host", 3, func(w *world) { w.hosts = w.hosts[:2] }, nil, "n3 did not respond"},
-		{"earlier release", 3, func(w *world) { w.State.View.Level-- }, nil, "earlier release"},
 		{"second job", 3, func(w *world) { w.start("n2") }, nil, "already running"},
 	} {
 		w := newWorld(t, c.count)
@@ -245,7 +244,7 @@ func TestControl_ResumeAndAbort(t *testing.T) {
 		c.before(w)
 		w.start("n1", "n2")
 		w.runUntil(c.haltAfter)
-		w.store(Halt(w.Cluster, errOldRelease))
+		w.store(Halt(w.Cluster, errors.New("halted by the test")))
 		c.during(w)
 		w.must(w.control(api.RebootRequest{Do: c.do}))
 		if w.runUntil("finished"); w.summary() != c.want {

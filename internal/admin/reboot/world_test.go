@@ -24,7 +24,7 @@ type world struct {
 func newWorld(t *testing.T, count int) *world {
 	t.Helper()
 	w := &world{t: t, Cluster: Cluster{Now: time.Unix(1700000000, 0), Idle: true, State: api.State{Node: "n1", Running: true,
-		View: api.View{Quorate: true, Level: MinLevel}, Quorum: api.Quorum{Expected: count, Needed: count/2 + 1}}}}
+		View: api.View{Quorate: true}, Quorum: api.Quorum{Expected: count, Needed: count/2 + 1}}}}
 	var nodes, states string
 	for i := 1; i <= count; i++ {
 		name := fmt.Sprintf("n%d", i)

@@ -13,9 +13,6 @@ import (
 // Tag is the tag of the status element that holds the records.
 const Tag = "overrides"
 
-// FeatureLevel is the first feature level at which a DC records expiries and acts on them.
-const FeatureLevel = 4
-
 // The values of cib.OverrideTarget.Kind.
 const (
 	Standby            = "standby"             // Target is a node

@@ -33,10 +33,11 @@ func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([
 		return nil, nil
 	}
 	changesRecord := slices.ContainsFunc(expiries, func(x cib.Expiry) bool { return findRecord(records, x) >= 0 })
-	obstacle, err := c.expiryObstacle(ctx)
+	obstacle := ""
+	if c.OnRemoteNode() {
+		obstacle = "this is a remote node. Run the command on a cluster node"
+	}
 	switch {
-	case err != nil:
-		return nil, err
 	case changesRecord && c.ConfirmWithin > 0:
 		obstacle = "a rollback would not restore the previous expiry time. Run the command without --confirm-within"
 	case obstacle == "":
@@ -45,18 +46,6 @@ func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([
 		return nil, nil // the edit only cancels expiries that are not visible here, possibly because of ACLs
 	}
 	return nil, command.Errorf(command.CodeCannotExpire, nil, "unable to set or cancel an expiry: %s. %s", obstacle, c.edits.summary())
-}
-
-// expiryObstacle returns the reason why a request from this host might not reach a DC that supports expiries, or "".
-func (c *Call) expiryObstacle(ctx context.Context) (string, error) {
-	if c.OnRemoteNode() {
-		return "this is a remote node. Run the command on a cluster node", nil
-	}
-	state, err := c.LocalState(ctx)
-	if err == nil && state.View.Level < override.FeatureLevel {
-		return "a node that can become the DC runs a gpcs release that does not support --for. Upgrade all nodes first", nil
-	}
-	return "", err
 }
 
 func findRecord(records []override.Record, x cib.Expiry) int {

@@ -10,7 +10,6 @@ import (
 	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
-	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -75,11 +74,7 @@ func (u *scsiUpdate) run(ctx context.Context) error {
 		return u.Conclude(reports)
 	}
 	u.members = fence.UnfencedMembers(doc, u.id, u.Clock().Unix())
-	switch err = u.unfenceMembers(ctx); {
-	case isUpgrading(err):
-		u.Report(report.NewWarning("SCSI_RESTART", "A cluster node runs an older release of gpcs, so resources that require unfencing are restarted"))
-		return u.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateScsiDevices(doc, u.id, u.change) })
-	case err == nil:
+	if err = u.unfenceMembers(ctx); err == nil {
 		err = u.EditCIB(ctx, u.edit)
 	}
 	if err != nil && len(u.unfenced) > 0 {
@@ -109,9 +104,6 @@ func (u *scsiUpdate) unfenceMembers(ctx context.Context) error {
 	}
 	for _, node := range slices.Sorted(maps.Keys(u.members)) {
 		_, err := daemon.UseFenceDevice(ctx, api.FenceDeviceRequest{Do: api.DeviceAddDisk, Device: u.id, Node: node, Disks: u.added})
-		if isUpgrading(err) {
-			return err
-		}
 		if err != nil {
 			return command.Errorf("STONITH_UNFENCING_FAILED", report.Payload{"reason": console.ErrorReason(err)},
 				"Unfencing of node '%s' failed, so the disks of '%s' were not changed: %s", node, u.id, console.ErrorReason(err))
@@ -139,9 +131,4 @@ func (u *scsiUpdate) edit(doc *cib.Document) report.List {
 			"Unable to perform restartless update of scsi devices: "+err.Error())}
 	}
 	return nil
-}
-
-func isUpgrading(err error) bool {
-	var failure *client.Failure
-	return errors.As(err, &failure) && failure.Code == api.CodeUpgrading
 }

@@ -7,16 +7,13 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cluster"
-	"gpcs/internal/cluster/node"
 )
 
 // backlog is the capacity of the queue of failures. If the queue is full, the output is only logged.
@@ -108,7 +105,7 @@ func (w *Writer) store(ctx context.Context, r ophistory.Result, text string) {
 		return
 	}
 	doc := w.opts.Cluster.Document()
-	if !mayStoreOutput(doc, w.opts.Cluster.CachedState().View.Level, r.Op, time.Now()) {
+	if !mayStoreOutput(r.Op) {
 		return
 	}
 	// pacemaker-remoted does not mask secrets, and an agent may print the secrets of another resource.
@@ -129,13 +126,8 @@ func (w *Writer) store(ctx context.Context, r ophistory.Result, text string) {
 	}
 }
 
-// mayStoreOutput reports whether the output of op can be stored without revealing a secret. level is the cluster's
-// feature level.
-func mayStoreOutput(doc *cib.Document, level int, op ophistory.Op, now time.Time) bool {
-	// Only the remote node knows its cibsecret values, and it may not have masked them.
-	if op.Node != "" && slices.ContainsFunc(op.Attrs, func(a value.Attr) bool { return a.Value == redact.StashedValue }) {
-		return false
-	}
-	// A node of version 0.1 would show the output to users from whom ACLs hide the resource.
-	return level >= node.LeaseLevel || !option.Read(doc, now.Unix()).Flag("enable-acl")
+// mayStoreOutput reports whether the output of op can be stored without revealing a secret. Only a remote node knows its
+// cibsecret values, and it may not have masked them.
+func mayStoreOutput(op ophistory.Op) bool {
+	return op.Node == "" || !slices.ContainsFunc(op.Attrs, func(a value.Attr) bool { return a.Value == redact.StashedValue })
 }

@@ -25,7 +25,7 @@ func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
 		OwnWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
-		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, state, doc)...)...)
+		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
 	}
 	return append(found, status.PlainWarnings(view.RemoteWarnings(doc)...)...)
 }
@@ -45,14 +45,11 @@ func OwnWarnings(state api.State) []status.Warning {
 	return list
 }
 
-// remotePrerequisiteWarnings warns if this node or the cluster lacks a prerequisite for the configured remote nodes,
+// remotePrerequisiteWarnings warns if this node lacks a prerequisite for the configured remote nodes,
 // guest nodes and bundles.
-func remotePrerequisiteWarnings(root paths.Root, state api.State, doc *cib.Document) []string {
+func remotePrerequisiteWarnings(root paths.Root, doc *cib.Document) []string {
 	if len(remotenode.Find(doc)) == 0 {
 		return nil
-	}
-	if state.View.Level > 0 && state.View.Level < remoteLevel {
-		return []string{"Remote nodes, guest nodes and bundled resources cannot run until all nodes have a gpcs version that supports them. See 'pcs status --full'"}
 	}
 	if _, err := os.Stat(root.PacemakerAuthkey()); !errors.Is(err, fs.ErrNotExist) || hasCustomRemoteAuth(root) {
 		return nil
@@ -60,9 +57,6 @@ func remotePrerequisiteWarnings(root paths.Root, state api.State, doc *cib.Docum
 	return []string{fmt.Sprintf("This node has no key for remote nodes, guest nodes and bundles, so it cannot connect to them.\n"+
 		"Copy %s from another node, preserving its owner and mode", root.PacemakerAuthkey())}
 }
-
-// remoteLevel is the lowest feature level at which members support remote nodes.
-const remoteLevel = 2
 
 // hasCustomRemoteAuth reports whether the daemon is configured to use certificates or a key in a non-default location.
 func hasCustomRemoteAuth(root paths.Root) bool {

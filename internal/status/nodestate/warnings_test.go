@@ -47,14 +47,12 @@ func TestRemotePrerequisiteWarnings(t *testing.T) {
 	const far = `<primitive id="far" class="ocf" provider="pacemaker" type="remote"/>`
 	for _, c := range []struct {
 		name, resources, file string
-		level                 int
 		want                  string
 	}{
-		{"no remote node", `<primitive id="web" class="ocf" provider="heartbeat" type="nginx"/>`, "", 2, ""},
-		{"no key", far, "", 2, "This node has no key"},
-		{"a key", far, "/etc/pacemaker/authkey", 2, ""},
-		{"certificates", far, "/etc/default/pacemaker", 2, ""},
-		{"an older member", far, "/etc/pacemaker/authkey", 1, "Remote nodes, guest nodes and bundled resources cannot run"},
+		{"no remote node", `<primitive id="web" class="ocf" provider="heartbeat" type="nginx"/>`, "", ""},
+		{"no key", far, "", "This node has no key"},
+		{"a key", far, "/etc/pacemaker/authkey", ""},
+		{"certificates", far, "/etc/default/pacemaker", ""},
 	} {
 		root := paths.Root(t.TempDir())
 		if c.file != "" {
@@ -65,7 +63,7 @@ func TestRemotePrerequisiteWarnings(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if got := strings.Join(remotePrerequisiteWarnings(root, api.State{View: api.View{Level: c.level}}, parse(c.resources)), "\n"); !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
+		if got := strings.Join(remotePrerequisiteWarnings(root, parse(c.resources)), "\n"); !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: warnings = %q, want the prefix %q", c.name, got, c.want)
 		}
 	}

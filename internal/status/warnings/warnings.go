@@ -26,7 +26,7 @@ const recheckInterval = 5 * time.Second
 type Cluster interface {
 	CachedState() cluster.State
 	Watch() (<-chan cluster.State, func())
-	SendState(ctx context.Context, to uint32, kind string, message any, empty bool) error
+	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 
 // Options configures an Exchange.
@@ -117,7 +117,7 @@ func (e *Exchange) Run(ctx context.Context) error {
 			sent, recipients = current, online
 		}
 		for _, id := range recipients {
-			if e.opts.Cluster.SendState(ctx, id, Kind, current, len(current) == 0) != nil {
+			if e.opts.Cluster.SendJSON(ctx, id, Kind, current) != nil {
 				informed.Missed(id) // the peer is informed when it rejoins
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 )
 
@@ -34,12 +33,11 @@ type hostResponse struct {
 const queryTimeout = 10 * time.Second
 
 // Hosts queries all members and returns the responses that arrive in time, sorted by name.
-// The result is empty during a rolling upgrade.
 func (s *Service) Hosts(ctx context.Context) []api.RebootHost { return s.queryHosts(ctx, hostQuery{}) }
 
 func (s *Service) queryHosts(ctx context.Context, query hostQuery) []api.RebootHost {
 	hosts, state := []api.RebootHost{}, s.opts.Cluster.State()
-	if state.View == nil || state.View.Level < reboot.MinLevel {
+	if state.View == nil {
 		return hosts
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)

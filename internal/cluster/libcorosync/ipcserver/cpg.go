@@ -8,7 +8,6 @@ import (
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/cpg"
 	"gpcs/internal/cluster/libcorosync/service"
-	"gpcs/internal/cluster/node"
 )
 
 // This file passes views, messages from other nodes and client requests to the core of package cpg, which orders the
@@ -40,9 +39,7 @@ func (s *Server) enterViewLocked(state cluster.State) {
 		s.core = cpg.Resume(state.Self, *s.savedCore)
 		s.removeDisconnectedLocked()
 	}
-	if s.cpgEnabled = state.View.Level >= node.GroupLevel; s.cpgEnabled {
-		s.applyEffectsLocked(s.core.Enter(state.View))
-	}
+	s.applyEffectsLocked(s.core.Enter(state.View))
 	s.updateFlowControlLocked()
 }
 
@@ -64,7 +61,7 @@ func (s *Server) processInbox() {
 func (s *Server) retransmitIf(due bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.core == nil || !s.cpgEnabled {
+	if s.core == nil {
 		return false
 	}
 	if due {
@@ -101,7 +98,7 @@ func (s *Server) applyEffectsLocked(effects []cpg.Effect) {
 
 // updateFlowControlLocked pauses or resumes the CPG clients. Messages cannot be ordered while a view is starting.
 func (s *Server) updateFlowControlLocked() {
-	paused := !s.cpgEnabled || !s.core.Open()
+	paused := s.core == nil || !s.core.Open()
 	for c := range s.sessions {
 		if c.cpg != nil && c.paused != paused {
 			c.paused = paused
@@ -148,7 +145,7 @@ func (s *Server) Leave(ctx context.Context) {
 	}
 	listener.Close()
 	s.mu.Lock()
-	if s.core == nil || !s.cpgEnabled || !s.core.HasUnordered() {
+	if s.core == nil || !s.core.HasUnordered() {
 		s.mu.Unlock()
 		return
 	}

@@ -80,8 +80,6 @@ type Server struct {
 	core *cpg.Core
 	// savedCore is the state of the previous server's core, or nil.
 	savedCore *cpg.Saved
-	// cpgEnabled is true if all members of the view support process groups.
-	cpgEnabled bool
 	// shutdownPoll collects the clients' responses to one client's request to stop cluster services.
 	shutdownPoll service.Poll
 	// drained is set by Leave. It is closed and cleared when no local CPG operation is waiting to be ordered.

@@ -25,7 +25,7 @@ func (s *Server) openSession(name string, conn *ipc.Conn) ipc.Session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c.service == nil {
-		if !s.cpgEnabled {
+		if s.core == nil {
 			return nil
 		}
 		c.cpg = &service.CPG{View: s.core.Began()}

@@ -34,7 +34,6 @@ type Cluster interface {
 	WatchDocument() (<-chan *cib.Document, func())
 	Submit(context.Context, cib.Request) (cib.Version, error)
 	SendJSON(ctx context.Context, to uint32, kind string, message any) error
-	SendState(ctx context.Context, to uint32, kind string, message any, empty bool) error
 }
 
 // Options configures a Service.

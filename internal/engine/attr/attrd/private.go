@@ -75,7 +75,7 @@ func (s *Service) updateRemote(ctx context.Context, update func(*attr.Private)) 
 func (s *Service) sendPrivateLocked(ctx context.Context, peers []uint32) {
 	message := privateMessage{All: s.private.Of(s.opts.NodeID), Remote: s.private.OwnedRemote()}
 	for _, id := range peers {
-		if s.opts.Cluster.SendState(ctx, id, KindPrivate, message, len(message.All)+len(message.Remote) == 0) != nil {
+		if s.opts.Cluster.SendJSON(ctx, id, KindPrivate, message) != nil {
 			s.informed.Missed(id) // an unreachable peer is informed in the next view
 		}
 	}
