@@ -104,15 +104,13 @@ vmlab: ## Test the deb on the virtual machines in VMLAB, with all or some SCENAR
 ##@ Simulate, inject faults and fuzz
 
 # Each seed, starting at FROM, is one run of a cluster on a virtual clock. One run in 50 has resources, agents and fence
-# devices, and one in 100 has many slow or failing resources. Process groups are simulated separately. A quarter as many
-# runs follow with the grantors of a large cluster.
+# devices, and one in 100 has many slow or failing resources. Process groups are simulated separately.
 # MIX sets the weight of each kind of run: MIX=release SEEDS=20000 includes 2,000 runs with remote nodes and 4,000 other
 # runs with resources.
 SEEDS ?= 1000
 sim: ## Simulate SEEDS clusters with random faults
 	$(GO) test -count=1 -timeout 1h -run '^TestOrder$$' ./internal/cluster/cpg -args -seeds $(SEEDS) -from $(FROM)
 	$(GO) run ./test/sim -seeds $(SEEDS) -from $(FROM) $(if $(MIX),-mix $(MIX))
-	$(GO) run ./test/sim -grantors -seeds $$(($(SEEDS) / 4)) -from $(FROM) $(if $(MIX),-mix $(MIX))
 
 # The faults include devices that fail, lie, are slow or are unreachable, lost responses, the loss of the DC during
 # fencing, and a split brain of two nodes.

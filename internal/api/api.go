@@ -79,6 +79,8 @@ type State struct {
 	// Device is the state of the node's quorum device client, or nil if there is no quorum device.
 	Device *QuorumDevice `json:"device,omitempty"`
 	Links  []Link        `json:"links"`
+	// Timing holds the timeouts in effect. It is zero while cluster services are stopped.
+	Timing Timing `json:"timing,omitzero"`
 	// Jitter describes the measured heartbeat delays. It is nil while cluster services are stopped.
 	Jitter *Jitter `json:"jitter,omitempty"`
 	// LinkMode is the effective totem.link_mode, "active" or "passive". Addresses holds this node's addresses, indexed
@@ -146,6 +148,15 @@ type Quorum struct {
 	Device          bool     `json:"device,omitempty"` // whether Total includes the quorum device's votes
 	// TieWinner is the ID of the member whose partition stays quorate after an even split (auto_tie_breaker), or 0.
 	TieWinner uint32 `json:"tie_winner,omitempty"`
+}
+
+// Timing holds the timeouts that decide when a silent node is lost.
+type Timing struct {
+	// TokenMS and ConsensusMS are what this node's corosync.conf gives, with the defaults for the cluster's fencing setting.
+	TokenMS     int64 `json:"token_ms"`
+	ConsensusMS int64 `json:"consensus_ms"`
+	// ToleranceMS is how long a silent member stays a member: the smallest sum of both timeouts among the members.
+	ToleranceMS int64 `json:"tolerance_ms"`
 }
 
 // Jitter summarizes the heartbeat delays that the nodes have measured.

@@ -26,6 +26,3 @@ type FenceDeviceResult struct {
 	Targets  []string `json:"targets,omitempty"`
 	CanFence bool     `json:"can_fence,omitempty"`
 }
-
-// CodeUpgrading is the Error.Code for a request that cannot run until every member has been upgraded.
-const CodeUpgrading = "UPGRADING"

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/fips140"
 	"errors"
@@ -55,15 +56,17 @@ type Cluster struct {
 	done      chan struct{}                   // closed when Run has returned
 
 	// While Run is running, only the loop may use the following fields, except for device.status.
-	config   Config // current configuration; opt.Config is the initial one
-	core     *node.Core
-	up       map[uint32]membership.Peer // peers that were reported to the core as reachable
-	previous *membership.View           // view that was installed last; becomes the next Installed.Before
-	leased   bool                       // true if the last link.Lease event reported a valid lease
-	warnings map[string]string          // warnings for the administrator, keyed by cause; see setWarning
-	sender   sender
-	decoder  decoder
-	device   device
+	config    Config // current configuration; opt.Config is the initial one
+	core      *node.Core
+	up        map[uint32]membership.Peer // peers that were reported to the core as reachable
+	previous  *membership.View           // view that was installed last; becomes the next Installed.Before
+	suspicion suspicion
+	tolerance time.Duration     // the tolerance in the published state
+	leased    bool              // true if the last link.Lease event reported a valid lease
+	warnings  map[string]string // warnings for the administrator, keyed by cause; see setWarning
+	sender    sender
+	decoder   decoder
+	device    device
 }
 
 // New creates a Cluster and opens the UDP sockets of its links. The caller must then call Run or Close.
@@ -110,13 +113,13 @@ func New(opt Options) (*Cluster, error) {
 	c.inheritLease()
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
-		Token: ticksPerToken, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
-		Grantors: grantors, Features: opt.Features, ConfigID: opt.Config.id(), Heartbeats: c.mesh,
+		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
+		Features: opt.Features, ConfigID: opt.Config.id(), Heartbeats: c.mesh,
 		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback,
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Network: c.mesh, Log: c.opt.Log,
-		Changed: c.publishRosterChange,
+		Changed: c.onRosterChange,
 	})
 	c.state, c.doc = newWatched(c.snapshot()), newWatched(doc)
 	return c, nil
@@ -124,7 +127,9 @@ func New(opt Options) (*Cluster, error) {
 
 func (c *Cluster) meshOptions() link.Options {
 	return link.Options{
-		Change: c.opt.Config.linkConfig(c.opt.Key, c.opt.Grace), Self: c.self, Cluster: c.opt.Config.Name, Dial: c.opt.Dial, Log: c.opt.Log, FIPS: fips140.Enabled(),
+		Change: c.opt.Config.linkConfig(c.opt.Key), Self: c.self, Cluster: c.opt.Config.Name, Dial: c.opt.Dial, Log: c.opt.Log, FIPS: fips140.Enabled(),
+		// Release 0.2 did not store the length of its grants, which was its token timeout.
+		Tolerance: c.config.Fenced.Tolerance(), InheritedGrant: cmp.Or(c.memory.LongestGrant, c.config.Token),
 		StoreLease: c.storeLease,
 		Deliver: func(e link.Event) {
 			if app, ok := e.(link.App); ok {
@@ -176,7 +181,6 @@ func (c *Cluster) Run(ctx context.Context) error {
 	g.Go(func() error { return c.loop(ctx) })
 	g.Go(func() error { return c.save(ctx) })
 	g.Go(func() error { return c.deliverAppMessages(ctx) })
-	g.Go(func() error { return c.memory.writeRuntimeCopy(ctx) })
 	g.Go(func() error { return c.keepMemoryOnDisk(ctx) })
 	return g.Wait()
 }
@@ -197,7 +201,7 @@ func (c *Cluster) State() State {
 	s.Links, s.Jitter = c.mesh.Status(), c.mesh.Jitter()
 	s.Device = c.device.status.Load()
 	reports, unchangedFor := c.roster.Unreachable()
-	s.setReach(reports, unchangedFor > c.mesh.Token()+gossipDelay)
+	s.setReach(reports, unchangedFor > c.mesh.Interval()+gossipDelay)
 	// After a stall, a caller may run before the heartbeat thread has noticed that the lease expired.
 	s.Isolated = s.Isolated || s.leased && !c.HoldsLease()
 	s.Warnings = slices.Concat(s.Warnings, s.keyWarnings(c.mesh.KeyMismatches()), c.mesh.OwnProblems(), s.linkWarnings())
@@ -214,8 +218,13 @@ func (c *Cluster) Document() *cib.Document { return c.doc.get() }
 // WatchDocument is like Watch, but for the CIB.
 func (c *Cluster) WatchDocument() (<-chan *cib.Document, func()) { return c.doc.watch() }
 
-// Leave announces a clean departure, so that the other nodes need not wait for a timeout, and makes Run return.
+// Leave announces a clean departure, so that the other nodes need not wait for a timeout, and makes Run return. It
+// waits until the other members have noticed. It gives up after two tolerances, because they may be unable to form a view.
 func (c *Cluster) Leave(ctx context.Context) error {
+	noticed, cancelWait := context.WithTimeout(ctx, 2*c.mesh.Tolerance())
+	defer cancelWait()
+	ctx, cancel := context.WithTimeout(ctx, 2*c.mesh.Tolerance()+stopTimeout)
+	defer cancel()
 	err := c.inLoop(ctx, func() error {
 		c.surrenderLease()
 		c.applyEffects(c.core.StepView(membership.Leave{}, time.Now()))
@@ -229,7 +238,8 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.roster.Leave(300 * time.Millisecond)
+	c.roster.Leave(100 * time.Millisecond)
+	c.awaitDeparture(noticed)
 	c.mesh.Flush(500 * time.Millisecond)
 	c.mu.Lock()
 	c.cancelRun()
@@ -239,5 +249,21 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+// stopTimeout limits the wait for Run to return after a departure. A write to a hung disk can keep it from returning.
+const stopTimeout = 10 * time.Second
+
+// awaitDeparture waits until node.Core.Departed is true or ctx ends.
+func (c *Cluster) awaitDeparture(ctx context.Context) {
+	errPending := errors.New("departure is pending")
+	for c.inLoop(ctx, func() error {
+		if c.core.Departed() {
+			return nil
+		}
+		return errPending
+	}) == errPending {
+		time.Sleep(10 * time.Millisecond)
 	}
 }

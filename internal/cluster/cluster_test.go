@@ -212,23 +212,28 @@ func TestCluster_SendAndLeave(t *testing.T) {
 	}
 }
 
-// If the disk of one of two nodes is full, the client learns that its change is not durable. The next change is refused
-// before it is applied.
+// A full disk on one of two nodes does not block changes. If both disks are full, the client learns that its change is
+// not durable, and the next change is refused before it is applied.
 func TestSubmit_ReportsFullDisk(t *testing.T) {
 	l := newLab(t, 2, 1)
 	l.form(1, 2)
-	l.nodes[2].store.mu.Lock()
-	l.nodes[2].store.err = syscall.ENOSPC
-	l.nodes[2].store.mu.Unlock()
-	_, err := l.nodes[1].Submit(t.Context(), create("one"))
-	if err == nil || !strings.Contains(err.Error(), "node2") || !strings.Contains(err.Error(), "no space left") {
-		t.Errorf("first Submit() = %v, want an error about the full disk of node2", err)
+	fill := func(id uint32) {
+		l.nodes[id].store.mu.Lock()
+		defer l.nodes[id].store.mu.Unlock()
+		l.nodes[id].store.err = syscall.ENOSPC
 	}
-	_, err = l.nodes[1].Submit(t.Context(), create("two"))
-	if err == nil || !strings.Contains(err.Error(), "was refused") {
-		t.Errorf("second Submit() = %v, want it to be refused", err)
-	}
+	fill(2)
+	l.submit(1, "one")
 	l.await(2, "the disk warning", func(s State) bool { return len(s.Warnings) == 1 })
+	fill(1)
+	_, err := l.nodes[1].Submit(t.Context(), create("two"))
+	if err == nil || !strings.Contains(err.Error(), "node1") || !strings.Contains(err.Error(), "no space left") {
+		t.Errorf("second Submit() = %v, want an error about the full disk of node1", err)
+	}
+	_, err = l.nodes[1].Submit(t.Context(), create("three"))
+	if err == nil || !strings.Contains(err.Error(), "was refused") {
+		t.Errorf("third Submit() = %v, want it to be refused", err)
+	}
 }
 
 // Each of two links fails in turn without causing a view change.

@@ -83,7 +83,7 @@ func (c *Cluster) configureDevice() bool {
 	}
 	cfg := d.Config
 	cfg.Cluster, cfg.Self, cfg.Nodes, cfg.Version = c.config.Name, c.self.ID, slices.Sorted(slices.Values(c.config.ids())), c.config.Version
-	cfg.Votes, cfg.Token, cfg.Tick = c.config.DeviceVotes, c.config.Token, c.config.tick()
+	cfg.Votes, cfg.Token, cfg.Tolerance, cfg.Tick = c.config.DeviceVotes, c.config.Token, c.mesh.Tolerance(), membership.TickLength
 	c.device.client.Commands = d.Commands
 	if core := c.device.core; core != nil {
 		c.stepDevice(func(now time.Duration) []qdevice.Effect { return core.Configure(now, cfg) })

@@ -55,7 +55,7 @@ func awaitWrite(result <-chan error, timeout time.Duration) error {
 // even if the disk hangs.
 func (c *Cluster) keepMemoryOnDisk(ctx context.Context) error {
 	result := goWrite(c.opt.Root.StateDir(), func() error {
-		return c.memory.writeToDisk(ctx, c.opt.Config.Token, c.onMemoryWritten)
+		return c.memory.writeToDisk(ctx, time.Second, c.onMemoryWritten)
 	})
 	<-ctx.Done()
 	if err := awaitWrite(result, diskHangTimeout); err != nil {

@@ -23,8 +23,8 @@ type Installed struct {
 }
 
 // recordDepartures fills in Left, Silent and Heard. A silent node failed within one interval of its last heartbeat,
-// so Silent assumes the midpoint. interval is the heartbeat interval. self is this node's id.
-func (i *Installed) recordDepartures(self uint32, lost map[uint32]node.Absence, interval time.Duration) {
+// so Silent assumes the midpoint. interval is the heartbeat interval.
+func (i *Installed) recordDepartures(lost map[uint32]node.Absence, interval time.Duration) {
 	if i.Before == nil {
 		return
 	}
@@ -32,14 +32,19 @@ func (i *Installed) recordDepartures(self uint32, lost map[uint32]node.Absence, 
 		switch l := lost[id]; {
 		case l.Left:
 			i.Left = append(i.Left, id)
-		case i.Before.Separates(self, id):
-			// This node did not monitor the peer's heartbeats closely, so LastHeard is only an upper bound.
-		case i.At.Sub(l.LastHeard) < 5*interval: // heard within half a token timeout
+		case i.At.Sub(l.LastHeard) < 2*interval:
 			i.Heard = append(i.Heard, id)
 		case !l.LastHeard.IsZero():
 			i.Silent = max(i.Silent, i.At.Sub(l.LastHeard.Add(interval/2)))
 		}
 	}
+}
+
+// Resumed reports that a member is heard again after a silence that the cluster has tolerated.
+type Resumed struct {
+	At                time.Time
+	Node              string
+	Silent, Tolerance time.Duration
 }
 
 func (c *Cluster) notify(event any) {

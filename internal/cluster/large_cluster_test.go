@@ -12,6 +12,8 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
+const ticksPerSecond = int(time.Second / membership.TickLength)
+
 // largeCluster connects the cores of many nodes without sockets. Each node has its own encoder and decoder, and
 // messages are delivered immediately.
 type largeCluster struct {
@@ -35,7 +37,9 @@ func (noHeartbeats) SetLeaseTerms(membership.LeaseTerms)     {}
 func (noHeartbeats) SetDeviceVote(time.Duration)             {}
 func (noHeartbeats) GrantedLeases() map[uint32]time.Duration { return nil }
 func (noHeartbeats) Silence(uint32) (time.Duration, bool)    { return 0, false }
-func (noHeartbeats) Token() time.Duration                    { return time.Second }
+func (noHeartbeats) IsGranting(uint32) bool                  { return false }
+func (noHeartbeats) LongestGrant() time.Duration             { return 0 }
+func (noHeartbeats) Tolerance() time.Duration                { return time.Second }
 
 type envelope struct {
 	from, to membership.Peer
@@ -57,7 +61,7 @@ func newLargeCluster(t *testing.T, n int) *largeCluster {
 // start starts a node and connects it to all running nodes.
 func (c *largeCluster) start(id uint32) {
 	c.encoders[id], c.decoders[id], c.peers[id] = &encoder{}, decoder{}, membership.Peer{ID: id, Incarnation: uint64(c.ticks + 1)}
-	c.cores[id] = node.New(node.Config{Self: c.peers[id], Nodes: c.ids, Quorum: c.votes, Token: ticksPerToken, Heartbeats: noHeartbeats{},
+	c.cores[id] = node.New(node.Config{Self: c.peers[id], Nodes: c.ids, Quorum: c.votes, Heartbeats: noHeartbeats{},
 		Name: func(id uint32) string { return fmt.Sprint(id) }, Features: membership.Features{Level: FeatureLevel, Oldest: OldestLevel}},
 		cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
 	for _, other := range c.ids {
@@ -103,15 +107,15 @@ func (c *largeCluster) settle() int {
 		if together {
 			return c.ticks - begin
 		}
-		if c.ticks-begin > 10*ticksPerToken {
-			c.t.Fatal("no view with all nodes after 10 tokens")
+		if c.ticks-begin > 10*ticksPerSecond {
+			c.t.Fatal("no view with all nodes after 10 s")
 		}
 	}
 }
 
 func (c *largeCluster) tick() {
 	c.ticks++
-	c.now = c.now.Add(time.Second / ticksPerToken)
+	c.now = c.now.Add(membership.TickLength)
 	for id, core := range c.cores {
 		c.do(id, core.Tick(c.ticks, c.now))
 	}
@@ -125,7 +129,7 @@ func TestLargeCluster_MessageCountIsLinear(t *testing.T) {
 	c := newLargeCluster(t, n)
 	c.settle()
 	for _, one := range []uint32{n, 1} { // 1 is the DC
-		for n := 0; n < 5*ticksPerToken || c.ticks%ticksPerToken != ticksPerToken/2; n++ {
+		for n := 0; n < 5*ticksPerSecond || c.ticks%ticksPerSecond != ticksPerSecond/2; n++ {
 			c.tick() // advance to a tick between two periodic hellos
 		}
 		delete(c.cores, one)
@@ -138,39 +142,39 @@ func TestLargeCluster_MessageCountIsLinear(t *testing.T) {
 		}
 		c.delivered = 0
 		c.start(one)
-		if ticks := c.settle(); ticks > ticksPerToken || c.delivered > 15*n {
-			t.Errorf("node %d returned: the new view took %d ticks and %d messages, want at most a token and 15 messages per node", one, ticks, c.delivered)
+		if ticks := c.settle(); ticks > ticksPerSecond || c.delivered > 15*n {
+			t.Errorf("node %d returned: the new view took %d ticks and %d messages, want at most 1 s and 15 messages per node", one, ticks, c.delivered)
 		}
 	}
 }
 
-// fixedToken is noHeartbeats with another token timeout.
-type fixedToken struct {
+// fixedTolerance is noHeartbeats with another tolerance.
+type fixedTolerance struct {
 	noHeartbeats
-	token time.Duration
+	tolerance time.Duration
 }
 
-func (h fixedToken) Token() time.Duration { return h.token }
+func (h fixedTolerance) Tolerance() time.Duration { return h.tolerance }
 
 func TestLargeCluster_LoneNodeWaitsALimitedTime(t *testing.T) {
 	ids, votes := []uint32{}, quorum.Config{Votes: map[uint32]int{}}
 	for id := uint32(1); id <= 17; id++ {
 		votes.Votes[id], ids = 1, append(ids, id)
 	}
-	for _, tc := range []struct{ token, earliest, latest time.Duration }{
+	for _, tc := range []struct{ tolerance, earliest, latest time.Duration }{
 		{time.Second, 6 * time.Second, 7 * time.Second},
-		{12 * time.Second, 12 * time.Second, 20 * time.Second},
+		{time.Minute, 6 * time.Second, 7 * time.Second},
 	} {
-		core := node.New(node.Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: ids, Quorum: votes, Token: ticksPerToken,
-			Grantors: grantors, Heartbeats: fixedToken{token: tc.token}, Name: func(id uint32) string { return fmt.Sprint(id) }},
+		core := node.New(node.Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: ids, Quorum: votes,
+			Heartbeats: fixedTolerance{tolerance: tc.tolerance}, Name: func(id uint32) string { return fmt.Sprint(id) }},
 			cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
 		var waited time.Duration
 		for tick := 1; core.View() == nil && waited <= tc.latest; tick++ {
-			waited += tc.token / ticksPerToken
+			waited += membership.TickLength
 			core.Tick(tick, time.Unix(1e9, 0).Add(waited))
 		}
 		if waited < tc.earliest || waited > tc.latest {
-			t.Errorf("token %v: waited %v for the first view, want %v to %v", tc.token, waited, tc.earliest, tc.latest)
+			t.Errorf("tolerance %v: waited %v for the first view, want %v to %v", tc.tolerance, waited, tc.earliest, tc.latest)
 		}
 	}
 }

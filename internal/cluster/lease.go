@@ -1,9 +1,6 @@
 package cluster
 
 import (
-	"encoding/binary"
-	"os"
-	"path/filepath"
 	"time"
 
 	"gpcs/internal/cluster/leasefile"
@@ -12,15 +9,7 @@ import (
 
 // inheritLease passes the lease of an earlier daemon on this node to the mesh.
 func (c *Cluster) inheritLease() {
-	expiry := c.leaseFile.Expiry()
-	// Releases up to commit cd97f134 used a different file. It holds the last time at which all members had received a
-	// heartbeat from this node.
-	oldFile := filepath.Join(c.opt.Root.RunDir(), "heard")
-	if heard, err := os.ReadFile(oldFile); err == nil && len(heard) == 8 {
-		expiry = max(expiry, time.Duration(binary.BigEndian.Uint64(heard))+c.config.Token)
-		c.leaseFile.SetExpiry(expiry)
-	}
-	if expiry != 0 {
+	if expiry := c.leaseFile.Expiry(); expiry != 0 {
 		c.mesh.InheritLease(expiry - leasefile.Now())
 	}
 }
@@ -51,8 +40,12 @@ func (c *Cluster) releaseIfLeaseLost(e link.Event) {
 // is how long the loop intends to rest, which does not count as a hang.
 func (c *Cluster) noteLoopRan(extraSleep time.Duration) {
 	c.leaseFile.SetLoopTime(leasefile.Now())
-	c.mesh.LoopRan(max(c.config.SilenceTimeout, c.config.Token) + extraSleep)
+	c.mesh.LoopRan(max(c.mesh.Tolerance(), c.config.Fenced.Token) + extraSleep) // a large CIB can keep the loop busy for seconds
 }
 
 // HoldsLease reports whether this node's membership lease is valid now. It never blocks.
 func (c *Cluster) HoldsLease() bool { return leasefile.Now() < c.leaseFile.Expiry() }
+
+// LastGranted returns the time since this node sent the newest heartbeat for which another member granted it a lease. The
+// result is false if there is none.
+func (c *Cluster) LastGranted() (time.Duration, bool) { return c.mesh.LastGranted() }

@@ -39,20 +39,8 @@ func TestLinkWarnings(t *testing.T) {
 func TestInstalled_NodeThatIsStillHeardIsNotSilent(t *testing.T) {
 	now := time.Now()
 	i := Installed{At: now, Before: &membership.View{Members: []membership.Peer{{ID: 1}, {ID: 2}}}, View: &membership.View{Members: []membership.Peer{{ID: 1}}}}
-	i.recordDepartures(1, map[uint32]node.Absence{2: {LastHeard: now.Add(-124 * time.Millisecond)}}, 100*time.Millisecond)
+	i.recordDepartures(map[uint32]node.Absence{2: {LastHeard: now.Add(-124 * time.Millisecond)}}, 100*time.Millisecond)
 	if i.Silent != 0 || !slices.Equal(i.Heard, []uint32{2}) {
 		t.Errorf("Silent, Heard = %v, %v, want 0, [2]", i.Silent, i.Heard)
-	}
-}
-
-// The detector treats an unwatched peer as alive until a view excludes it, even if the peer has crashed.
-func TestInstalled_UnwatchedNodeIsNotReportedAsHeard(t *testing.T) {
-	now, members := time.Now(), []membership.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
-	for self, want := range map[uint32][]uint32{1: {3}, 2: nil} {
-		i := Installed{At: now, Before: &membership.View{Members: members, Grantors: []uint32{1}}, View: &membership.View{Members: members[:2]}}
-		i.recordDepartures(self, map[uint32]node.Absence{3: {LastHeard: now}}, 100*time.Millisecond)
-		if !slices.Equal(i.Heard, want) {
-			t.Errorf("on node %d: Heard = %v, want %v", self, i.Heard, want)
-		}
 	}
 }

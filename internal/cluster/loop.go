@@ -2,20 +2,17 @@ package cluster
 
 import (
 	"context"
-	"fmt"
-	"slices"
 	"time"
 
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
-	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
 )
 
 // loop feeds events to the core state machine until ctx is cancelled. No other goroutine may use the core.
 func (c *Cluster) loop(ctx context.Context) error {
-	clock := newTickClock(c.mesh.UntilBeat, c.config.tick())
+	clock := newTickClock(c.mesh.UntilBeat)
 	defer clock.timer.Stop()
 	defer c.openDevice(ctx)()
 	c.noteLoopRan(0) // the node can join and hang before its first tick
@@ -29,8 +26,10 @@ func (c *Cluster) loop(ctx context.Context) error {
 			}
 			c.runTicks(clock.ticks)
 			c.tickDevice()
+			c.followTolerance()
+			c.updateSuspects()
 			c.sender.flush()
-			clock.arm(c.config.tick(), c.ticksPerWake(true))
+			clock.arm(c.ticksPerWake(true))
 			c.noteLoopRan(clock.extraSleep())
 		case <-c.inbox.Ready():
 			resting := clock.resting()
@@ -41,9 +40,10 @@ func (c *Cluster) loop(ctx context.Context) error {
 			for _, item := range c.inbox.Take() {
 				c.handle(item)
 			}
+			c.followTolerance()
 			c.sender.flush()
 			if resting {
-				clock.arm(c.config.tick(), c.ticksPerWake(false))
+				clock.arm(c.ticksPerWake(false))
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 // runTicks advances the core by the n ticks that end now.
 func (c *Cluster) runTicks(n int) {
 	runWhileIdle(n, func(left int) bool {
-		c.applyEffects(c.core.Tick(c.mesh.Beats(c.config.tick())-left, time.Now()))
+		c.applyEffects(c.core.Tick(c.mesh.Beats(membership.TickLength)-left, time.Now()))
 		return c.core.Idle()
 	})
 }
@@ -62,7 +62,7 @@ func (c *Cluster) ticksPerWake(mayRest bool) int {
 	switch {
 	case !c.core.Idle():
 		return 1
-	case mayRest && c.device.core == nil && restingTicks*c.config.tick() <= maxRest:
+	case mayRest && c.device.core == nil:
 		return restingTicks
 	}
 	return idleTicks
@@ -88,6 +88,8 @@ func (c *Cluster) handle(item any) {
 			c.opt.Log.Warn("node is unreachable", "node", c.name(e.Peer.ID))
 		}
 		c.applyEffects(c.core.StepView(membership.Reach{Peer: e.Peer}, time.Now()))
+	case link.Resumed:
+		c.onResumed(e)
 	case link.Stalled:
 		c.applyEffects(c.core.StepView(membership.Stalled{}, time.Now()))
 	case link.Lease:
@@ -153,9 +155,8 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 
 func (c *Cluster) onEntered(v *membership.View) {
 	c.opt.Log.Info("view installed", "view", v.String())
-	c.mesh.MarkMember()
 	installed := Installed{At: time.Now(), Before: c.previous, View: v}
-	installed.recordDepartures(c.self.ID, c.core.Status().Absent, c.config.Token/10)
+	installed.recordDepartures(c.core.Status().Absent, c.mesh.Interval())
 	c.notify(installed)
 	for _, n := range c.config.Nodes {
 		// A view that awaits the quorum device does not report lost nodes to the engine. A node that rejoins during the
@@ -165,87 +166,9 @@ func (c *Cluster) onEntered(v *membership.View) {
 		}
 	}
 	c.previous = v
+	c.roster.Wake()
 	c.reportReach()
 	c.publish()
-}
-
-// publish makes the current state visible to State and Watch. Only the loop may call it.
-func (c *Cluster) publish() { c.state.set(c.snapshot()) }
-
-func (c *Cluster) snapshot() State {
-	s := State{Status: c.core.Status(), leased: c.leased,
-		Addresses: c.mesh.Addresses(), Links: c.mesh.Status(), ActiveLinks: c.config.ActiveLinks}
-	if s.View != nil && c.config.TieBreaker != nil {
-		s.TieWinner = c.config.quorum().TieWinner(s.View.IDs())
-	}
-	if s.View == nil {
-		s.Quorum = c.config.quorum().Evaluate([]uint32{c.self.ID}, c.core.Memory(), false, quorum.Override{})
-		s.Quorum.Quorate = false
-	} else {
-		s.Quorum = s.View.Quorum
-	}
-	if s.Open {
-		s.DC = s.View.DC
-	}
-	seen := c.roster.Seen()
-	for _, n := range c.config.Nodes {
-		m := Member{ID: n.ID, Name: n.Name, Votes: n.Votes, Online: s.View.Has(n.ID), Seen: seen[n.ID]}
-		if i := slices.IndexFunc(n.Addresses, func(a string) bool { return a != "" }); i >= 0 {
-			m.Address = n.Addresses[i]
-		}
-		if m.Online {
-			i := slices.IndexFunc(s.View.Members, func(p membership.Peer) bool { return p.ID == n.ID })
-			m.Incarnation = s.View.Members[i].Incarnation
-			m.Since, m.FeatureSet = s.View.Since[n.ID], s.View.Sets[n.ID]
-		}
-		s.Members = append(s.Members, m)
-	}
-	for _, text := range c.warnings {
-		s.LocalWarnings = append(s.LocalWarnings, text)
-	}
-	slices.Sort(s.LocalWarnings)
-	s.Warnings = slices.Clone(s.LocalWarnings)
-	for _, r := range c.core.IncompatiblePeers() {
-		s.Warnings = append(s.Warnings, incompatibilityWarning(c.core.Features(), r, c.name(r.Peer)))
-	}
-	for _, id := range c.configMismatches() {
-		s.Warnings = append(s.Warnings, fmt.Sprintf("Node %s uses another corosync.conf than this node. Resources keep running, but a node cannot join "+
-			"unless it is listed in corosync.conf on every node. Run 'pcs cluster sync' on a node that has the correct file", c.name(id)))
-	}
-	if s.Quorum.Withheld {
-		s.Warnings = append(s.Warnings, s.voteChangeWarning())
-	}
-	slices.Sort(s.Warnings)
-	return s
-}
-
-// configMismatches returns the nodes whose configuration differs from this node's. It returns nil if
-// Options.OnConfigMismatch is nil.
-func (c *Cluster) configMismatches() []uint32 {
-	if c.opt.OnConfigMismatch == nil {
-		return nil
-	}
-	return c.core.ConfigMismatches()
-}
-
-// incompatibilityWarning explains why a node with incompatible feature levels cannot join, and how to fix that.
-func incompatibilityWarning(own membership.Features, r membership.IncompatiblePeer, name string) string {
-	if r.Features.Level < own.Oldest {
-		return fmt.Sprintf("Node %s cannot join the cluster: its gpcs is too old (feature level %d, this node needs at least %d). "+
-			"The other nodes are not affected. Upgrade gpcs on %s and restart cluster services there", name, r.Features.Level, own.Oldest, name)
-	}
-	return fmt.Sprintf("Node %s refused this node's request to join the cluster: gpcs here is too old (feature level %d, %s needs at least %d). "+
-		"Upgrade gpcs on this node and restart cluster services", name, own.Level, name, r.Features.Oldest)
-}
-
-// setWarning sets the text of the administrator warning that key identifies. An empty text clears it. The caller must
-// call publish to make the change visible.
-func (c *Cluster) setWarning(key, text string) {
-	if text == "" {
-		delete(c.warnings, key)
-	} else {
-		c.warnings[key] = text
-	}
 }
 
 // deliverAppMessages passes incoming messages to Options.Receive until ctx is cancelled.

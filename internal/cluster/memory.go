@@ -23,13 +23,17 @@ import (
 type memory struct {
 	Incarnation uint64 `json:"incarnation"`
 	Ballots     uint64 `json:"ballots"` // upper bound of the ballot counters that this node has used
+	// LongestGrant is node.Remember.LongestGrant. It is 0 in the files of release 0.2.
+	LongestGrant time.Duration `json:"longest_grant_ns,omitempty"`
 
 	root paths.Root
 	// tracked is the value in Corosync's expected votes file. After startup, only writeToDisk uses it.
 	tracked int
-	// toDisk and toRun hold the pending writes. A nil entry in toRun means that the node left the cluster.
-	toDisk *queue.Queue[node.Remember]
-	toRun  *queue.Queue[*node.Remember]
+	toDisk  *queue.Queue[node.Remember] // pending writes
+	// inRun is the state that the files in /run hold, and left is true once the node has left the cluster. Only the loop
+	// uses them.
+	inRun node.Remember
+	left  bool
 }
 
 const (
@@ -41,7 +45,7 @@ const (
 // ballots must exceed.
 // It waits at most timeout for the disk. The result is usable even if there is an error.
 func loadMemory(root paths.Root, lineage uint64, timeout time.Duration) (m *memory, floor uint64, err error) {
-	m = &memory{root: root, toDisk: queue.New[node.Remember](), toRun: queue.New[*node.Remember]()}
+	m = &memory{root: root, toDisk: queue.New[node.Remember]()}
 	for _, dir := range []string{root.StateDir(), root.RunDir()} {
 		name := filepath.Join(dir, ballotsFile)
 		data, readErr := os.ReadFile(name)
@@ -53,8 +57,15 @@ func loadMemory(root paths.Root, lineage uint64, timeout time.Duration) (m *memo
 		}
 	}
 	floor = m.begin(lineage, time.Now())
-	onDisk := goWrite(root.StateDir(), func() error { return m.writeBallots(root.StateDir(), m.Ballots) })
-	return m, floor, errors.Join(err, m.writeBallots(root.RunDir(), m.Ballots), awaitWrite(onDisk, timeout))
+	initial := m.initial()
+	m.inRun = initial
+	onDisk := goWrite(root.StateDir(), func() error { return m.writeBallots(root.StateDir(), initial) })
+	return m, floor, errors.Join(err, m.writeBallots(root.RunDir(), initial), awaitWrite(onDisk, timeout))
+}
+
+// initial returns the state with which this daemon started.
+func (m *memory) initial() node.Remember {
+	return node.Remember{Ballots: m.Ballots, LongestGrant: m.LongestGrant}
 }
 
 func memoryWarning(err error) string {
@@ -64,16 +75,17 @@ func memoryWarning(err error) string {
 // maxCounter is above any valid ballot counter or incarnation. Incarnations are nanoseconds since 1970.
 const maxCounter = 1 << 62
 
-// decode merges the content of a ballots file into m, keeping the higher values. On an error, m is unchanged.
+// decode merges the content of a ballots file into m, keeping the higher counters. On an error, m is unchanged.
 func (m *memory) decode(data []byte) error {
 	var saved memory
 	if err := json.Unmarshal(data, &saved); err != nil {
 		return err
 	}
-	if saved.Incarnation > maxCounter || saved.Ballots > maxCounter {
-		return errors.New("incarnation or ballot counter is out of range")
+	if saved.Incarnation > maxCounter || saved.Ballots > maxCounter || saved.LongestGrant < 0 || saved.LongestGrant > 24*time.Hour {
+		return errors.New("a value is out of range")
 	}
 	m.Incarnation, m.Ballots = max(m.Incarnation, saved.Incarnation), max(m.Ballots, saved.Ballots)
+	m.LongestGrant = saved.LongestGrant
 	return nil
 }
 

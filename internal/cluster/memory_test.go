@@ -17,7 +17,6 @@ func flush(t *testing.T, m *memory) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_ = m.writeRuntimeCopy(ctx)
 	_ = m.writeToDisk(ctx, time.Hour, func(_ node.Remember, err error) {
 		if err != nil {
 			t.Fatal(err)
@@ -31,11 +30,14 @@ func TestMemory_SurvivesRestart(t *testing.T) {
 	if err != nil || floor != 7 {
 		t.Fatalf("loadMemory() returned floor %d, error %v, want 7, nil", floor, err)
 	}
-	first.request(node.Remember{N: 1, Ballots: 500, Votes: &quorum.Memory{Expected: 2, Last: []uint32{1, 2}, Round: 3, SeenAll: true}})
+	first.request(node.Remember{N: 1, Ballots: 500, LongestGrant: time.Minute, Votes: &quorum.Memory{Expected: 2, Last: []uint32{1, 2}, Round: 3, SeenAll: true}})
 	flush(t, first)
 	second, floor, err := loadMemory(root, 0, time.Minute)
 	if err != nil || second.Incarnation <= first.Incarnation || floor != 500 {
 		t.Errorf("restart from %+v yields %+v, floor %d, error %v, want a higher incarnation and floor 500", first, second, floor, err)
+	}
+	if second.LongestGrant != time.Minute {
+		t.Errorf("LongestGrant after a restart = %v, want 1m", second.LongestGrant)
 	}
 	if got := second.quorum(); got.Round != 3 || got.Expected != 2 || len(got.Last) != 2 || got.Booted {
 		t.Errorf("quorum() after a restart = %+v", got)
@@ -58,7 +60,7 @@ func TestMemory_NewerCopyApplies(t *testing.T) {
 	root := paths.Root(t.TempDir())
 	for _, dirs := range [][2]string{{root.StateDir(), root.RunDir()}, {root.RunDir(), root.StateDir()}} {
 		m := &memory{root: root}
-		if err := errors.Join(writeVotes(dirs[0], older), m.writeBallots(dirs[0], 100), writeVotes(dirs[1], newer), m.writeBallots(dirs[1], 200)); err != nil {
+		if err := errors.Join(writeVotes(dirs[0], older), m.writeBallots(dirs[0], node.Remember{Ballots: 100}), writeVotes(dirs[1], newer), m.writeBallots(dirs[1], node.Remember{Ballots: 200})); err != nil {
 			t.Fatal(err)
 		}
 		m, floor, err := loadMemory(root, 0, time.Minute)

@@ -14,48 +14,31 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// request queues a write. It never blocks.
+// request updates the files in /run, and queues the write to disk. It ignores errors, because the next daemon falls back
+// to the files on disk.
 func (m *memory) request(r node.Remember) {
-	m.toRun.Put(&r)
+	dir := m.root.RunDir()
+	if r.Ballots != m.inRun.Ballots || r.LongestGrant != m.inRun.LongestGrant {
+		_ = m.writeBallots(dir, r)
+	}
+	if r.Votes != m.inRun.Votes && !m.left {
+		_ = writeVotes(dir, r.Votes)
+	}
+	m.inRun = r
 	m.toDisk.Put(r)
 }
 
 // leave records that this node left the cluster. This has the same effect on its quorum memory as a reboot.
-func (m *memory) leave() { m.toRun.Put(nil) }
-
-// writeRuntimeCopy keeps the files in /run current until ctx ends. It ignores errors,
-// because the next daemon falls back to the files on disk.
-func (m *memory) writeRuntimeCopy(ctx context.Context) error {
-	dir, ballots, left := m.root.RunDir(), m.Ballots, false
-	for ended := false; !ended; {
-		select {
-		case <-ctx.Done():
-			ended = true
-		case <-m.toRun.Ready():
-		}
-		var newest *node.Remember
-		for _, r := range m.toRun.Take() {
-			if left = left || r == nil; r != nil {
-				newest = r
-			}
-		}
-		if newest != nil && newest.Ballots > ballots && m.writeBallots(dir, newest.Ballots) == nil {
-			ballots = newest.Ballots
-		}
-		if left {
-			_ = os.Remove(filepath.Join(dir, votesFile))
-		} else if newest != nil {
-			_ = writeVotes(dir, newest.Votes)
-		}
-	}
-	return nil
+func (m *memory) leave() {
+	m.left = true
+	_ = os.Remove(filepath.Join(m.root.RunDir(), votesFile))
 }
 
 // writeToDisk keeps the files on disk current until ctx ends. It calls done after each
 // attempt, and repeats a failed write after retryDelay.
 func (m *memory) writeToDisk(ctx context.Context, retryDelay time.Duration, done func(node.Remember, error)) error {
 	var retry <-chan time.Time
-	written := node.Remember{Ballots: m.Ballots}
+	written := m.initial()
 	wanted := written
 	for ended := false; !ended; {
 		select {
@@ -82,8 +65,8 @@ func (m *memory) writeToDisk(ctx context.Context, retryDelay time.Duration, done
 
 func (m *memory) writeChanges(old, r node.Remember) error {
 	var err error
-	if r.Ballots != old.Ballots {
-		err = m.writeBallots(m.root.StateDir(), r.Ballots)
+	if r.Ballots != old.Ballots || r.LongestGrant != old.LongestGrant {
+		err = m.writeBallots(m.root.StateDir(), r)
 	}
 	if r.Votes == old.Votes {
 		return err
@@ -97,8 +80,8 @@ func (m *memory) writeChanges(old, r node.Remember) error {
 	return errors.Join(err, writeVotes(m.root.StateDir(), r.Votes))
 }
 
-func (m *memory) writeBallots(dir string, ballots uint64) error {
-	return writeJSON(filepath.Join(dir, ballotsFile), memory{Incarnation: m.Incarnation, Ballots: ballots})
+func (m *memory) writeBallots(dir string, r node.Remember) error {
+	return writeJSON(filepath.Join(dir, ballotsFile), memory{Incarnation: m.Incarnation, Ballots: r.Ballots, LongestGrant: r.LongestGrant})
 }
 
 func writeVotes(dir string, votes *quorum.Memory) error {
@@ -127,6 +110,6 @@ func (c *Cluster) onMemoryWritten(r node.Remember, err error) {
 			c.setWarning("memory", warning)
 			c.publish()
 		}
-		c.applyEffects(c.core.Remembered(r, err == nil))
+		c.applyEffects(c.core.Remembered(r, err == nil, time.Now()))
 	})
 }

@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,7 +13,9 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
+	"gpcs/internal/cluster/node"
 	"gpcs/internal/cluster/quorum"
+	"gpcs/internal/conf"
 )
 
 // Node is an entry in the nodelist of corosync.conf.
@@ -27,12 +29,12 @@ type Node struct {
 // Config holds the cluster settings from corosync.conf. Its JSON encoding is hashed to compare the configurations of
 // nodes, so the encoding must stay the same across releases.
 type Config struct {
-	Name  string        // totem.cluster_name
-	Token time.Duration // totem.token; 0 means one second
-	// SilenceTimeout is how long a node must be silent before it may be fenced without evidence that it is off; see
-	// conf.Corosync.SilenceTimeout. It is derived from the other fields, so it is not part of the hash that Config.id
-	// returns.
-	SilenceTimeout time.Duration `json:"-"`
+	Name string // totem.cluster_name
+	// Token is totem.token with its coefficient, or one second if it is not set. It is the tolerance of release 0.2.
+	Token time.Duration
+	// Fenced and Unfenced are the timeouts with and without fencing. A zero value means Token without a consensus
+	// timeout. Config.id omits both.
+	Fenced, Unfenced conf.Timing `json:"-"`
 	// Ports holds totem.interface.mcastport by link number. A missing or zero entry means 5405 plus the link number.
 	Ports      []int
 	Nodes      []Node
@@ -103,38 +105,23 @@ type Options struct {
 	// have missed a change of its own files. It runs in the loop, so it must not wait for the Cluster. If it is nil,
 	// different configurations are not reported.
 	OnConfigMismatch func()
-	// OnEvent is called with each replica.Changed, Installed and CIBReplaced in order, for the history recorder. It
-	// must not block, and it may be nil.
+	// OnEvent is called with each replica.Changed, Installed, Resumed and CIBReplaced in order, for the history
+	// recorder. It must not block, and it may be nil.
 	OnEvent func(news any)
 	// Features overrides the supported feature levels, so that tests can simulate older and newer releases. The zero
 	// value means this release's levels and FeatureSet.
 	Features membership.Features
-	// Grace is how long a peer's daemon may take to restart before the peer is declared lost, provided that its host is
-	// up. 0 means three token timeouts.
-	Grace time.Duration
 }
 
 // FeatureLevel is the feature level of this release. OldestLevel is the level of the oldest release with which it can
 // form a cluster during a rolling upgrade.
 const (
-	FeatureLevel = 5
-	OldestLevel  = 1
+	FeatureLevel = 6
+	OldestLevel  = 4
 )
-
-// grantors is the number of members of a large cluster that monitor all others. If two of them fail, the third still
-// renews the members' leases and becomes the DC.
-const grantors = 3
-
-// ticksPerToken is the number of state machine ticks in one token timeout.
-const ticksPerToken = 20
-
-func (c Config) tick() time.Duration { return c.Token / ticksPerToken }
 
 func (o *Options) complete() error {
 	o.Config = o.Config.withDefaults()
-	if o.Grace == 0 {
-		o.Grace = 3 * o.Config.Token
-	}
 	if o.Features == (membership.Features{}) {
 		o.Features = membership.Features{Level: FeatureLevel, Oldest: OldestLevel, Set: o.FeatureSet}
 	}
@@ -151,10 +138,17 @@ func (o *Options) complete() error {
 }
 
 func (c Config) withDefaults() Config {
-	if c.Token == 0 {
-		c.Token = time.Second
-	}
+	c.Token = cmp.Or(c.Token, time.Second)
+	c.Fenced, c.Unfenced = cmp.Or(c.Fenced, conf.Timing{Token: c.Token}), cmp.Or(c.Unfenced, conf.Timing{Token: c.Token})
 	return c
+}
+
+func (c Config) timing() node.Timing {
+	t := node.Timing{Fenced: c.Fenced.Tolerance(), Unfenced: c.Unfenced.Tolerance()}
+	if c.Fenced.Token > c.Token {
+		t.UpgradeDelay = c.Fenced.Token
+	}
+	return t
 }
 
 // id returns a hash of the configuration. Nodes exchange it in hellos to detect different copies of corosync.conf.
@@ -189,7 +183,7 @@ func (c Config) ids() []uint32 {
 	return out
 }
 
-func (c Config) windowTicks() int { return int(c.Window * ticksPerToken / c.Token) }
+func (c Config) windowTicks() int { return membership.Ticks(c.Window) }
 
 func (c Config) quorum() quorum.Config {
 	q := quorum.Config{Votes: map[uint32]int{}, Expected: c.Expected, TwoNode: c.TwoNode, WaitForAll: c.WaitForAll,
@@ -202,80 +196,11 @@ func (c Config) quorum() quorum.Config {
 }
 
 // linkConfig returns the part of the configuration that package link needs.
-func (c Config) linkConfig(key []byte, grace time.Duration) link.Change {
-	out := link.Change{Key: key, Token: c.Token, Grace: grace, Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities,
+func (c Config) linkConfig(key []byte) link.Change {
+	out := link.Change{Key: key, Grace: 3 * c.Unfenced.Token, Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities,
 		IPVersion: c.IPVersion}
 	for _, n := range c.Nodes {
 		out.Nodes = append(out.Nodes, link.Node{ID: n.ID, Name: n.Name, Addresses: n.Addresses})
 	}
 	return out
-}
-
-// ErrRestart is returned by Configure if a change cannot be applied while cluster services are running.
-var ErrRestart = errors.New("this change needs a restart of the cluster services")
-
-// Configure applies a changed corosync.conf and cluster key at run time. It can change the nodes, links, votes, token
-// and key. Members that remain configured are not lost, regardless of the order in which the nodes apply the change. If
-// the change is not possible, the error wraps ErrRestart and nothing has changed.
-func (c *Cluster) Configure(ctx context.Context, cfg Config, key []byte) error {
-	cfg = cfg.withDefaults()
-	if err := c.inLoop(ctx, func() error { return c.checkReconfigurable(cfg) }); err != nil {
-		return err
-	}
-	grace := c.opt.Grace * cfg.Token / c.opt.Config.Token
-	if err := c.mesh.Configure(cfg.linkConfig(key, grace)); err != nil {
-		return fmt.Errorf("%w: %w", ErrRestart, err)
-	}
-	return c.inLoop(ctx, func() error {
-		c.configure(cfg)
-		return nil
-	})
-}
-
-// inLoop runs f in the loop and returns its result. It returns ErrStopped if Run has returned.
-func (c *Cluster) inLoop(ctx context.Context, f func() error) error {
-	result := make(chan error, 1)
-	c.inbox.Put(func() { result <- f() })
-	select {
-	case err := <-result:
-		return err
-	case <-c.done:
-		return ErrStopped
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// checkReconfigurable returns an error if cfg cannot be applied at run time.
-func (c *Cluster) checkReconfigurable(cfg Config) error {
-	own, ok := cfg.node(c.self.ID)
-	switch was, _ := c.config.node(c.self.ID); {
-	case !ok:
-		return fmt.Errorf("%w: this node is no longer in the nodelist", ErrRestart)
-	case own.Name != was.Name, cfg.Name != c.config.Name:
-		return fmt.Errorf("%w: the name of the cluster or of this node has changed", ErrRestart)
-	}
-	return nil
-}
-
-// applyVotes passes the configured nodes and votes to the core, and ends any trial period of the quorum device.
-func (c *Cluster) applyVotes() {
-	c.device.trialEnd = 0
-	c.applyEffects(c.core.Configure(c.config.ids(), c.config.quorum(), c.config.windowTicks(), c.config.id(), time.Now()))
-}
-
-// configure applies a new configuration in the loop.
-func (c *Cluster) configure(cfg Config) {
-	c.opt.Log.Info("applied new cluster configuration", "nodes", len(cfg.Nodes), "token", cfg.Token)
-	c.config = cfg
-	c.roster.Configure(cfg.ids())
-	if cfg.Device == nil { // stop counting a removed device before its vote is withdrawn
-		c.applyVotes()
-		c.configureDevice()
-	} else if fresh := c.device.core == nil || c.device.trialEnd > 0; !c.configureDevice() || !fresh || !c.startDeviceTrial() {
-		c.applyVotes()
-	}
-	c.roster.Wake()
-	c.reportReach()
-	c.publish()
 }

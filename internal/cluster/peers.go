@@ -14,16 +14,6 @@ func (c *Cluster) SendJSON(ctx context.Context, to uint32, kind string, message 
 	return c.Send(ctx, to, kind, payload)
 }
 
-// SendState is like SendJSON, but for a message that replaces this node's previous message of the same kind. empty is
-// true if the message has no content. An empty message is skipped if the stream between the two nodes is still
-// postponed, because the receiver cannot have an earlier message.
-func (c *Cluster) SendState(ctx context.Context, to uint32, kind string, message any, empty bool) error {
-	if empty && c.mesh.StreamPostponed(to) {
-		return nil
-	}
-	return c.SendJSON(ctx, to, kind, message)
-}
-
 // OnlinePeers returns the IDs of the online members other than this node.
 func (s State) OnlinePeers() (ids []uint32) {
 	for _, m := range s.Members {

@@ -17,18 +17,6 @@ func (c *Cluster) reportReach() {
 	}))
 }
 
-// publishRosterChange publishes the state shortly after the roster has changed. The delay coalesces the burst of
-// changes that occurs when this node joins the roster and learns of all other nodes.
-func (c *Cluster) publishRosterChange() {
-	if c.rosterChanged.Swap(true) {
-		return
-	}
-	time.AfterFunc(100*time.Millisecond, func() {
-		c.rosterChanged.Store(false)
-		c.inbox.Put(c.publish)
-	})
-}
-
 // Reach lists the members that can reach a given non-member node (By), and the members that cannot (NotBy).
 type Reach struct{ By, NotBy []string }
 

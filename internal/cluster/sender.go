@@ -11,7 +11,6 @@ import (
 type sender struct {
 	network interface {
 		Send(to membership.Peer, payload []byte)
-		SendLast(to membership.Peer, payload []byte)
 	}
 	encoder encoder
 	ack     node.Send // the acknowledgement that is held back, or the zero value
@@ -27,11 +26,7 @@ func (s *sender) send(e node.Send) {
 		return
 	}
 	s.flush()
-	if m := e.Message.View; m != nil && m.Kind == membership.Bye {
-		s.network.SendLast(e.To, s.encoder.encode(e.Message))
-	} else {
-		s.network.Send(e.To, s.encoder.encode(e.Message))
-	}
+	s.network.Send(e.To, s.encoder.encode(e.Message))
 }
 
 // flush sends the acknowledgement that is held back, if any.

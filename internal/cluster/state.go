@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cluster/node"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/cluster/quorum"
+	"gpcs/internal/conf"
 )
 
 // State is an immutable snapshot of this node's cluster state.
@@ -26,6 +27,10 @@ type State struct {
 	// Reach lists which members can reach each node outside the view. It is empty while their reports are still
 	// changing. Only Cluster.State sets it.
 	Reach map[uint32]Reach
+	// Timing holds the timeouts that this node's corosync.conf and CIB give. Status.Tolerance can be shorter.
+	Timing conf.Timing
+	// Suspects lists the members that have been silent for about a second, by node id. It is empty without fencing.
+	Suspects []uint32
 	// TieWinner is the member whose partition stays quorate after an even split, or 0 if there is none.
 	TieWinner uint32
 	// Jitter holds the measured heartbeat delays and the shortest token that would tolerate them.
@@ -67,16 +72,6 @@ func (c *Cluster) LastAcknowledged(id uint32) time.Time {
 		return time.Now()
 	}
 	return c.mesh.LastAcknowledged(id)
-}
-
-// Probe makes LastAcknowledged advance promptly for the named node if that node is reachable. Two members of a large
-// cluster may otherwise exchange heartbeats only every few seconds.
-func (c *Cluster) Probe(name string) {
-	for _, m := range c.state.get().Members {
-		if m.Name == name {
-			c.mesh.Probe(m.ID)
-		}
-	}
 }
 
 // UntilBeat returns a delay of about one period that ends when the heartbeat thread wakes the daemon anyway. See
@@ -125,6 +120,7 @@ func (s State) Fill(out *api.State) {
 		out.View.Members = append(out.View.Members, api.Member{ID: m.ID, Name: m.Name, Online: m.Online, Votes: m.Votes, Address: m.Address, Seen: m.Seen,
 			ReachedBy: s.Reach[m.ID].By, UnreachedBy: s.Reach[m.ID].NotBy})
 	}
+	out.Timing = api.Timing{TokenMS: s.Timing.Token.Milliseconds(), ConsensusMS: s.Timing.Consensus.Milliseconds(), ToleranceMS: s.Tolerance.Milliseconds()}
 	q := s.Quorum
 	out.Quorum = api.Quorum{Expected: q.Expected, HighestExpected: q.Highest, Total: q.Total, Needed: q.Needed, Flags: q.Flags,
 		WaitsForAll: q.WaitsForAll, Device: q.Device, TieWinner: s.TieWinner}

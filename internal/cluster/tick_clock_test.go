@@ -9,7 +9,6 @@ import (
 
 // Timeouts are measured in ticks, so resting must neither add nor lose ticks.
 func TestTickClock_CountsTheTicksThatPass(t *testing.T) {
-	const length = 50 * time.Millisecond
 	for _, tc := range []struct {
 		multiple          int
 		wait, interrupted time.Duration
@@ -22,8 +21,8 @@ func TestTickClock_CountsTheTicksThatPass(t *testing.T) {
 		{restingTicks, 150 * time.Millisecond, time.Minute, 3, 3, 50 * time.Millisecond},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			clock := newTickClock(func(time.Duration) time.Duration { return tc.wait }, length)
-			clock.arm(length, tc.multiple)
+			clock := newTickClock(func(time.Duration) time.Duration { return tc.wait })
+			clock.arm(tc.multiple)
 			time.Sleep(tc.interrupted)
 			if clock.ticks != tc.ticks || clock.elapsed() != tc.elapsed || clock.extraSleep() != tc.extraSleep || clock.resting() != (tc.extraSleep > 0) {
 				t.Errorf("%+v: got %d ticks, %d elapsed, an extra sleep of %v, resting %t", tc, clock.ticks, clock.elapsed(), clock.extraSleep(), clock.resting())

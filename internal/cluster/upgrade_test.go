@@ -6,9 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cluster/membership"
-	"gpcs/internal/cluster/node"
 )
 
 // During a rolling upgrade, the cluster works at the highest level that all members support. A node that is too old is
@@ -67,35 +65,6 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	must(t, l.nodes[3].Leave(t.Context()))
 	l.await(1, "no warnings", func(s State) bool { return len(s.Warnings) == 0 })
-}
-
-// A node that does not support remote nodes is refused with a warning while a remote node is connected. It can join
-// while no remote node is connected.
-func TestRollingUpgrade_RemoteNodesExcludeOlderRelease(t *testing.T) {
-	l := newLab(t, 3, 1)
-	older := membership.Features{Level: node.RemoteLevel - 1, Oldest: 1}
-	newer := membership.Features{Level: node.RemoteLevel, Oldest: 1}
-	l.features = map[uint32]membership.Features{1: newer, 2: newer, 3: older}
-	connected := func(is string) {
-		t.Helper()
-		_, err := l.nodes[1].Submit(t.Context(), cib.Request{ID: "far " + is, Ops: []cib.Op{cib.ModifyStatus(
-			cib.NewElement("node_state", "id", "far", "remote_node", "true", "in_ccm", is))}})
-		must(t, err)
-	}
-	l.form(1, 2, 3)
-	must(t, l.nodes[3].Leave(t.Context()))
-	l.nodes[3].stop()
-	l.await(1, "the newer ones", members(1, 2))
-	connected("true")
-	l.start(3)
-	l.await(1, "that node 3 is too old", func(s State) bool {
-		return slices.ContainsFunc(s.Warnings, func(s string) bool { return strings.Contains(s, "feature level 1, this node needs at least 2") })
-	})
-	if s := l.nodes[1].State(); s.Members[2].Online {
-		t.Errorf("view = %s, want one without node 3", s.View)
-	}
-	connected("false")
-	l.await(1, "all", members(1, 2, 3))
 }
 
 // Every field of cib.lineage in format 1 (see docs/upgrade.md) survives decoding and encoding.

@@ -48,12 +48,12 @@ func (c *Cluster) Unblock(ctx context.Context) error {
 }
 
 // applyOverride asks the DC to form a view with the override, and waits for that view. It repeats the request once per
-// token timeout, because the request is lost if the DC fails.
+// second, because the request is lost if the DC fails.
 func (c *Cluster) applyOverride(ctx context.Context, o quorum.Override) error {
 	states, end := c.Watch()
 	defer end()
 	before := (<-states).View
-	retry := time.NewTicker(c.opt.Config.Token)
+	retry := time.NewTicker(time.Second)
 	defer retry.Stop()
 	for {
 		c.inbox.Put(func() { c.applyEffects(c.core.StepView(membership.Adjust{Override: o}, time.Now())) })

@@ -127,25 +127,6 @@ func TestParseCorosync_EmptyFileIsAnError(t *testing.T) {
 	}
 }
 
-func TestToken(t *testing.T) {
-	node := func(n string) string { return "node {\nname: n" + n + "\nnodeid: " + n + "\n}\n" }
-	three := "nodelist {\n" + node("1") + node("2") + node("3") + "}\n"
-	for text, want := range map[string]time.Duration{
-		"totem {\n}\n":                      DefaultToken,
-		three:                               DefaultToken,
-		"totem {\ntoken: 5000\n}\n":         5 * time.Second,
-		"totem {\ntoken: 0\n}\n":            DefaultToken,
-		"totem {\ntoken: junk\n}\n":         DefaultToken,
-		three + "totem {\ntoken: 5000\n}\n": 5650 * time.Millisecond,
-		three + "totem {\ntoken: 5000\ntoken_coefficient: 100\n}\n": 5100 * time.Millisecond,
-		three + "totem {\ntoken: 250\ntoken_coefficient: 0\n}\n":    250 * time.Millisecond,
-	} {
-		if got := parse(t, text).Token(); got != want {
-			t.Errorf("%q: token %v, want %v", text, got, want)
-		}
-	}
-}
-
 func TestPort(t *testing.T) {
 	c := parse(t, "totem {\ninterface {\nlinknumber: 1\nmcastport: 6000\n}\n}\n")
 	if p := parse(t, "totem {\ninterface {\nlinknumber: 1\nknet_link_priority: 9\n}\n}\n"); p.LinkPriority(0) != 1 || p.LinkPriority(1) != 9 {
@@ -240,8 +221,8 @@ func TestUpdate(t *testing.T) {
 		t.Fatal(texts(l))
 	}
 	u.Apply(c)
-	if c.Token() != 5*time.Second {
-		t.Errorf("Token() = %v, want 5s", c.Token())
+	if got := c.Timing(true).Token; got != 5*time.Second {
+		t.Errorf("token = %v, want 5s", got)
 	}
 	Update{Totem: map[string]string{"token": ""}}.Apply(c)
 	if !bytes.Equal(c.Bytes(), []byte(twoNodes)) {

@@ -131,43 +131,6 @@ func (c *Corosync) NodeNames() []string {
 	return names
 }
 
-// DefaultToken is the token timeout if corosync.conf does not set one. Because it is shorter than Corosync's default,
-// its expiry triggers only reversible actions; see SilenceTimeout.
-const DefaultToken = 1000 * time.Millisecond
-
-// corosyncDefaultToken is the default of totem.token since Corosync 3.1.
-const corosyncDefaultToken = 3000 * time.Millisecond
-
-// Token returns the time after which a silent node is declared lost:
-// totem.token plus token_coefficient for each node above two, as
-// corosync.conf(5) says, or DefaultToken if totem.token is not set.
-func (c *Corosync) Token() time.Duration {
-	if _, ok := c.milliseconds("totem", "token"); !ok {
-		return DefaultToken
-	}
-	return c.SilenceTimeout()
-}
-
-// SilenceTimeout returns the token timeout that Corosync would use with this file.
-// Unless there is evidence that a node is down, gpcs takes no irreversible action, such as fencing, until the node has
-// been silent for this long. If totem.token is set, the result equals Token.
-func (c *Corosync) SilenceTimeout() time.Duration {
-	token, ok := c.milliseconds("totem", "token")
-	if !ok {
-		token = corosyncDefaultToken
-	}
-	coefficient := 650 // the default, also used if the configured value is invalid
-	if v, given := c.Option("totem", "token_coefficient"); given {
-		if n, err := strconv.Atoi(v); err == nil && n >= 0 {
-			coefficient = n
-		}
-	}
-	if n := len(c.Nodes()); n > 2 {
-		token += time.Duration((n-2)*coefficient) * time.Millisecond
-	}
-	return token
-}
-
 func (c *Corosync) milliseconds(section, name string) (time.Duration, bool) {
 	v, ok := c.Option(section, name)
 	n, err := strconv.Atoi(v)

@@ -12,7 +12,7 @@ func FuzzCorosync(f *testing.F) {
 		if err != nil {
 			return
 		}
-		_, _, _, _, _ = c.Nodes(), c.Votes(), c.Quorum(), c.Device(), c.Token()
+		_, _, _, _, _ = c.Nodes(), c.Votes(), c.Quorum(), c.Device(), c.Timing(true)
 		for _, link := range c.Links() {
 			if p := c.Port(link); p < 1 || p > 65535 {
 				t.Errorf("link %d has port %d", link, p)

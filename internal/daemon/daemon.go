@@ -239,7 +239,7 @@ func (d *Daemon) newServer() (*server.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Probe: d.probe, Passwords: passwords,
+	return server.New(server.Options{Root: d.opts.Root, Cluster: d, Passwords: passwords,
 		Program: d.runCLI, FenceDevice: d.useFenceDevice, Streams: d.handleStream, RemoteNode: d.remote, DisableWebUI: d.opts.DisableWebUI,
 		SessionIdle: d.opts.SessionIdle, Log: d.log, Now: time.Now, Warn: d.hostWarnings.Set}), nil
 }
@@ -307,14 +307,4 @@ func (d *Daemon) State() api.State {
 	s.Warnings = append(s.Warnings, d.hostWarnings.List()...)
 	s.Warnings = append(s.Warnings, warnings.LostChanges(d.opts.Root)...)
 	return s
-}
-
-// probe requests a prompt heartbeat from a member, if cluster services are running.
-func (d *Daemon) probe(node string) {
-	d.mu.Lock()
-	i := d.instance
-	d.mu.Unlock()
-	if i != nil {
-		i.cluster.Probe(node)
-	}
 }

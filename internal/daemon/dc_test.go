@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/ophistory/ophistorytest"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -27,7 +28,6 @@ type testDC struct {
 	fails  map[string]bool    // keys of the operations that fail, such as "r_monitor_10000"
 	ran    []string           // executed operations, such as "n1 r_start_0"
 	fences []controller.Fence // pending fencing requests
-	older  bool               // a member runs a release without support for remote nodes
 }
 
 // startDC configures the nodes n1 to nN, one fence device for all of them, and the given resources. Each option is a
@@ -49,7 +49,7 @@ func startDC(t *testing.T, nodes int, resources string, options ...string) *test
 		`</instance_attributes></primitive>` + resources + `</resources><constraints/></configuration><status/></cib>`))
 	must(t, err)
 	d.doc = doc
-	d.c = controller.New(controller.Config{UUID: "u", Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c", Token: time.Second,
+	d.c = controller.New(controller.Config{UUID: "u", Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c",
 		Schedule: recoverPanics(slog.New(slog.DiscardHandler), scheduleGraph)})
 	d.do(d.c.Document(d.now, d.doc))
 	return d
@@ -61,7 +61,7 @@ const dummyResource = `<primitive id="r" class="ocf" provider="heartbeat" type="
 func (d *testDC) setView(nodes int, online ...int) {
 	d.t.Helper()
 	d.number++
-	v := controller.View{Number: d.number, Self: 1, DC: true, Quorate: true, NoRemote: d.older}
+	v := controller.View{Number: d.number, Self: 1, DC: true, Quorate: true}
 	for id := 1; id <= nodes; id++ {
 		n := controller.Node{ID: uint32(id), Name: fmt.Sprintf("n%d", id)}
 		if slices.Contains(online, id) {
@@ -90,6 +90,9 @@ func (d *testDC) do(effects []controller.Effect) {
 		switch e := e.(type) {
 		case controller.Submit:
 			d.change(e.Request.Ops...)
+			if records := ophistorytest.EmptyRecords(d.doc); len(records) > 0 {
+				d.change(records...)
+			}
 			d.do(d.c.Submitted(d.now, e.Seq, nil))
 		case controller.Execute:
 			d.run(e)

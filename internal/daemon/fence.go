@@ -3,9 +3,9 @@ package daemon
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
@@ -17,18 +17,18 @@ type fencingNode struct{ i *instance }
 
 func (n fencingNode) Cluster() fencer.Cluster {
 	s := n.i.cluster.CachedState()
-	return fencer.Cluster{DC: s.DC, View: n.i.views.of(s), Doc: n.i.cluster.Document(),
-		NoLease: !coordinator.MayFence(s.Status, n.i.cluster.HoldsLease())}
+	c := coordinator.FencerCluster(s.Status, n.i.views.of(s), n.i.cluster.HoldsLease())
+	c.Doc, c.Suspects = n.i.cluster.Document(), s.Suspects
+	return c
 }
 
 func (n fencingNode) Send(ctx context.Context, m fencer.Send) error {
-	if m.EmptyState {
-		return n.i.cluster.SendState(ctx, m.To, m.Kind, json.RawMessage(m.Payload), true)
-	}
 	return n.i.cluster.Send(ctx, m.To, m.Kind, m.Payload)
 }
 
 func (n fencingNode) Reset(from uint32) { n.i.watchdog.Reset(from) }
+
+func (n fencingNode) Expel(e fencer.Expel) { n.i.cluster.Expel(membership.Peer(e)) }
 
 func (n fencingNode) Report(ctx context.Context, r fencer.Report) { n.i.engine.post(ctx, r.Deliver) }
 

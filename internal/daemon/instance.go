@@ -254,12 +254,12 @@ func cibOwner(root paths.Root) store.Owner {
 }
 
 func (i *instance) newEngine(cfg cluster.Config, resumed bool) *engine {
-	token, controld := cfg.Token, componentLog(i.base, logging.Controld)
+	controld := componentLog(i.base, logging.Controld)
 	owner := cibOwner(i.root)
 	var e *engine
 	decide := recoverPanics(controld, func(doc *cib.Document, now int64) (*graph.Graph, error) { return e.schedule(doc, now) })
 	ctl := controller.New(controller.Config{UUID: i.uuid, Version: version.DC, FeatureSet: version.Features, ClusterName: cfg.Name,
-		Token: token, SilenceTimeout: cfg.SilenceTimeout, HaveWatchdog: i.watchdog.Enabled(), Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
+		HaveWatchdog: i.watchdog.Enabled(), Processors: runtime.NumCPU(), LastRecord: fence.LastHash(i.fencing.Records()),
 		EarlierWatchdogs: i.fencing.Watchdogs(), Resumed: resumed, Schedule: decide})
 	e = &engine{ctl: ctl, log: controld, submit: i.cluster.Submit, execute: i.execute, query: i.sendQuery,
 		latest: i.cluster.Document, fencing: i.fencing, recorder: i.recorder,

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"gpcs/internal/api"
-	"gpcs/internal/cluster/node"
 )
 
 // A client of Corosync's cfg API can kill a node, which stops cluster services on that node. dlm_controld does this to
@@ -34,8 +33,6 @@ func (d *Daemon) killNode(ctx context.Context, nodeID uint32, reason string) err
 		case m.ID != nodeID || !m.Online:
 		case nodeID == i.self:
 			return d.killSelf(i, k)
-		case s.View.Level < node.GroupLevel:
-			return &api.Error{Code: api.CodeInvalid, Message: "a member runs an older release of gpcs, which cannot kill nodes. Finish the rolling upgrade"}
 		default:
 			i.log.Warn("killing node at the request of a client", "node", m.Name, "reason", reason)
 			return i.cluster.SendJSON(ctx, nodeID, kindKill, k)

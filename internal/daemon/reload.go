@@ -9,7 +9,6 @@ import (
 
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/loadconf"
-	"gpcs/internal/engine/controller"
 )
 
 // activeConfig is the configuration that cluster services are running with: corosync.conf and the cluster key.
@@ -69,7 +68,6 @@ func (d *Daemon) reload(broadcast bool) error {
 	case err == nil:
 		i.active = next
 		i.ipcServer.Configure(file)
-		i.updateTimeouts(cfg.Token, cfg.SilenceTimeout)
 		i.watchdog.Configure(i.ctx, cfg)
 		if cfg.Device == nil {
 			return setMarker(loadconf.DeviceStoppedFile(d.opts.Root), false) // a device that is added later must not start out stopped
@@ -117,12 +115,4 @@ func (i *instance) broadcastReload() {
 	}
 	// If a node gets another ID, the reload closes the streams with that node.
 	i.cluster.Flush(reloadFlushTimeout)
-}
-
-func (i *instance) updateTimeouts(token, silenceTimeout time.Duration) {
-	i.engine.post(i.ctx, func(c *controller.Controller, _ time.Time) []controller.Effect {
-		c.SetToken(token)
-		c.SetSilenceTimeout(silenceTimeout)
-		return nil
-	})
 }

@@ -20,11 +20,8 @@ import (
 // destroyStallTimeout is how long destroy keeps waiting for resources to stop while no action runs in the cluster.
 const destroyStallTimeout = 30 * time.Second
 
-// These timeouts limit the two steps of a clean departure. If the announcement fails, the other nodes fence this node.
-const (
-	drainTimeout = 2 * time.Second  // for the departures of libcorosync clients
-	leaveTimeout = 10 * time.Second // for the announcement
-)
+// drainTimeout limits the wait for the departures of libcorosync clients before this node leaves the cluster.
+const drainTimeout = 2 * time.Second
 
 // stopServices stops this node's resources and then leaves the cluster. pcs requests the two steps separately, as the
 // components "pacemaker" and "corosync". The second step includes the first, as it does under systemd. A node that left
@@ -110,9 +107,7 @@ func (d *Daemon) leave() error {
 		draining, cancelDrain := context.WithTimeout(d.ctx, drainTimeout)
 		defer cancelDrain()
 		i.ipcServer.Leave(draining)
-		leaving, cancel := context.WithTimeout(d.ctx, leaveTimeout)
-		defer cancel()
-		if err := i.cluster.Leave(leaving); err != nil {
+		if err := i.cluster.Leave(d.ctx); err != nil {
 			d.log.Warn("failed to announce departure to the other nodes", "err", err)
 		}
 	}

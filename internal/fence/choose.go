@@ -27,7 +27,8 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()
 	}
 	if d.Agent == WatchdogAgent {
-		r.TimeoutMS, r.TokenMS = p.req.WatchdogMS, p.req.TokenMS
+		r.TimeoutMS, r.LeaseMS = p.req.WatchdogMS, p.req.LeaseMS
+		r.AwaitsLease = p.req.LeaseEnd.IsZero()
 	}
 	if p.seenOff { // skip the delay: a node that is off cannot start a fence race
 		r.Device = d.withoutDelay()

@@ -42,9 +42,10 @@ func (p *Plan) dispatch(now time.Time) []Effect {
 	p.sent++
 	p.actsAt = now.Add(time.Duration(run.DelayMS) * time.Millisecond)
 	timeoutMS := run.TimeoutMS
-	// If the target is still a member, the watchdog wait restarts when it is lost, so allow for two waits.
+	// If the target is still a member, the watchdog wait restarts when it is lost, so allow for two waits. Each of them
+	// includes a tolerance.
 	if run.Device.Agent == WatchdogAgent {
-		timeoutMS += run.TokenMS + run.TimeoutMS
+		timeoutMS += 2*run.LeaseMS + run.TimeoutMS
 	}
 	p.deadline = p.actsAt.Add(time.Duration(timeoutMS)*time.Millisecond + replyGrace)
 	return []Effect{run}

@@ -21,8 +21,10 @@ type Order struct {
 	// HostCheckTimeoutMS limits the check that NeedsHostCheck requests, because another member may have a faster route
 	// to the device. If it is 0, only TimeoutMS applies.
 	HostCheckTimeoutMS int64 `json:"ask_ms,omitempty"`
-	// TokenMS is Request.TokenMS. It is set only for the watchdog device.
-	TokenMS int64 `json:"token_ms,omitempty"`
+	// LeaseMS is Request.LeaseMS. AwaitsLease is true if the DC has not waited for the end of the target's lease. Both are
+	// set only for the watchdog device.
+	LeaseMS     int64 `json:"token_ms,omitempty"`
+	AwaitsLease bool  `json:"awaits_lease,omitempty"`
 }
 
 // Run tells the caller to send an order to the member Node. The caller passes Seq and the reply to Plan.HandleReply.

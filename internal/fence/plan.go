@@ -34,10 +34,12 @@ type Request struct {
 	DelayMS   int64  // priority-fencing-delay, added to the device's own delay
 	// WatchdogMS is the time after which the target has reset itself, or 0 if it cannot fence itself.
 	WatchdogMS int64
-	// TokenMS is the token timeout. The watchdog wait starts that long after the target was last heard.
-	TokenMS int64
+	// LeaseMS is how long a member's lease can last after it has left the view.
+	LeaseMS int64
 	// NotBefore is the earliest time at which the target may be fenced without evidence that it is off.
 	NotBefore time.Time
+	// SeenOff lists the devices that have just reported that the target is off.
+	SeenOff []string
 	// LeaseEnd is the time until which the target may hold its membership lease and feed its
 	// watchdog. The wait for self-fencing, by watchdog or by disk, does not begin before it.
 	LeaseEnd time.Time
@@ -108,14 +110,13 @@ type Plan struct {
 	requestDelayUsed bool
 	// delayedDevice is the ID of the last device whose delay was applied. Retries with that device are not delayed.
 	delayedDevice string
-	// seq is the Seq of the most recently created Run, including status queries.
+	// seq is the Seq of the most recently created Run.
 	seq   int
 	phase phase
-	check powerCheck
 	// seenOff is true if all devices of the current level reported that the target is off. The level then runs without
 	// waiting for Request.NotBefore and without delays. next clears it if the level fails.
 	seenOff bool
-	// sent is the number of orders sent, excluding status queries.
+	// sent is the number of orders sent.
 	sent int
 	// dueAt is the time at which the delay of a held order ends.
 	dueAt time.Time
@@ -260,17 +261,12 @@ func (p *Plan) Begin(now time.Time) []Effect {
 		p.failures = append(p.failures, reason)
 		return p.end(false)
 	}
-	if now.Before(p.req.NotBefore) {
-		return append(p.checkPower(now), p.next(now)...)
-	}
+	p.preferLevelSeenOff()
 	return p.next(now)
 }
 
 // HandleReply handles the reply to the Run with the given Seq. It ignores replies to earlier orders.
 func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
-	if _, isQuery := p.check.pending[seq]; isQuery && !p.ended {
-		return p.powerChecked(now, seq, r)
-	}
 	if p.ended || p.phase == awaitingSilence || seq != p.running.Seq {
 		return nil
 	}

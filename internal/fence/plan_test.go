@@ -18,7 +18,6 @@ func TestPlan(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 		var plan *Plan
 		var last Run
-		queries := map[string]int{} // Run.Seq of the status queries, by device
 		now := time.Unix(1000, 0)
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			switch d.Cmd {
@@ -30,18 +29,17 @@ func TestPlan(t *testing.T) {
 				if d.HasArg("leased") {
 					req.LeaseEnd = now.Add(time.Second)
 				}
+				if d.HasArg("off") {
+					d.ScanArgs(t, "off", &req.SeenOff)
+				}
 				plan = NewPlan(parseConfig(t, d.Input), req)
-				effects := plan.Begin(now)
-				for _, e := range effects {
-					if run, ok := e.(Run); ok && run.Action == Status {
-						queries[run.Device.ID] = run.Seq
-					}
+				return formatEffects(plan.Begin(now), &last)
+			case "queries":
+				var effects []Effect
+				for _, q := range NewPlan(parseConfig(t, d.Input), request(t, d)).PowerQueries() {
+					effects = append(effects, q)
 				}
 				return formatEffects(effects, &last)
-			case "status":
-				var device string
-				d.ScanArgs(t, "device", &device)
-				return formatEffects(plan.HandleReply(now, queries[device], Reply{OK: true, PoweredOff: d.HasArg("off")}), &last)
 			case "answer":
 				r := Reply{OK: d.HasArg("ok"), Verified: d.HasArg("verified"), Unfit: d.HasArg("unfit"), StaysOff: d.HasArg("stays"),
 					RanReboot: d.HasArg("rebooted"), Reason: "no route"}

@@ -31,10 +31,10 @@ type Evidence struct {
 	// LeaseExpiry is the end of the membership lease. PriorExpiry is the latest time at which a lease from an earlier
 	// run of cluster services can expire.
 	LeaseExpiry, PriorExpiry time.Duration
-	// Token is the length of a lease. Silence is the minimum time that peers wait before they fence a silent node.
-	Token, Silence time.Duration
-	// TwoNode is true if the node holds a lease even without its peer. PeerSeen is the
-	// last time at which the peer was a member.
+	// Tolerance is the length of a lease.
+	Tolerance time.Duration
+	// TwoNode is true if the node holds a lease even without its peer. PeerSeen is the time at which the node sent the
+	// last heartbeat that the peer acknowledged as a member.
 	TwoNode  bool
 	PeerSeen time.Duration
 	// Idle is the last time at which the daemon reported that no resources are active on the node.
@@ -124,19 +124,16 @@ func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
 	if e.LeaseExpiry == 0 || c.Disks > 0 && c.DisksOnly {
 		return 0
 	}
-	acknowledged := e.LeaseExpiry - e.Token
-	// A short watchdog timeout must not reset a node that its peers are still waiting for.
-	until := max(e.LeaseExpiry, acknowledged+e.Silence-c.Watchdog)
 	if c.Disks == 0 {
-		return until
+		return e.LeaseExpiry
 	}
-	// The node may have missed a message on the disks since it was last acknowledged.
-	// It must reset within msgwait-timeout, regardless of the token timeout.
-	until = min(until, acknowledged+(c.MsgWait-c.Watchdog)*4/5)
+	acknowledged := e.LeaseExpiry - e.Tolerance
 	if e.TwoNode {
-		until = min(until, e.PeerSeen+c.feedInterval())
+		acknowledged = min(acknowledged, e.PeerSeen)
 	}
-	return until
+	// The node may have missed a message on the disks since it was last acknowledged. It must reset within
+	// msgwait-timeout, regardless of the tolerance.
+	return min(e.LeaseExpiry, acknowledged+(c.MsgWait-c.Watchdog)*4/5)
 }
 
 // MajorityRead returns the latest time t such that a majority of the disks (see sbd.Alive) were read at t or later. The

@@ -18,7 +18,7 @@ func TestSelfFence_LastFeed(t *testing.T) {
 	disks := func(n int, only bool) SelfFenceConfig {
 		return SelfFenceConfig{Timeouts: sbd.DefaultTimeouts, Disks: n, DisksOnly: only}
 	}
-	lease := Evidence{LeaseExpiry: start + s, Token: s, Silence: 4 * s}
+	lease := Evidence{LeaseExpiry: start + s, Tolerance: s}
 	for _, test := range []struct {
 		name     string
 		config   SelfFenceConfig
@@ -29,8 +29,7 @@ func TestSelfFence_LastFeed(t *testing.T) {
 		{"no lease yet", alone, false, Evidence{}, never},
 		{"lease of an earlier run", alone, false, Evidence{LeaseExpiry: s, PriorExpiry: s}, never},
 		{"lease expires", alone, false, lease, start + s},
-		{"short watchdog waits for the silence timeout", short, false, lease, start + 2*s},
-		{"older peers wait only for the token", short, false, Evidence{LeaseExpiry: start + s, Token: s, Silence: s}, start + s},
+		{"short watchdog is fed for a long lease", short, false, Evidence{LeaseExpiry: start + 30*s, Tolerance: 30 * s}, start + 30*s},
 		{"idle statement expires", alone, true, Evidence{Idle: start}, start + s},
 		{"order overrides everything", disks(1, false), false, Evidence{Ordered: true, LeaseExpiry: never, DiskRead: [3]time.Duration{never}}, start},
 		{"one disk", disks(1, false), true, Evidence{DiskRead: [3]time.Duration{start}}, start + 4*s},
@@ -39,8 +38,8 @@ func TestSelfFence_LastFeed(t *testing.T) {
 		{"one of three disks", disks(3, false), true, Evidence{DiskRead: [3]time.Duration{never}}, start},
 		{"lease replaces disks", disks(1, false), true, lease, start + s},
 		{"lease does not replace disks", disks(1, true), true, lease, start},
-		{"long token does not outlast msgwait", disks(1, false), true, Evidence{LeaseExpiry: start + 30*s, Token: 30 * s}, start + 4*s},
-		{"two_node lease needs the peer", disks(1, false), true, Evidence{LeaseExpiry: never, Token: s, TwoNode: true, PeerSeen: start}, start + s},
+		{"long tolerance does not outlast msgwait", disks(1, false), true, Evidence{LeaseExpiry: start + 30*s, Tolerance: 30 * s}, start + 4*s},
+		{"two_node lease needs the peer", disks(1, false), true, Evidence{LeaseExpiry: never, Tolerance: s, TwoNode: true, PeerSeen: start}, start + 4*s},
 	} {
 		core := SelfFence{MayRun: test.mayRun, LastFeed: start}
 		var reset time.Duration

@@ -25,8 +25,8 @@ type Timeouts struct {
 	// Disk holds the timeouts in the headers of the SBD disks.
 	Disk sbd.Timeouts
 
-	// Token is totem.token, or its default.
-	Token time.Duration
+	// Tolerance is totem.token plus totem.consensus.
+	Tolerance time.Duration
 	// DeviceSync is the quorum device's sync_timeout, if it is configured.
 	// HeuristicsSync is the sync_timeout of its heuristics, if they are in use.
 	DeviceSync, HeuristicsSync time.Duration
@@ -45,7 +45,7 @@ type DeviceTimeout struct {
 
 // WithCorosync returns t with the timeouts from corosync.conf.
 func (t Timeouts) WithCorosync(c *conf.Corosync) Timeouts {
-	t.Token = c.Token()
+	t.Tolerance = c.Timing(true).Tolerance()
 	d := c.Device()
 	if d == nil {
 		return t
@@ -86,10 +86,10 @@ func (t Timeouts) Check() report.List {
 	warn := func(format string, args ...any) {
 		list = append(list, report.NewWarning("SBD_TIMEOUTS_UNSAFE", fmt.Sprintf(format, args...)))
 	}
-	watchdog, wait, waitName := t.Watchdog, max(t.WatchdogWait, MinWatchdogWait(t.Watchdog)), "stonith-watchdog-timeout"
+	watchdog := t.Watchdog
 	if t.Disk.MsgWait > 0 {
 		effective, _ := t.Disk.Effective() // a disk without valid timeouts is not used
-		watchdog, wait, waitName = effective.Watchdog, t.Disk.MsgWait, "msgwait-timeout"
+		watchdog = effective.Watchdog
 		t.checkDisks(warn)
 	}
 	if watchdog == 0 {
@@ -103,11 +103,6 @@ func (t Timeouts) Check() report.List {
 	default:
 		warn("stonith-watchdog-timeout (%v) is less than twice the watchdog timeout (%v), so the cluster waits %v instead. "+
 			"Run 'pcs property set stonith-watchdog-timeout=%ds'", t.WatchdogWait, watchdog, minWait, seconds(minWait))
-	}
-	if t.Token+watchdog > wait {
-		warn("The token timeout (%v) plus the watchdog timeout (%v) exceeds %s (%v): a node that loses its network while it is being "+
-			"fenced may be reset too late. Lower the token timeout, or set %s to at least %ds",
-			t.Token, watchdog, waitName, wait, waitName, seconds(t.Token+watchdog))
 	}
 	effect := "all nodes can be reset while they wait for the quorum device's vote"
 	if t.Disk.MsgWait > 0 {
@@ -129,6 +124,11 @@ func (t Timeouts) checkDisks(warn func(string, ...any)) {
 		warn("The msgwait-timeout of the SBD disks (%v) is too short for their watchdog-timeout, so a node that loses both its disks and quorum "+
 			"resets itself %v sooner than configured. Stop the cluster and set both with 'pcs stonith sbd device setup'",
 			t.Disk.MsgWait, t.Disk.Watchdog-effective.Watchdog)
+	}
+	if t.Tolerance > t.Disk.MsgWait {
+		warn("The tolerance (token + consensus, %v) exceeds the msgwait-timeout of the SBD disks (%v): an outage of both the disks and the network "+
+			"resets a node that its peers would have waited for. Stop the cluster and set msgwait-timeout to at least %ds with 'pcs stonith sbd device setup'",
+			t.Tolerance, t.Disk.MsgWait, seconds(t.Tolerance*10/9))
 	}
 	for _, d := range t.DiskDevices {
 		if needs := t.Disk.MsgWait * 6 / 5; d.Timeout < needs {

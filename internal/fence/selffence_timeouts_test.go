@@ -22,13 +22,13 @@ func TestTimeouts_Check(t *testing.T) {
 		timeouts Timeouts
 		want     string // "" if the timeouts are safe
 	}{
-		{Timeouts{Token: 30 * s, HeuristicsSync: 15 * s}, ""},
-		{Timeouts{Watchdog: 5 * s, Token: s, WatchdogWait: 10 * s}, ""},
+		{Timeouts{Tolerance: 30 * s, HeuristicsSync: 15 * s}, ""},
+		{Timeouts{Watchdog: 5 * s, Tolerance: s, WatchdogWait: 10 * s}, ""},
 		{Timeouts{Watchdog: 5 * s, WatchdogWait: 5 * s}, "no node can be fenced"},
 		{Timeouts{Watchdog: 5 * s, WatchdogWait: 6 * s}, "waits 10s instead"},
-		{Timeouts{Watchdog: 5 * s, Token: 6 * s}, "set stonith-watchdog-timeout to at least 11s"},
-		{Timeouts{Watchdog: 5 * s, Token: 6 * s, WatchdogWait: 11 * s}, ""},
-		{Timeouts{Disk: sbd.DefaultTimeouts, Token: 6 * s}, "set msgwait-timeout to at least 11s"},
+		{Timeouts{Watchdog: 5 * s, Tolerance: 66 * s, WatchdogWait: 10 * s}, ""},
+		{Timeouts{Disk: sbd.DefaultTimeouts, Tolerance: 8 * s}, ""},
+		{Timeouts{Disk: sbd.DefaultTimeouts, Tolerance: 18 * s}, "set msgwait-timeout to at least 20s"},
 		{Timeouts{Disk: sbd.Timeouts{Watchdog: 8 * s, Loop: s, MsgWait: 10 * s}}, "3s sooner"},
 		{Timeouts{Disk: sbd.DefaultTimeouts, DiskDevices: []DeviceTimeout{{"sbd", 11 * s}}}, "stonith-timeout=12s"},
 		{device(""), ""},

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/conf"
 	"gpcs/test/failover"
 )
 
@@ -452,7 +451,7 @@ func TestQuorumDevice_SurvivesRandomFaults(t *testing.T) {
 			t.Parallel()
 			c := newQdeviceCluster(t, program, *qdeviceAlgorithm)
 			ours := &gpcsNodes{c, watchOwners(t, c.Cluster)}
-			(&trio{Cluster: c.Cluster, t: t, stack: ours, forgets: name == "corosync-qnetd", noticeTime: conf.DefaultToken}).run()
+			(&trio{Cluster: c.Cluster, t: t, stack: ours, forgets: name == "corosync-qnetd", noticeTime: time.Second}).run()
 			ours.checkSingleOwner()
 		})
 	}

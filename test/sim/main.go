@@ -35,7 +35,6 @@ func run() int {
 	for i, k := range simulator.Kinds {
 		flag.BoolVar(&selected[i], k.Name, false, "run only this kind: "+k.Description)
 	}
-	grantors := flag.Bool("grantors", false, "let a few grantors monitor the members and delegate their leases, as in a large cluster")
 	one := flag.Int64("seed", -1, "run only this seed")
 	trace := flag.Bool("trace", false, "with -seed: print every event")
 	inputDir := flag.String("save-inputs", "", "with -seed: write each scheduler input to this directory, for crm_simulate -x")
@@ -62,7 +61,7 @@ func run() int {
 		}
 		defer pprof.StopCPUProfile()
 	}
-	base := simulator.Options{Seed: *from, Stressor: *stressor, Grantors: *grantors}
+	base := simulator.Options{Seed: *from, Stressor: *stressor}
 	for i, k := range simulator.Kinds {
 		if selected[i] {
 			base, *mixText = k.Select(base), k.Name+"=1"

@@ -95,10 +95,10 @@ func (w *world) backedByQuorum(v openedView) bool {
 // leaseExpired reports whether the node's lease has expired, so that it may no longer rely on its view's quorum.
 func (h *host) leaseExpired() bool { return !h.holdsLease() }
 
-// checkFailureDetector checks that d does not consider a peer up after four token timeouts without a fresh heartbeat.
+// checkFailureDetector checks that d does not consider a peer up after four tolerances without a fresh heartbeat.
 // Replayed heartbeats must not keep a peer up.
 func (w *world) checkFailureDetector(d *daemon) {
-	long := 4 * w.longestToken()
+	long := 4 * w.timing(&configuration{tolerance: w.longestTolerance()}).Fenced
 	if w.now-d.h.resumed < long {
 		return
 	}
@@ -191,7 +191,8 @@ func (w *world) checkFinalState() {
 	w.checkNoLostChanges()
 	w.appendFinalRead()
 	w.checkStaysIdle()
-	if w.violation == nil {
+	// The model does not include the changes with which a DC adds nodes to the CIB.
+	if w.violation == nil && (w.plan == nil || !w.reconfigures) {
 		w.checkLinearizable()
 	}
 }
@@ -268,14 +269,14 @@ func (w *world) appendFinalRead() {
 // checkDaemonRestart briefly restarts the daemons of the DC and of a random node. A restart must not start or stop any
 // resource.
 func (w *world) checkDaemonRestart() {
-	if w.plan == nil || w.violation != nil || w.opt.Fencing {
+	if w.plan == nil || w.violation != nil {
 		return
 	}
 	v := w.first().d.core.View()
 	for _, id := range []uint32{v.DC, w.conf.nodes[w.rnd.IntN(len(w.conf.nodes))]} {
 		before := w.stats
-		w.restart(w.hosts[id-1], w.between(0, token/2)) // short enough to rejoin within the token timeout, before the lease expires
-		w.runUntil(w.now+2*token, nil)
+		w.restart(w.hosts[id-1], w.between(0, w.longSilence()-reconnectTime/4)) // short enough to rejoin before the lease expires
+		w.runUntil(w.now+2*w.conf.tolerance, nil)
 		if !w.runUntilOK(w.now+settleLimit, w.now, token/4, w.unsettled) && w.violation == nil {
 			w.fail("cluster did not settle after the daemon on n%d restarted: %s", id, w.unsettled())
 		}

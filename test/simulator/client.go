@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
 )
 
@@ -231,7 +232,18 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 // recentDiskFailure reports whether a disk write has recently failed on any node. Reads succeed in that state but may
 // return changes that are not durable. The authors of those changes have received an error.
 func (w *world) recentDiskFailure() bool {
-	return slices.ContainsFunc(w.hosts, func(h *host) bool { return h.lastWriteFailure != 0 && w.now-h.lastWriteFailure < 3*token })
+	return slices.ContainsFunc(w.hosts, (*host).hadDiskFailure)
+}
+
+func (h *host) hadDiskFailure() bool {
+	return h.writesFailUntil != 0 && h.w.now-h.writesFailUntil < 3*token
+}
+
+// lacksWorkingDisks reports whether the members of v that have a working disk may be too few for a majority. A change
+// that they acknowledge can be replaced, like one that was made without quorum.
+func (w *world) lacksWorkingDisks(v *membership.View) bool {
+	working := slices.DeleteFunc(v.IDs(), func(id uint32) bool { return w.hosts[id-1].hadDiskFailure() })
+	return len(working) < len(v.Members) && (!v.Quorum.Majority || 2*w.conf.votes.Total(working) <= max(v.Quorum.Expected, w.conf.votes.Total(w.conf.nodes)))
 }
 
 func (w *world) hostNamed(name string) *host {

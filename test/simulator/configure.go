@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cluster/membership"
+	"gpcs/internal/cluster/node"
 	"gpcs/internal/cluster/quorum"
 )
 
@@ -14,15 +15,24 @@ type configuration struct {
 	version int
 	nodes   []uint32
 	votes   quorum.Config
-	token   time.Duration
-	device  qdeviceSettings
+	// tolerance is token + consensus with fencing, and token without.
+	tolerance time.Duration
+	device    qdeviceSettings
 }
 
-// tick returns the time step of the state machines, and interval returns the heartbeat interval. Both match package
-// cluster.
-func (c *configuration) tick() time.Duration     { return c.token / ticks }
-func (c *configuration) interval() time.Duration { return max(50*time.Millisecond, c.token/10) }
-func (c *configuration) grace() time.Duration    { return grace / token * c.token }
+// timing returns the timeouts of a configuration. Without fencing, a node uses the longer default of a cluster with
+// fencing until it has a view.
+func (w *world) timing(c *configuration) node.Timing {
+	if w.plan != nil && w.fences == nil {
+		return node.Timing{Fenced: 3 * c.tolerance, Unfenced: c.tolerance}
+	}
+	return node.Timing{Fenced: c.tolerance, Unfenced: c.tolerance}
+}
+
+// grace returns the time that a daemon has to restart, if that is longer than the tolerance.
+func (w *world) grace(c *configuration) time.Duration {
+	return grace * c.tolerance / w.firstConf.tolerance
+}
 
 func (c *configuration) has(id uint32) bool { return c != nil && slices.Contains(c.nodes, id) }
 
@@ -38,7 +48,10 @@ func reconfigures(opt Options) bool {
 // configure picks a random configuration for n nodes.
 func (w *world) configure(n int) {
 	c := w.conf
-	c.token = token
+	c.tolerance = token
+	if w.opt.Harmless {
+		c.tolerance = w.harmlessTolerance(n)
+	}
 	c.votes.Votes = map[uint32]int{}
 	for id := uint32(1); id <= uint32(n); id++ {
 		c.nodes = append(c.nodes, id)
@@ -47,7 +60,7 @@ func (w *world) configure(n int) {
 	if w.chance(6) && !c.votes.TwoNode && !w.opt.Fencing && !w.opt.Stress && w.qnetd == nil {
 		c.votes.Votes[1+w.rnd.Uint32N(uint32(n))] = w.rnd.IntN(4)
 	}
-	if (w.opt.Seed%8 == 5 || w.opt.Seed%8 == 7) && !c.votes.TwoNode && w.qnetd == nil {
+	if !w.opt.Harmless && (w.opt.Seed%8 == 5 || w.opt.Seed%8 == 7) && !c.votes.TwoNode && w.qnetd == nil {
 		c.votes.TieBreaker = &quorum.TieBreaker{}
 	}
 	c.votes.LastManStanding = w.opt.Seed%8 >= 6 && !w.opt.Fencing && w.qnetd == nil
@@ -79,18 +92,13 @@ func (w *world) members() []*host {
 func (w *world) first() *host { return w.hosts[w.conf.nodes[0]-1] }
 
 // reconfigure adds or removes a node, changes a node's votes, or changes the token. It does so only while all nodes are
-// reachable. It makes one change at a time, so every new quorum overlaps every old quorum. All nodes receive the new
-// file. One node then reloads it and tells the others to do the same.
+// reachable. It makes one change at a time, so every new quorum overlaps every old quorum.
 func (w *world) reconfigure(*host) {
 	by := w.members()[w.rnd.IntN(len(w.conf.nodes))]
-	for _, h := range w.members() {
-		d := h.d
-		if d == nil || h.stalled || !d.core.Open() || len(d.core.View().Members) != len(w.conf.nodes) || h.diskFull || (h != by && !w.bothWays(h, by)) {
-			return
-		}
+	if !w.reconfigures || w.removing != nil || !w.allInOneView(by, nil) {
+		return
 	}
-	next := &configuration{version: w.conf.version + 1, nodes: slices.Clone(w.conf.nodes), votes: w.conf.votes, token: w.conf.token}
-	next.votes.Votes = maps.Clone(next.votes.Votes)
+	next := w.conf.clone()
 	h := w.hosts[w.rnd.IntN(len(w.hosts))]
 	switch {
 	case !w.conf.has(h.id):
@@ -98,16 +106,17 @@ func (w *world) reconfigure(*host) {
 		next.nodes = append(next.nodes, h.id)
 		slices.Sort(next.nodes)
 		next.votes.Votes[h.id] = 1
-		w.after(w.between(0, 2*token), h.boot)
-	case h != by && len(w.conf.nodes) > 3 && w.chance(2):
-		w.logf("FAULT %s is removed", h.name)
-		next.nodes = slices.DeleteFunc(next.nodes, func(id uint32) bool { return id == h.id })
-		delete(next.votes.Votes, h.id)
-		w.remove(h)
-	case w.chance(3):
-		next.token = []time.Duration{token / 2, token, maxToken}[w.rnd.IntN(3)]
-		w.tokenChanged = true
-		w.logf("FAULT the token timeout changes to %v", next.token)
+		delay := 2 * token
+		if h.stopped = true; w.plan != nil && w.chance(2) {
+			delay = 30 * time.Second // longer than dc-deadtime
+		}
+		w.after(w.between(0, delay), h.boot)
+	case h != by && h.id != 1 && len(w.conf.nodes) > 3 && w.chance(2):
+		w.removeAfterLeave(h, by)
+		return
+	case w.chance(3) || w.plan != nil:
+		next.tolerance = w.otherTolerance()
+		w.logf("FAULT the tolerance changes to %v", next.tolerance)
 	default:
 		votes := next.votes.Votes
 		if votes[h.id]++; votes[h.id] > 2 {
@@ -115,9 +124,30 @@ func (w *world) reconfigure(*host) {
 		}
 		w.logf("FAULT %s has %d votes", h.name, votes[h.id])
 	}
+	w.distribute(next, by)
+}
+
+// allInOneView reports whether by reaches all nodes other than except, and these nodes form an open view.
+func (w *world) allInOneView(by, except *host) bool {
+	nodes := slices.DeleteFunc(slices.Clone(w.members()), func(h *host) bool { return h == except })
+	return !slices.ContainsFunc(nodes, func(h *host) bool {
+		d := h.d
+		return d == nil || h.stalled || !d.core.Open() || len(d.core.View().Members) != len(nodes) || h.diskFull || h != by && !w.bothWays(h, by)
+	})
+}
+
+// clone returns a copy of c with a new version.
+func (c *configuration) clone() *configuration {
+	next := *c
+	next.version, next.nodes, next.votes.Votes = c.version+2, slices.Clone(c.nodes), maps.Clone(c.votes.Votes)
+	return &next
+}
+
+// distribute copies a configuration to all nodes. The node by then reloads it and tells the others to do the same.
+func (w *world) distribute(next *configuration, by *host) {
 	w.conf = next
 	for _, h := range w.members() {
-		h.conf = next
+		h.setConf(next)
 	}
 	w.after(w.between(0, 20*time.Millisecond), func() {
 		if d := by.d; d != nil {
@@ -126,24 +156,114 @@ func (w *world) reconfigure(*host) {
 	})
 }
 
-const maxToken = 2 * token
-
-func (w *world) longestToken() time.Duration {
-	if w.reconfigures {
-		return maxToken
+// changeTokenOnOneNode edits the token in one node's corosync.conf and reloads it there. The other nodes' file is
+// copied back later.
+func (w *world) changeTokenOnOneNode(h *host) {
+	if h.conf != w.conf || w.opt.Stress || w.qnetd != nil {
+		return
 	}
-	return token
+	own := w.conf.clone()
+	own.version, own.tolerance = w.conf.version+1, w.otherTolerance()
+	w.logf("FAULT the tolerance changes to %v, only on %s", own.tolerance, h.name)
+	h.setConf(own)
+	h.reloadConf()
+	w.after(w.between(token, 20*token), h.syncConf)
 }
 
-// remove removes a node from the cluster. The node leaves, and its files are deleted.
-func (w *world) remove(h *host) {
-	h.conf = nil
-	if h.d != nil {
-		h.d.leave()
-		h.kill()
+// syncConf gives a node the configuration of the other nodes, if its own differs.
+func (h *host) syncConf() {
+	if h.conf != nil && h.conf != h.w.conf {
+		h.setConf(h.w.conf)
+		h.reloadConf()
 	}
+}
+
+// setConf replaces a node's corosync.conf.
+func (h *host) setConf(c *configuration) {
+	h.conf = c
+	h.w.tolerances = append(h.w.tolerances, usedTolerance{c.tolerance, h.w.now})
+}
+
+func (h *host) reloadConf() {
+	if d := h.d; d != nil {
+		d.runOrDefer(arrival, d.reload)
+	}
+}
+
+// otherTolerance returns a tolerance between half and ten times the initial one. Only histories that are long enough
+// get the highest value.
+func (w *world) otherTolerance() time.Duration {
+	factors := []time.Duration{1, 2, 4}
+	if w.opt.Harmless {
+		factors = []time.Duration{1, 2, 4, 20}
+	}
+	return w.firstConf.tolerance * factors[w.rnd.IntN(len(factors))] / 2
+}
+
+// usedTolerance is a tolerance that was in a node's configuration or in its daemon at a certain time.
+type usedTolerance struct {
+	tolerance, at time.Duration
+}
+
+// toleranceRange returns the shortest and the longest tolerance that a node uses now, or may have granted a lease for.
+func (w *world) toleranceRange() (shortest, longest time.Duration) {
+	for _, h := range w.members() {
+		if h.d != nil && h.d.conf != h.conf {
+			w.tolerances = append(w.tolerances, usedTolerance{h.d.conf.tolerance, w.now})
+		}
+		if h.conf != nil && !slices.Contains(w.tolerances, usedTolerance{h.conf.tolerance, w.now}) {
+			w.tolerances = slices.DeleteFunc(w.tolerances, func(u usedTolerance) bool { return u.tolerance == h.conf.tolerance })
+			w.tolerances = append(w.tolerances, usedTolerance{h.conf.tolerance, w.now})
+		}
+	}
+	w.tolerances = slices.DeleteFunc(w.tolerances, func(u usedTolerance) bool { return w.now-u.at > u.tolerance+token })
+	shortest, longest = w.conf.tolerance, w.conf.tolerance
+	for _, u := range w.tolerances {
+		shortest, longest = min(shortest, u.tolerance), max(longest, u.tolerance)
+	}
+	return shortest, longest
+}
+
+func (w *world) shortestTolerance() time.Duration {
+	shortest, _ := w.toleranceRange()
+	return shortest
+}
+
+func (w *world) longestTolerance() time.Duration {
+	_, longest := w.toleranceRange()
+	return longest
+}
+
+// removeAfterLeave removes a node from the cluster, as pcs does. The node leaves, and its files are deleted.
+func (w *world) removeAfterLeave(h, by *host) {
+	w.logf("FAULT %s is removed", h.name)
+	w.removing = h
+	h.d.engine.leave(h.d)
+	deadline := w.now + 5*token
+	var finish func()
+	finish = func() {
+		switch {
+		case h.stopped && (w.plan == nil || w.allInOneView(by, h)):
+			w.removing = nil
+			w.remove(h, by)
+		case w.now < deadline && !w.faultsEnded:
+			w.after(beat, finish)
+		default: // the command fails
+			w.removing = nil
+			w.after(token, h.boot)
+		}
+	}
+	finish()
+}
+
+func (w *world) remove(h, by *host) {
+	next := w.conf.clone()
+	next.nodes = slices.DeleteFunc(next.nodes, func(id uint32) bool { return id == h.id })
+	delete(next.votes.Votes, h.id)
+	h.conf = nil
+	h.kill()
 	h.loseDisk()
-	h.stopped = true
+	w.distribute(next, by)
 }
 
 // reloadAll tells the other members to reload corosync.conf and then reloads it locally.
@@ -160,13 +280,11 @@ func (d *daemon) reloadAll() {
 
 func (d *daemon) reload() {
 	c := d.h.conf
-	if c == d.conf {
+	if c == d.conf || c == nil {
 		return
 	}
 	d.h.w.logf("%s: loads configuration %d", d.h.name, c.version)
-	if c.token != d.conf.token {
-		d.judge.SetTimeouts(c.token, c.interval(), c.grace(), d.h.w.now, max(c.token, d.conf.token))
-	}
+	d.judge.Reconfigured(d.h.w.grace(c), d.h.w.now)
 	d.conf = c
 	for _, h := range d.h.w.hosts {
 		switch known := d.peers[h.index] != nil; {
@@ -182,7 +300,8 @@ func (d *daemon) reload() {
 			d.addPeer(h)
 		}
 	}
-	d.applyEffects(d.core.Configure(c.nodes, c.votes, lastManStandingTicks, c.id(), d.h.w.wall()))
+	d.applyEffects(d.core.Configure(membership.Configure{Nodes: c.nodes, Quorum: c.votes, Window: lastManStandingTicks, ConfigID: c.id()},
+		d.h.w.timing(c), d.h.w.wall()))
 	d.qdevice.configure()
 }
 

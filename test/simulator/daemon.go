@@ -1,7 +1,7 @@
 package simulator
 
 import (
-	"slices"
+	"cmp"
 	"time"
 
 	"gpcs/internal/cib"
@@ -22,11 +22,13 @@ type daemon struct {
 
 	sendSeq        []uint64                               // last datagram sequence number, by receiver
 	windows        map[membership.Peer]*link.ReplayWindow // replay windows, by sender
-	hadQuorum      bool                                   // whether this daemon has been in a quorate view
 	resultQuorate  bool                                   // whether the result being handled was produced with quorum
 	handlingResult bool                                   // true while a replica.Result message is being handled
 
-	ticking, beating, checking func()        // cached closures for tick, beat and check
+	ticking, beating, checking func() // cached closures for tick, beat and check
+	beatAlarm, checkAlarm      alarm
+	tolerance                  time.Duration // the tolerance that the quorum device client was given
+	suspects                   []uint32
 	nextBeat                   time.Duration // when the next heartbeat is due
 
 	steps       int // number of steps that the next tick covers; see tickAligned
@@ -67,14 +69,16 @@ func newDaemon(h *host) *daemon {
 			d.addPeer(other)
 		}
 	}
-	d.judge = link.NewDetector(d.conf.token, d.conf.interval(), d.conf.grace(), d.self, others, w.now)
+	longestGrant := cmp.Or(h.runLongestGrant, h.longestGrant)
+	d.judge = link.NewDetector(link.DetectorConfig{Self: d.self, Peers: others, Tolerance: w.timing(d.conf).Fenced, Grace: w.grace(d.conf),
+		InheritedGrant: cmp.Or(longestGrant, d.conf.tolerance)}, w.now)
 	if h.leaseExpiry != 0 {
-		d.judge.Lease().Inherit(h.leaseExpiry)
+		d.judge.Lease().Inherit(h.leaseExpiry, w.now)
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
-		Heartbeats: heartbeats{d}, Grantors: w.grantors(), Features: w.features(),
+		Heartbeats: heartbeats{d}, Features: w.features(), Timing: w.timing(d.conf), LongestGrant: longestGrant,
 		BallotDeferred: h.ballotDeferred, Fallback: h.fallback,
-		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, Token: ticks, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
+		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
 	}
@@ -100,7 +104,7 @@ func (d *daemon) exit() {
 	}
 }
 
-func (d *daemon) noteLoopRan() { d.judge.LoopRan(d.h.w.now, d.conf.token*(loopLimit/token)) }
+func (d *daemon) noteLoopRan() { d.judge.LoopRan(d.h.w.now, max(d.judge.Tolerance(), loopLimit)) }
 
 func (d *daemon) tick() {
 	d.noteLoopRan()
@@ -116,8 +120,7 @@ func (d *daemon) tick() {
 // tickAligned runs the periodic step of the state machines, as package cluster does. Ticks are aligned to the wall
 // clock, so all nodes send their hellos at the same time. An idle node runs two steps at once.
 func (d *daemon) tickAligned() {
-	period := d.conf.tick()
-	common := int(d.h.w.wall().Add(d.h.clockOffset+period/2).UnixNano() / int64(period) % (1 << 30))
+	common := int(d.h.w.wall().Add(d.h.clockOffset+tick/2).UnixNano() / int64(tick) % (1 << 30))
 	for n := max(d.steps, 1); n > 0 && d.h.d == d; n-- {
 		d.applyEffects(d.core.Tick(common-n+1, d.h.w.wall()))
 		d.qdevice.tick()
@@ -125,41 +128,52 @@ func (d *daemon) tickAligned() {
 	if d.steps = 1; d.core.Idle() {
 		d.steps = 2
 	}
-	d.after(time.Duration(d.steps)*d.conf.tick(), timer, d.ticking)
+	d.after(time.Duration(d.steps)*tick, timer, d.ticking)
 }
 
 // beat sends heartbeats and runs the failure detector.
 func (d *daemon) beat() {
 	w := d.h.w
-	interval := d.conf.interval()
+	interval := d.judge.Interval()
 	if d.nextBeat != 0 {
 		d.judge.RecordDelay(w.now-d.nextBeat, w.now)
 	}
-	d.nextBeat = w.now + interval
-	d.after(interval, timer, d.beating)
+	d.scheduleBeat(interval)
 	d.check()
 	w.checkFailureDetector(d)
 	w.checkLeases(d)
-	due := slices.Collect(d.judge.Beat())
 	for _, p := range d.peers {
 		if p != nil && d.h.d == d {
-			if slices.Contains(due, p.host.id) {
-				d.sendHeartbeat(p)
-			}
+			d.sendHeartbeat(p)
 			d.maintainStream(p)
 		}
 	}
-	if at := d.judge.Next(w.now); at < w.now+interval {
-		d.after(at-w.now, timer, d.checking)
-	}
 }
 
+// scheduleBeat replaces the timer for the next heartbeats.
+func (d *daemon) scheduleBeat(delay time.Duration) {
+	d.nextBeat = d.h.w.now + delay
+	d.beatAlarm.set(&d.process, d.h.w.wall().Add(delay), d.beating)
+}
+
+// check runs the failure detector, and sends the additional heartbeats to overdue peers.
 func (d *daemon) check() {
-	events := d.judge.Check(d.h.w.now)
+	w := d.h.w
+	events := d.judge.Check(w.now)
 	if !d.h.stopped {
 		d.h.leaseExpiry = d.judge.Lease().Expiry()
 	}
+	for id := range d.judge.Overdue(w.now) {
+		d.sendHeartbeat(d.peers[id-1])
+	}
+	if interval := d.judge.Interval(); d.nextBeat > w.now+interval {
+		d.scheduleBeat(0)
+	}
+	if at := d.judge.Next(w.now); at < d.nextBeat {
+		d.checkAlarm.set(&d.process, w.wall().Add(at-w.now), d.checking)
+	}
 	d.handleLinkEvents(events)
+	d.followTolerance()
 }
 
 func (d *daemon) sendHeartbeat(p *peer) {
@@ -167,7 +181,7 @@ func (d *daemon) sendHeartbeat(p *peer) {
 		return
 	}
 	d.sendSeq[p.host.index]++
-	d.h.w.sendDatagram(d.h, p.host, packet{from: d.self, beat: d.heartbeatTo(p.host.id), seq: d.sendSeq[p.host.index]})
+	d.h.w.sendDatagram(d.h, p.host, packet{from: d.self, beat: d.judge.NextHeartbeat(p.host.id, d.h.w.now), seq: d.sendSeq[p.host.index]})
 }
 
 // handlePacket handles a datagram unless it is a duplicate.
@@ -255,8 +269,6 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 		case node.Remember:
 			d.remember(e)
 		case membership.Entered:
-			d.judge.MarkMember()
-			d.hadQuorum = d.hadQuorum || e.View.Quorum.Quorate
 			w.logf("%s: entered %s with CIB version %s", d.h.name, e.View, d.core.Document().Version())
 			d.entered(e.View)
 		case membership.Opened:
@@ -287,8 +299,11 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 
 // isAuthoritative reports whether the responses given in view v are final. They are not final for a node that is alone
 // in a two-node cluster, or for a partition that depends on the quorum device's vote, because the other partition's CIB
-// may win later.
+// may win later. Neither are they final if too few disks work.
 func (w *world) isAuthoritative(v *membership.View) bool {
+	if v != nil && w.lacksWorkingDisks(v) {
+		return false
+	}
 	if w.qnetd != nil {
 		return v != nil && v.Quorum.Quorate && v.Quorum.Majority
 	}
@@ -317,19 +332,22 @@ func (d *daemon) entered(v *membership.View) {
 // remember writes the membership state to /run at once, and to the disk after a delay.
 func (d *daemon) remember(r node.Remember) {
 	h, w := d.h, d.h.w
-	if h.runBallots = r.Ballots; r.Votes != nil && !h.stopped {
+	if h.runBallots, h.runLongestGrant = r.Ballots, r.LongestGrant; r.Votes != nil && !h.stopped {
 		h.memory = *r.Votes
 	}
 	d.after(w.between(time.Millisecond, 10*time.Millisecond+h.maxWriteTime)+h.diskDelay(), arrival, func() {
 		if r.N < d.remembered {
 			return
 		}
-		if d.remembered, h.ballots = r.N, r.Ballots; r.Votes != nil {
+		if d.remembered, h.ballots, h.longestGrant = r.N, r.Ballots, r.LongestGrant; r.Votes != nil {
 			h.savedMemory = *r.Votes
 		}
-		d.inLoop(func() { d.applyEffects(d.core.Remembered(r, true)) })
+		d.inLoop(func() { d.applyEffects(d.core.Remembered(r, true, w.wall())) })
 	})
 }
+
+// diskHangTimeout is the time after which package cluster reports a hung write as failed.
+const diskHangTimeout = 5 * time.Second
 
 // save starts the next disk write of the CIB. If several versions are queued, it writes only the newest.
 func (d *daemon) save() {
@@ -344,12 +362,18 @@ func (d *daemon) save() {
 	if d.h.maxWriteTime > took {
 		took = w.between(took, d.h.maxWriteTime)
 	}
-	d.after(took+d.h.diskDelay(), arrival, func() {
+	if took += d.h.diskDelay(); took > diskHangTimeout {
+		d.after(diskHangTimeout, timer, func() {
+			d.h.writesFailUntil = max(d.h.writesFailUntil, w.now+took-diskHangTimeout)
+			d.inLoop(func() { d.applyEffects(d.core.StepReplica(replica.Stored{Err: "the disk hangs"}, w.wall())) })
+		})
+	}
+	d.after(took, arrival, func() {
 		d.saving = false
 		stored := replica.Stored{N: last.N}
 		if d.h.diskFull {
 			stored.Err = "no space left on device"
-			d.h.lastWriteFailure = w.now
+			d.h.writesFailUntil = max(d.h.writesFailUntil, w.now)
 		} else {
 			d.h.persist(last)
 		}
@@ -383,11 +407,21 @@ func (d *daemon) leave() {
 	d.qdevice.leave()
 	d.selfFence.stop()
 	d.h.memory, d.h.stopped, d.h.seenAll = d.h.memory.AfterBoot(), true, false
-	d.after(50*time.Millisecond, timer, d.h.kill)
-	// If the node leaves after healAll has run, nothing else would start it again.
-	d.h.w.after(token, func() {
-		if d.h.w.faultsEnded && d.h.stopped {
-			d.h.boot()
+	d.after(50*time.Millisecond, timer, func() { d.exitWhenDeparted(d.h.w.now + 2*d.judge.Tolerance()) })
+}
+
+// exitWhenDeparted terminates the daemon when the other members have noticed its departure, or at the deadline.
+func (d *daemon) exitWhenDeparted(deadline time.Duration) {
+	h, w := d.h, d.h.w
+	if !d.core.Departed() && w.now < deadline {
+		d.after(beat, timer, func() { d.exitWhenDeparted(deadline) })
+		return
+	}
+	h.kill()
+	// Nothing else would start a node that has left after healAll, or after the time at which it was to return.
+	w.after(token, func() {
+		if (w.faultsEnded || h.startPending) && h.stopped {
+			h.boot()
 		}
 	})
 }

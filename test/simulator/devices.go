@@ -26,9 +26,8 @@ type fenceState struct {
 	// degradedUntil is when the devices will have recovered from their faults. Until then, a two-node cluster is not
 	// guaranteed a survivor.
 	degradedUntil time.Duration
-	// lastFault is when the most recent fault occurred. Each fault justifies fencing each node once more.
+	// lastFault is when the most recent fault occurred.
 	lastFault         time.Duration
-	fencedAt          map[*host]time.Duration // when each machine was last powered off by a device
 	owners            map[string]ownership
 	requestedAt       map[string]time.Duration // when the administrator last requested fencing, by target
 	verifiedOff       map[string]verifiedOff   // the last verified power-off, by target
@@ -36,7 +35,6 @@ type fenceState struct {
 	executedBy        map[*host]*host          // the node that ran the device for that order
 	targetWasMember   map[*host]bool           // true if the target was in that node's view, or was connected
 	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
-	orderedByPolicy   map[*host]bool           // true if the order applied no-quorum-policy=fence to a member of the partition
 	dcAtOrder         map[*host]*daemon        // the quorate DC at the time of that order, or nil
 	departed          map[*host]departedFile
 }
@@ -175,8 +173,6 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
 		f.targetWasMember[target] = by.h.hasMember(target) || target.router() != nil
 		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
-		f.orderedByPolicy[target] = by.partitionLostQuorum() && by.h.hasMember(target) &&
-			f.w.plan.workloads.noQuorumPolicy() == "fence"
 		f.dcAtOrder[target] = f.w.quorateDC()
 	}
 	if f.sbd != nil {

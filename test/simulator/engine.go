@@ -68,8 +68,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e := &engine{d: d, uuid: fmt.Sprintf("%s-%d", d.h.name, d.self.Incarnation)}
 	e.fencing = newFencing(e)
 	e.ctl = controller.New(controller.Config{UUID: e.uuid, Version: version.DC, FeatureSet: version.Features,
-		ClusterName: clusterName, Token: token, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list), HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.schedule})
-	e.ctl.SetSilenceTimeout(d.h.w.silenceTimeout())
+		ClusterName: clusterName, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list), HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.schedule})
 	e.executor = &executor{process: &d.process, core: lrm.New(ophistory.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router
@@ -198,13 +197,23 @@ func (e *engine) withdraw() {
 func (e *engine) nodes() []coordinator.Node {
 	var nodes []coordinator.Node
 	for _, h := range e.d.h.w.hosts {
-		nodes = append(nodes, coordinator.Node{ID: h.id, Name: h.name})
+		if e.d.conf.has(h.id) {
+			nodes = append(nodes, coordinator.Node{ID: h.id, Name: h.name})
+		}
 	}
 	return nodes
 }
 
 // currentView returns the current membership in the form that the controller uses.
 func (e *engine) currentView() controller.View { return coordinator.View(e.d.core.Status(), e.nodes()) }
+
+// viewNode returns the entry of h in a view, or the zero Node if h is not configured.
+func viewNode(v controller.View, h *host) controller.Node {
+	if i := slices.IndexFunc(v.Nodes, func(n controller.Node) bool { return n.ID == h.id }); i >= 0 {
+		return v.Nodes[i]
+	}
+	return controller.Node{}
+}
 
 // documentChanged schedules a CIB update for the controller.
 func (e *engine) documentChanged() {
@@ -224,6 +233,9 @@ func (e *engine) syncCIB() bool {
 	doc := e.d.core.Document()
 	if doc == e.seenCIB {
 		return true
+	}
+	if e.seenCIB == nil || e.seenCIB.Section("nodes") != doc.Section("nodes") {
+		e.d.h.w.noteStandby(doc)
 	}
 	e.seenCIB = doc
 	e.d.h.ledger.merge(doc)
@@ -389,6 +401,7 @@ func (e *engine) leave(d *daemon) {
 		return
 	}
 	e.leaving = true
+	d.h.addCause(causeCommand)
 	e.setShutdown(fmt.Sprint(d.h.w.wall().Unix()))
 }
 

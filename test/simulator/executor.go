@@ -41,6 +41,7 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 			e.after(0, timer, func() { e.ended(f.ID, ophistory.Outcome{Status: cib.ExecCancelled}) })
 		case lrm.Ran:
 			h.machine.recordStop(f.Result)
+			h.noteResult(f.Result)
 			if r := f.Result; r.Failed() && !r.Op.Probe() {
 				w.stats.Failures++
 			}
@@ -160,6 +161,7 @@ func (e *executor) withdraw() {
 			if m.active[rsc] {
 				gone = append(gone, rsc)
 			}
+			e.h.checkStopNeeded(rsc, "withdrawal")
 			m.setActive(rsc, false)
 		}
 		e.core.Withdrawn(append(gone, connections...))

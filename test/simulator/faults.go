@@ -27,8 +27,8 @@ var faults = []fault{
 	{"all power", 1, 1, (*world).blackout},
 	{"disk lost", 1, 0, (*world).newDisk},
 	{"stall", 4, 3, func(w *world, h *host) { h.stall(w.between(token/4, 7*token/2)) }},
-	{"slow disk", 2, 0, (*world).slowDisk},
-	{"full disk", 2, 0, (*world).fullDisk},
+	{"slow disk", 2, 1, (*world).slowDisk},
+	{"full disk", 2, 1, (*world).fullDisk},
 	{"replay", 2, 0, (*world).replay},
 	{"leave", 2, 1, (*world).requestLeave},
 	{"agent", 4, 3, (*world).agentFails},
@@ -37,6 +37,7 @@ var faults = []fault{
 	{"clock", 2, 0, (*world).setClock},
 	{"fence device", 2, 5, (*world).fenceDeviceFault},
 	{"configure", 12, 0, (*world).reconfigure},
+	{"token on one node", 1, 1, (*world).changeTokenOnOneNode},
 	{"loop stall", 2, 1, (*world).stallLoop},
 	{"streams blocked", 2, 1, (*world).blockStreams},
 	{"hung disk", 2, 1, (*world).hangDisk},
@@ -58,9 +59,13 @@ func (w *world) injectFault() {
 	if w.opt.Fencing || w.opt.Remote || w.opt.QuorumDevice { // give the cluster time to recover between faults
 		maxDelay = 5 * token
 	}
+	if w.opt.Harmless {
+		maxDelay = 2 * w.conf.tolerance
+	}
 	w.after(w.between(token/10, maxDelay), w.injectFault)
 	weight := func(f fault) int {
 		switch {
+		case w.opt.Harmless:
 		case w.opt.Fencing:
 			return f.fencingWeight
 		case !w.extendedFaults && extendedFaultNames[f.name], !w.reconfigures && f.name == "configure":
@@ -69,6 +74,9 @@ func (w *world) injectFault() {
 		return f.weight
 	}
 	list, hosts := faults, w.hosts
+	if w.opt.Harmless {
+		list = harmlessFaults
+	}
 	if len(w.remotes) > 0 && !w.chance(4) {
 		list, hosts = remoteFaults, w.remotes
 	}
@@ -414,6 +422,7 @@ func (w *world) healAll() {
 			continue
 		}
 		h.maxWriteTime, h.diskFull = 0, false
+		h.syncConf()
 		if h.stalled {
 			h.resume()
 		}

@@ -82,7 +82,7 @@ func (f *fenceState) heal() {
 // operation is in progress.
 func (f *fenceState) maybeCrashDuringFencing(dc *daemon, by *host) {
 	w := f.w
-	if !w.opt.Fencing || w.faultsEnded || !w.chance(5) {
+	if !w.opt.Fencing || w.opt.Harmless || w.faultsEnded || !w.chance(5) {
 		return
 	}
 	h, how := dc.h, w.rnd.IntN(3)
@@ -120,6 +120,7 @@ func (w *world) requestFencing(h *host) {
 	w.logf("FAULT the administrator requests the fencing of %s on %s", h.name, by.h.name)
 	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+25*token)
 	w.fences.requestedAt[h.name] = w.now
+	h.addCause(causeFencing)
 	by.runOrDefer(arrival, func() { by.engine.fencing.request(controller.FenceRequest{Target: h.name, Action: fence.Reboot}) })
 }
 

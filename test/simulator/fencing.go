@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
@@ -35,11 +36,6 @@ type fencerDriver struct {
 	due             bool
 	targets         map[int]string  // target names, by the controller's plan number
 	pendingRequests map[string]bool // administrator requests that have no response yet
-
-	// The following fields are keyed by node name and are used to check the silence timeout.
-	wasMember  map[string]bool
-	lastMember map[string]time.Duration
-	reprieves  map[string]reprieve
 }
 
 func newFencing(e *engine) *fencerDriver {
@@ -47,8 +43,7 @@ func newFencing(e *engine) *fencerDriver {
 		return nil
 	}
 	return &fencerDriver{e: e, core: fencer.New(fencer.Config{Self: e.d.self.ID, Name: e.d.h.name, ID: e.uuid}),
-		targets: map[int]string{}, pendingRequests: map[string]bool{},
-		wasMember: map[string]bool{}, lastMember: map[string]time.Duration{}, reprieves: map[string]reprieve{}}
+		targets: map[int]string{}, pendingRequests: map[string]bool{}}
 }
 
 func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effect) {
@@ -56,11 +51,8 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 		return
 	}
 	d, w := f.e.d, f.e.d.h.w
-	s := fencer.Cluster{View: f.e.currentView(), Doc: d.core.Document(), NoLease: !coordinator.MayFence(d.core.Status(), d.h.holdsLease())}
-	if d.core.Open() {
-		s.DC = d.core.View().DC
-	}
-	f.trackMembers(s.View)
+	s := coordinator.FencerCluster(d.core.Status(), f.e.currentView(), d.h.holdsLease())
+	s.Doc, s.Suspects = d.core.Document(), d.suspects
 	w.fences.departed[d.h] = departedFile{states: controller.Departed(s.Doc, s.View), boots: d.h.boots}
 	now := w.wall()
 	effects := f.core.Cluster(now, s)
@@ -78,6 +70,8 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 			})
 		case fencer.Reset:
 			d.selfFence.requestReset()
+		case fencer.Expel:
+			d.after(0, timer, func() { d.handleLinkEvents(d.judge.Expel(membership.Peer(e), w.now)) })
 		case fencer.Report:
 			f.report(e)
 		case fencer.Answer:
@@ -138,7 +132,6 @@ func (f *fencerDriver) handleControllerEffect(e controller.Effect) {
 		}
 		w.fences.maybeCrashDuringFencing(f.e.d, f.e.d.h)
 		if plan.Request.Action != fence.On && len(plan.Request.SwitchOn) == 0 {
-			f.grantReprieve(plan.Request.Target)
 			w.fences.checkFencingNeeded(f.e.d, plan.Request.Target)
 		}
 		e = plan
@@ -167,7 +160,7 @@ func withoutRecords(r cib.Request) cib.Request {
 func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	d, w := f.e.d, f.e.d.h.w
 	w.logf("%s: %s of %s with %s", d.h.name, e.Order.Action, e.Order.Target, e.Order.Device.ID)
-	if dc := w.quorateDC(); dc != nil {
+	if dc := w.quorateDC(); dc != nil && e.Order.Action != fence.Status {
 		w.fences.maybeCrashDuringFencing(dc, d.h)
 	}
 	targetIncarnation := uint64(0) // the target's incarnation in this node's view, or 0 if it is not a member
@@ -177,17 +170,14 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		// affect the resources of other partitions.
 		target := w.hostNamed(e.Order.Target)
 		if !target.isRemote() {
-			targetIncarnation = f.e.currentView().Nodes[target.index].Incarnation
+			targetIncarnation = viewNode(f.e.currentView(), target).Incarnation
 		}
-		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Order.Action != fence.On && !asked && targetIncarnation == 0 &&
+		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Order.Action != fence.On && e.Order.Action != fence.Status && !asked && targetIncarnation == 0 &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
 		if inForce && !d.h.mayActivate() && !w.conf.votes.TwoNode && (e.Order.Action == fence.Off || e.Order.Action == fence.Reboot) {
 			w.fail("%s fences %s in a quorate view, but without a lease", d.h.name, target.name)
-		}
-		if inForce {
-			f.checkReprieve(e.Order)
 		}
 		return inForce
 	}, func(r fence.Reply) {

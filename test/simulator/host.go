@@ -27,32 +27,34 @@ type host struct {
 	paused  []func()        // fence agents and disk requests that the stall has paused
 
 	// State on disk.
-	conf             *configuration // nil if the host is not a cluster node
-	doc              *cib.Document
-	lineage          membership.Lineage
-	fallback         membership.Lineage
-	recent           []replica.Applied
-	unshared         replica.Unshared
-	ballotDeferred   bool
-	ledger           ledger
-	incarnation      uint64
-	clockOffset      time.Duration // offset of the wall clock
-	ballots          uint64        // highest reserved ballot number
-	runBallots       uint64        // the copy of ballots in /run
-	forgottenBallots int           // how often the node lost power with ballots that were not reserved on disk
-	initialCIB       *cib.Document
-	maxWriteTime     time.Duration // maximum duration of a disk write
-	diskFull         bool
-	lastWriteFailure time.Duration // when a disk write last failed
-	diskGeneration   int           // number of times that the disk was replaced
-	memory           quorum.Memory // quorum state carried over from earlier views; reset by a boot
-	savedMemory      quorum.Memory // the on-disk copy of the memory field
-	seenAll          bool          // whether checkWaitForAll considers all nodes seen since the boot
-	lastToSeeAll     uint64        // the last incarnation for which seenAll was true
+	conf                          *configuration // nil if the host is not a cluster node
+	doc                           *cib.Document
+	lineage                       membership.Lineage
+	fallback                      membership.Lineage
+	recent                        []replica.Applied
+	unshared                      replica.Unshared
+	ballotDeferred                bool
+	ledger                        ledger
+	incarnation                   uint64
+	clockOffset                   time.Duration // offset of the wall clock
+	ballots                       uint64        // highest reserved ballot number
+	runBallots                    uint64        // the copy of ballots in /run
+	longestGrant, runLongestGrant time.Duration // node.Remember.LongestGrant on disk and in /run
+	forgottenBallots              int           // how often the node lost power with ballots that were not reserved on disk
+	initialCIB                    *cib.Document
+	maxWriteTime                  time.Duration // maximum duration of a disk write
+	diskFull                      bool
+	writesFailUntil               time.Duration // the last time at which the daemon reports a disk error
+	diskGeneration                int           // number of times that the disk was replaced
+	memory                        quorum.Memory // quorum state carried over from earlier views; reset by a boot
+	savedMemory                   quorum.Memory // the on-disk copy of the memory field
+	seenAll                       bool          // whether checkWaitForAll considers all nodes seen since the boot
+	lastToSeeAll                  uint64        // the last incarnation for which seenAll was true
 
 	lastBallot     membership.Ballot // the latest ballot that any incarnation has installed
 	d              *daemon           // nil if the daemon is not running
 	stopped        bool              // the node left on purpose and does not restart by itself
+	startPending   bool              // the node was told to start while its daemon was still leaving
 	machine        *machine          // resource state
 	remoted        *remoteDaemon     // the daemon of a remote node; nil if it is not running
 	remote         remoteSpec        // zero for a cluster node
@@ -63,6 +65,7 @@ type host struct {
 	leaseExpiry                        time.Duration
 	streamsBlockedUntil, diskHungUntil time.Duration
 	watchdog                           watchdog
+	causes                             causeList
 	// preparing is true while the daemon's start waits for the SBD disks. prepared is true once they have been read.
 	preparing, prepared bool
 	watcher             *mailboxWatcher
@@ -100,10 +103,12 @@ func (h *host) boot() {
 		h.w.logf("Pacemaker Remote starts on %s", h.name)
 		h.remoted = newRemoteDaemon(h)
 	}
-	if h.d != nil || !h.power || h.conf == nil {
+	if h.startPending = h.d != nil && h.stopped; h.d != nil || !h.power || h.conf == nil {
 		return
 	}
 	h.incarnation++
+	h.causes.membership++
+	h.causes.offByFencing = false
 	if h.w.extendedFaults { // like package cluster, derive the incarnation from the wall clock, which may have been set back
 		h.incarnation = max(h.incarnation, uint64((h.w.now + h.clockOffset).Milliseconds()))
 	}
@@ -127,6 +132,9 @@ func (h *host) kill() {
 		return
 	}
 	h.w.logf("%s: the daemon dies", h.name)
+	if !h.stopped && h.conf != nil {
+		h.w.silences.extendAll(h)
+	}
 	d.exit()
 	d.engine.closeConnections()
 	d.qdevice.hangUp()
@@ -153,12 +161,13 @@ func (h *host) powerOff() {
 	}
 	h.power, h.stalled, h.backlog, h.memory = false, false, nil, h.savedMemory.AfterBoot()
 	h.machine.off()
-	if h.runBallots = 0; h.lastBallot.Counter > h.ballots {
+	if h.runBallots, h.runLongestGrant = 0, 0; h.lastBallot.Counter > h.ballots {
 		h.lastBallot = membership.Ballot{} // the reservation did not reach the disk; only the peers remember these ballots
 		h.forgottenBallots++
 	}
 	h.seenAll, h.leaseExpiry, h.watchdog, h.preparing, h.prepared, h.watcher = false, 0, watchdog{}, false, false, nil
 	h.boots++
+	h.holdOff()
 	h.resumeAgents()
 }
 
@@ -184,6 +193,9 @@ func (h *host) stall(d time.Duration) {
 		}
 	}
 	h.w.fences.recordStall(d)
+	if f := h.w.fences; f != nil && f.sbd != nil && d > f.sbd.longestPause() {
+		h.addCause(causeFencing)
+	}
 	end := h.stallEnd
 	h.w.after(d, func() {
 		if h.stalled && h.stallEnd == end {

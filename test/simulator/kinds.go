@@ -14,6 +14,7 @@ const CoreKind = "core"
 
 // Kinds lists all kinds. A kind comes before the kinds that it implies.
 var Kinds = []Kind{
+	{"harmless", "outages below the tolerance, failing disks and orderly actions, with fencing", func(o *Options) *bool { return &o.Harmless }},
 	{"disks", "fencing by SBD with shared disks", func(o *Options) *bool { return &o.Disks }},
 	{"watchdogs", "fencing by SBD without disks", func(o *Options) *bool { return &o.Watchdogs }},
 	{"fencing", "small clusters whose fence devices fail, falsely report success or are slow", func(o *Options) *bool { return &o.Fencing }},
@@ -48,9 +49,6 @@ func (o Options) Replay() string {
 	flags := ""
 	if kind := o.Kind(); kind != CoreKind {
 		flags = " -" + kind
-	}
-	if o.Grantors {
-		flags += " -grantors"
 	}
 	if o.Stressor != "" {
 		flags += fmt.Sprintf(" -scenario %q", o.Stressor)

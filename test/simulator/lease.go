@@ -1,9 +1,9 @@
 package simulator
 
 import (
+	"slices"
 	"time"
 
-	"gpcs/internal/cluster/lease"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
@@ -19,7 +19,7 @@ type heartbeats struct{ d *daemon }
 var _ node.Heartbeats = heartbeats{}
 
 func (h heartbeats) SetLeaseTerms(t membership.LeaseTerms) {
-	if h.d.judge.Lease().SetTerms(t, h.d.h.w.now) {
+	if h.d.judge.SetTerms(t, h.d.h.w.now) {
 		h.d.beatSoon()
 	}
 }
@@ -31,71 +31,69 @@ func (h heartbeats) SetDeviceVote(left time.Duration) {
 }
 
 func (h heartbeats) GrantedLeases() map[uint32]time.Duration {
-	if h.d.h.w.legacy() {
-		return nil
-	}
 	return h.d.judge.Lease().Given(h.d.h.w.now)
 }
 
 func (h heartbeats) Silence(id uint32) (time.Duration, bool) {
-	heard := h.d.judge.LastHeard(id, h.d.h.w.now)
+	heard := h.d.judge.LastHeard(id)
 	return h.d.h.w.now - heard, heard != 0
 }
 
-func (h heartbeats) Token() time.Duration { return h.d.conf.token }
+func (h heartbeats) IsGranting(id uint32) bool { return h.d.judge.IsGranting(id) }
 
-// legacy reports whether this history simulates a rolling upgrade. Each node then sees its peers as running an older
-// release that has no leases.
-func (w *world) legacy() bool { return w.opt.Seed%17 == 11 && w.qnetd == nil }
+func (h heartbeats) Tolerance() time.Duration { return h.d.judge.Tolerance() }
 
+func (h heartbeats) LongestGrant() time.Duration { return h.d.judge.Lease().LongestGrant(h.d.h.w.now) }
+
+// features returns the nodes' feature levels. Some histories without an engine run at the level of a rolling upgrade.
 func (w *world) features() membership.Features {
-	if w.legacy() {
-		return membership.Features{Level: node.LeaseLevel - 1, Oldest: 1}
+	if w.opt.Seed%17 == 11 && !w.opt.Engine {
+		return membership.Features{Level: membership.ToleranceLevel - 1}
 	}
-	if w.opt.Grantors {
-		return membership.Features{Level: membership.GrantorLevel, Oldest: 1}
-	}
-	return membership.Features{Level: node.LeaseLevel, Oldest: 1}
-}
-
-// grantors returns the number of members that grant leases in a view.
-// It is lower than in package cluster for most seeds, so that small
-// clusters have members that are not grantors.
-func (w *world) grantors() int {
-	if !w.opt.Grantors {
-		return 0
-	}
-	return max(1, min(1+int(w.opt.Seed/4%3), w.stats.Nodes-2))
+	return membership.Features{Level: membership.ToleranceLevel}
 }
 
 // largeCluster returns the value for node.Config.LargeCluster. For most seeds, it is so low that small clusters run the
 // code for large clusters.
 func (w *world) largeCluster() int {
-	if w.opt.Grantors {
-		return 3
-	}
 	return int(w.opt.Seed % 4)
-}
-
-// heartbeatTo returns the heartbeat for a peer.
-func (d *daemon) heartbeatTo(id uint32) link.Heartbeat {
-	b := d.judge.NextHeartbeat(id, d.h.w.now)
-	if d.h.w.legacy() {
-		b.Grant = lease.Grant{}
-	}
-	return b
 }
 
 // beatSoon checks the lease and sends heartbeats ahead of the next interval.
 func (d *daemon) beatSoon() {
 	d.after(d.h.w.between(10*time.Microsecond, 200*time.Microsecond), timer, func() {
 		d.check()
-		for id := range d.judge.Beat() {
-			if !d.dead {
-				d.sendHeartbeat(d.peers[id-1])
+		for _, p := range d.peers {
+			if p != nil && !d.dead {
+				d.sendHeartbeat(p)
 			}
 		}
 	})
+}
+
+// suspicionTime is the silence after which the roster, which is not simulated, has dropped a node.
+const suspicionTime = 700 * time.Millisecond
+
+// followTolerance updates the suspects and the quorum device client, as package cluster does.
+func (d *daemon) followTolerance() {
+	v, tolerance := d.core.View(), d.judge.Tolerance()
+	if d.dead || d.loopStalled {
+		return
+	}
+	if tolerance != d.tolerance {
+		d.tolerance = tolerance
+		d.qdevice.configure()
+	}
+	if v == nil || d.h.w.fences == nil || tolerance <= 2*suspicionTime {
+		return
+	}
+	suspects := slices.DeleteFunc(v.IDs(), func(id uint32) bool {
+		return id == d.self.ID || d.core.HasLeft(id) || d.h.w.now-d.judge.LastHeard(id) < suspicionTime
+	})
+	if !slices.Equal(suspects, d.suspects) {
+		d.suspects = suspects
+		d.engine.fencing.changed()
+	}
 }
 
 // leaseChanged handles a change of the lease. If the lease is lost, the virtual IPs are removed immediately, even if
@@ -104,6 +102,8 @@ func (d *daemon) leaseChanged(e link.Lease) {
 	d.h.w.logf("%s: lease held: %v", d.h.name, e.Held)
 	if !e.Held {
 		d.engine.withdraw()
+	} else {
+		d.h.causes.membership++
 	}
 	d.stepView(membership.Lease{Held: e.Held})
 }
@@ -120,7 +120,7 @@ func (h *host) mayActivate() bool {
 // that the node has released its virtual IPs.
 func (w *world) checkLeases(holder *daemon) {
 	own := holder.core.View()
-	if own == nil || !holder.h.holdsLease() || w.tokenChanged {
+	if own == nil || !holder.h.holdsLease() {
 		return
 	}
 	for _, h := range w.hosts {
@@ -133,12 +133,6 @@ func (w *world) checkLeases(holder *daemon) {
 		}
 		if v.Quorum.Device && !v.Quorum.Majority && h.leaseExpired() {
 			continue // the vote may have passed to the holder, whose view can have a lower ballot although it is later
-		}
-		// In a rolling upgrade, only a message ends the lease; see docs/guarantees.md. A lone DC sends none while its
-		// disk hangs, and the holder needs some time to receive them afterwards.
-		diskHung := h.diskHungUntil > 0 && w.now < h.diskHungUntil+token
-		if w.legacy() && w.conf.votes.TieBreaker != nil && len(v.Members) == 1 && diskHung {
-			continue
 		}
 		if by := h.d.core.Status().Absent[holder.self.ID].ReleasedBy; w.wall().After(by) {
 			w.fail("%s still holds its lease in %s, but the DC of %s assumes that the lease expired %v ago", holder.h.name, own, v, w.wall().Sub(by))

@@ -134,6 +134,14 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 		m.hangsUntil = max(m.hangsUntil, w.now+after)
 		return ophistory.Outcome{RC: ophistory.RCError, Status: cib.ExecTimeout, Reason: "agent hangs"}, after, nil
 	}
+	switch op.Operation {
+	case ophistory.Stop, ophistory.MigrateTo:
+		if !w.plan.isVirtualIP[rsc] { // a virtual IP is checked when it is removed, because a withdrawal may come first
+			m.h.checkStopNeeded(rsc, op.Operation)
+		}
+	case ophistory.Demote:
+		m.h.checkStopNeeded(promotedRole, op.Operation)
+	}
 	if out, after, ok := m.stressorOutcome(op); ok {
 		return out, after, nil
 	}
@@ -164,7 +172,13 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 			delete(m.faults, rsc)
 			return failed, after, nil
 		}
-		return ophistory.Outcome{}, after, func() { m.setActive(rsc, false); w.fences.recordStopped(m.h, rsc) }
+		return ophistory.Outcome{}, after, func() {
+			if w.plan.isVirtualIP[rsc] {
+				m.h.checkStopNeeded(rsc, op.Operation)
+			}
+			m.setActive(rsc, false)
+			w.fences.recordStopped(m.h, rsc)
+		}
 	case ophistory.Monitor:
 		if injected == monitorHangs && op.IntervalMS > 0 {
 			delete(m.faults, rsc)

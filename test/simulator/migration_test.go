@@ -18,7 +18,7 @@ func newWorkloadCluster(t *testing.T) scriptedCluster {
 		opt.Trace = os.Stdout
 	}
 	w := newWorld(opt)
-	for ; w.fences == nil || len(w.hosts) != 3 || w.plan.workloads.policy != "stop" || w.legacy(); w = newWorld(opt) {
+	for ; w.fences == nil || len(w.hosts) != 3 || w.plan.workloads.policy != "stop"; w = newWorld(opt) {
 		opt.Seed += 8 // every eighth seed has no special quorum options
 	}
 	return startScripted(t, w)

@@ -282,7 +282,7 @@ func (d *daemon) maintainStream(p *peer) {
 	heard, waits := d.judge.HeardIncarnation(p.host.id, d.h.w.now), d.judge.AwaitsRestart(p.host.id)
 	connected := p.conn != nil && (heard == 0 || p.identity.Incarnation == heard)
 	dials := d.self.ID < p.host.id && heard != 0
-	if connected || d.judge.StreamPostponed(p.host.id) || (heard == 0 && !waits) || (!dials && !waits) {
+	if connected || (heard == 0 && !waits) || (!dials && !waits) {
 		p.backoff = minBackoff
 		return
 	}
@@ -401,11 +401,6 @@ func (d *daemon) sendCommand(to uint32, c command) bool {
 		return false
 	}
 	inc, up := d.judge.IsUp(to)
-	if up && p.outbox.inc == 0 { // the first stream was postponed
-		p.outbox.inc = inc
-		d.judge.NeedStream(to)
-		d.maintainStream(p)
-	}
 	if !up || inc != p.outbox.inc {
 		return false
 	}

@@ -66,9 +66,13 @@ func (p *plan) configure(doc *cib.Document, hosts int, f *fenceState) {
 	for i := range hosts {
 		doc.Section("nodes").AddChild(cib.NewElement("node", "id", fmt.Sprint(i+1), "uname", hostName(uint32(i+1))))
 	}
+	timeout := "8s"
+	if f != nil && f.w.opt.Harmless {
+		timeout = "60s"
+	}
 	set := cib.NewElement("cluster_property_set", "id", "cib-bootstrap-options")
 	options := [][2]string{{"have-watchdog", fmt.Sprint(f != nil && f.sbd != nil)}, {"dc-version", version.DC}, {"cluster-infrastructure", "corosync"},
-		{"cluster-name", clusterName}, {"stonith-enabled", fmt.Sprint(p.fences)}, {"no-quorum-policy", p.workloads.noQuorumPolicy()}, {"stonith-timeout", "8s"}}
+		{"cluster-name", clusterName}, {"stonith-enabled", fmt.Sprint(p.fences)}, {"no-quorum-policy", p.workloads.noQuorumPolicy()}, {"stonith-timeout", timeout}}
 	var devices []string
 	if f != nil {
 		options, devices = append(options, f.options()...), f.resources()
@@ -158,7 +162,7 @@ func (p *plan) unsettled(w *world) string {
 		return fmt.Sprintf("%s is active on %d nodes", unprobed, n)
 	}
 	for _, rsc := range p.clones {
-		if n, want := w.countActive(rsc), len(w.hosts)+p.remotes.generalNodeCount(); n != want {
+		if n, want := w.countActive(rsc), len(w.members())+p.remotes.generalNodeCount(); n != want {
 			return fmt.Sprintf("%s is active on %d of %d nodes", rsc, n, want)
 		}
 	}
@@ -207,7 +211,7 @@ func (p *plan) heal(w *world) {
 // cleanup simulates an administrator who periodically clears failures and takes nodes out of standby.
 func (p *plan) cleanup(w *world) {
 	d := w.hosts[0].d
-	if d == nil || !d.core.Open() || len(d.core.View().Members) < len(w.hosts) {
+	if d == nil || !d.core.Open() || len(d.core.View().Members) < len(w.conf.nodes) {
 		w.after(token, func() { p.cleanup(w) })
 		return
 	}

@@ -88,10 +88,17 @@ func (f *fenceState) checkFencingNeeded(dc *daemon, target string) {
 	})
 }
 
-// recordFault records that a fault has occurred, which justifies fencing each node once more.
+// recordFault records that a fault has occurred, which may make the cluster lose the results of current fencings.
 func (f *fenceState) recordFault() {
-	if f != nil {
-		f.lastFault = f.w.now
+	if f == nil {
+		return
+	}
+	f.lastFault = f.w.now
+	for _, h := range f.w.machines() {
+		if h.causes.offByFencing {
+			h.causes.offByFencing = false
+			h.holdOff()
+		}
 	}
 }
 
@@ -125,39 +132,23 @@ func (h *host) hasMember(other *host) bool {
 	return slices.Contains(h.d.core.View().Members, membership.Peer{ID: other.id, Incarnation: other.incarnation})
 }
 
-// partitionLostQuorum reports whether the view of d has no quorum, and its DC has had one before.
-func (d *daemon) partitionLostQuorum() bool {
-	v := d.core.View()
-	dc := d.h.w.hosts[v.DC-1].d
-	return !v.Quorum.Quorate && dc != nil && dc.hadQuorum
-}
-
-// checkSwitchOff is called when a device powers off a running machine. It checks three invariants. A healthy cluster
-// must not fence any node. A node must not be fenced twice for one fault. In a two-node fencing race with working
-// devices, one node must survive.
+// checkSwitchOff is called when a device powers off a running machine. The fencing must have a cause. In a two-node
+// fencing race with working devices, one node must survive.
 func (f *fenceState) checkSwitchOff(h *host) {
 	w := f.w
 	w.stats.Fenced++
-	last, before := f.fencedAt[h]
-	f.fencedAt[h] = w.now
-	switch {
-	case w.forbidFencing:
+	if w.forbidFencing {
 		w.fail("%s was fenced although no fault required fencing", h.name)
-	case f.orderedByPolicy[h] && f.targetIncarnation[h] == h.incarnation: // it has joined a partition that lost quorum
-	case before && last > f.lastFault && last >= f.networkFaultUntil: // a delayed order is itself recorded as a fault
-		w.fail("%s was fenced again after %v, with no fault in between", h.name, w.now-last)
 	}
-	if f.sbd != nil && f.joinedSinceOrder(h) {
-		f.recordFault() // the cluster cannot tell whether the daemon started before or after the message was written
-	}
-	if h.isRemote() && !f.targetWasMember[h] && h.router() != nil && f.dcAtOrder[h] != w.quorateDC() {
-		f.recordFault() // the next DC connected while the device ran, and the result proves nothing about that connection
-	}
-	if f.executedBy[h] == h {
-		f.recordFault() // the node fenced itself, so no survivor has a proof
-	}
-	if f.orderedInMinority[h] {
-		f.recordFault() // the quorate partition is unaware of the fencing order and sees only that a member was lost
+	h.checkFencingHasCause("fencing")
+	switch {
+	case f.sbd != nil && f.joinedSinceOrder(h): // the cluster cannot tell whether the daemon started before the message was written
+	case h.isRemote() && !f.targetWasMember[h] && h.router() != nil && f.dcAtOrder[h] != w.quorateDC(): // the result proves nothing about the next DC's connection
+	case f.executedBy[h] == h: // the node fenced itself, so no survivor has a proof
+	case f.orderedInMinority[h]: // the quorate partition is unaware of the fencing order and sees only that a member was lost
+	case w.now < f.networkFaultUntil || w.now < f.degradedUntil: // the result may be lost
+	default:
+		h.causes.offByFencing = true
 	}
 	if !f.oneSurvives() || w.now < f.degradedUntil {
 		return

@@ -38,7 +38,7 @@ func newQdeviceClient(d *daemon) *qdeviceClient {
 	if w.qnetd == nil {
 		return nil
 	}
-	return &qdeviceClient{d: d, core: qdevice.New(w.now, d.conf.qdevice(d.self.ID))}
+	return &qdeviceClient{d: d, core: qdevice.New(w.now, d.conf.qdevice(d.self.ID, d.judge.Tolerance()))}
 }
 
 // syncView passes a newly installed view to the core. It is called after the effects of the view change.
@@ -60,7 +60,7 @@ func (p *qdeviceClient) tick() {
 
 func (p *qdeviceClient) configure() {
 	if p != nil {
-		p.step(p.core.Configure(p.d.h.w.now, p.d.conf.qdevice(p.d.self.ID)))
+		p.step(p.core.Configure(p.d.h.w.now, p.d.conf.qdevice(p.d.self.ID, p.d.judge.Tolerance())))
 	}
 }
 
@@ -112,7 +112,7 @@ func (p *qdeviceClient) do(e qdevice.Effect) {
 			p.step(p.core.Checked(w.now, e.Number, !d.h.heuristicsFail))
 		})
 	case qdevice.Vote:
-		w.logf("%s: quorum device: vote=%v ring=%s decides=%v ticks left=%d", d.h.name, e.Votes, e.Ring, e.Decides, e.TicksLeft)
+		w.logf("%s: quorum device: vote=%v ring=%s decides=%v for=%v", d.h.name, e.Votes, e.Ring, e.Decides, e.For)
 		p.deviceState = p.mutateDevice(e.Device)
 		d.applyEffects(d.core.StepView(p.deviceState, w.wall()))
 	case qdevice.Warning:

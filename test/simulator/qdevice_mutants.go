@@ -32,11 +32,11 @@ func (p *qdeviceClient) mutateDevice(d membership.Device) membership.Device {
 	switch v := p.d.core.View(); p.d.h.w.opt.Mutant {
 	case keepVote:
 		if !d.Votes && p.deviceState.Votes && !p.refused {
-			d.Votes, d.Ring, d.TicksLeft, d.For = true, p.deviceState.Ring, 1000, 1000*tick
+			d.Votes, d.Ring, d.For = true, p.deviceState.Ring, 1000*tick
 		}
 	case dropOldVote:
 		if d.Votes && v != nil && d.Ring != v.Ring {
-			d.Votes, d.Ring, d.TicksLeft, d.For = false, membership.Ballot{}, 0, 0
+			d.Votes, d.Ring, d.For = false, membership.Ballot{}, 0
 		}
 	case refusedAtFirst:
 		d.Decides = false
@@ -59,7 +59,7 @@ func (l *qnetdConn) mutateIncoming(m *wire.Message) {
 		}
 	case useAtOnce:
 		if vote == wire.ACK && v != nil && ring == (wire.Ring{Node: v.Ring.Node, Seq: v.Ring.Counter}) {
-			p.d.applyEffects(p.d.core.StepView(membership.Device{Votes: true, Ring: v.Ring, Decides: true, TicksLeft: ticks, For: token}, p.d.h.w.wall()))
+			p.d.applyEffects(p.d.core.StepView(membership.Device{Votes: true, Ring: v.Ring, Decides: true, For: token}, p.d.h.w.wall()))
 		}
 	}
 }

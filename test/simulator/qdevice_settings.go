@@ -36,11 +36,11 @@ func (w *world) setUpQuorumDevice() int {
 }
 
 // qdevice returns the configuration of a node's quorum device client, as package daemon would build it.
-func (c *configuration) qdevice(self uint32) qdevice.Config {
+func (c *configuration) qdevice(self uint32, tolerance time.Duration) qdevice.Config {
 	d := c.device
 	return qdevice.Config{Cluster: clusterName, Self: self, Nodes: slices.Sorted(slices.Values(c.nodes)), Version: uint64(c.version + 1),
 		Algorithm: d.algorithm, TieBreaker: d.tie, KeepActive: d.keepActive, TLS: wire.TLSAvailable,
 		Timeout: d.timeout, Sync: 3 * d.timeout, Connect: cmp.Or(d.timeout*4/5, time.Second),
 		Heuristics: qdevice.Heuristics{Mode: d.heuristics, Timeout: d.timeout / 2, Sync: d.timeout * 3 / 2, Interval: 3 * d.timeout},
-		Token:      c.token, Tick: c.tick(), Votes: c.votes.DeviceVotes, Host: "arbiter:5403"}
+		Token:      token, Tolerance: tolerance, Tick: tick, Votes: c.votes.DeviceVotes, Host: "arbiter:5403"}
 }

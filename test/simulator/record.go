@@ -94,7 +94,7 @@ const unprobed = "unprobed"
 
 // hasUnprobed reports whether a history may include the "unprobed" resource. Rolling upgrades exclude it, because the DC
 // does not wait for operation records then; see docs/restarts.md.
-func (w *world) hasUnprobed() bool { return w.opt.Seed%3 == 0 && !w.legacy() }
+func (w *world) hasUnprobed() bool { return w.opt.Seed%3 == 0 }
 
 func configureUnprobed(doc *cib.Document) {
 	addTo(doc, "resources", []string{strings.Replace(primitive(unprobed, "Dummy"), `name="start"`, `name="start" start-delay="700ms"`, 1)})

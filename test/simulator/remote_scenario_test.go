@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -39,6 +40,11 @@ func startScripted(t *testing.T, w *world) scriptedCluster {
 		w.after(0, h.boot)
 	}
 	c := scriptedCluster{w, t}
+	t.Cleanup(func() { // a violation ends the history, so the test's own checks may have passed for that reason
+		if w.violation != nil && strings.Contains(fmt.Sprint(w.violation), "needless action") {
+			t.Error(w.violation)
+		}
+	})
 	c.modify(maintenanceModeXML(false)) // a controller sees the CIB only after a change
 	c.settle("the start")
 	w.forbidFencing = true

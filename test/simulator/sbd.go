@@ -51,6 +51,9 @@ type sharedDisk struct {
 
 func newSBD(w *world) *sbdSetup {
 	s := &sbdSetup{w: w, Timeouts: sbd.Timeouts{Watchdog: 2 * token, Allocate: token, Loop: token, MsgWait: 4 * token}, delayed: w.chance(2)}
+	if w.opt.Harmless { // the defaults of sbd
+		s.Watchdog, s.MsgWait = 5*time.Second, 10*time.Second
+	}
 	if w.opt.Watchdogs {
 		return s
 	}
@@ -62,6 +65,9 @@ func newSBD(w *world) *sbdSetup {
 	}
 	return s
 }
+
+// longestPause returns the longest stall of a machine that certainly does not trigger its watchdog.
+func (s *sbdSetup) longestPause() time.Duration { return s.Watchdog*4/5 - 400*time.Millisecond }
 
 // diskTimeout is how long a disk request may take before it fails. It models the timeout in package fence/sbd/volume.
 const diskTimeout = 3 * token
@@ -124,6 +130,7 @@ func (h *host) reset() {
 	if w.forbidFencing {
 		w.fail("%s reset itself although no fault required fencing", h.name)
 	}
+	h.checkFencingHasCause("reset")
 	w.fences.recordFault()
 	w.fences.degradedUntil = max(w.fences.degradedUntil, w.now+25*token)
 	h.powerOff()
@@ -209,9 +216,9 @@ func newSelfFenceClient(d *daemon) *selfFenceClient {
 func (f *selfFenceClient) publish() {
 	d, e := f.d, &f.process.evidence
 	d.after(2*fence.SelfFenceTick, timer, f.publish)
-	e.Token, e.Silence, e.TwoNode = token, token, d.conf.votes.TwoNode
+	e.Tolerance, e.TwoNode = d.judge.Tolerance(), d.conf.votes.TwoNode
 	if v := d.core.View(); v != nil && v.Quorum.Quorate && !d.core.Isolated() && len(v.Members) > 1 {
-		e.PeerSeen = d.h.w.now
+		e.PeerSeen = d.judge.Lease().LastGranted()
 	}
 	if e.Ordered && !f.fenced {
 		f.fenced = true

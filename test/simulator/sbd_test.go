@@ -2,7 +2,6 @@ package simulator
 
 import (
 	"testing"
-	"time"
 )
 
 // This test runs a few SBD histories. `make sim` runs thousands.
@@ -24,14 +23,13 @@ func TestCheckSwitchOff_SecondSBDResetNeedsJoinSinceOrder(t *testing.T) {
 	for _, tc := range []struct {
 		name                string
 		wasMember, isMember bool
-		wantViolation       bool
+		wantUsedUp          bool // being off no longer justifies a fencing
 	}{
 		{"joined since the order", false, true, false},
 		{"member throughout", true, true, true},
 		{"never joined", false, false, true},
 	} {
 		w := newWorld(Options{Disks: true})
-		w.fences.degradedUntil = time.Hour // do not check that one of two nodes survives
 		c := startScripted(t, w)
 		c.forbidFencing = false
 		f, executor, target := w.fences, w.hosts[0], w.hosts[1]
@@ -39,11 +37,9 @@ func TestCheckSwitchOff_SecondSBDResetNeedsJoinSinceOrder(t *testing.T) {
 			target.incarnation++ // a daemon that is not in the view
 		}
 		f.targetIncarnation[target], f.executedBy[target], f.targetWasMember[target] = target.incarnation, executor, tc.wasMember
-		f.checkSwitchOff(target)
-		c.now += token
-		f.checkSwitchOff(target)
-		if (w.violation != nil) != tc.wantViolation {
-			t.Errorf("%s: violation = %v, want one: %v", tc.name, w.violation, tc.wantViolation)
+		target.addCause(causeSilence)
+		if f.checkSwitchOff(target); target.causes.offByFencing != tc.wantUsedUp {
+			t.Errorf("%s: offByFencing = %t, want %t", tc.name, !tc.wantUsedUp, tc.wantUsedUp)
 		}
 	}
 }

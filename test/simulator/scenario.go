@@ -45,15 +45,18 @@ const headStart = 5 * time.Second
 
 // newFenceState creates fence devices for the cluster nodes and for the named remote machines.
 func newFenceState(w *world, remotes []string) *fenceState {
-	f := &fenceState{w: w, fencedAt: map[*host]time.Duration{}, owners: map[string]ownership{}, requestedAt: map[string]time.Duration{}, verifiedOff: map[string]verifiedOff{},
+	f := &fenceState{w: w, owners: map[string]ownership{}, requestedAt: map[string]time.Duration{}, verifiedOff: map[string]verifiedOff{},
 		departed: map[*host]departedFile{}, targetIncarnation: map[*host]uint64{}, executedBy: map[*host]*host{},
 		targetWasMember: map[*host]bool{}, orderedInMinority: map[*host]bool{},
-		orderedByPolicy: map[*host]bool{}, dcAtOrder: map[*host]*daemon{}}
+		dcAtOrder: map[*host]*daemon{}}
 	for _, id := range w.conf.nodes {
 		f.hosts = append(f.hosts, hostName(id))
 	}
 	f.layout, f.delay = layout(w.rnd.IntN(int(layoutCount))), delayMode(w.rnd.IntN(int(delayModeCount)))
 	f.protectedNode, f.off = 1+w.rnd.Uint32N(uint32(len(f.hosts))), w.chance(4)
+	for i := range w.spareHosts {
+		f.hosts = append(f.hosts, hostName(uint32(len(w.conf.nodes)+i+1)))
+	}
 	f.hosts = append(f.hosts, remotes...)
 	if w.opt.Watchdogs {
 		f.layout, f.sbd = sbdLayout, newSBD(w)

@@ -28,10 +28,13 @@ func TestRun_EngineHistories(t *testing.T) {
 	}
 }
 
-// This runs a few histories in which most members get their lease from grantors, as in a large cluster.
-func TestRun_GrantorHistories(t *testing.T) {
-	if total := runSeeds(t, 24, Options{Grantors: true}); total.Acked == 0 || total.Faults == 0 {
-		t.Errorf("stats = %+v, want responses and faults", total)
+// This runs a few histories of events that a cluster with fencing must sit through.
+func TestRun_HarmlessHistories(t *testing.T) {
+	total := runSeeds(t, 12, Options{Harmless: true})
+	for _, f := range harmlessFaults {
+		if total.ByKind[f.name] == 0 {
+			t.Errorf("fault %q was never injected", f.name)
+		}
 	}
 }
 

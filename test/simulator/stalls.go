@@ -7,7 +7,6 @@ import (
 )
 
 // This file contains the faults in which heartbeats continue although the node cannot make progress.
-// Histories that simulate a rolling upgrade have no stalled loops or blocked streams; see docs/guarantees.md.
 
 // inLoop runs a step of the membership loop, or queues it while the loop is stalled.
 func (d *daemon) inLoop(step func()) {
@@ -25,14 +24,14 @@ func (d *daemon) stepView(ev membership.Event) {
 // stallLoop blocks a daemon's membership loop. Its heartbeat thread keeps running.
 func (w *world) stallLoop(h *host) {
 	d := h.d
-	if d == nil || d.loopStalled || w.legacy() || w.qnetd != nil { // the simulated quorum device client runs outside the loop
+	if d == nil || d.loopStalled || w.qnetd != nil { // the simulated quorum device client runs outside the loop
 		return
 	}
 	length := w.between(token/4, 2*loopLimit)
 	w.logf("FAULT the membership loop of %s stalls for %v", h.name, length)
 	w.fences.recordNetworkFault(length)
 	d.loopStalled = true
-	if limit := max(loopLimit, w.longestToken()*(loopLimit/token)) + token/2; length > limit {
+	if limit := max(loopLimit, w.timing(&configuration{tolerance: w.longestTolerance()}).Fenced) + token/2; length > limit {
 		w.after(limit, func() {
 			if !d.dead && !h.stalled && h.resumed < w.now-limit-token && h.holdsLease() {
 				w.fail("%s still holds its lease %v after its membership loop stalled", h.name, limit)
@@ -52,9 +51,6 @@ func (w *world) stallLoop(h *host) {
 
 // blockStreams drops the TCP traffic of a node. Its datagrams are still delivered.
 func (w *world) blockStreams(h *host) {
-	if w.legacy() {
-		return
-	}
 	length := w.between(token/2, 12*token)
 	w.logf("FAULT TCP traffic of %s is blocked for %v", h.name, length)
 	w.fences.recordNetworkFault(length)
@@ -74,9 +70,6 @@ func (w *world) hangDisk(h *host) {
 	length := w.between(token, 10*token)
 	w.logf("FAULT the disk of %s hangs for %v", h.name, length)
 	h.diskHungUntil = max(h.diskHungUntil, w.now+length)
-	if w.conf.votes.TieBreaker != nil {
-		w.fences.recordNetworkFault(length) // the node cannot record a view, so it is excluded whenever it joins
-	}
 }
 
 // diskDelay returns how long a write that begins now must wait for a hung disk.

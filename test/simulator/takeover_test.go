@@ -13,7 +13,7 @@ func TestNewDC_WaitsForQueuedResults(t *testing.T) {
 	for _, downtime := range []time.Duration{token / 10, 10 * token} {
 		t.Run(fmt.Sprint(downtime), func(t *testing.T) {
 			opt := Options{Engine: true}
-			for w := newWorld(opt); len(w.hosts) != 5 || w.legacy(); w = newWorld(opt) {
+			for w := newWorld(opt); len(w.hosts) != 5; w = newWorld(opt) {
 				opt.Seed += 8 // every eighth seed has neither fencing nor special quorum options
 			}
 			c := startScripted(t, newWorld(opt))

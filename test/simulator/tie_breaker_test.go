@@ -48,7 +48,7 @@ func newTieBreakerCluster(t *testing.T) scriptedCluster {
 	fits := func(w *world) bool {
 		votes := w.conf.votes
 		return len(w.hosts) == 4 && votes.Total([]uint32{1, 2, 3, 4}) == 4 && votes.TieBreaker != nil &&
-			!votes.LastManStanding && !w.legacy() && !w.reconfigures
+			!votes.LastManStanding && !w.reconfigures
 	}
 	opt := Options{Engine: true}
 	for !fits(newWorld(opt)) {

@@ -9,13 +9,13 @@ import (
 
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster/membership"
 )
 
 // Timing of the simulated cluster. The proportions match package cluster.
 const (
-	token       = time.Second
-	tick        = token / ticks
-	ticks       = 20 // state machine ticks per token timeout
+	token       = time.Second // the shortest usual tolerance, and the unit of most durations
+	tick        = membership.TickLength
 	beat        = token / 10
 	grace       = 3 * token
 	faultPhase  = 30 * token // duration of the fault phase
@@ -41,9 +41,8 @@ type Options struct {
 	QuorumDevice bool
 	// Workloads adds a promotable clone, live migration, maintenance and a random no-quorum-policy. It implies Engine.
 	Workloads bool
-	// Grantors makes a few members monitor the others and renew their leases, as in a large cluster. It can be combined
-	// with every kind of history.
-	Grantors bool
+	// Harmless simulates mostly faults below the tolerance and orderly actions, with realistic timing. It implies Fencing.
+	Harmless bool
 	// Stressor names the only stressor to use with Stress. If it is empty, the seed selects several.
 	Stressor string
 	// Mutant is the rule to disable, if any; see Mutants.
@@ -125,11 +124,15 @@ type world struct {
 	hosts          []*host        // indexed by node ID - 1; includes spare hosts that are not cluster nodes
 	remotes        []*host        // remote nodes
 	conf           *configuration // the configuration that the administrator wrote last
+	firstConf      *configuration // the configuration with which the history began
 	net            network
-	faultsEnded    bool // true once the fault phase has ended
-	extendedFaults bool // enables additional faults; false for some seeds, so that their regression tests stay valid
-	reconfigures   bool // nodes and votes change while the cluster runs
-	tokenChanged   bool // a lease may outlast the current token timeout; see docs/guarantees.md
+	silences       silences
+	tolerances     []usedTolerance
+	removing       *host // the node that is leaving in order to be removed, or nil
+	faultsEnded    bool  // true once the fault phase has ended
+	extendedFaults bool  // enables additional faults; false for some seeds, so that their regression tests stay valid
+	reconfigures   bool  // nodes and votes change while the cluster runs
+	spareHosts     int   // number of hosts that are not cluster nodes at first
 	violation      error
 	stats          Stats
 
@@ -151,6 +154,9 @@ type world struct {
 }
 
 func newWorld(opt Options) *world {
+	if opt.Harmless {
+		opt = withHarmlessFencing(opt)
+	}
 	opt.Fencing = opt.Fencing || opt.Disks || opt.Watchdogs
 	opt.Engine = opt.Engine || opt.Fencing || opt.Stress || opt.Remote || opt.QuorumDevice || opt.Workloads
 	w := &world{opt: opt, conf: &configuration{}, reconfigures: reconfigures(opt), rnd: rand.New(rand.NewPCG(opt.Seed, 0x67706373)), now: time.Second,
@@ -159,14 +165,13 @@ func newWorld(opt Options) *world {
 	if w.chance(5) {
 		n = 6 + w.rnd.IntN(2)
 	}
-	if opt.Grantors && !opt.Engine {
-		n += 2
-	}
 	w.extendedFaults = opt.Engine || opt.Seed%5 != 4
 	if w.extendedFaults && !opt.Engine && !w.reconfigures && opt.Seed%8 == 1 {
 		n, w.conf.votes.TwoNode = 2, true
 	}
 	switch {
+	case opt.Harmless:
+		n = w.setUpHarmless()
 	case opt.Fencing:
 		n = w.pickFencingClusterSize()
 	case opt.QuorumDevice:
@@ -176,12 +181,14 @@ func newWorld(opt Options) *world {
 	}
 	w.stats.Nodes = n
 	w.configure(n)
-	spare := 0
 	if w.reconfigures {
-		spare = 1 + w.rnd.IntN(2)
+		w.spareHosts = 1 + w.rnd.IntN(2)
 	}
 	doc := w.initialCIB()
-	for id := range uint32(n + spare) {
+	if w.fences != nil && !opt.Harmless && opt.Seed%3 != 2 {
+		w.conf.tolerance = 3 * token
+	}
+	for id := range uint32(n + w.spareHosts) {
 		w.hosts = append(w.hosts, newHost(w, id+1, doc))
 	}
 	if w.plan != nil {
@@ -194,6 +201,10 @@ func newWorld(opt Options) *world {
 	w.net = newNetwork(len(w.machines()) + 1)
 	for _, h := range w.members() {
 		h.conf = w.conf
+	}
+	w.firstConf, w.silences = w.conf, silences{w, map[[2]*host]*silence{}}
+	if w.plan != nil {
+		w.watchCauses()
 	}
 	clients := 2 + w.rnd.IntN(3)
 	if opt.Fencing || opt.QuorumDevice || opt.Remote || opt.Workloads { // use one client, because each change makes every engine read the CIB again
@@ -302,7 +313,11 @@ func (w *world) run() {
 	}
 	w.after(3*token, w.injectFault)
 	w.administerMaintenance()
-	w.runUntil(w.now+faultPhase, nil)
+	if w.opt.Harmless {
+		w.runUntil(w.now+harmlessPhase*w.conf.tolerance, nil)
+	} else {
+		w.runUntil(w.now+faultPhase, nil)
+	}
 	w.logf("fault injection has ended")
 	w.faultsEnded = true
 	w.healAll()

@@ -101,7 +101,7 @@ func TestCheck_ConfigurationFindings(t *testing.T) {
 		"no nodelist":     {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "NO_NODELIST", "DEFAULT_TOKEN TRANSPORT"},
 		"no name":         {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "", "DEFAULT_TOKEN NODE_NAMELESS"},
 		"no id":           {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "NODE_INCOMPLETE", "DEFAULT_TOKEN"},
-		"options":         {Facts{Corosync: &FileFact{Text: []byte(validCorosync + "totem {\nconsensus: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
+		"options":         {Facts{Corosync: &FileFact{Text: []byte(validCorosync + "totem {\njoin: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
 		"device":          {withDevice("model: net\nnet {\nhost: q\nalgorithm: lms\n}"), "", ""},
 		"no qnetd host":   {withDevice("model: net"), "QDEVICE", ""},
 		"other device":    {withDevice("model: disk"), "QDEVICE", ""},
@@ -215,7 +215,7 @@ func TestResult_JSON(t *testing.T) {
 func TestCheck_ReportsDefaultToken(t *testing.T) {
 	text := strings.Replace(validCorosync, "token: 2000", "", 1)
 	m := Check(Facts{Corosync: &FileFact{Name: "corosync.conf", Text: []byte(text)}})
-	if want := "lost after 1s instead of 3s"; codes(m, Differs) != "DEFAULT_TOKEN" || !strings.Contains(m.Text(), want) {
+	if want := "lost after 1s instead of 6.6s"; codes(m, Differs) != "DEFAULT_TOKEN" || !strings.Contains(m.Text(), want) {
 		t.Errorf("CheckMigration() without a token = %s, want DEFAULT_TOKEN with %q", m.Text(), want)
 	}
 }

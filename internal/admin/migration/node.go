@@ -40,25 +40,25 @@ func (m *Result) checkCorosync(f FileFact) *conf.Corosync {
 	}
 	m.checkCorosyncOptions(c)
 	m.checkDefaultToken(c)
-	m.add(Carried, "PORTS", "firewall", "only Corosync's UDP ports need to be open between the nodes if all of them run gpcs with feature level 4 or higher",
-		"if any node runs an older gpcs, also allow TCP port 2224 between the nodes")
+	m.add(Carried, "PORTS", "firewall", "only Corosync's UDP ports need to be open between the nodes", "")
 	return c
 }
 
 // checkDefaultToken adds a finding if the cluster would use gpcs's shorter default token timeout.
 func (m *Result) checkDefaultToken(c *conf.Corosync) {
-	if c.Token() == c.SilenceTimeout() {
+	if c.HasToken() {
 		return
 	}
 	m.add(Differs, "DEFAULT_TOKEN", "totem.token",
-		fmt.Sprintf("is not set, so an unresponsive node is declared lost after %v instead of %v. A running node is not fenced before %[2]v, "+
-			"but it releases its virtual IPs. With stonith-enabled=false, its resources fail over after %[1]v", c.Token(), c.SilenceTimeout()),
-		"to keep Corosync's timing, run 'pcs cluster config update totem token=3000'")
+		fmt.Sprintf("is not set, so with stonith-enabled=false a silent node is lost after %v instead of %v",
+			c.Timing(false).Tolerance(), c.Timing(true).Tolerance()),
+		fmt.Sprintf("to keep Corosync's timing without fencing, run 'pcs cluster config update totem token=3000 consensus=%d'",
+			c.Timing(true).Consensus.Milliseconds()))
 }
 
 // supportedKeys lists the corosync.conf keys that gpcs uses, as patterns for the function matches.
 var supportedKeys = []string{
-	"totem.version", "totem.cluster_name", "totem.cluster_uuid", "totem.token", "totem.token_coefficient", "totem.link_mode",
+	"totem.version", "totem.cluster_name", "totem.cluster_uuid", "totem.token", "totem.consensus", "totem.token_coefficient", "totem.link_mode",
 	"totem.transport", "totem.ip_version", "totem.interface.*.linknumber", "totem.interface.*.mcastport", "totem.interface.*.knet_link_priority",
 	"nodelist.node.*.name", "nodelist.node.*.nodeid", "nodelist.node.*.ring?_addr", "nodelist.node.*.quorum_votes",
 	"quorum.provider", "quorum.expected_votes", "quorum.two_node", "quorum.wait_for_all", "quorum.auto_tie_breaker",
@@ -73,7 +73,7 @@ var ignoredKeys = []struct{ pattern, why string }{
 	{"totem.knet_*", "ignored; gpcs uses its own protocol to monitor links and send messages"},
 	{"totem.interface.*", "ignored; gpcs uses its own protocol to monitor links and send messages"},
 	{"logging.*", "ignored; logs go to the journal"},
-	{"totem.*", "ignored; gpcs uses its own membership protocol, which depends only on the token timeout"},
+	{"totem.*", "ignored; gpcs uses its own membership protocol, which depends only on token and consensus"},
 	{"*", "no effect in gpcs"},
 }
 

@@ -152,11 +152,6 @@ func (t *Target) State(ctx context.Context) (api.State, error) {
 	return s, err
 }
 
-// RequestHeartbeat asks a member to send a heartbeat now. Later calls of State show the result in Member.SilentMS.
-func (t *Target) RequestHeartbeat(ctx context.Context, node string) error {
-	return t.call(ctx, http.MethodGet, api.PathState+"?probe="+url.QueryEscape(node), 0, nil, &api.State{})
-}
-
 // Do sends the target a command that controls its cluster services, such as start or stop. There is no timeout, because
 // a stop lasts until all resources have stopped.
 func (t *Target) Do(ctx context.Context, c api.ClusterCommand) error {

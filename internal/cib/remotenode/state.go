@@ -130,14 +130,6 @@ func isFenced(state *cib.Element) bool {
 	return state != nil && state.SelectAttrValue("node_fenced", "0") != "0"
 }
 
-// InUse reports whether the cluster is connected to any remote or guest node. If so, a member without Pacemaker Remote
-// support must not act as the DC, because it would not know what runs on those nodes.
-func InUse(doc *cib.Document) bool {
-	return slices.ContainsFunc(cib.NodeStates(doc), func(s *cib.Element) bool {
-		return s.SelectAttrValue("remote_node", "") == "true" && s.SelectAttrValue("in_ccm", "") == "true"
-	})
-}
-
 // Incarnation returns the number that identifies a remote node's current period of membership, like the incarnation of
 // a member's daemon. It returns 0 if the node has none or has since been fenced.
 func Incarnation(doc *cib.Document, node string) uint64 {

@@ -117,9 +117,6 @@ func (a *bufferedCall) awaitResponse(ctx context.Context, node string, timeout t
 		case elapsed > timeout:
 			return fmt.Sprintf("no message has been received from it for %d ms", state.View.Members[i].SilentMS)
 		}
-		if daemon, err := a.Local(); err == nil {
-			_ = daemon.RequestHeartbeat(ctx, node) // ignore the error; the next state query detects an unresponsive node
-		}
 		time.Sleep(20 * time.Millisecond)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // Each node publishes the peers that it cannot reach in its memberlist metadata. Gossip carries these reports around
 // failed links, so every node has the reachability matrix of the cluster. A report is a zero byte followed by 32-bit node
-// ids. The metadata of older releases is text, and counts as no report.
+// ids.
 
 // reports holds the reports of all nodes. It implements memberlist.Delegate and
 // memberlist.EventDelegate.

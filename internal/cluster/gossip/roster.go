@@ -2,9 +2,10 @@
 // is unreachable from this node is still reachable from other nodes. Each node also publishes the list of peers that it
 // cannot reach. It runs hashicorp/memberlist over the cluster's own datagrams and streams, and opens no sockets.
 //
-// The roster is only informational. It never triggers a view change, fencing or recovery. Package cluster/membership
-// does that, based on the heartbeats of package cluster/link. memberlist forgets dead members, so the roster keeps
-// trying to rejoin the nodes in corosync.conf.
+// With fencing, the roster is the source of suspicion: it drops a silent daemon within about a second, whatever the
+// tolerance is. Suspicion only makes the cluster ask a fence device for the node's power status. The heartbeats of
+// package cluster/link decide who is a member. memberlist forgets dead members, so the roster keeps trying to rejoin
+// the nodes in corosync.conf.
 package gossip
 
 import (
@@ -48,7 +49,7 @@ type Options struct {
 // Roster runs the gossip protocol on this node and tracks which daemons are running.
 type Roster struct {
 	opt       Options
-	transport *transport
+	transport atomic.Pointer[transport]
 	list      atomic.Pointer[memberlist.Memberlist] // nil before and after Run
 	wake      chan struct{}
 	leaveMu   sync.Mutex // serializes Leave and close, because memberlist panics if Leave follows Shutdown
@@ -57,34 +58,52 @@ type Roster struct {
 	reportChanged chan struct{} // makes Run gossip this node's report
 
 	nodes atomic.Pointer[[]uint32]
+	fast  atomic.Bool // see SetFast
 }
 
-// The intervals are long, because failure detection does not depend on the roster.
+// A silent node is dropped two probe intervals after the first probe that it misses. Some node probes it about once per
+// interval, regardless of the size of the cluster.
 const (
-	probeInterval  = 2 * time.Second
-	gossipInterval = 500 * time.Millisecond // gossip sends nothing unless something has changed
-	rejoinInterval = 5 * time.Second
-	syncInterval   = time.Minute
+	fastProbeInterval = 300 * time.Millisecond
+	slowProbeInterval = 3 * time.Second
+	gossipInterval    = time.Second // probes also carry gossip
+	rejoinInterval    = 5 * time.Second
+	syncInterval      = time.Minute
 )
 
 // New returns a roster that is empty until Run is called.
 func New(opt Options) *Roster {
-	t := newTransport(opt)
-	opt.Network.UseRoster(link.RosterHooks{Packet: t.packet, Stream: t.stream})
-	r := &Roster{opt: opt, transport: t, wake: make(chan struct{}, 1), reportChanged: make(chan struct{}, 1),
+	r := &Roster{opt: opt, wake: make(chan struct{}, 1), reportChanged: make(chan struct{}, 1),
 		reports: &reports{changed: opt.Changed, unreachable: map[uint32][]uint32{}}}
+	r.transport.Store(newTransport(opt))
+	opt.Network.UseRoster(link.RosterHooks{
+		Packet: func(from uint32, body []byte, at time.Time) { r.transport.Load().packet(from, body, at) },
+		Stream: func(from uint32, conn net.Conn) { r.transport.Load().stream(from, conn) },
+	})
 	r.Configure(opt.Nodes)
 	return r
+}
+
+// SetFast selects frequent probes. They cost processor time, so they are used only if suspicion can shorten a failover.
+func (r *Roster) SetFast(fast bool) {
+	if r.fast.Swap(fast) != fast {
+		r.Wake()
+	}
 }
 
 // Configure replaces the list of configured nodes.
 func (r *Roster) Configure(nodes []uint32) { r.nodes.Store(&nodes) }
 
-func (r *Roster) config() *memberlist.Config {
+func (r *Roster) config(fast bool) *memberlist.Config {
 	conf := memberlist.DefaultLANConfig()
 	conf.Name = strconv.FormatUint(uint64(r.opt.Self), 10)
-	conf.Transport = r.transport
-	conf.ProbeInterval, conf.ProbeTimeout = probeInterval, 500*time.Millisecond
+	conf.Transport, conf.UDPBufferSize = r.transport.Load(), link.MaxPacketSize
+	if conf.ProbeInterval = slowProbeInterval; fast {
+		conf.ProbeInterval = fastProbeInterval
+	}
+	conf.ProbeTimeout = conf.ProbeInterval / 3
+	// A false suspicion is harmless, so it needs no confirmations and no allowance for a slow local node.
+	conf.SuspicionMult, conf.SuspicionMaxTimeoutMult, conf.AwarenessMaxMultiplier = 1, 1, 1
 	conf.GossipInterval, conf.PushPullInterval = gossipInterval, syncInterval
 	conf.DisableTcpPings = true
 	conf.EnableCompression = false
@@ -93,34 +112,42 @@ func (r *Roster) config() *memberlist.Config {
 	return conf
 }
 
-// Run runs the gossip protocol until ctx is cancelled. It periodically contacts configured nodes that are missing.
+// Run runs the gossip protocol until ctx is cancelled. memberlist cannot change its intervals, so SetFast restarts it.
 func (r *Roster) Run(ctx context.Context) error {
-	list, err := memberlist.Create(r.config())
+	for ctx.Err() == nil {
+		if err := r.run(ctx, r.fast.Load()); err != nil {
+			return err
+		}
+		r.transport.Store(newTransport(r.opt))
+	}
+	return nil
+}
+
+// run runs one memberlist until ctx is cancelled or the result of SetFast differs from fast. It periodically contacts
+// configured nodes that are missing.
+func (r *Roster) run(ctx context.Context, fast bool) error {
+	list, err := memberlist.Create(r.config(fast))
 	if err != nil {
 		return fmt.Errorf("start gossip: %w", err)
 	}
 	r.list.Store(list)
 	defer r.close(list)
-	defer context.AfterFunc(ctx, r.transport.close)()
-	tick := time.NewTicker(rejoinInterval)
-	defer tick.Stop()
-	for {
+	defer context.AfterFunc(ctx, r.transport.Load().close)()
+	for r.fast.Load() == fast {
+		wake, delay := r.wake, rejoinInterval
+		if r.rejoin(list) {
+			wake, delay = nil, gossipInterval // gossip may discover the remaining nodes meanwhile
+		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-tick.C:
-		case <-r.wake:
+		case <-time.After(delay):
+		case <-wake:
 		case <-r.reportChanged:
 			_ = list.UpdateNode(time.Nanosecond) // the only possible error is a broadcast timeout
 		}
-		for r.rejoin(list) {
-			select {
-			case <-ctx.Done():
-				return nil
-			case <-time.After(2 * gossipInterval): // gossip may discover the remaining nodes meanwhile
-			}
-		}
 	}
+	return nil
 }
 
 // Wake makes the roster try to join missing nodes now.

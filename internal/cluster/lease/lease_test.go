@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	ms    = time.Millisecond
-	token = time.Second
-	start = 10 * time.Second
+	ms        = time.Millisecond
+	tolerance = time.Second
+	start     = 10 * time.Second
 )
 
 func peer(id uint32) membership.Peer { return membership.Peer{ID: id, Incarnation: 7} }
@@ -21,7 +21,7 @@ func ballot(counter uint64) membership.Ballot { return membership.Ballot{Counter
 // terms returns the lease terms of a quorate view of the given members in a cluster of n nodes.
 func terms(counter uint64, n uint32, members ...uint32) membership.LeaseTerms {
 	t := membership.LeaseTerms{
-		View:  &membership.View{Ballot: ballot(counter), Level: membership.LeaseLevel, Quorum: quorum.Outcome{Quorate: true}},
+		View:  &membership.View{Ballot: ballot(counter), Quorum: quorum.Outcome{Quorate: true}},
 		Votes: quorum.Config{Votes: map[uint32]int{}},
 	}
 	for id := range n {
@@ -33,10 +33,10 @@ func terms(counter uint64, n uint32, members ...uint32) membership.LeaseTerms {
 	return t
 }
 
-func grant(counter uint64) Grant { return Grant{Supported: true, Ballot: ballot(counter), For: token} }
+func grant(counter uint64) Grant { return Grant{Ballot: ballot(counter), For: tolerance} }
 
 func holder(t membership.LeaseTerms) *Holder {
-	h := New(1, token, time.Second)
+	h := New(1, tolerance, tolerance, time.Second)
 	h.SetTerms(t, start)
 	return h
 }
@@ -66,7 +66,7 @@ func TestHolder_ExpiryFollowsTheQuorum(t *testing.T) {
 			h.Receive(peer(2), grant(5), start-300*ms)
 			h.Receive(peer(3), grant(5), start-100*ms)
 		}, 700 * ms},
-		{"grant of an earlier view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(4), start) }, token},
+		{"grant of an earlier view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(4), start) }, tolerance},
 		{"grant of a later view", 3, nil, func(h *Holder) { h.Receive(peer(2), grant(6), start) }, 0},
 		{"grant of a later view keeps the earlier one", 3, nil, func(h *Holder) {
 			h.Receive(peer(2), grant(5), start-100*ms)
@@ -75,20 +75,27 @@ func TestHolder_ExpiryFollowsTheQuorum(t *testing.T) {
 		{"grant of a view that is installed later", 3, nil, func(h *Holder) {
 			h.Receive(peer(2), grant(6), start)
 			h.SetTerms(terms(6, 3, 1, 2), start)
-		}, token},
-		{"heartbeat without a grant", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{Supported: true}, start) }, 0},
+		}, tolerance},
+		{"heartbeat without a grant", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{}, start) }, 0},
 		{"other incarnation", 3, nil, func(h *Holder) { h.Receive(membership.Peer{ID: 2, Incarnation: 8}, grant(5), start) }, 0},
-		{"grantor has a shorter token", 3, nil, func(h *Holder) {
-			h.Receive(peer(2), Grant{Supported: true, Ballot: ballot(5), For: 400 * ms}, start)
+		{"peer has a shorter tolerance", 3, nil, func(h *Holder) {
+			h.Receive(peer(2), Grant{Ballot: ballot(5), For: 400 * ms}, start)
 		}, 400 * ms},
-		{"old release in a current view", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{}, start) }, 0},
-		{"old release during an upgrade", 3, func(t *membership.LeaseTerms) { t.View.Level-- }, func(h *Holder) { h.Receive(peer(2), Grant{}, start) }, token},
+		{"peer has a longer tolerance", 3, nil, func(h *Holder) { h.Receive(peer(2), Grant{Ballot: ballot(5), For: time.Minute}, start) }, tolerance},
+		{"tolerance is lowered", 3, nil, func(h *Holder) {
+			h.Receive(peer(2), grant(5), start)
+			h.SetTolerance(400*ms, start)
+		}, 400 * ms},
+		{"tolerance is raised after the heartbeat was sent", 3, nil, func(h *Holder) {
+			h.SetTolerance(time.Minute, start)
+			h.Receive(peer(2), Grant{Ballot: ballot(5), For: time.Minute}, start-100*ms)
+		}, 900 * ms},
 		{"view without quorum", 3, func(t *membership.LeaseTerms) { t.View.Quorum.Quorate = false }, func(h *Holder) { h.Receive(peer(2), grant(5), start) }, 0},
-		{"two_node", 2, func(t *membership.LeaseTerms) { t.Votes.TwoNode = true }, func(*Holder) {}, token},
+		{"two_node", 2, func(t *membership.LeaseTerms) { t.Votes.TwoNode = true }, func(*Holder) {}, tolerance},
 		{"device vote", 2, withDevice, func(h *Holder) { h.SetDeviceVote(start+600*ms, start) }, 600 * ms},
-		{"long device vote", 2, withDevice, func(h *Holder) { h.SetDeviceVote(start+time.Minute, start) }, token},
+		{"long device vote", 2, withDevice, func(h *Holder) { h.SetDeviceVote(start+time.Minute, start) }, tolerance},
 		{"device vote of a member", 4, withDevice, func(h *Holder) {
-			h.Receive(peer(2), Grant{Supported: true, Ballot: ballot(5), For: token, DeviceFor: 500 * ms}, start-100*ms)
+			h.Receive(peer(2), Grant{Ballot: ballot(5), For: tolerance, DeviceFor: 500 * ms}, start-100*ms)
 		}, 400 * ms},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -114,8 +121,8 @@ func TestHolder_LostLeaseNeedsANewView(t *testing.T) {
 	wantChange(t, h, start+900*ms, Lost)
 	h.Receive(peer(2), grant(5), start+900*ms)
 	wantChange(t, h, start+950*ms, Unchanged)
-	h.SetTerms(terms(6, 3, 1, 2), start+token)
-	wantChange(t, h, start+token, Acquired)
+	h.SetTerms(terms(6, 3, 1, 2), start+tolerance)
+	wantChange(t, h, start+tolerance, Acquired)
 }
 
 func TestHolder_EndsLease(t *testing.T) {
@@ -126,8 +133,8 @@ func TestHolder_EndsLease(t *testing.T) {
 		wantChange(t, h, start, Acquired)
 		return h
 	}
-	t.Run("after a stall", func(t *testing.T) { wantChange(t, alone(2), start+token, Lost) })
-	t.Run("not after a stall of the only node", func(t *testing.T) { wantChange(t, alone(1), start+token, Unchanged) })
+	t.Run("after a stall", func(t *testing.T) { wantChange(t, alone(2), start+tolerance, Lost) })
+	t.Run("not after a stall of the only node", func(t *testing.T) { wantChange(t, alone(1), start+tolerance, Unchanged) })
 	t.Run("if the loop hangs", func(t *testing.T) {
 		if got := alone(2).Check(start+ms, false); got != Lost {
 			t.Errorf("Check(unresponsive) = %v, want Lost", got)
@@ -146,12 +153,12 @@ func TestHolder_EndsLease(t *testing.T) {
 	})
 	t.Run("if a quorate view yields no grant", func(t *testing.T) {
 		h := holder(terms(5, 3, 1, 2))
-		wantChange(t, h, start+token-ms, Unchanged)
-		wantChange(t, h, start+token, Lost)
+		wantChange(t, h, start+tolerance-ms, Unchanged)
+		wantChange(t, h, start+tolerance, Lost)
 	})
 	t.Run("of an earlier daemon on time", func(t *testing.T) {
-		h := New(1, token, start)
-		h.Inherit(start + 300*ms)
+		h := New(1, tolerance, tolerance, start)
+		h.Inherit(start+300*ms, start)
 		wantChange(t, h, start+299*ms, Unchanged)
 		wantChange(t, h, start+300*ms, Lost)
 	})
@@ -168,12 +175,12 @@ func TestHolder_StopsGrantingToExcludedNode(t *testing.T) {
 	}
 	given := h.Given(start + 200*ms)
 	if len(given) != 2 || given[3] != 750*ms || given[0] != 2*time.Second-start-200*ms {
-		t.Errorf("Given() = %v, want 750ms for node 3 and one token after the start for all", given)
+		t.Errorf("Given() = %v, want 750ms for node 3 and one tolerance after the start for all", given)
 	}
 }
 
 func TestHolder_ReportsLeasesOfFormerQuorums(t *testing.T) {
-	const inherited = time.Second + token - start // the daemon starts at 1 s
+	const inherited = time.Second + tolerance - start // the daemon starts at 1 s
 	earlier := quorum.Memory{Round: 1, Last: []uint32{2, 4}}
 	settled := quorum.Memory{Round: 2, Last: []uint32{1, 3, 4}}
 	unsettled := settled
@@ -188,18 +195,50 @@ func TestHolder_ReportsLeasesOfFormerQuorums(t *testing.T) {
 	}{
 		{"new members without a tie breaker", nil, earlier, settled, nil, inherited},
 		{"the earlier members still decide ties", &quorum.TieBreaker{}, earlier, unsettled, nil, inherited},
-		{"the earlier members no longer decide ties", &quorum.TieBreaker{}, unsettled, settled, nil, token},
-		{"lowered expected votes", nil, settled, lowered, nil, token},
-		{"a confirmed change of the votes", nil, settled, settled, &quorum.Change{}, token},
+		{"the earlier members no longer decide ties", &quorum.TieBreaker{}, unsettled, settled, nil, tolerance},
+		{"lowered expected votes", nil, settled, lowered, nil, tolerance},
+		{"a confirmed change of the votes", nil, settled, settled, &quorum.Change{}, tolerance},
 	} {
 		terms := terms(5, 4, 1, 3, 4)
 		terms.Votes.TieBreaker, terms.Memory, terms.VoteChange = tc.tieBreaker, tc.before, tc.voteChange
-		h := New(1, token, time.Second)
+		h := New(1, tolerance, tolerance, time.Second)
 		h.SetTerms(terms, time.Second)
 		terms.Memory, terms.VoteChange = tc.after, nil
 		h.SetTerms(terms, start)
 		if got := h.Given(start)[0]; got != tc.want {
 			t.Errorf("%s: Given()[0] = %v, want %v", tc.name, got, tc.want)
 		}
+	}
+}
+
+func TestHolder_WaitsForWhatWasGranted(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		events func(*Holder)
+		want   time.Duration
+	}{
+		{"tolerance is lowered", func(h *Holder) {
+			h.SetTolerance(200*ms, start)
+			h.Give(peer(3), start, start)
+		}, tolerance},
+		{"tolerance is raised", func(h *Holder) { h.SetTolerance(time.Minute, start) }, tolerance},
+		{"holder announces a shorter tolerance", func(h *Holder) { h.Announce(3, 200*ms, start) }, 200 * ms},
+		{"holder announces a longer tolerance", func(h *Holder) { h.Announce(3, time.Minute, start) }, tolerance},
+	} {
+		h := holder(terms(5, 3, 1, 2, 3))
+		h.Give(peer(3), start, start)
+		tc.events(h)
+		h.SetTerms(terms(6, 3, 1, 2), start)
+		if got, longest := h.Given(start)[3], h.LongestGrant(start); got != tc.want || longest != tc.want {
+			t.Errorf("%s: Given()[3] = %v and LongestGrant() = %v, want %v", tc.name, got, longest, tc.want)
+		}
+	}
+}
+
+func TestHolder_WaitsForGrantsOfEarlierDaemon(t *testing.T) {
+	h := New(1, tolerance, time.Minute, start)
+	h.SetTerms(terms(5, 3, 1, 2), start)
+	if got := h.Given(start + time.Second)[0]; got != 59*time.Second {
+		t.Errorf("Given()[0] = %v, want 59s", got)
 	}
 }

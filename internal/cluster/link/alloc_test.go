@@ -22,7 +22,7 @@ func TestHeartbeatThread_DoesNotAllocate(t *testing.T) {
 	buf, seq, key, theirs := make([]byte, maxDatagram), uint64(0), m.keys.ciphersFor(remote), new(datagramBuffers)
 	round := func() {
 		seq++
-		beat := heartbeat{sent: seq, hears: 5, echo: 1, acked: 1, grant: lease.Grant{Supported: true, For: time.Second}}
+		beat := heartbeat{sent: seq, hears: 5, echo: 1, acked: 1, grant: lease.Grant{For: time.Second}}
 		theirs.body = beat.append(theirs.body[:0])
 		if _, err := conn.Write(theirs.seal(key, header{from: remote, to: 1, seq: seq}, theirs.body)); err != nil {
 			t.Fatal(err)
@@ -36,7 +36,10 @@ func TestHeartbeatThread_DoesNotAllocate(t *testing.T) {
 		m.sendHeartbeat(p, now)
 		m.superviseLinksLocked(now)
 		m.detector.Next(now)
-		m.nextRead(now)
+		m.nextRead(now, now)
+		m.publishTimingLocked()
+		for range m.detector.Overdue(now) {
+		}
 	}
 	if n := testing.AllocsPerRun(100, round); n != 0 {
 		t.Errorf("one iteration allocates %v times, want 0", n)

@@ -7,18 +7,21 @@ import (
 
 // works reports whether heartbeats have arrived in both directions on the path within the given time.
 func (p *path) works(now, within time.Duration) bool {
-	return p.heard != 0 && p.acked != 0 && now-min(p.heard, p.acked) < within+p.slack
+	return p.heard != 0 && p.acked != 0 && now-min(p.heard, p.acked) < within
 }
 
 // linkTimeout returns how long a link may be silent before traffic moves to another link. It allows up to three
 // intervals for an acknowledgement, plus a margin for a lost heartbeat that is smaller in active mode. It is well below
-// the token timeout, so that a failover between links finishes before any node is declared lost.
+// the tolerance, so that a failover between links finishes before any node is declared lost.
 func (m *Mesh) linkTimeout() time.Duration {
 	if m.opt.Active {
-		return m.interval * 7 / 2
+		return m.detector.interval * 7 / 2
 	}
-	return m.interval * 5
+	return m.detector.interval * 5
 }
+
+// linkDownAfter returns how long a link must be silent to be reported as down. It is independent of a long tolerance.
+func (m *Mesh) linkDownAfter() time.Duration { return min(10*m.Interval(), m.Tolerance()) }
 
 // priority returns a link's knet_link_priority. In active mode, all links have the same priority.
 func (m *Mesh) priority(link int) int {
@@ -48,7 +51,7 @@ func (m *Mesh) bestLinkLocked(p *peer, now time.Duration) int {
 		if p.paths[i].works(now, m.linkTimeout()) && (works < 0 || m.compareLinks(p, i, works) < 0) {
 			works = i
 		}
-		if heard < 0 || p.paths[i].heard > p.paths[heard].heard+2*m.interval {
+		if heard < 0 || p.paths[i].heard > p.paths[heard].heard+2*m.detector.interval {
 			heard = i
 		}
 	}
@@ -59,8 +62,8 @@ func (m *Mesh) bestLinkLocked(p *peer, now time.Duration) int {
 }
 
 // streamOnWrongLinkLocked reports whether this node should redial its stream with a peer on another link. That is the
-// case if the stream's link has failed while another link works, or if a better link has worked for one token
-// timeout. It is always false for a stream that the peer dialled. The caller must hold m.mu.
+// case if the stream's link has failed while another link works, or if a better link has worked for one
+// tolerance. It is always false for a stream that the peer dialled. The caller must hold m.mu.
 func (m *Mesh) streamOnWrongLinkLocked(p *peer, now time.Duration) bool {
 	s := p.stream
 	if s == nil || s.link < 0 {
@@ -71,7 +74,7 @@ func (m *Mesh) streamOnWrongLinkLocked(p *peer, now time.Duration) bool {
 		return false
 	}
 	if s.link < len(p.addrs) && p.Addresses[s.link] != "" && p.paths[s.link].works(now, m.linkTimeout()) {
-		return m.compareLinks(p, best, s.link) < 0 && now-p.paths[best].since >= m.opt.Token
+		return m.compareLinks(p, best, s.link) < 0 && now-p.paths[best].since >= m.Tolerance()
 	}
 	return true
 }
@@ -86,25 +89,7 @@ func (m *Mesh) bestLink(p *peer) int {
 // superviseLinksLocked runs the periodic link checks after the heartbeats were sent. It runs in the
 // heartbeat thread, which is awake anyway, so it must not block or allocate.
 func (m *Mesh) superviseLinksLocked(now time.Duration) {
-	m.updateSlackLocked(now)
 	m.scheduleResolveLocked(now)
 	m.trackStreamsLocked(now)
 	m.sendProbesLocked(now)
-}
-
-// updateSlackLocked adapts the timeout of each network path to its heartbeat rate. A peer without a working stream
-// is monitored at the full heartbeat rate, so that the state of its links is current when a new stream is dialled.
-func (m *Mesh) updateSlackLocked(now time.Duration) {
-	for _, p := range m.peers {
-		if m.detector.wasMember && (p.stream == nil || p.stream.isStalled()) && !m.detector.StreamPostponed(p.ID) {
-			m.detector.Doubt(p.ID, now)
-		}
-		if m.detector.peers[p.ID].lacksFirstStream() && m.detector.AwaitsRestart(p.ID) {
-			poke(p.wake) // start probing the host now; no heartbeat or stream closure will trigger it
-		}
-		slack := m.detector.Slack(p.ID, now)
-		for i := range p.paths {
-			p.paths[i].slack = slack
-		}
-	}
 }

@@ -1,7 +1,6 @@
 package link
 
 import (
-	"encoding/binary"
 	"io"
 	"log/slog"
 	"math/rand/v2"
@@ -17,7 +16,7 @@ func twoLinks(t *testing.T) (m *Mesh, remote membership.Peer) {
 	remote = membership.Peer{ID: 2, Incarnation: 7}
 	port := 20000 + rand.IntN(12000)
 	m, err := New(Options{
-		Self: membership.Peer{ID: 1, Incarnation: 5}, Cluster: "c", Change: Change{Key: []byte("key"), Token: time.Second, Ports: []int{port, port},
+		Self: membership.Peer{ID: 1, Incarnation: 5}, Cluster: "c", Tolerance: time.Second, Change: Change{Key: []byte("key"), Ports: []int{port, port},
 			Nodes: []Node{{ID: 1, Addresses: []string{"127.0.0.1", "127.0.1.1"}}, {ID: 2, Addresses: []string{"127.0.0.2", "127.0.1.2"}}}},
 		Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Deliver: func(Event) {},
 	})
@@ -28,28 +27,11 @@ func twoLinks(t *testing.T) (m *Mesh, remote membership.Peer) {
 	return m, remote
 }
 
-// A roster datagram that arrives on both links is delivered once.
-func TestRosterPacket_DuplicatesAreDropped(t *testing.T) {
-	m, remote := twoLinks(t)
-	var got []string
-	m.UseRoster(RosterHooks{Packet: func(_ uint32, body []byte, _ time.Time) { got = append(got, string(body)) }})
-	for n, text := range []string{"first", "second"} {
-		body := append(binary.BigEndian.AppendUint64([]byte{kindRoster}, uint64(n+1)), text...)
-		for link := range 2 {
-			h := header{from: remote, to: 1, link: uint8(link), seq: uint64(n + 1)}
-			m.handleDatagramLocked(link, new(datagramBuffers).seal(m.keys.ciphersFor(remote), h, body), m.now())
-		}
-	}
-	if len(got) != 2 || got[0] != "first" || got[1] != "second" {
-		t.Errorf("delivered %q, want first and second once each", got)
-	}
-}
-
 // The best link is the first one that works in both directions. A stream on a failed link must move.
 func TestBestLink(t *testing.T) {
 	m, _ := twoLinks(t)
 	p, now := m.peers[2], 10*time.Second
-	beat := m.interval
+	beat := m.Interval()
 	for _, tc := range []struct {
 		name                       string
 		heard0, back0, heard1, bk1 time.Duration // time since each event; 0 means never
@@ -79,7 +61,7 @@ func TestBestLink(t *testing.T) {
 }
 
 // In passive mode, the working link with the highest priority is used. A stream returns to that link after it has
-// worked for one token timeout.
+// worked for one tolerance.
 func TestBestLink_FollowsPriority(t *testing.T) {
 	m, _ := twoLinks(t)
 	m.opt.Priorities = []int{1, 5}
@@ -106,22 +88,19 @@ func TestBestLink_FollowsPriority(t *testing.T) {
 	}
 }
 
-// A replayed datagram is rejected even if datagrams of another incarnation arrived in between.
 func TestDatagram_RejectsReplayAcrossIncarnations(t *testing.T) {
 	m, remote := twoLinks(t)
-	got := 0
-	m.UseRoster(RosterHooks{Packet: func(uint32, []byte, time.Time) { got++ }})
-	packet := func(from membership.Peer) []byte {
-		body := append(binary.BigEndian.AppendUint64([]byte{kindRoster}, 1), "x"...)
-		return new(datagramBuffers).seal(m.keys.ciphersFor(from), header{from: from, to: 1, seq: 1}, body)
+	accepted := func(from membership.Peer) bool {
+		m.peers[2].paths[0].probe = prober{}
+		probe := []byte{kindProbe, 0, 0, 0, 1, 0, 0, 0}
+		m.handleDatagramLocked(0, new(datagramBuffers).seal(m.keys.ciphersFor(from), header{from: from, to: 1, seq: 1}, probe), m.now())
+		return m.peers[2].paths[0].probe.received == 1
 	}
 	older := membership.Peer{ID: remote.ID, Incarnation: remote.Incarnation - 1}
-	for range 3 {
-		m.handleDatagramLocked(0, packet(older), m.now())
-		m.handleDatagramLocked(0, packet(remote), m.now())
-	}
-	if got != 2 {
-		t.Errorf("accepted %d packets, want one for each of the 2 incarnations", got)
+	for round := range 3 {
+		if a, b := accepted(older), accepted(remote); a != (round == 0) || b != (round == 0) {
+			t.Errorf("round %d: accepted = %t and %t, want true only in round 0", round, a, b)
+		}
 	}
 }
 
@@ -129,7 +108,7 @@ func TestDatagram_RejectsReplayAcrossIncarnations(t *testing.T) {
 func TestConfigure_GapInLinkNumbers(t *testing.T) {
 	m, remote := twoLinks(t)
 	nodes := []Node{{ID: 1, Addresses: []string{"", "127.0.1.1"}}, {ID: 2, Addresses: []string{"", "127.0.1.2"}}}
-	if err := m.Configure(Change{Nodes: nodes, Key: []byte("key"), Token: time.Second}); err != nil {
+	if err := m.Configure(Change{Nodes: nodes, Key: []byte("key")}); err != nil {
 		t.Fatal(err)
 	}
 	if s := m.Status(); len(s) != 1 || s[0].Link != 1 || s[0].Address != "127.0.1.2" {
@@ -137,11 +116,11 @@ func TestConfigure_GapInLinkNumbers(t *testing.T) {
 	}
 	beat := heartbeat{sent: 1, hears: 5}.append(nil)
 	m.handleDatagramLocked(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 0, seq: 1}, beat), m.now())
-	if m.MayJoin(2) {
+	if m.detector.LastHeard(2) != 0 {
 		t.Error("a heartbeat on the removed link was accepted")
 	}
 	m.handleDatagramLocked(1, new(datagramBuffers).seal(m.keys.ciphersFor(remote), header{from: remote, to: 1, link: 1, seq: 1}, beat), m.now())
-	if p := m.peers[2]; !m.MayJoin(2) || m.bestLinkLocked(p, m.now()) != 1 {
+	if p := m.peers[2]; m.detector.LastHeard(2) == 0 || m.bestLinkLocked(p, m.now()) != 1 {
 		t.Error("a heartbeat on the remaining link was not accepted")
 	}
 }

@@ -54,33 +54,5 @@ func (k keyring) ciphersFor(p membership.Peer) *ciphers {
 	return &ciphers{standard, approved}
 }
 
-// cipherSupport records which ciphers a peer understands, according to its heartbeats.
-type cipherSupport uint8
-
-const (
-	ciphersUnknown cipherSupport = iota
-	standardOnly                 // an older release, which has only ChaCha20-Poly1305
-	bothCiphers                  // the peer has both ciphers and uses ChaCha20-Poly1305
-	approvedOnly                 // the peer is in FIPS mode, or is responding to a node in FIPS mode
-)
-
-// bothCiphersMarker is the last byte of a heartbeat from a release that has both ciphers. Older releases read the end
-// of a heartbeat in 8-byte units and ignore the extra byte.
+// bothCiphersMarker is the last byte of a heartbeat. Release 0.2 uses the FIPS-approved cipher only if it is present.
 const bothCiphersMarker = 1
-
-// cipherSupportOf returns the ciphers that the sender of a heartbeat supports.
-func cipherSupportOf(h header, heartbeat []byte) cipherSupport {
-	switch {
-	case h.approved:
-		return approvedOnly
-	case len(heartbeat) > 49 && (len(heartbeat)-49)%8 == 1:
-		return bothCiphers
-	}
-	return standardOnly
-}
-
-// useApproved reports whether datagrams to the peer use the FIPS-approved cipher. fips is true if this host is in FIPS
-// mode. An older release never gets that cipher, because it could not open the datagrams and would lose this node.
-func (t cipherSupport) useApproved(fips bool) bool {
-	return t == approvedOnly || fips && t != standardOnly
-}

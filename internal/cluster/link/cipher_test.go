@@ -2,46 +2,7 @@ package link
 
 import (
 	"testing"
-
-	"gpcs/internal/cluster/lease"
 )
-
-// Two hosts agree on a cipher that both can open. After the first heartbeats, a host in FIPS mode receives only the
-// approved cipher, and an older release receives only ChaCha20-Poly1305.
-func TestCipherSupport_HostsAgreeOnCipher(t *testing.T) {
-	const fips, plain, older = 0, 1, 2
-	for _, tc := range []struct {
-		name           string
-		a, b           int
-		fromA, fromB   bool // the host ends up using the approved cipher
-		neverTheirCopy bool // ChaCha20 must not be used at all
-	}{
-		{"both in FIPS mode", fips, fips, true, true, true},
-		{"one in FIPS mode", fips, plain, true, true, false},
-		{"none", plain, plain, false, false, false},
-		{"FIPS mode and an earlier gpcs", fips, older, false, false, false},
-		{"an earlier gpcs", plain, older, false, false, false},
-	} {
-		kinds, speaks, sent := [2]int{tc.a, tc.b}, [2]cipherSupport{}, [2]bool{}
-		usual := false
-		for round := range 6 {
-			from := round % 2
-			approved := kinds[from] != older && speaks[from].useApproved(kinds[from] == fips)
-			sent[from], usual = approved, usual || !approved
-			if approved && kinds[1-from] == older {
-				continue // an older release cannot open the datagram
-			}
-			body := heartbeat{grant: lease.Grant{Supported: true}}.append(nil)
-			if kinds[from] == older {
-				body = body[:len(body)-1]
-			}
-			speaks[1-from] = cipherSupportOf(header{approved: approved}, body)
-		}
-		if sent != [2]bool{tc.fromA, tc.fromB} || tc.neverTheirCopy && usual {
-			t.Errorf("%s: hosts use the approved cipher: %v, want [%v %v]; ChaCha20 was used: %v", tc.name, sent, tc.fromA, tc.fromB, usual)
-		}
-	}
-}
 
 // A datagram that is sealed with the approved cipher opens only with that cipher.
 func TestDatagram_ApprovedCipher(t *testing.T) {
@@ -63,5 +24,18 @@ func TestDatagram_ApprovedCipher(t *testing.T) {
 	keys.standard = nil
 	if new(datagramBuffers).seal(keys, got, nil) != nil {
 		t.Error("seal() with a disallowed cipher returned a datagram, want nil")
+	}
+}
+
+func TestMesh_UsesApprovedCipherIfEitherHostNeedsIt(t *testing.T) {
+	for _, tc := range []struct{ fips, peerApproved bool }{{false, false}, {true, false}, {false, true}, {true, true}} {
+		m, remote := twoLinks(t)
+		m.opt.FIPS = tc.fips
+		m.resolve(t.Context(), m.peers[2])
+		h := header{from: remote, to: 1, seq: 1, approved: tc.peerApproved}
+		m.handleDatagramLocked(0, new(datagramBuffers).seal(m.keys.ciphersFor(remote), h, heartbeat{sent: 1}.append(nil)), m.now())
+		if got, err := parseHeader(m.sealLocked(m.peers[2], 0, []byte{kindHeartbeat})); err != nil || got.approved != (tc.fips || tc.peerApproved) {
+			t.Errorf("%+v: sent %+v, %v", tc, got, err)
+		}
 	}
 }

@@ -12,13 +12,12 @@ import (
 type Change struct {
 	Nodes []Node // all configured nodes, including this one
 	Key   []byte // content of authkey
-	Token time.Duration
-	// Grace is how long a peer's daemon may take to restart while its host is up.
+	// Grace is described in DetectorConfig.
 	Grace time.Duration
 	// Ports holds the UDP port of each link. A missing or zero entry means DefaultPort plus the link number.
 	Ports []int
-	// Active is true if totem.link_mode is active. The roster's datagrams are then sent on all links instead of the
-	// best one, and a silent link is abandoned sooner.
+	// Active is true if totem.link_mode is active. All links then have the same priority, and a silent link is
+	// abandoned sooner.
 	Active bool
 	// Priorities holds knet_link_priority by link number. The best link is the working link with the highest priority,
 	// and the lower number breaks a tie. A missing entry means 1, as in corosync.conf(5).
@@ -27,7 +26,7 @@ type Change struct {
 	IPVersion string
 }
 
-// Configure applies changes to the nodes, addresses, key or token timeout. Peers that remain configured are not lost,
+// Configure applies changes to the nodes, addresses, key or grace time. Peers that remain configured are not lost,
 // even if they apply the change slightly later. Removed peers are reported as Down. On an error, nothing has changed.
 func (m *Mesh) Configure(c Change) error {
 	own := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.ID == m.opt.Self.ID })
@@ -96,8 +95,8 @@ func (m *Mesh) background(f func()) {
 // apply applies all settings except for the sockets, and returns the Down events of removed peers. The caller must hold
 // m.mu.
 func (m *Mesh) apply(c Change) []Event {
-	old, ports := m.opt.Token, m.opt.Ports
-	m.opt.Change, m.interval = c, intervalOf(c.Token)
+	ports := m.opt.Ports
+	m.opt.Change = c
 	if !slices.Equal(m.keys.authkey, c.Key) {
 		m.keys.authkey = c.Key
 		m.ownCiphers = m.keys.ciphersFor(m.opt.Self)
@@ -113,8 +112,7 @@ func (m *Mesh) apply(c Change) []Event {
 	}
 	m.updateTunnelLocked()
 	m.publishLocked()
-	m.applyLoopDeadlineLocked()
-	m.detector.SetTimeouts(c.Token, m.interval, c.Grace, m.now(), max(old, c.Token))
+	m.detector.Reconfigured(c.Grace, m.now())
 	return events
 }
 
@@ -147,9 +145,7 @@ func (m *Mesh) setPeer(n Node, samePorts bool) {
 	}
 	if !known {
 		m.detector.Add(n.ID)
-		if p = m.retired[n.ID]; p != nil {
-			m.detector.NeedStream(n.ID) // the peer may have had a stream before it was removed
-		} else {
+		if p = m.retired[n.ID]; p == nil {
 			p = &peer{Node: Node{ID: n.ID, Name: n.Name}, wake: make(chan struct{}, 1), resolveWake: make(chan struct{}, 1)}
 		}
 		delete(m.retired, n.ID)

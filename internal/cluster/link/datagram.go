@@ -1,6 +1,7 @@
 package link
 
 import (
+	"cmp"
 	"crypto/hkdf"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -141,12 +142,8 @@ func (w *ReplayWindow) Accept(seq uint64) bool {
 	return true
 }
 
-// The first byte of a body is its kind.
-const (
-	kindHeartbeat   = 1
-	kindRoster      = 2
-	kindLastMessage = 3 // see Mesh.SendLast
-)
+// kindHeartbeat is the first byte of the body of a heartbeat. Release 0.2 also sends the kinds 2 and 3, which are ignored.
+const kindHeartbeat = 1
 
 // heartbeat is the wire form of a heartbeat. It shows that the sender is alive and whether it hears the receiver. Its
 // timestamps also measure the round-trip time.
@@ -157,48 +154,57 @@ type heartbeat struct {
 	held  uint64 // ns since that heartbeat arrived
 	acked uint64 // like echo, but for the newest heartbeat on any link
 
-	jitter    time.Duration // see Heartbeat.Jitter
-	grant     lease.Grant
-	relaxed   bool // see Heartbeat.Relaxed
-	postpones bool // see Heartbeat.Postpones
+	jitter, tolerance time.Duration // see Heartbeat
+	grant             lease.Grant
 }
 
-// append encodes the heartbeat. Durations are in microseconds.
+// The five timestamps are followed by 64-bit words. Durations are in microseconds. The missing positions are 0, because
+// release 0.2 gives them a meaning. That release ends its heartbeats before wordTolerance.
+const (
+	wordJitter        = 5
+	wordBallotHigh    = 6
+	wordBallotLow     = 7
+	wordBallotNode    = 8
+	wordGrantFor      = 9
+	wordDeviceFor     = 10
+	wordTolerance     = 13
+	heartbeatWords    = 14
+	minHeartbeatWords = 11
+)
+
 func (h heartbeat) append(b []byte) []byte {
+	ballot := h.grant.Ballot
+	words := [heartbeatWords]uint64{h.sent, h.hears, h.echo, h.held, h.acked, wordJitter: micros(h.jitter),
+		wordBallotHigh: ballot.Counter >> 32, wordBallotLow: ballot.Counter & math.MaxUint32, wordBallotNode: uint64(ballot.Node),
+		wordGrantFor: micros(h.grant.For), wordDeviceFor: micros(h.grant.DeviceFor), wordTolerance: micros(h.tolerance)}
 	b = append(b, kindHeartbeat)
-	for _, v := range [...]uint64{h.sent, h.hears, h.echo, h.held, h.acked} {
-		b = binary.BigEndian.AppendUint64(b, v)
+	for _, word := range words {
+		b = binary.BigEndian.AppendUint64(b, word)
 	}
-	// Release cd97f134 reads a scheduling delay from this field; 0 makes it wait for its full guard time.
-	b = binary.BigEndian.AppendUint32(b, 0)
-	b = binary.BigEndian.AppendUint32(b, micros(h.jitter))
-	var flags uint32
-	if h.relaxed {
-		flags |= flagRelaxed
-	}
-	if h.postpones {
-		flags |= flagPostpones
-	}
-	return append(appendGrant(b, h.grant, flags), bothCiphersMarker)
+	return append(b, bothCiphersMarker)
 }
 
-func micros(d time.Duration) uint32 { return uint32(min(max(d.Microseconds(), 0), math.MaxUint32)) }
+func micros(d time.Duration) uint64 { return uint64(min(max(d.Microseconds(), 0), math.MaxUint32)) }
 
+// parseHeartbeat decodes a heartbeat. It ignores the words that follow the timestamps in releases before 0.2. Such a
+// peer becomes reachable, so that both nodes can report that they are incompatible.
 func parseHeartbeat(b []byte) (heartbeat, error) {
-	if len(b) < 33 {
+	if len(b) < 1+8*4 {
 		return heartbeat{}, errDatagram
 	}
-	u := func(i int) uint64 { return binary.BigEndian.Uint64(b[1+8*i:]) }
-	h := heartbeat{sent: u(0), hears: u(1), echo: u(2), held: u(3), acked: u(2)}
-	if len(b) >= 41 { // older releases acknowledge only per link
-		h.acked = u(4)
+	var words [heartbeatWords]uint64
+	n := min((len(b)-1)/8, heartbeatWords)
+	for i := range n {
+		words[i] = binary.BigEndian.Uint64(b[1+8*i:])
 	}
-	if len(b) >= 49 { // older releases omit the remaining fields
-		h.jitter = time.Duration(binary.BigEndian.Uint32(b[45:])) * time.Microsecond
-		var flags uint32
-		h.grant, flags = parseGrant(b[49:])
-		h.relaxed, h.postpones = flags&flagRelaxed != 0, flags&flagPostpones != 0
+	h := heartbeat{sent: words[0], hears: words[1], echo: words[2], held: words[3], acked: cmp.Or(words[4], words[2])}
+	if n < minHeartbeatWords || words[wordBallotHigh] > math.MaxUint32 {
+		return h, nil
 	}
+	duration := func(i int) time.Duration { return time.Duration(uint32(words[i])) * time.Microsecond }
+	ballot := membership.Ballot{Counter: words[wordBallotHigh]<<32 | words[wordBallotLow], Node: uint32(words[wordBallotNode])}
+	h.grant = lease.Grant{Ballot: ballot, For: duration(wordGrantFor), DeviceFor: duration(wordDeviceFor)}
+	h.jitter, h.tolerance = duration(wordJitter), cmp.Or(duration(wordTolerance), h.grant.For)
 	return h, nil
 }
 

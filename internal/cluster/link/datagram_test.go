@@ -2,7 +2,7 @@ package link
 
 import (
 	"bytes"
-	"reflect"
+	"encoding/hex"
 	"testing"
 	"time"
 
@@ -66,33 +66,30 @@ func TestReplayWindow(t *testing.T) {
 }
 
 func TestHeartbeat_RoundTrip(t *testing.T) {
-	h := heartbeat{1, 2, 3, 4, 5, time.Second,
-		lease.Grant{Supported: true, Ballot: membership.Ballot{Counter: 1<<40 + 7, Node: 3}, For: time.Second, DeviceFor: time.Millisecond,
-			QuorumFor: 2 * time.Millisecond, Delegable: true}, true, true}
-	if got, err := parseHeartbeat(h.append(nil)); err != nil || !reflect.DeepEqual(got, h) {
+	h := heartbeat{1, 2, 3, 4, 5, time.Second, 8 * time.Second,
+		lease.Grant{Ballot: membership.Ballot{Counter: 1<<40 + 7, Node: 3}, For: time.Second, DeviceFor: time.Millisecond}}
+	if got, err := parseHeartbeat(h.append(nil)); err != nil || got != h {
 		t.Errorf("parseHeartbeat() = %+v, %v, want %+v", got, err, h)
-	}
-	// Heartbeats of older releases are a prefix of the current format.
-	level4 := append(h.append(nil)[:49+8*minGrantWords], bothCiphersMarker)
-	h.grant.QuorumFor, h.grant.Delegable, h.relaxed, h.postpones = 0, false, false, false
-	if got, err := parseHeartbeat(level4); err != nil || got != h {
-		t.Errorf("heartbeat of feature level 4 = %+v, %v, want %+v", got, err, h)
-	}
-	h.grant = lease.Grant{}
-	silences := bytes.Repeat([]byte{0, 0, 0, 7, 0, 0, 1, 0}, grantWords) // as release cd97f134 sends them
-	if got, err := parseHeartbeat(append(h.append(nil)[:49], silences...)); err != nil || got != h {
-		t.Errorf("heartbeat of cd97f134 = %+v, %v, want %+v", got, err, h)
-	}
-	h.jitter = 0
-	if got, err := parseHeartbeat(h.append(nil)[:41]); err != nil || !reflect.DeepEqual(got, h) {
-		t.Errorf("heartbeat without jitter = %+v, %v, want %+v", got, err, h)
-	}
-	h.acked = h.echo
-	if got, err := parseHeartbeat(h.append(nil)[:33]); err != nil || !reflect.DeepEqual(got, h) {
-		t.Errorf("heartbeat without acked = %+v, %v, want %+v", got, err, h)
 	}
 	if _, err := parseHeartbeat(h.append(nil)[:20]); err == nil {
 		t.Error("parseHeartbeat() of a truncated heartbeat succeeded, want an error")
+	}
+}
+
+// Release 0.2 does not announce its tolerance, which is the length of its grants. Its heartbeat is a prefix of the current one.
+func TestHeartbeat_FormatOfRelease02(t *testing.T) {
+	old, err := hex.DecodeString("010000000000000001000000000000000200000000000000030000000000000004000000000000000500000000000f4240" +
+		"00000000000001000000000000000007000000000000000300000000001e848000000000000003e80000000000000000000000000000000001")
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := heartbeat{1, 2, 3, 4, 5, time.Second, 2 * time.Second,
+		lease.Grant{Ballot: membership.Ballot{Counter: 1<<40 + 7, Node: 3}, For: 2 * time.Second, DeviceFor: time.Millisecond}}
+	if got, err := parseHeartbeat(old); err != nil || got != want {
+		t.Errorf("parseHeartbeat() = %+v, %v, want %+v", got, err, want)
+	}
+	if got := want.append(nil); !bytes.HasPrefix(got, old[:len(old)-1]) {
+		t.Errorf("append() = %x, want the prefix %x", got, old[:len(old)-1])
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 
 // Detector is the failure detector, which decides from heartbeats which peers are reachable. It is deterministic and
 // performs no I/O, so both Mesh and the simulator use it. Times are durations since an arbitrary start, and 0 means
-// never. Its events are Up, Down, Stalled and Lease. It is not safe for concurrent use.
+// never. Its events are Up, Down, Resumed, Stalled and Lease. It is not safe for concurrent use.
 //
 // A peer is up once its heartbeats arrive on some link, it reports that it hears this node, and a stream to it has been
-// established. It goes down when all links have been silent for one token timeout, or when it reports that it no longer
+// established. It goes down when all links have been silent for one tolerance, or when it reports that it no longer
 // hears this node. If the peer's daemon has exited and its host refuses connections, the peer gets the grace time to
 // restart. If the detector itself ran late, it waits for the peers' next heartbeats before it declares any of them
 // lost.
@@ -26,19 +26,17 @@ import (
 //
 // After it has declared a peer down, the detector reports that it does not hear that peer, until the peer is known to
 // have received that report. Otherwise later heartbeats would make the peer keep considering this node up.
-//
-// In a large cluster, these timeouts apply only to the peers that this node watches; see pace.go. A peer can also be up
-// before it has a stream; see postpone.go.
 type Detector struct {
-	token, interval, grace time.Duration
-	self                   uint64 // this node's incarnation
-	selfID                 uint32
-	peers                  map[uint32]*peerState
-	byID                   []*peerState // the monitored peers, sorted by id
+	// ownTolerance is what this node's settings give, and tolerance is the one in effect; see tolerance.go.
+	ownTolerance, tolerance, interval time.Duration
+	grace                             time.Duration
+	self                              uint64 // this node's incarnation
+	peers                             map[uint32]*peerState
+	byID                              []*peerState // the monitored peers, sorted by id
 	// lastCheck is the time of the last Check, or negative before the first. A long gap reveals that this node was stalled.
 	lastCheck time.Duration
-	// suspendedUntil is the time before which Check declares no peer lost. It is set after a late Check or a stall, and by
-	// SetTimeouts. It does not affect the lease.
+	// suspendedUntil is the time before which Check declares no peer lost. It is set after a late Check, a stall or a
+	// change of the settings. It does not affect the lease.
 	suspendedUntil time.Duration
 	// lastDelayAt is the time of the last scheduling delay of at least notableDelay.
 	lastDelayAt time.Duration
@@ -47,21 +45,16 @@ type Detector struct {
 	lease  *lease.Holder
 	// loopDeadline is the time by which LoopRan must be called again. It is 0 if the loop is not monitored.
 	loopDeadline time.Duration
-	// wasMember is set by MarkMember when this node installs its first view. It is never cleared.
-	wasMember bool
-	// beats counts the calls of Beat.
-	beats uint
-	// startedAt is the detector's start time. firstViewAt is the time of the last Check before the first view of
-	// a large cluster, or 0.
-	startedAt, firstViewAt time.Duration
 }
 
 // peerState is the detector's state for one peer. The fields from firstHeard to hearsUs describe the incarnation inc,
 // and are reset when it changes. During a restart of the peer, inc can be newer than up.
 type peerState struct {
 	id uint32
-	pace
-	postponement
+	// tolerance is the tolerance that the peer announced last, or 0.
+	tolerance time.Duration
+	// lastSent is when this node last sent a heartbeat to the peer.
+	lastSent time.Duration
 	// inc is the incarnation that was heard last.
 	inc uint64
 	// firstHeard and heard are the arrival times of the first and the last heartbeat of the incarnation inc.
@@ -72,10 +65,12 @@ type peerState struct {
 	// acked is the time at which this node sent the newest heartbeat that the peer has acknowledged.
 	acked time.Duration
 	// droppedAt is the time at which markDown declared the incarnation lost. It is reset to 0 when the peer acknowledges a
-	// later heartbeat or when a heartbeat arrives one token timeout later. The peer cannot come up while it is set.
+	// later heartbeat or when a heartbeat arrives one tolerance later. The peer cannot come up while it is set.
 	droppedAt time.Duration
 	// hearsUs is true if the last heartbeat reported that the peer hears this node's incarnation.
 	hearsUs bool
+	// grants is true if the last heartbeat granted this node a lease.
+	grants bool
 	// connected is the incarnation with which a stream was last established. markDown resets it to 0, so a lost peer needs
 	// a new stream.
 	connected uint64
@@ -95,13 +90,26 @@ type peerState struct {
 	jitter time.Duration
 }
 
-// NewDetector returns a detector for the node self that monitors the peers in ids. now is its start time.
-func NewDetector(token, interval, grace time.Duration, self membership.Peer, ids []uint32, now time.Duration) *Detector {
-	j := &Detector{token: token, interval: interval, grace: grace, self: self.Incarnation, selfID: self.ID, peers: map[uint32]*peerState{}, lastCheck: -1,
-		startedAt: now, lease: lease.New(self.ID, token, now)}
-	for _, id := range ids {
+// DetectorConfig holds the parameters of NewDetector.
+type DetectorConfig struct {
+	Self  membership.Peer
+	Peers []uint32
+	// Tolerance applies until the first call of SetTerms.
+	Tolerance time.Duration
+	// Grace is how long a peer's daemon may take to restart while its host is up, if that is longer than the tolerance.
+	Grace time.Duration
+	// InheritedGrant is the length of the longest lease that an earlier daemon on this node may have granted.
+	InheritedGrant time.Duration
+}
+
+// NewDetector returns a detector that starts at the time now.
+func NewDetector(cfg DetectorConfig, now time.Duration) *Detector {
+	j := &Detector{ownTolerance: cfg.Tolerance, tolerance: cfg.Tolerance, grace: cfg.Grace, self: cfg.Self.Incarnation,
+		peers: map[uint32]*peerState{}, lastCheck: -1, lease: lease.New(cfg.Self.ID, cfg.Tolerance, cfg.InheritedGrant, now)}
+	for _, id := range cfg.Peers {
 		j.Add(id)
 	}
+	j.updateTolerance(now)
 	return j
 }
 
@@ -125,31 +133,19 @@ func (j *Detector) Remove(id uint32) (out []Event) {
 	return out
 }
 
-// SetTimeouts changes the token timeout, heartbeat interval and grace time. No peer is declared lost for the duration
-// suspend, because peers keep their previous heartbeat interval until they apply the change too.
-func (j *Detector) SetTimeouts(token, interval, grace, now, suspend time.Duration) {
-	j.token, j.interval, j.grace = token, interval, grace
-	j.lease.SetToken(token, now)
-	if j.loopDeadline != 0 {
-		j.loopDeadline = max(j.loopDeadline, now+token)
-	}
-	if j.lastCheck >= 0 {
-		j.lastCheck = now
-	}
-	j.suspendedUntil = max(j.suspendedUntil, now+suspend)
+// Reconfigured sets the grace time after a reload. No peer is declared lost for one tolerance, because the nodes do not
+// switch to a new key or new addresses at the same moment.
+func (j *Detector) Reconfigured(grace, now time.Duration) {
+	j.grace, j.suspendedUntil = grace, max(j.suspendedUntil, now+j.tolerance)
 }
 
-// MarkMember records that this node has installed a view. The normal silence timeout applies from then on.
-func (j *Detector) MarkMember() { j.wasMember = true }
-
-// silenceTimeout returns how long a peer may be silent. Before this node's first view, it is four times the token timeout.
-// Nothing depends on fast detection then, and nodes that start at the same time, on one machine or after a power
-// failure, are heavily loaded.
-func (j *Detector) silenceTimeout() time.Duration {
-	if !j.wasMember {
-		return 4 * j.token
+// Expel declares an incarnation of a peer lost without waiting for the tolerance. It returns a Down event if that
+// incarnation was up.
+func (j *Detector) Expel(p membership.Peer, now time.Duration) []Event {
+	if s := j.peers[p.ID]; s != nil && s.up != 0 && s.up == p.Incarnation {
+		return j.markDown(s, now)
 	}
-	return j.token
+	return nil
 }
 
 // acceptsIncarnation reports whether a datagram from the given incarnation should be processed. An older incarnation is
@@ -157,7 +153,7 @@ func (j *Detector) silenceTimeout() time.Duration {
 // declared up only if it also hears this node, which rules out a replay.
 func (j *Detector) acceptsIncarnation(id uint32, inc uint64, now time.Duration) bool {
 	s := j.peers[id]
-	return s != nil && inc != 0 && (inc >= s.inc || now-s.silentSince(s.heard, now) > j.token)
+	return s != nil && inc != 0 && (inc >= s.inc || now-s.heard > j.tolerance)
 }
 
 // Heartbeat holds the fields of a heartbeat that the detector sends and receives.
@@ -168,11 +164,12 @@ type Heartbeat struct {
 	Grant lease.Grant
 	// Jitter is the maximum delay of the heartbeats that the sender has received.
 	Jitter time.Duration
-	// Relaxed is true if the sender does not need a heartbeat from the receiver at every interval.
-	Relaxed bool
-	// Postpones is true if the sender has never had a stream with the receiver's node, and does not need one yet.
-	Postpones bool
+	// Tolerance is what the sender's settings give, or 0 if that is unknown.
+	Tolerance time.Duration
 }
+
+// notableSilence is the shortest silence that causes a Resumed event.
+const notableSilence = time.Second
 
 // ReceiveHeartbeat processes a heartbeat and returns the resulting events. If reply is true, the caller should send a
 // heartbeat to the peer at once, so that both sides agree after one round trip.
@@ -182,43 +179,42 @@ func (j *Detector) ReceiveHeartbeat(from membership.Peer, b Heartbeat, now time.
 	}
 	s, inc := j.peers[from.ID], from.Incarnation
 	if s.inc != inc || s.heard == 0 {
-		s.needsStream = s.needsStream || s.inc != 0
-		s.inc, s.firstHeard, s.hearsUs, s.sent, s.acked, s.droppedAt = inc, now, false, 0, 0, 0
+		s.inc, s.firstHeard, s.hearsUs, s.sent, s.acked, s.droppedAt, s.tolerance = inc, now, false, 0, 0, 0, 0
 	}
 	if b.Sent < s.sent {
 		return nil, false // reordered or replayed; its Hears field may be out of date
 	}
-	reply = !s.hearsUs || s.droppedAt != 0 || s.peerRelaxed && !b.Relaxed || s.isPostponed() && !b.Postpones
-	s.heard, s.sent, s.hearsUs = now, b.Sent, b.Hears == j.self
-	s.jitter, s.peerRelaxed, s.peerPostpones = b.Jitter, b.Relaxed, b.Postpones
-	j.updatePostponement(s, now)
-	if s.hearsUs { // otherwise Acked may refer to another incarnation of this node
+	reply = !s.hearsUs || s.droppedAt != 0 || b.Tolerance != 0 && b.Tolerance < j.tolerance && b.Tolerance != s.tolerance
+	s.heard, s.sent, s.hearsUs, s.jitter, s.grants = now, b.Sent, b.Hears == j.self, b.Jitter, !b.Grant.Ballot.IsZero()
+	if s.tolerance = cmp.Or(b.Tolerance, s.tolerance); s.hearsUs { // otherwise Acked may refer to another incarnation of this node
 		s.acked = max(s.acked, min(b.Acked, now), s.firstHeard)
 		j.lease.Receive(from, b.Grant, min(b.Acked, now))
-		if s.acked > s.doubtedAt {
-			s.doubtedAt = 0
+		if b.Tolerance != 0 {
+			j.lease.Announce(from.ID, b.Tolerance, now)
 		}
 	}
-	if s.droppedAt != 0 && (b.Acked > s.droppedAt || now-s.droppedAt >= j.token) {
+	if s.droppedAt != 0 && (b.Acked > s.droppedAt || now-s.droppedAt >= j.tolerance) {
 		s.droppedAt = 0
 	}
 	if s.up == inc {
 		if !s.hearsUs {
 			return j.markDown(s, now), reply
 		}
-		j.recordJitter(s, now-s.silentSince(min(s.upHeard, s.upAcked), now), now)
+		j.recordJitter(now-min(s.upHeard, s.upAcked), now)
+		if silent := now - s.upHeard; silent >= notableSilence+j.interval {
+			events = append(events, Resumed{from, silent})
+		}
 		s.upHeard, s.upAcked = now, s.acked // keep streamClosedAt, because a heartbeat can arrive after the close
 	}
-	return j.markUp(s), reply
+	return append(events, j.markUp(s)...), reply
 }
 
 // NextHeartbeat returns the heartbeat to send to a peer now, and records the lease grant in it.
 func (j *Detector) NextHeartbeat(id uint32, now time.Duration) Heartbeat {
-	b := Heartbeat{Hears: j.HeardIncarnation(id, now), Sent: now, Jitter: j.jitter.get()}
+	b := Heartbeat{Hears: j.HeardIncarnation(id, now), Sent: now, Jitter: j.jitter.get(), Tolerance: j.ownTolerance}
 	if s := j.peers[id]; s != nil {
 		b.Acked, b.Grant = s.sent, j.lease.Give(membership.Peer{ID: id, Incarnation: b.Hears}, s.heard, now)
-		b.Relaxed, s.sentRelaxed = s.relaxed, s.relaxed
-		b.Postpones, s.sentPostpones = !s.needsStream, !s.needsStream
+		s.lastSent = now
 	}
 	return b
 }
@@ -230,7 +226,7 @@ func (j *Detector) StreamConnected(p membership.Peer) []Event {
 	if s == nil {
 		return nil
 	}
-	s.connected, s.needsStream = p.Incarnation, true
+	s.connected = p.Incarnation
 	if s.up == p.Incarnation {
 		s.streamClosedAt = 0
 	}
@@ -260,7 +256,7 @@ func (j *Detector) AwaitsRestart(id uint32) bool {
 
 // markUp declares the peer's current incarnation up if it meets all conditions and is not up yet.
 func (j *Detector) markUp(s *peerState) []Event {
-	if s.up == s.inc || !s.hearsUs || s.droppedAt != 0 || s.connected != s.inc && !j.upWithoutStream(s) {
+	if s.up == s.inc || !s.hearsUs || s.droppedAt != 0 || s.connected != s.inc {
 		return nil
 	}
 	s.up, s.upHeard, s.upAcked, s.streamClosedAt = s.inc, s.heard, s.acked, 0
@@ -273,7 +269,7 @@ func (j *Detector) markDown(s *peerState, now time.Duration) []Event {
 		s.droppedAt = now
 	}
 	lost := Down{membership.Peer{ID: s.id, Incarnation: s.up}}
-	s.up, s.streamClosedAt, s.connected, s.needsStream = 0, 0, 0, true
+	s.up, s.streamClosedAt, s.connected = 0, 0, 0
 	return []Event{lost}
 }
 
@@ -282,27 +278,20 @@ func (j *Detector) markDown(s *peerState, now time.Duration) []Event {
 func (j *Detector) Check(now time.Duration) []Event {
 	out := j.checkLease(now)
 	alone := len(j.byID) == 0 // without peers, no other node can have declared this node lost
-	if gap := now - j.lastCheck; j.lastCheck >= 0 && gap >= j.token && !alone {
+	if gap := now - j.lastCheck; j.lastCheck >= 0 && gap >= j.tolerance && !alone {
 		out = append(out, Stalled{})
-		j.suspendedUntil = now + j.token
+		j.suspendedUntil = now + j.tolerance
 	} else if j.lastCheck >= 0 && gap > j.interval+j.delayTolerance() {
 		j.suspendedUntil = max(j.suspendedUntil, now+j.catchUpDelay())
 		j.RecordDelay(j.suspendedUntil-j.lastCheck-j.interval, now)
 	}
 	j.lastCheck = now
-	j.trackStart(now)
-	for _, s := range j.byID {
-		j.updatePace(s, now)
-		j.detectExit(s, now)
-		if j.updatePostponement(s, now); s.isPostponed() && s.relaxed {
-			out = append(out, j.markUp(s)...) // a hub may have come up since the peer's last heartbeat
-		}
-	}
+	j.updateTolerance(now)
 	if now < j.suspendedUntil {
 		return out
 	}
 	for _, s := range j.byID {
-		if s.up != 0 && now >= j.deadline(s, now) {
+		if s.up != 0 && now >= j.deadline(s) {
 			out = append(out, j.markDown(s, now)...)
 		}
 	}
@@ -310,15 +299,15 @@ func (j *Detector) Check(now time.Duration) []Event {
 }
 
 // deadline returns the time at which a peer is declared lost if it stays silent.
-func (j *Detector) deadline(s *peerState, now time.Duration) time.Duration {
-	d := j.timeoutAt(s, min(s.upHeard, s.upAcked), now)
+func (j *Detector) deadline(s *peerState) time.Duration {
+	d := min(s.upHeard, s.upAcked) + j.tolerance
 	if s.streamClosedAt != 0 {
-		d = max(d, min(s.refusedAt+j.token, s.streamClosedAt+j.grace))
+		d = max(d, min(s.refusedAt+j.tolerance, s.streamClosedAt+j.grace))
 	}
 	// If the peer has restarted, its new incarnation is about to come up. An older incarnation may be a replay, so it
 	// counts only if the peer has closed its stream.
 	if s.inc > s.up || s.inc != s.up && s.streamClosedAt != 0 {
-		d = max(d, s.firstHeard+j.token)
+		d = max(d, s.firstHeard+j.tolerance)
 	}
 	return d
 }
@@ -328,7 +317,10 @@ func (j *Detector) Next(now time.Duration) time.Duration {
 	at := now + j.interval
 	for _, s := range j.byID {
 		if s.up != 0 {
-			at = min(at, max(j.deadline(s, now), j.suspendedUntil))
+			at = min(at, max(j.deadline(s), j.suspendedUntil))
+		}
+		if j.isOverdue(s, now) {
+			at = min(at, max(s.lastSent+j.overdueInterval(), now+minInterval/2))
 		}
 	}
 	if j.lease.Held() {
@@ -341,17 +333,16 @@ func (j *Detector) Next(now time.Duration) time.Duration {
 // silent, or if it was declared lost and may not know that yet.
 func (j *Detector) HeardIncarnation(id uint32, now time.Duration) uint64 {
 	s := j.peers[id]
-	if s == nil || s.heard == 0 || now >= j.timeoutAt(s, s.heard, now) || (s.droppedAt != 0 && now-s.droppedAt < j.token) {
+	if s == nil || s.heard == 0 || now-s.heard >= j.tolerance || (s.droppedAt != 0 && now-s.droppedAt < j.tolerance) {
 		return 0
 	}
 	return s.inc
 }
 
-// LastHeard returns when a peer was last heard, or 0 if it never was. A peer that this node does not watch (see
-// pace.go) counts as heard, because the waits before recovery are measured from this time and must not end too early.
-func (j *Detector) LastHeard(id uint32, now time.Duration) time.Duration {
-	if s := j.peers[id]; s != nil && s.heard != 0 {
-		return s.silentSince(s.heard, now)
+// LastHeard returns when a peer was last heard, or 0 if it never was.
+func (j *Detector) LastHeard(id uint32) time.Duration {
+	if s := j.peers[id]; s != nil {
+		return s.heard
 	}
 	return 0
 }
@@ -362,4 +353,10 @@ func (j *Detector) IsUp(id uint32) (incarnation uint64, up bool) {
 		return s.up, s.up != 0
 	}
 	return 0, false
+}
+
+// IsGranting reports whether a peer is up and its last heartbeat granted this node a lease.
+func (j *Detector) IsGranting(id uint32) bool {
+	s := j.peers[id]
+	return s != nil && s.up != 0 && s.grants
 }

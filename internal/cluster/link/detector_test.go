@@ -11,6 +11,11 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
+// testDetector returns a detector with a tolerance of one second.
+func testDetector(incarnation uint64, peers ...uint32) *Detector {
+	return NewDetector(DetectorConfig{Self: membership.Peer{Incarnation: incarnation}, Peers: peers, Tolerance: time.Second, Grace: 3 * time.Second}, 0)
+}
+
 // detectorScript runs a detector through a script whose times are in milliseconds. Between the lines of the script, it
 // calls Check on schedule. Peers that are listed in a "beats" line send a heartbeat at each interval.
 type detectorScript struct {
@@ -104,8 +109,7 @@ func (b *detectorScript) line(text string) {
 func TestDetector_Scripts(t *testing.T) {
 	datadriven.RunTest(t, "testdata/detector.txt", func(t *testing.T, d *datadriven.TestData) string {
 		b := &detectorScript{t: t, at: time.Millisecond, beats: map[uint32]uint64{}}
-		b.j = NewDetector(time.Second, 100*time.Millisecond, 3*time.Second, membership.Peer{Incarnation: 9}, []uint32{1, 2}, 0)
-		b.j.MarkMember()
+		b.j = testDetector(9, 1, 2)
 		b.logEvents(b.j.Check(b.at))
 		for _, line := range strings.Split(strings.TrimSpace(d.Input), "\n") {
 			b.line(line)
@@ -114,15 +118,14 @@ func TestDetector_Scripts(t *testing.T) {
 	})
 }
 
-// Before the first view, a peer may be silent for long enough that a heartbeat of an older incarnation is accepted.
 func TestDetector_OtherIncarnationDelaysLoss(t *testing.T) {
 	for _, tc := range []struct{ name, script, want string }{
-		{"newer", "3500 hear 1/6 0", "4500 down 1/5"},
-		{"older, possibly replayed", "3500 hear 1/4 0", "4100 down 1/5"},
-		{"older, after the daemon exited", "200 ended 1/5\n3500 hear 1/4 0", "4500 down 1/5"},
+		{"newer", "900 hear 1/6 0", "1900 down 1/5"},
+		{"older, possibly replayed", "900 hear 1/4 0", "900 refused 1/4\n1100 down 1/5"},
+		{"older, after the daemon exited", "200 ended 1/5\n900 refused 1/5\n1500 hear 1/4 0", "2500 down 1/5"},
 	} {
 		b := &detectorScript{t: t, at: time.Millisecond}
-		b.j = NewDetector(time.Second, 100*time.Millisecond, 3*time.Second, membership.Peer{Incarnation: 9}, []uint32{1}, 0)
+		b.j = testDetector(9, 1)
 		for line := range strings.SplitSeq("100 connect 1/5\n100 hear 1/5 9\n"+tc.script+"\n6000 wait", "\n") {
 			b.line(line)
 		}
@@ -134,7 +137,7 @@ func TestDetector_OtherIncarnationDelaysLoss(t *testing.T) {
 
 // A single-node cluster reports no stall, because no other node can have taken over.
 func TestDetector_IgnoresStallWithoutPeers(t *testing.T) {
-	j := NewDetector(time.Second, 100*time.Millisecond, 3*time.Second, membership.Peer{Incarnation: 9}, nil, 0)
+	j := testDetector(9)
 	j.Check(time.Second)
 	if events := j.Check(time.Minute); len(events) > 0 {
 		t.Errorf("Check() without peers = %v, want no event", events)
@@ -154,7 +157,7 @@ func TestDetector_JitterSuggestsToken(t *testing.T) {
 		{0, 70 * ms, 350 * ms},
 		{300 * ms, 70 * ms, 1150 * ms}, // just beyond what the default token tolerates
 	} {
-		j := NewDetector(time.Second, 100*ms, 3*time.Second, membership.Peer{Incarnation: 9}, []uint32{1}, 0)
+		j := testDetector(9, 1)
 		at := time.Second
 		beat := func(after time.Duration) {
 			at += after
@@ -171,31 +174,9 @@ func TestDetector_JitterSuggestsToken(t *testing.T) {
 	}
 }
 
-// A node that has just started uses a longer silence timeout until it is in a view.
-func TestDetector_LongerTimeoutBeforeFirstView(t *testing.T) {
-	const ms = time.Millisecond
-	j := NewDetector(time.Second, 100*ms, 3*time.Second, membership.Peer{Incarnation: 9}, []uint32{1}, 0)
-	peer := membership.Peer{ID: 1, Incarnation: 5}
-	j.ReceiveHeartbeat(peer, Heartbeat{Hears: 9, Acked: 1000 * ms}, 1000*ms)
-	j.StreamConnected(peer)
-	checkAll := func(from, to time.Duration) (events []Event) {
-		for at := from; at <= to; at += 100 * ms {
-			events = append(events, j.Check(at)...)
-		}
-		return events
-	}
-	if events := checkAll(1000*ms, 3000*ms); len(events) != 0 || j.HeardIncarnation(1, 3000*ms) != 5 {
-		t.Errorf("after two tokens of silence: events = %v, want the peer to stay up", events)
-	}
-	j.MarkMember()
-	if events := checkAll(3100*ms, 3100*ms); len(events) != 1 || j.HeardIncarnation(1, 3100*ms) != 0 {
-		t.Errorf("in a view: events = %v, want the peer to go down", events)
-	}
-}
-
 // A reordered or replayed heartbeat is ignored, because it may report that the peer does not hear this node yet.
 func TestDetector_IgnoresReorderedHeartbeat(t *testing.T) {
-	j := NewDetector(time.Second, 100*time.Millisecond, 3*time.Second, membership.Peer{Incarnation: 7}, []uint32{2}, 0)
+	j := testDetector(7, 2)
 	p := membership.Peer{ID: 2, Incarnation: 5}
 	hear := func(hears uint64, sent time.Duration) []Event {
 		events, _ := j.ReceiveHeartbeat(p, Heartbeat{Hears: hears, Sent: sent, Acked: 1}, 2*time.Second)

@@ -61,7 +61,9 @@ const (
 
 // reportAfter returns how long a fault must last before it is reported. The delay hides the transient faults of a node
 // start or a key change.
-func (m *Mesh) reportAfter() time.Duration { return max(2*m.opt.Token, 2*time.Second) }
+func (m *Mesh) reportAfter() time.Duration {
+	return min(max(2*m.Tolerance(), 2*time.Second), 4*time.Second)
+}
 
 // diagnose checks over TCP whether cluster services are running on a peer that is silent on all links.
 // It does nothing if the peer was heard recently or if the last result is recent.
@@ -104,7 +106,8 @@ func (m *Mesh) diagnosisDue(p *peer) (last diagnosis, link int, due bool) {
 		last = p.diagnosis
 	}
 	// Before the first view, a peer in a large cluster is probably just slow to start.
-	due = now-max(m.silentSinceLocked(p, now), m.runningSince) >= m.reportAfter() && now >= last.at+last.delay && !m.detector.lease.Starting()
+	due = now-max(p.lastHeard(), m.runningSince) >= m.reportAfter() && now >= last.at+last.delay &&
+		(m.detector.lease.Terms().View != nil || len(m.peers) < manyMissingStreams)
 	return last, m.bestLinkLocked(p, now), due
 }
 
@@ -116,18 +119,12 @@ func (p *peer) lastHeard() (at time.Duration) {
 	return at
 }
 
-// silentSinceLocked is like lastHeard, but a peer does not count as silent while it sends heartbeats at the slow rate
-// (see pace.go).
-func (m *Mesh) silentSinceLocked(p *peer, now time.Duration) time.Duration {
-	return max(p.lastHeard(), m.detector.LastHeard(p.ID, now))
-}
-
 // trackStreamsLocked records, for each peer that exchanges heartbeats, since when it has had no working stream.
 // The heartbeat thread calls it at each beat.
 func (m *Mesh) trackStreamsLocked(now time.Duration) {
 	for _, p := range m.peers {
-		streamOK := p.stream != nil && !p.stream.isStalled() || m.detector.StreamPostponed(p.ID)
-		if heard := m.silentSinceLocked(p, now); streamOK || heard == 0 || now-heard >= m.opt.Token {
+		streamOK := p.stream != nil && !p.stream.isStalled()
+		if heard := p.lastHeard(); streamOK || heard == 0 || now-heard >= m.linkDownAfter() {
 			p.streamlessSince = 0
 		} else if p.streamlessSince == 0 {
 			p.streamlessSince = now
@@ -140,7 +137,7 @@ func (m *Mesh) trackStreamsLocked(now time.Duration) {
 func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	path, port := &p.paths[link], portOf(m.opt.Ports, link)
 	var known *problem
-	switch works := path.works(now, m.opt.Token); {
+	switch works := path.works(now, m.linkDownAfter()); {
 	case works && p.streamlessSince != 0 && now-p.streamlessSince >= m.reportAfter():
 		return problem{ReasonTCPPort, "heartbeats arrive, but connections to " + pcsdPort + " fail, and the QUIC fallback is not usable. " +
 			"Check the firewalls and the MTU, and that both nodes run the same version of gpcs"}
@@ -162,7 +159,7 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 		return problem{}
 	}
 	reason := p.diagnosis.reason
-	if heard := m.silentSinceLocked(p, now); heard != 0 && now-heard < m.opt.Token {
+	if heard := p.lastHeard(); heard != 0 && now-heard < m.linkDownAfter() {
 		reason = ReasonUDPPort // the peer is heard on another link
 	} else if p.diagnosis.at < p.lastHeard() {
 		return problem{}

@@ -13,9 +13,9 @@ import (
 const maxHandshakes = 4
 
 // acquireHandshakeSlot waits until fewer than maxHandshakes are in progress, and returns a function that releases the
-// slot. It waits at most a quarter of the token timeout, so that unresponsive peers cannot block other handshakes.
+// slot. It waits at most a quarter of connectTimeout, so that unresponsive peers cannot block other handshakes.
 func (m *Mesh) acquireHandshakeSlot(ctx context.Context) (release func()) {
-	ctx, cancel := context.WithTimeout(ctx, m.Token()/4)
+	ctx, cancel := context.WithTimeout(ctx, m.connectTimeout()/4)
 	defer cancel()
 	return acquire(ctx, m.handshakeSlots)
 }
@@ -37,14 +37,11 @@ func (m *Mesh) awaitDialTurn(ctx context.Context, p *peer) (release func()) {
 }
 
 // mustDialSerially reports whether an attempt to dial a peer must wait for the other such attempts. That is the case
-// while a large cluster starts, and while many peers that are heard have lost their streams. In the second case, the
-// streams of grantors and of peers that are still up do not wait. Neither does a restarted daemon while its
-// inherited lease lasts.
+// while a large cluster starts, and while many peers that are heard have lost their streams. The streams of peers that
+// are still up do not wait. Neither does a restarted daemon while its inherited lease lasts.
 func (j *Detector) mustDialSerially(id uint32, now time.Duration) bool {
-	if j.lease.Starting() {
-		return true
-	}
-	if s := j.peers[id]; s == nil || s.up != 0 || j.lease.IsGrantor(id) || j.lease.IsGrantor(j.selfID) || !j.wasMember && j.lease.Held() {
+	starting := j.lease.Terms().View == nil
+	if s := j.peers[id]; s == nil || s.up != 0 || starting && j.lease.Held() {
 		return false
 	}
 	missing := 0
@@ -53,7 +50,7 @@ func (j *Detector) mustDialSerially(id uint32, now time.Duration) bool {
 			missing++
 		}
 	}
-	return missing >= manyMissingStreams
+	return missing >= manyMissingStreams || starting && len(j.byID) >= manyMissingStreams
 }
 
 // acquire takes a slot of a semaphore, and returns a function that releases it. If ctx ends first, it takes none.

@@ -19,7 +19,7 @@ func fuzzMesh(f *testing.F) (m *Mesh, remote membership.Peer, delivered *int) {
 	delivered = new(int)
 	remote = membership.Peer{ID: 2, Incarnation: 7}
 	m, err := New(Options{
-		Self: membership.Peer{ID: 1, Incarnation: 5}, Cluster: "fuzz", Change: Change{Key: []byte("key"), Token: time.Second, Grace: time.Second,
+		Self: membership.Peer{ID: 1, Incarnation: 5}, Cluster: "fuzz", Tolerance: time.Second, Change: Change{Key: []byte("key"), Grace: time.Second,
 			Nodes: []Node{{ID: 1, Name: "a", Addresses: []string{"127.0.0.1"}}, {ID: 2, Name: "b", Addresses: []string{"127.0.0.2"}}},
 			Ports: []int{20000 + mrand.IntN(12000)}},
 		Log:     slog.New(slog.NewTextHandler(io.Discard, nil)),
@@ -42,7 +42,7 @@ func FuzzDatagram(f *testing.F) {
 	f.Add([]byte{datagramVersion})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		m.handleDatagramLocked(0, data, m.now())
-		if *delivered != 0 || m.MayJoin(2) || m.peers[2].inc != 0 {
+		if *delivered != 0 || m.detector.LastHeard(2) != 0 || m.peers[2].inc != 0 {
 			t.Errorf("an unauthenticated datagram was accepted: %x", data)
 		}
 	})
@@ -54,7 +54,7 @@ func FuzzSealedBody(f *testing.F) {
 	aead := m.keys.ciphersFor(remote)
 	seq := uint64(0)
 	f.Add(heartbeat{sent: 1, hears: 5, echo: 1, held: 1}.append(nil))
-	f.Add([]byte{kindRoster, 0, 0, 0, 0, 0, 0, 0, 1, 'x'})
+	f.Add([]byte{kindProbeQuery, 0, 0, 0, 0, 0, 0, 0, 1, 'x'})
 	f.Add([]byte{kindHeartbeat})
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, body []byte) {

@@ -2,12 +2,9 @@ package link
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"net"
-	"net/netip"
 	"runtime"
-	"slices"
 	"syscall"
 	"time"
 
@@ -51,14 +48,18 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 		}
 		events = append(events, m.detector.Check(now)...)
 		expiry = m.detector.lease.Expiry()
-		if now >= due {
-			due = now + m.UntilBeat(m.interval)
-			for id := range m.detector.Beat() {
-				m.sendHeartbeat(m.peers[id], now)
+		m.publishTimingLocked()
+		if interval := m.detector.interval; now >= due || due > now+2*interval {
+			due = now + m.UntilBeat(interval)
+			for _, s := range m.detector.byID {
+				m.sendHeartbeat(m.peers[s.id], now)
 			}
 			m.superviseLinksLocked(now)
 		}
-		wake, exact = min(m.detector.Next(now), m.nextRead(now), due), !m.detector.IsIdle(now)
+		for id := range m.detector.Overdue(now) {
+			m.sendHeartbeat(m.peers[id], now)
+		}
+		wake, exact = min(m.detector.Next(now), m.nextRead(now, due)), !m.detector.IsIdle(now)
 		m.mu.Unlock()
 		if expiry != 0 && m.opt.StoreLease != nil {
 			m.opt.StoreLease(leaseLeft)
@@ -71,34 +72,30 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 	}
 }
 
-// nextRead returns the latest time at which the sockets must be read again. The limit also applies if heartbeats are
-// infrequent, because roster datagrams arrive on the same sockets. The caller must hold m.mu.
-func (m *Mesh) nextRead(now time.Duration) time.Duration {
-	if now < m.fastPollUntil && !m.detector.lease.Starting() {
-		if len(m.opt.Nodes) > fewNodes {
-			return now + m.interval/4
-		}
-		return now + m.interval/10
+// fastPollTime is how long the heartbeat thread reads its sockets more often after a peer has changed its state.
+const fastPollTime = time.Second
+
+// nextRead returns the latest time at which the sockets must be read again. due is the time of the next heartbeats. The
+// caller must hold m.mu.
+func (m *Mesh) nextRead(now, due time.Duration) time.Duration {
+	switch {
+	case now >= m.fastPollUntil:
+		return due
+	case len(m.opt.Nodes) > fewNodes:
+		return min(due, now+m.detector.interval/4)
 	}
-	return now + m.UntilBeat(min(m.interval, maxReadDelay))
+	return min(due, now+10*time.Millisecond)
 }
 
 // fewNodes is the largest cluster size at which the nodes stagger their heartbeats within the interval; see phaseOf.
 const fewNodes = 8
 
-// maxReadDelay is the longest period between two reads of the sockets.
-const maxReadDelay = 100 * time.Millisecond
-
 // phaseOf returns the offset within the interval at which a node sends its heartbeats. If all nodes sent at the same
 // moment, each acknowledgement would be one interval older than necessary. Clusters with more than fewNodes nodes use
-// one phase anyway, because staggered stream traffic would wake each node constantly. Only their grantors have a
-// second phase.
-func phaseOf(id uint32, nodes int, grantor bool, interval time.Duration) time.Duration {
+// one phase anyway, because staggered stream traffic would wake each node constantly.
+func phaseOf(id uint32, nodes int, interval time.Duration) time.Duration {
 	eighths := [fewNodes]time.Duration{0, 4, 2, 6, 1, 5, 3, 7} // consecutive ids get distant phases
-	switch {
-	case grantor:
-		return interval / 2
-	case nodes > fewNodes:
+	if nodes > fewNodes {
 		return 0
 	}
 	return interval * eighths[id%8] / 8
@@ -112,8 +109,7 @@ func (m *Mesh) sendHeartbeat(p *peer, now time.Duration) {
 	}
 	b := m.detector.NextHeartbeat(p.ID, now)
 	for i := range p.links() {
-		h := heartbeat{sent: uint64(b.Sent), hears: b.Hears, acked: uint64(b.Acked), jitter: b.Jitter, grant: b.Grant, relaxed: b.Relaxed,
-			postpones: b.Postpones}
+		h := heartbeat{sent: uint64(b.Sent), hears: b.Hears, acked: uint64(b.Acked), jitter: b.Jitter, grant: b.Grant, tolerance: b.Tolerance}
 		if path := &p.paths[i]; path.echo != 0 {
 			h.echo, h.held = path.echo, uint64(now-path.heard)
 		}
@@ -138,39 +134,8 @@ func (m *Mesh) sealLocked(p *peer, link int, body []byte) []byte {
 	}
 	path := &p.paths[link]
 	path.seq++
-	h := header{from: m.opt.Self, to: p.ID, link: uint8(link), seq: firstSeq(p.ID) + path.seq, approved: p.cipherSupport.useApproved(m.opt.FIPS)}
+	h := header{from: m.opt.Self, to: p.ID, link: uint8(link), seq: firstSeq(p.ID) + path.seq, approved: m.opt.FIPS || p.usesApproved}
 	return m.buffers.seal(m.ownCiphers, h, body)
-}
-
-// SendPacket sends a roster datagram on the best link, or on all links in active mode.
-func (m *Mesh) SendPacket(to uint32, body []byte) {
-	type datagram struct {
-		from socketSet
-		to   netip.AddrPort
-		data []byte
-	}
-	var out []datagram
-	const prefixSize = 1 + 8 // kind and sequence number
-	packet := append(make([]byte, prefixSize, prefixSize+len(body)), body...)
-	m.mu.Lock()
-	if p := m.peers[to]; p != nil {
-		p.rosterSeq++
-		packet[0] = kindRoster
-		binary.BigEndian.PutUint64(packet[1:], p.rosterSeq)
-		best := m.bestLinkLocked(p, m.now())
-		for link := range p.links() {
-			if link != best && !m.opt.Active {
-				continue
-			}
-			if b := m.sealLocked(p, link, packet); b != nil {
-				out = append(out, datagram{m.sockets[link], p.addrs[link], slices.Clone(b)})
-			}
-		}
-	}
-	m.mu.Unlock()
-	for _, d := range out {
-		_ = d.from.send(d.data, d.to) // gossip tolerates lost packets
-	}
 }
 
 // readAllLocked processes the pending datagrams on all links, and returns the resulting events.
@@ -216,13 +181,6 @@ func (m *Mesh) handleDatagramLocked(link int, b []byte, now time.Duration) []Eve
 		return m.handleHeartbeat(p, h, body, now)
 	case kindProbe, kindProbeQuery, kindProbeReply:
 		m.handleProbeLocked(p, link, body, now)
-	case kindLastMessage:
-		return []Event{Frame{h.from, slices.Clone(body[1:])}}
-	case kindRoster:
-		fresh := len(body) >= 9 && p.rosterWindow.Accept(binary.BigEndian.Uint64(body[1:])) // false for a duplicate from another link
-		if fresh && m.roster.Packet != nil {
-			m.roster.Packet(p.ID, slices.Clone(body[9:]), time.Now())
-		}
 	}
 	return nil
 }
@@ -263,9 +221,9 @@ func (m *Mesh) handleHeartbeat(p *peer, h header, body []byte, now time.Duration
 	if err != nil {
 		return nil
 	}
-	p.cipherSupport = cipherSupportOf(h, body)
+	p.usesApproved = h.approved
 	path := &p.paths[h.link]
-	if path.heard == 0 || now-path.heard >= m.linkTimeout()+path.slack {
+	if path.heard == 0 || now-path.heard >= m.linkTimeout() {
 		path.since = now
 	}
 	path.heard, path.echo = now, beat.sent
@@ -275,18 +233,14 @@ func (m *Mesh) handleHeartbeat(p *peer, h header, body []byte, now time.Duration
 	if rtt := int64(now) - int64(beat.echo) - int64(beat.held); beat.echo != 0 && beat.hears == m.opt.Self.Incarnation && rtt > 0 {
 		path.rtt = smooth(path.rtt, time.Duration(rtt))
 	}
-	b := Heartbeat{Hears: beat.hears, Sent: time.Duration(beat.sent), Acked: time.Duration(beat.acked), Jitter: beat.jitter, Grant: beat.grant, Relaxed: beat.relaxed,
-		Postpones: beat.postpones}
+	b := Heartbeat{Hears: beat.hears, Sent: time.Duration(beat.sent), Acked: time.Duration(beat.acked), Jitter: beat.jitter, Grant: beat.grant,
+		Tolerance: beat.tolerance}
 	events, reply := m.detector.ReceiveHeartbeat(h.from, b, now)
 	if reply {
 		m.sendHeartbeat(p, m.now())
 	}
-	// A reply to a member of a large cluster is routine while the grantors renew this node's lease.
-	if reply && m.detector.lease.NeedsHeartbeats(h.from, now) || len(events) > 0 || m.detector.peers[p.ID].up != h.from.Incarnation {
-		m.fastPollUntil = m.now() + m.opt.Token
-	}
-	if m.detector.StreamPostponed(p.ID) {
-		return events
+	if reply || len(events) > 0 || m.detector.peers[p.ID].up != h.from.Incarnation {
+		m.fastPollUntil = m.now() + fastPollTime
 	}
 	if p.stream == nil || p.stream.peer != (membership.Peer{ID: p.ID, Incarnation: h.from.Incarnation}) || m.needsNewStreamLocked(p, now) {
 		poke(p.wake)

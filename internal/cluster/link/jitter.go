@@ -2,7 +2,7 @@ package link
 
 import "time"
 
-// The token timeout must be longer than the delays of heartbeats in the network and on busy nodes. Each node measures
+// The tolerance must be longer than the delays of heartbeats in the network and on busy nodes. Each node measures
 // that delay whenever it hears a peer that is up, and reports its maximum in its own heartbeats. The cluster's jitter
 // is the maximum over all nodes in the last one to two days.
 const (
@@ -24,8 +24,8 @@ type Jitter struct {
 func normalAckAge(interval time.Duration) time.Duration { return 2 * interval }
 
 // recordJitter records the delay of a heartbeat that arrived after the given silence.
-func (j *Detector) recordJitter(s *peerState, silent, now time.Duration) {
-	j.jitter.add(max(0, silent-normalAckAge(time.Duration(j.beatsBetween(s))*j.interval)), now, jitterSpan)
+func (j *Detector) recordJitter(silent, now time.Duration) {
+	j.jitter.add(max(0, silent-normalAckAge(j.interval)), now, jitterSpan)
 }
 
 // Jitter returns the jitter that this node and its reachable peers have measured.
@@ -36,7 +36,7 @@ func (j *Detector) Jitter(now time.Duration) Jitter {
 			out.Worst = max(out.Worst, s.jitter)
 		}
 	}
-	for out.Token = minToken; out.Token < normalAckAge(intervalOf(out.Token))+jitterMargin*out.Worst; {
+	for out.Token = minToken; out.Token < normalAckAge(intervalOf(out.Token, len(j.byID)))+jitterMargin*out.Worst; {
 		out.Token += tokenStep
 	}
 	return out

@@ -53,14 +53,14 @@ func (j *Detector) RecordDelay(by, now time.Duration) {
 }
 
 // IsIdle reports whether the heartbeat thread may use an imprecise timer. The machine must be idle, and neither a peer
-// nor the lease may be about to time out. It is always false with a token below one second, because the thread could
+// nor the lease may be about to time out. It is always false with a tolerance below one second, because the thread could
 // not react in time if these conditions changed.
 func (j *Detector) IsIdle(now time.Duration) bool {
-	if j.token < time.Second || now-j.lastDelayAt <= busyPeriod || j.lease.Held() && j.lease.Expiry()-now < j.token/2 {
+	if j.tolerance < time.Second || now-j.lastDelayAt <= busyPeriod || j.lease.Held() && j.lease.Expiry()-now < j.tolerance/2 {
 		return false
 	}
 	for _, s := range j.byID {
-		if silent := now - s.silentSince(s.heard, now); s.heard != 0 && silent > 2*j.interval && silent < 4*j.token {
+		if silent := now - s.heard; s.heard != 0 && silent > 2*j.interval && silent < 4*j.tolerance {
 			return false
 		}
 	}

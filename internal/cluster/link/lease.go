@@ -1,7 +1,6 @@
 package link
 
 import (
-	"encoding/binary"
 	"time"
 
 	"gpcs/internal/cluster/lease"
@@ -27,7 +26,7 @@ func (j *Detector) Responsive(now time.Duration) bool {
 
 // checkLease renews the lease and returns the event for a change, if any.
 func (j *Detector) checkLease(now time.Duration) []Event {
-	if j.lastCheck >= 0 && j.loopDeadline != 0 && now-j.lastCheck >= j.token {
+	if j.lastCheck >= 0 && j.loopDeadline != 0 && now-j.lastCheck >= j.tolerance {
 		j.loopDeadline += now - j.lastCheck // the whole process stalled, not only the loop
 	}
 	if change := j.lease.Check(now, j.Responsive(now)); change != lease.Unchanged {
@@ -41,7 +40,7 @@ func (j *Detector) checkLease(now time.Duration) []Event {
 func (m *Mesh) InheritLease(left time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.detector.lease.Inherit(m.now() + left)
+	m.detector.lease.Inherit(m.now()+left, m.now())
 }
 
 // SetLeaseTerms implements node.Heartbeats. Calls must not overlap.
@@ -51,8 +50,8 @@ func (m *Mesh) SetLeaseTerms(t membership.LeaseTerms) {
 	}
 	m.leaseTerms.Store(new(t))
 	m.mu.Lock()
-	urgent := m.detector.lease.SetTerms(t, m.now())
-	m.publishLocked()
+	urgent := m.detector.SetTerms(t, m.now())
+	m.publishTimingLocked()
 	m.unlockAndBeat(urgent)
 }
 
@@ -67,7 +66,7 @@ func (m *Mesh) SetDeviceVote(left time.Duration) {
 // once, and then poll for the replies. That thread preempts its waker, so it must not be woken under the lock.
 func (m *Mesh) unlockAndBeat(urgent bool) {
 	if urgent {
-		m.fastPollUntil = max(m.fastPollUntil, m.now()+m.opt.Token/2)
+		m.fastPollUntil = max(m.fastPollUntil, m.now()+fastPollTime/2)
 		defer m.alarm.ring()
 	}
 	m.mu.Unlock()
@@ -80,12 +79,35 @@ func (m *Mesh) GrantedLeases() map[uint32]time.Duration {
 	return m.detector.lease.Given(m.now())
 }
 
+// LongestGrant implements node.Heartbeats.
+func (m *Mesh) LongestGrant() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.detector.lease.LongestGrant(m.now())
+}
+
+// IsGranting implements node.Heartbeats. It makes the heartbeat thread poll, because the caller is waiting for a change.
+func (m *Mesh) IsGranting(id uint32) bool {
+	m.mu.Lock()
+	granting := m.detector.IsGranting(id)
+	m.unlockAndBeat(granting && m.now() >= m.fastPollUntil)
+	return granting
+}
+
+// Expel declares an incarnation of a peer lost; see Detector.Expel.
+func (m *Mesh) Expel(p membership.Peer) {
+	m.mu.Lock()
+	events := m.detector.Expel(p, m.now())
+	m.mu.Unlock()
+	m.deliver(events)
+}
+
 // Silence implements node.Heartbeats.
 func (m *Mesh) Silence(id uint32) (time.Duration, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now := m.now()
-	heard := m.detector.LastHeard(id, now)
+	heard := m.detector.LastHeard(id)
 	return now - heard, heard != 0
 }
 
@@ -97,49 +119,4 @@ func (m *Mesh) applyLoopDeadlineLocked() {
 	if deadline := m.loopDeadline.Swap(0); deadline != 0 {
 		m.detector.loopDeadline = time.Duration(deadline)
 	}
-}
-
-// A grant follows the fixed part of a heartbeat as 32-bit words, each preceded by four zero bytes. Release cd97f134
-// reads that area as pairs of a node id and a time, and ignores node id 0. Feature level 4 has only the first five
-// words. The last word holds flags.
-const (
-	grantWords    = 7
-	minGrantWords = 5
-
-	flagDelegable = 1 << 0 // lease.Grant.Delegable
-	flagRelaxed   = 1 << 1 // Heartbeat.Relaxed
-	flagPostpones = 1 << 2 // Heartbeat.Postpones
-)
-
-func appendGrant(b []byte, g lease.Grant, flags uint32) []byte {
-	if !g.Supported {
-		return b
-	}
-	if g.Delegable {
-		flags |= flagDelegable
-	}
-	counter := g.Ballot.Counter
-	for _, word := range [grantWords]uint32{uint32(counter >> 32), uint32(counter), g.Ballot.Node, micros(g.For), micros(g.DeviceFor), micros(g.QuorumFor), flags} {
-		b = binary.BigEndian.AppendUint64(b, uint64(word))
-	}
-	return b
-}
-
-// parseGrant returns the zero Grant if b does not start with a grant.
-func parseGrant(b []byte) (g lease.Grant, flags uint32) {
-	if len(b) < 8*minGrantWords || binary.BigEndian.Uint32(b) != 0 {
-		return lease.Grant{}, 0
-	}
-	var words [grantWords]uint32
-	for i := range min(grantWords, len(b)/8) {
-		words[i] = binary.BigEndian.Uint32(b[8*i+4:])
-	}
-	return lease.Grant{
-		Supported: true,
-		Ballot:    membership.Ballot{Counter: uint64(words[0])<<32 | uint64(words[1]), Node: words[2]},
-		For:       time.Duration(words[3]) * time.Microsecond,
-		DeviceFor: time.Duration(words[4]) * time.Microsecond,
-		QuorumFor: time.Duration(words[5]) * time.Microsecond,
-		Delegable: words[6]&flagDelegable != 0,
-	}, words[6]
 }

@@ -32,10 +32,12 @@ type Options struct {
 	Change  // initial settings
 	Self    membership.Peer
 	Cluster string
-	FIPS    bool // this host is in FIPS mode
-	Dial    DialFunc
-	Lookup  LookupFunc // nil means the system resolver
-	Log     *slog.Logger
+	// Tolerance and InheritedGrant are described in DetectorConfig.
+	Tolerance, InheritedGrant time.Duration
+	FIPS                      bool // this host is in FIPS mode
+	Dial                      DialFunc
+	Lookup                    LookupFunc // nil means the system resolver
+	Log                       *slog.Logger
 	// Deliver is called with every event, in order for each peer. It must not block.
 	Deliver func(Event)
 	// StoreLease is called by the heartbeat thread after each check of the lease. The function remaining returns the
@@ -71,6 +73,8 @@ type Mesh struct {
 	alarm          *alarm // wakes the heartbeat thread
 
 	published atomic.Pointer[published]
+	// tolerance and interval are copies of the detector's values.
+	tolerance, interval atomic.Int64
 	// leaseTerms is the argument of the last call of SetLeaseTerms, or nil.
 	leaseTerms atomic.Pointer[membership.LeaseTerms]
 	// loopDeadline is the deadline that LoopRan has set. It is 0 once the detector has it.
@@ -89,10 +93,9 @@ type Mesh struct {
 	mu         sync.Mutex // guards the following fields; see published.go
 	running    bool       // set by Run; peers that are added later start their goroutines at once
 	keys       keyring
-	ownCiphers *ciphers      // encrypts this node's datagrams
-	interval   time.Duration // time between heartbeats
-	hosts      []string      // this node's configured names or addresses, by link
-	sockets    []socketSet   // by link; the slice is replaced on a change, never modified
+	ownCiphers *ciphers    // encrypts this node's datagrams
+	hosts      []string    // this node's configured names or addresses, by link
+	sockets    []socketSet // by link; the slice is replaced on a change, never modified
 	detector   *Detector
 	peers      map[uint32]*peer
 	// retired holds the peers that were removed from the configuration. If one is added again, its sequence numbers
@@ -130,17 +133,15 @@ type peer struct {
 	// after a key change. switchIncarnation sets it.
 	inc uint64
 	// oldWindows holds the replay windows of the other incarnations that were heard.
-	oldWindows    map[uint64]windows
-	opener        *ciphers      // decrypts the datagrams of incarnation inc
-	cipherSupport cipherSupport // ciphers that the peer supports, according to its last heartbeat
-	wake          chan struct{} // wakes maintainStream
+	oldWindows   map[uint64][]ReplayWindow
+	opener       *ciphers      // decrypts the datagrams of incarnation inc
+	usesApproved bool          // the peer's last heartbeat used the FIPS-approved cipher
+	wake         chan struct{} // wakes maintainStream
 	// stream is the current stream, or nil. installStream sets it, and its reader clears it when the connection ends.
-	stream       *stream
-	app          outbox
-	rosterSeq    uint64             // sequence number of the last roster datagram that was sent
-	rosterWindow ReplayWindow       // drops roster datagrams that arrive on several links
-	keyMismatch  keyMismatch        // reset by each valid datagram
-	cancel       context.CancelFunc // stops the peer's goroutines when it is removed; nil before Run
+	stream      *stream
+	app         outbox
+	keyMismatch keyMismatch        // reset by each valid datagram
+	cancel      context.CancelFunc // stops the peer's goroutines when it is removed; nil before Run
 
 	// left is the last incarnation that has announced its departure; see MarkLeft.
 	left atomic.Uint64
@@ -155,33 +156,27 @@ type peer struct {
 	streamlessSince time.Duration // start of the period with heartbeats but no working stream, or 0
 }
 
-// windows holds the replay windows for one incarnation of a peer.
-type windows struct {
-	paths  []ReplayWindow
-	roster ReplayWindow
-}
-
 // switchIncarnation makes inc the peer's current incarnation. It saves the replay windows of the previous one. An
 // earlier incarnation can reappear if the peer's clock was set back or datagrams are replayed, and none of its
 // datagrams may be accepted twice.
 func (p *peer) switchIncarnation(inc uint64, opener *ciphers) {
 	const maxIncarnations = 16 // exceeded only if the peer restarts that often during one run of this daemon
-	was := windows{make([]ReplayWindow, len(p.paths)), p.rosterWindow}
+	was := make([]ReplayWindow, len(p.paths))
 	for i := range p.paths {
-		was.paths[i] = p.paths[i].window
+		was[i] = p.paths[i].window
 	}
 	if p.oldWindows == nil || len(p.oldWindows) >= maxIncarnations {
-		p.oldWindows = map[uint64]windows{}
+		p.oldWindows = map[uint64][]ReplayWindow{}
 	}
 	if p.inc != 0 {
 		p.oldWindows[p.inc] = was
 	}
 	saved := p.oldWindows[inc]
-	p.inc, p.opener, p.rosterWindow = inc, opener, saved.roster
+	p.inc, p.opener = inc, opener
 	for i := range p.paths {
 		p.paths[i].window, p.paths[i].echo, p.paths[i].acked = ReplayWindow{}, 0, 0
-		if i < len(saved.paths) {
-			p.paths[i].window = saved.paths[i]
+		if i < len(saved) {
+			p.paths[i].window = saved[i]
 		}
 	}
 }
@@ -207,7 +202,6 @@ type path struct {
 	acked  time.Duration // when the peer last heard this node on the link, or 0
 	echo   uint64        // send timestamp of the last heartbeat that arrived
 	rtt    time.Duration // smoothed round-trip time
-	slack  time.Duration // Detector.Slack as of the last beat; it extends every timeout of the path
 	// packets counts the peer's datagrams. It is used only for reporting.
 	packets PacketCounts
 
@@ -232,7 +226,6 @@ func New(opt Options) (*Mesh, error) {
 		handshakeSlots: make(chan struct{}, maxHandshakes),
 		dialSlot:       make(chan struct{}, 1),
 		diagnosisSlots: make(chan struct{}, maxDiagnoses),
-		interval:       intervalOf(opt.Token),
 		peers:          map[uint32]*peer{},
 		retired:        map[uint32]*peer{},
 
@@ -242,7 +235,7 @@ func New(opt Options) (*Mesh, error) {
 	}
 	m.stopped, m.stop = context.WithCancel(context.Background())
 	m.ownCiphers = m.keys.ciphersFor(opt.Self)
-	m.detector = NewDetector(opt.Token, m.interval, opt.Grace, opt.Self, nil, m.now())
+	m.detector = NewDetector(DetectorConfig{Self: opt.Self, Tolerance: opt.Tolerance, Grace: opt.Grace, InheritedGrant: opt.InheritedGrant}, m.now())
 	var own Node
 	for _, n := range opt.Nodes {
 		if n.ID == opt.Self.ID {
@@ -252,6 +245,7 @@ func New(opt Options) (*Mesh, error) {
 		m.setPeer(n, true)
 	}
 	m.publishLocked()
+	m.publishTimingLocked()
 	if !hasAddress(own) {
 		return nil, errNoAddress
 	}
@@ -271,9 +265,6 @@ var errNoAddress = errors.New("this node has no address in corosync.conf")
 func hasAddress(n Node) bool {
 	return slices.ContainsFunc(n.Addresses, func(a string) bool { return a != "" })
 }
-
-// intervalOf returns the heartbeat interval, which is token/10 with a minimum of 50 ms.
-func intervalOf(token time.Duration) time.Duration { return max(50*time.Millisecond, token/10) }
 
 // bindHint returns advice on how to find the process that uses a port, if err is EADDRINUSE. Otherwise it returns "".
 func bindHint(err error, port int) string {
@@ -304,13 +295,6 @@ func (m *Mesh) currentKeys() keyring {
 	return m.keys
 }
 
-// MarkMember records that this node has installed a view; see Detector.MarkMember.
-func (m *Mesh) MarkMember() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.detector.MarkMember()
-}
-
 // now returns the mesh's time. Unlike Go's monotonic clock, it includes time spent in suspend.
 func (m *Mesh) now() time.Duration { return leasefile.Now() - m.start }
 
@@ -325,7 +309,7 @@ func (m *Mesh) Run(ctx context.Context) error {
 	g.Go(func() error { return m.runHeartbeats(ctx) })
 	m.mu.Lock()
 	m.running, m.lastRead = true, m.now()
-	m.fastPollUntil, m.runningSince = m.lastRead+m.opt.Token, m.lastRead
+	m.fastPollUntil, m.runningSince = m.lastRead+fastPollTime, m.lastRead
 	m.background(func() { m.maintainOwnAddresses(m.stopped) })
 	m.background(func() { m.quic.serve(m.handleQUICStream) })
 	m.updateTunnelLocked()
@@ -371,7 +355,7 @@ func (m *Mesh) deliver(events []Event) {
 		}
 		m.opt.Deliver(e)
 		if _, stalled := e.(Stalled); stalled {
-			m.opt.Log.Warn("this node stalled for longer than the token timeout")
+			m.opt.Log.Warn("this node stalled for longer than the tolerance")
 		}
 	}
 }

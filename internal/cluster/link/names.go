@@ -93,7 +93,7 @@ func (m *Mesh) scheduleResolveLocked(now time.Duration) {
 		}
 		if !down {
 			p.resolveDelay = 0
-		} else if m.detector.lease.Starting() && now-m.runningSince < maxResolveDelay {
+		} else if m.detector.lease.Terms().View == nil && len(m.peers) >= manyMissingStreams && now-m.runningSince < maxResolveDelay {
 			continue // in a large cluster, a silent peer is probably still starting
 		} else if now >= p.nextResolve {
 			p.resolveDelay = min(max(2*p.resolveDelay, m.linkTimeout()), maxResolveDelay)
@@ -112,7 +112,7 @@ func (m *Mesh) scheduleResolveLocked(now time.Duration) {
 // isLinkDownLocked reports whether a link has no socket, or has peers and reaches none of them.
 func (m *Mesh) isLinkDownLocked(link int, now time.Duration) bool {
 	for _, p := range m.peers {
-		if link < len(p.paths) && p.paths[link].works(now, m.opt.Token) {
+		if link < len(p.paths) && p.paths[link].works(now, m.linkDownAfter()) {
 			return false
 		}
 	}
@@ -208,7 +208,7 @@ func (m *Mesh) resolveLink(ctx context.Context, p *peer, link int) {
 	now, path := m.now(), p.paths[link]
 	host, current, sockets, ipVersion := p.Addresses[link], p.addrs[link].Addr(), m.sockets[link], m.opt.IPVersion
 	oneWay := path.isOneWay(now, m.linkTimeout())
-	keep := current.IsValid() && path.heard != 0 && now-path.heard < m.linkTimeout()+path.slack && !oneWay
+	keep := current.IsValid() && path.heard != 0 && now-path.heard < m.linkTimeout() && !oneWay
 	m.mu.Unlock()
 
 	found, err := []netip.Addr{current}, error(nil)
@@ -289,6 +289,5 @@ func choosePeerAddress(found []netip.Addr, sockets socketSet, current netip.Addr
 
 // isOneWay reports whether the peer has been heard for at least the given time without hearing this node.
 func (p *path) isOneWay(now, within time.Duration) bool {
-	within += p.slack
 	return p.heard != 0 && now-p.heard < within && now-p.since >= within && (p.acked == 0 || p.heard-p.acked >= within)
 }

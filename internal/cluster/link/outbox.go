@@ -159,15 +159,7 @@ func (m *Mesh) SendApp(to uint32, kind string, payload []byte) error {
 	defer o.mu.Unlock()
 	m.mu.Lock()
 	incarnation, up := m.detector.IsUp(to)
-	postponed := up && o.inc == 0
-	if postponed {
-		m.detector.NeedStream(to)
-	}
 	m.mu.Unlock()
-	if postponed {
-		o.setIncarnationLocked(incarnation)
-		poke(p.wake)
-	}
 	if !up || incarnation != o.inc {
 		return fmt.Errorf("node %s cannot be reached", p.Name)
 	}

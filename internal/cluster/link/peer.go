@@ -28,8 +28,7 @@ func (m *Mesh) maintainStream(ctx context.Context, p *peer) error {
 		m.mu.Lock()
 		now := m.now()
 		heard, awaitsRestart := m.detector.HeardIncarnation(p.ID, now), m.detector.AwaitsRestart(p.ID)
-		streamOK := p.stream != nil && (heard == 0 || p.stream.peer.Incarnation == heard) && !m.needsNewStreamLocked(p, now) ||
-			m.detector.StreamPostponed(p.ID)
+		streamOK := p.stream != nil && (heard == 0 || p.stream.peer.Incarnation == heard) && !m.needsNewStreamLocked(p, now)
 		m.mu.Unlock()
 		var err error
 		switch {
@@ -89,7 +88,7 @@ func (m *Mesh) dial(ctx context.Context, p *peer, incarnation uint64) error {
 // probeHost checks whether the peer's host responds on TCP. dialTCP reports a refusal to the detector. probeHost always
 // returns an error, so that the caller tries again.
 func (m *Mesh) probeHost(ctx context.Context, p *peer) error {
-	ctx, cancel := context.WithTimeout(ctx, m.Token()/2)
+	ctx, cancel := context.WithTimeout(ctx, m.connectTimeout()/2)
 	defer cancel()
 	conn, err := m.dialTCP(ctx, p, m.bestLink(p))
 	if err != nil {
@@ -167,13 +166,6 @@ func (m *Mesh) MarkLeft(peer membership.Peer) {
 	if p := m.published.Load().peers[peer.ID]; p != nil {
 		p.left.Store(peer.Incarnation)
 	}
-}
-
-// StreamPostponed reports whether the stream to a peer is not needed yet; see Detector.StreamPostponed.
-func (m *Mesh) StreamPostponed(id uint32) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.detector.StreamPostponed(id)
 }
 
 // DialRoster opens a stream for the roster.

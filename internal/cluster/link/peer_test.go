@@ -26,7 +26,7 @@ func TestMarkLeft_StopsDiallingOnlyThatIncarnation(t *testing.T) {
 				dialled.Store(true)
 				return nil, errors.New("unreachable")
 			})
-			m.detector.token = time.Hour // the heartbeat must not expire during the test
+			m.detector.tolerance = time.Hour // the heartbeat must not expire during the test
 			m.detector.ReceiveHeartbeat(membership.Peer{ID: 2, Incarnation: tt.heard}, Heartbeat{Sent: 1}, m.now())
 			m.MarkLeft(membership.Peer{ID: 2, Incarnation: tt.left})
 

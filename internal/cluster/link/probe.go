@@ -7,8 +7,8 @@ import (
 
 // Heartbeats are small, so they pass a link that silently drops large frames (an MTU black hole). To find such a
 // link, the heartbeat thread occasionally sends a probe of the link's MTU, followed by a small query. The reply
-// identifies the last probe that arrived. Only a reply counts as evidence, so an outage or a release that ignores these
-// kinds of datagram never looks like a black hole.
+// identifies the last probe that arrived. Only a reply counts as evidence, so an outage never
+// looks like a black hole.
 //
 //	probe: kind u8 | round u32 | padding
 //	query: kind u8 | round u32 | sender's MTU u16 | sender's verdict u8
@@ -27,7 +27,8 @@ const (
 	probePeriod = 5 * time.Second
 )
 
-// prober is the state of the probes on one path. It is reset when the peer's incarnation changes.
+// prober is the state of the probes on one path. All fields except round are reset when the peer's incarnation
+// changes.
 type prober struct {
 	incarnation uint64
 	next        time.Duration // when the next round is due
@@ -35,7 +36,7 @@ type prober struct {
 	confirmed   uint32        // round number of the last probe that reached the peer
 	received    uint32        // round number of the last probe from the peer
 	misses      int           // consecutive replies that did not confirm a new probe
-	// peerMTU is 0 until the peer sends a query or reply. A peer that sends either also accepts QUIC.
+	// peerMTU is 0 until the peer sends a query or reply.
 	peerMTU     int
 	peerVerdict bool // true if the peer reports that its probes to this node are lost
 }
@@ -55,7 +56,7 @@ func (p *path) probeMTU() int {
 func (p *peer) proberOf(link int) *prober {
 	probe := &p.paths[link].probe
 	if probe.incarnation != p.inc {
-		*probe = prober{incarnation: p.inc}
+		*probe = prober{incarnation: p.inc, round: probe.round}
 	}
 	return probe
 }
@@ -63,9 +64,6 @@ func (p *peer) proberOf(link int) *prober {
 // sendProbesLocked sends the MTU probes that are due on working links. The heartbeat thread calls it at each beat.
 func (m *Mesh) sendProbesLocked(now time.Duration) {
 	for _, p := range m.peers {
-		if m.detector.StreamPostponed(p.ID) {
-			continue
-		}
 		for link := range p.links() {
 			path, probe := &p.paths[link], p.proberOf(link)
 			due := path.pieces.sentLarge.Swap(false) || now >= probe.next
@@ -73,7 +71,7 @@ func (m *Mesh) sendProbesLocked(now time.Duration) {
 				continue
 			}
 			probe.round++
-			probe.next = now + m.opt.Token // handleProbeLocked reschedules the next round if a reply arrives
+			probe.next = now + m.connectTimeout() // handleProbeLocked reschedules the next round if a reply arrives
 			const ipv4AndUDP, ipv6AndUDP, sealTag = 28, 48, 16
 			overhead := ipv6AndUDP
 			if p.addrs[link].Addr().Is4() {
@@ -106,7 +104,7 @@ func (m *Mesh) handleProbeLocked(p *peer, link int, body []byte, now time.Durati
 	probe, round := p.proberOf(link), binary.BigEndian.Uint32(body[1:])
 	defer func() { p.paths[link].pieces.split.Store(probe.misses > 0 || probe.peerVerdict) }()
 	if body[0] == kindProbe {
-		probe.received = max(probe.received, round)
+		probe.received = round // not the maximum: release 0.2 restarts its rounds when it hears a new incarnation
 		return
 	}
 	probe.peerMTU, probe.peerVerdict = int(binary.BigEndian.Uint16(body[5:])), body[7] != 0

@@ -6,28 +6,35 @@ import (
 )
 
 // The heartbeat thread needs Mesh.mu, but the other threads have no real-time priority. If one of them is preempted
-// while it holds the lock, a busy machine can delay the heartbeats for longer than a token timeout. Code that runs for
+// while it holds the lock, a busy machine can delay the heartbeats for longer than the tolerance. Code that runs for
 // each message or tick therefore avoids the lock, and reads published instead. No code may block, or wait for another
 // goroutine, while it holds the lock.
 
 // published is an immutable copy of the mesh state that rarely changes.
 type published struct {
-	token time.Duration
-	phase time.Duration // see phaseOf
+	nodes int // number of configured nodes
 	// peers is a copy of Mesh.peers. The comment of peer says which fields may be used without Mesh.mu.
 	peers map[uint32]*peer
 }
 
-// publishLocked updates m.published. It must be called after a change of the configuration or of the lease terms.
-func (m *Mesh) publishLocked() {
-	phase := phaseOf(m.opt.Self.ID, len(m.opt.Nodes), m.detector.lease.IsGrantor(m.opt.Self.ID), m.interval)
-	if old := m.published.Load(); old == nil || old.token != m.opt.Token || old.phase != phase || !maps.Equal(old.peers, m.peers) {
-		m.published.Store(&published{m.opt.Token, phase, maps.Clone(m.peers)})
-	}
+// publishLocked updates m.published. It must be called after a change of the configuration.
+func (m *Mesh) publishLocked() { m.published.Store(&published{len(m.opt.Nodes), maps.Clone(m.peers)}) }
+
+// publishTimingLocked copies the detector's tolerance and interval. It does not allocate.
+func (m *Mesh) publishTimingLocked() {
+	m.tolerance.Store(int64(m.detector.tolerance))
+	m.interval.Store(int64(m.detector.interval))
 }
 
-// Token returns the token timeout. It implements node.Heartbeats.
-func (m *Mesh) Token() time.Duration { return m.published.Load().token }
+// Tolerance returns the tolerance in effect. It implements node.Heartbeats.
+func (m *Mesh) Tolerance() time.Duration { return time.Duration(m.tolerance.Load()) }
+
+// Interval returns the time between heartbeats.
+func (m *Mesh) Interval() time.Duration { return time.Duration(m.interval.Load()) }
+
+// connectTimeout returns the time scale for connection attempts and stalled streams. It is limited, because a long
+// tolerance is meant for outages, and must not delay the switch to a route that works.
+func (m *Mesh) connectTimeout() time.Duration { return min(m.Tolerance(), helloTimeout) }
 
 // UntilBeat returns the time until the next multiple of period on the wall clock, shifted by this node's heartbeat
 // phase. Periodic work that is scheduled this way runs when the daemon wakes up anyway. The result is between 0.25 and
@@ -42,7 +49,7 @@ func (m *Mesh) UntilBeat(period time.Duration) time.Duration {
 
 // phasedTime returns the wall-clock time minus this node's heartbeat phase.
 func (m *Mesh) phasedTime() time.Duration {
-	return time.Duration(time.Now().UnixNano()) - m.published.Load().phase
+	return time.Duration(time.Now().UnixNano()) - phaseOf(m.opt.Self.ID, m.published.Load().nodes, m.Interval())
 }
 
 // Beats returns phasedTime in units of period, rounded to the nearest integer, modulo 2^30. If clocks are

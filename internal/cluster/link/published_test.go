@@ -13,7 +13,7 @@ import (
 func TestMesh_FrequentCallsAvoidTheLock(t *testing.T) {
 	m := testMesh(t, 1, "secret", "alpha", nil)
 	remote := membership.Peer{ID: 2, Incarnation: 7}
-	p, terms := m.peers[remote.ID], membership.LeaseTerms{View: &membership.View{}}
+	p, terms := m.peers[remote.ID], membership.LeaseTerms{View: &membership.View{}, Tolerance: time.Second}
 	near, far := tcpPair(t)
 	m.installStream(p, near, greeting{From: remote}, route{link: -1})
 	m.SetLeaseTerms(terms)
@@ -31,7 +31,7 @@ func TestMesh_FrequentCallsAvoidTheLock(t *testing.T) {
 		{"an App frame", func() { m.handleFrame(p, s, append(binary.BigEndian.AppendUint64([]byte{frameApp}, 1), 0)) }},
 		{"a confirmation", func() { m.handleFrame(p, s, binary.BigEndian.AppendUint64([]byte{frameSeen}, 1)) }},
 		{"SetLeaseTerms without a change", func() { m.SetLeaseTerms(terms) }},
-		{"a tick", func() { m.UntilBeat(m.Token()); m.Beats(time.Second); m.LoopRan(time.Second) }},
+		{"a tick", func() { m.UntilBeat(m.Tolerance()); m.Beats(time.Second); m.LoopRan(time.Second) }},
 		{"Forget", func() { m.Forget(remote.ID) }},
 		{"a Down event", func() { m.deliver([]Event{Down{remote}}) }},
 	}
@@ -51,9 +51,9 @@ func TestMesh_FrequentCallsAvoidTheLock(t *testing.T) {
 
 func TestSetLeaseTerms_AppliesEveryChange(t *testing.T) {
 	m := testMesh(t, 1, "secret", "alpha", nil)
-	for _, starting := range []bool{true, true, false, true} {
-		if m.SetLeaseTerms(membership.LeaseTerms{Starting: starting}); m.detector.lease.Starting() != starting {
-			t.Errorf("after SetLeaseTerms(Starting: %t), Starting() = %t", starting, !starting)
+	for _, tolerance := range []time.Duration{time.Minute, time.Minute, time.Second, time.Minute} {
+		if m.SetLeaseTerms(membership.LeaseTerms{Tolerance: tolerance}); m.Tolerance() != tolerance {
+			t.Errorf("Tolerance() = %v, want %v", m.Tolerance(), tolerance)
 		}
 	}
 }

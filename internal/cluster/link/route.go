@@ -89,9 +89,7 @@ func (m *Mesh) routesLocked(p *peer, now time.Duration) []route {
 		} else {
 			routes = append(routes, route{link, overTCP})
 		}
-		if p.proberOf(link).peerMTU != 0 {
-			routes = append(routes, route{link, overQUIC})
-		}
+		routes = append(routes, route{link, overQUIC})
 	}
 	return append(routes, lastResorts...)
 }
@@ -140,7 +138,7 @@ type attempt struct {
 func (m *Mesh) dialFirst(ctx context.Context, p *peer, plan func(now time.Duration) []route) (secureConn, route, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results, responded, token := make(chan attempt), make(chan struct{}, 1), m.Token()
+	results, responded, timeout := make(chan attempt), make(chan struct{}, 1), m.connectTimeout()
 	var tried []route
 	var firstErr error
 	for pending := 0; ; {
@@ -153,12 +151,12 @@ func (m *Mesh) dialFirst(ctx context.Context, p *peer, plan func(now time.Durati
 		} else if pending == 0 || len(routes) == 0 {
 			return nil, route{}, cmp.Or(firstErr, errNoRoute)
 		}
-		for next := time.After(token / 5); next != nil; {
+		for next := time.After(timeout / 5); next != nil; {
 			select {
 			case <-ctx.Done():
 				return nil, route{}, ctx.Err()
 			case <-responded: // the port is open, but a busy peer may need longer for the TLS handshake
-				next = time.After(token / 2)
+				next = time.After(timeout / 2)
 			case <-next:
 				next = nil
 			case result := <-results:

@@ -47,8 +47,9 @@ func newPair(t *testing.T, links int, prepare func(*pair)) *pair {
 		p.received[self] = make(chan App, 16)
 		m, err := New(Options{
 			Self: membership.Peer{ID: self, Incarnation: 5}, Cluster: "c", Log: slog.New(slog.DiscardHandler), Dial: p.dialer(testCertificate(t)),
-			Change:  Change{Nodes: nodes, Key: []byte("key"), Token: time.Second, Ports: []int{port, port}},
-			Deliver: func(e Event) { p.deliver(self, e) },
+			Change:    Change{Nodes: nodes, Key: []byte("key"), Ports: []int{port, port}},
+			Tolerance: time.Second,
+			Deliver:   func(e Event) { p.deliver(self, e) },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -246,14 +247,14 @@ func TestProbe_VerdictNeedsRepliesAndIsWithdrawn(t *testing.T) {
 	p := m.peers[2]
 	path := &p.paths[0]
 	path.mtu = 1500
-	for range 2 * probeMisses { // simulate an older release, which never replies to probes
+	for range 2 * probeMisses { // an outage drops the replies too
 		now := path.probe.next + time.Second
 		path.heard, path.acked = now, now
 		m.resolve(t.Context(), p)
 		m.sendProbesLocked(now)
 	}
-	if routes := m.routesLocked(p, path.heard); path.losesLargeFrames() || !slices.Equal(routes, []route{{0, overTCP}}) {
-		t.Errorf("without replies: losesLargeFrames() = %v, routes = %v, want false and TCP only", path.losesLargeFrames(), routes)
+	if path.losesLargeFrames() {
+		t.Error("without replies: losesLargeFrames() = true, want false")
 	}
 	reply := func(round byte) {
 		m.handleProbeLocked(p, 0, []byte{kindProbeReply, 0, 0, 0, round, 5, 220, 0}, path.heard)
@@ -265,6 +266,17 @@ func TestProbe_VerdictNeedsRepliesAndIsWithdrawn(t *testing.T) {
 	}
 	if reply(1); path.losesLargeFrames() {
 		t.Error("after a probe has arrived: losesLargeFrames() = true, want false")
+	}
+}
+
+// The peer remembers the last round that it received. A repeated round number would look like a lost probe.
+func TestProbe_RoundsContinueAfterPeerRestart(t *testing.T) {
+	m, _ := twoLinks(t)
+	p := m.peers[2]
+	p.proberOf(0).round, p.proberOf(0).misses = 9, 1
+	p.inc++
+	if probe := p.proberOf(0); probe.round != 9 || probe.misses != 0 {
+		t.Errorf("after a restart of the peer: round = %d, misses = %d; want 9 and 0", probe.round, probe.misses)
 	}
 }
 

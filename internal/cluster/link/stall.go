@@ -56,10 +56,9 @@ func sampleProgress(conn syscall.Conn) (sample sendProgress) {
 }
 
 // stallTimeout returns how long sent data may remain unacknowledged by the peer's kernel before the stream is replaced.
-// A member has half a token timeout to respond to a proposal, and the new stream must be up by then. The minimum is
-// above TCP's delayed ACK.
-func stallTimeout(token, rtt time.Duration) time.Duration {
-	return max(token*3/20, 100*time.Millisecond) + 2*rtt
+// The minimum is above TCP's delayed ACK.
+func stallTimeout(connectTimeout, rtt time.Duration) time.Duration {
+	return max(connectTimeout*3/20, 100*time.Millisecond) + 2*rtt
 }
 
 // watchProgress marks a TCP stream as stalled while the data that this node sends is not acknowledged.
@@ -73,11 +72,10 @@ func (m *Mesh) watchProgress(p *peer, s *stream, conn syscall.Conn) {
 		case <-s.wrote:
 		}
 		for last, since := sampleProgress(conn), m.now(); last.waiting; {
-			token := m.Token()
 			select {
 			case <-s.done:
 				return
-			case <-time.After(m.UntilBeat(intervalOf(token))):
+			case <-time.After(m.UntilBeat(m.Interval())):
 			}
 			now := m.now()
 			sample := sampleProgress(conn)
@@ -85,7 +83,7 @@ func (m *Mesh) watchProgress(p *peer, s *stream, conn syscall.Conn) {
 				since = now
 			}
 			last = sample
-			stalled := now-since >= stallTimeout(token, sample.rtt)
+			stalled := now-since >= stallTimeout(m.connectTimeout(), sample.rtt)
 			if s.stalled.Store(stalled); stalled {
 				poke(p.wake)
 			}

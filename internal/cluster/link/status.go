@@ -3,8 +3,6 @@ package link
 import (
 	"slices"
 	"time"
-
-	"gpcs/internal/cluster/membership"
 )
 
 // Status is the state of one link to one peer.
@@ -74,19 +72,21 @@ func (m *Mesh) LastAcknowledged(id uint32) time.Time {
 	return time.Time{}
 }
 
-// Probe makes this node exchange heartbeats with a peer at every interval until the peer has acknowledged one.
-func (m *Mesh) Probe(id uint32) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.detector.Doubt(id, m.now())
-}
-
-// MayJoin reports whether the roster should try to join a peer. The peer's heartbeats must be arriving, and the
-// connection must not slow down the start of a large cluster.
+// MayJoin reports whether the roster should try to join a peer. It waits for the first view, so that its connections do
+// not slow down the start of a cluster.
 func (m *Mesh) MayJoin(id uint32) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.peers[id] != nil && m.detector.HeardIncarnation(id, m.now()) != 0 && m.detector.hasSettled(m.now()) && !m.detector.StreamPostponed(id)
+	return m.peers[id] != nil && m.detector.HeardIncarnation(id, m.now()) != 0 && m.detector.lease.Terms().View != nil
+}
+
+// LastGranted returns the time since this node sent the newest heartbeat for which a peer granted it a lease. The result
+// is false if there is none.
+func (m *Mesh) LastGranted() (ago time.Duration, ok bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	sent := m.detector.lease.LastGranted()
+	return m.now() - sent, sent != 0
 }
 
 // Status returns the state of all links, by peer and link.
@@ -102,7 +102,7 @@ func (m *Mesh) Status() []Status {
 		}
 		for i := range p.links() {
 			path := p.paths[i]
-			up := path.works(now, m.opt.Token)
+			up := path.works(now, m.linkDownAfter())
 			used := up && (m.opt.Active || i == m.bestLinkLocked(p, now))
 			address := n.Addresses[i]
 			if p.addrs[i].IsValid() {
@@ -149,39 +149,3 @@ func (m *Mesh) hasKeyMismatchLocked(p *peer, now time.Duration) bool {
 	f := p.keyMismatch
 	return f.last != 0 && f.last-f.since >= m.reportAfter() && now-f.last < 2*m.reportAfter()
 }
-
-// Event is a notification that a Mesh passes to Options.Deliver.
-type Event interface{ event() }
-
-// Up reports that a peer is reachable in both directions and has a stream, unless that is postponed.
-type Up struct{ Peer membership.Peer }
-
-// Down reports that a peer is lost.
-type Down struct{ Peer membership.Peer }
-
-// Stalled reports that this node was stalled for one token timeout or longer.
-type Stalled struct{}
-
-// Connected reports that a new stream with a peer was established. Messages that were passed to Send before may have
-// been lost.
-type Connected struct{ Peer membership.Peer }
-
-// Frame is a message that a peer sent with Send.
-type Frame struct {
-	From    membership.Peer
-	Payload []byte
-}
-
-// App is a message that a peer sent with SendApp.
-type App struct {
-	From    membership.Peer
-	Kind    string
-	Payload []byte
-}
-
-func (Up) event()        {}
-func (Down) event()      {}
-func (Stalled) event()   {}
-func (Connected) event() {}
-func (Frame) event()     {}
-func (App) event()       {}

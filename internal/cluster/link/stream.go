@@ -51,7 +51,7 @@ var errProof = errors.New("the other end does not have this cluster's key")
 func (m *Mesh) connect(ctx context.Context, p *peer, purpose string, plan func(now time.Duration) []route) (secureConn, route, greeting, error) {
 	// Use a short timeout. A connection that was started during a partition would otherwise delay the next attempt
 	// until the kernel's retries have ended.
-	ctx, cancel := context.WithTimeout(ctx, min(helloTimeout, 2*m.Token()))
+	ctx, cancel := context.WithTimeout(ctx, min(helloTimeout, 2*m.Tolerance()))
 	defer cancel()
 	conn, via, err := m.dialFirst(ctx, p, plan)
 	if err != nil {

@@ -24,7 +24,7 @@ import (
 func testMesh(t *testing.T, id uint32, key, name string, dial func() (net.Conn, error)) *Mesh {
 	t.Helper()
 	m, err := New(Options{
-		Self: membership.Peer{ID: id, Incarnation: 5}, Cluster: name, Change: Change{Key: []byte(key), Token: time.Second,
+		Self: membership.Peer{ID: id, Incarnation: 5}, Cluster: name, Tolerance: time.Second, Change: Change{Key: []byte(key),
 			Nodes: []Node{{1, "node1", []string{"127.0.0.1"}}, {2, "node2", []string{"127.0.0.2"}}}, Ports: []int{20000 + mrand.IntN(12000)}},
 		Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Deliver: func(Event) {},
 		Dial: func(context.Context, *net.Dialer, uint32, string) (net.Conn, error) { return dial() },

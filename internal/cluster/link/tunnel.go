@@ -15,18 +15,19 @@ import (
 	"time"
 )
 
-// The tunnel carries QUIC packets and stall notices on the links' UDP ports. The kernel steers these datagrams to a
+// The tunnel carries QUIC packets, stall notices and the roster's datagrams on the links' UDP ports. The kernel steers these datagrams to a
 // socket of their own (see openTunnelSocket), so they never reach the heartbeat thread or fill its receive buffer.
-// Releases without the tunnel drop them because of the first byte.
 //
 //	kind u8 | sender u32 | tag, 16 bytes | payload
 //
 // The tag is an HMAC under the cluster key, so QUIC never parses a packet from outside the cluster. The payload is
-// not encrypted again and may be replayed: QUIC has its own protection, and a stall notice is idempotent.
+// not encrypted again and may be replayed: QUIC has its own protection, a stall notice is idempotent, and the
+// roster holds no secret and decides nothing.
 const (
 	tunnelQUIC        = 3
 	tunnelStallNotice = 4 // the payload is a streamID
 	tunnelQUICPiece   = 5 // see pieces.go
+	tunnelRoster      = 6
 
 	tunnelTagSize    = 16
 	tunnelHeaderSize = 1 + 4 + tunnelTagSize
@@ -46,6 +47,7 @@ func (a tunnelAddr) String() string { return fmt.Sprintf("node %d on link %d", a
 // lock, which the heartbeat thread needs.
 type tunnelTable struct {
 	key     []byte
+	links   int // number of links, including unused ones
 	targets map[tunnelAddr]tunnelTarget
 }
 
@@ -153,7 +155,7 @@ func (t *tunnel) SetWriteBuffer(int) error { return nil }
 // updateTunnelLocked gives the tunnel the current key, sockets and addresses, and starts a reader for each new
 // socket. It must be called after any of them has changed.
 func (m *Mesh) updateTunnelLocked() {
-	table := &tunnelTable{key: m.keys.derive("tunnel"), targets: map[tunnelAddr]tunnelTarget{}}
+	table := &tunnelTable{key: m.keys.derive("tunnel"), links: len(m.sockets), targets: map[tunnelAddr]tunnelTarget{}}
 	for _, p := range m.peers {
 		for link, to := range p.addrs {
 			if s := socketsOf(m.sockets, link).forPeer(to.Addr()); to.IsValid() && s != nil && s.tunnel != nil {
@@ -185,6 +187,8 @@ func (m *Mesh) readTunnel(link int, conn *net.UDPConn) {
 		case !ok:
 		case kind == tunnelStallNotice && len(packet.payload) == len(streamID{}):
 			m.handleStallNotice(packet.from.node, streamID(packet.payload))
+		case kind == tunnelRoster && m.roster.Packet != nil:
+			m.roster.Packet(packet.from.node, slices.Clone(packet.payload), time.Now())
 		case kind == tunnelQUIC:
 			m.tunnel.deliver(tunnelPacket{packet.from, slices.Clone(packet.payload)})
 		case kind == tunnelQUICPiece:
@@ -194,6 +198,16 @@ func (m *Mesh) readTunnel(link int, conn *net.UDPConn) {
 			}
 			partial[packet.from.node] = pieces
 		}
+	}
+}
+
+// MaxPacketSize is the largest datagram that SendPacket can carry over any link.
+const MaxPacketSize = maxPieceSize
+
+// SendPacket sends a roster datagram on all links, so that the failure of one link does not look like that of a node.
+func (m *Mesh) SendPacket(to uint32, body []byte) {
+	for link := range m.tunnel.table.Load().links {
+		m.tunnel.send(tunnelRoster, tunnelAddr{to, link}, body)
 	}
 }
 

@@ -19,7 +19,10 @@ import (
 
 // Config converts corosync.conf to a cluster.Config. It also returns this node's ID and name.
 func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (cfg cluster.Config, self uint32, name string, err error) {
-	cfg = cluster.Config{Name: c.ClusterName(), Token: c.Token(), SilenceTimeout: c.SilenceTimeout()}
+	cfg = cluster.Config{Name: c.ClusterName(), Fenced: c.Timing(true), Unfenced: c.Timing(false)}
+	if c.HasToken() {
+		cfg.Token = cfg.Fenced.Token
+	}
 	votes := c.Votes()
 	for _, n := range c.Nodes() {
 		node := cluster.Node{ID: n.ID, Name: resolveNodeName(root, n, host), Votes: votes[n.ID]}

@@ -2,23 +2,9 @@ package membership
 
 import (
 	"slices"
-	"time"
 )
 
 // This file decides how long a starting large cluster waits before its first view, and which node proposes that view.
-
-// HubWait returns how long a starting node in a large cluster waits for one of the nodes with the lowest ids, before it
-// connects to the other peers; see link/postpone.go. The wait covers the differences between the nodes' start times,
-// which do not grow with the token timeout. It is at least half a token, so that several heartbeats can arrive.
-func HubWait(token time.Duration) time.Duration {
-	return min(4*token, max(4*time.Second, token/2))
-}
-
-// ConnectWaitTicks returns Config.ConnectWaitTicks for a token timeout that has tokenTicks ticks. If the result did not
-// exceed HubWait, each node could form a view of its own.
-func ConnectWaitTicks(token time.Duration, tokenTicks int) int {
-	return int(HubWait(token) * 3 / 2 * time.Duration(tokenTicks) / token)
-}
 
 // nodesStillArriving reports whether the nodes of a large cluster are still starting one after another. Forming a view
 // for each intermediate set would take processor time that the remaining nodes need to start. The result is false if a
@@ -27,9 +13,9 @@ func (c *Core) nodesStillArriving() bool {
 	if c.bootstrapPause() == 0 {
 		return false
 	}
-	limit := c.cfg.TokenTicks + c.cfg.PauseTicks*c.cfg.HelloTicks
-	recentArrival := c.nowTick < limit && c.nowTick-c.lastArrivalTick <= c.cfg.HelloTicks+c.cfg.PauseTicks
-	if !recentArrival && (c.nowTick >= max(limit, c.cfg.ConnectWaitTicks) || !c.peerIsConnecting() && !c.lacksMostNodes()) {
+	limit := startTicks + c.pauseTicks()*helloTicks
+	recentArrival := c.nowTick < limit && c.nowTick-c.lastArrivalTick <= helloTicks+c.pauseTicks()
+	if !recentArrival && (c.nowTick >= max(limit, connectTicks) || !c.peerIsConnecting() && !c.lacksMostNodes()) {
 		return false
 	}
 	for p := range c.reachablePeers() {
@@ -40,8 +26,8 @@ func (c *Core) nodesStillArriving() bool {
 	return true
 }
 
-// lacksMostNodes reports whether this node reaches at most half of a cluster that uses grantors, and no node that has
-// been in a view. A node that started slightly early would otherwise form a view, and then admit the others one by one.
+// lacksMostNodes reports whether this node reaches at most half of the nodes, and no node that has been in a view.
+// A node that started slightly early would otherwise form a view, and then admit the others one by one.
 func (c *Core) lacksMostNodes() bool {
 	present := 1
 	for p := range c.reachablePeers() {
@@ -50,18 +36,18 @@ func (c *Core) lacksMostNodes() bool {
 		}
 		present++
 	}
-	return c.hasGrantors() && 2*present <= len(c.cfg.Nodes)
+	return 2*present <= len(c.cfg.Nodes)
 }
 
 // peerIsConnecting reports whether this node hears a peer that has no stream with it yet.
 func (c *Core) peerIsConnecting() bool {
-	return c.hasGrantors() && c.cfg.Hears != nil && slices.ContainsFunc(c.byID, func(p *peer) bool { return !p.up && c.cfg.Hears(p.ID) })
+	return c.cfg.Hears != nil && slices.ContainsFunc(c.byID, func(p *peer) bool { return !p.up && c.cfg.Hears(p.ID) })
 }
 
 // awaitsMissingNodes reports whether this node is waiting for more nodes before the first view of a large cluster,
 // regardless of what the hellos of the present nodes contain. It lets evaluate skip the computation of the candidates.
 func (c *Core) awaitsMissingNodes() bool {
-	if c.bootstrapPause() == 0 || c.isRestarting() || c.nowTick >= c.cfg.TokenTicks && !c.nodesStillArriving() {
+	if c.bootstrapPause() == 0 || c.isRestarting() || c.nowTick >= startTicks && !c.nodesStillArriving() {
 		return false
 	}
 	present := 1

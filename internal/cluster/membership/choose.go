@@ -58,21 +58,23 @@ func (c *Core) participates(p *peer) bool {
 	return p.hello != nil && p.skipUntilTick <= c.nowTick && c.nowTick-p.helloTick <= c.helloTimeout(p) && !c.unresponsive(p)
 }
 
-// helloTimeout returns the maximum number of ticks allowed between two hellos from a peer. Members get more time than
-// newcomers, because a member's daemon may be restarting. In a large cluster, all peers get more time, because hellos
-// are rare there. There is no timeout for a member that is not expected to send periodic hellos to this node.
+// helloTimeout returns the maximum number of ticks allowed between two hellos from a peer. It detects a peer whose
+// heartbeats arrive although its stream does not work. Release 0.2 sends a hello only every two to four token timeouts.
+//
+// The timeout does not apply between two members that follow the same DC, because the DC decides on their membership.
 func (c *Core) helloTimeout(p *peer) int {
-	if c.isSeparatedFrom(p) {
+	tolerance := max(c.toleranceTicks(), startTicks)
+	switch {
+	case c.view.Has(p.ID) && p.ID != c.view.DC && c.view.DC != c.cfg.Self.ID && !c.phase.closed() && c.hasDC():
 		return math.MaxInt - 1 - p.helloTick
+	case c.view.Has(p.ID) || c.pauseTicks() > 0:
+		return 10 * tolerance
 	}
-	if c.view.Has(p.ID) || c.cfg.PauseTicks > 0 {
-		return 20 * c.cfg.HelloTicks
-	}
-	return 4 * c.cfg.HelloTicks
+	return 2 * tolerance
 }
 
 // nextDeadline returns the earliest tick at which the passage of time alone can change the result of evaluate. That
-// happens when a peer's hello times out, when a skipped peer may be tried again, or when a peer's device vote expires.
+// happens when a peer's hello times out, or when a skipped peer may be tried again.
 func (c *Core) nextDeadline() int {
 	until := math.MaxInt
 	for p := range c.reachablePeers() {
@@ -80,10 +82,8 @@ func (c *Core) nextDeadline() int {
 			continue
 		}
 		until = min(until, p.helloTick+c.helloTimeout(p)+1)
-		for _, at := range []int{p.skipUntilTick, p.deviceLeaseEndTick} {
-			if at > c.nowTick {
-				until = min(until, at)
-			}
+		if p.skipUntilTick > c.nowTick {
+			until = min(until, p.skipUntilTick)
 		}
 	}
 	return until
@@ -98,13 +98,13 @@ func (c *Core) mismatchTicks() int {
 }
 
 // followsOtherDC reports whether p is in the view of a DC that is not in set. Such a peer ignores this node's proposals
-// while it reaches that DC. A member of this node's own view gets two token timeouts to notice that the DC is gone,
-// unless this node loses its lease first.
+// while it reaches that DC. A member of this node's own view gets time to notice that the DC is gone, unless this
+// node loses its lease first.
 func (c *Core) followsOtherDC(p Peer, set []Peer) bool {
 	if p == c.cfg.Self {
 		return false
 	}
-	if slices.Contains(c.members(), p) && c.mismatchTicks() <= 2*c.cfg.TokenTicks && !c.isolated {
+	if slices.Contains(c.members(), p) && c.mismatchTicks() <= c.memberTicks() && !c.isolated {
 		return false
 	}
 	h := c.peers[p.ID].hello
@@ -156,9 +156,12 @@ func (c *Core) reduceToClique(set []Peer) []Peer {
 }
 
 // isRunningMember reports whether p is a member of the installed view that may be running resources. A new
-// incarnation counts if its hello shows a restart of only the daemon, or a view since its start. p must be this node or
-// a candidate.
+// incarnation counts unless its hello shows that it has booted and has not been in a view since. p must be this node or
+// a reachable peer.
 func (c *Core) isRunningMember(p Peer) bool {
+	if c.view == nil {
+		return c.isRestarting() && slices.Contains(c.cfg.Memory.Last, p.ID)
+	}
 	if !c.view.Has(p.ID) {
 		return false
 	}
@@ -166,7 +169,7 @@ func (c *Core) isRunningMember(p Peer) bool {
 		return true
 	}
 	h := c.peers[p.ID].hello
-	return h.Restarting || h.WasInView
+	return h == nil || h.Restarting || h.WasInView
 }
 
 // connectivity returns an n×n matrix that is true where two nodes of set reach each other according to their hellos and
@@ -259,47 +262,59 @@ func (c *Core) viewIsCurrent(want []Peer) bool {
 	return !c.phase.closed() && opened && !c.memberLeftView && c.promised == c.view.Ballot && same && !c.needsRecount() && !c.needsHealthyDC()
 }
 
-// announcesImpairment reports whether this node's hellos say that its disk is failing.
-// Releases below LeaseLevel ignore that field and would disagree on the proposer.
-func (c *Core) announcesImpairment() bool {
-	return c.impaired && c.view != nil && c.view.Level >= LeaseLevel
-}
-
 // needsHealthyDC reports whether this node should replace an impaired DC of the installed view.
 func (c *Core) needsHealthyDC() bool {
 	dc := c.peers[c.view.DC]
-	return dc != nil && dc.hello != nil && dc.hello.Impaired && !c.announcesImpairment()
+	return dc != nil && dc.hello != nil && dc.hello.Impaired && !c.impaired
 }
 
-// shouldDelayProposal reports whether this node should wait for other nodes before it proposes. After its start, it
-// waits a limited time for all configured nodes. If no member is lost, it waits briefly for the hellos of new and
-// returning nodes, so that they all join in one view change.
+// shouldDelayProposal reports whether this node should wait for other nodes before it proposes.
 func (c *Core) shouldDelayProposal(want []Peer) bool {
-	if c.nowTick < c.noProposalUntilTick {
+	switch {
+	case c.nowTick < c.noProposalUntilTick:
 		return true
+	case c.view == nil:
+		return len(want) < len(c.cfg.Nodes) && c.awaitsFirstMembers(want)
+	case c.omitsReachableMember(want):
+		// That member and another have not connected yet, for example after a daemon restart during a short outage. Or
+		// one of them is silent, and this node is about to lose it too.
+		return c.mismatchTicks() < c.memberTicks()
+	case slices.ContainsFunc(c.members(), func(m Peer) bool { return m != c.cfg.Self && !c.isReachable(m.ID) }):
+		return false // the lost member's resources must be recovered
 	}
-	if c.view == nil {
-		return len(want) < len(c.cfg.Nodes) && !c.foundLastQuorum(want) && (c.nowTick < c.cfg.TokenTicks || c.nodesStillArriving())
-	}
-	for _, m := range c.members() {
-		if m != c.cfg.Self && !c.isReachable(m.ID) {
-			return false
-		}
-	}
+	// Wait briefly for the hellos of new and returning nodes, so that they all join in one view change.
 	expected := 1
 	for p := range c.reachablePeers() {
-		if p.skipUntilTick <= c.nowTick && !c.unresponsive(p) {
+		if c.isResponsive(p) {
 			expected++
 		}
 	}
-	return len(want) < expected && c.mismatchTicks() < c.cfg.ResponseTicks
+	return len(want) < expected && c.mismatchTicks() < c.responseTicks()
 }
 
-// foundLastQuorum reports whether a restarted daemon reaches all members of its last quorate view. If so, it must not
-// wait for other nodes, because the lease that it inherited from the previous daemon would expire.
-func (c *Core) foundLastQuorum(want []Peer) bool {
+func (c *Core) isResponsive(p *peer) bool { return p.skipUntilTick <= c.nowTick && !c.unresponsive(p) }
+
+// omitsReachableMember reports whether want lacks a member that this node reaches and that may be running resources.
+func (c *Core) omitsReachableMember(want []Peer) bool {
+	for p := range c.reachablePeers() {
+		if c.isResponsive(p) && c.isRunningMember(p.Peer) && !slices.Contains(want, p.Peer) {
+			return true
+		}
+	}
+	return false
+}
+
+// awaitsFirstMembers reports whether a node without a view should wait for nodes that are not in want.
+//
+// A restarted daemon waits for the members of its last quorate view for as long as its inherited lease lasts, because
+// they may be in a short outage. It waits for no other node, because that lease would expire.
+func (c *Core) awaitsFirstMembers(want []Peer) bool {
+	if !c.isRestarting() {
+		return c.nowTick < startTicks || c.nodesStillArriving()
+	}
 	found := ids(want)
-	return c.isRestarting() && !slices.ContainsFunc(c.cfg.Memory.Last, func(id uint32) bool { return !slices.Contains(found, id) })
+	missing := slices.ContainsFunc(c.cfg.Memory.Last, func(id uint32) bool { return c.peers[id] != nil && !slices.Contains(found, id) })
+	return missing && (c.nowTick < startTicks || !c.isolated && c.nowTick < c.toleranceTicks())
 }
 
 // isRestarting reports whether this node's daemon has restarted without a reboot and has not installed a view since.

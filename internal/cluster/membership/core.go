@@ -30,11 +30,12 @@ type Core struct {
 	// voteChange holds the quorum settings of the last quorate view if they differ from this node's. It is nil
 	// otherwise. The value is never modified. See vote_change.go.
 	voteChange *quorum.Change
-	// device is the last Device event, with TicksLeft and For cleared.
+	// voteChangeConfirmed is true if the installed view is quorate under the new settings.
+	voteChangeConfirmed bool
+	// storedView is the ballot of the last view whose quorum memory has reached this node's disk.
+	storedView Ballot
+	// device is the last Device event, with For cleared.
 	device Device
-	// deviceLeaseEndTick is the tick until which this node is certain to have the quorum device's vote. It is meaningful
-	// only if device.Votes is true.
-	deviceLeaseEndTick int
 	// recount holds the reasons why quorum must be recalculated in a new view. enter clears it.
 	recount recountReasons
 	// openedTick is the tick at which this node last opened a view as the DC. last_man_standing_window starts there.
@@ -43,7 +44,7 @@ type Core struct {
 	// stalled is true from a Stalled event until the next view is installed. Meanwhile, this node's hellos report no
 	// view.
 	stalled bool
-	// left is set by a Leave event and never cleared. Step ignores all later events.
+	// left is set by a Leave event and never cleared. The core then only repeats its Bye.
 	left bool
 	// stalledBallot is the value of promised at the last stall. A Prepare or Install with this or a lower ballot is
 	// ignored, because its proposer may have continued without this node.
@@ -60,8 +61,6 @@ type Core struct {
 	lastArrivalTick int
 	// hellos limits the rate of broadcast hellos.
 	hellos helloSchedule
-	// helloTurn counts the periodic hellos that were not sent to all peers; see sendPeriodicHello.
-	helloTurn int
 	// noProposalUntilTick suppresses proposals after a stall, until the peers have had time to send current hellos.
 	noProposalUntilTick int
 	// mismatchSinceTick is the tick at which the installed view became outdated, or -1 if the view is current.
@@ -93,8 +92,6 @@ type peer struct {
 	// up is true while the peer is reachable in both directions. Reach events set and clear it, and a Bye message
 	// clears it.
 	up bool
-	// lostTick is the tick at which the peer last became unreachable.
-	lostTick int
 	// leftIncarnation is the last incarnation that sent Bye. That incarnation never counts as reachable again.
 	leftIncarnation uint64
 	// configID is the ConfigID in the peer's last hello.
@@ -102,10 +99,6 @@ type peer struct {
 
 	// lastMessageTick is the tick at which a message of any kind last arrived.
 	lastMessageTick int
-
-	// deviceLeaseEndTick is the tick until which the peer is certain to have the quorum device's vote. Each hello updates
-	// it.
-	deviceLeaseEndTick int
 
 	// configDiffers is true if the peer's configuration differs from this node's. lastMismatchTick is the tick of the last
 	// ConfigMismatch effect for the peer.
@@ -155,7 +148,7 @@ func (c *Core) Memory() quorum.Memory { return c.memory }
 // Step processes one event and returns the effects that the caller must execute, in order.
 func (c *Core) Step(ev Event) []Effect {
 	if c.left {
-		return nil
+		return c.stepAfterLeave(ev)
 	}
 	if _, tick := ev.(Tick); !tick && !c.isRepeatedHello(ev) {
 		c.idleUntilTick = 0
@@ -182,6 +175,8 @@ func (c *Core) Step(ev Event) []Effect {
 		c.configure(ev)
 	case Device:
 		c.setDevice(ev)
+	case MemoryStored:
+		c.onMemoryStored(ev.View)
 	}
 	if !c.left && (c.nowTick >= c.idleUntilTick || c.recount.shrinkDue) && !NeedsEffectsDone(c.out) && !c.deferEvaluation(ev) {
 		c.evaluate()
@@ -203,7 +198,7 @@ func (c *Core) deferEvaluation(ev Event) bool {
 		c.evaluationPending = true
 		return ev.Message.Kind == Hello
 	case Tick:
-		due := c.evaluationPending || c.nowTick%c.cfg.ResendTicks == 0 && c.nowTick-c.lastEvaluationTick >= 4*c.cfg.ResendTicks
+		due := c.evaluationPending || c.nowTick-c.lastEvaluationTick >= 4
 		if due {
 			c.evaluationPending, c.lastEvaluationTick = false, c.nowTick
 		}
@@ -245,9 +240,12 @@ func (c *Core) onReach(ev Reach) {
 	}
 	if p.up = ev.Up; p.up {
 		c.announceArrival(p)
+		if pr := c.proposal; pr != nil && pr.waiting[p.ID] {
+			pr.resendTick = c.nowTick // the request may have been lost with the peer's previous stream
+		}
 		return
 	}
-	p.hello, p.lostTick = nil, c.nowTick
+	p.hello = nil
 	c.announceLoss()
 }
 
@@ -259,16 +257,27 @@ func (c *Core) onStall() {
 	}
 	c.stalled = true
 	c.closeView()
-	c.noProposalUntilTick = c.nowTick + c.cfg.HelloTicks // wait for current hellos
+	c.noProposalUntilTick = c.nowTick + helloTicks // wait for current hellos
 	c.broadcastHello()
 }
 
+// leave sends Bye to the reachable peers, and to members that have left but may still be waiting for this node's response.
 func (c *Core) leave() {
-	for p := range c.reachablePeers() {
-		c.send(p.Peer, Message{Kind: Bye}, false)
+	for _, p := range c.byID {
+		if p.up || p.leftIncarnation != 0 && p.leftIncarnation == p.Incarnation {
+			c.send(p.Peer, Message{Kind: Bye}, false)
+		}
 	}
 	c.closeView()
 	c.left = true
+}
+
+// stepAfterLeave repeats the Bye on each new stream, because it may have been lost with the previous one.
+func (c *Core) stepAfterLeave(ev Event) []Effect {
+	if r, ok := ev.(Reach); ok && r.Up {
+		return []Effect{Send{To: r.Peer, Message: &Message{Kind: Bye}}}
+	}
+	return nil
 }
 
 // configure applies a new configuration and forgets the peers that are not in it. If the quorum settings have changed,
@@ -335,10 +344,8 @@ func (c *Core) reachablePeers() iter.Seq[*peer] {
 
 func (c *Core) tick(ev Tick) {
 	c.nowTick++
-	if c.hellos.delayedDue(c.nowTick) {
+	if c.hellos.delayedDue(c.nowTick) || c.helloDue(ev.Common) {
 		c.broadcastHello()
-	} else if c.helloDue(ev.Common) {
-		c.sendPeriodicHello()
 	}
 	if c.proposal != nil {
 		c.retryProposal()

@@ -5,44 +5,11 @@ import "slices"
 // setDevice records this node's quorum device state, and broadcasts a hello if anything other than the vote's remaining
 // time has changed.
 func (c *Core) setDevice(d Device) {
-	c.deviceLeaseEndTick = c.nowTick + d.TicksLeft
-	d.TicksLeft, d.For = 0, 0
+	d.For = 0
 	if c.device != d {
 		c.device = d
 		c.broadcastHello()
 	}
-}
-
-// deviceStatus returns this node's quorum device state as it is reported in hellos.
-func (c *Core) deviceStatus() Device {
-	d := c.device
-	if d.Votes {
-		d.TicksLeft = max(c.deviceLeaseEndTick-c.nowTick, 0)
-	}
-	return d
-}
-
-// recordPeerDeviceVote records the tick until which a peer is certain to have the quorum device's vote. It subtracts
-// one token timeout, because a hello can be delayed that long without the peer being declared lost.
-func (c *Core) recordPeerDeviceVote(p *peer, d Device) {
-	p.deviceLeaseEndTick = 0
-	if d.Votes {
-		p.deviceLeaseEndTick = c.nowTick + d.TicksLeft - c.cfg.TokenTicks
-	}
-}
-
-// hasDeviceVote reports whether this node or a reachable peer has the quorum device's vote, even if it was given in an
-// earlier view. No other partition can have the vote then.
-func (c *Core) hasDeviceVote() bool {
-	if c.cfg.Quorum.DeviceVotes == 0 || c.device.Refused {
-		return false
-	}
-	for p := range c.reachablePeers() {
-		if p.deviceLeaseEndTick > c.nowTick {
-			return true
-		}
-	}
-	return c.device.Votes
 }
 
 // anyDevice reports whether the quorum device state of any member satisfies the predicate.

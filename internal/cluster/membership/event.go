@@ -6,7 +6,7 @@ import (
 	"gpcs/internal/cluster/quorum"
 )
 
-// Config holds the parameters of a Core. Times are in ticks, whose length the caller chooses.
+// Config holds the parameters of a Core.
 type Config struct {
 	Self   Peer
 	Nodes  []uint32 // all configured nodes, including this one
@@ -16,31 +16,11 @@ type Config struct {
 	// Floor is an upper bound of the ballot counters that this node used before its start. It prevents the reuse of a
 	// ballot.
 	Floor uint64
-	// TokenTicks is totem.token. A node that has just started waits this long for the other nodes before it forms a
-	// view without them.
-	TokenTicks int
-	// ConnectWaitTicks is how long after its start a node of a large cluster waits for peers that send heartbeats but are
-	// not up yet, or for more than half of the nodes.
-	ConnectWaitTicks int
-	// ResponseTicks is how long a proposer waits for a member's response before it continues without that member. It is
-	// half of totem.token.
-	ResponseTicks int
-	// CutOffTicks is how long a member may be unable to reach its DC before it gives up its lease in a view below
-	// LeaseLevel. It is a fifth of totem.token, which is less than the guard time.
-	CutOffTicks int
-	// ResendTicks is the time after which a Prepare or Install without a response is sent again.
-	ResendTicks int
-	// Window is last_man_standing_window.
+	// Tolerance returns how long a silent member stays a member. It is called during a step and must not block.
+	Tolerance func() time.Duration
+	// Window is last_man_standing_window in ticks.
 	Window int
-	// HelloTicks is the base interval between periodic hellos.
-	HelloTicks int
-	// PauseTicks is the minimum time between hellos that announce new peers or a new view. It is 0 in a small cluster.
-	// Any other value enables the optimizations for large clusters.
-	PauseTicks int
-	// Grantors is the number of grantors in a view of a large cluster; see View.Grantors. 0 disables them.
-	Grantors int
-	// LargeCluster is the minimum cluster size at which views have grantors. A cluster may shrink below it while
-	// PauseTicks keeps its value.
+	// LargeCluster is the smallest number of nodes at which hellos are throttled.
 	LargeCluster int
 	// Features are the feature levels that this node supports.
 	Features Features
@@ -82,6 +62,9 @@ type Stalled struct{}
 // Lease reports that this node acquired or lost its membership lease.
 type Lease struct{ Held bool }
 
+// MemoryStored reports that the quorum memory of the given view is on this node's disk.
+type MemoryStored struct{ View Ballot }
+
 // Impair reports that this node's disk has started to fail, or has recovered.
 type Impair struct{ Now bool }
 
@@ -101,9 +84,7 @@ type Device struct {
 	// Refused is true if the qnetd server has denied its vote to the installed view. That overrides any vote that
 	// another member received earlier.
 	Refused bool `json:"-"`
-	// TicksLeft is the number of ticks for which the device's vote stays valid, unless a later event withdraws it.
-	TicksLeft int `json:"left,omitempty"`
-	// For is TicksLeft expressed as a time.Duration. It is not sent to peers.
+	// For is the time for which the vote stays valid, unless a later event withdraws it. It is not sent to peers.
 	For time.Duration `json:"-"`
 }
 
@@ -119,7 +100,7 @@ type Configure struct {
 // returned Adopt, Entered or Opened, because the next proposal must start from the resulting CIB.
 type EffectsDone struct{}
 
-// Leave makes this node leave the cluster cleanly. The core ignores all later events.
+// Leave makes this node leave the cluster cleanly.
 type Leave struct{}
 
 func (Reach) event()       {}
@@ -133,7 +114,8 @@ func (Leave) event()       {}
 func (Adjust) event()      {}
 func (Device) event()      {}
 
-func (Configure) event() {}
+func (Configure) event()    {}
+func (MemoryStored) event() {}
 
 // Effect is an output of the core. The caller must execute effects in order.
 type Effect interface{ effect() }

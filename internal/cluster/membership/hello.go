@@ -6,14 +6,14 @@ import (
 
 // helloDue reports whether a periodic hello is due. common is Tick.Common.
 func (c *Core) helloDue(common int) bool {
-	interval := min(max(c.cfg.HelloTicks, c.bootstrapPause()), 2*c.cfg.HelloTicks)
+	interval := min(max(helloTicks, c.bootstrapPause()), 2*helloTicks)
 	switch {
 	case c.helloDelay() > 0 && (c.isStable() || c.view.DC != c.cfg.Self.ID && c.hasDC()):
-		interval = 8 * c.cfg.HelloTicks // only the DC needs changes promptly, and they are sent to it directly
+		interval = 8 * helloTicks // only the DC needs changes promptly, and they are sent to it directly
 	case c.isStable():
-		interval = 4 * c.cfg.HelloTicks
+		interval = 4 * helloTicks
 	case c.helloDelay() > 0:
-		interval = 2 * c.cfg.HelloTicks
+		interval = 2 * helloTicks
 	}
 	return c.hellos.periodicDue(c.nowTick, common, interval)
 }
@@ -71,7 +71,7 @@ func (c *Core) bootstrapPause() int {
 	if c.view != nil || c.isRestarting() {
 		return 0
 	}
-	return c.cfg.PauseTicks
+	return c.pauseTicks()
 }
 
 // broadcastHelloThrottled broadcasts a hello now, or schedules it for pause ticks after the previous one. Without this
@@ -106,7 +106,7 @@ func (c *Core) helloDelay() int {
 	if c.view == nil || c.cfg.Quorum.DeviceVotes > 0 {
 		return 0
 	}
-	return c.cfg.PauseTicks
+	return c.pauseTicks()
 }
 
 // hasDC reports whether the DC of the installed view is this node, or is still reachable in the same incarnation.
@@ -124,8 +124,8 @@ func (c *Core) sendHelloToDC() {
 }
 
 // announceLoss informs the other peers that a peer has become unreachable. In a large cluster, only the DC is informed
-// at once, because it forms the view without that peer. If the DC itself is lost, all peers are informed before
-// Config.CutOffTicks has passed. Otherwise a peer could conclude that it alone has lost the DC, and revoke its lease.
+// at once, because it forms the view without that peer. If the DC itself is lost, all peers are informed at the
+// next tick, because any of them may be the next proposer.
 func (c *Core) announceLoss() {
 	switch {
 	case c.helloDelay() == 0:
@@ -134,7 +134,7 @@ func (c *Core) announceLoss() {
 		c.sendHelloToDC()
 		c.scheduleHello(c.helloDelay())
 	default:
-		c.scheduleHello(min(c.helloDelay(), max(c.cfg.CutOffTicks-1, 1)))
+		c.scheduleHello(1)
 	}
 }
 
@@ -179,7 +179,7 @@ func (c *Core) inferMemberHellos() {
 			h = *p.hello
 		}
 		h.Ballot, h.Promised, h.DC, h.Quorate, h.Size = c.view.Ballot, c.view.Ballot, c.view.DC, c.view.Quorum.Quorate, len(c.view.Members)
-		h.Opened, h.WasInView, h.Restarting, h.Reach = false, true, false, union(c.view.Members, h.Reach)
+		h.Settled, h.WasInView, h.Restarting, h.Reach = false, true, false, union(c.view.Members, h.Reach)
 		p.hello, p.helloTick = &h, c.nowTick
 	}
 }
@@ -217,14 +217,17 @@ func (c *Core) hello() Message {
 // viewStatus returns the fields of a hello that describe this node and its view. A DC that is proposing its next view
 // still reports itself as the DC. A node that has promised to another node, or has stalled, reports no view.
 func (c *Core) viewStatus() Message {
-	m := Message{Promised: c.promised, InfersHellos: true, WasInView: c.view != nil, Restarting: c.isRestarting(), Vote: c.deviceStatus(), Features: c.cfg.Features, ConfigID: c.cfg.ConfigID}
-	m.Impaired = c.announcesImpairment()
+	m := Message{Promised: c.promised, InfersHellos: c.pauseTicks() > 0, WasInView: c.view != nil, Restarting: c.isRestarting(),
+		Vote: c.device, Features: c.cfg.Features, ConfigID: c.cfg.ConfigID, Impaired: c.impaired && c.view != nil}
 	if c.view == nil || c.stalled {
 		return m
 	}
 	if !c.phase.closed() || (c.view.DC == c.cfg.Self.ID && c.promised.Node == c.cfg.Self.ID) {
 		m.Ballot, m.DC = c.view.Ballot, c.view.DC
-		m.Quorate, m.Size, m.Opened = c.view.Quorum.Quorate, len(c.view.Members), c.phase.opened()
+		m.Quorate, m.Size = c.view.Quorum.Quorate, len(c.view.Members)
+		if m.Settled = c.phase.opened() && c.memory.Before == nil; c.memory.Before != nil {
+			m.Stored = c.storedView
+		}
 		if m.DC != c.cfg.Self.ID && !c.isReachable(m.DC) {
 			m.DC = 0 // other nodes must not wait for an unreachable DC to propose
 		}
@@ -288,15 +291,16 @@ func (c *Core) onHello(p *peer, m *Message) {
 		c.emit(IncompatibleChanged{})
 	}
 	p.hello, p.helloTick = m, c.nowTick
-	c.recordPeerDeviceVote(p, m.Vote)
-	if d := c.usesOtherConfig(m); p.configID != m.ConfigID && d || p.configDiffers != d || d && c.nowTick-p.lastMismatchTick >= 4*c.cfg.HelloTicks {
+	if d := c.usesOtherConfig(m); p.configID != m.ConfigID && d || p.configDiffers != d || d && c.nowTick-p.lastMismatchTick >= 4*helloTicks {
 		p.configDiffers, p.lastMismatchTick = d, c.nowTick
 		c.emit(ConfigMismatch{p.ID})
 	}
 	p.configID = m.ConfigID
-	if m.Opened && c.view != nil && m.Ballot == c.view.Ballot && c.memory.Before != nil {
+	if m.Settled && c.view != nil && m.Ballot == c.view.Ballot {
 		c.settleMemory()
-		c.idleUntilTick = 0
+		c.dropConfirmedVoteChange()
+	} else if c.settleIfStored() {
+		c.broadcastHello()
 	}
 	switch {
 	case c.phase.closed() || !slices.Contains(c.view.Members, p.Peer):
@@ -305,62 +309,4 @@ func (c *Core) onHello(p *peer, m *Message) {
 	case c.view.DC == p.ID && m.DC == p.ID && m.Ballot.Compare(c.view.Ballot) > 0:
 		c.closeView() // the DC has formed a later view without this node, and will send a new Prepare
 	}
-}
-
-// Features describes what a node's gpcs release supports. During a rolling upgrade, a view works at the highest level
-// that all its members support. A release raises the level if it changes messages or the CIB in a way that older
-// releases cannot handle.
-type Features struct {
-	Level  int    `json:"level,omitempty"`  // highest supported feature level
-	Oldest int    `json:"oldest,omitempty"` // lowest supported feature level
-	Set    string `json:"set,omitempty"`    // crm_feature_set of the node's engine
-}
-
-// Features returns this node's features. Oldest reflects the last call of Require.
-func (c *Core) Features() Features { return c.cfg.Features }
-
-// Require sets the minimum feature level that a peer must support to be in the same view as this node.
-func (c *Core) Require(oldest int) { c.cfg.Features.Oldest = oldest }
-
-// compatibleWith reports whether f and o have a feature level in common.
-func (f Features) compatibleWith(o Features) bool { return f.Level >= o.Oldest && o.Level >= f.Oldest }
-
-// IncompatiblePeer is a reachable peer that cannot share a view with this node, because they have no feature level in
-// common.
-type IncompatiblePeer struct {
-	Peer     uint32
-	Features Features // features that the peer supports
-}
-
-// IncompatiblePeers returns the reachable peers that have no feature level in common with this node, sorted by id.
-func (c *Core) IncompatiblePeers() []IncompatiblePeer {
-	var out []IncompatiblePeer
-	for p := range c.reachablePeers() {
-		if p.hello != nil && !c.cfg.Features.compatibleWith(p.hello.Features) {
-			out = append(out, IncompatiblePeer{p.ID, p.hello.Features})
-		}
-	}
-	return out
-}
-
-// negotiate returns the feature level of a proposal that all members have promised to, and each member's
-// crm_feature_set. All members support that level, because candidates are pairwise compatible.
-func (c *Core) negotiate(pr *proposal) (level int, sets map[uint32]string) {
-	all := map[uint32]Features{c.cfg.Self.ID: c.cfg.Features}
-	for id, promise := range pr.promises {
-		all[id] = promise.Features
-	}
-	level = c.cfg.Features.Level
-	for _, f := range all {
-		level = min(level, f.Level)
-	}
-	for id, f := range all {
-		if f.Set != "" {
-			if sets == nil {
-				sets = map[uint32]string{}
-			}
-			sets[id] = f.Set
-		}
-	}
-	return level, sets
 }

@@ -24,13 +24,6 @@ func (h *helloSchedule) schedule(at int) {
 	}
 }
 
-// postpone moves a delayed hello to the given tick if it is due earlier.
-func (h *helloSchedule) postpone(until int) {
-	if h.pending() {
-		h.nextTick = max(h.nextTick, until)
-	}
-}
-
 // throttle reports whether fewer than pause ticks have passed since the last broadcast. If so, it schedules a hello for
 // the end of the pause.
 func (h *helloSchedule) throttle(now, pause int) bool {

@@ -11,20 +11,22 @@ type proposal struct {
 	// members are the proposed members, including the proposer, sorted by id. They never change. The proposal is abandoned
 	// if one of them becomes unreachable.
 	members []Peer
+	// running holds the members that were already members when the proposal began, and may be running resources.
+	running map[uint32]bool
+	// first is true if the proposer had no view when the proposal began.
+	first bool
 	// promises holds the promises that have arrived, by node id. It has no entry for the proposer.
 	promises map[uint32]Message
 	// view is set by advanceProposal when all members have promised.
 	view *View
 	// waiting holds the members that have not responded in the current phase. The phase ends when it is empty.
 	waiting map[uint32]bool
-	// phaseStartTick is the tick at which the current phase began. The phase times out responseTicks later.
+	// phaseStartTick is the tick at which the current phase began.
 	phaseStartTick int
-	// lastSendTick is the tick at which the requests of the current phase were last sent.
-	lastSendTick int
+	// resendTick is the tick at which the requests of the current phase are sent again.
+	resendTick int
 	// best identifies the CIB with which the view begins. It is the proposer's own CIB until adoptBest has run.
 	best Stamp
-	// responseTicks is the timeout of each phase.
-	responseTicks int
 }
 
 // firstViewFactor multiplies the response timeout for the first view of a large cluster. At that point, all nodes are
@@ -34,7 +36,7 @@ const firstViewFactor = 4
 // evaluate compares the installed view with the reachable nodes. If the view must be replaced and this node is the
 // right proposer, it starts a proposal.
 func (c *Core) evaluate() {
-	if c.proposal != nil && c.membersReachable(c.proposal) {
+	if c.proposal != nil && c.membersReachable(c.proposal) && !c.isOutdated(c.proposal) {
 		return
 	}
 	c.proposal = nil
@@ -58,6 +60,16 @@ func (c *Core) evaluate() {
 	c.propose(slices.Clone(want))
 }
 
+// isOutdated reports whether this node would now act differently than in a proposal that is held up in its first phase.
+// Without this check, a proposal that waits for a silent member could exclude another member that has returned.
+func (c *Core) isOutdated(pr *proposal) bool {
+	if pr.view != nil || c.nowTick-pr.phaseStartTick < helloTicks || c.bootstrapPause() > 0 {
+		return false
+	}
+	want := c.candidates()
+	return !slices.Equal(want, pr.members) || c.bestProposer(want) != c.cfg.Self.ID
+}
+
 // awaitsInstall reports whether this node should keep waiting for the proposer to which it has promised, because that
 // proposer is reachable and its Install may be in flight. The wait is longer while a large cluster is starting, because
 // the proposer is busy then.
@@ -69,7 +81,7 @@ func (c *Core) awaitsInstall() bool {
 	if c.bootstrapPause() > 0 {
 		timeouts = 10
 	}
-	return c.isReachable(c.promised.Node) && !c.unresponsive(c.peers[c.promised.Node]) && c.mismatchTicks() <= timeouts*c.cfg.ResponseTicks
+	return c.isReachable(c.promised.Node) && !c.unresponsive(c.peers[c.promised.Node]) && c.mismatchTicks() <= timeouts*c.responseTicks()
 }
 
 // membersReachable reports whether all members of a proposal are still reachable in the same incarnation.
@@ -90,17 +102,15 @@ func (c *Core) propose(want []Peer) {
 	pr := &proposal{
 		ballot:         Ballot{highest + 1, c.cfg.Self.ID},
 		members:        want,
+		running:        map[uint32]bool{},
+		first:          c.view == nil,
 		promises:       map[uint32]Message{},
 		waiting:        map[uint32]bool{},
 		phaseStartTick: c.nowTick,
 		best:           c.cfg.Stamp(),
-		responseTicks:  c.cfg.ResponseTicks,
-	}
-	if c.LeaseTerms().Starting {
-		pr.responseTicks *= firstViewFactor
 	}
 	for _, m := range want {
-		pr.waiting[m.ID] = m != c.cfg.Self
+		pr.waiting[m.ID], pr.running[m.ID] = true, c.isRunningMember(m)
 	}
 	delete(pr.waiting, c.cfg.Self.ID)
 	c.promised, c.proposal = pr.ballot, pr
@@ -114,7 +124,11 @@ func (c *Core) propose(want []Peer) {
 
 // sendRequests sends the Prepare or Install of the current phase to each member that has not responded.
 func (c *Core) sendRequests(pr *proposal) {
-	pr.lastSendTick = c.nowTick
+	// Back off, because an Install can carry the whole CIB, and a silent member's stream queues every copy.
+	pr.resendTick = c.nowTick + min(max(c.nowTick-pr.phaseStartTick, 1), maxResendTicks)
+	if pr.view != nil {
+		pr.resendTick += c.pauseTicks()
+	}
 	request := Message{Kind: Prepare, Ballot: pr.ballot, Stamp: pr.best}
 	if pr.view != nil {
 		request = Message{Kind: Install, Ballot: pr.ballot, View: pr.view}
@@ -126,27 +140,31 @@ func (c *Core) sendRequests(pr *proposal) {
 	}
 }
 
-// retryProposal resends the requests of the current phase. When the phase times out, it abandons the proposal and skips
-// the unresponsive members with exponential backoff.
+// retryProposal resends the requests of the current phase. If nodes do not respond in time, it abandons the proposal and
+// skips those nodes with exponential backoff.
 func (c *Core) retryProposal() {
 	pr := c.proposal
-	if c.nowTick-pr.phaseStartTick < pr.responseTicks {
-		interval := c.cfg.ResendTicks
-		if pr.view != nil && c.hasGrantors() {
-			// An Install is large, and is lost only with its stream. Repeating it early would delay the busy members further.
-			interval = max(interval, min(c.cfg.PauseTicks, pr.responseTicks/2))
-		}
-		if c.nowTick-pr.lastSendTick >= interval {
-			c.sendRequests(pr)
-		}
-		return
-	}
 	for id := range pr.waiting {
-		p := c.peers[id]
-		p.missedProposals++
-		p.skipUntilTick = c.nowTick + c.cfg.ResponseTicks<<min(p.missedProposals, 5)
+		if p := c.peers[id]; c.nowTick-pr.phaseStartTick >= c.phaseTimeout(pr, p) {
+			p.missedProposals++
+			p.skipUntilTick = c.nowTick + helloTicks<<min(p.missedProposals, 5)
+			c.proposal, c.idleUntilTick = nil, 0 // evaluate starts a new proposal without the skipped nodes
+		}
 	}
-	c.proposal = nil // evaluate starts a new proposal without the skipped members
+	if c.proposal != nil && c.nowTick >= pr.resendTick {
+		c.sendRequests(pr)
+	}
+}
+
+// phaseTimeout returns how many ticks a phase of a proposal waits for the response of p.
+func (c *Core) phaseTimeout(pr *proposal, p *peer) int {
+	switch {
+	case pr.running[p.ID]:
+		return c.memberTicks()
+	case pr.first && c.pauseTicks() > 0:
+		return firstViewFactor * c.responseTicks()
+	}
+	return c.responseTicks()
 }
 
 func (c *Core) onPromise(p *peer, m *Message) {
@@ -197,9 +215,10 @@ func (c *Core) advanceProposal() {
 			return
 		}
 		c.openedTick = c.nowTick
-		c.settleMemory()
 		c.emit(Opened{View: c.view})
 		c.inferMemberHellos()
+		c.settleIfStored()
+		c.dropConfirmedVoteChange()
 		c.broadcastHello()
 	}
 }
@@ -247,9 +266,6 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 	c.promised, c.promisedToPeer = m.Ballot, m.Ballot
 	c.proposal = nil
 	c.mismatchSinceTick = c.nowTick
-	if c.helloDelay() > 0 { // the promise has restarted the cut-off timer, so the hello can wait; see announceLoss
-		c.hellos.postpone(c.nowTick + c.cfg.CutOffTicks - 1)
-	}
 	c.closeView()
 	mine := c.cfg.Stamp()
 	better := mine.Compare(m.Stamp) > 0

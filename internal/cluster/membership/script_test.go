@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 
@@ -22,7 +23,7 @@ type testCluster struct {
 	ids         []uint32
 	cores       map[uint32]*Core
 	self        map[uint32]Peer
-	pause       int
+	large       int // Config.LargeCluster
 	muted       uint32
 	quiet       bool // log only the views that are opened, and the results of queries
 	stamp       map[uint32]Stamp
@@ -44,7 +45,8 @@ func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
 		savedMemory: map[uint32]quorum.Memory{}, dropKind: map[uint32]Kind{}}
 	n := 3
 	d.MaybeScanArgs(t, "nodes", &n)
-	d.MaybeScanArgs(t, "pause", &s.pause)
+	s.large = 16
+	d.MaybeScanArgs(t, "large", &s.large)
 	s.cfg = quorum.Config{Votes: map[uint32]int{}, TwoNode: d.HasArg("two_node"), LastManStanding: d.HasArg("last_man_standing")}
 	if d.HasArg("auto_tie_breaker") {
 		s.cfg.TieBreaker = &quorum.TieBreaker{}
@@ -75,7 +77,7 @@ func (s *testCluster) start(id uint32) {
 	s.cores[id] = New(Config{
 		Self: s.self[id], Nodes: s.ids, Quorum: s.cfg, Floor: s.stamp[id].Lineage.Ballot.Counter,
 		Features: s.features[id], Memory: s.savedMemory[id], ConfigID: 1,
-		TokenTicks: 10, ResponseTicks: 5, CutOffTicks: 2, ResendTicks: 2, HelloTicks: 5, PauseTicks: s.pause, Window: 20,
+		Tolerance: func() time.Duration { return time.Second }, LargeCluster: s.large, Window: 20,
 		Stamp: func() Stamp { return s.stamp[id] },
 	})
 	for _, other := range s.ids {
@@ -103,7 +105,7 @@ func (s *testCluster) link(a, b uint32, up bool) {
 //   - refused: the qnetd server has denied the vote.
 //   - away: the qnetd server is unreachable.
 func (s *testCluster) device(id uint32, how string) {
-	d := Device{Votes: how == "on" || how == "held", Decides: how != "refused" && how != "away", Refused: how == "refused", TicksLeft: 100}
+	d := Device{Votes: how == "on" || how == "held", Decides: how != "refused" && how != "away", Refused: how == "refused", For: 5 * time.Second}
 	if how == "on" {
 		d.Ring = s.cores[id].View().Ring
 	}
@@ -218,8 +220,6 @@ func (s *testCluster) run(d *datadriven.TestData) {
 			}
 			terms := s.cores[s.node(arg.Key)].LeaseTerms()
 			fmt.Fprintf(&s.log, "%s has a lease from %v: %v\n", arg.Key, grantors, terms.IsQuorum(grantors, false))
-		case "revoked":
-			fmt.Fprintf(&s.log, "%s revoked: %v\n", arg.Key, s.cores[s.node(arg.Key)].LeaseTerms().Revoked)
 		case "mute": // drops all messages to the node, although it still reaches its peers
 			s.muted = s.node(arg.Key)
 		case "since":

@@ -48,8 +48,7 @@ type View struct {
 	Members  []Peer          `json:"members"` // sorted by id
 	Quorum   quorum.Outcome  `json:"quorum"`
 	Override quorum.Override `json:"order,omitzero"` // the override that was applied in this view; see Adjust
-	// VotesID is the quorum.Config.ID of the settings from which Quorum was computed. It is 0 if the DC runs an older
-	// release.
+	// VotesID is the quorum.Config.ID of the settings from which Quorum was computed.
 	VotesID uint64 `json:"votes_id,omitempty"`
 	// Votes holds those settings if a member has reported different ones in its promise. It is nil otherwise.
 	Votes *quorum.Config `json:"votes,omitempty"`
@@ -70,10 +69,6 @@ type View struct {
 	// Unreserved lists the members that promised to the view's ballot before they had reserved it on disk. After a
 	// power failure, such a member can promise to a lower ballot.
 	Unreserved []uint32 `json:"unreserved,omitempty"`
-	// Grantors lists the members that exchange frequent heartbeats with all others and delegate their leases to them,
-	// sorted by id. A non-empty list always includes the DC. If the list is empty, all members exchange frequent
-	// heartbeats.
-	Grantors []uint32 `json:"grantors,omitempty"`
 }
 
 // Has reports whether the node is a member, in any incarnation. v may be nil.
@@ -114,9 +109,6 @@ func (v *View) String() string {
 	}
 	if v.Level > 0 {
 		q += fmt.Sprintf(" level=%d", v.Level)
-	}
-	if len(v.Grantors) > 0 {
-		q += fmt.Sprintf(" grantors=%v", v.Grantors)
 	}
 	return fmt.Sprintf("view %s dc=%d members=%s%s", v.Ballot, v.DC, formatPeers(v.Members), q)
 }
@@ -197,10 +189,11 @@ type Message struct {
 	DC           uint32          `json:"dc,omitempty"`       // hello: 0 if the sender has no view or no reachable DC
 	Quorate      bool            `json:"quorate,omitempty"`  // hello
 	Size         int             `json:"size,omitempty"`     // hello: number of members in the view
-	Opened       bool            `json:"opened,omitempty"`   // hello from the DC: all members have installed the view
+	Settled      bool            `json:"opened,omitempty"`   // hello from the DC: the view is open and its quorum memory is settled
+	Stored       Ballot          `json:"stored,omitzero"`    // hello: the last view whose quorum memory is on disk; see memory.go
 	WasInView    bool            `json:"seasoned,omitempty"` // hello: the sender has installed a view since it started
 	Restarting   bool            `json:"returns,omitempty"`  // hello, promise: the daemon restarted and has no view yet
-	InfersHellos bool            `json:"vouches,omitempty"`  // hello: the sender's release supports inferMemberHellos
+	InfersHellos bool            `json:"vouches,omitempty"`  // hello: the sender uses inferMemberHellos
 	Stamp        Stamp           `json:"stamp,omitzero"`     // prepare, promise
 	Vote         Device          `json:"vote,omitzero"`      // hello: the sender's quorum device state
 	Features     Features        `json:"features,omitzero"`  // hello, promise
@@ -218,7 +211,7 @@ type Message struct {
 	VotesID uint64 `json:"votes_id,omitempty"`
 	// VoteChange is set in a promise if the sender's last quorate view used other settings; see vote_change.go.
 	VoteChange *quorum.Change `json:"vote_change,omitempty"`
-	// Grants is set in Installed messages at LeaseLevel and above. It is the sender's lease.Holder.Given.
+	// Grants is set in Installed messages. It is the sender's lease.Holder.Given.
 	Grants map[uint32]time.Duration `json:"grants,omitempty"`
 }
 

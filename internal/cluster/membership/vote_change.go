@@ -15,8 +15,9 @@ import (
 // A change on a node that lacks the votes for quorum discards the record. Such a change is the administrator's way to
 // regain quorum after nodes have been lost for good.
 func (c *Core) recordVoteChange(next quorum.Config) {
+	c.dropConfirmedVoteChange()
 	switch v := c.view; {
-	case v == nil || v.VotesID == 0 || !v.Quorum.Quorate && !v.Quorum.Withheld && !v.AwaitsDevice:
+	case v == nil || !v.Quorum.Quorate && !v.Quorum.Withheld && !v.AwaitsDevice:
 		c.voteChange = nil
 	case v.Quorum.Quorate && v.VotesID == next.ID() || c.voteChange != nil && c.voteChange.Old.Equal(next):
 		c.voteChange = nil // the last quorate view already used next
@@ -27,6 +28,7 @@ func (c *Core) recordVoteChange(next quorum.Config) {
 
 // updateVoteChange is called after a view has been installed.
 func (c *Core) updateVoteChange() {
+	c.voteChangeConfirmed = false
 	switch v := c.view; {
 	case !v.Quorum.Quorate:
 	case v.Votes != nil && !v.Votes.Equal(c.cfg.Quorum):
@@ -34,7 +36,15 @@ func (c *Core) updateVoteChange() {
 	case c.voteChange != nil && v.VotesID == c.voteChange.Old.ID(): // this node loaded a change after its promise
 		c.setVoteChange(c.voteChange.Old)
 	default:
-		c.voteChange = nil
+		c.voteChangeConfirmed = true
+	}
+}
+
+// dropConfirmedVoteChange discards the record if the installed view has confirmed the change. It must wait until that
+// view has opened, because a member that never installs the view may continue under the old settings.
+func (c *Core) dropConfirmedVoteChange() {
+	if c.voteChangeConfirmed {
+		c.voteChange, c.voteChangeConfirmed = nil, false
 	}
 }
 
@@ -64,7 +74,7 @@ func (c *Core) voteChanges(pr *proposal) (changes []quorum.Change) {
 func (c *Core) describeVotes(v *View, pr *proposal) {
 	v.VotesID = c.cfg.Quorum.ID()
 	for _, promise := range pr.promises {
-		if promise.VotesID != 0 && promise.VotesID != v.VotesID {
+		if promise.VotesID != v.VotesID {
 			v.Votes = new(c.cfg.Quorum)
 		}
 	}

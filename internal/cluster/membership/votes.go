@@ -62,7 +62,6 @@ func (c *Core) buildView(pr *proposal) *View {
 	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, Level: level, Sets: sets, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
 		Since: c.memberSince(pr), Unreserved: c.unreserved(pr)}
 	c.describeVotes(v, pr)
-	v.Grantors = c.chooseGrantors(v)
 	return v
 }
 
@@ -126,13 +125,4 @@ func (c *Core) memberSince(pr *proposal) map[uint32]uint64 {
 		}
 	}
 	return since
-}
-
-// settleMemory discards the previous quorum memory. It is called when the installed view has opened, so all members
-// have stored the new one. It does nothing in a view without quorum, because absent members of the last quorate view
-// may still act on the previous memory.
-func (c *Core) settleMemory() {
-	if c.view.Quorum.Quorate {
-		c.memory = c.memory.Settled()
-	}
 }

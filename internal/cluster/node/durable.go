@@ -4,21 +4,26 @@ import (
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
+	"time"
 )
 
 // BallotReserve is how many ballot counters are reserved on disk ahead of their use, so that a promise normally needs
 // no write. A daemon must reserve Config.Floor plus this number before it creates its core.
 const BallotReserve = 100
 
-// Remember asks the caller to store the state that the next daemon on this node needs. The caller must not wait for the
-// write. It must call Core.Remembered when the write has ended, even if it failed. Of several requests, only the newest
-// needs to be written.
+// Remember asks the caller to store the state that the next daemon on this node needs. The caller must update its copy
+// in /run before it executes later effects, but must not wait for the disk. It must call Core.Remembered when the
+// disk write has ended, even if it failed. Of several requests, only the newest needs to be written.
 type Remember struct {
 	N int // increases with each request
 	// Ballots is an upper bound of this node's ballot counters.
 	Ballots uint64
-	// Votes is the quorum memory of the installed view, or nil before the first view.
+	// Votes is the quorum memory of the view with the ballot View, or nil before the first view.
 	Votes *quorum.Memory
+	View  membership.Ballot
+	// LongestGrant is an upper bound of the length of the leases that this node grants. The next daemon must assume that
+	// such a lease was granted just before its start.
+	LongestGrant time.Duration
 }
 
 // maxHeld limits the messages that wait for a disk write. Above the limit, further hellos are dropped.
@@ -27,12 +32,11 @@ const maxHeld = 1000
 // journal delays outgoing messages until the state that they depend on is on disk, so that
 // the loop never waits for the disk.
 //
-// If the quorum memory decides ties or lowers the expected votes, the journal waits for its write without a timeout. A
-// node that lost that memory in a power failure could give a second partition quorum. If the disk hangs, the other
-// nodes exclude this one.
-//
 // The journal waits only briefly for a ballot reservation, so that a node with a hung disk stays a member. The node's
 // promises then report that the ballot is not reserved; see replica/reservation.go.
+//
+// In a view with release 0.2, it also waits for a quorum memory that decides ties or lowers the expected votes, and that
+// wait has no timeout. That release takes a member's confirmation of the view as proof of the write.
 type journal struct {
 	last    Remember // the newest request
 	written int      // N of the newest request whose write has ended
@@ -53,20 +57,22 @@ type journal struct {
 	held []Effect
 }
 
-// request records the state after a step and returns the write request that is needed to persist it, if any.
-func (j *journal) request(counter uint64, entered *quorum.Memory, cfg quorum.Config) (Remember, bool) {
-	if entered == nil && counter+BallotReserve/2 <= j.last.Ballots {
+// request records the state after a step and returns the write request that is needed to persist it, if any. votes is
+// the quorum memory of the view v if it has changed, and nil otherwise.
+func (j *journal) request(counter uint64, v *membership.View, votes *quorum.Memory, cfg quorum.Config, longestGrant time.Duration) (Remember, bool) {
+	if votes == nil && counter+BallotReserve/2 <= j.last.Ballots && longestGrant == j.last.LongestGrant {
 		return Remember{}, false
 	}
 	j.last.N++
+	j.last.LongestGrant = longestGrant
 	if counter+BallotReserve/2 > j.last.Ballots {
 		j.last.Ballots = counter + BallotReserve
 	}
-	if entered != nil {
-		if cfg.MustPersist(j.votes, *entered) {
+	if votes != nil {
+		if v.Level < membership.ToleranceLevel && cfg.MustPersist(j.votes, *votes) {
 			j.votesN = j.last.N
 		}
-		j.votes, j.last.Votes = *entered, entered
+		j.votes, j.last.Votes, j.last.View = *votes, votes, v.Ballot
 	}
 	return j.last, true
 }
@@ -123,17 +129,19 @@ func (j *journal) release(effects []Effect) []Effect {
 	return effects
 }
 
-func (j *journal) tick(counter uint64, timeoutTicks int) {
+// reservationTicks is how long messages wait for a ballot reservation.
+const reservationTicks = 5
+
+func (j *journal) tick(counter uint64) {
 	if counter > j.durableBallots {
-		if j.waitedTicks++; j.waitedTicks >= timeoutTicks {
+		if j.waitedTicks++; j.waitedTicks >= reservationTicks {
 			j.durableBallots = j.last.Ballots
 		}
 	}
 }
 
-// diskFailureTokens is the number of token timeouts for which CIB writes must hang or fail before
-// the node gives up the DC role.
-const diskFailureTokens = 5
+// diskFailureTime is how long CIB writes must hang or fail before the node gives up the DC role.
+const diskFailureTime = 5 * time.Second
 
 // diskHealth detects a disk on which CIB writes hang or fail.
 type diskHealth struct {
@@ -149,11 +157,11 @@ func (d *diskHealth) noteStored(e replica.Stored) {
 }
 
 // tick advances the timer and reports whether d.failing has changed.
-func (d *diskHealth) tick(timeoutTicks int) bool {
+func (d *diskHealth) tick() bool {
 	if d.stored < d.requested {
 		d.stuckTicks++
 	}
 	was := d.failing
-	d.failing = d.stuckTicks >= timeoutTicks
+	d.failing = d.stuckTicks >= membership.Ticks(diskFailureTime)
 	return d.failing != was
 }

@@ -15,19 +15,21 @@ func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
 		counter                 uint64
 		entered                 *quorum.Memory
 		cfg                     quorum.Config
+		level                   int
 		write, held, heldIfHung bool
 	}{
 		{name: "reserved ballot", counter: 10},
 		{name: "reservation runs low", counter: 60, write: true},
 		{name: "unreserved ballot", counter: 101, write: true, held: true},
 		{name: "view whose memory need not be persisted", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, write: true},
-		{name: "view that decides ties", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, write: true, held: true, heldIfHung: true},
+		{name: "view that decides ties", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, level: membership.ToleranceLevel, write: true},
+		{name: "such a view with release 0.2", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, write: true, held: true, heldIfHung: true},
 	} {
 		j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
-		_, write := j.request(tc.counter, tc.entered, tc.cfg)
+		_, write := j.request(tc.counter, &membership.View{Level: tc.level}, tc.entered, tc.cfg, 0)
 		held := len(j.filter([]Effect{Send{}}, tc.counter)) == 0
-		for range 5 {
-			j.tick(tc.counter, 5)
+		for range reservationTicks {
+			j.tick(tc.counter)
 		}
 		heldIfHung := held && len(j.filter(nil, tc.counter)) == 0
 		if write != tc.write || held != tc.held || heldIfHung != tc.heldIfHung {
@@ -43,12 +45,12 @@ func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
 func TestJournal_WritesSettledVotesOnceWithoutHoldingMessages(t *testing.T) {
 	entered := quorum.Memory{Expected: 1, Round: 2, Last: []uint32{1}, Before: &quorum.Memory{Round: 1, Last: []uint32{1, 2}}}
 	j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
-	j.request(10, &entered, quorum.Config{})
+	j.request(10, &membership.View{}, &entered, quorum.Config{}, 0)
 	j.written = j.last.N
 	if got := j.settledVotes(entered); got != nil {
 		t.Errorf("before the view is open: settledVotes() = %+v, want nil", got)
 	}
-	r, write := j.request(10, j.settledVotes(entered.Settled()), quorum.Config{})
+	r, write := j.request(10, &membership.View{}, j.settledVotes(entered.Settled()), quorum.Config{}, 0)
 	if !write || r.Votes.Expected != 1 || r.Votes.Before != nil || j.blocks(10) {
 		t.Errorf("got write %v of %+v, blocking %v, want a settled memory without blocking", write, r.Votes, j.blocks(10))
 	}
@@ -69,16 +71,16 @@ func TestJournal_MarksPromiseOfUnreservedBallot(t *testing.T) {
 }
 
 func TestDiskHealth(t *testing.T) {
-	d := diskHealth{requested: 1}
-	if d.tick(2) {
+	d := diskHealth{requested: 1, stuckTicks: membership.Ticks(diskFailureTime) - 2}
+	if d.tick() {
 		t.Error("the disk counts as failing before the timeout")
 	}
 	d.noteStored(replica.Stored{N: 1, Err: "read-only file system"})
-	if !d.tick(2) || !d.failing {
+	if !d.tick() || !d.failing {
 		t.Error("the disk does not count as failing after the timeout")
 	}
 	d.noteStored(replica.Stored{N: 1})
-	if !d.tick(2) || d.failing {
+	if !d.tick() || d.failing {
 		t.Error("the disk still counts as failing after a successful write")
 	}
 }

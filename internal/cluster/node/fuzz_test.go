@@ -15,7 +15,7 @@ import (
 // fuzzCore returns node 1 of three. It reaches both peers and is in a view whose DC is node 2.
 func fuzzCore() (core *Core, from membership.Peer) {
 	votes := quorum.Config{Votes: map[uint32]int{1: 1, 2: 1, 3: 1}}
-	core = New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2, 3}, Quorum: votes, Token: 20, Heartbeats: &fakeHeartbeats{},
+	core = New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2, 3}, Quorum: votes, Heartbeats: &fakeHeartbeats{},
 		Name: func(id uint32) string { return fmt.Sprint(id) }}, cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
 	from = membership.Peer{ID: 2, Incarnation: 1}
 	all := []membership.Peer{{ID: 1, Incarnation: 1}, from, {ID: 3, Incarnation: 1}}
@@ -80,7 +80,7 @@ func FuzzStored(f *testing.F) {
 		if json.Unmarshal(unshared, &u) != nil || json.Unmarshal(lineage, &l) != nil {
 			return
 		}
-		core := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1}, Token: 20, Heartbeats: &fakeHeartbeats{}, Unshared: u,
+		core := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1}, Heartbeats: &fakeHeartbeats{}, Unshared: u,
 			Quorum: quorum.Config{Votes: map[uint32]int{1: 1}}, Name: func(id uint32) string { return fmt.Sprint(id) }},
 			cib.New("pacemaker-3.9", "3.16.2"), l)
 		for range 30 {

@@ -9,16 +9,16 @@ package node
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
 )
 
-// Config holds the parameters of a Core. Times are in ticks.
+// Config holds the parameters of a Core.
 type Config struct {
 	Self   membership.Peer
 	Nodes  []uint32
@@ -31,16 +31,17 @@ type Config struct {
 	BallotDeferred bool
 	// Fallback is the stored value of replica.Store.Fallback.
 	Fallback membership.Lineage
-	// Window is last_man_standing_window.
+	// Window is last_man_standing_window in ticks.
 	Window int
 	// Floor is an upper bound of the ballot counters that this node used before its start. It prevents the reuse of a
 	// ballot.
 	Floor uint64
 	// Recent holds the applied requests that were stored with the CIB.
-	Recent       []replica.Applied
-	Token        int // totem.token; the minimum is 10 ticks
+	Recent []replica.Applied
+	Timing Timing
+	// LongestGrant is the stored value of Remember.LongestGrant, or 0.
+	LongestGrant time.Duration
 	LargeCluster int // smallest cluster size at which hellos are throttled; 0 means 16
-	Grantors     int // see membership.Config.Grantors
 	Name         func(id uint32) string
 	// Heartbeats grants and renews the membership leases.
 	Heartbeats Heartbeats
@@ -49,21 +50,10 @@ type Config struct {
 	ConfigID uint64 // see membership.Config.ConfigID
 }
 
-// RemoteLevel is the first feature level at which a node can hold connections to remote nodes.
-const RemoteLevel = 2
-
-// GroupLevel is the first feature level with closed process groups (CPG).
-const GroupLevel = 3
-
-// LeaseLevel is the first feature level with membership leases, operation records and
-// the other safety rules of docs/guarantees.md.
-const LeaseLevel = membership.LeaseLevel
-
 const defaultLargeCluster = 16
 
-// helloPause returns membership.Config.PauseTicks. After a change, each node sends a hello to every other node, so the
-// pause grows with the square of the number of nodes.
-func helloPause(nodes, largeCluster int) int { return nodes * nodes / (largeCluster * largeCluster) }
+// retryTicks is the time after which a replication message without a response is sent again.
+const retryTicks = 20
 
 // Message is a message between nodes. Exactly one of its fields is set.
 type Message struct {
@@ -112,13 +102,12 @@ type Core struct {
 	nodes      []uint32
 	absences   absences
 	isolations int
-	tokenTicks int
+	tolerance  tolerance
 	votes      quorum.Config
 	deviceVote deviceVote
 	journal    journal
 	disk       diskHealth
 	entered    *quorum.Memory // quorum memory of the view that the current step installed, or nil
-	features   membership.Features
 	now        time.Time
 	out        []Effect
 }
@@ -126,38 +115,40 @@ type Core struct {
 // New returns the core of a node that starts with the given CIB and its stored lineage. The caller must not modify doc
 // afterwards.
 func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
-	c := &Core{features: cfg.Features}
+	c := &Core{tolerance: tolerance{Timing: cfg.Timing}}
 	c.replicaCore = replica.New(replica.Config{
-		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: cfg.Token, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
+		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: retryTicks, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
 		BallotDeferred: cfg.BallotDeferred, Fallback: cfg.Fallback,
 		Restarted: cfg.Memory.Round > 0 && !cfg.Memory.Booted, IsReserved: c.journal.isReserved,
 	}, doc, lineage)
 	c.membershipCore = membership.New(membership.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
-		TokenTicks: cfg.Token, ResponseTicks: cfg.Token / 2, CutOffTicks: cfg.Token / 5, ResendTicks: max(cfg.Token/20, 1), HelloTicks: max(cfg.Token/2, 1), PauseTicks: helloPause(len(cfg.Nodes), cmp.Or(cfg.LargeCluster, defaultLargeCluster)),
-		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID, Grantors: cfg.Grantors,
-		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), ConnectWaitTicks: membership.ConnectWaitTicks(cfg.Heartbeats.Token(), cfg.Token),
+		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID,
+		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), Tolerance: cfg.Heartbeats.Tolerance,
 		Hears: func(id uint32) bool {
 			silence, heard := cfg.Heartbeats.Silence(id)
-			return heard && silence < cfg.Heartbeats.Token()
+			return heard && silence < cfg.Heartbeats.Tolerance()
 		},
 	})
-	c.self, c.nodes, c.tokenTicks, c.votes = cfg.Self, cfg.Nodes, cfg.Token, cfg.Quorum
+	c.self, c.nodes, c.votes = cfg.Self, cfg.Nodes, cfg.Quorum
 	reserved := c.Counter() + BallotReserve
-	c.journal = journal{last: Remember{Ballots: reserved}, durableBallots: reserved, ballotsOnDisk: reserved, votes: cfg.Memory}
-	c.absences = absences{heartbeats: cfg.Heartbeats, lost: map[uint32]Absence{}}
-	cfg.Heartbeats.SetLeaseTerms(c.LeaseTerms())
+	c.journal = journal{last: Remember{Ballots: reserved, LongestGrant: cfg.LongestGrant}, durableBallots: reserved, ballotsOnDisk: reserved, votes: cfg.Memory}
+	c.absences = newAbsences(cfg)
+	c.tolerance.read(doc)
+	c.updateLeaseTerms()
 	return c
 }
 
 // Tick advances both cores by one tick. common is membership.Tick.Common. In this and all other methods, now is the
 // wall-clock time.
 func (c *Core) Tick(common int, now time.Time) []Effect {
-	c.now = now
+	if c.now = now; c.absences.startedAt.IsZero() {
+		c.absences.startedAt = now
+	}
 	c.stepView(membership.Tick{Common: common})
 	c.stepReplica(replica.Tick{})
-	c.journal.tick(c.Counter(), c.tokenTicks/4)
-	if c.disk.tick(diskFailureTokens * c.tokenTicks) {
+	c.journal.tick(c.Counter())
+	if c.disk.tick() {
 		c.stepView(membership.Impair{Now: c.disk.failing})
 	}
 	return c.takeEffects()
@@ -165,22 +156,22 @@ func (c *Core) Tick(common int, now time.Time) []Effect {
 
 // Remembered tells the core that the disk write requested by r has finished. If the write failed, the caller must retry
 // it.
-func (c *Core) Remembered(r Remember, succeeded bool) []Effect {
-	if succeeded {
+func (c *Core) Remembered(r Remember, succeeded bool, now time.Time) []Effect {
+	if c.now = now; succeeded {
 		c.journal.ballotsOnDisk = max(c.journal.ballotsOnDisk, r.Ballots)
+		c.stepView(membership.MemoryStored{View: r.View})
 	}
 	c.journal.written, c.journal.durableBallots = r.N, max(c.journal.durableBallots, r.Ballots)
 	return c.takeEffects()
 }
 
-// Configure applies a new list of nodes and new quorum settings. window is last_man_standing_window in ticks, and
-// configID is membership.Config.ConfigID.
-func (c *Core) Configure(nodes []uint32, votes quorum.Config, window int, configID uint64, now time.Time) []Effect {
+// Configure applies a changed corosync.conf.
+func (c *Core) Configure(cfg membership.Configure, timing Timing, now time.Time) []Effect {
 	c.now = now
-	c.setNodes(nodes)
-	c.votes = votes
-	c.replicaCore.Configure(votes)
-	c.stepView(membership.Configure{Nodes: nodes, Quorum: votes, Window: window, ConfigID: configID})
+	c.setNodes(cfg.Nodes)
+	c.votes, c.tolerance.Timing = cfg.Quorum, timing
+	c.replicaCore.Configure(cfg.Quorum)
+	c.stepView(cfg)
 	return c.takeEffects()
 }
 
@@ -225,8 +216,8 @@ func (c *Core) takeEffects() []Effect {
 	if c.entered == nil {
 		c.entered = c.journal.settledVotes(c.Memory())
 	}
-	if r, needed := c.journal.request(c.Counter(), c.entered, c.votes); needed {
-		c.emit(r)
+	if r, needed := c.journal.request(c.Counter(), c.View(), c.entered, c.votes, c.longestGrant()); needed {
+		c.out = slices.Insert(c.out, 0, Effect(r))
 	}
 	out := c.journal.filter(c.out, c.Counter())
 	c.journal.markUnreserved(out)
@@ -243,7 +234,7 @@ func (c *Core) stepView(ev membership.Event) {
 	c.observe(ev)
 	effects := c.membershipCore.Step(ev)
 	// Stop granting leases to excluded nodes before reporting when those leases expire.
-	c.absences.heartbeats.SetLeaseTerms(c.LeaseTerms())
+	c.updateLeaseTerms()
 	for _, e := range effects {
 		switch e := e.(type) {
 		case membership.Send:
@@ -271,7 +262,7 @@ func (c *Core) stepView(ev membership.Event) {
 			}
 		case membership.Entered:
 			c.entered = new(c.Memory())
-			c.absences.noteEntered(e.View, c.self.ID, c.now)
+			c.absences.noteEntered(e.View, c.self.ID, c.tolerance.UpgradeDelay, c.now)
 			c.stepReplica(replica.Enter{View: e.View, Document: e.Document})
 		case membership.Opened:
 			c.emit(e)
@@ -300,20 +291,11 @@ func (c *Core) stepReplica(ev replica.Event) {
 		if store, ok := e.(replica.Store); ok {
 			c.disk.requested = store.N
 		}
-		if changed, ok := e.(replica.Changed); ok {
-			c.membershipCore.Require(c.minLevel(changed.Doc))
+		if changed, ok := e.(replica.Changed); ok && c.tolerance.read(changed.Doc) {
+			c.updateLeaseTerms()
 		}
 		c.emit(e)
 	}
-}
-
-// minLevel returns the minimum feature level that members must support for a CIB. If remote nodes are in use, a DC
-// below RemoteLevel would start their resources a second time on other nodes.
-func (c *Core) minLevel(doc *cib.Document) int {
-	if c.features.Level >= RemoteLevel && remotenode.InUse(doc) {
-		return max(RemoteLevel, c.features.Oldest)
-	}
-	return c.features.Oldest
 }
 
 func (c *Core) member(id uint32) (membership.Peer, bool) {

@@ -16,7 +16,7 @@ func settle(c *Core, effects []Effect) (stored membership.Lineage) {
 	for ; len(effects) > 0; effects = effects[1:] {
 		switch e := effects[0].(type) {
 		case Remember:
-			effects = append(effects, c.Remembered(e, true)...)
+			effects = append(effects, c.Remembered(e, true, time.Time{})...)
 		case replica.Store:
 			stored = e.Lineage
 			effects = append(effects, c.StepReplica(replica.Stored{N: e.N}, time.Time{})...)
@@ -37,7 +37,7 @@ func TestReceive_SurvivorOutranksRebootedPeer(t *testing.T) {
 		"only its daemon restarts": {membership.Message{Restarting: true}, false},
 	} {
 		shared := membership.Lineage{Ballot: membership.Ballot{Counter: 1, Node: 1}}
-		c := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2}, Token: 20, Heartbeats: &fakeHeartbeats{},
+		c := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2}, Heartbeats: &fakeHeartbeats{},
 			Memory: quorum.Memory{SeenAll: true, Last: []uint32{1, 2}, Round: 1},
 			Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TwoNode: true}, Name: func(id uint32) string { return fmt.Sprint(id) }},
 			cib.New("pacemaker-3.9", "3.16.2"), shared)

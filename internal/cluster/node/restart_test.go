@@ -23,7 +23,7 @@ func (n *loneNode) apply(effects []Effect) {
 	for ; len(effects) > 0; effects = effects[1:] {
 		switch e := effects[0].(type) {
 		case Remember:
-			effects = append(effects, n.Remembered(e, true)...)
+			effects = append(effects, n.Remembered(e, true, time.Time{})...)
 		case replica.Store:
 			n.disk = e
 			effects = append(effects, n.StepReplica(replica.Stored{N: e.N}, time.Time{})...)
@@ -35,7 +35,7 @@ func (n *loneNode) apply(effects []Effect) {
 func (n *loneNode) start(memory quorum.Memory, ticks int) {
 	n.incarnation++
 	n.Core = New(Config{
-		Self: membership.Peer{ID: 1, Incarnation: n.incarnation}, Nodes: []uint32{1, 2}, Token: 20, Heartbeats: &fakeHeartbeats{},
+		Self: membership.Peer{ID: 1, Incarnation: n.incarnation}, Nodes: []uint32{1, 2}, Heartbeats: &fakeHeartbeats{},
 		Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TwoNode: true},
 		Memory: memory, BallotDeferred: n.disk.BallotDeferred, Fallback: n.disk.Fallback,
 		Name: func(id uint32) string { return fmt.Sprint(id) },

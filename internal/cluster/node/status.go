@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/cluster/lease"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -20,8 +19,12 @@ type Heartbeats interface {
 	GrantedLeases() map[uint32]time.Duration
 	// Silence returns the time since a peer was last heard, or false if it never was.
 	Silence(id uint32) (time.Duration, bool)
-	// Token returns the token timeout.
-	Token() time.Duration
+	// IsGranting reports whether a peer is up and its last heartbeat granted a lease.
+	IsGranting(id uint32) bool
+	// LongestGrant returns the result of lease.Holder.LongestGrant.
+	LongestGrant() time.Duration
+	// Tolerance returns the tolerance in effect, which is the shortest among the members.
+	Tolerance() time.Duration
 }
 
 // Status is a snapshot of this node's membership state.
@@ -38,6 +41,12 @@ type Status struct {
 	Isolations int
 	// TwoNode is true if two_node is set, so that both nodes can be quorate during a partition.
 	TwoNode bool
+	// Tolerance is how long a silent member stays a member.
+	Tolerance time.Duration
+	// FencingDelay is Timing.UpgradeDelay if release 0.2 is a member, and 0 otherwise.
+	FencingDelay time.Duration
+	// Dispensable lists the members without which the other members still have quorum.
+	Dispensable []uint32
 	// Absent describes the configured nodes outside the view, by node id.
 	Absent map[uint32]Absence
 }
@@ -49,108 +58,21 @@ func (s Status) Quorate() bool { return s.View != nil && s.View.Quorum.Quorate &
 // accepts none.
 func (s Status) CommandView(dc uint32) uint64 { return s.View.CommandView(dc, s.Open, s.Isolated) }
 
-// Absence describes a node that is not a member.
-type Absence struct {
-	// Left is true if the node announced a clean departure.
-	Left bool
-	// LastHeard is when the absent node's last heartbeat arrived. It is zero if none has arrived.
-	LastHeard time.Time
-	// LeaseEnd is the latest time until which the node may hold its lease. ReleasedBy is the
-	// time by which it has removed its virtual IPs, unless it is stalled or its daemon is down.
-	// Both are known only on the DC of an open view.
-	LeaseEnd, ReleasedBy time.Time
-	// LastView is the counter of the last installed view that contained the node, or 0. It lets a reader detect that
-	// the node was in a view that never opened, or that the reader missed.
-	LastView uint64
-}
-
-// absences tracks the nodes outside the view.
-type absences struct {
-	heartbeats Heartbeats
-	lost       map[uint32]Absence // nodes that were lost or have left; LeaseEnd, ReleasedBy and LastView are not set here
-	lastViews  map[uint32]uint64
-	installed  *membership.View
-	entered    time.Time
-	// level is the minimum of the feature levels of the installed view and the previous view.
-	level int
-	// grantEnds holds, for each node, the latest expiry of the leases that members of the installed view granted to it.
-	// The entry for id 0 applies to every node. The map is filled only on the DC.
-	grantEnds map[uint32]time.Time
-}
-
-// noteLost records when a peer was last heard, unless it left cleanly.
-func (a *absences) noteLost(id uint32, now time.Time) {
-	if a.lost[id].Left {
-		return
-	}
-	var lost Absence
-	if silence, ok := a.heartbeats.Silence(id); ok {
-		lost.LastHeard = now.Add(-silence)
-	}
-	a.lost[id] = lost
-}
-
-func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
-	a.level = v.Level
-	if before := a.installed; before != nil {
-		a.level = min(a.level, before.Level)
-		for _, id := range slices.DeleteFunc(before.IDs(), v.Has) {
-			a.noteLost(id, now)
-		}
-	}
-	if a.lastViews == nil {
-		a.lastViews = map[uint32]uint64{}
-	}
-	for _, m := range v.Members {
-		delete(a.lost, m.ID)
-		a.lastViews[m.ID] = v.Ballot.Counter
-	}
-	a.installed, a.entered, a.grantEnds = v, now, nil
-	if v.DC == self {
-		a.grantEnds = map[uint32]time.Time{}
-		a.noteGrants(a.heartbeats.GrantedLeases(), now)
-	}
-}
-
-// noteGrants records when one member's lease grants end. A delayed report can only overestimate these times, which is
-// safe.
-func (a *absences) noteGrants(left map[uint32]time.Duration, now time.Time) {
-	if left == nil { // an older release reports no leases, so assume that it has just granted one to every node
-		left = map[uint32]time.Duration{0: a.heartbeats.Token()}
-	}
-	for id, d := range left {
-		a.grantEnds[id] = later(a.grantEnds[id], now.Add(d))
-	}
-}
-
-func (a *absences) describe(id uint32, open bool) Absence {
-	out := a.lost[id]
-	out.LastView = a.lastViews[id]
-	if a.grantEnds == nil || !open {
-		return out
-	}
-	token, end := a.heartbeats.Token(), later(a.grantEnds[0], a.grantEnds[id])
-	if q := a.installed.Quorum; q.Device && !q.Majority {
-		// The absent node may have held the quorum device's vote until this view received it. The device reassigns the
-		// vote as soon as that node's daemon exits. However, the node's stored lease lasts for up to one token timeout,
-		// and a restarted daemon keeps its virtual IPs until then.
-		end = later(end, a.entered.Add(token))
-	}
-	out.LeaseEnd, out.ReleasedBy = end, end.Add(lease.Guard(token, a.level))
-	return out
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
 // Status returns a snapshot of the membership.
 func (c *Core) Status() Status {
 	s := Status{Self: c.self, View: c.View(), Open: c.Open(), Isolated: c.Isolated(), Isolations: c.isolations,
-		TwoNode: c.votes.TwoNode}
+		TwoNode: c.votes.TwoNode, Tolerance: c.absences.heartbeats.Tolerance()}
+	if s.View != nil && s.View.Level < membership.ToleranceLevel {
+		s.FencingDelay = c.tolerance.UpgradeDelay
+	}
+	if s.Quorate() {
+		terms, ids := c.LeaseTerms(), s.View.IDs()
+		for i, id := range ids {
+			if terms.IsQuorum(slices.Concat(ids[:i], ids[i+1:]), false) {
+				s.Dispensable = append(s.Dispensable, id)
+			}
+		}
+	}
 	for _, id := range c.nodes {
 		if id == c.self.ID || s.View.Has(id) {
 			continue
@@ -165,6 +87,13 @@ func (c *Core) Status() Status {
 
 // HasLeft reports whether a node announced a clean departure and has not joined since.
 func (c *Core) HasLeft(id uint32) bool { return c.absences.lost[id].Left }
+
+// Departed reports whether the other members know that this node has left. A node that exits earlier, for example
+// during a short outage, would be fenced. A member knows it if it has left too or no longer grants this node a lease.
+// The wait ends after one tolerance at the latest, when a silent member is lost.
+func (c *Core) Departed() bool {
+	return !slices.ContainsFunc(c.nodes, func(id uint32) bool { return !c.HasLeft(id) && c.absences.heartbeats.IsGranting(id) })
+}
 
 func (c *Core) setNodes(nodes []uint32) {
 	c.nodes = nodes

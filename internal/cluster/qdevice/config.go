@@ -26,8 +26,12 @@ type Config struct {
 	Timeout, Sync, Connect time.Duration
 	Heuristics             Heuristics
 
-	// Token is totem.token. The server should detect a dead node as quickly as the node's peers do.
+	// Token is totem.token, or one second if it is not set. The time that a node has to release its virtual IPs derives
+	// from it.
 	Token time.Duration
+	// Tolerance is how long a silent member stays a member. The server should detect a dead node as quickly as the node's
+	// peers do. It is not part of the configuration's hash.
+	Tolerance time.Duration `json:"-"`
 	// Tick is the tick length of the membership core, which measures time in ticks.
 	Tick time.Duration
 }

@@ -37,7 +37,7 @@ type fixture struct {
 func newFixture(t *testing.T, change func(*Config)) *fixture {
 	st := &fixture{T: t, last: map[wire.Type]uint32{}, cfg: Config{Cluster: "hacl", Self: 1, Nodes: []uint32{1, 2}, Version: 3, Host: "arbiter:5403",
 		Votes: 1, Algorithm: wire.FFSplit, TieBreaker: wire.TieBreaker{Mode: wire.Lowest}, TLS: wire.TLSAvailable,
-		Timeout: 10 * s, Sync: 30 * s, Connect: 8 * s, Token: s, Tick: 50 * ms1}}
+		Timeout: 10 * s, Sync: 30 * s, Connect: 8 * s, Token: s, Tolerance: s, Tick: 50 * ms1}}
 	if change != nil {
 		change(&st.cfg)
 	}
@@ -192,7 +192,7 @@ func TestCore_MessageOrder(t *testing.T) {
 	}
 	st.sendVoteInfo(1, wire.ACK, 5, 1)
 	st.want("given the vote", "15:1")
-	if want := (membership.Device{Votes: true, Ring: membership.Ballot{Counter: 5, Node: 1}, Decides: true}); st.vote.TicksLeft == 0 || (membership.Device{Votes: true, Ring: st.vote.Ring, Decides: true}) != want {
+	if want := (membership.Device{Votes: true, Ring: membership.Ballot{Counter: 5, Node: 1}, Decides: true}); st.vote.For == 0 || (membership.Device{Votes: true, Ring: st.vote.Ring, Decides: true}) != want {
 		t.Errorf("vote after ACK = %+v, want a valid vote for ring 5", st.vote)
 	}
 	st.tick(400 * ms1)

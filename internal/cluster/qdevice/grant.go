@@ -163,7 +163,7 @@ func (c *Core) publishVote(now time.Duration) {
 	}
 	c.published, c.publishedExpiry = d, until
 	if d.Votes {
-		d.TicksLeft, d.For = int((until-now)/c.cfg.Tick), until-now+c.cfg.Tick // voteExpiry leaves one tick of margin
+		d.For = until - now + c.cfg.Tick // voteExpiry leaves one tick of margin
 	}
 	c.emit(Vote{d})
 }

@@ -56,7 +56,7 @@ func (c *Core) heartbeat() time.Duration {
 }
 
 func (c *Core) fastHeartbeat() time.Duration {
-	return min(max(c.cfg.Token*5/6, minHeartbeat), c.slowHeartbeat())
+	return min(max(c.cfg.Tolerance*5/6, minHeartbeat), c.slowHeartbeat())
 }
 
 func (c *Core) slowHeartbeat() time.Duration {
@@ -64,10 +64,10 @@ func (c *Core) slowHeartbeat() time.Duration {
 }
 
 // desiredSilence returns the silence timeout that this node wants. Ideally the server considers a dead node lost after
-// one token timeout, when the node's peers do. corosync-qnetd always waits for 1.5 heartbeat intervals.
+// one tolerance, when the node's peers do. corosync-qnetd always waits for 1.5 heartbeat intervals.
 func (c *Core) desiredSilence(gpcsServer bool) time.Duration {
 	if gpcsServer && c.quorateWithoutDevice() {
-		return min(max(c.cfg.Token, wire.ShortestSilence*time.Millisecond), wire.LongestSilence*time.Millisecond)
+		return min(max(c.cfg.Tolerance, wire.ShortestSilence*time.Millisecond), wire.LongestSilence*time.Millisecond)
 	}
 	return c.heartbeat() * 3 / 2
 }

@@ -79,7 +79,7 @@ func newWorld(seed uint64, size int, algorithm wire.Algorithm, corosyncQnetd boo
 	}
 	w.cfg = Config{Cluster: "hacl", Version: 3, Host: "arbiter:5403", Votes: w.quorum.DeviceVotes, Algorithm: algorithm,
 		TieBreaker: wire.TieBreaker{Mode: wire.Lowest}, Timeout: 10 * time.Second, Sync: 30 * time.Second, Connect: 8 * time.Second,
-		Token: time.Second, Tick: 50 * time.Millisecond}
+		Token: time.Second, Tolerance: time.Second, Tick: 50 * time.Millisecond}
 	for i := range size {
 		w.cfg.Nodes = append(w.cfg.Nodes, uint32(i+1))
 		w.quorum.Votes[uint32(i+1)] = 1
@@ -320,7 +320,7 @@ func (w *world) do(n *node, effects []Effect) {
 			if n.vote.Votes && !e.Votes {
 				n.until = w.now + w.cfg.Token/4
 			}
-			if e.TicksLeft = 0; n.vote != e.Device {
+			if e.For = 0; n.vote != e.Device {
 				w.logf("%d: vote %+v", n.id, e.Device)
 			}
 			n.vote = e.Device

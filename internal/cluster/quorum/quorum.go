@@ -57,11 +57,24 @@ func (m *Memory) containsEquivalent(o Memory) bool {
 	return false
 }
 
-// MustPersist reports whether m must be on disk before other nodes learn that this node is in m's view. That is the
-// case if losing m in a crash, and reverting to the older state before, could let the node join a second quorate
-// partition. This can happen because Memory decides ties and records lowered expected votes.
+// MustPersist reports whether losing m in a crash, and reverting to the older state before, could let the node join a
+// second quorate partition. This can happen because Memory decides ties and records lowered expected votes.
 func (c Config) MustPersist(before, m Memory) bool {
 	return c.dependsOnMemory(before, m) && (before.Expected != m.Expected || before.Booted != m.Booted || !slices.Equal(before.Last, m.Last))
+}
+
+// NeedsDisks reports whether all members must have m on disk before its predecessors may be dropped. A member that
+// reboots without m has an earlier state, which AfterBoot has made unable to win a tie. That is harmless unless the
+// expected votes were changed, or an absent node still has an earlier state with which it can win one. hasLeft reports
+// whether a node has left cleanly, which has the same effect on its state as a reboot.
+func (m Memory) NeedsDisks(hasLeft func(id uint32) bool) bool {
+	mayWinTie := func(id uint32) bool { return !slices.Contains(m.Last, id) && !hasLeft(id) }
+	for b := m.Before; b != nil; b = b.Before {
+		if m.Expected > 0 || b.Expected > 0 || slices.ContainsFunc(b.Last, mayWinTie) {
+			return true
+		}
+	}
+	return false
 }
 
 // DropsRule reports whether before, or one of its predecessors, restricts quorum in a way that m does not. A quorum

@@ -12,7 +12,7 @@ import (
 )
 
 // minRecent is the minimum number of applied requests that are remembered to detect duplicates. It covers several
-// seconds at the highest request rate, because a node repeats a request one token timeout after its response was lost.
+// seconds at the highest request rate, because a node repeats a request one second after its response was lost.
 const minRecent = 2048
 
 // maxUnsharedIDs is the maximum number of request ids that an unshared patch lists.

@@ -254,14 +254,37 @@ func (c *Core) isAckQuorum(members []uint32) bool {
 	return len(members) == len(c.view.Members)
 }
 
-// holders returns the members that have acknowledged an entry. For a read, they must also have stored the returned
-// configuration on disk, unless too many disks have failed.
-func (c *Core) holders(e *entry) []uint32 {
-	safe := e.read != nil && c.checkStorable() == nil
-	return c.filterMembers(func(id uint32) bool {
-		h := c.dc.progress[id]
-		return h.applied >= e.seq && (!e.needsDisk || h.durable >= e.seq) && (!safe || h.durable >= e.minDurableSeq)
-	})
+// isStoredEnough reports whether the disks of the members for which stored is true are sufficient to acknowledge a change.
+//
+// A member whose disk has failed counts as absent, so that it cannot keep the others from changing the configuration or
+// promoting a resource. If the remaining members are no longer an acknowledgement quorum, they must be at least half of
+// the view, and all of them must have the change. Such a change stays unshared; see updateSafeSeq.
+func (c *Core) isStoredEnough(stored func(id uint32) bool) bool {
+	if c.isAckQuorum(c.filterMembers(stored)) {
+		return true
+	}
+	working := c.filterMembers(c.hasWorkingDisk)
+	return !c.isAckQuorum(working) && 2*len(working) >= len(c.view.Members) &&
+		!slices.ContainsFunc(working, func(id uint32) bool { return !stored(id) })
+}
+
+// hasWorkingDisk reports whether a member has reported no disk error. Only the DC receives such reports.
+func (c *Core) hasWorkingDisk(id uint32) bool { return c.dc == nil || c.dc.storeErrors[id] == "" }
+
+// isAcknowledged reports whether enough members have applied an entry, and have stored it if necessary. For a read, they
+// must have stored the returned configuration, unless too many disks have failed.
+func (c *Core) isAcknowledged(e *entry) bool {
+	applied := func(id uint32) bool { return c.dc.progress[id].applied >= e.seq }
+	if !c.isAckQuorum(c.filterMembers(applied)) {
+		return false
+	}
+	switch {
+	case e.needsDisk:
+		return c.isStoredEnough(func(id uint32) bool { return c.dc.progress[id].durable >= e.seq })
+	case e.read != nil && c.checkStorable() == nil:
+		return c.isStoredEnough(func(id uint32) bool { return applied(id) && c.dc.progress[id].durable >= e.minDurableSeq })
+	}
+	return true
 }
 
 func (c *Core) filterMembers(keep func(id uint32) bool) []uint32 {
@@ -277,7 +300,7 @@ func (c *Core) completePending() {
 	var left, done []*entry
 	unapplied := false // true from the first entry that too few members have applied, because the entries are in order
 	for _, e := range c.dc.pending {
-		if !unapplied && c.isAckQuorum(c.holders(e)) || (e.needsDisk && c.checkStorable() != nil) {
+		if !unapplied && c.isAcknowledged(e) || (e.needsDisk && c.checkStorable() != nil) {
 			done = append(done, e)
 		} else {
 			left, unapplied = append(left, e), unapplied || !e.needsDisk && e.read == nil
@@ -287,7 +310,7 @@ func (c *Core) completePending() {
 	c.updateSafeSeq()
 	for _, e := range done {
 		m := Message{ID: e.id, Version: e.version}
-		if !c.isAckQuorum(c.holders(e)) {
+		if !c.isAcknowledged(e) {
 			err := fmt.Errorf("%w: it is in force as version %s but will be lost when these nodes stop: %s",
 				ErrNotStored, e.version, c.describeStoreErrors())
 			m.Error, m.Code = err.Error(), codeOf(err)
@@ -312,7 +335,7 @@ func (c *Core) deliver(to uint32, e *entry, m Message) {
 
 // checkStorable returns an error if too few members have a working disk to acknowledge a configuration change.
 func (c *Core) checkStorable() error {
-	if c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.storeErrors[id] == "" })) {
+	if c.isStoredEnough(c.hasWorkingDisk) {
 		return nil
 	}
 	return fmt.Errorf("%w and was refused: %s", ErrNotStored, c.describeStoreErrors())

@@ -8,7 +8,8 @@
 //
 // A member counts toward the acknowledgement of a configuration change only after it has written the change to disk.
 // The status section is kept in memory. The client receives its response when members with a majority of all votes have
-// the change. In a view without such a majority, and under two_node, all members must have it.
+// the change. In a view without such a majority, and under two_node, all members must have it. A member whose disk has
+// failed counts as absent.
 //
 // The package replaces the replication part of pacemaker-based. Package cib/store writes the files.
 package replica

@@ -13,11 +13,11 @@ import (
 //
 // A member whose disk hangs promises without having reserved the ballot. If a quorate view depends on such members, no
 // lineage is raised, and the DC holds reads and edits until the disks have caught up. A view without a majority of all
-// votes depends on every member.
+// votes depends on every member, until that member reports that its disk has failed.
 
 // isBallotSafe reports whether enough members have reserved the view's ballot. unreserved lists those that have not.
 func (c *Core) isBallotSafe(unreserved []uint32) bool {
-	return len(unreserved) == 0 || c.isAckQuorum(c.filterMembers(func(id uint32) bool { return !slices.Contains(unreserved, id) }))
+	return len(unreserved) == 0 || c.isStoredEnough(func(id uint32) bool { return !slices.Contains(unreserved, id) })
 }
 
 // hasReservedLate reports whether this node promised to the view's ballot before reserving it on disk, and has reserved

@@ -237,9 +237,9 @@ type snapshot struct {
 	Text     string             `json:"text"`
 	Recent   []Applied          `json:"recent"`
 	Unshared Unshared           `json:"unshared,omitzero"`
-	// UnsharedSeq is the sequence number of the last unshared edit in the sender's view. Older releases omit it.
+	// UnsharedSeq is the sequence number of the last unshared edit in the sender's view.
 	UnsharedSeq int64 `json:"unshared_seq,omitzero"`
-	// Fallback is the sender's Core.fallback. Older releases omit it.
+	// Fallback is the sender's Core.fallback.
 	Fallback membership.Lineage `json:"fallback,omitzero"`
 }
 

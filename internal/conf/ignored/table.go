@@ -24,8 +24,8 @@ type ignoredOption struct {
 // Reasons that apply to several options.
 const (
 	noJoin      = "a node joins within milliseconds, so there is no election or join phase to time out"
-	noRing      = "gpcs uses heartbeats instead of a token ring, and only 'token' determines when a node is lost"
-	noPings     = "a link is considered down after three to five missed heartbeats, whose interval depends on 'token'"
+	noRing      = "gpcs uses heartbeats instead of a token ring, and only 'token' and 'consensus' determine when a node is lost"
+	noPings     = "a link is considered down after three to five missed heartbeats, which are sent at least four times per second in a small cluster"
 	noMulticast = "nodes use unicast to the addresses in the nodelist, never multicast or broadcast"
 	noMTU       = "messages are sent over TCP or QUIC, and gpcs determines the packet size automatically"
 	toJournal   = "gpcs always logs to the journal, see 'journalctl -t corosync' and docs/logs.md"
@@ -43,7 +43,6 @@ var ignoredOptions = []ignoredOption{
 	{Constraint, "lifetime", "Pacemaker 3 removed it, so the colocation or order constraint always applies", nil},
 	{Date, "moon", "Pacemaker 3 removed it, so the rule applies in every phase of the moon", nil},
 
-	{Totem, "consensus", noRing, []string{"*"}},
 	{Totem, "token_retransmits_before_loss_const", noRing, []string{"*"}},
 	{Totem, "join", noRing, []string{"*"}},
 	{Totem, "max_messages", noRing, []string{"*"}},

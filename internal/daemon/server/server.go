@@ -50,8 +50,6 @@ type Options struct {
 	Program core.Program
 	// FenceDevice is nil on a host that runs no fence devices.
 	FenceDevice core.FenceDevice
-	// Probe requests an immediate heartbeat from a member. It is nil on a host that is not a cluster node.
-	Probe func(node string)
 	// RemoteNode controls this host's pacemaker_remote service. If it is nil, the server uses systemd.
 	RemoteNode pcsd.RemoteNode
 	// Streams takes over the connections that negotiate StreamProtocol. It may return before the connection is closed.
@@ -96,7 +94,7 @@ func New(o Options) *Server {
 		o.RemoteNode = systemd.NewRemoteNode(o.Root)
 	}
 	backend := &core.Backend{Root: o.Root, Cluster: o.Cluster, Passwords: o.Passwords, Program: o.Program, Log: o.Log, Now: o.Now,
-		FenceDevice: o.FenceDevice, Probe: o.Probe}
+		FenceDevice: o.FenceDevice}
 	backend.Init(cmp.Or(o.SessionIdle, auth.SessionIdle), o.Warn)
 	s := &Server{Options: o, backend: backend, rest: rest.New(backend)}
 	backend.Certificate.Store(&s.Certificate)

@@ -24,7 +24,7 @@ func (a Audience) NewRecipients(v View) (list []uint32) {
 		case n.ID == v.Self:
 		case !n.Online:
 			delete(a, n.ID)
-		case a[n.ID] != now || n.Since == 0: // the DC of an older gpcs release leaves Since at 0
+		case a[n.ID] != now:
 			a[n.ID] = now
 			list = append(list, n.ID)
 		}

@@ -82,7 +82,7 @@ func (c *Controller) countLongRunning(now time.Time) {
 	}
 }
 
-// capacityOf returns the latest load report of a node. A node of an older release sends none, and is assumed to have as
+// capacityOf returns the latest load report of a node. A node that has sent none yet is assumed to have as
 // many processors as this node.
 func (c *Controller) capacityOf(name string) Capacity {
 	for _, n := range c.view.Nodes {

@@ -13,15 +13,12 @@ import (
 	"gpcs/internal/fence"
 )
 
-// Config configures a Controller. Only Token and SilenceTimeout can be changed later.
+// Config configures a Controller.
 type Config struct {
-	UUID        string        // random ID that identifies this controller's transitions
-	Version     string        // written as dc-version
-	FeatureSet  string        // written for each member whose feature set is unknown
-	ClusterName string        // written as cluster-name
-	Token       time.Duration // token timeout: time without heartbeats after which a node is lost
-	// SilenceTimeout is how long a node must be unresponsive before it is fenced without evidence that it is off.
-	SilenceTimeout time.Duration
+	UUID        string // random ID that identifies this controller's transitions
+	Version     string // written as dc-version
+	FeatureSet  string // written for each member whose feature set is unknown
+	ClusterName string // written as cluster-name
 	// EarlierWatchdogs holds the watchdog timeouts that nodes announced before this node started.
 	EarlierWatchdogs fence.Watchdogs
 	// Resumed is true if the previous daemon on this node exited while cluster services were running.
@@ -81,9 +78,6 @@ type Controller struct {
 	restartDelay bool
 	// delayUntil is the end of the current transition-delay. The scheduler does not run before that time.
 	delayUntil time.Time
-	// legacyRemoteCleared is true once the CIB has none of the remote node entries that older releases wrote; see
-	// clearLegacyRemoteState. Every new view resets it.
-	legacyRemoteCleared bool
 	// recheckAt is when the scheduler runs again even without a change: after cluster-recheck-interval, or earlier if a
 	// time-based rule requires it.
 	recheckAt time.Time
@@ -100,9 +94,6 @@ type Controller struct {
 	// deferredScores holds, by primitive, the latest change of a promotion score that has not triggered a scheduler run
 	// yet.
 	deferredScores map[string]Cause
-
-	// originalFeatureSet is the crm_feature_set that the CIB had before the DC of an older release lowered it, or "".
-	originalFeatureSet string
 
 	// syncSeq is the sequence number of the membership update that is being submitted, or 0. advance sets it, and
 	// Submitted clears it. At most one update is in flight.
@@ -150,7 +141,6 @@ func (c *Controller) Document(now time.Time, doc *cib.Document) []Effect {
 	if c.view.DC && c.doc != nil {
 		c.compare(doc, seen)
 	}
-	c.trackFeatureSet(doc)
 	c.doc, c.snapshot = doc, seen
 	c.trackMigrations()
 	c.abandonDisconnected()
@@ -263,7 +253,6 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.fencing.takeOverFencing(now)
 	c.revokeExpiredTickets(now)
 	c.pauseForFormerDC(now)
-	c.pauseForResults()
 	if c.tr == nil && c.syncSeq == 0 && !now.Before(c.notBefore) {
 		c.syncMembership(now, reprobes)
 	}
@@ -286,14 +275,11 @@ func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 	if renumbering == nil {
 		config = c.configChanges(now)
 	}
-	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, c.view), c.clearLegacyRemoteState(),
+	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, c.view),
 		remotenode.ForgetRemoved(c.doc), extra); len(ops) > 0 {
 		c.syncSeq = c.submitInView(append(ops, c.fencing.departureRecords(now)...)...)
 	}
 }
-
-// SetToken changes the token timeout.
-func (c *Controller) SetToken(token time.Duration) { c.cfg.Token = token }
 
 // requestWake emits a Wake effect for the earliest future deadline, if there is one.
 func (c *Controller) requestWake(now time.Time) {

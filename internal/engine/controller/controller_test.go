@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory/ophistorytest"
 	"gpcs/internal/cib/value"
 )
 
@@ -32,6 +33,8 @@ type testBed struct {
 	spared  int               // Seq of the last Spare effect
 	lost    []Lost
 
+	withholdRecords bool // joining nodes do not submit their operation records
+
 	began []Began
 	ended int // number of finished transitions
 }
@@ -39,7 +42,6 @@ type testBed struct {
 func newTestBed(t *testing.T, graphs ...*graph.Graph) *testBed {
 	b := &testBed{t: t, doc: cib.New("pacemaker-3.9", "3.16.1"), now: time.Unix(1000, 0), graphs: graphs}
 	b.c = New(Config{UUID: "u", Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c",
-		Token: time.Second,
 		Schedule: func(*cib.Document, int64) (*graph.Graph, error) {
 			b.schedulerRuns++
 			if len(b.graphs) == 0 {
@@ -84,15 +86,18 @@ func (b *testBed) do(effects []Effect) {
 				continue
 			}
 			b.change(e.Request.Ops...)
+			if records := ophistorytest.EmptyRecords(b.doc); len(records) > 0 && !b.withholdRecords {
+				b.change(records...)
+			}
 			b.do(b.c.Submitted(b.now, e.Seq, nil))
 		}
 	}
 }
 
-// endPause advances the clock past the delay that a new DC observes if View.Records is false.
+// endPause advances the clock past the delay that a new DC observes if the former DC is a member.
 func (b *testBed) endPause() {
 	b.t.Helper()
-	b.now = b.now.Add(b.c.cfg.Token / 4)
+	b.now = b.now.Add(250 * time.Millisecond)
 	b.do(b.c.Tick(b.now))
 }
 

@@ -22,9 +22,6 @@ func (c *Controller) decide(now time.Time) {
 	if !c.dirty || now.Before(c.holdUntil(now)) || !c.confirmView(now) {
 		return
 	}
-	if c.view.NoRemote && remotenode.InUse(c.doc) {
-		return // a member without remote node support has just joined; the next view excludes it
-	}
 	c.dirty = false
 	c.recheckAt = now.Add(c.options(now).recheck)
 	c.findInherited(now)
@@ -59,9 +56,6 @@ func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
 	doc, err := renumbered(c.withQuorumLoss(now, c.doc), c.view)
 	if err != nil {
 		return nil, err
-	}
-	if c.view.NoRemote {
-		doc = remotenode.Without(doc)
 	}
 	g, err := c.cfg.Schedule(doc, now.Unix())
 	if err != nil {

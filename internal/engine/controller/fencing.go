@@ -89,11 +89,11 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	c.seq++
 	f.seq = c.seq
 	f.params = fence.Request{Target: f.request.Target, Action: f.request.Action, DelayMS: delayMS, Now: now.Unix(), Quorate: c.view.Quorate,
-		TimeoutMS: cmp.Or(f.request.TimeoutMS, c.options(now).fenceTimeoutMS), TokenMS: c.cfg.Token.Milliseconds(),
+		TimeoutMS:  cmp.Or(f.request.TimeoutMS, c.options(now).fenceTimeoutMS),
 		WatchdogMS: c.watchdogWaitMS(now, f.request.Target), NoDelay: f.request.NoDelay, External: f.external,
 		Device: f.request.Device, Disks: f.request.Disks}
 	if f.request.Action != fence.On {
-		f.params.NotBefore, f.params.LeaseEnd = c.fenceNotBefore(c.view.node(f.targetID)), c.view.node(f.targetID).LeaseEnd
+		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
 	}
 	c.fencings[f.seq] = f
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView

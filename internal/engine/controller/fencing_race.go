@@ -37,12 +37,10 @@ func (c *fenceCoordinator) tieDelayMS(now time.Time) int64 {
 }
 
 // yields reports whether this node lets its peer fence first. The node yields if its links are down, because the peer
-// is then more likely to reach the clients. It also yields if the peer runs gpcs 0.1. That release does not wait for
-// the silence timeout, so the two attempts could otherwise be too close together. It never yields if a delay is
-// configured for any node, because that delay could be equal to yieldDelay.
+// is then more likely to reach the clients. It never yields if a delay is configured for any node, because that delay
+// could be equal to yieldDelay.
 func (c *fenceCoordinator) yields(now time.Time) bool {
-	peerStartsEarlier := c.hadOlderPeer && c.cfg.SilenceTimeout > c.cfg.Token
-	return (c.view.LinksDown || peerStartsEarlier) && c.options(now).Milliseconds("priority-fencing-delay") == 0 &&
+	return c.view.LinksDown && c.options(now).Milliseconds("priority-fencing-delay") == 0 &&
 		!slices.ContainsFunc(c.view.Nodes, func(n Node) bool { return c.hasDeviceDelay(now, n.Name) })
 }
 

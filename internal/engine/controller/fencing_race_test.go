@@ -58,17 +58,3 @@ func TestFencing_ConfiguredDelayPreventsYielding(t *testing.T) {
 		}
 	}
 }
-
-func TestFencing_YieldsToPeerWithoutSilenceWait(t *testing.T) {
-	for peerIsCurrent, want := range map[bool]time.Duration{false: yieldDelay, true: 0} {
-		b := newTestBed(t)
-		b.c.SetSilenceTimeout(b.c.cfg.Token + 2*time.Second)
-		both, alone := view(1, node(1), node(2)), view(2, node(1), lost(2))
-		both.Records, alone.Records = peerIsCurrent, true
-		b.do(b.c.View(b.now, both))
-		b.do(b.c.View(b.now, alone))
-		if got := b.c.fencing.tieDelayMS(b.now); got != want.Milliseconds() {
-			t.Errorf("peer is current = %t: added delay = %d ms, want %v", peerIsCurrent, got, want)
-		}
-	}
-}

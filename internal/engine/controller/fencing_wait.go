@@ -11,32 +11,8 @@ import (
 	"gpcs/internal/fence"
 )
 
-// SetSilenceTimeout changes Config.SilenceTimeout. Fencing in progress keeps the old value.
-func (c *Controller) SetSilenceTimeout(d time.Duration) { c.cfg.SilenceTimeout = d }
-
-// fenceNotBefore returns the earliest time at which a cluster node may be fenced without
-// evidence that it is off. It returns the zero time if there is no reason to wait.
-//
-// The silence timeout starts when the node is lost, which is one token timeout after its last heartbeat. A node that
-// resumes just before the silence timeout expires thus has one token timeout in which to rejoin. The silence timeout
-// never starts before the current view, because this node may be the one that was paused.
-func (c *fenceCoordinator) fenceNotBefore(n Node) time.Time {
-	if n.ID == 0 || n.Online || c.cfg.SilenceTimeout <= c.cfg.Token {
-		return time.Time{}
-	}
-	lostAt := n.LastHeard.Add(c.cfg.Token)
-	if c.viewInstalledAt.After(lostAt) {
-		lostAt = c.viewInstalledAt
-	}
-	return lostAt.Add(c.cfg.SilenceTimeout)
-}
-
 // watchdogWaitMS returns how long to wait after the loss of target until its watchdog has certainly reset it. It
 // returns 0 if the cluster cannot rely on the target's watchdog.
-//
-// A node resets itself one watchdog timeout after its loss, but not before the silence timeout has passed since its
-// last heartbeat. If the second bound is later, the wait grows by the difference, so that the margin between
-// stonith-watchdog-timeout and the watchdog timeout is preserved.
 func (c *fenceCoordinator) watchdogWaitMS(now time.Time, target string) int64 {
 	option := c.options(now).Get("fencing-watchdog-timeout")
 	wait := fence.WatchdogMS(c.doc, target, option)
@@ -53,10 +29,7 @@ func (c *fenceCoordinator) watchdogWaitMS(now time.Time, target string) int64 {
 		}
 		wait = fence.UnseenWatchdogMS(c.doc, target, option, members, c.cfg.EarlierWatchdogs)
 	}
-	if wait == 0 {
-		return 0
-	}
-	return wait + max(0, (c.cfg.SilenceTimeout-c.cfg.Token).Milliseconds()-fence.AnnouncedWatchdogs(c.doc)[target])
+	return wait
 }
 
 // postponeShutdown keeps a node in the cluster while a reboot is in progress, and reports whether it did.

@@ -10,35 +10,15 @@ import (
 	"gpcs/internal/fence"
 )
 
-func TestController_FencingWaitsForSilenceTimeout(t *testing.T) {
-	const never = -1
-	for _, tc := range []struct {
-		name           string
-		silenceTimeout time.Duration
-		silentFor      time.Duration
-		want           time.Duration // time after the view change; 0 means no wait
-	}{
-		{"lost after a token", 3 * time.Second, time.Second, 3 * time.Second},
-		{"connection closed at once", 3 * time.Second, 0, 4 * time.Second},
-		{"this node was paused", 3 * time.Second, time.Minute, 3 * time.Second},
-		{"never heard", 3 * time.Second, never, 3 * time.Second},
-		{"configured token", time.Second, time.Second, 0},
-	} {
-		b := newTestBed(t)
-		b.c.cfg.Token, b.c.cfg.SilenceTimeout = time.Second, tc.silenceTimeout
-		b.do(b.c.View(b.now, view(1, node(1), node(2))))
-		target := lost(2)
-		if tc.silentFor != never {
-			target.LastHeard = b.now.Add(-tc.silentFor)
-		}
-		b.graphs = []*graph.Graph{fenceThenStart()}
-		b.do(b.c.View(b.now, view(2, node(1), target)))
-		if len(b.fenced) == 0 {
-			t.Fatalf("%s: no fencing began", tc.name)
-		}
-		if got := max(0, b.fenced[len(b.fenced)-1].Request.NotBefore.Sub(b.now)); got != tc.want {
-			t.Errorf("%s: wait = %v, want %v", tc.name, got, tc.want)
-		}
+func TestController_FencingWaitsAsTheMembershipRequires(t *testing.T) {
+	b := newTestBed(t)
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
+	target := lost(2)
+	target.FenceAfter, target.LeaseEnd = b.now.Add(time.Second), b.now.Add(2*time.Second)
+	b.graphs = []*graph.Graph{fenceThenStart()}
+	b.do(b.c.View(b.now, view(2, node(1), target)))
+	if len(b.fenced) != 1 || b.fenced[0].Request.NotBefore != target.FenceAfter || b.fenced[0].Request.LeaseEnd != target.LeaseEnd {
+		t.Errorf("fencings = %+v, want one with the deadlines of %+v", b.fenced, target)
 	}
 }
 
@@ -52,20 +32,18 @@ func TestController_WatchdogWait(t *testing.T) {
 		name           string
 		member, target int // announced watchdog timeouts in ms
 		earlier        fence.Watchdogs
-		silenceTimeout time.Duration
 		want           int64
 	}{
-		{"watchdog expires after the silence timeout", 3000, 3000, nil, 3 * time.Second, 6000},
-		{"watchdog expires before the silence timeout", 3000, 3000, nil, 5 * time.Second, 7000},
-		{"target has no watchdog", 3000, 0, nil, 3 * time.Second, 0},
-		{"cold start", 3000, unseen, nil, time.Second, 6000},
-		{"cold start, target had a watchdog", 3000, unseen, fence.Watchdogs{"n2": 3000}, time.Second, 6000},
-		{"cold start, target had no watchdog", 3000, unseen, fence.Watchdogs{"n2": 0}, time.Second, 0},
-		{"cold start, target had a slow watchdog", 3000, unseen, fence.Watchdogs{"n2": 6000}, time.Second, 0},
-		{"cold start, member has no watchdog", 0, unseen, nil, time.Second, 0},
+		{"target has a watchdog", 3000, 3000, nil, 6000},
+		{"target has no watchdog", 3000, 0, nil, 0},
+		{"cold start", 3000, unseen, nil, 6000},
+		{"cold start, target had a watchdog", 3000, unseen, fence.Watchdogs{"n2": 3000}, 6000},
+		{"cold start, target had no watchdog", 3000, unseen, fence.Watchdogs{"n2": 0}, 0},
+		{"cold start, target had a slow watchdog", 3000, unseen, fence.Watchdogs{"n2": 6000}, 0},
+		{"cold start, member has no watchdog", 0, unseen, nil, 0},
 	} {
 		b := newTestBed(t)
-		b.c.cfg.Token, b.c.cfg.SilenceTimeout, b.c.cfg.EarlierWatchdogs = time.Second, tc.silenceTimeout, tc.earlier
+		b.c.cfg.EarlierWatchdogs = tc.earlier
 		b.do(b.c.View(b.now, view(1, node(1), lost(2))))
 		ops := []cib.Op{setOptions(`<nvpair id="w" name="stonith-watchdog-timeout" value="6s"/>`),
 			cib.ModifyStatus(cib.NewElement("node_state", "id", "1", "watchdog", fmt.Sprint(tc.member)))}

@@ -18,7 +18,7 @@ func membership(cfg Config, doc *cib.Document, v View) []cib.Op {
 		ops = append(ops, modify(root))
 	}
 	for _, n := range v.Nodes {
-		ops = append(ops, nodeState(cfg, doc, n, v.Records)...)
+		ops = append(ops, nodeState(cfg, doc, n)...)
 	}
 	return append(ops, awaitResults(doc, v)...)
 }
@@ -65,8 +65,8 @@ func WantsToLeave(doc *cib.Document, id string) bool {
 }
 
 // nodeState brings one node's entry in the status section up to date. The history of a joining node is deleted.
-// The node's operation record and probes replace it. If awaitRecord is true, the DC waits for that record.
-func nodeState(cfg Config, doc *cib.Document, n Node, awaitRecord bool) []cib.Op {
+// The node's operation record and probes replace it. The DC waits for that record.
+func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 	id := idText(n.ID)
 	have := cib.NodeState(doc, id)
 	if isFenced(have, n.Incarnation) {
@@ -87,11 +87,8 @@ func nodeState(cfg Config, doc *cib.Document, n Node, awaitRecord bool) []cib.Op
 		}
 	}
 	want.CreateAttr("crm-debug-origin", "do_state_transition")
-	pairs := []*cib.Element{cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet))}
-	if awaitRecord {
-		pairs = append(pairs, ophistory.AwaitRecord(id, n.membershipID()))
-	}
-	want.AddChild(cib.NewTransient(id, pairs...))
+	want.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet)),
+		ophistory.AwaitRecord(id, n.membershipID())))
 	want.AddChild(cib.NewHistories(id))
 	return append(ops, cib.ModifyStatus(want))
 }
@@ -129,16 +126,4 @@ func offline(have *cib.Element, n Node) []cib.Op {
 	}
 	want.CreateAttr("crm-debug-origin", "post_cache_update")
 	return []cib.Op{deleteNodeSection(idText(n.ID), "transient_attributes"), cib.ModifyStatus(want)}
-}
-
-// clearLegacyRemoteState returns the operations that remove the status entries which releases without remote node
-// support wrote about remote nodes. It checks once per view. It does nothing while such a release is a member, because
-// that member would write the entries again.
-func (c *Controller) clearLegacyRemoteState() []cib.Op {
-	if c.legacyRemoteCleared || c.view.NoRemote {
-		return nil
-	}
-	ops := remotenode.LegacyCleanupOps(c.doc)
-	c.legacyRemoteCleared = len(ops) == 0
-	return ops
 }

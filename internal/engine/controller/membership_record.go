@@ -30,9 +30,6 @@ func continuingMembers(doc *cib.Document, v View) []Node {
 // awaitResults returns the CIB operations with which a new DC asks the nodes in continuingMembers to submit the results
 // that they have queued.
 func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
-	if !v.Records {
-		return nil
-	}
 	for _, n := range continuingMembers(doc, v) {
 		id := idText(n.ID)
 		state := cib.NewElement("node_state", "id", id)
@@ -40,15 +37,6 @@ func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
 		ops = append(ops, cib.ModifyStatus(state))
 	}
 	return ops
-}
-
-// pauseForResults is used instead of awaitResults during a rolling upgrade, because older releases do not respond.
-// It postpones the first scheduler run of a new DC by a quarter of the token timeout.
-func (c *Controller) pauseForResults() {
-	at := c.viewInstalledAt.Add(c.cfg.Token / 4)
-	if !c.view.Records && at.After(c.notBefore) && len(continuingMembers(c.doc, c.view)) > 0 {
-		c.notBefore = at
-	}
 }
 
 // awaitsRecord reports whether a member has not yet submitted its operation record or its queued results.

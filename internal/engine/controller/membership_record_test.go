@@ -3,7 +3,6 @@ package controller
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -16,9 +15,8 @@ func TestController_StartsWaitForOperationRecords(t *testing.T) {
 		record := []ophistory.Result{{Record: &ophistory.NodeRecord{Life: node(1).membershipID()}}}
 		b.change(ophistory.Batch(b.doc, ophistory.Node{ID: id}, record, func(ophistory.Op) ophistory.Agent { return ophistory.Agent{} }, 0)...)
 	}
-	v := view(1, node(1), node(2))
-	v.Records = true
-	b.do(b.c.View(b.now, v))
+	b.withholdRecords = true
+	b.do(b.c.View(b.now, view(1, node(1), node(2))))
 	submit("1")
 	if b.schedulerRuns != 0 {
 		t.Fatalf("scheduler runs while a record is missing = %d, want 0", b.schedulerRuns)
@@ -67,22 +65,5 @@ func TestController_SchedulesWhenOwnChangeHasNoEffect(t *testing.T) {
 		if _, written := option.Read(b.doc, 0).Lookup("dc-version"); written || len(b.sent) != 1 {
 			t.Errorf("after a change that returned %v: repeated = %v, starts = %d; want false, 1", err, written, len(b.sent))
 		}
-	}
-}
-
-func TestController_NewDCPausesForResultsDuringUpgrade(t *testing.T) {
-	b := newTestBed(t, starts(), starts("1"))
-	b.c.SetToken(time.Second)
-	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	b.do(b.c.View(b.now, View{}))
-	b.change(cib.Op{Kind: cib.Modify, XML: `<cib dc-uuid="3"/>`})
-	b.do(b.c.View(b.now, view(3, node(1), node(2))))
-	if wait := b.wake.Sub(b.now); len(b.sent) != 0 || wait != time.Second/4 {
-		t.Fatalf("got %d starts and a wait of %v, want none and 250ms", len(b.sent), wait)
-	}
-	b.now = b.wake
-	b.do(b.c.Tick(b.now))
-	if len(b.sent) != 1 {
-		t.Errorf("starts after the pause = %d, want 1", len(b.sent))
 	}
 }

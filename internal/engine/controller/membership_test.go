@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/ophistory/ophistorytest"
 )
 
 func TestMembership_WrittenBeforeScheduling(t *testing.T) {
@@ -47,7 +48,7 @@ func TestMembership_RemovedNodeIsNotAddedAgain(t *testing.T) {
 }
 
 func TestMembership_RecoveryWaitsForGuardTime(t *testing.T) {
-	lost := Node{ID: 2, Name: "n2", LastHeard: time.Unix(1000, 0), ReleasedBy: time.Unix(1001, 125e6)}
+	lost := Node{ID: 2, Name: "n2", ReleasedBy: time.Unix(1001, 125e6)}
 	for name, c := range map[string]struct {
 		options string
 		left    bool
@@ -140,8 +141,9 @@ func TestMembership_IdenticalLateWriteKeepsResults(t *testing.T) {
 	b.change(former...)
 	restarted := node(1)
 	restarted.Incarnation = 11
-	late := nodeState(b.c.cfg, b.doc, restarted, false)
+	late := nodeState(b.c.cfg, b.doc, restarted)
 	b.do(b.c.View(b.now, view(2, restarted, node(2))))
+	b.change(ophistorytest.EmptyRecords(b.doc)...)
 	b.endPause()
 	b.hold = true
 	b.result(0, 0)

@@ -85,6 +85,12 @@ func DropsWhenIsolated(doc *cib.Document, node string) bool {
 	return o.policy != "ignore" && o.policy != "freeze" && !o.Flag("maintenance-mode") && !inMaintenance(doc, node)
 }
 
+// MayFenceWhenLost reports whether the cluster would fence a node that is lost. Time-based rules are not evaluated.
+func MayFenceWhenLost(doc *cib.Document, node string) bool {
+	o := options(doc, 0)
+	return o.fencing && !o.Flag("maintenance-mode") && !inMaintenance(doc, node)
+}
+
 func inMaintenance(doc *cib.Document, node string) bool {
 	for _, n := range cib.Nodes(doc) {
 		if cib.NodeName(n) == node {

@@ -189,7 +189,6 @@ func TestController_InheritedActionTimesOut(t *testing.T) {
 		<lrm id="2"><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0"
 		transition-key="5:6:0:former" op-status="-1"/></lrm_resource></lrm_resources></lrm></node_state></status>`})
 	b.do(b.c.View(b.now, view(1, node(1), node(2))))
-	b.endPause()
 	if want := b.now.Add(150 * time.Second); len(b.sent) != 0 || !b.wake.Equal(want) {
 		t.Fatalf("sent %q, next tick in %v; want nothing and 150s", b.sentSince(0), b.wake.Sub(b.now))
 	}

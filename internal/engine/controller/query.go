@@ -1,7 +1,7 @@
 package controller
 
 // Query asks a node which of the actions with these transition keys are not in progress there. The caller passes the
-// response to Finished. A node of an older release does not respond, and the actions then time out.
+// response to Finished.
 type Query struct {
 	Node uint32
 	Keys []string

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
@@ -18,13 +19,14 @@ func (c *Controller) trackQuorumLoss(now time.Time, before View) {
 
 // withQuorumLoss returns the scheduler's input for no-quorum-policy=fence. The scheduler treats that policy as "stop"
 // unless the attribute no-quorum-panic says that the partition has lost a quorum that it had. The attribute is added
-// only after the silence timeout, so that a short pause does not cause fencing. The attribute is never stored, because
-// it must not outlive a reboot.
+// only when the absent nodes could be fenced too, because they may be about to rejoin. It is never stored, because it
+// must not outlive a reboot.
 func (c *Controller) withQuorumLoss(now time.Time, doc *cib.Document) *cib.Document {
 	if policy := c.options(now).policy; c.quorumLostAt.IsZero() || policy != "fence" && policy != "suicide" {
 		return doc
 	}
-	if at := c.quorumLostAt.Add(c.cfg.SilenceTimeout); now.Before(at) {
+	last := slices.MaxFunc(c.view.Nodes, func(a, b Node) int { return a.FenceAfter.Compare(b.FenceAfter) })
+	if at := last.FenceAfter; now.Before(at) {
 		if at.Before(c.recheckAt) {
 			c.recheckAt = at
 		}

@@ -14,13 +14,13 @@ func TestController_NoQuorumPolicyFence(t *testing.T) {
 	}{
 		{"quorum is lost", "fence", true, true, time.Minute},
 		{"quorum is lost, with the older name", "suicide", true, true, time.Minute},
-		{"quorum returns within the silence timeout", "fence", true, false, 2 * time.Second},
+		{"quorum returns before the others could be fenced", "fence", true, false, 2 * time.Second},
 		{"there never was quorum", "fence", false, false, time.Minute},
 		{"another policy", "stop", true, false, time.Minute},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newSimCluster(t, 3, fenceDevice+primitive("web", "Dummy"), "", "no-quorum-policy="+c.policy)
-			s.c.SetSilenceTimeout(3 * time.Second)
+			s.fenceAfter = 3 * time.Second
 			s.fencingStalls = true
 			if c.hadQuorum {
 				s.view()

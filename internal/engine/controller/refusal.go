@@ -14,7 +14,7 @@ type refusal struct {
 func (c *Controller) backOffAfterRefusal(now time.Time) {
 	last := c.lastRefusal
 	c.lastRefusal = refusal{c.view.Number, c.transitionNum}
-	if at := now.Add(c.cfg.Token / 50); last.view == c.view.Number && last.transition != c.transitionNum && at.After(c.notBefore) {
+	if at := now.Add(20 * time.Millisecond); last.view == c.view.Number && last.transition != c.transitionNum && at.After(c.notBefore) {
 		c.notBefore = at
 	}
 }

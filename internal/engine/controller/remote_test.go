@@ -104,32 +104,3 @@ func TestController_InheritedRemoteActionEndsWithConnection(t *testing.T) {
 		t.Error("Idle() = false after the connection was closed, want true")
 	}
 }
-
-// If a member's release does not support remote nodes, the DC schedules as if there were none. If a remote node is
-// connected, the DC does not schedule at all, because such a member is about to be excluded.
-func TestRemote_MemberWithoutRemoteSupport(t *testing.T) {
-	const resources = `<resources><primitive id="far" class="ocf" provider="pacemaker" type="remote"/><primitive id="web"/></resources>`
-	for connected, want := range map[bool]string{false: "web", true: "nothing"} {
-		b, seen := newTestBed(t), "nothing"
-		b.c.cfg.Schedule = func(doc *cib.Document, _ int64) (*graph.Graph, error) {
-			var ids []string
-			for _, e := range doc.Section("resources").ChildElements() {
-				ids = append(ids, cib.ID(e))
-			}
-			seen = strings.Join(ids, " ")
-			return &graph.Graph{}, nil
-		}
-		b.change(cib.Op{Kind: cib.Modify, XML: resources}, cib.Op{Kind: cib.Modify,
-			XML: fmt.Sprintf(`<status><node_state id="far" uname="far" remote_node="true" in_ccm="%t"/></status>`, connected)})
-		v := view(1, node(1), node(2))
-		v.NoRemote = true
-		b.do(b.c.View(b.now, v))
-		if seen != want {
-			t.Errorf("connected %t: scheduler input = %q, want %q", connected, seen, want)
-		}
-		b.do(b.c.View(b.now, view(2, node(1))))
-		if seen != "far web" {
-			t.Errorf("without the older member: scheduler input = %q, want far and web", seen)
-		}
-	}
-}

@@ -14,10 +14,8 @@ type shared struct {
 	cfg             Config
 	view            View
 	viewInstalledAt time.Time // when view was installed
-	// hadOlderPeer is true if the latest view with another member included a node of version 0.1.
-	hadOlderPeer  bool
-	doc           *cib.Document
-	transitionNum int // number of the latest transition
+	doc             *cib.Document
+	transitionNum   int // number of the latest transition
 
 	seq     int          // last number given to a Submit, a Fence or a fencing record
 	pending map[int]step // submits in progress, with the step that each confirms

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/ophistory/ophistorytest"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/sched"
 
@@ -47,6 +48,7 @@ type simCluster struct {
 	aborts        int             // transitions that did not complete
 	pending       []func()        // each function completes one pending operation
 	broken        bool            // fence devices fail
+	fenceAfter    time.Duration   // how long after a view its absent nodes may be fenced
 	fencingStalls bool            // all fencing stays pending
 	stalledTarget string          // node whose fencing stays pending
 	log           []string        // executed actions, such as "n2 far_start_0" or "fence far"
@@ -103,7 +105,7 @@ func newSimCluster(t *testing.T, members int, resources, constraints string, opt
 
 // newDC replaces the controller, as if the daemon of n1 had restarted. The new controller knows only the CIB.
 func (s *simCluster) newDC(uuid string) {
-	s.c = controller.New(controller.Config{UUID: uuid, Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c", Token: time.Second,
+	s.c = controller.New(controller.Config{UUID: uuid, Version: "2.1.5", FeatureSet: "3.16.1", ClusterName: "c",
 		Schedule: scheduleGraph})
 	s.do(s.c.Document(s.now, s.doc))
 }
@@ -117,6 +119,8 @@ func (s *simCluster) view() {
 		n := controller.Node{ID: id, Name: fmt.Sprintf("n%d", id), Online: s.online[id], Left: s.left && !s.online[id]}
 		if n.Online {
 			n.Incarnation, members = uint64(10+id), members+1
+		} else if s.fenceAfter > 0 {
+			n.FenceAfter = s.now.Add(s.fenceAfter)
 		}
 		v.Nodes = append(v.Nodes, n)
 	}
@@ -185,6 +189,9 @@ func (s *simCluster) do(effects []controller.Effect) {
 		switch e := next.(type) {
 		case controller.Submit:
 			s.change(e.Request.Ops...)
+			if records := ophistorytest.EmptyRecords(s.doc); len(records) > 0 {
+				s.change(records...)
+			}
 			s.do(s.c.Submitted(s.now, e.Seq, nil))
 		case controller.Execute:
 			s.run(e)

@@ -20,9 +20,9 @@ type Node struct {
 	FeatureSet  string // the node's crm_feature_set; "" means Config.FeatureSet
 	Since       uint64 // view since which the node has been a member without interruption
 	Left        bool   // the node is offline because it left cleanly
-	// LastHeard, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
-	LastHeard, LeaseEnd, ReleasedBy time.Time
-	LastView                        uint64
+	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
+	FenceAfter, LeaseEnd, ReleasedBy time.Time
+	LastView                         uint64
 }
 
 // View is the membership that this node has installed.
@@ -32,10 +32,6 @@ type View struct {
 	DC      bool // this node is the DC
 	Quorate bool
 	Nodes   []Node // all configured nodes, including offline ones
-	// NoRemote is true if a member runs a gpcs release without remote node support.
-	NoRemote bool
-	// Records is true if every member submits its operation record when it joins.
-	Records bool
 	// LinksDown is true if none of this node's cluster links had a carrier when the view was installed.
 	LinksDown bool
 }
@@ -43,10 +39,7 @@ type View struct {
 // View handles a newly installed view. The zero View means that this node is not in any view.
 func (c *Controller) View(now time.Time, v View) []Effect {
 	before := c.view
-	c.view, c.viewInstalledAt, c.legacyRemoteCleared = v, now, false
-	if slices.ContainsFunc(v.Nodes, func(n Node) bool { return n.Online && n.ID != v.Self }) {
-		c.hadOlderPeer = !v.Records
-	}
+	c.view, c.viewInstalledAt = v, now
 	c.trackQuorumLoss(now, before)
 	c.trackRenumbered(now, before)
 	if c.firstViewAt.IsZero() && v.Number > 0 {
@@ -89,7 +82,7 @@ func (v View) abortPriority(before View) int {
 	return transition.Infinity
 }
 
-// pauseForFormerDC delays the first scheduler run in a view by a tenth of the token timeout if the former DC is still a
+// pauseForFormerDC delays the first scheduler run in a view briefly if the former DC is still a
 // member. Actions that the former DC has just begun on its own node may not be in the CIB yet.
 func (c *Controller) pauseForFormerDC(now time.Time) {
 	former := c.view.node(cib.DCNodeID(c.doc))
@@ -97,7 +90,7 @@ func (c *Controller) pauseForFormerDC(now time.Time) {
 		return
 	}
 	c.handoverView = c.view.Number
-	if at := now.Add(c.cfg.Token / 10); at.After(c.notBefore) {
+	if at := now.Add(100 * time.Millisecond); at.After(c.notBefore) {
 		c.notBefore = at
 	}
 }

@@ -9,8 +9,10 @@ import (
 	"slices"
 
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/fencer"
 )
 
 // Node is a node that is listed in corosync.conf.
@@ -74,12 +76,10 @@ func View(s node.Status, nodes []Node) controller.View {
 	v := controller.View{Self: s.Self.ID, Quorate: s.Quorate()}
 	if s.View != nil {
 		v.Number, v.DC = s.View.Ballot.Counter, s.Open && s.View.DC == s.Self.ID
-		v.NoRemote = s.View.Level < node.RemoteLevel
-		v.Records = s.View.Level >= node.LeaseLevel
 	}
 	for _, node := range nodes {
 		absent := s.Absent[node.ID]
-		n := controller.Node{ID: node.ID, Name: node.Name, Left: absent.Left, LastHeard: absent.LastHeard,
+		n := controller.Node{ID: node.ID, Name: node.Name, Left: absent.Left, FenceAfter: absent.FenceAfter,
 			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView}
 		if s.View != nil {
 			for _, m := range s.View.Members {
@@ -91,6 +91,19 @@ func View(s node.Status, nodes []Node) controller.View {
 		v.Nodes = append(v.Nodes, n)
 	}
 	return v
+}
+
+// FencerCluster converts a membership snapshot to the fencer's input. v is the result of View. The caller must add the CIB
+// and the suspects.
+func FencerCluster(s node.Status, v controller.View, holdsLease bool) fencer.Cluster {
+	c := fencer.Cluster{View: v, NoLease: !MayFence(s, holdsLease), Tolerance: s.Tolerance + s.FencingDelay}
+	if s.Open {
+		c.DC = s.View.DC
+	}
+	if s.View != nil && s.View.Level >= membership.ToleranceLevel {
+		c.Dispensable = s.Dispensable
+	}
+	return c
 }
 
 // MayActivate reports whether this node may begin to start or promote a resource. In a quorate

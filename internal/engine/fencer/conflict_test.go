@@ -67,20 +67,19 @@ func TestCore_IndependentPlansRunConcurrently(t *testing.T) {
 func TestCore_WatchdogWaitCountsFromTheLoss(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
-		lastHeard time.Duration // how long before the view change the target was last heard
+		leaseLeft time.Duration // how long the target's lease lasts after the view change
 		want      time.Duration // expected wait after the view change
 	}{
-		{"silent for a token", time.Second, 5 * time.Second},
-		{"connection closed at once", 0, 6 * time.Second},
-		{"silent for long, but the view is new", time.Minute, 5 * time.Second},
+		{"lease has ended", 0, 5 * time.Second},
+		{"lease ended long ago, but the view is new", -time.Minute, 5 * time.Second},
+		{"lease remains", time.Second, 6 * time.Second},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c := newTestCluster(t, 2, "", "")
-			c.lastHeard = c.now.Add(-tc.lastHeard)
+			c.leaseEnd = c.now.Add(tc.leaseLeft)
 			c.lose(2)
-			c.pass(3 * time.Second)
-			c.begin(1, fence.Request{Target: "n2", Action: fence.Off, WatchdogMS: 5000, TokenMS: 1000})
-			c.pass(tc.want - 3*time.Second - time.Millisecond)
+			c.begin(1, fence.Request{Target: "n2", Action: fence.Off, WatchdogMS: 5000, LeaseEnd: c.leaseEnd})
+			c.pass(tc.want - time.Millisecond)
 			c.wantLog()
 			c.pass(time.Millisecond)
 			c.wantLog("n1 proven: watchdog time over", "n1 ended: true ")

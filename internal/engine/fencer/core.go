@@ -25,6 +25,12 @@ type Cluster struct {
 	// NoLease is true if this node needs its lease to fence, but the lease has expired or has not been granted yet. The
 	// other nodes may then have formed a view without this node. See coordinator.MayFence.
 	NoLease bool
+	// Tolerance is how long a node that has failed may stay a member, and how long it may keep its lease afterwards.
+	Tolerance time.Duration
+	// Suspects lists the members that have been silent for a short time.
+	Suspects []uint32
+	// Dispensable lists the members that may be expelled if they are off, because the others have quorum without them.
+	Dispensable []uint32
 }
 
 // Core is the fencer's state machine. It is not safe for concurrent use. Create one with New.
@@ -43,18 +49,19 @@ type Core struct {
 	// requests holds the administrator requests made on this node that have no response yet.
 	requests []*request
 	tests    deviceTests
+	suspects map[uint32]*suspect // by node ID
 	// local queues the messages that this node sends to itself. advance empties it before it returns.
 	local []message
 	// wakeAt is the time of the last Wake effect. It suppresses duplicates.
 	wakeAt time.Time
 	// out collects the effects of the current event.
 	out []Effect
-
-	viewChangedAt time.Time // when the view or the DC last changed
 }
 
 // New returns a Core that has no cluster state yet.
-func New(cfg Config) *Core { return &Core{cfg: cfg, tests: newDeviceTests(cfg.Name)} }
+func New(cfg Config) *Core {
+	return &Core{cfg: cfg, suspects: map[uint32]*suspect{}, tests: newDeviceTests(cfg.Name)}
+}
 
 // Cluster updates the membership and the CIB. The caller must also call it before every other event, so that no
 // decision is based on stale state.
@@ -67,8 +74,8 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	if s.DC == before.DC && reflect.DeepEqual(s.View, before.View) {
 		return c.advance(now)
 	}
-	c.viewChangedAt = now
 	c.tests.setMembers(s)
+	c.forgetReturnedSuspects()
 	c.sendProofsToNewDC(now)
 	c.sendRequestsToNewDC()
 	for _, o := range slices.Clone(c.orders) {
@@ -93,6 +100,7 @@ func (c *Core) advance(now time.Time) []Effect {
 			c.applyPlanEffects(now, p, p.Tick(now))
 		}
 		c.runDueOrders(now)
+		c.querySuspects(now)
 		c.retryRequests(now)
 		c.broadcastTests()
 	}
@@ -121,6 +129,7 @@ func (c *Core) requestWake(now time.Time) {
 	for _, r := range c.requests {
 		earlier(r.retryAt)
 	}
+	earlier(c.nextQueryAt())
 	if !at.IsZero() && (!at.Equal(c.wakeAt) || !now.Before(c.wakeAt)) {
 		c.wakeAt = at
 		c.out = append(c.out, Wake{at})

@@ -155,7 +155,7 @@ func (c *Core) broadcastTests() {
 	for _, id := range t.online {
 		if id != c.cfg.Self {
 			results := t.ownResults()
-			c.send(Send{To: id, Kind: kindTests, EmptyState: len(results) == 0}, results)
+			c.send(Send{To: id, Kind: kindTests}, results)
 		}
 	}
 }

@@ -16,11 +16,8 @@ type Send struct {
 	To      uint32
 	Kind    string
 	Payload []byte
-	// EmptyState is true if the message only clears the state that this node sent earlier. The message may be omitted
-	// if the receiver has never had a message from this node.
-	EmptyState bool
-	order      string // ID of the order in the message, if any
-	request    string // ID of the request in the message, if any
+	order   string // ID of the order in the message, if any
+	request string // ID of the request in the message, if any
 }
 
 // RunDevice tells the caller to execute an order with a fence device. The caller must check InForce before each

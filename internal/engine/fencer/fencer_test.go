@@ -26,12 +26,16 @@ type testCluster struct {
 	testErrors map[uint32]error // error of device tests, by node ID
 	log        []string         // effects, each prefixed with its node's name
 
-	lastHeard time.Time // LastHeard of every node
-	lastView  uint64    // LastView of every node
-	left      bool      // the offline nodes have left cleanly
-	noLease   bool      // no node holds its lease
-	forming   uint32    // ID of a node that has begun to form a new view, which the others do not know yet
+	leaseEnd      time.Time // LeaseEnd of every node
+	suspects      []uint32
+	indispensable bool   // the others lack quorum without a suspect
+	lastView      uint64 // LastView of every node
+	left          bool   // the offline nodes have left cleanly
+	noLease       bool   // no node holds its lease
+	forming       uint32 // ID of a node that has begun to form a new view, which the others do not know yet
 }
+
+const testTolerance = 4 * time.Second
 
 // newTestCluster returns a cluster of n nodes whose DC is n1.
 func newTestCluster(t *testing.T, n int, device, constraint string) *testCluster {
@@ -78,12 +82,18 @@ func (c *testCluster) lose(id uint32) {
 // cluster returns the cluster state as the given node sees it.
 func (c *testCluster) cluster(id uint32) Cluster {
 	s := Cluster{DC: c.dc, Doc: c.doc, NoLease: c.noLease, View: controller.View{Number: 1, Self: id, DC: c.dc == id, Quorate: true}}
+	if !slices.Contains(c.suspects, id) {
+		s.Suspects = c.suspects
+	}
+	if s.Tolerance = testTolerance; !c.indispensable {
+		s.Dispensable = c.suspects
+	}
 	if id == c.forming {
 		s.DC, s.View.DC = 0, false
 	}
 	for i, incarnation := range c.alive {
 		s.View.Nodes = append(s.View.Nodes, controller.Node{ID: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), Online: incarnation > 0,
-			Incarnation: incarnation, Since: incarnation, LastHeard: c.lastHeard, LastView: c.lastView,
+			Incarnation: incarnation, Since: incarnation, LeaseEnd: c.leaseEnd, LastView: c.lastView,
 			Left: c.left && incarnation == 0})
 	}
 	return s
@@ -114,6 +124,8 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 			effects = append(effects, f.Tested(c.now, e.Device, c.testErrors[id])...)
 		case Reset:
 			c.logf(id, "reset")
+		case Expel:
+			c.logf(id, "expel n%d", e.ID)
 		case Report:
 			switch event := e.Event.(type) {
 			case fence.Proven:
@@ -358,14 +370,14 @@ func TestCore_WatchdogFencing(t *testing.T) {
 	c.pass(4 * time.Second)
 	c.wantLog("n2 reset")
 	c.lose(2)
-	c.pass(4 * time.Second)
-	c.wantLog() // the reset request may have been lost, so the wait starts when the node is lost
+	c.pass(testTolerance + 4*time.Second)
+	c.wantLog() // the reset request may have been lost, so the wait starts when the node's lease has ended
 	c.pass(time.Second)
 	c.wantLog("n1 proven: watchdog time over", "n1 ended: true ")
 
 	c = newTestCluster(t, 2, "", "")
 	fenced()
-	c.pass(6 * time.Second)
+	c.pass(testTolerance + 6*time.Second)
 	c.wantLog("n2 reset", "n1 ended: false off of n2 with device watchdog on n1: the node is still a member, so it has not reset itself")
 }
 

@@ -20,7 +20,8 @@ const (
 	kindTests   = "fence-tested" // the results of a member's device tests
 	kindReset   = "self-fence"   // tells the receiver to reset itself through its watchdog
 
-	kindTestRequest = "fence-test" // asks the receiver to test a device; release 0.2.0 ignores it
+	kindTestRequest = "fence-test"  // asks the receiver to test a device; release 0.2.0 ignores it
+	kindOff         = "powered-off" // a member is off according to a fence device
 )
 
 // orderMessage is an order, or the reply to an order if Reply is set.
@@ -80,6 +81,8 @@ func (c *Core) Receive(now time.Time, from uint32, kind string, payload []byte) 
 		body, err = decode[[]fence.Test](payload)
 	case kindTestRequest:
 		body, err = decode[fence.TestRequest](payload)
+	case kindOff:
+		body, err = decode[offReport](payload)
 	case kindReset:
 	default:
 		return nil
@@ -117,6 +120,8 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 		c.tests.setResults(c.node(from).Name, body)
 	case fence.TestRequest:
 		c.handleTestRequest(body)
+	case offReport:
+		c.handleOffReport(now, body)
 	case nil:
 		c.out = append(c.out, Reset{from})
 	}

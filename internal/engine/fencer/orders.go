@@ -77,7 +77,7 @@ func (c *Core) handleOrder(now time.Time, from uint32, m orderMessage) {
 		c.reply(now, o, fence.Reply{Stale: true, Reason: "the order came from a node that is not the DC"})
 		return
 	}
-	if o.byWatchdog() && (o.Order.TimeoutMS <= 0 || o.Order.Action == fence.On) { // a DC built from commit cd97f134 can send such orders
+	if o.byWatchdog() && (o.Order.TimeoutMS <= 0 || o.Order.Action == fence.On) { // such an order would succeed without a wait
 		c.reply(now, o, fence.Reply{Reason: "the node's watchdog cannot be relied on for this action"})
 		return
 	}
@@ -154,7 +154,7 @@ func (c *Core) runDueOrders(now time.Time) {
 func (c *Core) InForce(id string) bool {
 	o := c.orderOf(id)
 	if o == nil {
-		return false
+		return c.queryOf(id) != nil
 	}
 	o.fencedIncarnation = remotenode.Incarnation(c.cluster.Doc, o.Order.Target) // 0 for cluster nodes
 	o.attemptTarget, o.targetRestarted = c.named(o.Order.Target), false
@@ -195,6 +195,9 @@ func (c *Core) DeviceFinished(now time.Time, id string, r fence.Reply) []Effect 
 	if o := c.orderOf(id); o != nil {
 		r.TargetIncarnation = o.fencedIncarnation
 		c.reply(now, o, r)
+		c.reportFenced(o, r)
+	} else if s := c.queryOf(id); s != nil {
+		c.queryFinished(s, id, r)
 	}
 	return c.advance(now)
 }

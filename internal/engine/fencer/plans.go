@@ -31,6 +31,10 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 	case controller.Fence:
 		req := e.Request
 		req.Members, req.Tests, req.Concurrent = c.members(), c.Tests(now), c.allPlans
+		req.LeaseMS = c.cluster.Tolerance.Milliseconds()
+		if n := c.named(req.Target); !n.Online {
+			req.SeenOff = c.seenOff(now, n)
+		}
 		p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req}
 		c.plans = append(c.plans, p)
 		c.applyPlanEffects(now, p, p.Begin(now))
@@ -69,7 +73,7 @@ func (c *Core) allPlans(yield func(*fence.Plan) bool) {
 }
 
 // dropExecutor keeps a node that has just been fenced from running fence devices for any other plan. The node can stay
-// in the view for up to one token timeout, and must not get an order in that time.
+// in the view for up to one tolerance, and must not get an order in that time.
 func (c *Core) dropExecutor(now time.Time, fenced *plan) {
 	n := c.named(fenced.req.Target)
 	if !n.Online || fenced.req.Action == fence.On {

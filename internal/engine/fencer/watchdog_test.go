@@ -8,15 +8,15 @@ import (
 	"gpcs/internal/fence"
 )
 
-// A target that was a member when the order arrived may keep its lease for one token timeout after it has left the
+// A target that was a member when the order arrived may keep its lease for one tolerance after it has left the
 // view.
 func TestAwaitReset_CoversTheLeaseOfAFormerMember(t *testing.T) {
 	changed := time.Unix(1000, 0)
 	for sentTo, want := range map[uint64]time.Duration{0: 10 * time.Second, 7: 14 * time.Second} {
-		c := &Core{viewChangedAt: changed}
-		c.cluster.View.Nodes = []controller.Node{{ID: 2, Name: "n2", LastHeard: changed.Add(-4 * time.Second)}}
+		c := &Core{}
+		c.cluster.View.Nodes = []controller.Node{{ID: 2, Name: "n2"}}
 		o := &order{resetSentTo: sentTo}
-		o.Order = fence.Order{Device: fence.Device{Agent: fence.WatchdogAgent}, Target: "n2", TimeoutMS: 10000, TokenMS: 4000}
+		o.Order = fence.Order{Device: fence.Device{Agent: fence.WatchdogAgent}, Target: "n2", TimeoutMS: 10000, LeaseMS: 4000}
 		c.awaitReset(changed, o)
 		if got := o.dueAt.Sub(changed); got != want {
 			t.Errorf("reset sent to incarnation %d: wait = %v, want %v", sentTo, got, want)

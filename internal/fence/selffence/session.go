@@ -28,12 +28,13 @@ const (
 // Observation is the daemon's current view of its node. See fence.Evidence.
 type Observation struct {
 	// Idle is true if no resource is active on the node and none is about to start.
-	Idle                bool
-	TwoNode, PeerOnline bool
-	Token               time.Duration
-	// Silence is the minimum time that peers wait before they fence a silent node. If it is 0 (unknown), the previous
-	// value stays in effect.
-	Silence time.Duration
+	Idle      bool
+	TwoNode   bool
+	Tolerance time.Duration
+	// PeerOnline is true if another node is a member. PeerSilent is then the age of the last heartbeat for which it has
+	// granted a lease.
+	PeerOnline bool
+	PeerSilent time.Duration
 }
 
 // Node is the interface through which a Session queries and notifies the daemon. Only Run calls its methods.
@@ -192,13 +193,10 @@ func (s *Session) superviseProcesses() {
 func (s *Session) publish(node Node) {
 	now := leasefile.Now() // read the clock first, so that a stall cannot make the observation look newer
 	o := node.Observe()
-	s.state.token.store(o.Token)
+	s.state.tolerance.store(o.Tolerance)
 	s.state.twoNode.Store(o.TwoNode)
-	if o.Silence > 0 {
-		s.state.silence.store(o.Silence)
-	}
 	if o.PeerOnline {
-		s.state.peerSeen.store(now)
+		s.state.peerSeen.store(now - o.PeerSilent)
 	}
 	if !o.Idle {
 		now = 0

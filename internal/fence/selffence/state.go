@@ -40,9 +40,10 @@ type config struct {
 
 // record is the mutable part of the shared state file. Times are on the clock of leasefile.Now.
 type record struct {
-	// The daemon sets these fields. The six from token to ordered correspond to the fields of fence.Evidence.
-	token, silence, peerSeen, idle duration
-	twoNode, ordered               atomic.Bool
+	// The daemon sets these fields. Those from tolerance to ordered correspond to the fields of fence.Evidence. The
+	// unnamed one keeps the layout of release 0.2, whose watchdog process can outlive an upgrade.
+	tolerance, _, peerSeen, idle duration
+	twoNode, ordered             atomic.Bool
 	// armed is set before the watchdog process is first started. disarm is set when
 	// nothing runs on the node and cluster services have ended.
 	armed, disarm atomic.Bool
@@ -199,7 +200,7 @@ func (r *record) duplicateOf(n int) int {
 
 // evidence collects the input for fence.SelfFence.Step. It does not allocate.
 func (s *state) evidence(leaseExpiry time.Duration) fence.Evidence {
-	e := fence.Evidence{LeaseExpiry: leaseExpiry, PriorExpiry: s.PriorExpiry, Token: s.token.load(), Silence: s.silence.load(),
+	e := fence.Evidence{LeaseExpiry: leaseExpiry, PriorExpiry: s.PriorExpiry, Tolerance: s.tolerance.load(),
 		TwoNode: s.twoNode.Load(), PeerSeen: s.peerSeen.load(), Idle: s.idle.load()}
 	for n := range s.Disks {
 		if read := s.disks[n].read.load(); s.duplicateOf(n) < 0 {

@@ -126,9 +126,9 @@ func checkQuorum(in Cluster, c *model.Cluster) []Finding {
 	if in.State == nil {
 		return found
 	}
-	if j, token := in.State.Jitter, in.Corosync.Token(); j != nil && 2*j.LateMS > token.Milliseconds() {
+	if j, tolerance := in.State.Jitter, in.State.Timing.ToleranceMS; j != nil && tolerance > 0 && 2*j.LateMS > tolerance {
 		found = append(found, newFinding(Warning, TimeoutUnsafe, "Heartbeats are delayed so much that a healthy node may be considered lost").
-			withEvidence("the worst delay was %d ms, and the token timeout is %v", j.LateMS, token).
+			withEvidence("the worst delay was %d ms, and the tolerance is %d ms", j.LateMS, tolerance).
 			withFix("pcs cluster config update totem token=%d", max(j.TokenMS, 3*j.LateMS)))
 	}
 	q, members := in.State.Quorum, in.State.View.Members

@@ -31,7 +31,7 @@ func Pages(root string) (map[string]string, error) {
 		return nil, err
 	}
 	defaults := map[string]any{
-		"TokenMS": conf.DefaultToken.Milliseconds(), "DeviceSyncMS": conf.DefaultDeviceSync.Milliseconds(),
+		"DeviceSyncMS":   conf.DefaultDeviceSync.Milliseconds(),
 		"SessionSeconds": auth.SessionIdle.Seconds(), "WatchdogSeconds": watchdog.DefaultTimeout.Seconds(),
 		"HistoryMiB": history.DefaultLimit.Bytes >> 20, "HistoryDays": history.DefaultLimit.Days,
 	}

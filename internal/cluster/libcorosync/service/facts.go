@@ -81,7 +81,8 @@ func number[N int | int64 | uint32 | uint64](n N) string { return strconv.Format
 // runtimeKeys returns the keys that Corosync creates at run time. See cmap_keys(7).
 func (f *Facts) runtimeKeys(file *conf.Corosync) []Key {
 	keys := []Key{
-		{Name: "runtime.config.totem.token", Type: "u32", Value: number(file.Token().Milliseconds())},
+		{Name: "runtime.config.totem.token", Type: "u32", Value: number(f.State.Timing.TokenMS)},
+		{Name: "runtime.config.totem.consensus", Type: "u32", Value: number(f.State.Timing.ConsensusMS)},
 		{Name: "runtime.votequorum.this_node_id", Type: "u32", Value: number(f.State.NodeID)},
 	}
 	for i, n := range file.Nodes() {

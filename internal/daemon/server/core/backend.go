@@ -62,8 +62,6 @@ type Backend struct {
 	Now       func() time.Time
 	// FenceDevice is nil on a host that runs no fence devices.
 	FenceDevice FenceDevice
-	// Probe requests a prompt heartbeat from a member. It is nil on a host that is not a cluster node.
-	Probe func(node string)
 	// Certificate is the node's TLS certificate or its latest renewal.
 	Certificate atomic.Pointer[tls.Certificate]
 

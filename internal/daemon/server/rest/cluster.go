@@ -48,9 +48,6 @@ func (s *Server) changeCIB(r *http.Request, user auth.User, request cib.Request)
 func (s *Server) getState(w http.ResponseWriter, r *http.Request, user auth.User) error {
 	state, _, err := s.ReadableState(r.Context(), user)
 	if err == nil {
-		if node := r.URL.Query().Get("probe"); node != "" && s.Probe != nil {
-			s.Probe(node)
-		}
 		writeJSON(w, http.StatusOK, state)
 	}
 	return err

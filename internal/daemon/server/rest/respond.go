@@ -47,7 +47,7 @@ func statusOf(code string) int {
 		return http.StatusConflict
 	case api.CodeNotFound:
 		return http.StatusNotFound
-	case api.CodeNoQuorum, api.CodeNotRunning, api.CodeBusy, api.CodeUpgrading:
+	case api.CodeNoQuorum, api.CodeNotRunning, api.CodeBusy:
 		return http.StatusServiceUnavailable
 	case api.CodeInvalid:
 		return http.StatusBadRequest

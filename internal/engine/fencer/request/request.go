@@ -11,7 +11,6 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
-	"gpcs/internal/cluster/node"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
@@ -80,13 +79,8 @@ func (h *Handler) Fence(ctx context.Context, r api.FenceRequest) error {
 
 // requestFencing sends a request to the DC and waits for the result.
 func (h *Handler) requestFencing(ctx context.Context, ask controller.FenceRequest) error {
-	switch view := h.opts.Cluster.CachedState().View; {
-	case ask.Action != fence.On:
-	case view == nil:
+	if ask.Action == fence.On && h.opts.Cluster.CachedState().View == nil {
 		return &api.Error{Code: api.CodeBusy, Message: h.opts.NodeName + " is not a member of the cluster at the moment. Try again"}
-	case view.Level < node.LeaseLevel: // an older DC would unfence a node while that node is being fenced
-		return &api.Error{Code: api.CodeUpgrading, Message: "a member runs an older release of gpcs, which cannot unfence on request. " +
-			"Finish the rolling upgrade"}
 	}
 	ask.Origin = h.opts.NodeName
 	answer, err := h.opts.Fencer.Request(ctx, ask)

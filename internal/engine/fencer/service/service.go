@@ -25,7 +25,7 @@ import (
 )
 
 // Node gives the Service access to the other cluster services on this node.
-// The Service calls Cluster, Send and Reset with its lock held. They must not block or call the Service.
+// The Service calls Cluster, Send, Reset and Expel with its lock held. They must not block or call the Service.
 type Node interface {
 	// Cluster returns the current membership and CIB.
 	Cluster() fencer.Cluster
@@ -33,6 +33,8 @@ type Node interface {
 	Send(ctx context.Context, m fencer.Send) error
 	// Reset makes this node reset itself at the request of another node.
 	Reset(from uint32)
+	// Expel declares a member lost.
+	Expel(fencer.Expel)
 	// Report passes a result to the controller.
 	Report(ctx context.Context, r fencer.Report)
 }
@@ -171,6 +173,8 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 			s.workers.Go(func() { s.Devices.Test(s.ctx, e.Device, e.Request) })
 		case fencer.Reset:
 			s.opt.Node.Reset(e.From)
+		case fencer.Expel:
+			s.opt.Node.Expel(e)
 		case fencer.Report:
 			s.reports.Put(e)
 		case fencer.Answer:

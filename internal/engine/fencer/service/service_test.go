@@ -26,6 +26,7 @@ type fakeNode struct{ cluster fencer.Cluster }
 func (n *fakeNode) Cluster() fencer.Cluster               { return n.cluster }
 func (*fakeNode) Send(context.Context, fencer.Send) error { return errors.New("no peers") }
 func (*fakeNode) Reset(uint32)                            {}
+func (*fakeNode) Expel(fencer.Expel)                      {}
 func (*fakeNode) Report(context.Context, fencer.Report)   {}
 
 func newRoot(t *testing.T) paths.Root {

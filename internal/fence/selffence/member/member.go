@@ -13,7 +13,6 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
-	"gpcs/internal/cluster/node"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/fence/watchdog"
@@ -22,6 +21,7 @@ import (
 // Cluster is the part of cluster.Cluster that a Service uses.
 type Cluster interface {
 	CachedState() cluster.State
+	LastGranted() (time.Duration, bool)
 	Document() *cib.Document
 	Submit(context.Context, cib.Request) (cib.Version, error)
 }
@@ -95,13 +95,9 @@ func (f *Service) Device() string {
 // Observe implements selffence.Node.
 func (f *Service) Observe() selffence.Observation {
 	cfg, s := f.config.Load(), f.opts.Cluster.CachedState()
-	o := selffence.Observation{Idle: f.opts.Idle(), TwoNode: cfg.TwoNode, Token: cfg.Token}
-	if !s.Quorate() {
-		return o
-	}
-	o.PeerOnline, o.Silence = len(s.View.Members) > 1, cfg.SilenceTimeout
-	if s.View.Level < node.LeaseLevel { // the DC of an older release waits only for the token timeout
-		o.Silence = cfg.Token
+	o := selffence.Observation{Idle: f.opts.Idle(), TwoNode: cfg.TwoNode, Tolerance: s.Tolerance}
+	if o.TwoNode && s.Quorate() && len(s.View.Members) > 1 {
+		o.PeerSilent, o.PeerOnline = f.opts.Cluster.LastGranted()
 	}
 	return o
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -20,8 +21,9 @@ type fakeCluster struct {
 	submitted []cib.Op
 }
 
-func (c *fakeCluster) CachedState() cluster.State { return cluster.State{} }
-func (c *fakeCluster) Document() *cib.Document    { return c.doc }
+func (c *fakeCluster) CachedState() cluster.State         { return cluster.State{} }
+func (c *fakeCluster) LastGranted() (time.Duration, bool) { return 0, false }
+func (c *fakeCluster) Document() *cib.Document            { return c.doc }
 
 func (c *fakeCluster) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
 	c.submitted = append(c.submitted, r.Ops...)

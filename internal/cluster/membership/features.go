@@ -1,0 +1,60 @@
+package membership
+
+// ToleranceLevel is the feature level of release 0.3. Its members announce their tolerance in heartbeats, and do not wait
+// for their disks before they confirm a view.
+const ToleranceLevel = 6
+
+// Features describes what a node's gpcs release supports. During a rolling upgrade, a view works at the highest level
+// that all its members support. A release raises the level if it changes messages or the CIB in a way that older
+// releases cannot handle.
+type Features struct {
+	Level  int    `json:"level,omitempty"`  // highest supported feature level
+	Oldest int    `json:"oldest,omitempty"` // lowest supported feature level
+	Set    string `json:"set,omitempty"`    // crm_feature_set of the node's engine
+}
+
+// Features returns this node's features.
+func (c *Core) Features() Features { return c.cfg.Features }
+
+// compatibleWith reports whether f and o have a feature level in common.
+func (f Features) compatibleWith(o Features) bool { return f.Level >= o.Oldest && o.Level >= f.Oldest }
+
+// IncompatiblePeer is a reachable peer that cannot share a view with this node, because they have no feature level in
+// common.
+type IncompatiblePeer struct {
+	Peer     uint32
+	Features Features // features that the peer supports
+}
+
+// IncompatiblePeers returns the reachable peers that have no feature level in common with this node, sorted by id.
+func (c *Core) IncompatiblePeers() []IncompatiblePeer {
+	var out []IncompatiblePeer
+	for p := range c.reachablePeers() {
+		if p.hello != nil && !c.cfg.Features.compatibleWith(p.hello.Features) {
+			out = append(out, IncompatiblePeer{p.ID, p.hello.Features})
+		}
+	}
+	return out
+}
+
+// negotiate returns the feature level of a proposal that all members have promised to, and each member's
+// crm_feature_set. All members support that level, because candidates are pairwise compatible.
+func (c *Core) negotiate(pr *proposal) (level int, sets map[uint32]string) {
+	all := map[uint32]Features{c.cfg.Self.ID: c.cfg.Features}
+	for id, promise := range pr.promises {
+		all[id] = promise.Features
+	}
+	level = c.cfg.Features.Level
+	for _, f := range all {
+		level = min(level, f.Level)
+	}
+	for id, f := range all {
+		if f.Set != "" {
+			if sets == nil {
+				sets = map[uint32]string{}
+			}
+			sets[id] = f.Set
+		}
+	}
+	return level, sets
+}

@@ -1,0 +1,54 @@
+package membership
+
+import "slices"
+
+// With a tie breaker or lowered expected votes, each view changes what counts as a quorum. A member that lost the new
+// quorum memory in a power failure could help a second partition to reach quorum under the previous memory. A partition
+// therefore needs quorum under both (see quorum.Memory.Before) until the DC *settles* the new one. No message waits for
+// a disk: a slow disk only delays the settlement.
+
+// settleIfStored settles the memory on the DC of an open view if no member can revert to a dangerous one. It reports
+// whether it did.
+func (c *Core) settleIfStored() bool {
+	if c.memory.Before == nil || !c.phase.opened() || !c.view.Quorum.Quorate {
+		return false
+	}
+	hasLeft := func(id uint32) bool {
+		p := c.peers[id]
+		return p != nil && p.leftIncarnation != 0 && p.leftIncarnation == p.Incarnation
+	}
+	// Below ToleranceLevel, a member confirms a view only after it has stored the memory.
+	if c.view.Level >= ToleranceLevel && c.memory.NeedsDisks(hasLeft) && slices.ContainsFunc(c.view.Members, c.lacksMemoryOnDisk) {
+		return false
+	}
+	c.settleMemory()
+	return true
+}
+
+func (c *Core) lacksMemoryOnDisk(m Peer) bool {
+	if m == c.cfg.Self {
+		return c.storedView != c.view.Ballot
+	}
+	p := c.peers[m.ID]
+	return p == nil || p.hello == nil || p.hello.Stored != c.view.Ballot
+}
+
+// settleMemory discards the previous quorum memory. It does nothing in a view without quorum, because absent members of
+// the last quorate view may still act on the previous memory.
+func (c *Core) settleMemory() {
+	if c.view.Quorum.Quorate && c.memory.Before != nil {
+		c.memory, c.idleUntilTick = c.memory.Settled(), 0
+	}
+}
+
+// onMemoryStored reports a completed write to the DC, which may be this node.
+func (c *Core) onMemoryStored(view Ballot) {
+	c.storedView = view
+	switch {
+	case c.memory.Before == nil || c.view == nil || view != c.view.Ballot:
+	case c.settleIfStored():
+		c.broadcastHello()
+	case c.hasDC():
+		c.sendHelloToDC()
+	}
+}

@@ -1,0 +1,131 @@
+package node
+
+import (
+	"gpcs/internal/cluster/lease"
+	"gpcs/internal/cluster/membership"
+	"time"
+)
+
+// Absence describes a node that is not a member.
+type Absence struct {
+	// Left is true if the node announced a clean departure.
+	Left bool
+	// LastHeard is when the absent node's last heartbeat arrived. It is zero if none has arrived.
+	LastHeard time.Time
+	// LeaseEnd is the latest time until which the node may hold its lease. ReleasedBy is the
+	// time by which it has removed its virtual IPs, unless it is stalled or its daemon is down.
+	// Both are known only on the DC of an open view.
+	LeaseEnd, ReleasedBy time.Time
+	// FenceAfter is the earliest time at which the node may be fenced without evidence that it is off. It is normally
+	// in the past, because the node was silent for one tolerance before it was excluded.
+	FenceAfter time.Time
+	// LastView is the counter of the last installed view that contained the node, or 0. It lets a reader detect that
+	// the node was in a view that never opened, or that the reader missed.
+	LastView uint64
+}
+
+const (
+	// rejoinTime is how long after its last heartbeat an excluded node is not fenced, because it may be reconnecting.
+	// It is well below the delays that decide a fencing race, which it must not cancel out.
+	rejoinTime = 500 * time.Millisecond
+	// regroupTime is how long absent nodes are not fenced after this node has regained quorum. The end of an outage does
+	// not reach all nodes at the same moment.
+	regroupTime = 2 * time.Second
+)
+
+// absences tracks the nodes outside the view.
+type absences struct {
+	heartbeats Heartbeats
+	lost       map[uint32]Absence // nodes that were lost or have left; LeaseEnd, ReleasedBy and LastView are not set here
+	lastViews  map[uint32]uint64
+	installed  *membership.View
+	// inherited lists the members of the previous daemon's last view, if only the daemon has restarted.
+	inherited []uint32
+	// startedAt is the time of the first tick, and regroupedAt the last time at which a quorate view replaced one without
+	// quorum.
+	startedAt, regroupedAt time.Time
+	// grantEnds holds, for each node, the latest expiry of the leases that members of the installed view granted to it.
+	// The entry for id 0 applies to every node. The map is filled only on the DC.
+	grantEnds map[uint32]time.Time
+	// guard is the guard time when the view was installed.
+	guard time.Duration
+}
+
+func newAbsences(cfg Config) absences {
+	a := absences{heartbeats: cfg.Heartbeats, lost: map[uint32]Absence{}, lastViews: map[uint32]uint64{}}
+	if !cfg.Memory.Booted {
+		a.inherited = cfg.Memory.Last
+	}
+	return a
+}
+
+// noteLost records when a peer was last heard, unless it left cleanly.
+func (a *absences) noteLost(id uint32, now time.Time) {
+	if a.lost[id].Left {
+		return
+	}
+	lost := a.lost[id]
+	if silence, ok := a.heartbeats.Silence(id); ok {
+		lost.LastHeard = now.Add(-silence)
+		lost.FenceAfter = later(lost.FenceAfter, lost.LastHeard.Add(rejoinTime))
+	}
+	a.lost[id] = lost
+}
+
+// noteEntered records the installation of a view. upgradeDelay is Timing.UpgradeDelay.
+func (a *absences) noteEntered(v *membership.View, self uint32, upgradeDelay time.Duration, now time.Time) {
+	before, previous, fenceAfter := a.installed, a.inherited, a.startedAt.Add(a.heartbeats.Tolerance())
+	if before != nil { // otherwise this daemon has not yet waited for one tolerance
+		previous, fenceAfter = before.IDs(), time.Time{}
+		if v.Quorum.Quorate && !before.Quorum.Quorate && !before.AwaitsDevice {
+			a.regroupedAt = now
+		}
+	}
+	if v.Level < membership.ToleranceLevel || before != nil && before.Level < membership.ToleranceLevel {
+		fenceAfter = later(fenceAfter, now.Add(upgradeDelay))
+	}
+	for _, id := range previous {
+		if a.noteLost(id, now); !a.lost[id].Left {
+			lost := a.lost[id]
+			lost.FenceAfter = later(lost.FenceAfter, fenceAfter)
+			a.lost[id] = lost
+		}
+	}
+	for _, m := range v.Members {
+		delete(a.lost, m.ID)
+		a.lastViews[m.ID] = v.Ballot.Counter
+	}
+	a.installed, a.grantEnds, a.guard = v, nil, lease.Guard(a.heartbeats.Tolerance())
+	if v.DC == self {
+		a.grantEnds = map[uint32]time.Time{}
+		a.noteGrants(a.heartbeats.GrantedLeases(), now)
+	}
+}
+
+// noteGrants records when one member's lease grants end. A delayed report can only overestimate these times, which is
+// safe.
+func (a *absences) noteGrants(left map[uint32]time.Duration, now time.Time) {
+	for id, d := range left {
+		a.grantEnds[id] = later(a.grantEnds[id], now.Add(d))
+	}
+}
+
+func (a *absences) describe(id uint32, open bool) Absence {
+	out := a.lost[id]
+	out.LastView = a.lastViews[id]
+	if !a.regroupedAt.IsZero() {
+		out.FenceAfter = later(out.FenceAfter, a.regroupedAt.Add(regroupTime))
+	}
+	if a.grantEnds != nil && open {
+		out.LeaseEnd = later(a.grantEnds[0], a.grantEnds[id])
+		out.ReleasedBy = out.LeaseEnd.Add(a.guard)
+	}
+	return out
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}

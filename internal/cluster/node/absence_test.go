@@ -1,0 +1,82 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/cluster/membership"
+	"gpcs/internal/cluster/quorum"
+)
+
+const ms = time.Millisecond
+
+type fakeHeartbeats struct {
+	granted map[uint32]time.Duration
+	silence time.Duration
+	terms   membership.LeaseTerms
+}
+
+func (f *fakeHeartbeats) SetLeaseTerms(t membership.LeaseTerms)   { f.terms = t }
+func (*fakeHeartbeats) SetDeviceVote(time.Duration)               {}
+func (f *fakeHeartbeats) GrantedLeases() map[uint32]time.Duration { return f.granted }
+func (f *fakeHeartbeats) Silence(uint32) (time.Duration, bool)    { return f.silence, true }
+func (*fakeHeartbeats) IsGranting(uint32) bool                    { return false }
+func (*fakeHeartbeats) LongestGrant() time.Duration               { return 0 }
+func (*fakeHeartbeats) Tolerance() time.Duration                  { return time.Second }
+
+// viewOf returns a view of the first nodes of a cluster of three.
+func viewOf(size, level int) *membership.View {
+	members := []membership.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
+	return &membership.View{DC: 1, Members: members[:size], Level: level, Quorum: quorum.Outcome{Quorate: size > 1}}
+}
+
+func TestAbsences_ReleaseTime(t *testing.T) {
+	type grants = map[uint32]time.Duration
+	now := time.Unix(1000, 0)
+	for _, tc := range []struct {
+		name          string
+		report        grants        // grants that the other member reports; this node's own grant to node 3 has just ended
+		end, released time.Duration // relative to now
+	}{
+		{"all grants have ended", grants{0: -time.Hour, 3: -50 * ms}, 0, 125 * ms},
+		{"another member still heard the node", grants{0: -time.Hour, 3: 900 * ms}, 900 * ms, 1025 * ms},
+		{"another member granted for longer", grants{0: -time.Hour, 3: 20_000 * ms}, 20_000 * ms, 20_125 * ms},
+		{"another member's daemon has just started", grants{0: 700 * ms}, 700 * ms, 825 * ms},
+	} {
+		a := newAbsences(Config{Heartbeats: &fakeHeartbeats{granted: grants{0: -time.Hour, 3: 0}}})
+		a.noteEntered(viewOf(3, membership.ToleranceLevel), 1, 0, now.Add(-time.Hour))
+		a.noteEntered(viewOf(2, membership.ToleranceLevel), 1, 0, now)
+		a.noteGrants(tc.report, now)
+		got := a.describe(3, true)
+		if end, released := got.LeaseEnd.Sub(now), got.ReleasedBy.Sub(now); end != tc.end || released != tc.released {
+			t.Errorf("%s: LeaseEnd, ReleasedBy = %v, %v, want %v, %v", tc.name, end, released, tc.end, tc.released)
+		}
+	}
+}
+
+func TestAbsences_FenceAfter(t *testing.T) {
+	const current, upgradeDelay = membership.ToleranceLevel, 3 * time.Second
+	now := time.Unix(1000, 0)
+	for _, tc := range []struct {
+		name    string
+		before  []*membership.View // empty if the daemon has just restarted
+		silence time.Duration
+		want    time.Duration
+	}{
+		{"silent for the tolerance", []*membership.View{viewOf(3, current)}, time.Second, 0},
+		{"heard until just now", []*membership.View{viewOf(3, current)}, 100 * ms, 400 * ms},
+		{"quorum has just returned", []*membership.View{viewOf(3, current), viewOf(1, current)}, time.Minute, regroupTime},
+		{"the daemon has just restarted", nil, time.Minute, 800 * ms},
+		{"the lost node runs release 0.2", []*membership.View{viewOf(3, current-1)}, time.Second, upgradeDelay},
+	} {
+		a := newAbsences(Config{Heartbeats: &fakeHeartbeats{silence: tc.silence}, Memory: quorum.Memory{Last: []uint32{1, 2, 3}}})
+		a.startedAt = now.Add(-200 * ms)
+		for _, v := range tc.before {
+			a.noteEntered(v, 1, upgradeDelay, now.Add(-time.Hour))
+		}
+		a.noteEntered(viewOf(2, current), 1, upgradeDelay, now)
+		if got := max(a.describe(3, true).FenceAfter.Sub(now), 0); got != tc.want {
+			t.Errorf("%s: wait before fencing = %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}

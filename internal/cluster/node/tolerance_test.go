@@ -1,0 +1,41 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster/membership"
+	"gpcs/internal/cluster/quorum"
+)
+
+func TestCore_ToleranceFollowsFencing(t *testing.T) {
+	const disabled = `<nvpair id="p" name="stonith-enabled" value="false"/>`
+	timing := Timing{Fenced: 6600 * ms, Unfenced: time.Second}
+	for _, tc := range []struct {
+		name, properties string
+		want             time.Duration
+	}{
+		{"default", "", timing.Fenced},
+		{"disabled", disabled, timing.Unfenced},
+		{"disabled by a rule", `<rule id="r"><date_expression id="d" operation="gt" start="2020-01-01"/></rule>` + disabled, timing.Fenced},
+	} {
+		doc, err := cib.Apply(cib.New("pacemaker-3.9", "3.16.2"), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+			XML: `<crm_config><cluster_property_set id="s">` + tc.properties + `</cluster_property_set></crm_config>`}}}, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		heartbeats := &fakeHeartbeats{}
+		c := New(Config{Self: membership.Peer{ID: 1, Incarnation: 1}, Nodes: []uint32{1, 2}, Timing: timing, Heartbeats: heartbeats,
+			Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}}, Name: func(uint32) string { return "n" }}, doc, membership.Lineage{})
+		if settle(c, c.Tick(0, time.Time{})); c.View() != nil || heartbeats.terms.Tolerance != timing.Fenced {
+			t.Errorf("%s: tolerance before the first view = %v, want %v", tc.name, heartbeats.terms.Tolerance, timing.Fenced)
+		}
+		for range 100 {
+			settle(c, c.Tick(0, time.Time{}))
+		}
+		if heartbeats.terms.Tolerance != tc.want {
+			t.Errorf("%s: tolerance = %v, want %v", tc.name, heartbeats.terms.Tolerance, tc.want)
+		}
+	}
+}

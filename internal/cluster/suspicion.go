@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"gpcs/internal/cluster/link"
+	"gpcs/internal/cluster/membership"
+)
+
+// suspicion holds what the roster has found out about the members. Only the loop may use it.
+type suspicion struct {
+	seen     map[uint32]bool // result of gossip.Roster.Seen
+	suspects []uint32        // see State.Suspects; the slice is replaced, never modified
+}
+
+const (
+	// minSuspectSilence keeps a member whose heartbeats arrive from being suspected, for example while it rejoins the
+	// roster.
+	minSuspectSilence = 400 * time.Millisecond
+	// minSuspicionTolerance is the tolerance above which suspicion can shorten a failover.
+	minSuspicionTolerance = 1500 * time.Millisecond
+)
+
+// followTolerance passes a changed tolerance to the components that depend on it.
+func (c *Cluster) followTolerance() {
+	c.roster.SetFast(c.suspects())
+	if tolerance := c.mesh.Tolerance(); tolerance != c.tolerance {
+		c.tolerance = tolerance
+		c.configureDevice()
+		c.publish()
+	}
+}
+
+// suspects reports whether this node looks for suspects. Release 0.2 is not in the roster and could not act on them.
+func (c *Cluster) suspects() bool {
+	v := c.core.View()
+	return v != nil && v.Level >= membership.ToleranceLevel && c.core.FencingEnabled() && c.mesh.Tolerance() > minSuspicionTolerance
+}
+
+// onRosterChange passes a change of the roster to the loop. The delay coalesces the burst of changes that occurs when this
+// node joins the roster and learns of all other nodes.
+func (c *Cluster) onRosterChange() {
+	if c.rosterChanged.Swap(true) {
+		return
+	}
+	time.AfterFunc(10*time.Millisecond, func() {
+		c.rosterChanged.Store(false)
+		c.inbox.Put(func() {
+			c.suspicion.seen = c.roster.Seen()
+			if !c.updateSuspects() {
+				c.publish()
+			}
+		})
+	})
+}
+
+// updateSuspects publishes the state if the suspected members have changed, and reports whether they have.
+func (c *Cluster) updateSuspects() bool {
+	var suspects []uint32
+	if c.suspects() {
+		for _, m := range c.core.View().Members {
+			if m == c.self || c.core.HasLeft(m.ID) || c.suspicion.seen[m.ID] {
+				continue
+			}
+			if silent, _ := c.mesh.Silence(m.ID); silent >= max(minSuspectSilence, c.mesh.Interval()*3/2) {
+				suspects = append(suspects, m.ID)
+			}
+		}
+	}
+	if slices.Equal(suspects, c.suspicion.suspects) {
+		return false
+	}
+	c.suspicion.suspects = suspects
+	c.publish()
+	return true
+}
+
+// onResumed handles the end of a silence that was shorter than the tolerance.
+func (c *Cluster) onResumed(e link.Resumed) {
+	name := c.name(e.Peer.ID)
+	c.opt.Log.Warn("node was silent for less than the tolerance", "node", name, "silent", e.Silent.Round(time.Millisecond), "tolerance", c.mesh.Tolerance())
+	c.notify(Resumed{At: time.Now(), Node: name, Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
+	c.roster.Wake()
+	c.updateSuspects()
+}
+
+// Expel declares a member lost without waiting for the tolerance, because a fence device has reported that the node is
+// off. If the report is wrong, the node rejoins.
+func (c *Cluster) Expel(p membership.Peer) { c.mesh.Expel(p) }

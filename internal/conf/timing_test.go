@@ -1,0 +1,34 @@
+package conf
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestCorosync_Timing(t *testing.T) {
+	for _, tc := range []struct {
+		totem            string
+		nodes            int
+		fenced, unfenced int64 // tolerances in ms
+	}{
+		{"", 2, 6600, 1000},
+		{"", 3, 8030, 1000},
+		{"", 8, 15180, 1000},
+		{"", 32, 49500, 4000},
+		{"token_coefficient: 0", 3, 6600, 1000},
+		{"token: 0", 2, 6600, 1000},
+		{"token: junk", 2, 6600, 1000},
+		{"token: 5000", 2, 11000, 5000},
+		{"token: 5000", 3, 12430, 5650},
+		{"token: 5000\ntoken_coefficient: 100", 3, 11220, 5100},
+		{"token: 30000\nconsensus: 36000", 2, 66000, 66000},
+		{"consensus: 200", 2, 3200, 1200},
+	} {
+		c := parse(t, "totem {\n"+tc.totem+"\n}\nnodelist {\n"+strings.Repeat("node {\nring0_addr: a\n}\n", tc.nodes)+"}\n")
+		fenced, unfenced := c.Timing(true).Tolerance().Milliseconds(), c.Timing(false).Tolerance().Milliseconds()
+		if fenced != tc.fenced || unfenced != tc.unfenced {
+			t.Errorf("%q on %d nodes: tolerance = %d ms with fencing and %d ms without, want %d and %d",
+				tc.totem, tc.nodes, fenced, unfenced, tc.fenced, tc.unfenced)
+		}
+	}
+}

@@ -1,0 +1,172 @@
+package simulator
+
+import (
+	"slices"
+	"time"
+)
+
+// silences measures for how long the injected faults have kept each pair of cluster nodes from communicating. It derives
+// the causes causeSilence and causeQuorum from the state of the simulated hardware, not from the failure detector.
+type silences struct {
+	w     *world
+	pairs map[[2]*host]*silence
+}
+
+// silence is a period in which two nodes could not communicate, apart from gaps shorter than reconnectTime.
+type silence struct{ from, until time.Duration }
+
+// reconnectTime is the time that two nodes may need to exchange heartbeats and open a stream after a fault.
+const reconnectTime = 600 * time.Millisecond
+
+// longSilence returns the length from which a silence is a cause. It is slightly below the shortest tolerance of any
+// node, because a node measures a silence from the last heartbeat before the fault.
+func (w *world) longSilence() time.Duration {
+	tolerance := w.shortestTolerance()
+	return tolerance - min(tolerance*4/10, 750*time.Millisecond)
+}
+
+// isDown reports whether the node h is expected to communicate, but does not.
+func (h *host) isDown() bool {
+	if h.d == nil {
+		return !h.stopped
+	}
+	return h.stalled || h.d.loopStalled
+}
+
+// isImpaired reports whether a fault currently affects the communication between two nodes.
+func (s *silences) isImpaired(a, b *host) bool {
+	w := s.w
+	return a.isDown() || b.isDown() || !w.passes(a, b) || !w.passes(b, a) || !w.streamsPass(a, b) || w.net.loss > 0 || w.net.jitter > 0 ||
+		w.net.filtered[a.index*w.net.n+b.index] > 0 || w.net.filtered[b.index*w.net.n+a.index] > 0
+}
+
+// any reports whether a fault currently affects two nodes whose daemons are running.
+func (s *silences) any() bool {
+	for pair, p := range s.pairs {
+		if p.until == s.w.now && pair[0].d != nil && pair[1].d != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// extend records that two nodes cannot communicate now.
+func (s *silences) extend(a, b *host) {
+	if a.id > b.id {
+		a, b = b, a
+	}
+	now := s.w.now
+	p := s.pairs[[2]*host{a, b}]
+	if p == nil || now-p.until > reconnectTime {
+		p = &silence{from: now}
+		s.pairs[[2]*host{a, b}] = p
+	}
+	p.until = now
+}
+
+// extendAll records that h cannot communicate with any node now.
+func (s *silences) extendAll(h *host) {
+	for _, other := range s.w.members() {
+		if other != h {
+			s.extend(h, other)
+		}
+	}
+}
+
+// length returns the length of the current silence between two nodes, or 0 if there is none.
+func (s *silences) length(a, b *host) time.Duration {
+	if a.id > b.id {
+		a, b = b, a
+	}
+	p := s.pairs[[2]*host{a, b}]
+	if p == nil || s.w.now-p.until > reconnectTime {
+		return 0
+	}
+	return p.until - p.from
+}
+
+// update extends the current silences and records the resulting causes.
+func (s *silences) update() {
+	nodes, impaired := s.w.members(), false
+	for i, a := range nodes {
+		for _, b := range nodes[:i] {
+			if !a.stopped && !b.stopped && s.isImpaired(a, b) {
+				s.extend(a, b)
+				impaired = true
+			}
+		}
+	}
+	for _, h := range nodes {
+		// A new daemon exchanges no leases until it is in a view. It must connect first, and any fault can delay it further.
+		if h.d != nil && h.d.core.View() == nil && (impaired || s.w.now-h.d.began < reconnectTime) {
+			s.extendAll(h)
+		}
+	}
+	silent := slices.DeleteFunc(slices.Clone(nodes), func(h *host) bool { return !s.isToBlame(h, nodes) })
+	for _, h := range silent {
+		h.holdCause(causeSilence)
+	}
+	for _, h := range nodes {
+		if s.mayLackQuorum(h, nodes) {
+			h.holdCause(causeQuorum)
+		}
+	}
+}
+
+// isToBlame reports whether the cluster may exclude h because of a long silence with a peer. It may not if that peer is
+// down, or if the peer has long silences with more nodes than h has.
+func (s *silences) isToBlame(h *host, nodes []*host) bool {
+	w := s.w
+	broken := func(a *host) (n int) {
+		for _, b := range nodes {
+			if s.length(a, b) >= w.longSilence() {
+				n++
+			}
+		}
+		return n
+	}
+	return slices.ContainsFunc(nodes, func(peer *host) bool {
+		if s.length(h, peer) < w.longSilence() {
+			return false
+		}
+		if h.causes.offByFencing {
+			return false
+		}
+		if h.isDown() || w.plan.workloads.noQuorumPolicy() == "ignore" && peer.power {
+			return true
+		}
+		return (peer.d != nil || w.conf.votes.TwoNode && peer.power) && broken(h) >= broken(peer)
+	})
+}
+
+// mayLackQuorum reports whether h and the nodes that it can rely on may be too few for quorum.
+func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
+	w := s.w
+	if w.qnetd != nil {
+		return true // the checks of qdevice_checks.go apply instead
+	}
+	var present []uint32
+	for _, peer := range nodes {
+		length := s.length(h, peer)
+		unreliable := slices.ContainsFunc(peer.causes.causes, func(c *cause) bool {
+			return c.kind == causeSilence || c.kind == causeOff || c.kind == causeFenced || c.kind == causeFencing
+		})
+		if peer == h || length < w.longSilence() && !unreliable && !peer.stopped {
+			present = append(present, peer.id)
+		}
+	}
+	return !w.surelyQuorate(present)
+}
+
+// surelyQuorate reports whether the given nodes have quorum, whatever the earlier views were.
+func (w *world) surelyQuorate(ids []uint32) bool {
+	votes := w.conf.votes
+	if votes.TwoNode {
+		return len(ids) == 2 || w.fences == nil || w.fences.sbd == nil
+	}
+	present, total := votes.Total(ids), votes.Total(w.conf.nodes)
+	if votes.LastManStanding {
+		return len(ids) == len(w.conf.nodes)
+	}
+	return 2*present > total || 2*present == total && votes.TieBreaker != nil && w.opt.Harmless && slices.Contains(ids, w.conf.nodes[0])
+}
