@@ -61,6 +61,8 @@ type Cluster struct {
 	up        map[uint32]membership.Peer // peers that were reported to the core as reachable
 	previous  *membership.View           // view that was installed last; becomes the next Installed.Before
 	suspicion suspicion
+	stated    statedNames
+	names     map[uint32]string // name of each configured node; see updateNames
 	tolerance time.Duration     // the tolerance in the published state
 	leased    bool              // true if the last link.Lease event reported a valid lease
 	warnings  map[string]string // warnings for the administrator, keyed by cause; see setWarning
@@ -89,6 +91,7 @@ func New(opt Options) (*Cluster, error) {
 		up:       map[uint32]membership.Peer{},
 		warnings: map[string]string{},
 		decoder:  decoder{},
+		stated:   statedNames{},
 	}
 	mem, floor, err := loadMemory(opt.Root, meta.Ballot.Counter, startWriteTimeout(opt.Root))
 	if err != nil {
@@ -114,13 +117,14 @@ func New(opt Options) (*Cluster, error) {
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
 		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
-		Features: opt.Features, ConfigID: opt.Config.id(), Heartbeats: c.mesh,
+		Features: opt.Features, ConfigID: opt.Config.id(), FileID: opt.Config.fileID(), Heartbeats: c.mesh,
 		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback,
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Network: c.mesh, Log: c.opt.Log,
 		Changed: c.onRosterChange,
 	})
+	c.updateNames(doc)
 	c.state, c.doc = newWatched(c.snapshot()), newWatched(doc)
 	return c, nil
 }
@@ -162,9 +166,6 @@ func clearStatus(doc *cib.Document) {
 	}
 	doc.SetRebootJob(job)
 }
-
-// name returns a node's name, or its id if it has no name. Only the loop may call it.
-func (c *Cluster) name(id uint32) string { return c.config.name(id) }
 
 // Run runs the cluster protocols until ctx is cancelled or Leave is called. If Leave was not called, the other nodes
 // assume that the daemon has exited and may restart.

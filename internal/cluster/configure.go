@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"gpcs/internal/cluster/membership"
 	"time"
+
+	"gpcs/internal/cluster/membership"
 )
 
 // ErrRestart is returned by Configure if a change cannot be applied while cluster services are running.
@@ -48,7 +50,7 @@ func (c *Cluster) checkReconfigurable(cfg Config) error {
 	switch was, _ := c.config.node(c.self.ID); {
 	case !ok:
 		return fmt.Errorf("%w: this node is no longer in the nodelist", ErrRestart)
-	case own.Name != was.Name, cfg.Name != c.config.Name:
+	case cmp.Or(own.Name, c.opt.Host) != cmp.Or(was.Name, c.opt.Host), cfg.Name != c.config.Name:
 		return fmt.Errorf("%w: the name of the cluster or of this node has changed", ErrRestart)
 	}
 	return nil
@@ -57,7 +59,8 @@ func (c *Cluster) checkReconfigurable(cfg Config) error {
 // applyVotes passes the configured nodes and votes to the core, and ends any trial period of the quorum device.
 func (c *Cluster) applyVotes() {
 	c.device.trialEnd = 0
-	change := membership.Configure{Nodes: c.config.ids(), Quorum: c.config.quorum(), Window: c.config.windowTicks(), ConfigID: c.config.id()}
+	change := membership.Configure{Nodes: c.config.ids(), Quorum: c.config.quorum(), Window: c.config.windowTicks(),
+		ConfigID: c.config.id(), FileID: c.config.fileID()}
 	c.applyEffects(c.core.Configure(change, c.config.timing(), time.Now()))
 }
 
@@ -65,6 +68,7 @@ func (c *Cluster) applyVotes() {
 func (c *Cluster) configure(cfg Config) {
 	c.opt.Log.Info("applied new cluster configuration", "nodes", len(cfg.Nodes), "token", cfg.Fenced.Token)
 	c.config = cfg
+	c.updateNames(c.doc.get())
 	c.roster.Configure(cfg.ids())
 	if cfg.Device == nil { // stop counting a removed device before its vote is withdrawn
 		c.applyVotes()

@@ -140,6 +140,9 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 			}
 			c.publish()
 		case replica.Changed:
+			if c.config.hasUnnamed() && c.updateNames(e.Doc) {
+				c.publish()
+			}
 			c.doc.set(e.Doc)
 			c.notify(e)
 		case replica.Store, replica.Lost:
@@ -157,8 +160,10 @@ func (c *Cluster) onEntered(v *membership.View) {
 	c.opt.Log.Info("view installed", "view", v.String())
 	installed := Installed{At: time.Now(), Before: c.previous, View: v}
 	installed.recordDepartures(c.core.Status().Absent, c.mesh.Interval())
-	c.notify(installed)
 	for _, n := range c.config.Nodes {
+		if v.Has(n.ID) {
+			c.stated[n.key()] = v.Names[n.ID]
+		}
 		// A view that awaits the quorum device does not report lost nodes to the engine. A node that rejoins during the
 		// wait must still receive the requests that were sent to it.
 		if !v.Has(n.ID) && !v.AwaitsDevice {
@@ -166,9 +171,11 @@ func (c *Cluster) onEntered(v *membership.View) {
 		}
 	}
 	c.previous = v
+	c.updateNames(c.core.Document())
 	c.roster.Wake()
 	c.reportReach()
 	c.publish()
+	c.notify(installed) // after publish, so that the receiver finds the names of the members
 }
 
 // deliverAppMessages passes incoming messages to Options.Receive until ctx is cancelled.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"log/slog"
+	"slices"
 	"time"
 
 	"gpcs/internal/base/paths"
@@ -21,7 +22,7 @@ import (
 // Node is an entry in the nodelist of corosync.conf.
 type Node struct {
 	ID        uint32
-	Name      string
+	Name      string   // empty if the nodelist gives none; see conf.Node.ClusterName
 	Addresses []string // ring0_addr, ring1_addr, ...; empty for a link that is not configured
 	Votes     int      // quorum_votes; the default is 1
 }
@@ -79,6 +80,7 @@ type Options struct {
 	Root   paths.Root // locates the files with this node's membership state
 	Log    *slog.Logger
 	Self   uint32 // this node's id in Config
+	Host   string // this node's name if Config gives none
 	Config Config
 	Key    []byte // content of Corosync's authkey
 	// Document and Lineage are the stored CIB and its metadata. Both are nil for a new cluster. The CIB's status
@@ -131,8 +133,12 @@ func (o *Options) complete() error {
 	if len(o.Key) == 0 {
 		return errors.New("the cluster key is empty")
 	}
-	if _, ok := o.Config.node(o.Self); !ok {
+	self, ok := o.Config.node(o.Self)
+	if !ok {
 		return fmt.Errorf("node id %d of this node is not in the nodelist of corosync.conf", o.Self)
+	}
+	if self.Name == "" {
+		o.Features.Name = o.Host
 	}
 	return nil
 }
@@ -151,12 +157,25 @@ func (c Config) timing() node.Timing {
 	return t
 }
 
-// id returns a hash of the configuration. Nodes exchange it in hellos to detect different copies of corosync.conf.
+// fileID returns a hash of the configuration. Nodes exchange it in hellos to detect different copies of corosync.conf.
+func (c Config) fileID() uint64 { return hashJSON([]any{c, c.Fenced, c.Unfenced}) }
+
+// id returns the hash that release 0.2 compares. It is 0 if a node has no name, because that release hashes its own guess.
 func (c Config) id() uint64 {
+	if c.hasUnnamed() {
+		return 0
+	}
+	return hashJSON(c)
+}
+
+func hashJSON(v any) uint64 {
 	h := fnv.New64a()
-	// Encoding strings, numbers and slices cannot fail.
-	_ = json.NewEncoder(h).Encode(c)
+	_ = json.NewEncoder(h).Encode(v) // encoding strings, numbers and slices cannot fail
 	return h.Sum64()
+}
+
+func (c Config) hasUnnamed() bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Name == "" })
 }
 
 func (c Config) node(id uint32) (Node, bool) {
@@ -166,13 +185,6 @@ func (c Config) node(id uint32) (Node, bool) {
 		}
 	}
 	return Node{}, false
-}
-
-func (c Config) name(id uint32) string {
-	if n, ok := c.node(id); ok && n.Name != "" {
-		return n.Name
-	}
-	return fmt.Sprint(id)
 }
 
 func (c Config) ids() []uint32 {
@@ -200,7 +212,7 @@ func (c Config) linkConfig(key []byte) link.Change {
 	out := link.Change{Key: key, Grace: 3 * c.Unfenced.Token, Ports: c.Ports, Active: c.ActiveLinks, Priorities: c.Priorities,
 		IPVersion: c.IPVersion}
 	for _, n := range c.Nodes {
-		out.Nodes = append(out.Nodes, link.Node{ID: n.ID, Name: n.Name, Addresses: n.Addresses})
+		out.Nodes = append(out.Nodes, link.Node{ID: n.ID, Name: cmp.Or(n.Name, fmt.Sprint(n.ID)), Addresses: n.Addresses})
 	}
 	return out
 }

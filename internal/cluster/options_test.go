@@ -17,7 +17,7 @@ func TestConfigID(t *testing.T) {
 	for i, change := range []func(*Config){
 		func(*Config) {},
 		func(c *Config) { c.Token = 2 * time.Second },
-		func(c *Config) { c.Nodes = append(c.Nodes, Node{ID: 2}) },
+		func(c *Config) { c.Nodes = append(c.Nodes, Node{ID: 2, Name: "b"}) },
 		func(c *Config) { c.Nodes[0].Votes = 2 },
 		func(c *Config) { c.Nodes[0].Addresses[0] = "10.0.0.2" },
 		func(c *Config) { c.TwoNode = true },
@@ -35,5 +35,17 @@ func TestConfigID(t *testing.T) {
 			t.Errorf("changes %d and %d have the same id", before, i)
 		}
 		seen[c.id()] = i
+	}
+}
+
+// Release 0.2 hashes the names that it has guessed, so it must not get a hash to compare.
+func TestConfigID_WithoutNames(t *testing.T) {
+	c := Config{Nodes: []Node{{ID: 1, Name: "a"}, {ID: 2}}}
+	if got := c.id(); got != 0 {
+		t.Errorf("id() = %d, want 0", got)
+	}
+	other := c
+	if other.Unfenced.Consensus = time.Second; c.fileID() == other.fileID() {
+		t.Errorf("fileID() = %d with both consensus timeouts, want different values", c.fileID())
 	}
 }

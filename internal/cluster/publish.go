@@ -29,7 +29,8 @@ func (c *Cluster) snapshot() State {
 		s.DC = s.View.DC
 	}
 	for _, n := range c.config.Nodes {
-		m := Member{ID: n.ID, Name: n.Name, Votes: n.Votes, Online: s.View.Has(n.ID), Seen: c.suspicion.seen[n.ID]}
+		m := Member{ID: n.ID, Name: c.name(n.ID), Votes: n.Votes, Online: s.View.Has(n.ID), Seen: c.suspicion.seen[n.ID]}
+		m.Unnamed = n.Name == "" && m.Name == fmt.Sprint(n.ID)
 		if i := slices.IndexFunc(n.Addresses, func(a string) bool { return a != "" }); i >= 0 {
 			m.Address = n.Addresses[i]
 		}

@@ -47,6 +47,7 @@ type State struct {
 type Member struct {
 	ID          uint32
 	Name        string
+	Unnamed     bool // the node's name is unknown, and Name is its id
 	Online      bool // the node is in the view
 	Votes       int
 	FeatureSet  string // crm_feature_set of the node's engine; set only if Online

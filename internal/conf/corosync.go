@@ -3,6 +3,7 @@ package conf
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -116,6 +117,17 @@ func (c *Corosync) Nodes() []Node {
 		}
 	}
 	return nodes
+}
+
+// ClusterName returns the name that the nodelist gives the node. As in Pacemaker, that is its name option, or else its
+// first address unless that is an IP address. If the result is "", the node uses its host name.
+func (n Node) ClusterName() string {
+	if n.Name == "" && len(n.Addrs) > 0 {
+		if _, err := netip.ParseAddr(n.Addrs[0].Addr); err != nil {
+			return n.Addrs[0].Addr
+		}
+	}
+	return n.Name
 }
 
 func (c *Corosync) nodeSections() []*Section { return c.root.All("nodelist", "node") }

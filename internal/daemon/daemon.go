@@ -56,11 +56,23 @@ type Options struct {
 	Ready func()
 }
 
+// hostName returns o.Host, or else the current host name.
+func (o Options) hostName() (string, error) {
+	if o.Host != "" {
+		return o.Host, nil
+	}
+	name, err := os.Hostname()
+	if err != nil {
+		return "", fmt.Errorf("get hostname: %w", err)
+	}
+	return name, nil
+}
+
 // Daemon is the gpcsd process of a cluster member. It serves the API, and starts and stops cluster services.
 type Daemon struct {
 	opts Options
 	log  *slog.Logger
-	name string // host name
+	name string // host name when the daemon started
 
 	hostWarnings *management.Warnings
 	rebootHost   *rebootd.Host
@@ -89,13 +101,11 @@ func New(opts Options) (*Daemon, error) {
 	if opts.Port == 0 {
 		opts.Port = auth.DefaultPort
 	}
-	if opts.Host == "" {
-		var err error
-		if opts.Host, err = os.Hostname(); err != nil {
-			return nil, fmt.Errorf("get hostname: %w", err)
-		}
+	host, err := opts.hostName()
+	if err != nil {
+		return nil, err
 	}
-	d := &Daemon{opts: opts, log: opts.Log, name: opts.Host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: management.NewWarnings(opts.Log)}
+	d := &Daemon{opts: opts, log: opts.Log, name: host, remote: systemd.NewRemoteNode(opts.Root), hostWarnings: management.NewWarnings(opts.Log)}
 	d.variables = nodesettings.ProcessVariables(opts.Root)
 	d.units = systemd.New(systemd.Options{Root: opts.Root, Log: opts.Log, Want: d.unitState})
 	d.rebootHost = rebootd.NewHost(opts.Root, d.enabled)

@@ -56,7 +56,8 @@ import (
 
 // instance is one run of this node's cluster services, from their start to their stop.
 type instance struct {
-	name string // this node's name in corosync.conf
+	name string // this node's name in corosync.conf, or else host
+	host string // host name when cluster services started
 	self uint32
 	uuid string       // unique to this instance; part of transition keys and request IDs
 	base *slog.Logger // the daemon's logger, without a component name
@@ -132,7 +133,11 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, self, name, err := loadconf.Config(file, d.opts.Root, d.name, d.log)
+	host, err := d.opts.hostName()
+	if err != nil {
+		return nil, err
+	}
+	cfg, self, name, err := loadconf.Config(file, d.opts.Root, host, d.log)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +153,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &instance{name: name, self: self, uuid: d.newUUID(cfg, self), base: d.log, log: componentLog(d.log, logging.Pacemakerd),
+	i := &instance{name: name, host: host, self: self, uuid: d.newUUID(cfg, self), base: d.log, log: componentLog(d.log, logging.Pacemakerd),
 		root: d.opts.Root, clusterName: cfg.Name, active: activeConfig{cfg, key}, settings: settings,
 		restart: d.restartAfterFencing, depart: d.depart, reportStartWait: d.reportStartWait,
 		results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: runner.Overloaded}, announcedOrders: queue.New[announcedOrder](),
@@ -172,7 +177,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	i.executor = executor.New(executor.Options{Runner: i.runner, Log: componentLog(d.log, logging.Execd), Results: i.queueResult, Store: executor.NewStore(d.opts.Root),
 		MayActivate: i.mayActivate, LastCallID: ophistory.LastCallID(loaded.Doc, i.node().ID), DisconnectRemotes: i.router.HangUpManaged})
 	events := queue.New[any]()
-	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: componentLog(d.log, logging.Corosync), Self: self, Config: cfg, Key: key,
+	i.cluster, err = cluster.New(cluster.Options{Root: d.opts.Root, Log: componentLog(d.log, logging.Corosync), Self: self, Host: host, Config: cfg, Key: key,
 		Document: loaded.Doc, Lineage: loaded.Lineage, Tickets: tickets.Load(i.root, i.log), Departed: i.fencing.RestoreDeparted(loaded.Doc),
 		Store: disk, Schema: version.Schema, FeatureSet: version.Features,
 		Dial: d.dial, Receive: i.receive, ReleaseVirtualIPs: i.releaseVirtualIPs, OnConfigMismatch: d.reloadInBackground, OnEvent: events.Put})

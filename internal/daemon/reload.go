@@ -41,7 +41,7 @@ func (d *Daemon) reload(broadcast bool) error {
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}
-	cfg, self, _, err := loadconf.Config(file, d.opts.Root, d.name, d.log)
+	cfg, self, _, err := loadconf.Config(file, d.opts.Root, i.host, d.log)
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}

@@ -172,7 +172,7 @@ func (d *Daemon) Submit(ctx context.Context, r cib.Request) (cib.Version, error)
 	if err != nil {
 		return cib.Version{}, err
 	}
-	r.Origin = cmp.Or(r.Origin, d.name)
+	r.Origin = cmp.Or(r.Origin, i.name)
 	return i.attributes.Submit(ctx, r)
 }
 

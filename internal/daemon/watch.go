@@ -84,7 +84,7 @@ func (i *instance) mayActivate() bool {
 func configuredNodes(s cluster.State) []coordinator.Node {
 	nodes := make([]coordinator.Node, len(s.Members))
 	for i, m := range s.Members {
-		nodes[i] = coordinator.Node{ID: m.ID, Name: m.Name}
+		nodes[i] = coordinator.Node{ID: m.ID, Name: m.Name, Unnamed: m.Unnamed}
 	}
 	return nodes
 }

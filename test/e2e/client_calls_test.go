@@ -2,8 +2,12 @@ package e2e
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
+
+	"gpcs/test/failover"
 )
 
 // agentCalls are commands that resource agents, fence agents and monitoring checks run, in the forms that they use. The
@@ -80,24 +84,41 @@ func TestTools_AgentAndMonitoringCalls(t *testing.T) {
 	}
 }
 
-// crmsh writes a nodelist with addresses but no names. The nodes then use their host names.
+// crmsh writes a nodelist with addresses but no names. The nodes then use their host names, whatever /etc/hosts says.
 func TestNodelist_WithoutNames(t *testing.T) {
 	slowTier(t)
-	c := newCluster(t, 2)
-	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
-	for _, node := range c.Nodes() {
-		sh(t, c, node, `sed -i '/^ *name: /d; s/ring0_addr: node1$/ring0_addr: 192.168.1.10/; s/ring0_addr: node2$/ring0_addr: 192.168.1.11/' /etc/corosync/corosync.conf
-rm -rf /var/lib/pacemaker/cib/*; pcs cluster start`)
-	}
-	if err := c.AwaitOnline(stepTimeout, c.Nodes()...); err != nil {
-		t.Fatal(err)
-	}
-	for _, node := range c.Nodes() {
-		if out := sh(t, c, node, "crm_node -n; crm_node -l"); out != node+"\n1 node1 member\n2 node2 member" {
-			t.Errorf("crm_node on %s does not show the host names: %s", node, out)
+	c := newCluster(t, 3)
+	removeNodeNames(t, c, `192.168.1.10 node1-hb\n192.168.1.11 node2-hb\n`)
+	var online []string
+	for _, joining := range [][]string{{"node1", "node2"}, {"node3"}} {
+		for _, node := range joining {
+			must(t, c, node, "pcs", "cluster", "start")
+		}
+		online = append(online, joining...)
+		if err := c.AwaitOnline(stepTimeout, online...); err != nil {
+			t.Fatal(err)
+		}
+		for _, node := range online {
+			const script = `crm_node -n; crm_node -p; cibadmin -Q -o nodes | grep -c '<node '; pcs status | grep -c corosync.conf || true`
+			want := slices.Concat([]string{node}, online, []string{strconv.Itoa(len(online)), "0"})
+			if got := strings.Fields(sh(t, c, node, script)); !slices.Equal(got, want) {
+				t.Errorf("name, members, node entries and warnings on %s = %v, want %v", node, got, want)
+			}
 		}
 	}
-	if out := must(t, c, "node1", "cibadmin", "-Q", "-o", "nodes"); !strings.Contains(out, `id="2" uname="node2"`) {
-		t.Errorf("the nodes section lacks node2: %s", out)
+	sh(t, c, "node3", "pcs cluster stop && hostname renamed && pcs cluster start --wait=60")
+	if out := must(t, c, "node1", "cibadmin", "-Q", "-o", "nodes"); !strings.Contains(out, `id="3" uname="renamed"`) {
+		t.Errorf("nodes after node3 was renamed = %s, want the new name for ID 3", out)
+	}
+}
+
+// removeNodeNames stops a cluster of three nodes, deletes its CIB and reduces its nodelist to IP addresses. hosts is a printf
+// format for the new /etc/hosts.
+func removeNodeNames(t *testing.T, c *failover.Cluster, hosts string) {
+	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
+	for _, node := range c.Nodes() {
+		sh(t, c, node, `sed -i '/^ *name: /d; s/_addr: node1$/_addr: 192.168.1.10/; s/_addr: node2$/_addr: 192.168.1.11/
+			s/_addr: node3$/_addr: 192.168.1.12/' /etc/corosync/corosync.conf
+printf '`+hosts+`' >/etc/hosts; rm -rf /var/lib/pacemaker/cib/*`)
 	}
 }

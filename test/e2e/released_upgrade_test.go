@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -39,6 +40,7 @@ func TestUpgradeFromReleases(t *testing.T) {
 			if i == len(commits)-1 {
 				t.Run("rolling with stored data", func(t *testing.T) { upgradeStoredNodeByNode(t, old, format) })
 				t.Run("rolling with watchdogs", func(t *testing.T) { upgradeWithWatchdogs(t, old) })
+				t.Run("rolling without node names", func(t *testing.T) { upgradeWithoutNames(t, old) })
 				t.Run("rolling with 16 nodes", func(t *testing.T) { upgradeLargeCluster(t, old) })
 			}
 		})
@@ -93,6 +95,40 @@ func upgradeWithWatchdogs(t *testing.T, old string) {
 	enableWatchdogs(t, c)
 	// A reset would follow within the watchdog timeout of 2 s, and a fencing within the 4 s that the peers wait for it.
 	upgradeNodeByNode(t, c, 5*time.Second)
+}
+
+// upgradeWithoutNames upgrades two nodes whose nodelist has no names. A third node with the old release then joins for the
+// first time, and /etc/hosts does not have its name.
+func upgradeWithoutNames(t *testing.T, old string) {
+	c := newNodesWith(t, 3, func(name, _ string, n int) (*failover.Cluster, error) { return failover.Up(name, old, n) })
+	if err := c.Setup(); err != nil {
+		t.Fatal(err)
+	}
+	removeNodeNames(t, c, `192.168.1.10 node1\n192.168.1.11 node2\n`)
+	must(t, c, "node2", "pcs", "cluster", "start")
+	sh(t, c, "node1", "pcs cluster start --wait=60 && pcs property set stonith-enabled=false && "+
+		"pcs resource create service ocf:pacemaker:Dummy clone --wait=60")
+	check := func(nodes string) {
+		t.Helper()
+		eventually(t, func() error {
+			for _, node := range []string{"node1", "node2"} {
+				out := must(t, c, node, "pcs", "status")
+				if !strings.Contains(out, "Started: [ "+nodes+" ]") || strings.Contains(out, "corosync.conf") {
+					return fmt.Errorf("status on %s, want the clone on %s and no warning about corosync.conf:\n%s", node, nodes, out)
+				}
+			}
+			return nil
+		})
+	}
+	for _, node := range []string{"node1", "node2"} {
+		upgradeNode(t, c, node)
+		check("node1 node2")
+	}
+	must(t, c, "node3", "pcs", "cluster", "start")
+	check("node1 node2 node3")
+	if out := must(t, c, "node1", "cibadmin", "--query"); strings.Contains(out, `operation="stop"`) {
+		t.Errorf("a resource was stopped:\n%s", out)
+	}
 }
 
 // upgradeLargeCluster upgrades 16 nodes with the token timeout that cloud providers recommend.

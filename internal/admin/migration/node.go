@@ -29,7 +29,8 @@ func (m *Result) checkCorosync(f FileFact) *conf.Corosync {
 		if n.ID == 0 || len(n.Addrs) == 0 {
 			m.add(Lost, "NODE_INCOMPLETE", "node "+label, "has no nodeid or ring0_addr in the nodelist", "add the missing settings to corosync.conf on all nodes")
 		} else if n.Name == "" {
-			m.add(Differs, "NODE_NAMELESS", "node "+label, "has no name in the nodelist. Its name is taken from the CIB or /etc/hosts, and pcs commands that act on several nodes skip it", "add its name to corosync.conf on all nodes")
+			m.add(Differs, "NODE_NAMELESS", "node "+label, "has no name in the nodelist. It keeps the name that it has in Pacemaker, "+
+				"but pcs commands that act on several nodes skip it", "add its name to corosync.conf on all nodes")
 		}
 		nodes = append(nodes, label)
 	}

@@ -2,6 +2,7 @@
 package loadconf
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"os"
@@ -25,7 +26,7 @@ func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (c
 	}
 	votes := c.Votes()
 	for _, n := range c.Nodes() {
-		node := cluster.Node{ID: n.ID, Name: resolveNodeName(root, n, host), Votes: votes[n.ID]}
+		node := cluster.Node{ID: n.ID, Name: n.ClusterName(), Votes: votes[n.ID]}
 		for _, a := range n.Addrs {
 			for len(node.Addresses) <= a.Link {
 				node.Addresses = append(node.Addresses, "")
@@ -34,7 +35,7 @@ func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (c
 		}
 		cfg.Nodes = append(cfg.Nodes, node)
 		if node.Name == host || self == 0 && client.IsLocal(node.Addresses) {
-			self, name = n.ID, node.Name
+			self, name = n.ID, cmp.Or(node.Name, host)
 		}
 	}
 	if links := c.Links(); len(links) > 0 {

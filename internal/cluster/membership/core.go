@@ -94,7 +94,7 @@ type peer struct {
 	up bool
 	// leftIncarnation is the last incarnation that sent Bye. That incarnation never counts as reachable again.
 	leftIncarnation uint64
-	// configID is the ConfigID in the peer's last hello.
+	// configID is the FileID, or else the ConfigID, in the peer's last hello.
 	configID uint64
 
 	// lastMessageTick is the tick at which a message of any kind last arrived.
@@ -292,7 +292,7 @@ func (c *Core) configure(ev Configure) {
 		c.memory.SeenAll = c.memory.SeenAll || (c.view != nil && c.view.Quorum.Quorate && !c.stalled)
 	}
 	c.setPeers(ev.Nodes)
-	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.ConfigID = ev.Nodes, ev.Quorum, ev.Window, ev.ConfigID
+	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.ConfigID, c.cfg.FileID = ev.Nodes, ev.Quorum, ev.Window, ev.ConfigID, ev.FileID
 	for p := range c.reachablePeers() {
 		// Record the mismatch now, so that a later hello with a matching configuration causes a ConfigMismatch effect.
 		p.configDiffers = p.hello != nil && c.usesOtherConfig(p.hello)

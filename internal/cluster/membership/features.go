@@ -11,6 +11,7 @@ type Features struct {
 	Level  int    `json:"level,omitempty"`  // highest supported feature level
 	Oldest int    `json:"oldest,omitempty"` // lowest supported feature level
 	Set    string `json:"set,omitempty"`    // crm_feature_set of the node's engine
+	Name   string `json:"name,omitempty"`   // the node's name, if corosync.conf gives none
 }
 
 // Features returns this node's features.
@@ -37,24 +38,21 @@ func (c *Core) IncompatiblePeers() []IncompatiblePeer {
 	return out
 }
 
-// negotiate returns the feature level of a proposal that all members have promised to, and each member's
-// crm_feature_set. All members support that level, because candidates are pairwise compatible.
-func (c *Core) negotiate(pr *proposal) (level int, sets map[uint32]string) {
+// negotiate sets the feature level, the feature sets and the names in the view of a proposal that all members have
+// promised to. All members support that level, because candidates are pairwise compatible.
+func (c *Core) negotiate(v *View, pr *proposal) {
 	all := map[uint32]Features{c.cfg.Self.ID: c.cfg.Features}
 	for id, promise := range pr.promises {
 		all[id] = promise.Features
 	}
-	level = c.cfg.Features.Level
-	for _, f := range all {
-		level = min(level, f.Level)
-	}
+	v.Level, v.Sets, v.Names = c.cfg.Features.Level, map[uint32]string{}, map[uint32]string{}
 	for id, f := range all {
+		v.Level = min(v.Level, f.Level)
 		if f.Set != "" {
-			if sets == nil {
-				sets = map[uint32]string{}
-			}
-			sets[id] = f.Set
+			v.Sets[id] = f.Set
+		}
+		if f.Name != "" {
+			v.Names[id] = f.Name
 		}
 	}
-	return level, sets
 }

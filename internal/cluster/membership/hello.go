@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"slices"
 )
 
@@ -218,7 +219,7 @@ func (c *Core) hello() Message {
 // still reports itself as the DC. A node that has promised to another node, or has stalled, reports no view.
 func (c *Core) viewStatus() Message {
 	m := Message{Promised: c.promised, InfersHellos: c.pauseTicks() > 0, WasInView: c.view != nil, Restarting: c.isRestarting(),
-		Vote: c.device, Features: c.cfg.Features, ConfigID: c.cfg.ConfigID, Impaired: c.impaired && c.view != nil}
+		Vote: c.device, Features: c.cfg.Features, ConfigID: c.cfg.ConfigID, FileID: c.cfg.FileID, Impaired: c.impaired && c.view != nil}
 	if c.view == nil || c.stalled {
 		return m
 	}
@@ -251,6 +252,9 @@ func (c *Core) clearIncompatible(p *peer) {
 
 // usesOtherConfig reports whether the sender of a hello uses a different configuration than this node.
 func (c *Core) usesOtherConfig(m *Message) bool {
+	if m.FileID != 0 {
+		return m.FileID != c.cfg.FileID
+	}
 	return m.ConfigID != c.cfg.ConfigID && m.ConfigID != 0 && c.cfg.ConfigID != 0
 }
 
@@ -291,11 +295,12 @@ func (c *Core) onHello(p *peer, m *Message) {
 		c.emit(IncompatibleChanged{})
 	}
 	p.hello, p.helloTick = m, c.nowTick
-	if d := c.usesOtherConfig(m); p.configID != m.ConfigID && d || p.configDiffers != d || d && c.nowTick-p.lastMismatchTick >= 4*helloTicks {
+	id := cmp.Or(m.FileID, m.ConfigID)
+	if d := c.usesOtherConfig(m); p.configID != id && d || p.configDiffers != d || d && c.nowTick-p.lastMismatchTick >= 4*helloTicks {
 		p.configDiffers, p.lastMismatchTick = d, c.nowTick
 		c.emit(ConfigMismatch{p.ID})
 	}
-	p.configID = m.ConfigID
+	p.configID = id
 	if m.Settled && c.view != nil && m.Ballot == c.view.Ballot {
 		c.settleMemory()
 		c.dropConfirmedVoteChange()

@@ -66,6 +66,8 @@ type View struct {
 	// Features.
 	Level int               `json:"level,omitempty"`
 	Sets  map[uint32]string `json:"sets,omitempty"`
+	// Names holds the Features.Name of the members that have one. A DC with release 0.2 leaves it empty.
+	Names map[uint32]string `json:"names,omitempty"`
 	// Unreserved lists the members that promised to the view's ballot before they had reserved it on disk. After a
 	// power failure, such a member can promise to a lower ballot.
 	Unreserved []uint32 `json:"unreserved,omitempty"`
@@ -198,6 +200,7 @@ type Message struct {
 	Vote         Device          `json:"vote,omitzero"`      // hello: the sender's quorum device state
 	Features     Features        `json:"features,omitzero"`  // hello, promise
 	ConfigID     uint64          `json:"conf,omitempty"`     // hello: the sender's Config.ConfigID
+	FileID       uint64          `json:"file,omitempty"`     // hello: the sender's Config.FileID
 	Memory       quorum.Memory   `json:"memory,omitzero"`    // promise
 	Override     quorum.Override `json:"order,omitzero"`     // reorder
 	View         *View           `json:"view,omitempty"`     // install: the new view; promise: the view installed last

@@ -58,9 +58,9 @@ func (c *Core) buildView(pr *proposal) *View {
 	if outcome.Quorate {
 		outcome.Memory.BaseCIB = pr.best.sortKey()
 	}
-	level, sets := c.negotiate(pr)
-	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, Level: level, Sets: sets, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
+	v := &View{Ballot: pr.ballot, Ring: ring, AwaitsDevice: awaits, DC: c.cfg.Self.ID, Members: slices.Clone(pr.members), Quorum: outcome, Override: order,
 		Since: c.memberSince(pr), Unreserved: c.unreserved(pr)}
+	c.negotiate(v, pr)
 	c.describeVotes(v, pr)
 	return v
 }

@@ -46,8 +46,8 @@ type Config struct {
 	// Heartbeats grants and renews the membership leases.
 	Heartbeats Heartbeats
 	// Features are the feature levels that this node supports.
-	Features membership.Features
-	ConfigID uint64 // see membership.Config.ConfigID
+	Features         membership.Features
+	ConfigID, FileID uint64 // see membership.Config
 }
 
 const defaultLargeCluster = 16
@@ -123,7 +123,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	}, doc, lineage)
 	c.membershipCore = membership.New(membership.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
-		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID,
+		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID, FileID: cfg.FileID,
 		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), Tolerance: cfg.Heartbeats.Tolerance,
 		Hears: func(id uint32) bool {
 			silence, heard := cfg.Heartbeats.Silence(id)

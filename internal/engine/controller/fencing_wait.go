@@ -63,7 +63,7 @@ func (c *Controller) unseenUntil(now time.Time) time.Time {
 		return time.Time{}
 	}
 	for _, n := range c.view.Nodes {
-		if !n.Online && cib.NodeState(c.doc, idText(n.ID)) == nil {
+		if !n.Online && !n.isUnknown() && cib.NodeState(c.doc, idText(n.ID)) == nil {
 			return c.firstViewAt.Add(c.options(now).Duration("dc-deadtime"))
 		}
 	}

@@ -41,7 +41,7 @@ func hasAttributes(e, want *cib.Element) bool {
 // left cleanly is not added: it had an entry before, so it is being removed from the cluster. The entry of a former remote
 // node with the same name is deleted.
 func nodeEntry(doc *cib.Document, n Node) []cib.Op {
-	if n.Left && !n.Online {
+	if n.Left && !n.Online || n.isUnknown() {
 		return nil
 	}
 	want := cib.NewElement("node", "id", idText(n.ID), "uname", n.Name)
@@ -75,8 +75,9 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 	if !n.Online {
 		return offline(have, n)
 	}
-	want := cib.NewElement("node_state", "id", id, "uname", n.Name, "in_ccm", "true", "crmd", "online",
+	want := cib.NewElement("node_state", "id", id, "in_ccm", "true", "crmd", "online",
 		"join", "member", "expected", "member", "incarnation", n.membershipID())
+	// The name is not compared, because the node overwrites it with the name under which it knows itself.
 	if have != nil && hasAttributes(have, want) {
 		return nil
 	}
@@ -86,6 +87,7 @@ func nodeState(cfg Config, doc *cib.Document, n Node) []cib.Op {
 			ops = append(ops, deleteUnlessCurrent(want, part))
 		}
 	}
+	want.Attr = slices.Insert(want.Attr, 1, cib.Attr{Key: "uname", Value: n.Name})
 	want.CreateAttr("crm-debug-origin", "do_state_transition")
 	want.AddChild(cib.NewTransient(id, cib.NewTransientPair(id, "#feature-set", cmp.Or(n.FeatureSet, cfg.FeatureSet)),
 		ophistory.AwaitRecord(id, n.membershipID())))

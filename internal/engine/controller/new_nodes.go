@@ -24,6 +24,9 @@ func (c *Controller) newNodeChanges() (ops []cib.Op) {
 	maps.DeleteFunc(c.oldNodes, func(name string, _ bool) bool { return c.view.named(name).ID == 0 })
 	var names []string
 	for _, n := range c.view.Nodes {
+		if n.isUnknown() {
+			continue
+		}
 		state := cib.NodeState(c.doc, idText(n.ID))
 		joined := n.Online || n.Left || state != nil && cib.Incarnation(state) != ""
 		if added := established && !entries[idText(n.ID)] && !c.oldNodes[n.Name]; !joined && (added || slices.Contains(listed, n.Name)) {

@@ -183,3 +183,30 @@ func TestRenumber_UnstoredChangeFencesNoMember(t *testing.T) {
 	}
 	wantUnclean(t, "before the retry", unclean)
 }
+
+func TestUnnamedNode_HasNoEntryUntilItJoins(t *testing.T) {
+	b, unclean := restartedBed(t, nil)
+	b.do(b.c.View(b.now, view(1, node(1), node(2), Node{ID: 3, Name: "3", Unnamed: true})))
+	if b.schedulerRuns == 0 {
+		t.Error("the DC waits for a node that it cannot fence")
+	}
+	b.waitOutDeadtime()
+	wantUnclean(t, "before the join", unclean)
+	if got := cib.ClusterNodeNames(b.doc); len(got) != 2 {
+		t.Errorf("nodes before the join = %v, want only the two members", got)
+	}
+}
+
+// A member writes its own name with each result. If the DC took that for a new join, it would probe the member for ever.
+func TestMember_WithAnotherNameDoesNotRejoin(t *testing.T) {
+	for _, name := range []string{"elsewhere", node(1).Name} {
+		b, _ := restartedBed(t, nil)
+		b.do(b.c.View(b.now, view(1, node(1), node(2))))
+		state := cib.NewElement("node_state", "id", "2", "uname", name)
+		state.AddChild(cib.NewTransient("2", cib.NewTransientPair("2", "kept", "1")))
+		b.change(cib.ModifyStatus(state))
+		if !slices.ContainsFunc(cib.Transient(cib.NodeState(b.doc, "2")), func(e *cib.Element) bool { return cib.Name(e) == "kept" }) {
+			t.Errorf("node 2 wrote the name %q, and the DC erased its state", name)
+		}
+	}
+}

@@ -51,8 +51,12 @@ func renumberChanges(doc *cib.Document, v View) (ops []cib.Op) {
 func renumber(elements []*cib.Element, v View) (result []*cib.Element, changed bool) {
 	wantedID := func(e *cib.Element) string {
 		name := cib.NodeName(e)
-		if name == "" || v.node(cib.ID(e)).Name == name || cib.IsRemoteEntry(e) || cib.IsRemoteState(e) {
+		holder := v.node(cib.ID(e))
+		if name == "" || holder.Name == name || cib.IsRemoteEntry(e) || cib.IsRemoteState(e) {
 			return cib.ID(e)
+		}
+		if holder.Online && cib.Incarnation(e) == holder.membershipID() {
+			return cib.ID(e) // a member has written a name that belongs to another node
 		}
 		if i := slices.IndexFunc(v.Nodes, func(n Node) bool { return strings.EqualFold(n.Name, name) }); i >= 0 {
 			return idText(v.Nodes[i].ID)

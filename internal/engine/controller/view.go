@@ -15,6 +15,7 @@ import (
 type Node struct {
 	ID          uint32
 	Name        string
+	Unnamed     bool   // corosync.conf gives no name and the node has not stated one, so Name is its ID
 	Online      bool   // the node is a member of the view
 	Incarnation uint64 // identifies the node's daemon; 0 if the node is offline
 	FeatureSet  string // the node's crm_feature_set; "" means Config.FeatureSet
@@ -119,6 +120,10 @@ func (c *Controller) abandonLostActions(now time.Time, before View) {
 		c.actionDone(key, false)
 	}
 }
+
+// isUnknown reports whether the node has never been a member and has no name. As in Pacemaker, it has no CIB entry until it
+// joins, so it is not subject to startup fencing.
+func (n Node) isUnknown() bool { return n.Unnamed && !n.Online }
 
 // membershipID identifies one uninterrupted membership of one daemon, as INCARNATION-SINCE. The history from a
 // different membership says nothing reliable about the node's current state.

@@ -17,8 +17,9 @@ import (
 
 // Node is a node that is listed in corosync.conf.
 type Node struct {
-	ID   uint32
-	Name string
+	ID      uint32
+	Name    string
+	Unnamed bool // see controller.Node
 }
 
 // Actions describes what to do after a membership change. The caller performs the steps in field order.
@@ -79,7 +80,7 @@ func View(s node.Status, nodes []Node) controller.View {
 	}
 	for _, node := range nodes {
 		absent := s.Absent[node.ID]
-		n := controller.Node{ID: node.ID, Name: node.Name, Left: absent.Left, FenceAfter: absent.FenceAfter,
+		n := controller.Node{ID: node.ID, Name: node.Name, Unnamed: node.Unnamed, Left: absent.Left, FenceAfter: absent.FenceAfter,
 			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView}
 		if s.View != nil {
 			for _, m := range s.View.Members {

@@ -40,7 +40,7 @@ func TestTracker_Update(t *testing.T) {
 		{"lease back", lease(status(3, true, 1, 2), 1, false), result{recheck: true, view: 3}},
 		{"loss in a skipped snapshot", lease(status(4, true, 1, 2), 2, false), result{withdraw: true, recheck: true, view: 4}},
 	} {
-		a := tracker.Update(step.status, []Node{{1, "n1"}, {2, "n2"}, {3, "n3"}})
+		a := tracker.Update(step.status, []Node{{ID: 1, Name: "n1"}, {ID: 2, Name: "n2"}, {ID: 3, Name: "n3"}})
 		got := result{withdraw: a.Withdraw, recheck: a.Recheck, memberLost: a.MemberLost}
 		if a.View != nil {
 			got.view = a.View.Number
