@@ -3,7 +3,7 @@
  *
  * Forming a view is one step, except that only its DC may get to install it. An edit reaches any subset of the
  * view's members. Disk writes are immediate. The search is bounded by MAX_VIEWS, MAX_WRITES and MAX_BOOTS.
- * Without a flag from the third group, no assertion may fail.
+ * Without a flag from the last two groups, no assertion may fail.
  *
  * The cluster:
  *   -DTWO_NODE    two nodes with two_node, wait_for_all and fencing
@@ -11,10 +11,13 @@
  *   (neither)     three nodes
  * An additional fault:
  *   -DWIPE        nodes may boot with an empty disk
+ * A promise that does not hold:
+ *   -DANY_DISK    a durable edit survives even if a node with an empty disk is needed for a majority
  * Weaker rules:
  *   -DON_ENTRY    a CIB takes the ballot of every quorate view on entry
  *   -DANY_WRITE   the DC's bookkeeping counts as an edit
  *   -DNO_WAIT     a lone node of two takes the ballot before it has fenced its peer
+ *   -DEPOCH_WINS  only a view with a majority gives its ballot; otherwise the higher epoch wins
  *   -DNO_FALLBACK a rebooted node of two keeps the ballot of a view that its peer may not have installed
  */
 
@@ -59,17 +62,28 @@ byte views, writes, boots;
 byte durable;      /* the edits that must never be lost */
 bool diverged;     /* an edit was made on a CIB that lacked a durable edit, so one of them has to lose */
 
-hidden byte i, best, top, holders;
+byte wiped;        /* the nodes that have not been in a view with a majority since they lost their disks */
+byte copies[MAX_WRITES];  /* for each edit, the nodes that have stored it and have not been wiped since */
+
+hidden byte i, j, best, top, holders;
 
 #define BLANK(n) (cib[n].ballot == 0 && cib[n].agreed == 0)
 #define RANK(n) (3 * cib[n].ballot + cib[n].survivor)
 #define BETTER(a, b) (RANK(a) > RANK(b) || (RANK(a) == RANK(b) && \
     (cib[a].agreed > cib[b].agreed || (cib[a].agreed == cib[b].agreed && cib[a].epoch > cib[b].epoch))))
 
-#if defined(TWO_NODE) && !defined(NO_WAIT)
+#if defined(EPOCH_WINS)
+#define AWAITS_FENCING(n) (!MAJORITY(members[n]))
+#elif defined(TWO_NODE) && !defined(NO_WAIT)
 #define AWAITS_FENCING(n) (members[n] != ALL && !fencedPeer[n])
 #else
 #define AWAITS_FENCING(n) false
+#endif
+
+#ifdef EPOCH_WINS
+#define DEFERS false
+#else
+#define DEFERS true
 #endif
 
 #ifdef ON_ENTRY
@@ -134,7 +148,20 @@ inline formView(dc, set, installed, deviceVote) {
         :: else -> skip
         fi
     }
-#ifndef WIPE
+#ifdef WIPE
+    /*
+     * A view with a majority begins with every durable edit that is still on a disk. That does not hold once a node with an
+     * empty disk was needed for a majority, because it has forgotten both its edits and its promises.
+     */
+#if N == 3 && !defined(ANY_DISK)
+    diverged = diverged || MAJORITY(set) && !MAJORITY(set & ~wiped);
+#endif
+    wiped = (MAJORITY(set) -> wiped & ~installed : wiped);
+    for (j : 0 .. MAX_WRITES - 1) {
+        assert(!MAJORITY(set) || diverged || !HAS(durable, j) || copies[j] == 0 || HAS(cib[dc].edits, j))
+    }
+    skip
+#else
     /* A view with a majority begins with every durable edit. */
     assert(!MAJORITY(set) || diverged || (cib[dc].edits & durable) == durable)
 #endif
@@ -154,14 +181,14 @@ inline write(dc, reached, isEdit) {
     :: quorate[dc] && cib[dc].ballot == view[dc] -> cib[dc].agreed = cib[dc].epoch
     :: quorate[dc] && cib[dc].ballot != view[dc] && RAISES(isEdit) ->
         if
-        :: AWAITS_FENCING(dc) -> cib[dc].agreed = cib[dc].epoch; deferred[dc] = true
+        :: AWAITS_FENCING(dc) -> cib[dc].agreed = cib[dc].epoch; deferred[dc] = DEFERS
         :: else -> takeBallot(dc)
         fi
     :: else -> skip
     fi;
     for (i : 0 .. N - 1) {
         if
-        :: i == dc || (HAS(reached, i) && view[i] == view[dc]) -> copyCIB(i, dc); holders = holders | (1 << i)
+        :: i == dc || (HAS(reached & members[dc], i) && view[i] == view[dc]) -> copyCIB(i, dc); holders = holders | (1 << i)
         :: else -> skip
         fi
     }
@@ -173,6 +200,9 @@ inline write(dc, reached, isEdit) {
     :: isEdit && quorate[dc] && (MAJORITY(holders) || holders == members[dc]) -> durable = durable | (1 << writes)
     :: else -> skip
     fi;
+#endif
+#ifdef WIPE
+    copies[writes] = holders;
 #endif
     writes++
 }
@@ -225,12 +255,16 @@ end:
         if :: deferred[_pid] -> takeBallot(_pid) :: else -> skip fi }
     /* The node hears that its peer has rebooted, although no fencing is confirmed. Its edits must now be kept. */
     :: d_step { deferred[_pid] && view[_pid] != 0 && !seenAll[1 - _pid] ->
+#ifdef WIPE
+        for (j : 0 .. MAX_WRITES - 1) { copies[j] = (HAS(durable, j) -> copies[j] : SELF) }
+#endif
         cib[_pid].survivor = 2; clearFallback(_pid); durable = durable | cib[_pid].edits }
     /* The node learns that both nodes have stored the view's ballot. */
     :: d_step { view[_pid] != 0 && cib[0].ballot == view[_pid] && cib[1].ballot == view[_pid] -> clearFallback(_pid) }
 #endif
 #ifdef WIPE
-    :: d_step { boots < MAX_BOOTS -> boots++; boot(_pid); counter[_pid] = 0;
+    :: d_step { boots < MAX_BOOTS -> boots++; boot(_pid); counter[_pid] = 0; wiped = wiped | SELF;
+        for (j : 0 .. MAX_WRITES - 1) { copies[j] = copies[j] & ~SELF }
         cib[_pid].ballot = 0; cib[_pid].survivor = false; cib[_pid].agreed = 0; cib[_pid].epoch = 0; cib[_pid].edits = 0 }
 #endif
     od
