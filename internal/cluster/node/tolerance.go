@@ -38,22 +38,29 @@ func (t *tolerance) read(doc *cib.Document) bool {
 	return t.fencing != was
 }
 
-// updateLeaseTerms passes the current lease terms to the heartbeat layer. Before its first view, a node has not seen the
-// cluster's CIB, so it uses the longer tolerance.
+// ownTolerance returns the tolerance that this node's settings give. Before its first view, a node has not seen the
+// cluster's CIB, so it uses the longer one.
+func (c *Core) ownTolerance() time.Duration {
+	if c.tolerance.fencing || c.View() == nil {
+		return c.tolerance.Fenced
+	}
+	return c.tolerance.Unfenced
+}
+
+// updateLeaseTerms passes the current lease terms to the heartbeat layer.
 func (c *Core) updateLeaseTerms() {
 	terms := c.LeaseTerms()
-	if terms.Tolerance = c.tolerance.Unfenced; c.tolerance.fencing || terms.View == nil {
-		terms.Tolerance = c.tolerance.Fenced
-	}
+	terms.Tolerance = c.ownTolerance()
 	c.absences.heartbeats.SetLeaseTerms(terms)
 }
 
-// longestGrant returns the value for Remember.LongestGrant. After the tolerance was lowered, the stored value stays until
-// the longer grants have ended.
+// longestGrant returns the value for Remember.LongestGrant. It is based on this node's own tolerance, because the one in
+// effect can rise to it at any time. After the tolerance was lowered, the stored value stays until the longer grants
+// have ended.
 func (c *Core) longestGrant() time.Duration {
-	stored, heartbeats := c.journal.last.LongestGrant, c.absences.heartbeats
-	if tolerance := heartbeats.Tolerance(); c.View() != nil && tolerance != stored && (tolerance > stored || heartbeats.LongestGrant() <= tolerance) {
-		return tolerance
+	stored, own := c.journal.last.LongestGrant, c.ownTolerance()
+	if c.View() != nil && own != stored && (own > stored || c.absences.heartbeats.LongestGrant() <= own) {
+		return own
 	}
 	return stored
 }
