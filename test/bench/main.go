@@ -19,8 +19,10 @@
 //	exclusive  checks that the virtual IP is never duplicated during alternating power losses
 //	           and partitions; the environment variables ROUNDS (default 200) and TOKEN apply
 //	history    CIB write rate with the history store on, off, and on full or failed disks
-//	scale      for 3, 16 and 64 nodes: time to form a view, packets and CPU use at rest, and
+//	scale      for 3, 16 and 32 nodes: time to form a view, packets and CPU use at rest, and
 //	           failover time; NODES and STARTS apply
+//	cycles     starts 32 nodes, powers off the DC and stops the cluster, ten times with fencing
+//	           and ten times without; NODES applies
 //	starts     time to start 2,000 resources on three nodes, compared with the same agent
 //	           calls without a cluster; ROUNDS (default 1) and RESOURCES apply
 //	failover-500
@@ -38,7 +40,7 @@
 //	           detection, fencing and resource start
 //	agent      the same, ten times, with the installed fence_ipmilan
 //	silence    with BMC fencing on two and three nodes: time until the virtual IP is back after
-//	           a power loss, and a check that a pause of 2.5 s does not cause fencing
+//	           a power loss, and a check that a pause of 5 s does not cause fencing
 //	ipmi       time for the built-in and the installed fence_ipmilan to power off OpenIPMI's
 //	           ipmi_sim
 //
@@ -91,6 +93,7 @@ var optional = []struct {
 	{"ipmi", ipmi},
 	{"exclusive", exclusive},
 	{"scale", scale},
+	{"cycles", cycles},
 	{"history", histories},
 	{"starts", starts},
 	{"failover-500", massFailover},

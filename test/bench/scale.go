@@ -16,16 +16,16 @@ import (
 const (
 	scaleDeaths = 5
 	// packetWindow is how long packets are counted. It exceeds the longest interval of periodic traffic between two
-	// nodes of a 64-node cluster, except for MTU probes.
+	// nodes of a large cluster, except for MTU probes.
 	packetWindow = 15 * time.Second
 )
 
 // scale measures how the costs grow with the number of nodes: the time to form a view, the traffic and CPU use at rest,
-// and the time until a virtual IP is back after the loss of its node. The environment variables NODES (default 3,16,64)
+// and the time until a virtual IP is back after the loss of its node. The environment variables NODES (default 3,16,32)
 // and STARTS (default 10, for the largest size only) apply. TOKEN sets totem.token in milliseconds, and skips the
 // measurement at rest.
 func scale() error {
-	sizes, starts := "3,16,64", 10
+	sizes, starts := "3,16,32", 10
 	if text := os.Getenv("NODES"); text != "" {
 		sizes = text
 	}
@@ -120,7 +120,7 @@ func formView(c *failover.Cluster, running bool) (time.Duration, error) {
 
 // idleCost prints the packets that all nodes send at rest, and the daemons' CPU use.
 func idleCost(c *failover.Cluster) error {
-	time.Sleep(time.Duration(len(c.Nodes())+10) * time.Second) // let a large cluster open its deferred connections
+	time.Sleep(10 * time.Second) // wait for startup activity to finish
 	cpuBefore, err := cpuTimes(c)
 	if err != nil {
 		return err
@@ -171,8 +171,8 @@ func deaths(c *failover.Cluster, token time.Duration) error {
 			nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return node == victim })
 			victim = nodes[len(nodes)-1]
 		}
-		took, err := death(c, victim, token+3*time.Second+time.Duration(len(c.Nodes()))*60*time.Millisecond)
-		if err != nil {
+		took, err := powerOffOwner(c, victim, token+3*time.Second+time.Duration(len(c.Nodes()))*200*time.Millisecond)
+		if err = errors.Join(err, c.Boot(victim), awaitSettled(c)); err != nil {
 			return fmt.Errorf("fail over from %s: %w", victim, err)
 		}
 		fmt.Printf("  %s killed: the virtual IP responds after %d ms\n", victim, ms(took))
@@ -183,9 +183,9 @@ func deaths(c *failover.Cluster, token time.Duration) error {
 	return nil
 }
 
-// death moves the virtual IP to victim, powers victim off and returns the failover time. It measures with pings from
+// powerOffOwner moves the virtual IP to victim, powers victim off and returns the failover time. It measures with pings from
 // the client, because watching every node would load the machine.
-func death(c *failover.Cluster, victim string, window time.Duration) (time.Duration, error) {
+func powerOffOwner(c *failover.Cluster, victim string, window time.Duration) (time.Duration, error) {
 	if _, err := c.Sh("node1", "pcs resource move-with-constraint vip "+victim+" --wait 2>&1; pcs resource clear vip"); err != nil {
 		return 0, err
 	}
@@ -203,5 +203,5 @@ func death(c *failover.Cluster, victim string, window time.Duration) (time.Durat
 	if err == nil && !outage.Recovered {
 		err = fmt.Errorf("the virtual IP did not recover within %v", window)
 	}
-	return outage.First.End.Sub(failedAt), errors.Join(err, c.Boot(victim), awaitSettled(c))
+	return outage.First.End.Sub(failedAt), err
 }

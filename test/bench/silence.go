@@ -9,10 +9,10 @@ import (
 	"gpcs/test/failover"
 )
 
-// shortPause is the duration of a pause that is within Corosync's default token timeout.
-const shortPause = 2500 * time.Millisecond
+// shortPause is the duration of a pause that is within the default tolerance.
+const shortPause = 5 * time.Second
 
-// silence measures the two cases that the silence timeout affects, with default settings and BMC fencing: failover from
+// silence measures the two outcomes of a suspicion, with default settings and BMC fencing: failover from
 // a node that has lost power, and a short pause of each node.
 func silence() error {
 	var all error

@@ -25,8 +25,8 @@ func (cibStack) setupCommand(c *cluster) string {
 	for i, node := range c.Nodes() {
 		command += " " + node + " addr=" + sandbox.Address(i+1)
 	}
-	if c.token == tokenEqual {
-		command += " totem token=1000 token_coefficient=0"
+	if c.token == tokenLong {
+		command += " totem token=30000"
 	}
 	return command
 }

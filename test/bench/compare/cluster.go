@@ -30,7 +30,7 @@ const (
 	stackRelease    = "release" // an earlier release of gpcs
 
 	tokenDefault = "default"
-	tokenEqual   = "equal" // each stack declares a node lost after one second
+	tokenLong    = "long" // the 30 s that cloud providers recommend
 
 	unfenced       = "unfenced"
 	fencingAgent   = "agent"   // the installed fence_ipmilan

@@ -49,8 +49,8 @@ func TestSumUsage_AddsDaemonsAndIgnoresAgents(t *testing.T) {
 func TestPrintTables_MarksFailedAndMissingCells(t *testing.T) {
 	var b benchmark
 	for key, samples := range map[string][]float64{
-		"failover/gpcs/equal/agent/power":          {3, 1, 2},
-		"failover/pacemaker/equal/agent/power":     {4, 6},
+		"failover/gpcs/long/agent/power":           {3, 1, 2},
+		"failover/pacemaker/long/agent/power":      {4, 6},
 		"failover/gpcs/default/unfenced/move":      {1},
 		"failover/pacemaker/default/unfenced/move": {2},
 	} {
@@ -65,7 +65,7 @@ func TestPrintTables_MarksFailedAndMissingCells(t *testing.T) {
 
 | Event | Fencing | Token | gpcs | Pacemaker | keepalived | Pacemaker / gpcs |
 | --- | --- | --- | --- | --- | --- | --- |
-| Power loss | fence_ipmilan | 1 s | 2.00 s (3.00) | 5.00 s (6.00) | n/a: no fencing | 2.50 |
+| Power loss | fence_ipmilan | 30 s | 2.00 s (3.00) | 5.00 s (6.00) | n/a: no fencing | 2.50 |
 | Planned move | none | default | 1.00 s (1.00) | **failed** | not run | n/a |
 
 ### Resource starts and commands

@@ -19,7 +19,7 @@ const (
 
 var (
 	faults   = []string{powerLoss, partition, plannedMove}
-	tokens   = []string{tokenDefault, tokenEqual}
+	tokens   = []string{tokenDefault, tokenLong}
 	fencings = []string{unfenced, fencingAgent, fencingBuiltin}
 )
 
@@ -27,10 +27,13 @@ func failoverCell(s setup, fault string) string {
 	return path.Join("failover", s.stack, s.token, s.fencing, fault)
 }
 
-// rowApplies reports whether a fault is measured with the given kind of fencing. A planned move fences no node. After a
-// partition of two nodes, either node may survive.
-func (b *benchmark) rowApplies(fencing, fault string) bool {
-	return (fault != plannedMove || fencing == unfenced) && (fault != partition || b.nodes > 2)
+// rowApplies reports whether a fault is measured in a setup. A planned move fences no node. After a partition of two
+// nodes, either node may survive. With the long token, every other failover takes more than a minute.
+func (b *benchmark) rowApplies(s setup, fault string) bool {
+	if s.token == tokenLong {
+		return s.stack == stackGPCS && s.fencing != unfenced && fault == powerLoss
+	}
+	return (fault != plannedMove || s.fencing == unfenced) && (fault != partition || b.nodes > 2)
 }
 
 // unsupported returns the reason why the stack does not support this setup, or "" if it is supported.
@@ -77,7 +80,7 @@ func setups(stack string) []setup {
 // measureSetup measures the selected faults on one cluster. If a cell fails, the remaining cells get a new cluster.
 func (b *benchmark) measureSetup(s setup) {
 	pending := slices.DeleteFunc(slices.Clone(faults), func(fault string) bool {
-		return !b.rowApplies(s.fencing, fault) || !b.selected(failoverCell(s, fault))
+		return !b.rowApplies(s, fault) || !b.selected(failoverCell(s, fault))
 	})
 	for len(pending) > 0 {
 		fault := pending[0]

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -24,12 +25,20 @@ const (
 	quantityNodeCPU   = "node-cpu"
 )
 
+var (
+	idleStacks   = []string{stackGPCS, stackRelease, stackPacemaker, stackKeepalived}
+	idleFencings = []string{unfenced, fencingBuiltin}
+)
+
+func idleCell(s setup) string { return path.Join("idle", s.stack, s.fencing) }
+
 // measureIdle measures the memory and the CPU use of clusters that only monitor the web site. The clusters are measured
 // at the same time, after all of them have been created.
-func (b *benchmark) measureIdle() {
+func (b *benchmark) measureIdle(fencing string) {
+	setupOf := func(stack string) setup { return setup{stack, tokenDefault, fencing} }
 	bins := map[string]string{}
-	for _, stack := range []string{stackGPCS, stackRelease, stackPacemaker, stackKeepalived} {
-		if b.selected("idle/" + stack) {
+	for _, stack := range idleStacks {
+		if s := setupOf(stack); s.unsupported() == "" && b.selected(idleCell(s)) {
 			bins[stack] = b.bin
 		}
 	}
@@ -40,7 +49,7 @@ func (b *benchmark) measureIdle() {
 			bins[stackRelease], err = dir, buildRelease(b.release, dir)
 		}
 		if err != nil {
-			b.results.fail("idle/"+stackRelease, err)
+			b.results.fail(idleCell(setupOf(stackRelease)), err)
 			delete(bins, stackRelease)
 		}
 	}
@@ -51,7 +60,7 @@ func (b *benchmark) measureIdle() {
 		jobs = append(jobs, func() {
 			created := sync.OnceFunc(creating.Done)
 			defer created()
-			b.results.fail("idle/"+stack, b.withCluster(setup{stack, tokenDefault, unfenced}, bin, func(c *cluster) error {
+			b.results.fail(idleCell(setupOf(stack)), b.withCluster(setupOf(stack), bin, func(c *cluster) error {
 				created()
 				creating.Wait()
 				return b.measureIdleCluster(c)
@@ -81,7 +90,7 @@ func (b *benchmark) measureIdleCluster(c *cluster) error {
 			return errors.New("cannot find the daemons or the cgroup of the nodes; this measurement needs cgroup v2")
 		}
 		percent := func(d time.Duration) float64 { return 100 * d.Seconds() / elapsed.Seconds() / float64(b.nodes) }
-		cell := "idle/" + c.stack + "/"
+		cell := idleCell(c.setup) + "/"
 		b.results.add(cell+quantityRSS, float64(largest.rssKiB)/1024)
 		b.results.add(cell+quantityPSS, float64(largest.pssKiB)/1024)
 		b.results.add(cell+quantityDaemonCPU, percent(cpu))

@@ -19,7 +19,7 @@ vrrp_instance site {
     interface eth0
     virtual_router_id 51
     priority %d
-    advert_int %s
+    advert_int 1
     virtual_ipaddress {
         %s/24
     }
@@ -36,13 +36,9 @@ func (k keepalived) create(c *cluster) error {
 }
 
 // join writes the configuration and starts nginx and keepalived. A backup takes over after three advertisement
-// intervals plus (256 - priority) / 256 of an interval, which is about one second with an interval of 0.3 s.
+// intervals plus (256 - priority) / 256 of an which is about one second with an interval of 0.3 s.
 func (k keepalived) join(c *cluster, node string) error {
-	interval := "1"
-	if c.token == tokenEqual {
-		interval = "0.3"
-	}
-	conf := fmt.Sprintf(keepalivedConf, 200-slices.Index(c.Nodes(), node), interval, failover.VIP)
+	conf := fmt.Sprintf(keepalivedConf, 200-slices.Index(c.Nodes(), node), failover.VIP)
 	if err := c.run(node, "echo '"+conf+"' >/etc/keepalived/keepalived.conf && nginx >/dev/null 2>&1"); err != nil {
 		return err
 	}

@@ -9,11 +9,11 @@
 // selects cells by name; without one, all cells are measured. The names are:
 //
 //	failover/STACK/TOKEN/FENCING/FAULT
-//	idle/STACK
+//	idle/STACK/FENCING
 //	commands/STACK
 //	starts/STACK
 //
-// STACK is gpcs, pacemaker, keepalived or release. TOKEN is default or equal. FENCING is unfenced, agent or builtin.
+// STACK is gpcs, pacemaker, keepalived or release. TOKEN is default or long. FENCING is unfenced, agent or builtin.
 // FAULT is power, partition or move.
 //
 // A cell that fails is marked in the table, and the other cells are still measured. The exit status is then 1.
@@ -63,7 +63,7 @@ func parseArguments() (*benchmark, error) {
 	flag.IntVar(&b.rounds, "rounds", 5, "number of measurements for each cell")
 	flag.IntVar(&b.nodes, "nodes", 3, "number of nodes in each cluster")
 	flag.BoolVar(&b.serial, "serial", true, "measure the failovers of one cluster at a time; false is quicker, but lengthens them")
-	flag.StringVar(&b.release, "release", "cd97f134", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
+	flag.StringVar(&b.release, "release", "b16bfb6d", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
 	flag.Parse()
 	if b.rounds < 1 || b.nodes < 2 {
 		return nil, errors.New("-rounds must be at least 1, and -nodes at least 2")
@@ -90,7 +90,9 @@ func parseArguments() (*benchmark, error) {
 func (b *benchmark) run() error {
 	b.sandboxes.removeOnSignal()
 	machine := watchMachine()
-	b.measureIdle()
+	for _, fencing := range idleFencings {
+		b.measureIdle(fencing)
+	}
 	b.measureFailovers()
 	b.measureWorkloads()
 	if b.results.empty() {

@@ -9,7 +9,7 @@ import (
 // labels holds the text that the tables show for the parts of a cell's name.
 var labels = map[string]string{
 	powerLoss: "Power loss", partition: "Partition", plannedMove: "Planned move",
-	tokenDefault: "default", tokenEqual: "1 s",
+	tokenDefault: "default", tokenLong: "30 s",
 	unfenced: "none", fencingAgent: "`fence_ipmilan`", fencingBuiltin: "built-in IPMI",
 }
 
@@ -121,18 +121,24 @@ func (b *benchmark) workloadTable() *table {
 }
 
 func (b *benchmark) idleTable() *table {
-	t := &table{results: &b.results, header: []string{"Measurement", "gpcs", "gpcs " + b.release, "Pacemaker", "keepalived"}}
+	t := &table{results: &b.results, header: []string{"Measurement", "Fencing", "gpcs", "gpcs " + b.release, "Pacemaker", "keepalived"}}
 	for _, row := range []struct{ label, format, quantity string }{
 		{"Memory of the daemons, RSS", mebibytes, quantityRSS},
 		{"Memory of the daemons, PSS", mebibytes, quantityPSS},
 		{"CPU use of the daemons", percentage, quantityDaemonCPU},
 		{"CPU use of the node, with monitors", percentage, quantityNodeCPU},
 	} {
-		t.text(row.label)
-		for _, stack := range []string{stackGPCS, stackRelease, stackPacemaker, stackKeepalived} {
-			t.figure(row.format, "idle/"+stack+"/"+row.quantity)
+		for _, fencing := range idleFencings {
+			t.text(row.label, labels[fencing])
+			for _, stack := range idleStacks {
+				if s := (setup{stack, tokenDefault, fencing}); s.unsupported() != "" {
+					t.text("n/a: " + s.unsupported())
+				} else {
+					t.figure(row.format, idleCell(s)+"/"+row.quantity)
+				}
+			}
+			t.endRow()
 		}
-		t.endRow()
 	}
 	return t
 }
