@@ -200,6 +200,10 @@ SEQUENCES ?= 200
 twin: build ## Run SEQUENCES of commands and faults on gpcs and on the stack in GPCS_STACK_ROOT (root)
 	$(GO) run ./test/twin -from $(FROM) -seeds $(SEQUENCES)
 
+twin-timed: SEQUENCES = 30
+twin-timed: build ## Check in SEQUENCES of timed faults that gpcs stops and fences no more than Pacemaker (root)
+	$(GO) run ./test/twin -timed -steps 5 -parallel 2 -from $(FROM) -seeds $(SEQUENCES)
+
 # The scripts are generated configurations, joins and node losses.
 SCRIPTS ?= 660
 vqsim: ## Compare the quorum calculation with corosync-vqsim on SCRIPTS scripts

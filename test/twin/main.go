@@ -1,5 +1,6 @@
 // Twin runs the same random operator commands and faults on a Pacemaker cluster and on a gpcs cluster, and reports
-// every difference that docs/differences.md does not list. It needs root. See docs/twin-test.md.
+// every difference that docs/differences.md does not list. With -timed, it checks that gpcs stops, demotes and fences
+// nothing that Pacemaker leaves alone. It needs root. See docs/twin-test.md.
 package main
 
 import (
@@ -33,6 +34,7 @@ type options struct {
 	attempts           int
 	cacheDir, binDir   string
 	cachedOnly, isList bool
+	timed              bool
 }
 
 func main() {
@@ -53,6 +55,7 @@ func main() {
 	flag.StringVar(&o.cacheDir, "cache", filepath.Join(userCache, "gpcs-twin"), "directory in which recordings are cached")
 	flag.StringVar(&o.binDir, "bin", "bin", "directory that contains the gpcs and gpcsd binaries")
 	flag.BoolVar(&o.cachedOnly, "cached", false, "compare existing recordings only, and start no cluster")
+	flag.BoolVar(&o.timed, "timed", false, "run timed sequences, in which gpcs must not stop or fence more than Pacemaker")
 	flag.BoolVar(&o.isList, "list", false, "print the sequences and exit")
 	flag.Parse()
 	if err := run(o); err != nil {
@@ -83,9 +86,13 @@ func (o options) sequences() []sequence.Sequence {
 			seeds = append(seeds, o.from+i)
 		}
 	}
+	generate := sequence.Generate
+	if o.timed {
+		generate = sequence.GenerateTimed
+	}
 	var sequences []sequence.Sequence
 	for _, seed := range seeds {
-		sequences = append(sequences, sequence.Generate(seed, o.steps))
+		sequences = append(sequences, generate(seed, o.steps))
 	}
 	return sequences
 }
@@ -102,9 +109,17 @@ func run(o options) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if o.timed {
+		return t.testTimed(ctx, sequences)
+	}
+	return t.testAll(ctx, sequences)
+}
+
+// testAll tests the sequences and prints the results.
+func (t *tester) testAll(ctx context.Context, sequences []sequence.Sequence) error {
 	var workers errgroup.Group
 	var sum summary
-	workers.SetLimit(o.parallel)
+	workers.SetLimit(t.parallel)
 	for _, seq := range sequences {
 		workers.Go(func() error {
 			v, err := t.test(ctx, seq)
@@ -114,7 +129,7 @@ func run(o options) error {
 			return nil
 		})
 	}
-	err = errors.Join(workers.Wait(), ctx.Err())
+	err := errors.Join(workers.Wait(), ctx.Err())
 	return errors.Join(err, sum.print(time.Duration(t.cpuTime.Load())))
 }
 

@@ -104,12 +104,17 @@ func (s *summary) print(cpuTime time.Duration) error {
 	for _, rule := range rules {
 		fmt.Printf("%6d steps with %s\n", s.accepted[rule], rule)
 	}
-	if total == 0 || len(s.failed) > 0 {
-		slices.Sort(s.failed)
-		seeds := strings.ReplaceAll(strings.Trim(fmt.Sprint(s.failed), "[]"), " ", ",") // the syntax of -only
-		return fmt.Errorf("%d of %d sequences passed; failed seeds: %s", total-len(s.failed), total, seeds)
+	return checkPassed(total, s.failed)
+}
+
+// checkPassed returns an error unless there are sequences and none has failed.
+func checkPassed(total int, failed []uint64) error {
+	if total > 0 && len(failed) == 0 {
+		return nil
 	}
-	return nil
+	slices.Sort(failed)
+	seeds := strings.ReplaceAll(strings.Trim(fmt.Sprint(failed), "[]"), " ", ",") // the syntax of -only
+	return fmt.Errorf("%d of %d sequences passed; failed seeds: %s", total-len(failed), total, seeds)
 }
 
 func printSequences(sequences []sequence.Sequence) {

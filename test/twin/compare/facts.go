@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 )
@@ -21,6 +22,17 @@ type Observation struct {
 	// Calls has a line "node resource action status detail..." for each call of the resource agent during the step.
 	Calls  string   `json:"calls"`
 	Fenced []string `json:"fenced"`
+
+	// The remaining fields are set only in timed sequences.
+
+	// Began is the time at which the step began, for finding it in the logs.
+	Began time.Time `json:"began,omitzero"`
+	// Lasted is the measured length of an outage or a pause. On a busy host, it can be longer than planned.
+	Lasted time.Duration `json:"lasted,omitempty"`
+	// DelayedSyncs is the number of fsync calls that a slow disk has delayed.
+	DelayedSyncs int `json:"delayed_syncs,omitempty"`
+	// Recovery is the observation of restarting the nodes that the step has fenced. It is nil if there were none.
+	Recovery *Observation `json:"recovery,omitempty"`
 }
 
 // followedBy merges the observations of two consecutive steps into one.

@@ -17,6 +17,7 @@ import (
 
 	"gpcs/internal/cli/sandbox"
 	"gpcs/test/twin/sequence"
+	"gpcs/test/twin/slowsync"
 )
 
 type nodeState int
@@ -34,6 +35,10 @@ type cluster struct {
 	sandbox *sandbox.Sandbox
 	shared  string // the host's path of sandbox.SharedMount
 
+	// members are the current cluster nodes. stoppedMember is the one that a step of a timed sequence has stopped.
+	members       []string
+	stoppedMember string
+
 	fencePipe *os.File
 	fencer    sync.WaitGroup
 	callsRead int // bytes of the call log that belong to earlier steps
@@ -46,16 +51,21 @@ type cluster struct {
 }
 
 func newCluster(stack Stack, seq sequence.Sequence) (*cluster, error) {
+	if seq.Timed {
+		if err := slowsync.Install(); err != nil {
+			return nil, err
+		}
+	}
 	shared, err := os.MkdirTemp("", "twin")
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{stack: stack, seq: seq, shared: shared, states: map[string]nodeState{}}
+	c := &cluster{stack: stack, seq: seq, shared: shared, members: seq.Members, states: map[string]nodeState{}}
 	options := sandbox.Options{
 		Name:  fmt.Sprintf("twin-%d-%d-%c", os.Getpid(), seq.Seed, stack.Name()[0]),
 		Nodes: len(seq.Nodes()), Root: stack.Root, BinDir: stack.BinDir, SharedDir: shared,
 	}
-	if stack.BinDir != "" {
+	if stack.isGpcs() {
 		options.Command, err = gpcsdCommand(shared)
 	}
 	err = errors.Join(err, os.Chmod(shared, 0o755), fillSharedDir(shared, seq), unix.Mkfifo(c.path("fence"), 0o600))
@@ -92,7 +102,7 @@ func (c *cluster) start(ctx context.Context) error {
 	var nodes errgroup.Group
 	for _, node := range c.seq.Nodes() {
 		nodes.Go(func() error {
-			if _, err := c.output(ctx, node, sandbox.SharedMount+"/node", "install", c.role(node)); err != nil {
+			if err := c.runScript(ctx, node, "install", c.role(node)); err != nil || c.role(node) == "spare" {
 				return err
 			}
 			return c.startServices(ctx, node)
@@ -106,28 +116,43 @@ func (c *cluster) start(ctx context.Context) error {
 }
 
 func (c *cluster) role(node string) string {
-	if node == c.seq.Remote {
+	switch {
+	case node == c.seq.Remote:
 		return "remote"
+	case slices.Contains(c.members, node):
+		return "member"
 	}
-	return "member"
+	return "spare"
+}
+
+// runScript runs files/node on a node.
+func (c *cluster) runScript(ctx context.Context, node string, args ...string) error {
+	_, err := c.output(ctx, node, append([]string{sandbox.SharedMount + "/node"}, args...)...)
+	return err
+}
+
+// boot powers a node on if it is off.
+func (c *cluster) boot(node string) error {
+	if c.state(node) != off {
+		return nil
+	}
+	c.setState(node, stopped)
+	return errors.Join(c.sandbox.Boot(node), os.RemoveAll(c.path("off", node)))
 }
 
 func (c *cluster) startServices(ctx context.Context, node string) error {
-	if c.state(node) == off {
-		if err := errors.Join(c.sandbox.Boot(node), os.RemoveAll(c.path("off", node))); err != nil {
-			return err
-		}
+	if err := c.boot(node); err != nil {
+		return err
 	}
 	c.setState(node, running)
-	_, err := c.output(ctx, node, sandbox.SharedMount+"/node", "start", c.stack.Name(), c.role(node))
-	return err
+	return c.runScript(ctx, node, "start", c.stack.Name(), c.role(node))
 }
 
 func (c *cluster) stopServices(ctx context.Context, node string) error {
 	if c.state(node) != running {
 		return nil
 	}
-	_, err := c.output(ctx, node, sandbox.SharedMount+"/node", "stop", c.stack.Name(), c.role(node))
+	err := c.runScript(ctx, node, "stop", c.stack.Name(), c.role(node))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.states[node] == off { // the node was fenced while it was stopping
@@ -176,13 +201,15 @@ func (c *cluster) setState(node string, state nodeState) {
 	c.states[node] = state
 }
 
+var errNoNodeRunning = errors.New("no cluster node is running")
+
 // operatorNode returns the first cluster node that runs cluster services.
 func (c *cluster) operatorNode() (string, error) {
-	i := slices.IndexFunc(c.seq.Members, func(node string) bool { return c.state(node) == running })
+	i := slices.IndexFunc(c.members, func(node string) bool { return c.state(node) == running })
 	if i < 0 {
-		return "", errors.New("no cluster node is running")
+		return "", errNoNodeRunning
 	}
-	return c.seq.Members[i], nil
+	return c.members[i], nil
 }
 
 type result struct {

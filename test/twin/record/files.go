@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,7 +24,7 @@ var scripts embed.FS
 // Files returns the files to install on the nodes for seq, keyed by name. A recording is valid only for the same files.
 func Files(seq sequence.Sequence) (map[string]string, error) {
 	files := map[string]string{
-		"corosync.conf": corosyncConf(seq.Members),
+		"corosync.conf": corosyncConf(seq.Members, seq.Token),
 		"cib.xml":       emptyCIB(seq.Members),
 		"authkey":       strings.Repeat("twin", 64),
 	}
@@ -67,22 +69,25 @@ func gpcsdCommand(dir string) ([]string, error) {
 	return []string{"sh", "-c", script + "exec gpcsd"}, err
 }
 
-// corosyncConf returns the corosync.conf for the given members. It sets the token timeout, because the two stacks have
-// different defaults. Corosync gets no real-time priority, because many clusters share the host.
-func corosyncConf(members []string) string {
-	twoNode, nodes := 0, ""
+// corosyncConf returns the corosync.conf for the given members. A node's ID is the number in its name. Corosync gets
+// no real-time priority, because many clusters share the host.
+func corosyncConf(members []string, token time.Duration) string {
+	twoNode, nodes, tokenLine := 0, "", ""
+	if token != 0 {
+		tokenLine = fmt.Sprintf(" token: %d\n", token.Milliseconds())
+	}
 	if len(members) == 2 {
 		twoNode = 1
 	}
-	for i, name := range members {
-		nodes += fmt.Sprintf(" node {\n  ring0_addr: %s\n  name: %s\n  nodeid: %d\n }\n", sandbox.Address(i+1), name, i+1)
+	for _, name := range slices.Sorted(slices.Values(members)) {
+		id := nodeID(name)
+		nodes += fmt.Sprintf(" node {\n  ring0_addr: %s\n  name: %s\n  nodeid: %d\n }\n", sandbox.Address(id), name, id)
 	}
 	return fmt.Sprintf(`totem {
  version: 2
  cluster_name: twin
  transport: knet
- token: 4000
-}
+%s}
 system {
  sched_rr: no
  move_to_root_cgroup: no
@@ -93,7 +98,12 @@ quorum {
 }
 nodelist {
 %s}
-`, twoNode, nodes)
+`, tokenLine, twoNode, nodes)
+}
+
+func nodeID(name string) int {
+	id, _ := strconv.Atoi(strings.TrimPrefix(name, "node")) // the sandbox names all nodes in this way
+	return id
 }
 
 func emptyCIB(members []string) string {

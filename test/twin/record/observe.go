@@ -17,28 +17,31 @@ import (
 // have received the last result or attribute yet.
 const quietPeriod = 1200 * time.Millisecond
 
-// observe waits until the cluster is idle, and collects what has happened since the previous call.
-func (c *cluster) observe(ctx context.Context) (o compare.Observation, err error) {
+// observe waits until the cluster is idle, and then records its state in o.
+func (c *cluster) observe(ctx context.Context, o *compare.Observation) (err error) {
 	if o.CIB, err = c.awaitIdle(ctx); err != nil {
-		return o, err
+		return err
 	}
 	node, err := c.operatorNode()
 	if err != nil {
-		return o, err
+		return err
 	}
-	if o.Status, err = c.output(ctx, node, "crm_mon", "--output-as=xml", "--inactive"); err != nil {
-		return o, err
-	}
+	o.Status, err = c.output(ctx, node, "crm_mon", "--output-as=xml", "--inactive")
+	return err
+}
+
+// readAgents records in o what the resource agent and the fence agent have done since the previous call.
+func (c *cluster) readAgents(o *compare.Observation) error {
 	calls, err := os.ReadFile(c.path("calls"))
 	if err != nil {
-		return o, err
+		return err
 	}
 	o.Calls, c.callsRead = string(calls[c.callsRead:]), len(calls)
 	c.mu.Lock()
 	o.Fenced, c.fenced = c.fenced, nil
 	c.mu.Unlock()
 	o.Active, err = c.activeResources()
-	return o, err
+	return err
 }
 
 func (c *cluster) activeResources() (map[string]string, error) {
@@ -66,11 +69,16 @@ func (c *cluster) awaitIdle(ctx context.Context) (string, error) {
 			return "", err
 		}
 		current, err := c.output(ctx, node, "cibadmin", "--query")
+		// Check the membership in every poll, because a node can be fenced before the CIB changes.
+		var dc string
+		if err == nil {
+			dc, err = c.checkMembership(current)
+		}
 		if err == nil && current == idleCIB && !changed {
 			return current, nil
 		}
 		if err == nil {
-			err = c.checkIdle(ctx, node, current)
+			err = c.checkIdle(ctx, node, dc)
 		}
 		if idleCIB = current; err != nil {
 			idleCIB, reason = "", err
@@ -98,16 +106,8 @@ func (c *cluster) awaitQuietAgents(ctx context.Context) (changed bool) {
 }
 
 // checkIdle returns the reason why the cluster is not idle, or nil.
-func (c *cluster) checkIdle(ctx context.Context, node, cibText string) error {
-	doc, err := cib.Parse([]byte(cibText))
-	if err != nil {
-		return err
-	}
-	dc, err := c.checkMembership(doc)
-	if err != nil {
-		return err
-	}
-	if c.stack.Name() == "gpcs" {
+func (c *cluster) checkIdle(ctx context.Context, node, dc string) error {
+	if c.stack.isGpcs() {
 		_, err := c.output(ctx, node, "crm_resource", "--wait", "--timeout=20s")
 		return err
 	}
@@ -120,7 +120,11 @@ func (c *cluster) checkIdle(ctx context.Context, node, cibText string) error {
 }
 
 // checkMembership returns the name of the DC, or an error if the CIB does not show yet which nodes are running.
-func (c *cluster) checkMembership(doc *cib.Document) (dc string, err error) {
+func (c *cluster) checkMembership(cibText string) (dc string, err error) {
+	doc, err := cib.Parse([]byte(cibText))
+	if err != nil {
+		return "", err
+	}
 	isSet := func(value string) bool { return value != "" && value != "0" && value != "false" && value != "offline" }
 	online := map[string]bool{}
 	for _, state := range cib.NodeStates(doc) {
@@ -133,7 +137,7 @@ func (c *cluster) checkMembership(doc *cib.Document) (dc string, err error) {
 			dc = name
 		}
 	}
-	for _, node := range c.seq.Members {
+	for _, node := range c.members {
 		if online[node] != (c.state(node) == running) {
 			return "", fmt.Errorf("the CIB shows %s with online=%t", node, online[node])
 		}

@@ -22,18 +22,22 @@ type Stack struct {
 
 // Name returns "pacemaker" or "gpcs".
 func (s Stack) Name() string {
-	if s.BinDir == "" {
-		return "pacemaker"
+	if s.isGpcs() {
+		return "gpcs"
 	}
-	return "gpcs"
+	return "pacemaker"
 }
+
+func (s Stack) isGpcs() bool { return s.BinDir != "" }
 
 // Recording is the result of one sequence on one stack.
 type Recording struct {
 	Steps []compare.Observation `json:"steps"`
 	// Error is the reason why the recording ends before the sequence does.
-	Error   string        `json:"error,omitempty"`
-	CPUTime time.Duration `json:"cpu_time"`
+	Error string `json:"error,omitempty"`
+	// Unfinished is what was observed in the step that failed with Error.
+	Unfinished *compare.Observation `json:"unfinished,omitempty"`
+	CPUTime    time.Duration        `json:"cpu_time"`
 	// Logs maps each node to the log of its daemons.
 	Logs map[string]string `json:"logs"`
 }
@@ -51,10 +55,14 @@ func Run(ctx context.Context, stack Stack, seq sequence.Sequence) (rec Recording
 	if err := c.start(ctx); err != nil {
 		return rec, fmt.Errorf("start %s cluster: %w", stack.Name(), err)
 	}
+	runStep := c.runStep
+	if seq.Timed {
+		runStep = c.runTimedStep
+	}
 	for _, step := range seq.Steps {
-		observation, err := c.runStep(ctx, step)
+		observation, err := runStep(ctx, step)
 		if err != nil {
-			rec.Error = err.Error()
+			rec.Error, rec.Unfinished = err.Error(), &observation
 			break
 		}
 		rec.Steps = append(rec.Steps, observation)

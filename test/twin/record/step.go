@@ -31,8 +31,8 @@ func (c *cluster) runStep(ctx context.Context, step sequence.Step) (compare.Obse
 	if err != nil {
 		return compare.Observation{}, err
 	}
-	o, err := c.observe(ctx)
-	o.ExitStatus, o.Output = r.status, r.stdout+r.stderr
+	o := compare.Observation{ExitStatus: r.status, Output: r.stdout + r.stderr}
+	err = errors.Join(c.observe(ctx, &o), c.readAgents(&o))
 	// Remove injected failures that were not triggered, so that they do not affect a later step.
 	return o, errors.Join(err, os.RemoveAll(c.path("fail")), os.Mkdir(c.path("fail"), 0o755))
 }

@@ -44,8 +44,7 @@ func (g *generator) infrastructureXML() string {
 		if len(g.Members) == 2 {
 			delay = "pcmk_delay_base=node1:8s" // decides which node survives a partition
 		}
-		xml += `<primitive id="fence" class="stonith" type="fence_twin">` +
-			attributeSet("instance_attributes", "fence", "pcmk_host_list="+strings.Join(g.Nodes(), ","), delay) + `</primitive>`
+		xml += g.fenceDeviceXML(delay)
 	}
 	if g.Remote != "" {
 		xml += fmt.Sprintf(`<primitive id="%[1]s" class="ocf" provider="pacemaker" type="remote"><operations>`+
@@ -55,13 +54,22 @@ func (g *generator) infrastructureXML() string {
 	return xml
 }
 
+func (g *generator) fenceDeviceXML(delay string) string {
+	hosts := "pcmk_host_list=" + strings.Join(g.Nodes(), ",")
+	return `<primitive id="fence" class="stonith" type="fence_twin">` +
+		attributeSet("instance_attributes", "fence", hosts, delay) + `</primitive>`
+}
+
+// databaseXML is the primitive of the promotable clone.
+const databaseXML = `<primitive id="db" class="ocf" provider="twin" type="Service"><operations>` +
+	`<op id="db-promoted" name="monitor" interval="2s" role="Promoted"/>` +
+	`<op id="db-unpromoted" name="monitor" interval="3s" role="Unpromoted"/></operations></primitive>`
+
 func (g *generator) resourcesXML() string {
 	var xml string
 	if g.chance(60) {
 		g.resources = append(g.resources, resource{"db-clone", promotable, []string{"db"}})
-		xml += g.cloneXML("db", "promotable=true", `<primitive id="db" class="ocf" provider="twin" type="Service"><operations>`+
-			`<op id="db-promoted" name="monitor" interval="2s" role="Promoted"/>`+
-			`<op id="db-unpromoted" name="monitor" interval="3s" role="Unpromoted"/></operations></primitive>`)
+		xml += g.cloneXML("db", "promotable=true", databaseXML)
 	}
 	if g.chance(50) {
 		g.resources = append(g.resources, resource{"cache-clone", clone, []string{"cache"}})

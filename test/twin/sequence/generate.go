@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 )
 
 // generator tracks the expected cluster state after the steps generated so far. This state is approximate,
@@ -32,6 +33,7 @@ func Generate(seed uint64, steps int) Sequence {
 	for i := range 2 + int(seed%2) {
 		g.Members = append(g.Members, fmt.Sprintf("node%d", i+1))
 	}
+	g.Token = 4 * time.Second // without fencing, the two stacks have different defaults
 	g.Fencing = seed%3 != 0
 	if seed%5 == 0 {
 		g.Remote = fmt.Sprintf("node%d", len(g.Members)+1)

@@ -2,6 +2,7 @@ package sequence
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,7 +73,7 @@ func TestGenerate_FaultsAreRecoverable(t *testing.T) {
 
 func TestGenerate_SetupIsWellFormed(t *testing.T) {
 	for seed := range uint64(100) {
-		for _, step := range Generate(seed, 0).Steps {
+		for _, step := range slices.Concat(Generate(seed, 0).Steps, GenerateTimed(seed, 0).Steps) {
 			if _, err := cib.ParseElement([]byte(step.Argv[len(step.Argv)-1])); err != nil {
 				t.Errorf("seed %d: parse the XML of %q: %v", seed, step, err)
 			}

@@ -3,8 +3,11 @@
 package sequence
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 )
 
 // Kind is the type of a step.
@@ -18,7 +21,17 @@ const (
 	StopNode     Kind = "stop-node"     // stop cluster services, or Pacemaker Remote, on Node
 	PowerOff     Kind = "power-off"     // cut the power of Node
 	Partition    Kind = "partition"     // drop all cluster traffic from and to Node
-	StartNode    Kind = "start-node"    // boot the first node that is down, and start its cluster services
+	StartNode    Kind = "start-node"    // boot and start the first node that is down, or Node in a timed sequence
+)
+
+// The kinds of steps that only timed sequences have. For the first three, an empty Node means all nodes.
+const (
+	Outage     Kind = "outage"      // drop all traffic from and to Node for Duration
+	Pause      Kind = "pause"       // stop all processes of Node for Duration
+	SlowDisk   Kind = "slow-disk"   // change the CIB while the disk of Node is slow
+	Reload     Kind = "reload"      // set Token in the corosync.conf of Node only, and reload it
+	AddNode    Kind = "add-node"    // add Node to the cluster, and start it after Duration
+	RemoveNode Kind = "remove-node" // remove Node from the cluster
 )
 
 // Fault is the way in which a resource fails.
@@ -40,10 +53,25 @@ type Step struct {
 	Node     string   `json:"node,omitempty"`
 	Resource string   `json:"resource,omitempty"`
 	Fault    Fault    `json:"fault,omitempty"`
+
+	// The remaining fields are set only in timed sequences.
+
+	Duration time.Duration `json:"duration,omitempty"`
+	// Tolerance is the shortest token + consensus of any running node after the step.
+	Tolerance time.Duration `json:"tolerance,omitempty"`
+	// SyncDelay is added to each fsync during the step. It applies to all nodes, except in a SlowDisk step with a Node.
+	SyncDelay time.Duration `json:"sync_delay,omitempty"`
+	// Token is totem.token in the corosync.conf that the step writes, or 0 for the default.
+	Token time.Duration `json:"token,omitempty"`
+	// Members are the cluster nodes after AddNode or RemoveNode. The first one runs the command.
+	Members []string `json:"members,omitempty"`
 }
 
 // String returns the step as one line.
 func (s Step) String() string {
+	if s.Tolerance != 0 {
+		return s.timedString()
+	}
 	line := strings.Join(s.Argv, " ")
 	if s.Kind != Command {
 		line = fmt.Sprintln(s.Kind, s.Resource, s.Fault, s.Node, line)
@@ -51,12 +79,32 @@ func (s Step) String() string {
 	return strings.Join(strings.Fields(line), " ")
 }
 
+func (s Step) timedString() string {
+	line := fmt.Sprint(s.Kind, " ", cmp.Or(s.Node, "all nodes"))
+	if s.Duration != 0 {
+		line += fmt.Sprintf(", %v (%d%% of %v)", s.Duration, 100*s.Duration/s.Tolerance, s.Tolerance)
+	}
+	if s.Kind == Reload {
+		line += fmt.Sprint(", token ", s.Token)
+	}
+	if s.SyncDelay != 0 {
+		line += fmt.Sprint(", fsync ", s.SyncDelay)
+	}
+	return line
+}
+
 // Sequence is one twin test case: a cluster layout and the steps to run on it.
 type Sequence struct {
 	Seed    uint64   `json:"seed"`
-	Members []string `json:"members"`          // the cluster nodes
+	Members []string `json:"members"`          // the initial cluster nodes
+	Spares  []string `json:"spares,omitempty"` // nodes that a step may add
 	Remote  string   `json:"remote,omitempty"` // the remote node, if there is one
 	Fencing bool     `json:"fencing"`
+
+	// Token is the initial totem.token, or 0 for the default.
+	Token time.Duration `json:"token,omitempty"`
+	// Timed is true for the sequences of GenerateTimed.
+	Timed bool `json:"timed,omitempty"`
 
 	// Steps begins with SetupSteps commands that load the initial configuration.
 	Steps []Step `json:"steps"`
@@ -65,9 +113,9 @@ type Sequence struct {
 // SetupSteps is the number of steps that precede the random ones.
 const SetupSteps = 2
 
-// Nodes returns the cluster nodes, followed by the remote node.
+// Nodes returns the cluster nodes, followed by the spares and the remote node.
 func (s Sequence) Nodes() []string {
-	nodes := append([]string(nil), s.Members...)
+	nodes := slices.Concat(s.Members, s.Spares)
 	if s.Remote != "" {
 		nodes = append(nodes, s.Remote)
 	}
@@ -82,6 +130,12 @@ func (s Sequence) String() string {
 	}
 	if s.Fencing {
 		text += ", fencing"
+	}
+	switch {
+	case s.Timed && s.Token == 0:
+		text += ", default token"
+	case s.Timed:
+		text += fmt.Sprint(", token ", s.Token)
 	}
 	return text
 }
