@@ -13,7 +13,7 @@ func (c *Cluster) publish() { c.state.set(c.snapshot()) }
 func (c *Cluster) snapshot() State {
 	s := State{Status: c.core.Status(), leased: c.leased, Suspects: c.suspicion.suspects,
 		Addresses: c.mesh.Addresses(), Links: c.mesh.Status(), ActiveLinks: c.config.ActiveLinks}
-	if s.Timing = c.config.Unfenced; c.core.FencingEnabled() {
+	if s.Timing = c.config.Unfenced; c.core.UsesFencedTiming() {
 		s.Timing = c.config.Fenced
 	}
 	if s.View != nil && c.config.TieBreaker != nil {

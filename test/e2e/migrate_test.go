@@ -94,3 +94,30 @@ func TestMigrate_WithRemoteNodes(t *testing.T) {
 		t.Errorf("the migration back to Pacemaker restarted resources:\n%s\nwas\n%s", after, before)
 	}
 }
+
+// A cluster without fencing that starts from Pacemaker's CIB keeps Corosync's timeouts, also on a node that has no CIB.
+func TestMigrate_KeepsCorosyncTimeouts(t *testing.T) {
+	slowTier(t)
+	c := newCluster(t, 2)
+	must(t, c, "node1", "pcs", "cluster", "stop", "--all")
+	sh(t, c, "node1", "rm /var/lib/pacemaker/cib/*")
+	sh(t, c, "node2", `cd /var/lib/pacemaker/cib && rm ./* && echo '<cib admin_epoch="0" epoch="9" num_updates="0"
+		validate-with="pacemaker-3.9"><configuration><crm_config><cluster_property_set id="cib-bootstrap-options">
+		<nvpair id="v" name="dc-version" value="2.1.5-a3f44794f94"/><nvpair id="s" name="stonith-enabled" value="false"/>
+		</cluster_property_set></crm_config><nodes/><resources/><constraints/></configuration><status/></cib>' >cib.xml`)
+	awaitTolerance := func(wantMS int64) {
+		t.Helper()
+		eventually(t, func() error {
+			for _, node := range c.Nodes() {
+				if s, err := c.State(node); err != nil || s.Timing.ToleranceMS != wantMS {
+					return fmt.Errorf("timing on %s = %+v, %v; want a tolerance of %d ms", node, s.Timing, err, wantMS)
+				}
+			}
+			return nil
+		})
+	}
+	sh(t, c, "node1", "pcs cluster start --all --wait=60 && pcs status wait 60 && pcs property config | grep dc-version=.*gpcs")
+	awaitTolerance(6600)
+	must(t, c, "node1", "pcs", "property", "set", "corosync-timeouts=false")
+	awaitTolerance(1000)
+}

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 )
 
 // daemons maps each Pacemaker daemon that prints metadata to the cluster options that it reads. The scheduler reads all
@@ -18,7 +19,8 @@ var daemons = map[string]struct {
 	"pacemaker-controld": {"Options of the cluster controller", []string{"dc-version", "cluster-infrastructure", "cluster-name",
 		"dc-deadtime", "cluster-recheck-interval", "election-timeout", "shutdown-escalation", "join-integration-timeout",
 		"join-finalization-timeout", "transition-delay", "fencing-reaction", "fence-reaction", "fencing-watchdog-timeout",
-		"stonith-watchdog-timeout", "fencing-max-attempts", "stonith-max-attempts", "load-threshold", "node-action-limit"}},
+		"stonith-watchdog-timeout", "fencing-max-attempts", "stonith-max-attempts", "load-threshold", "node-action-limit",
+		option.CorosyncTimeouts}},
 	"pacemaker-fenced":     {"Parameters common to all fence devices", nil},
 	"pacemaker-schedulerd": {"Options of the scheduler", nil},
 }

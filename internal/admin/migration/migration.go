@@ -94,8 +94,12 @@ func Check(f Facts) Result {
 	if f.Corosync != nil {
 		cluster = m.checkCorosync(*f.Corosync)
 	}
+	var doc *cib.Document
 	if f.CIB != nil {
-		m.checkCIB(*f.CIB, f.Node)
+		doc = m.checkCIB(*f.CIB, f.Node)
+	}
+	if cluster != nil {
+		m.checkTolerance(cluster, doc)
 	}
 	if f.Node != nil {
 		m.checkNode(*f.Node, cluster)
@@ -118,16 +122,16 @@ func (m Result) count(e Effect) int {
 	return n
 }
 
-// checkCIB adds the findings for cib.xml.
-func (m *Result) checkCIB(f FileFact, node *NodeFacts) {
+// checkCIB adds the findings for cib.xml. It returns the parsed CIB, or nil if the file is missing or invalid.
+func (m *Result) checkCIB(f FileFact, node *NodeFacts) *cib.Document {
 	if f.Absent {
 		m.add(Carried, "CIB_ABSENT", f.Name, "does not exist; this node will get the configuration from the other nodes, or start with an empty one", "")
-		return
+		return nil
 	}
 	doc, err := cib.Parse(f.Text)
 	if err != nil {
 		m.add(Lost, "CIB_DAMAGED", f.Name, "cannot be read: "+err.Error(), "restore the newest valid cib-N.raw in the same directory, or copy cib.xml from another node")
-		return
+		return nil
 	}
 	if f.Digest != "" && f.Digest != cib.FileDigest(doc.Root()) {
 		m.add(Lost, "CIB_DIGEST", f.Name, "was edited by hand or is damaged. Its digest does not match cib.xml.sig, so neither Pacemaker nor gpcs accepts it",
@@ -150,6 +154,7 @@ func (m *Result) checkCIB(f FileFact, node *NodeFacts) {
 		m.add(Differs, "TICKETS", "tickets", "ticket grants are not stored in cib.xml. As with Pacemaker, they are lost when the cluster is stopped on all nodes",
 			"grant them again with 'pcs booth ticket grant', or let booth grant them")
 	}
+	return doc
 }
 
 // checkSchema adds the findings for the CIB's schema version and schema violations.

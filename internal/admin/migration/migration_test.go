@@ -71,7 +71,7 @@ func TestCheck_ValidClusterIsCarriedOver(t *testing.T) {
 	}
 	valid.Digest = cib.FileDigest(doc.Root())
 	m := Check(Facts{Corosync: &FileFact{Text: []byte(validCorosync)}, CIB: valid, Node: validNode()})
-	if !m.Complete || codes(m, Differs) != "" || codes(m, Carried) != "CIB KEY KNOWN_HOSTS NODES PORTS UNITS" || m.Version != "3.4.5" || m.Node != "a" || m.Cluster != "c" {
+	if !m.Complete || codes(m, Differs) != "" || codes(m, Carried) != "CIB KEY KNOWN_HOSTS NODES PORTS TOLERANCE UNITS" || m.Version != "3.4.5" || m.Node != "a" || m.Cluster != "c" {
 		t.Errorf("want a complete migration without differences, got:\n%s", m.Text())
 	}
 	if !strings.HasSuffix(m.Text(), "\nEverything is carried over.\n") {
@@ -98,9 +98,9 @@ func TestCheck_ConfigurationFindings(t *testing.T) {
 	}{
 		"no cluster":      {Facts{Corosync: &FileFact{Absent: true}}, "NO_CLUSTER", ""},
 		"damaged":         {Facts{Corosync: &FileFact{Text: []byte("totem {")}}, "COROSYNC_DAMAGED", ""},
-		"no nodelist":     {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "NO_NODELIST", "DEFAULT_TOKEN TRANSPORT"},
-		"no name":         {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "", "DEFAULT_TOKEN NODE_NAMELESS"},
-		"no id":           {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "NODE_INCOMPLETE", "DEFAULT_TOKEN"},
+		"no nodelist":     {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "NO_NODELIST", "TRANSPORT"},
+		"no name":         {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "", "NODE_NAMELESS"},
+		"no id":           {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "NODE_INCOMPLETE", ""},
 		"options":         {Facts{Corosync: &FileFact{Text: []byte(validCorosync + "totem {\njoin: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
 		"device":          {withDevice("model: net\nnet {\nhost: q\nalgorithm: lms\n}"), "", ""},
 		"no qnetd host":   {withDevice("model: net"), "QDEVICE", ""},
@@ -212,18 +212,31 @@ func TestResult_JSON(t *testing.T) {
 	}
 }
 
-func TestCheck_ReportsDefaultToken(t *testing.T) {
-	text := strings.Replace(validCorosync, "token: 2000", "", 1)
-	m := Check(Facts{Corosync: &FileFact{Name: "corosync.conf", Text: []byte(text)}})
-	if want := "lost after 1s instead of 6.6s"; codes(m, Differs) != "DEFAULT_TOKEN" || !strings.Contains(m.Text(), want) {
-		t.Errorf("CheckMigration() without a token = %s, want DEFAULT_TOKEN with %q", m.Text(), want)
-	}
-}
-
 func TestCheck_DoesNotCountTemplatesAsResources(t *testing.T) {
 	file := cibOf(`<template id="t" class="ocf" provider="heartbeat" type="Dummy"/><primitive id="d" template="t"/>`)
 	m := Check(Facts{Corosync: &FileFact{Text: []byte(validCorosync)}, CIB: file, Node: validNode()})
 	if text := strings.Join(strings.Fields(m.Text()), " "); !strings.Contains(text, "with 1 resource and") {
 		t.Errorf("Text() = %s, want 1 resource", text)
+	}
+}
+
+func TestCheck_Tolerance(t *testing.T) {
+	const unfenced, pacemaker = "stonith-enabled=false", "dc-version=3.0.0-d8340737"
+	for _, tc := range []struct {
+		name, totem string
+		cib         *FileFact
+		want        string
+	}{
+		{"fencing", "", cibOf("", pacemaker), "lost after 4.4s, as in Corosync 3.1\n"},
+		{"no fencing", "", cibOf("", pacemaker, unfenced), "lost after 4.4s, as in Corosync 3.1. Fencing is disabled, so gpcs sets"},
+		{"no CIB", "", &FileFact{Absent: true}, "lost after 4.4s, as in Corosync 3.1. If Pacemaker's CIB disables fencing"},
+		{"opted out", "", cibOf("", pacemaker, unfenced, "corosync-timeouts=false"), "lost after 2s instead of 4.4s"},
+		{"not written by Pacemaker", "", cibOf("", unfenced), "lost after 2s instead of 4.4s"},
+		{"both timeouts set", "consensus: 3000", cibOf("", unfenced), "lost after 5s, as in Corosync 3.1\n"},
+	} {
+		file := &FileFact{Text: []byte(strings.Replace(validCorosync, "token: 2000", "token: 2000\n"+tc.totem, 1))}
+		if got := Check(Facts{Corosync: file, CIB: tc.cib}).Text(); !strings.Contains(got, tc.want) {
+			t.Errorf("%s: Text() = %s, want it to contain %q", tc.name, got, tc.want)
+		}
 	}
 }

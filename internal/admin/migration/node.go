@@ -40,21 +40,8 @@ func (m *Result) checkCorosync(f FileFact) *conf.Corosync {
 		m.add(Carried, "NODES", f.Name, "cluster "+m.Cluster+" with "+strings.Join(nodes, ", "), "")
 	}
 	m.checkCorosyncOptions(c)
-	m.checkDefaultToken(c)
 	m.add(Carried, "PORTS", "firewall", "only Corosync's UDP ports need to be open between the nodes", "")
 	return c
-}
-
-// checkDefaultToken adds a finding if the cluster would use gpcs's shorter default token timeout.
-func (m *Result) checkDefaultToken(c *conf.Corosync) {
-	if c.HasToken() {
-		return
-	}
-	m.add(Differs, "DEFAULT_TOKEN", "totem.token",
-		fmt.Sprintf("is not set, so with stonith-enabled=false a silent node is lost after %v instead of %v",
-			c.Timing(false).Tolerance(), c.Timing(true).Tolerance()),
-		fmt.Sprintf("to keep Corosync's timing without fencing, run 'pcs cluster config update totem token=3000 consensus=%d'",
-			c.Timing(true).Consensus.Milliseconds()))
 }
 
 // supportedKeys lists the corosync.conf keys that gpcs uses, as patterns for the function matches.

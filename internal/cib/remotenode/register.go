@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
 )
@@ -29,7 +28,7 @@ func nodeEntry(node string) *cib.Element {
 // have left resources running on them. It skips nodes whose connection is disabled. If it adds any node, it increments
 // the epoch. It returns the names of the added nodes.
 func RegisterInherited(doc *cib.Document) (added []string) {
-	if dc := option.Read(doc, 0).Get("dc-version"); dc == "" || version.IsOwnDC(dc) {
+	if !option.Read(doc, 0).WrittenByPacemaker() {
 		return nil
 	}
 	reader := option.NewReader(doc)

@@ -20,28 +20,31 @@ type Timing struct {
 type tolerance struct {
 	Timing
 	fencing bool
-	// properties is the crm_config section from which fencing was read.
+	// long is true if Timing.Fenced applies, which is also the case after a migration from Pacemaker.
+	long bool
+	// properties is the crm_config section from which fencing and long were read.
 	properties *cib.Element
 }
 
-// read updates t from a CIB, and reports whether fencing has been enabled or disabled. A rule can change the setting
-// without a new CIB, so fencing counts as enabled if it is enabled either with or without the rules.
+// read updates t from a CIB, and reports whether the tolerance has changed. A rule can change a property without a new
+// CIB, so a property counts as enabled if it is enabled either with or without the rules.
 func (t *tolerance) read(doc *cib.Document) bool {
-	properties, was := doc.Find("crm_config"), t.fencing
+	properties, was := doc.Find("crm_config"), t.long
 	if properties == t.properties && properties != nil {
 		return false
 	}
-	enabled := func(rulesHold bool) bool {
-		return option.NewReader(doc).ClusterOptions(func(*cib.Element) bool { return rulesHold }).Flag("fencing-enabled")
+	t.properties, t.fencing, t.long = properties, false, false
+	for _, rulesHold := range []bool{false, true} {
+		v := option.NewReader(doc).ClusterOptions(func(*cib.Element) bool { return rulesHold })
+		t.fencing, t.long = t.fencing || v.Flag("fencing-enabled"), t.long || v.UsesCorosyncTimeouts()
 	}
-	t.properties, t.fencing = properties, enabled(false) || enabled(true)
-	return t.fencing != was
+	return t.long != was
 }
 
 // ownTolerance returns the tolerance that this node's settings give. Before its first view, a node has not seen the
 // cluster's CIB, so it uses the longer one.
 func (c *Core) ownTolerance() time.Duration {
-	if c.tolerance.fencing || c.View() == nil {
+	if c.tolerance.long || c.View() == nil {
 		return c.tolerance.Fenced
 	}
 	return c.tolerance.Unfenced
@@ -67,3 +70,6 @@ func (c *Core) longestGrant() time.Duration {
 
 // FencingEnabled reports whether this node's CIB enables fencing.
 func (c *Core) FencingEnabled() bool { return c.tolerance.fencing }
+
+// UsesFencedTiming reports whether this node's CIB selects Timing.Fenced.
+func (c *Core) UsesFencedTiming() bool { return c.tolerance.long }

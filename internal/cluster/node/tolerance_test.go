@@ -11,6 +11,7 @@ import (
 
 func TestCore_ToleranceFollowsFencing(t *testing.T) {
 	const disabled = `<nvpair id="p" name="stonith-enabled" value="false"/>`
+	const migrated = disabled + `<nvpair id="v" name="dc-version" value="3.0.0-d8340737"/>`
 	timing := Timing{Fenced: 6600 * ms, Unfenced: time.Second}
 	for _, tc := range []struct {
 		name, properties string
@@ -18,6 +19,9 @@ func TestCore_ToleranceFollowsFencing(t *testing.T) {
 	}{
 		{"default", "", timing.Fenced},
 		{"disabled", disabled, timing.Unfenced},
+		{"migrated", migrated, timing.Fenced},
+		{"migrated earlier", disabled + `<nvpair id="c" name="corosync-timeouts" value="true"/>`, timing.Fenced},
+		{"migrated with short timeouts", migrated + `<nvpair id="c" name="corosync-timeouts" value="false"/>`, timing.Unfenced},
 		{"disabled by a rule", `<rule id="r"><date_expression id="d" operation="gt" start="2020-01-01"/></rule>` + disabled, timing.Fenced},
 	} {
 		doc, err := cib.Apply(cib.New("pacemaker-3.9", "3.16.2"), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,

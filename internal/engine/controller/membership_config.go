@@ -39,6 +39,8 @@ func (c *Controller) configChanges(now time.Time) []cib.Op {
 		c.config = configAttempt{}
 	} else if !c.mayAttempt(now, ops) {
 		return nil
+	} else if option.Read(c.doc, 0).InheritsCorosyncTimeouts() {
+		c.log(0, "setting "+option.CorosyncTimeouts+"=true, so that this cluster without fencing keeps the timeouts that it had with Corosync")
 	}
 	return ops
 }
@@ -77,8 +79,12 @@ func bootstrapOptions(cfg Config, doc *cib.Document) []cib.Op {
 		}
 		last.AddChild(cib.NewElement("nvpair", "id", pairID, "name", name, "value", value))
 	}
-	for _, o := range [][2]string{{"have-watchdog", strconv.FormatBool(cfg.HaveWatchdog)}, {"dc-version", cfg.Version},
-		{"cluster-infrastructure", "corosync"}, {"cluster-name", cfg.ClusterName}} {
+	wanted := [][2]string{{"have-watchdog", strconv.FormatBool(cfg.HaveWatchdog)}, {"dc-version", cfg.Version},
+		{"cluster-infrastructure", "corosync"}, {"cluster-name", cfg.ClusterName}}
+	if options.InheritsCorosyncTimeouts() { // must be in the same change that overwrites Pacemaker's dc-version
+		wanted = append(wanted, [2]string{option.CorosyncTimeouts, "true"})
+	}
+	for _, o := range wanted {
 		name, value := o[0], o[1]
 		if have, ok := options.Lookup(name); ok && have == value {
 			continue
