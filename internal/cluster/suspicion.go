@@ -78,9 +78,7 @@ func (c *Cluster) updateSuspects() bool {
 
 // onResumed handles the end of a silence that was shorter than the tolerance.
 func (c *Cluster) onResumed(e link.Resumed) {
-	name := c.name(e.Peer.ID)
-	c.opt.Log.Warn("node was silent for less than the tolerance", "node", name, "silent", e.Silent.Round(time.Millisecond), "tolerance", c.mesh.Tolerance())
-	c.notify(Resumed{At: time.Now(), Node: name, Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
+	c.notify(Resumed{At: time.Now(), Node: c.name(e.Peer.ID), Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
 	c.roster.Wake()
 	c.updateSuspects()
 }

@@ -48,7 +48,7 @@ func (r *Record) InvolvesNode(node string) bool {
 	case r.Node == node:
 		return true
 	case r.Members != nil && slices.Contains(slices.Concat(r.Joined, r.Gone), node), r.Fence != nil && r.Target == node,
-		r.Edit != nil && r.changesMembership(node):
+		r.Edit != nil && r.changesMembership(node), r.SilenceDetails != nil && slices.Contains(r.SilentNodes, node):
 		return true
 	case r.Decision != nil:
 		return slices.ContainsFunc(r.Moves, func(m Move) bool { return m.From == node || m.To == node })

@@ -1,9 +1,11 @@
 package history
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/membership"
@@ -16,6 +18,7 @@ import (
 //	t5b1e.17        transition 17 of the DC term whose UUID starts with 5b1e
 //	t5b1e.17.9      action 9 of that transition; a recurring monitor also has the time of its result appended
 //	k8d01...        the command with that request ID
+//	s3c9a07f1       the silence that a member observed at some time
 //	a UUID          the fencing with that ID in the ledger
 //
 // Users and Record.Cause may omit the part after the dot in a change or view ID. See History.Find.
@@ -32,6 +35,11 @@ func ViewID(b membership.Ballot) string { return "v" + b.String() }
 
 // CommandID returns the record ID of the command with the given request ID.
 func CommandID(request string) string { return "k" + request }
+
+func silenceID(observer string, began time.Time) string {
+	sum := sha256.Sum256(fmt.Append(nil, observer, began.UnixMilli()))
+	return fmt.Sprintf("s%x", sum[:4])
+}
 
 // ActionID returns the record ID for an entry of a resource's operation history.
 func ActionID(h *cib.HistoryEntry) string {

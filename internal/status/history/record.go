@@ -13,10 +13,11 @@ const (
 	Action     Kind = "action"     // the result of an agent action
 	Fencing    Kind = "fencing"    // a node was fenced or left cleanly
 	Command    Kind = "command"    // a user command that acts outside the CIB configuration
+	Silence    Kind = "silence"    // members were silent for less than the tolerance
 )
 
 // Kinds lists all kinds of records.
-var Kinds = []Kind{Change, View, Transition, Action, Fencing, Command}
+var Kinds = []Kind{Change, View, Transition, Action, Fencing, Command, Silence}
 
 // Record is one event. Its JSON form is stored in files and returned by the API, so fields may be added but never
 // renamed. Text is human-readable and its wording may change.
@@ -41,6 +42,8 @@ type Record struct {
 	*Decision `json:",omitempty"` // for Transition
 	*Result   `json:",omitempty"` // for Action
 	*Fence    `json:",omitempty"` // for Fencing
+
+	*SilenceDetails `json:",omitempty"` // for Silence
 }
 
 // Edit describes a change or command: who ran it, what it changed, and why.
@@ -166,6 +169,14 @@ type Fence struct {
 	Failure   string `json:"failure,omitempty"`
 }
 
+// SilenceDetails describes outages that the cluster has tolerated. Record.Node is the member that observed them.
+type SilenceDetails struct {
+	SilentNodes []string `json:"silent_nodes,omitempty"`
+	SilentMS    int64    `json:"silent_ms,omitempty"` // the longest silence
+	ToleranceMS int64    `json:"tolerance_ms,omitempty"`
+	Outages     int      `json:"outages,omitempty"`
+}
+
 // UnmarshalJSON decodes a record. It ignores fields that later releases have added.
 func (r *Record) UnmarshalJSON(data []byte) error {
 	type plain Record
@@ -190,6 +201,8 @@ func (r *Record) ensureDetails() {
 		r.Result = filled(r.Result)
 	case Fencing:
 		r.Fence = filled(r.Fence)
+	case Silence:
+		r.SilenceDetails = filled(r.SilenceDetails)
 	}
 }
 

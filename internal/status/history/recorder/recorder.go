@@ -50,7 +50,7 @@ type Options struct {
 	UUID    string
 	Limit   history.Limit
 	Cluster Cluster
-	// Inbox receives the values of cluster.Options.News. The recorder also queues its own events there, so that all
+	// Inbox receives the values of cluster.Options.OnEvent. The recorder also queues its own events there, so that all
 	// events are recorded in order.
 	Inbox *queue.Queue[any]
 	// Group tracks the recorder's background goroutines. They finish when the context of New ends.
@@ -90,13 +90,16 @@ type Recorder struct {
 	// cleanupCommand is the crm_resource command whose status changes are currently arriving.
 	cleanupCommand string
 	// lastCommand is the last record of a userCommand.
-	lastCommand history.Record
+	lastCommand  history.Record
+	silences     history.Silences
+	silenceTimer *time.Timer // queues silenceDue; may be nil
 }
 
 // New returns a recorder. ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Recorder {
 	return &Recorder{ctx: ctx, opts: opts, builder: history.Recorder{Private: catalog.Finder{Root: opts.Root}.PrivateParameters},
-		store: store.Open(opts.Root, opts.Limit), views: queue.New[*membership.View](), expirer: newExpirer(opts)}
+		store: store.Open(opts.Root, opts.Limit), views: queue.New[*membership.View](), expirer: newExpirer(opts),
+		silences: history.Silences{Self: opts.NodeName}}
 }
 
 // Follow returns a reader for the events after the event with the ID since.
@@ -196,6 +199,11 @@ func (r *Recorder) process(item any) {
 		r.recordView(item)
 	case cluster.CIBReplaced:
 		r.markDiscarded(item)
+	case cluster.Resumed:
+		r.silences.Observe(item.Node, item.At, item.Silent, item.Tolerance)
+		r.recordSilences()
+	case silenceDue:
+		r.recordSilences()
 	case transition:
 		r.recordTransition(item)
 	case refusedLogin:
@@ -206,6 +214,10 @@ func (r *Recorder) process(item any) {
 		close(item)
 	case history.Record: // from another member
 		r.store.Add(item)
+		if item.Kind == history.Silence {
+			r.logSilence(&item)
+			r.silences.Receive(&item, time.Now())
+		}
 		if item.Kind == history.Transition && r.doc != nil {
 			r.store.SaveLatestCIB(r.doc, cmp.Or(item.Ended, item.At))
 		}

@@ -16,6 +16,7 @@ const kindLabels = {
   action: "resource",
   fencing: "fencing",
   command: "command",
+  silence: "short outage",
 };
 const periods = {
   "1h": "Last hour",
