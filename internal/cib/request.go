@@ -65,7 +65,7 @@ type Request struct {
 	// fails with ErrViewChanged.
 	View string `json:"view,omitempty"`
 	Ops  []Op   `json:"ops"`
-	// Dampen, if set, delays a node attribute change so that it can be combined with later ones.
+	// Dampen is set if the request changes a transient node attribute.
 	Dampen *Dampen `json:"dampen,omitempty"`
 	// Automatic is set if the cluster makes the change by itself, and makes it again if the change is discarded. Such a
 	// change does not give its CIB precedence over the CIB of another partition. Only gpcsd may set it.
@@ -106,6 +106,8 @@ type Dampen struct {
 	Milliseconds int64   `json:"ms"`
 	// Private attributes are replicated to all nodes but never written to the CIB.
 	Private bool `json:"private,omitempty"`
+	// Wait makes the response wait for the DC. Otherwise the node that receives the request may queue it during an outage.
+	Wait bool `json:"wait,omitempty"`
 }
 
 // Base identifies a configuration by admin_epoch, epoch and digest. The digest is needed because two partitions can

@@ -94,6 +94,8 @@ func (w *worker) run(ctx context.Context) (any, error) {
 	case command.Change:
 		return nil, r.Run(ctx, c)
 	case command.Query:
+		_, precedesChange := r.(command.CheckNodeRemoval)
+		c.ReadOnly = !precedesChange
 		return r.Query(ctx, c)
 	case command.Undo:
 		return nil, history.Undo(ctx, c, r)

@@ -111,6 +111,7 @@ func (i *instance) components() []component {
 		{"remote proxy", i.remoteProxy.Run},
 
 		// Node attributes and tickets.
+		{"attribute updates", i.attributes.RunUpdates},
 		{"attribute dampening", i.attributes.RunDampening},
 		{"attribute restore", i.attributes.RunRestore},
 		{"promotion score restore", i.promotion.Restore},

@@ -41,6 +41,7 @@ func (i *instance) recordResults(ctx context.Context) error {
 		if batch == nil {
 			return nil
 		}
+		i.attributes.Flush(ctx) // the scheduler must not see a result before the attributes that its agent has set
 		i.submitResults(ctx, fmt.Sprintf("%s-result-%d", i.uuid, sent), begun.Filter(batch))
 		if ophistory.HasRecord(batch) {
 			i.executor.Submitted()

@@ -161,7 +161,7 @@ func (d *Daemon) Document(ctx context.Context, local bool) (*cib.Document, error
 		return nil, err
 	}
 	if local {
-		return i.cluster.Document(), nil
+		return i.attributes.WithAccepted(i.cluster.Document), nil
 	}
 	return i.cluster.Read(ctx)
 }

@@ -85,6 +85,7 @@ type Call struct {
 	Progress      *progress      // nil if stderr is not a terminal
 	lines         *lineReader    // reads Stdin; created on first use by stdinLine
 	Plan          *Planned       // nil unless this is a dry run
+	ReadOnly      bool           // the command changes nothing, so ReadCIB need not wait for the end of an outage
 	ConfirmWithin time.Duration  // time allowed for confirming a change; 0 if no confirmation is needed
 	edits         editHistory
 	unconfirmed   *cib.Unconfirmed // this command's change that awaits confirmation, or nil

@@ -21,6 +21,9 @@ func (c *Call) ReadCIB(ctx context.Context) (*cib.Document, error) {
 	if name, ok := c.Value("-f"); ok {
 		return ReadCIBFile(name)
 	}
+	if c.ReadOnly {
+		return liveOrLocalCIB(ctx, c)
+	}
 	return LiveCIB(ctx, c)
 }
 

@@ -32,6 +32,7 @@ func blame(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	catchUp(ctx, c)
+	c.ReadOnly = true
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/status/nodestate"
 )
 
 // printDaemonWarnings prints the warnings of this node's daemon, which may explain why the cluster is stopped here. The
@@ -37,7 +38,7 @@ func linkWarnings(l *console.StatusSource) []string {
 				"Run 'corosync-cfgtool -s' on all nodes to find the links that are down", m.Name))
 		}
 		for _, link := range l.State.Links {
-			if link.Peer != m.ID || !m.Online {
+			if link.Peer != m.ID || !m.Online || slices.Contains(nodestate.SilentMembers(l.State), m.Name) {
 				continue
 			}
 			if !link.Up {

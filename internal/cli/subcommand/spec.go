@@ -199,7 +199,7 @@ func Resolve(root *Command, args []string) (*Command, []string) {
 // Run checks the options in c against the command's declaration and runs the command.
 func Run(ctx context.Context, c *console.Call, cmd *Command, args []string) error {
 	spec := SpecOf(cmd)
-	c.Cmd, c.Args = cmd, slices.Clone(args)
+	c.Cmd, c.Args, c.ReadOnly = cmd, slices.Clone(args), spec.Permission == Read
 	switch {
 	case !spec.Dispatches(args):
 	case len(args) == 0:

@@ -33,7 +33,7 @@ refresh|R            Check that the cluster is running. The CIB always has the c
 quiet|q              An option of Pacemaker 2.1. Has no effect.
 pattern|P=REGEXP     Apply to all attributes whose names match.
 utilization|z        Set a utilization attribute.
-wait|W=UNTIL         With local or cluster, return only when a delayed change has taken effect. The default is no.
+wait|W=UNTIL         With local or cluster, return only when the change is in the CIB. The default is no.
 lifetime|l=LIFETIME  Ignored, as in Pacemaker.
 `
 

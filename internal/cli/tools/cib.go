@@ -1,6 +1,7 @@
 package tools
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -116,6 +117,9 @@ func (t *toolCall) submit(ctx context.Context, request cib.Request) error {
 	}
 	request.ID, request.Client, request.User, request.Command = console.RandomID(), t.name, console.UserName(), t.HistoryLine
 	request.As = t.actingUser()
+	if request.Dampen != nil {
+		request.Dampen.Wait = cmp.Or(t.last("wait"), "no") != "no"
+	}
 	for _, op := range request.Ops {
 		t.logf(logChanges, "changing %s: %s", t.cibName(), strings.TrimSpace(fmt.Sprint(op.Kind, " ", op.Path)))
 	}

@@ -41,7 +41,7 @@ attr-id=ID            Same as --id.
 score                 Treat the values value++ and value+=N as additions. This is the default.
 list-options|L=TYPE   Describe the available options of this type: cluster.
 all|a                 With --list-options, include advanced and deprecated options.
-wait|W=UNTIL          Accepts no, local or cluster. The tool always waits until the cluster has applied the change.
+wait|W=UNTIL          With local or cluster, wait for the DC even during an outage. The default is no.
 `
 
 const crmMasterOptions = `
@@ -148,13 +148,35 @@ func (a *attributeTool) run(ctx context.Context) int {
 	}
 	a.place.Set, _ = a.value("set-name")
 	found := a.matches()
-	switch command {
-	case "query":
+	switch {
+	case command == "query":
 		return a.query(found)
-	case "delete":
+	case a.has("pattern") && a.isLiveTransient():
+		return a.changeEach(ctx, command, found)
+	case command == "delete":
 		return a.remove(ctx, found)
 	}
 	return a.update(ctx, found)
+}
+
+// isLiveTransient reports whether the attribute is a transient attribute in a running cluster.
+func (a *attributeTool) isLiveTransient() bool {
+	return a.place.Section() == "status" && a.cibFile() == ""
+}
+
+// changeEach updates or deletes each transient attribute with its own request, which the daemon can queue during an outage.
+func (a *attributeTool) changeEach(ctx context.Context, command string, found []*cib.Element) int {
+	for _, p := range found {
+		var value *string
+		if command == "update" {
+			value = new(a.last("update"))
+		}
+		if err := a.submit(ctx, a.place.Change(a.doc, cib.Name(p), value, 0, false)); err != nil {
+			status, text := describeCIBError(err)
+			return a.end(status, "Error performing operation: %s", text)
+		}
+	}
+	return a.end(exitOK, "")
 }
 
 // impliesPermanent reports whether the options select permanent attributes implicitly, instead of with "--type nodes".
@@ -230,7 +252,7 @@ func (a *attributeTool) remove(ctx context.Context, found []*cib.Element) int {
 		if a.has("id") {
 			id = "(null)" // Pacemaker's crm_attribute prints this too
 		}
-		if a.has("quiet") || a.place.Section() == "status" && a.cibFile() == "" {
+		if a.has("quiet") || a.isLiveTransient() {
 			continue // deleting a transient attribute in a running cluster prints nothing
 		}
 		what, in := "attribute", ""

@@ -15,12 +15,15 @@ import (
 // attributes handles a request for pacemaker-attrd. Its clients are attrd_updater and crm_failcount, and for transient
 // attributes crm_attribute and crm_master.
 func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
-	changes := []func(Facts) (cib.Request, error){noChange}
+	changes, queue := []func(Facts) (cib.Request, error){noChange}, r.node
 	switch wire.Attr(msg, "task") {
 	case "query":
 		p.respond(r, attributeValues(f, r.node, msg))
 		return
 	case "update", "update-both":
+		if !waitsForCluster(msg) {
+			queue += " attributes" // the node's other changes may wait for the end of an outage
+		}
 		for _, name := range attributeNames(f, r.node, msg) {
 			changes = append(changes, func(f Facts) (cib.Request, error) { return r.setAttribute(f, name, msg), nil })
 		}
@@ -29,7 +32,7 @@ func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
 	}
 	var refused error
 	for i, c := range changes {
-		p.submit(f, r.node, c, func(_ Facts, err error) {
+		p.submit(f, queue, c, func(_ Facts, err error) {
 			refused = cmp.Or(refused, err)
 			// Respond only after the last change is applied, because the client may read the attribute next.
 			if i == len(changes)-1 && p.isOpen(r.session) {
@@ -38,6 +41,9 @@ func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
 		})
 	}
 }
+
+// waitsForCluster reports whether the client of an attribute update was run with --wait.
+func waitsForCluster(msg *cib.Element) bool { return wire.Attr(msg, "attr_sync_point") != "" }
 
 // noChange builds an empty CIB request. It is used for requests that modify no value, such as a refresh or a new delay.
 func noChange(Facts) (cib.Request, error) { return cib.Request{}, nil }
@@ -82,6 +88,7 @@ func (s *session) setAttribute(f Facts, name string, msg *cib.Element) cib.Reque
 	one := place.Change(f.Doc, name, to, max(0, wait), f.Private.Hides(f.Doc, name, wire.Int(msg, "attr_is_private") != 0))
 	r := s.change(f, one.Ops)
 	r.Dampen = one.Dampen
+	r.Dampen.Wait = waitsForCluster(msg)
 	return r
 }
 

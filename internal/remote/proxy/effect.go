@@ -31,7 +31,7 @@ type Answer struct {
 }
 
 // Submit tells the caller to apply a CIB change, or the attribute update in Request.Dampen. The caller must always call
-// Proxy.Submitted with ID, because later changes from the same node wait for it.
+// Proxy.Submitted with ID, because later changes in the same queue wait for it.
 type Submit struct {
 	ID      int
 	Request cib.Request

@@ -198,3 +198,20 @@ func TestProxy_NotificationsAndOversizedMessages(t *testing.T) {
 		t.Errorf("reply to a query for one section = %.200s, want cib_rc 0", got)
 	}
 }
+
+// A CIB change waits for the end of an outage. An agent's attribute update must not wait behind it.
+func TestProxy_AttributeUpdateOvertakesWaitingChange(t *testing.T) {
+	b := newFixture(t, twoNodes)
+	send := func(server string, msg *cib.Element) []Effect {
+		m := wire.ToCluster(wire.Request, server, wire.ProxyNumber, "1", wire.ProxyFlags, "256")
+		m.AddChild(cib.NewElement(wire.ProxyMessage))
+		m.ChildElements()[0].AddChild(msg)
+		b.p.HandleMessage(time.Unix(1, 0), b.f, "r1", wire.ToCluster(wire.Connect, server, wire.ProxyServer, server))
+		return b.p.HandleMessage(time.Unix(1, 0), b.f, "r1", m)
+	}
+	change := send("cib_rw", cib.NewElement("m", "cib_op", "cib_bump"))
+	update := send("attrd", cib.NewElement("m", "task", "update", "attr_name", "a", "attr_value", "1"))
+	if len(change) != 1 || len(update) != 1 {
+		t.Errorf("effects = %v and %v, want both requests to be submitted", change, update)
+	}
+}

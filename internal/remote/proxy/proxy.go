@@ -11,8 +11,8 @@ import (
 // for concurrent use.
 type Proxy struct {
 	sessions map[sessionKey]*session
-	// changes holds each remote node's queue of changes. Only the first change of a queue has been submitted, so a
-	// node's changes are applied in order. Empty queues are deleted.
+	// changes holds two queues for each remote node: its attribute updates, and its other changes. Only the first change
+	// of a queue has been submitted, so its changes are applied in order. Empty queues are deleted.
 	changes map[string][]*change
 	// lastSubmitID is the most recent Submit.ID.
 	lastSubmitID int
@@ -137,20 +137,20 @@ func (p *Proxy) event(s *session, m *cib.Element) { p.send(s.sessionKey, wire.Ev
 // isOpen reports whether the session is still open.
 func (p *Proxy) isOpen(s *session) bool { return p.sessions[s.sessionKey] == s }
 
-// submit queues a change behind the earlier changes from the same node. When the change reaches the head of the queue,
+// submit queues a change behind the earlier changes in the named queue. When the change reaches the head of the queue,
 // build computes the request from the current CIB. build may return an empty request. done is then called with the
 // result.
-func (p *Proxy) submit(f Facts, node string, build func(Facts) (cib.Request, error), done func(Facts, error)) {
-	p.changes[node] = append(p.changes[node], &change{build: build, done: done})
-	if len(p.changes[node]) == 1 {
-		p.submitNext(f, node)
+func (p *Proxy) submit(f Facts, queue string, build func(Facts) (cib.Request, error), done func(Facts, error)) {
+	p.changes[queue] = append(p.changes[queue], &change{build: build, done: done})
+	if len(p.changes[queue]) == 1 {
+		p.submitNext(f, queue)
 	}
 }
 
-// submitNext submits the first queued change of a node. Changes that are empty or invalid are completed immediately.
-func (p *Proxy) submitNext(f Facts, node string) {
-	for len(p.changes[node]) > 0 {
-		c := p.changes[node][0]
+// submitNext submits the first change of a queue. Changes that are empty or invalid are completed immediately.
+func (p *Proxy) submitNext(f Facts, queue string) {
+	for len(p.changes[queue]) > 0 {
+		c := p.changes[queue][0]
 		r, err := c.build(f)
 		if err == nil && (r.Ops != nil || r.Dampen != nil) {
 			p.lastSubmitID++
@@ -158,19 +158,19 @@ func (p *Proxy) submitNext(f Facts, node string) {
 			p.out = append(p.out, Submit{c.id, r})
 			return
 		}
-		p.changes[node] = p.changes[node][1:]
+		p.changes[queue] = p.changes[queue][1:]
 		c.done(f, err)
 	}
-	delete(p.changes, node)
+	delete(p.changes, queue)
 }
 
-// Submitted handles the result of a Submit, and starts the node's next change.
+// Submitted handles the result of a Submit, and starts the next change in its queue.
 func (p *Proxy) Submitted(id int, f Facts, err error) []Effect {
-	for node, list := range p.changes {
+	for queue, list := range p.changes {
 		if c := list[0]; c.id == id {
-			p.changes[node] = list[1:]
+			p.changes[queue] = list[1:]
 			c.done(f, err)
-			p.submitNext(f, node)
+			p.submitNext(f, queue)
 			break
 		}
 	}

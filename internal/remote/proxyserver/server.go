@@ -37,6 +37,7 @@ type Router interface {
 // Attributes is the part of attrd.Service that the server uses.
 type Attributes interface {
 	Submit(context.Context, cib.Request) (cib.Version, error)
+	WithAccepted(read func() *cib.Document) *cib.Document
 	Private() map[string]map[string]string
 	ForgetRemote(ctx context.Context, node string)
 }
@@ -111,14 +112,18 @@ func (s *Server) Run(ctx context.Context) error {
 }
 
 // submit applies a change. Before the client gets its response, submit fetches a CIB that includes the change, because
-// the client may next read what it has written.
+// the client may next read what it has written. A change of a transient attribute must not wait for the DC, and this
+// node's CIB shows it.
 func (s *Server) submit(ctx context.Context, change proxy.Submit) {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	_, err := s.opts.Attributes.Submit(ctx, change.Request)
-	doc, readErr := s.opts.Cluster.Read(ctx)
+	var doc *cib.Document
+	if change.Request.Dampen == nil {
+		doc, _ = s.opts.Cluster.Read(ctx) // after an error, the client reads this node's CIB
+	}
 	s.events.Put(func(p *proxy.Proxy) []proxy.Effect {
-		if readErr == nil {
+		if doc != nil {
 			s.lastRead = doc
 		}
 		return p.Submitted(change.ID, s.facts(), err)
@@ -136,7 +141,7 @@ func (s *Server) document() *cib.Document {
 
 func (s *Server) facts() proxy.Facts {
 	state := s.opts.Cluster.State()
-	f := proxy.Facts{Doc: s.document(), Node: s.opts.NodeName, Quorate: state.Quorate(),
+	f := proxy.Facts{Doc: s.opts.Attributes.WithAccepted(s.document), Node: s.opts.NodeName, Quorate: state.Quorate(),
 		Private: s.opts.Attributes.Private()}
 	for _, m := range state.Members {
 		f.Members = append(f.Members, proxy.Member{ID: strconv.FormatUint(uint64(m.ID), 10), Name: m.Name, Online: m.Online})

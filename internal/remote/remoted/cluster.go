@@ -170,6 +170,7 @@ func (c *Cluster) execute(ctx context.Context, r cib.Request, p plan) error {
 		by.user = r.As.User
 	}
 	for _, a := range p.attributes {
+		a.Wait = r.Dampen != nil && r.Dampen.Wait
 		if err := c.setAttribute(ctx, by.user, a); err != nil {
 			return err
 		}

@@ -194,6 +194,7 @@ type Attribute struct {
 	Value   *string // nil deletes the attribute
 	DelayMS int64   // dampening delay
 	Private bool    // the attribute is never written to the CIB
+	Wait    bool    // the response waits until the cluster has the value
 }
 
 // Update returns the request that makes the cluster's attribute daemon set the attribute.
@@ -203,6 +204,9 @@ func (a Attribute) Update() *cib.Element {
 		"attr_is_remote", bit[a.Remote], "attr_is_private", bit[a.Private])
 	if a.Value != nil {
 		e.CreateAttr("attr_value", *a.Value)
+	}
+	if a.Wait {
+		e.CreateAttr("attr_sync_point", "cluster")
 	}
 	if a.DelayMS > 0 {
 		e.CreateAttr("attr_dampening", strconv.FormatInt(a.DelayMS, 10)+"ms")

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cluster/membership"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
 )
@@ -23,7 +24,8 @@ import (
 // first, followed by the node's own warnings and those about quorum, fencing and remote nodes.
 func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []status.Warning {
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
-		OwnWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
+		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(),
+		view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
 		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
 	}
@@ -43,6 +45,31 @@ func OwnWarnings(state api.State) []status.Warning {
 		}
 	}
 	return list
+}
+
+// SilentMembers returns the names of the members to which none of this node's links works. They stay members for one
+// tolerance.
+func SilentMembers(s api.State) (names []string) {
+	minSilentMS := int64(1000)
+	if s.View.Level < membership.ToleranceLevel {
+		minSilentMS += s.Timing.ToleranceMS / 5 // release 0.2 sends only ten heartbeats per token timeout
+	}
+	for _, m := range s.View.Members {
+		if m.Online && m.SilentMS >= minSilentMS && !slices.ContainsFunc(s.Links, func(l api.Link) bool { return l.Peer == m.ID && l.Up }) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+// silenceWarnings warns that the status may be out of date, if members are silent.
+func silenceWarnings(state api.State) []status.Warning {
+	silent := SilentMembers(state)
+	if len(silent) == 0 {
+		return nil
+	}
+	return status.PlainWarnings(fmt.Sprintf("This node does not hear from %s, so this status may be out of date and changes may have to wait.\n"+
+		"A silent node stays a member for up to %v", report.Quote(silent), time.Duration(state.Timing.ToleranceMS)*time.Millisecond))
 }
 
 // remotePrerequisiteWarnings warns if this node lacks a prerequisite for the configured remote nodes,

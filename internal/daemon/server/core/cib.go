@@ -86,8 +86,9 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request cib.Reques
 		request.Origin = b.Cluster.State().Node
 	}
 	if request.KeepACLs = request.KeepACLs || !b.Allowed(user, auth.Grant); request.KeepACLs {
-		// The DC enforces KeepACLs. This check covers a DC that runs an earlier release, and remote nodes.
-		doc, err := b.Cluster.Document(ctx, false)
+		// The DC enforces KeepACLs. This check covers a DC that runs an earlier release, and remote nodes. A change of
+		// a transient attribute must not wait for the DC.
+		doc, err := b.Cluster.Document(ctx, request.Dampen != nil)
 		if err != nil {
 			return cib.Version{}, err
 		}

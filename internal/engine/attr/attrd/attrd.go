@@ -1,11 +1,12 @@
-// Package attrd manages node attributes on a running node, as pacemaker-attrd does. It delays dampened changes, shares
-// private attributes with the other members, and restores this node's transient attributes after a partition or a
-// daemon crash. Package attr makes the decisions.
+// Package attrd manages node attributes on a running node, as pacemaker-attrd does. It queues changes during an outage,
+// delays dampened changes, shares private attributes with the other members, and restores this node's transient attributes
+// after a partition or a daemon crash. Package attr makes the decisions.
 package attrd
 
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -52,6 +53,7 @@ type Service struct {
 	ctx      context.Context // ends when cluster services stop
 	opts     Options
 	dampened *queue.Queue[cib.Request] // consumed by RunDampening
+	updates  updateQueue               // consumed by RunUpdates
 
 	// mu guards the following fields. It is held while sending, so that peers receive changes in order.
 	mu      sync.Mutex
@@ -64,31 +66,30 @@ type Service struct {
 // ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Service {
 	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[cib.Request](), informed: controller.Audience{}}
+	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
 	return s
 }
 
-// Submit applies a CIB request. A private or dampened attribute change does not reach the CIB right away, so Submit
-// returns the zero version for it. All other requests are passed to the cluster.
+// Submit applies a CIB request. A private, dampened or accepted attribute change has not reached the CIB when Submit
+// returns, so it has the zero version. All other requests are passed to the cluster.
 func (s *Service) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
-	if r.Dampen != nil && r.As != nil {
+	if r.Dampen == nil {
+		s.Flush(ctx)
+		if err := ctx.Err(); err != nil {
+			return cib.Version{}, fmt.Errorf("the cluster did not respond in time: %w", err)
+		}
+		return s.opts.Cluster.Submit(ctx, r)
+	}
+	if r.As != nil {
 		if err := attr.CheckWrite(s.opts.Cluster.Document(), r.Dampen, r.As); err != nil {
 			return cib.Version{}, err
 		}
 	}
-	switch d := r.Dampen; {
-	case d == nil:
-	case d.Private:
-		return cib.Version{}, s.setPrivate(ctx, d)
-	case d.Milliseconds > 0:
-		return cib.Version{}, s.dampen(ctx, r)
-	default:
-		// An immediate change supersedes a delayed one. If the DC is unreachable, either no change is waiting, or the
-		// waiting change is lost with the DC.
-		_ = s.dampen(ctx, cib.Request{ID: r.ID, Dampen: d})
-		r.Dampen = nil
+	if r.Dampen.Private {
+		return cib.Version{}, s.setPrivate(ctx, r.Dampen)
 	}
-	return s.opts.Cluster.Submit(ctx, r)
+	return s.queueUpdate(ctx, r)
 }
 
 // cibNodeID returns this node's ID as it appears in the CIB.
