@@ -78,9 +78,17 @@ func (c *Cluster) updateSuspects() bool {
 
 // onResumed handles the end of a silence that was shorter than the tolerance.
 func (c *Cluster) onResumed(e link.Resumed) {
-	c.notify(Resumed{At: time.Now(), Node: c.name(e.Peer.ID), Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
+	if !isRegularGap(c.core.View(), c.config.Token, e.Silent) {
+		c.notify(Resumed{At: time.Now(), Node: c.name(e.Peer.ID), Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
+	}
 	c.roster.Wake()
 	c.updateSuspects()
+}
+
+// isRegularGap reports whether a silence may be the normal time between heartbeats of release 0.2, which sends only ten
+// per token timeout. v may be nil.
+func isRegularGap(v *membership.View, token, silent time.Duration) bool {
+	return (v == nil || v.Level < membership.ToleranceLevel) && silent <= time.Second+token/5
 }
 
 // Expel declares a member lost without waiting for the tolerance, because a fence device has reported that the node is
