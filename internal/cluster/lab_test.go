@@ -66,6 +66,8 @@ type memoryStore struct {
 
 func (s *memoryStore) Checkpoint() error { return nil }
 
+func (s *memoryStore) LastWrite() time.Time { return time.Time{} }
+
 func (s *memoryStore) Save(doc *cib.Document, lineage []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -73,6 +73,8 @@ type Store interface {
 	// Checkpoint performs deferred work, such as updating cib.xml from the journal. It is called after a pause between
 	// saves, at least once a second during continuous saves, and when Run returns.
 	Checkpoint() error
+	// LastWrite returns when the disk last completed a write of a file. It may be called during Save and Checkpoint.
+	LastWrite() time.Time
 }
 
 // Options holds the parameters of New.

@@ -43,7 +43,7 @@ func decodeCIBMetadata(data []byte) (cibMetadata, error) {
 const settleIdle, settleMax = 100 * time.Millisecond, time.Second
 
 const (
-	// diskHangTimeout is the time after which a disk operation counts as hung.
+	// diskHangTimeout is the time without a completed write after which a disk operation counts as hung.
 	diskHangTimeout = 5 * time.Second
 	// readOnlyCheckInterval is the time between checks for a read-only file system.
 	readOnlyCheckInterval = 10 * time.Second
@@ -139,6 +139,10 @@ func (s *saver) await(ctx context.Context, operation func() error) error {
 		case <-s.c.saves.Ready():
 			s.collect()
 		case <-timeout.C:
+			if idle := time.Since(s.c.opt.Store.LastWrite()); idle < s.hangTimeout { // a checkpoint writes several files
+				timeout.Reset(s.hangTimeout - idle)
+				continue
+			}
 			s.hangErr, abandon = fmt.Errorf("the disk has not responded for more than %v", s.hangTimeout), ctx.Done()
 			s.report()
 			s.stepStored(replica.Stored{Err: s.hangErr.Error()}) // the DC must not wait for this disk

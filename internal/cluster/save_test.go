@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"gpcs/internal/base/queue"
@@ -19,6 +21,8 @@ import (
 type hungStore struct{ release chan struct{} }
 
 func (s hungStore) Checkpoint() error { return nil }
+
+func (s hungStore) LastWrite() time.Time { return time.Time{} }
 
 func (s hungStore) Save(*cib.Document, []byte) error {
 	<-s.release
@@ -42,6 +46,43 @@ func TestSaver_HungDiskIsReportedAndAbandoned(t *testing.T) {
 	<-done
 	if !strings.Contains(s.reported, "the disk has not responded") {
 		t.Errorf("warning = %q, want one about the hung disk", s.reported)
+	}
+}
+
+// slowStore writes one file for each of its durations at a checkpoint.
+type slowStore struct {
+	hungStore
+	durations []time.Duration
+	lastWrite atomic.Int64
+}
+
+func (s *slowStore) LastWrite() time.Time { return time.Unix(0, s.lastWrite.Load()) }
+
+func (s *slowStore) Checkpoint() error {
+	for _, d := range s.durations {
+		time.Sleep(d)
+		s.lastWrite.Store(time.Now().UnixNano())
+	}
+	return nil
+}
+
+func TestSaver_HangTimeoutAppliesToEachFile(t *testing.T) {
+	const s = time.Second
+	for _, test := range []struct {
+		durations []time.Duration
+		wantHung  bool
+	}{
+		{[]time.Duration{4 * s, 4 * s, 4 * s, 4 * s}, false},
+		{[]time.Duration{1 * s, 6 * s}, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			store := &slowStore{durations: test.durations}
+			c := &Cluster{opt: Options{Store: store}, inbox: queue.New[any](), saves: queue.New[any]()}
+			(&saver{c: c, hangTimeout: 5 * s}).settle(t.Context())
+			if hung := len(c.inbox.Take()) > 0; hung != test.wantHung {
+				t.Errorf("checkpoint with writes of %v: reported as hung = %v, want %v", test.durations, hung, test.wantHung)
+			}
+		})
 	}
 }
 

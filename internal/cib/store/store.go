@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -34,6 +36,8 @@ type Store struct {
 	// stale is true if another Store was in the middle of a write when this one read the directory. That happens
 	// if cluster services are restarted while the disk hangs.
 	stale bool
+
+	lastWrite atomic.Pointer[time.Time]
 }
 
 // Loaded is the result of Load.
@@ -292,7 +296,17 @@ func (s *Store) write(name string, data []byte) error {
 	if err := atomicfile.Write(s.path(name), data, 0o600); err != nil {
 		return err
 	}
+	s.lastWrite.Store(new(time.Now()))
 	return os.Chown(s.path(name), s.owner.UID, s.owner.GID)
+}
+
+// LastWrite returns when a file was last replaced, or the zero time. It tells a slow checkpoint from a hung one, and may
+// be called concurrently with the other methods.
+func (s *Store) LastWrite() time.Time {
+	if at := s.lastWrite.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
 }
 
 // chownAll assigns the directory and its files to s.owner. It does nothing once it has succeeded.

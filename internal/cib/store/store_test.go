@@ -247,3 +247,14 @@ func TestSave_AfterAbandonedWrite(t *testing.T) {
 		t.Errorf("Load() = %s, %v; want epoch 2", l.Doc.Version(), err)
 	}
 }
+
+func TestLastWrite_AdvancesWithCheckpoint(t *testing.T) {
+	_, s := saved(t, 1)
+	before := s.LastWrite()
+	if err := errors.Join(s.Save(version(t, 2), nil), s.Checkpoint()); err != nil {
+		t.Fatal(err)
+	}
+	if got := s.LastWrite(); !got.After(before) {
+		t.Errorf("LastWrite() = %v after a checkpoint, want a time after %v", got, before)
+	}
+}
