@@ -128,7 +128,8 @@ models: ## Check the Promela models of the membership lease and CIB precedence w
 	test/models/check
 
 # SETUP is all, or a comma-separated list of set-ups that run in parallel: bmc, disk, qdevice, qdevice-watchdog,
-# watchdog, unfenced. NODES overrides the cluster size. The history of a failed run is kept.
+# watchdog, tie-breaker, token, unfenced. NODES overrides the size of watchdog and unfenced. The history of a failed
+# run is kept.
 SETUP ?= unfenced
 MINUTES ?= 5
 nemesis: build ## Inject faults into sandbox clusters for MINUTES and check the history (root)

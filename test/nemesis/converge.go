@@ -45,12 +45,15 @@ func (r *run) isPaused(name string) bool {
 	})
 }
 
-// awaitService records whether the cluster provides both resources while a fault is still in effect.
-func (r *run) awaitService(i injection) {
+// awaitService records whether the cluster provides both resources while a fault is still in effect. If
+// elsewhere is set, resources on the fault's victims do not count.
+func (r *run) awaitService(i injection, elsewhere bool) {
+	isVictim := func(name string) bool { return elsewhere && slices.Contains(i.event.Nodes, name) }
 	e := history.Event{Kind: history.Service, Name: i.event.Name, Nodes: i.event.Nodes, Begun: i.event.Begun, Outcome: history.Acked}
 	if err := failover.Await(recoveryTimeout, pollInterval, func() error {
 		holders, writers, err := r.activeNodes()
-		holders = slices.DeleteFunc(holders, r.isPaused)
+		holders = slices.DeleteFunc(slices.DeleteFunc(holders, r.isPaused), isVictim)
+		writers = slices.DeleteFunc(writers, isVictim)
 		if err == nil && (len(holders) == 0 || len(writers) == 0) {
 			err = fmt.Errorf("the virtual IP is on %v, the writer on %v", holders, writers)
 		}
@@ -138,6 +141,8 @@ func (r *run) fullView() (api.View, error) {
 			return view, fmt.Errorf("%s: running %v, DC %d, quorate %v", n.name, s.Running, s.View.DC, s.View.Quorate)
 		case slices.ContainsFunc(s.Warnings, func(text string) bool { return strings.Contains(text, "cannot be stored") }):
 			return view, fmt.Errorf("%s cannot store its CIB, so it may not have saved its lost changes", n.name)
+		case s.Device != nil && !s.Device.Votes:
+			return view, fmt.Errorf("%s lacks the quorum device's vote: %s", n.name, s.Device.Error)
 		case view.Counter != 0 && s.View.Counter != view.Counter:
 			return view, fmt.Errorf("%s and %s are in different views", n.name, r.nodes[0].name)
 		}

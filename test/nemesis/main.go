@@ -2,9 +2,11 @@
 //
 // Each cluster runs a virtual IP and a promotable resource that appends to a file shared by all nodes, while
 // clients change the CIB. A run passes if no resource was active on two nodes in violation of the guarantees,
-// no acknowledged change was lost, and the cluster recovered from every fault. docs/sandbox.md describes the set-ups.
+// no acknowledged change was lost, the cluster recovered from every fault, and each stop, reset and fencing had a
+// cause. docs/sandbox.md describes the set-ups.
 //
-// Nemesis needs root, bash, nft and tc. "nemesis -check FILE" checks a recorded history again.
+// Nemesis needs root, bash, nft, tc, mkfs.ext4, FUSE and loop devices.
+// "nemesis -check FILE" checks a recorded history again.
 package main
 
 import (
@@ -35,7 +37,11 @@ type options struct {
 }
 
 func main() {
-	if err := start(); err != nil {
+	run := start
+	if len(os.Args) == 3 && os.Args[1] == serveDiskArg {
+		run = func() error { return serveDisk(os.Args[2]) }
+	}
+	if err := run(); err != nil {
 		fmt.Fprintf(os.Stderr, "nemesis: %v\n", err)
 		os.Exit(1)
 	}

@@ -52,9 +52,13 @@ func between(from, to string) string {
 	return fmt.Sprintf("iifname %s oifname %s", port(from), port(to))
 }
 
-// isolate drops all traffic from and to a node, except on the BMC network.
+// isolate drops all traffic from and to the victims, except on the BMC network.
 func isolate(r *run, victims []*node) (healFunc, error) {
-	return r.rules.add("iifname "+port(victims[0].name), "oifname "+port(victims[0].name))
+	var matches []string
+	for _, n := range victims {
+		matches = append(matches, "iifname "+port(n.name), "oifname "+port(n.name))
+	}
+	return r.rules.add(matches...)
 }
 
 // partition separates the victims from the other members. All of them still reach the qnetd host.

@@ -34,6 +34,7 @@ type node struct {
 	cluster  *failover.Cluster
 	recorder *history.Recorder
 	log      *logPipe
+	disk     *disk
 
 	current atomic.Pointer[boot] // nil while the node is off
 	holdsIP atomic.Bool
@@ -77,18 +78,18 @@ func (n *node) attach() (*boot, error) {
 	return b, nil
 }
 
-// watch records the node's power-offs and the times at which it holds the virtual IP, until ctx is done.
-// It boots the node when it has been off for rebootDelay.
-func (n *node) watch(ctx context.Context, rebootDelay time.Duration) {
+// watch records the node's boots and power-offs, and the times at which it holds the virtual IP, until ctx is done.
+// It boots the node when it has been off for the time that rebootDelay returns.
+func (n *node) watch(ctx context.Context, rebootDelay func() time.Duration) {
 	var booting sync.WaitGroup
 	defer booting.Wait()
-	for offSince := time.Now(); ctx.Err() == nil; time.Sleep(bootPollInterval) {
+	for bootAt := time.Now().Add(rebootDelay()); ctx.Err() == nil; time.Sleep(bootPollInterval) {
 		if b, err := n.attach(); err == nil {
 			n.follow(ctx, b)
-			offSince = time.Now()
-		} else if time.Since(offSince) > rebootDelay && !n.keepOff.Load() {
+			bootAt = time.Now().Add(rebootDelay())
+		} else if time.Now().After(bootAt) && !n.keepOff.Load() {
 			booting.Go(n.powerOn)
-			offSince = time.Now()
+			bootAt = time.Now().Add(rebootDelay())
 		}
 	}
 }
@@ -108,6 +109,7 @@ func (n *node) powerOn() {
 // one.
 func (n *node) follow(ctx context.Context, b *boot) {
 	n.current.Store(b)
+	n.recorder.Add(history.Event{Kind: history.PowerOn, Node: n.name, Begun: n.recorder.Now()})
 	hold := history.Event{Kind: history.Hold, Node: n.name}
 	endHold := func() {
 		if n.holdsIP.Swap(false) {
@@ -131,6 +133,9 @@ func (n *node) follow(ctx context.Context, b *boot) {
 		case err != nil:
 			n.recorder.Note("list the addresses of %s: %v", n.name, err)
 		case !has:
+			if n.holdsIP.Load() {
+				n.recorder.Add(history.Event{Kind: history.Action, Name: history.Withdrawal, Node: n.name, Begun: n.recorder.Now()})
+			}
 			endHold()
 		case n.holdsIP.Swap(true):
 			hold.Ended = before

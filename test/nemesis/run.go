@@ -8,12 +8,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
@@ -28,7 +25,7 @@ type run struct {
 	cluster *failover.Cluster
 	nodes   []*node
 	random  *rand.Rand
-	faults  []fault
+	planner *planner
 	rules   rules
 
 	writesFile *os.File
@@ -62,15 +59,16 @@ func runSetup(ctx context.Context, s setup, o options) error {
 		return err
 	}
 	defer file.Close()
+	stream := uint64(crc32.ChecksumIEEE([]byte(s.name)))
 	r := &run{
-		Recorder: history.NewRecorder(file), options: o, setup: s, dir: dir, faults: faults,
-		random: rand.New(rand.NewPCG(o.seed, uint64(crc32.ChecksumIEEE([]byte(s.name))))), stopBackground: func() {},
+		Recorder: history.NewRecorder(file), options: o, setup: s, dir: dir, stopBackground: func() {},
+		planner: newPlanner(s, faults, rand.New(rand.NewPCG(o.seed, stream))), random: rand.New(rand.NewPCG(o.seed, stream+1)),
 	}
 	r.Add(history.Event{
 		Kind: history.Setup, Name: s.name, Fencing: s.fencing != noFencing, QuorumDevice: s.quorumDevice,
-		Text: time.Now().Format(time.RFC3339Nano),
+		Cluster: s.cluster(), RequiresTakeover: o.only == "", Text: time.Now().Format(time.RFC3339Nano),
 	})
-	r.printf("%d nodes, %v, seed %d, files in %s", s.nodes, o.duration, o.seed, dir)
+	r.printf("%d nodes, tolerance %v, %v, seed %d, files in %s", s.nodes, s.tolerance(), o.duration, o.seed, dir)
 	if err = r.createCluster(name); err == nil {
 		err = r.injectFaults(ctx)
 	}
@@ -119,6 +117,9 @@ func (r *run) createCluster(name string) (err error) {
 			return err
 		}
 	}
+	if r.setup.fencing == diskFencing {
+		r.background.Go(func() { r.watchSlots(ctx) })
+	}
 	for _, line := range r.setup.commands(r.cluster.Nodes(), r.cluster.QnetdNode) {
 		if err := r.nodes[0].shell(recoveryTimeout, line); err != nil {
 			return err
@@ -131,7 +132,8 @@ func (r *run) createCluster(name string) (err error) {
 	return nil
 }
 
-// addNode starts to watch a node, installs the agent on it, and restarts its daemon with a pipe as the log.
+// addNode installs the agent and the daemon's wrapper on a node, and reboots the node with a pipe as its log and with a
+// disk whose latency can be changed. It then starts to watch the node.
 func (r *run) addNode(ctx context.Context, name string) error {
 	log, err := openLogPipe(r.sharedPath(name+".pipe"), filepath.Join(r.dir, name+".log"))
 	if err != nil {
@@ -139,122 +141,22 @@ func (r *run) addNode(ctx context.Context, name string) error {
 	}
 	n := &node{name: name, cluster: r.cluster, recorder: r.Recorder, log: log}
 	r.nodes = append(r.nodes, n)
-	r.background.Go(func() { n.watch(ctx, r.setup.rebootDelay()) })
-	if _, err := r.cluster.Sh(name, fmt.Sprintf(
-		"install -D %s/%s /usr/lib/ocf/resource.d/nemesis/writer && ln -sf %[1]s/%[3]s.pipe /var/log/gpcsd.log",
-		sharedDir, agentFile, name)); err != nil {
+	if _, err := r.cluster.Sh(name, fmt.Sprintf("cd %s && install -D %s /usr/lib/ocf/resource.d/nemesis/writer && "+
+		"install -D %s /usr/local/sbin/gpcsd && ln -sf %[1]s/%[4]s.pipe /var/log/gpcsd.log",
+		sharedDir, agentFile, wrapperFile, name)); err != nil {
 		return err
 	}
-	if err := failover.Await(recoveryTimeout, pollInterval, func() error { _, err := n.state(); return err }); err != nil {
+	if _, err := r.cluster.Kill(name); err != nil {
 		return err
 	}
-	return r.restartDaemon(n, unix.SIGKILL)
-}
-
-// injectFaults runs rounds of faults until the run's duration has elapsed or ctx is done. The cluster must recover
-// after each round.
-func (r *run) injectFaults(ctx context.Context) error {
-	for end := time.Now().Add(r.duration); time.Now().Before(end) && ctx.Err() == nil; {
-		if err := errors.Join(r.runRound(), r.runRepairs()); err != nil {
-			return err
-		}
-		if err := r.converge(); err != nil {
-			return err
-		}
-		time.Sleep(r.randomDuration(2 * time.Second))
+	if n.disk, err = replaceStateDisk(r.cluster.StatePath(name)); err != nil {
+		return fmt.Errorf("create the disk of %s: %w", name, err)
 	}
-	return nil
-}
-
-func (r *run) randomDuration(limit time.Duration) time.Duration {
-	return time.Duration(r.random.Int64N(int64(limit)))
-}
-
-// runRound injects one fault, or several that overlap, and heals them in random order.
-func (r *run) runRound() error {
-	faults := make([]fault, []int{1, 1, 1, 1, 2, 2, 2, 3}[r.random.IntN(8)])
-	for i := range faults {
-		faults[i] = r.faults[r.random.IntN(len(r.faults))]
-	}
-	// Half of the faults end around the time at which they are detected. The others can outlast a takeover.
-	duration := 200*time.Millisecond + r.randomDuration(4*time.Second)
-	long := r.random.IntN(2) == 0
-	if long {
-		duration += r.randomDuration(2 * r.setup.takeoverTime())
-	}
-	// If the writer always stopped promptly on quorum loss, the test could not detect ineffective fencing.
-	orderly := slices.ContainsFunc(faults, func(f fault) bool { return f.orderly })
-	if r.random.IntN(3) > 0 && r.setup.fencing != noFencing && !orderly {
-		if err := os.WriteFile(r.sharedPath(slowStopFile), nil, 0o644); err != nil {
-			return err
-		}
-		defer os.Remove(r.sharedPath(slowStopFile))
-	}
-	// Half of the rounds aim all their faults at the writer's node, where they are most dangerous.
-	_, targets, err := r.activeNodes()
-	if err != nil {
+	if err := r.cluster.Boot(name); err != nil {
 		return err
 	}
-	if r.random.IntN(2) == 0 {
-		targets = nil
-	}
-	var active []injection
-	for _, f := range faults {
-		if i, ok := r.inject(f, targets); ok {
-			active = append(active, i)
-		}
-		time.Sleep(r.randomDuration(700 * time.Millisecond))
-	}
-	if len(active) == 0 {
-		return nil
-	}
-	time.Sleep(duration)
-	if long && len(faults) == 1 && active[0].fault.survivable {
-		r.awaitService(active[0])
-	}
-	return r.healAll(active)
-}
-
-func (r *run) healAll(active []injection) error {
-	r.random.Shuffle(len(active), func(i, j int) { active[i], active[j] = active[j], active[i] })
-	var errs []error
-	for _, i := range active {
-		if err := i.heal(); err != nil {
-			errs = append(errs, fmt.Errorf("heal %s of %v: %w", i.event.Name, i.event.Nodes, err))
-		}
-		i.event.Ended = r.Now()
-		r.Add(i.event)
-	}
-	return errors.Join(errs...)
-}
-
-// injection is a fault that is in effect.
-type injection struct {
-	fault fault
-	event history.Event
-	heal  healFunc
-}
-
-// inject starts a fault on random nodes. If targets is not empty, the first victim is chosen from it. inject reports
-// false if the fault does not apply, for example to a node that is off.
-func (r *run) inject(f fault, targets []string) (injection, bool) {
-	i := injection{fault: f, event: history.Event{Kind: history.Fault, Name: f.name, Begun: r.Now(), Orderly: f.orderly}}
-	victims := slices.Clone(r.nodes)
-	r.random.Shuffle(len(victims), func(i, j int) { victims[i], victims[j] = victims[j], victims[i] })
-	if t := slices.IndexFunc(victims, func(n *node) bool { return slices.Contains(targets, n.name) }); t > 0 {
-		victims[0], victims[t] = victims[t], victims[0]
-	}
-	victims = victims[:f.victims(len(victims))]
-	for _, n := range victims {
-		i.event.Nodes = append(i.event.Nodes, n.name)
-	}
-	var err error
-	if i.heal, err = f.inject(r, victims); err != nil {
-		r.Note("skipped %s of %v: %v", f.name, i.event.Nodes, err)
-		return i, false
-	}
-	r.printf("%7.1f s %s %s", i.event.Begun.Seconds(), f.name, strings.Join(i.event.Nodes, " "))
-	return i, true
+	r.background.Go(func() { n.watch(ctx, r.setup.rebootDelay) })
+	return failover.Await(recoveryTimeout, pollInterval, func() error { _, err := n.state(); return err })
 }
 
 // judge stops the clients, prints the summary and the violations, and returns the number of violations.
@@ -268,13 +170,13 @@ func (r *run) judge(healthy bool) (violations int, err error) {
 	}
 	r.stopBackground()
 	r.background.Wait()
-	if r.writes != nil {
-		err = r.readWrites()
+	if r.cluster != nil {
+		err = errors.Join(r.readWrites(), r.addAgentActions(), r.addBMCFencings())
 		for _, tenure := range r.writes.Tenures() {
 			r.Add(tenure)
 		}
 	}
-	if r.setup.quorumDevice {
+	if r.cluster != nil && r.setup.quorumDevice {
 		err = errors.Join(err, r.addLoneEdits())
 	}
 	found = append(found, history.Check(r.Events())...)
@@ -293,6 +195,9 @@ func (r *run) tearDown() error {
 	}
 	for _, n := range r.nodes {
 		errs = append(errs, n.log.close())
+		if n.disk != nil {
+			errs = append(errs, n.disk.close())
+		}
 	}
 	if r.writesFile != nil {
 		errs = append(errs, r.writesFile.Close())

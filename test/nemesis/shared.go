@@ -22,8 +22,19 @@ const (
 	writesFile   = "writes"
 	slowStopFile = writesFile + ".slow-stop" // while this file exists, a demote does not complete
 	sbdDiskFile  = "sbd-disk"
+	actionsFile  = writesFile + ".actions" // the agent's log of stops, demotions and failures
 	agentFile    = "writer"
+	wrapperFile  = "gpcsd-wrapper"
 )
+
+// Files that nemesis creates on a node.
+const (
+	failMarker = "/run/nemesis-writer.fail" // makes the writer's next monitor fail
+	holdMarker = "/run/nemesis-hold"        // keeps a new daemon from starting
+)
+
+// daemonWrapper precedes gpcsd in the PATH of a node's init.
+const daemonWrapper = "#!/bin/sh\nwhile [ -e " + holdMarker + " ]; do sleep 0.02; done\nexec /usr/sbin/gpcsd \"$@\"\n"
 
 //go:embed writer.sh
 var writerAgent []byte
@@ -33,7 +44,10 @@ func createSharedDir(dir, binDir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	files := map[string][]byte{writesFile: nil, sbdDiskFile: make([]byte, 1<<20), agentFile: writerAgent}
+	files := map[string][]byte{
+		writesFile: nil, actionsFile: nil, sbdDiskFile: make([]byte, 1<<20), agentFile: writerAgent,
+		wrapperFile: []byte(daemonWrapper),
+	}
 	for _, program := range []string{"gpcs", "gpcsd"} {
 		data, err := os.ReadFile(filepath.Join(binDir, program))
 		if err != nil {

@@ -1,9 +1,11 @@
 #!/bin/bash
 # OCF agent for nemesis. While an instance is promoted, a background process appends
 # "NODE TENURE TIME" to a file that all nodes share. TENURE is unique to each promotion.
+# Stops, demotions and failures are appended to a second file as "NODE NAME TIME".
 started=/run/nemesis-writer.started
 promoted=/run/nemesis-writer.promoted
 lock=/run/nemesis-writer.lock
+fail=/run/nemesis-writer.fail # nemesis creates this file to make the next monitor fail
 
 metadata() {
     cat <<'XML'
@@ -51,21 +53,33 @@ demote() {
     flock $lock true
 }
 
+record() { echo "$HOSTNAME $1 $EPOCHREALTIME" >>"$OCF_RESKEY_file.actions"; }
+
 # A failure is ignored because the daemon may be down. The next monitor sets the score again.
 set_score() { timeout 5 crm_attribute --promotion --update 10 >/dev/null 2>&1 || true; }
 
 case $1 in
     meta-data) metadata ;;
     start) touch $started && set_score ;;
-    stop) demote && rm -f $started ;;
+    stop)
+        [ ! -e $started ] || record stop
+        demote && rm -f $started
+        ;;
     promote)
         [ -e $started ] || exit 7
         touch $promoted
         setsid flock -n $lock "$0" write </dev/null >/dev/null 2>&1 &
         ;;
-    demote) demote ;;
+    demote)
+        [ ! -e $promoted ] || record demotion
+        demote
+        ;;
     monitor)
         [ -e $started ] || exit 7
+        if [ -e $fail ] && rm $fail; then
+            record failure
+            exit 1
+        fi
         set_score
         [ ! -e $promoted ] || exit 8
         ;;

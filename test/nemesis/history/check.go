@@ -17,7 +17,7 @@ func Check(events []Event) []string {
 	events = markSurvivors(sortedByBegin(events))
 	lost, _ := checkSet(events)
 	return slices.Concat(checkOverlaps(events), checkService(events), checkConverged(events), lost,
-		checkVersions(events), checkRegisters(events))
+		checkVersions(events), checkRegisters(events), checkNeeded(events), checkTakeovers(events))
 }
 
 func sortedByBegin(events []Event) []Event {

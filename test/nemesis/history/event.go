@@ -1,6 +1,7 @@
 // Package history records and checks the events of a test/nemesis run: the responses that clients received, the state
-// of the nodes after each recovery, and the times at which each node held a resource. Each event is stored as one line
-// of JSON. The checks are independent of the programs under test and can be repeated from the file.
+// of the nodes after each recovery, the times at which each node held a resource, and the actions that the cluster
+// took. Each event is stored as one line of JSON. The checks are independent of the programs under test and can be
+// repeated from the file.
 package history
 
 import (
@@ -27,12 +28,59 @@ const (
 	Tenure     = "tenure"   // a promoted instance on Node wrote to the shared file from Begun to Ended
 	DaemonDown = "down"     // the daemon on Node was paused or dead
 	PowerOff   = "off"      // Node lost power, was fenced or reset itself
+	PowerOn    = "on"       // Node booted
+	Restart    = "restart"  // the daemon on Node got the signal Name at Begun, and its successor responded at Ended
+	Action     = "action"   // the cluster began the action Name against Node
+	Failure    = "failure"  // an operation of the writer failed on Node
+	NewToken   = "token"    // an administrator configured another Tolerance until the next Converge
 	LoneEdit   = "lone"     // the log of Node shows that it applied a change while it was quorate alone
 	Service    = "service"  // the Outcome of waiting for the resources while the fault Name was in effect
 	Converge   = "converge" // the state of the nodes after the faults of a round were healed
 	Stall      = "stall"    // Node was not sampled because the machine was overloaded; informational only
 	Note       = "note"     // a free-form note for human readers
 )
+
+// The names of Action events.
+const (
+	Stop       = "stop"       // the agent was told to stop a started instance of the writer
+	Demotion   = "demotion"   // the agent was told to demote a promoted instance of the writer
+	Withdrawal = "withdrawal" // the virtual IP disappeared from a running node
+	Fencing    = "fencing"    // a BMC was told to power the node off, or a fence message appeared in its slot
+	// Reset is not recorded. It is derived from a PowerOff event that neither nemesis nor a fencing has caused.
+	Reset = "reset"
+)
+
+// Crash is the Name of a Restart event if the daemon was killed.
+const Crash = "SIGKILL"
+
+// Effect describes what a fault does to its Nodes. A fault without an effect justifies no action by itself.
+type Effect string
+
+// The effects of faults.
+const (
+	CutsPower   Effect = "power"     // the nodes lose power
+	Isolates    Effect = "isolate"   // the nodes reach neither the other members nor the quorum device
+	Partitions  Effect = "partition" // the nodes do not reach the other members
+	Separates   Effect = "separate"  // the nodes do not reach each other
+	Degrades    Effect = "degrade"   // each connection of the nodes can fail and recover at any time
+	Pauses      Effect = "pause"     // no process runs on the nodes, but their watchdogs do
+	StopsDaemon Effect = "stop"      // the daemons of the nodes do not run
+	CutsDevice  Effect = "device"    // the nodes do not reach the quorum device; without Nodes, no node does
+	Evacuates   Effect = "evacuate"  // an administrator moves all resources off the nodes
+	Removes     Effect = "remove"    // like Evacuates, and the nodes leave the cluster
+)
+
+// Cluster holds the settings of a set-up from which the causes of actions are derived.
+type Cluster struct {
+	// Members are ordered by node ID.
+	Members []string `json:"members"`
+	// Tolerance is how long a silent member must stay a member.
+	Tolerance time.Duration `json:"tolerance"`
+	// Watchdog is the watchdog timeout, or 0 if the nodes have no watchdogs.
+	Watchdog time.Duration `json:"watchdog,omitempty"`
+	// TieBreaker is true if half of the nodes have quorum provided that they include the first member.
+	TieBreaker bool `json:"tie_breaker,omitempty"`
+}
 
 // Outcomes of a client operation.
 const (
@@ -55,7 +103,7 @@ type Event struct {
 	Kind    string        `json:"kind"`
 	Begun   time.Duration `json:"begun"`           // ns since the start of the run
 	Ended   time.Duration `json:"ended,omitempty"` // ns since the start of the run
-	Name    string        `json:"name,omitempty"`  // name of the fault or set-up
+	Name    string        `json:"name,omitempty"`  // name of the fault, set-up, action or signal
 	Node    string        `json:"node,omitempty"`
 	Nodes   []string      `json:"nodes,omitempty"`
 	Client  int           `json:"client,omitempty"`
@@ -78,6 +126,14 @@ type Event struct {
 	QuorumDevice bool `json:"quorum_device,omitempty"`
 	// Orderly is set in a Fault event if it is an administrative action rather than a failure.
 	Orderly bool `json:"orderly,omitempty"`
+	// Effect is set in a Fault event.
+	Effect Effect `json:"effect,omitempty"`
+	// Tolerance is set in a NewToken event.
+	Tolerance time.Duration `json:"tolerance,omitempty"`
+	// Cluster is set in a Setup event.
+	Cluster *Cluster `json:"cluster,omitempty"`
+	// RequiresTakeover is set in a Setup event if the run injects faults that must lead to a takeover.
+	RequiresTakeover bool `json:"requires_takeover,omitempty"`
 }
 
 // Recorder collects events and writes each to a file immediately. It is safe for concurrent use.
@@ -172,6 +228,7 @@ func Summary(events []Event) string {
 		fmt.Fprintf(&b, "%s: %d activations, %d overlaps, longest outage %.1f s\n",
 			resourceNames[kind], kinds[kind], len(findOverlaps(events, kind)), longestOutage(events, kind).Seconds())
 	}
+	b.WriteString(summarizeActions(events))
 	if kinds[Stall] > 0 {
 		fmt.Fprintf(&b, "the machine was overloaded: sampling stalled %d times, for up to %.1f s\n", kinds[Stall], longestStall.Seconds())
 	}
