@@ -15,13 +15,13 @@ func (p *path) works(now, within time.Duration) bool {
 // the tolerance, so that a failover between links finishes before any node is declared lost.
 func (m *Mesh) linkTimeout() time.Duration {
 	if m.opt.Active {
-		return m.detector.interval * 7 / 2
+		return m.detector.peerInterval * 7 / 2
 	}
-	return m.detector.interval * 5
+	return m.detector.peerInterval * 5
 }
 
 // linkDownAfter returns how long a link must be silent to be reported as down. It is independent of a long tolerance.
-func (m *Mesh) linkDownAfter() time.Duration { return min(10*m.Interval(), m.Tolerance()) }
+func (m *Mesh) linkDownAfter() time.Duration { return min(10*m.detector.peerInterval, m.Tolerance()) }
 
 // priority returns a link's knet_link_priority. In active mode, all links have the same priority.
 func (m *Mesh) priority(link int) int {
@@ -51,7 +51,7 @@ func (m *Mesh) bestLinkLocked(p *peer, now time.Duration) int {
 		if p.paths[i].works(now, m.linkTimeout()) && (works < 0 || m.compareLinks(p, i, works) < 0) {
 			works = i
 		}
-		if heard < 0 || p.paths[i].heard > p.paths[heard].heard+2*m.detector.interval {
+		if heard < 0 || p.paths[i].heard > p.paths[heard].heard+2*m.detector.peerInterval {
 			heard = i
 		}
 	}

@@ -29,10 +29,12 @@ import (
 type Detector struct {
 	// ownTolerance is what this node's settings give, and tolerance is the one in effect; see tolerance.go.
 	ownTolerance, tolerance, interval time.Duration
-	grace                             time.Duration
-	self                              uint64 // this node's incarnation
-	peers                             map[uint32]*peerState
-	byID                              []*peerState // the monitored peers, sorted by id
+	// peerInterval is the longest regular time between two heartbeats from a peer.
+	peerInterval time.Duration
+	grace        time.Duration
+	self         uint64 // this node's incarnation
+	peers        map[uint32]*peerState
+	byID         []*peerState // the monitored peers, sorted by id
 	// lastCheck is the time of the last Check, or negative before the first. A long gap reveals that this node was stalled.
 	lastCheck time.Duration
 	// suspendedUntil is the time before which Check declares no peer lost. It is set after a late Check, a stall or a
@@ -201,7 +203,7 @@ func (j *Detector) ReceiveHeartbeat(from membership.Peer, b Heartbeat, now time.
 			return j.markDown(s, now), reply
 		}
 		j.recordJitter(now-min(s.upHeard, s.upAcked), now)
-		if silent := now - s.upHeard; silent >= notableSilence+j.interval {
+		if silent := now - s.upHeard; silent >= notableSilence+j.peerInterval {
 			events = append(events, Resumed{from, silent})
 		}
 		s.upHeard, s.upAcked = now, s.acked // keep streamClosedAt, because a heartbeat can arrive after the close

@@ -25,7 +25,7 @@ func normalAckAge(interval time.Duration) time.Duration { return 2 * interval }
 
 // recordJitter records the delay of a heartbeat that arrived after the given silence.
 func (j *Detector) recordJitter(silent, now time.Duration) {
-	j.jitter.add(max(0, silent-normalAckAge(j.interval)), now, jitterSpan)
+	j.jitter.add(max(0, silent-normalAckAge(j.peerInterval)), now, jitterSpan)
 }
 
 // Jitter returns the jitter that this node and its reachable peers have measured.

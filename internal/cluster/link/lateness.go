@@ -8,7 +8,7 @@ import (
 // delayTolerance returns how late a Check may be before the detector waits for the peers' next heartbeats. catchUpDelay
 // returns the length of that wait. Neither delay extends the membership lease.
 func (j *Detector) delayTolerance() time.Duration { return j.interval / 2 }
-func (j *Detector) catchUpDelay() time.Duration   { return j.interval * 6 / 5 }
+func (j *Detector) catchUpDelay() time.Duration   { return j.peerInterval * 6 / 5 }
 
 // slidingMax tracks the maximum of the measurements over the current and the previous time span.
 type slidingMax struct {
@@ -60,7 +60,7 @@ func (j *Detector) IsIdle(now time.Duration) bool {
 		return false
 	}
 	for _, s := range j.byID {
-		if silent := now - s.heard; s.heard != 0 && silent > 2*j.interval && silent < 4*j.tolerance {
+		if silent := now - s.heard; s.heard != 0 && silent > 2*j.peerInterval && silent < 4*j.tolerance {
 			return false
 		}
 	}

@@ -57,9 +57,9 @@ func (j *Detector) updateTolerance(now time.Duration) {
 		}
 	}
 	if tolerance < j.tolerance { // the peers keep their interval until they have heard of the change
-		j.suspendedUntil = max(j.suspendedUntil, now+min(tolerance+j.interval, j.tolerance))
+		j.suspendedUntil = max(j.suspendedUntil, now+min(tolerance+j.peerInterval, j.tolerance))
 		for _, s := range j.byID {
-			if s.up != 0 && s.up == s.inc && now-s.heard <= normalAckAge(j.interval) {
+			if s.up != 0 && s.up == s.inc && now-s.heard <= normalAckAge(j.peerInterval) {
 				s.heard = now
 			}
 		}
@@ -72,6 +72,10 @@ func (j *Detector) updateTolerance(now time.Duration) {
 		j.lease.SetTolerance(tolerance, now)
 	}
 	j.interval = intervalOf(min(shortest, tolerance), len(j.byID))
+	j.peerInterval = intervalOf(tolerance, len(j.byID))
+	if v := j.lease.Terms().View; v != nil && v.Level < membership.ToleranceLevel {
+		j.peerInterval = max(j.peerInterval, tolerance/10) // release 0.2 has no maximum
+	}
 }
 
 // isOverdue reports whether a peer that is up, or was just declared lost, has missed an acknowledgement.
@@ -79,7 +83,7 @@ func (j *Detector) isOverdue(s *peerState, now time.Duration) bool {
 	if s.up == 0 {
 		return s.droppedAt != 0 && now-s.droppedAt < time.Second
 	}
-	return now-min(s.upHeard, s.upAcked) > normalAckAge(j.interval)+minInterval
+	return now-min(s.upHeard, s.upAcked) > normalAckAge(j.peerInterval)+minInterval
 }
 
 // Overdue iterates over the peers that get additional heartbeats, one every minInterval. The end of an outage is then

@@ -23,7 +23,7 @@ type detectorNet struct {
 func netPeer(id uint32) membership.Peer { return membership.Peer{ID: id, Incarnation: 7} }
 
 func newDetectorNet(size uint32, tolerance time.Duration) *detectorNet {
-	view := &membership.View{Ballot: membership.Ballot{Counter: 1, Node: 1}, Quorum: quorum.Outcome{Quorate: true}}
+	view := &membership.View{Ballot: membership.Ballot{Counter: 1, Node: 1}, Level: membership.ToleranceLevel, Quorum: quorum.Outcome{Quorate: true}}
 	n := &detectorNet{now: time.Second, nextBeat: make([]time.Duration, size),
 		terms: membership.LeaseTerms{Votes: quorum.Config{Votes: map[uint32]int{}}, View: view}}
 	for id := uint32(1); id <= size; id++ {
@@ -136,5 +136,17 @@ func TestDetector_Expel(t *testing.T) {
 	}
 	if events := j.Expel(netPeer(2), 2*time.Second); !slices.Equal(events, []Event{Down{netPeer(2)}}) {
 		t.Errorf("Expel() = %v, want Down", events)
+	}
+}
+
+func TestDetector_SlowHeartbeatsOfRelease02AreNoOutage(t *testing.T) {
+	n := newDetectorNet(2, 30*time.Second)
+	n.terms.View.Level--
+	n.silent = 2
+	n.run(3 * time.Second)
+	j := n.nodes[0]
+	events, _ := j.ReceiveHeartbeat(netPeer(2), n.nodes[1].NextHeartbeat(1, n.now), n.now)
+	if worst := j.Jitter(n.now).Worst; len(events) != 0 || worst != 0 {
+		t.Errorf("events = %v and jitter = %v, want none", events, worst)
 	}
 }
