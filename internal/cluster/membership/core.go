@@ -18,8 +18,9 @@ type Core struct {
 	// promised is the highest ballot that this node has promised to or proposed. It never decreases, and a Prepare with a
 	// lower ballot is rejected.
 	promised Ballot
-	// promisedToPeer is the ballot of the last promise that this node sent to another node.
-	promisedToPeer Ballot
+	// promisedToPeers holds the ballots that this node has promised to other nodes since it last installed a view. A view
+	// with such a ballot includes this node. enter clears it.
+	promisedToPeers []Ballot
 	// view is the view that was installed last. It is nil only before the first view.
 	view *View
 	// phase is the state of the installed view on this node. If it is not closed, view is not nil.
@@ -49,8 +50,8 @@ type Core struct {
 	// stalledBallot is the value of promised at the last stall. A Prepare or Install with this or a lower ballot is
 	// ignored, because its proposer may have continued without this node.
 	stalledBallot Ballot
-	// memberLeftView is set on the DC when a member of the open view names a different view in its hello. It makes the DC
-	// form a new view. enter clears it.
+	// memberLeftView is set on the DC when a member of the open view names a different view in its hello, and on a member
+	// when the DC has given up its role. It makes the right proposer form a new view. enter clears it.
 	memberLeftView bool
 	// proposal is this node's proposal in progress, or nil. Its ballot equals promised.
 	proposal *proposal

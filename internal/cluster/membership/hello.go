@@ -313,5 +313,8 @@ func (c *Core) onHello(p *peer, m *Message) {
 		c.memberLeftView, c.idleUntilTick = true, 0
 	case c.view.DC == p.ID && m.DC == p.ID && m.Ballot.Compare(c.view.Ballot) > 0:
 		c.closeView() // the DC has formed a later view without this node, and will send a new Prepare
+	case c.view.DC == p.ID && m.DC != p.ID && m.Promised.Compare(c.view.Ballot) >= 0:
+		// The DC has stalled or has promised to another node. The others may be waiting for this node to propose.
+		c.memberLeftView, c.idleUntilTick = true, 0
 	}
 }

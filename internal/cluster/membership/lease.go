@@ -2,6 +2,7 @@ package membership
 
 import (
 	"gpcs/internal/cluster/quorum"
+	"slices"
 	"time"
 )
 
@@ -69,7 +70,8 @@ func (c *Core) unresponsive(p *peer) bool {
 // excludedByPeer reports whether a peer is in a later quorate view that this node did not promise to.
 func (c *Core) excludedByPeer() bool {
 	for p := range c.reachablePeers() {
-		if h := p.hello; h != nil && h.Quorate && h.Ballot.Compare(c.view.Ballot) > 0 && h.Ballot != c.promisedToPeer {
+		if h := p.hello; h != nil && h.Quorate && h.Ballot.Compare(c.view.Ballot) > 0 &&
+			!slices.Contains(c.promisedToPeers, h.Ballot) {
 			return true
 		}
 	}

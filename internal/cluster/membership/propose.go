@@ -263,7 +263,9 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 			return
 		}
 	}
-	c.promised, c.promisedToPeer = m.Ballot, m.Ballot
+	if c.promised != m.Ballot {
+		c.promised, c.promisedToPeers = m.Ballot, append(c.promisedToPeers, m.Ballot)
+	}
 	c.proposal = nil
 	c.mismatchSinceTick = c.nowTick
 	c.closeView()
@@ -276,7 +278,14 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 
 // onInstall installs the view to which this node has promised. It never installs a view twice, or after a stall that
 // followed the promise. The Install may have been delayed, and its DC may have continued without this node.
+//
+// An Install that a later promise has overtaken is rejected. Otherwise, its DC would wait for this node until the
+// tolerance has passed, and then leave it out.
 func (c *Core) onInstall(p *peer, m *Message) {
+	if m.Ballot.Compare(c.promised) < 0 {
+		c.send(p.Peer, Message{Kind: Reject, Ballot: m.Ballot, Promised: c.promised}, false)
+		return
+	}
 	if m.View == nil || m.View.Ballot != c.promised || p.ID != m.View.DC || !slices.Contains(m.View.Members, c.cfg.Self) {
 		return
 	}
@@ -294,7 +303,7 @@ func (c *Core) onInstall(p *peer, m *Message) {
 // enter installs a view on this node and emits Entered. document is the snapshot that came with the view, or nil.
 func (c *Core) enter(v *View, document []byte) {
 	c.view, c.phase, c.stalled, c.memberLeftView = v, phaseInstalled, false, false
-	c.memory, c.recount = v.Quorum.Memory, recountReasons{}
+	c.memory, c.recount, c.promisedToPeers = v.Quorum.Memory, recountReasons{}, nil
 	c.updateVoteChange()
 	c.mismatchSinceTick = -1
 	if v.DC != c.cfg.Self.ID {

@@ -169,7 +169,7 @@ const (
 	// Promise is the positive response to Prepare. It has the sender's Stamp, and also its Document if that takes
 	// precedence over the proposer's.
 	Promise Kind = "promise"
-	// Reject is the response to a Prepare whose ballot is too low. Promised is the ballot that must be exceeded.
+	// Reject is the response to a Prepare or Install whose ballot is too low. Promised is the ballot to exceed.
 	Reject Kind = "reject"
 	// Install carries the View. It also carries the Document if the receiver has a different CIB.
 	Install Kind = "install"
