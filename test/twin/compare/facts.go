@@ -31,7 +31,7 @@ type Observation struct {
 	Lasted time.Duration `json:"lasted,omitempty"`
 	// DelayedSyncs is the number of fsync calls that a slow disk has delayed.
 	DelayedSyncs int `json:"delayed_syncs,omitempty"`
-	// Recovery is the observation of restarting the nodes that the step has fenced. It is nil if there were none.
+	// Recovery is the observation of restarting fenced nodes and restoring lost promotion scores, or nil.
 	Recovery *Observation `json:"recovery,omitempty"`
 }
 

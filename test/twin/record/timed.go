@@ -15,8 +15,8 @@ import (
 	"gpcs/test/twin/slowsync"
 )
 
-// runTimedStep runs a step of a timed sequence, and then restarts the nodes that the step has fenced. The observation
-// has the agents' records even if the step fails.
+// runTimedStep runs a step of a timed sequence, and then recovers from it. The observation has the agents' records
+// even if the step fails.
 func (c *cluster) runTimedStep(ctx context.Context, step sequence.Step) (o compare.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
@@ -30,11 +30,8 @@ func (c *cluster) runTimedStep(ctx context.Context, step sequence.Step) (o compa
 	if err = errors.Join(err, c.readAgents(&o)); err != nil {
 		return o, err
 	}
-	if len(o.Fenced) > 0 {
-		o.Recovery = &compare.Observation{Began: time.Now()}
-		if err := errors.Join(c.restartFenced(ctx, o.Recovery), c.readAgents(o.Recovery)); err != nil {
-			return o, fmt.Errorf("restart the fenced nodes: %w", err)
-		}
+	if o.Recovery, err = c.recoverFrom(ctx, o); err != nil {
+		return o, fmt.Errorf("recover from the step: %w", err)
 	}
 	return o, c.checkTolerance(ctx, step.Tolerance)
 }
@@ -140,32 +137,6 @@ func (c *cluster) slowDisks(step sequence.Step) (disks []*slowsync.Disk, err err
 		disks = append(disks, disk)
 	}
 	return disks, nil
-}
-
-// restartFenced boots the nodes that are off, starts those that should be running, and waits for an idle cluster. It
-// repeats that if the cluster fences again.
-func (c *cluster) restartFenced(ctx context.Context, o *compare.Observation) error {
-	for {
-		fenced := slices.DeleteFunc(c.seq.Nodes(), func(node string) bool { return c.state(node) != off })
-		if len(fenced) == 0 {
-			return nil
-		}
-		var nodes errgroup.Group
-		for _, node := range fenced {
-			nodes.Go(func() error {
-				if c.role(node) == "spare" || node == c.stoppedMember {
-					return c.boot(node)
-				}
-				return c.startServices(ctx, node)
-			})
-		}
-		if err := nodes.Wait(); err != nil {
-			return err
-		}
-		if err := c.observe(ctx, o); err != nil {
-			return err
-		}
-	}
 }
 
 // checkTolerance returns an error if the tolerance that the sequence assumes is not the one that Corosync uses.

@@ -4,7 +4,7 @@ import "fmt"
 
 // addTimedSetupSteps loads a configuration in which every node runs a plain resource and an instance of a promotable
 // clone, and a group follows the promoted instance. Nothing is sticky and no two nodes have the same score, so the
-// placement depends only on which nodes are running. Restarting a fenced node therefore restores the placement.
+// placement depends only on which nodes are running. The recovery after each step relies on that.
 func (g *timedGenerator) addTimedSetupSteps() {
 	// The delay decides which node survives if two partitions fence each other.
 	g.load(`<crm_config><cluster_property_set id="cib-bootstrap-options">` +
