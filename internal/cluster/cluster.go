@@ -113,12 +113,11 @@ func New(opt Options) (*Cluster, error) {
 		return nil, err
 	}
 	c.sender.network = c.mesh
-	c.inheritLease()
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
 		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
 		Features: opt.Features, ConfigID: opt.Config.id(), FileID: opt.Config.fileID(), Heartbeats: c.mesh,
-		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback,
+		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback, InheritedLease: c.inheritLease(),
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
 		Self: c.self.ID, Nodes: opt.Config.ids(), Network: c.mesh, Log: c.opt.Log,

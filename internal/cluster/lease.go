@@ -7,11 +7,13 @@ import (
 	"gpcs/internal/cluster/link"
 )
 
-// inheritLease passes the lease of an earlier daemon on this node to the mesh.
-func (c *Cluster) inheritLease() {
+// inheritLease passes the lease of an earlier daemon on this node to the mesh, and returns the time left.
+func (c *Cluster) inheritLease() (left time.Duration) {
 	if expiry := c.leaseFile.Expiry(); expiry != 0 {
-		c.mesh.InheritLease(expiry - leasefile.Now())
+		left = expiry - leasefile.Now()
+		c.mesh.InheritLease(left)
 	}
+	return left
 }
 
 // storeLease publishes the end of the lease. Only the heartbeat thread calls it.

@@ -77,7 +77,7 @@ func newDaemon(h *host) *daemon {
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
 		Heartbeats: heartbeats{d}, Features: w.features(), Timing: w.timing(d.conf), LongestGrant: longestGrant,
-		BallotDeferred: h.ballotDeferred, Fallback: h.fallback,
+		BallotDeferred: h.ballotDeferred, Fallback: h.fallback, InheritedLease: h.leaseExpiry - w.now,
 		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)

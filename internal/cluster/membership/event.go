@@ -18,6 +18,8 @@ type Config struct {
 	Floor uint64
 	// Tolerance returns how long a silent member stays a member. It is called during a step and must not block.
 	Tolerance func() time.Duration
+	// LeaseTicks is the tick at which the lease that this daemon has inherited ends.
+	LeaseTicks int
 	// Window is last_man_standing_window in ticks.
 	Window int
 	// LargeCluster is the smallest number of nodes at which hellos are throttled.

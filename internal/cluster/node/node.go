@@ -41,8 +41,10 @@ type Config struct {
 	Timing Timing
 	// LongestGrant is the stored value of Remember.LongestGrant, or 0.
 	LongestGrant time.Duration
-	LargeCluster int // smallest cluster size at which hellos are throttled; 0 means 16
-	Name         func(id uint32) string
+	// InheritedLease is the time that remains on the lease of an earlier daemon.
+	InheritedLease time.Duration
+	LargeCluster   int // smallest cluster size at which hellos are throttled; 0 means 16
+	Name           func(id uint32) string
 	// Heartbeats grants and renews the membership leases.
 	Heartbeats Heartbeats
 	// Features are the feature levels that this node supports.
@@ -125,6 +127,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
 		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID, FileID: cfg.FileID,
 		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), Tolerance: cfg.Heartbeats.Tolerance,
+		LeaseTicks: membership.Ticks(cfg.InheritedLease),
 		Hears: func(id uint32) bool {
 			silence, heard := cfg.Heartbeats.Silence(id)
 			return heard && silence < cfg.Heartbeats.Tolerance()
