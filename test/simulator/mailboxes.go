@@ -60,7 +60,7 @@ func (t *mailboxWatcher) poll(n int) {
 			t.read[n] = at
 			t.onRead()
 		}
-	}, func() { w.after(t.s.PollInterval(), func() { t.poll(n) }) })
+	}, func() { w.after(max(at+t.s.PollInterval()-w.now, 0), func() { t.poll(n) }) })
 }
 
 // disksReadSince returns the number of disks that have been read successfully since at.

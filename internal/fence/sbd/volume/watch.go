@@ -96,11 +96,13 @@ func (w *Watcher) poll(ctx context.Context) error {
 		w.Observer.Started()
 	}
 	for {
+		began := time.Now()
 		if err := w.readMailbox(s); err != nil {
 			return err
 		}
 		w.Observer.Status(s.writeError)
-		if err := sleep(ctx, s.interval); err != nil {
+		// A read counts from its start, so the next one must not wait after a slow read or a pause.
+		if err := sleep(ctx, s.interval-time.Since(began)); err != nil {
 			return err
 		}
 	}
