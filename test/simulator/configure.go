@@ -26,6 +26,9 @@ func (w *world) timing(c *configuration) node.Timing {
 	if w.plan != nil && w.fences == nil {
 		return node.Timing{Fenced: 3 * c.tolerance, Unfenced: c.tolerance}
 	}
+	if w.opt.Harmless {
+		return node.Timing{Fenced: c.tolerance, Unfenced: time.Second}
+	}
 	return node.Timing{Fenced: c.tolerance, Unfenced: c.tolerance}
 }
 
