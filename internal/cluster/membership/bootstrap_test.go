@@ -39,7 +39,8 @@ func TestAwaitsFirstMembers_EndsBeforeTheInheritedLease(t *testing.T) {
 		twoNode, want bool
 	}{{90, true, true}, {96, true, false}, {96, false, true}} {
 		c := New(Config{Self: Peer{1, 2}, Nodes: []uint32{1, 2}, LeaseTicks: 100, LargeCluster: 16, Tolerance: func() time.Duration { return time.Minute },
-			Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TwoNode: tc.twoNode}, Memory: quorum.Memory{Round: 1, Last: []uint32{1, 2}, SeenAll: true}})
+			Quorum: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TwoNode: tc.twoNode}, Memory: quorum.Memory{Round: 1, Last: []uint32{1, 2}, SeenAll: true},
+			Stamp: func() Stamp { return Stamp{} }})
 		c.nowTick = tc.tick
 		if got := c.awaitsFirstMembers([]Peer{c.cfg.Self}); got != tc.want {
 			t.Errorf("%+v: awaitsFirstMembers() = %t", tc, got)
