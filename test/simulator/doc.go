@@ -12,6 +12,9 @@
 // settle: reach one view, one CIB and the configured resource placement. Finally, single faults are applied to the
 // settled cluster to check specific guarantees. The first violation of an invariant ends the history.
 //
+// Besides safety and recovery, every history checks for needless actions: each stop, demotion, withdrawal of an address,
+// reset and fencing needs a cause among the injected faults; see causes.go.
+//
 // [Kinds] lists the kinds of history. They range from membership and CIB replication alone to clusters with resources,
 // fence devices, SBD, a quorum device (cluster/qdevice and cluster/qnetd/vote), or remote nodes (remote/connection and
 // remote/orders).
