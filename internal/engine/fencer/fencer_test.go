@@ -366,14 +366,18 @@ func TestCore_WatchdogFencing(t *testing.T) {
 	fenced()
 	c.wantLog("n2 reset")
 	c.pass(4 * time.Second)
-	c.alive[1]++
-	c.pass(4 * time.Second)
-	c.wantLog("n2 reset")
 	c.lose(2)
 	c.pass(testTolerance + 4*time.Second)
 	c.wantLog() // the reset request may have been lost, so the wait starts when the node's lease has ended
 	c.pass(time.Second)
 	c.wantLog("n1 proven: watchdog time over", "n1 ended: true ")
+
+	c = newTestCluster(t, 2, "", "")
+	fenced()
+	c.alive[1]++ // the node has rebooted within the tolerance, and must not be reset again
+	c.pass(time.Second)
+	c.wantLog("n2 reset", "n1 ended: false off of n2 with device watchdog on n1: the node rejoined before stonith-watchdog-timeout had passed; "+
+		"if it boots that fast, set SBD_DELAY_START=yes")
 
 	c = newTestCluster(t, 2, "", "")
 	fenced()
