@@ -33,8 +33,8 @@ func (u Unshared) Requests() int {
 type Lost struct {
 	Doc     *cib.Document // the whole losing CIB
 	Changes Unshared      // the lost edits that a majority had not acknowledged
-	// Acknowledged is true if the replacement also lacks older edits, for which there are no patches. That happens
-	// if the other nodes have lost their disks or were restored from a snapshot.
+	// Acknowledged is true if the replacement also lacks edits for which there are no patches. That happens
+	// if the other nodes' disks have failed or were restored from a snapshot.
 	Acknowledged bool
 	Version      cib.Version // version of the losing CIB
 	Winner       cib.Version // version of the CIB that replaces it
@@ -126,8 +126,19 @@ func (c *Core) discardFor(winner *cib.Document, recent []Applied, theirs Unshare
 			both = append(both, p)
 		}
 	}
-	c.reportLoss(winner, missing, c.lacksOlderEdits(winner.Version(), recent, missing))
+	c.reportLoss(winner, missing, c.lacksOlderEdits(winner.Version(), recent, missing) || c.hasEditAfter(missing))
 	return append(both, theirs...)
+}
+
+// hasEditAfter reports whether this CIB has an edit that follows the given patches and is not part of them. A view with a
+// majority does not store patches, although it may acknowledge an edit that is on too few disks; see isStoredEnough.
+func (c *Core) hasEditAfter(patches Unshared) bool {
+	for _, a := range slices.Backward(configChanges(c.recent)) {
+		if !a.Automatic {
+			return len(patches) > 0 && !slices.Contains(patches[len(patches)-1].IDs, a.ID)
+		}
+	}
+	return false
 }
 
 func containsRequest(list []Applied, id string) bool {
