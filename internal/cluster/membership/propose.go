@@ -254,6 +254,9 @@ func (c *Core) onPrepare(p *peer, m *Message) {
 	if m.Ballot.Compare(c.stalledBallot) <= 0 {
 		return
 	}
+	if c.proposal != nil {
+		c.send(p.Peer, c.hello(), false) // one of the two proposers has an outdated hello from the other
+	}
 	if duplicate := c.proposal == nil && c.phase.closed() && m.Ballot == c.promised; !duplicate {
 		if m.Ballot.Compare(c.promised) <= 0 {
 			c.send(p.Peer, Message{Kind: Reject, Ballot: m.Ballot, Promised: c.promised}, false)
