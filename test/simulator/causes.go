@@ -17,6 +17,7 @@ type causeKind string
 
 const (
 	causeSilence causeKind = "a silence longer than the tolerance"
+	causePause   causeKind = "a pause longer than the tolerance"
 	causeOff     causeKind = "a power loss"
 	causeFenced  causeKind = "a fencing"
 	causeQuorum  causeKind = "the loss of too many peers"
@@ -145,11 +146,27 @@ func (h *host) noteResult(r ophistory.Result) {
 		return
 	}
 	h.addCause(causeFailure)
+	h.w.noteFailedProbe(r)
 	if r.Op.Operation == ophistory.Stop {
 		h.addCause(causeFencing)
 	}
 	if remote := h.w.hostNamed(r.Op.Rsc.ID); remote != nil && isConnection(r.Op.Rsc) {
 		remote.addCause(causeFencing)
+	}
+}
+
+// noteFailedProbe records a cause for the node on which a resource is active, if a probe has failed elsewhere. The
+// resource may then be active on both nodes.
+func (w *world) noteFailedProbe(r ophistory.Result) {
+	if active := w.hostOf(r.Op.Rsc.ID); active != nil && r.Op.Probe() && r.RC != ophistory.RCNotRunning && r.RC != ophistory.RCOK {
+		active.addCause(causeFailure)
+	}
+}
+
+// noteCommand records an administrator's command that may move any resource.
+func (w *world) noteCommand() {
+	for _, h := range w.machines() {
+		h.addCause(causeCommand)
 	}
 }
 
@@ -198,7 +215,7 @@ func (h *host) checkFencingHasCause(action string) {
 	w.observeConditions()
 	selfFences := w.fences.sbd != nil || w.plan.workloads.noQuorumPolicy() == "fence"
 	permits := func(kind causeKind) bool {
-		return kind == causeSilence || kind == causeOff || kind == causeFencing || kind == causeQuorum && selfFences
+		return kind == causeSilence || kind == causePause || kind == causeOff || kind == causeFencing || kind == causeQuorum && selfFences
 	}
 	if h.useCause(fencingAction, permits) {
 		return

@@ -84,7 +84,7 @@ func (w *world) backedByQuorum(v openedView) bool {
 		if h.d == nil {
 			continue
 		}
-		if has := h.d.core.View(); has != nil && has.Ballot == v.Ballot && h.d.core.Open() && !(w.qnetd != nil && h.leaseExpired()) {
+		if has := h.d.core.View(); has != nil && has.Ballot == v.Ballot && h.d.core.Open() && !(w.qnetd != nil && (h.leaseExpired() || h.stalled)) {
 			in = append(in, h.id)
 		}
 	}

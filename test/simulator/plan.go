@@ -219,6 +219,7 @@ func (p *plan) cleanup(w *world) {
 	doc := d.core.Document()
 	if _, ops, err := controller.Forget(doc, w.wall().Unix(), controller.Refresh{Failed: true}); err == nil && len(ops) > 0 {
 		w.logf("the administrator cleans up failures")
+		w.noteCommand()
 		w.requestSeq++
 		d.engine.submit(cib.Request{ID: fmt.Sprintf("cleanup-%d", w.requestSeq), Ops: ops}, func(error) {})
 	}

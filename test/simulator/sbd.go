@@ -373,6 +373,7 @@ func (l *sbdDelivery) try() {
 			d.request(l.by.h, func() {
 				if l.to.boots != boots || off && l.to.power || l.replied {
 					f.recordFault() // the write is so late that it may fence a node that has since restarted
+					l.to.addCause(causeFencing)
 				}
 				w.logf("disk %d: %s for %s", d.id, l.message, l.to.name)
 				d.mail[l.to] = l.message

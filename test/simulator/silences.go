@@ -9,7 +9,7 @@ import (
 // the causes causeSilence and causeQuorum from the state of the simulated hardware, not from the failure detector.
 type silences struct {
 	w     *world
-	pairs map[[2]*host]*silence
+	pairs map[[2]*host]*silence // a node is paired with itself while it is down
 }
 
 // silence is a period in which two nodes could not communicate, apart from gaps shorter than reconnectTime.
@@ -89,6 +89,11 @@ func (s *silences) length(a, b *host) time.Duration {
 func (s *silences) update() {
 	nodes, impaired := s.w.members(), false
 	for i, a := range nodes {
+		if a.power && a.isDown() {
+			if s.extend(a, a); s.length(a, a) >= s.w.longSilence() && !a.causes.offByFencing {
+				a.holdCause(causePause)
+			}
+		}
 		for _, b := range nodes[:i] {
 			if !a.stopped && !b.stopped && s.isImpaired(a, b) {
 				s.extend(a, b)
@@ -114,28 +119,35 @@ func (s *silences) update() {
 }
 
 // isToBlame reports whether the cluster may exclude h because of a long silence with a peer. It may not if that peer is
-// down, or if the peer has long silences with more nodes than h has.
+// down, or if h is certain to have quorum and the peer has long silences with more nodes than h has.
 func (s *silences) isToBlame(h *host, nodes []*host) bool {
 	w := s.w
-	broken := func(a *host) (n int) {
+	broken := func(a *host, stillSilent bool) (n int) {
 		for _, b := range nodes {
-			if s.length(a, b) >= w.longSilence() {
+			if a != b && s.length(a, b) >= w.longSilence() && (!stillSilent || s.isImpaired(a, b)) {
 				n++
 			}
 		}
 		return n
 	}
-	return slices.ContainsFunc(nodes, func(peer *host) bool {
-		if s.length(h, peer) < w.longSilence() {
-			return false
-		}
-		if h.causes.offByFencing {
+	if h.causes.offByFencing {
+		return false
+	}
+	// With unequal votes or a tie breaker, a smaller partition can fence a larger one.
+	split := slices.ContainsFunc(nodes, func(a *host) bool {
+		return a != h && a.d != nil && slices.ContainsFunc(nodes, func(b *host) bool {
+			return b != a && b.d != nil && s.length(a, b) >= w.longSilence()
+		})
+	})
+	return split && w.qnetd == nil && s.mayLackQuorum(h, nodes) || slices.ContainsFunc(nodes, func(peer *host) bool {
+		if peer == h || s.length(h, peer) < w.longSilence() {
 			return false
 		}
 		if h.isDown() || w.plan.workloads.noQuorumPolicy() == "ignore" && peer.power {
 			return true
 		}
-		return (peer.d != nil || w.conf.votes.TwoNode && peer.power) && broken(h) >= broken(peer)
+		return (peer.d != nil || w.conf.votes.TwoNode && peer.power) &&
+			(broken(h, false) >= broken(peer, false) || s.isImpaired(h, peer) && broken(h, true) >= broken(peer, true))
 	})
 }
 
@@ -145,13 +157,15 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 	if w.qnetd != nil {
 		return true // the checks of qdevice_checks.go apply instead
 	}
+	// A node that is joining cannot renew the lease of h while a silent member delays the view.
+	delayed := h.d != nil && slices.ContainsFunc(nodes, func(m *host) bool { return h.hasMember(m) && s.length(h, m) >= w.longSilence() })
 	var present []uint32
 	for _, peer := range nodes {
 		length := s.length(h, peer)
 		unreliable := slices.ContainsFunc(peer.causes.causes, func(c *cause) bool {
 			return c.kind == causeSilence || c.kind == causeOff || c.kind == causeFenced || c.kind == causeFencing
 		})
-		if peer == h || length < w.longSilence() && !unreliable && !peer.stopped {
+		if peer == h || length < w.longSilence() && !unreliable && !peer.stopped && (!delayed || h.hasMember(peer)) {
 			present = append(present, peer.id)
 		}
 	}

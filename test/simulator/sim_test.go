@@ -58,6 +58,8 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		seed uint64
 		what string
 	}{
+		{101059, "two proposers outbid each other until the next periodic hello"},
+		{103169, "a change that too few disks had stored was replaced without being reported"},
 		{28, "a request was applied twice after all nodes restarted"},
 		{80, "a request was applied twice after one node restarted"},
 		{163, "a stalled node installed a view that the others had left"},

@@ -271,9 +271,7 @@ func (w *world) submitChangeVia(d *daemon, description string, ops ...cib.Op) {
 		w.logf("%s (submitted to %s)", description, d.h.name)
 	}
 	if slices.ContainsFunc(ops, func(op cib.Op) bool { return strings.Contains(op.XML+op.Path, "rsc_location") }) {
-		for _, h := range w.machines() {
-			h.addCause(causeCommand)
-		}
+		w.noteCommand()
 	}
 	w.requestSeq++
 	d.engine.submit(cib.Request{ID: fmt.Sprintf("change-%d", w.requestSeq), Ops: ops}, func(err error) {
