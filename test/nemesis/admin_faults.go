@@ -45,8 +45,8 @@ func standby(r *run, victims []*node) (healFunc, error) {
 	return r.administer(n, "pcs node standby "+n.name)
 }
 
-// removeAndAdd removes a node from the cluster, and adds it again when the fault is healed. The node is started only with
-// the repairs, so it is configured but absent for a while.
+// removeAndAdd removes a node from the cluster, and adds it again when the fault is healed. The node is started only
+// with the repairs, so it is configured but absent for a while.
 func removeAndAdd(r *run, victims []*node) (healFunc, error) {
 	name, admin := victims[0].name, r.nodes[0]
 	r.repairs = append(r.repairs, repair{node: victims[0], line: "pcs cluster start"})

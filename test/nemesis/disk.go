@@ -20,8 +20,8 @@ import (
 )
 
 // A node's state disk is an ext4 file system on a loop device. The device's image is a file that a child process serves
-// through FUSE, so that flushes can be delayed. Nemesis does not serve the file itself, because a process that is killed
-// while it waits for its own file system never exits.
+// through FUSE, so that flushes can be delayed. Nemesis does not serve the file itself, because a process that is
+// killed while it waits for its own file system never exits.
 
 const (
 	stateDiskBytes = 32 << 20 // small enough to fill quickly

@@ -18,7 +18,8 @@ func slowDisks(r *run, victims []*node) (healFunc, error) {
 		}
 		return errors.Join(errs...)
 	}
-	return func() error { return setLatency(0) }, setLatency(150*time.Millisecond + r.randomDuration(200*time.Millisecond))
+	latency := 150*time.Millisecond + r.randomDuration(200*time.Millisecond)
+	return func() error { return setLatency(0) }, setLatency(latency)
 }
 
 func fillDisks(r *run, victims []*node) (healFunc, error) {

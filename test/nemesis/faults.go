@@ -40,8 +40,8 @@ type fault struct {
 	survivable bool
 	// orderly is set for administrative actions, during which no resource may overlap even without fencing.
 	orderly bool
-	// changesNodes is set if the fault changes the list of nodes, which requires that all nodes are online. Such a fault
-	// spares the first node, because the clients store their data in its attributes.
+	// changesNodes is set if the fault changes the list of nodes, which requires that all nodes are online. Such a
+	// fault spares the first node, because the clients store their data in its attributes.
 	changesNodes bool
 }
 
@@ -56,7 +56,8 @@ var allFaults = []fault{
 	{name: "power", victims: one, inject: cutPower, effect: history.CutsPower, survivable: true},
 	{name: "power-two", victims: two, inject: cutPower, effect: history.CutsPower},
 	{name: "partition", victims: minority, inject: partition, effect: history.Partitions, survivable: true},
-	{name: "split", victims: half, inject: partition, effect: history.Partitions, applies: hasTieBreaker, survivable: true},
+	{name: "split", victims: half, inject: partition, effect: history.Partitions, applies: hasTieBreaker,
+		survivable: true},
 	{name: cutFault, victims: one, inject: isolate, effect: history.Isolates, survivable: true},
 	{name: "one-way", victims: two, inject: dropOneWay, effect: history.Separates, survivable: true},
 	{name: "deaf", victims: one, inject: dropInbound, effect: history.Isolates, survivable: true},
@@ -85,11 +86,12 @@ var allFaults = []fault{
 	{name: "disk-full", severity: mild, victims: minority, inject: fillDisks, survivable: true},
 	{name: slowDiskFault, severity: mild, victims: all, inject: slowDisks, survivable: true},
 	{name: "fail-monitor", severity: mild, victims: one, inject: failMonitor},
-	{name: "leave", severity: mild, victims: one, inject: leave, effect: history.Removes, survivable: true, orderly: true},
+	{name: "leave", severity: mild, victims: one, inject: leave, effect: history.Removes, survivable: true,
+		orderly: true},
 	{name: "standby", severity: mild, victims: one, inject: standby, effect: history.Evacuates, survivable: true,
 		orderly: true},
-	{name: "remove-add", severity: mild, victims: one, inject: removeAndAdd, effect: history.Removes, applies: canShrink,
-		survivable: true, orderly: true, changesNodes: true},
+	{name: "remove-add", severity: mild, victims: one, inject: removeAndAdd, effect: history.Removes,
+		applies: canShrink, survivable: true, orderly: true, changesNodes: true},
 	{name: "token", severity: mild, victims: one, inject: changeToken, orderly: true},
 	{name: "token-one", severity: mild, victims: one, inject: changeTokenOnOneNode, survivable: true, orderly: true},
 	{name: "key", severity: mild, victims: one, inject: changeKey, applies: isPlain, orderly: true},

@@ -134,7 +134,9 @@ func (n *node) follow(ctx context.Context, b *boot) {
 			n.recorder.Note("list the addresses of %s: %v", n.name, err)
 		case !has:
 			if n.holdsIP.Load() {
-				n.recorder.Add(history.Event{Kind: history.Action, Name: history.Withdrawal, Node: n.name, Begun: n.recorder.Now()})
+				n.recorder.Add(history.Event{
+					Kind: history.Action, Name: history.Withdrawal, Node: n.name, Begun: n.recorder.Now(),
+				})
 			}
 			endHold()
 		case n.holdsIP.Swap(true):

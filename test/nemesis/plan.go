@@ -87,8 +87,8 @@ func (p *planner) next() plan {
 	return p.planFor(p.dealSevere())
 }
 
-// takeoverFaults returns the faults that make the cluster replace a running node, or nil if they are not selected. One of
-// two nodes is also paused, because it could otherwise win the fence race.
+// takeoverFaults returns the faults that make the cluster replace a running node, or nil if they are not selected. One
+// of two nodes is also paused, because it could otherwise win the fence race.
 func (p *planner) takeoverFaults() []fault {
 	cut, pause := p.all.named(cutFault), p.all.named(pauseFault)
 	switch {
@@ -152,8 +152,8 @@ func (p *planner) planFor(faults []fault) plan {
 // injectionTime is the time that it usually takes to start and to heal a fault.
 const injectionTime = 150 * time.Millisecond
 
-// briefDuration returns a duration between 20% and 80% of the tolerance that is too short to be a cause, or 0 if the fault
-// is not brief.
+// briefDuration returns a duration between 20% and 80% of the tolerance that is too short to be a cause, or 0 if the
+// fault is not brief.
 func (p *planner) briefDuration(f fault) time.Duration {
 	if f.severity != brief {
 		return 0

@@ -48,7 +48,8 @@ func TestPlanner_DurationsAreFarFromTheTolerance(t *testing.T) {
 					t.Errorf("%s: %s lasts %v, want %v to %v", s.name, step.name, step.duration, shortest, longest)
 				}
 				if step.severity == severe && round.duration < s.tolerance()*11/10 {
-					t.Errorf("%s: %s lasts %v, want at least 110%% of %v", s.name, step.name, round.duration, s.tolerance())
+					t.Errorf("%s: %s lasts %v, want at least 110%% of %v",
+						s.name, step.name, round.duration, s.tolerance())
 				}
 			}
 		}
@@ -58,7 +59,8 @@ func TestPlanner_DurationsAreFarFromTheTolerance(t *testing.T) {
 func TestPlanner_BeginsWithTakeover(t *testing.T) {
 	for _, s := range setups {
 		_, rounds := planRounds(t, s, "")
-		if r := rounds[0]; r.steps[len(r.steps)-1].name != cutFault || !r.aimsAtWriter || !r.awaitsService || !r.awaitsTakeover {
+		r := rounds[0]
+		if r.steps[len(r.steps)-1].name != cutFault || !r.aimsAtWriter || !r.awaitsService || !r.awaitsTakeover {
 			t.Errorf("%s: first round = %+v, want a cut of the writer's node until the takeover", s.name, r)
 		}
 	}

@@ -151,7 +151,9 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 		}); err != nil {
 			r.Note("gpcsd on %s has not restarted: %v", n.name, err)
 		}
-		r.Add(history.Event{Kind: history.Restart, Node: n.name, Name: unix.SignalName(signal), Begun: since, Ended: r.Now()})
+		r.Add(history.Event{
+			Kind: history.Restart, Node: n.name, Name: unix.SignalName(signal), Begun: since, Ended: r.Now(),
+		})
 		r.recordDaemonDown(n, since)
 	}, nil
 }

@@ -62,7 +62,8 @@ func runSetup(ctx context.Context, s setup, o options) error {
 	stream := uint64(crc32.ChecksumIEEE([]byte(s.name)))
 	r := &run{
 		Recorder: history.NewRecorder(file), options: o, setup: s, dir: dir, stopBackground: func() {},
-		planner: newPlanner(s, faults, rand.New(rand.NewPCG(o.seed, stream))), random: rand.New(rand.NewPCG(o.seed, stream+1)),
+		planner: newPlanner(s, faults, rand.New(rand.NewPCG(o.seed, stream))),
+		random:  rand.New(rand.NewPCG(o.seed, stream+1)),
 	}
 	r.Add(history.Event{
 		Kind: history.Setup, Name: s.name, Fencing: s.fencing != noFencing, QuorumDevice: s.quorumDevice,

@@ -30,7 +30,8 @@ type setup struct {
 	nodes        int // cluster members; the qnetd host is not included
 	fencing      fencing
 	quorumDevice bool
-	// tieBreaker is set if "pcs stonith sbd enable" turns on auto_tie_breaker, which it does for an even number of nodes.
+	// tieBreaker is set if "pcs stonith sbd enable" turns on auto_tie_breaker, which it does for an even number of
+	// nodes.
 	tieBreaker bool
 	token      time.Duration // totem.token, or 0 for the default
 	resizable  bool          // the option -nodes applies
@@ -92,8 +93,9 @@ func (s setup) baseToken() time.Duration {
 // tolerance returns how long a silent member must stay a member.
 func (s setup) tolerance() time.Duration { return s.toleranceWith(s.token) }
 
-// toleranceWith returns token + consensus for a value of totem.token, which is 0 if it is not set. The formula is that of
-// corosync.conf(5), and deliberately not taken from the daemon's code. Without fencing, gpcs has defaults of its own.
+// toleranceWith returns token + consensus for a value of totem.token, which is 0 if it is not set. The formula is that
+// of corosync.conf(5), and deliberately not taken from the daemon's code. Without fencing, gpcs has defaults of its
+// own.
 func (s setup) toleranceWith(token time.Duration) time.Duration {
 	coefficient := time.Duration(s.nodes-2) * 650 * time.Millisecond
 	switch {
@@ -113,8 +115,8 @@ func tokenValue(token time.Duration) string {
 	return strconv.FormatInt(token.Milliseconds(), 10)
 }
 
-// takeoverTime returns roughly how long the cluster needs to replace a silent node once the tolerance has passed. It only
-// scales the duration of faults, so that they end before, during and after a takeover.
+// takeoverTime returns roughly how long the cluster needs to replace a silent node once the tolerance has passed. It
+// only scales the duration of faults, so that they end before, during and after a takeover.
 func (s setup) takeoverTime() time.Duration {
 	switch {
 	case s.hasWatchdog():
@@ -138,8 +140,8 @@ func (s setup) cluster() *history.Cluster {
 }
 
 // rebootDelay returns how long a node stays off before nemesis boots it. The sandbox powers off a node that resets
-// itself. Most such nodes return at once, and the others only after a takeover. With BMC fencing, the delay lets the BMC
-// switch the node on first.
+// itself. Most such nodes return at once, and the others only after a takeover. With BMC fencing, the delay lets the
+// BMC switch the node on first.
 func (s setup) rebootDelay() time.Duration {
 	switch {
 	case s.fencing == bmcFencing:

@@ -32,7 +32,9 @@ func (r *round) advance(now time.Duration) {
 	}
 	for _, node := range cluster.Members {
 		// A silence that has just become a cause for the node is the same event as its loss of quorum.
-		covered := slices.ContainsFunc(r.causes[node], func(c *cause) bool { return c.left == permitStops|permitShutdown })
+		covered := slices.ContainsFunc(r.causes[node], func(c *cause) bool {
+			return c.left == permitStops|permitShutdown
+		})
 		if !covered && !s.isOff(node) && r.mayLackQuorum(node) {
 			r.addCause(node, lossOfQuorum)
 		}
@@ -59,8 +61,8 @@ func (r *round) observeLink(l link) {
 	c.peers = append(c.peers, l.peer)
 }
 
-// isToBlame reports whether the cluster may exclude l.node because of a long silence on l. It may not if the peer is down,
-// if the peer reaches fewer nodes, or if the tie breaker decides against the peer.
+// isToBlame reports whether the cluster may exclude l.node because of a long silence on l. It may not if the peer is
+// down, if the peer reaches fewer nodes, or if the tie breaker decides against the peer.
 func (r *round) isToBlame(l link) bool {
 	s := r.silences
 	wasDown := func(node string) bool { return s.isDown(node) || s.isLong(link{node, node}) }

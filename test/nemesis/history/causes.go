@@ -8,8 +8,8 @@ import (
 )
 
 // This file implements the check for needless actions. Each stop, demotion, address withdrawal, reset and fencing needs
-// an earlier cause that concerns the same node. A cause justifies each kind of action once, and expires when the cluster
-// has recovered from the round of faults.
+// an earlier cause that concerns the same node. A cause justifies each kind of action once, and expires when the
+// cluster has recovered from the round of faults.
 
 // permit is a set of actions that a cause can still justify.
 type permit uint8
@@ -26,7 +26,8 @@ const (
 )
 
 var permitOf = map[string]permit{
-	Stop: permitStop, Demotion: permitDemotion, Withdrawal: permitWithdrawal, Fencing: permitFencing, Reset: permitReset,
+	Stop: permitStop, Demotion: permitDemotion, Withdrawal: permitWithdrawal,
+	Fencing: permitFencing, Reset: permitReset,
 }
 
 // cause is an event or a condition that justifies actions against one node.
@@ -78,8 +79,8 @@ func checkNeeded(events []Event) []string {
 // multipleActive is the Kind of an event that overlapCauses derives.
 const multipleActive = "multiple-active"
 
-// overlapCauses returns an event for each node that had a resource together with another node. A cluster without fencing
-// cannot prevent that, and recovers by stopping the resource on both nodes. Name is the kind of the activity.
+// overlapCauses returns an event for each node that had a resource together with another node. A cluster without
+// fencing cannot prevent that, and recovers by stopping the resource on both nodes. Name is the kind of the activity.
 func overlapCauses(setup Event, events []Event) (causes []Event) {
 	for _, kind := range []string{Hold, Tenure} {
 		for _, o := range findOverlaps(events, kind) {
@@ -197,8 +198,8 @@ func (r *round) applyRestart(e Event) {
 	}
 }
 
-// forgetCleanNodes permits another fencing of the nodes that are known to be clean, because the witness may have been the
-// only node with that knowledge.
+// forgetCleanNodes permits another fencing of the nodes that are known to be clean, because the witness may have been
+// the only node with that knowledge.
 func (r *round) forgetCleanNodes(witness string) {
 	for node := range r.mayBeUnclean {
 		if node != witness {
@@ -208,8 +209,8 @@ func (r *round) forgetCleanNodes(witness string) {
 	}
 }
 
-// addCause returns a new cause for a node. If the node has an equal cause that is still unused, addCause returns that one,
-// because the cluster reacts to both at once.
+// addCause returns a new cause for a node. If the node has an equal cause that is still unused, addCause returns that
+// one, because the cluster reacts to both at once.
 func (r *round) addCause(node string, p permit) *cause {
 	for _, c := range r.causes[node] {
 		if c.granted == p && c.left == p {
@@ -235,15 +236,16 @@ func (r *round) useCause(node string, action permit) bool {
 	return true
 }
 
-// resolveSilences records that a node is being shut down. A silence with that node then no longer justifies the shutdown
-// of the node at its other end.
+// resolveSilences records that a node is being shut down. A silence with that node then no longer justifies the
+// shutdown of the node at its other end.
 func (r *round) resolveSilences(loser string) {
 	for node, causes := range r.causes {
 		for _, c := range causes {
 			if node == loser || !slices.Contains(c.peers, loser) {
 				continue
 			}
-			if c.peers = slices.DeleteFunc(c.peers, func(peer string) bool { return peer == loser }); len(c.peers) == 0 {
+			c.peers = slices.DeleteFunc(c.peers, func(peer string) bool { return peer == loser })
+			if len(c.peers) == 0 {
 				c.left &^= permitShutdown
 			}
 		}

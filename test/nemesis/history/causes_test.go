@@ -60,16 +60,19 @@ func TestCheckNeeded(t *testing.T) {
 		want   string // the needless actions, separated by commas
 	}{
 		{"no fault", three, []Event{action(Stop, "a", 5)}, "stop on a at 5"},
-		{"fault without an effect", three, []Event{fault("", "a", 1, 40), action(Fencing, "a", 30)}, "fencing on a at 30"},
+		{"fault without an effect", three, []Event{fault("", "a", 1, 40), action(Fencing, "a", 30)},
+			"fencing on a at 30"},
 
 		{"long silence", three, []Event{
 			longCut, action(Withdrawal, "a", 18), action(Demotion, "a", 18), action(Stop, "a", 19), action(Fencing, "a", 20),
 			off("a", 20.1),
 		}, ""},
-		{"short silence", three, []Event{fault(Isolates, "a", 10, 16.4), action(Demotion, "a", 19)}, "demotion on a at 19"},
+		{"short silence", three, []Event{fault(Isolates, "a", 10, 16.4), action(Demotion, "a", 19)},
+			"demotion on a at 19"},
 		{"short silence of all nodes", watchdogs, []Event{fault(Isolates, "abc", 10, 16), off("a", 20), off("b", 20)},
 			"reset on a at 20, reset on b at 20"},
-		{"action before the silence is long", three, []Event{longCut, action(Withdrawal, "a", 12)}, "withdrawal on a at 12"},
+		{"action before the silence is long", three, []Event{longCut, action(Withdrawal, "a", 12)},
+			"withdrawal on a at 12"},
 		{"silence of another node", three, []Event{longCut, action(Stop, "b", 20)}, "stop on b at 20"},
 		{"silences that add up", three, []Event{
 			fault(Isolates, "a", 10, 14), fault(Pauses, "a", 14.3, 18), action(Fencing, "a", 18),
@@ -103,9 +106,12 @@ func TestCheckNeeded(t *testing.T) {
 		{"both ends of a broken link", two, []Event{
 			longCut, action(Fencing, "b", 18), action(Fencing, "a", 18.1),
 		}, "fencing on a at 18.1"},
-		{"bystander of a broken link", three, []Event{fault(Separates, "ab", 10, 40), action(Stop, "c", 18)}, "stop on c at 18"},
-		{"peer of a paused node", two, []Event{fault(Pauses, "a", 10, 40), action(Fencing, "b", 20)}, "fencing on b at 20"},
-		{"peer of a resumed node", two, []Event{fault(Pauses, "a", 10, 20), action(Fencing, "b", 21)}, "fencing on b at 21"},
+		{"bystander of a broken link", three, []Event{fault(Separates, "ab", 10, 40), action(Stop, "c", 18)},
+			"stop on c at 18"},
+		{"peer of a paused node", two, []Event{fault(Pauses, "a", 10, 40), action(Fencing, "b", 20)},
+			"fencing on b at 20"},
+		{"peer of a resumed node", two, []Event{fault(Pauses, "a", 10, 20), action(Fencing, "b", 21)},
+			"fencing on b at 21"},
 		{"tie breaker", tieBreaker, []Event{
 			fault(Partitions, "bd", 10, 40), off("b", 23), off("d", 23), action(Stop, "c", 24),
 		}, "stop on c at 24"},
@@ -116,13 +122,17 @@ func TestCheckNeeded(t *testing.T) {
 		{"pause that a watchdog cannot survive", watchdogs, []Event{
 			fault(Pauses, "a", 10, 16), off("a", 14.5), action(Fencing, "a", 17),
 		}, ""},
-		{"short pause with a watchdog", watchdogs, []Event{fault(Pauses, "a", 10, 13), off("a", 15)}, "reset on a at 15"},
-		{"stopped daemon with a watchdog", watchdogs, []Event{fault(StopsDaemon, "a", 10, 16), off("a", 15)}, "reset on a at 15"},
+		{"short pause with a watchdog", watchdogs, []Event{fault(Pauses, "a", 10, 13), off("a", 15)},
+			"reset on a at 15"},
+		{"stopped daemon with a watchdog", watchdogs, []Event{fault(StopsDaemon, "a", 10, 16), off("a", 15)},
+			"reset on a at 15"},
 
-		{"quorum lost", watchdogs, with(powerCut, fault(Removes, "b", 11, 12), action(Stop, "c", 18), off("c", 23)), ""},
+		{"quorum lost", watchdogs, with(powerCut, fault(Removes, "b", 11, 12), action(Stop, "c", 18), off("c", 23)),
+			""},
 		{"quorum lost without a watchdog", three, with(powerCut, fault(Removes, "b", 11, 12), action(Fencing, "c", 23)),
 			"fencing on c at 23"},
-		{"quorum kept by the tie breaker", tieBreaker, []Event{fault(Removes, "cd", 10, 11), off("b", 20)}, "reset on b at 20"},
+		{"quorum kept by the tie breaker", tieBreaker, []Event{fault(Removes, "cd", 10, 11), off("b", 20)},
+			"reset on b at 20"},
 		{"quorum lost with the tie breaker", tieBreaker, []Event{fault(Removes, "ad", 10, 11), off("b", 20)}, ""},
 		{"quorum device lost", device, []Event{fault(CutsDevice, "", 10, 40), off("b", 30)}, "reset on b at 30"},
 		{"peer lost with a quorum device", device, with(powerCut, off("b", 30)), "reset on b at 30"},
@@ -132,7 +142,8 @@ func TestCheckNeeded(t *testing.T) {
 		{"standby", three, []Event{
 			fault(Evacuates, "a", 10, 11), action(Demotion, "a", 10.5), action(Stop, "a", 11), action(Stop, "b", 11),
 		}, "stop on b at 11"},
-		{"added node is fenced", three, []Event{fault(Removes, "c", 10, 20), action(Fencing, "c", 21)}, "fencing on c at 21"},
+		{"added node is fenced", three, []Event{fault(Removes, "c", 10, 20), action(Fencing, "c", 21)},
+			"fencing on c at 21"},
 		{"failed monitor", three, []Event{
 			{Kind: Failure, Node: "a", Begun: 10 * s}, action(Stop, "a", 11), action(Withdrawal, "a", 11),
 		}, "withdrawal on a at 11"},

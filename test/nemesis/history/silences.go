@@ -88,7 +88,9 @@ func (s *silences) isDown(node string) bool {
 
 // isPausedFor reports whether a node has been paused for at least the given time.
 func (s *silences) isPausedFor(node string, d time.Duration) bool {
-	return s.anyInEffect(func(e Event) bool { return e.Effect == Pauses && s.now-e.Begun >= d && s.haltsProcess(e, node) })
+	return s.anyInEffect(func(e Event) bool {
+		return e.Effect == Pauses && s.now-e.Begun >= d && s.haltsProcess(e, node)
+	})
 }
 
 // isDegraded reports whether a link can fail and recover at any time.
