@@ -130,6 +130,10 @@ func (r *run) restartDaemon(n *node, signal unix.Signal) error {
 	return err
 }
 
+// maxRestartTime limits the time that a daemon's own exit and start count as an injected silence. It is below every
+// tolerance with fencing, so that a slow restart cannot justify itself.
+const maxRestartTime = 4 * time.Second
+
 // terminateDaemon sends a signal to a daemon, and returns a function that waits for the new daemon and records the
 // restart. That function gives up after commandTimeout, since another fault may keep the new daemon from responding.
 func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(), err error) {
@@ -142,6 +146,7 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 		return nil, err
 	}
 	return func() {
+		limit := r.Now() + maxRestartTime
 		if err := failover.Await(commandTimeout, 20*time.Millisecond, func() error {
 			if pid, err := n.signalDaemon(0); err != nil || pid == old {
 				return errors.New("no new process")
@@ -152,7 +157,8 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 			r.Note("gpcsd on %s has not restarted: %v", n.name, err)
 		}
 		r.Add(history.Event{
-			Kind: history.Restart, Node: n.name, Name: unix.SignalName(signal), Begun: since, Ended: r.Now(),
+			Kind: history.Restart, Node: n.name, Name: unix.SignalName(signal),
+			Begun: since, Ended: min(r.Now(), limit),
 		})
 		r.recordDaemonDown(n, since)
 	}, nil

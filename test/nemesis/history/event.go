@@ -29,7 +29,7 @@ const (
 	DaemonDown = "down"     // the daemon on Node was paused or dead
 	PowerOff   = "off"      // Node lost power, was fenced or reset itself
 	PowerOn    = "on"       // Node booted
-	Restart    = "restart"  // the daemon on Node got the signal Name at Begun, and its successor responded at Ended
+	Restart    = "restart"  // the daemon on Node got the signal Name at Begun, and was excused until Ended
 	Action     = "action"   // the cluster began the action Name against Node
 	Failure    = "failure"  // an operation of the writer failed on Node
 	NewToken   = "token"    // an administrator configured another Tolerance until the next Converge
