@@ -138,12 +138,12 @@ type attempt struct {
 func (m *Mesh) dialFirst(ctx context.Context, p *peer, plan func(now time.Duration) []route) (secureConn, route, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	results, responded, timeout := make(chan attempt), make(chan struct{}, 1), m.connectTimeout()
+	results, responded := make(chan attempt), make(chan struct{}, 1)
 	var tried []route
 	var firstErr error
 	for pending := 0; ; {
 		m.mu.Lock()
-		routes := plan(m.now())
+		routes, timeout := plan(m.now()), min(m.connectTimeout(), m.detector.toleranceWith(p.ID))
 		m.mu.Unlock()
 		if i := slices.IndexFunc(routes, func(r route) bool { return !slices.Contains(tried, r) }); i >= 0 {
 			tried, pending = append(tried, routes[i]), pending+1

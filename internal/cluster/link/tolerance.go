@@ -32,6 +32,15 @@ func intervalOf(tolerance time.Duration, peers int) time.Duration {
 // Tolerance returns how long a silent peer stays up.
 func (j *Detector) Tolerance() time.Duration { return j.tolerance }
 
+// toleranceWith returns the shorter of the tolerance in effect and the one that a peer has announced. They differ while
+// the peer is not a member, for example because this daemon has just started.
+func (j *Detector) toleranceWith(id uint32) time.Duration {
+	if s := j.peers[id]; s != nil && s.tolerance != 0 {
+		return min(j.tolerance, s.tolerance)
+	}
+	return j.tolerance
+}
+
 // Interval returns the time between heartbeats.
 func (j *Detector) Interval() time.Duration { return j.interval }
 

@@ -150,3 +150,15 @@ func TestDetector_SlowHeartbeatsOfRelease02AreNoOutage(t *testing.T) {
 		t.Errorf("events = %v and jitter = %v, want none", events, worst)
 	}
 }
+
+// A daemon that has just started assumes the longer default, but must connect before its peers give up on it.
+func TestDetector_ToleranceWithNonMember(t *testing.T) {
+	const own = 8 * time.Second
+	for announced, want := range map[time.Duration]time.Duration{0: own, time.Second: time.Second, time.Minute: own} {
+		j := NewDetector(DetectorConfig{Self: netPeer(1), Peers: []uint32{2}, Tolerance: own}, time.Second)
+		j.ReceiveHeartbeat(netPeer(2), Heartbeat{Sent: 1, Tolerance: announced}, time.Second)
+		if got := j.toleranceWith(2); got != want {
+			t.Errorf("toleranceWith() = %v after the peer announced %v, want %v", got, announced, want)
+		}
+	}
+}
