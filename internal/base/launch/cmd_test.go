@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"testing"
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 
@@ -63,6 +64,11 @@ func TestCmd_ChildSeesTheSameAsWithPackageExec(t *testing.T) {
 	}
 	for fd := 3; fd < 1024; fd++ { // package exec would pass on whatever the caller of the test has leaked
 		unix.CloseOnExec(fd)
+	}
+	// The same goes for signal 32, which glibc's posix_spawn leaves ignored and env cannot reset.
+	var byDefault [4]uint64
+	if _, _, errno := unix.RawSyscall6(unix.SYS_RT_SIGACTION, 32, uintptr(unsafe.Pointer(&byDefault)), 0, 8, 0, 0); errno != 0 {
+		t.Fatal(errno)
 	}
 	show := script(t, `#!/bin/sh
 echo "$0 $*"; pwd; umask; ulimit -n; ls /proc/$$/fd/; readlink /proc/$$/fd/0; tr '\0' '\n' </proc/$$/environ | cksum
