@@ -137,7 +137,8 @@ func TestRemote_PortWithoutTLS(t *testing.T) {
 }
 
 func TestRemote_TimesOutOnUnresponsivePeer(t *testing.T) {
-	h, _ := startPeer(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	// A handler that returned when the client gave up would send a response, which the client might still read.
+	h, _ := startPeer(t, func(http.ResponseWriter, *http.Request) { <-t.Context().Done() })
 	c := New(Options{Root: paths.Root(t.TempDir()), Timeout: 200 * time.Millisecond})
 	defer c.Close()
 	_, err := c.Host("n", h).Remote(t.Context(), "x", nil)
