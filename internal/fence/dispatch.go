@@ -14,6 +14,14 @@ const (
 // conflictRetry is the maximum interval at which a held order is rechecked for conflicts with other plans.
 const conflictRetry = 250 * time.Millisecond
 
+// startsAfterLease reports whether an order for d waits for Request.LeaseEnd.
+//
+// A node that is alone may be in a fencing race. The two nodes' leases can end a whole tolerance apart, which would
+// cancel out the delay that decides the race. Such a node writes to the disks at once and postpones the proof instead.
+func (p *Plan) startsAfterLease(d Device) bool {
+	return d.Agent == WatchdogAgent || ByDisk(d.Agent) && len(p.req.Members) > 1
+}
+
 // hold stores the given Run as the current order. It sends the order unless it is delayed or conflicts with another plan.
 //
 // If the target is a member, the plan waits for the delay itself instead of leaving it to the executor. If two members
@@ -41,7 +49,10 @@ func (p *Plan) dispatch(now time.Time) []Effect {
 	p.phase = awaitingReply
 	p.sent++
 	p.actsAt = now.Add(time.Duration(run.DelayMS) * time.Millisecond)
-	timeoutMS := run.TimeoutMS
+	if ByDisk(run.Device.Agent) && run.Action != On && p.actsAt.Before(p.req.LeaseEnd) {
+		run.ProofDelayMS = p.req.LeaseEnd.Sub(p.actsAt).Milliseconds() + 1
+	}
+	timeoutMS := run.TimeoutMS + run.ProofDelayMS
 	// If the target is still a member, the watchdog wait restarts when it is lost, so allow for two waits. Each of them
 	// includes a tolerance.
 	if run.Device.Agent == WatchdogAgent {

@@ -25,6 +25,9 @@ type Order struct {
 	// set only for the watchdog device.
 	LeaseMS     int64 `json:"token_ms,omitempty"`
 	AwaitsLease bool  `json:"awaits_lease,omitempty"`
+	// ProofDelayMS is how long the executor withholds a success, because the target's lease outlasts the start of an SBD
+	// disk order by that time.
+	ProofDelayMS int64 `json:"proof_delay_ms,omitempty"`
 }
 
 // Run tells the caller to send an order to the member Node. The caller passes Seq and the reply to Plan.HandleReply.

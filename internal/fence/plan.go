@@ -349,7 +349,7 @@ func (p *Plan) next(now time.Time) []Effect {
 		if p.device == len(level) {
 			return p.completeLevel(now)
 		}
-		if agent := level[p.device].Agent; (ByDisk(agent) || agent == WatchdogAgent) && now.Before(p.req.LeaseEnd) {
+		if p.startsAfterLease(level[p.device]) && now.Before(p.req.LeaseEnd) {
 			p.phase, p.deadline = awaitingSilence, p.req.LeaseEnd
 			return nil
 		}

@@ -87,6 +87,19 @@ func TestCore_WatchdogWaitCountsFromTheLoss(t *testing.T) {
 	}
 }
 
+func TestCore_LoneNodeWritesToDisksAtOnceAndPostponesProof(t *testing.T) {
+	c := newTestCluster(t, 2, `<primitive id="disks" class="stonith" type="fence_sbd"/>`, "")
+	c.lose(2)
+	c.begin(1, fence.Request{Target: "n2", Action: fence.Off, TimeoutMS: 60000, LeaseEnd: c.now.Add(3 * time.Second)})
+	c.wantLog("n1 off n2 with disks")
+	c.pass(10 * time.Second)
+	c.finishDevice(1, true)
+	c.pass(3 * time.Second)
+	c.wantLog()
+	c.pass(time.Millisecond)
+	c.wantLog("n1 proven: off verified by status", "n1 ended: true ")
+}
+
 func TestCore_TargetThatReturnsDuringAgentDelayIsSpared(t *testing.T) {
 	c := newTestCluster(t, 2, board, "")
 	c.lose(2)

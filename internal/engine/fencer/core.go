@@ -122,7 +122,7 @@ func (c *Core) requestWake(now time.Time) {
 		earlier(p.Deadline())
 	}
 	for _, o := range c.orders {
-		if !o.started {
+		if !o.awaitsDevice() {
 			earlier(o.dueAt)
 		}
 	}

@@ -23,6 +23,8 @@ type order struct {
 	heldFor string
 	// started is true once the RunDevice effect has been emitted. The order then waits for DeviceFinished.
 	started bool
+	// withheld is the device's success, which is sent at dueAt; see Order.ProofDelayMS.
+	withheld *fence.Reply
 	// attempting is true if InForce has allowed the latest attempt, so that the agent may be running.
 	attempting bool
 	// cancelled is true once the DC has cancelled the order. It prevents further attempts, but does not interrupt a
@@ -46,6 +48,9 @@ type order struct {
 
 // byWatchdog reports whether the order only waits for the target to reset itself.
 func (o *order) byWatchdog() bool { return o.Order.Device.Agent == fence.WatchdogAgent }
+
+// awaitsDevice reports whether the order's device has been started and has not finished.
+func (o *order) awaitsDevice() bool { return o.started && o.withheld == nil }
 
 // takesDown reports whether the order powers off or reboots its target.
 func (o *order) takesDown() bool {
@@ -121,7 +126,9 @@ func (c *Core) orderOf(id string) *order {
 func (c *Core) runDueOrders(now time.Time) {
 	for _, o := range slices.Clone(c.orders) {
 		switch {
-		case o.started || now.Before(o.dueAt):
+		case o.awaitsDevice() || now.Before(o.dueAt):
+		case o.withheld != nil:
+			c.finish(now, o, *o.withheld)
 		case !o.byWatchdog() && !c.isValid(o):
 			c.reply(now, o, fence.Reply{Stale: true, Reason: "the node that sent the order is no longer the DC"})
 		case !o.heldSince.IsZero() && o.remainingMS(now) <= 0:
@@ -194,12 +201,21 @@ const lostAgainReason = "the node rejoined and was lost again before msgwait-tim
 func (c *Core) DeviceFinished(now time.Time, id string, r fence.Reply) []Effect {
 	if o := c.orderOf(id); o != nil {
 		r.TargetIncarnation = o.fencedIncarnation
-		c.reply(now, o, r)
-		c.reportFenced(o, r)
+		if r.OK && o.Order.ProofDelayMS > 0 {
+			o.withheld, o.dueAt = &r, now.Add(time.Duration(o.Order.ProofDelayMS)*time.Millisecond)
+		} else {
+			c.finish(now, o, r)
+		}
 	} else if s := c.queryOf(id); s != nil {
 		c.queryFinished(s, id, r)
 	}
 	return c.advance(now)
+}
+
+// finish reports the outcome of an order whose device has run.
+func (c *Core) finish(now time.Time, o *order, r fence.Reply) {
+	c.reply(now, o, r)
+	c.reportFenced(o, r)
 }
 
 // reply removes an order and sends its outcome to the node that gave it.
