@@ -159,9 +159,16 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 	}
 	// A node that is joining cannot renew the lease of h while a silent member delays the view.
 	delayed := h.d != nil && slices.ContainsFunc(nodes, func(m *host) bool { return h.hasMember(m) && s.length(h, m) >= w.longSilence() })
+	var dc *host
+	if h.d != nil && h.d.core.View() != nil {
+		dc = w.hostNamed(hostName(h.d.core.View().DC))
+	}
 	var present []uint32
 	for _, peer := range nodes {
 		length := s.length(h, peer)
+		if dc != nil && s.length(h, dc) < w.longSilence() { // h stays with a DC that it reaches, even in a minority
+			length = max(length, s.length(dc, peer))
+		}
 		unreliable := slices.ContainsFunc(peer.causes.causes, func(c *cause) bool {
 			return c.kind == causeSilence || c.kind == causeOff || c.kind == causeFenced || c.kind == causeFencing
 		})
