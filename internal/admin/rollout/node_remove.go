@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/conf"
+	"gpcs/internal/fence/watchdog"
 )
 
 // nodeRemoval is the state of an operation that removes nodes from a cluster.
@@ -21,6 +22,8 @@ type nodeRemoval struct {
 	staying         []*client.Target // remaining nodes that are reachable
 	unauthenticated []string         // leaving nodes that are not in known-hosts
 	change          *confChange
+	// enableTieBreaker is true if watchdog fencing needs auto_tie_breaker after the removal.
+	enableTieBreaker bool
 }
 
 // RemoveNodes returns a plan that removes nodes from the cluster. base and cluster are the raw and the parsed content
@@ -40,7 +43,7 @@ func (e *Env) RemoveNodes(ctx context.Context, base []byte, cluster *conf.Corosy
 		return nil, err
 	}
 	next := cluster.Copy()
-	next.RemoveNodes(r.leaving)
+	r.apply(next)
 	r.change = &confChange{Env: e, base: base, next: next, targets: r.staying}
 	stay := namesOf(r.staying)
 	return &Plan{deliver: e.Report, Stops: r.leaving, Then: []Step{
@@ -50,6 +53,14 @@ func (e *Env) RemoveNodes(ctx context.Context, base []byte, cluster *conf.Corosy
 		{Description: "delete the removed nodes from the CIB", Nodes: stay, uninterruptible: true, manualCommand: "pcs cluster node clear " + strings.Join(r.leaving, " "),
 			do: func(ctx context.Context) error { return e.Conclude(r.removeFromCIB(ctx)) }},
 	}}, nil
+}
+
+// apply makes the removal in a corosync.conf.
+func (r *nodeRemoval) apply(cluster *conf.Corosync) {
+	cluster.RemoveNodes(r.leaving)
+	if r.enableTieBreaker {
+		cluster.SetQuorumOptions(map[string]string{"auto_tie_breaker": "1"})
+	}
 }
 
 // check separates the nodes to remove from the remaining nodes, and returns the problems that prevent the removal.
@@ -82,7 +93,22 @@ func (r *nodeRemoval) check(ctx context.Context, cluster *conf.Corosync) report.
 			"not be reached, run 'pcs cluster sync' on any currently online node once the unreachable %s become available",
 			report.Plural(len(offlineNodes), "node"), report.Quote(offlineNodes), report.Plural(len(offlineNodes), "one"))))
 	}
-	return append(reports, r.checkQuorum(ctx)...)
+	return slices.Concat(reports, r.checkTieBreaker(ctx, cluster), r.checkQuorum(ctx))
+}
+
+// checkTieBreaker determines whether watchdog fencing needs auto_tie_breaker because the number of nodes becomes even.
+// If so, it checks that the remaining nodes are stopped, which that change requires.
+func (r *nodeRemoval) checkTieBreaker(ctx context.Context, cluster *conf.Corosync) report.List {
+	settings, err := watchdog.Load(r.Root)
+	if err != nil && settings.Enabled {
+		return report.List{report.NewError("SBD_CONFIG", fmt.Sprintf("unable to read the SBD configuration: %v", err))}
+	}
+	next := cluster.Copy()
+	next.RemoveNodes(r.leaving)
+	if r.enableTieBreaker = settings.Enabled && len(settings.Disks) == 0 && needsTieBreaker(next); !r.enableTieBreaker {
+		return nil
+	}
+	return append(report.List{tieBreakerNeeded}, r.checkStopped(ctx, r.staying)...)
 }
 
 // checkQuorum returns an error report if the removal would cause a loss of quorum, or if that cannot be determined. It
@@ -153,7 +179,7 @@ func (r *nodeRemoval) store(ctx context.Context) error {
 		if err != nil {
 			break
 		}
-		now.RemoveNodes(r.leaving)
+		r.apply(now)
 		c.base, c.next = file, now
 		reports = c.send(ctx)
 	}
