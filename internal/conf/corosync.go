@@ -145,8 +145,8 @@ func (c *Corosync) NodeNames() []string {
 
 func (c *Corosync) milliseconds(section, name string) (time.Duration, bool) {
 	v, ok := c.Option(section, name)
-	n, err := strconv.Atoi(v)
-	if !ok || err != nil || n <= 0 {
+	n, err := strconv.ParseUint(v, 10, 32)
+	if !ok || err != nil || n == 0 {
 		return 0, false
 	}
 	return time.Duration(n) * time.Millisecond, true

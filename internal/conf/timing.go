@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"fmt"
 	"strconv"
 	"time"
 )
@@ -28,19 +29,44 @@ const (
 	unfencedTokenPerNode = 125 * time.Millisecond
 )
 
+// minToken is the shortest token timeout that Corosync accepts with its default number of retransmissions.
+const minToken = 126 * time.Millisecond
+
 // HasToken reports whether totem.token is set to a valid value.
 func (c *Corosync) HasToken() bool {
-	_, ok := c.milliseconds("totem", "token")
-	return ok
+	token, ok := c.configuredToken()
+	return ok && token >= minToken
+}
+
+// configuredToken returns totem.token with the addition for the number of nodes, and reports whether it is set.
+func (c *Corosync) configuredToken() (time.Duration, bool) {
+	token, ok := c.milliseconds("totem", "token")
+	return token + time.Duration(max(len(c.Nodes())-2, 0))*c.tokenCoefficient(), ok
+}
+
+// CheckTiming returns an error for a timeout that Corosync refuses. Timing uses the default instead of such a value.
+func (c *Corosync) CheckTiming() error {
+	for _, name := range []string{"token", "token_coefficient", "consensus"} {
+		if v, _ := c.Option("totem", name); v != "" {
+			if _, err := strconv.ParseUint(v, 10, 32); err != nil {
+				return fmt.Errorf("totem.%s is %q, expected a number of milliseconds", name, v)
+			}
+		}
+	}
+	if token, ok := c.configuredToken(); ok && token < minToken {
+		return fmt.Errorf("totem.token gives a timeout of %d ms, expected at least %d ms. The unit is milliseconds, so 10 seconds are 10000",
+			token.Milliseconds(), minToken.Milliseconds())
+	}
+	return nil
 }
 
 // Timing returns the timeouts of a cluster with or without fencing. Only the defaults depend on that.
 func (c *Corosync) Timing(fencing bool) Timing {
 	nodes := time.Duration(len(c.Nodes()))
-	token, configured := c.milliseconds("totem", "token")
+	var token time.Duration
 	switch {
-	case configured:
-		token += max(nodes-2, 0) * c.tokenCoefficient()
+	case c.HasToken():
+		token, _ = c.configuredToken()
 	case fencing:
 		token = corosyncToken + max(nodes-2, 0)*c.tokenCoefficient()
 	default:
@@ -56,7 +82,7 @@ func (c *Corosync) Timing(fencing bool) Timing {
 // tokenCoefficient returns totem.token_coefficient, or its default if it is not set or is invalid.
 func (c *Corosync) tokenCoefficient() time.Duration {
 	v, _ := c.Option("totem", "token_coefficient")
-	if n, err := strconv.Atoi(v); err == nil && n >= 0 {
+	if n, err := strconv.ParseUint(v, 10, 32); err == nil {
 		return time.Duration(n) * time.Millisecond
 	}
 	return corosyncCoefficient

@@ -18,6 +18,8 @@ func TestCorosync_Timing(t *testing.T) {
 		{"token_coefficient: 0", 3, 6600, 1000},
 		{"token: 0", 2, 6600, 1000},
 		{"token: junk", 2, 6600, 1000},
+		{"token: 10", 2, 6600, 1000},
+		{"token: 99999999999999999", 2, 6600, 1000},
 		{"token: 5000", 2, 11000, 5000},
 		{"token: 5000", 3, 12430, 5650},
 		{"token: 5000\ntoken_coefficient: 100", 3, 11220, 5100},
@@ -29,6 +31,23 @@ func TestCorosync_Timing(t *testing.T) {
 		if fenced != tc.fenced || unfenced != tc.unfenced {
 			t.Errorf("%q on %d nodes: tolerance = %d ms with fencing and %d ms without, want %d and %d",
 				tc.totem, tc.nodes, fenced, unfenced, tc.fenced, tc.unfenced)
+		}
+	}
+}
+
+func TestCorosync_CheckTiming(t *testing.T) {
+	for _, tc := range []struct {
+		totem string
+		nodes int
+		valid bool
+	}{
+		{"", 2, true}, {"token: 0", 2, true}, {"token: 126", 2, true}, {"token: 10", 3, true},
+		{"token: 125", 2, false}, {"token: 10\ntoken_coefficient: 0", 3, false}, {"token: 10s", 2, false},
+		{"token: 4294967296", 2, false}, {"consensus: -1", 2, false}, {"token_coefficient: x", 2, false},
+	} {
+		c := parse(t, "totem {\n"+tc.totem+"\n}\nnodelist {\n"+strings.Repeat("node {\nring0_addr: a\n}\n", tc.nodes)+"}\n")
+		if err := c.CheckTiming(); (err == nil) != tc.valid {
+			t.Errorf("%q on %d nodes: CheckTiming() = %v, want valid = %v", tc.totem, tc.nodes, err, tc.valid)
 		}
 	}
 }

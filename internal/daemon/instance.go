@@ -137,6 +137,9 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := file.CheckTiming(); err != nil { // earlier releases accepted such a file
+		d.log.Warn("using the default for an invalid timeout in corosync.conf", "err", err)
+	}
 	cfg, self, name, err := loadconf.Config(file, d.opts.Root, host, d.log)
 	if err != nil {
 		return nil, err

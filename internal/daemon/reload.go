@@ -38,6 +38,9 @@ func (d *Daemon) reload(broadcast bool) error {
 		return nil
 	}
 	file, err := readConf(d.opts.Root)
+	if err == nil {
+		err = file.CheckTiming()
+	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}

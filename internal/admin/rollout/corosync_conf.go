@@ -35,6 +35,9 @@ type confChange struct {
 // the configuration.
 func (e *Env) CorosyncConf(ctx context.Context, base []byte, next *conf.Corosync, needsStop bool) (*Plan, error) {
 	targets, reports := e.Members(next.NodeNames(), true)
+	if err := next.CheckTiming(); err != nil {
+		reports = append(reports, report.NewError("INVALID_OPTION_VALUE", err.Error()))
+	}
 	if err := e.Conclude(append(next.MissingNames(), reports...)); err != nil {
 		return nil, err
 	}
