@@ -42,6 +42,8 @@ type offReport struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Device is the device that reported the status. It is empty if the node has been fenced.
 	Device string `json:"device,omitempty"`
+	// Withdrawn is true if the device no longer reports that the node is off.
+	Withdrawn bool `json:"withdrawn,omitempty"`
 }
 
 // suspect is this node's state for a node that is or was suspected.
@@ -83,7 +85,7 @@ func (c *Core) querySuspects(now time.Time) {
 			if q.Node.ID == c.cfg.Self {
 				c.lastID++
 				queryID := fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID)
-				s.queries[queryID] = offReport{id, n.Incarnation, q.Device.ID}
+				s.queries[queryID] = offReport{Node: id, Incarnation: n.Incarnation, Device: q.Device.ID}
 				c.out = append(c.out, RunDevice{ID: queryID, Order: q.Order})
 			}
 		}
@@ -127,7 +129,8 @@ func (c *Core) queryOf(id string) *suspect {
 func (c *Core) queryFinished(s *suspect, id string, r fence.Reply) {
 	report := s.queries[id]
 	delete(s.queries, id)
-	if r.PoweredOff && slices.Contains(c.cluster.Suspects, report.Node) {
+	report.Withdrawn = !r.PoweredOff || !slices.Contains(c.cluster.Suspects, report.Node)
+	if _, reported := s.off[report.Device]; reported || !report.Withdrawn {
 		c.broadcastOff(report)
 	}
 }
@@ -151,6 +154,10 @@ func (c *Core) broadcastOff(report offReport) {
 // handleOffReport expels a member if it is known to be off. It does not if the remaining members need its vote, because
 // they would only stop their resources sooner.
 func (c *Core) handleOffReport(now time.Time, report offReport) {
+	if report.Withdrawn {
+		delete(c.suspectOf(report.Node).off, report.Device)
+		return
+	}
 	n := c.node(report.Node)
 	if report.Device != "" {
 		s := c.suspectOf(report.Node)

@@ -2,6 +2,7 @@ package fencer
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +42,23 @@ func TestCore_SuspectThatIsOnIsQueriedWithBackoff(t *testing.T) {
 		c.pass(delay*time.Second - time.Millisecond)
 		c.wantLog()
 		c.pass(time.Millisecond)
+	}
+}
+
+func TestCore_PowerSuppliesMustBeOffTogether(t *testing.T) {
+	c := newTestCluster(t, 3, board+strings.NewReplacer(`id="board"`, `id="pdu"`, `id="b`, `id="p`).Replace(board), "")
+	c.doc = c.modifiedCIB(`<configuration><fencing-topology><fencing-level id="l" target="n3" index="1" devices="board,pdu"/>` +
+		`</fencing-topology></configuration>`)
+	c.suspect(3)
+	for round, want := range []bool{false, false, true} {
+		for len(c.running) > 0 {
+			query := c.running[0]
+			c.reportPower(1, round == 2 || (query.Order.Device.ID == "pdu") == (round == 1))
+		}
+		if got := slices.Contains(c.log, "n2 expel n3"); got != want {
+			t.Fatalf("round %d: expelled = %v, want %v", round, got, want)
+		}
+		c.pass(time.Second << round)
 	}
 }
 
