@@ -27,8 +27,8 @@ import (
 // After it has declared a peer down, the detector reports that it does not hear that peer, until the peer is known to
 // have received that report. Otherwise later heartbeats would make the peer keep considering this node up.
 type Detector struct {
-	// ownTolerance is what this node's settings give, and tolerance is the one in effect; see tolerance.go.
-	ownTolerance, tolerance, interval time.Duration
+	// configured is the tolerance of this node's settings, ownTolerance the announced one, and tolerance the one in effect.
+	configured, ownTolerance, tolerance, interval time.Duration
 	// peerInterval is the longest regular time between two heartbeats from a peer.
 	peerInterval time.Duration
 	grace        time.Duration
@@ -106,7 +106,7 @@ type DetectorConfig struct {
 
 // NewDetector returns a detector that starts at the time now.
 func NewDetector(cfg DetectorConfig, now time.Duration) *Detector {
-	j := &Detector{ownTolerance: cfg.Tolerance, tolerance: cfg.Tolerance, grace: cfg.Grace, self: cfg.Self.Incarnation,
+	j := &Detector{configured: cfg.Tolerance, ownTolerance: cfg.Tolerance, tolerance: cfg.Tolerance, grace: cfg.Grace, self: cfg.Self.Incarnation,
 		peers: map[uint32]*peerState{}, lastCheck: -1, lease: lease.New(cfg.Self.ID, cfg.Tolerance, cfg.InheritedGrant, now)}
 	for _, id := range cfg.Peers {
 		j.Add(id)
@@ -332,9 +332,12 @@ func (j *Detector) Next(now time.Duration) time.Duration {
 }
 
 // HeardIncarnation returns the incarnation of a peer that this node currently hears. It returns 0 if the peer is
-// silent, or if it was declared lost and may not know that yet.
+// silent, or if it was declared lost and may not know that yet. A stall of this node is not a silence of the peer.
 func (j *Detector) HeardIncarnation(id uint32, now time.Duration) uint64 {
 	s := j.peers[id]
+	if s != nil && s.up == s.inc && now < j.suspendedUntil {
+		return s.inc
+	}
 	if s == nil || s.heard == 0 || now-s.heard >= j.tolerance || (s.droppedAt != 0 && now-s.droppedAt < j.tolerance) {
 		return 0
 	}

@@ -3,6 +3,7 @@ package link
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"time"
 
 	"gpcs/internal/cluster/membership"
@@ -47,15 +48,19 @@ func (j *Detector) Interval() time.Duration { return j.interval }
 // SetTerms applies new lease terms, including this node's own tolerance. It reports whether the caller should call Check
 // and send heartbeats without delay.
 func (j *Detector) SetTerms(t membership.LeaseTerms, now time.Duration) (urgent bool) {
-	urgent = j.lease.SetTerms(t, now) || t.Tolerance != j.ownTolerance
-	j.ownTolerance = t.Tolerance
+	urgent = j.lease.SetTerms(t, now) || t.Tolerance != j.configured
+	j.configured = t.Tolerance
 	j.updateTolerance(now)
 	return urgent
 }
 
 // updateTolerance recomputes the tolerance and the interval. Heartbeats must also be fast enough for peers that are not
-// members yet.
+// members yet. A shorter setting waits while a peer is silent, because that peer cannot have heard of it.
 func (j *Detector) updateTolerance(now time.Duration) {
+	isSilent := func(s *peerState) bool { return s.up != 0 && j.isOverdue(s, now) }
+	if j.configured >= j.ownTolerance || !slices.ContainsFunc(j.byID, isSilent) {
+		j.ownTolerance = j.configured
+	}
 	tolerance, shortest := j.ownTolerance, j.ownTolerance
 	for _, s := range j.byID {
 		if s.tolerance != 0 && s.tolerance < tolerance && j.lease.Terms().View.Has(s.id) {

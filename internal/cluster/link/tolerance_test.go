@@ -116,6 +116,32 @@ func TestDetector_ToleranceChangeOnOneNodeIsHarmless(t *testing.T) {
 	}
 }
 
+func TestDetector_SilentPeerKeepsItsTolerance(t *testing.T) {
+	n := newDetectorNet(3, 8*time.Second)
+	n.silent = 3
+	n.run(time.Second)
+	n.setTolerance(1, time.Second)
+	n.setTolerance(2, time.Second)
+	n.run(5 * time.Second)
+	n.silent = 0
+	if n.run(2 * time.Second); n.lossAt != 0 || n.nodes[2].Tolerance() != time.Second {
+		t.Errorf("loss at %v, tolerance %v; want no loss, and 1s after the outage", n.lossAt, n.nodes[2].Tolerance())
+	}
+}
+
+func TestDetector_PauseOfAllNodesLosesNoPeer(t *testing.T) {
+	n := newDetectorNet(3, 8*time.Second)
+	n.now += 12 * time.Second
+	n.run(time.Second)
+	for i, j := range n.nodes {
+		for _, s := range j.byID {
+			if s.up == 0 {
+				t.Errorf("node %d has lost node %d", i+1, s.id)
+			}
+		}
+	}
+}
+
 func TestDetector_ReportsToleratedSilence(t *testing.T) {
 	n := newDetectorNet(2, 6*time.Second)
 	n.silent = 2
