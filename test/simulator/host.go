@@ -116,6 +116,9 @@ func (h *host) boot() {
 		return
 	}
 	h.stopped, h.prepared = false, false
+	if p := h.watchdog.process; p != nil && p.evidence.Ordered { // the reset is imminent, so each new daemon withdraws
+		h.addCause(causeFenced)
+	}
 	h.d = newDaemon(h)
 	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)
 	h.d.start()
