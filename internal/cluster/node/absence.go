@@ -41,9 +41,8 @@ type absences struct {
 	installed  *membership.View
 	// inherited lists the members of the previous daemon's last view, if only the daemon has restarted.
 	inherited []uint32
-	// startedAt is the time of the first tick, and regroupedAt the last time at which a quorate view replaced one without
-	// quorum.
-	startedAt, regroupedAt time.Time
+	// startedAt is the time of the first tick. No absent node is fenced before sparedUntil, unless it is seen to be off.
+	startedAt, sparedUntil time.Time
 	// grantEnds holds, for each node, the latest expiry of the leases that members of the installed view granted to it.
 	// The entry for id 0 applies to every node. The map is filled only on the DC.
 	grantEnds map[uint32]time.Time
@@ -78,7 +77,7 @@ func (a *absences) noteEntered(v *membership.View, self uint32, upgradeDelay tim
 	if before != nil { // otherwise this daemon has not yet waited for one tolerance
 		previous, fenceAfter = before.IDs(), time.Time{}
 		if v.Quorum.Quorate && !before.Quorum.Quorate && !before.AwaitsDevice {
-			a.regroupedAt = now
+			a.spare(now, regroupTime)
 		}
 	}
 	if v.Level < membership.ToleranceLevel || before != nil && before.Level < membership.ToleranceLevel {
@@ -102,6 +101,11 @@ func (a *absences) noteEntered(v *membership.View, self uint32, upgradeDelay tim
 	}
 }
 
+// spare postpones the fencing of all absent nodes by d.
+func (a *absences) spare(now time.Time, d time.Duration) {
+	a.sparedUntil = later(a.sparedUntil, now.Add(d))
+}
+
 // noteGrants records when one member's lease grants end. A delayed report can only overestimate these times, which is
 // safe.
 func (a *absences) noteGrants(left map[uint32]time.Duration, now time.Time) {
@@ -112,10 +116,7 @@ func (a *absences) noteGrants(left map[uint32]time.Duration, now time.Time) {
 
 func (a *absences) describe(id uint32, open bool) Absence {
 	out := a.lost[id]
-	out.LastView = a.lastViews[id]
-	if !a.regroupedAt.IsZero() {
-		out.FenceAfter = later(out.FenceAfter, a.regroupedAt.Add(regroupTime))
-	}
+	out.LastView, out.FenceAfter = a.lastViews[id], later(out.FenceAfter, a.sparedUntil)
 	if a.grantEnds != nil && open {
 		out.LeaseEnd = later(a.grantEnds[0], a.grantEnds[id])
 		out.ReleasedBy = out.LeaseEnd.Add(a.guard)

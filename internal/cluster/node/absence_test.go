@@ -54,6 +54,15 @@ func TestAbsences_ReleaseTime(t *testing.T) {
 	}
 }
 
+func TestAbsences_PeersGetOneToleranceAfterOwnStall(t *testing.T) {
+	heartbeats := &fakeHeartbeats{silence: time.Minute}
+	c := &Core{now: time.Unix(1000, 0), absences: newAbsences(Config{Heartbeats: heartbeats})}
+	c.observe(membership.Stalled{})
+	if got := c.absences.describe(3, true).FenceAfter.Sub(c.now); got != heartbeats.Tolerance() {
+		t.Errorf("wait before fencing = %v, want %v", got, heartbeats.Tolerance())
+	}
+}
+
 func TestAbsences_FenceAfter(t *testing.T) {
 	const current, upgradeDelay = membership.ToleranceLevel, 3 * time.Second
 	now := time.Unix(1000, 0)

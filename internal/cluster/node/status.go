@@ -107,6 +107,8 @@ func (c *Core) observe(ev membership.Event) {
 		if !ev.Up {
 			c.absences.noteLost(ev.Peer.ID, c.now)
 		}
+	case membership.Stalled: // the peers may have been paused too, and get one tolerance to resume
+		c.absences.spare(c.now, c.absences.heartbeats.Tolerance())
 	case membership.Device:
 		c.absences.heartbeats.SetDeviceVote(ev.For)
 	case membership.Receive:
