@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"time"
 
+	"gpcs/internal/api/client"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/loadconf"
 )
@@ -45,6 +46,9 @@ func (d *Daemon) reload(broadcast bool) error {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}
 	cfg, self, _, err := loadconf.Config(file, d.opts.Root, i.host, d.log)
+	if err == nil {
+		err = loadconf.CheckReload(i.active.cfg, cfg, onlineIDs(i.cluster.State()), client.SameHost)
+	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}
@@ -82,6 +86,15 @@ func (d *Daemon) reload(broadcast bool) error {
 		return d.finishRestart()
 	}
 	return fmt.Errorf("apply changed configuration: %w", err)
+}
+
+func onlineIDs(s cluster.State) (ids []uint32) {
+	for _, m := range s.Members {
+		if m.Online {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
 }
 
 // finishRestart starts cluster services after they were stopped for a restart.

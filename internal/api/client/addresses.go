@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -26,6 +27,12 @@ func IsLocal(addresses []string) bool {
 		}
 	}
 	return false
+}
+
+// SameHost reports whether two addresses or host names resolve to a common address.
+func SameHost(a, b string) bool {
+	others := resolve(b)
+	return slices.ContainsFunc(resolve(a), func(ip net.IP) bool { return slices.ContainsFunc(others, ip.Equal) })
 }
 
 // Address resolves a host name or address from corosync.conf. It returns the zero Addr if the lookup fails.
