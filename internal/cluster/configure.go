@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"gpcs/internal/cluster/membership"
@@ -68,6 +70,7 @@ func (c *Cluster) applyVotes() {
 func (c *Cluster) configure(cfg Config) {
 	c.opt.Log.Info("applied new cluster configuration", "nodes", len(cfg.Nodes), "token", cfg.Fenced.Token)
 	c.config = cfg
+	maps.DeleteFunc(c.up, func(id uint32, _ membership.Peer) bool { return !slices.Contains(cfg.ids(), id) })
 	c.updateNames(c.doc.get())
 	c.roster.Configure(cfg.ids())
 	if cfg.Device == nil { // stop counting a removed device before its vote is withdrawn

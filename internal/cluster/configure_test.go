@@ -177,3 +177,15 @@ func TestConfigure_ExcludesRemovedNode(t *testing.T) {
 	}
 	l.await(3, "being alone", func(s State) bool { return s.Isolated })
 }
+
+// A node that removes the other members from its own file must not become quorate, because they keep their quorum.
+func TestConfigure_NodeCannotRemoveTheMajority(t *testing.T) {
+	l := newLab(t, 3, 1)
+	l.form(1, 2, 3)
+	l.size = 1
+	l.configure(1)
+	l.await(2, "the view without node 1", members(2, 3))
+	if s := l.await(1, "being alone", members(1)); s.Quorate() {
+		t.Errorf("state = %+v, want no quorum", s)
+	}
+}

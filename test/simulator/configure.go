@@ -293,7 +293,7 @@ func (d *daemon) reload() {
 		switch known := d.peers[h.index] != nil; {
 		case h == d.h || known == c.has(h.id):
 		case known:
-			d.handleLinkEvents(d.judge.Remove(h.id))
+			d.judge.Remove(h.id)
 			if conn := d.peers[h.index].conn; conn != nil {
 				conn.close(d)
 			}

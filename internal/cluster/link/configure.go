@@ -27,7 +27,7 @@ type Change struct {
 }
 
 // Configure applies changes to the nodes, addresses, key or grace time. Peers that remain configured are not lost,
-// even if they apply the change slightly later. Removed peers are reported as Down. On an error, nothing has changed.
+// even if they apply the change slightly later. No event reports a removed peer. On an error, nothing has changed.
 func (m *Mesh) Configure(c Change) error {
 	own := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.ID == m.opt.Self.ID })
 	if own < 0 || !hasAddress(c.Nodes[own]) {
@@ -39,14 +39,11 @@ func (m *Mesh) Configure(c Change) error {
 		return err
 	}
 	m.mu.Lock()
-	events := m.apply(c)
+	m.apply(c)
 	retired := slices.Collect(maps.Values(m.retired))
 	m.mu.Unlock()
 	for _, p := range retired {
 		p.app.drop()
-	}
-	for _, e := range events {
-		m.opt.Deliver(e)
 	}
 	m.alarm.ring()
 	return nil
@@ -92,9 +89,8 @@ func (m *Mesh) background(f func()) {
 	}
 }
 
-// apply applies all settings except for the sockets, and returns the Down events of removed peers. The caller must hold
-// m.mu.
-func (m *Mesh) apply(c Change) []Event {
+// apply applies all settings except for the sockets. The caller must hold m.mu.
+func (m *Mesh) apply(c Change) {
 	ports := m.opt.Ports
 	m.opt.Change = c
 	if !slices.Equal(m.keys.authkey, c.Key) {
@@ -104,7 +100,7 @@ func (m *Mesh) apply(c Change) []Event {
 			p.inc, p.opener, p.keyMismatch = 0, nil, keyMismatch{} // the peer's next datagram uses the new key
 		}
 	}
-	events := m.removePeers(c.Nodes)
+	m.removePeers(c.Nodes)
 	for _, n := range c.Nodes {
 		if n.ID != m.opt.Self.ID {
 			m.setPeer(n, slices.Equal(ports, c.Ports))
@@ -113,13 +109,11 @@ func (m *Mesh) apply(c Change) []Event {
 	m.updateTunnelLocked()
 	m.publishLocked()
 	m.detector.Reconfigured(c.Grace, m.now())
-	return events
 }
 
 // removePeers removes the peers that are not in nodes. It moves them to m.retired to keep their sequence numbers,
 // because a nonce must never be reused under the same key.
-func (m *Mesh) removePeers(nodes []Node) []Event {
-	var events []Event
+func (m *Mesh) removePeers(nodes []Node) {
 	for id, p := range m.peers {
 		if slices.ContainsFunc(nodes, func(n Node) bool { return n.ID == id }) {
 			continue
@@ -130,11 +124,10 @@ func (m *Mesh) removePeers(nodes []Node) []Event {
 		if p.stream != nil {
 			p.stream.close()
 		}
-		events = append(events, m.detector.Remove(id)...)
+		m.detector.Remove(id)
 		m.retired[id] = p
 		delete(m.peers, id)
 	}
-	return events
 }
 
 // setPeer adds a peer or updates its addresses. samePorts is true if the ports of the links are unchanged.

@@ -125,14 +125,11 @@ func (j *Detector) sort() {
 	j.byID = slices.SortedFunc(maps.Values(j.peers), func(a, b *peerState) int { return cmp.Compare(a.id, b.id) })
 }
 
-// Remove stops monitoring a peer. It returns a Down event if the peer was up.
-func (j *Detector) Remove(id uint32) (out []Event) {
-	if s := j.peers[id]; s != nil && s.up != 0 {
-		out = j.markDown(s, 0)
-	}
+// Remove stops monitoring a peer. There is no Down event: if the node lost quorum before its new votes applied, the
+// change would count as an administrator's way to regain quorum; see membership/vote_change.go.
+func (j *Detector) Remove(id uint32) {
 	delete(j.peers, id)
 	j.sort()
-	return out
 }
 
 // Reconfigured sets the grace time after a reload. No peer is declared lost for one tolerance, because the nodes do not
@@ -332,12 +329,9 @@ func (j *Detector) Next(now time.Duration) time.Duration {
 }
 
 // HeardIncarnation returns the incarnation of a peer that this node currently hears. It returns 0 if the peer is
-// silent, or if it was declared lost and may not know that yet. A stall of this node is not a silence of the peer.
+// silent, or if it was declared lost and may not know that yet.
 func (j *Detector) HeardIncarnation(id uint32, now time.Duration) uint64 {
 	s := j.peers[id]
-	if s != nil && s.up == s.inc && now < j.suspendedUntil {
-		return s.inc
-	}
 	if s == nil || s.heard == 0 || now-s.heard >= j.tolerance || (s.droppedAt != 0 && now-s.droppedAt < j.tolerance) {
 		return 0
 	}

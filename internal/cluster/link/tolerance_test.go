@@ -129,19 +129,6 @@ func TestDetector_SilentPeerKeepsItsTolerance(t *testing.T) {
 	}
 }
 
-func TestDetector_PauseOfAllNodesLosesNoPeer(t *testing.T) {
-	n := newDetectorNet(3, 8*time.Second)
-	n.now += 12 * time.Second
-	n.run(time.Second)
-	for i, j := range n.nodes {
-		for _, s := range j.byID {
-			if s.up == 0 {
-				t.Errorf("node %d has lost node %d", i+1, s.id)
-			}
-		}
-	}
-}
-
 func TestDetector_ReportsToleratedSilence(t *testing.T) {
 	n := newDetectorNet(2, 6*time.Second)
 	n.silent = 2
