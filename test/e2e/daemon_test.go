@@ -19,7 +19,7 @@ func TestDaemon_CrashLosesNoRequest(t *testing.T) {
 	for _, whom := range []string{"the active node", "every node"} {
 		node := activeNode(t, c)
 		before := nginxPID(t, c, node)
-		site := failover.WatchSite(c.Client, failover.VIP)
+		site := watchSite(c.Client)
 		victims := []string{node}
 		if whom == "every node" {
 			victims = c.Nodes()

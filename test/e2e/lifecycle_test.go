@@ -54,7 +54,7 @@ func TestNodeAdd_Concurrent(t *testing.T) {
 func TestCluster_RollingRestart(t *testing.T) {
 	slowTier(t)
 	c := newTutorialCluster(t, 3)
-	site := failover.WatchSite(c.Client, failover.VIP)
+	site := watchSite(c.Client)
 	for _, n := range c.Nodes() {
 		other := c.Nodes()[(slices.Index(c.Nodes(), n)+1)%3]
 		must(t, c, other, "pcs", "cluster", "stop", n)

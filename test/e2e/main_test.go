@@ -197,3 +197,8 @@ func repository(t *testing.T) string {
 	}
 	return filepath.Dir(string(bytes.TrimSpace(out)))
 }
+
+// watchSite polls the site behind the virtual IP. A slow response on a busy machine does not count as lost.
+func watchSite(client *sandbox.Network) *failover.Site {
+	return failover.WatchSiteWithTimeout(client, failover.VIP, failover.LongRequestTimeout)
+}

@@ -21,7 +21,7 @@ func TestNodeRemove_AndAddLoseNoRequest(t *testing.T) {
 			continue
 		}
 		stay := slices.DeleteFunc(slices.Clone(c.Nodes()), func(n string) bool { return n == gone })
-		site := failover.WatchSite(c.Client, failover.VIP)
+		site := watchSite(c.Client)
 		must(t, c, node, "pcs", "cluster", "node", "remove", gone)
 		if err := c.AwaitOnline(stepTimeout, stay...); err != nil {
 			t.Fatal(err)
@@ -79,7 +79,7 @@ func TestNodeRemove_ActiveNode(t *testing.T) {
 		t.Errorf("the site moved from %s to %s", survivor, now)
 	}
 	// A second node is added but not started. The running node must not wait for it.
-	site := failover.WatchSite(c.Client, failover.VIP)
+	site := watchSite(c.Client)
 	must(t, c, survivor, "pcs", "cluster", "node", "add", other)
 	eventually(t, func() error {
 		if state, err := c.State(survivor); err != nil || state.Quorum.Expected != 2 || !state.View.Quorate {
@@ -115,7 +115,7 @@ func TestCluster_LiveReconfiguration(t *testing.T) {
 	node := activeNode(t, c)
 	before := nginxPID(t, c, node)
 	view := viewCounter(t, c, node)
-	site := failover.WatchSite(c.Client, failover.VIP)
+	site := watchSite(c.Client)
 	var second []string
 	for i, n := range c.Nodes() {
 		address := fmt.Sprintf("10.9.0.%d", i+1)

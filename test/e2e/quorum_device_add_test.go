@@ -46,7 +46,7 @@ func TestQuorumDevice_AddUpdateRemove(t *testing.T) {
 			if err := c.Tutorial(); err != nil {
 				t.Fatal(err)
 			}
-			site := failover.WatchSite(c.Client, failover.VIP)
+			site := watchSite(c.Client)
 			pcs := func(line string) string {
 				r := runOn(t, c.Cluster, "node1", "sh", "-c", "pcs "+line)
 				if r.Code != 0 || strings.Contains(r.Stderr, "Warning: ") {

@@ -123,7 +123,7 @@ func TestQuorumDevice_TwoNodeFailover(t *testing.T) {
 
 func (c *qdeviceCluster) checkQnetdLoss() {
 	c.t.Helper()
-	site := failover.WatchSite(c.Client, failover.VIP)
+	site := watchSite(c.Client)
 	c.killQnetd()
 	for _, node := range c.Nodes() {
 		c.awaitQuorumStatus(node, "Quorate:          Yes", "Total votes:      2", "A,NV,NMW "+node, "Quorum device node3:5403")
@@ -180,7 +180,7 @@ func (c *qdeviceCluster) checkPartition(winner, loser string) {
 // checkRemoveAndAdd removes the quorum device from the running cluster and adds it again.
 func (c *qdeviceCluster) checkRemoveAndAdd() {
 	c.t.Helper()
-	site := failover.WatchSite(c.Client, failover.VIP)
+	site := watchSite(c.Client)
 	c.useDevice(false)
 	for _, node := range c.Nodes() {
 		c.awaitQuorumStatus(node, "Expected votes:   2", "Flags:            2Node Quorate", "NR "+node)

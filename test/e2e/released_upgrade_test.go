@@ -167,7 +167,7 @@ func watchDisturbances(t *testing.T, c *failover.Cluster) (check func()) {
 	nginx := func() string { return sh(t, c, active, "pgrep -xo nginx") }
 	ledger := func() string { return sh(t, c, "node1", "pcs stonith ledger | sed '/ left after /d'") } // only fencings
 	pid, fencings := nginx(), ledger()
-	site := failover.WatchSiteWithTimeout(c.Client, failover.VIP, failover.LongRequestTimeout)
+	site := watchSite(c.Client)
 	t.Cleanup(func() { site.Stop() })
 	return func() {
 		t.Helper()

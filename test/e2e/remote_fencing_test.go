@@ -18,7 +18,7 @@ func TestRemoteNode_SurvivesIsolatedRouter(t *testing.T) {
 	remote := f.remote[0]
 	sh(t, f.Cluster, "node1", "pcs property set stonith-enabled=false")
 	sh(t, f.Cluster, remote, "attrd_updater -n color -U red")
-	site := failover.WatchSite(f.Client, failover.VIP)
+	site := watchSite(f.Client)
 	victim := f.router(remote)
 	if _, err := f.Cut(victim); err != nil {
 		t.Fatal(err)

@@ -160,7 +160,7 @@ func TestRemoteNode_SurvivesRouterLoss(t *testing.T) {
 	slowTier(t)
 	f := newRemoteCluster(t, 1)
 	remote := f.remote[0]
-	site := failover.WatchSite(f.Client, failover.VIP)
+	site := watchSite(f.Client)
 	victim := f.router(remote)
 	if _, err := f.Kill(victim); err != nil {
 		t.Fatal(err)

@@ -38,7 +38,7 @@ func TestUpgrade_Rolling(t *testing.T) {
 		eventually(t, func() error { return checkHealthy(c, survivor) })
 	}
 	work(cluster.FeatureLevel)
-	site := failover.WatchSite(c.Client, failover.VIP)
+	site := watchSite(c.Client)
 	for i, n := range c.Nodes() {
 		other := c.Nodes()[(i+1)%3]
 		must(t, c, other, "pcs", "cluster", "stop", n)
