@@ -77,7 +77,7 @@ func (a *absences) noteEntered(v *membership.View, self uint32, upgradeDelay tim
 	if before != nil { // otherwise this daemon has not yet waited for one tolerance
 		previous, fenceAfter = before.IDs(), time.Time{}
 		if v.Quorum.Quorate && !before.Quorum.Quorate && !before.AwaitsDevice {
-			a.spare(now, regroupTime)
+			a.sparedUntil = later(a.sparedUntil, now.Add(regroupTime))
 		}
 	}
 	if v.Level < membership.ToleranceLevel || before != nil && before.Level < membership.ToleranceLevel {
@@ -99,11 +99,6 @@ func (a *absences) noteEntered(v *membership.View, self uint32, upgradeDelay tim
 		a.grantEnds = map[uint32]time.Time{}
 		a.noteGrants(a.heartbeats.GrantedLeases(), now)
 	}
-}
-
-// spare postpones the fencing of all absent nodes by d.
-func (a *absences) spare(now time.Time, d time.Duration) {
-	a.sparedUntil = later(a.sparedUntil, now.Add(d))
 }
 
 // noteGrants records when one member's lease grants end. A delayed report can only overestimate these times, which is

@@ -108,7 +108,7 @@ func (c *Core) observe(ev membership.Event) {
 			c.absences.noteLost(ev.Peer.ID, c.now)
 		}
 	case membership.Stalled: // the peers may have been paused too, and get one tolerance to resume
-		c.absences.spare(c.now, c.absences.heartbeats.Tolerance())
+		c.absences.sparedUntil = later(c.absences.sparedUntil, c.now.Add(c.absences.heartbeats.Tolerance()))
 	case membership.Device:
 		c.absences.heartbeats.SetDeviceVote(ev.For)
 	case membership.Receive:

@@ -172,9 +172,6 @@ func (c *Core) Snapshot() []byte {
 		UnsharedSeq: c.unsharedSeq, Fallback: c.fallback}.encode()
 }
 
-// StoreError returns why this node cannot store its CIB, or "" if it can.
-func (c *Core) StoreError() string { return c.storeError }
-
 // Step processes one event and returns the effects that the caller must execute, in order. now is the wall-clock time,
 // which is used for cib-last-written and for By.At.
 func (c *Core) Step(ev Event, now time.Time) []Effect {
