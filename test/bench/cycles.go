@@ -28,6 +28,7 @@ func cycles() error {
 			return err
 		}
 		if err = runCycles(c, fenced); err != nil {
+			fmt.Println("  failed:", err)
 			showLogs(c)
 		}
 		failures = errors.Join(failures, err, c.Down())
