@@ -176,12 +176,18 @@ func (c *Cluster) Run(ctx context.Context) error {
 	c.mu.Unlock()
 	defer close(c.done)
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return c.mesh.Run(ctx) })
-	g.Go(func() error { return c.roster.Run(ctx) })
-	g.Go(func() error { return c.loop(ctx) })
-	g.Go(func() error { return c.save(ctx) })
+	// The node stays a member during its last writes. On a slow disk, they could use up the tolerance of a restart.
+	member, endMembership := context.WithCancel(context.WithoutCancel(ctx))
+	g.Go(func() error {
+		defer endMembership()
+		(&saver{c: c, hangTimeout: diskHangTimeout}).run(ctx)
+		return nil
+	})
+	g.Go(func() error { return c.mesh.Run(member) })
+	g.Go(func() error { return c.roster.Run(member) })
+	g.Go(func() error { return c.loop(member) })
 	g.Go(func() error { return c.deliverAppMessages(ctx) })
-	g.Go(func() error { return c.keepMemoryOnDisk(ctx) })
+	g.Go(func() error { return c.keepMemoryOnDisk(member) })
 	return g.Wait()
 }
 

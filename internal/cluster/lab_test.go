@@ -62,9 +62,15 @@ type memoryStore struct {
 	doc     *cib.Document
 	lineage []byte
 	err     error
+	// checkpointing blocks Checkpoint while it is locked.
+	checkpointing sync.Mutex
 }
 
-func (s *memoryStore) Checkpoint() error { return nil }
+func (s *memoryStore) Checkpoint() error {
+	s.checkpointing.Lock()
+	defer s.checkpointing.Unlock()
+	return nil
+}
 
 func (s *memoryStore) LastWrite() time.Time { return time.Time{} }
 

@@ -68,12 +68,7 @@ type saver struct {
 	reported                      string // the warning that was last passed to the loop
 }
 
-// save writes CIBs to disk until ctx ends. When ctx ends, it returns even if a write hangs.
-func (c *Cluster) save(ctx context.Context) error {
-	(&saver{c: c, hangTimeout: diskHangTimeout}).run(ctx)
-	return nil
-}
-
+// run writes CIBs to disk until ctx ends. When ctx ends, it returns even if a write hangs.
 func (s *saver) run(ctx context.Context) {
 	settle, check := time.NewTimer(settleIdle), time.NewTimer(0)
 	defer settle.Stop()

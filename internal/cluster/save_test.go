@@ -117,3 +117,23 @@ func TestWriteCIB_FallbackAppliesAfterReboot(t *testing.T) {
 		})
 	}
 }
+
+// A daemon that exits on a slow disk must not fall silent before its last write is done.
+func TestRun_StaysMemberDuringLastWrite(t *testing.T) {
+	l := newLab(t, 3, 1)
+	l.form(1, 2, 3)
+	before := l.nodes[1].State()
+	l.nodes[3].store.checkpointing.Lock()
+	stopped := make(chan struct{})
+	go func() {
+		defer close(stopped)
+		l.nodes[3].stop()
+	}()
+	time.Sleep(4 * labToken) // longer than the grace time of a restart; no event marks the absence of a loss
+	after := l.nodes[1].State()
+	l.nodes[3].store.checkpointing.Unlock()
+	<-stopped
+	if after.View.Ballot != before.View.Ballot {
+		t.Errorf("during the last write: %s, want %s", after.View, before.View)
+	}
+}
