@@ -211,7 +211,8 @@ func (s setup) fencingCommands(nodes []string) []string {
 				node, sandbox.BMCAddress(i+1), sandbox.BMCUser, sandbox.BMCPassword))
 		}
 	case diskFencing:
-		lines = append(lines, "pcs stonith create sbd fence_sbd devices="+sbdDisk)
+		// The agent can need longer to write its message than the default delay of a fence race.
+		lines = append(lines, "pcs stonith create sbd fence_sbd devices="+sbdDisk+" pcmk_delay_base=node1:5s")
 	case watchdogFencing:
 		lines = append(lines, fmt.Sprintf("pcs property set stonith-watchdog-timeout=%v", 2*watchdogTimeout))
 	}
