@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/conf"
 	"gpcs/test/failover"
 )
 
@@ -85,7 +86,10 @@ func TestWatchdog_SelfFencing(t *testing.T) {
 	}
 	// In a two-node cluster each node is quorate on its own, so neither may rely on the other's watchdog.
 	third := slices.DeleteFunc(c.Nodes(), func(n string) bool { return n == survivor || n == victim })[0]
-	must(t, c, survivor, "pcs", "cluster", "node", "remove", third)
+	if r := runOn(t, c, survivor, "pcs", "cluster", "node", "remove", third); r.Code == 0 || !strings.Contains(r.Stderr, "auto_tie_breaker") {
+		t.Errorf("want a refusal to remove a node without a tie breaker: %+v", r)
+	}
+	removeNodeByHand(t, c, survivor, third)
 	eventually(t, func() error {
 		if out := must(t, c, survivor, "cibadmin", "--query", "--scope", "status"); strings.Count(out, `watchdog="0"`) != 2 {
 			return fmt.Errorf("want neither node to offer watchdog fencing:\n%s", out)
@@ -96,6 +100,19 @@ func TestWatchdog_SelfFencing(t *testing.T) {
 	if out := must(t, c, victim, "pcs", "property", "config"); !strings.Contains(out, "stonith-watchdog-timeout=0") {
 		t.Errorf("stonith-watchdog-timeout is still set after SBD was disabled:\n%s", out)
 	}
+}
+
+// removeNodeByHand stops a node and removes it from corosync.conf, without the checks of pcs.
+func removeNodeByHand(t *testing.T, c *failover.Cluster, on, node string) {
+	t.Helper()
+	must(t, c, on, "pcs", "cluster", "stop", node)
+	file, err := conf.ParseCorosync([]byte(sh(t, c, on, "cat /etc/corosync/corosync.conf")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file.RemoveNodes([]string{node})
+	install(t, c, on, "/etc/corosync/corosync.conf", string(file.Bytes()))
+	sh(t, c, on, "pcs cluster sync && pcs cluster reload corosync")
 }
 
 // enableWatchdogs enables watchdog fencing on three nodes and checks how pcs displays it.
