@@ -60,6 +60,15 @@ func (c *Corosync) CheckTiming() error {
 	return nil
 }
 
+// CheckTimingChange is like CheckTiming, but accepts a problem that the file before had too. Earlier releases stored
+// such files, and they must not block other changes. before may be nil.
+func (c *Corosync) CheckTimingChange(before *Corosync) error {
+	if before != nil && before.CheckTiming() != nil {
+		return nil
+	}
+	return c.CheckTiming()
+}
+
 // Timing returns the timeouts of a cluster with or without fencing. Only the defaults depend on that.
 func (c *Corosync) Timing(fencing bool) Timing {
 	nodes := time.Duration(len(c.Nodes()))

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/conf"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/server"
 	"gpcs/internal/status/history"
@@ -290,6 +291,26 @@ func TestReload_RestartsOnlyIfNeeded(t *testing.T) {
 	if n.current() == before || n.State().ClusterName != "new" || !exists(n.runningFile()) {
 		t.Error("cluster services did not restart with the new cluster name")
 	}
+}
+
+func TestReload_RefusesOnlyANewInvalidToken(t *testing.T) {
+	n := newNode(t, true)
+	n.mustDo("start")
+	good, err := os.ReadFile(n.root.CorosyncConf())
+	must(t, err)
+	file, err := conf.ParseCorosync(good)
+	must(t, err)
+	file.SetTotemOptions(map[string]string{"token": "10"})
+	n.write(n.root.CorosyncConf(), string(file.Bytes()))
+	if err := n.do("reload"); err == nil || !strings.Contains(err.Error(), "at least 126 ms") {
+		t.Errorf("reload with a token of 10 ms = %v, want a refusal", err)
+	}
+	n.mustDo("stop")
+	n.mustDo("start")
+	if token := n.State().Timing.TokenMS; token < 1000 {
+		t.Errorf("token after a start with that file = %d ms, want the default", token)
+	}
+	n.mustDo("reload")
 }
 
 func TestForgetNodes_RemovesNodesFromCIB(t *testing.T) {

@@ -66,7 +66,9 @@ type instance struct {
 
 	clusterName string
 
-	active   activeConfig              // guarded by Daemon.commands
+	active activeConfig // guarded by Daemon.commands
+	// file is the corosync.conf from which active was loaded. Only a reload uses it.
+	file     *conf.Corosync
 	handlers map[string]messageHandler // by message kind; read-only after newInstance
 
 	// The components. They are set by newInstance and do not change afterwards.
@@ -157,7 +159,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 		return nil, err
 	}
 	i := &instance{name: name, host: host, self: self, uuid: d.newUUID(cfg, self), base: d.log, log: componentLog(d.log, logging.Pacemakerd),
-		root: d.opts.Root, clusterName: cfg.Name, active: activeConfig{cfg, key}, settings: settings,
+		root: d.opts.Root, clusterName: cfg.Name, active: activeConfig{cfg, key}, file: file, settings: settings,
 		restart: d.restartAfterFencing, depart: d.depart, reportStartWait: d.reportStartWait,
 		results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: runner.Overloaded}, announcedOrders: queue.New[announcedOrder](),
 		waitingChanged: make(chan struct{}, 1), group: &errgroup.Group{}, done: make(chan struct{})}

@@ -40,7 +40,7 @@ func (d *Daemon) reload(broadcast bool) error {
 	}
 	file, err := readConf(d.opts.Root)
 	if err == nil {
-		err = file.CheckTiming()
+		err = file.CheckTimingChange(i.file)
 	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
@@ -61,6 +61,7 @@ func (d *Daemon) reload(broadcast bool) error {
 	}
 	next := activeConfig{cfg, key}
 	if reflect.DeepEqual(i.active, next) {
+		i.file = file
 		i.ipcServer.Configure(file)
 		return nil
 	}
@@ -73,7 +74,7 @@ func (d *Daemon) reload(broadcast bool) error {
 	}
 	switch {
 	case err == nil:
-		i.active = next
+		i.active, i.file = next, file
 		i.ipcServer.Configure(file)
 		i.watchdog.Configure(i.ctx, cfg)
 		if cfg.Device == nil {

@@ -42,4 +42,10 @@ func TestCorosyncConf_RefusesTokenInSeconds(t *testing.T) {
 	if err == nil || !strings.Contains(fmt.Sprint(l.reports), "at least 126 ms") {
 		t.Errorf("CorosyncConf() = %v with %v, want a refusal", err, l.reports)
 	}
+
+	stored := next.Bytes()
+	next.SetTotemOptions(map[string]string{"join": "60"})
+	if _, err := l.env.CorosyncConf(t.Context(), stored, next, false); err != nil {
+		t.Errorf("another change to a file that already has that token = %v, want success", err)
+	}
 }

@@ -35,7 +35,8 @@ type confChange struct {
 // the configuration.
 func (e *Env) CorosyncConf(ctx context.Context, base []byte, next *conf.Corosync, needsStop bool) (*Plan, error) {
 	targets, reports := e.Members(next.NodeNames(), true)
-	if err := next.CheckTiming(); err != nil {
+	before, _ := conf.ParseCorosync(base) // nil if it is damaged
+	if err := next.CheckTimingChange(before); err != nil {
 		reports = append(reports, report.NewError("INVALID_OPTION_VALUE", err.Error()))
 	}
 	if err := e.Conclude(append(next.MissingNames(), reports...)); err != nil {
