@@ -258,8 +258,8 @@ func (c *Cluster) Leave(ctx context.Context) error {
 	}
 }
 
-// stopTimeout limits the wait for Run to return after a departure. A write to a hung disk can keep it from returning.
-const stopTimeout = 10 * time.Second
+// stopTimeout limits the wait for Run to return after a departure. On a hung disk, Run abandons two writes in turn.
+const stopTimeout = 3 * diskHangTimeout
 
 // awaitDeparture waits until node.Core.Departed is true or ctx ends.
 func (c *Cluster) awaitDeparture(ctx context.Context) {
