@@ -125,8 +125,8 @@ func (j *Detector) sort() {
 	j.byID = slices.SortedFunc(maps.Values(j.peers), func(a, b *peerState) int { return cmp.Compare(a.id, b.id) })
 }
 
-// Remove stops monitoring a peer. There is no Down event: if the node lost quorum before its new votes applied, the
-// change would count as an administrator's way to regain quorum; see membership/vote_change.go.
+// Remove stops monitoring a peer without a Down event. This node must still have quorum when its new votes apply,
+// because membership checks a change of votes only on a quorate node; see membership/vote_change.go.
 func (j *Detector) Remove(id uint32) {
 	delete(j.peers, id)
 	j.sort()
