@@ -117,49 +117,48 @@ func TestSession_DisarmsOnlyIfNothingRuns(t *testing.T) {
 
 // If only the feeding thread had real-time priority, it could spin while it waits for the runtime's monitor thread.
 func TestWatchdogProcess_MonitorThreadSharesRealTimePriority(t *testing.T) {
-	start(t, newNode(t, "SBD_WATCHDOG_TIMEOUT=60\n"))
-	realTime := 0
-	for _, threads := range watchdogThreads(t) {
-		var priorities []uint32
-		for _, id := range threads {
-			if attr, err := unix.SchedGetAttr(id, 0); err == nil {
-				priorities = append(priorities, attr.Priority)
-			}
-		}
-		if !slices.Contains(priorities, 99) {
-			continue
-		}
-		if realTime++; priorities[1] != 99 {
-			t.Errorf("real-time priorities of the threads = %v, want 99 for the second one", priorities)
+	root := newNode(t, "SBD_WATCHDOG_TIMEOUT=60\n")
+	start(t, root)
+	var priorities []uint32
+	for _, id := range watchdogThreads(t, root) {
+		if attr, err := unix.SchedGetAttr(id, 0); err == nil {
+			priorities = append(priorities, attr.Priority)
 		}
 	}
-	if realTime == 0 {
+	if !slices.Contains(priorities, 99) {
 		t.Skip("NOT RUN: real-time priority is not permitted")
+	}
+	if priorities[1] != 99 {
+		t.Errorf("real-time priorities of the threads = %v, want 99 for the second one", priorities)
 	}
 }
 
-// watchdogThreads returns the thread IDs of each watchdog process that this process has started, oldest thread first.
-func watchdogThreads(t *testing.T) (processes [][]int) {
-	files, _ := filepath.Glob("/proc/[0-9]*/status")
-	for _, name := range files {
-		status, _ := os.ReadFile(name)
-		if !strings.HasPrefix(string(status), "Name:\tgpcsd-watchdog\n") || !strings.Contains(string(status), fmt.Sprintf("PPid:\t%d\n", os.Getpid())) {
-			continue
+// watchdogThreads returns the thread IDs of a node's watchdog process, oldest thread first. It ignores the processes of
+// earlier tests, which may be exiting.
+func watchdogThreads(t *testing.T, root paths.Root) (ids []int) {
+	t.Helper()
+	processes, _ := filepath.Glob("/proc/[0-9]*")
+	i := slices.IndexFunc(processes, func(process string) bool {
+		name, _ := os.ReadFile(filepath.Join(process, "comm"))
+		if string(name) != "gpcsd-watchdog\n" {
+			return false
 		}
-		dir, err := os.Open(filepath.Join(filepath.Dir(name), "task"))
-		if err != nil {
-			continue // it belonged to an earlier test
-		}
-		names, _ := dir.Readdirnames(0)
-		must(t, dir.Close())
-		var ids []int
-		for _, name := range names {
-			id, _ := strconv.Atoi(name)
-			ids = append(ids, id)
-		}
-		processes = append(processes, ids)
+		env, _ := os.ReadFile(filepath.Join(process, "environ"))
+		return slices.Contains(strings.Split(string(env), "\x00"), paths.Env+"="+string(root))
+	})
+	if i < 0 {
+		t.Fatal("the node has no watchdog process")
 	}
-	return processes
+	dir, err := os.Open(filepath.Join(processes[i], "task"))
+	must(t, err)
+	defer dir.Close()
+	names, err := dir.Readdirnames(0)
+	must(t, err)
+	for _, name := range names {
+		id, _ := strconv.Atoi(name)
+		ids = append(ids, id)
+	}
+	return ids
 }
 
 func TestStart_AttachesWithoutFeeding(t *testing.T) {
