@@ -161,6 +161,9 @@ func (c *chassis) SetPower(_ context.Context, on bool) error {
 		go c.boot() // like a real BMC, respond before the node has booted
 		return nil
 	}
+	if state, err := c.s.State(c.node); err == nil && state == Off {
+		return nil // Kill would wait for any other node that is booting, and could then hit this node's next boot
+	}
 	_, err := c.s.Kill(c.node)
 	if errors.Is(err, ErrNotRunning) {
 		return nil
