@@ -1,11 +1,15 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +39,7 @@ type node struct {
 	recorder *history.Recorder
 	log      *logPipe
 	disk     *disk
+	lastOff  time.Duration // the time of the last PowerOff event; only watch uses this
 
 	current atomic.Pointer[boot] // nil while the node is off
 	holdsIP atomic.Bool
@@ -44,6 +49,7 @@ type node struct {
 // boot holds the handles for accessing a node between one power-on and the next power-off.
 type boot struct {
 	root      paths.Root // the node's root directory as this machine sees it; it vanishes with the node
+	begun     time.Time
 	daemon    *client.Client
 	network   *sandbox.Network
 	addresses *sandbox.Watch
@@ -68,6 +74,9 @@ func (n *node) attach() (*boot, error) {
 		return nil, errors.Join(sandbox.ErrNotRunning, nodeErr, hostErr)
 	}
 	b := &boot{root: paths.Root(root)}
+	if b.begun, err = processStart(filepath.Dir(root)); err != nil {
+		return nil, err
+	}
 	if b.network, err = n.cluster.Network(n.name); err != nil {
 		return nil, err
 	}
@@ -76,6 +85,31 @@ func (n *node) attach() (*boot, error) {
 	}
 	b.daemon = client.New(client.Options{Root: b.root, Timeout: requestTimeout})
 	return b, nil
+}
+
+// processStart returns the start time of the process that has the given directory in /proc, to within a clock tick.
+func processStart(dir string) (time.Time, error) {
+	const (
+		tick       = 10 * time.Millisecond
+		startField = 19 // counted from the field after the process name
+	)
+	stat, err := os.ReadFile(filepath.Join(dir, "stat"))
+	if err != nil {
+		return time.Time{}, err
+	}
+	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
+	if len(fields) <= startField {
+		return time.Time{}, fmt.Errorf("%s/stat has no start time", dir)
+	}
+	ticks, err := strconv.Atoi(fields[startField])
+	if err != nil {
+		return time.Time{}, err
+	}
+	var uptime unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &uptime); err != nil {
+		return time.Time{}, err
+	}
+	return time.Now().Add(time.Duration(ticks+1)*tick - time.Duration(uptime.Nano())), nil
 }
 
 // watch records the node's boots and power-offs, and the times at which it holds the virtual IP, until ctx is done.
@@ -109,7 +143,8 @@ func (n *node) powerOn() {
 // one.
 func (n *node) follow(ctx context.Context, b *boot) {
 	n.current.Store(b)
-	n.recorder.Add(history.Event{Kind: history.PowerOn, Node: n.name, Begun: n.recorder.Now()})
+	// A fencing can reach the node before nemesis has attached to it, so the event has the time of the boot itself.
+	n.recorder.Add(history.Event{Kind: history.PowerOn, Node: n.name, Begun: max(n.recorder.At(b.begun), n.lastOff+1)})
 	hold := history.Event{Kind: history.Hold, Node: n.name}
 	endHold := func() {
 		if n.holdsIP.Swap(false) {
@@ -125,7 +160,8 @@ func (n *node) follow(ctx context.Context, b *boot) {
 		previous = before
 		has, err := b.addresses.Has(ip)
 		if !b.powered() { // the network namespace, with its addresses, outlives the node
-			n.recorder.Add(history.Event{Kind: history.PowerOff, Node: n.name, Begun: n.recorder.Now()})
+			n.lastOff = n.recorder.Now()
+			n.recorder.Add(history.Event{Kind: history.PowerOff, Node: n.name, Begun: n.lastOff})
 			n.log.setHung(false)
 			break
 		}

@@ -137,7 +137,8 @@ const maxRestartTime = 4 * time.Second
 // terminateDaemon sends a signal to a daemon, and returns a function that waits for the new daemon and records the
 // restart. That function gives up after commandTimeout, since another fault may keep the new daemon from responding.
 func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(), err error) {
-	if _, err := n.state(); err != nil {
+	before, err := n.state()
+	if err != nil {
 		return nil, err
 	}
 	since := r.Now()
@@ -151,7 +152,10 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 			if pid, err := n.signalDaemon(0); err != nil || pid == old {
 				return errors.New("no new process")
 			}
-			_, err := n.state()
+			after, err := n.state()
+			if err == nil && before.Running && !after.Running && r.Now() < limit {
+				return errors.New("cluster services have not started") // the API responds earlier
+			}
 			return err
 		}); err != nil {
 			r.Note("gpcsd on %s has not restarted: %v", n.name, err)

@@ -53,7 +53,8 @@ func (r *round) observeLink(l link) {
 		r.lost[l], r.hasNewLoss = true, true
 	}
 	at, blamed := r.blamedAt[l]
-	if blamed && !(s.isDegraded(l) && s.now-at >= s.long) || !r.isToBlame(l) {
+	again := s.isLongAgain(l, at) || s.isDegraded(l) && s.now-at >= s.long
+	if blamed && !again || !r.isToBlame(l) {
 		return
 	}
 	r.blamedAt[l], r.hasNewLoss = s.now, true

@@ -80,6 +80,10 @@ func TestCheckNeeded(t *testing.T) {
 		{"silences with a gap", three, []Event{
 			fault(Isolates, "a", 10, 14), fault(Pauses, "a", 15, 20), action(Fencing, "a", 20),
 		}, "fencing on a at 20"},
+		{"two long silences with a short gap", three, []Event{
+			fault(Isolates, "a", 10, 19), action(Stop, "a", 18), fault(Isolates, "a", 19.4, 40), action(Stop, "a", 22),
+			action(Stop, "a", 28), action(Stop, "a", 38),
+		}, "stop on a at 22, stop on a at 38"},
 		{"lowered token", three, []Event{
 			{Kind: NewToken, Begun: 5 * s, Tolerance: 4 * s}, fault(Isolates, "a", 10, 15), action(Fencing, "a", 14),
 		}, ""},

@@ -37,6 +37,8 @@ type silences struct {
 	// offSince holds the nodes that are off. lastOff holds the time of each node's last power-off.
 	offSince, lastOff map[string]time.Duration
 	periods           map[link]interval
+	// unbroken holds the part of each current silence that follows its last gap.
+	unbroken map[link]interval
 }
 
 func newSilences(members []string, tolerance time.Duration, events []Event) *silences {
@@ -44,6 +46,7 @@ func newSilences(members []string, tolerance time.Duration, events []Event) *sil
 		members: members, long: LongSilence(tolerance),
 		events:   filter(events, func(e Event) bool { return e.Kind == Fault || e.Kind == Restart }),
 		offSince: map[string]time.Duration{}, lastOff: map[string]time.Duration{}, periods: map[link]interval{},
+		unbroken: map[link]interval{},
 	}
 }
 
@@ -58,6 +61,7 @@ func (s *silences) powerOff(node string) {
 	for l := range s.periods {
 		if l.node == node || l.peer == node {
 			delete(s.periods, l)
+			delete(s.unbroken, l)
 		}
 	}
 }
@@ -137,17 +141,33 @@ func (s *silences) advance(now time.Duration) {
 	for _, node := range s.members {
 		for _, peer := range append(slices.Clip(s.members), quorumDevice) {
 			l := link{node, peer}
-			p, silent := s.periods[l]
-			switch {
-			case s.isImpaired(l) && silent:
-				s.periods[l] = interval{p.from, now}
-			case s.isImpaired(l):
-				s.periods[l] = interval{now, now}
-			case silent && now-p.to > reconnectTime:
+			if s.isImpaired(l) {
+				extend(s.periods, l, now)
+				extend(s.unbroken, l, now)
+				continue
+			}
+			delete(s.unbroken, l)
+			if p, silent := s.periods[l]; silent && now-p.to > reconnectTime {
 				delete(s.periods, l)
 			}
 		}
 	}
+}
+
+// extend makes a link's interval end at the given time. A new interval also begins then.
+func extend(intervals map[link]interval, l link, now time.Duration) {
+	i, found := intervals[l]
+	if !found {
+		i.from = now
+	}
+	intervals[l] = interval{i.from, now}
+}
+
+// isLongAgain reports whether a link had a gap after the given time, and has since been silent for long enough to be a
+// cause. Even a short gap may have let the nodes rejoin.
+func (s *silences) isLongAgain(l link, after time.Duration) bool {
+	p, silent := s.unbroken[l]
+	return silent && p.from > after && p.to-p.from >= s.long
 }
 
 // isLong reports whether a link is in a silence that has become long enough to be a cause.
