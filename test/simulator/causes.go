@@ -186,6 +186,9 @@ func (h *host) checkStopNeeded(rsc, action string) {
 	if h.isRemote() || !h.machine.active[rsc] || !slices.Contains(w.plan.single, rsc) && !slices.Contains(w.plan.clones, rsc) && rsc != replicated {
 		return
 	}
+	if rsc == migratable && h.machine.awaitsMigrateFrom {
+		return // as in Pacemaker, a new transition may choose another target, and must then restart the resource
+	}
 	w.observeConditions()
 	anyKind := func(causeKind) bool { return true }
 	if h.useCause(rsc, anyKind) {

@@ -22,6 +22,8 @@ type machine struct {
 
 	// failedStops holds the resources whose most recent stop since the boot failed and requires fencing.
 	failedStops map[string]bool
+	// awaitsMigrateFrom is true between the arrival of the migratable resource and the next migrate_from or stop.
+	awaitsMigrateFrom bool
 }
 
 type agentFault int
@@ -80,6 +82,7 @@ func (m *machine) setActive(rsc string, on bool) {
 	}
 	if !on && m.active[rsc] {
 		delete(m.active, rsc)
+		m.awaitsMigrateFrom = m.awaitsMigrateFrom && rsc != migratable
 		m.ended[rsc] = true
 		m.h.w.logf("%s: %s is no longer active", m.h.name, rsc)
 		m.h.w.setGuestPower(m.h, rsc, false)

@@ -3,6 +3,8 @@ package simulator
 import (
 	"slices"
 	"time"
+
+	"gpcs/internal/cluster/membership"
 )
 
 // silences measures for how long the injected faults have kept each pair of cluster nodes from communicating. It derives
@@ -172,11 +174,21 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 		unreliable := slices.ContainsFunc(peer.causes.causes, func(c *cause) bool {
 			return c.kind == causeSilence || c.kind == causeOff || c.kind == causeFenced || c.kind == causeFencing
 		})
-		if peer == h || length < w.longSilence() && !unreliable && !peer.stopped && (!delayed || h.hasMember(peer)) {
+		absent := peer.stopped || peer.isReturningTo(h) || delayed && !h.hasMember(peer)
+		if peer == h || length < w.longSilence() && !unreliable && !absent {
 			present = append(present, peer.id)
 		}
 	}
 	return !w.surelyQuorate(present)
+}
+
+// isReturningTo reports whether h is outside the view of member, and has started too recently to have joined it. A node
+// that merely restarts its daemon stays in the view.
+func (h *host) isReturningTo(member *host) bool {
+	if h.d == nil || h.w.now-h.d.began >= reconnectTime || member.d == nil || member.d.core.View() == nil {
+		return false
+	}
+	return !slices.ContainsFunc(member.d.core.View().Members, func(p membership.Peer) bool { return p.ID == h.id })
 }
 
 // surelyQuorate reports whether the given nodes have quorum, whatever the earlier views were.

@@ -104,6 +104,7 @@ func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish fu
 	case ophistory.MigrateTo:
 		return m.migrate(w.hostNamed(op.Attr("CRM_meta_migrate_target")))
 	case ophistory.MigrateFrom:
+		m.awaitsMigrateFrom = false
 		if l := w.plan.workloads; l.migrateFromFails {
 			l.migrateFromFails, out = false, ophistory.Outcome{RC: ophistory.RCError, Reason: "the migration failed"}
 		}
@@ -127,6 +128,7 @@ func (m *machine) migrate(target *host) (out ophistory.Outcome, finish func(), h
 		if target.boots == boots {
 			w.stats.Migrations++
 			target.machine.setActive(migratable, true)
+			target.machine.awaitsMigrateFrom = true
 		}
 	}, true
 }
