@@ -22,10 +22,11 @@ func (w *world) checkQuorumDevice() {
 }
 
 // checkReleasedBeforeReply checks that a node that has lost quorum with the vote has removed its virtual IPs by the
-// time qnetd receives its reply. qnetd then gives the vote to the other partition.
-func (l *qnetdConn) checkReleasedBeforeReply() {
+// time qnetd receives its reply. qnetd then gives the vote to the other partition. It ignores the reply to an earlier
+// VoteInfo, which may still be in flight.
+func (l *qnetdConn) checkReleasedBeforeReply(seq uint32) {
 	h := l.p.d.h
-	if !l.lostDecidingVote || l.p.d.dead || h.w.plan == nil || h.holdsLease() || h.cannotRelease() != "" {
+	if seq != l.revokedBy || l.p.d.dead || h.w.plan == nil || h.holdsLease() || h.cannotRelease() != "" {
 		return
 	}
 	if h.machine.hasVirtualIP() {

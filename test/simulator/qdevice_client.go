@@ -29,8 +29,9 @@ type qnetdConn struct {
 	id      int
 	conn    *conn // nil until the connection is established
 	session *qnetdSession
-	// lostDecidingVote is true if the last VoteInfo took away a vote on which the node's quorum depended.
-	lostDecidingVote bool
+	// revokedBy is the sequence number of the last VoteInfo if that took away a vote on which the node's quorum
+	// depended, and 0 otherwise.
+	revokedBy uint32
 }
 
 func newQdeviceClient(d *daemon) *qdeviceClient {
@@ -178,7 +179,9 @@ func (l *qnetdConn) handleFrame(_ *conn, f frame) {
 		needsVote := p.deviceState.Votes && v != nil && !v.Quorum.Majority
 		p.step(p.core.Received(w.now, l.id, f.vote))
 		if f.vote.Type == wire.VoteInfo {
-			l.lostDecidingVote = needsVote && !p.deviceState.Votes
+			if l.revokedBy = 0; needsVote && !p.deviceState.Votes {
+				l.revokedBy = uint32(f.vote.Number(wire.Seq))
+			}
 		}
 	}
 }

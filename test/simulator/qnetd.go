@@ -147,7 +147,7 @@ func (s *qnetdSession) receive(f frame) {
 	}
 	m := f.vote
 	if m.Type == wire.VoteInfoReply {
-		s.client.checkReleasedBeforeReply()
+		s.client.checkReleasedBeforeReply(uint32(m.Number(wire.Seq)))
 	}
 	if q.a.upstream {
 		m = withoutExtensions(m)
