@@ -89,7 +89,8 @@ func (w *world) backedByQuorum(v openedView) bool {
 		}
 	}
 	device := slices.ContainsFunc(in, func(id uint32) bool { return w.hosts[id-1].d.qdevice.hasVote(v.Ring) })
-	return len(in) > 0 && v.votes.IsQuorum(in, v.Quorum.Memory.Settled(), device)
+	// A node also needs a quorum under the previous rules, until it knows that all members have stored the new ones.
+	return slices.ContainsFunc(in, func(id uint32) bool { return v.votes.IsQuorum(in, w.hosts[id-1].d.core.Memory(), device) })
 }
 
 // leaseExpired reports whether the node's lease has expired, so that it may no longer rely on its view's quorum.
