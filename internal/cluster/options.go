@@ -71,7 +71,7 @@ type Store interface {
 	// Save returns when the CIB and its lineage are durably on disk.
 	Save(doc *cib.Document, lineage []byte) error
 	// Checkpoint performs deferred work, such as updating cib.xml from the journal. It is called after a pause between
-	// saves, at least once a second during continuous saves, and when Run returns.
+	// saves, periodically during continuous saves, and when Run returns.
 	Checkpoint() error
 	// LastWrite returns when the disk last completed a write of a file. It may be called during Save and Checkpoint.
 	LastWrite() time.Time

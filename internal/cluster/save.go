@@ -39,8 +39,9 @@ func decodeCIBMetadata(data []byte) (cibMetadata, error) {
 }
 
 // Store.Checkpoint is called when no CIB has been saved for settleIdle. During continuous saves, it is called no later
-// than settleMax after the first save since the last checkpoint.
-const settleIdle, settleMax = 100 * time.Millisecond, time.Second
+// than settleMax after the first save since the last checkpoint. A checkpoint blocks saves, so on a slow disk both
+// times grow with the duration of the last checkpoint, of which at most maxSettleCost counts.
+const settleIdle, settleMax, maxSettleCost = 100 * time.Millisecond, time.Second, 10 * time.Second
 
 const (
 	// diskHangTimeout is the time without a completed write after which a disk operation counts as hung.
@@ -59,6 +60,7 @@ func (c *Cluster) diskFailing() bool { return c.warnings[diskWarning] != "" }
 type saver struct {
 	c           *Cluster
 	hangTimeout time.Duration
+	settleCost  time.Duration // the duration of the last checkpoint
 
 	next replica.Store  // the newest CIB waiting to be written; N is 0 if there is none
 	lost []replica.Lost // replaced CIBs with lost edits, which must be saved before next overwrites them
@@ -71,8 +73,6 @@ type saver struct {
 // run writes CIBs to disk until ctx ends. When ctx ends, it returns even if a write hangs.
 func (s *saver) run(ctx context.Context) {
 	settle, check := time.NewTimer(settleIdle), time.NewTimer(0)
-	defer settle.Stop()
-	defer check.Stop()
 	var unsettledSince time.Time // time of the first save since the last checkpoint, or zero
 	for ctx.Err() == nil {
 		if s.next.N > 0 {
@@ -80,8 +80,8 @@ func (s *saver) run(ctx context.Context) {
 				unsettledSince = time.Now()
 			}
 			s.saveNext(ctx)
-			if time.Since(unsettledSince) < settleMax {
-				settle.Reset(min(settleIdle, settleMax-time.Since(unsettledSince)))
+			if left := max(settleMax, 5*s.settleCost) - time.Since(unsettledSince); left > 0 {
+				settle.Reset(min(max(settleIdle, s.settleCost), left))
 			} else if ctx.Err() == nil && s.settle(ctx) {
 				unsettledSince = time.Time{}
 			}
@@ -182,8 +182,9 @@ func checkWritable(root paths.Root) error {
 
 // settle updates cib.xml from the journal, and reports whether that worked.
 func (s *saver) settle(ctx context.Context) bool {
+	began := time.Now()
 	err := s.await(ctx, s.c.opt.Store.Checkpoint)
-	if err != nil && s.reported == "" {
+	if s.settleCost = min(time.Since(began), maxSettleCost); err != nil && s.reported == "" {
 		s.c.opt.Log.Warn("cannot update cib.xml; the newer version is in cib.journal", "err", err)
 	}
 	s.report()

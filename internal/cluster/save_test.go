@@ -86,6 +86,51 @@ func TestSaver_HangTimeoutAppliesToEachFile(t *testing.T) {
 	}
 }
 
+// busyStore takes a fixed time for each save and each checkpoint, and always has another CIB waiting.
+type busyStore struct {
+	c                  *Cluster
+	save, checkpoint   time.Duration
+	saves, checkpoints int
+}
+
+func (s *busyStore) LastWrite() time.Time { return time.Now() }
+
+func (s *busyStore) Save(*cib.Document, []byte) error {
+	s.saves++
+	s.c.saves.Put(replica.Store{N: s.saves + 1})
+	time.Sleep(s.save)
+	return nil
+}
+
+func (s *busyStore) Checkpoint() error {
+	s.checkpoints++
+	time.Sleep(s.checkpoint)
+	return nil
+}
+
+func TestSaver_CheckpointsLeaveTimeForSaves(t *testing.T) {
+	for _, test := range []struct {
+		store                    busyStore
+		minSaves, minCheckpoints int
+	}{
+		{busyStore{save: 10 * time.Millisecond, checkpoint: 50 * time.Millisecond}, 10000, 100},
+		{busyStore{save: time.Second, checkpoint: 6 * time.Second}, 90, 3},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			store := &test.store
+			store.c = &Cluster{opt: Options{Store: store}, inbox: queue.New[any](), saves: queue.New[any]()}
+			store.c.saves.Put(replica.Store{N: 1})
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			(&saver{c: store.c, hangTimeout: diskHangTimeout}).run(ctx)
+			if store.saves < test.minSaves || store.checkpoints < test.minCheckpoints {
+				t.Errorf("saves of %v and checkpoints of %v: %d saves and %d checkpoints in 2 minutes, want at least %d and %d",
+					store.save, store.checkpoint, store.saves, store.checkpoints, test.minSaves, test.minCheckpoints)
+			}
+		})
+	}
+}
+
 // Node 1 has stored the higher ballot. If that ballot is unconfirmed, the reboot must revert it to the fallback.
 func TestWriteCIB_FallbackAppliesAfterReboot(t *testing.T) {
 	lineage := func(counter uint64) membership.Lineage {
