@@ -80,6 +80,8 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{9214, "a DC treated a view that never opened as final"},
 		{8054, "a partition during a change of votes left one quorum under the old votes and one under the new"},
 		{14509, "false positive: a node that had not won a tie held the votes of a partition that had"},
+		{805486, "false positive: two nodes still needed a quorum under the expected votes that a third had not stored"},
+		{805778, "changes between two unshared patches were lost without being reported"},
 	} {
 		opt := Options{Seed: c.seed}
 		if _, err := Run(opt); err != nil {

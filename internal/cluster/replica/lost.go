@@ -126,17 +126,22 @@ func (c *Core) discardFor(winner *cib.Document, recent []Applied, theirs Unshare
 			both = append(both, p)
 		}
 	}
-	c.reportLoss(winner, missing, c.lacksOlderEdits(winner.Version(), recent, missing) || c.hasEditAfter(missing))
+	c.reportLoss(winner, missing, c.lacksOlderEdits(winner.Version(), recent, missing) || c.hasEditOutside(missing))
 	return append(both, theirs...)
 }
 
-// hasEditAfter reports whether this CIB has an edit that follows the given patches and is not part of them. A view with a
-// majority does not store patches, although it may acknowledge an edit that is on too few disks; see isStoredEnough.
-func (c *Core) hasEditAfter(patches Unshared) bool {
-	for _, a := range slices.Backward(configChanges(c.recent)) {
-		if !a.Automatic {
-			return len(patches) > 0 && !slices.Contains(patches[len(patches)-1].IDs, a.ID)
+// hasEditOutside reports whether this CIB has an edit between or after the given patches. A view with a majority does
+// not store patches, although it may acknowledge an edit that is on too few disks; see isStoredEnough.
+func (c *Core) hasEditOutside(patches Unshared) bool {
+	next := c.doc.Version()
+	for _, p := range slices.Backward(patches) {
+		source, target := p.versions()
+		for _, a := range configChanges(c.recent) {
+			if !a.Automatic && a.Version.Compare(target) > 0 && a.Version.Compare(next) <= 0 {
+				return true
+			}
 		}
+		next = source
 	}
 	return false
 }
@@ -166,7 +171,7 @@ func (c *Core) reportLoss(winner *cib.Document, missing Unshared, acknowledged b
 func (c *Core) lacksOlderEdits(winner cib.Version, recent []Applied, missing Unshared) bool {
 	last := Applied{Version: c.doc.Version()}
 	if len(missing) > 0 {
-		last.Version = missing[0].source()
+		last.Version, _ = missing[0].versions()
 	}
 	last.Version.NumUpdates, winner.NumUpdates = 0, 0
 	for _, a := range slices.Backward(c.recent) {
@@ -190,12 +195,10 @@ func (c *Core) lacksOlderEdits(winner cib.Version, recent []Applied, missing Uns
 	return winner.Compare(last.Version) < 0
 }
 
-// source returns the version to which the patch was applied, or the zero version if the patch is damaged.
-func (p UnsharedPatch) source() cib.Version {
-	diff, err := cib.ParseElement([]byte(p.Diff))
-	if err != nil {
-		return cib.Version{}
+// versions returns the CIB's versions before and after the patch. They are zero if the patch is damaged.
+func (p UnsharedPatch) versions() (source, target cib.Version) {
+	if diff, err := cib.ParseElement([]byte(p.Diff)); err == nil {
+		source, target, _ = cib.PatchVersions(diff)
 	}
-	source, _, _ := cib.PatchVersions(diff)
-	return source
+	return source, target
 }
