@@ -188,7 +188,8 @@ func (s setup) commands(nodes []string, qnetdHost string) []string {
 		lines = append(lines,
 			fmt.Sprintf("pcs stonith sbd device setup device=%s watchdog-timeout=%d msgwait-timeout=%d --yes",
 				sbdDisk, watchdog, 2*watchdog),
-			"pcs stonith sbd enable device="+sbdDisk+" --force") // the disk is a regular file
+			// The disk is a regular file. The nodes boot in less than msgwait-timeout; see docs/sbd.md.
+			"pcs stonith sbd enable device="+sbdDisk+" SBD_DELAY_START=yes --force")
 	case watchdogFencing:
 		lines = append(lines, fmt.Sprintf("pcs stonith sbd enable SBD_WATCHDOG_TIMEOUT=%d", watchdog))
 	}
