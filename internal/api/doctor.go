@@ -73,6 +73,8 @@ type ProbeRequest struct {
 	// Round distinguishes the datagrams of this test from those of others.
 	Round      uint32 `json:"round,omitempty"`
 	VirtualIPs bool   `json:"virtual_ips,omitempty"` // also detect which hosts respond on each virtual IP
+	// FirewallZones makes the node report the firewalld zone of each path, instead of testing the paths.
+	FirewallZones bool `json:"firewall_zones,omitempty"`
 	// Planned describes a cluster that has not been created yet, and Self is the receiver's name in it. A node that has
 	// a corosync.conf rejects such a request.
 	Planned []PlannedNode `json:"planned,omitempty"`
@@ -91,6 +93,9 @@ const MaxPlannedNodes = 64
 // ProbeWindowMS is the maximum time for which a node waits for the probes of the other nodes.
 const ProbeWindowMS = 600
 
+// ZoneLookupMS is the maximum time for which a node waits for firewalld.
+const ZoneLookupMS = 5000
+
 // ProbeResult is a node's view of the network.
 type ProbeResult struct {
 	Names      []NameFact      `json:"names,omitempty"`
@@ -99,7 +104,7 @@ type ProbeResult struct {
 	// HardwareAddresses lists the link-layer addresses of the node, and the link-layer addresses through which it
 	// reaches the other nodes.
 	HardwareAddresses []string `json:"hardware_addresses,omitempty"`
-	Firewalld         bool     `json:"firewalld,omitempty"` // firewalld is running
+	Firewalld         bool     `json:"firewalld,omitempty"` // firewalld may be running; certain with FirewallZones
 	Skipped           []string `json:"skipped,omitempty"`   // the tests that were not completed, with the reasons
 }
 
@@ -123,6 +128,7 @@ type PathFact struct {
 	Small   bool   `json:"small,omitempty"`    // a small datagram from the peer arrived
 	Large   bool   `json:"large,omitempty"`    // a full-size datagram from the peer arrived
 	TCPOpen bool   `json:"tcp_open,omitempty"` // a connection to the peer succeeded
+	Zone    string `json:"zone,omitempty"`     // the firewalld zone that receives the peer's packets, if it is known
 }
 
 // VirtualIPFact describes the address of an IPaddr2 resource as one node sees it.
@@ -138,6 +144,7 @@ type VirtualIPFact struct {
 type Repair struct {
 	Do   string `json:"do"`
 	Unit string `json:"unit,omitempty"` // for RepairDisableUnit
+	Zone string `json:"zone,omitempty"` // for RepairOpenFirewall; by default, each zone that receives cluster traffic
 }
 
 // The values of Repair.Do.
@@ -146,12 +153,17 @@ const (
 	RepairDisableUnit  = "disable-unit"  // disable a resource's systemd unit without stopping it
 )
 
+// AddFirewallService is the option of firewall-cmd that opens the cluster's ports.
+const AddFirewallService = "--add-service=high-availability"
+
 // Description returns the repair as an imperative phrase, or "" if it is not a valid repair.
 func (r Repair) Description() string {
 	switch {
+	case r.Do == RepairOpenFirewall && r.Unit == "" && r.Zone == "":
+		return "allow the firewalld service high-availability in the cluster's zones, at run time and permanently"
 	case r.Do == RepairOpenFirewall && r.Unit == "":
-		return "allow the firewalld service high-availability in the runtime and permanent configuration"
-	case r.Do == RepairDisableUnit && r.Unit != "":
+		return "allow the firewalld service high-availability in the zone " + r.Zone + ", at run time and permanently"
+	case r.Do == RepairDisableUnit && r.Unit != "" && r.Zone == "":
 		return "disable " + r.Unit + " in systemd without stopping it"
 	}
 	return ""

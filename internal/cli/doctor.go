@@ -115,7 +115,7 @@ func applyRepairs(ctx context.Context, c *console.Call, e *checkup.Checkup, find
 				continue
 			}
 			tried[job{node, *f.Repair}] = true
-			name := strings.TrimSpace(f.Repair.Do + " " + f.Repair.Unit)
+			name := strings.TrimSpace(f.Repair.Do + " " + f.Repair.Unit + f.Repair.Zone)
 			if err := e.Target(node).Repair(ctx, *f.Repair); err != nil {
 				c.Report(report.NewWarning("", fmt.Sprintf("%s: repair '%s' failed: %s", node, name, client.Reason(err))))
 				continue

@@ -34,7 +34,7 @@ func (s session) skewBrowserClock() {
 
 // fakeFirewalld blocks node3's connections to port 2224, and installs a firewall-cmd that removes the block.
 const fakeFirewalld = `set -eC
-printf '#!/bin/sh\necho "$@" >>/run/firewalld/calls; nft delete table inet fw 2>/dev/null; true\n' >/usr/bin/firewall-cmd
+printf '#!/bin/sh\ncase $1 in --get-active-zones) exit ;; --get-default-zone) echo work; exit ;; esac\necho "$@" >>/run/firewalld/calls; nft delete table inet fw 2>/dev/null; true\n' >/usr/bin/firewall-cmd
 chmod 755 /usr/bin/firewall-cmd; mkdir /run/firewalld
 nft "add table inet fw; add chain inet fw in { type filter hook input priority 0; }; add rule inet fw in ip saddr $(getent ahostsv4 node3 | awk '{print $1; exit}') tcp dport 2224 drop"`
 
@@ -61,12 +61,12 @@ func TestDoctor_FindingUnfoldsAndRepairs(t *testing.T) {
 	})
 	s.awaitNoText(evidence)
 	s.press("DisclosureTriangle", finding+".*node2")
-	s.awaitText(evidence + `(?s).*firewall-cmd --add-service=high-availability`)
+	s.awaitText(evidence + `(?s).*firewall-cmd --zone=work --add-service=high-availability`)
 	s.press("button", "^Repair$")
 	s.awaitText("node2: allow the firewalld service high-availability")
 	awaitMatch(t, "ls /run/firewalld", "calls", false)
 	s.apply()
-	awaitMatch(t, "cat /run/firewalld/calls", "--permanent --add-service=high-availability", true)
+	awaitMatch(t, "cat /run/firewalld/calls", "--permanent --zone=work --add-service=high-availability", true)
 	checkUntil(func(text string) bool { return !strings.Contains(text, finding) })
 	awaitMatch(t, "pcs history --since 1h", "hacluster on node1: pcs doctor --fix", true)
 }

@@ -73,11 +73,9 @@ func TestRepair_RunsOnlyWhatApplies(t *testing.T) {
 		{api.Repair{Do: api.RepairDisableUnit, Unit: "db.service"}, "/x", "disable -- db.service\n"},
 		{api.Repair{Do: api.RepairDisableUnit, Unit: "sshd.service"}, "/etc/systemd/system/multi-user.target.wants/sshd.service", ""},
 		{api.Repair{Do: api.RepairDisableUnit, Unit: "nginx.service"}, "/etc/systemd/system/multi-user.target.wants/nginx.service", ""},
-		{api.Repair{Do: api.RepairOpenFirewall}, "/run/firewalld.pid", "--add-service=high-availability\n--permanent --add-service=high-availability\n"},
-		{api.Repair{Do: api.RepairOpenFirewall}, "/x", ""},
 		{api.Repair{Do: "reboot"}, "/x", ""},
 	} {
-		n := newTestNode(t, map[string]string{"/usr/bin/systemctl": logArguments, "/usr/bin/firewall-cmd": logArguments, test.extra: "",
+		n := newTestNode(t, map[string]string{"/usr/bin/systemctl": logArguments, test.extra: "",
 			"/run/systemd/system/x": "", "/etc/systemd/system/multi-user.target.wants/db.service": ""})
 		err := n.Repair(t.Context(), test.repair)
 		if calls, _ := os.ReadFile(n.Root.Join("/usr/bin/calls")); string(calls) != test.want || (err != nil) != (test.want == "") {

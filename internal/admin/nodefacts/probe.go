@@ -36,7 +36,7 @@ type endpoint struct {
 
 // Probe resolves the addresses in corosync.conf, and tests the links to the nodes that the request names.
 func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, error) {
-	result := api.ProbeResult{Firewalld: n.runsFirewalld()}
+	result := api.ProbeResult{Firewalld: n.mayRunFirewalld()}
 	c, err := n.clusterToProbe(r)
 	if err != nil {
 		return result, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
@@ -63,7 +63,14 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 		arp.Go(func() { result.VirtualIPs, arpErr = n.probeVirtualIPs(ctx) })
 	}
 	paths := n.pathsTo(r.Nodes, c, endpoints)
-	if err := probePaths(ctx, r.Round, paths); err != nil {
+	if r.FirewallZones {
+		ctx, cancel := context.WithTimeout(ctx, api.ZoneLookupMS*time.Millisecond)
+		defer cancel()
+		err := n.findZones(ctx, paths)
+		if result.Firewalld = !errors.Is(err, errNoFirewalld); err != nil && result.Firewalld {
+			result.Skipped = append(result.Skipped, "the firewalld zones are unknown: "+err.Error())
+		}
+	} else if err := probePaths(ctx, r.Round, paths); err != nil {
 		result.Skipped, paths = append(result.Skipped, "the links were not tested: "+err.Error()), nil
 	}
 	for _, p := range paths {

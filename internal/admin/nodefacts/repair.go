@@ -14,33 +14,22 @@ import (
 
 const repairTimeout = 30 * time.Second
 
-func (n Node) runsFirewalld() bool {
-	return exists(n.Root.Join("/run/firewalld")) || exists(n.Root.Join("/run/firewalld.pid"))
-}
+func refusal(message string) error { return &api.Error{Code: api.CodeInvalid, Message: message} }
 
 // Repair applies a repair. It returns an *api.Error if the repair does not apply to this node.
 func (n Node) Repair(ctx context.Context, r api.Repair) error {
 	ctx, cancel := context.WithTimeout(ctx, repairTimeout)
 	defer cancel()
-	refuse := func(message string) error { return &api.Error{Code: api.CodeInvalid, Message: message} }
 	switch r.Do {
 	case api.RepairOpenFirewall:
-		if !n.runsFirewalld() {
-			return refuse("firewalld is not running on this node")
-		}
-		// Change both the runtime and the permanent configuration, because a reload would discard the administrator's
-		// runtime rules.
-		if err := n.run(ctx, "firewall-cmd", "--add-service=high-availability"); err != nil {
-			return err
-		}
-		return n.run(ctx, "firewall-cmd", "--permanent", "--add-service=high-availability")
+		return n.openFirewall(ctx, r.Zone)
 	case api.RepairDisableUnit:
 		if !slices.ContainsFunc(n.enabledUnits(n.needs()), func(u api.UnitFact) bool { return u.Exact && u.Unit == r.Unit }) {
-			return refuse(strconv.Quote(r.Unit) + " is not an enabled unit that the cluster manages on this node")
+			return refusal(strconv.Quote(r.Unit) + " is not an enabled unit that the cluster manages on this node")
 		}
 		return n.run(ctx, "systemctl", "disable", "--", r.Unit)
 	}
-	return refuse("unknown repair " + strconv.Quote(r.Do))
+	return refusal("unknown repair " + strconv.Quote(r.Do))
 }
 
 func (n Node) run(ctx context.Context, program string, args ...string) error {

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"context"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -35,15 +36,44 @@ func ProbeNetwork(ctx context.Context, targets map[string]*client.Target, reques
 
 // probeNetwork implements ProbeNetwork. If members is a large cluster, each target tests only its neighbors.
 func probeNetwork(ctx context.Context, targets map[string]*client.Target, request api.ProbeRequest, members []string) map[string]*api.ProbeResult {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	request.Round, request.Nodes = rand.Uint32(), slices.Sorted(maps.Keys(targets))
+	results := sendProbes(ctx, probeTimeout, targets, request, members)
+	// firewall-cmd is too slow for the probe's time limit, so the zones are requested separately, and only if needed.
+	firewalled := maps.Clone(targets)
+	maps.DeleteFunc(firewalled, func(name string, _ *client.Target) bool { return !doctor.NeedsFirewallZones(name, results) })
+	request.FirewallZones, request.VirtualIPs = true, false
+	for name, zones := range sendProbes(ctx, api.ZoneLookupMS*time.Millisecond+probeTimeout, firewalled, request, members) {
+		if zones != nil {
+			copyZones(results[name], zones)
+		}
+	}
+	return results
+}
+
+// copyZones adds the response to a request for firewalld zones to the result of a test.
+func copyZones(result, zones *api.ProbeResult) {
+	result.Firewalld = zones.Firewalld
+	for i, p := range result.Paths {
+		for _, z := range zones.Paths {
+			if z.Peer == p.Peer && z.Link == p.Link {
+				result.Paths[i].Zone = z.Zone
+			}
+		}
+	}
+}
+
+// sendProbes sends a request to the targets at the same time. The result is nil for a node that has failed to respond.
+func sendProbes(ctx context.Context, timeout time.Duration, targets map[string]*client.Target, request api.ProbeRequest,
+	members []string) map[string]*api.ProbeResult {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	request.Round, request.Nodes = rand.Uint32(), nil
+	var names []string
 	var list []*client.Target
 	for name, t := range targets {
-		request.Nodes, list = append(request.Nodes, name), append(list, t)
+		names, list = append(names, name), append(list, t)
 	}
 	results := map[string]*api.ProbeResult{}
-	nameOf := func(t *client.Target) string { return request.Nodes[slices.Index(list, t)] }
+	nameOf := func(t *client.Target) string { return names[slices.Index(list, t)] }
 	client.Each(ctx, list, func(ctx context.Context, t *client.Target) (*api.ProbeResult, error) {
 		own := request
 		own.Only = neighbors(members, nameOf(t))

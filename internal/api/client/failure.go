@@ -105,7 +105,8 @@ func (f *Failure) Unwrap() error { return f.Err }
 var errPin = errors.New("certificate does not match the pinned certificate")
 
 // firewallHint is the command to suggest when a firewall may be dropping packets.
-const firewallHint = "'firewall-cmd --permanent --add-service=high-availability && firewall-cmd --reload'"
+const firewallHint = "'firewall-cmd --permanent --add-service=high-availability && firewall-cmd --reload'" +
+	" (add --zone if the cluster's interface is not in the default zone)"
 
 // diagnose converts a network or TLS error to a Failure that explains the likely cause.
 func diagnose(node, addr string, port int, timeout time.Duration, err error) *Failure {

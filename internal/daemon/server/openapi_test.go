@@ -184,9 +184,10 @@ func TestOpenAPI_ResponsesMatch(t *testing.T) {
 	if err := os.Chmod(agent, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	write(t, n.root.CorosyncConf(), "totem {\ncluster_name: c\n}\nnodelist {\nnode {\nname: n1\nnodeid: 1\n}\n}\n")
+	write(t, n.root.CorosyncConf(), "totem {\ncluster_name: c\n}\nnodelist {\nnode {\nname: n1\nnodeid: 1\nring0_addr: 127.0.0.1\n}\n"+
+		"node {\nname: n2\nnodeid: 2\nring0_addr: 127.0.0.2\n}\n}\n")
 	write(t, n.root.Join("/run/firewalld.pid"), "")
-	write(t, n.root.Join("/usr/bin/firewall-cmd"), "#!/bin/sh\n")
+	write(t, n.root.Join("/usr/bin/firewall-cmd"), "#!/bin/sh\n[ $1 != --get-default-zone ] || echo public\n")
 	if err := os.Chmod(n.root.Join("/usr/bin/firewall-cmd"), 0o755); err != nil {
 		t.Fatal(err)
 	}

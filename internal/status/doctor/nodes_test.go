@@ -98,9 +98,16 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 		{"address not configured", func(a, b *Node) { b.Probe.Names[1].Local = nil }, "error address-not-local b"},
 		{"no route", func(a, b *Node) { a.Probe.Paths[0].MTU, b.Probe.Paths[0].Small = 0, false }, "error no-route a"},
 		{"UDP", func(a, b *Node) { b.Probe.Paths[0].Small = false }, "error udp-blocked b"},
-		{"UDP with firewalld", func(a, b *Node) { b.Probe.Paths[0].Small, b.Probe.Firewalld = false, true }, "error udp-blocked b open-firewall"},
+		{"UDP with firewalld", func(a, b *Node) {
+			b.Probe.Paths[0].Small, b.Probe.Paths[0].Zone, b.Probe.Firewalld = false, "internal", true
+		}, "error udp-blocked b open-firewall"},
+		{"TCP with firewalld", func(a, b *Node) {
+			a.Probe.Paths[0].TCPOpen, b.Probe.Paths[0].Zone, b.Probe.Firewalld = false, "internal", true
+		}, "warning tcp-blocked b open-firewall"},
+		{"unknown zone", func(a, b *Node) { b.Probe.Paths[0].Small, b.Probe.Firewalld = false, true }, "error udp-blocked b"},
 		{"port outside the service", func(a, b *Node) {
 			b.Probe.Paths[0].Small, b.Probe.Paths[0].UDPPort, b.Probe.Firewalld = false, 6000, true
+			b.Probe.Paths[0].Zone = "internal"
 		}, "error udp-blocked b"},
 		{"peer sent no probes", func(a, b *Node) { a.Probe.Paths[0].Small, b.Probe = false, nil }, ""},
 		{"TCP", func(a, b *Node) { a.Probe.Paths[0].TCPOpen = false }, "warning tcp-blocked b"},

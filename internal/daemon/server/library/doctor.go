@@ -15,8 +15,9 @@ import (
 func doctorCommands() []Command {
 	return notInV1(auth.Full, []Command{
 		{Name: "doctor.check", Params: "nodes?", NeedsWholeCIB: true, decode: runDoctor},
-		{Name: "doctor.repair", Params: "repair unit? node_names", NeedsWholeCIB: true, decode: func(p *params) command.Request {
-			return command.RepairNodes{Nodes: p.ids("node_names"), Repair: api.Repair{Do: p.id("repair"), Unit: p.text("unit")}}
+		{Name: "doctor.repair", Params: "repair unit? zone? node_names", NeedsWholeCIB: true, decode: func(p *params) command.Request {
+			repair := api.Repair{Do: p.id("repair"), Unit: p.text("unit"), Zone: p.text("zone")}
+			return command.RepairNodes{Nodes: p.ids("node_names"), Repair: repair}
 		}},
 	})
 }

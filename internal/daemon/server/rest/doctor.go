@@ -86,6 +86,6 @@ func (s *Server) repair(r *http.Request, user auth.User, request api.Repair) (an
 	if err != nil {
 		return nil, err
 	}
-	s.Log.Info("repair request", "do", request.Do, "unit", request.Unit, "user", user.Name)
+	s.Log.Info("repair request", "do", request.Do, "unit", request.Unit, "zone", request.Zone, "user", user.Name)
 	return struct{}{}, node.Repair(r.Context(), request)
 }

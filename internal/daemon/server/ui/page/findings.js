@@ -52,7 +52,7 @@ const repairButton = (f, onRepair) =>
       "data-action": true,
       disabled: live.disconnected,
       onclick: async () => {
-        const params = { repair: f.repair.do, unit: f.repair.unit, node_names: f.nodes };
+        const params = { repair: f.repair.do, unit: f.repair.unit, zone: f.repair.zone, node_names: f.nodes };
         if (await previewCommand("doctor.repair", params, { title: "Repair" })) onRepair?.();
       },
     },
