@@ -120,12 +120,12 @@ func nodeFacts(c *console.Call) (*migration.NodeFacts, error) {
 	n := &migration.NodeFacts{Name: host, CorosyncKey: -1, Installed: c.Agents().Installed,
 		Enabled: enabledUnits(c), DropIns: dropIns(c), SBD: sbdSettings(c), Environment: stackSettings(c),
 		Booth: len(filesIn(c, c.Root.BoothDir(), "*.conf")) > 0}
-	n.IsLocal = func(node conf.Node) bool {
+	n.IsLocal = func(node conf.Node, soleNode bool) bool {
 		var addresses []string
 		for _, a := range node.Addrs {
 			addresses = append(addresses, a.Addr)
 		}
-		return node.Name == host || client.IsLocal(addresses)
+		return node.Name == host || client.IsLocal(addresses, soleNode)
 	}
 	if info, err := os.Stat(c.Root.CorosyncAuthkey()); err == nil {
 		n.CorosyncKey = int(info.Size())

@@ -52,10 +52,10 @@ type FileFact struct {
 
 // NodeFacts describes the local node's setup, apart from corosync.conf and the CIB.
 type NodeFacts struct {
-	Name             string                 // hostname
-	IsLocal          func(n conf.Node) bool // reports whether a nodelist entry is this host
-	CorosyncKey      int                    // key length in bytes, or -1 if there is no key
-	RemoteKey        bool                   // a key or certificates for remote nodes exist
+	Name             string                                // hostname
+	IsLocal          func(n conf.Node, soleNode bool) bool // reports whether a nodelist entry is this host
+	CorosyncKey      int                                   // key length in bytes, or -1 if there is no key
+	RemoteKey        bool                                  // a key or certificates for remote nodes exist
 	Installed        func(metadata.Name) bool
 	Hosts            []string // names in known-hosts
 	HostsError       string

@@ -48,7 +48,7 @@ func cibOf(resources string, properties ...string) *FileFact {
 }
 
 func validNode() *NodeFacts {
-	return &NodeFacts{Name: "a", IsLocal: func(n conf.Node) bool { return n.Name == "a" }, CorosyncKey: 256, Hosts: []string{"a"}, Account: true,
+	return &NodeFacts{Name: "a", IsLocal: func(n conf.Node, _ bool) bool { return n.Name == "a" }, CorosyncKey: 256, Hosts: []string{"a"}, Account: true,
 		Installed: func(metadata.Name) bool { return true }, Enabled: []string{"corosync.service", "pacemaker.service"}}
 }
 
@@ -177,7 +177,7 @@ func TestCheck_NodeFindings(t *testing.T) {
 		change        func(*NodeFacts)
 		lost, differs string
 	}{
-		"not in nodelist": {func(n *NodeFacts) { n.IsLocal = func(conf.Node) bool { return false } }, "NOT_IN_NODELIST", ""},
+		"not in nodelist": {func(n *NodeFacts) { n.IsLocal = func(conf.Node, bool) bool { return false } }, "NOT_IN_NODELIST", ""},
 		"no key":          {func(n *NodeFacts) { n.CorosyncKey = -1 }, "NO_KEY", ""},
 		"short key":       {func(n *NodeFacts) { n.CorosyncKey = 12 }, "KEY_SIZE", ""},
 		"no account":      {func(n *NodeFacts) { n.Account = false }, "NO_ACCOUNT", ""},

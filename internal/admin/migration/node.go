@@ -117,7 +117,8 @@ func matches(pattern, name string) bool {
 func (m *Result) checkNode(n NodeFacts, cluster *conf.Corosync) {
 	m.Node = n.Name
 	if cluster != nil {
-		if i := slices.IndexFunc(cluster.Nodes(), n.IsLocal); i >= 0 {
+		isLocal := func(node conf.Node) bool { return n.IsLocal(node, len(cluster.Nodes()) == 1) }
+		if i := slices.IndexFunc(cluster.Nodes(), isLocal); i >= 0 {
 			m.Node = cluster.Nodes()[i].Name
 		} else {
 			m.add(Lost, "NOT_IN_NODELIST", "node "+n.Name, "no node in corosync.conf has this host's name or one of its addresses", "")

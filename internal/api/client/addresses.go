@@ -11,14 +11,18 @@ import (
 // resolveTimeout is the timeout for one host name lookup.
 const resolveTimeout = 2 * time.Second
 
-// IsLocal reports whether one of the addresses or host names belongs to this host. Loopback addresses are ignored.
-func IsLocal(addresses []string) bool {
+// IsLocal reports whether one of the addresses or host names belongs to this host. A loopback address counts only
+// for the sole node of a cluster, because every host has it.
+func IsLocal(addresses []string, soleNode bool) bool {
 	own, err := net.InterfaceAddrs()
 	if err != nil {
 		return false
 	}
 	for _, a := range addresses {
 		for _, ip := range resolve(a) {
+			if soleNode && ip.IsLoopback() {
+				return true
+			}
 			for _, o := range own {
 				if n, ok := o.(*net.IPNet); ok && n.IP.Equal(ip) && !ip.IsLoopback() {
 					return true

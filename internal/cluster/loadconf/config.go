@@ -34,7 +34,7 @@ func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (c
 			node.Addresses[a.Link] = a.Addr
 		}
 		cfg.Nodes = append(cfg.Nodes, node)
-		if node.Name == host || self == 0 && client.IsLocal(node.Addresses) {
+		if node.Name == host || self == 0 && client.IsLocal(node.Addresses, len(c.Nodes()) == 1) {
 			self, name = n.ID, cmp.Or(node.Name, host)
 		}
 	}

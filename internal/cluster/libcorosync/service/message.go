@@ -18,11 +18,8 @@ const (
 	codeNoItems      = 27
 )
 
-// Header sizes of requests, and of responses and events.
-const (
-	requestHeader  = 16
-	responseHeader = 24
-)
+// responseHeader is the header size of responses and events.
+const responseHeader = 24
 
 // message is a request, response or event in little-endian byte order, which is native on amd64 and arm64. Reads beyond
 // the end return zeros, so the missing fields of a short request are empty.
