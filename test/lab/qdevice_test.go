@@ -33,8 +33,10 @@ func TestQdeviceUnit_ControlsClient(t *testing.T) {
 		return err == nil
 	})
 
+	l.wantOutput("node2", "systemctl -q enable corosync-qdevice; systemctl is-enabled corosync-qdevice", "enabled")
 	l.reboot("node2")
 	client("node2", "active")
+	l.wantOutput("node2", "pcs cluster disable; systemctl is-enabled corosync-qdevice || true", "disabled")
 	l.on("node2", "pcs cluster stop")
 	client("node2", "inactive")
 	l.on("node2", "systemctl start corosync")

@@ -120,7 +120,7 @@ func (k *Keeper) Enable(ctx context.Context, on bool) (bool, error) {
 	}
 	defer conn.Close()
 	files := []string{unitOf(Corosync), unitOf(Pacemaker)}
-	if !on { // if Debian's package enabled this unit, it would start corosync.service
+	if !on { // if this unit stayed enabled, it would start corosync.service
 		files = append(files, unitOf(Qdevice))
 	}
 	return true, startAtBoot(ctx, conn, on, files...)
