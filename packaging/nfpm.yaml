@@ -86,6 +86,7 @@ overrides:
       - pcs = 0.12.3
       - pacemaker = 3.0.2
       - pacemaker-cli = 3.0.2
+      - pacemaker-remote = 3.0.2
       - corosync = 3.1.9
       - corosync-qdevice = 3.0.3
       - corosync-qnetd = 3.0.3

@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -62,6 +63,7 @@ type Setup struct {
 	Totem       map[string]string
 	Quorum      map[string]string
 	UUID        string // "" omits cluster_uuid
+	LogFile     string // "" means Debian's path
 }
 
 // withDefaults applies the pcs defaults: the knet transport, and encryption if knet is used without crypto options.
@@ -89,7 +91,7 @@ func (s Setup) Create() *Corosync {
 	}
 	c.root.Child("quorum").Add("provider", "corosync_votequorum")
 	logging := c.root.Child("logging")
-	for _, a := range []Attr{{"to_logfile", "yes"}, {"logfile", "/var/log/corosync/corosync.log"},
+	for _, a := range []Attr{{"to_logfile", "yes"}, {"logfile", cmp.Or(s.LogFile, "/var/log/corosync/corosync.log")},
 		{"to_syslog", "yes"}, {"timestamp", "on"}} {
 		logging.Add(a.Name, a.Value)
 	}

@@ -63,6 +63,7 @@ func (e *Env) Setup(ctx context.Context, s Setup) (*Plan, error) {
 		return nil, err
 	}
 	g := e.group(targets)
+	s.LogFile = e.Root.CorosyncLog()
 	cluster := s.Create()
 	p := &Plan{deliver: e.Report, Steps: []Step{
 		g.step("stop cluster services, remove all cluster configuration", g.destroy, func(context.Context) {

@@ -22,11 +22,8 @@ func Tools() []string {
 // versions in /usr/sbin, and those require Pacemaker.
 func LockTools() []string { return []string{"dlm_stonith"} }
 
-// DaemonDir is the directory of the Pacemaker daemons, where pcs expects to find them.
-const DaemonDir = "/usr/lib/pacemaker"
-
 // Daemons returns the names of the Pacemaker daemons that print metadata about their options. Each is a symbolic link
-// to gpcs in DaemonDir.
+// to gpcs in the directory where the distribution installs those daemons.
 func Daemons() []string {
 	return []string{"pacemaker-based", "pacemaker-controld", "pacemaker-fenced", "pacemaker-schedulerd"}
 }

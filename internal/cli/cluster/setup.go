@@ -170,5 +170,6 @@ func writeSetup(ctx context.Context, c *console.Call, s conf.Setup) error {
 	if _, err := os.Stat(name); err == nil && !c.Has("--overwrite") {
 		return console.Fail("Corosync configuration file '%s' already exists, use --overwrite to overwrite existing file(s)", name)
 	}
+	s.LogFile = c.Root.CorosyncLog()
 	return writeCorosyncConf(c, name, s.Create())
 }

@@ -60,8 +60,7 @@ func File(root paths.Root) string {
 			return root.Join(name)
 		}
 	}
-	_, noSysconfig := os.Stat(root.Join("/etc/sysconfig"))
-	if _, err := os.Stat(root.Join("/etc/debian_version")); err == nil || noSysconfig != nil {
+	if !root.HasRedHatLayout() {
 		return root.Join("/etc/default/sbd")
 	}
 	return root.Join("/etc/sysconfig/sbd")
