@@ -202,12 +202,11 @@ func (s *saver) saveNext(ctx context.Context) {
 	if err == nil {
 		err = s.await(ctx, func() error { return s.c.writeCIB(next) })
 	}
-	s.saveErr = err
-	s.report()
 	result := replica.Stored{N: next.N}
-	if s.saveErr != nil {
-		result.Err = s.saveErr.Error()
+	if s.saveErr = err; err != nil {
+		result.Err = err.Error()
 	}
+	s.report()
 	s.stepStored(result)
 }
 
