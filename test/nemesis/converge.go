@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/daemon/crashloop"
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
 )
@@ -94,7 +95,17 @@ func (r *run) converge() error {
 		return err
 	}
 	r.Add(e)
-	return r.clear(e.Set)
+	return errors.Join(r.clear(e.Set), failover.Await(recoveryTimeout, pollInterval, r.checkDaemonsStable))
+}
+
+// checkDaemonsStable returns an error while a daemon still counts earlier crashes. The checker counts them per round.
+func (r *run) checkDaemonsStable() error {
+	for _, n := range r.nodes {
+		if b := n.current.Load(); b != nil && crashloop.NewCounter(b.root).Count() > 0 {
+			return fmt.Errorf("gpcsd on %s has not become stable", n.name)
+		}
+	}
+	return nil
 }
 
 // saveStatus stores each node's status next to its log, for diagnosis.
