@@ -82,6 +82,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{14509, "false positive: a node that had not won a tie held the votes of a partition that had"},
 		{805486, "false positive: two nodes still needed a quorum under the expected votes that a third had not stored"},
 		{805778, "changes between two unshared patches were lost without being reported"},
+		{1009760, "a stream that was established long after the peer's last heartbeat made that peer up"},
 	} {
 		opt := Options{Seed: c.seed}
 		if _, err := Run(opt); err != nil {

@@ -253,9 +253,9 @@ func (j *Detector) AwaitsRestart(id uint32) bool {
 	return s != nil && s.up != 0 && s.streamClosedAt != 0
 }
 
-// markUp declares the peer's current incarnation up if it meets all conditions and is not up yet.
+// markUp declares the peer's current incarnation up if it is not up yet, is connected, and has recently heard this node.
 func (j *Detector) markUp(s *peerState) []Event {
-	if s.up == s.inc || !s.hearsUs || s.droppedAt != 0 || s.connected != s.inc {
+	if s.up == s.inc || !s.hearsUs || s.droppedAt != 0 || s.connected != s.inc || j.lastCheck-s.heard >= j.tolerance {
 		return nil
 	}
 	s.up, s.upHeard, s.upAcked, s.streamClosedAt = s.inc, s.heard, s.acked, 0

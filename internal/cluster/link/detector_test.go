@@ -193,3 +193,16 @@ func TestDetector_IgnoresReorderedHeartbeat(t *testing.T) {
 		t.Errorf("after a newer heartbeat: events = %v, want Down", events)
 	}
 }
+
+func TestDetector_LateStreamNeedsFreshHeartbeat(t *testing.T) {
+	const late = 5 * time.Second
+	j, peer := testDetector(1, 2), membership.Peer{ID: 2, Incarnation: 7}
+	j.ReceiveHeartbeat(peer, Heartbeat{Hears: 1, Sent: 1}, time.Millisecond)
+	j.Check(late)
+	if events := j.StreamConnected(peer); len(events) > 0 {
+		t.Errorf("events of a stream after a long silence = %v, want none", events)
+	}
+	if events, _ := j.ReceiveHeartbeat(peer, Heartbeat{Hears: 1, Sent: late, Acked: late}, late); len(events) != 1 || events[0] != (Up{peer}) {
+		t.Errorf("events of the next heartbeat = %v, want that the peer is up", events)
+	}
+}
