@@ -278,10 +278,10 @@ func (h *Holder) Check(now time.Duration, responsive bool) Change {
 	return Lost
 }
 
-// renew returns the end of the lease according to the current grants.
+// renew returns the end of the lease by the current grants. A view that awaits the device cannot begin a lease.
 func (h *Holder) renew(now time.Duration) time.Duration {
 	v := h.terms.View
-	if v == nil || !v.Quorum.Quorate && !v.AwaitsDevice || v == h.lostIn {
+	if v == nil || !v.Quorum.Quorate && !(v.AwaitsDevice && h.held) || v == h.lostIn {
 		return h.grantedUntil
 	}
 	device := h.deviceUntil

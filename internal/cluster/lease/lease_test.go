@@ -242,3 +242,21 @@ func TestHolder_WaitsForGrantsOfEarlierDaemon(t *testing.T) {
 		t.Errorf("Given()[0] = %v, want 59s", got)
 	}
 }
+
+// The vote may still be the one for an earlier view with a majority, which the server grants without ruling out another
+// partition.
+func TestHolder_ViewThatAwaitsDeviceOnlyContinuesLease(t *testing.T) {
+	for _, held := range []bool{false, true} {
+		awaiting := terms(2, 2, 1)
+		awaiting.Votes.DeviceVotes, awaiting.View.Quorum.Quorate, awaiting.View.AwaitsDevice = 1, false, true
+		h := holder(awaiting)
+		if held {
+			h.Inherit(start+100*ms, start)
+		}
+		h.SetDeviceVote(start+700*ms, start)
+		h.Check(start, true)
+		if h.Check(start+500*ms, true); h.Held() != held {
+			t.Errorf("lease held before the view = %v, held in the view = %v", held, h.Held())
+		}
+	}
+}
