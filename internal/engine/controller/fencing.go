@@ -241,7 +241,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 	case f.recordOnly:
 	case f.request.Action == fence.On:
 		ops = append(ops, markUnfenced(f.targetID, now, f.digests))
-	case c.view.node(f.targetID).ID == 0:
+	case c.view.node(f.targetID).ID == 0 && f.targetID == f.request.Target: // a remote node's ID is its name
 		ops = append(remotenode.Fenced(f.targetID, now.Unix()), ops...)
 		if len(p.SwitchOn) > 0 {
 			f.switchingOn = true

@@ -37,6 +37,18 @@ func TestFenced_PreventsSecondFencing(t *testing.T) {
 	}
 }
 
+// A node that is in the CIB but no longer in the nodelist is not a remote node. The state of an unconfigured remote node
+// would be deleted, and every transition would then fence the node again.
+func TestProven_MarksNodeOutsideNodelist(t *testing.T) {
+	b, f := newFenceBed(t, fenceThenStart())
+	b.do(b.c.View(b.now, view(3, node(1))))
+	b.do(b.c.Proven(b.now, f.Seq, fence.Proven{Proof: "p"}))
+	state := cib.NodeState(b.doc, "2")
+	if state == nil || cib.IsRemoteState(state) || cib.NodeName(state) != "n2" || cib.Value(state, "expected") != "down" {
+		t.Errorf("status = %s, want that the cluster node n2 is down", cib.Print(b.doc.Find("status")))
+	}
+}
+
 // A proof covers the daemon in the view, even if the CIB still shows an earlier one. The exception is a daemon that may
 // have started after the reboot.
 func TestProven_MarksCorrectIncarnation(t *testing.T) {
