@@ -102,5 +102,7 @@ overrides:
 rpm:
   buildhost: localhost # makes the build reproducible
   packager: gpcs maintainers
+  scripts:
+    posttrans: packaging/rpm/posttrans
   group: System Environment/Daemons
   summary: High-availability cluster manager in two programs
