@@ -83,6 +83,7 @@ func TestRun_RegressionSeeds(t *testing.T) {
 		{805486, "false positive: two nodes still needed a quorum under the expected votes that a third had not stored"},
 		{805778, "changes between two unshared patches were lost without being reported"},
 		{1009760, "a stream that was established long after the peer's last heartbeat made that peer up"},
+		{1311798, "a CIB took a ballot that a failed disk had not reserved, and replaced a majority's later change"},
 	} {
 		opt := Options{Seed: c.seed}
 		if _, err := Run(opt); err != nil {

@@ -53,9 +53,7 @@ type Core struct {
 	staleMetadata bool
 	// peerRebooted is true if PeerRebooted was received since this node last entered a view.
 	peerRebooted bool
-	// awaitsReservation is set when this node enters a view whose ballot too few members have reserved on disk. It is
-	// cleared when the DC knows that enough members have reserved it. The lineage is not raised until then. See
-	// reservation.go.
+	// awaitsReservation is true until the DC knows that enough members have reserved the view's ballot; see reservation.go.
 	awaitsReservation bool
 
 	// unshared holds the completed patches of edits that other nodes may not have. The next three fields describe the newer

@@ -356,7 +356,7 @@ func (c *Core) updateSafeSeq() {
 	if c.dc.safeSeq == c.configSeq || slices.ContainsFunc(c.dc.pending, func(e *entry) bool { return e.needsDisk }) {
 		return
 	}
-	if c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.progress[id].durable >= c.configSeq })) {
+	if !c.awaitsReservation && c.isAckQuorum(c.filterMembers(func(id uint32) bool { return c.dc.progress[id].durable >= c.configSeq })) {
 		c.dc.safeSeq = c.configSeq
 		c.clearUnshared(c.seq)
 		c.confirmBallot()
@@ -406,5 +406,5 @@ func (c *Core) sendSnapshot(id uint32) {
 	data := c.Snapshot()
 	c.dc.lastProgressTick[id] = c.nowTick
 	c.dc.recordSent(id, largeMessage{c.seq, len(data), true})
-	c.send(id, Message{Kind: Snapshot, Ballot: c.view.Ballot, Seq: c.seq, Document: data})
+	c.send(id, Message{Kind: Snapshot, Ballot: c.view.Ballot, Seq: c.seq, Document: data, Unraised: c.awaitsReservation})
 }

@@ -1,8 +1,6 @@
 package replica
 
-import (
-	"gpcs/internal/cib"
-)
+import "gpcs/internal/cib"
 
 // onPatch applies the next change of the view on a member. If a patch is missing or does not apply, the member fetches
 // the whole CIB.
@@ -71,8 +69,7 @@ func (c *Core) onSnapshot(m Message) {
 	if !c.loadSnapshot(m.Document) {
 		return // tick repeats the Fetch
 	}
-	// The snapshot already has the DC's lineage, so this member need not wait for a ballot reservation.
-	c.seq, c.needsSnapshot, c.awaitsReservation = m.Seq, false, false
+	c.seq, c.needsSnapshot, c.awaitsReservation = m.Seq, false, m.Unraised
 	c.acknowledge()
 }
 

@@ -105,7 +105,7 @@ func (c *Core) raiseOnChange(edit bool) bool {
 		if edit && c.lineage.Ballot.IsZero() {
 			c.lineage.Agreed = c.doc.Version()
 		}
-	case c.lineage.Ballot == c.view.Ballot:
+	case c.lineage.Ballot == c.view.Ballot, c.awaitsReservation && edit:
 		c.lineage.Agreed = c.doc.Version()
 	case c.awaitsReservation:
 	case (edit || c.ballotDeferred) && !c.awaitsFencing():

@@ -12,12 +12,19 @@ import (
 // replace those changes. A DC could also use the same ballot again for a different CIB.
 //
 // A member whose disk hangs promises without having reserved the ballot. If a quorate view depends on such members, no
-// lineage is raised, and the DC holds reads and edits until the disks have caught up. A view without a majority of all
-// votes depends on every member, until that member reports that its disk has failed.
+// lineage is raised, and the DC holds reads and edits until their disks have caught up or failed. After a failure, a
+// view with a majority of all votes accepts edits without raising the lineage, so they cannot replace a majority's changes.
 
 // isBallotSafe reports whether enough members have reserved the view's ballot. unreserved lists those that have not.
 func (c *Core) isBallotSafe(unreserved []uint32) bool {
-	return len(unreserved) == 0 || c.isStoredEnough(func(id uint32) bool { return !slices.Contains(unreserved, id) })
+	reserved := func(id uint32) bool { return !slices.Contains(unreserved, id) }
+	return c.isAckQuorum(c.filterMembers(reserved)) || !c.view.Quorum.Majority && c.isStoredEnough(reserved)
+}
+
+// awaitsDisks reports whether the DC still expects that working disks will reserve the view's ballot.
+func (c *Core) awaitsDisks() bool {
+	reserved := func(id uint32) bool { return !slices.Contains(c.dc.unreserved, id) }
+	return c.awaitsReservation && c.checkStorable() == nil && !c.isStoredEnough(reserved)
 }
 
 // hasReservedLate reports whether this node promised to the view's ballot before reserving it on disk, and has reserved
@@ -27,11 +34,9 @@ func (c *Core) hasReservedLate() bool {
 }
 
 // holdForReservation queues a request on the DC if it must wait until the view's ballot is reserved on disk. It reports
-// whether the request was queued. next is the result of a change, or nil for a read. Nothing is held if disks have
-// reported errors, because edits are refused then. Automatic changes of the settings wait like edits.
+// whether the request was queued. next is the result of a change, or nil for a read. Automatic changes wait like edits.
 func (c *Core) holdForReservation(request heldRequest, next *cib.Document) bool {
-	if !c.awaitsReservation || c.checkStorable() != nil ||
-		next != nil && !isEdit(c.doc, next, By{Client: request.change.Client}) && !ticketsChanged(c.doc, next) {
+	if !c.awaitsDisks() || next != nil && !isEdit(c.doc, next, By{Client: request.change.Client}) && !ticketsChanged(c.doc, next) {
 		return false
 	}
 	if !slices.ContainsFunc(c.dc.held, func(h heldRequest) bool { return h.id == request.id && h.from == request.from }) {
@@ -51,14 +56,13 @@ func (c *Core) checkReservation(ticked bool, now time.Time) {
 	if !c.isDC() || !c.opened {
 		return
 	}
-	switch {
-	case c.isBallotSafe(c.dc.unreserved):
+	if c.isBallotSafe(c.dc.unreserved) {
 		c.raiseReserved()
 		c.seq++
 		c.configSeq = c.seq
 		c.recordAck(c.cfg.Self, c.currentAck())
 		c.broadcast(Message{Version: c.doc.Version(), Raise: true})
-	case c.checkStorable() == nil:
+	} else if c.awaitsDisks() {
 		return
 	}
 	c.serveHeld(now)

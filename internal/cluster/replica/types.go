@@ -185,6 +185,7 @@ type Message struct {
 	// Raise is set in a patch without a diff. With an ID, it confirms an edit from an earlier view, and the member raises
 	// its lineage as for an edit. Without an ID, it ends the wait for the ballot reservation.
 	Raise    bool   `json:"raise,omitempty"`
+	Unraised bool   `json:"unraised,omitempty"` // snapshot: the DC still waits for the ballot reservation
 	By       By     `json:"by,omitzero"`        // patch
 	Document []byte `json:"document,omitempty"` // snapshot; result of a read: the CIB as XML
 	Error    string `json:"error,omitempty"`    // result; ack: why the sender cannot store the CIB
