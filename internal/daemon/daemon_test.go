@@ -171,13 +171,14 @@ func TestStart_ErrorNamesFileAndRemedy(t *testing.T) {
 	conf, key, dir := n.root.CorosyncConf(), n.root.CorosyncAuthkey(), n.root.CIBDir()
 	good, err := os.ReadFile(conf)
 	must(t, err)
+	anotherNode := strings.NewReplacer("alone", "other", "127.0.0.1", "198.51.100.222")
 	for name, c := range map[string]struct {
 		harm func()
 		want []string
 	}{
 		"no corosync.conf":      {func() { must(t, os.Remove(conf)) }, []string{conf, "pcs cluster setup"}},
 		"damaged corosync.conf": {func() { n.write(conf, "totem {\n") }, []string{conf, "copy it from another node"}},
-		"another node's file": {func() { n.write(conf, strings.ReplaceAll(string(good), "alone", "other")) },
+		"another node's file": {func() { n.write(conf, anotherNode.Replace(string(good))) },
 			[]string{conf, "'alone'", "nodelist"}},
 		"no authkey":    {func() { must(t, os.Remove(key)) }, []string{key, "copy it from another node"}},
 		"empty authkey": {func() { n.write(key, "") }, []string{key, "copy it from another node"}},
