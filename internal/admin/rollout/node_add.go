@@ -82,6 +82,27 @@ func (e *Env) AddNode(ctx context.Context, base []byte, cluster *conf.Corosync, 
 	return p, nil
 }
 
+// checkCanGrow refuses to add a host to a cluster whose sole node is identified only by a loopback address. That node
+// would not find itself in the longer nodelist, and could no longer start.
+func checkCanGrow(cluster *conf.Corosync, host string, added []string) report.List {
+	nodes := cluster.Nodes()
+	if len(nodes) != 1 || nodes[0].ClusterName() == host {
+		return nil
+	}
+	var own []string
+	for _, a := range nodes[0].Addrs {
+		own = append(own, a.Addr)
+	}
+	isLoopbackOnly := func(addresses []string) bool {
+		return client.IsLocal(addresses, true) && !client.IsLocal(addresses, false)
+	}
+	if !isLoopbackOnly(own) || isLoopbackOnly(added) {
+		return nil
+	}
+	return report.List{report.NewError("NODE_ADDRESS_IS_LOOPBACK", fmt.Sprintf("Node '%s' has only a loopback address, which "+
+		"other hosts cannot reach. Set up a new cluster with the hosts' real names", nodes[0].ClusterName()))}
+}
+
 // check reports all problems that prevent adding the node, and returns an error if there are any.
 func (a *nodeAdd) check(ctx context.Context, e *Env) error {
 	failed := false
@@ -100,6 +121,8 @@ func (a *nodeAdd) check(ctx context.Context, e *Env) error {
 	others, reports := e.OtherNodes(ctx)
 	deliver(reports)
 	deliver(a.cluster.ValidateAddNodes([]conf.NewNode{a.node.NewNode}, others, Resolves(ctx), e.Force))
+	host, _ := os.Hostname() // without a name, only the addresses identify this host
+	deliver(checkCanGrow(a.cluster, host, a.node.Addrs))
 	deliver(a.checkSBDOptions())
 	deliver(a.node.check())
 	if len(members) > 0 {
