@@ -54,7 +54,7 @@ type FileFact struct {
 type NodeFacts struct {
 	Name             string                                // hostname
 	IsLocal          func(n conf.Node, soleNode bool) bool // reports whether a nodelist entry is this host
-	CorosyncKey      int                                   // key length in bytes, or -1 if there is no key
+	CorosyncKey      int                                   // key length in bytes, or -1 if the key is missing
 	RemoteKey        bool                                  // a key or certificates for remote nodes exist
 	Installed        func(metadata.Name) bool
 	Hosts            []string // names in known-hosts
