@@ -15,8 +15,9 @@ func (s session) apply() {
 	s.Helper()
 	s.press("button", "^Apply$")
 	s.awaitText(`Done\.|The command failed\.`)
-	if text := evaluate[string](s, "document.body.innerText"); strings.Contains(text, "The command failed.") {
-		s.Fatalf("applying the plan failed:\n%s", text)
+	const dialogs = `[...document.querySelectorAll("dialog[open]")].map((d) => d.innerText).join("\n")`
+	if text := evaluate[string](s, dialogs); !strings.Contains(text, "Done.") || strings.Contains(text, "The command failed.") {
+		s.Fatalf("applying the plan failed: %q", text)
 	}
 	s.press("button", "^Close$")
 }

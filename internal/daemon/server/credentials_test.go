@@ -31,6 +31,8 @@ type syncNode struct {
 	down     atomic.Bool
 	later    atomic.Int64 // offset that is added to the node's clock
 	warnings sync.Map
+	// onRequest is called with the path of each request from another node, before the request is handled.
+	onRequest atomic.Pointer[func(path string)]
 }
 
 func check(t *testing.T, err error) {
@@ -56,6 +58,9 @@ func startSyncCluster(t *testing.T, count int) []*syncNode {
 		listener := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if n.down.Load() {
 				panic(http.ErrAbortHandler)
+			}
+			if hook := n.onRequest.Load(); hook != nil {
+				(*hook)(r.URL.Path)
 			}
 			n.Handler().ServeHTTP(w, r)
 		}))
@@ -306,6 +311,27 @@ func TestTokens_UsersManageOnlyTheirOwn(t *testing.T) {
 	if log := n.log.String(); strings.Contains(log, created.Secret) {
 		t.Errorf("the log contains a token:\n%s", log)
 	}
+}
+
+// A peer's periodic round can fetch new permissions just before they are sent to it. That is not a conflict.
+func TestSetPermissions_PeerFetchesTheFileFirst(t *testing.T) {
+	nodes := startSyncCluster(t, 2)
+	a, b := nodes[0], nodes[1]
+	b.down.Store(true)
+	a.post(t, auth.Superuser, "/remote/set_permissions", permissionsForm("eve", "grant"))
+	b.down.Store(false)
+
+	b.onRequest.Store(new(func(path string) {
+		if path == "/remote/set_configs" {
+			if err := b.backend.Syncer.Sync(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+	}))
+	if got := a.post(t, "eve", "/remote/set_permissions", permissionsForm("kim", "read")); got != "Permissions saved" {
+		t.Errorf("set_permissions = %q, want success", got)
+	}
+	b.wantPermitted(t, "kim")
 }
 
 func TestSetPermissions_RevokedGrantCannotBeRestoredOnAStaleNode(t *testing.T) {

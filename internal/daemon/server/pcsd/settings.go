@@ -91,7 +91,8 @@ func (s *Server) savePermissions(c Call, list []auth.Permission) Response {
 	return Success("Permissions saved")
 }
 
-// importSettings saves another node's permissions if they are newer, and returns pcsd's result code.
+// importSettings saves another node's permissions if they are newer, and returns pcsd's result code. A copy that
+// this node already has is accepted too, because the node may have fetched it while it was being sent.
 func (s *Server) importSettings(text string, force bool) string {
 	theirs, err := auth.ParseSettings([]byte(text))
 	if err != nil {
@@ -100,7 +101,9 @@ func (s *Server) importSettings(text string, force bool) string {
 	result := "accepted"
 	err = auth.UpdateSettings(s.Root, func(ours auth.Settings, err error) (*auth.Settings, error) {
 		if err == nil && !force && theirs.Version <= ours.Version {
-			result = "rejected"
+			if theirs.Version < ours.Version || !theirs.SameContent(ours) {
+				result = "rejected"
+			}
 			return nil, nil
 		}
 		return &theirs, nil
