@@ -3,7 +3,6 @@ package auth
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -71,7 +70,7 @@ func TestPasswords(t *testing.T) {
 		{"must be changed", "hacluster:" + bcryptHash + ":0:0:99999:7:::", "hacluster", "Secret.123", errPasswordAged},
 		{"unknown user", "hacluster:" + bcryptHash + ":20000:0:99999:7:::", "nobody", "Secret.123", errUnknownUser},
 		{"primary group", "hacluster:" + bcryptHash + ":20000:0:99999:7:::", "amy", "Secret.123", nil},
-		{"no shadow entry, and no way to call PAM", "", "hacluster", "Secret.123", fs.ErrNotExist},
+		{"no shadow entry, and no way to call PAM", "", "hacluster", "Secret.123", errNoPAMProgram},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			err := passwords(t, newRoot(t, tc.shadow)).Check(t.Context(), tc.user, tc.password, "192.0.2.1:5")
@@ -186,18 +185,18 @@ func TestTokens(t *testing.T) {
 	if info, _ := os.Stat(file); info.Mode().Perm() != 0o600 {
 		t.Errorf("file mode = %v, want 0600", info.Mode())
 	}
-	if c, err := a.Authenticate(t.Context(), token); err != nil || c.User.Name != "hacluster" || c.Scope != ScopeAll {
+	if c, err := a.Authenticate(t.Context(), token, testClient); err != nil || c.User.Name != "hacluster" || c.Scope != ScopeAll {
 		t.Errorf("Authenticate = %+v, %v, want hacluster with scope all", c, err)
 	}
 	for _, bad := range []string{"", "x", token[1:], strings.Repeat("x", 1000)} {
-		if _, err := a.Authenticate(t.Context(), bad); !errors.Is(err, ErrUnknownToken) {
+		if _, err := a.Authenticate(t.Context(), bad, testClient); !errors.Is(err, ErrUnknownToken) {
 			t.Errorf("Authenticate(%q) did not return ErrUnknownToken", bad)
 		}
 	}
 	if missing, err := tokens.Remove(token, "other"); err != nil || len(missing) != 1 {
 		t.Errorf("Remove() = %v, %v, want one missing token", missing, err)
 	}
-	if _, err := a.Authenticate(t.Context(), token); !errors.Is(err, ErrUnknownToken) {
+	if _, err := a.Authenticate(t.Context(), token, testClient); !errors.Is(err, ErrUnknownToken) {
 		t.Error("a removed token is still accepted")
 	}
 }

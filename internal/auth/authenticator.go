@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -39,8 +40,11 @@ type Authenticator struct {
 
 	lookups   singleflight.Group
 	mu        sync.Mutex
-	directory map[string]cachedAccount
+	directory map[directoryKey]cachedAccount
 }
+
+// directoryKey identifies the result of an account check. PAM's rules may depend on the client's address.
+type directoryKey struct{ user, remoteHost string }
 
 type cachedAccount struct {
 	account account
@@ -50,13 +54,14 @@ type cachedAccount struct {
 
 // NewAuthenticator returns an Authenticator for the tokens and accounts under root.
 func NewAuthenticator(root paths.Root, now func() time.Time) *Authenticator {
-	return &Authenticator{Tokens: NewTokens(root.PcsUsers()), root: root, now: now, directory: map[string]cachedAccount{}}
+	return &Authenticator{Tokens: NewTokens(root.PcsUsers()), root: root, now: now, directory: map[directoryKey]cachedAccount{}}
 }
 
 // Authenticate returns the user and the scope of a token. The token must be known and not expired. Its user must exist,
 // be in haclient and be neither locked nor expired. A login token also becomes invalid when the password changes. See
-// tokenOwner for the exception that applies to hacluster. Errors are for the log, not for the client.
-func (a *Authenticator) Authenticate(ctx context.Context, token string) (Credential, error) {
+// tokenOwner for the exception that applies to hacluster. source is the client's "ip:port". Errors are for the log, not
+// for the client.
+func (a *Authenticator) Authenticate(ctx context.Context, token, source string) (Credential, error) {
 	if token == "" || len(token) > MaxToken {
 		return Credential{}, ErrUnknownToken
 	}
@@ -66,7 +71,7 @@ func (a *Authenticator) Authenticate(ctx context.Context, token string) (Credent
 		return Credential{}, err
 	}
 	named := record.Name != ""
-	owner, err := a.tokenOwner(ctx, record.User)
+	owner, err := a.tokenOwner(ctx, record.User, source)
 	switch {
 	case err != nil:
 	case named && !a.now().Before(record.Expires):
@@ -109,7 +114,7 @@ func (a *Authenticator) IssueLoginToken(ctx context.Context, user, source string
 	record := tokenRecord{Source: sourceOf(source)}
 	if user != Superuser {
 		var err error
-		if record.Stamp, err = a.LoginStamp(ctx, user); err != nil {
+		if record.Stamp, err = a.LoginStamp(ctx, user, source); err != nil {
 			return "", err
 		}
 	}
@@ -122,18 +127,19 @@ func (a *Authenticator) IssueLoginToken(ctx context.Context, user, source string
 
 // LoginStamp returns a digest of the current state of the user's account. A login stores it, and becomes invalid if the
 // digest changes.
-func (a *Authenticator) LoginStamp(ctx context.Context, user string) (string, error) {
+func (a *Authenticator) LoginStamp(ctx context.Context, user, source string) (string, error) {
 	a.mu.Lock()
-	delete(a.directory, user) // the password may have been changed a moment ago
+	// The password may have been changed a moment ago.
+	maps.DeleteFunc(a.directory, func(key directoryKey, _ cachedAccount) bool { return key.user == user })
 	a.mu.Unlock()
-	account, err := a.activeAccount(ctx, user)
+	account, err := a.activeAccount(ctx, user, source)
 	return account.passwordStamp(), err
 }
 
 // ValidateLogin returns the user of a session if the user could still log in with the same password.
 // stamp is the result of LoginStamp at the time of the login. There is no exception for hacluster.
-func (a *Authenticator) ValidateLogin(ctx context.Context, user, stamp string) (User, error) {
-	account, err := a.activeAccount(ctx, user)
+func (a *Authenticator) ValidateLogin(ctx context.Context, user, stamp, source string) (User, error) {
+	account, err := a.activeAccount(ctx, user, source)
 	if err != nil {
 		return User{}, err
 	}
@@ -147,15 +153,18 @@ func (a *Authenticator) ValidateLogin(ctx context.Context, user, stamp string) (
 //
 // For hacluster, the shadow entry is ignored. Nodes manage each other with hacluster's tokens, and it is common
 // to reset its password on every automation run, or to lock the account after the cluster has been set up.
-func (a *Authenticator) tokenOwner(ctx context.Context, name string) (account, error) {
+func (a *Authenticator) tokenOwner(ctx context.Context, name, source string) (account, error) {
 	if name != Superuser {
-		return a.activeAccount(ctx, name)
+		return a.activeAccount(ctx, name, source)
 	}
 	return memberAccount(a.root, name)
 }
 
-// activeAccount returns the account of a user who may log in now.
-func (a *Authenticator) activeAccount(ctx context.Context, name string) (account, error) {
+// newTokenOwner is like tokenOwner, but does not call PAM, because the clients of a new named token are not known.
+func (a *Authenticator) newTokenOwner(name string) (account, error) {
+	if name == Superuser {
+		return memberAccount(a.root, name)
+	}
 	shadow, err := readShadow(a.root, name)
 	if err != nil {
 		return account{}, err
@@ -163,31 +172,44 @@ func (a *Authenticator) activeAccount(ctx context.Context, name string) (account
 	if shadow != nil {
 		return localAccount(a.root, name, shadow, a.now())
 	}
+	return directoryAccount(a.root, name, a.now())
+}
+
+// activeAccount returns the account of a user who may log in now from source, a client's "ip:port".
+func (a *Authenticator) activeAccount(ctx context.Context, name, source string) (account, error) {
+	shadow, err := readShadow(a.root, name)
+	if err != nil {
+		return account{}, err
+	}
+	if shadow != nil {
+		return localAccount(a.root, name, shadow, a.now())
+	}
+	key := directoryKey{name, remoteHostOf(source)}
 	// The result is shared with other requests, so it must not depend on this request's cancellation.
-	result, _, _ := a.lookups.Do(name, func() (any, error) { return a.cachedDirectoryAccount(context.WithoutCancel(ctx), name), nil })
+	result, _, _ := a.lookups.Do(key.remoteHost+" "+name, func() (any, error) {
+		return a.cachedDirectoryAccount(context.WithoutCancel(ctx), key), nil
+	})
 	cached := result.(cachedAccount)
 	return cached.account, cached.err
 }
 
-func (a *Authenticator) cachedDirectoryAccount(ctx context.Context, name string) cachedAccount {
+func (a *Authenticator) cachedDirectoryAccount(ctx context.Context, key directoryKey) cachedAccount {
 	a.mu.Lock()
-	for user, c := range a.directory {
-		if a.now().Sub(c.at).Abs() >= directoryCacheTime {
-			delete(a.directory, user)
-		}
-	}
-	cached, ok := a.directory[name]
+	maps.DeleteFunc(a.directory, func(_ directoryKey, c cachedAccount) bool {
+		return a.now().Sub(c.at).Abs() >= directoryCacheTime
+	})
+	cached, ok := a.directory[key]
 	a.mu.Unlock()
 	if ok {
 		return cached
 	}
-	if cached.account, cached.err = directoryAccount(a.root, name, a.now()); cached.err == nil {
-		cached.err = runPAM(ctx, a.root, pamRequest{user: name})
+	if cached.account, cached.err = directoryAccount(a.root, key.user, a.now()); cached.err == nil {
+		cached.err = recheckPAMAccount(ctx, a.root, key.user, key.remoteHost)
 	}
 	cached.at = a.now()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.directory[name] = cached
+	a.directory[key] = cached
 	return cached
 }
 

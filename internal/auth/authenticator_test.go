@@ -57,19 +57,19 @@ func TestAuthenticator_FollowsTheAccount(t *testing.T) {
 			ctx := t.Context()
 			a, root := newAuthenticator(t, &today)
 			login := must(a.IssueLoginToken(ctx, c.user, "192.0.2.1:1"))
-			stamp := must(a.LoginStamp(ctx, c.user))
-			named, _, err := a.IssueNamedToken(ctx, TokenSpec{"ci", c.user, ScopeAll, time.Hour})
+			stamp := must(a.LoginStamp(ctx, c.user, testClient))
+			named, _, err := a.IssueNamedToken(TokenSpec{"ci", c.user, ScopeAll, time.Hour})
 			if err != nil {
 				t.Fatal(err)
 			}
 			replaceInFile(t, root.Join("/etc/"+c.file), c.old, c.replacement)
-			if _, err := a.Authenticate(ctx, login); !errors.Is(err, c.login) {
+			if _, err := a.Authenticate(ctx, login, testClient); !errors.Is(err, c.login) {
 				t.Errorf("Authenticate(login token) = %v, want %v", err, c.login)
 			}
-			if _, err := a.Authenticate(ctx, named); !errors.Is(err, c.named) {
+			if _, err := a.Authenticate(ctx, named, testClient); !errors.Is(err, c.named) {
 				t.Errorf("Authenticate(named token) = %v, want %v", err, c.named)
 			}
-			if _, err := a.ValidateLogin(ctx, c.user, stamp); !errors.Is(err, c.session) {
+			if _, err := a.ValidateLogin(ctx, c.user, stamp, testClient); !errors.Is(err, c.session) {
 				t.Errorf("ValidateLogin = %v, want %v", err, c.session)
 			}
 		})
@@ -82,7 +82,7 @@ func TestNamedToken_ScopeExpiryAndStorage(t *testing.T) {
 	must(a.IssueLoginToken(t.Context(), Superuser, "192.0.2.1:1"))
 	before := string(must(os.ReadFile(root.PcsUsers())))
 	spec := TokenSpec{"prometheus", Superuser, ScopeMetrics, time.Hour}
-	token, _, err := a.IssueNamedToken(t.Context(), spec)
+	token, _, err := a.IssueNamedToken(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,22 +92,22 @@ func TestNamedToken_ScopeExpiryAndStorage(t *testing.T) {
 	if state := string(must(os.ReadFile(a.Tokens.state.path))); strings.Contains(state, token) {
 		t.Errorf("%s contains the token, want only its digest", tokenStateFile)
 	}
-	if c := must(a.Authenticate(t.Context(), token)); !c.Scope.Covers(ScopeMetrics) || c.Scope.Covers(ScopeAll) {
+	if c := must(a.Authenticate(t.Context(), token, testClient)); !c.Scope.Covers(ScopeMetrics) || c.Scope.Covers(ScopeAll) {
 		t.Errorf("Authenticate = %+v, want a named token that covers only metrics", c)
 	}
 	for _, bad := range []TokenSpec{
 		spec, {"", Superuser, ScopeAll, time.Hour}, {"a\nb", Superuser, ScopeAll, time.Hour}, {"x", Superuser, "", time.Hour},
 		{"x", Superuser, ScopeAll, 0}, {"x", Superuser, ScopeAll, MaxTokenLifetime + 1}, {"x", "joe", ScopeAll, time.Hour},
 	} {
-		if _, _, err := a.IssueNamedToken(t.Context(), bad); !errors.Is(err, ErrInvalidToken) {
+		if _, _, err := a.IssueNamedToken(bad); !errors.Is(err, ErrInvalidToken) {
 			t.Errorf("IssueNamedToken(%+v) = %v, want %v", bad, err, ErrInvalidToken)
 		}
 	}
 	now = now.Add(time.Hour)
-	if _, err := a.Authenticate(t.Context(), token); !errors.Is(err, errTokenExpired) {
+	if _, err := a.Authenticate(t.Context(), token, testClient); !errors.Is(err, errTokenExpired) {
 		t.Errorf("Authenticate after one hour = %v, want %v", err, errTokenExpired)
 	}
-	if _, _, err := a.IssueNamedToken(t.Context(), spec); err != nil {
+	if _, _, err := a.IssueNamedToken(spec); err != nil {
 		t.Errorf("IssueNamedToken with the name of an expired token = %v, want nil", err)
 	}
 }
@@ -117,7 +117,7 @@ func TestTokens_LoginsReplaceUnusedTokensOfTheBusiestSource(t *testing.T) {
 	a, _ := newAuthenticator(t, &now)
 	dormant := must(a.IssueLoginToken(t.Context(), Superuser, "192.0.2.1:1"))
 	inUse := must(a.IssueLoginToken(t.Context(), Superuser, "192.0.2.2:1"))
-	must(a.Authenticate(t.Context(), inUse))
+	must(a.Authenticate(t.Context(), inUse, testClient))
 	err := a.Tokens.update(func(s *tokenSet) error {
 		for i := range 2 * maxLoginTokens {
 			s.addLogin(Superuser, fmt.Sprint(i), tokenRecord{Source: "192.0.2.2"}, now.Add(time.Duration(i)*time.Second))
@@ -131,7 +131,7 @@ func TestTokens_LoginsReplaceUnusedTokensOfTheBusiestSource(t *testing.T) {
 		t.Errorf("%d tokens and %d records are stored, want %d", len(set.logins), len(set.Tokens), maxLoginTokens)
 	}
 	for name, token := range map[string]string{"dormant": dormant, "in use": inUse, "newest": fmt.Sprint(2*maxLoginTokens - 1)} {
-		if _, err := a.Authenticate(t.Context(), token); err != nil {
+		if _, err := a.Authenticate(t.Context(), token, testClient); err != nil {
 			t.Errorf("Authenticate(%s token) = %v, want nil", name, err)
 		}
 	}
@@ -146,13 +146,13 @@ func TestTokens_ParsedOnlyAfterAChange(t *testing.T) {
 	parsed := 0
 	a.Tokens.logins.parse = func(data []byte) (loginList, error) { parsed++; return parseLogins(data) }
 	for range 3 {
-		must(a.Authenticate(t.Context(), token))
+		must(a.Authenticate(t.Context(), token, testClient))
 	}
 	if parsed != 1 {
 		t.Errorf("three requests parsed the file %d times, want 1", parsed)
 	}
 	must(NewTokens(root.PcsUsers()).Remove(token))
-	if _, err := a.Authenticate(t.Context(), token); !errors.Is(err, ErrUnknownToken) {
+	if _, err := a.Authenticate(t.Context(), token, testClient); !errors.Is(err, ErrUnknownToken) {
 		t.Errorf("Authenticate after another process revoked the token = %v, want %v", err, ErrUnknownToken)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"gpcs/test/filetest"
 )
 
-// The test root has no Python, so the test also fails if PAM is called.
+// The test root has no gpcs-pam, so the test also fails if PAM is called.
 func TestValidateLocalUser_RefusesOnlyLockedAndExpiredAccounts(t *testing.T) {
 	for _, c := range []struct {
 		fields string // shadow fields after the name; empty for no entry

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -62,11 +61,11 @@ func (spec TokenSpec) validate() error {
 }
 
 // IssueNamedToken creates a named token. Only its digest is stored, so it cannot be shown again.
-func (a *Authenticator) IssueNamedToken(ctx context.Context, spec TokenSpec) (string, TokenInfo, error) {
+func (a *Authenticator) IssueNamedToken(spec TokenSpec) (string, TokenInfo, error) {
 	if err := spec.validate(); err != nil {
 		return "", TokenInfo{}, fmt.Errorf("%w: %w", ErrInvalidToken, err)
 	}
-	account, err := a.tokenOwner(ctx, spec.User)
+	account, err := a.newTokenOwner(spec.User)
 	if err != nil {
 		return "", TokenInfo{}, fmt.Errorf("%w for user %q: %w", ErrInvalidToken, spec.User, err)
 	}

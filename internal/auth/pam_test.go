@@ -5,35 +5,47 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"gpcs/internal/base/paths"
 	"gpcs/test/filetest"
+	"gpcs/test/testbin"
 )
 
-// usePrivatePAM makes the PAM program run against the system's libpam, in a mount namespace in which
-// ROOT/pam.d replaces /etc/pam.d. Every service except pcsd accepts everybody there.
+// testClient is the address from which the tests log in.
+const testClient = "192.0.2.1:1"
+
+// usePrivatePAM installs gpcs-pam below root. It runs against the system's libpam, in a mount namespace in which
+// ROOT/etc/pam.d replaces /etc/pam.d. Every service except pcsd accepts everybody there.
 func usePrivatePAM(t *testing.T, root paths.Root) {
 	t.Helper()
-	filetest.Write(t, root.Join("/pam.d/other"), "auth required pam_permit.so\naccount required pam_permit.so\n", 0o644)
+	probe := exec.Command("unshare", "--map-root-user", "--mount", "--propagation", "private",
+		"mount", "--bind", root.Join("/etc"), "/etc/pam.d")
+	if out, err := probe.CombinedOutput(); err != nil {
+		t.Skipf("NOT RUN: needs mount namespaces and PAM: %v: %s", err, out)
+	}
+	filetest.Write(t, root.Join("/etc/pam.d/other"), "auth required pam_permit.so\naccount required pam_permit.so\n", 0o644)
 	filetest.Write(t, root.Join("/check"), `#!/bin/sh
 [ "$PAM_SERVICE $PAM_RHOST" = "pcsd 192.0.2.1" ] && [ "$(tr -d '\0')" = 'right päss' ]
 `, 0o755)
-	filetest.Write(t, root.Join(pamInterpreter), fmt.Sprintf(`#!/bin/sh
-exec unshare --map-root-user --mount --propagation private sh -c 'mount --bind "$0" /etc/pam.d && exec %s "$@"' '%s' "$@"
-`, pamInterpreter, root.Join("/pam.d")), 0o755)
-	probe := exec.Command(root.Join(pamInterpreter), "-I", "-S", "-c", "import ctypes; ctypes.CDLL('libpam.so.0')")
-	if out, err := probe.CombinedOutput(); err != nil {
-		t.Skipf("needs mount namespaces, python3 and libpam: %v: %s", err, out)
+	program := root.Join("/gpcs-pam")
+	if built := os.Getenv(testbin.Env); built != "" {
+		program = filepath.Join(built, "gpcs-pam")
+	} else if out, err := exec.Command("go", "build", "-o", program, "gpcs/cmd/gpcs-pam").CombinedOutput(); err != nil {
+		t.Fatalf("build gpcs-pam: %v\n%s", err, out)
 	}
+	filetest.Write(t, root.Join(pamProgram), fmt.Sprintf(`#!/bin/sh
+exec unshare --map-root-user --mount --propagation private sh -c 'mount --bind "$0" /etc/pam.d && exec "$1"' '%s' '%s'
+`, root.Join("/etc/pam.d"), program), 0o755)
 	setPAMAccountRule(t, root, "pam_permit.so")
 }
 
 func setPAMAccountRule(t *testing.T, root paths.Root, rule string) {
 	t.Helper()
-	filetest.Write(t, root.Join("/pam.d/pcsd"),
+	filetest.Write(t, root.Join("/etc/pam.d/pcsd"),
 		"auth required pam_exec.so expose_authtok quiet "+root.Join("/check")+"\naccount required "+rule+"\n", 0o644)
 }
 
@@ -55,7 +67,7 @@ func TestPasswords_DirectoryUsersUsePAMServicePcsd(t *testing.T) {
 		{"flo", "Secret.123", errPAMRefused}, // a hash from the name service does not bypass PAM
 		{"joe", "right päss", errWrongPassword},
 	} {
-		if err := passwords(t, root).Check(t.Context(), c.user, c.password, "192.0.2.1:1"); !errors.Is(err, c.want) {
+		if err := passwords(t, root).Check(t.Context(), c.user, c.password, testClient); !errors.Is(err, c.want) {
 			t.Errorf("Check(%q, %q) = %v, want %v", c.user, c.password, err, c.want)
 		}
 	}
@@ -66,19 +78,19 @@ func TestAuthenticator_PAMAccountRuleInvalidatesTokensAndLogins(t *testing.T) {
 	usePrivatePAM(t, root)
 	now := today
 	a := NewAuthenticator(root, func() time.Time { return now })
-	token, err := a.IssueLoginToken(t.Context(), "dora", "192.0.2.1:1")
+	token, err := a.IssueLoginToken(t.Context(), "dora", testClient)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := a.Authenticate(t.Context(), token); err != nil {
+	if _, err := a.Authenticate(t.Context(), token, testClient); err != nil {
 		t.Fatalf("Authenticate = %v, want nil", err)
 	}
 	setPAMAccountRule(t, root, "pam_succeed_if.so quiet user != dora")
 	now = now.Add(directoryCacheTime)
-	if _, err := a.Authenticate(t.Context(), token); !errors.Is(err, errPAMRefused) {
+	if _, err := a.Authenticate(t.Context(), token, testClient); !errors.Is(err, errPAMRefused) {
 		t.Errorf("Authenticate = %v, want %v", err, errPAMRefused)
 	}
-	if err := passwords(t, root).Check(t.Context(), "dora", "right päss", "192.0.2.1:1"); !errors.Is(err, errPAMRefused) {
+	if err := passwords(t, root).Check(t.Context(), "dora", "right päss", testClient); !errors.Is(err, errPAMRefused) {
 		t.Errorf("Check = %v, want %v", err, errPAMRefused)
 	}
 }
@@ -88,18 +100,21 @@ func TestRunPAM_FailsClosed(t *testing.T) {
 		"no result":             "exit 0",
 		"failure after success": "echo " + pamAccepted + "; exit 1",
 		"crash":                 "kill -KILL $$",
-		"no interpreter":        "",
+		"no program":            "",
 	} {
 		root := newDirectoryRoot(t)
-		filetest.Write(t, root.Join(pamInterpreter), "#!/bin/sh\n"+script+"\n", 0o755)
+		filetest.Write(t, root.Join(pamProgram), "#!/bin/sh\n"+script+"\n", 0o755)
 		if script == "" {
-			if err := os.Remove(root.Join(pamInterpreter)); err != nil {
+			if err := os.Remove(root.Join(pamProgram)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		err := passwords(t, root).Check(t.Context(), "dora", "right päss", "192.0.2.1:1")
+		err := passwords(t, root).Check(t.Context(), "dora", "right päss", testClient)
 		if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), "päss") {
 			t.Errorf("%s: Check = %v, want a refusal without the password", name, err)
+		}
+		if script == "" && !strings.Contains(fmt.Sprint(err), "Reinstall the gpcs package") {
+			t.Errorf("%s: Check = %v, want advice on installing the program", name, err)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/go-crypt/crypt"
@@ -151,8 +150,7 @@ func (p *Passwords) checkDirectory(ctx context.Context, user, password, source s
 	if !hasValidLength(password) {
 		return errWrongPassword
 	}
-	host, _, _ := net.SplitHostPort(source) // empty on the local socket
-	return runPAM(ctx, p.root, pamRequest{user: user, password: password, remoteHost: host})
+	return runPAM(ctx, p.root, pamRequest{user: user, password: password, remoteHost: remoteHostOf(source)})
 }
 
 func (p *Passwords) compare(hash, password string) error {

@@ -94,7 +94,7 @@ func (n *syncNode) knownHosts(t *testing.T) auth.KnownHosts {
 
 // hasTokenFor reports whether other accepts the token that n has for it.
 func (n *syncNode) hasTokenFor(t *testing.T, other *syncNode) bool {
-	_, err := other.backend.Authn.Authenticate(t.Context(), n.knownHosts(t).Hosts[other.name].Token)
+	_, err := other.backend.Authn.Authenticate(t.Context(), n.knownHosts(t).Hosts[other.name].Token, "")
 	return err == nil
 }
 

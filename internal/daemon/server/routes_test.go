@@ -206,8 +206,8 @@ func newAccessNode(t *testing.T) *accessNode {
 
 func (n *accessNode) callers() []testCaller {
 	const all = "login read write grant full super"
-	scoped, _, err := auth.NewAuthenticator(n.root, time.Now).IssueNamedToken(n.t.Context(),
-		auth.TokenSpec{Name: "prometheus", User: "hacluster", Scope: auth.ScopeMetrics, Lifetime: time.Hour})
+	scoped, _, err := auth.NewAuthenticator(n.root, time.Now).IssueNamedToken(auth.TokenSpec{
+		Name: "prometheus", User: "hacluster", Scope: auth.ScopeMetrics, Lifetime: time.Hour})
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func (b *Backend) authenticate(r *http.Request, rt *Route) (auth.User, error) {
 			return user, nil // Pacemaker also ignores CIB_user in the environment of an unprivileged user
 		}
 	}
-	credential, err := b.Authn.Authenticate(r.Context(), requestToken(r))
+	credential, err := b.Authn.Authenticate(r.Context(), requestToken(r), r.RemoteAddr)
 	switch {
 	case err == nil && !credential.Scope.Covers(cmp.Or(rt.Scope, auth.ScopeAll)):
 		return auth.User{}, &Denial{reason: "the token's scope " + string(credential.Scope) + " does not include this request"}
@@ -116,7 +116,7 @@ func (b *Backend) StreamHolder(r *http.Request, user auth.User) (name string, we
 		}
 		return "user " + user.Name, false
 	}
-	if _, err := b.Authn.Authenticate(r.Context(), requestToken(r)); err == nil {
+	if _, err := b.Authn.Authenticate(r.Context(), requestToken(r), r.RemoteAddr); err == nil {
 		return "user " + user.Name, false
 	}
 	sum := sha256.Sum256([]byte(SessionKey(r)))

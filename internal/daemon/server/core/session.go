@@ -57,7 +57,7 @@ func (b *Backend) session(r *http.Request) (user auth.User, ok bool) {
 	if !ok {
 		return auth.User{}, false
 	}
-	user, err := b.Authn.ValidateLogin(r.Context(), name, b.Sessions.Stamp(SessionKey(r)))
+	user, err := b.Authn.ValidateLogin(r.Context(), name, b.Sessions.Stamp(SessionKey(r)), r.RemoteAddr)
 	if err != nil {
 		b.Log.Warn("session ended", "user", name, "from", r.RemoteAddr, "err", err)
 		b.Sessions.Close(SessionKey(r))
@@ -79,7 +79,7 @@ func (b *Backend) OpenSession(w http.ResponseWriter, r *http.Request, user, pass
 		}
 		return &api.Error{Code: api.CodeDenied, Message: message, WaitMS: b.Passwords.Wait(r.RemoteAddr).Milliseconds()}
 	}
-	stamp, err := b.Authn.LoginStamp(r.Context(), user)
+	stamp, err := b.Authn.LoginStamp(r.Context(), user, r.RemoteAddr)
 	if err != nil {
 		b.Log.Error("failed to open session", "user", user, "err", err)
 		return &api.Error{Code: api.CodeDenied, Message: "cannot check the account. See the gpcsd log"}

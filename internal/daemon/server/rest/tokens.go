@@ -54,7 +54,7 @@ func (s *Server) createToken(r *http.Request, user auth.User, request api.Create
 		// later.
 		spec.Lifetime = time.Duration(min(max(*seconds, 0), int64(auth.MaxTokenLifetime/time.Second)+1)) * time.Second
 	}
-	secret, info, err := s.Authn.IssueNamedToken(r.Context(), spec)
+	secret, info, err := s.Authn.IssueNamedToken(spec)
 	if errors.Is(err, auth.ErrInvalidToken) {
 		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}
