@@ -67,7 +67,9 @@ func (m *Mesh) rebind(hosts []string, c Change) error {
 		}
 		found, err := m.lookup(m.stopped, host, c.IPVersion)
 		if err != nil {
-			m.opt.Log.Warn("cannot resolve this node's name; retrying", "link", link, "err", err)
+			if len(c.Nodes) > 1 {
+				m.opt.Log.Warn("cannot resolve this node's name; retrying", "link", link, "err", err)
+			}
 			problems[link] = err
 			continue
 		}

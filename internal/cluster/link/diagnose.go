@@ -176,10 +176,14 @@ func (m *Mesh) linkProblemLocked(p *peer, link int, now time.Duration) problem {
 	return problem{}
 }
 
-// OwnProblems describes each link for which this node has no socket, in whole sentences.
+// OwnProblems describes each link for which this node has no socket, in whole sentences. A sole node needs no link,
+// and may have a name such as localhost, so it has no problems until it gets a peer.
 func (m *Mesh) OwnProblems() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if len(m.peers) == 0 {
+		return nil
+	}
 	var out []string
 	for link, err := range m.bindProblems {
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -52,8 +53,12 @@ func (m *Mesh) lookup(ctx context.Context, host, ipVersion string) ([]netip.Addr
 	}
 	switch {
 	case len(four)+len(six) == 0:
-		return nil, &problem{ReasonName, fmt.Sprintf("the name %s resolves to the loopback address %s, which is not usable between nodes. "+
-			"Put the node's real address into /etc/hosts", host, found[0].Unmap())}
+		advice := "Put the node's real address into /etc/hosts"
+		if strings.HasPrefix(host, "localhost") { // other programs rely on the address of that name
+			advice = "Use the node's real name or address in corosync.conf"
+		}
+		return nil, &problem{ReasonName, fmt.Sprintf("the name %s resolves to the loopback address %s, "+
+			"which is not usable between nodes. %s", host, found[0].Unmap(), advice)}
 	case ipVersion == "ipv4-6":
 		return append(four, six...), nil
 	}

@@ -45,6 +45,7 @@ func TestLookup(t *testing.T) {
 		{"node1", "", []string{"127.0.1.1"}, "loopback address 127.0.1.1"},
 		{"node1", "", []string{"::1"}, "loopback address ::1"},
 		{"node1", "", []string{"::1", "127.0.1.1", "192.0.2.1"}, "[192.0.2.1]"},
+		{"localhost", "", []string{"::1"}, "real name or address in corosync.conf"},
 		{"127.0.0.2", "ipv6", nil, "[127.0.0.2]"},
 	} {
 		m := &Mesh{opt: Options{Lookup: lookupIn(tc.records...), Log: slog.New(slog.DiscardHandler)}}
@@ -103,6 +104,22 @@ func TestOwnName_IsResolvedAgainWhileLinkIsDown(t *testing.T) {
 		own, problems := m.Addresses(), strings.Join(m.OwnProblems(), "")
 		if !slices.Equal(own, []string{step.wantOwn}) || !strings.Contains(problems, step.wantProblem) || (problems == "") != (step.wantProblem == "") {
 			t.Errorf("with records %v: addresses %v, problems %q, want %s, %q", step.records, own, problems, step.wantOwn, step.wantProblem)
+		}
+	}
+}
+
+func TestOwnProblems_SoleNodeMayBeOnLoopback(t *testing.T) {
+	m, _ := twoLinks(t)
+	m.opt.Lookup = lookupIn("127.0.0.1")
+	change := m.opt.Change
+	nodes := []Node{{ID: 1, Addresses: []string{"localhost"}}, {ID: 2, Addresses: []string{"127.0.0.2"}}}
+	for peers := range nodes {
+		change.Nodes = nodes[:1+peers]
+		if err := m.Configure(change); err != nil {
+			t.Fatal(err)
+		}
+		if got := m.OwnProblems(); (len(got) > 0) != (peers > 0) {
+			t.Errorf("with %d peers: OwnProblems = %q, want a problem only if there is a peer", peers, got)
 		}
 	}
 }
