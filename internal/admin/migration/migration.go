@@ -80,6 +80,8 @@ type Result struct {
 	Schema   string    `json:"cib_schema,omitempty"`
 	Complete bool      `json:"carried_over"` // no finding has the effect Lost
 	List     []Finding `json:"findings"`
+
+	filesOnly bool // the node's keys, agents and services were not checked
 }
 
 func (m *Result) add(e Effect, code, subject, text, advice string) {
@@ -89,7 +91,7 @@ func (m *Result) add(e Effect, code, subject, text, advice string) {
 // Check reports which parts of a Corosync and Pacemaker cluster carry over to gpcs. The findings are sorted by
 // increasing severity.
 func Check(f Facts) Result {
-	m := Result{List: []Finding{}}
+	m := Result{List: []Finding{}, filesOnly: f.Node == nil}
 	var cluster *conf.Corosync
 	if f.Corosync != nil {
 		cluster = m.checkCorosync(*f.Corosync)
@@ -103,6 +105,8 @@ func Check(f Facts) Result {
 	}
 	if f.Node != nil {
 		m.checkNode(*f.Node, cluster)
+	} else if cluster != nil {
+		m.checkKeyIsUsed(cluster)
 	}
 	order := []Effect{Carried, Differs, Lost}
 	slices.SortStableFunc(m.List, func(a, b Finding) int {
@@ -216,6 +220,9 @@ func (m Result) Text() string {
 				fmt.Fprintf(&b, "    -> %s\n", f.Advice)
 			}
 		}
+	}
+	if m.filesOnly {
+		b.WriteString("\nOnly the given files were checked. To check keys, agents and services, run the command without options on each node.\n")
 	}
 	if m.Complete {
 		b.WriteString("\nEverything is carried over")

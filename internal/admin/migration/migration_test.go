@@ -98,10 +98,10 @@ func TestCheck_ConfigurationFindings(t *testing.T) {
 	}{
 		"no cluster":      {Facts{Corosync: &FileFact{Absent: true}}, "NO_CLUSTER", ""},
 		"damaged":         {Facts{Corosync: &FileFact{Text: []byte("totem {")}}, "COROSYNC_DAMAGED", ""},
-		"no nodelist":     {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "NO_NODELIST", "TRANSPORT"},
-		"no name":         {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "", "NODE_NAMELESS"},
-		"no id":           {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "NODE_INCOMPLETE", ""},
-		"options":         {Facts{Corosync: &FileFact{Text: []byte(validCorosync + "totem {\njoin: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
+		"no nodelist":     {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "KEY_NOT_USED NO_NODELIST", "TRANSPORT"},
+		"no name":         {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "KEY_NOT_USED", "NODE_NAMELESS"},
+		"no id":           {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "KEY_NOT_USED NODE_INCOMPLETE", ""},
+		"options":         {Facts{Corosync: &FileFact{Text: []byte(validCorosync + "totem {\njoin: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "KEY_NOT_USED", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
 		"device":          {withDevice("model: net\nnet {\nhost: q\nalgorithm: lms\n}"), "", ""},
 		"no qnetd host":   {withDevice("model: net"), "QDEVICE", ""},
 		"other device":    {withDevice("model: disk"), "QDEVICE", ""},
@@ -134,15 +134,35 @@ func TestCheck_ConfigurationFindings(t *testing.T) {
 	}
 }
 
+func TestCheck_FilesDoNotProveThatKeyExists(t *testing.T) {
+	for options, lost := range map[string]string{
+		"":                    "KEY_NOT_USED",
+		"secauth: off":        "KEY_NOT_USED",
+		"secauth: on":         "",
+		"crypto_hash: sha256": "",
+		"secauth: on\ncrypto_cipher: none\ncrypto_hash: none": "KEY_NOT_USED",
+		"secauth: on\nkeyfile: /root/key":                     "KEY_NOT_USED",
+	} {
+		text := strings.Replace(validCorosync, "version: 2", "version: 2\n"+options, 1)
+		facts := Facts{Corosync: &FileFact{Text: []byte(text)}}
+		if m := Check(facts); codes(m, Lost) != lost {
+			t.Errorf("files with %q: lost %q, want %q", options, codes(m, Lost), lost)
+		}
+		facts.Node = validNode()
+		if m := Check(facts); !m.Complete {
+			t.Errorf("node with a key and %q: lost %q, want nothing", options, codes(m, Lost))
+		}
+	}
+}
+
 func withDevice(text string) Facts {
-	return Facts{Corosync: &FileFact{Text: []byte(validCorosync + "quorum {\ndevice {\n" + text + "\n}\n}\n")}}
+	return Facts{Corosync: &FileFact{Text: []byte(validCorosync + "quorum {\ndevice {\n" + text + "\n}\n}\n")}, Node: validNode()}
 }
 
 // The certificate of corosync-qdevice is reused. If it cannot be read, that is reported unless TLS is off.
 func TestCheck_QuorumDeviceCertificate(t *testing.T) {
 	for options, want := range map[string]string{"": "QDEVICE_CERTIFICATE", "tls: off\n": ""} {
 		facts := withDevice("model: net\nnet {\nhost: q\n" + options + "}")
-		facts.Node = validNode()
 		if m := Check(facts); codes(m, Differs) != "" {
 			t.Errorf("readable certificate: want no differences, got:\n%s", m.Text())
 		}

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
@@ -94,6 +95,27 @@ func (m *Result) checkCorosyncOptions(c *conf.Corosync) {
 	for _, why := range slices.Sorted(maps.Keys(ignored)) {
 		m.add(Differs, "COROSYNC_OPTION", strings.Join(slices.Compact(ignored[why]), ", "), why, "")
 	}
+}
+
+// checkKeyIsUsed adds a finding if corosync.conf gives no reason to assume that the nodes have the cluster key. It
+// applies if the node itself is not checked.
+func (m *Result) checkKeyIsUsed(c *conf.Corosync) {
+	const keyFile = "/etc/corosync/authkey"
+	totem := func(name string) string {
+		value, _ := c.Option("totem", name)
+		return value
+	}
+	fallback := "none"
+	if totem("secauth") == "on" {
+		fallback = "on"
+	}
+	encrypts := cmp.Or(totem("crypto_cipher"), fallback) != "none" || cmp.Or(totem("crypto_hash"), fallback) != "none"
+	if encrypts && totem("key") == "" && cmp.Or(totem("keyfile"), keyFile) == keyFile {
+		return
+	}
+	m.add(Lost, "KEY_NOT_USED", "running without "+keyFile, "Corosync does not read that file with this configuration, "+
+		"but a gpcs node does not start without it",
+		"run 'gpcs migrate check' without options on each node. If the key is missing, run corosync-keygen and copy the key to all nodes")
 }
 
 // matches applies path.Match to each component of a dotted name. A final "*" matches all remaining components.
