@@ -77,6 +77,11 @@ func runQnetd(ctx context.Context, debug bool, args []string) error {
 		Holders: root.QnetdHolders(), Address: net.JoinHostPort(displayAddress, strconv.Itoa(o.port))})
 	log.Info("gpcsd qnetd is listening", "version", version.Current().String(), "address", listener.Addr())
 	notify(daemon.SdNotifyReady)
+	go func() {
+		if err := certs.Store(o.store).EnsureNSSDatabase(ctx); err != nil {
+			log.Warn("certutil cannot read the qnetd certificates", "err", err)
+		}
+	}()
 	return srv.Serve(ctx, listener, local)
 }
 

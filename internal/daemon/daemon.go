@@ -23,6 +23,7 @@ import (
 	"gpcs/internal/base/selinux"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
+	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/nodesettings"
@@ -167,6 +168,11 @@ func (d *Daemon) Run(ctx context.Context) error {
 		d.opts.Ready()
 	}
 	d.units.Changed()
+	d.work.Go(func() { // earlier releases stored the certificates only as PEM files
+		if err := certs.Node(d.opts.Root.QdeviceStore()).EnsureNSSDatabase(ctx); err != nil && ctx.Err() == nil {
+			d.log.Warn("certutil cannot read the quorum device certificates", "err", err)
+		}
+	})
 	err = group.Wait()
 	_ = d.withCommandLock(func() error {
 		if i := d.current(); i != nil {

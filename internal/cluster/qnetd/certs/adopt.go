@@ -12,16 +12,11 @@ import (
 	"gpcs/internal/base/launch"
 )
 
-// commandTimeout limits each command that reads an NSS database.
+// commandTimeout limits each command that reads or writes an NSS database.
 const commandTimeout = time.Minute
 
 // exportDirPrefix is the name prefix of the temporary directories that hold exported keys.
 const exportDirPrefix = ".adopt-"
-
-// hasNSSDatabase reports whether the directory contains an NSS database, in the old or the new format.
-func (s Store) hasNSSDatabase() bool {
-	return s.has("cert9.db", "key4.db", "cert8.db", "key3.db")
-}
 
 // Adopt imports the certificates from the NSS database of corosync-qnetd, so that existing cluster certificates stay
 // valid. It does not modify the database. It requires pk12util.
@@ -57,7 +52,7 @@ func export(ctx context.Context, database, nickname string) (b bag, err error) {
 	}
 	defer os.RemoveAll(dir)
 	out := filepath.Join(dir, "bag.p12")
-	if err := run(ctx, exporter, exporterPackages, "-o", out, "-d", database, "-n", nickname, "-k", filepath.Join(database, "pwdfile.txt"), "-W", ""); err != nil {
+	if err := run(ctx, exporter, exporterPackages, "-o", out, "-d", database, "-n", nickname, "-k", filepath.Join(database, passwordFile), "-W", ""); err != nil {
 		return b, err
 	}
 	data, err := os.ReadFile(out)
@@ -92,5 +87,9 @@ func (s Store) Ensure(ctx context.Context, now time.Time) error {
 	case s.hasNSSDatabase():
 		return s.Adopt(ctx)
 	}
-	return s.Create(now)
+	if err := s.Create(now); err != nil {
+		return err
+	}
+	_ = s.EnsureNSSDatabase(ctx) // the server works without the database; it retries at startup and logs a failure
+	return nil
 }

@@ -127,7 +127,10 @@ func normalizeBag(data []byte) ([]byte, error) {
 }
 
 // encode returns a PKCS#12 file that pk12util can import, with the nicknames that corosync-qdevice expects.
-func (b bag) encode() ([]byte, error) {
+func (b bag) encode() ([]byte, error) { return b.encodeAs(clusterNickname) }
+
+// encodeAs is like encode, with the given nickname for the certificate and its key.
+func (b bag) encodeAs(nickname string) ([]byte, error) {
 	key, err := x509.MarshalPKCS8PrivateKey(b.key)
 	if err != nil {
 		return nil, err
@@ -135,8 +138,8 @@ func (b bag) encode() ([]byte, error) {
 	id := sha256.Sum256(b.cert.Raw)
 	pair := attribute{pkcs(9, 21), []asn1.RawValue{{Tag: asn1.TagOctetString, Bytes: id[:]}}}
 	var w derWriter
-	bags := []safeBag{{pkcs(12, 10, 1, 1), explicitTag(key), []attribute{friendlyName(clusterNickname), pair}},
-		{pkcs(12, 10, 1, 3), explicitTag(w.der(certBag{pkcs(9, 22, 1), b.cert.Raw})), []attribute{friendlyName(clusterNickname), pair}}}
+	bags := []safeBag{{pkcs(12, 10, 1, 1), explicitTag(key), []attribute{friendlyName(nickname), pair}},
+		{pkcs(12, 10, 1, 3), explicitTag(w.der(certBag{pkcs(9, 22, 1), b.cert.Raw})), []attribute{friendlyName(nickname), pair}}}
 	for _, ca := range b.others {
 		bags = append(bags, safeBag{pkcs(12, 10, 1, 3), explicitTag(w.der(certBag{pkcs(9, 22, 1), ca.Raw})), []attribute{friendlyName(caNickname)}})
 	}

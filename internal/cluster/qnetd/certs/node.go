@@ -42,7 +42,9 @@ func (n Node) Ready() bool { return n.has(nodeFile) }
 func (n Node) Initialized() bool { return n.has(caFile, nodeFile) || Store(n).hasNSSDatabase() }
 
 // Destroy removes all certificates.
-func (n Node) Destroy() error { return os.RemoveAll(string(n)) }
+func (n Node) Destroy() error {
+	return Store(n).withLock(func() error { return os.RemoveAll(string(n)) })
+}
 
 // ErrCertificate means that a supplied certificate is malformed or does not match the key or the CA.
 var ErrCertificate = errors.New("the certificate cannot be used")
@@ -165,8 +167,22 @@ func (n Node) Complete(cert []byte) (string, error) {
 }
 
 // Import installs a certificate and its key from a PKCS#12 file. If the node already trusts a CA, that CA must have
-// signed the certificate. Otherwise Import installs the CA from the file.
+// signed the certificate. Otherwise Import installs the CA from the file. It replaces the NSS database, which holds the
+// previous certificate.
 func (n Node) Import(data []byte) error {
+	if err := n.install(data); err != nil {
+		return err
+	}
+	if err := Store(n).withLock(Store(n).removeDatabase); err != nil {
+		return err
+	}
+	// The node works without the database. The daemon retries at startup and logs a failure.
+	_ = n.EnsureNSSDatabase(context.Background())
+	return nil
+}
+
+// install is like Import, but leaves the NSS database unchanged.
+func (n Node) install(data []byte) error {
 	b, err := openBag(data)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrCertificate, err)
@@ -233,7 +249,7 @@ func (n Node) Adopt(ctx context.Context) error {
 	if n.Ready() || !Store(n).hasNSSDatabase() && !n.has(nodeBag) {
 		return nil
 	}
-	if data, err := os.ReadFile(n.file(nodeBag)); err == nil && n.Import(data) == nil {
+	if data, err := os.ReadFile(n.file(nodeBag)); err == nil && n.install(data) == nil {
 		return nil
 	}
 	b, err := export(ctx, string(n), clusterNickname)
@@ -244,5 +260,5 @@ func (n Node) Adopt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return n.Import(file)
+	return n.install(file)
 }

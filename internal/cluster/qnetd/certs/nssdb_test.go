@@ -1,0 +1,108 @@
+package certs
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+)
+
+func needNSSTools(t *testing.T) {
+	t.Helper()
+	if _, err := exec.LookPath(databaseTool); err != nil {
+		t.Skipf("NOT RUN: %v", err)
+	}
+}
+
+// wantExport checks that pk12util exports the certificate in the PEM file, its key, and the CA that issued it.
+func wantExport(t *testing.T, s Store, nickname, certFile string) {
+	t.Helper()
+	got, err := export(t.Context(), string(s), nickname)
+	if err != nil {
+		t.Fatalf("export(%q): %v", nickname, err)
+	}
+	if want, _ := Node(s).read(certFile); !got.cert.Equal(want) {
+		t.Errorf("export(%q) = certificate for %s, want the one in %s", nickname, got.cert.Subject, certFile)
+	}
+	if ca, _ := Node(s).CA(); !slices.ContainsFunc(append(got.others, got.cert), ca.Equal) {
+		t.Errorf("export(%q) lacks the CA", nickname)
+	}
+	list, err := exec.Command(databaseTool, "-L", "-d", string(s)).CombinedOutput()
+	if err != nil || bytes.Count(list, []byte(nickname)) != 1 || bytes.Count(list, []byte(caNickname)) != 1 || !bytes.Contains(list, []byte(" CT")) {
+		t.Errorf("certutil -L = %s, %v; want %q and a trusted CA, once each", list, err, nickname)
+	}
+}
+
+func TestNode_ImportReplacesNSSDatabase(t *testing.T) {
+	needNSSTools(t)
+	s, ca := newStore(t)
+	n := Node(t.TempDir())
+	for _, cluster := range []string{"site", "renamed"} {
+		if err := n.Import(newBag(t, s, ca, cluster)); err != nil {
+			t.Fatal(err)
+		}
+		wantExport(t, Store(n), clusterNickname, nodeFile)
+	}
+}
+
+// A node has only PEM files if an earlier release stored them, or if the NSS tools were missing or broken.
+func TestNode_EnsureNSSDatabaseAddsMissingDatabase(t *testing.T) {
+	needNSSTools(t)
+	s, ca := newStore(t)
+	for name, tool := range map[string]string{"missing": "unrelated", "broken": databaseTool} {
+		t.Run(name, func(t *testing.T) {
+			n, path, tools := Node(t.TempDir()), os.Getenv("PATH"), t.TempDir()
+			if err := os.WriteFile(filepath.Join(tools, tool), []byte("#!/bin/sh\nexit 1\n"), 0o755); err != nil {
+				t.Fatal(err)
+			}
+			t.Setenv("PATH", tools)
+			if err := n.Import(newBag(t, s, ca, "site")); err != nil || !n.Ready() || Store(n).has(buildDir, "cert9.db") {
+				t.Fatalf("Import() = %v, want only PEM files", err)
+			}
+			if err := n.EnsureNSSDatabase(t.Context()); (err != nil) != (name == "broken") {
+				t.Errorf("EnsureNSSDatabase() = %v, want an error only from a broken tool", err)
+			}
+			t.Setenv("PATH", path)
+			if err := n.EnsureNSSDatabase(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			wantExport(t, Store(n), clusterNickname, nodeFile)
+		})
+	}
+}
+
+// The database of a migrated node stays as it is, for the way back to corosync-qdevice.
+func TestNode_AdoptKeepsNSSDatabase(t *testing.T) {
+	s, ca := newStore(t)
+	n := Node(t.TempDir())
+	for name, data := range map[string][]byte{"cert9.db": []byte("original"), nodeBag: newBag(t, s, ca, "site")} {
+		if err := os.WriteFile(n.file(name), data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := n.Adopt(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.EnsureNSSDatabase(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(n.file("cert9.db")); string(got) != "original" {
+		t.Errorf("cert9.db = %.20q, %v, want it unchanged", got, err)
+	}
+}
+
+func TestStore_EnsureCreatesNSSDatabase(t *testing.T) {
+	needNSSTools(t)
+	s := Store(t.TempDir())
+	if err := s.EnsureNSSDatabase(t.Context()); err != nil || s.Initialized() {
+		t.Fatalf("EnsureNSSDatabase() of an empty store = %v, want no error and no files", err)
+	}
+	if err := s.Ensure(t.Context(), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	wantExport(t, s, caNickname, caFile)
+	wantExport(t, s, serverNickname, serverFile)
+}
