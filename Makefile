@@ -23,7 +23,7 @@ FROM ?= 0
 
 ##@ Build and install
 
-build: ## Build gpcs and gpcsd in bin/
+build: ## Build gpcs, gpcsd and gpcs-pam in bin/
 	scripts/build bin
 
 help: ## List the targets
@@ -44,7 +44,9 @@ install: build man ## Install below DESTDIR, which defaults to /
 	packaging/stage "$(or $(DESTDIR),/)" bin
 
 ARCH ?= amd64 arm64
-packages: ## Build the deb and rpm packages for ARCH in dist/
+# SIGNING_KEY names the GnuPG key that signs the repositories. Without it, they are unsigned.
+packages: ## Build the deb and rpm packages for ARCH in dist/, and their repositories in dist/repo
+	scripts/setup packaging
 	packaging/build $(VERSION) $(ARCH)
 
 clean: ## Remove bin/ and dist/
@@ -92,12 +94,14 @@ compat: setup ## Check compatibility with RELEASES and upgrade from them (root)
 
 # The tests cover the tutorial, reboots, units and upgrades. They need the lab in ../shared.
 # LAB_SUITE=trixie selects Debian 13.
-lab: ## Test the deb on containers that run systemd (root, Debian)
+lab: ## Test the packages on containers that run systemd (root, Debian)
+	scripts/setup packaging
 	packaging/build $(VERSION) $(shell $(GO) env GOARCH)
 	$(GO) test -v -count=1 -timeout 1h ./test/lab -args -lab
 
 VMLAB ?= ../shared/vmlab
 vmlab: ## Test the deb on the virtual machines in VMLAB, with all or some SCENARIOS (root, Debian 12)
+	scripts/setup packaging
 	packaging/build $(VERSION) amd64
 	VMLAB='$(VMLAB)' VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/vmlab/run $(SCENARIOS)
 

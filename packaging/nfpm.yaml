@@ -1,5 +1,6 @@
 # The nfpm configuration for "make packages". packaging/build stages the files
-# below $STAGE in their installed layout.
+# below $STAGE in their installed layout. It appends the relations to the packages that
+# gpcs replaces, which packaging/transitional/packages lists.
 name: gpcs
 arch: ${ARCH}
 platform: linux
@@ -47,54 +48,21 @@ contents:
 
 overrides:
   deb:
-    depends: [adduser]
+    depends: [adduser, libc6, libpam0g]
     # pacemaker-common has the sample alert agents that guides copy, the SNMP MIB, and the schemas that crmsh reads.
-    recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common, python3]
+    recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common]
     suggests: [booth, booth-pacemaker]
-    # These are the versions that gpcs is compatible with.
-    provides:
-      - pcs (= 0.12.3)
-      - pacemaker (= 3.0.2)
-      - pacemaker-cli-utils (= 3.0.2)
-      - pacemaker-remote (= 3.0.2)
-      - pacemaker-resource-agents (= 3.0.2)
-      - corosync (= 3.1.9)
-      - corosync-qdevice (= 3.0.3)
-      - corosync-qnetd (= 3.0.3)
-      - sbd (= 1.5.2)
-    # Version 0~gpcs is the empty package from packaging/deb/apt-names.
-    conflicts: &replaced
-      - pcs (>> 0~gpcs)
-      - pacemaker (>> 0~gpcs)
-      - pacemaker-cli-utils (>> 0~gpcs)
-      - pacemaker-remote (>> 0~gpcs)
-      - pacemaker-resource-agents (>> 0~gpcs)
-      - corosync (>> 0~gpcs)
-      - corosync-qdevice (>> 0~gpcs)
-      - corosync-qnetd (>> 0~gpcs)
-      - sbd (>> 0~gpcs)
-    replaces: *replaced
     scripts:
+      preinstall: packaging/deb/preinst
       postinstall: packaging/deb/postinst
       preremove: packaging/deb/prerm
       postremove: packaging/deb/postrm
   rpm:
     depends: [shadow-utils, systemd]
-    recommends: [resource-agents, fence-agents-all, iproute, bzip2, python3]
+    recommends: [resource-agents, fence-agents-all, iproute, bzip2, pam]
     suggests: [booth]
-    provides:
-      - pcs = 0.12.3
-      - pacemaker = 3.0.2
-      - pacemaker-cli = 3.0.2
-      - pacemaker-remote = 3.0.2
-      - corosync = 3.1.9
-      - corosync-qdevice = 3.0.3
-      - corosync-qnetd = 3.0.3
-      - sbd = 1.5.2
-      - pcmk-cluster-manager = 3.0.2
-    conflicts: [pcs, pacemaker, pacemaker-cli, pacemaker-remote, corosync, corosync-qdevice, corosync-qnetd, sbd]
     scripts:
-      preinstall: packaging/rpm/pre
+      preinstall: dist/rpm-pre # packaging/transitional/guard and packaging/rpm/pre
       postinstall: packaging/rpm/post
       preremove: packaging/rpm/preun
       postremove: packaging/rpm/postun

@@ -19,6 +19,8 @@
 //   - podman: each node has the busybox image.
 //   - booth: each node has Debian's booth.
 //
+// With "on: lab all", the block runs on every node. With "on: lab dnf", it runs only in the tests that use dnf.
+//
 // With "on: host", the block runs on the test machine, with gpcs and a sandbox for the test. With "on: make", the test
 // only checks that the target exists. With "on: clone", the block runs without gpcs installed and clones this
 // repository from $URL. The clone is deleted before the next block.

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,9 +12,10 @@ import (
 // order in which an operator reads them.
 func TestDocs_LabCommands(t *testing.T) {
 	const root = "../.."
-	l := up(t, 2)
+	l := bootForPackages(t, 2)
+	l.copyRepository()
 	ran := 0
-	for _, file := range []string{"docs/install.md", "", "docs/logs.md", "docs/metrics.md", "docs/upgrade.md"} {
+	for _, file := range []string{installPage, "", "docs/logs.md", "docs/metrics.md", "docs/upgrade.md"} {
 		if file == "" {
 			l.tutorial()
 			continue
@@ -35,7 +37,27 @@ func TestDocs_LabCommands(t *testing.T) {
 	}
 }
 
+// dnfNodes takes the place of a node's name in the blocks for Fedora and RHEL. Only the tests with dnf run those blocks.
+const dnfNodes = "dnf"
+
+// labBlocks returns a document's blocks for Debian nodes.
 func labBlocks(t *testing.T, root, file string) []*docs.Block {
+	t.Helper()
+	return slices.DeleteFunc(allLabBlocks(t, root, file), func(b *docs.Block) bool { return b.LabNode == dnfNodes })
+}
+
+// dnfBlocks returns a document's blocks for nodes with dnf.
+func dnfBlocks(t *testing.T, file string) []*docs.Block {
+	t.Helper()
+	return slices.DeleteFunc(allLabBlocks(t, "../..", file), func(b *docs.Block) bool { return b.LabNode != dnfNodes })
+}
+
+// script returns the commands of a block, with the variables that the manual tells its reader to set.
+func script(b *docs.Block) string {
+	return "set -e; REPO=file://" + repositoryDir + "\n" + b.Text
+}
+
+func allLabBlocks(t *testing.T, root, file string) []*docs.Block {
 	t.Helper()
 	pages, err := docs.Read(root, file)
 	if err != nil {
@@ -70,7 +92,7 @@ func (l *testLab) runBlock(b *docs.Block) {
 		on = l.names
 	}
 	for _, node := range on {
-		out, err := l.try(node, "set -e\n"+b.Text)
+		out, err := l.try(node, script(b))
 		if (err != nil) != b.Fails {
 			l.t.Errorf("%s on %s: %v\n%s\n%s", b.At(), node, err, b.Text, out)
 		}

@@ -17,22 +17,27 @@ import (
 // not removed.
 const stackPackages = "pcs pacemaker pacemaker-cli-utils pacemaker-resource-agents corosync"
 
-// bootPacemaker boots nodes with Pacemaker, Corosync and pcs, and downloads their packages for the migration back. The
-// gpcs package is copied but not installed. The packages in more are installed and downloaded too.
-func bootPacemaker(t *testing.T, count int, more ...string) *testLab {
+// beforeBoot runs a script in each node's root before it boots, because a booted node has no internet access.
+func beforeBoot(t *testing.T, script string) {
 	t.Helper()
 	names, err := os.ReadFile("/etc/resolv.conf")
 	if err != nil {
 		t.Skip("NOT RUN: cannot read /etc/resolv.conf, which is needed to download packages: ", err)
 	}
 	setup := filepath.Join(t.TempDir(), "setup")
-	// The lab runs this script in the node's root before the boot, because a booted node has no internet access.
-	script := fmt.Sprintf("set -e\ncat >/etc/resolv.conf <<'END'\n%s\nEND\ncd /var/cache/apt/archives\napt-get install -y %s\napt-get download %s\n: >/etc/resolv.conf\n",
-		names, strings.Join(more, " "), strings.Join(append(more, stackPackages), " "))
+	script = fmt.Sprintf("set -e\ncat >/etc/resolv.conf <<'END'\n%s\nEND\n%s\n: >/etc/resolv.conf\n", names, script)
 	if err := os.WriteFile(setup, []byte(script), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("LAB_SETUP", setup)
+}
+
+// bootPacemaker boots nodes with Pacemaker, Corosync and pcs, and downloads their packages for the migration back. The
+// gpcs package is copied but not installed. The packages in more are installed and downloaded too.
+func bootPacemaker(t *testing.T, count int, more ...string) *testLab {
+	t.Helper()
+	beforeBoot(t, fmt.Sprintf("cd /var/cache/apt/archives\napt-get install -y %s\napt-get download %s",
+		strings.Join(more, " "), strings.Join(append(more, stackPackages), " ")))
 	l := boot(t, count, "peer")
 	for _, n := range l.names {
 		l.on(n, "echo hacluster:hacluster | chpasswd")

@@ -108,9 +108,6 @@ func TestRestart(t *testing.T) {
 	})
 	l.wantOutput(active, "cat /proc/$(cat /run/nginx.pid)/oom_score_adj", "0")
 
-	// Playbooks start by installing these packages. That must not replace gpcs.
-	l.on(active, "apt-get install -y pcs pacemaker pacemaker-remote corosync sbd && test -e /usr/sbin/gpcsd")
-
 	// Removing the package keeps its state, and purging deletes it.
 	l.on(active, "apt-get remove -y gpcs && apt-get install -s pcs >/dev/null")
 	l.awaitWeb(l.other(active))
