@@ -286,3 +286,44 @@ func TestShow(t *testing.T) {
 		t.Errorf("jsonString() = %s, want non-ASCII characters escaped", got)
 	}
 }
+
+// The Ansible role ha_cluster exports these objects as lists, so their order is visible.
+func TestJSON_KeepsFileOrder(t *testing.T) {
+	c := parse(t, `totem {
+    interface {
+        linknumber: 1
+        knet_transport: udp
+        knet_link_priority: 3
+    }
+    interface {
+        mcastport: 5406
+    }
+}
+quorum {
+    device {
+        votes: 1
+        timeout: 9000
+        model: net
+        net {
+            host: a
+            algorithm: lms
+            host: b
+        }
+        heuristics {
+            mode: on
+            exec_up: /bin/true
+        }
+    }
+}
+`)
+	for _, want := range []string{
+		`"links_options": {"1": {"linknumber": "1", "transport": "udp", "link_priority": "3"}, "0": {"mcastport": "5406", "linknumber": "0"}}`,
+		`"model_options": {"host": "b", "algorithm": "lms"}`,
+		`"generic_options": {"votes": "1", "timeout": "9000"}`,
+		`"heuristics_options": {"mode": "on", "exec_up": "/bin/true"}`,
+	} {
+		if got := c.JSON(); !strings.Contains(got, want) {
+			t.Errorf("JSON() = %s, want it to contain %s", got, want)
+		}
+	}
+}

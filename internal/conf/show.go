@@ -154,25 +154,69 @@ func (c *Corosync) JSON() string {
 	if u, ok := c.UUID(); ok {
 		uuid = jsonString(u)
 	}
-	links := c.LinkOptions()
-	var linkPairs []string
-	for _, n := range slices.Sorted(maps.Keys(links)) {
-		linkPairs = append(linkPairs, strconv.Itoa(n), jsonOptions(sortedAttrs(links[n])))
-	}
-	device := "null"
-	if d := c.Device(); d != nil {
-		device = jsonObject("model", jsonString(d.Model), "model_options", jsonOptions(sortedAttrs(d.ModelOpts)),
-			"generic_options", jsonOptions(sortedAttrs(d.Options)), "heuristics_options", jsonOptions(sortedAttrs(d.Heuristic)))
-	}
 	return jsonObject("cluster_name", jsonString(c.ClusterName()), "cluster_uuid", uuid,
 		"transport", jsonString(strings.ToUpper(c.Transport())),
 		"totem_options", jsonOptions(c.orderedOptions("totem", "", totemNames)),
 		"transport_options", jsonOptions(c.orderedOptions("totem", "", c.transportNames())),
 		"compression_options", jsonOptions(c.orderedOptions("totem", "knet_compression_", compressionNames)),
 		"crypto_options", jsonOptions(c.orderedOptions("totem", "crypto_", cryptoNames)),
-		"nodes", jsonArray(nodes), "links_options", jsonObject(linkPairs...),
+		"nodes", jsonArray(nodes), "links_options", c.linksJSON(),
 		"quorum_options", jsonOptions(c.orderedOptions("quorum", "", quorumNames)),
-		"quorum_device", device) + "\n"
+		"quorum_device", c.deviceJSON()) + "\n"
+}
+
+// linksJSON returns the links and their options in file order.
+func (c *Corosync) linksJSON() string {
+	var numbers []int
+	names := map[int][]string{}
+	for _, s := range c.root.All("totem", "interface") {
+		number, _ := s.Get("linknumber")
+		n, _ := strconv.Atoi(number)
+		if !slices.Contains(numbers, n) {
+			numbers = append(numbers, n)
+		}
+		for _, a := range s.Attrs {
+			if name, ok := linkOptionForUsers(a.Name, c.Transport() == "knet"); ok {
+				names[n] = append(names[n], name)
+			}
+		}
+	}
+	links := c.LinkOptions()
+	var flat []string
+	for _, n := range numbers {
+		flat = append(flat, strconv.Itoa(n), jsonOptions(inOrder(links[n], append(names[n], "linknumber"))))
+	}
+	return jsonObject(flat...)
+}
+
+// deviceJSON returns the quorum device and its options in file order, or null.
+func (c *Corosync) deviceJSON() string {
+	d := c.Device()
+	if d == nil {
+		return "null"
+	}
+	options := func(values map[string]string, subsection ...string) string {
+		var names []string
+		for _, s := range c.root.All("quorum", append([]string{"device"}, subsection...)...) {
+			for _, a := range s.Attrs {
+				names = append(names, a.Name)
+			}
+		}
+		return jsonOptions(inOrder(values, names))
+	}
+	return jsonObject("model", jsonString(d.Model), "model_options", options(d.ModelOpts, d.Model),
+		"generic_options", options(d.Options), "heuristics_options", options(d.Heuristic, "heuristics"))
+}
+
+// inOrder returns the options that names lists, each at its first position in names.
+func inOrder(options map[string]string, names []string) []Attr {
+	var attrs []Attr
+	for i, name := range names {
+		if value, ok := options[name]; ok && slices.Index(names, name) == i {
+			attrs = append(attrs, Attr{name, value})
+		}
+	}
+	return attrs
 }
 
 func familyName(addr string) string {
