@@ -158,7 +158,7 @@ func TestDiagnose_ClassifiesNetworkErrors(t *testing.T) {
 		{dial(&net.DNSError{Name: "n", IsTimeout: true}), LayerName, "Could not resolve host: host"},
 		{dial(syscall.EHOSTUNREACH), LayerRoute, "no route to host"},
 		{dial(syscall.ENETUNREACH), LayerRoute, "no route to host"},
-		{dial(context.DeadlineExceeded), LayerTimeout, "firewall-cmd --permanent --add-service=high-availability"},
+		{dial(context.DeadlineExceeded), LayerTimeout, "firewall-cmd --zone=ZONE --add-service=high-availability"},
 		{dial(syscall.ECONNREFUSED), LayerPort, "refused"},
 		{tls.RecordHeaderError{}, LayerTLS, "neither"},
 		{errors.New("EOF"), LayerTLS, "broke"},

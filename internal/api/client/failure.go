@@ -104,9 +104,13 @@ func (f *Failure) Unwrap() error { return f.Err }
 // errPin is returned by the TLS handshake if the certificate does not match the pin.
 var errPin = errors.New("certificate does not match the pinned certificate")
 
-// firewallHint is the command to suggest when a firewall may be dropping packets.
-const firewallHint = "'firewall-cmd --permanent --add-service=high-availability && firewall-cmd --reload'" +
-	" (add --zone if the cluster's interface is not in the default zone)"
+// firewallHint returns advice for a node whose firewall may be blocking the connection. The command needs a zone,
+// because the default zone may face a public network. It avoids a reload, which discards runtime rules and bindings.
+func firewallHint(node string) string {
+	return "If " + node + " uses firewalld, run 'firewall-cmd --zone=ZONE --add-service=high-availability' there, and again " +
+		"with --permanent. ZONE is the zone that 'firewall-cmd --get-active-zones' lists for the cluster's network or " +
+		"interface, or else the default zone"
+}
 
 // diagnose converts a network or TLS error to a Failure that explains the likely cause.
 func diagnose(node, addr string, port int, timeout time.Duration, err error) *Failure {
@@ -130,10 +134,10 @@ func diagnose(node, addr string, port int, timeout time.Duration, err error) *Fa
 		return set(LayerPort, "connection to %s refused: nothing is listening on that port; on %s run 'systemctl start gpcsd'", where, node)
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return set(LayerRoute, "no route to %s: check that %s is powered on and on the same network, and that its firewall "+
-			"allows cluster traffic: %s", addr, node, firewallHint)
+			"allows cluster traffic. %s", addr, node, firewallHint(node))
 	case isTimeout(err) && errors.As(err, &op) && op.Op == "dial":
 		return set(LayerTimeout, "Operation timed out: no response from %s; the node is down, the network has failed, or a "+
-			"firewall is dropping packets. To open the firewall, on %s run %s", where, node, firewallHint)
+			"firewall is dropping packets. %s", where, firewallHint(node))
 	case isTimeout(err):
 		f.sent = true
 		return set(LayerTimeout, "Operation timed out after %d s: %s accepted the connection but did not respond",
