@@ -65,6 +65,9 @@ type Request struct {
 	Device, Disks string
 }
 
+// OutdatedReason is the Reply.Reason of an order that was valid when it arrived, but no longer when it was due.
+const OutdatedReason = "the DC or the membership changed before the device could run"
+
 // OrderStillValid reports whether the condition under which an order was issued still holds. wasQuorate and wasMember
 // are Request.Quorate and Request.Member. quorate and isMember describe the current view.
 func OrderStillValid(wasQuorate, wasMember, quorate, isMember bool) bool {

@@ -222,7 +222,7 @@ func (f *fenceState) test(by *daemon, d fence.Device, done func(error)) {
 
 func (u *deviceRun) try() {
 	if !u.stillValid() {
-		u.done(fence.Reply{Stale: true, Reason: "the requesting node is no longer the DC"})
+		u.done(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		return
 	}
 	if u.order.Action == fence.Status {

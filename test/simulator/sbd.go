@@ -339,7 +339,7 @@ func (l *sbdDelivery) reply(r fence.Reply) {
 func (l *sbdDelivery) try() {
 	f, w := l.s.w.fences, l.s.w
 	if !l.stillValid() {
-		l.reply(fence.Reply{Stale: true, Reason: "the requesting node is no longer the DC"})
+		l.reply(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		return
 	}
 	l.tries++

@@ -130,7 +130,7 @@ func (c *Core) runDueOrders(now time.Time) {
 		case o.withheld != nil:
 			c.finish(now, o, *o.withheld)
 		case !o.byWatchdog() && !c.isValid(o):
-			c.reply(now, o, fence.Reply{Stale: true, Reason: "the node that sent the order is no longer the DC"})
+			c.reply(now, o, fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		case !o.heldSince.IsZero() && o.remainingMS(now) <= 0:
 			c.reply(now, o, fence.Reply{TimedOut: true, Reason: "timed out waiting for " + o.heldFor})
 		case !o.byWatchdog() && c.awaitsLease(o):

@@ -24,7 +24,7 @@ type Order struct {
 }
 
 // staleReply is the reply to an order that is no longer valid.
-var staleReply = fence.Reply{Stale: true, Reason: "the node that sent the order is no longer the DC, or this node has lost its lease"}
+var staleReply = fence.Reply{Stale: true, Reason: fence.OutdatedReason}
 
 func (o Order) valid() bool { return o.IsValid == nil || o.IsValid() }
 
