@@ -34,7 +34,7 @@ func (s session) skewBrowserClock() {
 
 // fakeFirewalld blocks node3's connections to port 2224, and installs a firewall-cmd that removes the block.
 const fakeFirewalld = `set -eC
-printf '#!/bin/sh\ncase $1 in --get-active-zones) exit ;; --get-default-zone) echo work; exit ;; esac\necho "$@" >>/run/firewalld/calls; nft delete table inet fw 2>/dev/null; true\n' >/usr/bin/firewall-cmd
+printf '#!/bin/sh\ncase "$*" in *--query-*) echo no; exit 1 ;; --get-active-zones) exit ;; --get-default-zone) echo work; exit ;; esac\necho "$@" >>/run/firewalld/calls; nft delete table inet fw 2>/dev/null; true\n' >/usr/bin/firewall-cmd
 chmod 755 /usr/bin/firewall-cmd; mkdir /run/firewalld
 nft "add table inet fw; add chain inet fw in { type filter hook input priority 0; }; add rule inet fw in ip saddr $(getent ahostsv4 node3 | awk '{print $1; exit}') tcp dport 2224 drop"`
 
