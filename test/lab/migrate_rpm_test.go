@@ -1,28 +1,25 @@
 package lab
 
-import (
-	"path/filepath"
-	"strings"
-	"testing"
-)
+import "testing"
 
-// adoptStandIns makes rpm regard the running Debian stack as RHEL's packages. The lab's stand-ins have the dependencies,
-// configuration files and removal scriptlets of those packages.
+// adoptStandIns makes rpm regard the running Debian stack as RHEL's packages.
 func (l *testLab) adoptStandIns(node string) {
 	l.t.Helper()
-	l.lab("copy", node, filepath.Join(filepath.Dir(l.path), "rhel-standins"), "/root/rhel-standins")
-	l.on(node, `bash /root/rhel-standins /root/standins && mkdir -p /etc/yum.repos.d /etc/sysconfig &&
-		printf '[standins]\nbaseurl=file:///root/standins\ngpgcheck=0\n' >/etc/yum.repos.d/standins.repo && cd /root/standins/noarch &&
-		rpm -i --justdb --noscripts filesystem-* resource-agents-* pcs-* pacemaker-2* pacemaker-cli-* corosync-3* sbd-* fence-agents-*`)
+	l.addStandIns(node)
+	l.on(node, "cd /root/standins/noarch && "+
+		"rpm -i --justdb --noscripts resource-agents-* pcs-* pacemaker-2* pacemaker-cli-* corosync-3* sbd-* fence-agents-*")
 }
 
-// rpm removes the old packages after it has installed gpcs. Their scriptlets then act on the units of gpcs.
+// rpm removes the old packages after it has installed the new ones, so their scriptlets act on the new units. node1
+// migrates as the manual says. node2 installs the package file, and gets the transitional packages only later.
 func TestMigrateRPM_KeepsUnitsAndSettings(t *testing.T) {
 	const (
 		settings = "cd /etc/sysconfig && stat -c '%n %a %U' sbd pacemaker pcsd && cat sbd pacemaker pcsd && " +
 			"cd /var/lib/pcsd && stat -c '%n %a %U' known-hosts pcsd.key && cksum known-hosts pcsd.crt pcsd.key"
-		dnf = "dnf -y -q --releasever=9 --allowerasing install "
+		packages = "rpm -qa --qf '%{name}-%{version}\n' gpcs pcs 'pacemaker*' corosync sbd | grep -c gpcs"
 	)
+	there, back := dnfBlocks(t, migrationPage)[0], dnfBlocks(t, migrationPage)[1]
+	addRepository := script(dnfBlocks(t, installPage)[0])
 	l := bootPacemaker(t, 2, "sbd", "dnf", "rpm", "createrepo-c")
 	l.onAll("systemctl disable sbd")
 	l.tutorial()
@@ -32,9 +29,11 @@ func TestMigrateRPM_KeepsUnitsAndSettings(t *testing.T) {
 	l.awaitResources(active, false)
 	for _, n := range l.names {
 		l.adoptStandIns(n)
-		l.lab("copy", n, newest("../../dist/gpcs-*."+strings.TrimSpace(l.on(n, "uname -m"))+".rpm"), "/root/gpcs.rpm")
 		l.on(n, "cd /etc/sysconfig; echo SBD_WATCHDOG_TIMEOUT=30 >sbd; echo PCMK_fail_fast=no >pacemaker; echo PCSD_DISABLE_GUI=true >pcsd")
 	}
+	l.on(active, addRepository)
+	l.wantUpgradeRefused("dnf distro-sync -y")
+	l.on(active, "rm /etc/yum.repos.d/gpcs.repo")
 	nginx := l.on(active, "cat /run/nginx.pid")
 	requests := l.watch("migration by rpm")
 
@@ -44,8 +43,17 @@ func TestMigrateRPM_KeepsUnitsAndSettings(t *testing.T) {
 	for _, n := range l.names {
 		l.on(n, "systemctl enable sbd")
 		before := l.on(n, settings)
-		l.on(n, dnf+"/root/gpcs.rpm")
-		l.wantOutput(n, "rpm -qa --qf '%{name}\n' gpcs pcs 'pacemaker*' corosync sbd", "gpcs")
+		if n != first {
+			l.on(n, "dnf install -y --allowerasing "+repositoryDir+"/dnf/gpcs-*.$(uname -m).rpm")
+			l.wantOutput(n, packages, "1")
+		}
+		l.on(n, addRepository)
+		l.on(n, script(there))
+		if n != first {
+			l.on(n, "dnf install -y pcs pacemaker corosync sbd")
+		}
+		l.wantOutput(n, packages, "6")
+		l.wantOutput(n, "readlink /proc/$(systemctl show -P MainPID pcsd)/exe; pgrep -a 'ruby|puma'", "/usr/sbin/gpcsd")
 		l.wantOutput(n, settings, before)
 		l.wantUnits(n, "is-enabled", "enabled enabled enabled")
 		l.wantUnits(n, "is-active", "active inactive inactive")
@@ -62,8 +70,12 @@ func TestMigrateRPM_KeepsUnitsAndSettings(t *testing.T) {
 	for _, n := range l.names {
 		const stored = settings + " && cksum /etc/corosync/corosync.conf /etc/corosync/authkey /var/lib/pacemaker/cib/cib.xml"
 		before := l.on(n, stored)
-		l.on(n, dnf+"pcs pacemaker corosync sbd")
-		l.wantOutput(n, "rpm -qa --qf '%{name}\n' gpcs pcs", "pcs")
+		l.on(n, "systemctl enable sbd")
+		l.on(n, script(back))
+		l.wantOutput(n, packages, "0")
+		l.on(n, "rpm -q pcs pacemaker pacemaker-cli corosync sbd")
+		l.wantOutput(n, "cd /etc/systemd/system; ls -d multi-user.target.wants/{corosync,pacemaker,pcsd}.service "+
+			"corosync.service.requires/sbd.service | wc -l; pgrep -x gpcsd", "4")
 		l.wantOutput(n, stored, before)
 	}
 	l.wantOutput(active, "cat /run/nginx.pid", nginx)

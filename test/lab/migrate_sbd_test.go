@@ -83,6 +83,7 @@ func TestMigration_WithSBD(t *testing.T) {
 				t.Errorf("not all nodes have a clear slot:\n%s", slots)
 			}
 
+			l.addAptRepository(l.names...)
 			l.migrate("there", blocks[2:7])
 			l.wantOutput("node1", "pcs stonith sbd status | grep -c 'YES | YES | YES'", string(rune('0'+c.nodes)))
 			if now := l.slots(); now != slots {

@@ -13,8 +13,7 @@ import (
 	"gpcs/test/docs"
 )
 
-// stackPackages lists the Debian packages that gpcs replaces. corosync-qdevice is already installed on the nodes and is
-// not removed.
+// stackPackages lists the Debian packages that the migration back installs.
 const stackPackages = "pcs pacemaker pacemaker-cli-utils pacemaker-resource-agents corosync"
 
 // beforeBoot runs a script in each node's root before it boots, because a booted node has no internet access.
@@ -33,12 +32,13 @@ func beforeBoot(t *testing.T, script string) {
 }
 
 // bootPacemaker boots nodes with Pacemaker, Corosync and pcs, and downloads their packages for the migration back. The
-// gpcs package is copied but not installed. The packages in more are installed and downloaded too.
+// gpcs repository is copied but not added. The packages in more are installed and downloaded too.
 func bootPacemaker(t *testing.T, count int, more ...string) *testLab {
 	t.Helper()
 	beforeBoot(t, fmt.Sprintf("cd /var/cache/apt/archives\napt-get install -y %s\napt-get download %s",
 		strings.Join(more, " "), strings.Join(append(more, stackPackages), " ")))
 	l := boot(t, count, "peer")
+	l.copyRepository()
 	for _, n := range l.names {
 		l.on(n, "echo hacluster:hacluster | chpasswd")
 		l.on(n, "systemctl enable --now pcsd; pcs cluster destroy") // destroys the default cluster of Debian's package
@@ -202,6 +202,16 @@ func (l *testLab) migrate(name string, blocks []*docs.Block) {
 	}
 }
 
+// wantUpgradeRefused checks that a routine upgrade to the transitional packages leaves a running Pacemaker node alone.
+func (l *testLab) wantUpgradeRefused(upgrade string) {
+	l.t.Helper()
+	const state = "pgrep -x 'corosync|pacemakerd|pcsd'; cksum /usr/sbin/pcs /usr/sbin/crm_mon /usr/sbin/gpcs /etc/corosync/corosync.conf 2>&1; :"
+	node := l.web()
+	before := l.on(node, state)
+	l.wantRefusal(node, upgrade, "gpcs cannot join its cluster")
+	l.wantOutput(node, state, before)
+}
+
 // migrationPage is the document whose commands the migration tests run.
 const migrationPage = "docs/migrate.md"
 
@@ -219,7 +229,10 @@ func TestMigration_ToGpcsAndBack(t *testing.T) {
 	for _, b := range blocks[:2] {
 		l.runBlock(b)
 	}
+	l.addAptRepository(l.names...)
+	l.wantUpgradeRefused("apt-get install -y --only-upgrade pcs pacemaker corosync")
 	l.migrate("there", blocks[2:7])
+	l.wantOutput(l.names[0], "dpkg-query -W -f '${Version}\n' pcs pacemaker corosync | grep -c +gpcs; pgrep -a 'ruby|puma'", "3")
 	l.on(l.names[0], "gpcs status") // the name gpcs works too
 
 	// Check that failover works.

@@ -147,7 +147,7 @@ func TestRepository_TutorialWithDnf(t *testing.T) {
 
 	l.runTutorial(install,
 		"dnf install -y pcs pacemaker pacemaker-remote corosync corosync-qdevice corosync-qnetd sbd dlm booth-site",
-		"dnf upgrade -y", "dnf distro-sync -y")
+		"dnf upgrade -y", "dnf distro-sync -y", "dnf reinstall -y corosync pacemaker pcs", "dnf remove -y corosync-qnetd")
 
 	l.wantOutput("node1", "rpm -q --qf '%{version}\n' corosync pacemaker pcs | cut -d+ -f1 | xargs",
 		version.Corosync+" "+version.Pacemaker+" "+version.PCS)
