@@ -43,3 +43,32 @@ split_cluster() {
         add rule inet split out ip daddr 192.168.1.11 drop"'
 }
 heal_split() { on node1 'nft delete table inet split'; }
+
+# site [ADDRESS]: prints the name of the node that serves the virtual address.
+site() { vmlab client curl -fs -m 2 "http://${1:-192.168.1.100}/"; }
+served_by() { [ "$(site "${2:-}")" = "$1" ]; }
+
+# create_site: the tutorial's resources and constraints.
+create_site() {
+    must "the tutorial's resources are created" on node1 '
+        pcs resource create virtual_ip ocf:heartbeat:IPaddr2 ip=192.168.1.100 cidr_netmask=24 op monitor interval=10s
+        pcs resource create web_server ocf:heartbeat:nginx configfile=/etc/nginx/nginx.conf op monitor timeout=20s interval=10s
+        pcs constraint colocation add web_server with virtual_ip INFINITY
+        pcs constraint order virtual_ip then web_server
+        pcs resource defaults update resource-stickiness=100'
+    must "the site answers" within 120 site
+}
+
+# directory_login is a script for a node. A user without an entry in /etc/shadow logs in through PAM and uses the token.
+directory_login=$(cat <<'SCRIPT'
+set -e
+echo "dora:x:4711:$(grep ^haclient: /etc/group | cut -d: -f3)::/:/bin/false" >>/etc/passwd
+printf '%s\n' '#!/bin/sh' 'tr -d "\0" | grep -qx right' >/usr/sbin/check-password; chmod +x /usr/sbin/check-password
+printf '%s\n' 'auth required pam_exec.so expose_authtok /usr/sbin/check-password' 'account required pam_permit.so' >/etc/pam.d/pcsd
+login() { curl -sk -d username=dora -d password=$1 https://localhost:2224/remote/auth; }
+[ -z "$(login wrong)" ]
+token=$(login right)
+sleep 6 # the state of an account is cached for 5 s
+curl -fsk -o /dev/null -b token=$token https://localhost:2224/remote/check_auth
+SCRIPT
+)
