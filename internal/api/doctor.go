@@ -129,6 +129,8 @@ type PathFact struct {
 	Large   bool   `json:"large,omitempty"`    // a full-size datagram from the peer arrived
 	TCPOpen bool   `json:"tcp_open,omitempty"` // a connection to the peer succeeded
 	Zone    string `json:"zone,omitempty"`     // the firewalld zone that receives the peer's packets, if it is known
+	// ZoneOpen is true if Zone already allows the service high-availability.
+	ZoneOpen bool `json:"zone_open,omitempty"`
 }
 
 // VirtualIPFact describes the address of an IPaddr2 resource as one node sees it.

@@ -82,11 +82,19 @@ func TestFirewalld_AdviceAndRepairOpenOnlyTheClustersZone(t *testing.T) {
 	// The package's own service is enough for the cluster.
 	l.on("node2", "firewall-cmd --zone=work --add-service=gpcs && pcs doctor --ignore fencing-disabled")
 
-	// firewalld leaves its directory in /run when it stops. Another firewall then blocks the port.
-	l.on("node2", "systemctl stop firewalld && test -d /run/firewalld && nft 'add table inet fw; "+
-		"add chain inet fw in { type filter hook input priority 0; }; add rule inet fw in iifname host0 tcp dport 2224 tcp flags syn reject'")
-	if out := l.doctor("--fix"); !strings.Contains(out, "tcp-blocked") || strings.Contains(out, "firewall-cmd") || strings.Contains(out, "repair") {
-		t.Errorf("pcs doctor --fix with firewalld stopped = %q, want tcp-blocked without a firewalld command or repair", out)
+	// Another firewall blocks the port. firewalld leaves its directory in /run when it stops.
+	l.on("node2", "nft 'add table inet fw; add chain inet fw in { type filter hook input priority 0; }; "+
+		"add rule inet fw in iifname host0 tcp dport 2224 tcp flags syn reject'")
+	for _, change := range []string{
+		"firewall-cmd --permanent --zone=work --remove-source=ipset:peers && firewall-cmd --reload && " +
+			"firewall-cmd --add-service=high-availability",
+		"systemctl stop firewalld && test -d /run/firewalld",
+	} {
+		l.on("node2", change)
+		out := l.doctor("--fix")
+		if !strings.Contains(out, "tcp-blocked") || strings.Contains(out, "firewall-cmd") || strings.Contains(out, "repair") {
+			t.Errorf("after %q: pcs doctor --fix = %q, want tcp-blocked without a firewalld command or repair", change, out)
+		}
 	}
 	l.wantOutput("node2", "systemctl is-active firewalld", "inactive")
 }

@@ -129,6 +129,19 @@ func (n Node) findZones(ctx context.Context, paths []*path) error {
 	return nil
 }
 
+// markOpenZones sets ZoneOpen for each path whose zone certainly allows the service high-availability.
+func (n Node) markOpenZones(ctx context.Context, paths []*path) {
+	open := map[string]bool{"": false}
+	for _, p := range paths {
+		if _, known := open[p.Zone]; !known {
+			query := launch.Command(n.Root.Join("/usr/bin/firewall-cmd"), "--zone="+p.Zone, "--query-service=high-availability")
+			out, _ := query.Output(ctx) // exits with status 1 for "no"
+			open[p.Zone] = strings.TrimSpace(string(out)) == "yes"
+		}
+		p.ZoneOpen = open[p.Zone]
+	}
+}
+
 // device returns the name of the route's interface.
 func (r route) device() (string, error) {
 	if r.to.Zone() != "" {

@@ -70,6 +70,7 @@ func (n Node) Probe(ctx context.Context, r api.ProbeRequest) (api.ProbeResult, e
 		if result.Firewalld = !errors.Is(err, errNoFirewalld); err != nil && result.Firewalld {
 			result.Skipped = append(result.Skipped, "the firewalld zones are unknown: "+err.Error())
 		}
+		n.markOpenZones(ctx, paths)
 	} else if err := probePaths(ctx, r.Round, paths); err != nil {
 		result.Skipped, paths = append(result.Skipped, "the links were not tested: "+err.Error()), nil
 	}

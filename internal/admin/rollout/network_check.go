@@ -56,7 +56,7 @@ func copyZones(result, zones *api.ProbeResult) {
 	for i, p := range result.Paths {
 		for _, z := range zones.Paths {
 			if z.Peer == p.Peer && z.Link == p.Link {
-				result.Paths[i].Zone = z.Zone
+				result.Paths[i].Zone, result.Paths[i].ZoneOpen = z.Zone, z.ZoneOpen
 			}
 		}
 	}

@@ -92,7 +92,7 @@ func checkPath(n, peer Node, path api.PathFact) []Finding {
 	case !path.Small:
 		f := newFinding(Error, UDPBlocked, "Heartbeats do not arrive on UDP port %d (link %d)", path.UDPPort, path.Link).
 			withEvidence("%s receives nothing from %s", n.Name, peer.Name)
-		found = append(found, withFirewallFix(f, n, path.Zone, "UDP", path.UDPPort))
+		found = append(found, withFirewallFix(f, n, path, "UDP", path.UDPPort))
 	case !path.Large:
 		found = append(found, newFinding(Error, MTUTooLarge, "Link %d drops MTU-sized packets", path.Link).onNodes(n.Name).
 			withEvidence("%s (MTU %d) receives small packets from %s, but none of %d bytes", n.Name, path.MTU, peer.Name, reverse.MTU).
@@ -101,7 +101,7 @@ func checkPath(n, peer Node, path api.PathFact) []Finding {
 	if !path.TCPOpen {
 		f := newFinding(Warning, TCPBlocked, "TCP port %d is blocked (link %d)", path.TCPPort, path.Link).
 			withEvidence("%s cannot connect to %s (%s)", n.Name, peer.Name, address)
-		found = append(found, withFirewallFix(f, peer, reverse.Zone, "TCP", path.TCPPort))
+		found = append(found, withFirewallFix(f, peer, reverse, "TCP", path.TCPPort))
 	}
 	return found
 }
@@ -121,14 +121,15 @@ func NeedsFirewallZones(node string, results map[string]*api.ProbeResult) bool {
 	return false
 }
 
-// withFirewallFix adds the receiving node and advice on opening the blocked port to f. zone is the receiver's firewalld
-// zone for the link, or "" if it is unknown.
-func withFirewallFix(f Finding, receiver Node, zone, protocol string, port int) Finding {
+// withFirewallFix adds the receiving node and advice on opening the blocked port to f. incoming is the link as the
+// receiver has reported it.
+func withFirewallFix(f Finding, receiver Node, incoming api.PathFact, protocol string, port int) Finding {
 	f = f.onNodes(receiver.Name)
 	inService := protocol == "TCP" && port == 2224 || protocol == "UDP" && port >= 5404 && port <= 5412
-	if !receiver.Probe.Firewalld || !inService {
+	if !receiver.Probe.Firewalld || !inService || incoming.ZoneOpen {
 		return f.withFix("allow %s port %d in the firewalls of the nodes and of the network between them", protocol, port)
 	}
+	zone := incoming.Zone
 	if zone == "" {
 		return f.withFix("on the node, allow the service high-availability in the firewalld zone that receives the cluster's traffic. " +
 			"To list the zones, run: firewall-cmd --get-active-zones")

@@ -105,6 +105,10 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 			a.Probe.Paths[0].TCPOpen, b.Probe.Paths[0].Zone, b.Probe.Firewalld = false, "internal", true
 		}, "warning tcp-blocked b open-firewall"},
 		{"unknown zone", func(a, b *Node) { b.Probe.Paths[0].Small, b.Probe.Firewalld = false, true }, "error udp-blocked b"},
+		{"zone is already open", func(a, b *Node) {
+			a.Probe.Paths[0].TCPOpen, b.Probe.Firewalld = false, true
+			b.Probe.Paths[0].Zone, b.Probe.Paths[0].ZoneOpen = "internal", true
+		}, "warning tcp-blocked b"},
 		{"port outside the service", func(a, b *Node) {
 			b.Probe.Paths[0].Small, b.Probe.Paths[0].UDPPort, b.Probe.Firewalld = false, 6000, true
 			b.Probe.Paths[0].Zone = "internal"
