@@ -56,7 +56,7 @@ func recheckModule(control, module string) string {
 	return module
 }
 
-// The syntax is that of pam.conf(5). "@include" is a Debian extension.
+// These patterns follow pam.conf(5). "@include" is a Debian extension.
 var (
 	pamUnusedRule  = regexp.MustCompile(`(?i)^-?(auth|password|session)\s`)
 	pamIncludeRule = regexp.MustCompile(`(?i)^(@include|-?account\s+(?:include|substack))\s+(\S+)`)
