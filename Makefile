@@ -78,9 +78,10 @@ lint: ## Run gofmt, go vet and staticcheck
 	$(GO) tool staticcheck ./...
 
 # packaging/verify-units also prints each unit's exposure score, from 0 (best) to 10.
-lint-packages: ## Check the packages in dist/ with lintian, rpmlint and systemd-analyze
-	lintian --allow-root --fail-on error dist/gpcs_$(VERSION)-1_*.deb
-	for p in dist/gpcs-$(VERSION)-1.*.rpm; do rpmlint -r packaging/rpm/rpmlintrc $$p || exit 1; done
+# SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
+lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and systemd-analyze
+	lintian --allow-root --fail-on error dist/repo/apt/*.deb
+	for p in dist/repo/dnf/*.rpm; do rpmlint -r packaging/rpm/rpmlintrc $$p || exit 1; done
 	packaging/verify-units
 	packaging/verify-selinux
 	packaging/verify-rpm
@@ -99,10 +100,18 @@ lab: ## Test the packages on containers that run systemd (root, Debian)
 	packaging/build $(VERSION) $(shell $(GO) env GOARCH)
 	$(GO) test -v -count=1 -timeout 1h ./test/lab -args -lab
 
+# CHECKOUT is a checkout of ha_cluster, ansible.ha-cluster-pacemaker or puppet-corosync. test/roles/run lists the steps
+# for ONLY.
+roles: ## Run the automation in CHECKOUT and its own tests in the lab (root, Debian)
+	scripts/setup packaging
+	packaging/build $(VERSION) $(shell $(GO) env GOARCH)
+	test/roles/run '$(CHECKOUT)' $(ONLY)
+
+# SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
 VMLAB ?= ../shared/vmlab
 vmlab: ## Test the deb on the virtual machines in VMLAB, with all or some SCENARIOS (root, Debian 12)
 	scripts/setup packaging
-	packaging/build $(VERSION) amd64
+	packaging/build $(VERSION) amd64 arm64
 	VMLAB='$(VMLAB)' VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/vmlab/run $(SCENARIOS)
 
 ##@ Simulate, inject faults and fuzz
