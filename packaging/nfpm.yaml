@@ -51,7 +51,7 @@ overrides:
     depends: [adduser, libc6, libpam0g]
     # pacemaker-common has the sample alert agents that guides copy, the SNMP MIB, and the schemas that crmsh reads.
     recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common]
-    suggests: [booth, booth-pacemaker]
+    suggests: [booth, booth-pacemaker, libnss3-tools]
     scripts:
       preinstall: packaging/deb/preinst
       postinstall: packaging/deb/postinst
@@ -60,7 +60,7 @@ overrides:
   rpm:
     depends: [shadow-utils, systemd]
     recommends: [resource-agents, fence-agents-all, iproute, bzip2, pam]
-    suggests: [booth]
+    suggests: [booth, nss-tools]
     scripts:
       preinstall: dist/rpm-pre # packaging/transitional/guard and packaging/rpm/pre
       postinstall: packaging/rpm/post

@@ -30,6 +30,8 @@ type testLab struct {
 	t     *testing.T
 	path  string // path of the lab executable
 	names []string
+
+	keyring string // GnuPG directory with the key that signs the repositories
 }
 
 // up boots nodes and installs the package on them as an administrator would. The nodes are removed when the test ends.

@@ -22,22 +22,34 @@ func bootForPackages(t *testing.T, count int) *testLab {
 	t.Helper()
 	t.Setenv("LAB_PKGS", "resource-agents fence-agents pacemaker-common bzip2 python3-tornado booth dnf rpm createrepo-c")
 	t.Setenv("LAB_APT_OPTS", "--no-install-recommends")
-	beforeBoot(t, "apt-get install -y --download-only --no-install-recommends crmsh")
+	beforeBoot(t, "apt-get install -y --download-only --no-install-recommends crmsh libnss3-tools")
 	return boot(t, count, "packages")
 }
 
-// copyRepository builds the repositories, signed with a new key, and copies them to all nodes.
+// copyRepository builds the signed repositories from the packages in dist/, and copies them to all nodes.
 func (l *testLab) copyRepository() {
 	l.t.Helper()
+	l.publish("../..", version.Version)
+}
+
+// publish replaces the repositories on all nodes with those of a source tree whose packages have been built. The
+// signing key is created on first use.
+func (l *testLab) publish(tree, version string) {
+	l.t.Helper()
 	const build = `trap 'gpgconf --kill gpg-agent' EXIT
-		gpg --batch --passphrase '' --quick-generate-key "$SIGNING_KEY" rsa2048 sign && ../../packaging/repository "$1" "$2"`
+		gpg --list-keys "$SIGNING_KEY" || gpg --batch --passphrase '' --quick-generate-key "$SIGNING_KEY" rsa2048 sign
+		"$1/packaging/repository" "$2" "$3"`
+	if l.keyring == "" {
+		l.keyring = l.t.TempDir()
+	}
 	dir := filepath.Join(l.t.TempDir(), "repo")
-	cmd := exec.Command("sh", "-c", build, "sh", version.Version, dir)
-	cmd.Env = append(os.Environ(), "GNUPGHOME="+l.t.TempDir(), "SIGNING_KEY=gpcs-test")
+	cmd := exec.Command("sh", "-c", build, "sh", tree, version, dir)
+	cmd.Env = append(os.Environ(), "GNUPGHOME="+l.keyring, "SIGNING_KEY=gpcs-test")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		l.t.Fatalf("build the repositories: %v\n%s", err, out)
 	}
 	for _, n := range l.names {
+		l.on(n, "rm -rf "+repositoryDir)
 		l.lab("copy", n, dir, repositoryDir)
 	}
 }
@@ -169,39 +181,4 @@ func TestDeb_InstallAndPurge(t *testing.T) {
 
 	l.on("node1", "echo '<cib/>' >/var/lib/pacemaker/cib/cib.xml && apt-get purge -y gpcs")
 	l.wantOutput("node1", "dpkg --verify pacemaker-common; ls -A /var/lib/pacemaker/cib", "")
-}
-
-// Release 0.2.0 added an apt pin and a source of empty packages. node1 upgrades from the repository, and node2 from the
-// package file.
-func TestUpgrade_RemovesAptPinAndSource(t *testing.T) {
-	const byName = "apt-get install -y pcs pacemaker corosync"
-	l := bootForPackages(t, 2)
-	l.copyRepository()
-	for _, n := range l.names {
-		l.lab("copy", n, newest(filepath.Join(releasePackages(t, release{"b16bfb6d", "0.2.0"}), "gpcs_*.deb")), "/root/old.deb")
-	}
-	l.onAll("apt-get install -y /root/old.deb && " + byName + " && echo hacluster:hacluster | chpasswd")
-	l.wantOutput("node1", "dpkg-query -W -f '${Version}' pcs", "0~gpcs")
-	l.tutorial()
-
-	l.checkUpgrade(true, func(node string) {
-		if node == "node1" {
-			l.addAptRepository(node)
-			if out := l.on(node, "apt-get install -y gpcs"); strings.Contains(out, "WARNING") {
-				t.Errorf("the upgrade from the repository warns:\n%s", out)
-			}
-			l.wantOutput(node, "dpkg-query -W -f '${Version}\n' pcs pacemaker corosync | grep -c +gpcs", "3")
-		} else if out := l.on(node, "apt-get install -y /root/gpcs.deb"); !strings.Contains(out, "add the gpcs repository") {
-			t.Errorf("the upgrade from a file does not warn about installing by name:\n%s", out)
-		}
-		l.wantOutput(node, "ls -d /etc/apt/preferences.d/gpcs /etc/apt/sources.list.d/gpcs.sources /var/lib/gpcs-apt 2>/dev/null", "")
-		l.wantOutput(node, "{ apt-get -s full-upgrade && apt-get -s install crmsh || echo E:; } | grep -E '^(Remv|E:)'", "")
-
-		const cluster = "systemctl show -P MainPID gpcsd; cksum /etc/corosync/corosync.conf"
-		before := l.on(node, cluster)
-		l.addAptRepository(node)
-		l.on(node, byName)
-		l.wantOutput(node, cluster, before)
-		l.wantOutput(node, "dpkg --verify corosync", "??5?????? c /etc/corosync/corosync.conf")
-	})
 }

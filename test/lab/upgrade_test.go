@@ -93,3 +93,70 @@ func (l *testLab) checkUpgrade(rolling bool, upgrade func(node string)) {
 	l.awaitAllOnline()
 	l.awaitWeb(l.names...)
 }
+
+// Release 0.2.0 added an apt pin and a source of empty packages. node1 upgrades from the repository, and node2 from the
+// package file.
+func TestUpgrade_RemovesAptPinAndSource(t *testing.T) {
+	const byName = "apt-get install -y pcs pacemaker corosync"
+	l := bootForPackages(t, 2)
+	l.copyRepository()
+	for _, n := range l.names {
+		l.lab("copy", n, newest(filepath.Join(releasePackages(t, release{"b16bfb6d", "0.2.0"}), "gpcs_*.deb")), "/root/old.deb")
+	}
+	l.onAll("apt-get install -y /root/old.deb && " + byName + " && echo hacluster:hacluster | chpasswd")
+	l.wantOutput("node1", "dpkg-query -W -f '${Version}' pcs", "0~gpcs")
+	l.tutorial()
+
+	l.checkUpgrade(true, func(node string) {
+		if node == "node1" {
+			l.addAptRepository(node)
+			l.on(node, "mv /etc/apt/preferences.d/gpcs /root/pin")
+			l.wantRefusal(node, byName, "conflicts with the transitional packages")
+			l.on(node, "mv /root/pin /etc/apt/preferences.d/gpcs && "+byName)
+			l.wantOutput(node, "apt-get -s full-upgrade | grep -E '^(Inst|Remv) gpcs ' | cut -d' ' -f1", "Inst")
+			if out := l.on(node, "apt-get install -y gpcs"); strings.Contains(out, "WARNING") {
+				t.Errorf("the upgrade from the repository warns:\n%s", out)
+			}
+		} else if out := l.on(node, "apt-get install -y /root/gpcs.deb"); !strings.Contains(out, "add the gpcs repository") {
+			t.Errorf("the upgrade from a file does not warn about installing by name:\n%s", out)
+		}
+		l.wantOutput(node, "ls -d /etc/apt/preferences.d/gpcs /etc/apt/sources.list.d/gpcs.sources /var/lib/gpcs-apt 2>/dev/null", "")
+		l.wantOutput(node, "{ apt-get -s full-upgrade && apt-get -s install crmsh || echo E:; } | grep -E '^(Remv|E:)'", "")
+
+		const cluster = "systemctl show -P MainPID gpcsd; cksum /etc/corosync/corosync.conf"
+		before := l.on(node, cluster)
+		l.addAptRepository(node)
+		l.on(node, byName)
+		l.wantOutput(node, cluster, before)
+		l.wantOutput(node, "dpkg --verify corosync", "??5?????? c /etc/corosync/corosync.conf")
+	})
+}
+
+// gpcs and its transitional packages are upgraded together. The package manager must not remove gpcs on the way.
+func TestUpgrade_WithTransitionalPackages(t *testing.T) {
+	const (
+		next  = "99.0.0"
+		build = `git -C ../.. ls-files -z | tar -C ../.. --null -T - -c | tar -x -C "$1" && "$1/packaging/build" "$2" "$(go env GOARCH)"`
+	)
+	l := bootForPackages(t, 2)
+	l.copyRepository()
+	l.addAptRepository("node1")
+	l.on("node1", "apt-get install -y pcs pacemaker corosync")
+	l.addStandIns("node2")
+	l.on("node2", script(dnfBlocks(t, installPage)[0])+"dnf install -y pcs pacemaker corosync")
+	l.onAll("echo hacluster:hacluster | chpasswd")
+	l.tutorial()
+
+	tree := t.TempDir()
+	if out, err := exec.Command("sh", "-c", build, "sh", tree, next).CombinedOutput(); err != nil {
+		t.Fatalf("build version %s: %v\n%s", next, err, out)
+	}
+	l.publish(tree, next)
+	upgrade := map[string]string{
+		"node1": "apt-get update -q && apt-get install -y gpcs && dpkg-query -W gpcs pcs pacemaker corosync",
+		"node2": "dnf upgrade --refresh -y gpcs && rpm -q gpcs pcs pacemaker corosync",
+	}
+	l.checkUpgrade(true, func(node string) {
+		l.wantOutput(node, "{ "+upgrade[node]+"; } 2>/dev/null | tail -4 | grep -cF "+next, "4")
+	})
+}
