@@ -32,7 +32,7 @@ func (l *testLab) copyRepository() {
 	l.publish("../..", version.Version)
 }
 
-// publish replaces the repositories on all nodes with those of a source tree whose packages have been built. The
+// publish builds the repositories from the packages in a source tree, and replaces the copies on all nodes. The
 // signing key is created on first use.
 func (l *testLab) publish(tree, version string) {
 	l.t.Helper()
