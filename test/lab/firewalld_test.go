@@ -73,6 +73,15 @@ func TestFirewalld_AdviceAndRepairOpenOnlyTheClustersZone(t *testing.T) {
 		}
 	}
 
+	// On a busy host, firewall-cmd takes longer than the timeout of the other checks.
+	l.on("node2", `mv /usr/bin/firewall-cmd /root/ && install /dev/stdin /usr/bin/firewall-cmd <<'END'
+#!/bin/sh
+[ "$1" != --get-active-zones ] || sleep 2.2 &
+/root/firewall-cmd "$@" && wait
+END`)
+	l.submatch(`(--zone=work)`, l.doctor(""))
+	l.on("node2", "mv /root/firewall-cmd /usr/bin/")
+
 	// The doctor cannot tell whether an IP set contains the peer.
 	l.on("node2", "firewall-cmd --permanent --new-ipset=peers --type=hash:ip && firewall-cmd --permanent --zone=work "+
 		"--add-source=ipset:peers && firewall-cmd --permanent --ipset=peers --add-entry=192.168.1.10 && firewall-cmd --reload")

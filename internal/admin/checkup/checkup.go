@@ -57,7 +57,8 @@ func New(nodes *rollout.Env, corosync *conf.Corosync, now func() time.Time) (*Ch
 // Target returns the client that the last call to Run used to contact node.
 func (e *Checkup) Target(node string) *client.Target { return e.targets[node] }
 
-// Run returns the merged findings of all checks that complete within doctorTimeout.
+// Run returns the merged findings of all checks that complete within doctorTimeout. If firewalld may be blocking a link,
+// Run also waits for the lookup of its zones, which has a separate timeout.
 func (e *Checkup) Run(ctx context.Context) ([]doctor.Finding, error) {
 	limited, cancel := context.WithTimeout(ctx, doctorTimeout)
 	defer cancel()
@@ -66,7 +67,7 @@ func (e *Checkup) Run(ctx context.Context) ([]doctor.Finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	findings := probeNetwork(limited, nodes, e.targets, api.ProbeRequest{VirtualIPs: true})
+	findings := probeNetwork(ctx, nodes, e.targets, api.ProbeRequest{VirtualIPs: true})
 	findings = slices.Concat(findings, doctor.CheckHosts(nodes, e.now()), doctor.CheckNetwork(nodes), analysis())
 	return doctor.Merge(findings), ctx.Err()
 }
