@@ -142,6 +142,19 @@ func TestMerge(t *testing.T) {
 		{"a secret is compared but not shown", "resources: {bmc: {agent: stonith:fence_ipmilan, params: {password: {file: p}, x: {file: p}}}}", false,
 			"~ resources.bmc.params.password: (secret) -> (secret)\n+ resources.bmc.params.x: (secret)"},
 		{"an unset variable keeps the secret", strings.Replace(complete, "SECRET_BMC_PASSWORD", "OTHER", 1), true, ""},
+		{"a colocation is mandatory by default", "constraints: {near: {type: colocation, rsc: bmc, with-rsc: site}}", false,
+			"~ constraints.near.score: -1 -> INFINITY"},
+		{"a location and its rule are mandatory by default",
+			"constraints: {a: {type: location, rsc: bmc, node: node1}, b: {type: location, rsc: bmc, rules: [{when: defined x}]}}", false,
+			"+ constraints.a: {type: location, rsc: bmc, score: INFINITY, node: node1}\n" +
+				`+ constraints.b: {type: location, rsc: bmc, rules: [{score: INFINITY, when: "defined x"}]}`},
+		{"a monitor has the default interval of pcs", "resources: {bmc: {agent: stonith:fence_ipmilan, operations: [{name: monitor}]}}", false,
+			"+ resources.bmc.operations: [{name: monitor, interval: 60s}]"},
+		{"prose is not a secret", "resources: {bmc: {agent: stonith:fence_ipmilan, description: 'Resets the password: daily'}}", false,
+			`+ resources.bmc.description: "Resets the password: daily"`},
+		{"a value that contains another parameter's password is not a secret",
+			inSite("vip: {" + vip + ", params: {nic: hunter2-old0}}"), false, "+ resources.site.resources.vip.params.nic: hunter2-old0"},
+		{"a version directive", "# cluster\n%YAML 1.2\n---\nnodes: {}", false, ""},
 		{"node IDs are not changed", "nodes: {node1: {id: 7}}", false, ""},
 		{"anchors", "nodes: {node1: &n {utilization: {cpu: 4}}, node2: {<<: *n}}", false,
 			"+ nodes.node1.utilization: {cpu: 4}\n+ nodes.node2.utilization: {cpu: 4}"},
@@ -154,24 +167,69 @@ func TestMerge(t *testing.T) {
 	}
 }
 
+func TestExport_KeepsAMissingScoreIneffective(t *testing.T) {
+	doc := completeCIB(t)
+	cib.ByID(doc, "near").RemoveAttr("score")
+	if text, err := Export(doc, nil); err != nil || !strings.Contains(string(text), "with-rsc: site, score: 0}") {
+		t.Errorf("Export = %s, %v, want the colocation with the score 0", text, err)
+	}
+}
+
+// The values of webhook recipients are secret, so only their IDs distinguish them in the file.
+func TestMerge_SecretRecipients(t *testing.T) {
+	const first, second = "{id: one, value: {env: SECRET_ONE_VALUE}}", "{id: two, value: {env: SECRET_TWO_VALUE}}"
+	alert := func(recipients string) string {
+		return "alerts: {chat: {path: /bin/true, recipients: [" + recipients + "]}}"
+	}
+	original := cib.New("pacemaker-3.1", "3.1.0")
+	file, err := Parse([]byte(alert(first+", "+second)), Sources{Env: func(name string) (string, bool) { return "https://chat/" + name, true }})
+	if err == nil {
+		_, err = file.Merge(original, false)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := Export(original, nil); err != nil || !strings.Contains(string(text), first) {
+		t.Errorf("Export = %s, %v, want it to contain %s", text, err, first)
+	}
+	for recipients, want := range map[string]string{
+		second:                                 "- alerts.chat.recipients: {id: one, value: (secret)}",
+		"{value: {env: A}}, {value: {env: B}}": "",
+		"{value: {env: B}}":                    `line 1: cannot tell which recipient of alert "chat" this is, because B is not set`,
+	} {
+		got, err := apply(original.Copy(), alert(recipients), true)
+		if err != nil {
+			got, _, _ = strings.Cut(err.Error(), ". ")
+		}
+		if got != want {
+			t.Errorf("apply(%s) = %q, want %q", recipients, got, want)
+		}
+	}
+}
+
 func TestErrorsNameTheLine(t *testing.T) {
 	const db = "resources:\n  db:\n    agent: ocf:x:y\n"
 	for file, want := range map[string]string{
-		"# nothing\n":                                                         "the file is empty",
-		"properties:\n\ta: b":                                                 "line 2: invalid YAML",
-		"properties: {}\n---\nnodes: {}":                                      "line 2: the file must contain only one",
-		"\nresource: {}":                                                      `line 2: unknown key "resource"`,
-		"properties:\n  a: 1\n  a: 2":                                         `line 3: "a" is already defined on line 2`,
-		"properties:\n  a: #b":                                                "line 2: a value is missing",
-		"properties:\n  a: !vault b":                                          "line 2: the YAML tag !vault",
-		"properties: &a\n  a: *a":                                             "too deeply nested",
-		"resources:\n  db: {agent: mysql}":                                    `line 2: "mysql" is not a full agent name`,
-		"resources:\n  db: {}":                                                `line 2: resource "db" needs an agent`,
-		"resources:\n  site: {agent: lsb:x}":                                  `line 2: "site" exists as a group`,
-		db + "    params: {password: s3cret}":                                 "line 4: this value is a secret",
-		db + "    params: {password: {env: NONE}}":                            "line 4: the environment variable NONE is not set",
-		db + "    params: {password: {file: gone}}":                           "line 4: cannot read the secret",
-		db + "    operations:\n    - {name: monitor}":                         "line 5: op in",
+		"# nothing\n":                                       "the file is empty",
+		"properties:\n\ta: b":                               "line 2: invalid YAML",
+		"properties: {}\n---\nnodes: {}":                    "line 2: the file must contain only one",
+		"\nresource: {}":                                    `line 2: unknown key "resource"`,
+		"properties:\n  a: 1\n  a: 2":                       `line 3: "a" is already defined on line 2`,
+		"properties:\n  a: #b":                              "line 2: a value is missing",
+		"properties:\n  a: !vault b":                        "line 2: the YAML tag !vault",
+		"properties: &a\n  a: *a":                           "too deeply nested",
+		"resources:\n  db: {agent: mysql}":                  `line 2: "mysql" is not a full agent name`,
+		"resources:\n  db: {}":                              `line 2: resource "db" needs an agent`,
+		"resources:\n  site: {agent: lsb:x}":                `line 2: "site" exists as a group`,
+		db + "    params: {password: s3cret}":               "line 4: this value is a secret",
+		db + "    params: {password: {env: NONE}}":          "line 4: the environment variable NONE is not set",
+		db + "    params: {password: {file: gone}}":         "line 4: cannot read the secret",
+		db + "    operations:\n    - {timeout: 1s}":         "line 5: op in",
+		db + "    description: log in with password=s3cret": "line 4: this value is a secret",
+		"```yaml\nnodes: {}\n```\n":                         "line 1: remove this Markdown code fence",
+		"properties:\n  a:\u00a0b":                          "line 2: replace the no-break space",
+		"properties:\n\u00a0\u00a0a: b":                     "line 2: replace the no-break space",
+		"tags: {a: &a " + strings.Repeat("x", MaxSize/8) + ", b: [" + strings.Repeat("*a,", 8) + "]}": "too large",
 		"nodes:\n  node3: {}":                                                 `line 2: node "node3" is not in the cluster`,
 		"constraints:\n  c: {rsc: vip}":                                       `line 2: the type of "c" must be one of`,
 		"constraints:\n  c: {type: order, first: vip, then: x}":               "line 2: rsc_order in",
@@ -180,7 +238,7 @@ func TestErrorsNameTheLine(t *testing.T) {
 		db + "  g:\n    type: group\n    resources: {db: {agent: lsb:a}}":     `line 6: "db" is already defined on line 2`,
 	} {
 		if _, err := apply(completeCIB(t), file, false); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("apply(%q) = %v, want an error with %q", file, err, want)
+			t.Errorf("apply(%.200q) = %v, want an error with %q", file, err, want)
 		}
 	}
 }

@@ -147,17 +147,21 @@ func index(mapping *yaml.Node) (keys []string, values map[string]*yaml.Node) {
 // compareItems records the items that are in only one of two lists. It returns false if the lists differ only in order.
 func (d *differ) compareItems(path string, a, b *yaml.Node) bool {
 	before := len(d.list)
-	unmatched := slices.Clone(b.Content)
+	surplus := map[string]int{} // by identity, the number of items in b minus the number in a
+	for _, item := range b.Content {
+		surplus[d.after.identity(item)]++
+	}
 	for _, item := range a.Content {
 		identity := d.before.identity(item)
-		if i := slices.IndexFunc(unmatched, func(n *yaml.Node) bool { return d.after.identity(n) == identity }); i >= 0 {
-			unmatched = slices.Delete(unmatched, i, i+1)
-		} else {
+		if surplus[identity]--; surplus[identity] < 0 {
 			d.list = append(d.list, Difference{Path: path, Old: d.before.show(item)})
 		}
 	}
-	for _, item := range unmatched {
-		d.list = append(d.list, Difference{Path: path, New: d.after.show(item)})
+	for _, item := range b.Content {
+		if identity := d.after.identity(item); surplus[identity] > 0 {
+			surplus[identity]--
+			d.list = append(d.list, Difference{Path: path, New: d.after.show(item)})
+		}
 	}
 	return len(d.list) > before
 }

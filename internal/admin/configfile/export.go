@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
@@ -65,6 +66,9 @@ func export(doc *cib.Document, secrets *redact.Secrets) *exporter {
 	x := &exporter{secrets: secrets, referenced: map[string]bool{}, hidden: map[*yaml.Node]string{}, variables: map[string]bool{}}
 	config := upgrade.Readable(doc).Copy().Configuration()
 	walk(config, func(e *cib.Element) {
+		if lacksScore(e) {
+			e.CreateAttr("score", "0") // the file has another default
+		}
 		for _, a := range e.Attr {
 			switch {
 			case a.Key == "id-ref" || a.Key == "reference" || a.Key == "id" && e.Tag == "obj_ref":
@@ -116,7 +120,7 @@ func (x *exporter) element(e *cib.Element, named bool) *yaml.Node {
 	when, isText := "", false
 	if e.Tag == "rule" && x.isAnonymous(e.ChildElements()...) {
 		when, isText = ruleText(e)
-		isText = isText && x.secrets.Text(when) == when
+		isText = isText && !x.containsSecret(e)
 	}
 	if hasAgent(e.Tag) && e.SelectAttr("class") != nil {
 		add(m, keyAgent, scalar(agentText(e)))
@@ -189,17 +193,17 @@ func sharedOperations(reference *cib.Element, id string) (list []*cib.Element) {
 func (x *exporter) isImplied(e *cib.Element, key string) bool {
 	switch key {
 	case "id":
-		return !cib.IsTag(e, "node", "resource_set") && !isSet(e) && !x.referenced[cib.ID(e)]
+		// An item that is identified by a secret needs its ID, because the file does not show the secret.
+		isSecret := func(name string) bool { return x.secrets.Holds(e, name) }
+		return !cib.IsTag(e, "node", "resource_set") && !isSet(e) && !x.referenced[cib.ID(e)] &&
+			!slices.ContainsFunc(identifyingAttributes[e.Tag], isSecret)
 	case "provider":
 		return hasAgent(e.Tag) && attr(e, "class") == "ocf"
 	case "interval":
-		return e.Tag == "op" && attr(e, key) == defaultInterval && attr(e, "name") != "monitor"
+		return e.Tag == "op" && attr(e, "name") != "monitor" && attr(e, key) == metadata.DefaultInterval(attr(e, "name"))
 	}
 	return false
 }
-
-// defaultInterval is the default interval of operations other than monitor.
-const defaultInterval = "0s"
 
 func (x *exporter) field(f field, list []*cib.Element) *yaml.Node {
 	switch {
@@ -244,6 +248,16 @@ func (x *exporter) isAnonymous(list ...*cib.Element) bool {
 	return !slices.ContainsFunc(list, func(e *cib.Element) bool { return x.referenced[cib.ID(e)] || !x.isAnonymous(e.ChildElements()...) })
 }
 
+// containsSecret reports whether an attribute of e or of a descendant is secret.
+func (x *exporter) containsSecret(e *cib.Element) bool {
+	for _, a := range e.Attr {
+		if x.secrets.Holds(e, a.Key) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(e.ChildElements(), x.containsSecret)
+}
+
 func (x *exporter) isPlainSet(set *cib.Element) bool {
 	return len(set.Attr) == 1 && x.isAnonymous(set) && len(set.ChildElements()) > 0 && x.arePlainPairs(set.ChildElements()) &&
 		(set.Tag != cib.PropertySet || cib.ID(set) == cib.PropertySetID)
@@ -265,7 +279,7 @@ func (x *exporter) arePlainPairs(list []*cib.Element) bool {
 // value returns an attribute of e, or a reference to an environment variable if the attribute contains a secret.
 func (x *exporter) value(e *cib.Element, key string) *yaml.Node {
 	text := attr(e, key)
-	if text == redact.StashedValue || x.secrets.Attribute(e, key) == text {
+	if !x.secrets.Holds(e, key) {
 		return scalar(text)
 	}
 	reference := &yaml.Node{Kind: yaml.MappingNode, Style: yaml.FlowStyle}

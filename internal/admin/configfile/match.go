@@ -79,3 +79,17 @@ func looseKey(e *cib.Element, wanted bool) string {
 	}
 	return ""
 }
+
+// ambiguousRecipient returns a recipient of the file that can be matched only by its position, although the CIB has
+// more recipients than the file. It returns nil if the matches are unambiguous.
+func ambiguousRecipient(wanted, existing, matches []*cib.Element) *cib.Element {
+	isRecipient := func(e *cib.Element) bool { return e.Tag == "recipient" }
+	if !slices.ContainsFunc(wanted, isRecipient) ||
+		!slices.ContainsFunc(existing, func(e *cib.Element) bool { return isRecipient(e) && !slices.Contains(matches, e) }) {
+		return nil
+	}
+	if i := slices.IndexFunc(wanted, func(w *cib.Element) bool { return isRecipient(w) && looseKey(w, true) != "" }); i >= 0 {
+		return wanted[i]
+	}
+	return nil
+}

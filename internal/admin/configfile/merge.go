@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/redact"
 )
 
 // Merged describes the result of File.Merge.
@@ -24,12 +25,8 @@ type Merged struct {
 // elements that the file does not list, except for cluster nodes and the properties that the cluster maintains. It
 // raises the schema version if the result needs that. After an error, which is an *Error, doc must be discarded.
 func (f *File) Merge(doc *cib.Document, prune bool) (Merged, error) {
-	m := &merger{file: f, prune: prune, ids: edit.NewIDs(doc), resources: map[string]*cib.Element{},
-		lines: map[*cib.Element]int{}, unset: map[string]bool{}}
 	wasValid := doc.Violations() == nil
-	config := doc.Configuration()
-	m.detachMoved(config)
-	m.mergeChildren(config, f.config, false)
+	m := f.mergeUnchecked(doc, prune)
 	if m.err == nil && wasValid {
 		m.validate(doc)
 	}
@@ -37,6 +34,24 @@ func (f *File) Merge(doc *cib.Document, prune bool) (Merged, error) {
 		return Merged{}, m.err
 	}
 	return Merged{Lines: m.lines, UnsetVariables: slices.Sorted(maps.Keys(m.unset)), ClusterOwned: m.owned}, nil
+}
+
+// Unlisted returns the settings of doc that the file does not list, and that Merge would delete with prune. The file must
+// already be merged into doc. private may be nil.
+func (f *File) Unlisted(doc *cib.Document, private redact.PrivateParameters) ([]Difference, error) {
+	pruned := doc.Copy()
+	if m := f.mergeUnchecked(pruned, true); m.err != nil { // a partial file does not give a valid CIB
+		return nil, m.err
+	}
+	return f.Diff(doc, pruned, private)
+}
+
+func (f *File) mergeUnchecked(doc *cib.Document, prune bool) *merger {
+	m := &merger{file: f, prune: prune, ids: edit.NewIDs(doc), resources: map[string]*cib.Element{},
+		lines: map[*cib.Element]int{}, unset: map[string]bool{}}
+	m.detachMoved(doc.Configuration())
+	m.mergeChildren(doc.Configuration(), f.config, false)
+	return m
 }
 
 type merger struct {
@@ -163,6 +178,10 @@ func (m *merger) newID(e *cib.Element) string {
 func (m *merger) mergeChildren(e, wanted *cib.Element, whole bool) {
 	existing, listed := e.ChildElements(), wanted.ChildElements()
 	matches := match(listed, existing)
+	if w := ambiguousRecipient(listed, existing, matches); w != nil {
+		m.fail(w, "cannot tell which recipient of alert %q this is, because %s is not set. Set the variable, or add the "+
+			"recipient's id from 'pcs alert config'", cib.ID(e), m.file.unset[attribute{w, "value"}])
+	}
 	kept := map[*cib.Element]bool{}
 	for _, child := range matches {
 		kept[child] = true
@@ -224,8 +243,12 @@ func removeUnlisted(e *cib.Element) {
 func reorder(parent *cib.Element, order []*cib.Element) {
 	before := parent.ChildElements()
 	after, next := slices.Clone(before), 0
+	ordered := map[*cib.Element]bool{}
+	for _, child := range order {
+		ordered[child] = true
+	}
 	for i, child := range before {
-		if slices.Contains(order, child) {
+		if ordered[child] {
 			after[i], next = order[next], next+1
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"gpcs/internal/base/charset"
+	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
 )
@@ -18,7 +19,7 @@ import (
 // MaxSize is the maximum size of a configuration file in bytes.
 const MaxSize = 16 << 20
 
-// maxNodes and maxDepth limit the size of a file after its aliases are expanded.
+// maxNodes and maxDepth, like MaxSize, limit the size of a file after its aliases are expanded.
 const (
 	maxNodes = 2_000_000
 	maxDepth = 100
@@ -71,6 +72,11 @@ type attribute struct {
 // Parse reads a configuration file. It stops at the first problem and returns it as an *Error.
 func Parse(data []byte, sources Sources) (*File, error) {
 	data = charset.Text(data)
+	if err := checkPasted(data); err != nil {
+		return nil, err
+	}
+	// The decoder reads YAML 1.2, but refuses a directive that says so.
+	data = versionDirective().ReplaceAll(data, []byte("${1}%YAML 1.1"))
 	decoder := yaml.NewDecoder(bytes.NewReader(data))
 	var root, next yaml.Node
 	if err := decoder.Decode(&root); err != nil && !errors.Is(err, io.EOF) {
@@ -92,7 +98,26 @@ func Parse(data []byte, sources Sources) (*File, error) {
 	if p.err != nil {
 		return nil, p.err
 	}
+	walk(p.file.config, addDefaults)
 	return p.file, nil
+}
+
+var versionDirective = lazyregexp.Of(`\A((?:[ \t]*(?:#.*)?\r?\n)*)%YAML 1\.2\b`)
+
+// keyWithNoBreakSpace matches a line that has a no-break space in its indentation or right after its key.
+var keyWithNoBreakSpace = lazyregexp.Of(`^(?: *\x{a0}|[ -]*[\w.-]+:\x{a0})`)
+
+// checkPasted refuses the traces of copying from a web page, for which the decoder's errors would be misleading.
+func checkPasted(data []byte) error {
+	for i, line := range strings.Split(string(data), "\n") {
+		switch {
+		case strings.HasPrefix(line, "```"):
+			return &Error{i + 1, "remove this Markdown code fence"}
+		case keyWithNoBreakSpace().MatchString(line):
+			return &Error{i + 1, "replace the no-break space (U+00A0) with an ordinary space"}
+		}
+	}
+	return nil
 }
 
 func syntaxError(data []byte, err error) error {
@@ -115,6 +140,7 @@ type parser struct {
 	sources Sources
 	file    *File
 	nodes   int // the number of nodes that expand has visited
+	bytes   int // the total length of their text
 	err     *Error
 }
 
@@ -128,7 +154,7 @@ func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!
 
 // expand returns a copy of n without aliases.
 func (p *parser) expand(n *yaml.Node, depth int) *yaml.Node {
-	if p.nodes++; p.nodes > maxNodes || depth > maxDepth {
+	if p.nodes, p.bytes = p.nodes+1, p.bytes+len(n.Value); p.nodes > maxNodes || p.bytes > MaxSize || depth > maxDepth {
 		p.fail(n, "the file is too large or too deeply nested after expanding its aliases")
 	}
 	if n.Kind == yaml.AliasNode && p.err == nil {
@@ -237,9 +263,6 @@ func (p *parser) element(tag string, n *yaml.Node, name string) *cib.Element {
 	for _, en := range values {
 		p.setValue(e, en.key.Value, en.value)
 	}
-	if tag == "op" && e.SelectAttr("interval") == nil && attr(e, "name") != "monitor" {
-		e.CreateAttr("interval", defaultInterval)
-	}
 	if tag == "primitive" && e.SelectAttr("class") == nil && e.SelectAttr("template") == nil {
 		p.fail(n, "resource %q needs an agent, such as 'agent: ocf:heartbeat:IPaddr2', or a type, such as 'type: group'", name)
 	}
@@ -333,9 +356,8 @@ func (p *parser) pairs(set *cib.Element, n *yaml.Node) {
 // setValue sets an attribute from a scalar or from a reference to a secret.
 func (p *parser) setValue(e *cib.Element, key string, n *yaml.Node) {
 	if n.Kind != yaml.MappingNode {
-		text := p.text(n)
-		e.CreateAttr(key, text)
-		if text != redact.StashedValue && new(redact.Secrets).Attribute(e, key) != text {
+		e.CreateAttr(key, p.text(n))
+		if new(redact.Secrets).Holds(e, key) {
 			p.fail(n, "this value is a secret and must not be stored in the file. Write {env: VARIABLE} or {file: PATH} instead")
 		}
 		return

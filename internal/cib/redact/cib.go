@@ -125,6 +125,24 @@ func (s *Secrets) Attribute(e *cib.Element, key string) string {
 	return s.Value(name, value)
 }
 
+// Holds reports whether an XML attribute of e is a secret by its own name or syntax. Unlike Attribute, it ignores text
+// that only equals the secret of another attribute.
+func (s *Secrets) Holds(e *cib.Element, key string) bool {
+	value := e.SelectAttrValue(key, "")
+	name, isData := dataName(e, key)
+	if !isData || value == "" || value == StashedValue {
+		return false
+	}
+	if _, path := cutWebhook(value); e.Tag == "recipient" && key == "value" && path != "" {
+		return true
+	}
+	mode := inValue
+	if key == "description" {
+		mode = inSentence
+	}
+	return s.IsSecret(name, value) || len(s.scan(value, mode)) > 0
+}
+
 // Element adds the secrets of an element and its descendants to s, and masks them in place.
 func (s *Secrets) Element(e *cib.Element) {
 	s.LearnCIB(e, nil)
