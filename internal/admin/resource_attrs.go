@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -13,10 +14,10 @@ import (
 
 // attrCheck validates the instance attributes of one primitive.
 type attrCheck struct {
-	doc   *cib.Document
-	agent metadata.Agent
-	id    string // primitive ID, or "" for a new primitive
-	force bool
+	values *valueIndex
+	agent  metadata.Agent
+	id     string // primitive ID, or "" for a new primitive
+	force  bool
 }
 
 // kind returns the option type to use in messages.
@@ -196,13 +197,8 @@ func (c attrCheck) uniqueGroup(group string, names []string, final, touched edit
 	if !concerned || !any {
 		return nil
 	}
-	var same []string
-	for _, r := range cib.Resources(c.doc) {
-		if cib.ID(r) != c.id && agentName(r) == c.agent.Name && hasValues(r, names, values) {
-			same = append(same, cib.ID(r))
-		}
-	}
-	if same == nil {
+	same := slices.DeleteFunc(c.values.find(c.agent.Name, names, values), func(id string) bool { return id == c.id })
+	if len(same) == 0 {
 		return nil
 	}
 	return report.List{c.notUnique(group, names, values, same)}
@@ -230,15 +226,6 @@ func (c attrCheck) notUnique(group string, names, values, same []string) report.
 	text := fmt.Sprintf("%s not unique across '%s' resources. Following resources are configured with the same %s of the instance %s: %s",
 		what, c.agent.Name, value, attribute, edit.QuoteSorted(same))
 	return report.NewOverridable("RESOURCE_INSTANCE_ATTR_VALUE_NOT_UNIQUE", text, report.Force, c.force)
-}
-
-func hasValues(r *cib.Element, names, values []string) bool {
-	for i, n := range names {
-		if v, _ := edit.NvsetValue(r, "instance_attributes", n); v != values[i] {
-			return false
-		}
-	}
-	return true
 }
 
 // agentName returns the agent name of a primitive, or the zero value for any other element.

@@ -10,15 +10,27 @@ import (
 	"gpcs/internal/cib/edit"
 )
 
-// CheckPrimitive validates a primitive that was written directly into doc, with the same checks as "resource create"
-// and "resource update". old is its previous definition, or nil. load is called only if a check needs the agent's
-// metadata.
-func CheckPrimitive(doc *cib.Document, old, e *cib.Element, load func(metadata.Name) (metadata.Agent, report.List), force bool) report.List {
+// PrimitiveCheck validates the primitives that were written directly into a CIB, with the same checks as "resource create"
+// and "resource update".
+type PrimitiveCheck struct {
+	values *valueIndex
+	load   func(metadata.Name) (metadata.Agent, report.List)
+	force  bool
+}
+
+// NewPrimitiveCheck returns a check for doc, which must not change afterwards. load is called only if a check needs an
+// agent's metadata.
+func NewPrimitiveCheck(doc *cib.Document, load func(metadata.Name) (metadata.Agent, report.List), force bool) PrimitiveCheck {
+	return PrimitiveCheck{newValueIndex(doc), load, force}
+}
+
+// Check validates the primitive e. old is its previous definition, or nil.
+func (c PrimitiveCheck) Check(old, e *cib.Element) report.List {
 	if e.SelectAttr("template") != nil || old != nil && string(cib.Line(old)) == string(cib.Line(e)) {
 		return nil
 	}
-	agent, out := load(agentName(e))
-	check := attrCheck{doc: doc, agent: agent, force: force, id: cib.ID(e)}
+	agent, out := c.load(agentName(e))
+	check := attrCheck{values: c.values, agent: agent, force: c.force, id: cib.ID(e)}
 	isNew := old == nil || agentName(old) != agentName(e)
 	params := allPairs(e, "instance_attributes")
 	if isNew {
@@ -35,7 +47,7 @@ func CheckPrimitive(doc *cib.Document, old, e *cib.Element, load func(metadata.N
 	oldOps, ops := operationPairs(old), operationPairs(e)
 	for _, op := range ops {
 		if !slices.ContainsFunc(oldOps, func(o edit.Pairs) bool { return slices.Equal(o, op) }) {
-			out = append(out, checkOperation(op, actions, force)...)
+			out = append(out, checkOperation(op, actions, c.force)...)
 		}
 	}
 	out = append(out, checkIntervals(ops)...)

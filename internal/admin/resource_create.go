@@ -280,7 +280,7 @@ func makePrimitive(b *edit.IDs, doc *cib.Document, r NewResource, disabled bool)
 	if out = append(out, more...); out.Failed() {
 		return nil, out
 	}
-	out = append(out, attrCheck{doc: doc, agent: r.Agent, force: r.Allow.InvalidAttributes}.created(r.Attributes)...)
+	out = append(out, attrCheck{values: newValueIndex(doc), agent: r.Agent, force: r.Allow.InvalidAttributes}.created(r.Attributes)...)
 	if !out.Failed() {
 		out = append(out, r.AgentCheck.created(r.Attributes, r.Allow.InvalidAttributes)...)
 	}

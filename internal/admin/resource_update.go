@@ -99,7 +99,7 @@ func updateAttributes(doc *cib.Document, e *cib.Element, change ResourceChange, 
 		current = edit.NvsetPairs(set)
 	}
 	agent := agents(agentName(e))
-	out := attrCheck{doc: doc, agent: agent, id: cib.ID(e), force: change.Force}.updated(current, change.Attributes)
+	out := attrCheck{values: newValueIndex(doc), agent: agent, id: cib.ID(e), force: change.Force}.updated(current, change.Attributes)
 	if !out.Failed() {
 		final := current
 		for _, p := range change.Attributes {

@@ -34,6 +34,7 @@ func CheckStructure(before, after *cib.Document, agents Agents, force bool) []Fi
 
 type structureCheck struct {
 	doc      *cib.Document
+	ids      *edit.IDs
 	agents   Agents
 	force    bool
 	findings []Finding
@@ -42,7 +43,7 @@ type structureCheck struct {
 }
 
 func structureFindings(doc *cib.Document, agents Agents, force bool) []Finding {
-	c := &structureCheck{doc: doc, agents: agents, force: force, nodes: map[string]int{}}
+	c := &structureCheck{doc: doc, ids: edit.NewIDs(doc), agents: agents, force: force, nodes: map[string]int{}}
 	for _, n := range cib.Nodes(doc) {
 		if n.SelectAttrValue("type", "") != "remote" {
 			c.nodes[n.SelectAttrValue("uname", "")]++
@@ -79,7 +80,7 @@ func (c *structureCheck) check(e *cib.Element) {
 	case "fencing-level":
 		c.checkLevel(e)
 	case "obj_ref":
-		if !edit.IDExists(c.doc, cib.ID(e)) {
+		if !c.ids.Has(cib.ID(e)) {
 			c.refuse(e, "Tag '%s' has the member '%s', which does not exist", cib.ID(e.Parent()), cib.ID(e))
 		}
 	case "rsc_location":

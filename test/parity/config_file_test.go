@@ -1,6 +1,7 @@
 package parity
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -46,6 +47,43 @@ func TestConfigFile_KeepsDecisions(t *testing.T) {
 		}
 		if !Same(got, want) {
 			t.Errorf("%s: decisions after export and apply:\n%s\nwant:\n%s", c.Name, got, want)
+		}
+	}
+}
+
+// With --force, the export of each recorded configuration applies to an empty CIB, and leaves no differences.
+func TestConfigFile_ExportsApply(t *testing.T) {
+	cases, err := Load()
+	if errors.Is(err, recordings.ErrMissing) {
+		t.Skipf("NOT RUN: %v", err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	root := paths.Root(t.TempDir())
+	for _, c := range cases {
+		original, err := cib.Parse([]byte(c.Files["input.xml"]))
+		if err != nil {
+			t.Fatalf("%s: %v", c.Name, err)
+		}
+		if c.Name == "order-wrong-kind" {
+			continue // it turns schema validation off in order to have an invalid constraint
+		}
+		text, err := configfile.Export(original, nil)
+		if err != nil {
+			t.Fatalf("%s: %v", c.Name, err)
+		}
+		for name, secret := range configfile.Secrets(original, nil) {
+			t.Setenv(name, secret)
+		}
+		target := root.Join(c.Name + ".xml") // pcs creates an empty CIB
+		for _, args := range [][]string{{"apply", "-", "--force"}, {"diff", "-"}} {
+			var output strings.Builder
+			env := console.Env{Stdin: bytes.NewReader(text), Stdout: &output, Stderr: &output, Root: root, Time: recordings.RecordedAt}
+			if status := cli.Main(t.Context(), env, append([]string{"-f", target, "config"}, args...)); status != 0 {
+				t.Errorf("%s: %s exited with %d:\n%s", c.Name, args[0], status, output.String())
+				break
+			}
 		}
 	}
 }

@@ -116,4 +116,8 @@ func (d *draft) Permissions(context.Context) (api.Permissions, error) {
 	return api.Permissions{}, errOutsideCIB
 }
 
+func (d *draft) RequireWholeConfiguration(ctx context.Context) error {
+	return d.outer.RequireWholeConfiguration(ctx)
+}
+
 func (d *draft) SetPermission(context.Context, auth.Permission, string) error { return errOutsideCIB }

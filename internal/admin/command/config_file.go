@@ -25,6 +25,9 @@ type ExportConfig struct{}
 // Query implements Query.
 func (ExportConfig) Query(ctx context.Context, env Env) (any, error) {
 	doc, err := env.ReadCIB(ctx)
+	if err == nil {
+		err = env.RequireWholeConfiguration(ctx) // an incomplete file would delete the hidden parts with --prune
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -142,6 +145,9 @@ func (r ApplyConfig) Run(ctx context.Context, env Env) error {
 				"%s as secret. 'pcs config', 'pcs config export' and the history will show the value", report.Quote(names))))
 		}
 	}
+	if !reports.Failed() && !r.Prune {
+		reports = append(reports, keptSettings(env, file, after)...)
+	}
 	if err := env.Conclude(reports); err != nil {
 		return err
 	}
@@ -169,6 +175,28 @@ func (r ApplyConfig) Run(ctx context.Context, env Env) error {
 	})
 }
 
+// keptSettings reports the settings of a merged CIB that the file does not list.
+func keptSettings(env Env, file *configfile.File, merged *cib.Document) report.List {
+	const shown = 5
+	unlisted, err := file.Unlisted(merged, env.Agents().PrivateParameters)
+	if err != nil {
+		return report.List{report.NewWarning("CONFIG_SETTINGS_KEPT", "Cannot tell which differences remain: "+err.Error())}
+	}
+	var paths []string
+	for _, d := range unlisted {
+		paths = append(paths, d.Path)
+	}
+	if paths = slices.Compact(paths); len(paths) == 0 {
+		return nil
+	}
+	list := strings.Join(paths[:min(shown, len(paths))], ", ")
+	if len(paths) > shown {
+		list += fmt.Sprintf(" and %d more", len(paths)-shown)
+	}
+	return report.List{report.NewInfo("CONFIG_SETTINGS_KEPT", "Keeping the settings that the file does not list: "+list+
+		". 'pcs config diff' shows what --prune would delete")}
+}
+
 // check runs the same validation on the merged CIB as the equivalent pcs commands would.
 func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Document, merged configfile.Merged) report.List {
 	var out report.List
@@ -187,9 +215,9 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 		}
 		return agents[name], reports
 	}
-	old := primitivesByID(before)
+	old, primitives := primitivesByID(before), admin.NewPrimitiveCheck(after, load, r.Force)
 	for _, e := range cib.Primitives(after.Section("resources")) {
-		at(e, admin.CheckPrimitive(after, old[cib.ID(e)], e, load, r.Force))
+		at(e, r.overridable(primitives.Check(old[cib.ID(e)], e)))
 	}
 	described := func(name metadata.Name) metadata.Agent {
 		if agent, loaded := agents[name]; loaded {
@@ -199,7 +227,7 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 		return agent
 	}
 	for _, f := range admin.CheckStructure(before, after, described, r.Force) {
-		at(f.Element, report.List{f.Report})
+		at(f.Element, r.overridable(report.List{f.Report}))
 	}
 	changed, reports := admin.CheckPropertyChanges(before, after, configfile.IsMaintained, propertyOptions(env, r.Force))
 	at(cib.ByID(after, cib.PropertySetID), append(reports, checkFencingTimeouts(env, after, changed)...))
@@ -210,6 +238,17 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 		}
 	}
 	return append(out, r.checkDeleted(env, before, after)...)
+}
+
+// overridable lets --force override the errors in reports. Other tools store resources that pcs would refuse to create,
+// and the export of such a configuration must be applicable.
+func (r ApplyConfig) overridable(reports report.List) report.List {
+	for i, one := range reports {
+		if one.Severity == report.Error {
+			reports[i] = report.NewOverridable(one.Code, one.Text, report.Force, r.Force).With(one.Payload())
+		}
+	}
+	return reports
 }
 
 func describeOwned(e *cib.Element) string {

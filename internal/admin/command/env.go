@@ -53,6 +53,8 @@ type CIBAccess interface {
 	// Offline reports whether the CIB is a file that no cluster acts on.
 	Offline() bool
 	ReadCIB(context.Context) (*cib.Document, error)
+	// RequireWholeConfiguration fails if ACLs hide a part of the configuration from ReadCIB.
+	RequireWholeConfiguration(context.Context) error
 	// LiveCIB returns the CIB of the running cluster, even in a preview.
 	LiveCIB(context.Context) (*cib.Document, error)
 	// EditCIB applies edit and delivers its reports. It stores nothing if one of them is an error.

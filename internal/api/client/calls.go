@@ -121,6 +121,12 @@ func (t *Target) CIB(ctx context.Context, local bool) (*cib.Document, error) {
 	return cib.Parse([]byte(text))
 }
 
+// RequireWholeConfiguration returns an error if ACLs hide a part of the configuration from the caller.
+func (t *Target) RequireWholeConfiguration(ctx context.Context) error {
+	_, err := t.send(ctx, request{method: http.MethodGet, path: api.PathCIB + "?local=1&whole=1"})
+	return decodeAPIError(err)
+}
+
 // Change submits a CIB change. If the change is rejected with a code that api.CIBError knows, the error wraps the
 // corresponding error of package cib, such as cib.ErrConflict.
 func (t *Target) Change(ctx context.Context, r cib.Request) (api.ChangeResult, error) {

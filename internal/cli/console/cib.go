@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
@@ -25,6 +26,21 @@ func (c *Call) ReadCIB(ctx context.Context) (*cib.Document, error) {
 		return liveOrLocalCIB(ctx, c)
 	}
 	return LiveCIB(ctx, c)
+}
+
+// RequireWholeConfiguration implements command.Env.
+func (c *Call) RequireWholeConfiguration(ctx context.Context) error {
+	if c.Offline() {
+		return nil
+	}
+	daemon, err := c.Cluster()
+	if err != nil {
+		return err
+	}
+	if err := daemon.RequireWholeConfiguration(ctx); err != nil {
+		return command.Errorf("CIB_LOAD_ERROR", report.Payload{"reason": ErrorReason(err)}, "%s", ErrorReason(err))
+	}
+	return nil
 }
 
 // EditCIB applies edit to the CIB that the command works on, and stores the result in the -f file or in the live

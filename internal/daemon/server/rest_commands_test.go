@@ -103,3 +103,19 @@ func TestDo_ChecksPermissionsAndACLs(t *testing.T) {
 		t.Errorf("whatif for an unknown node = %d %s, want 404", code, text)
 	}
 }
+
+// An export must not lack the parts that ACLs hide, because applying it with --prune would delete them.
+func TestGetCIB_WholeConfiguration(t *testing.T) {
+	n := startSampleNode(t, true)
+	reader := n.createUserPerLevel()["read"]
+	if code, text := n.request("GET", api.PathCIB+"?whole=1", nil, reader); code != http.StatusForbidden || !strings.Contains(text, "hide a part") {
+		t.Errorf("a user with a deny rule got %d %.100s, want a refusal", code, text)
+	}
+	n.cluster.doc = n.cluster.doc.Copy()
+	for _, rule := range n.cluster.doc.Root().FindElements("//acl_permission[@kind='deny']") {
+		rule.Parent().RemoveChild(rule)
+	}
+	if code, text := n.request("GET", api.PathCIB+"?whole=1", nil, reader); code != http.StatusOK || !strings.Contains(text, `id="hidden"`) {
+		t.Errorf("a user who may read everything got %d %.100s, want the CIB", code, text)
+	}
+}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -38,6 +39,23 @@ func (b *Backend) Readable(ctx context.Context, user auth.User, local bool) (*ci
 		return nil, err
 	}
 	return doc.Readable(option.Restricted(doc, ACLSubject(user)))
+}
+
+// ReadableWhole is like Readable, but returns a *Denial if ACLs hide a part of the configuration.
+func (b *Backend) ReadableWhole(ctx context.Context, user auth.User, local bool) (*cib.Document, error) {
+	doc, err := b.Cluster.Document(ctx, local)
+	if err != nil {
+		return nil, err
+	}
+	visible, err := doc.Readable(option.Restricted(doc, ACLSubject(user)))
+	if err != nil || visible == doc {
+		return visible, err
+	}
+	if config := visible.FindConfiguration(); config == nil || !bytes.Equal(cib.Line(config), cib.Line(doc.Configuration())) {
+		return nil, &Denial{user: user.Name, reason: fmt.Sprintf("CIB ACLs hide a part of the configuration from user %s. "+
+			"Run the command as root or hacluster", user.Name)}
+	}
+	return visible, nil
 }
 
 // ReadableState returns the parts of this node's state and CIB that the user may read.

@@ -17,7 +17,7 @@ type Command struct {
 	PathV1 string     // the path in API v1; empty if API v1 does not have the command
 	OnlyV1 bool       // API v2 and the native API do not have the command
 	Need   auth.Level // the pcsd permission that running the command requires
-	// NeedsWholeCIB is true if the command is refused to callers whose ACLs hide a part of the CIB.
+	// NeedsWholeCIB is true if the command is refused to callers to whom CIB ACLs apply.
 	NeedsWholeCIB bool
 	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. Planning then requires the
 	// permission in Need.

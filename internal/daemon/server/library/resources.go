@@ -169,7 +169,7 @@ func resourceEditCommands() []Command {
 		{Name: "history.undo", Params: "change?", NeedsWholeCIB: true, decode: func(p *params) command.Request {
 			return command.Undo{Change: p.text("change"), Confirmed: true}
 		}},
-		{Name: "config.export", NeedsWholeCIB: true, decode: func(*params) command.Request { return command.ExportConfig{} }},
+		{Name: "config.export", decode: func(*params) command.Request { return command.ExportConfig{} }},
 		{Name: "config.diff", Params: "config secrets?", NeedsWholeCIB: true, decode: func(p *params) command.Request {
 			return command.DiffConfig{File: p.configFile()}
 		}},

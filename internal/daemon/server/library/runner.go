@@ -153,7 +153,7 @@ func (r *Runner) Execute(ctx context.Context, caller Caller, job command.Job) (c
 }
 
 func needsWholeCIB(caller Caller) string {
-	return "this command reads the whole configuration, and access control lists hide a part of it from user " + caller.User.Name
+	return "CIB ACLs apply to user " + caller.User.Name + ", and they cannot restrict this command. Run it as root or hacluster"
 }
 
 // decode checks the parameters of a call. It returns a request if the command runs in a worker.

@@ -20,7 +20,11 @@ import (
 )
 
 func (s *Server) getCIB(w http.ResponseWriter, r *http.Request, user auth.User) error {
-	doc, err := s.Readable(r.Context(), user, r.URL.Query().Get("local") == "1")
+	read := s.Readable
+	if r.URL.Query().Get("whole") == "1" {
+		read = s.ReadableWhole
+	}
+	doc, err := read(r.Context(), user, r.URL.Query().Get("local") == "1")
 	if err != nil {
 		return err
 	}
