@@ -31,7 +31,7 @@ func TestDaemon_AddsNSSDatabaseToStoredCertificates(t *testing.T) {
 	n := newNode(t, false, func(root paths.Root) {
 		must(t, os.MkdirAll(root.QdeviceStore(), 0o700))
 		must(t, certs.Node(root.QdeviceStore()).Import(bag))
-		for _, name := range []string{"cert9.db", "key4.db", "pwdfile.txt"} {
+		for _, name := range []string{"cert9.db", "key4.db", "pkcs11.txt", "pwdfile.txt"} {
 			must(t, os.Remove(filepath.Join(root.QdeviceStore(), name)))
 		}
 	})

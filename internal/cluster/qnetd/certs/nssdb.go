@@ -1,6 +1,7 @@
 package certs
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/launch"
 )
 
@@ -17,6 +19,9 @@ const databaseTool = "certutil"
 
 // passwordFile holds the password of an NSS database. The password of a new database is empty.
 const passwordFile = "pwdfile.txt"
+
+// modulesFile lists the PKCS#11 modules of an NSS database, and contains the path of the database.
+const modulesFile = "pkcs11.txt"
 
 // buildDir is the subdirectory in which a new NSS database is built.
 const buildDir = ".nssdb"
@@ -89,6 +94,18 @@ func (s Store) buildDatabase(ctx context.Context, pairs []namedPair) error {
 		if err := run(ctx, argv[0], exporterPackages, append(argv[1:], "-d", "sql:"+string(build))...); err != nil {
 			return err
 		}
+	}
+	return s.installDatabase(build)
+}
+
+// installDatabase moves the database from build into the directory.
+func (s Store) installDatabase(build Store) error {
+	modules, err := os.ReadFile(build.file(modulesFile))
+	if err != nil {
+		return err
+	}
+	if err := atomicfile.Write(s.file(modulesFile), bytes.ReplaceAll(modules, []byte(build), []byte(s)), 0o600); err != nil {
+		return err
 	}
 	for _, name := range []string{passwordFile, "key4.db", "cert9.db"} { // cert9.db marks the database as complete
 		if err := os.Rename(build.file(name), s.file(name)); err != nil {

@@ -20,6 +20,9 @@ func needNSSTools(t *testing.T) {
 // wantExport checks that pk12util exports the certificate in the PEM file, its key, and the CA that issued it.
 func wantExport(t *testing.T, s Store, nickname, certFile string) {
 	t.Helper()
+	if modules, err := os.ReadFile(s.file(modulesFile)); !bytes.Contains(modules, []byte(string(s)+"'")) {
+		t.Errorf("%s = %q, %v, want it to name %s", modulesFile, modules, err, s)
+	}
 	got, err := export(t.Context(), string(s), nickname)
 	if err != nil {
 		t.Fatalf("export(%q): %v", nickname, err)
