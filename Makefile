@@ -81,7 +81,7 @@ lint: ## Run gofmt, go vet and staticcheck
 # SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
 lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and systemd-analyze
 	lintian --allow-root --fail-on error dist/repo/apt/*.deb
-	for p in dist/repo/dnf/*.rpm; do rpmlint -r packaging/rpm/rpmlintrc $$p || exit 1; done
+	rpmlint -r packaging/rpm/rpmlintrc dist/repo/dnf/*.rpm
 	packaging/verify-units
 	packaging/verify-selinux
 	packaging/verify-rpm
