@@ -121,6 +121,7 @@ func (l *testLab) awaitResources(active string, maintenance bool) {
 	status := ""
 	l.await("both resources on "+active+end, func() bool {
 		status, _ = l.try(l.names[0], "pcs status")
+		status = strings.ReplaceAll(status, "(maintenance)", "(unmanaged)") // the wording of Pacemaker 3
 		return strings.Contains(status, "virtual_ip\t(ocf:heartbeat:IPaddr2):\t Started "+active+end+"\n") &&
 			strings.Contains(status, "web_server\t(ocf:heartbeat:nginx):\t Started "+active+end+"\n") &&
 			strings.Contains(status, "Online: [ "+strings.Join(l.names, " ")+" ]")
