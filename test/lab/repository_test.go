@@ -159,11 +159,14 @@ func TestRepository_TutorialWithDnf(t *testing.T) {
 
 	l.runTutorial(install,
 		"dnf install -y pcs pacemaker pacemaker-remote corosync corosync-qdevice corosync-qnetd sbd dlm booth-site",
-		"dnf upgrade -y", "dnf distro-sync -y", "dnf reinstall -y corosync pacemaker pcs", "dnf remove -y corosync-qnetd")
+		"dnf upgrade -y", "dnf distro-sync -y", "dnf reinstall -y corosync pacemaker pcs", "dnf remove -y corosync-qnetd",
+		// gpcs provides the name, so dnf would select it now.
+		"dnf remove -y corosync-qnetd 2>&1 | grep 'protected packages: gpcs'")
 
 	l.wantOutput("node1", "rpm -q --qf '%{version}\n' corosync pacemaker pcs | cut -d+ -f1 | xargs",
 		version.Corosync+" "+version.Pacemaker+" "+version.PCS)
 	l.wantOutput("node1", "dnf -q repoquery --installed --qf '%{from_repo}' resource-agents fence-agents-all", "highavailability")
+	l.on("node1", "rm /etc/dnf/protected.d/gpcs.conf && dnf remove -y gpcs && ! rpm -q gpcs && test -s /etc/corosync/corosync.conf")
 }
 
 // The package file alone needs no repository, and leaves the files of other packages alone.
