@@ -81,7 +81,7 @@ lint: ## Run gofmt, go vet and staticcheck
 # SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
 lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and systemd-analyze
 	lintian --allow-root --fail-on error dist/repo/apt/*.deb
-	rpmlint -r packaging/rpm/rpmlintrc dist/repo/dnf/*.rpm
+	packaging/lint-rpms dist/repo/dnf/*.rpm
 	packaging/verify-units
 	packaging/verify-selinux
 	packaging/verify-rpm
