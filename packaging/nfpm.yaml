@@ -60,9 +60,10 @@ overrides:
   rpm:
     depends: [shadow-utils, systemd]
     recommends: [resource-agents, fence-agents-all, iproute, bzip2, pam]
-    suggests: [booth, nss-tools]
+    # rpm also orders by weak dependencies, so in one transaction the policy is installed before %post adds the module.
+    suggests: [booth, nss-tools, selinux-policy-targeted, policycoreutils]
     scripts:
-      preinstall: dist/rpm-pre # packaging/transitional/guard and packaging/rpm/pre
+      preinstall: dist/rpm-pre # packaging/rpm/pre with packaging/transitional/guard
       postinstall: packaging/rpm/post
       preremove: packaging/rpm/preun
       postremove: packaging/rpm/postun

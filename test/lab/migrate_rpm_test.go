@@ -82,3 +82,16 @@ func TestMigrateRPM_KeepsUnitsAndSettings(t *testing.T) {
 	l.wantOutput(active, "cat /var/log/fenced 2>/dev/null", "")
 	requests.wantNoneLost()
 }
+
+// dnf erases the old packages even if gpcs refuses to replace a running Corosync. Fedora has that daemon in /usr/bin.
+func TestMigrateRPM_RestoresSettingsAfterRefusal(t *testing.T) {
+	const install = "dnf install -y --allowerasing " + repositoryDir + "/dnf/gpcs-*.$(uname -m).rpm"
+	l := bootForPackages(t, 1)
+	l.copyRepository()
+	l.addStandIns("node1")
+	l.on("node1", "dnf install -y pcs pacemaker sbd && echo SBD_WATCHDOG_TIMEOUT=30 >/etc/sysconfig/sbd")
+	l.on("node1", "cp /bin/sleep /usr/bin/corosync && systemd-run -q --unit=old --service-type=exec /usr/bin/corosync infinity")
+	l.wantRefusal("node1", install, "gpcs cannot join its cluster")
+	l.on("node1", "systemctl stop old && "+install)
+	l.wantOutput("node1", "cat /etc/sysconfig/sbd", "SBD_WATCHDOG_TIMEOUT=30")
+}

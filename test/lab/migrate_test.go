@@ -244,7 +244,7 @@ func TestMigration_ToGpcsAndBack(t *testing.T) {
 	l.awaitResources(l.web(), false)
 
 	l.migrate("back", blocks[7:])
-	l.wantOutput(l.names[0], "ls /usr/sbin/gpcs 2>/dev/null", "")
+	l.wantOutput(l.names[0], "ls /usr/sbin/gpcs 2>/dev/null; dpkg-divert --list gpcs", "")
 	active = l.web()
 	l.on(l.names[0], "pcs node standby "+active)
 	l.awaitWeb(l.other(active))

@@ -133,7 +133,9 @@ func TestRepository_TutorialWithApt(t *testing.T) {
 		"apt-get install -y --no-install-recommends crmsh",
 		"apt-get install -y pcs pacemaker pacemaker-cli-utils pacemaker-remote corosync corosync-qdevice corosync-qnetd sbd",
 		"apt-get install -y --reinstall corosync pcs",
-		"apt-get remove -y sbd corosync-qnetd",
+		"echo SBD_DEVICE=/dev/shared >>/etc/default/sbd && apt-get purge -y sbd corosync-qnetd && grep ^SBD_DEVICE /etc/default/sbd",
+		"apt-get remove -y corosync && apt-get purge -y corosync corosync-qdevice",
+		install,
 		"! apt-get -s full-upgrade | grep -E '^(Remv|Inst) (gpcs|pcs|pacemaker|corosync) '")
 
 	// Automation chooses its syntax by these versions, and destroys a cluster whose corosync.conf is the packaged one.
@@ -142,6 +144,14 @@ func TestRepository_TutorialWithApt(t *testing.T) {
 	l.wantOutput("node1", "dpkg --verify corosync pcs", "??5?????? c /etc/corosync/corosync.conf")
 	l.wantOutput("node1", "dpkg-query -W -f '${db:Status-Status} ' crmsh python3-tornado", "installed installed")
 	l.wantOutput("node1", "dpkg-divert --list gpcs; find /etc/corosync /etc/default -name '*.gpcs-dist*' -o -name '*.dpkg-*'", "")
+
+	// Debian's packages are not candidates if they are in the default release, or if the repository is missing.
+	l.wantOutput("node1", ". /etc/os-release; apt-get -s -t $VERSION_CODENAME install sbd | grep -c '^Inst sbd .*+gpcs'", "1")
+	l.wantOutput("node1", "rm /etc/apt/sources.list.d/gpcs.list; apt-get -s install sbd corosync 2>&1 | grep ^Remv", "")
+
+	// Debian's packages can take the files over after gpcs is removed.
+	l.wantOutput("node1", "apt-get remove -y 'gpcs*' >/dev/null 2>&1 && dpkg-divert --list gpcs; ls /etc/corosync/corosync.conf /usr/sbin/gpcs 2>/dev/null",
+		"/etc/corosync/corosync.conf")
 }
 
 func TestRepository_TutorialWithDnf(t *testing.T) {
@@ -160,6 +170,7 @@ func TestRepository_TutorialWithDnf(t *testing.T) {
 	l.runTutorial(install,
 		"dnf install -y pcs pacemaker pacemaker-remote corosync corosync-qdevice corosync-qnetd sbd dlm booth-site",
 		"dnf upgrade -y", "dnf distro-sync -y", "dnf reinstall -y corosync pacemaker pcs", "dnf remove -y corosync-qnetd",
+		"echo SBD_DEVICE=/dev/shared >>/etc/sysconfig/sbd && dnf remove -y sbd && grep ^SBD_DEVICE /etc/sysconfig/sbd",
 		// gpcs provides the name, so dnf would select it now.
 		"dnf remove -y corosync-qnetd 2>&1 | grep 'protected packages: gpcs'")
 
