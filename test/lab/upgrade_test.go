@@ -3,14 +3,18 @@ package lab
 import (
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
 
+// rpmArch is rpm's name for this machine's architecture.
+var rpmArch = map[string]string{"amd64": "x86_64", "arm64": "aarch64"}[runtime.GOARCH]
+
 // packageFormats lists the commands that install or upgrade /root/package.FORMAT.
 var packageFormats = []struct{ name, pattern, install string }{
-	{"deb", "gpcs_*.deb", "apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 /root/package.deb"},
-	{"rpm", "gpcs-*.rpm", "rpm -U --nodeps /root/package.rpm"},
+	{"deb", "gpcs_*_" + runtime.GOARCH + ".deb", "apt-get install -y --no-install-recommends -o Dpkg::Use-Pty=0 /root/package.deb"},
+	{"rpm", "gpcs-*." + rpmArch + ".rpm", "rpm -U --nodeps /root/package.rpm"},
 }
 
 // releasePackages returns the directory with the packages of a release, which it builds on first use.
