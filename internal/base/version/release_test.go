@@ -1,7 +1,6 @@
 package version
 
 import (
-	"os"
 	"os/exec"
 	"regexp"
 	"runtime/debug"
@@ -40,7 +39,8 @@ func TestBuildScript_EmbedsVersionAndCommit(t *testing.T) {
 
 // The versions that the packages provide must match the versions that the executables report.
 func TestPackages_ProvideReportedVersions(t *testing.T) {
-	text, err := os.ReadFile("../../../packaging/nfpm.yaml")
+	text, err := exec.Command("sh", "-ec", `for format in deb rpm; do "$0" relations $format 1.0.0; done`,
+		"../../../packaging/transitional/build").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
