@@ -90,7 +90,7 @@ lint-packages: ## Check the packages in dist/repo with lintian, rpmlint and syst
 # upgrades a cluster from it on all nodes at once. From the last release it also upgrades node by node: with the stored
 # data, with watchdogs, and with 16 nodes.
 compat: setup ## Check compatibility with RELEASES and upgrade from them (root)
-	$(GO) test -count=1 -run Released ./internal/cli ./internal/daemon/server ./internal/cib/store ./internal/cluster
+	$(GO) test -count=1 -run Released ./internal/cli ./internal/server ./internal/cib/store ./internal/cluster
 	$(GO) test -count=1 -timeout 30m -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)
 
 # The tests cover the tutorial, reboots, units and upgrades. They need the lab in ../shared.

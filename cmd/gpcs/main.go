@@ -17,8 +17,8 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/sandbox"
 	"gpcs/internal/cli/tools"
+	"gpcs/internal/sandbox"
 )
 
 func main() {

@@ -23,10 +23,10 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
 	gpcsd "gpcs/internal/daemon"
-	"gpcs/internal/daemon/server"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/selffence"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
+	"gpcs/internal/server"
 )
 
 func main() {

@@ -21,7 +21,7 @@ import (
 	"gpcs/internal/cluster/qnetd"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/cluster/qnetd/wire"
-	"gpcs/internal/daemon/server"
+	"gpcs/internal/server"
 )
 
 // qnetdPort is the default port of corosync-qnetd.

@@ -19,12 +19,12 @@ import (
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
-	"gpcs/internal/daemon/server"
 	alertrunner "gpcs/internal/engine/alert/runner"
 	agentrunner "gpcs/internal/engine/runner"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/remoted"
+	"gpcs/internal/server"
 )
 
 // remotePort is the default port of Pacemaker Remote.

@@ -2,7 +2,7 @@
 // local socket. It contains no logic.
 //
 // The pcsd endpoints (/remote, /api/v1, /api/v2) keep pcsd's formats. Their types are defined here if both the client
-// and the server need them, and otherwise in internal/daemon/server or internal/api/client.
+// and the server need them, and otherwise in internal/server or internal/api/client.
 package api
 
 import (

@@ -24,8 +24,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/daemon/server"
-	"gpcs/internal/daemon/server/core"
+	"gpcs/internal/server"
+	"gpcs/internal/server/core"
 	"gpcs/test/filetest"
 	"gpcs/test/testnode"
 )

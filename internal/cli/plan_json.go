@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
+	eventhistory "gpcs/internal/history"
 	"gpcs/internal/status/explain"
-	eventhistory "gpcs/internal/status/history"
 )
 
 // planCollector collects the reports and the error output of a planned command, for a plan in JSON format. If it is

@@ -21,8 +21,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cli/subcommand"
+	eventhistory "gpcs/internal/history"
 	"gpcs/internal/status/explain"
-	eventhistory "gpcs/internal/status/history"
 	"gpcs/test/testnode"
 )
 

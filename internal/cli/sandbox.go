@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 const sandboxUsage = `

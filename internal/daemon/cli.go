@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/launch"
-	"gpcs/internal/daemon/server"
+	"gpcs/internal/server"
 )
 
 // cliExitTimeout is the time between SIGTERM and SIGKILL for a canceled CLI process.

@@ -20,8 +20,8 @@ import (
 	"gpcs/internal/engine/refresh"
 	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence/selffence/member"
+	"gpcs/internal/history/recorder"
 	"gpcs/internal/remote/proxyserver"
-	"gpcs/internal/status/history/recorder"
 	"gpcs/internal/status/warnings"
 )
 

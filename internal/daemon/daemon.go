@@ -27,8 +27,8 @@ import (
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/daemon/nodesettings"
-	"gpcs/internal/daemon/server"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
+	"gpcs/internal/server"
 	"gpcs/internal/status/warnings"
 )
 

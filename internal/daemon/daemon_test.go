@@ -22,8 +22,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/management"
-	"gpcs/internal/daemon/server"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
+	"gpcs/internal/server"
 )
 
 // testTimeout limits every wait in these tests. It is not an expected duration.

@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/engine/fencer/service"
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/sched"
-	"gpcs/internal/status/history/recorder"
+	"gpcs/internal/history/recorder"
 )
 
 // engine drives the controller. A single goroutine passes events to the controller in order. The resulting effects are

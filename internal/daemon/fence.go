@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 // fencingNode implements service.Node with the other components of an instance.

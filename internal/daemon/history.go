@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history/store"
 )
 
 // Refused records refused logins in the history, if cluster services are running.

@@ -48,9 +48,9 @@ import (
 	"gpcs/internal/engine/virtualip"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence/member"
+	"gpcs/internal/history/recorder"
 	"gpcs/internal/remote/proxyserver"
 	"gpcs/internal/remote/router"
-	"gpcs/internal/status/history/recorder"
 	"gpcs/internal/status/warnings"
 )
 

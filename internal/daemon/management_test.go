@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
-	"gpcs/internal/daemon/server"
+	"gpcs/internal/server"
 )
 
 // dial opens a TLS connection to the node's TCP port.

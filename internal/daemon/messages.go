@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
-	"gpcs/internal/status/history/recorder"
+	"gpcs/internal/history/recorder"
 	"gpcs/internal/status/warnings"
 )
 

@@ -12,9 +12,9 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/daemon/evacuation"
-	"gpcs/internal/daemon/server"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
+	"gpcs/internal/server"
 )
 
 // destroyStallTimeout is how long destroy keeps waiting for resources to stop while no action runs in the cluster.

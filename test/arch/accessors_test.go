@@ -22,11 +22,11 @@ var rawXMLAllowed = []string{
 	"cli/tools/cibadmin_edit.go", "cli/tools/crm_ticket_edit.go",
 
 	// These files print raw XML, or convert it attribute by attribute.
-	"cli/tools/crm_resource_show.go", "cli/tools/crm_ticket.go", "daemon/server/pcswebui/viewmodel/operation.go",
+	"cli/tools/crm_resource_show.go", "cli/tools/crm_ticket.go", "server/pcswebui/viewmodel/operation.go",
 	"status/xml_history.go",
 
 	// These files compare, search or reverse arbitrary XML.
-	"cli/tools/crm_diff.go", "cluster/lostchanges/", "conf/ignored/", "engine/controller/membership.go", "status/history/",
+	"cli/tools/crm_diff.go", "cluster/lostchanges/", "conf/ignored/", "engine/controller/membership.go", "history/",
 	"status/remedy/settings.go",
 
 	// This file has the accessors for the fencing records, which package fence defines.

@@ -8,7 +8,8 @@ import (
 
 // importOrder lists the directories of internal/. Each may import only itself and those before it.
 var importOrder = []string{
-	"base", "auth", "cib", "conf", "agent", "api", "cluster", "fence", "engine", "status", "admin", "remote", "daemon", "cli",
+	"base", "sandbox", "auth", "cib", "conf", "agent", "api", "cluster", "fence", "engine", "history", "status", "admin",
+	"remote", "webui", "server", "daemon", "cli",
 }
 
 func topDirectory(pkg string) string {
@@ -32,7 +33,7 @@ func TestImportOrder(t *testing.T) {
 			case !internal:
 			case slices.Index(importOrder, to) > position:
 				t.Errorf("%s imports %s, but %s comes after %s", file.name, path, to, from)
-			case from == "cli" && to == "daemon":
+			case from == "cli" && (to == "daemon" || to == "server"):
 				t.Errorf("%s imports %s, but the CLI must reach the daemon through the API", file.name, path)
 			}
 		}

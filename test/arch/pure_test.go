@@ -16,12 +16,12 @@ var purePackages = []string{
 	"cluster/cpg", "cluster/lease", "cluster/libcorosync/service", "cluster/membership", "cluster/node",
 	"cluster/qdevice", "cluster/qnetd/vote", "cluster/qnetd/wire", "cluster/quorum", "cluster/replica",
 	"conf", "conf/ignored",
-	"daemon/server/pcswebui/viewmodel",
+	"server/pcswebui/viewmodel",
 	"engine/alert", "engine/attr", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm",
 	"engine/sched", "engine/simulate", "engine/transition",
 	"fence", "fence/sbd",
 	"remote/connection", "remote/orders", "remote/proxy", "remote/wire",
-	"status", "status/dashboard", "status/doctor", "status/downtime", "status/explain", "status/history", "status/metrics", "status/remedy",
+	"status", "status/dashboard", "status/doctor", "history/downtime", "status/explain", "history", "status/metrics", "status/remedy",
 }
 
 // impureImports are the standard packages that a pure package must not import.

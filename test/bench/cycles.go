@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

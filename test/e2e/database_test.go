@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/tier"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 	"gpcs/test/failover"
 	"gpcs/test/tier"
 )

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/recordings"
 )

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
 	"gpcs/internal/cluster"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/tier"
 )

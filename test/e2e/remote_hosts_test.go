@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

@@ -22,8 +22,8 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/version"
-	"gpcs/internal/cli/sandbox"
-	"gpcs/internal/daemon/server"
+	"gpcs/internal/sandbox"
+	"gpcs/internal/server"
 	"gpcs/test/failover"
 )
 

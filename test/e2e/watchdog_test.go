@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/cli/sandbox"
 	"gpcs/internal/conf"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 // VIP is the virtual IP of the tutorial.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 // FenceByBMC creates a fence_ipmilan device for each node of a sandbox with BMCs, and enables fencing. Fencing of the

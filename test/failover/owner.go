@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 // OwnerEvent records that a node gained or lost the watched address.

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 const (

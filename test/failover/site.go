@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 // TestMain lets the test binary act as the hub and init processes of its sandboxes.

@@ -19,8 +19,8 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
-	"gpcs/internal/daemon/server"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history/store"
+	"gpcs/internal/server"
 	"gpcs/test/filetest"
 	"gpcs/test/fuzztest"
 )

@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/cib"
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/nemesis/history"
 )
 

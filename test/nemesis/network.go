@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

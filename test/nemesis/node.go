@@ -18,7 +18,7 @@ import (
 
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
 )

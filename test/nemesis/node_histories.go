@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 // checkNodeHistories checks the histories that the nodes themselves have recorded. All nodes must have the same events,

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
 )

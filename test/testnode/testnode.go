@@ -31,9 +31,9 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
-	"gpcs/internal/daemon/server"
-	"gpcs/internal/daemon/server/core"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history/store"
+	"gpcs/internal/server"
+	"gpcs/internal/server/core"
 )
 
 // Node is an API server with a fake cluster.

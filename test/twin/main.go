@@ -21,7 +21,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/twin/compare"
 	"gpcs/test/twin/record"
 	"gpcs/test/twin/sequence"

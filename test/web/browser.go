@@ -15,7 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"golang.org/x/sys/unix"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/testbin"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

@@ -20,7 +20,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history/store"
 )
 
 // pass holds the state of one scrubbing run over the files.

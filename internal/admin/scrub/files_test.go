@@ -17,7 +17,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib/redact"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history/store"
 	"gpcs/test/filetest"
 )
 

@@ -16,8 +16,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/store"
-	"gpcs/internal/status/history"
-	historystore "gpcs/internal/status/history/store"
+	"gpcs/internal/history"
+	historystore "gpcs/internal/history/store"
 	"gpcs/test/filetest"
 )
 

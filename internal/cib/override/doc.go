@@ -5,5 +5,5 @@
 // client therefore cannot make the cluster change anything that the client could not change itself. A record changes
 // only together with the epoch, so that the members save it to disk.
 //
-// The package does no I/O. Package status/history/recorder runs the timer.
+// The package does no I/O. Package history/recorder runs the timer.
 package override

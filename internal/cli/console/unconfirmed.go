@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 // requireConfirmation marks edited so that the cluster rolls the edit back unless it is confirmed within

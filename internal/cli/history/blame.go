@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 func newBlame() *subcommand.Command {

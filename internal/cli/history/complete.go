@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cli/console"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 // The changes that shell completion offers.

@@ -11,7 +11,7 @@ import (
 
 	"gpcs/internal/api/client"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 // reconnectDelay is how long --follow waits before it reconnects after gpcsd has closed the event stream.

@@ -10,8 +10,8 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/status/history"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history"
+	"gpcs/internal/history/store"
 )
 
 func newHistory() *subcommand.Command {

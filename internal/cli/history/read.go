@@ -8,8 +8,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/status/history"
-	"gpcs/internal/status/history/store"
+	"gpcs/internal/history"
+	"gpcs/internal/history/store"
 )
 
 // Commands returns the top-level commands that this package implements.

@@ -7,10 +7,10 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/status/downtime"
+	"gpcs/internal/history"
+	"gpcs/internal/history/downtime"
+	"gpcs/internal/history/store"
 	"gpcs/internal/status/explain"
-	"gpcs/internal/status/history"
-	"gpcs/internal/status/history/store"
 )
 
 // lookback is how far back "pcs why" and "pcs plan" search the history.

@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
+	"gpcs/internal/history"
 	"gpcs/internal/status/explain"
-	"gpcs/internal/status/history"
 )
 
 func newUndo() *subcommand.Command {

@@ -70,7 +70,7 @@ func TestInConf(t *testing.T) {
 
 // The engine, cluster, daemon and fencing code must not read any cluster property that is listed as ignored.
 func TestIgnoredOptions_AreNotRead(t *testing.T) {
-	for _, dir := range []string{"../../engine", "../../cluster", "../../daemon", "../../fence"} {
+	for _, dir := range []string{"../../engine", "../../cluster", "../../daemon", "../../server", "../../fence"} {
 		err := filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 				return err

@@ -14,11 +14,11 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/engine/sched"
+	"gpcs/internal/history/store"
 	"gpcs/internal/remote/wire"
-	"gpcs/internal/status/history/store"
 )
 
-// Cluster gives the tools on this host access to the cluster through the remote connection. Package daemon/server
+// Cluster gives the tools on this host access to the cluster through the remote connection. Package server
 // serves it on the local socket.
 type Cluster struct{ h *Host }
 

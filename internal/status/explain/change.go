@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/model"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/downtime"
+	"gpcs/internal/history/downtime"
 )
 
 // Outlook describes the predicted effects of a CIB change.

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/simulate"
 	"gpcs/internal/fence"
-	"gpcs/internal/status/downtime"
+	"gpcs/internal/history/downtime"
 	"gpcs/internal/status/explain"
 )
 

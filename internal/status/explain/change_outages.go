@@ -5,7 +5,7 @@ import (
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/engine/sched"
-	"gpcs/internal/status/downtime"
+	"gpcs/internal/history/downtime"
 )
 
 // expectedOutages returns the resources that the decisions interrupt, by the kind of earlier outage that is comparable.

@@ -3,8 +3,8 @@ package metrics
 import (
 	"time"
 
+	"gpcs/internal/history"
 	"gpcs/internal/status/doctor"
-	"gpcs/internal/status/history"
 )
 
 // DoctorRun is the outcome of one run of the checks of "pcs doctor".

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 // Facts holds the input from which the metrics are computed.

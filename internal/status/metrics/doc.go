@@ -2,5 +2,5 @@
 // and exports the same metric names and labels, so that existing dashboards and alerts keep working. Metrics that are
 // specific to gpcs have the prefix gpcs_. docs/reference/metrics.md lists all metrics.
 //
-// The package is pure. Package daemon/server collects the input and serves the text.
+// The package is pure. Package server collects the input and serves the text.
 package metrics

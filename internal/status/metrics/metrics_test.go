@@ -13,8 +13,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/fence/sbd"
+	"gpcs/internal/history"
 	"gpcs/internal/status/doctor"
-	"gpcs/internal/status/history"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden file")

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 

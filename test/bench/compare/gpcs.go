@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 // gpcs implements stack for gpcs, built from this source tree or from an earlier release.

@@ -12,8 +12,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
+	"gpcs/internal/history"
 	"gpcs/internal/status/doctor"
-	"gpcs/internal/status/history"
 	"gpcs/internal/status/metrics"
 )
 

@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
-	"gpcs/internal/status/history"
+	"gpcs/internal/history"
 )
 
 //go:embed templates/*.tmpl

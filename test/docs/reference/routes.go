@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"gpcs/internal/auth"
-	"gpcs/internal/daemon/server/core"
-	"gpcs/internal/daemon/server/library"
-	"gpcs/internal/daemon/server/pcsd"
-	"gpcs/internal/daemon/server/pcswebui"
+	"gpcs/internal/server/core"
+	"gpcs/internal/server/library"
+	"gpcs/internal/server/pcsd"
+	"gpcs/internal/server/pcswebui"
 )
 
 // operation is the part of an OpenAPI operation that the reference shows.
@@ -37,7 +37,7 @@ func permission(need auth.Level) string {
 }
 
 func nativeRouteTable(root string) (string, error) {
-	data, err := os.ReadFile(filepath.Join(root, "internal/daemon/server/rest/openapi.json"))
+	data, err := os.ReadFile(filepath.Join(root, "internal/server/rest/openapi.json"))
 	if err != nil {
 		return "", err
 	}

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/twin/sequence"
 	"gpcs/test/twin/slowsync"
 )

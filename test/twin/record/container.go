@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/twin/sequence"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/twin/sequence"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 	"gpcs/test/twin/sequence"
 )
 

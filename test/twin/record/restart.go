@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gpcs/internal/cli/sandbox"
+	"gpcs/internal/sandbox"
 )
 
 // restartCluster takes all cluster nodes down with stop, and then starts them at the same time.

@@ -1,0 +1,156 @@
+package rest
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"gpcs/internal/admin/command"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/history/store"
+	"gpcs/internal/server/core"
+	"gpcs/internal/server/library"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/nodestate"
+)
+
+// parseCommandRequest converts the body of a "plan" or "do" request to a library command and its call parameters.
+func parseCommandRequest(ctx context.Context, request api.CommandRequest) (library.Command, library.Call, error) {
+	call := library.Call{Params: request.Params, Reason: request.Reason, Version: request.Version, FromSession: core.IsMasked(ctx)}
+	c, known := library.Find(request.Command)
+	if !known {
+		return c, call, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("unknown command '%s'", request.Command)}
+	}
+	if seconds := request.ConfirmWithinS; seconds != 0 {
+		least, most := int64(command.MinConfirmTimeout/time.Second), int64(command.MaxConfirmTimeout/time.Second)
+		if seconds < least || seconds > most {
+			return c, call, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("invalid confirm_within value %d: use %d to %d seconds", seconds, least, most)}
+		}
+		call.ConfirmWithin = time.Duration(seconds) * time.Second
+	}
+	for _, option := range request.Force {
+		switch report.OverrideFlag(option) {
+		case report.Force:
+			call.Force = true
+		case report.SkipOffline:
+			call.SkipOffline = true
+		default:
+			return c, call, &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("invalid force option %q: use --force or --skip-offline", option)}
+		}
+	}
+	return c, call, nil
+}
+
+// plan returns what a command would do, as "pcs plan" does.
+func (s *Server) plan(r *http.Request, user auth.User, request api.CommandRequest) (any, error) {
+	c, call, err := parseCommandRequest(r.Context(), request)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := s.Library.Preview(r.Context(), s.LibraryCaller(user), c, call)
+	if err != nil {
+		return nil, err
+	}
+	for i, refusal := range plan.Errors { // some messages must match pcs, so they name the option only in their text
+		if refusal.Force == "" && strings.Contains(strings.ToLower(refusal.Text), "use --force to override") {
+			plan.Errors[i].Force = string(report.Force)
+		}
+	}
+	return plan, nil
+}
+
+// runCommand serves "do". If the request names a configuration version, the command's first write must be based on that
+// version. The command continues if the client disconnects.
+func (s *Server) runCommand(r *http.Request, user auth.User, request api.CommandRequest) (any, error) {
+	c, call, err := parseCommandRequest(r.Context(), request)
+	if err != nil {
+		return nil, err
+	}
+	if !s.Allowed(user, c.Need) {
+		return nil, &api.Error{Code: api.CodeDenied, Message: "user " + user.Name + " does not have permission for this operation"}
+	}
+	if request.Version != "" { // The write checks the version again. This check covers commands that do not write the CIB.
+		doc, err := s.Cluster.Document(r.Context(), false)
+		if err != nil {
+			return nil, err
+		}
+		if current := doc.Version().Configuration(); current != request.Version {
+			return nil, &api.Error{Code: api.CodeConflict, Message: command.VersionConflict(request.Version, current).Error()}
+		}
+	}
+	var outcome library.Outcome
+	task, ok := s.Tasks.Start(user, library.TaskCommand{Name: request.Command}, s.Now(), func(ctx context.Context, _ func(library.Report)) library.Outcome {
+		outcome = s.Library.Run(ctx, s.LibraryCaller(user), c, call)
+		return outcome
+	})
+	if !ok {
+		return nil, &api.Error{Code: api.CodeBusy, Message: "too many commands are in progress"}
+	}
+	select {
+	case <-task.Done():
+		return commandResponse(outcome)
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
+}
+
+// commandResponse converts the outcome of a command to the response of "do".
+func commandResponse(outcome library.Outcome) (any, error) {
+	if message, found := outcome.Error(command.CodeVersionConflict); found {
+		return nil, &api.Error{Code: api.CodeConflict, Message: message}
+	}
+	if message, found := outcome.Error(library.CodeBusy); found {
+		return nil, &api.Error{Code: api.CodeBusy, Message: message}
+	}
+	done := api.CommandResult{OK: outcome.Finish == library.Success, Lines: []string{}}
+	for _, r := range outcome.Reports {
+		done.Lines = append(done.Lines, r.Message.Message)
+	}
+	if outcome.Finish == library.Exception {
+		done.Lines = append(done.Lines, "The command ended unexpectedly and may have been applied. See the history and the log of gpcsd.")
+	}
+	var lines []string
+	data, _ := outcome.Result.(json.RawMessage)
+	if json.Unmarshal(data, &lines) == nil {
+		done.Lines = append(done.Lines, lines...)
+	}
+	if len(data) > 0 && string(data) != "null" {
+		done.Result = data
+	}
+	return done, nil
+}
+
+// whatIf returns the plan for what the cluster would do if a node were lost.
+func (s *Server) whatIf(r *http.Request, user auth.User, request api.WhatIf) (any, error) {
+	doc, err := s.Readable(r.Context(), user, true)
+	if err != nil {
+		return nil, err
+	}
+	if cib.NodeStateByName(doc, request.Lost) == nil {
+		return nil, &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("node '%s' is not in the cluster", request.Lost)}
+	}
+	now, state, after := s.Now(), s.Cluster.State(), doc.Copy()
+	nodestate.Tally(state).Lose(request.Lost)(after, now)
+	forecaster := explain.Forecaster{Now: now, Fencing: &explain.FencingFacts{Tests: nodestate.FenceTests(state, doc, now), Tested: doc}}
+	outlook, err := forecaster.Change(doc, after)
+	if err != nil {
+		return nil, err
+	}
+	stopped, err := forecaster.LeftStopped(doc, outlook.End)
+	if err != nil {
+		return nil, err
+	}
+	var downtimes []string
+	if p, err := s.historyFor(r.Context(), user); err == nil {
+		// Ignore the error, because the plan is useful even without the downtime estimate.
+		_ = p.query(now.Add(-historyLookback), now, func(q *store.Query) { downtimes = q.EstimateDowntimes(outlook.Outages) })
+	}
+	return api.Plan{Downtimes: downtimes, Version: doc.Version().Configuration(), Diff: []string{}, AlreadyPending: outlook.AlreadyPlanned, Stopped: stopped,
+		Stages: []api.PlanStage{{Changes: outlook.Changes, Steps: outlook.Steps, NeverSettles: outlook.Endless}}}, nil
+}

@@ -1,0 +1,156 @@
+package rest
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"gpcs/internal/admin"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/redact"
+	"gpcs/internal/server/core"
+	"gpcs/internal/server/static"
+	"gpcs/internal/status/dashboard"
+	"gpcs/internal/status/explain"
+	"gpcs/internal/status/nodestate"
+)
+
+// responseCache holds the responses that were built for one version of the CIB, so that each is built only once,
+// however many clients request it. The zero value is an empty cache.
+type responseCache struct {
+	mu      sync.Mutex
+	version string                      // the version for which the entries were built
+	entries map[string]*static.Response // by aclKey of the user
+}
+
+// get returns the cached response for key, and calls build if there is none. It first discards all entries if version
+// has changed.
+func (a *responseCache) get(version, key string, build func() (any, error)) (*static.Response, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.version != version || a.entries == nil {
+		a.version, a.entries = version, map[string]*static.Response{}
+	}
+	if cached := a.entries[key]; cached != nil {
+		return cached, nil
+	}
+	value, err := build()
+	if err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(value)
+	if err != nil {
+		return nil, err
+	}
+	a.entries[key] = static.NewResponse("application/json; charset=utf-8", body, gzip.BestSpeed)
+	return a.entries[key], nil
+}
+
+// aclKey returns the cache key for a user's responses. All users who may read the whole CIB share the key "".
+func aclKey(doc *cib.Document, u auth.User) string {
+	if doc == nil || option.Restricted(doc, core.ACLSubject(u)) == nil {
+		return ""
+	}
+	return u.Name + "\x00" + strings.Join(u.Groups, "\x00")
+}
+
+// getStatus returns a snapshot of the cluster status. While cluster services are stopped, it contains only this node's
+// state and warnings.
+func (s *Server) getStatus(w http.ResponseWriter, r *http.Request, user auth.User) error {
+	doc, err := s.Cluster.Document(r.Context(), true)
+	if err != nil && !core.NotRunning(err) {
+		return err
+	}
+	state := s.Cluster.State()
+	a, err := s.statusCache.get(stateKey(doc, state), aclKey(doc, user), func() (any, error) {
+		secrets := s.Secrets(r.Context(), doc)
+		g, err := s.buildStatus(doc, state, user, secrets)
+		if err != nil {
+			return nil, err
+		}
+		g.State.Private = maskAttributes(g.State.Private, secrets)
+		return redact.Sentences(secrets, g), nil
+	})
+	if err != nil {
+		return err
+	}
+	sendPrivate(a, w, r)
+	return nil
+}
+
+// sendPrivate sends a response that only the user's own browser may cache. The browser must revalidate it before each
+// use.
+func sendPrivate(a *static.Response, w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Cache-Control", "no-cache, private")
+	w.Header().Del("Pragma")
+	a.Send(w, r)
+}
+
+// stateKey returns a string that changes whenever the CIB version or the state changes. It ignores measurements that
+// vary constantly, such as round-trip times. doc may be nil.
+func stateKey(doc *cib.Document, state api.State) string {
+	state.Jitter = nil
+	state.Links = slices.Clone(state.Links)
+	for i := range state.Links {
+		state.Links[i].RTTus = 0
+	}
+	state.View.Members = slices.Clone(state.View.Members)
+	for i := range state.View.Members {
+		state.View.Members[i].SilentMS = 0
+	}
+	text, _ := json.Marshal(state) // a State can always be encoded
+	if doc == nil {
+		return string(text)
+	}
+	return doc.Version().String() + string(text)
+}
+
+func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User, secrets *redact.Secrets) (*api.StatusResponse, error) {
+	now := s.Now()
+	g := &api.StatusResponse{AtMS: now.UnixMilli(), State: state, Grid: map[string]map[string]api.Cell{}}
+	if doc == nil {
+		g.Problems = problems(nil, nodestate.OwnWarnings(state), state)
+		return g, nil
+	}
+	visible, err := doc.Readable(option.Restricted(doc, core.ACLSubject(user)))
+	if err != nil {
+		return nil, err
+	}
+	if visible != doc {
+		g.State = core.VisibleState(state, doc, visible)
+	}
+	overview, err := explain.Inspect(visible, explain.Context{Votes: nodestate.ExplainVotes(state), Apply: admin.ApplyStep}, now)
+	if err != nil {
+		return nil, err
+	}
+	overview.Status.Live = true
+	overview.Status.Redact(secrets)
+	var status bytes.Buffer
+	if err := json.Compact(&status, overview.Status.JSON()); err != nil {
+		return nil, err
+	}
+	g.Version, g.Status = doc.Version().String(), status.Bytes()
+	g.RollingReboot = api.RollingRebootOf(visible.RebootJob())
+	fencing := dashboard.Fencing(visible, overview.Status, nodestate.FenceTests(g.State, visible, now))
+	if visible != doc && fencing.State != dashboard.Fencing(doc, overview.Status, nodestate.FenceTests(state, doc, now)).State {
+		fencing = api.FencingReadiness{State: "unknown", Nodes: []api.NodeReadiness{}} // do not judge by a part of the configuration
+	}
+	g.Grid, g.Dashboard = dashboard.Grid(overview), dashboard.Summarize(overview, fencing)
+	g.Problems = problems(overview.Problems, nodestate.Warnings(s.Root, g.State, visible, overview.Status), g.State)
+	return g, nil
+}
+
+// optionalList returns a list that contains text, or nil if text is empty.
+func optionalList(text string) []string {
+	if text == "" {
+		return nil
+	}
+	return []string{text}
+}
