@@ -1,6 +1,6 @@
 // Twin runs the same random operator commands and faults on a Pacemaker cluster and on a gpcs cluster, and reports
-// every difference that docs/differences.md does not list. With -timed, it checks that gpcs stops, demotes and fences
-// nothing that Pacemaker leaves alone. It needs root. See docs/twin-test.md.
+// every difference that test/twin/rules.md does not list. With -timed, it checks that gpcs stops, demotes and fences
+// nothing that Pacemaker leaves alone. It needs root. See test/twin/README.md.
 package main
 
 import (
@@ -167,7 +167,7 @@ func newTester(o options) (*tester, error) {
 	if root == "" {
 		return nil, errors.New("GPCS_STACK_ROOT is not set. Set it to the root directory of a Debian 13 system with pcs and pacemaker-remote")
 	}
-	page, err := os.ReadFile("docs/differences.md")
+	page, err := os.ReadFile("test/twin/rules.md")
 	if err != nil {
 		return nil, fmt.Errorf("%w. Run the test in the root directory of the repository", err)
 	}

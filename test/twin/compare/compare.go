@@ -1,5 +1,5 @@
 // Package compare finds the differences between two recordings of a twin test sequence, and decides which of them
-// docs/differences.md allows. The package does no I/O.
+// test/twin/rules.md allows. The package does no I/O.
 package compare
 
 import (

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Rule accepts one kind of difference that docs/differences.md describes.
+// Rule accepts one kind of difference that test/twin/rules.md describes.
 type Rule struct {
 	Name    string
 	accepts func(*step, Difference) bool
@@ -15,7 +15,7 @@ type Rule struct {
 	joinsNextStep bool
 }
 
-// Rules returns the rules that have a table row in page, which is the text of docs/differences.md.
+// Rules returns the rules that have a table row in page, which is the text of test/twin/rules.md.
 func Rules(page string) []Rule {
 	return slices.DeleteFunc(slices.Clone(allRules), func(r Rule) bool {
 		return !strings.Contains(page, "\n| `"+r.Name+"` |")

@@ -12,7 +12,7 @@ import (
 )
 
 func TestRules_MatchThePage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/differences.md")
+	page, err := os.ReadFile("../rules.md")
 	if err != nil {
 		t.Fatal(err)
 	}
