@@ -9,14 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/redact"
 )
 
 // Env holds the standard streams, the root directory and other process-level inputs of a command.
@@ -46,26 +44,9 @@ func (e Env) WithCommandLine(program string, argv []string) Env {
 				break
 			}
 		}
-		e.HistoryLine, e.Invocation = program, RandomID()[:16]
-		for _, arg := range redact.Args(program, moveOptionsLast(argv)) {
-			if rest := strings.ReplaceAll(arg, redact.Mark, "x"); admin.CommandLine([]string{rest}) != rest {
-				arg = admin.CommandLine([]string{arg}) // shell-quote the argument, unless only its secret mask needs quoting
-			}
-			e.HistoryLine += " " + arg
-		}
+		e.HistoryLine, e.Invocation = command.FormatLine(program, argv), RandomID()[:16]
 	}
 	return e
-}
-
-// moveOptionsLast rewrites a generated command line of the form "<options> -- <arguments>" to "<arguments> <options>",
-// as a user would type it. It returns argv unchanged if it has another form or if an argument looks like an option.
-func moveOptionsLast(argv []string) []string {
-	option := func(arg string) bool { return strings.HasPrefix(arg, "-") }
-	i := slices.Index(argv, "--")
-	if i < 0 || slices.ContainsFunc(argv[i+1:], option) || slices.ContainsFunc(argv[:i], func(arg string) bool { return !option(arg) }) {
-		return argv
-	}
-	return slices.Concat(argv[i+1:], argv[:i])
 }
 
 // Clock returns e.Time if it is set, and otherwise the current time.
