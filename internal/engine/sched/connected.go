@@ -51,9 +51,10 @@ func (p *planner) skipNeverConnected() {
 }
 
 // neverConnected reports whether n is a remote node that has never been connected. gpcs adds a <node> element to the
-// configuration on the first connection.
+// configuration on the first connection. That element is also missing if Pacemaker wrote the CIB, or if an older
+// configuration was pushed, so a node with active resources does not count.
 func neverConnected(n *node) bool {
-	return n.Kind == model.RemoteNode && n.XML == nil && n.Connection != nil && !connected(n)
+	return n.Kind == model.RemoteNode && n.XML == nil && len(n.Active) == 0 && n.Connection != nil && !connected(n)
 }
 
 // orderAfterLauncherProbes delays the start of resources that were last active on an offline guest node until the

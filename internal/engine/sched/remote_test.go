@@ -119,6 +119,22 @@ func TestSchedule_NeverConnectedNodeDelaysOnlyBriefly(t *testing.T) {
 	}
 }
 
+// The <node> element of a remote node is missing, as after an older configuration was pushed. Its connection is down
+// and has failed once before.
+func TestSchedule_RemoteNodeWithResourcesIsReconnected(t *testing.T) {
+	const resources = `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/>
+		<primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/><primitive id="f" class="stonith" type="fence_x"/>`
+	const failCount = `<transient_attributes id="1"><instance_attributes id="s">
+		<nvpair id="c" name="fail-count-r#monitor_10000" value="1"/></instance_attributes></transient_attributes>`
+	others := connection("r", probedStopped) + history("b", probedStopped)
+	got := scheduleWithRemote(t, "r", `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`,
+		"RESOURCES", resources, "CONSTRAINTS", `<rsc_location id="l" rsc="b" node="r" score="100"/>`,
+		"TRANSIENT1", failCount, "HISTORY1", others+device, "HISTORY2", others+history("f", probedStopped))
+	if !strings.Contains(got, "r_start_0") || strings.Contains(got, "stonith") || strings.Contains(got, "b_st") {
+		t.Errorf("actions = %s, want a start of r, no fencing, and b left running", got)
+	}
+}
+
 // A failed connection counts as active until it is stopped. The next attempt must not hold up other resources.
 func TestSchedule_FailedFirstConnectionDelaysNothing(t *testing.T) {
 	const resources = `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/><primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>
