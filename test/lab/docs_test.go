@@ -15,7 +15,8 @@ func TestDocs_LabCommands(t *testing.T) {
 	l := bootForPackages(t, 2)
 	l.copyRepository()
 	ran := 0
-	for _, file := range []string{installPage, "", "docs/logs.md", "docs/metrics.md", "docs/upgrade.md"} {
+	for _, file := range []string{installPage, "", "docs/logs.md", "docs/metrics.md", "docs/upgrade.md",
+		"docs/systemd-service.md"} {
 		if file == "" {
 			l.tutorial()
 			continue

@@ -24,6 +24,7 @@ func Pages(root string) (map[string]string, error) {
 		"commandIndex": commandIndex, "globalOptions": globalOptions, "tools": toolSections,
 		"properties": propertyTable, "metaAttributes": metaAttributeTable, "ignored": ignoredTable,
 		"values": validValues, "pcsdRoutes": pcsdRouteTable, "apiCommands": apiCommandTable,
+		"deviceOptions": deviceOptionTable, "builtinAgent": builtinAgentTable,
 		"nativeRoutes": func() (string, error) { return nativeRouteTable(root) },
 		"metrics":      func(prefix string) (string, error) { return metricTable(root, prefix) },
 	}).ParseFS(templateFiles, "templates/*.tmpl")
