@@ -1,5 +1,5 @@
 // Command compare measures gpcs, Corosync with Pacemaker, and keepalived on the same sandbox nodes, and prints the
-// Markdown tables of docs/performance.md. Progress goes to standard error. `make bench-compare` runs it.
+// Markdown tables that docs/performance.md quotes. Progress goes to standard error. `make bench-compare` runs it.
 //
 // Usage:
 //
