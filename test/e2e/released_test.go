@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -12,14 +13,13 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
-	"gpcs/test/recordings"
 )
 
 // These directories hold the files that the nodes of each release stored.
 const (
-	format1 = "fixtures/format-1/" // 5a88f8d: three members
-	format2 = "fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
-	format3 = "fixtures/format-3/" // b16bfb6d: the same nodes as in format 2
+	format1 = "../fixtures/format-1/" // 5a88f8d: three members
+	format2 = "../fixtures/format-2/" // cd97f134: three members, a qnetd server and a remote node
+	format3 = "../fixtures/format-3/" // b16bfb6d: the same nodes as in format 2
 )
 
 // Nodes can start with the files of an earlier release, without manual steps or data loss.
@@ -43,15 +43,11 @@ func TestStoredByARelease_Format1(t *testing.T) {
 // storedNodes returns nodes that have booted with the files that a release stored.
 func storedNodes(t *testing.T, programs, format string, count int) *failover.Cluster {
 	t.Helper()
-	files, err := recordings.Find(format + "nodes.tar.gz")
-	if err != nil {
-		t.Skip("NOT RUN:", err)
-	}
 	c := newNodesWith(t, count, func(name, _ string, n int) (*failover.Cluster, error) {
 		return failover.UpWithBMC(name, programs, n)
 	})
 	for _, n := range c.Nodes() {
-		archive, err := os.Open(files)
+		archive, err := os.Open(format + "nodes.tar.gz")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,14 +108,12 @@ func maskDCVersion(text string) string { return dcVersion.ReplaceAllString(text,
 // checkCountersAdvance checks that no ballot number or quorum round of the release is used again.
 func checkCountersAdvance(t *testing.T, c *failover.Cluster) {
 	t.Helper()
-	files, err := recordings.Archive(format1 + "nodes.tar.gz")
-	if err != nil {
-		t.Fatal(err)
-	}
 	var had, has struct{ Ballots, Round uint64 }
 	for _, name := range []string{"cluster.json", "votequorum.json"} {
 		name = "/var/lib/gpcs/" + name
-		if err := errors.Join(json.Unmarshal([]byte(files["node1"+name]), &had), json.Unmarshal([]byte(must(t, c, "node1", "cat", name)), &has)); err != nil {
+		stored, err := exec.Command("tar", "-xzOf", format1+"nodes.tar.gz", "node1"+name).Output()
+		current := must(t, c, "node1", "cat", name)
+		if err := errors.Join(err, json.Unmarshal(stored, &had), json.Unmarshal([]byte(current), &has)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -160,11 +154,7 @@ func format1Runs(c *failover.Cluster) error {
 // releasedOutput returns the named file of a release's recorded output.
 func releasedOutput(t *testing.T, format, name string) string {
 	t.Helper()
-	file, err := recordings.Find(format + filepath.Join("expected", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, err := os.ReadFile(file)
+	text, err := os.ReadFile(filepath.Join(format, "expected", name))
 	if err != nil {
 		t.Fatal(err)
 	}
