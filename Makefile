@@ -66,7 +66,7 @@ test-full: ## Install all optional programs and the real stack, then run every t
 	scripts/setup all
 	scripts/stack-root '$(STACK_ROOT)'
 	GPCS_STACK_ROOT='$(STACK_ROOT)' scripts/test full -releases $(RELEASES)
-	$(if $(wildcard ../shared/lab/lab),$(MAKE) lab)
+	$(MAKE) lab
 
 race: ## Run the race detector on the packages that start goroutines
 	@scripts/test race
@@ -93,8 +93,7 @@ compat: setup ## Check compatibility with RELEASES and upgrade from them (root)
 	$(GO) test -count=1 -run Released ./internal/cli ./internal/server ./internal/cib/store ./internal/cluster
 	$(GO) test -count=1 -timeout 30m -v -run 'StoredByARelease|UpgradeFromReleases' ./test/e2e -args -releases $(RELEASES)
 
-# The tests cover the tutorial, reboots, units and upgrades. They need the lab in ../shared.
-# LAB_SUITE=trixie selects Debian 13.
+# The tests cover the tutorial, reboots, units and upgrades. LAB_SUITE=trixie selects Debian 13.
 lab: ## Test the packages on containers that run systemd (root, Debian)
 	scripts/setup packaging
 	packaging/build $(VERSION) $(shell $(GO) env GOARCH)

@@ -15,13 +15,8 @@ import (
 	"time"
 )
 
-// The tests use their own directory and namespace, so that they do not disturb an interactive lab.
-const (
-	labDir  = "/var/lib/halab-test"
-	labNS   = "halabtest"
-	layers  = "/var/lib/halab/layers" // prebuilt root file systems
-	timeout = 2 * time.Minute         // limits every wait; no test asserts a shorter duration
-)
+// timeout limits every wait. No test asserts a shorter duration.
+const timeout = 2 * time.Minute
 
 var run = flag.Bool("lab", false, "run the tests in the lab; they take minutes")
 
@@ -67,28 +62,20 @@ func boot(t *testing.T, count int, profile string) *testLab {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &testLab{t: t, path: filepath.Join(root, "../shared/lab/lab")}
+	l := &testLab{t: t, path: filepath.Join(root, "test/lab/lab")}
 	deb := newest(filepath.Join(root, "dist/gpcs_*_"+runtime.GOARCH+".deb"))
-	switch _, err := os.Stat(l.path); {
+	switch {
 	case !*run:
 		t.Skip("NOT RUN: real nodes take minutes; run 'make lab'")
 	case os.Geteuid() != 0:
 		t.Skip("NOT RUN: creating nodes requires root")
-	case err != nil:
-		t.Skip("NOT RUN: the lab was not found next to the repository: ", err)
 	case deb == "":
 		t.Skip("NOT RUN: there is no package in dist/; run 'make packages'")
 	}
-	suite := os.Getenv("LAB_SUITE")
-	dir := cmp.Or(os.Getenv("LAB_DIR"), labDir+suite)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := os.Stat(layers); err == nil && suite == "" {
-		_ = os.Symlink(layers, filepath.Join(dir, "layers")) // the link may exist from an earlier run
-	}
-	t.Setenv("LAB_DIR", dir)
-	t.Setenv("LAB_NS", cmp.Or(os.Getenv("LAB_NS"), labNS))
+	// The tests use their own directory and namespace, so that they do not remove the nodes of an interactive lab.
+	suite := cmp.Or(os.Getenv("LAB_SUITE"), "bookworm")
+	t.Setenv("LAB_DIR", cmp.Or(os.Getenv("LAB_DIR"), "/var/lib/gpcs-test/lab-tests-"+suite))
+	t.Setenv("LAB_NS", cmp.Or(os.Getenv("LAB_NS"), "gpcs-lab-tests"))
 	t.Setenv("LAB_COPY", deb+":/root/gpcs.deb")
 	l.lab("down")
 	t.Cleanup(func() {

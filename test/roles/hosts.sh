@@ -1,6 +1,6 @@
 # Creates the lab's hosts for the runner. node1 to node3 are managed hosts, and node4 is the Ansible controller.
 
-export LAB_DIR=${LAB_DIR:-/var/lib/rolelab} LAB_NS=${LAB_NS:-rolelab} LAB_SUITE=trixie
+export LAB_DIR=${LAB_DIR:-/var/lib/gpcs-test/lab-roles} LAB_NS=${LAB_NS:-gpcs-lab-roles} LAB_SUITE=trixie
 export LAB_APT_OPTS="--no-install-recommends -o Dpkg::Options::=--force-unsafe-io"
 export LAB_PKGS="resource-agents fence-agents-ipmilan fence-agents-kdump fence-agents-sbd fence-virt pacemaker-common \
 adduser bzip2 libnss3-tools libxml2-utils sudo openssh-server openssh-client ansible-core ansible-mitogen \
@@ -53,7 +53,7 @@ stop_hosts() {
 	for node in node1 node2 node3; do
 		"$LAB" leader $node >/dev/null || continue
 		on $node sh -c "set -- /tmp/*_ha_cluster_tests; $detach" || true
-		"$LAB" kill $node >/dev/null
+		"$LAB" kill $node
 	done
 	sh -c "$detach" - "$OUT/disk"
 }
