@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/lostchanges"
+	"gpcs/test/wait"
 )
 
 // noLeaks checks for leaked goroutines at the end of the test. Call it before newLab, so that the check runs after the
@@ -142,14 +143,14 @@ func (l *lab) checkLost(id uint32, change string) {
 	root := paths.Root(l.nodes[id].dir)
 	var names []string
 	// The files are written asynchronously, and no event reports that.
-	for deadline := time.Now().Add(30 * time.Second); len(names) != 1; time.Sleep(10 * time.Millisecond) {
-		var err error
+	wait.NoError(l.t, func() (err error) {
 		names, err = lostchanges.Names(root)
 		must(l.t, err)
-		if time.Now().After(deadline) {
-			l.t.Fatalf("saved lost changes = %v, want exactly one", names)
+		if len(names) != 1 {
+			return fmt.Errorf("saved lost changes = %v, want exactly one", names)
 		}
-	}
+		return nil
+	})
 	kept, err := lostchanges.Load(root, names[0])
 	must(l.t, err)
 	if len(kept.Patches) != 1 || !strings.Contains(string(cib.Print(kept.Patches[0])), `"`+change+`"`) {
@@ -260,12 +261,7 @@ func TestCluster_SurvivesLossOfEitherLink(t *testing.T) {
 // awaitLink polls until a link is up or down. A change of a link's status causes no event.
 func awaitLink(t *testing.T, c *Cluster, link int, up bool) {
 	t.Helper()
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		if c.State().Links[link].Up == up {
-			return
-		}
-	}
-	t.Fatalf("link %d did not become up=%v", link, up)
+	wait.Until(t, fmt.Sprintf("link %d to become up=%v", link, up), func() bool { return c.State().Links[link].Up == up })
 }
 
 // A node that has not joined a view must not report the DC and the quorum that were saved with its CIB.

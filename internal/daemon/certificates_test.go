@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cluster/qnetd/certs"
+	"gpcs/test/wait"
 )
 
 // An upgrade restarts the daemon, which makes the PEM files of an earlier release visible to certutil.
@@ -35,7 +36,7 @@ func TestDaemon_AddsNSSDatabaseToStoredCertificates(t *testing.T) {
 			must(t, os.Remove(filepath.Join(root.QdeviceStore(), name)))
 		}
 	})
-	n.awaitCondition("certutil to show the cluster's certificate", func() bool {
+	wait.Until(t, "certutil to show the cluster's certificate", func() bool {
 		out, _ := exec.Command("certutil", "-L", "-d", n.root.QdeviceStore(), "-n", "Cluster Cert").Output()
 		return strings.Contains(string(out), `Subject: "CN=lab"`)
 	})

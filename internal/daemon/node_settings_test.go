@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/test/wait"
 )
 
 func TestDaemon_AppliesStartState(t *testing.T) {
@@ -17,7 +18,7 @@ func TestDaemon_AppliesStartState(t *testing.T) {
 		n.write(n.root.Join("/etc/default/pacemaker"), "PCMK_node_start_state="+test.state+"\n")
 		n.mustDo("start")
 		i := n.current()
-		n.awaitCondition("the start state is settled", func() bool { return i.executor.Joined() && !i.startState.Pending() })
+		wait.Until(t, "the start state to settle", func() bool { return i.executor.Joined() && !i.startState.Pending() })
 		must(t, n.Idle(n.context()))
 		history := cib.History(i.cluster.Document(), "1", "slow")
 		if history == nil {

@@ -7,26 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
+	"gpcs/test/wait"
 )
-
-// awaitCondition polls until a condition holds. It is for state changes that produce no event to wait for.
-func (n *testNode) awaitCondition(what string, holds func() bool) {
-	n.t.Helper()
-	for ctx := n.context(); !holds(); {
-		select {
-		case <-ctx.Done():
-			n.t.Fatalf("timed out waiting until %s", what)
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
-}
 
 func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 	n, stopping, _, allow := newBusyNode(t)
@@ -37,7 +25,7 @@ func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 	n.mustDo("kill")
 	n.mustDo("start")
 	i := n.current()
-	n.awaitCondition("the node has joined", i.executor.Joined)
+	wait.Until(t, "the node to join", i.executor.Joined)
 	if i.mayLeave() {
 		t.Error("mayLeave() = true during a stop, want false")
 	}
@@ -72,7 +60,7 @@ func TestDaemon_EvacuatedNodeRenewsShutdownRequest(t *testing.T) {
 	n.mustDo("stop pacemaker")
 	i := n.current()
 	n.deleteShutdownRequest()
-	n.awaitCondition("the request is renewed", func() bool { return controller.WantsToLeave(i.cluster.Document(), "1") })
+	wait.Until(t, "the request to be renewed", func() bool { return controller.WantsToLeave(i.cluster.Document(), "1") })
 	must(t, n.Idle(n.context()))
 	if active := i.executor.Active(); len(active) > 0 {
 		t.Errorf("Active() on an evacuated node = %v, want none", active)
@@ -92,7 +80,7 @@ func TestDaemon_RetriesStartAtBoot(t *testing.T) {
 		t.Fatal("cluster services started without a key")
 	}
 	n.write(n.root.CorosyncAuthkey(), strings.Repeat("k", 256))
-	n.awaitCondition("cluster services run", func() bool { return n.current() != nil })
+	wait.Until(t, "cluster services to run", func() bool { return n.current() != nil })
 }
 
 func TestDaemon_StaysOutAfterCrashLoop(t *testing.T) {
@@ -105,5 +93,5 @@ func TestDaemon_StaysOutAfterCrashLoop(t *testing.T) {
 		t.Fatalf("State() = %+v, want stopped services and the crash loop as the reason", s)
 	}
 	n.mustDo("start")
-	n.awaitCondition("the crash counter is reset", func() bool { return crashloop.NewCounter(n.root).Count() == 0 })
+	wait.Until(t, "the crash counter to be reset", func() bool { return crashloop.NewCounter(n.root).Count() == 0 })
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
+	"gpcs/test/wait"
 )
 
 // newBusyNode starts a node with a resource whose stop blocks until allow is called. stopping waits until the stop has
@@ -104,7 +105,7 @@ func TestStop_WaitsForResourceThatIsManagedAgain(t *testing.T) {
 	stopping()
 	i, result := n.current(), make(chan error, 1)
 	go func() { result <- n.do("stop corosync") }()
-	n.awaitCondition("the node is evacuated again or has left", func() bool { return !i.evacuator.Evacuated() || n.current() == nil })
+	wait.Until(t, "the node to be evacuated again or to leave", func() bool { return !i.evacuator.Evacuated() || n.current() == nil })
 	if n.current() == nil {
 		t.Error("the node left while its resource was stopping")
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/test/wait"
 )
 
 // TestMain also lets the test binary act as the hub, as init, as the nodes' service, and as a process that is killed
@@ -175,7 +177,7 @@ func TestSupervise_RestartsKilledService(t *testing.T) {
 		t.Fatal(err)
 	}
 	shell(t, s, "node1", "kill -9 "+first)
-	eventually(t, func() error {
+	wait.NoError(t, func() error {
 		again, err := queryService(s, Address(1), time.Second)
 		if err == nil && again == first {
 			err = errors.New("the killed process answers")
@@ -252,7 +254,7 @@ func TestCut_DropsTrafficAndKeepsLinkUp(t *testing.T) {
 	if err := s.Heal("node1"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, func() error { _, err := queryService(s, Address(1), time.Second); return err })
+	wait.NoError(t, func() error { _, err := queryService(s, Address(1), time.Second); return err })
 }
 
 func TestPause_StopsService(t *testing.T) {
@@ -342,18 +344,6 @@ func TestWatch_SeesNewAddress(t *testing.T) {
 	if has, err := w.Has(ip); !has || err != nil {
 		t.Errorf("Has() after adding the address = %v, %v, want true", has, err)
 	}
-}
-
-// eventually retries f until it returns nil, and fails the test after 10 seconds.
-func eventually(t *testing.T, f func() error) {
-	t.Helper()
-	var err error
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		if err = f(); err == nil {
-			return
-		}
-	}
-	t.Error(err)
 }
 
 func assertNothingLeft(t *testing.T, name string) {

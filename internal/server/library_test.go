@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/server/library"
 	"gpcs/internal/server/pcsd"
+	"gpcs/test/wait"
 )
 
 func (n *node) v2(name, params string) library.TaskStatus {
@@ -173,17 +174,9 @@ func TestAPIv2_TasksAreVisibleOnlyToOwner(t *testing.T) {
 	}
 	close(n.program.hold)
 	for id, want := range map[string]string{one: "KILL", two: library.Success} {
-		for started := time.Now(); ; time.Sleep(time.Millisecond) {
-			_, dto := result(id, amy)
-			if dto.State == "FINISHED" {
-				if dto.Finish != want {
-					t.Errorf("task = %+v, want finish type %s", dto, want)
-				}
-				break
-			}
-			if time.Since(started) > time.Minute {
-				t.Fatal("the task did not finish within a minute")
-			}
+		wait.Until(t, "the task to finish", func() bool { _, dto := result(id, amy); return dto.State == "FINISHED" })
+		if _, dto := result(id, amy); dto.Finish != want {
+			t.Errorf("task = %+v, want finish type %s", dto, want)
 		}
 	}
 }

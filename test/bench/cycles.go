@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // cycles repeatedly starts a large cluster with default timeouts, powers off its DC and stops it, with BMC fencing and
@@ -100,7 +101,7 @@ func loseDC(c *failover.Cluster, fenced bool) (time.Duration, error) {
 	if bootErr := c.Boot(dc); !fenced { // otherwise its BMC has booted it
 		err = errors.Join(err, bootErr)
 	}
-	return took, errors.Join(err, failover.Await(waitTimeout, 100*time.Millisecond, func() error {
+	return took, errors.Join(err, wait.Poll(waitTimeout, 100*time.Millisecond, func() error {
 		_, err := c.State(dc)
 		return err
 	}))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // survivor is the node that the fencing delay protects.
@@ -81,7 +82,7 @@ func moveTo(c *failover.Cluster, node string) error {
 	if _, err := c.Sh(node, "pcs resource move virtual_ip "+node); err != nil {
 		return err
 	}
-	if err := failover.Await(waitTimeout, failover.RequestInterval, func() error {
+	if err := wait.Poll(waitTimeout, failover.RequestInterval, func() error {
 		if failover.Get(c.Client, failover.VIP).Body != node {
 			return fmt.Errorf("the web site did not move to %s", node)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // moveMethod is a planned way to move resources off a node.
@@ -150,7 +151,7 @@ func crash(c *failover.Cluster, watch func() (func() []failover.Request, error))
 	time.Sleep(2 * time.Second) // more frequent crashes would be treated as a crash loop
 	_, err = c.Sh(node, "kill -9 $(pgrep -xo gpcsd)")
 	if err == nil {
-		err = failover.Await(waitTimeout, failover.RequestInterval, func() error { _, err := c.State(node); return err })
+		err = wait.Poll(waitTimeout, failover.RequestInterval, func() error { _, err := c.State(node); return err })
 	}
 	if err == nil {
 		err = c.AwaitSettled(waitTimeout)

@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 const (
@@ -142,7 +143,7 @@ func startRemoteDaemons(c *failover.Cluster, count int) (xml string, end func(),
 }
 
 func awaitListeners(c *failover.Cluster, count int) error {
-	return failover.Await(remoteTimeout, 100*time.Millisecond, func() error {
+	return wait.Poll(remoteTimeout, 100*time.Millisecond, func() error {
 		listening, err := c.Sh(sandbox.Client, fmt.Sprintf("ss -Htln '( sport >= :%d and sport < :%d )' | wc -l", remoteBasePort, remoteBasePort+count))
 		if err == nil && listening != fmt.Sprint(count) {
 			err = fmt.Errorf("only %s of %d remote daemons are listening", listening, count)

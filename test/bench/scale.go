@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 const (
@@ -86,7 +87,7 @@ func measureScale(c *failover.Cluster, starts int) error {
 // awaitView waits until every node has opened a view that contains all nodes. It polls slowly, because querying all
 // nodes takes CPU time away from them.
 func awaitView(c *failover.Cluster) error {
-	return failover.Await(2*waitTimeout, 100*time.Millisecond, func() error {
+	return wait.Poll(2*waitTimeout, 100*time.Millisecond, func() error {
 		if !c.Online(c.Nodes()...) {
 			return fmt.Errorf("the nodes did not join the same view within %v", 2*waitTimeout)
 		}

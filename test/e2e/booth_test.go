@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // boothRoot is like stackRoot, but requires Debian's booth and booth-pacemaker packages.
@@ -76,15 +77,14 @@ func newSites(t *testing.T, tickets ...string) *sites {
 // await waits until the output of a shell command on a node contains the text.
 func (s *sites) await(node, line, want string) {
 	s.t.Helper()
-	var err error
-	for deadline := time.Now().Add(2 * stepTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	var output string
+	if !wait.Holds(2*stepTimeout, 100*time.Millisecond, func() bool {
 		r := runOn(s.t, s.Cluster, node, "sh", "-c", line)
-		if strings.Contains(r.Stdout+r.Stderr, want) {
-			return
-		}
-		err = fmt.Errorf("%s: %s: no %q in\n%s%s", node, line, want, r.Stdout, r.Stderr)
+		output = r.Stdout + r.Stderr
+		return strings.Contains(output, want)
+	}) {
+		s.t.Fatalf("%s: %s: no %q in\n%s", node, line, want, output)
 	}
-	s.t.Fatal(err)
 }
 
 // checkSingleOwner runs f and fails the test if both sites had the virtual IP at the same time.

@@ -11,6 +11,7 @@ import (
 
 	"gpcs/test/failover"
 	"gpcs/test/tier"
+	"gpcs/test/wait"
 )
 
 // recoveryTimeout is the maximum time until all database servers are back after a fault.
@@ -212,7 +213,7 @@ func (d *replicatedDatabase) checkRoles() error {
 
 func (d *replicatedDatabase) await(check func() error) {
 	d.t.Helper()
-	if err := failover.Await(recoveryTimeout, 500*time.Millisecond, check); err != nil {
+	if err := wait.Poll(recoveryTimeout, 500*time.Millisecond, check); err != nil {
 		d.t.Fatal(err)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/testbin"
+	"gpcs/test/wait"
 )
 
 // stepTimeout is the maximum duration of any one step of a test.
@@ -169,13 +170,9 @@ func sh(t *testing.T, c *failover.Cluster, node, line string) string {
 // eventually calls f until it returns nil, and fails the test if that takes longer than stepTimeout.
 func eventually(t *testing.T, f func() error) {
 	t.Helper()
-	var err error
-	for deadline := time.Now().Add(stepTimeout); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if err = f(); err == nil {
-			return
-		}
+	if err := wait.Poll(stepTimeout, 50*time.Millisecond, f); err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal(err)
 }
 
 // activeNode waits until the web site responds on the virtual IP, and returns the node that serves it.

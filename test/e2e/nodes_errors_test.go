@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // killOnLog powers off the victim node the next time that gpcsd on the witness node logs the given text.
@@ -23,7 +24,7 @@ func killOnLog(t *testing.T, c *failover.Cluster, victim, witness, text string) 
 }
 
 // onLog calls action in the background the next time that gpcsd on the witness node logs the given text.
-func onLog(t *testing.T, c *failover.Cluster, witness, text string, action func() error) (wait func()) {
+func onLog(t *testing.T, c *failover.Cluster, witness, text string, action func() error) (join func()) {
 	t.Helper()
 	logged := func() int {
 		log, _ := os.ReadFile(c.DiskPath(witness, "/var/log/gpcsd.log"))
@@ -32,11 +33,9 @@ func onLog(t *testing.T, c *failover.Cluster, witness, text string, action func(
 	before := logged()
 	var done sync.WaitGroup
 	done.Go(func() {
-		for deadline := time.Now().Add(stepTimeout); logged() == before; time.Sleep(time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Errorf("%s did not log %q", witness, text)
-				return
-			}
+		if !wait.Holds(stepTimeout, time.Millisecond, func() bool { return logged() != before }) {
+			t.Errorf("%s did not log %q", witness, text)
+			return
 		}
 		if err := action(); err != nil {
 			t.Error(err)

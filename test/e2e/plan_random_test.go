@@ -15,6 +15,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 var (
@@ -88,7 +89,7 @@ func (r *planRun) run(s planStep) {
 		err = fmt.Errorf("the plan predicted failure=%t, but the exit status is %d: %s", planFailed, result.Code, result.Stderr)
 	}
 	if err == nil {
-		err = failover.Await(5*time.Second, 100*time.Millisecond, func() error { return comparePlacement(r.observe(), want, plan) })
+		err = wait.Poll(5*time.Second, 100*time.Millisecond, func() error { return comparePlacement(r.observe(), want, plan) })
 	}
 	r.count(s, plan, result, !maps.Equal(before, want))
 	if err != nil {

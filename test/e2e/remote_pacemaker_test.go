@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"gpcs/test/failover"
 	"gpcs/test/tier"
+	"gpcs/test/wait"
 )
 
 // stackEnv is the environment variable that names a Debian root directory with Corosync and Pacemaker.
@@ -111,15 +113,11 @@ func (d *pacemakerCluster) run(argv ...string) string {
 func (d *pacemakerCluster) await(what string, wants ...string) {
 	d.t.Helper()
 	status := ""
-	for deadline := time.Now().Add(2 * stepTimeout); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	if wait.Holds(2*stepTimeout, 100*time.Millisecond, func() bool {
 		status = d.run("crm_mon", "-1rf")
-		missing := false
-		for _, want := range wants {
-			missing = missing || !strings.Contains(status, want)
-		}
-		if !missing {
-			return
-		}
+		return !slices.ContainsFunc(wants, func(want string) bool { return !strings.Contains(status, want) })
+	}) {
+		return
 	}
 	d.t.Fatalf("%s: the status lacks %q:\n%s\ncluster:\n%s\nremote node:\n%s", what, wants, status,
 		sh(d.t, d.Cluster, "node1", `grep -E "(notice|warning|error):" `+d.root+"/var/log/pacemaker/pacemaker.log | tail -n 60"),

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/wait"
 )
 
 // VIP is the virtual IP of the tutorial.
@@ -141,18 +142,9 @@ func (c *Cluster) Sh(node, line string) (string, error) {
 	return strings.TrimSpace(r.Stdout), err
 }
 
-// Await calls check at the given interval until it returns nil or the timeout expires. It returns the last result.
-func Await(timeout, every time.Duration, check func() error) error {
-	for deadline := time.Now().Add(timeout); ; time.Sleep(every) {
-		if err := check(); err == nil || time.Now().After(deadline) {
-			return err
-		}
-	}
-}
-
 // AwaitSite waits until the web site responds on the virtual IP, and returns the successful request.
 func (c *Cluster) AwaitSite(timeout time.Duration) (r Request, err error) {
-	err = Await(timeout, RequestInterval, func() error {
+	err = wait.Poll(timeout, RequestInterval, func() error {
 		if r = Get(c.Client, VIP); r.Err != nil {
 			return fmt.Errorf("http://%s/ does not respond: %w", VIP, r.Err)
 		}

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
+	"gpcs/test/wait"
 )
 
 // Daemon returns a client for a node's local socket. The client works until the node is powered off. The caller must
@@ -46,7 +47,7 @@ func (c *Cluster) Online(nodes ...string) bool {
 
 // AwaitOnline waits until Online reports true for the nodes.
 func (c *Cluster) AwaitOnline(timeout time.Duration, nodes ...string) error {
-	return Await(timeout, RequestInterval, func() error {
+	return wait.Poll(timeout, RequestInterval, func() error {
 		if !c.Online(nodes...) {
 			return fmt.Errorf("%v are not all online after %v", nodes, timeout)
 		}

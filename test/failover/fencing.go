@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/wait"
 )
 
 // FenceByBMC creates a fence_ipmilan device for each node of a sandbox with BMCs, and enables fencing. Fencing of the
@@ -84,7 +85,7 @@ func (c *Cluster) SplitTwo(survivor, cut string, timeout time.Duration) (Split, 
 // watchSplit waits for the loss to be detected, the loser to be fenced and the virtual IP to start, in that order.
 func (c *Cluster) watchSplit(s *Split, owners *Owners, timeout time.Duration) error {
 	await := func(what string, at *time.Time, check func() (time.Time, bool)) error {
-		return Await(timeout, 2*time.Millisecond, func() error {
+		return wait.Poll(timeout, 2*time.Millisecond, func() error {
 			found := false
 			if *at, found = check(); !found {
 				return fmt.Errorf("wait until %s: timed out after %v", what, timeout)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"gpcs/test/wait"
 )
 
 // Pause is the result of PauseNode.
@@ -33,7 +35,7 @@ func (c *Cluster) PauseNode(node string, d, timeout time.Duration) (Pause, error
 		err = c.AwaitSettled(timeout)
 	}
 	if err == nil {
-		err = Await(timeout, RequestInterval, c.noFencingPending)
+		err = wait.Poll(timeout, RequestInterval, c.noFencingPending)
 	}
 	events, powerErr := c.PowerEvents()
 	for _, e := range events[min(len(before), len(events)):] {

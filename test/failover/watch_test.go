@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/wait"
 )
 
 // TestMain lets the test binary act as the hub and init processes of its sandboxes.
@@ -70,9 +71,7 @@ func TestWatchers_ObserveManualFailover(t *testing.T) {
 	if _, err := c.Cut("node1"); err != nil {
 		t.Fatal(err)
 	}
-	for FindOutage(site.Requests()).Lost == 0 {
-		time.Sleep(RequestInterval)
-	}
+	wait.Until(t, "a lost request", func() bool { return FindOutage(site.Requests()).Lost > 0 })
 	must(t, c, "node2", "ip", "addr", "add", VIP+"/24", "dev", "eth0")
 	must(t, c, "client", "ip", "neigh", "flush", "dev", "br0")
 	if r, err := c.AwaitSite(10 * time.Second); err != nil || r.Body != "node2" {

@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device"
+	"gpcs/test/wait"
 )
 
 // Program is the path of the simulator, which is in the package openipmi.
@@ -99,13 +100,12 @@ func (b *Board) awaitReady() error {
 		return err
 	}
 	defer conn.Close()
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	return wait.Poll(20*time.Second, 10*time.Millisecond, func() error {
 		_, _ = conn.Write([]byte(ping)) // if this fails, so does the read
 		_ = conn.SetReadDeadline(time.Now().Add(time.Second))
-		if _, err = conn.Read(make([]byte, 64)); err == nil || time.Now().After(deadline) {
-			return err
-		}
-	}
+		_, err := conn.Read(make([]byte, 64))
+		return err
+	})
 }
 
 // Stop kills the BMC and waits for it to exit.

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gpcs/test/wait"
 )
 
 // timeout limits every wait. No test asserts a shorter duration.
@@ -151,10 +153,8 @@ func (l *testLab) wantOutput(node, line, want string) {
 // await polls a condition until it is true.
 func (l *testLab) await(what string, condition func() bool) {
 	l.t.Helper()
-	for end := time.Now().Add(timeout); !condition(); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(end) {
-			l.t.Fatalf("timed out waiting for %s", what)
-		}
+	if !wait.Holds(timeout, 200*time.Millisecond, condition) {
+		l.t.Fatalf("timed out waiting for %s", what)
 	}
 }
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
+	"gpcs/test/wait"
 )
 
 // commandTimeout limits an administrator's command. During a fault, a command may wait for a long time.
@@ -98,7 +98,7 @@ func (r *run) runRepairs() error {
 			}
 			return r.inFullView(func() error { return p.node.shell(commandTimeout, p.line) })
 		}
-		if err := failover.Await(recoveryTimeout, time.Second, try); err != nil {
+		if err := wait.Poll(recoveryTimeout, time.Second, try); err != nil {
 			return fmt.Errorf("repair still fails %v after the faults were healed: %w", recoveryTimeout, err)
 		}
 	}

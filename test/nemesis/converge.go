@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
+	"gpcs/test/wait"
 )
 
 const (
@@ -51,7 +52,7 @@ func (r *run) isPaused(name string) bool {
 func (r *run) awaitService(i injection, elsewhere bool) {
 	isVictim := func(name string) bool { return elsewhere && slices.Contains(i.event.Nodes, name) }
 	e := history.Event{Kind: history.Service, Name: i.event.Name, Nodes: i.event.Nodes, Begun: i.event.Begun, Outcome: history.Acked}
-	if err := failover.Await(recoveryTimeout, pollInterval, func() error {
+	if err := wait.Poll(recoveryTimeout, pollInterval, func() error {
 		holders, writers, err := r.activeNodes()
 		holders = slices.DeleteFunc(slices.DeleteFunc(holders, r.isPaused), isVictim)
 		writers = slices.DeleteFunc(writers, isVictim)
@@ -73,7 +74,7 @@ func (r *run) converge() error {
 	defer r.clients.Unlock()
 	e := history.Event{Kind: history.Converge, Begun: r.Now()}
 	var doc *cib.Document
-	err := failover.Await(recoveryTimeout, pollInterval, func() (err error) {
+	err := wait.Poll(recoveryTimeout, pollInterval, func() (err error) {
 		if err := errors.Join(r.checkMembership(), r.checkResources()); err != nil {
 			return err
 		}
@@ -95,7 +96,7 @@ func (r *run) converge() error {
 		return err
 	}
 	r.Add(e)
-	return errors.Join(r.clear(e.Set), failover.Await(recoveryTimeout, pollInterval, r.checkDaemonsStable))
+	return errors.Join(r.clear(e.Set), wait.Poll(recoveryTimeout, pollInterval, r.checkDaemonsStable))
 }
 
 // checkDaemonsStable returns an error while a daemon still counts earlier crashes. The checker counts them per round.

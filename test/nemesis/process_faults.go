@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
+	"gpcs/test/wait"
 )
 
 // reactionTime is how long a resumed or restarted daemon may take to release a virtual IP.
@@ -148,7 +148,7 @@ func (r *run) terminateDaemon(n *node, signal unix.Signal) (awaitRestart func(),
 	}
 	return func() {
 		limit := r.Now() + maxRestartTime
-		if err := failover.Await(commandTimeout, 20*time.Millisecond, func() error {
+		if err := wait.Poll(commandTimeout, 20*time.Millisecond, func() error {
 			if pid, err := n.signalDaemon(0); err != nil || pid == old {
 				return errors.New("no new process")
 			}
@@ -234,7 +234,7 @@ func failMonitor(_ *run, victims []*node) (healFunc, error) {
 	marker := boot.root.Join(failMarker)
 	return func() error {
 		// The monitor may never run, because another fault may have stopped the writer or the node.
-		_ = failover.Await(commandTimeout, pollInterval, func() error {
+		_ = wait.Poll(commandTimeout, pollInterval, func() error {
 			if _, err := os.Stat(marker); err == nil {
 				return errors.New("the monitor has not run")
 			}

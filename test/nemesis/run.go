@@ -14,6 +14,7 @@ import (
 
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
+	"gpcs/test/wait"
 )
 
 // run is the test run of one set-up. One goroutine injects all faults.
@@ -157,7 +158,7 @@ func (r *run) addNode(ctx context.Context, name string) error {
 		return err
 	}
 	r.background.Go(func() { n.watch(ctx, r.setup.rebootDelay) })
-	return failover.Await(recoveryTimeout, pollInterval, func() error { _, err := n.state(); return err })
+	return wait.Poll(recoveryTimeout, pollInterval, func() error { _, err := n.state(); return err })
 }
 
 // judge stops the clients, prints the summary and the violations, and returns the number of violations.

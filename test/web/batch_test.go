@@ -13,13 +13,14 @@ import (
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/tier"
+	"gpcs/test/wait"
 )
 
 // awaitNodeOutput waits until the output of a shell command on a node matches a regular expression.
 func awaitNodeOutput(t *testing.T, c *failover.Cluster, node, line, pattern string) {
 	t.Helper()
 	var out string
-	if err := failover.Await(2*stepTimeout, stepTimeout/100, func() error {
+	if err := wait.Poll(2*stepTimeout, stepTimeout/100, func() error {
 		if out, _ = c.Sh(node, line); !regexp.MustCompile(pattern).MatchString(out) {
 			return context.DeadlineExceeded
 		}

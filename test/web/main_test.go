@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // fixture holds the cluster and browser that all tests share. The tests run sequentially, and each must leave the nodes
@@ -292,7 +293,7 @@ func kill(t testing.TB, node string) (boot func()) {
 // node off again.
 func powerOn(t testing.TB, node string) {
 	t.Helper()
-	if err := failover.Await(4*stepTimeout, 500*time.Millisecond, func() error {
+	if err := wait.Poll(4*stepTimeout, 500*time.Millisecond, func() error {
 		if fixture.AwaitSettled(3*time.Second) == nil {
 			return nil
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
-	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // browserCount numbers the browsers of this process, so that those in one sandbox have different addresses.
@@ -105,7 +105,7 @@ func (n *browserNetwork) configure(number uint32) error {
 	if err := errors.Join(h.LinkSetUp(loopback), h.AddrAdd(link, address), h.LinkSetUp(link)); err != nil {
 		return err
 	}
-	return failover.Await(stepTimeout, 10*time.Millisecond, func() error {
+	return wait.Poll(stepTimeout, 10*time.Millisecond, func() error {
 		link, err := h.LinkByName("eth0")
 		if err == nil && link.Attrs().OperState != netlink.OperUp {
 			err = fmt.Errorf("eth0 is %s", link.Attrs().OperState)

@@ -7,15 +7,15 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/test/failover"
 	"gpcs/test/tier"
+	"gpcs/test/wait"
 )
 
 // awaitMatch waits until the output of a command line on node2 matches a regular expression. If want is false, it waits
 // until the output no longer matches.
 func awaitMatch(t *testing.T, line, pattern string, want bool) {
 	t.Helper()
-	if err := failover.Await(stepTimeout, 100*time.Millisecond, func() error {
+	if err := wait.Poll(stepTimeout, 100*time.Millisecond, func() error {
 		out, err := fixture.Sh("node2", line)
 		if err == nil && regexp.MustCompile(pattern).MatchString(out) != want {
 			err = fmt.Errorf("%s: output matches %s = %t, want %t:\n%s", line, pattern, !want, want, out)
@@ -47,7 +47,7 @@ func TestDoctor_FindingUnfoldsAndRepairs(t *testing.T) {
 	const finding, evidence = "TCP port 2224 is blocked", "node3 cannot connect to node2"
 	checkUntil := func(done func(text string) bool) { // on a loaded machine, a check may not complete in time
 		t.Helper()
-		s.must(failover.Await(3*stepTimeout, 0, func() error {
+		s.must(wait.Poll(3*stepTimeout, 0, func() error {
 			s.awaitText(`\d+ findings?|No problems found`)
 			if text, err := s.Tab.Text(); err != nil || done(text) {
 				return err

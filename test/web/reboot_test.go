@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
 	"gpcs/test/tier"
+	"gpcs/test/wait"
 )
 
 // awaitPowerOff waits until a node has powered off. A sandbox node does that in place of a reboot.
 func awaitPowerOff(t *testing.T, node string) {
 	t.Helper()
-	if err := failover.Await(3*stepTimeout, 100*time.Millisecond, func() error {
+	if err := wait.Poll(3*stepTimeout, 100*time.Millisecond, func() error {
 		if state, _ := fixture.Sandbox.State(node); state != sandbox.Off {
 			return fmt.Errorf("%s has not powered off", node)
 		}

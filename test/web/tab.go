@@ -23,6 +23,8 @@ import (
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
+
+	"gpcs/test/wait"
 )
 
 // Tab is a browser tab.
@@ -178,11 +180,12 @@ func (t *Tab) AwaitGone(pattern string) error {
 }
 
 func (t *Tab) await(f func() error) error {
-	for deadline := time.Now().Add(stepTimeout); ; time.Sleep(20 * time.Millisecond) {
-		if err := f(); err == nil || time.Now().After(deadline) || t.ctx.Err() != nil {
-			return err
-		}
-	}
+	var err error
+	wait.Holds(stepTimeout, 20*time.Millisecond, func() bool {
+		err = f()
+		return err == nil || t.ctx.Err() != nil
+	})
+	return err
 }
 
 // Element is a node of the page's accessibility tree.

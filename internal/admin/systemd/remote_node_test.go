@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
+	"gpcs/test/wait"
 )
 
 func remoteNode(s *fakeSystemd) *RemoteNode {
@@ -121,11 +122,10 @@ func TestRemoteNode_WithoutSystemd(t *testing.T) {
 	if err := syscall.Kill(first, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(10 * time.Second); r.process.pid() == 0 || r.process.pid() == first; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("a killed daemon was not restarted")
-		}
-	}
+	wait.Until(t, "the restart of the killed daemon", func() bool {
+		pid := r.process.pid()
+		return pid != 0 && pid != first
+	})
 	if err := r.Do(t.Context(), "stop"); err != nil {
 		t.Error(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/test/filetest"
+	"gpcs/test/wait"
 )
 
 // inEachMode runs a test for each way in which a child can be started. The test passes its commands through prepare.
@@ -167,12 +168,12 @@ func TestCmd_KillsAfterGrace(t *testing.T) {
 		if err := cmd.Start(ctx); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "the child's start", func() bool { return unix.Access(ready, unix.F_OK) == nil })
+		wait.Until(t, "the child's start", func() bool { return unix.Access(ready, unix.F_OK) == nil })
 		cancel()
 		if err := cmd.Wait(ctx); !errors.Is(err, context.Canceled) {
 			t.Errorf("Wait() = %v, want %v", err, context.Canceled)
 		}
-		await(t, "the child's exit", func() bool { return unix.Kill(cmd.PID(), 0) == unix.ESRCH })
+		wait.Until(t, "the child's exit", func() bool { return unix.Kill(cmd.PID(), 0) == unix.ESRCH })
 	})
 }
 
@@ -210,15 +211,6 @@ func TestCmd_ChildDoesNotInheritTimerSlack(t *testing.T) {
 			t.Errorf("the child's timer slack = %q, %v, want %q", got, err, want)
 		}
 	})
-}
-
-func await(t *testing.T, event string, happened func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(time.Minute); !happened(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", event)
-		}
-	}
 }
 
 func BenchmarkRun(b *testing.B) {

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/test/filetest"
+	"gpcs/test/wait"
 )
 
 // blockedCommands is more than any limit on the starts in flight.
@@ -38,7 +39,7 @@ func TestCmd_BlockedExecveDelaysNothingElse(t *testing.T) {
 		if out, err := prepare(Command("echo", "free")).Output(t.Context()); err != nil || string(out) != "free\n" {
 			t.Errorf("another command = %q, %v, want its output", out, err)
 		}
-		await(t, "a blocked child to close the descriptors of its parent", func() bool {
+		wait.Until(t, "a blocked child to close the descriptors of its parent", func() bool {
 			files, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", blocked[1].PID()))
 			return len(files) == 4 // the standard streams and its socket
 		})
@@ -47,7 +48,7 @@ func TestCmd_BlockedExecveDelaysNothingElse(t *testing.T) {
 		if err := blocked[0].Wait(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("Wait() with a timeout = %v, want %v", err, context.DeadlineExceeded)
 		}
-		await(t, "the exit of the child that timed out", func() bool { return unix.Kill(blocked[0].PID(), 0) == unix.ESRCH })
+		wait.Until(t, "the exit of the child that timed out", func() bool { return unix.Kill(blocked[0].PID(), 0) == unix.ESRCH })
 		release()
 		for _, cmd := range blocked[1:] {
 			if code, _ := ExitCode(cmd.Wait(t.Context())); code != 4 {
@@ -113,7 +114,7 @@ func TestLauncher_DeathAffectsOnlyRecordedChildren(t *testing.T) {
 		})
 	}
 	starts.Wait()
-	await(t, "the dead launcher to be reaped", func() bool { return unix.Kill(killed, 0) == unix.ESRCH })
+	wait.Until(t, "the dead launcher to be reaped", func() bool { return unix.Kill(killed, 0) == unix.ESRCH })
 	finishPlain()
 	if code, _ := ExitCode(plain.Wait(t.Context())); code != 3 {
 		t.Errorf("exit status of a child of the dead launcher = %d, want 3", code)
@@ -138,8 +139,8 @@ func TestLauncher_StalledRequestNeverRunsLate(t *testing.T) {
 		t.Errorf("Run() = %v, want a new launcher to run the command", err)
 	}
 	_ = unix.Kill(stopped, unix.SIGCONT)
-	await(t, "the exit of the replaced launcher", func() bool { return unix.Kill(stopped, 0) == unix.ESRCH })
-	await(t, "all other children to be reaped", func() bool { return len(children()) == 1 })
+	wait.Until(t, "the exit of the replaced launcher", func() bool { return unix.Kill(stopped, 0) == unix.ESRCH })
+	wait.Until(t, "all other children to be reaped", func() bool { return len(children()) == 1 })
 	if got, _ := os.ReadFile(runs); string(got) != "repeated\n" || strings.Count(readRecord(), "exit") != 1 {
 		t.Errorf("runs = %q with the record %q, want one run of the repeated command", got, readRecord())
 	}
@@ -161,14 +162,14 @@ func TestLauncher_RecordsExitAfterItsClientHasGone(t *testing.T) {
 	var readRecord func() string
 	cmd, finish := startWaiting(t, func(c *Cmd) { readRecord = record(t, c) })
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", cmd.PID()))
-	await(t, "the launch record", func() bool { return strings.Contains(readRecord(), "launch\n") })
+	wait.Until(t, "the launch record", func() bool { return strings.Contains(readRecord(), "launch\n") })
 	cmd.process.socket.Close()
 	ReplaceLauncher()
 	for _, sig := range []unix.Signal{unix.SIGTERM, unix.SIGHUP, unix.SIGINT} {
 		_ = unix.Kill(pid, sig)
 	}
 	finish()
-	await(t, "the launcher's exit", func() bool { return unix.Kill(pid, 0) == unix.ESRCH })
+	wait.Until(t, "the launcher's exit", func() bool { return unix.Kill(pid, 0) == unix.ESRCH })
 	const startTimeField = 21
 	want := fmt.Sprintf("^(launch\n)?pid %d %s\n(launch\n)?exit 768\n$", cmd.PID(), strings.Fields(string(stat))[startTimeField])
 	if got := readRecord(); !regexp.MustCompile(want).MatchString(got) {

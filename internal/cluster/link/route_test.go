@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gpcs/internal/cluster/membership"
+	"gpcs/test/wait"
 )
 
 // pair is two running meshes on loopback addresses. Node 1 dials. Datagrams pass through relays.
@@ -127,10 +128,8 @@ func (p *pair) blockTCP() {
 
 func (p *pair) await(what string, condition func() bool) {
 	p.t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !condition(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			p.t.Fatalf("timed out waiting for %s; links of node 1: %+v", what, p.meshes[1].Status())
-		}
+	if !wait.Holds(30*time.Second, 5*time.Millisecond, condition) {
+		p.t.Fatalf("timed out waiting for %s; links of node 1: %+v", what, p.meshes[1].Status())
 	}
 }
 

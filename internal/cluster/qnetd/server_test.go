@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/base/connlimit"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/cluster/qnetd/wire"
+	"gpcs/test/wait"
 )
 
 // testServer is a running qnetd server.
@@ -347,14 +348,15 @@ func TestServer_ManyClustersAndStalledConnections(t *testing.T) {
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	count := 0
-	for deadline := time.Now().Add(20 * time.Second); count == 0 || count > len(nodes)+connlimit.QuorumDevice.Unauthenticated.PerSource; time.Sleep(10 * time.Millisecond) {
+	wait.NoError(t, func() error {
 		a.server.mu.Lock()
 		count = len(a.server.conns)
 		a.server.mu.Unlock()
-		if time.Now().After(deadline) {
-			t.Fatalf("%d connections are open", count)
+		if count == 0 || count > len(nodes)+connlimit.QuorumDevice.Unauthenticated.PerSource {
+			return fmt.Errorf("%d connections are open", count)
 		}
-	}
+		return nil
+	})
 	used := int64(after.HeapAlloc+after.StackInuse) - int64(before.HeapAlloc+before.StackInuse)
 	t.Logf("%d clusters, %d connections, both ends in this process: %d KiB", clusters, count, used>>10)
 	if used > 100<<20 {

@@ -16,6 +16,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/test/wait"
 )
 
 const testVIP = "10.9.0.100"
@@ -51,7 +52,7 @@ func (n *node) watch(grace time.Duration) *fakeCluster {
 			}})
 	})
 	n.t.Cleanup(func() { cancel(); wg.Wait() })
-	await(n.t, "the watcher", func() bool { return runner.addresses.supervisor.Load() != nil })
+	wait.Until(n.t, "the watcher", func() bool { return runner.addresses.supervisor.Load() != nil })
 	return c
 }
 
@@ -66,15 +67,6 @@ func (c *fakeCluster) awaitMonitor(t *testing.T) {
 
 // checkNow runs one complete check of the watcher.
 func (n *node) checkNow() { n.addresses.checkAll(*n.addresses.supervisor.Load()) }
-
-func await(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !done(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
 
 // ipBatch runs commands of ip(8) that are separated by semicolons.
 func ipBatch(t *testing.T, commands string) string {
@@ -108,7 +100,7 @@ func TestWatcher_RestoresRemovedAddress(t *testing.T) {
 			n.want(vip("start", params...), 0)
 			want := describeAddr(t, ip)
 			ipBatch(t, breakage)
-			await(t, ip+" as "+want+" after "+breakage, func() bool { return describeAddr(t, ip) == want })
+			wait.Until(t, ip+" as "+want+" after "+breakage, func() bool { return describeAddr(t, ip) == want })
 			n.want(vip("monitor", params...), 0)
 			n.want(vip("stop", params...), 0)
 		}
@@ -131,7 +123,7 @@ func TestWatcher_WaitsForTheNodesOwnAddress(t *testing.T) {
 		t.Errorf("the virtual IP was restored as the primary address: %s", got)
 	}
 	ipBatch(t, "addr add 10.9.0.2/24 dev eth0")
-	await(t, "the virtual IP", func() bool { return describeAddr(t, testVIP) != "" })
+	wait.Until(t, "the virtual IP", func() bool { return describeAddr(t, testVIP) != "" })
 	n.want(vip("stop", "ip", testVIP), 0)
 	if describeAddr(t, "10.9.0.2") == "" {
 		t.Error("the stop removed the node's own address")
@@ -147,7 +139,7 @@ func TestWatcher_NeverRestoresWithoutPermission(t *testing.T) {
 	const remove = "addr del " + testVIP + "/24 dev eth0"
 	awaitGiveUp := func() {
 		h := n.addresses.entry("vip")
-		await(t, "the watcher to give up", func() bool {
+		wait.Until(t, "the watcher to give up", func() bool {
 			h.mu.Lock()
 			defer n.addresses.unlock(h)
 			return !h.started
@@ -185,7 +177,7 @@ func TestWatcher_NeverRestoresWithoutPermission(t *testing.T) {
 			c.onLeaseCheck.Store(&release)
 			ipBatch(t, remove)
 			<-done
-			await(t, "the release", func() bool { return !n.addresses.entry("vip").withdrawRequested.Load() })
+			wait.Until(t, "the release", func() bool { return !n.addresses.entry("vip").withdrawRequested.Load() })
 		},
 	} {
 		start := vip("start", "ip", testVIP)
@@ -250,7 +242,7 @@ func TestWatcher_ReportsLostCarrierAndRecovery(t *testing.T) {
 		{"10.8.0.1", "mv0", "link del mv0", "link add link eth0 name mv0 up type macvlan", "mv0 does not exist"},
 	} {
 		params := []string{"ip", tc.ip, "nic", tc.nic, "cidr_netmask", "24", "nodad", "true"}
-		await(t, "the carrier of "+tc.nic, func() bool { return hasCarrier(link(t, tc.nic), maxLinkDepth) })
+		wait.Until(t, "the carrier of "+tc.nic, func() bool { return hasCarrier(link(t, tc.nic), maxLinkDepth) })
 		n.want(vip("start", params...), 0)
 		ipBatch(t, tc.breakage)
 		c.awaitMonitor(t)
@@ -267,14 +259,14 @@ func TestWatcher_ReportsLostCarrierAndRecovery(t *testing.T) {
 			t.Errorf("%s: RecoveredAddresses() = %v, want none", tc.breakage, got)
 		}
 		ipBatch(t, tc.fix)
-		await(t, "recovery after "+tc.fix, func() bool { return slices.Contains(n.RecoveredAddresses(), "vip") })
+		wait.Until(t, "recovery after "+tc.fix, func() bool { return slices.Contains(n.RecoveredAddresses(), "vip") })
 		for len(c.monitors) > 0 {
 			<-c.monitors
 		}
 	}
 	n.reopen()
 	n.watch(0)
-	await(t, "recovery in the next daemon", func() bool { return len(n.RecoveredAddresses()) == 1 })
+	wait.Until(t, "recovery in the next daemon", func() bool { return len(n.RecoveredAddresses()) == 1 })
 	n.want(vip("start", "ip", testVIP), 0)
 	if got := n.RecoveredAddresses(); len(got) > 0 {
 		t.Errorf("after a start, RecoveredAddresses() = %v, want none", got)

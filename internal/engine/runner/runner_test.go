@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
 	"gpcs/test/filetest"
+	"gpcs/test/wait"
 )
 
 // node is a Runner under a temporary root directory, with helpers to install test agents.
@@ -232,13 +233,7 @@ esac`)
 
 func awaitFile(t testing.TB, name string) {
 	t.Helper()
-	for range 2000 {
-		if _, err := os.Stat(name); err == nil {
-			return
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
-	t.Fatalf("%s was not created", name)
+	wait.NoError(t, func() error { _, err := os.Stat(name); return err })
 }
 
 func TestRun_AbortKillsAgent(t *testing.T) {

@@ -60,7 +60,7 @@ func (u *handle) runAndVerify(ctx context.Context, o Order, agentAction string) 
 // machine was off, even if the machine does not start.
 func (u *handle) rebootByOffOn(ctx context.Context, o Order) fence.Reply {
 	reply := u.runAndVerify(ctx, o, fence.Off)
-	if reply.OK && wait(ctx, u.session.bmc.powerWait) {
+	if reply.OK && sleep(ctx, u.session.bmc.powerWait) {
 		if res := u.call(ctx, fence.On, o.Target); !res.ok() {
 			u.r.log.Warn("failed to power on a fenced node", "device", u.d.ID, "target", o.Target, "reason", res.reason)
 		}
@@ -119,7 +119,7 @@ func (r *Runner) staysOff(o Order, err error) fence.Reply {
 func (u *handle) runWithRetries(ctx context.Context, o Order, agentAction string) fence.Reply {
 	var last result
 	for try := range max(1, o.Retries) {
-		if try > 0 && !wait(ctx, statusPause) {
+		if try > 0 && !sleep(ctx, statusPause) {
 			break
 		}
 		if !o.valid() { // also before the first attempt, because the host check can take long

@@ -60,7 +60,7 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 			return fence.Reply{Reason: "the power status was not queried, because the device recently failed on this node"}
 		}
 	}
-	if delay := u.preActionDelay(ctx, o); !wait(ctx, delay) {
+	if delay := u.preActionDelay(ctx, o); !sleep(ctx, delay) {
 		return fence.Reply{Reason: fmt.Sprintf("the device's own delay (%v) exceeds the action's timeout", delay)}
 	}
 	if ctx, err = u.acquire(ctx); err != nil {
@@ -121,8 +121,8 @@ func (r *Runner) withSecrets(d fence.Device) (fence.Device, error) {
 	return d, nil
 }
 
-// wait sleeps for d. It returns false if ctx is done first.
-func wait(ctx context.Context, d time.Duration) bool {
+// sleep pauses for d. It returns false if ctx is done first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
 	}

@@ -86,7 +86,7 @@ func (s *session) switchPower(ctx context.Context, control ipmi.Control) error {
 		if statusErr == nil && on == (control == ipmi.PowerUp) {
 			return nil
 		}
-		if !time.Now().Before(deadline) || !wait(ctx, statusPause) {
+		if !time.Now().Before(deadline) || !sleep(ctx, statusPause) {
 			return err
 		}
 	}
@@ -103,7 +103,7 @@ func (s *session) cyclePower(ctx context.Context) error {
 	switch err = s.client.SetPower(ctx, ipmi.PowerCycle); {
 	case !wasOn && (err == nil || isRejection(err)):
 		return s.switchPower(ctx, ipmi.PowerUp)
-	case err == nil && !wait(ctx, s.bmc.powerWait):
+	case err == nil && !sleep(ctx, s.bmc.powerWait):
 		return errors.New("timed out during power_wait")
 	}
 	return err

@@ -6,25 +6,15 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/bougou/go-ipmi/pkg/types"
 
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/device/ipmi"
+	"gpcs/test/wait"
 )
 
 const fastRetries = "ipmitool_timeout=300ms"
-
-// eventually waits until a condition holds.
-func eventually(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !condition(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
 
 func (b *testBMC) wantOff(t *testing.T, reply fence.Reply) {
 	t.Helper()
@@ -36,7 +26,7 @@ func (b *testBMC) wantOff(t *testing.T, reply fence.Reply) {
 
 func (b *testBMC) wantNoSession(t *testing.T) {
 	t.Helper()
-	eventually(t, "the session slot to be released", func() bool { return b.Sessions.Count() == 0 })
+	wait.Until(t, "the session slot to be released", func() bool { return b.Sessions.Count() == 0 })
 }
 
 func TestIPMI_PowersOff(t *testing.T) {
@@ -246,7 +236,7 @@ func TestIPMI_WaitsForFreeSession(t *testing.T) {
 	}
 	done := make(chan fence.Reply)
 	go func() { done <- newBareRunner(t).Fence(t.Context(), b.order("login_timeout=20", fastRetries)) }()
-	eventually(t, "repeated refusals", func() bool { return b.count(types.PayloadTypeRmcpOpenSessionRequest) > 6 })
+	wait.Until(t, "repeated refusals", func() bool { return b.count(types.PayloadTypeRmcpOpenSessionRequest) > 6 })
 	holder.Close()
 	b.wantOff(t, <-done)
 }

@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/fence"
 	"gpcs/test/filetest"
+	"gpcs/test/wait"
 )
 
 var usualTest = fence.TestRequest{TimeoutMS: 60_000, WindowMS: 60_000}
@@ -33,11 +34,11 @@ func recordResults(r *Runner) func() []error {
 }
 
 // hangFirstAction makes the fake agent's first action hang, runs use in the background, and waits for that action.
-func hangFirstAction(t *testing.T, dir string, use func()) (wait func()) {
+func hangFirstAction(t *testing.T, dir string, use func()) (join func()) {
 	touch(t, dir, "hang")
 	var wg sync.WaitGroup
 	wg.Go(use)
-	eventually(t, "the agent to hang", func() bool { _, err := os.Stat(filepath.Join(dir, "hang")); return err != nil })
+	wait.Until(t, "the agent to hang", func() bool { _, err := os.Stat(filepath.Join(dir, "hang")); return err != nil })
 	return wg.Wait
 }
 
@@ -58,14 +59,14 @@ func TestRunner_TestYields(t *testing.T) {
 				t.Parallel()
 				r, dir := newFakeRunner(t)
 				o, results := order(map[string]string{"pcmk_action_limit": limit}), recordResults(r)
-				wait := hangFirstAction(t, dir, func() { r.Test(t.Context(), o.Device, usualTest) })
+				join := hangFirstAction(t, dir, func() { r.Test(t.Context(), o.Device, usualTest) })
 				if !use(r, o) {
 					t.Error("failed while a test was running")
 				}
 				if running, _ := os.ReadDir(r.agentDir()); len(running) > 0 {
 					t.Error("the test's agent is still running")
 				}
-				if wait(); errors.Join(results()...) != nil {
+				if join(); errors.Join(results()...) != nil {
 					t.Errorf("results = %v, want none for the canceled test", results())
 				}
 			})
@@ -80,7 +81,7 @@ func TestRunner_CanceledTestMayLogOut(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { r.Test(ctx, order(nil).Device, usualTest) })
-	eventually(t, "the agent to start", func() bool { return agentActions(t, dir) != "" })
+	wait.Until(t, "the agent to start", func() bool { return agentActions(t, dir) != "" })
 	cancel()
 	remove(t, dir, "hold")
 	if wg.Wait(); len(results()) != 1 || results()[0] != nil {
@@ -92,12 +93,12 @@ func TestRunner_PowerQueryYieldsToFencing(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	query := powerQuery(order(nil))
 	query.TimeoutMS = time.Hour.Milliseconds()
-	wait := hangFirstAction(t, dir, func() { r.Fence(t.Context(), query) })
+	join := hangFirstAction(t, dir, func() { r.Fence(t.Context(), query) })
 	r.Test(t.Context(), query.Device, usualTest)
 	if reply := r.Fence(t.Context(), order(nil)); !reply.OK {
 		t.Errorf("Fence() during a power query = %+v, want success", reply)
 	}
-	if wait(); agentActions(t, dir) != "status off status" {
+	if join(); agentActions(t, dir) != "status off status" {
 		t.Errorf("agent actions = %q, want the query and the fencing, and no test of the busy device", agentActions(t, dir))
 	}
 }

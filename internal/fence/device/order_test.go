@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"gpcs/internal/fence"
+	"gpcs/test/wait"
 )
 
 // An order is retried according to pcmk_off_retries, but only while it is valid.
@@ -44,11 +44,7 @@ func TestFence_ActionLimit(t *testing.T) {
 		params := map[string]string{"pcmk_action_limit": limit}
 		first := make(chan fence.Reply, 1)
 		go func() { first <- r.Fence(context.Background(), order(params)) }()
-		for start := time.Now(); time.Since(start) < 20*time.Second; time.Sleep(time.Millisecond) {
-			if _, err := os.Stat(filepath.Join(dir, "input")); err == nil {
-				break // the agent is running
-			}
-		}
+		wait.Until(t, "the agent to run", func() bool { _, err := os.Stat(filepath.Join(dir, "input")); return err == nil })
 		o := order(params)
 		o.TimeoutMS, o.Retries = 100, 1
 		if got := r.Fence(context.Background(), o); got.OK || strings.Contains(got.Reason, "busy") != busy {

@@ -47,7 +47,7 @@ func (r *Runner) runBuiltinSBD(ctx context.Context, d fence.Device, action, targ
 		if m.Fatal() && isTrue(d.Params["crashdump"]) {
 			m = sbd.Crashdump
 		}
-		if !wait(ctx, durationParam(d, "delay", 0)) {
+		if !sleep(ctx, durationParam(d, "delay", 0)) {
 			return failed(ctx.Err())
 		}
 		paths := make([]string, len(disks))

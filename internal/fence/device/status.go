@@ -31,7 +31,7 @@ func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
 		case reason == "" || ctx.Err() == nil: // after a timeout, keep the more specific earlier reason
 			reason = "cannot read the machine's status after switching it off: " + res.reason
 		}
-		if res.loginRefused || !wait(ctx, max(pause, statusSleep(u.d))) {
+		if res.loginRefused || !sleep(ctx, max(pause, statusSleep(u.d))) {
 			return fence.Reply{Reason: reason}
 		}
 	}
@@ -85,7 +85,7 @@ func (u *handle) awaitPowerOn(ctx context.Context, o Order) fence.Reply {
 			u.call(ctx, fence.On, o.Target)
 			lastOn = time.Now()
 		}
-		if !wait(ctx, max(pause, statusSleep(u.d))) {
+		if !sleep(ctx, max(pause, statusSleep(u.d))) {
 			break
 		}
 	}
@@ -155,7 +155,7 @@ func (u *handle) runReadOnly(ctx context.Context, action, target string) (res re
 	}
 	for tries := u.d.Retries(action); ; tries-- {
 		res = u.call(ctx, u.d.Action(action), target)
-		if res.ok() || action == fence.Status && res.code == exitOff || tries <= 1 || u.purpose.isOptional() || !wait(ctx, statusPause) {
+		if res.ok() || action == fence.Status && res.code == exitOff || tries <= 1 || u.purpose.isOptional() || !sleep(ctx, statusPause) {
 			break
 		}
 	}

@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/fence/sbd"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/watchdog"
+	"gpcs/test/wait"
 )
 
 // All nodes of these tests are directories, so watchdog.Machine never touches the kernel.
@@ -43,13 +44,6 @@ func write(t *testing.T, name, content string) {
 	t.Helper()
 	must(t, os.MkdirAll(filepath.Dir(name), 0o755))
 	must(t, os.WriteFile(name, []byte(content), 0o600))
-}
-
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	if !await(t.Context(), time.Minute, done) {
-		t.Fatalf("timed out waiting until %s", what)
-	}
 }
 
 // newNode returns a node with SBD enabled. Its watchdog is a plain file.
@@ -165,7 +159,7 @@ func TestStart_AttachesWithoutFeeding(t *testing.T) {
 	root := newNode(t, "SBD_WATCHDOG_TIMEOUT=60\n")
 	first := start(t, root)
 	first.Order()
-	eventually(t, "feeding stops", first.state.starving.Load)
+	wait.Until(t, "feeding to stop", first.state.starving.Load)
 	must(t, first.Close(false))
 	lastFeed := first.state.lastFeed.load()
 	write(t, root.Join("/dev/watchdog"), "")
@@ -186,7 +180,7 @@ func TestStart_AdoptsLegacyDaemon(t *testing.T) {
 	s, err := Start(t.Context(), options(root))
 	must(t, err)
 	defer s.state.ended.Store(true)
-	eventually(t, "the message is obeyed", func() bool { return s.state.fatalMessage() == sbd.Reset })
+	wait.Until(t, "the message to be obeyed", func() bool { return s.state.fatalMessage() == sbd.Reset })
 	if !s.mustStayArmed() || s.Timeout() != testTimeouts.Watchdog {
 		t.Errorf("armed = %t with timeout %v, want true with %v", s.mustStayArmed(), s.Timeout(), testTimeouts.Watchdog)
 	}
@@ -220,12 +214,12 @@ func TestSession_ReportsAndRecoversDisk(t *testing.T) {
 	longer := testTimeouts
 	longer.MsgWait *= 2
 	newDisk(t, root, "/dev/c", longer)
-	eventually(t, "the timeouts are reported", func() bool {
+	wait.Until(t, "the timeouts to be reported", func() bool {
 		w := s.Warnings()
 		return len(w) == 1 && strings.Contains(w[0], "device=/dev/c watchdog-timeout=30")
 	})
 	newDisk(t, root, "/dev/c", testTimeouts)
-	eventually(t, "the disk is used", func() bool { return len(s.Warnings()) == 0 })
+	wait.Until(t, "the disk to be used", func() bool { return len(s.Warnings()) == 0 })
 }
 
 type fakeMachine struct {

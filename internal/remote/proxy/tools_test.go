@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/wire"
 	"gpcs/test/testbin"
+	"gpcs/test/wait"
 )
 
 // stackRoot is the environment variable that names a Debian root directory with pacemaker-remoted and the Pacemaker
@@ -50,15 +51,13 @@ type router struct {
 func (r *router) connect(t *testing.T, h machine) {
 	t.Helper()
 	var conn net.Conn
-	for end := time.Now().Add(20 * time.Second); conn == nil; {
+	wait.NoError(t, func() error {
 		raw, err := net.Dial("tcp", "127.0.0.1:"+h.port)
 		if err == nil {
 			conn, err = psktls.Client(raw, []byte("key"))
 		}
-		if err != nil && time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
+		return err
+	})
 	t.Cleanup(func() { _ = conn.Close() })
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/wire"
+	"gpcs/test/wait"
 )
 
 // TestServe is a helper process that simulates many remote nodes for TestRouter_IdleConnectionsAreCheap.
@@ -90,9 +91,7 @@ func TestRouter_IdleConnectionsAreCheap(t *testing.T) {
 	}
 	starting.Wait()
 	// Wait for the write goroutines of the initial requests to exit.
-	for deadline := time.Now().Add(limit); runtime.NumGoroutine() > goroutines+many && time.Now().Before(deadline); {
-		time.Sleep(10 * time.Millisecond)
-	}
+	wait.Holds(limit, 10*time.Millisecond, func() bool { return runtime.NumGoroutine() <= goroutines+many })
 	if n := runtime.NumGoroutine() - goroutines; n > many {
 		t.Errorf("%d goroutines for %d connections, want at most one each", n, many)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // timeout is the maximum time to wait for a cluster to reach an expected state.
@@ -117,7 +118,7 @@ func background(command string) string {
 // awaitSettled waits until the product has settled and the web site responds. It polls slowly, because other clusters
 // may be measuring.
 func (c *cluster) awaitSettled() error {
-	err := failover.Await(timeout, 500*time.Millisecond, func() error {
+	err := wait.Poll(timeout, 500*time.Millisecond, func() error {
 		if err := c.product.checkSettled(c); err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 const (
@@ -133,7 +134,7 @@ func (c *cluster) measureDowntime(fault, active string) (time.Duration, error) {
 		err = c.product.drain(c, active)
 	}
 	if err == nil {
-		err = failover.Await(timeout, 100*time.Millisecond, func() error {
+		err = wait.Poll(timeout, 100*time.Millisecond, func() error {
 			_, err := downtime(site.Requests(), active)
 			return err
 		})
@@ -191,7 +192,7 @@ func (c *cluster) reboot(node string, since time.Time) error {
 		}
 		return c.Boot(node)
 	}
-	return failover.Await(timeout, 100*time.Millisecond, func() error {
+	return wait.Poll(timeout, 100*time.Millisecond, func() error {
 		events, err := c.PowerEvents()
 		if !slices.ContainsFunc(events, func(e sandbox.PowerEvent) bool { return e.Node == node && e.On && e.At.After(since) }) {
 			return errors.Join(err, fmt.Errorf("the cluster has not rebooted %s through its BMC", node))

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // pacemaker operates Corosync and Pacemaker. The nodes have no systemd, so the daemons are started directly, and pcsd
@@ -36,7 +36,7 @@ func (p pacemaker) create(c *cluster) error {
 			return err
 		}
 	}
-	if err := failover.Await(timeout, time.Second, func() error { return p.checkSettled(c) }); err != nil {
+	if err := wait.Poll(timeout, time.Second, func() error { return p.checkSettled(c) }); err != nil {
 		return err
 	}
 	return p.configure(c)

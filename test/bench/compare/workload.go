@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/test/failover"
+	"gpcs/test/wait"
 )
 
 // resourceCount is the number of resources that the cell "starts" creates.
@@ -115,7 +115,7 @@ func (c *cluster) awaitDummies(want int) error {
 		}
 		patterns = append(patterns, pattern)
 	}
-	return failover.Await(2*timeout, 50*time.Millisecond, func() error {
+	return wait.Poll(2*timeout, 50*time.Millisecond, func() error {
 		running := 0
 		for _, pattern := range patterns {
 			files, _ := filepath.Glob(pattern) // the pattern is valid

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/test/twin/compare"
 	"gpcs/test/twin/sequence"
+	"gpcs/test/wait"
 )
 
 const (
@@ -160,12 +161,12 @@ func (c *cluster) partition(ctx context.Context, node string) error {
 
 // awaitCondition polls a condition that is cheap to check, and reports whether it came true in time.
 func awaitCondition(ctx context.Context, timeout time.Duration, condition func() bool) bool {
-	for deadline := time.Now().Add(timeout); !condition(); time.Sleep(100 * time.Millisecond) {
-		if ctx.Err() != nil || time.Now().After(deadline) {
-			return false
-		}
-	}
-	return true
+	met := false
+	wait.Holds(timeout, 100*time.Millisecond, func() bool {
+		met = condition()
+		return met || ctx.Err() != nil
+	})
+	return met
 }
 
 func exists(path string) bool {

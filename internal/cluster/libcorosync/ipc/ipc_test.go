@@ -11,9 +11,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gpcs/test/wait"
 )
 
 type testServer struct {
@@ -57,16 +58,6 @@ func (s testServer) connect(t *testing.T) (*Client, *Conn) {
 	return p, <-s.conns
 }
 
-// eventually waits until ok returns true, and fails the test with the message what after 10 seconds.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal(what)
-		}
-	}
-}
-
 // Messages of all sizes are returned unchanged, including those that wrap around the end of the ring.
 func TestServer_EchoesRequestsOfAllSizes(t *testing.T) {
 	p, _ := listen(t, nil).connect(t)
@@ -108,7 +99,7 @@ func TestServer_CleansUpClosedConnections(t *testing.T) {
 			t.Fatalf("connection files = %v, want 6 files", left)
 		}
 		_ = p.socket.Close()
-		eventually(t, "the connection's files were not deleted", func() bool { left, _ := os.ReadDir(s.memory); return len(left) == 0 })
+		wait.Until(t, "the connection's files to be deleted", func() bool { left, _ := os.ReadDir(s.memory); return len(left) == 0 })
 	}
 	p, _ := s.connect(t)
 	s.Close()
@@ -196,7 +187,7 @@ func TestServer_IsolatesMisbehavingClients(t *testing.T) {
 		if err := harm(bad, c); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		eventually(t, name+": the connection was not closed", func() bool { return s.closed.Load() > was })
+		wait.Until(t, "the connection to close: "+name, func() bool { return s.closed.Load() > was })
 		if answer, err := good.Call([]byte("still there?")); err != nil || string(answer) != "still there?" {
 			t.Fatalf("%s: another client got %q, %v, want its request echoed", name, answer, err)
 		}

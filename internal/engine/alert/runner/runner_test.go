@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/engine/alert"
+	"gpcs/test/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -69,12 +71,12 @@ func (b *testBed) received(recipient string) []string {
 
 func (b *testBed) await(t *testing.T, recipient string, want ...string) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
-		if slices.Equal(b.received(recipient), want) {
-			return
+	wait.NoError(t, func() error {
+		if got := b.received(recipient); !slices.Equal(got, want) {
+			return fmt.Errorf("%s received %v, want %v", recipient, got, want)
 		}
-	}
-	t.Fatalf("%s received %v, want %v", recipient, b.received(recipient), want)
+		return nil
+	})
 }
 
 func TestRunner_DeliversInOrder(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/fence/sbd"
+	"gpcs/test/wait"
 )
 
 // quick has short timeouts for tests. Allocating a slot does not wait.
@@ -105,13 +106,7 @@ func TestVolume_HungRequestFailsLaterRequests(t *testing.T) {
 		t.Errorf("Open() during a hanging request = %v, want ErrStuck", err)
 	}
 	close(answer)
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := v.Header(); err == nil {
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatalf("Header() after the request has completed = %v", err)
-		}
-	}
+	wait.NoError(t, func() error { _, err := v.Header(); return err })
 }
 
 func TestOpen_RejectsNonDisks(t *testing.T) {
