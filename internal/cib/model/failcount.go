@@ -113,27 +113,27 @@ func (c *Cluster) blockingFailure(r *Resource, n *Node, h *cib.HistoryEntry) boo
 // expired reports whether the result h is older than failure-timeout and must be ignored. As a side effect, it
 // schedules clearing of the fail count if that is due.
 func (s *stateReader) expired(h *cib.HistoryEntry) bool {
-	c, r, n := s.c, s.rsc, s.node
+	u, r, n := s.u, s.rsc, s.node
 	if h.ExecStatus == cib.ExecNotInstalled {
 		return false
 	}
 	expired, effective := false, 0
 	lastFailure := strings.HasSuffix(h.ID, "_last_failure_0")
 	if r.failureTimeoutS > 0 && h.LastChange > 0 {
-		expired = c.Now >= h.LastChange+r.failureTimeoutS && !c.blockingFailure(r, n, h)
+		expired = u.Now >= h.LastChange+r.failureTimeoutS && !u.blockingFailure(r, n, h)
 		var last int64
-		effective, last = c.failCount(r, n, true, h)
+		effective, last = u.failCount(r, n, true, h)
 		if effective > 0 && last > 0 {
-			c.recheck(last + r.failureTimeoutS + 1)
+			u.recheck(last + r.failureTimeoutS + 1)
 		} else if lastFailure && !expired && last > 0 {
 			// The fail count is cleared only after h has expired too. If the reporting node's clock is ahead, h
 			// expires later than the count.
-			c.recheck(h.LastChange + r.failureTimeoutS)
+			u.recheck(h.LastChange + r.failureTimeoutS)
 		}
 	}
 	reason := ""
 	if expired {
-		if all, _ := c.failCount(r, n, false, h); all > 0 {
+		if all, _ := u.failCount(r, n, false, h); all > 0 {
 			if effective == 0 {
 				reason = "it expired"
 			} else {
@@ -143,11 +143,11 @@ func (s *stateReader) expired(h *cib.HistoryEntry) bool {
 			reason = "reconnect interval is set"
 		}
 	}
-	if reason == "" && lastFailure && !expired && c.failedWithOtherParams(r, n, h) {
+	if reason == "" && lastFailure && !expired && u.failedWithOtherParams(r, n, h) {
 		reason = "resource parameters have changed"
 	}
 	if reason != "" {
-		c.EarlyActions = append(c.EarlyActions, EarlyAction{Resource: r, Node: n, Task: graph.ClearFailCount, Reason: reason})
+		u.EarlyActions = append(u.EarlyActions, EarlyAction{Resource: r, Node: n, Task: graph.ClearFailCount, Reason: reason})
 	}
 	if expired && h.Probe() {
 		switch h.ExitStatus {
@@ -159,13 +159,13 @@ func (s *stateReader) expired(h *cib.HistoryEntry) bool {
 }
 
 // failedWithOtherParams reports whether h is a start or monitor that ran with parameters that have since changed.
-func (c *Cluster) failedWithOtherParams(r *Resource, n *Node, h *cib.HistoryEntry) bool {
+func (u *unpacker) failedWithOtherParams(r *Resource, n *Node, h *cib.HistoryEntry) bool {
 	if h.Task != ophistory.Start && h.Task != ophistory.Monitor {
 		return false
 	}
-	if c.UsesHostAddress(r) {
-		c.UncheckedFailures = append(c.UncheckedFailures, FailedOp{r, n, h})
+	if u.UsesHostAddress(r) {
+		u.UncheckedFailures = append(u.UncheckedFailures, FailedOp{r, n, h})
 		return false
 	}
-	return c.CompareDigest(r, n, nil, h).Changed()
+	return u.CompareDigest(r, n, nil, h).Changed()
 }

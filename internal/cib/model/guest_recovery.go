@@ -21,18 +21,18 @@ func (s *stateReader) containerAwaitsRecovery(ops []*cib.HistoryEntry) bool {
 	if conn.Role != RoleStopped || ops[len(ops)-1].Task != ophistory.Stop {
 		return false
 	}
-	return s.c.onFailOf(conn, failure).response == onFailRestartContainer && s.c.activeSinceBefore(conn.ContainedBy, s.node, failure)
+	return s.u.onFailOf(conn, failure).response == onFailRestartContainer && s.u.activeSinceBefore(conn.ContainedBy, s.node, failure)
 }
 
 // activeSinceBefore reports whether r became active on n before event, an operation on the same node, and is still
 // active. It compares both call IDs and times, because call IDs can be reset by a daemon restart and times have a
 // resolution of one second.
-func (c *Cluster) activeSinceBefore(r *Resource, n *Node, event *cib.HistoryEntry) bool {
+func (u *unpacker) activeSinceBefore(r *Resource, n *Node, event *cib.HistoryEntry) bool {
 	for _, e := range cib.Histories(n.State) {
 		if cib.Value(e, "id") != r.ID {
 			continue
 		}
-		for _, h := range slices.Backward(c.OldestFirst(e)) {
+		for _, h := range slices.Backward(u.OldestFirst(e)) {
 			if h.IntervalMS > 0 {
 				continue
 			}

@@ -105,49 +105,49 @@ func transitionOf(h *cib.HistoryEntry) (int, string) {
 	return key.Transition, key.UUID
 }
 
-func (c *Cluster) unpackHistory(n *Node, state *cib.Element) {
+func (u *unpacker) unpackHistory(n *Node, state *cib.Element) {
 	histories := cib.Histories(state)
 	for _, e := range histories {
-		c.unpackResourceHistory(n, e)
+		u.unpackResourceHistory(n, e)
 	}
-	c.linkRemovedFillers(histories)
+	u.linkRemovedFillers(histories)
 }
 
-func (c *Cluster) unpackResourceHistory(n *Node, e *cib.Element) {
+func (u *unpacker) unpackResourceHistory(n *Node, e *cib.Element) {
 	id := cib.Value(e, "id")
-	ops := c.OldestFirst(e)
-	if id == "" || len(ops) == 0 && !c.Config.ShutdownLock {
+	ops := u.OldestFirst(e)
+	if id == "" || len(ops) == 0 && !u.Config.ShutdownLock {
 		return
 	}
-	r := c.findForHistory(n, id)
+	r := u.findForHistory(n, id)
 	if r == nil {
 		if len(ops) == 0 {
 			return
 		}
-		r = c.removedResource(e)
+		r = u.removedResource(e)
 	}
-	if c.Config.ShutdownLock {
-		c.readShutdownLock(r, n, e)
+	if u.Config.ShutdownLock {
+		u.readShutdownLock(r, n, e)
 	}
-	c.applyHistory(r, n, ops)
+	u.applyHistory(r, n, ops)
 }
 
-func (c *Cluster) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
+func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 	saved := r.Role
 	r.Role = RoleUnknown
-	s := &stateReader{c: c, rsc: r, node: n}
+	s := &stateReader{u: u, rsc: r, node: n}
 	for i, h := range ops {
 		s.later = ops[i+1:]
 		s.read(h)
 	}
 	if s.containerAwaitsRecovery(ops) {
 		r.containerLost = true
-		if c.forExecution {
+		if u.forExecution {
 			s.onFail = max(s.onFail, onFailRestartContainer)
 		}
 	}
-	c.earlyRecurring(r, n, ops)
-	c.applyFinalState(s)
+	u.earlyRecurring(r, n, ops)
+	u.applyFinalState(s)
 	if r.TargetRole != RoleUnknown && (r.NextRole == RoleUnknown || r.TargetRole < r.NextRole) {
 		r.NextRole = r.TargetRole
 	}
@@ -155,7 +155,7 @@ func (c *Cluster) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 }
 
 // earlyRecurring adds an optional EarlyAction for each recurring operation of r that is active on n.
-func (c *Cluster) earlyRecurring(r *Resource, n *Node, ops []*cib.HistoryEntry) {
+func (u *unpacker) earlyRecurring(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 	start, stop := ActiveSpan(ops)
 	for i, h := range ops {
 		if !n.Online {
@@ -164,7 +164,7 @@ func (c *Cluster) earlyRecurring(r *Resource, n *Node, ops []*cib.HistoryEntry) 
 		if start < stop && i <= stop || i < start || h.IntervalMS == 0 || h.ExecStatus == cib.ExecPending {
 			continue
 		}
-		c.EarlyActions = append(c.EarlyActions, EarlyAction{Resource: r, Node: n, Task: h.Task, IntervalMS: h.IntervalMS, Optional: true})
+		u.EarlyActions = append(u.EarlyActions, EarlyAction{Resource: r, Node: n, Task: h.Task, IntervalMS: h.IntervalMS, Optional: true})
 	}
 }
 

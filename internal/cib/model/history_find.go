@@ -22,14 +22,14 @@ func notDigit(r rune) bool { return r < '0' || r > '9' }
 
 // findForHistory returns the resource to which the history with the given ID on n belongs, or nil. Instances of an
 // anonymous clone are interchangeable, so the history is assigned to any suitable instance.
-func (c *Cluster) findForHistory(n *Node, id string) *Resource {
-	r := c.rscByID[id]
+func (u *unpacker) findForHistory(n *Node, id string) *Resource {
+	r := u.rscByID[id]
 	if r != nil && r.Kind != Primitive {
 		return nil // the ID now names a non-primitive, but it was a primitive when the operation ran
 	}
 	if r == nil {
 		// Only old Pacemaker versions record instance numbers for anonymous clones.
-		if r = c.rscByID[BaseName(id)+":0"]; r == nil || r.Unique {
+		if r = u.rscByID[BaseName(id)+":0"]; r == nil || r.Unique {
 			return nil
 		}
 	}
@@ -50,7 +50,7 @@ func (c *Cluster) findForHistory(n *Node, id string) *Resource {
 		}
 		return r
 	}
-	found := c.findInstance(clone, n, BaseName(r.ID))
+	found := u.findInstance(clone, n, BaseName(r.ID))
 	if found != nil && id != found.ID {
 		found.HistoryName = id
 	}
@@ -70,7 +70,7 @@ func (r *Resource) instanceInside(n *Node) *Resource {
 // findInstance returns the primitive in an anonymous clone that owns the history recorded on n under the resource ID
 // member. It prefers an instance that is already active on n, then the first inactive instance. If there is neither, it
 // creates an instance that is marked as removed.
-func (c *Cluster) findInstance(clone *Resource, n *Node, member string) *Resource {
+func (u *unpacker) findInstance(clone *Resource, n *Node, member string) *Resource {
 	var inactive *Resource
 	skipInactive := false
 	for _, inst := range clone.Children {
@@ -88,11 +88,11 @@ func (c *Cluster) findInstance(clone *Resource, n *Node, member string) *Resourc
 			inactive = child
 		}
 	}
-	if skipInactive || inactive != nil && c.mustNotUseInstance(inactive, clone, n) {
+	if skipInactive || inactive != nil && u.mustNotUseInstance(inactive, clone, n) {
 		inactive = nil
 	}
 	if inactive == nil {
-		if inst := c.addInstance(clone, len(clone.Children)); inst != nil {
+		if inst := u.addInstance(clone, len(clone.Children)); inst != nil {
 			markRemoved(inst)
 			inactive = inst.FindMember(member)
 		}
@@ -117,8 +117,8 @@ func (r *Resource) currentOrPendingNodes() []*Node {
 
 // mustNotUseInstance reports whether r is on a lost node and could start elsewhere without fencing. The history on that
 // node must then not use up one of the clone's instance numbers.
-func (c *Cluster) mustNotUseInstance(r, clone *Resource, n *Node) bool {
-	return r.Requires < RequiresFencing && (!n.Online || n.Unclean) && n.Kind != GuestNode && clone.CloneMax != len(c.Nodes)
+func (u *unpacker) mustNotUseInstance(r, clone *Resource, n *Node) bool {
+	return r.Requires < RequiresFencing && (!n.Online || n.Unclean) && n.Kind != GuestNode && clone.CloneMax != len(u.Nodes)
 }
 
 func markRemoved(r *Resource) {
@@ -160,7 +160,7 @@ func (r *Resource) FindMember(base string) *Resource {
 
 // removedResource creates a resource that appears in the history but not in the configuration. The resource is banned
 // from all nodes, or left unmanaged if stop-removed-resources is false.
-func (c *Cluster) removedResource(e *cib.Element) *Resource {
+func (u *unpacker) removedResource(e *cib.Element) *Resource {
 	id := cib.Value(e, "id")
 	def := cib.NewElement("primitive", "id", id)
 	for _, a := range []string{"class", "provider", "type"} {
@@ -168,32 +168,32 @@ func (c *Cluster) removedResource(e *cib.Element) *Resource {
 			def.CreateAttr(a, v)
 		}
 	}
-	r := c.newResource(def, nil, -1)
+	r := u.newResource(def, nil, -1)
 	r.Removed = true
-	c.HasDevice = c.HasDevice || r.IsFenceDevice
-	c.Resources = append(c.Resources, r)
+	u.HasDevice = u.HasDevice || r.IsFenceDevice
+	u.Resources = append(u.Resources, r)
 	if r.IsRemoteConnection { // resources may still run on the node, but none may move to it
-		n := c.nodeByID[r.ID]
+		n := u.nodeByID[r.ID]
 		if n == nil {
-			n = c.insertNode(r.ID)
+			n = u.insertNode(r.ID)
 		}
 		n.Connection, n.ShuttingDown = r, true
 	}
-	if !c.Config.StopRemoved {
+	if !u.Config.StopRemoved {
 		r.Managed = false
 	} else {
-		c.banFrom(r, nil)
+		u.banFrom(r, nil)
 	}
 	return r
 }
 
 // insertNode adds a remote node that appears only in the status section, and keeps c.Nodes sorted. Existing resources
 // are not allowed on the new node.
-func (c *Cluster) insertNode(id string) *Node {
-	n := c.addNode(id, id, RemoteNode, nil)
-	c.sortNodes()
+func (u *unpacker) insertNode(id string) *Node {
+	n := u.addNode(id, id, RemoteNode, nil)
+	u.sortNodes()
 	at := n.Index
-	for _, r := range c.All {
+	for _, r := range u.All {
 		r.Allowed = slices.Insert(r.Allowed, at, NodeCell{})
 		r.Known = slices.Insert(r.Known, at, false)
 	}
@@ -202,15 +202,15 @@ func (c *Cluster) insertNode(id string) *Node {
 
 // linkRemovedFillers links removed resources to the resources that launched them. It must be called after the whole
 // history of a node has been read.
-func (c *Cluster) linkRemovedFillers(histories []*cib.Element) {
+func (u *unpacker) linkRemovedFillers(histories []*cib.Element) {
 	for _, e := range histories {
-		r, launcher := c.rscByID[cib.Value(e, "id")], c.rscByID[cib.Value(e, "container")]
+		r, launcher := u.rscByID[cib.Value(e, "id")], u.rscByID[cib.Value(e, "container")]
 		if r == nil || launcher == nil || !r.Removed || r.ContainedBy != nil {
 			continue
 		}
 		r.ContainedBy = launcher
 		launcher.Fillers = append(launcher.Fillers, r)
-		if n := c.nodeByID[r.ID]; n != nil && n.Connection == r {
+		if n := u.nodeByID[r.ID]; n != nil && n.Connection == r {
 			n.Kind = GuestNode
 		}
 	}
@@ -218,13 +218,13 @@ func (c *Cluster) linkRemovedFillers(histories []*cib.Element) {
 
 // readShutdownLock locks a resource to a node that was shut down cleanly. If shutdown-lock-limit has passed, it
 // schedules deletion of the history instead.
-func (c *Cluster) readShutdownLock(r *Resource, n *Node, e *cib.Element) {
+func (u *unpacker) readShutdownLock(r *Resource, n *Node, e *cib.Element) {
 	at, ok := value.Int(cib.Value(e, "shutdown-lock"))
 	if !ok || at <= 0 {
 		return
 	}
-	if limit := c.Config.ShutdownLockLimit; limit > 0 && c.Now > at+limit {
-		c.EarlyActions = append(c.EarlyActions, EarlyAction{Resource: r, Node: n, Task: graph.DeleteHistory})
+	if limit := u.Config.ShutdownLockLimit; limit > 0 && u.Now > at+limit {
+		u.EarlyActions = append(u.EarlyActions, EarlyAction{Resource: r, Node: n, Task: graph.DeleteHistory})
 		return
 	}
 	r.LockNode, r.LockTime = n, at

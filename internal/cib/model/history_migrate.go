@@ -11,18 +11,18 @@ import (
 
 // migratedTo updates the resource's state for a successful migrate_to.
 func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
-	c, r := s.c, s.rsc
+	u, r := s.u, s.rsc
 	source, target := cib.Value(h.XML, "migrate_source"), cib.Value(h.XML, "migrate_target")
 	if source == "" || target == "" {
 		return
 	}
 	id := r.NameInHistory()
-	sourceNewer := c.nonMonitorAfter(id, source, h, true)
-	from := c.findMigration(id, ophistory.MigrateFrom, target, source, false)
+	sourceNewer := u.nonMonitorAfter(id, source, h, true)
+	from := u.findMigration(id, ophistory.MigrateFrom, target, source, false)
 	if from != nil && sourceNewer {
 		return
 	}
-	targetNewer := c.newerAfterMigration(id, target, h, from)
+	targetNewer := u.newerAfterMigration(id, target, h, from)
 	if sourceNewer && targetNewer {
 		return
 	}
@@ -31,20 +31,20 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 		return
 	}
 	r.Role = RoleStarted
-	node := c.nodeByName[target]
+	node := u.nodeByName[target]
 	onTarget := !targetNewer && node != nil && node.Online
 	switch {
 	case from != nil && from.ExecStatus != cib.ExecPending:
 		if onTarget {
-			c.setRunning(r, node, true)
+			u.setRunning(r, node, true)
 			return
 		}
 		r.failMigration()
-	case node != nil && node.Online && c.unknownOn(id, target):
+	case node != nil && node.Online && u.unknownOn(id, target):
 		// The history on the target was cleaned up, so a probe will determine the state.
 	case onTarget:
-		c.setRunning(r, node, false)
-		if src := c.nodeByName[source]; src != nil && src.Online {
+		u.setRunning(r, node, false)
+		if src := u.nodeByName[source]; src != nil && src.Online {
 			r.PartialSource, r.PartialTarget, r.MigrationSource = src, node, src
 		}
 	case !sourceNewer:
@@ -60,28 +60,28 @@ func (r *Resource) failMigration() {
 // migrationFailed updates the resource's state for a failed migrate_to or migrate_from. The resource may be active on
 // both nodes.
 func (s *stateReader) migrationFailed(h *cib.HistoryEntry) {
-	c, r, id := s.c, s.rsc, s.rsc.NameInHistory()
+	u, r, id := s.u, s.rsc, s.rsc.NameInHistory()
 	source, target := cib.Value(h.XML, "migrate_source"), cib.Value(h.XML, "migrate_target")
 	if source == "" || target == "" {
 		return
 	}
 	r.Role = RoleStarted
 	if h.Task == ophistory.MigrateFrom {
-		to := c.findMigration(id, ophistory.MigrateTo, source, target, true)
-		if n := c.nodeByName[source]; n != nil && n.Online && !c.unknownOn(id, source) &&
-			!c.newerAfterMigration(id, source, to, h) && !c.recoveredAfter(id, source, h) {
-			c.setRunning(r, n, true)
+		to := u.findMigration(id, ophistory.MigrateTo, source, target, true)
+		if n := u.nodeByName[source]; n != nil && n.Online && !u.unknownOn(id, source) &&
+			!u.newerAfterMigration(id, source, to, h) && !u.recoveredAfter(id, source, h) {
+			u.setRunning(r, n, true)
 			r.MigrationSource = n
 		}
 		return
 	}
-	from := c.findMigration(id, ophistory.MigrateFrom, target, source, true)
+	from := u.findMigration(id, ophistory.MigrateFrom, target, source, true)
 	switch {
-	case !c.unknownOn(id, target) && !c.newerAfterMigration(id, target, h, from):
-		if n := c.nodeByName[target]; n != nil && n.Online {
-			c.setRunning(r, n, false)
+	case !u.unknownOn(id, target) && !u.newerAfterMigration(id, target, h, from):
+		if n := u.nodeByName[target]; n != nil && n.Online {
+			u.setRunning(r, n, false)
 		}
-	case !c.nonMonitorAfter(id, source, h, true):
+	case !u.nonMonitorAfter(id, source, h, true):
 		r.DanglingMigrations = slices.Insert(r.DanglingMigrations, 0, s.node)
 	}
 }
@@ -106,12 +106,12 @@ func (c *Cluster) entries(id, node string) []*cib.HistoryEntry {
 }
 
 // findMigration returns the migrate_to or migrate_from entry on node whose other end is peer, or nil.
-func (c *Cluster) findMigration(id, task, node, peer string, successful bool) *cib.HistoryEntry {
+func (u *unpacker) findMigration(id, task, node, peer string, successful bool) *cib.HistoryEntry {
 	other := "migrate_source"
 	if task == ophistory.MigrateTo {
 		other = "migrate_target"
 	}
-	for _, h := range c.entries(id, node) {
+	for _, h := range u.entries(id, node) {
 		if h.Task == task && h.XML.SelectAttrValue(other, "") == peer &&
 			(!successful || h.ExitStatus == ophistory.RCOK && h.ExecStatus == cib.ExecDone) {
 			return h
@@ -121,8 +121,8 @@ func (c *Cluster) findMigration(id, task, node, peer string, successful bool) *c
 }
 
 // nonMonitorAfter reports whether the history on node has a start, stop, promote, demote or migration newer than h.
-func (c *Cluster) nonMonitorAfter(id, node string, h *cib.HistoryEntry, sameNode bool) bool {
-	for _, e := range c.entries(id, node) {
+func (u *unpacker) nonMonitorAfter(id, node string, h *cib.HistoryEntry, sameNode bool) bool {
+	for _, e := range u.entries(id, node) {
 		switch e.Task {
 		case ophistory.Start, ophistory.Stop, ophistory.Promote, ophistory.Demote, ophistory.MigrateTo, ophistory.MigrateFrom:
 			if newer(e, h, sameNode) {
@@ -135,8 +135,8 @@ func (c *Cluster) nonMonitorAfter(id, node string, h *cib.HistoryEntry, sameNode
 
 // recoveredAfter reports whether the history on node has a successful start or stop that the DC ordered after h.
 // Timestamps cannot show that if both ran within one second, or if the nodes' clocks differ.
-func (c *Cluster) recoveredAfter(id, node string, h *cib.HistoryEntry) bool {
-	return slices.ContainsFunc(c.entries(id, node), func(e *cib.HistoryEntry) bool {
+func (u *unpacker) recoveredAfter(id, node string, h *cib.HistoryEntry) bool {
+	return slices.ContainsFunc(u.entries(id, node), func(e *cib.HistoryEntry) bool {
 		order, ok := cib.CompareTransitions(e.TransitionKey, h.TransitionKey)
 		return ok && order > 0 && (e.Task == ophistory.Start || e.Task == ophistory.Stop) &&
 			e.ExitStatus == ophistory.RCOK && e.ExecStatus == cib.ExecDone
@@ -144,7 +144,7 @@ func (c *Cluster) recoveredAfter(id, node string, h *cib.HistoryEntry) bool {
 }
 
 // newerAfterMigration reports whether the history on node records a state that is newer than the given migration.
-func (c *Cluster) newerAfterMigration(id, node string, to, from *cib.HistoryEntry) bool {
+func (u *unpacker) newerAfterMigration(id, node string, to, from *cib.HistoryEntry) bool {
 	ref, same := to, false
 	if from != nil {
 		ref = from
@@ -157,10 +157,10 @@ func (c *Cluster) newerAfterMigration(id, node string, to, from *cib.HistoryEntr
 	} else if to != nil {
 		ref, same = to, true
 	}
-	if c.nonMonitorAfter(id, node, ref, same) {
+	if u.nonMonitorAfter(id, node, ref, same) {
 		return true
 	}
-	return slices.ContainsFunc(c.entries(id, node), func(e *cib.HistoryEntry) bool {
+	return slices.ContainsFunc(u.entries(id, node), func(e *cib.HistoryEntry) bool {
 		return e.Task == ophistory.Monitor && e.ExitStatus == ophistory.RCNotRunning && newer(e, ref, same)
 	})
 }
@@ -169,8 +169,8 @@ func (c *Cluster) newerAfterMigration(id, node string, to, from *cib.HistoryEntr
 func newer(e, h *cib.HistoryEntry, sameNode bool) bool { return compareAge(e, h, sameNode) > 0 }
 
 // unknownOn reports whether the history on node has no completed operation of the resource.
-func (c *Cluster) unknownOn(id, node string) bool {
-	return !slices.ContainsFunc(c.entries(id, node), func(h *cib.HistoryEntry) bool {
+func (u *unpacker) unknownOn(id, node string) bool {
+	return !slices.ContainsFunc(u.entries(id, node), func(h *cib.HistoryEntry) bool {
 		return h.ExitStatus >= 0 && h.ExitStatus != ophistory.RCUnknown
 	})
 }

@@ -10,7 +10,7 @@ import (
 // stateReader replays the history of one resource on one node, oldest entry first, to determine the resource's state on
 // that node.
 type stateReader struct {
-	c           *Cluster
+	u           *unpacker
 	rsc         *Resource
 	node        *Node
 	later       []*cib.HistoryEntry // entries after the current one
@@ -37,13 +37,13 @@ func (s *stateReader) read(h *cib.HistoryEntry) {
 		}
 		if s.node.Online && !s.node.Unclean {
 			// Force the monitor to be rescheduled, so that its next success is recorded.
-			s.c.expiredEntries[h.XML] = true
+			s.u.expiredEntries[h.XML] = true
 			return
 		}
 	}
 	exit, exec := s.remap(h, expired)
 	if maskedProbe(h) && !s.rsc.InBundle() && (h.ExecStatus != cib.ExecDone || h.ExitStatus != ophistory.RCNotRunning) {
-		s.c.banFrom(s.banTarget(), s.node)
+		s.u.banFrom(s.banTarget(), s.node)
 	}
 	switch exec {
 	case cib.ExecPending:
@@ -53,11 +53,11 @@ func (s *stateReader) read(h *cib.HistoryEntry) {
 		s.success(h, exit)
 		return
 	case cib.ExecNotInstalled:
-		action := s.c.onFailOf(s.rsc, h)
+		action := s.u.onFailOf(s.rsc, h)
 		if action.response == onFailIgnore {
 			s.onFail = onFailBan
 		}
-		s.c.banFrom(s.banTarget(), s.node)
+		s.u.banFrom(s.banTarget(), s.node)
 		s.failure(h, exit, action)
 		return
 	case cib.ExecNotConnected:
@@ -79,11 +79,11 @@ func (s *stateReader) reconnectedSince(h *cib.HistoryEntry) bool {
 }
 
 func (s *stateReader) failed(h *cib.HistoryEntry, exit int, exec cib.ExecStatus) {
-	action := s.c.onFailOf(s.rsc, h)
+	action := s.u.onFailOf(s.rsc, h)
 	if action.response == onFailIgnore || action.response == onFailRestartContainer && h.Task == ophistory.Stop {
 		s.success(h, h.Expected)
 		s.rsc.FailureIgnored = true
-		s.c.recordFailure(s.rsc, s.node, h)
+		s.u.recordFailure(s.rsc, s.node, h)
 		if action.response == onFailRestartContainer && s.onFail <= onFailRestart {
 			s.onFail = action.response
 		}
@@ -92,7 +92,7 @@ func (s *stateReader) failed(h *cib.HistoryEntry, exit int, exec cib.ExecStatus)
 	s.failure(h, exit, action)
 	switch exec {
 	case cib.ExecErrorHard:
-		s.c.banFrom(s.banTarget(), s.node)
+		s.u.banFrom(s.banTarget(), s.node)
 	case cib.ExecErrorFatal:
 		s.banEverywhere(s.banTarget(), h)
 	}
@@ -100,8 +100,8 @@ func (s *stateReader) failed(h *cib.HistoryEntry, exit int, exec cib.ExecStatus)
 
 // banEverywhere bans target from all nodes because of the failure h.
 func (s *stateReader) banEverywhere(target *Resource, h *cib.HistoryEntry) {
-	s.c.banFrom(target, nil)
-	s.c.FatalOps = append(s.c.FatalOps, FatalOp{FailedOp{s.rsc, s.node, h}, target})
+	s.u.banFrom(target, nil)
+	s.u.FatalOps = append(s.u.FatalOps, FatalOp{FailedOp{s.rsc, s.node, h}, target})
 }
 
 // effectiveRC returns the exit status of h, with the degraded statuses mapped to success.
@@ -128,7 +128,7 @@ func (s *stateReader) banTarget() *Resource {
 func (s *stateReader) remap(h *cib.HistoryEntry, expired bool) (exit int, exec cib.ExecStatus) {
 	exit, exec = effectiveRC(h), h.ExecStatus
 	if exit != h.ExitStatus && !expired {
-		s.c.recordFailure(s.rsc, s.node, h)
+		s.u.recordFailure(s.rsc, s.node, h)
 	}
 	if maskedProbe(h) && !s.rsc.InBundle() {
 		exit, exec = ophistory.RCNotRunning, cib.ExecDone
@@ -181,7 +181,7 @@ func (s *stateReader) classifyExit(h *cib.HistoryEntry, exit int, expired bool) 
 		if exit == ophistory.RCUnimplemented && h.IntervalMS > 0 {
 			return cib.ExecError
 		}
-		if h.Task == ophistory.Stop && !s.c.FencingPossible(s.node, func(n *Node) bool { return n.Online }) {
+		if h.Task == ophistory.Stop && !s.u.FencingPossible(s.node, func(n *Node) bool { return n.Online }) {
 			s.rsc.Managed, s.rsc.Blocked = false, true
 		}
 		return cib.ExecErrorHard
@@ -213,8 +213,8 @@ func (s *stateReader) pending(h *cib.HistoryEntry) {
 		r.Role = RolePromoted
 	case h.Task == ophistory.MigrateTo && s.node.Unclean:
 		// The resource may have reached the target, so it must be stopped there.
-		if target := s.c.nodeByName[cib.Value(h.XML, "migrate_target")]; target != nil {
-			s.c.earlyStop(r, target)
+		if target := s.u.nodeByName[cib.Value(h.XML, "migrate_target")]; target != nil {
+			s.u.earlyStop(r, target)
 		}
 	}
 	if r.PendingTask == "" && (h.IntervalMS > 0 || h.Task != ophistory.Monitor) {
@@ -277,13 +277,13 @@ func (s *stateReader) clearFailure() {
 func (s *stateReader) failure(h *cib.HistoryEntry, exit int, action failAction) {
 	r := s.rsc
 	s.lastFailure = h
-	if s.c.Config.Symmetric || exit != ophistory.RCInstalled { // in an opt-in cluster, agents need not be on every node
-		s.c.recordFailure(r, s.node, h)
+	if s.u.Config.Symmetric || exit != ophistory.RCInstalled { // in an opt-in cluster, agents need not be on every node
+		s.u.recordFailure(r, s.node, h)
 	}
 	s.onFail = max(s.onFail, action.response)
 	switch h.Task {
 	case ophistory.Stop:
-		s.c.banFrom(r, s.node)
+		s.u.banFrom(r, s.node)
 	case ophistory.MigrateTo, ophistory.MigrateFrom:
 		s.migrationFailed(h)
 	case ophistory.Promote:
@@ -316,20 +316,20 @@ func (s *stateReader) failure(h *cib.HistoryEntry, exit int, action failAction) 
 }
 
 // recordFailure adds h to c.FailedOps, at most once per operation and node. Failures on offline nodes are skipped.
-func (c *Cluster) recordFailure(r *Resource, n *Node, h *cib.HistoryEntry) {
+func (u *unpacker) recordFailure(r *Resource, n *Node, h *cib.HistoryEntry) {
 	if !n.Online {
 		return
 	}
-	for _, f := range c.FailedOps {
+	for _, f := range u.FailedOps {
 		if f.Entry.Key == h.Key && f.Node == n {
 			return
 		}
 	}
-	c.FailedOps = append(c.FailedOps, FailedOp{r, n, h})
+	u.FailedOps = append(u.FailedOps, FailedOp{r, n, h})
 }
 
 // applyFinalState applies the result of replaying a resource's whole history on one node.
-func (c *Cluster) applyFinalState(s *stateReader) {
+func (u *unpacker) applyFinalState(s *stateReader) {
 	r, n := s.rsc, s.node
 	active := r.Role > RoleStopped
 	if r.Role != RoleUnknown {
@@ -341,21 +341,21 @@ func (c *Cluster) applyFinalState(s *stateReader) {
 		}
 	}
 	if active && !n.Online && !n.Maintenance && r.Managed {
-		c.activeOnOffline(r, n)
+		u.activeOnOffline(r, n)
 	}
 	saved, effect := s.onFail, s.onFail
 	if n.Unclean {
 		effect = onFailIgnore
 	}
-	c.applyOnFail(r, n, effect, active)
+	u.applyOnFail(r, n, effect, active)
 	if r.Failed && r.IsRemoteConnection {
-		if rn := c.nodeByID[r.ID]; rn != nil && rn.Unclean {
+		if rn := u.nodeByID[r.ID]; rn != nil && rn.Unclean {
 			rn.Unseen = false
 		}
 	}
 	switch {
 	case r.Role > RoleStopped:
-		c.setRunning(r, n, saved != onFailIgnore)
+		u.setRunning(r, n, saved != onFailIgnore)
 		switch effect {
 		case onFailIgnore:
 		case onFailDemote, onFailBlock:
@@ -367,8 +367,8 @@ func (c *Cluster) applyFinalState(s *stateReader) {
 		// A stopped instance is not tied to the instance number in its history.
 		r.HistoryName = ""
 	default:
-		for i := range c.EarlyActions {
-			if a := &c.EarlyActions[i]; a.Resource == r && a.Node == n && a.Task == ophistory.Stop {
+		for i := range u.EarlyActions {
+			if a := &u.EarlyActions[i]; a.Resource == r && a.Node == n && a.Task == ophistory.Stop {
 				a.Optional = true
 			}
 		}

@@ -252,7 +252,6 @@ type Cluster struct {
 	UncheckedFailures []FailedOp
 	Unfencing         bool
 	HasDevice         bool
-	stopLater         []*Resource
 	// expiredEntries holds the expired failures of recurring operations. The scheduler reschedules these operations.
 	expiredEntries map[*cib.Element]bool
 	histories      map[*cib.Element][]*cib.HistoryEntry // cache for OldestFirst

@@ -32,10 +32,10 @@ type failAction struct {
 
 // onFailOf returns the response to the failed operation h: the configured on-fail value, or the default (Pacemaker
 // Explained, "Operation Properties").
-func (c *Cluster) onFailOf(r *Resource, h *cib.HistoryEntry) failAction {
-	op := c.FindOp(r, h.Task, h.IntervalMS, true)
-	meta := c.OpMeta(r, nil, h.Task, h.IntervalMS, op)
-	return c.onFailResponse(r, h.Task, h.IntervalMS, op, meta)
+func (u *unpacker) onFailOf(r *Resource, h *cib.HistoryEntry) failAction {
+	op := u.FindOp(r, h.Task, h.IntervalMS, true)
+	meta := u.OpMeta(r, nil, h.Task, h.IntervalMS, op)
+	return u.onFailResponse(r, h.Task, h.IntervalMS, op, meta)
 }
 
 var onFailNames = map[string]onFail{
@@ -44,7 +44,7 @@ var onFailNames = map[string]onFail{
 	"restart-container": onFailRestartContainer,
 }
 
-func (c *Cluster) onFailResponse(r *Resource, task string, interval int64, op *cib.Element, meta option.Values) failAction {
+func (u *unpacker) onFailResponse(r *Resource, task string, interval int64, op *cib.Element, meta option.Values) failAction {
 	value := strings.ToLower(meta.Get("on-fail"))
 	response, ok := onFailNames[value]
 	if ok && !onFailAllowed(response, task, interval, meta) {
@@ -54,12 +54,12 @@ func (c *Cluster) onFailResponse(r *Resource, task string, interval int64, op *c
 		ok = false
 	}
 	if !ok && task == ophistory.Demote && value == "" {
-		response, ok = c.demoteOnFail(r)
+		response, ok = u.demoteOnFail(r)
 	}
-	if !ok || !r.Managed && c.resetsRemoteNode(r, task, interval) {
-		response = c.onFailDefault(r, task, interval)
+	if !ok || !r.Managed && u.resetsRemoteNode(r, task, interval) {
+		response = u.onFailDefault(r, task, interval)
 	}
-	if response == onFailFence && !c.Config.Fencing {
+	if response == onFailFence && !u.Config.Fencing {
 		response = onFailStop
 	}
 	return failAction{response: response, role: roleAfterFailure(r, task, response, op, meta)}
@@ -78,8 +78,8 @@ func onFailAllowed(response onFail, task string, interval int64, meta option.Val
 
 // demoteOnFail returns the response to a failed demote that has no on-fail of its own. It uses the explicit on-fail of
 // the first recurring monitor for the Promoted role.
-func (c *Cluster) demoteOnFail(r *Resource) (onFail, bool) {
-	for _, op := range c.Ops(r) {
+func (u *unpacker) demoteOnFail(r *Resource) (onFail, bool) {
+	for _, op := range u.Ops(r) {
 		policy := strings.ToLower(cib.Value(op.Element, "on-fail"))
 		if op.Name == ophistory.Monitor && op.Enabled && op.IntervalMS > 0 && policy != "" && policy != "demote" &&
 			ParseRole(cib.Value(op.Element, "role")) == RolePromoted {
@@ -90,15 +90,15 @@ func (c *Cluster) demoteOnFail(r *Resource) (onFail, bool) {
 	return 0, false
 }
 
-func (c *Cluster) onFailDefault(r *Resource, task string, interval int64) onFail {
+func (u *unpacker) onFailDefault(r *Resource, task string, interval int64) onFail {
 	switch {
-	case c.resetsRemoteNode(r, task, interval) && r.Managed:
+	case u.resetsRemoteNode(r, task, interval) && r.Managed:
 		return onFailResetRemote
-	case c.resetsRemoteNode(r, task, interval):
+	case u.resetsRemoteNode(r, task, interval):
 		return onFailStop
 	case r.ContainedBy != nil:
 		return onFailRestartContainer
-	case task == ophistory.Stop && c.Config.Fencing:
+	case task == ophistory.Stop && u.Config.Fencing:
 		return onFailFence
 	case task == ophistory.Stop:
 		return onFailBlock
@@ -108,8 +108,8 @@ func (c *Cluster) onFailDefault(r *Resource, task string, interval int64) onFail
 
 // resetsRemoteNode reports whether the failure of an operation of r means that an open connection to a remote node,
 // as opposed to a guest node, is lost.
-func (c *Cluster) resetsRemoteNode(r *Resource, task string, interval int64) bool {
-	n := c.nodeByID[r.ID]
+func (u *unpacker) resetsRemoteNode(r *Resource, task string, interval int64) bool {
+	n := u.nodeByID[r.ID]
 	return r.IsRemoteConnection && n != nil && n.Kind == RemoteNode && task != ophistory.Start && (task != ophistory.Monitor || interval > 0)
 }
 
@@ -130,55 +130,55 @@ func roleAfterFailure(r *Resource, task string, response onFail, op *cib.Element
 }
 
 // applyOnFail applies the response to the most severe failure of r on n.
-func (c *Cluster) applyOnFail(r *Resource, n *Node, effect onFail, active bool) {
+func (u *unpacker) applyOnFail(r *Resource, n *Node, effect onFail, active bool) {
 	switch effect {
 	case onFailDemote:
 		r.Failed = true
-		c.EarlyActions = append(c.EarlyActions, EarlyAction{Resource: r, Node: n, Task: ophistory.Demote})
+		u.EarlyActions = append(u.EarlyActions, EarlyAction{Resource: r, Node: n, Task: ophistory.Demote})
 	case onFailFence:
-		c.fenceNode(n, r.ID+" failed there", false)
+		u.fenceNode(n, r.ID+" failed there", false)
 	case onFailStandby:
 		n.Standby, n.StandbyOnFail = true, true
 	case onFailBlock:
 		r.Managed, r.Blocked = false, true
 	case onFailBan:
-		c.banFrom(r, n)
+		u.banFrom(r, n)
 	case onFailStop:
 		r.NextRole = RoleStopped
 	case onFailRestart:
 		if active {
 			r.Failed, r.StopIfFailed = true, true
-			c.earlyStop(r, n)
+			u.earlyStop(r, n)
 		}
 	case onFailRestartContainer:
-		c.restartContainer(r, n, active)
+		u.restartContainer(r, n, active)
 	case onFailResetRemote:
-		c.resetRemote(r, n)
+		u.resetRemote(r, n)
 	}
 }
 
-func (c *Cluster) restartContainer(r *Resource, n *Node, active bool) {
+func (u *unpacker) restartContainer(r *Resource, n *Node, active bool) {
 	r.Failed, r.StopIfFailed = true, true
 	switch {
 	case r.ContainedBy != nil && r.InBundle():
-		c.stopLater = append(c.stopLater, r)
+		u.stopLater = append(u.stopLater, r)
 	case r.ContainedBy != nil:
-		c.earlyStop(r.ContainedBy, n)
+		u.earlyStop(r.ContainedBy, n)
 	case active:
-		c.earlyStop(r, n)
+		u.earlyStop(r, n)
 	}
 }
 
-func (c *Cluster) resetRemote(r *Resource, n *Node) {
+func (u *unpacker) resetRemote(r *Resource, n *Node) {
 	r.Failed, r.StopIfFailed = true, true
-	if c.Config.Fencing {
-		if rn := c.nodeByID[r.ID]; rn != nil && rn.Kind == RemoteNode && !rn.Fenced {
-			c.fenceNode(rn, "remote connection is unrecoverable", false)
+	if u.Config.Fencing {
+		if rn := u.nodeByID[r.ID]; rn != nil && rn.Kind == RemoteNode && !rn.Fenced {
+			u.fenceNode(rn, "remote connection is unrecoverable", false)
 			rn.RequiresReset = true
 		}
 	}
 	if r.Role > RoleStopped {
-		c.earlyStop(r, n)
+		u.earlyStop(r, n)
 	}
 	if r.ReconnectMS != 0 {
 		r.NextRole = RoleStopped

@@ -40,9 +40,9 @@ type Config struct {
 	Placement            string
 }
 
-func (c *Cluster) unpackConfig() {
-	o := c.read.ClusterOptions(func(r *cib.Element) bool { return c.ruleMatches(r, &ruleEnv{}) })
-	c.Config = Config{
+func (u *unpacker) unpackConfig() {
+	o := u.read.ClusterOptions(func(r *cib.Element) bool { return u.ruleMatches(r, &ruleEnv{}) })
+	u.Config = Config{
 		Values:               o,
 		Symmetric:            o.Flag("symmetric-cluster"),
 		Fencing:              o.Flag("fencing-enabled"),
@@ -59,14 +59,14 @@ func (c *Cluster) unpackConfig() {
 		Placement:            o.Choice("placement-strategy"),
 	}
 	if strings.EqualFold(o.Get("fencing-action"), "poweroff") {
-		c.Config.FencingAction = "off"
+		u.Config.FencingAction = "off"
 	}
-	c.Quorate = value.True(cib.Value(c.doc.Root(), "have-quorum"))
-	c.Config.NoQuorumPolicy = c.quorumPolicy()
+	u.Quorate = value.True(cib.Value(u.doc.Root(), "have-quorum"))
+	u.Config.NoQuorumPolicy = u.quorumPolicy()
 }
 
-func (c *Cluster) quorumPolicy() QuorumPolicy {
-	o := &c.Config
+func (u *unpacker) quorumPolicy() QuorumPolicy {
+	o := &u.Config
 	switch o.Choice("no-quorum-policy") {
 	case "freeze":
 		return QuorumFreeze
@@ -76,7 +76,7 @@ func (c *Cluster) quorumPolicy() QuorumPolicy {
 		return QuorumDemote
 	case "fence", "suicide":
 		// A partition may fence itself on quorum loss only if it was quorate before.
-		if o.Fencing && (c.Quorate || value.True(cib.Value(c.doc.Root(), "no-quorum-panic"))) {
+		if o.Fencing && (u.Quorate || value.True(cib.Value(u.doc.Root(), "no-quorum-panic"))) {
 			return QuorumFence
 		}
 	}

@@ -4,31 +4,31 @@ import "slices"
 
 // activeOnOffline handles a managed resource that is recorded as active on an offline node. In most cases it schedules
 // fencing of the node.
-func (c *Cluster) activeOnOffline(r *Resource, n *Node) {
+func (u *unpacker) activeOnOffline(r *Resource, n *Node) {
 	switch {
-	case c.runningButDisconnected(n), c.guestAwaitsProbes(n):
+	case u.runningButDisconnected(n), u.guestAwaitsProbes(n):
 		n.Unclean, n.Unseen = true, true
 	case n.Kind == GuestNode:
 		r.Failed, r.StopIfFailed = true, true
-		c.fenceNode(n, r.ID+" is thought to be active there", false)
-	case !c.Config.Fencing:
+		u.fenceNode(n, r.ID+" is thought to be active there", false)
+	case !u.Config.Fencing:
 	case n.Kind == RemoteNode && n.Connection != nil && !n.Connection.Failed:
 		n.Unseen = true
-		c.fenceNode(n, r.ID+" is active there (fencing will be revoked if remote connection can be re-established elsewhere)", false)
+		u.fenceNode(n, r.ID+" is active there (fencing will be revoked if remote connection can be re-established elsewhere)", false)
 	default:
-		c.fenceNode(n, r.ID+" is thought to be active there", false)
+		u.fenceNode(n, r.ID+" is thought to be active there", false)
 	}
 }
 
 // runningButDisconnected reports whether n is a guest node that is running but has no connection, for example after the
 // daemon that held the connection restarted. Such a guest must not be restarted. Its resources are probed once it is
 // connected again. Pacemaker restarts the guest, so this does not apply to a state that Pacemaker has written.
-func (c *Cluster) runningButDisconnected(n *Node) bool {
+func (u *unpacker) runningButDisconnected(n *Node) bool {
 	conn := n.Connection
 	if n.Kind != GuestNode || conn == nil || conn.Failed || conn.containerLost || conn.Role != RoleStopped || conn.ContainedBy == nil {
 		return false
 	}
-	if !c.forExecution && !n.recordedByGPCS() {
+	if !u.forExecution && !n.recordedByGPCS() {
 		return false
 	}
 	launcher := conn.ContainedBy
@@ -37,31 +37,31 @@ func (c *Cluster) runningButDisconnected(n *Node) bool {
 
 // guestAwaitsProbes reports whether n is a guest node whose launcher is not known to be running and has not yet been
 // probed on every online cluster node.
-func (c *Cluster) guestAwaitsProbes(n *Node) bool {
-	if !c.forExecution || n.Kind != GuestNode || n.Connection == nil || n.Connection.Failed || n.Connection.ContainedBy == nil {
+func (u *unpacker) guestAwaitsProbes(n *Node) bool {
+	if !u.forExecution || n.Kind != GuestNode || n.Connection == nil || n.Connection.Failed || n.Connection.ContainedBy == nil {
 		return false
 	}
 	launcher := n.Connection.ContainedBy
-	return len(launcher.RunningOn) == 0 && !launcher.Failed && slices.ContainsFunc(c.Nodes, func(m *Node) bool {
+	return len(launcher.RunningOn) == 0 && !launcher.Failed && slices.ContainsFunc(u.Nodes, func(m *Node) bool {
 		return m.Kind == Member && m.Online && !m.Unclean && !launcher.Known[m.Index]
 	})
 }
 
 // setRunning records that r and its ancestors are active on n.
-func (c *Cluster) setRunning(r *Resource, n *Node, failed bool) {
+func (u *unpacker) setRunning(r *Resource, n *Node, failed bool) {
 	if slices.Contains(r.RunningOn, n) {
 		return
 	}
 	r.RunningOn = append(r.RunningOn, n)
 	if r.Kind == Primitive {
 		n.Active = append(n.Active, r)
-		c.countPriority(r, n, failed)
+		u.countPriority(r, n, failed)
 		if n.Maintenance {
 			r.Managed, r.Maintenance = false, true
 		}
 	}
 	if !r.Managed {
-		c.addScore(r, n, Infinity) // an unmanaged resource stays on its node
+		u.addScore(r, n, Infinity) // an unmanaged resource stays on its node
 		for p := r.Parent; p != nil && n.Online; p = p.Parent {
 			if !slices.Contains(p.RunningOn, n) {
 				p.RunningOn = append(p.RunningOn, n)
@@ -73,13 +73,13 @@ func (c *Cluster) setRunning(r *Resource, n *Node, failed bool) {
 		r.multiplyActive()
 	}
 	if r.Parent != nil {
-		c.setRunning(r.Parent, n, false)
+		u.setRunning(r.Parent, n, false)
 	}
 }
 
 // countPriority adds the priority of r to that of n, for priority-fencing-delay. A promoted resource adds 1 extra
 // point. A resource on a guest node also adds to the priority of the guest's host.
-func (c *Cluster) countPriority(r *Resource, n *Node, failed bool) {
+func (u *unpacker) countPriority(r *Resource, n *Node, failed bool) {
 	if r.Priority == 0 || failed {
 		return
 	}

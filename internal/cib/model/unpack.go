@@ -35,6 +35,13 @@ func UnpackConfiguration(doc *cib.Document, now int64) (*Cluster, error) {
 // unpackMode records which variant of Unpack builds a model.
 type unpackMode struct{ forExecution, withoutStatus bool }
 
+// unpacker builds a Cluster. Only its methods change the state of the nodes and resources. The methods of Cluster are
+// queries, which fill caches and bring RecheckBy forward, but change nothing else.
+type unpacker struct {
+	*Cluster
+	stopLater []*Resource // connections whose containers must stop; see stopContainers
+}
+
 func unpack(doc *cib.Document, now int64, mode unpackMode) (*Cluster, error) {
 	if doc.Root().SelectElement("configuration") == nil {
 		return nil, ErrNoConfiguration
@@ -46,30 +53,31 @@ func unpack(doc *cib.Document, now int64, mode unpackMode) (*Cluster, error) {
 		nodeByID: map[string]*Node{}, nodeByName: map[string]*Node{}, rscByID: map[string]*Resource{}, expiredEntries: map[*cib.Element]bool{},
 		histories: map[*cib.Element][]*cib.HistoryEntry{},
 	}
+	u := &unpacker{Cluster: c}
 	if at, ok := RecordedTime(doc); ok {
 		c.Now = at
 	}
-	c.unpackConfig()
-	c.unpackNodes()
-	c.unpackResources()
-	c.unpackTags()
+	u.unpackConfig()
+	u.unpackNodes()
+	u.unpackResources()
+	u.unpackTags()
 	if mode.withoutStatus {
 		for _, n := range c.Nodes {
 			n.Maintenance = value.True(n.Attributes.Get("maintenance"))
 		}
 		return c, nil
 	}
-	c.unpackStatus()
+	u.unpackStatus()
 	if mode.forExecution {
-		c.excludeDisconnectedNodes()
+		u.excludeDisconnectedNodes()
 	}
 	return c, nil
 }
 
 // excludeDisconnectedNodes keeps resources off the remote and guest nodes that will be in standby or maintenance once
 // they are connected. Pacemaker plans starts there, and relies on the new connection to abort the transition.
-func (c *Cluster) excludeDisconnectedNodes() {
-	for _, n := range c.Nodes {
+func (u *unpacker) excludeDisconnectedNodes() {
+	for _, n := range u.Nodes {
 		n.excludedOnceConnected = n.Kind != Member && !n.historyRead &&
 			(value.True(n.Attributes.Get("standby")) || value.True(n.Attributes.Get("maintenance")))
 	}
@@ -82,37 +90,37 @@ func RecordedTime(doc *cib.Document) (at int64, ok bool) {
 	return at, ok && at > 0
 }
 
-func (c *Cluster) unpackTags() {
-	for _, e := range c.Section("tags") {
+func (u *unpacker) unpackTags() {
+	for _, e := range u.Section("tags") {
 		if e.Tag != "tag" {
 			continue
 		}
 		id := cib.Value(e, "id")
 		for _, ref := range e.SelectElements("obj_ref") {
-			c.tags[id] = append(c.tags[id], cib.Value(ref, "id"))
+			u.tags[id] = append(u.tags[id], cib.Value(ref, "id"))
 		}
 	}
 }
 
 // addNode adds a node, or returns the existing node with that ID. Node.Index is valid only after sortNodes.
-func (c *Cluster) addNode(id, name string, kind NodeKind, e *cib.Element) *Node {
-	if n := c.nodeByID[id]; n != nil {
+func (u *unpacker) addNode(id, name string, kind NodeKind, e *cib.Element) *Node {
+	if n := u.nodeByID[id]; n != nil {
 		return n
 	}
 	n := &Node{ID: id, Name: name, Kind: kind, XML: e, Unseen: true}
-	n.DC = id == c.doc.Root().SelectAttrValue("dc-uuid", "-")
-	n.Unclean = c.Config.Fencing && c.Config.StartupFencing && kind == Member
+	n.DC = id == u.doc.Root().SelectAttrValue("dc-uuid", "-")
+	n.Unclean = u.Config.Fencing && u.Config.StartupFencing && kind == Member
 	if e != nil {
 		n.BaseScore = ParseScore(cib.Value(e, "score"))
 	}
-	c.Nodes = append(c.Nodes, n)
-	c.nodeByID[id], c.nodeByName[name] = n, n
+	u.Nodes = append(u.Nodes, n)
+	u.nodeByID[id], u.nodeByName[name] = n, n
 	return n
 }
 
-func (c *Cluster) sortNodes() {
-	slices.SortStableFunc(c.Nodes, func(a, b *Node) int { return compareNatural(a.Name, b.Name) })
-	for i, n := range c.Nodes {
+func (u *unpacker) sortNodes() {
+	slices.SortStableFunc(u.Nodes, func(a, b *Node) int { return compareNatural(a.Name, b.Name) })
+	for i, n := range u.Nodes {
 		n.Index = i
 	}
 }

@@ -11,15 +11,15 @@ import (
 
 // addBundleNodes adds the guest nodes for a bundle's containers. Each stays hidden until its connection resource is
 // created, so it is not in the node tables of resources that are unpacked earlier.
-func (c *Cluster) addBundleNodes(e *cib.Element) {
+func (u *unpacker) addBundleNodes(e *cib.Element) {
 	d, ok := readBundle(e)
 	if !ok || d.primitive == nil {
 		return
 	}
 	for i := range d.replicas {
 		id := d.connection(i, "", "").SelectAttrValue("id", "")
-		known := c.nodeByID[id] != nil
-		n := c.addNode(id, id, GuestNode, nil)
+		known := u.nodeByID[id] != nil
+		n := u.addNode(id, id, GuestNode, nil)
 		n.Kind, n.Unclean, n.InBundle, n.hidden = GuestNode, false, true, !known
 	}
 }
@@ -37,18 +37,18 @@ func (c *Cluster) KnownNodes() int {
 
 // allowEverywhere adds all nodes except bundle nodes to the node table of r. In an opt-in cluster it does so only for
 // guest connections, whose placement follows the guest.
-func (c *Cluster) allowEverywhere(r *Resource) {
-	if !c.Config.Symmetric && !isGuestConnection(r.XML) {
+func (u *unpacker) allowEverywhere(r *Resource) {
+	if !u.Config.Symmetric && !isGuestConnection(r.XML) {
 		return
 	}
-	for _, n := range c.Nodes {
+	for _, n := range u.Nodes {
 		if !n.hidden && !n.BundleOnly && !r.Allowed[n.Index].In {
 			r.Allowed.Put(n.Index, n.BaseScore)
 		}
 	}
 }
 
-func (c *Cluster) unpackBundle(r *Resource) {
+func (u *unpacker) unpackBundle(r *Resource) {
 	d, ok := readBundle(r.XML)
 	r.Interleave = value.True(r.Meta.Get("interleave"))
 	if !ok {
@@ -56,7 +56,7 @@ func (c *Cluster) unpackBundle(r *Resource) {
 	}
 	r.CloneMax, r.CloneNodeMax, r.Unique = d.replicas, d.perHost, d.perHost > 1
 	if d.primitive != nil {
-		r.InnerClone = c.newResource(d.innerClone(), r, -1)
+		r.InnerClone = u.newResource(d.innerClone(), r, -1)
 		r.InnerClone.Ordered = true
 		r.Children = append(r.Children, r.InnerClone)
 		r.adoptPrimitiveOptions()
@@ -71,7 +71,7 @@ func (c *Cluster) unpackBundle(r *Resource) {
 		r.Replicas = append(r.Replicas, rep)
 	}
 	for _, rep := range r.Replicas {
-		c.makeReplica(r, &d, rep)
+		u.makeReplica(r, &d, rep)
 	}
 }
 
@@ -93,9 +93,9 @@ func (r *Resource) UsesHostAttributes() bool {
 	return strings.EqualFold(r.Meta.Get(attributeTarget), "host")
 }
 
-func (c *Cluster) makeReplica(r *Resource, d *bundleDef, rep *Replica) {
+func (u *unpacker) makeReplica(r *Resource, d *bundleDef, rep *Replica) {
 	add := func(e *cib.Element) *Resource {
-		k := c.newResource(e, r, -1)
+		k := u.newResource(e, r, -1)
 		k.Unique = true
 		r.Children = append(r.Children, k)
 		return k
@@ -111,22 +111,22 @@ func (c *Cluster) makeReplica(r *Resource, d *bundleDef, rep *Replica) {
 		rep.Inner.Meta.Set("external-ip", rep.Address)
 	}
 	// The utilization of the bundled primitive is charged to the container's host.
-	for _, u := range rep.Inner.Utilization {
-		rep.Container.Utilization.SetDefault(u.Name, u.Value)
+	for _, amount := range rep.Inner.Utilization {
+		rep.Container.Utilization.SetDefault(amount.Name, amount.Value)
 	}
 	rep.Inner.Utilization = nil // only the container consumes capacity
 	def := d.connection(rep.Number, rep.Address, rep.Container.ID)
-	n := c.nodeByID[cib.Value(def, "id")]
-	c.reserveBundleNode(n, r)
+	n := u.nodeByID[cib.Value(def, "id")]
+	u.reserveBundleNode(n, r)
 	rep.Node = n
 	rep.Connection = add(def)
-	for _, m := range c.Nodes { // only cluster nodes can host a remote connection
+	for _, m := range u.Nodes { // only cluster nodes can host a remote connection
 		if cell := &rep.Connection.Allowed[m.Index]; cell.In && m.Kind != Member {
 			cell.Score = -Infinity
 		}
 	}
 	n.Connection = rep.Connection
-	rep.Inner.Allowed = make(NodeTable, len(c.Nodes))
+	rep.Inner.Allowed = make(NodeTable, len(u.Nodes))
 	rep.Inner.Allowed.Put(n.Index, bundleNodeScore)
 	rep.Inner.Allowed[n.Index].Discovery = DiscoverExclusive
 	r.InnerClone.Allowed.Put(n.Index, -Infinity)
@@ -137,7 +137,7 @@ func (c *Cluster) makeReplica(r *Resource, d *bundleDef, rep *Replica) {
 const bundleNodeScore = 500
 
 // reserveBundleNode bans all existing resources, including the children of r, from the bundle node n.
-func (c *Cluster) reserveBundleNode(n *Node, r *Resource) {
+func (u *unpacker) reserveBundleNode(n *Node, r *Resource) {
 	n.hidden, n.BundleOnly, n.BaseScore = false, true, -Infinity
 	var ban func(r *Resource)
 	ban = func(r *Resource) {
@@ -148,7 +148,7 @@ func (c *Cluster) reserveBundleNode(n *Node, r *Resource) {
 			ban(k)
 		}
 	}
-	for _, top := range c.Resources {
+	for _, top := range u.Resources {
 		ban(top)
 	}
 	for _, k := range r.Children {

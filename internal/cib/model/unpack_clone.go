@@ -5,7 +5,7 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-func (c *Cluster) unpackClone(r *Resource) {
+func (u *unpacker) unpackClone(r *Resource) {
 	meta := func(def int, names ...string) int {
 		for _, name := range names {
 			if s, ok := r.Meta.Lookup(name); ok {
@@ -26,10 +26,10 @@ func (c *Cluster) unpackClone(r *Resource) {
 	if !r.Unique {
 		r.CloneNodeMax = min(r.CloneNodeMax, 1)
 	}
-	r.CloneMax = meta(max(1, c.KnownNodes()), "clone-max")
-	if r.Unique && c.onlyAnonymous(r.XML) {
+	r.CloneMax = meta(max(1, u.KnownNodes()), "clone-max")
+	if r.Unique && u.onlyAnonymous(r.XML) {
 		r.Unique, r.CloneNodeMax = false, 1
-		r.CloneMax = min(r.CloneMax, c.KnownNodes())
+		r.CloneMax = min(r.CloneMax, u.KnownNodes())
 	}
 	r.CloneMin = meta(0, "clone-min")
 	r.Interleave = value.True(r.Meta.Get("interleave"))
@@ -38,8 +38,8 @@ func (c *Cluster) unpackClone(r *Resource) {
 		r.Meta.Set("resource-stickiness", "1")
 	}
 	r.Stickiness = ParseScore(r.Meta.Get("resource-stickiness"))
-	for i := range c.instancesOf(r) {
-		if instance := c.addInstance(r, i); instance != nil && r.CloneMax == 0 {
+	for i := range u.instancesOf(r) {
+		if instance := u.addInstance(r, i); instance != nil && r.CloneMax == 0 {
 			markRemoved(instance) // it exists only to receive the history of instances that must stop
 		}
 	}
@@ -54,29 +54,29 @@ const (
 
 // instancesOf returns the number of instances to create for a clone. That is clone-max, capped by the limits above. The
 // cap is never lower than the number of nodes.
-func (c *Cluster) instancesOf(r *Resource) int {
+func (u *unpacker) instancesOf(r *Resource) int {
 	limit := maxInstances
-	if r.CloneNodeMax*c.KnownNodes() > maxRunning {
+	if r.CloneNodeMax*u.KnownNodes() > maxRunning {
 		limit = maxRunning
 	}
 	if g := r.XML.SelectElement("group"); g != nil {
 		limit = maxRunning / max(1, len(g.SelectElements("primitive")))
 	}
-	return max(1, min(r.CloneMax, max(limit, c.KnownNodes())))
+	return max(1, min(r.CloneMax, max(limit, u.KnownNodes())))
 }
 
 // onlyAnonymous reports whether a clone contains a primitive whose class does not support globally unique instances.
 // Only OCF and fence agents receive their instance number.
-func (c *Cluster) onlyAnonymous(clone *cib.Element) bool {
+func (u *unpacker) onlyAnonymous(clone *cib.Element) bool {
 	for _, e := range clone.ChildElements() {
 		switch e.Tag {
 		case "group":
-			if c.onlyAnonymous(e) {
+			if u.onlyAnonymous(e) {
 				return true
 			}
 		case "primitive":
 			class := cib.Value(e, "class")
-			if t := c.read.Find(cib.Value(e, "template")); class == "" && t != nil {
+			if t := u.read.Find(cib.Value(e, "template")); class == "" && t != nil {
 				class = cib.Value(t, "class")
 			}
 			if class != "ocf" && class != "stonith" {
@@ -87,10 +87,10 @@ func (c *Cluster) onlyAnonymous(clone *cib.Element) bool {
 	return false
 }
 
-func (c *Cluster) addInstance(clone *Resource, number int) *Resource {
+func (u *unpacker) addInstance(clone *Resource, number int) *Resource {
 	for _, e := range clone.XML.ChildElements() {
 		if e.Tag == "primitive" || e.Tag == "group" {
-			r := c.newResource(e, clone, number)
+			r := u.newResource(e, clone, number)
 			clone.Children = append(clone.Children, r)
 			return r
 		}

@@ -11,8 +11,8 @@ import (
 
 // unpackNodes reads the nodes section. It also adds the nodes defined by ocf:pacemaker:remote primitives, remote-node
 // meta-attributes and bundles.
-func (c *Cluster) unpackNodes() {
-	for _, e := range c.Section("nodes") {
+func (u *unpacker) unpackNodes() {
+	for _, e := range u.Section("nodes") {
 		name, id := cib.Value(e, "uname"), cib.Value(e, "id")
 		if e.Tag != "node" || id == "" {
 			continue
@@ -22,34 +22,34 @@ func (c *Cluster) unpackNodes() {
 		if strings.EqualFold(cib.Value(e, "type"), "remote") {
 			kind = RemoteNode
 		}
-		n := c.addNode(id, name, kind, e)
+		n := u.addNode(id, name, kind, e)
 		n.XML, n.Name = e, name
-		c.addSets(&n.Attributes, e, "instance_attributes", &ruleEnv{node: n})
+		u.addSets(&n.Attributes, e, "instance_attributes", &ruleEnv{node: n})
 		n.failures = failureAttributes(n.Attributes)
-		c.addSets(&n.Utilization, e, "utilization", &ruleEnv{node: n})
+		u.addSets(&n.Utilization, e, "utilization", &ruleEnv{node: n})
 	}
-	c.unpackRemoteNodes(c.Section("resources"))
-	c.sortNodes()
+	u.unpackRemoteNodes(u.Section("resources"))
+	u.sortNodes()
 }
 
-func (c *Cluster) unpackRemoteNodes(list []*cib.Element) {
+func (u *unpacker) unpackRemoteNodes(list []*cib.Element) {
 	for _, e := range list {
 		switch e.Tag {
 		case "primitive":
 			if isGuestConnection(e) { // crm_simulate saves the implicit connections
-				c.addNode(cib.ID(e), cib.ID(e), GuestNode, nil).Kind = GuestNode
+				u.addNode(cib.ID(e), cib.ID(e), GuestNode, nil).Kind = GuestNode
 			} else if isRemoteAgent(e) {
 				id := cib.Value(e, "id")
-				n := c.addNode(id, id, RemoteNode, nil)
+				n := u.addNode(id, id, RemoteNode, nil)
 				// Like a cluster node, a remote node is unclean until its state is known.
-				n.Kind, n.Unclean = RemoteNode, c.Config.Fencing && c.Config.StartupFencing
+				n.Kind, n.Unclean = RemoteNode, u.Config.Fencing && u.Config.StartupFencing
 			} else if guest := guestName(e); guest != "" {
-				c.addNode(guest, guest, GuestNode, nil).Kind = GuestNode
+				u.addNode(guest, guest, GuestNode, nil).Kind = GuestNode
 			}
 		case "bundle":
-			c.addBundleNodes(e)
+			u.addBundleNodes(e)
 		case "group":
-			c.unpackRemoteNodes(e.ChildElements())
+			u.unpackRemoteNodes(e.ChildElements())
 		}
 	}
 }
@@ -110,7 +110,7 @@ func guestConnection(e *cib.Element, meta option.Values) *cib.Element {
 }
 
 // memberOnline determines whether a cluster node is online, and schedules fencing if its state requires that.
-func (c *Cluster) memberOnline(n *Node) {
+func (u *unpacker) memberOnline(n *Node) {
 	join := strings.ToLower(cib.Value(n.State, "join"))
 	expected := strings.ToLower(n.State.SelectAttrValue("expected", "down"))
 	inCCM, crmd := parseMembership(cib.Value(n.State, "in_ccm")), parseMembership(cib.Value(n.State, "crmd"))
@@ -119,12 +119,12 @@ func (c *Cluster) memberOnline(n *Node) {
 	} else {
 		n.ExpectedUp = expected == "member"
 	}
-	if c.Config.Fencing {
-		n.Online = c.onlineWithFencing(n, inCCM, crmd, join, expected)
+	if u.Config.Fencing {
+		n.Online = u.onlineWithFencing(n, inCCM, crmd, join, expected)
 	} else {
 		n.Online = inCCM && crmd && join == "member"
 		if inCCM && !crmd && n.ExpectedUp {
-			c.fenceNode(n, "peer is unexpectedly down", false)
+			u.fenceNode(n, "peer is unexpectedly down", false)
 		}
 	}
 	if !n.Online || n.ShuttingDown {
@@ -138,58 +138,58 @@ func (n *Node) ShutdownRequested() bool {
 	return s != "" && s != "0"
 }
 
-func (c *Cluster) onlineWithFencing(n *Node, inCCM, crmd bool, join, expected string) bool {
+func (u *unpacker) onlineWithFencing(n *Node, inCCM, crmd bool, join, expected string) bool {
 	terminate := n.Attributes.Get("terminate")
 	num, _ := value.Int(terminate)
 	switch {
 	case n.ShuttingDown:
 		return crmd
 	case n.State.SelectAttr("in_ccm") == nil:
-		c.fenceNode(n, "peer has not been seen by the cluster", false)
+		u.fenceNode(n, "peer has not been seen by the cluster", false)
 		return false
 	case join == "nack" || join == "banned":
-		c.fenceNode(n, "peer failed Pacemaker membership criteria", false)
+		u.fenceNode(n, "peer failed Pacemaker membership criteria", false)
 		return inCCM
 	case (value.True(terminate) || num > 0) && (inCCM || crmd || join != "down"):
-		c.fenceNode(n, "fencing was requested", false)
+		u.fenceNode(n, "fencing was requested", false)
 		return inCCM
 	case expected == "down":
-		if c.pendingTooLong(n, inCCM, crmd) {
-			c.fenceNode(n, "peer pending timed out on joining the process group", true)
+		if u.pendingTooLong(n, inCCM, crmd) {
+			u.fenceNode(n, "peer pending timed out on joining the process group", true)
 		} else if inCCM || crmd {
 			n.Pending, n.Standby = true, true
 		}
 		return inCCM
 	case !inCCM:
-		c.fenceNode(n, "peer is no longer part of the cluster", true)
+		u.fenceNode(n, "peer is no longer part of the cluster", true)
 	case !crmd:
-		c.fenceNode(n, "peer process is no longer available", false)
+		u.fenceNode(n, "peer process is no longer available", false)
 	case join == "member":
 	case join == "pending" || join == "down":
 		n.Pending, n.Standby = true, true
 	default:
-		c.fenceNode(n, "peer was in an unknown state", false)
+		u.fenceNode(n, "peer was in an unknown state", false)
 	}
 	return inCCM
 }
 
 // pendingTooLong reports whether a node has been in the membership for longer than node-pending-timeout without joining
 // the process group.
-func (c *Cluster) pendingTooLong(n *Node, inCCM, crmd bool) bool {
-	limit := c.Config.Milliseconds("node-pending-timeout") / 1000
+func (u *unpacker) pendingTooLong(n *Node, inCCM, crmd bool) bool {
+	limit := u.Config.Milliseconds("node-pending-timeout") / 1000
 	at, _ := value.Int(cib.Value(n.State, "in_ccm"))
 	if limit <= 0 || !inCCM || crmd || at <= 1 {
 		return false
 	}
-	if c.Now-at >= limit {
+	if u.Now-at >= limit {
 		return true
 	}
-	c.recheck(at + limit)
+	u.recheck(at + limit)
 	return false
 }
 
 // remoteOnline derives the state of a remote or guest node from its connection.
-func (c *Cluster) remoteOnline(n *Node) {
+func (u *unpacker) remoteOnline(n *Node) {
 	conn := n.Connection
 	if conn == nil {
 		n.Online = false
@@ -204,9 +204,9 @@ func (c *Cluster) remoteOnline(n *Node) {
 		n.Online, n.RequiresReset = false, true
 	case conn.Failed:
 		n.Online = false
-	case c.forExecution && connectionPredatesFencing(n, conn):
+	case u.forExecution && connectionPredatesFencing(n, conn):
 		n.Online, conn.Failed, conn.StopIfFailed = false, true, true
-		c.earlyStop(conn, conn.RunningOn[0])
+		u.earlyStop(conn, conn.RunningOn[0])
 	case conn.Role == RoleStopped || container != nil && container.Role == RoleStopped:
 		n.Online, n.RequiresReset = false, false
 	case container != nil && len(conn.RunningOn) == 1 && !conn.RunningOn[0].Online && conn.RunningOn[0].Unclean:

@@ -11,29 +11,29 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-func (c *Cluster) unpackResources() {
-	c.Unfencing = mentionsUnfencing(c.doc.Root().SelectElement("configuration"))
+func (u *unpacker) unpackResources() {
+	u.Unfencing = mentionsUnfencing(u.doc.Root().SelectElement("configuration"))
 	var implicit []*cib.Element
-	for _, e := range c.Section("resources") {
+	for _, e := range u.Section("resources") {
 		if isResource(e) {
 			implicit = append(implicit, e)
 		}
 	}
 	for i := 0; i < len(implicit); i++ {
 		e := implicit[i]
-		if c.rscByID[cib.ID(e)] != nil && isGuestConnection(e) {
+		if u.rscByID[cib.ID(e)] != nil && isGuestConnection(e) {
 			continue // the connection is already configured
 		}
-		r := c.newResource(e, nil, -1)
-		c.Resources = append(c.Resources, r)
-		implicit = append(implicit, c.connectionsOf(r)...)
+		r := u.newResource(e, nil, -1)
+		u.Resources = append(u.Resources, r)
+		implicit = append(implicit, u.connectionsOf(r)...)
 	}
-	for _, r := range c.All {
-		c.linkConnection(r)
-		c.HasDevice = c.HasDevice || r.IsFenceDevice
+	for _, r := range u.All {
+		u.linkConnection(r)
+		u.HasDevice = u.HasDevice || r.IsFenceDevice
 	}
-	c.HasDevice = c.HasDevice || c.Config.Flag("have-watchdog")
-	sort.SliceStable(c.Resources, func(i, j int) bool { return c.Resources[i].Priority > c.Resources[j].Priority })
+	u.HasDevice = u.HasDevice || u.Config.Flag("have-watchdog")
+	sort.SliceStable(u.Resources, func(i, j int) bool { return u.Resources[i].Priority > u.Resources[j].Priority })
 }
 
 func isResource(e *cib.Element) bool {
@@ -46,7 +46,7 @@ func isResource(e *cib.Element) bool {
 
 // connectionsOf returns the definitions of the implicit connection resources for the guest nodes that r or its group
 // members launch.
-func (c *Cluster) connectionsOf(r *Resource) []*cib.Element {
+func (u *unpacker) connectionsOf(r *Resource) []*cib.Element {
 	var out []*cib.Element
 	for _, p := range append([]*Resource{r}, r.Children...) {
 		if p.Kind == Primitive && p.GuestName != "" && (p == r || r.Kind == Group) {
@@ -57,15 +57,15 @@ func (c *Cluster) connectionsOf(r *Resource) []*cib.Element {
 }
 
 // linkConnection links a remote connection to its node, and a launched resource to its launcher.
-func (c *Cluster) linkConnection(r *Resource) {
+func (u *unpacker) linkConnection(r *Resource) {
 	if r.Kind != Primitive {
 		return
 	}
-	if n := c.nodeByID[r.ID]; n != nil && r.IsRemoteConnection {
+	if n := u.nodeByID[r.ID]; n != nil && r.IsRemoteConnection {
 		n.Connection = r
 	}
 	if id := r.Meta.Get("container"); id != "" {
-		if launcher := c.rscByID[id]; launcher != nil && launcher != r {
+		if launcher := u.rscByID[id]; launcher != nil && launcher != r {
 			r.ContainedBy = launcher
 			launcher.Fillers = append(launcher.Fillers, r)
 		}
@@ -74,10 +74,10 @@ func (c *Cluster) linkConnection(r *Resource) {
 
 // newResource creates a resource and its descendants. number is the instance number if the resource is a clone instance
 // or part of one, and -1 otherwise.
-func (c *Cluster) newResource(e *cib.Element, parent *Resource, number int) *Resource {
-	r := &Resource{Index: len(c.All), ID: cib.Value(e, "id"), XML: e, Parent: parent, Number: number,
+func (u *unpacker) newResource(e *cib.Element, parent *Resource, number int) *Resource {
+	r := &Resource{Index: len(u.All), ID: cib.Value(e, "id"), XML: e, Parent: parent, Number: number,
 		ResourceStatus: ResourceStatus{Role: RoleStopped}}
-	c.All = append(c.All, r)
+	u.All = append(u.All, r)
 	switch e.Tag {
 	case "group":
 		r.Kind = Group
@@ -86,24 +86,24 @@ func (c *Cluster) newResource(e *cib.Element, parent *Resource, number int) *Res
 	case "bundle":
 		r.Kind = Bundle
 	default:
-		r.resolvePrimitive(c)
+		r.resolvePrimitive(u.Cluster)
 	}
 	if number >= 0 {
 		r.ID += ":" + strconv.Itoa(number)
 	}
-	if c.rscByID[r.ID] == nil {
-		c.rscByID[r.ID] = r
+	if u.rscByID[r.ID] == nil {
+		u.rscByID[r.ID] = r
 	}
-	r.Known = make([]bool, len(c.Nodes))
-	r.Allowed = make(NodeTable, len(c.Nodes))
+	r.Known = make([]bool, len(u.Nodes))
+	r.Allowed = make(NodeTable, len(u.Nodes))
 	if r.Kind != Bundle {
-		c.allowEverywhere(r)
+		u.allowEverywhere(r)
 	}
-	c.unpackMeta(r)
-	c.unpackCommon(r)
-	c.unpackChildren(r)
+	u.unpackMeta(r)
+	u.unpackCommon(r)
+	u.unpackChildren(r)
 	if r.Kind == Bundle {
-		c.allowEverywhere(r)
+		u.allowEverywhere(r)
 	}
 	return r
 }
@@ -133,13 +133,13 @@ func (c *Cluster) OwnMeta(r *Resource) option.Values {
 
 // unpackMeta resolves the meta-attributes of r. In descending precedence, the sources are the resource itself, its
 // ancestors (nearest first), rsc_defaults, and the parent's resolved values.
-func (c *Cluster) unpackMeta(r *Resource) {
-	r.Meta = c.OwnMeta(r)
+func (u *unpacker) unpackMeta(r *Resource) {
+	r.Meta = u.OwnMeta(r)
 	env := &ruleEnv{agent: ruleResource(r)}
 	for p := r.Parent; p != nil; p = p.Parent {
-		c.addSets(&r.Meta, p.XML, "meta_attributes", env)
+		u.addSets(&r.Meta, p.XML, "meta_attributes", env)
 	}
-	c.addSets(&r.Meta, c.doc.Find("rsc_defaults"), "meta_attributes", env)
+	u.addSets(&r.Meta, u.doc.Find("rsc_defaults"), "meta_attributes", env)
 	if r.Parent != nil {
 		for _, a := range r.Parent.Meta {
 			switch a.Name {
@@ -151,20 +151,20 @@ func (c *Cluster) unpackMeta(r *Resource) {
 	}
 }
 
-func (c *Cluster) unpackCommon(r *Resource) {
+func (u *unpacker) unpackCommon(r *Resource) {
 	meta := func(name string) string { return r.Meta.Get(name) }
 	r.Priority = r.Meta.Score("priority")
 	r.Critical = r.Meta.Flag("critical")
 	r.Notify = value.True(meta("notify"))
 	r.Managed = r.Meta.Flag("is-managed")
-	if r.Meta.Flag("maintenance") || c.Config.Maintenance {
+	if r.Meta.Flag("maintenance") || u.Config.Maintenance {
 		r.Managed, r.Maintenance = false, true
 	}
 	// Connections to remote nodes can migrate by default. Connections to guest nodes follow their launcher instead.
 	r.AllowMigrate = value.BoolOr(meta("allow-migrate"), r.IsRemoteConnection && meta("container") == "")
 	r.AllowUnhealthy = r.Meta.Flag("allow-unhealthy-nodes")
 	if r.IsRemoteConnection {
-		r.ReconnectMS = max(0, parseMS(c.Params(r, nil).Get("reconnect_interval")))
+		r.ReconnectMS = max(0, parseMS(u.Params(r, nil).Get("reconnect_interval")))
 	} else if guestName(r.XML) != "" { // remote-node is not inherited, and a connection cannot itself launch a guest node
 		r.GuestName = meta("remote-node")
 	}
@@ -186,25 +186,25 @@ func (c *Cluster) unpackCommon(r *Resource) {
 		r.MultipleActive = StopUnexpected
 	}
 	r.Stickiness = r.Meta.Score("resource-stickiness")
-	r.Requires = c.requirementOf(r, meta("requires"))
+	r.Requires = u.requirementOf(r, meta("requires"))
 	r.TargetRole = parseTargetRole(r, meta("target-role"))
 	r.NextRole = r.TargetRole
-	c.addSets(&r.Utilization, r.XML, "utilization", &ruleEnv{})
+	u.addSets(&r.Utilization, r.XML, "utilization", &ruleEnv{})
 }
 
 // requirementOf parses the requires meta-attribute, or returns the default for r.
-func (c *Cluster) requirementOf(r *Resource, value string) Requirement {
+func (u *unpacker) requirementOf(r *Resource, value string) Requirement {
 	if r.Kind != Primitive {
 		return RequiresNothing
 	}
 	def, device := RequiresQuorum, r.IsFenceDevice || r.IsRemoteConnection
 	switch {
 	case device:
-	case c.Unfencing:
+	case u.Unfencing:
 		def = RequiresUnfencing
-	case c.Config.Fencing:
+	case u.Config.Fencing:
 		def = RequiresFencing
-	case c.Config.NoQuorumPolicy == QuorumIgnore:
+	case u.Config.NoQuorumPolicy == QuorumIgnore:
 		def = RequiresNothing
 	}
 	switch strings.ToLower(value) {
@@ -217,7 +217,7 @@ func (c *Cluster) requirementOf(r *Resource, value string) Requirement {
 	case "unfencing":
 		def = RequiresUnfencing
 	}
-	if def >= RequiresFencing && (device || !c.Config.Fencing) {
+	if def >= RequiresFencing && (device || !u.Config.Fencing) {
 		return RequiresQuorum
 	}
 	return def
@@ -239,16 +239,16 @@ func parseTargetRole(r *Resource, s string) Role {
 	return RoleUnknown
 }
 
-func (c *Cluster) unpackChildren(r *Resource) {
+func (u *unpacker) unpackChildren(r *Resource) {
 	switch r.Kind {
 	case Group:
 		for _, e := range r.XML.SelectElements("primitive") {
-			r.Children = append(r.Children, c.newResource(e, r, r.Number))
+			r.Children = append(r.Children, u.newResource(e, r, r.Number))
 		}
 	case Clone:
-		c.unpackClone(r)
+		u.unpackClone(r)
 	case Bundle:
-		c.unpackBundle(r)
+		u.unpackBundle(r)
 	}
 }
 

@@ -15,28 +15,28 @@ import (
 // unpackStatus reads the status section: first the node states, then the operation histories. The history of a remote
 // or guest node can be read only after the history of another node has shown its connection to be started. The
 // histories are therefore read in passes until a pass finds nothing new.
-func (c *Cluster) unpackStatus() {
-	states := c.Section("status")
+func (u *unpacker) unpackStatus() {
+	states := u.Section("status")
 	for _, e := range states {
 		switch e.Tag {
 		case "tickets":
 			for _, t := range e.SelectElements("ticket_state") {
-				c.unpackTicket(t)
+				u.unpackTicket(t)
 			}
 		case "ticket_state":
-			c.unpackTicket(e)
+			u.unpackTicket(e)
 		}
 	}
 	for _, e := range states {
 		if e.Tag == "node_state" {
-			c.unpackNodeState(e)
+			u.unpackNodeState(e)
 		}
 	}
-	for c.readHistories(states, c.historyReadable) {
+	for u.readHistories(states, u.historyReadable) {
 	}
-	c.readHistories(states, c.historyStillApplies)
-	c.stopContainers()
-	for _, n := range c.Nodes {
+	u.readHistories(states, u.historyStillApplies)
+	u.stopContainers()
+	for _, n := range u.Nodes {
 		if n.Kind == Member {
 			continue
 		}
@@ -44,19 +44,19 @@ func (c *Cluster) unpackStatus() {
 			n.Connection.NextRole = RoleStopped
 		}
 		if !n.historyRead {
-			c.remoteOnline(n)
+			u.remoteOnline(n)
 		}
 	}
 }
 
-func (c *Cluster) unpackTicket(e *cib.Element) {
+func (u *unpacker) unpackTicket(e *cib.Element) {
 	id := cib.Value(e, "id")
 	if id == "" {
 		return
 	}
-	t := c.Ticket(id)
-	if !slices.Contains(c.Tickets, t) {
-		c.Tickets = append(c.Tickets, t)
+	t := u.Ticket(id)
+	if !slices.Contains(u.Tickets, t) {
+		u.Tickets = append(u.Tickets, t)
 	}
 	for _, a := range e.Attr {
 		t.State.Set(a.Key, a.Value)
@@ -78,19 +78,19 @@ func (c *Cluster) Ticket(id string) *Ticket {
 
 // nodeOfState returns the node that a node_state element describes, or nil. An element with an unknown ID matches by
 // name, unless the node also has an element with its current ID.
-func (c *Cluster) nodeOfState(e *cib.Element) *Node {
-	if n := c.nodeByID[cib.Value(e, "id")]; n != nil {
+func (u *unpacker) nodeOfState(e *cib.Element) *Node {
+	if n := u.nodeByID[cib.Value(e, "id")]; n != nil {
 		return n
 	}
-	n := c.nodeByName[cib.Value(e, "uname")]
+	n := u.nodeByName[cib.Value(e, "uname")]
 	if n == nil || slices.ContainsFunc(e.Parent().SelectElements("node_state"), func(s *cib.Element) bool { return cib.ID(s) == n.ID }) {
 		return nil
 	}
 	return n
 }
 
-func (c *Cluster) unpackNodeState(e *cib.Element) {
-	n := c.nodeOfState(e)
+func (u *unpacker) unpackNodeState(e *cib.Element) {
+	n := u.nodeOfState(e)
 	if n == nil {
 		return
 	}
@@ -101,28 +101,28 @@ func (c *Cluster) unpackNodeState(e *cib.Element) {
 		n.Fenced = fenced > 0
 		return
 	}
-	c.transientAttributes(n)
+	u.transientAttributes(n)
 	n.FeatureSet = cmp.Or(n.FeatureSet, n.Attributes.Get("#feature-set"))
 	n.Unclean, n.Unseen = false, false
-	c.memberOnline(n)
-	if n.Online && !c.Quorate && c.Config.NoQuorumPolicy == QuorumFence {
-		c.fenceNode(n, "cluster does not have quorum", false)
+	u.memberOnline(n)
+	if n.Online && !u.Quorate && u.Config.NoQuorumPolicy == QuorumFence {
+		u.fenceNode(n, "cluster does not have quorum", false)
 	}
 }
 
 // transientAttributes merges a node's transient attributes over its permanent ones, and derives standby, maintenance
 // and health from the result.
-func (c *Cluster) transientAttributes(n *Node) {
+func (u *unpacker) transientAttributes(n *Node) {
 	var v option.Values
 	if t := n.State.SelectElement("transient_attributes"); t != nil {
-		c.addSets(&v, t, "instance_attributes", &ruleEnv{node: n})
-		c.addSets(&n.Utilization, t, "utilization", &ruleEnv{node: n})
+		u.addSets(&v, t, "instance_attributes", &ruleEnv{node: n})
+		u.addSets(&n.Utilization, t, "utilization", &ruleEnv{node: n})
 	}
 	n.Attributes.SetAll(v)
 	n.failures = failureAttributes(n.Attributes)
 	n.Standby = value.True(n.Attributes.Get("standby"))
 	n.Maintenance = value.True(n.Attributes.Get("maintenance"))
-	_, n.RedHealth, n.YellowHealth = c.Health(n)
+	_, n.RedHealth, n.YellowHealth = u.Health(n)
 }
 
 // Health returns the combined score of a node's #health attributes, and whether the worst of them is red or yellow.
@@ -175,42 +175,42 @@ func parseMembership(s string) bool {
 
 // readHistories reads the history of each node that passes the filter and has not been read yet. It reports whether it
 // read any, in which case another pass may find more.
-func (c *Cluster) readHistories(states []*cib.Element, filter func(*Node, *cib.Element) bool) bool {
+func (u *unpacker) readHistories(states []*cib.Element, filter func(*Node, *cib.Element) bool) bool {
 	again := false
 	for _, e := range states {
 		if e.Tag != "node_state" {
 			continue
 		}
-		n := c.nodeOfState(e)
-		if n == nil || n.historyRead || c.awaitsName(n) || !filter(n, e) {
+		n := u.nodeOfState(e)
+		if n == nil || n.historyRead || u.awaitsName(n) || !filter(n, e) {
 			continue
 		}
 		n.historyRead = true
 		if n.Kind != Member {
-			c.remoteOnline(n)
-			c.remoteAttributes(n, e)
+			u.remoteOnline(n)
+			u.remoteAttributes(n, e)
 		}
 		again = true
-		c.unpackHistory(n, e)
+		u.unpackHistory(n, e)
 	}
 	return again
 }
 
 // awaitsName reports whether Pacemaker has created the state of the cluster node n, but has not recorded its name yet.
 // Pacemaker ignores the history in such a state. A gpcs cluster always reads it, because resources may be active.
-func (c *Cluster) awaitsName(n *Node) bool {
-	return n.Kind == Member && n.State.SelectAttr("uname") == nil && !c.forExecution && !n.recordedByGPCS()
+func (u *unpacker) awaitsName(n *Node) bool {
+	return n.Kind == Member && n.State.SelectAttr("uname") == nil && !u.forExecution && !n.recordedByGPCS()
 }
 
 // remoteAttributes reads the state and transient attributes of a remote or guest node.
-func (c *Cluster) remoteAttributes(n *Node, state *cib.Element) {
+func (u *unpacker) remoteAttributes(n *Node, state *cib.Element) {
 	n.State = state
 	// Setting an attribute also creates a node_state, but says nothing about the resources of an unreachable node.
-	unknown := c.forExecution && n.Kind == RemoteNode && !n.Online && state.SelectAttr("in_ccm") == nil
+	unknown := u.forExecution && n.Kind == RemoteNode && !n.Online && state.SelectAttr("in_ccm") == nil
 	if !n.RequiresReset && !unknown {
 		n.Unclean, n.Unseen = false, false
 	}
-	c.transientAttributes(n)
+	u.transientAttributes(n)
 	n.ShuttingDown = n.ShuttingDown || n.ShutdownRequested()
 	if n.Connection != nil && !n.Connection.Managed {
 		n.Maintenance = true // an unmanaged connection makes the resources on its node unmanaged too
@@ -224,23 +224,23 @@ func (c *Cluster) remoteAttributes(n *Node, state *cib.Element) {
 //
 // Unlike a cluster node, an unreachable remote node does not stop its resources. Without fencing, they must not start
 // elsewhere until their state is known. This applies only to states written by gpcs.
-func (c *Cluster) historyStillApplies(n *Node, state *cib.Element) bool {
-	if c.forExecution && n.Kind == GuestNode && cib.Value(state, "node_in_maintenance") == "1" {
+func (u *unpacker) historyStillApplies(n *Node, state *cib.Element) bool {
+	if u.forExecution && n.Kind == GuestNode && cib.Value(state, "node_in_maintenance") == "1" {
 		return true // losing the connection to a guest in maintenance does not affect its resources
 	}
-	return c.Config.Fencing || n.Kind == RemoteNode && n.recordedByGPCS() && cib.Value(state, "node_fenced") == "0"
+	return u.Config.Fencing || n.Kind == RemoteNode && n.recordedByGPCS() && cib.Value(state, "node_fenced") == "0"
 }
 
-func (c *Cluster) historyReadable(n *Node, _ *cib.Element) bool {
+func (u *unpacker) historyReadable(n *Node, _ *cib.Element) bool {
 	conn := n.Connection
 	switch n.Kind {
 	case GuestNode:
 		return conn != nil && conn.Role == RoleStarted && (conn.ContainedBy == nil || conn.ContainedBy.Role == RoleStarted)
 	case RemoteNode:
-		return conn != nil && (c.Config.ShutdownLock || conn.Role == RoleStarted)
+		return conn != nil && (u.Config.ShutdownLock || conn.Role == RoleStarted)
 	}
 	// Without fencing, the history of an offline node is normally ignored.
-	return c.Config.Fencing || c.Config.ShutdownLock || n.Online || n.leftInMaintenance()
+	return u.Config.Fencing || u.Config.ShutdownLock || n.Online || n.leftInMaintenance()
 }
 
 // recordedByGPCS reports whether gpcs wrote the state of n. Only gpcs writes the attribute "incarnation".
@@ -255,13 +255,13 @@ func (n *Node) leftInMaintenance() bool {
 }
 
 // fenceNode marks a node as unclean and adds an EarlyAction to fence it.
-func (c *Cluster) fenceNode(n *Node, reason string, delay bool) {
+func (u *unpacker) fenceNode(n *Node, reason string, delay bool) {
 	var conn, launcher *ResourceStatus
 	if n.Connection != nil {
 		conn, launcher = &n.Connection.ResourceStatus, n.Connection.ContainedBy.status()
 	}
 	if n.MarkUnclean(n.Kind, conn, launcher) {
-		c.EarlyActions = append(c.EarlyActions, EarlyAction{Node: n, Task: graph.Fence, Reason: reason, Optional: true, Delay: delay && n.Kind == Member})
+		u.EarlyActions = append(u.EarlyActions, EarlyAction{Node: n, Task: graph.Fence, Reason: reason, Optional: true, Delay: delay && n.Kind == Member})
 	}
 }
 
@@ -292,10 +292,10 @@ func (s *NodeStatus) MarkUnclean(kind NodeKind, conn, launcher *ResourceStatus) 
 
 // stopContainers schedules a stop for each bundle container whose connection failed. It must be called after all
 // histories have been read, because it needs the container's node.
-func (c *Cluster) stopContainers() {
-	for _, r := range c.stopLater {
+func (u *unpacker) stopContainers() {
+	for _, r := range u.stopLater {
 		if r.ContainedBy != nil && len(r.ContainedBy.RunningOn) > 0 {
-			c.earlyStop(r.ContainedBy, r.ContainedBy.RunningOn[0])
+			u.earlyStop(r.ContainedBy, r.ContainedBy.RunningOn[0])
 		}
 	}
 }
@@ -312,19 +312,19 @@ type EarlyAction struct {
 	Reason     string
 }
 
-func (c *Cluster) earlyStop(r *Resource, n *Node) {
-	c.EarlyActions = append(c.EarlyActions, EarlyAction{Resource: r, Node: n, Task: ophistory.Stop})
+func (u *unpacker) earlyStop(r *Resource, n *Node) {
+	u.EarlyActions = append(u.EarlyActions, EarlyAction{Resource: r, Node: n, Task: ophistory.Stop})
 }
 
 // banFrom bans r and its descendants from n, or from all nodes if n is nil.
-func (c *Cluster) banFrom(r *Resource, n *Node) { c.addScore(r, n, -Infinity) }
+func (u *unpacker) banFrom(r *Resource, n *Node) { u.addScore(r, n, -Infinity) }
 
 // addScore adds score for n to the node tables of r and its descendants. If n is nil, it does so for all nodes.
-func (c *Cluster) addScore(r *Resource, n *Node, score int) {
+func (u *unpacker) addScore(r *Resource, n *Node, score int) {
 	for _, k := range r.Children {
-		c.addScore(k, n, score)
+		u.addScore(k, n, score)
 	}
-	c.AddNodeScore(r.Allowed, n, score)
+	u.AddNodeScore(r.Allowed, n, score)
 }
 
 // AddNodeScore adds score for n to a node table. If n is nil, it does so for all nodes.
