@@ -98,72 +98,12 @@ func (a *action) setReason(reason string, replace bool) {
 	}
 }
 
-// ensureAction returns the action of r on n with the given key, and creates it if necessary. Passing isOptional does
-// not make a required action optional again.
-func (p *planner) ensureAction(r *resource, key, task string, n *node, isOptional bool) *action {
-	a := p.findExisting(r, key, n)
-	if a == nil {
-		a = p.newAction(r, key, task, n, isOptional)
-	}
-	switch {
-	case r != nil && n != nil && !r.Managed && !a.is(pseudo) && a.interval == 0:
-		a.set(optional)
-	case !isOptional:
-		a.clear(optional)
-	}
-	if r != nil {
-		p.checkRunnable(a)
-	}
-	return a
-}
-
-func (p *planner) findExisting(r *resource, key string, n *node) *action {
-	if r == nil {
-		if a := p.globalActions[key]; a != nil && a.mayBeOn(n) {
-			return a
-		}
-		return nil
-	}
-	for i := len(r.actions) - 1; i >= 0; i-- {
-		if a := r.actions[i]; a.key == key && a.mayBeOn(n) {
-			a.setNodeIfUnset(n)
-			return a
-		}
-	}
-	return nil
-}
-
 // mayBeOn reports whether the action is on n. It also returns true if n is nil or the action has no node.
 func (a *action) mayBeOn(n *node) bool { return n == nil || a.node == nil || a.node == n }
 
-func (p *planner) newAction(r *resource, key, task string, n *node, isOptional bool) *action {
-	_, interval, _ := splitKey(key)
-	a := p.slabs.actions.New()
-	*a = action{id: len(p.actions) + 1, rsc: r, node: n, task: task, key: key, interval: interval, flags: runnable, createdTask: task, createdNode: n}
-	if isOptional {
-		a.set(optional)
-	}
-	if task == graph.Shutdown || task == graph.DeleteHistory {
-		a.set(onDC)
-	}
-	p.actions = append(p.actions, a)
-	if r == nil {
-		if p.globalActions[key] == nil {
-			p.globalActions[key] = a
-		}
-		return a
-	}
-	if task == ophistory.Start || task == ophistory.Promote {
-		a.needs = r.Requires
-	}
-	r.actions = append(r.actions, a)
-	r.actionChanged()
-	return a
-}
-
 // actionAttributes returns the instance attributes and meta-attributes of an action: those configured for the
 // operation, overridden by a.meta. They are resolved on demand, because most actions never reach the graph.
-func (p *planner) actionAttributes(a *action) (params, meta option.Values) {
+func (ws *workspace) actionAttributes(a *action) (params, meta option.Values) {
 	if a.rsc == nil {
 		return nil, a.meta
 	}
@@ -171,8 +111,8 @@ func (p *planner) actionAttributes(a *action) (params, meta option.Values) {
 	if task == taskNotified {
 		task = ophistory.Notify
 	}
-	op := p.FindOp(r, task, a.interval, true)
-	meta = p.OpMeta(r, n, a.createdTask, a.interval, op)
+	op := ws.FindOp(r, task, a.interval, true)
+	meta = ws.OpMeta(r, n, a.createdTask, a.interval, op)
 	if !model.OnFailAllowed(a.createdTask, a.interval, meta) {
 		meta.Remove("on-fail") // ignore a value that is invalid for this operation
 	}
@@ -181,93 +121,19 @@ func (p *planner) actionAttributes(a *action) (params, meta option.Values) {
 	}
 	meta.SetAll(a.meta)
 	if op != nil {
-		params = p.OpParams(n, op)
+		params = ws.OpParams(n, op)
 	}
 	return params, meta
 }
 
-// rscAction returns the non-recurring action of r for task, and creates it if necessary.
-func (p *planner) rscAction(r *resource, task string, n *node, isOptional bool) *action {
-	return p.ensureAction(r, r.key(task), task, n, isOptional)
-}
-
-func (p *planner) pseudoOf(r *resource, task string, isOptional, isRunnable bool) *action {
-	a := p.rscAction(r, task, nil, isOptional)
+func (ab *actionBuilder) pseudoOf(r *resource, task string, isOptional, isRunnable bool) *action {
+	a := ab.rscAction(r, task, nil, isOptional)
 	a.set(pseudo)
 	a.clear(runnable)
 	if isRunnable {
 		a.set(runnable)
 	}
 	return a
-}
-
-// pseudoNamed returns the pseudo-action with the given key that belongs to no resource, and creates it if necessary.
-func (p *planner) pseudoNamed(key string) *action {
-	a := p.ensureAction(nil, key, key, nil, true)
-	a.set(pseudo | runnable)
-	return a
-}
-
-func (p *planner) checkRunnable(a *action) {
-	if a.is(pseudo) {
-		return
-	}
-	n, r := a.node, a.rsc
-	switch {
-	case n == nil:
-		a.clear(runnable)
-	case !a.is(onDC) && !n.Online && (n.Kind != model.GuestNode || n.RequiresReset):
-		a.clear(runnable)
-		if r.Managed && a.task == ophistory.Stop && !n.Unclean {
-			p.markFence(n, "stop is unrunnable")
-		}
-	case !a.is(onDC) && n.Pending:
-		a.clear(runnable)
-	case a.needs == model.RequiresNothing:
-		a.setReason("", true)
-		if n.Kind == model.GuestNode && !p.canFence(n) {
-			a.clear(runnable)
-		} else {
-			a.set(runnable)
-		}
-	default:
-		p.checkQuorum(a)
-	}
-}
-
-func (p *planner) checkQuorum(a *action) {
-	r := a.rsc
-	switch p.effectivePolicy(r) {
-	case model.QuorumStop:
-		a.clear(runnable)
-		a.setReason("no quorum", true)
-	case model.QuorumFreeze:
-		if !r.active() || r.NextRole > r.Role {
-			a.clear(runnable)
-			a.setReason("quorum freeze", true)
-		}
-	default:
-		a.set(runnable)
-	}
-}
-
-// effectivePolicy returns the no-quorum-policy that applies to r, or QuorumIgnore if the cluster has quorum. Under the
-// demote policy, it also limits the next role of a promotable instance to Unpromoted.
-func (p *planner) effectivePolicy(r *resource) model.QuorumPolicy {
-	if p.Quorate {
-		return model.QuorumIgnore
-	}
-	switch p.Config.NoQuorumPolicy {
-	case model.QuorumFence:
-		return model.QuorumStop
-	case model.QuorumDemote:
-		if r.Role == model.RolePromoted || r.Role == model.RoleUnpromoted {
-			r.NextRole = min(r.NextRole, model.RoleUnpromoted)
-			return model.QuorumIgnore
-		}
-		return model.QuorumStop
-	}
-	return p.Config.NoQuorumPolicy
 }
 
 // active reports whether r or any of its descendants is active.

@@ -12,7 +12,7 @@ import (
 
 // assignAll assigns all resources. Remote connections are assigned first, because their placement determines whether
 // the remote nodes can run resources.
-func (p *planner) assignAll() {
+func (p *placer) assignAll() {
 	if p.Config.Placement != "default" {
 		p.Resources = p.sortedForAssignment()
 	}
@@ -32,7 +32,7 @@ func (p *planner) assignAll() {
 // assign chooses a node for r and its descendants. The preferred node, prefer, is chosen unless another node has a
 // higher score. If stopIfFail is true, a resource that gets no node is stopped. The result is always nil for clones and
 // bundles.
-func (p *planner) assign(r *resource, prefer *node, stopIfFail bool) *node {
+func (p *placer) assign(r *resource, prefer *node, stopIfFail bool) *node {
 	switch r.Kind {
 	case model.Clone:
 		p.assignClone(r, prefer, stopIfFail)
@@ -55,7 +55,7 @@ func (p *planner) assign(r *resource, prefer *node, stopIfFail bool) *node {
 	return p.assignPrimitive(r, prefer, stopIfFail)
 }
 
-func (p *planner) assignPrimitive(r *resource, prefer *node, stopIfFail bool) *node {
+func (p *placer) assignPrimitive(r *resource, prefer *node, stopIfFail bool) *node {
 	r.assigning = true
 	p.applyColocations(r)
 	if r.NextRole == model.RoleStopped {
@@ -84,7 +84,7 @@ func (p *planner) assignPrimitive(r *resource, prefer *node, stopIfFail bool) *n
 
 // connectionAssigned updates the state of a remote node after its connection r has been assigned. The node is treated
 // as online if the connection will run, and as shutting down if it will not.
-func (p *planner) connectionAssigned(r *resource) {
+func (p *placer) connectionAssigned(r *resource) {
 	if !r.IsRemoteConnection {
 		return
 	}
@@ -99,8 +99,8 @@ func (p *planner) connectionAssigned(r *resource) {
 
 // applyColocations applies the colocations of r to its node scores. Mandatory colocations are applied first, so that as
 // many of them as possible are satisfied.
-func (p *planner) applyColocations(r *resource) {
-	this, with := p.thisWith(r), p.withThis(r)
+func (p *placer) applyColocations(r *resource) {
+	this, with := thisWith(r), withThis(r)
 	for _, mandatoryOnes := range []bool{true, false} {
 		for _, c := range this {
 			if c.mandatory() == mandatoryOnes {
@@ -119,7 +119,7 @@ func (c *colocation) mandatory() bool { return c.score >= model.Infinity || c.sc
 
 // followPrimary assigns the primary of a colocation and then applies the colocation to the dependent r. An optional
 // anti-colocation, or a colocation of the Promoted role, is reverted if it would leave r no usable node.
-func (p *planner) followPrimary(r *resource, c *colocation) {
+func (p *placer) followPrimary(r *resource, c *colocation) {
 	var saved model.NodeTable
 	if c.depRole >= model.RolePromoted || c.score < 0 && c.score > -model.Infinity {
 		saved = r.Allowed.Clone()
@@ -149,7 +149,7 @@ func (r *resource) current() *node {
 	return best
 }
 
-func (p *planner) choose(r *resource, prefer *node, stopIfFail bool) {
+func (p *placer) choose(r *resource, prefer *node, stopIfFail bool) {
 	if free := p.limitUtilization(r); prefer == nil {
 		prefer = free
 	}
@@ -174,10 +174,10 @@ func (p *planner) choose(r *resource, prefer *node, stopIfFail bool) {
 }
 
 // sortedNodes returns the nodes in the node table of r, best first. The node now, which may be nil, wins a tie.
-func (p *planner) sortedNodes(r *resource, now *node) []*node {
-	list := slices.DeleteFunc(slices.Clone(p.Nodes), func(n *node) bool { return !r.Allowed[n.Index].In })
+func (ws *workspace) sortedNodes(r *resource, now *node) []*node {
+	list := slices.DeleteFunc(slices.Clone(ws.Nodes), func(n *node) bool { return !r.Allowed[n.Index].In })
 	slices.SortStableFunc(list, func(a, b *node) int {
-		if p.nodeBefore(r.Allowed, a, b, now) {
+		if ws.nodeBefore(r.Allowed, a, b, now) {
 			return -1
 		}
 		return 0
@@ -186,7 +186,7 @@ func (p *planner) sortedNodes(r *resource, now *node) []*node {
 }
 
 // bestNode returns the first node of sortedNodes, or nil if there is none.
-func (p *planner) bestNode(r *resource) (best *node) {
+func (p *placer) bestNode(r *resource) (best *node) {
 	// Comparing several utilization attributes is not a total order, so with the balanced strategy the result depends
 	// on the sort algorithm.
 	if p.Config.Placement == "balanced" {
@@ -206,7 +206,7 @@ func (p *planner) bestNode(r *resource) (best *node) {
 
 // nodeBefore reports whether node a is preferred over node b according to the scores in t and the placement strategy.
 // now is the resource's current node, or nil.
-func (p *planner) nodeBefore(t model.NodeTable, a, b, now *node) bool {
+func (ws *workspace) nodeBefore(t model.NodeTable, a, b, now *node) bool {
 	score := func(n *node) int {
 		if !n.Available() {
 			return -model.Infinity
@@ -216,9 +216,9 @@ func (p *planner) nodeBefore(t model.NodeTable, a, b, now *node) bool {
 	if x, y := score(a), score(b); x != y {
 		return x > y
 	}
-	if p.Config.Placement != "minimal" {
-		if p.Config.Placement == "balanced" {
-			if cmp := p.compareCapacity(a, b); cmp != 0 {
+	if ws.Config.Placement != "minimal" {
+		if ws.Config.Placement == "balanced" {
+			if cmp := compareCapacity(a, b); cmp != 0 {
 				return cmp < 0
 			}
 		}
@@ -234,17 +234,17 @@ func (p *planner) nodeBefore(t model.NodeTable, a, b, now *node) bool {
 
 // place assigns r to n, or to no node if n is nil. Unless force is true, a banned or unavailable node is treated as
 // nil. Guest nodes are assumed to become available.
-func (p *planner) place(r *resource, n *node, force, stopIfFail bool) {
+func (ws *workspace) place(r *resource, n *node, force, stopIfFail bool) {
 	r.provisional = false
 	if !force && n != nil && (r.Allowed[n.Index].Score < 0 || n.Kind != model.GuestNode && !n.Available()) {
 		n = nil
 	}
 	if n == nil {
-		p.placeNowhere(r, stopIfFail)
+		ws.placeNowhere(r, stopIfFail)
 		return
 	}
 	if r.assignedTo != nil {
-		p.unplace(r)
+		ws.unplace(r)
 		r.provisional = false
 	}
 	r.assignedTo, r.assignedScore = n, r.Allowed[n.Index].Score
@@ -252,19 +252,19 @@ func (p *planner) place(r *resource, n *node, force, stopIfFail bool) {
 		r.assignedScore = n.BaseScore
 	}
 	r.placementChanged()
-	p.countAssigned(n, r, 1)
-	p.consume(n, r, 1)
-	p.showUsage(r, n)
+	ws.countAssigned(n, r, 1)
+	consume(n, r, 1)
+	ws.showUsage(r, n)
 }
 
 // usableFor reports whether n can run resources. A guest node also needs a launcher that can run.
-func (p *planner) usableFor(n *node) bool {
+func usableFor(n *node) bool {
 	launcher := n.launcher()
 	return n.Available() && (launcher == nil || launcher.assignedTo != nil)
 }
 
-func (p *planner) placeNowhere(r *resource, stopIfFail bool) {
-	p.unplace(r)
+func (ws *workspace) placeNowhere(r *resource, stopIfFail bool) {
+	ws.unplace(r)
 	r.provisional = false
 	if !stopIfFail {
 		return
@@ -282,10 +282,10 @@ func (p *planner) placeNowhere(r *resource, stopIfFail bool) {
 	}
 }
 
-func (p *planner) unplace(r *resource) {
+func (ws *workspace) unplace(r *resource) {
 	r.provisional = true
 	for _, k := range r.Children {
-		p.unplace(k)
+		ws.unplace(k)
 	}
 	n := r.assignedTo
 	if n == nil {
@@ -293,12 +293,12 @@ func (p *planner) unplace(r *resource) {
 	}
 	r.assignedTo = nil
 	r.placementChanged()
-	p.countAssigned(n, r, -1)
-	p.consume(n, r, -1)
+	ws.countAssigned(n, r, -1)
+	consume(n, r, -1)
 }
 
 // anyUsable reports whether t contains an available node with a non-negative score.
-func (p *planner) anyUsable(t model.NodeTable) bool {
+func (p *placer) anyUsable(t model.NodeTable) bool {
 	for i, c := range t {
 		if c.In && c.Score >= 0 && p.Nodes[i].Available() {
 			return true
@@ -307,7 +307,7 @@ func (p *planner) anyUsable(t model.NodeTable) bool {
 	return false
 }
 
-func (p *planner) assignGroup(r *resource, prefer *node, stopIfFail bool) *node {
+func (p *placer) assignGroup(r *resource, prefer *node, stopIfFail bool) *node {
 	if len(r.Children) == 0 {
 		r.provisional = false
 		return nil
@@ -328,7 +328,7 @@ func (p *planner) assignGroup(r *resource, prefer *node, stopIfFail bool) *node 
 }
 
 // dumpScores records the node scores of r and its descendants, as printed by "crm_simulate --show-scores".
-func (p *planner) dumpScores(r *resource, stage string) {
+func (p *placer) dumpScores(r *resource, stage string) {
 	if !p.opts.ShowScores || r.Removed {
 		return
 	}

@@ -9,7 +9,7 @@ import (
 
 // This file assigns clone instances to nodes. See DESIGN.md.
 
-func (p *planner) assignClone(r *resource, prefer *node, stopIfFail bool) {
+func (p *placer) assignClone(r *resource, prefer *node, stopIfFail bool) {
 	if !r.provisional || r.assigning {
 		return
 	}
@@ -17,10 +17,10 @@ func (p *planner) assignClone(r *resource, prefer *node, stopIfFail bool) {
 		p.addPromotionScores(r)
 	}
 	r.assigning = true
-	for _, c := range p.thisWith(r) {
+	for _, c := range thisWith(r) {
 		p.assign(c.primary, prefer, stopIfFail)
 	}
-	for _, c := range p.withThis(r) {
+	for _, c := range withThis(r) {
 		p.addDependentScores(c, r)
 	}
 	p.dumpScores(r, "pcmk__clone_assign")
@@ -35,7 +35,7 @@ func (p *planner) assignClone(r *resource, prefer *node, stopIfFail bool) {
 
 // distribute assigns at most total instances to nodes, and at most perNode to any one node. Healthy running instances
 // stay on their nodes if possible.
-func (p *planner) distribute(parent *resource, instances []*resource, total, perNode int) {
+func (p *placer) distribute(parent *resource, instances []*resource, total, perNode int) {
 	available := 0
 	clear(parent.placed)
 	for i := range parent.Allowed {
@@ -52,7 +52,7 @@ func (p *planner) distribute(parent *resource, instances []*resource, total, per
 		if assigned >= total {
 			break
 		}
-		if now := p.stayingNode(parent, k, optimal); now != nil && p.assignEarly(parent, k, now, perNode, total-assigned) {
+		if now := stayingNode(parent, k, optimal); now != nil && p.assignEarly(parent, k, now, perNode, total-assigned) {
 			assigned++
 		}
 	}
@@ -70,7 +70,7 @@ func (p *planner) distribute(parent *resource, instances []*resource, total, per
 
 // stayingNode returns the current node of instance k if k may stay there, and nil otherwise. optimal is the number of
 // instances per node in an even distribution.
-func (p *planner) stayingNode(parent, k *resource, optimal int) *node {
+func stayingNode(parent, k *resource, optimal int) *node {
 	if len(k.activeNodes) == 0 || !k.provisional || k.Failed {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (p *planner) stayingNode(parent, k *resource, optimal int) *node {
 
 // assignEarly tries to keep instance k on its current node, and reports whether it succeeded. If k would go to another
 // node, a slot on that node is reserved for some other instance, and the assignment is retried.
-func (p *planner) assignEarly(parent, k *resource, now *node, perNode, left int) bool {
+func (p *placer) assignEarly(parent, k *resource, now *node, perNode, left int) bool {
 	parts := append([]*resource{k}, k.Children...)
 	var saved []model.NodeTable
 	for _, r := range parts {
@@ -119,7 +119,7 @@ func (p *planner) assignEarly(parent, k *resource, now *node, perNode, left int)
 }
 
 // assignInstance assigns one instance and counts it in parent.placed.
-func (p *planner) assignInstance(parent, k *resource, prefer *node, perNode int) *node {
+func (p *placer) assignInstance(parent, k *resource, prefer *node, perNode int) *node {
 	for i := range k.Allowed {
 		if k.Allowed[i].In && !p.hasFreeSlot(parent, k, i, perNode) {
 			k.Allowed[i].Score = -model.Infinity
@@ -137,7 +137,7 @@ func (p *planner) assignInstance(parent, k *resource, prefer *node, perNode int)
 	return chosen
 }
 
-func (p *planner) hasFreeSlot(parent, k *resource, i, perNode int) bool {
+func (p *placer) hasFreeSlot(parent, k *resource, i, perNode int) bool {
 	c := parent.Allowed[i]
 	return !k.Removed && p.Nodes[i].Available() && c.In && c.Score >= 0 && parent.placed[i] < perNode
 }
@@ -145,11 +145,11 @@ func (p *planner) hasFreeSlot(parent, k *resource, i, perNode int) bool {
 // instanceOrder sorts instances into the order in which they are assigned. It caches colocation scores, so each value
 // must be used for one sort only.
 type instanceOrder struct {
-	*planner
+	*placer
 	scores map[*resource]int
 }
 
-func (p *planner) instanceOrder() instanceOrder {
+func (p *placer) instanceOrder() instanceOrder {
 	return instanceOrder{p, map[*resource]int{}}
 }
 
@@ -241,14 +241,14 @@ func (p instanceOrder) score(r *resource, n *node) int {
 }
 
 // colocationScore returns the score that the colocations of instance r and its parent give to n, its current node.
-func (p *planner) colocationScore(r *resource, n *node) int {
+func (p *placer) colocationScore(r *resource, n *node) int {
 	t := make(model.NodeTable, len(p.Nodes))
 	t.Put(n.Index, n.BaseScore)
-	for _, c := range p.thisWith(r) {
+	for _, c := range thisWith(r) {
 		p.beginMerge()
 		p.mergeScores(c.primary, r, t, c, factorOf(c), 0)
 	}
-	for _, c := range p.withThis(r) {
+	for _, c := range withThis(r) {
 		if c.hasInfluence(r) {
 			p.beginMerge()
 			p.mergeScores(c.dependent, r, t, c, factorOf(c), mergeNonNegative)

@@ -14,30 +14,30 @@ import (
 
 // buildGraph returns the transition graph of all required and runnable actions. It adds the actions resource by
 // resource, newest first, followed by the actions that belong to no resource.
-func (p *planner) buildGraph() *graph.Graph {
-	o := &p.Config
+func (gb *graphBuilder) buildGraph() *graph.Graph {
+	o := &gb.Config
 	g := &graph.Graph{ID: 1, ClusterDelay: o.Text("cluster-delay"), StonithTimeout: o.Text("fencing-timeout"),
 		ClusterDelayMS: o.Milliseconds("cluster-delay"), StonithMS: o.Milliseconds("fencing-timeout"), BatchLimit: o.Score("batch-limit"),
 		MigrationLimit: o.Score("migration-limit"), FailedStart: "INFINITY", FailedStop: "INFINITY"}
 	if !o.Flag("start-failure-is-fatal") {
 		g.FailedStart = "1"
 	}
-	for _, r := range p.Resources {
-		p.graphResource(g, r)
+	for _, r := range gb.Resources {
+		gb.graphResource(g, r)
 	}
-	p.graphMaintenance(g)
-	for i := len(p.actions) - 1; i >= 0; i-- {
-		p.graphAction(g, p.actions[i])
+	gb.graphMaintenance(g)
+	for i := len(gb.actions) - 1; i >= 0; i-- {
+		gb.graphAction(g, gb.actions[i])
 	}
-	g.RecheckByS = model.EarlierRecheck(p.recheckBy, p.Cluster.RecheckBy, p.Now)
+	g.RecheckByS = model.EarlierRecheck(gb.recheckBy, gb.Cluster.RecheckBy, gb.Now)
 	return g
 }
 
 // graphMaintenance adds the pseudo-action that notifies remote and guest nodes when they enter or leave maintenance
 // mode. These nodes cannot detect the change themselves.
-func (p *planner) graphMaintenance(g *graph.Graph) {
+func (gb *graphBuilder) graphMaintenance(g *graph.Graph) {
 	var list []value.Attr
-	for _, n := range p.Nodes {
+	for _, n := range gb.Nodes {
 		switch {
 		case n.Kind == model.Member || n.Maintenance == n.RemoteMaintenance:
 		case n.Maintenance:
@@ -49,66 +49,66 @@ func (p *planner) graphMaintenance(g *graph.Graph) {
 	if list == nil {
 		return
 	}
-	a := p.pseudoNamed(graph.Maintenance)
+	a := gb.pseudoNamed(graph.Maintenance)
 	a.set(alwaysInGraph)
-	p.graphAction(g, a)
+	gb.graphAction(g, a)
 	g.Synapses[len(g.Synapses)-1].Actions[0].Maintenance = list
 }
 
-func (p *planner) graphResource(g *graph.Graph, r *resource) {
+func (gb *graphBuilder) graphResource(g *graph.Graph, r *resource) {
 	if r.Kind == model.Bundle {
-		p.graphBundle(g, r)
+		gb.graphBundle(g, r)
 		return
 	}
 	if r.Kind == model.Clone {
-		p.notifyClone(r)
+		gb.notifyClone(r)
 		for _, k := range r.Children {
-			p.graphResource(g, k)
+			gb.graphResource(g, k)
 		}
 	}
 	for i := len(r.actions) - 1; i >= 0; i-- {
-		p.graphAction(g, r.actions[i])
+		gb.graphAction(g, r.actions[i])
 	}
 	if r.Kind == model.Group {
 		for _, k := range r.Children {
-			p.graphResource(g, k)
+			gb.graphResource(g, k)
 		}
 	}
 }
 
 // graphBundle adds the actions of a bundle's children to the graph. buildGraph adds the bundle's own pseudo-actions at
 // the end.
-func (p *planner) graphBundle(g *graph.Graph, r *resource) {
+func (gb *graphBuilder) graphBundle(g *graph.Graph, r *resource) {
 	if clone := r.InnerClone; clone != nil {
-		p.graphResource(g, clone)
+		gb.graphResource(g, clone)
 	}
 	for _, rep := range r.Replicas {
 		for _, k := range []*resource{rep.IP, rep.Container, rep.Connection} {
 			if k != nil {
-				p.graphResource(g, k)
+				gb.graphResource(g, k)
 			}
 		}
 	}
 }
 
-func (p *planner) graphAction(g *graph.Graph, a *action) {
+func (gb *graphBuilder) graphAction(g *graph.Graph, a *action) {
 	a.mergeInputs()
-	if a.inGraph || !p.belongsInGraph(a) {
+	if a.inGraph || !belongsInGraph(a) {
 		return
 	}
 	a.inGraph = true
-	s := &graph.Synapse{ID: len(g.Synapses), Actions: []*graph.Action{p.export(a)}}
+	s := &graph.Synapse{ID: len(g.Synapses), Actions: []*graph.Action{gb.export(a)}}
 	s.Priority = max(a.priority, 0)
 	if a.rsc != nil {
 		s.Priority = max(s.Priority, a.rsc.Priority)
 	}
 	for _, in := range a.before {
-		if p.isInput(a, in) {
+		if gb.isInput(a, in) {
 			s.Inputs = append(s.Inputs, in.action.id)
 		}
 	}
-	if p.nativeRules() {
-		s.Inputs = p.withLocalProbes(a, s.Inputs)
+	if gb.nativeRules() {
+		s.Inputs = gb.withLocalProbes(a, s.Inputs)
 	}
 	g.Synapses = append(g.Synapses, s)
 }
@@ -133,7 +133,7 @@ func (a *action) mergeInputs() {
 }
 
 // belongsInGraph reports whether an action is included in the transition graph.
-func (p *planner) belongsInGraph(a *action) bool {
+func belongsInGraph(a *action) bool {
 	if !a.is(runnable) || a.is(optional) && !a.is(alwaysInGraph) {
 		return false
 	}
@@ -155,10 +155,10 @@ func (p *planner) belongsInGraph(a *action) bool {
 	return n.Online && !n.Unclean
 }
 
-func (p *planner) isInput(a *action, in *relation) bool {
+func (ws *workspace) isInput(a *action, in *relation) bool {
 	f := in.action
 	switch {
-	case in.flags == 0, p.nativeRules() && (onlyPaired(f, a) || p.isNodeLocalProbe(f, a)):
+	case in.flags == 0, ws.nativeRules() && (onlyPaired(f, a) || ws.isNodeLocalProbe(f, a)):
 		return false
 	case !f.is(runnable), in.flags&ifFirstUnmigratable != 0 && f.is(migratable):
 		return false
@@ -180,12 +180,12 @@ func (p *planner) isInput(a *action, in *relation) bool {
 	if f.rsc != nil && f.rsc != a.rsc && f.rsc.Failed && !f.rsc.Managed && f.task == ophistory.Stop && a.rsc != nil && a.rsc.Kind == model.Clone {
 		return false
 	}
-	return p.belongsInGraph(f)
+	return belongsInGraph(f)
 }
 
 var clusterTasks = map[string]bool{graph.Fence: true, graph.Shutdown: true, graph.ClearFailCount: true, graph.DeleteHistory: true}
 
-func (p *planner) export(a *action) *graph.Action {
+func (gb *graphBuilder) export(a *action) *graph.Action {
 	ga := &graph.Action{ID: a.id, Kind: graph.RscOp, Operation: a.task, Key: a.key}
 	switch {
 	case a.is(pseudo):
@@ -200,14 +200,14 @@ func (p *planner) export(a *action) *graph.Action {
 	if a.node != nil && (ga.Kind != graph.Pseudo || a.task == graph.Fence) {
 		ga.Node, ga.NodeID = a.node.Name, a.node.ID
 		if a.task != graph.Fence {
-			ga.Router = p.routerOf(a)
+			ga.Router = gb.routerOf(a)
 		}
 	}
 	if r != nil && ga.Kind != graph.Pseudo {
 		ga.Rsc = exportResource(r)
 	}
-	ga.Attrs = p.exportAttrs(a, ga.Kind)
-	ga.Downed = p.downedBy(a)
+	ga.Attrs = gb.exportAttrs(a, ga.Kind)
+	ga.Downed = downedBy(a)
 	if r != nil && a.task == ophistory.Stop && r.LockNode != nil && ga.Kind != graph.Pseudo {
 		ga.ShutdownLock = strconv.FormatInt(r.LockTime, 10)
 	}
@@ -240,7 +240,7 @@ func exportResource(r *resource) *graph.Resource {
 	return g
 }
 
-func (p *planner) downedBy(a *action) []string {
+func downedBy(a *action) []string {
 	switch {
 	case a.task == graph.Shutdown:
 		return []string{a.node.ID}

@@ -2,7 +2,6 @@ package sched
 
 import (
 	"cmp"
-	"slices"
 
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
@@ -95,111 +94,6 @@ func (n *node) attributesFor(r *resource) option.Values {
 	return host.Attributes
 }
 
-// assignBundle assigns a bundle. It first distributes the containers like clone instances, then assigns the other
-// resources of each replica, and finally the inner clone.
-//
-// The connection to a container on a guest node follows that guest, which may in turn be colocated with the bundle. The
-// nested call then completes the assignment, so that the colocation applies. A nested call does nothing while the
-// containers are being distributed, because a second distribution could exceed replicas-per-host.
-func (p *planner) assignBundle(r *resource, prefer *node, stopIfFail bool) {
-	list := r.instances()
-	if r.assigning && slices.ContainsFunc(list, func(k *resource) bool { return k.provisional }) {
-		return
-	}
-	r.assigning = true
-	p.dumpScores(r, "pcmk__bundle_assign")
-	slices.SortStableFunc(list, p.instanceOrder().compare)
-	p.distribute(r, list, r.CloneMax, r.CloneNodeMax)
-	for _, rep := range r.Replicas {
-		p.assignReplica(rep, prefer, stopIfFail)
-	}
-	if clone := r.InnerClone; clone != nil {
-		for i := range clone.Allowed {
-			if !clone.Allowed[i].In {
-				continue
-			}
-			clone.Allowed[i].Score = -model.Infinity
-			if conn := p.Nodes[i].Connection; conn != nil && conn.Parent == r {
-				clone.Allowed[i].Score = 0
-			}
-		}
-		p.assign(clone, prefer, stopIfFail)
-	}
-	r.provisional, r.assigning = false, false
-}
-
-func (p *planner) assignReplica(rep *replica, prefer *node, stopIfFail bool) {
-	if rep.IP != nil {
-		p.assign(rep.IP, prefer, stopIfFail)
-	}
-	if rep.Connection != nil {
-		if host := rep.Container.assignedTo; host != nil && host.Kind != model.Member && host.Connection != nil {
-			// pacemaker_remote accepts only one connection, so both connections must run on the same cluster node.
-			p.addColocation(&colocation{id: "#replica-remote-with-host-remote", dependent: rep.Connection, primary: host.Connection,
-				score: model.Infinity, influence: true})
-		}
-		p.assign(rep.Connection, prefer, stopIfFail)
-	}
-	k := rep.Inner
-	if k == nil {
-		return
-	}
-	for i := range k.Allowed {
-		switch {
-		case !k.Allowed[i].In:
-		case p.Nodes[i] != rep.Node:
-			k.Allowed[i].Score = -model.Infinity
-		case !p.thresholdReached(k, rep.Node):
-			k.Allowed[i].Score = model.Infinity
-		}
-	}
-	k.Parent.assigning = true
-	p.assign(k, rep.Node, stopIfFail)
-	k.Parent.assigning = false
-}
-
-// applyFromBundle applies a colocation whose primary is a bundle. The dependent is colocated with the bundle's
-// containers.
-func (p *planner) applyFromBundle(dep, prim *resource, c *colocation) int {
-	if prim.provisional {
-		return 0
-	}
-	if c.dependent.Kind > model.Group {
-		return p.applyInterleaved(dep, p.compatibleContainer(dep, prim), c)
-	}
-	delta := 0
-	keep := make([]bool, len(p.Nodes))
-	for _, rep := range prim.Replicas {
-		if c.score < model.Infinity {
-			delta = model.AddScores(delta, p.applyColocation(dep, rep.Container, c, false))
-			continue
-		}
-		n := rep.Container.assignedTo
-		if n == nil || rep.Container.Blocked || c.primRole >= model.RolePromoted && (rep.Inner == nil || rep.Inner.NextRole < model.RolePromoted) {
-			continue
-		}
-		keep[n.Index] = true
-	}
-	if c.score >= model.Infinity {
-		dep.keepOnly(keep)
-	}
-	return delta
-}
-
-// compatibleContainer returns the container of the bundle prim on the node assigned to dep. If dep has no node yet, it
-// returns the container on the best node for dep. It returns nil if there is none.
-func (p *planner) compatibleContainer(dep, prim *resource) *resource {
-	if host := dep.plannedNode().host(); host != nil {
-		return instanceOn(prim, host, model.RoleUnknown, false)
-	}
-	for _, n := range p.sortedNodes(dep, nil) {
-		if k := instanceOn(prim, n.host(), model.RoleUnknown, false); k != nil && n.host() != nil {
-			return k
-		}
-	}
-	return nil
-}
-
 // bundleColocationsApply reports whether the colocations of bundle b apply to orig, which is b or one of its
 // descendants. They always apply to the containers. They apply to a promotable inner clone and its instances only when
 // roles are chosen.
@@ -217,52 +111,52 @@ func bundleColocationsApply(b, orig *resource) bool {
 	return !orig.provisional
 }
 
-func (p *planner) bundleConstraints(r *resource) {
+func (cb *constraintBuilder) bundleConstraints(r *resource) {
 	for _, rep := range r.Replicas {
-		p.replicaConstraints(r, rep)
+		cb.replicaConstraints(r, rep)
 	}
 	if clone := r.InnerClone; clone != nil {
-		p.orderTasks(r, ophistory.Start, clone, ophistory.Start, thenImpliesFirstGraphed)
-		p.orderTasks(clone, taskRunning, r, taskRunning, firstImpliesThenGraphed)
-		p.orderTasks(r, ophistory.Stop, clone, ophistory.Stop, thenImpliesFirstGraphed)
-		p.orderTasks(clone, taskStopped, r, taskStopped, firstImpliesThenGraphed)
-		p.implicitConstraints(clone)
+		cb.orderTasks(r, ophistory.Start, clone, ophistory.Start, thenImpliesFirstGraphed)
+		cb.orderTasks(clone, taskRunning, r, taskRunning, firstImpliesThenGraphed)
+		cb.orderTasks(r, ophistory.Stop, clone, ophistory.Stop, thenImpliesFirstGraphed)
+		cb.orderTasks(clone, taskStopped, r, taskStopped, firstImpliesThenGraphed)
+		cb.implicitConstraints(clone)
 		if clone.Promotable {
-			p.orderPromotions(r)
-			p.orderTasks(r, ophistory.Demote, clone, ophistory.Demote, thenImpliesFirstGraphed)
-			p.orderTasks(clone, taskDemoted, r, taskDemoted, firstImpliesThenGraphed)
-			p.orderTasks(r, ophistory.Promote, clone, ophistory.Promote, thenImpliesFirstGraphed)
-			p.orderTasks(clone, taskPromoted, r, taskPromoted, firstImpliesThenGraphed)
+			cb.orderPromotions(r)
+			cb.orderTasks(r, ophistory.Demote, clone, ophistory.Demote, thenImpliesFirstGraphed)
+			cb.orderTasks(clone, taskDemoted, r, taskDemoted, firstImpliesThenGraphed)
+			cb.orderTasks(r, ophistory.Promote, clone, ophistory.Promote, thenImpliesFirstGraphed)
+			cb.orderTasks(clone, taskPromoted, r, taskPromoted, firstImpliesThenGraphed)
 		}
 	}
 }
 
-func (p *planner) replicaConstraints(r *resource, rep *replica) {
+func (cb *constraintBuilder) replicaConstraints(r *resource, rep *replica) {
 	container := rep.Container
-	p.implicitConstraints(container)
-	p.orderTasks(r, ophistory.Start, container, ophistory.Start, unrunnableFirstBlocks|thenImpliesFirstGraphed)
+	cb.implicitConstraints(container)
+	cb.orderTasks(r, ophistory.Start, container, ophistory.Start, unrunnableFirstBlocks|thenImpliesFirstGraphed)
 	if rep.Inner != nil {
-		p.orderTasks(r, ophistory.Stop, rep.Inner, ophistory.Stop, thenImpliesFirstGraphed)
+		cb.orderTasks(r, ophistory.Stop, rep.Inner, ophistory.Stop, thenImpliesFirstGraphed)
 	}
-	p.orderTasks(r, ophistory.Stop, container, ophistory.Stop, thenImpliesFirstGraphed)
-	p.orderTasks(container, ophistory.Start, r, taskRunning, firstImpliesThenGraphed)
-	p.orderTasks(container, ophistory.Stop, r, taskStopped, firstImpliesThenGraphed)
+	cb.orderTasks(r, ophistory.Stop, container, ophistory.Stop, thenImpliesFirstGraphed)
+	cb.orderTasks(container, ophistory.Start, r, taskRunning, firstImpliesThenGraphed)
+	cb.orderTasks(container, ophistory.Stop, r, taskStopped, firstImpliesThenGraphed)
 	if rep.IP != nil {
-		p.implicitConstraints(rep.IP)
-		p.orderTasks(rep.IP, ophistory.Start, container, ophistory.Start, unrunnableFirstBlocks)
-		p.orderTasks(container, ophistory.Stop, rep.IP, ophistory.Stop, thenImpliesFirst)
-		p.addColocation(&colocation{id: "#ip-with-container", dependent: rep.IP, primary: container, score: model.Infinity, influence: true})
+		cb.implicitConstraints(rep.IP)
+		cb.orderTasks(rep.IP, ophistory.Start, container, ophistory.Start, unrunnableFirstBlocks)
+		cb.orderTasks(container, ophistory.Stop, rep.IP, ophistory.Stop, thenImpliesFirst)
+		cb.addColocation(&colocation{id: "#ip-with-container", dependent: rep.IP, primary: container, score: model.Infinity, influence: true})
 	}
 	if rep.Connection != nil {
-		p.implicitConstraints(rep.Connection)
+		cb.implicitConstraints(rep.Connection)
 	}
 }
 
-func (p *planner) createBundleActions(r *resource) {
+func (ab *actionBuilder) createBundleActions(r *resource) {
 	for _, rep := range r.Replicas {
 		for _, k := range []*resource{rep.IP, rep.Container, rep.Connection} {
 			if k != nil {
-				p.createActions(k)
+				ab.createActions(k)
 			}
 		}
 	}
@@ -270,43 +164,43 @@ func (p *planner) createBundleActions(r *resource) {
 	for _, k := range r.instances() {
 		k.eachLeaf(s.add)
 	}
-	p.instancePseudos(r, s)
+	ab.instancePseudos(r, s)
 	clone := r.InnerClone
 	if clone == nil {
 		return
 	}
-	p.createActions(clone)
+	ab.createActions(clone)
 	if clone.Promotable {
-		p.pseudoOf(r, ophistory.Promote, true, true)
-		p.pseudoOf(r, taskPromoted, true, true).priority = model.Infinity
-		p.pseudoOf(r, ophistory.Demote, true, true)
-		p.pseudoOf(r, taskDemoted, true, true).priority = model.Infinity
+		ab.pseudoOf(r, ophistory.Promote, true, true)
+		ab.pseudoOf(r, taskPromoted, true, true).priority = model.Infinity
+		ab.pseudoOf(r, ophistory.Demote, true, true)
+		ab.pseudoOf(r, taskDemoted, true, true).priority = model.Infinity
 	}
 }
 
 // probeBundle creates the probes for a bundle's resources on n. If only one replica may run per node, no container
 // starts on n until the other containers have been probed there.
-func (p *planner) probeBundle(r *resource, n *node) {
+func (ab *actionBuilder) probeBundle(r *resource, n *node) {
 	for _, rep := range r.Replicas {
 		if rep.IP != nil {
-			p.probe(rep.IP, n)
+			ab.probe(rep.IP, n)
 		}
 		if rep.Inner != nil && n == rep.Node {
-			p.probe(rep.Inner, n)
+			ab.probe(rep.Inner, n)
 		}
-		if p.needsProbe(rep.Container, n) {
-			p.makeProbe(rep.Container, n)
+		if ab.needsProbe(rep.Container, n) {
+			ab.makeProbe(rep.Container, n)
 			for _, other := range r.Replicas {
 				if other != rep && r.CloneNodeMax == 1 {
-					p.orderTasks(rep.Container, ophistory.Monitor, other.Container, ophistory.Start, ordered|ifOnSameNode)
+					ab.orderTasks(rep.Container, ophistory.Monitor, other.Container, ophistory.Start, ordered|ifOnSameNode)
 				}
 			}
 		}
-		if rep.Connection != nil && p.needsProbe(rep.Connection, n) {
-			p.makeProbe(rep.Connection, n)
+		if rep.Connection != nil && ab.needsProbe(rep.Connection, n) {
+			ab.makeProbe(rep.Connection, n)
 			// The connection can be probed only after the container has started.
 			probe := rep.Connection.find(rep.Connection.key(ophistory.Monitor), "", n)
-			p.order(ordering{first: rep.Container, firstKey: rep.Container.key(ophistory.Start), then: rep.Connection, thenAct: probe,
+			ab.order(ordering{first: rep.Container, firstKey: rep.Container.key(ophistory.Start), then: rep.Connection, thenAct: probe,
 				flags: nestedRemoteProbe})
 		}
 	}

@@ -3,6 +3,7 @@ package sched
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strings"
 
 	"gpcs/internal/cib/model"
@@ -10,7 +11,7 @@ import (
 
 // nodeValue returns the value of the colocation's node attribute attr on n, for comparison. On a guest node, it uses the
 // guest's host if r is the primitive of a bundle or has container-attribute-target=host.
-func (p *planner) nodeValue(r *resource, n *node, attr string) string {
+func (p *placer) nodeValue(r *resource, n *node, attr string) string {
 	if launcher := n.launcher(); launcher != nil && (n.InBundle && r.inBundleNode() || r.UsesHostAttributes()) {
 		if n = launcher.assignedTo; n == nil {
 			return ""
@@ -37,7 +38,7 @@ func roleHolder(r *resource) *resource { return cmp.Or(r.inside(), r) }
 
 // affects returns the effect that a colocation has on the dependent at this point of the assignment. If preview is
 // true, it returns the effect that the colocation will have once the primary is assigned.
-func (p *planner) affects(dep, prim *resource, c *colocation, preview bool) influence {
+func affects(dep, prim *resource, c *colocation, preview bool) influence {
 	holder, primHolder := roleHolder(dep), roleHolder(prim)
 	switch {
 	case !preview && prim.provisional:
@@ -57,7 +58,7 @@ func (p *planner) affects(dep, prim *resource, c *colocation, preview bool) infl
 // applyColocation updates the dependent's node scores or promotion priority according to the primary's location.
 // Groups, clones and bundles delegate to their children. It returns the amount added to the priority, so that a group
 // can accumulate the changes of its members.
-func (p *planner) applyColocation(dep, prim *resource, c *colocation, forDependent bool) int {
+func (p *placer) applyColocation(dep, prim *resource, c *colocation, forDependent bool) int {
 	if forDependent {
 		switch dep.Kind {
 		case model.Group:
@@ -74,7 +75,7 @@ func (p *planner) applyColocation(dep, prim *resource, c *colocation, forDepende
 	case model.Bundle:
 		return p.applyFromBundle(dep, prim, c)
 	}
-	switch p.affects(dep, prim, c, false) {
+	switch affects(dep, prim, c, false) {
 	case affectsLocation:
 		p.applyToScores(dep, prim, c)
 	case affectsRole:
@@ -83,7 +84,7 @@ func (p *planner) applyColocation(dep, prim *resource, c *colocation, forDepende
 	return 0
 }
 
-func (p *planner) applyToGroup(dep, prim *resource, c *colocation) int {
+func (p *placer) applyToGroup(dep, prim *resource, c *colocation) int {
 	if len(dep.Children) == 0 {
 		return 0
 	}
@@ -102,7 +103,7 @@ func (p *planner) applyToGroup(dep, prim *resource, c *colocation) int {
 	return delta
 }
 
-func (p *planner) applyFromGroup(dep, prim *resource, c *colocation) int {
+func (p *placer) applyFromGroup(dep, prim *resource, c *colocation) int {
 	switch {
 	case prim.provisional || len(prim.Children) == 0:
 	case !prim.Colocated() && c.score >= model.Infinity:
@@ -116,7 +117,7 @@ func (p *planner) applyFromGroup(dep, prim *resource, c *colocation) int {
 	return 0
 }
 
-func (p *planner) applyFromEach(dep *resource, prims []*resource, c *colocation) int {
+func (p *placer) applyFromEach(dep *resource, prims []*resource, c *colocation) int {
 	delta := 0
 	for _, k := range prims {
 		delta = model.AddScores(delta, p.applyColocation(dep, k, c, false))
@@ -124,7 +125,7 @@ func (p *planner) applyFromEach(dep *resource, prims []*resource, c *colocation)
 	return delta
 }
 
-func (p *planner) applyToScores(dep, prim *resource, c *colocation) {
+func (p *placer) applyToScores(dep, prim *resource, c *colocation) {
 	value := ""
 	if prim.assignedTo != nil {
 		value = p.nodeValue(prim, prim.assignedTo, c.attr)
@@ -157,7 +158,7 @@ func (p *planner) applyToScores(dep, prim *resource, c *colocation) {
 
 // applyToPriority updates the promotion priority of a dependent that is already assigned to a node. An unassigned
 // primary is treated as being on a different node.
-func (p *planner) applyToPriority(dep, prim *resource, c *colocation) int {
+func (p *placer) applyToPriority(dep, prim *resource, c *colocation) int {
 	if dep.assignedTo == nil {
 		return 0
 	}
@@ -193,7 +194,7 @@ const (
 const undecided = -100 * model.Infinity
 
 // addDependentScores merges the node preferences of a colocation's dependent into the node table of target.
-func (p *planner) addDependentScores(c *colocation, target *resource) {
+func (p *placer) addDependentScores(c *colocation, target *resource) {
 	if !c.hasInfluence(nil) {
 		return
 	}
@@ -206,7 +207,7 @@ func (p *planner) addDependentScores(c *colocation, target *resource) {
 
 // mergeInto merges the node preferences of a colocation's dependent into the node table of target. It works on a copy,
 // because the merge may read the original table.
-func (p *planner) mergeInto(target *resource, c *colocation, flags mergeFlags) {
+func (p *placer) mergeInto(target *resource, c *colocation, flags mergeFlags) {
 	work := p.borrowCopy(target.Allowed)
 	defer p.releaseCopy(work)
 	p.beginMerge()
@@ -215,13 +216,13 @@ func (p *planner) mergeInto(target *resource, c *colocation, flags mergeFlags) {
 }
 
 // beginMerge starts a new merge and resets the count of colocations followed. See maxRepeatedMergeSteps.
-func (p *planner) beginMerge() { p.mergeID, p.mergeSteps = p.mergeID+1, 0 }
+func (p *placer) beginMerge() { p.mergeID, p.mergeSteps = p.mergeID+1, 0 }
 
 func factorOf(c *colocation) float32 { return float32(c.score) / float32(model.Infinity) }
 
 // mergeScores adds a score to each entry of nodes: the best score that source has on a matching node, multiplied by
 // factor. It then recurses into the dependents of source, or into its primaries if mergeThisWith is set.
-func (p *planner) mergeScores(source, target *resource, nodes model.NodeTable, c *colocation, factor float32, flags mergeFlags) {
+func (p *placer) mergeScores(source, target *resource, nodes model.NodeTable, c *colocation, factor float32, flags mergeFlags) {
 	if source.mergingOnto {
 		return
 	}
@@ -255,7 +256,7 @@ func (p *planner) mergeScores(source, target *resource, nodes model.NodeTable, c
 }
 
 // borrowCopy returns a temporary copy of t. Pass the copy to releaseCopy so that its memory can be reused.
-func (p *planner) borrowCopy(t model.NodeTable) model.NodeTable {
+func (p *placer) borrowCopy(t model.NodeTable) model.NodeTable {
 	if n := len(p.spare); n > 0 && len(p.spare[n-1]) == len(t) {
 		kept := p.spare[n-1]
 		p.spare = p.spare[:n-1]
@@ -265,7 +266,7 @@ func (p *planner) borrowCopy(t model.NodeTable) model.NodeTable {
 	return t.Clone()
 }
 
-func (p *planner) releaseCopy(t model.NodeTable) { p.spare = append(p.spare, t) }
+func (p *placer) releaseCopy(t model.NodeTable) { p.spare = append(p.spare, t) }
 
 // maxRepeatedMergeSteps is the number of colocations that one merge follows before it stops revisiting them. Up to this
 // limit, a colocation is followed once for every path that leads to it. In a cyclic mesh of colocations, the number of
@@ -273,11 +274,11 @@ func (p *planner) releaseCopy(t model.NodeTable) { p.spare = append(p.spare, t) 
 // than a thousand steps.
 const maxRepeatedMergeSteps = 10000
 
-func (p *planner) mergeFurther(source, target *resource, nodes model.NodeTable, factor float32, flags mergeFlags) {
+func (p *placer) mergeFurther(source, target *resource, nodes model.NodeTable, factor float32, flags mergeFlags) {
 	this := flags&mergeThisWith != 0
-	list := p.withThis(source)
+	list := withThis(source)
 	if this {
-		list = p.thisWith(source)
+		list = thisWith(source)
 	}
 	for _, c := range list {
 		other := c.dependent
@@ -295,12 +296,12 @@ func (p *planner) mergeFurther(source, target *resource, nodes model.NodeTable, 
 	}
 }
 
-func (p *planner) addMatching(nodes model.NodeTable, source, target *resource, c *colocation, factor float32, nonNegative bool) {
+func (p *placer) addMatching(nodes model.NodeTable, source, target *resource, c *colocation, factor float32, nonNegative bool) {
 	attr := ""
 	if c != nil {
 		attr = c.attr
 	}
-	scores := p.dependentScores(source, c)
+	scores := dependentScores(source, c)
 	for _, n := range p.Nodes {
 		cell := &nodes[n.Index]
 		if !cell.In || cell.Score == undecided {
@@ -310,7 +311,7 @@ func (p *planner) addMatching(nodes model.NodeTable, source, target *resource, c
 		if factor < 0 && best < 0 {
 			// A negative factor would turn the dependent's negative score into a preference for this node. Allow that
 			// only if the dependent has just one possible node.
-			if c == nil || !c.hasInfluence(nil) || c.primary.Stickiness >= -best || !p.onlyOneNode(c.dependent) {
+			if c == nil || !c.hasInfluence(nil) || c.primary.Stickiness >= -best || !onlyOneNode(c.dependent) {
 				continue
 			}
 		}
@@ -334,7 +335,7 @@ func (p *planner) addMatching(nodes model.NodeTable, source, target *resource, c
 // dependentScores returns the node table of r to use when merging the colocation c. Only the first member of a group
 // receives the scores of the group's location constraints. If a later member is the explicit dependent of c, those
 // scores are added to a copy of its table.
-func (p *planner) dependentScores(r *resource, c *colocation) model.NodeTable {
+func dependentScores(r *resource, c *colocation) model.NodeTable {
 	g := r.Parent
 	if c == nil || c.dependent != r || !c.explicit || g == nil || g.Kind != model.Group || g.Children[0] == r {
 		return r.Allowed
@@ -350,7 +351,7 @@ func (p *planner) dependentScores(r *resource, c *colocation) model.NodeTable {
 
 // bestMatchingScore returns the best score in scores among the available nodes that have the same value of attr as n.
 // The attribute is looked up for the resource source on those nodes, and for target on n.
-func (p *planner) bestMatchingScore(source *resource, scores model.NodeTable, target *resource, n *node, attr string) int {
+func (p *placer) bestMatchingScore(source *resource, scores model.NodeTable, target *resource, n *node, attr string) int {
 	if p.uniqueNodeNames && (attr == "" || attr == "#uname") {
 		// Node names are unique, so only n itself can match.
 		if c := scores[n.Index]; c.In && n.Available() {
@@ -362,7 +363,7 @@ func (p *planner) bestMatchingScore(source *resource, scores model.NodeTable, ta
 }
 
 // bestScore returns the best score in t among the available nodes on which attr has the given value.
-func (p *planner) bestScore(r *resource, t model.NodeTable, attr, value string) int {
+func (p *placer) bestScore(r *resource, t model.NodeTable, attr, value string) int {
 	best := -model.Infinity
 	for _, n := range p.Nodes {
 		if c := t[n.Index]; c.In && c.Score > best && n.Available() && p.nodeValue(r, n, attr) == value {
@@ -372,7 +373,7 @@ func (p *planner) bestScore(r *resource, t model.NodeTable, attr, value string) 
 	return best
 }
 
-func (p *planner) onlyOneNode(r *resource) bool {
+func onlyOneNode(r *resource) bool {
 	count := 0
 	for _, c := range r.Allowed {
 		if c.In && c.Score >= 0 {
@@ -380,4 +381,10 @@ func (p *planner) onlyOneNode(r *resource) bool {
 		}
 	}
 	return count == 1
+}
+
+// distinctNodes reports whether all node names are unique, and no guest node stands for its host in a colocation.
+func distinctNodes(c *model.Cluster) bool {
+	return !slices.ContainsFunc(c.Nodes, func(n *model.Node) bool { return n.InBundle || c.Node(n.Name) != n }) &&
+		!slices.ContainsFunc(c.All, (*model.Resource).UsesHostAttributes)
 }

@@ -1,11 +1,12 @@
 package sched
 
 import (
-	"gpcs/internal/cib/model"
 	"slices"
+
+	"gpcs/internal/cib/model"
 )
 
-func (p *planner) applyFromClone(dep, prim *resource, c *colocation) int {
+func (p *placer) applyFromClone(dep, prim *resource, c *colocation) int {
 	switch {
 	case prim.provisional:
 		return 0
@@ -66,7 +67,7 @@ func (c *colocation) interleaved() bool {
 
 // applyInterleaved applies a colocation between dep and partner, the matching instance of the primary. If there is no
 // partner and the colocation is mandatory, dep is not assigned to any node.
-func (p *planner) applyInterleaved(dep, partner *resource, c *colocation) int {
+func (p *placer) applyInterleaved(dep, partner *resource, c *colocation) int {
 	if partner != nil {
 		return p.applyColocation(dep, partner, c, true)
 	}
@@ -78,11 +79,11 @@ func (p *planner) applyInterleaved(dep, partner *resource, c *colocation) int {
 
 // compatibleInstance returns the instance of clone on the same node as rsc, or nil. If rsc has no node, it tries the
 // allowed nodes of rsc, best first. current selects the current nodes instead of the assigned ones.
-func (p *planner) compatibleInstance(rsc, clone *resource, role model.Role, current bool) *resource {
+func (ws *workspace) compatibleInstance(rsc, clone *resource, role model.Role, current bool) *resource {
 	if n := rsc.location(current); n != nil {
 		return instanceOn(clone, n, role, current)
 	}
-	for _, n := range p.sortedNodes(rsc, nil) {
+	for _, n := range ws.sortedNodes(rsc, nil) {
 		if k := instanceOn(clone, n, role, current); k != nil {
 			return k
 		}

@@ -27,20 +27,20 @@ type colocation struct {
 	followedIn int // ID of the last score merge that followed this colocation; see maxRepeatedMergeSteps
 }
 
-func (p *planner) unpackColocation(def cib.Constraint) {
+func (cb *constraintBuilder) unpackColocation(def cib.Constraint) {
 	score := model.ParseScore(def.Score)
 	if sets := cib.ResourceSets(def.XML); len(sets) > 0 {
-		p.colocateSets(def.ID, sets, score, def.Influence)
+		cb.colocateSets(def.ID, sets, score, def.Influence)
 		return
 	}
-	dep, depMany := p.asSet(def.Resource)
-	prim, primMany := p.asSet(def.With)
+	dep, depMany := cb.asSet(def.Resource)
+	prim, primMany := cb.asSet(def.With)
 	dep.Role, prim.Role = def.ResourceRole, def.WithRole
 	if depMany && primMany {
 		return // a colocation between two templates or tags is ambiguous
 	}
 	if depMany || primMany {
-		p.colocateTwoSets(def.ID, dep, prim, score, def.Influence)
+		cb.colocateTwoSets(def.ID, dep, prim, score, def.Influence)
 		return
 	}
 	if len(dep.list) == 0 || len(prim.list) == 0 {
@@ -49,21 +49,21 @@ func (p *planner) unpackColocation(def cib.Constraint) {
 	c := &colocation{id: def.ID, explicit: true, dependent: dep.list[0], primary: prim.list[0], score: score, attr: def.NodeAttribute.Text,
 		depRole: model.ParseRole(dep.Role), primRole: model.ParseRole(prim.Role)}
 	c.influence = value.BoolOr(def.Influence, c.dependent.Critical)
-	p.addColocation(c)
+	cb.addColocation(c)
 }
 
-func (p *planner) colocateSets(id string, sets []*cib.Element, score int, influence string) {
+func (cb *constraintBuilder) colocateSets(id string, sets []*cib.Element, score int, influence string) {
 	var last *resourceSet
-	for _, set := range p.readSets(sets) {
-		p.colocateWithin(set, score, influence)
+	for _, set := range cb.readSets(sets) {
+		cb.colocateWithin(set, score, influence)
 		if last != nil {
-			p.colocateTwoSets(id, *last, set, score, influence)
+			cb.colocateTwoSets(id, *last, set, score, influence)
 		}
 		last = &set
 	}
 }
 
-func (p *planner) colocateWithin(s resourceSet, score int, influence string) {
+func (cb *constraintBuilder) colocateWithin(s resourceSet, score int, influence string) {
 	if s.Score != "" {
 		score = model.ParseScore(s.Score)
 	}
@@ -72,11 +72,11 @@ func (p *planner) colocateWithin(s resourceSet, score int, influence string) {
 	}
 	pair := func(dep, prim *resource) {
 		role := model.ParseRole(s.Role)
-		p.addColocation(&colocation{id: s.ID, explicit: true, dependent: dep, primary: prim, score: score, depRole: role, primRole: role,
+		cb.addColocation(&colocation{id: s.ID, explicit: true, dependent: dep, primary: prim, score: score, depRole: role, primRole: role,
 			influence: value.BoolOr(influence, dep.Critical)})
 	}
 	known, _ := s.UpToUnknown()
-	list := p.resourcesOf(known)
+	list := cb.resourcesOf(known)
 	for i, r := range list {
 		switch {
 		case i == 0:
@@ -94,20 +94,20 @@ func (p *planner) colocateWithin(s resourceSet, score int, influence string) {
 
 // colocateTwoSets makes the set dep depend on the set prim. If dep is sequential, only its first member is used. If
 // prim is sequential, only its last member is used.
-func (p *planner) colocateTwoSets(id string, dep, prim resourceSet, score int, influence string) {
+func (cb *constraintBuilder) colocateTwoSets(id string, dep, prim resourceSet, score int, influence string) {
 	for _, d := range dep.edge(false) {
 		for _, q := range prim.edge(true) {
 			if d == nil || q == nil {
 				continue
 			}
-			p.addColocation(&colocation{id: id, explicit: true, dependent: d, primary: q, score: score, depRole: model.ParseRole(dep.Role),
+			cb.addColocation(&colocation{id: id, explicit: true, dependent: d, primary: q, score: score, depRole: model.ParseRole(dep.Role),
 				primRole: model.ParseRole(prim.Role), influence: value.BoolOr(influence, d.Critical)})
 		}
 	}
 }
 
 // addColocation registers a colocation with both of its resources. A colocation with score 0 is ignored.
-func (p *planner) addColocation(c *colocation) {
+func (as *actionSet) addColocation(c *colocation) {
 	if c.score == 0 {
 		return
 	}
@@ -120,8 +120,8 @@ func (p *planner) addColocation(c *colocation) {
 	c.dependent.colocThis = insertColocation(c.dependent.colocThis, c, colocation.primaryResource)
 	c.primary.colocWith = insertColocation(c.primary.colocWith, c, colocation.dependentResource)
 	if c.score <= -model.Infinity {
-		p.orderAntiColocation(c.dependent, c.depRole, c.primary, c.primRole)
-		p.orderAntiColocation(c.primary, c.primRole, c.dependent, c.depRole)
+		as.orderAntiColocation(c.dependent, c.depRole, c.primary, c.primRole)
+		as.orderAntiColocation(c.primary, c.primRole, c.dependent, c.depRole)
 	}
 }
 
@@ -151,7 +151,7 @@ func colocatedLater(a, b *resource) bool {
 
 // orderAntiColocation orders the actions of two resources that must not share a node, so that the resource "first"
 // leaves a node or role before the resource "then" takes it over.
-func (p *planner) orderAntiColocation(first *resource, firstRole model.Role, then *resource, thenRole model.Role) {
+func (as *actionSet) orderAntiColocation(first *resource, firstRole model.Role, then *resource, thenRole model.Role) {
 	leave, enter := []string{ophistory.Stop}, []string{ophistory.Start}
 	switch firstRole {
 	case model.RolePromoted:
@@ -167,7 +167,7 @@ func (p *planner) orderAntiColocation(first *resource, firstRole model.Role, the
 	}
 	for _, f := range leave {
 		for _, t := range enter {
-			p.orderTasks(first, f, then, t, ifRequiredOnSameNode)
+			as.orderTasks(first, f, then, t, ifRequiredOnSameNode)
 		}
 	}
 }
@@ -185,29 +185,29 @@ func (c *colocation) hasInfluence(r *resource) bool {
 type colocSide struct {
 	of      func(r *resource) []*colocation
 	partner func(c colocation) *resource // resource at the other end
-	group   func(p *planner, group, orig *resource, list []*colocation) []*colocation
+	group   func(group, orig *resource, list []*colocation) []*colocation
 }
 
 func dependentSide() colocSide {
-	return colocSide{of: func(r *resource) []*colocation { return r.colocThis }, partner: colocation.primaryResource, group: (*planner).groupThisWith}
+	return colocSide{of: func(r *resource) []*colocation { return r.colocThis }, partner: colocation.primaryResource, group: groupThisWith}
 }
 
 func primarySide() colocSide {
-	return colocSide{of: func(r *resource) []*colocation { return r.colocWith }, partner: colocation.dependentResource, group: (*planner).groupWithThis}
+	return colocSide{of: func(r *resource) []*colocation { return r.colocWith }, partner: colocation.dependentResource, group: groupWithThis}
 }
 
 // thisWith returns the colocations in which r is the dependent, including those inherited from its ancestors.
-func (p *planner) thisWith(r *resource) []*colocation {
-	return p.addColocations(dependentSide(), r, r, nil)
+func thisWith(r *resource) []*colocation {
+	return addColocations(dependentSide(), r, r, nil)
 }
 
 // withThis returns the colocations in which r is the primary, including those inherited from its ancestors.
-func (p *planner) withThis(r *resource) []*colocation {
-	return p.addColocations(primarySide(), r, r, nil)
+func withThis(r *resource) []*colocation {
+	return addColocations(primarySide(), r, r, nil)
 }
 
 // addColocations adds to list the colocations of r that apply to orig. r is orig or one of its ancestors.
-func (p *planner) addColocations(side colocSide, r, orig *resource, list []*colocation) []*colocation {
+func addColocations(side colocSide, r, orig *resource, list []*colocation) []*colocation {
 	switch r.Kind {
 	case model.Primitive:
 		if r != orig {
@@ -217,22 +217,22 @@ func (p *planner) addColocations(side colocSide, r, orig *resource, list []*colo
 		if len(r.Children) == 0 {
 			return list
 		}
-		return side.group(p, r, orig, list)
+		return side.group(r, orig, list)
 	case model.Bundle:
 		if !bundleColocationsApply(r, orig) {
 			return list
 		}
 		return mergeColocations(list, side.of(r), side.partner)
 	}
-	return p.addWithParents(side, r, orig, list)
+	return addWithParents(side, r, orig, list)
 }
 
-func (p *planner) addWithParents(side colocSide, r, orig *resource, list []*colocation) []*colocation {
+func addWithParents(side colocSide, r, orig *resource, list []*colocation) []*colocation {
 	list = mergeColocations(list, side.of(r), side.partner)
 	if r.Parent == nil {
 		return list
 	}
-	return p.addColocations(side, r.Parent, orig, list)
+	return addColocations(side, r.Parent, orig, list)
 }
 
 // addMembers adds to list the explicit colocations of all group members other than orig, because they affect the whole
@@ -254,9 +254,9 @@ func addMembers(side colocSide, group, orig *resource, list []*colocation) []*co
 // groupThisWith adds to list the colocations in which group r is the dependent and that apply to orig. Normally they
 // apply only to the first member. An unmanaged member cannot move, so the group's mandatory colocations also apply
 // directly to the members after it.
-func (p *planner) groupThisWith(r, orig *resource, list []*colocation) []*colocation {
+func groupThisWith(r, orig *resource, list []*colocation) []*colocation {
 	if orig == r || orig == r.Children[0] {
-		return addMembers(dependentSide(), r, orig, p.addWithParents(dependentSide(), r, orig, list))
+		return addMembers(dependentSide(), r, orig, addWithParents(dependentSide(), r, orig, list))
 	}
 	for _, m := range r.Children {
 		if m == orig {
@@ -276,11 +276,11 @@ func (p *planner) groupThisWith(r, orig *resource, list []*colocation) []*coloca
 
 // groupWithThis adds to list the colocations in which group r is the primary. They apply only to the group itself and
 // to its last member.
-func (p *planner) groupWithThis(r, orig *resource, list []*colocation) []*colocation {
+func groupWithThis(r, orig *resource, list []*colocation) []*colocation {
 	if orig != r && orig != r.Children[len(r.Children)-1] {
 		return list
 	}
-	return addMembers(primarySide(), r, orig, p.addWithParents(primarySide(), r, orig, list))
+	return addMembers(primarySide(), r, orig, addWithParents(primarySide(), r, orig, list))
 }
 
 // mergeColocations adds the colocations in add to list. If list is not empty, Pacemaker inserts the first element of

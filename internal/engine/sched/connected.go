@@ -18,7 +18,7 @@ const connectWaitSeconds = 3
 
 // preferConnected returns the node on which to start r. It normally returns the argument chosen. If that node is not
 // connected yet, the result may be another usable node.
-func (p *planner) preferConnected(r *resource, chosen *node) *node {
+func (p *placer) preferConnected(r *resource, chosen *node) *node {
 	if connected(chosen) || chosen.InBundle || slices.Contains(r.RunningOn, chosen) || r.top.Kind >= model.Clone || !chosen.Available() {
 		return chosen
 	}
@@ -41,11 +41,11 @@ func (p *planner) preferConnected(r *resource, chosen *node) *node {
 
 // skipNeverConnected keeps resources from waiting for remote nodes that have never been connected and do not connect in
 // time. Such nodes cannot be running anything. Pacemaker fences them first, and starts nothing if that fails.
-func (p *planner) skipNeverConnected() {
-	for _, n := range p.Nodes {
-		if p.nativeRules() && neverConnected(n) {
+func (cb *constraintBuilder) skipNeverConnected() {
+	for _, n := range cb.Nodes {
+		if cb.nativeRules() && neverConnected(n) {
 			n.Unclean = false
-			n.Online = n.Online && !p.connectFailedOrOverdue(n)
+			n.Online = n.Online && !cb.connectFailedOrOverdue(n)
 		}
 	}
 }
@@ -59,16 +59,16 @@ func neverConnected(n *node) bool {
 
 // orderAfterLauncherProbes delays the start of resources that were last active on an offline guest node until the
 // guest's launcher has been probed. The guest may still be running if the daemon on its host has restarted.
-func (p *planner) orderAfterLauncherProbes() {
-	for _, n := range p.Nodes {
+func (ab *actionBuilder) orderAfterLauncherProbes() {
+	for _, n := range ab.Nodes {
 		launcher := n.launcher()
-		if !p.nativeRules() || launcher == nil || n.Online || !slices.ContainsFunc(p.Nodes, func(m *node) bool {
+		if !ab.nativeRules() || launcher == nil || n.Online || !slices.ContainsFunc(ab.Nodes, func(m *node) bool {
 			return m.Kind == model.Member && m.Online && !launcher.Known[m.Index]
 		}) {
 			continue
 		}
 		for _, r := range n.Active {
-			p.orderTasks(launcher, ophistory.Monitor, p.resource(r), ophistory.Start, ordered)
+			ab.orderTasks(launcher, ophistory.Monitor, ab.resource(r), ophistory.Start, ordered)
 		}
 	}
 }
@@ -88,12 +88,12 @@ func awaitsReconnect(n *node) bool {
 
 // countAssigned updates the counts of resources assigned to n. by is 1 if r is being assigned, and -1 if it is being
 // unassigned.
-func (p *planner) countAssigned(n *node, r *resource, by int) {
+func (ws *workspace) countAssigned(n *node, r *resource, by int) {
 	n.assigned += by
-	if !p.nativeRules() || !r.IsRemoteConnection {
+	if !ws.nativeRules() || !r.IsRemoteConnection {
 		return
 	}
-	if remote := p.node(p.NodeByID(r.ID)); remote != nil && awaitsReconnect(remote) {
+	if remote := ws.node(ws.NodeByID(r.ID)); remote != nil && awaitsReconnect(remote) {
 		n.reconnecting += by
 	}
 }
@@ -111,8 +111,8 @@ func (n *node) resourceCount(now *node) int {
 
 // avoidGuests bans a bundle container from all guest nodes if the container has a remote connection. Such containers
 // are not probed on guest nodes, so a container that kept running on a guest would be started a second time.
-func (p *planner) avoidGuests(container *resource) {
-	for _, n := range p.Nodes {
+func (cb *constraintBuilder) avoidGuests(container *resource) {
+	for _, n := range cb.Nodes {
 		if n.Kind == model.GuestNode && container.Allowed[n.Index].In {
 			container.Allowed[n.Index].Score = -model.Infinity
 		}
@@ -135,33 +135,33 @@ func failedToConnect(n *node) bool {
 
 // connectFailedOrOverdue reports whether the connection to n has failed before, or has been starting for at least
 // connectWaitSeconds. If it is still within that time, a recheck is scheduled.
-func (p *planner) connectFailedOrOverdue(n *node) bool {
+func (ws *workspace) connectFailedOrOverdue(n *node) bool {
 	conn := n.Connection
-	if slices.ContainsFunc(p.Nodes, func(m *node) bool { count, _ := p.FailCount(conn.Resource, m.modelNode()); return count > 0 }) {
+	if slices.ContainsFunc(ws.Nodes, func(m *node) bool { count, _ := ws.FailCount(conn.Resource, m.modelNode()); return count > 0 }) {
 		return true
 	}
-	since := p.Now
+	since := ws.Now
 	if conn.StartPending && conn.PendingSince > 0 {
 		since = conn.PendingSince
 	}
-	p.recheckBy = model.EarlierRecheck(p.recheckBy, since+connectWaitSeconds, p.Now)
-	return p.Now >= since+connectWaitSeconds
+	ws.recheckBy = model.EarlierRecheck(ws.recheckBy, since+connectWaitSeconds, ws.Now)
+	return ws.Now >= since+connectWaitSeconds
 }
 
 // mayHideResources reports whether n is a guest node that may run resources unknown to the cluster. That is the case if
 // n has no history and will not be probed, for example after all daemons have restarted. The guest's container may
 // still be running, so starts must wait until the container is known to be stopped.
-func (p *planner) mayHideResources(n *node) bool {
+func (ab *actionBuilder) mayHideResources(n *node) bool {
 	container := n.launcher()
-	return p.nativeRules() && container != nil && !n.InBundle && n.State == nil &&
+	return ab.nativeRules() && container != nil && !n.InBundle && n.State == nil &&
 		(container.Role == model.RoleStopped || container.NextRole == model.RoleStopped)
 }
 
 // waitsForContainerProbes reports whether a start of r must wait until the guest's container has been probed on all
 // nodes. It must not wait if r has resource-discovery=never on an unconnected remote node. That node's connection may
 // depend on r, and the container's probe there depends on the connection, so waiting could deadlock.
-func (p *planner) waitsForContainerProbes(r *resource, guest *node) bool {
-	return p.nativeRules() && !guest.InBundle && !slices.ContainsFunc(p.Nodes, func(n *node) bool {
+func (ab *actionBuilder) waitsForContainerProbes(r *resource, guest *node) bool {
+	return ab.nativeRules() && !guest.InBundle && !slices.ContainsFunc(ab.Nodes, func(n *node) bool {
 		return n.Kind == model.RemoteNode && !connected(n) && r.Allowed[n.Index].Discovery == model.DiscoverNever
 	})
 }

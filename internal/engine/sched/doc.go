@@ -3,7 +3,7 @@
 // to pacemaker-schedulerd and its libraries.
 //
 // Scheduling is a pure function: it does not read the clock or any file, and keeps no state between calls. DESIGN.md
-// describes the phases and the scoring, and testdata/rules has an example of each rule. Nodes and resources have small
+// describes the stages and the scoring, and testdata/rules has an example of each rule. Nodes and resources have small
 // integer indices, and score tables are slices indexed by node.
 //
 // Package engine/transition numbers the transitions and walks the graph. Package engine/executor runs the operations.

@@ -14,38 +14,38 @@ import (
 
 // markFence marks n as unclean and creates its fencing action. It is used for nodes that turn out to need fencing
 // during scheduling.
-func (p *planner) markFence(n *node, reason string) {
+func (as *actionSet) markFence(n *node, reason string) {
 	var conn, launcher *model.ResourceStatus
 	if n.Connection != nil {
 		conn, launcher = &n.Connection.ResourceStatus, n.Connection.ContainedBy.status()
 	}
 	if n.MarkUnclean(n.Kind, conn, launcher) {
-		p.fenceAction(n, "", true, reason, false)
+		as.fenceAction(n, "", true, reason, false)
 	}
 }
 
-func (p *planner) canFence(n *node) bool {
-	return p.FencingPossible(n.Node, func(n *model.Node) bool { return p.node(n).Online })
+func (ws *workspace) canFence(n *node) bool {
+	return ws.FencingPossible(n.Node, func(n *model.Node) bool { return ws.node(n).Online })
 }
 
 // fenceAction returns the fencing action for n, and creates it if necessary. op is "on" for unfencing, or "" for the
 // configured fencing-action.
-func (p *planner) fenceAction(n *node, op string, isOptional bool, reason string, delay bool) *action {
-	op = cmp.Or(op, p.Config.FencingAction)
+func (as *actionSet) fenceAction(n *node, op string, isOptional bool, reason string, delay bool) *action {
+	op = cmp.Or(op, as.Config.FencingAction)
 	key := "stonith-" + n.Name + "-" + op
-	a := p.globalActions[key]
+	a := as.globalActions[key]
 	if a == nil {
-		a = p.ensureAction(nil, key, graph.Fence, n, true)
+		a = as.ensureAction(nil, key, graph.Fence, n, true)
 		a.meta.Set("on_node", n.Name)
 		a.meta.Set("on_node_uuid", n.ID)
 		a.meta.Set("stonith_action", op)
-		isOptional = !p.deviceDigests(a) && isOptional
+		isOptional = !as.deviceDigests(a) && isOptional
 	}
 	_, has := a.meta.Lookup("priority-fencing-delay")
-	if p.Config.PriorityFencingDelay > 0 && (delay || has) {
-		a.meta.Set("priority-fencing-delay", strconv.FormatInt(p.priorityDelay(n), 10))
+	if as.Config.PriorityFencingDelay > 0 && (delay || has) {
+		a.meta.Set("priority-fencing-delay", strconv.FormatInt(as.priorityDelay(n), 10))
 	}
-	if !isOptional && p.canFence(n) {
+	if !isOptional && as.canFence(n) {
 		a.clear(optional)
 	}
 	a.setReason(reason, false)
@@ -55,13 +55,13 @@ func (p *planner) fenceAction(n *node, op string, isOptional bool, reason string
 // priorityDelay returns the delay in seconds before n is fenced. Only the lost node with the highest resource priority
 // gets priority-fencing-delay, so that it survives a split brain. There is no delay if n is online, if the local
 // partition has a majority, or if all nodes have the same priority.
-func (p *planner) priorityDelay(n *node) int64 {
+func (ws *workspace) priorityDelay(n *node) int64 {
 	if n.Kind != model.Member || n.Online {
 		return 0
 	}
 	online := 0
 	var priorities []int
-	for _, m := range p.Nodes {
+	for _, m := range ws.Nodes {
 		if m.Kind != model.Member {
 			continue
 		}
@@ -74,34 +74,34 @@ func (p *planner) priorityDelay(n *node) int64 {
 	if online > len(priorities)/2 || slices.Min(priorities) == top || n.Priority < top {
 		return 0
 	}
-	return p.Config.PriorityFencingDelay / 1000
+	return ws.Config.PriorityFencingDelay / 1000
 }
 
 // scheduleFencing schedules fencing for unclean nodes, and shutdown for nodes that have requested it. The DC is fenced
 // or shut down last.
-func (p *planner) scheduleFencing() {
-	managed := slices.ContainsFunc(p.All, func(r *resource) bool { return r.Managed })
+func (ab *actionBuilder) scheduleFencing() {
+	managed := slices.ContainsFunc(ab.All, func(r *resource) bool { return r.Managed })
 	var dc *action
 	var fences, shutdowns []*action
-	for _, n := range p.Nodes {
+	for _, n := range ab.Nodes {
 		switch {
 		case n.Kind == model.GuestNode:
-			if n.RequiresReset && managed && p.canFence(n) {
-				p.fenceGuest(n)
+			if n.RequiresReset && managed && ab.canFence(n) {
+				ab.fenceGuest(n)
 			}
-		case managed && n.Unclean && p.canFence(n):
-			a := p.fenceAction(n, "", false, "node is unclean", false)
-			p.orderVsFencing(a)
+		case managed && n.Unclean && ab.canFence(n):
+			a := ab.fenceAction(n, "", false, "node is unclean", false)
+			ab.orderVsFencing(a)
 			if n.DC {
 				dc = a
 				break
 			}
-			if !p.Config.ConcurrentFencing && len(fences) > 0 {
-				p.link(fences[len(fences)-1], a, ordered)
+			if !ab.Config.ConcurrentFencing && len(fences) > 0 {
+				ab.link(fences[len(fences)-1], a, ordered)
 			}
 			fences = append(fences, a)
 		case n.Kind == model.Member && n.Online && n.ShuttingDown:
-			a := p.shutdownAction(n)
+			a := ab.shutdownAction(n)
 			if n.DC {
 				dc = a
 			} else {
@@ -109,42 +109,42 @@ func (p *planner) scheduleFencing() {
 			}
 		}
 	}
-	p.orderDCLast(dc, fences, shutdowns)
+	ab.orderDCLast(dc, fences, shutdowns)
 }
 
-func (p *planner) orderDCLast(dc *action, fences, shutdowns []*action) {
+func (ab *actionBuilder) orderDCLast(dc *action, fences, shutdowns []*action) {
 	if dc == nil {
 		return
 	}
 	before := fences
-	if !p.Config.ConcurrentFencing { // the fencing actions are chained, so waiting for the last is enough
+	if !ab.Config.ConcurrentFencing { // the fencing actions are chained, so waiting for the last is enough
 		before = fences[max(0, len(fences)-1):]
 	}
 	if dc.task == graph.Shutdown {
 		before = append(before, shutdowns...)
 	}
 	for _, a := range slices.Backward(before) {
-		p.link(a, dc, ordered)
+		ab.link(a, dc, ordered)
 	}
 }
 
-func (p *planner) shutdownAction(n *node) *action {
-	a := p.ensureAction(nil, "do_shutdown-"+n.Name, graph.Shutdown, n, false)
+func (ab *actionBuilder) shutdownAction(n *node) *action {
+	a := ab.ensureAction(nil, "do_shutdown-"+n.Name, graph.Shutdown, n, false)
 	a.meta.Set("op_no_wait", "true")
-	for _, stop := range slices.Backward(p.actions) {
+	for _, stop := range slices.Backward(ab.actions) {
 		if stop.task != ophistory.Stop || stop.node != n || stop.rsc == nil || stop.rsc.Maintenance || n.Maintenance ||
 			!stop.rsc.Managed && !stop.rsc.Blocked {
 			continue
 		}
 		stop.clear(optional)
-		p.order(ordering{firstAct: stop, first: stop.rsc, thenAct: a, flags: ordered | unrunnableFirstBlocks})
+		ab.order(ordering{firstAct: stop, first: stop.rsc, thenAct: a, flags: ordered | unrunnableFirstBlocks})
 	}
 	return a
 }
 
 // orderVsFencing orders resource actions relative to the fencing of a node.
-func (p *planner) orderVsFencing(fence *action) {
-	for _, top := range p.Resources {
+func (ab *actionBuilder) orderVsFencing(fence *action) {
+	for _, top := range ab.Resources {
 		top.eachLeaf(func(r *resource) {
 			if !r.Managed {
 				return
@@ -152,19 +152,19 @@ func (p *planner) orderVsFencing(fence *action) {
 			// A remote node's connection cannot run in a guest. Waiting for the guest would create an ordering cycle,
 			// because the guest counts as fenced only after its container was probed on all nodes, including that
 			// remote node.
-			if p.nativeRules() && fence.node.Kind == model.GuestNode && r.IsRemoteConnection && r.ContainedBy == nil {
+			if ab.nativeRules() && fence.node.Kind == model.GuestNode && r.IsRemoteConnection && r.ContainedBy == nil {
 				return
 			}
 			for _, a := range slices.Backward(r.actions) {
 				switch {
 				case a.needs >= model.RequiresFencing:
-					p.link(fence, a, ordered)
+					ab.link(fence, a, ordered)
 				case a.needs == model.RequiresQuorum && a.task == ophistory.Start && r.Allowed[fence.node.Index].In && !r.probedOn(fence.node):
 					// The resource's state on the fenced node is unknown, so it may be active there.
-					p.link(fence, a, ordered|unrunnableFirstBlocks)
+					ab.link(fence, a, ordered|unrunnableFirstBlocks)
 				}
 			}
-			p.stopsVsFencing(r, fence)
+			ab.stopsVsFencing(r, fence)
 		})
 	}
 }
@@ -175,7 +175,7 @@ func (r *resource) probedOn(n *node) bool {
 }
 
 // stopsVsFencing turns the stops and demotes of r on the fenced node into pseudo-actions, because fencing implies them.
-func (p *planner) stopsVsFencing(r *resource, fence *action) {
+func (ab *actionBuilder) stopsVsFencing(r *resource, fence *action) {
 	n := fence.node
 	implied := r.Requires >= model.RequiresFencing || n.Kind == model.GuestNode
 	stops := r.findAll(r.key(ophistory.Stop), n)
@@ -187,19 +187,19 @@ func (p *planner) stopsVsFencing(r *resource, fence *action) {
 		a.set(pseudo | runnable)
 		if implied {
 			if !r.InBundle() { // in a bundle, this would create a cycle; ordering the parent's stop is enough
-				p.link(fence, a, guestAllowed)
+				ab.link(fence, a, guestAllowed)
 			}
-			p.link(fence, parentStop, guestAllowed)
+			ab.link(fence, parentStop, guestAllowed)
 		}
 		if r.Notify {
-			p.notifyAfterFencing(r, a, fence)
+			ab.notifyAfterFencing(r, a, fence)
 		}
 	}
 	for _, a := range r.findAll(r.key(ophistory.Demote), n) {
 		if !n.Online || n.Unclean || r.Failed {
 			a.set(pseudo | runnable)
 			if implied && !r.InBundle() {
-				p.link(fence, a, guestAllowed|ordered)
+				ab.link(fence, a, guestAllowed|ordered)
 			}
 		}
 	}
@@ -207,7 +207,7 @@ func (p *planner) stopsVsFencing(r *resource, fence *action) {
 
 // fenceGuest creates a fencing pseudo-action for a guest node. The guest is actually fenced by stopping or restarting
 // its launcher.
-func (p *planner) fenceGuest(n *node) {
+func (ab *actionBuilder) fenceGuest(n *node) {
 	launcher := n.Connection.ContainedBy
 	op := "off"
 	var stop *action
@@ -217,19 +217,19 @@ func (p *planner) fenceGuest(n *node) {
 			op = "reboot"
 		}
 	}
-	a := p.fenceAction(n, op, false, "guest is unclean", false)
+	a := ab.fenceAction(n, op, false, "guest is unclean", false)
 	a.set(pseudo | runnable)
 	switch {
 	case stop != nil && stop.is(pseudo):
-		p.link(p.fenceAction(stop.node, "", false, "", false), a, unrunnableFirstBlocks|firstImpliesThen)
+		ab.link(ab.fenceAction(stop.node, "", false, "", false), a, unrunnableFirstBlocks|firstImpliesThen)
 	case stop != nil:
-		p.link(stop, a, unrunnableFirstBlocks|firstImpliesThen)
+		ab.link(stop, a, unrunnableFirstBlocks|firstImpliesThen)
 	default:
 		// The launcher appears to be stopped, but perhaps only because its history was cleaned up. Wait for the
 		// connection's stop, which is ordered after the launcher's probe.
 		if s := n.Connection.find("", ophistory.Stop, nil); s != nil {
-			p.link(s, a, ordered)
+			ab.link(s, a, ordered)
 		}
 	}
-	p.orderVsFencing(a)
+	ab.orderVsFencing(a)
 }

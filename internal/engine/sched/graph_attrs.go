@@ -14,13 +14,13 @@ import (
 
 // exportAttrs returns the attributes of a graph action, sorted by name: the agent's parameters, and the meta-attributes
 // with the prefix CRM_meta_.
-func (p *planner) exportAttrs(a *action, kind graph.Kind) []value.Attr {
+func (gb *graphBuilder) exportAttrs(a *action, kind graph.Kind) []value.Attr {
 	v := make(option.Values, 0, 24)
-	params, meta := p.actionAttributes(a)
+	params, meta := gb.actionAttributes(a)
 	v.SetDefaults(params)
 	r := a.rsc
 	if r != nil && (r.Kind == model.Primitive || a.node != nil) {
-		v.SetDefaults(p.Params(r.Resource, a.node.modelNode()))
+		v.SetDefaults(gb.Params(r.Resource, a.node.modelNode()))
 	}
 	for _, at := range meta {
 		addMeta(&v, at.Name, at.Value)
@@ -33,9 +33,9 @@ func (p *planner) exportAttrs(a *action, kind graph.Kind) []value.Attr {
 		model.SetHostAddress(v, r.containerHost())
 	}
 	for o := r; o != nil; o = o.Parent {
-		p.addResourceMeta(&v, o)
+		addResourceMeta(&v, o)
 	}
-	p.hostAttrs(&v, a)
+	hostAttrs(&v, a)
 	slices.SortStableFunc(v, func(a, b value.Attr) int { return strings.Compare(a.Name, b.Name) })
 	return v
 }
@@ -48,7 +48,7 @@ func addMeta(v *option.Values, name, value string) {
 }
 
 // addResourceMeta adds the meta-attributes that describe r itself, such as its instance number or its clone options.
-func (p *planner) addResourceMeta(v *option.Values, r *resource) {
+func addResourceMeta(v *option.Values, r *resource) {
 	if r.ContainedBy != nil {
 		addMeta(v, "container", r.ContainedBy.ID)
 	}
@@ -81,7 +81,7 @@ func (p *planner) addResourceMeta(v *option.Values, r *resource) {
 }
 
 // hostAttrs adds the name of the physical host to the attributes of an action on a guest node.
-func (p *planner) hostAttrs(v *option.Values, a *action) {
+func hostAttrs(v *option.Values, a *action) {
 	if a.node == nil || a.rsc == nil || a.node.launcher() == nil {
 		return
 	}
@@ -108,13 +108,13 @@ func (p *planner) hostAttrs(v *option.Values, a *action) {
 // routerOf returns the name of the cluster node that relays an action to a remote or guest node, or "" for an action on
 // a cluster node. If the connection moves, actions that run before the move use its old node, and all others use its
 // new node.
-func (p *planner) routerOf(a *action) string {
+func (gb *graphBuilder) routerOf(a *action) string {
 	n := a.node
 	if n.Kind == model.Member || n.Connection == nil {
 		return ""
 	}
 	conn := n.Connection
-	began, ended := p.connectionHolder(conn), conn.assignedTo
+	began, ended := gb.connectionHolder(conn), conn.assignedTo
 	if began == nil {
 		return nameOf(ended)
 	}
@@ -124,12 +124,12 @@ func (p *planner) routerOf(a *action) string {
 	if conn.PartialTarget != nil {
 		return nameOf(ended) // the connection is already migrating
 	}
-	if a.task == ophistory.Monitor && a.interval == 0 && p.probesUseOpenConnection(n) {
+	if a.task == ophistory.Monitor && a.interval == 0 && gb.probesUseOpenConnection(n) {
 		return nameOf(began)
 	}
 	task := a.task
 	if task == ophistory.Notify {
-		task = p.originalTask(a)
+		task = originalTask(a)
 	}
 	switch task {
 	case ophistory.Cancel, ophistory.Stop, ophistory.Demote, ophistory.MigrateTo, ophistory.MigrateFrom:

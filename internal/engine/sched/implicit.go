@@ -8,71 +8,71 @@ import (
 
 // This file creates the implicit constraints that follow from the kind of a resource.
 
-func (p *planner) implicitConstraints(r *resource) {
+func (cb *constraintBuilder) implicitConstraints(r *resource) {
 	switch r.Kind {
 	case model.Group:
-		p.groupConstraints(r)
+		cb.groupConstraints(r)
 	case model.Clone:
-		p.cloneConstraints(r)
+		cb.cloneConstraints(r)
 	case model.Bundle:
-		p.bundleConstraints(r)
+		cb.bundleConstraints(r)
 	default:
-		p.primitiveConstraints(r)
+		cb.primitiveConstraints(r)
 	}
 }
 
-func (p *planner) primitiveConstraints(r *resource) {
+func (cb *constraintBuilder) primitiveConstraints(r *resource) {
 	if !r.Managed {
 		return
 	}
-	p.orderTasks(r, ophistory.Stop, r, ophistory.Start, ordered|firstImpliesThen|intermediateStop)
+	cb.orderTasks(r, ophistory.Stop, r, ophistory.Start, ordered|firstImpliesThen|intermediateStop)
 	if r.top.Promotable || r.Role > model.RoleUnpromoted {
-		p.orderTasks(r, ophistory.Demote, r, ophistory.Stop, promotedThenImpliesFirst)
-		p.orderTasks(r, ophistory.Start, r, ophistory.Promote, unrunnableFirstBlocks)
+		cb.orderTasks(r, ophistory.Demote, r, ophistory.Stop, promotedThenImpliesFirst)
+		cb.orderTasks(r, ophistory.Start, r, ophistory.Promote, unrunnableFirstBlocks)
 	}
-	p.orderTasks(r, graph.DeleteHistory, r, ophistory.Monitor, ifOnSameNode|thenCancelsFirst)
-	p.orderRestartVsUnfence(r)
-	if len(r.Utilization) > 0 && p.Config.Placement != "default" {
-		p.loadStopped(r)
+	cb.orderTasks(r, graph.DeleteHistory, r, ophistory.Monitor, ifOnSameNode|thenCancelsFirst)
+	cb.orderRestartVsUnfence(r)
+	if len(r.Utilization) > 0 && cb.Config.Placement != "default" {
+		cb.loadStopped(r)
 	}
 	if r.ContainedBy != nil {
-		p.containerConstraints(r)
+		cb.containerConstraints(r)
 	}
 	if r.IsRemoteConnection || r.IsFenceDevice {
-		p.avoidRemoteNodes(r)
+		cb.avoidRemoteNodes(r)
 	}
 }
 
 // loadStopped orders the stops on each node before the starts and migrations to that node, so that capacity is freed
 // before it is used.
-func (p *planner) loadStopped(r *resource) {
+func (cb *constraintBuilder) loadStopped(r *resource) {
 	for _, n := range r.RunningOn {
-		a := p.loadStoppedOn(n)
-		p.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: a, flags: ifOnSameNodeOrTarget})
+		a := cb.loadStoppedOn(n)
+		cb.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: a, flags: ifOnSameNodeOrTarget})
 	}
-	for _, n := range p.Nodes {
+	for _, n := range cb.Nodes {
 		if !r.Allowed[n.Index].In {
 			continue
 		}
-		a := p.loadStoppedOn(n)
-		p.order(ordering{firstAct: a, then: r, thenKey: r.key(ophistory.Start), flags: ifOnSameNodeOrTarget})
-		p.order(ordering{firstAct: a, then: r, thenKey: r.key(ophistory.MigrateTo), flags: ifOnSameNodeOrTarget})
+		a := cb.loadStoppedOn(n)
+		cb.order(ordering{firstAct: a, then: r, thenKey: r.key(ophistory.Start), flags: ifOnSameNodeOrTarget})
+		cb.order(ordering{firstAct: a, then: r, thenKey: r.key(ophistory.MigrateTo), flags: ifOnSameNodeOrTarget})
 	}
 }
 
-func (p *planner) loadStoppedOn(n *node) *action {
+func (cb *constraintBuilder) loadStoppedOn(n *node) *action {
 	key := "load_stopped_" + n.Name
-	a := p.globalActions[key]
+	a := cb.globalActions[key]
 	if a == nil {
-		a = p.pseudoNamed(key)
+		a = cb.pseudoNamed(key)
 		a.clear(optional)
 		a.node = n
 	}
 	return a
 }
 
-func (p *planner) avoidRemoteNodes(r *resource) {
-	for _, n := range p.Nodes {
+func (cb *constraintBuilder) avoidRemoteNodes(r *resource) {
+	for _, n := range cb.Nodes {
 		if n.Connection != nil && r.Allowed[n.Index].In {
 			r.Allowed[n.Index].Score = -model.Infinity
 		}
@@ -81,16 +81,16 @@ func (p *planner) avoidRemoteNodes(r *resource) {
 
 // containerConstraints orders and colocates r with the resource that launches it. r is either a guest connection or a
 // resource with the container meta-attribute.
-func (p *planner) containerConstraints(r *resource) {
+func (cb *constraintBuilder) containerConstraints(r *resource) {
 	launcher := r.ContainedBy
 	var inside *resource
 	if r.IsRemoteConnection {
 		if !r.InBundle() {
-			p.avoidRemoteNodes(launcher) // guest nodes cannot be nested, but bundle containers may run on remote nodes
-		} else if p.nativeRules() {
-			p.avoidGuests(launcher)
+			cb.avoidRemoteNodes(launcher) // guest nodes cannot be nested, but bundle containers may run on remote nodes
+		} else if cb.nativeRules() {
+			cb.avoidGuests(launcher)
 		}
-		p.orderTasks(launcher, ophistory.Monitor, r, ophistory.Stop, ordered)
+		cb.orderTasks(launcher, ophistory.Monitor, r, ophistory.Stop, ordered)
 	} else {
 		for _, f := range launcher.Fillers {
 			if f.IsRemoteConnection {
@@ -102,33 +102,33 @@ func (p *planner) containerConstraints(r *resource) {
 		}
 	}
 	if inside != nil {
-		for _, n := range p.Nodes {
+		for _, n := range cb.Nodes {
 			if r.Allowed[n.Index].In && n.Connection != inside {
 				r.Allowed[n.Index].Score = -model.Infinity
 			}
 		}
 		return
 	}
-	p.orderTasks(launcher, ophistory.Start, r, ophistory.Start, firstImpliesThen|unrunnableFirstBlocks)
-	p.orderTasks(r, ophistory.Stop, launcher, ophistory.Stop, thenImpliesFirst)
+	cb.orderTasks(launcher, ophistory.Start, r, ophistory.Start, firstImpliesThen|unrunnableFirstBlocks)
+	cb.orderTasks(r, ophistory.Stop, launcher, ophistory.Stop, thenImpliesFirst)
 	score := model.Infinity
 	if r.IsRemoteConnection && r.InBundle() {
 		score = connectionScore
 	}
-	p.addColocation(&colocation{id: "#resource-with-container", dependent: r, primary: launcher, score: score, influence: true})
+	cb.addColocation(&colocation{id: "#resource-with-container", dependent: r, primary: launcher, score: score, influence: true})
 }
 
 // connectionScore is the colocation score of a bundle's connection with its container. It is finite, because the
 // connection to a container on a remote node must run on a cluster node.
 const connectionScore = 10000
 
-func (p *planner) groupConstraints(r *resource) {
-	p.orderTasks(r, ophistory.Stop, r, taskStopped, unrunnableFirstBlocks)
-	p.orderTasks(r, taskStopped, r, ophistory.Start, ordered)
-	p.orderTasks(r, ophistory.Start, r, taskRunning, unrunnableFirstBlocks)
+func (cb *constraintBuilder) groupConstraints(r *resource) {
+	cb.orderTasks(r, ophistory.Stop, r, taskStopped, unrunnableFirstBlocks)
+	cb.orderTasks(r, taskStopped, r, ophistory.Start, ordered)
+	cb.orderTasks(r, ophistory.Start, r, taskRunning, unrunnableFirstBlocks)
 	g := &groupOrder{group: r, ordered: r.orderedGroup(), colocated: r.Colocated(), promotable: r.top.Promotable}
 	for _, m := range r.Children {
-		p.memberConstraints(m, g)
+		cb.memberConstraints(m, g)
 	}
 }
 
@@ -139,9 +139,9 @@ type groupOrder struct {
 	previous, lastActive           *resource
 }
 
-func (p *planner) memberConstraints(m *resource, g *groupOrder) {
+func (cb *constraintBuilder) memberConstraints(m *resource, g *groupOrder) {
 	down, postDown := thenImpliesFirstGraphed, firstImpliesThenGraphed
-	p.implicitConstraints(m)
+	cb.implicitConstraints(m)
 	switch {
 	case g.previous == nil:
 		if g.ordered {
@@ -149,23 +149,23 @@ func (p *planner) memberConstraints(m *resource, g *groupOrder) {
 			postDown = firstImpliesThen
 		}
 	case g.colocated:
-		p.addColocation(&colocation{id: internalGroup, dependent: m, primary: g.previous, score: model.Infinity, influence: m.Critical})
+		cb.addColocation(&colocation{id: internalGroup, dependent: m, primary: g.previous, score: model.Infinity, influence: m.Critical})
 	}
 	up := unrunnableFirstBlocks | firstImpliesThen | firstImpliesThenGraphed
 	if g.promotable {
-		p.orderTasks(g.group, ophistory.Demote, m, ophistory.Demote, down)
-		p.orderTasks(m, ophistory.Demote, g.group, taskDemoted, postDown)
-		p.orderTasks(m, ophistory.Promote, g.group, taskPromoted, up)
-		p.orderTasks(g.group, ophistory.Promote, m, ophistory.Promote, thenImpliesFirstGraphed)
+		cb.orderTasks(g.group, ophistory.Demote, m, ophistory.Demote, down)
+		cb.orderTasks(m, ophistory.Demote, g.group, taskDemoted, postDown)
+		cb.orderTasks(m, ophistory.Promote, g.group, taskPromoted, up)
+		cb.orderTasks(g.group, ophistory.Promote, m, ophistory.Promote, thenImpliesFirstGraphed)
 	}
-	p.orderTasks(g.group, ophistory.Stop, m, ophistory.Stop, down)
-	p.orderTasks(m, ophistory.Stop, g.group, taskStopped, postDown)
-	p.orderTasks(g.group, ophistory.Start, m, ophistory.Start, thenImpliesFirstGraphed)
-	p.orderTasks(m, ophistory.Start, g.group, taskRunning, up)
-	p.memberSequence(m, g)
+	cb.orderTasks(g.group, ophistory.Stop, m, ophistory.Stop, down)
+	cb.orderTasks(m, ophistory.Stop, g.group, taskStopped, postDown)
+	cb.orderTasks(g.group, ophistory.Start, m, ophistory.Start, thenImpliesFirstGraphed)
+	cb.orderTasks(m, ophistory.Start, g.group, taskRunning, up)
+	cb.memberSequence(m, g)
 	if len(m.RunningOn) > 0 {
 		if g.ordered && g.previous != nil && len(g.previous.RunningOn) == 0 && g.lastActive != nil {
-			p.orderTasks(m, ophistory.Stop, g.lastActive, ophistory.Stop, ordered)
+			cb.orderTasks(m, ophistory.Stop, g.lastActive, ophistory.Stop, ordered)
 		}
 		g.lastActive = m
 	}
@@ -176,82 +176,82 @@ func (p *planner) memberConstraints(m *resource, g *groupOrder) {
 const internalGroup = "#group-members"
 
 // memberSequence orders the actions of a group member relative to the previous member.
-func (p *planner) memberSequence(m *resource, g *groupOrder) {
+func (cb *constraintBuilder) memberSequence(m *resource, g *groupOrder) {
 	prev := g.previous
 	switch {
 	case !g.ordered:
 		flags := firstImpliesThen | unrunnableFirstBlocks | thenImpliesFirstGraphed
-		p.orderTasks(g.group, ophistory.Start, m, ophistory.Start, flags)
+		cb.orderTasks(g.group, ophistory.Start, m, ophistory.Start, flags)
 		if g.promotable {
-			p.orderTasks(g.group, ophistory.Promote, m, ophistory.Promote, flags)
+			cb.orderTasks(g.group, ophistory.Promote, m, ophistory.Promote, flags)
 		}
 	case prev == nil:
-		p.orderTasks(g.group, ophistory.Start, m, ophistory.Start, 0)
+		cb.orderTasks(g.group, ophistory.Start, m, ophistory.Start, 0)
 		if g.promotable {
-			p.orderTasks(g.group, ophistory.Promote, m, ophistory.Promote, 0)
+			cb.orderTasks(g.group, ophistory.Promote, m, ophistory.Promote, 0)
 		}
 	default:
-		p.orderTasks(prev, ophistory.Start, m, ophistory.Start, firstImpliesThen|unrunnableFirstBlocks)
-		p.orderTasks(m, ophistory.Stop, prev, ophistory.Stop, ordered|intermediateStop)
+		cb.orderTasks(prev, ophistory.Start, m, ophistory.Start, firstImpliesThen|unrunnableFirstBlocks)
+		cb.orderTasks(m, ophistory.Stop, prev, ophistory.Stop, ordered|intermediateStop)
 		if len(m.RunningOn) > 0 && len(prev.RunningOn) == 0 {
-			p.orderTasks(m, ophistory.Stop, prev, ophistory.Start, thenImpliesFirst|unrunnableFirstBlocks)
+			cb.orderTasks(m, ophistory.Stop, prev, ophistory.Start, thenImpliesFirst|unrunnableFirstBlocks)
 		}
 		if g.promotable {
-			p.orderTasks(prev, ophistory.Promote, m, ophistory.Promote, firstImpliesThen|unrunnableFirstBlocks)
-			p.orderTasks(m, ophistory.Demote, prev, ophistory.Demote, ordered)
+			cb.orderTasks(prev, ophistory.Promote, m, ophistory.Promote, firstImpliesThen|unrunnableFirstBlocks)
+			cb.orderTasks(m, ophistory.Demote, prev, ophistory.Demote, ordered)
 		}
 	}
 }
 
-func (p *planner) cloneConstraints(r *resource) {
-	p.orderTasks(r, taskStopped, r, ophistory.Start, ordered)
-	p.orderTasks(r, ophistory.Start, r, taskRunning, unrunnableFirstBlocks)
-	p.orderTasks(r, ophistory.Stop, r, taskStopped, unrunnableFirstBlocks)
+func (cb *constraintBuilder) cloneConstraints(r *resource) {
+	cb.orderTasks(r, taskStopped, r, ophistory.Start, ordered)
+	cb.orderTasks(r, ophistory.Start, r, taskRunning, unrunnableFirstBlocks)
+	cb.orderTasks(r, ophistory.Stop, r, taskStopped, unrunnableFirstBlocks)
 	if r.Promotable {
-		p.orderTasks(r, taskDemoted, r, ophistory.Stop, ordered)
-		p.orderTasks(r, taskRunning, r, ophistory.Promote, unrunnableFirstBlocks)
+		cb.orderTasks(r, taskDemoted, r, ophistory.Stop, ordered)
+		cb.orderTasks(r, taskRunning, r, ophistory.Promote, unrunnableFirstBlocks)
 	}
 	if r.Ordered {
 		r.sortByNumber()
 	}
 	for i, k := range r.Children {
-		p.implicitConstraints(k)
-		p.orderTasks(r, ophistory.Start, k, ophistory.Start, unrunnableFirstBlocks|thenImpliesFirstGraphed)
-		p.orderTasks(k, ophistory.Start, r, taskRunning, firstImpliesThenGraphed)
-		p.orderTasks(r, ophistory.Stop, k, ophistory.Stop, thenImpliesFirstGraphed)
-		p.orderTasks(k, ophistory.Stop, r, taskStopped, firstImpliesThenGraphed)
+		cb.implicitConstraints(k)
+		cb.orderTasks(r, ophistory.Start, k, ophistory.Start, unrunnableFirstBlocks|thenImpliesFirstGraphed)
+		cb.orderTasks(k, ophistory.Start, r, taskRunning, firstImpliesThenGraphed)
+		cb.orderTasks(r, ophistory.Stop, k, ophistory.Stop, thenImpliesFirstGraphed)
+		cb.orderTasks(k, ophistory.Stop, r, taskStopped, firstImpliesThenGraphed)
 		if r.Ordered {
 			for _, later := range r.Children[i+1:] {
-				p.orderTasks(k, ophistory.Start, later, ophistory.Start, ordered)
-				p.orderTasks(later, ophistory.Stop, k, ophistory.Stop, ordered)
+				cb.orderTasks(k, ophistory.Start, later, ophistory.Start, ordered)
+				cb.orderTasks(later, ophistory.Stop, k, ophistory.Stop, ordered)
 			}
 		}
 	}
 	if r.Promotable {
-		p.promotableConstraints(r)
+		cb.promotableConstraints(r)
 	}
 }
 
 // orderPromotions orders the pseudo-actions of a promotable clone or bundle.
-func (p *planner) orderPromotions(r *resource) {
+func (cb *constraintBuilder) orderPromotions(r *resource) {
 	for _, o := range [][2]string{{ophistory.Demote, taskDemoted}, {taskStopped, ophistory.Start}, {taskStopped, ophistory.Promote}, {taskDemoted, ophistory.Stop}, {taskDemoted, ophistory.Start},
 		{taskDemoted, ophistory.Promote}, {taskRunning, ophistory.Promote}} {
-		p.orderTasks(r, o[0], r, o[1], ordered)
+		cb.orderTasks(r, o[0], r, o[1], ordered)
 	}
 }
 
-func (p *planner) promotableConstraints(r *resource) {
-	p.orderPromotions(r)
+func (cb *constraintBuilder) promotableConstraints(r *resource) {
+	cb.orderPromotions(r)
 	var prev *resource
 	for _, k := range r.Children {
-		p.orderTasks(k, ophistory.Demote, k, ophistory.Promote, ordered)
-		p.orderTasks(r, ophistory.Demote, k, ophistory.Demote, thenImpliesFirstGraphed)
-		p.orderTasks(k, ophistory.Demote, r, taskDemoted, firstImpliesThenGraphed)
-		p.orderTasks(r, ophistory.Promote, k, ophistory.Promote, ordered)
-		p.orderTasks(k, ophistory.Promote, r, taskPromoted, ordered)
+		cb.orderTasks(k, ophistory.Demote, k, ophistory.Promote, ordered)
+		cb.orderTasks(r, ophistory.Demote, k, ophistory.Demote, thenImpliesFirstGraphed)
+		cb.orderTasks(k, ophistory.Demote, r, taskDemoted, firstImpliesThenGraphed)
+		cb.orderTasks(r, ophistory.Promote, k, ophistory.Promote, ordered)
+		cb.orderTasks(k, ophistory.Promote, r, taskPromoted, ordered)
 		if prev != nil && r.Ordered {
-			p.orderTasks(prev, ophistory.Promote, k, ophistory.Promote, ordered)
-			p.orderTasks(k, ophistory.Demote, prev, ophistory.Demote, ordered)
+			cb.orderTasks(prev, ophistory.Promote, k, ophistory.Promote, ordered)
+			cb.orderTasks(k, ophistory.Demote, prev, ophistory.Demote, ordered)
 		}
 		prev = k
 	}

@@ -4,26 +4,26 @@ import "gpcs/internal/cib/ophistory"
 
 // This file schedules live migrations, which replace a stop and a start.
 
-func (p *planner) canMigrate(r *resource, now *node) bool {
+func canMigrate(r *resource, now *node) bool {
 	return r.AllowMigrate && r.Managed && !r.Failed && !r.StartPending && now != nil && !now.Unclean &&
 		r.assignedTo != nil && !r.assignedTo.Unclean
 }
 
 // migrate creates the actions of a live migration: migrate_to on the source, migrate_from on the target, stop on the
 // source, and a pseudo-action for the start.
-func (p *planner) migrate(r *resource, now *node) {
-	start := p.rscAction(r, ophistory.Start, r.assignedTo, true)
-	stop := p.rscAction(r, ophistory.Stop, now, true)
+func (ab *actionBuilder) migrate(r *resource, now *node) {
+	start := ab.rscAction(r, ophistory.Start, r.assignedTo, true)
+	stop := ab.rscAction(r, ophistory.Stop, now, true)
 	key := r.key
 	within := func(first, then string, flags orderFlags) {
-		p.order(ordering{first: r, firstKey: key(first), then: r, thenKey: key(then), flags: flags})
+		ab.order(ordering{first: r, firstKey: key(first), then: r, thenKey: key(then), flags: flags})
 	}
 	continued := r.PartialTarget != nil
 	var to *action
 	if !continued {
-		to = p.rscAction(r, ophistory.MigrateTo, now, start.is(optional))
+		to = ab.rscAction(r, ophistory.MigrateTo, now, start.is(optional))
 	}
-	from := p.rscAction(r, ophistory.MigrateFrom, r.assignedTo, start.is(optional))
+	from := ab.rscAction(r, ophistory.MigrateFrom, r.assignedTo, start.is(optional))
 	start.set(migratable | pseudo)
 	stop.set(migratable)
 	from.set(migratable)
@@ -32,7 +32,7 @@ func (p *planner) migrate(r *resource, now *node) {
 		to.needs = start.needs
 		within(ophistory.Monitor, ophistory.MigrateTo, ordered)
 		within(ophistory.MigrateTo, ophistory.MigrateFrom, ordered|unmigratableThenBlocks)
-		p.migrationMeta(to, now, r.assignedTo)
+		migrationMeta(to, now, r.assignedTo)
 		if !r.IsRemoteConnection {
 			to.meta.Set("record-pending", "true")
 		}
@@ -42,16 +42,16 @@ func (p *planner) migrate(r *resource, now *node) {
 	}
 	within(ophistory.MigrateFrom, ophistory.Stop, ordered|unmigratableThenBlocks)
 	within(ophistory.MigrateFrom, ophistory.Start, ordered|firstElseThen|unmigratableThenBlocks)
-	p.migrationMeta(from, now, r.assignedTo)
+	migrationMeta(from, now, r.assignedTo)
 }
 
-func (p *planner) migrationMeta(a *action, source, target *node) {
+func migrationMeta(a *action, source, target *node) {
 	a.meta.Set("migrate_source", source.Name)
 	a.meta.Set("migrate_target", target.Name)
 }
 
 // orderMigration extends an ordering of starts or stops to the migration actions that may replace them.
-func (p *planner) orderMigration(o *ordering) {
+func (as *actionSet) orderMigration(o *ordering) {
 	a, b := o.first, o.then
 	if a == nil || b == nil || o.flags&(ordered|firstImpliesThen|thenImpliesFirst) == 0 || !b.AllowMigrate ||
 		b.Within(a.Resource) || a.Within(b.Resource) {
@@ -69,17 +69,17 @@ func (p *planner) orderMigration(o *ordering) {
 	switch {
 	case thenTask == ophistory.Start && (firstTask == ophistory.Start || firstTask == ophistory.Promote):
 		if a.AllowMigrate && firstTask == ophistory.Start {
-			p.orderRaw(a, ophistory.MigrateFrom, b, ophistory.MigrateTo, ordered)
+			as.orderRaw(a, ophistory.MigrateFrom, b, ophistory.MigrateTo, ordered)
 		}
-		p.orderRaw(a, firstTask, b, ophistory.MigrateTo, flags)
+		as.orderRaw(a, firstTask, b, ophistory.MigrateTo, flags)
 	case thenTask == ophistory.Stop && (firstTask == ophistory.Stop || firstTask == ophistory.Demote):
-		p.orderRaw(a, firstTask, b, ophistory.MigrateTo, flags)
+		as.orderRaw(a, firstTask, b, ophistory.MigrateTo, flags)
 		if b.PartialTarget != nil {
-			p.orderRaw(a, firstTask, b, ophistory.MigrateFrom, flags)
+			as.orderRaw(a, firstTask, b, ophistory.MigrateFrom, flags)
 		}
 	}
 }
 
-func (p *planner) orderRaw(first *resource, firstTask string, then *resource, thenTask string, flags orderFlags) {
-	p.addOrdering(ordering{first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), flags: flags})
+func (as *actionSet) orderRaw(first *resource, firstTask string, then *resource, thenTask string, flags orderFlags) {
+	as.addOrdering(ordering{first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), flags: flags})
 }

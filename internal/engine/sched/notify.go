@@ -32,60 +32,60 @@ type notifyEntry struct {
 	node *node
 }
 
-func (p *planner) notifyPseudos(r *resource, start, started, stop, stopped *action) cloneActions {
-	c := cloneActions{start: p.newNotification(r, ophistory.Start, start, started), stop: p.newNotification(r, ophistory.Stop, stop, stopped)}
+func (ab *actionBuilder) notifyPseudos(r *resource, start, started, stop, stopped *action) cloneActions {
+	c := cloneActions{start: ab.newNotification(r, ophistory.Start, start, started), stop: ab.newNotification(r, ophistory.Stop, stop, stopped)}
 	if c.start != nil && c.stop != nil {
-		p.link(c.stop.postDone, c.start.pre, ordered)
+		ab.link(c.stop.postDone, c.start.pre, ordered)
 	}
 	return c
 }
 
 // orderNotifications orders the notifications of a promotable clone relative to each other.
-func (p *planner) orderNotifications(c *cloneActions) {
+func (ab *actionBuilder) orderNotifications(c *cloneActions) {
 	if c.promote == nil || c.demote == nil {
 		return
 	}
-	p.link(c.stop.postDone, c.promote.pre, ordered)
-	p.link(c.start.postDone, c.promote.pre, ordered)
-	p.link(c.demote.postDone, c.promote.pre, ordered)
-	p.link(c.demote.postDone, c.start.pre, ordered)
-	p.link(c.demote.postDone, c.stop.pre, ordered)
+	ab.link(c.stop.postDone, c.promote.pre, ordered)
+	ab.link(c.start.postDone, c.promote.pre, ordered)
+	ab.link(c.demote.postDone, c.promote.pre, ordered)
+	ab.link(c.demote.postDone, c.start.pre, ordered)
+	ab.link(c.demote.postDone, c.stop.pre, ordered)
 }
 
 // newNotification creates the notification pseudo-actions before the action a and after its completion done. Either may
 // be nil. It returns nil if r does not have notify=true.
-func (p *planner) newNotification(r *resource, task string, a, done *action) *notification {
+func (ab *actionBuilder) newNotification(r *resource, task string, a, done *action) *notification {
 	if !r.Notify {
 		return nil
 	}
 	n := &notification{task: task, instances: map[string][]notifyEntry{}}
 	if a != nil {
-		n.pre = p.notifyPoint(r, a, ophistory.Notify, "pre", n)
-		n.preDone = p.notifyPoint(r, a, taskNotified, "confirmed-pre", n)
+		n.pre = ab.notifyPoint(r, a, ophistory.Notify, "pre", n)
+		n.preDone = ab.notifyPoint(r, a, taskNotified, "confirmed-pre", n)
 		n.pre.set(runnable)
 		n.preDone.set(runnable)
-		p.link(n.pre, n.preDone, ordered)
-		p.link(n.preDone, a, ordered)
+		ab.link(n.pre, n.preDone, ordered)
+		ab.link(n.preDone, a, ordered)
 	}
 	if done != nil {
-		n.post = p.notifyPoint(r, done, ophistory.Notify, "post", n)
-		n.postDone = p.notifyPoint(r, done, taskNotified, "confirmed-post", n)
+		n.post = ab.notifyPoint(r, done, ophistory.Notify, "post", n)
+		n.postDone = ab.notifyPoint(r, done, taskNotified, "confirmed-post", n)
 		for _, x := range []*action{n.post, n.postDone} {
 			x.priority = model.Infinity
 			x.clear(runnable)
 			x.set(done.flags & runnable)
 		}
-		p.link(done, n.post, firstImpliesThen)
-		p.link(n.post, n.postDone, firstImpliesThen)
+		ab.link(done, n.post, firstImpliesThen)
+		ab.link(n.post, n.postDone, firstImpliesThen)
 	}
 	if a != nil && done != nil {
-		p.link(n.preDone, n.post, ordered)
+		ab.link(n.preDone, n.post, ordered)
 	}
 	return n
 }
 
-func (p *planner) notifyPoint(r *resource, target *action, task, kind string, n *notification) *action {
-	a := p.ensureAction(r, r.ID+"_"+kind+"_notify_"+target.task+"_0", task, nil, target.is(optional))
+func (ab *actionBuilder) notifyPoint(r *resource, target *action, task, kind string, n *notification) *action {
+	a := ab.ensureAction(r, r.ID+"_"+kind+"_notify_"+target.task+"_0", task, nil, target.is(optional))
 	a.set(pseudo)
 	a.meta.Set("notify_key_type", kind)
 	a.meta.Set("notify_key_operation", target.task)
@@ -94,39 +94,39 @@ func (p *planner) notifyPoint(r *resource, target *action, task, kind string, n 
 	return a
 }
 
-func (p *planner) notifyClone(r *resource) {
+func (gb *graphBuilder) notifyClone(r *resource) {
 	for i := len(r.actions) - 1; i >= 0; i-- {
-		p.actionFlags(r.actions[i], nil)
+		gb.actionFlags(r.actions[i], nil)
 	}
 	for _, n := range []*notification{r.cloneActs.start, r.cloneActs.stop, r.cloneActs.promote, r.cloneActs.demote} {
 		if n == nil {
 			continue
 		}
 		r.eachLeaf(func(k *resource) { n.collect(k, true) })
-		p.dropUnmanagedStarts(n)
-		if p.dropStrandedStops(n) {
+		gb.dropUnmanagedStarts(n)
+		if gb.dropStrandedStops(n) {
 			continue
 		}
-		p.addKeys(r, n)
+		gb.addKeys(r, n)
 		n.requireIfNeeded()
-		r.eachLeaf(func(k *resource) { p.notifyInstance(k, n) })
+		r.eachLeaf(func(k *resource) { gb.notifyInstance(k, n) })
 	}
 }
 
 // dropUnmanagedStarts removes the starts and promotions of unmanaged instances from a notification. The restart of a
 // guest node requires them, but the graph omits them.
-func (p *planner) dropUnmanagedStarts(n *notification) {
+func (gb *graphBuilder) dropUnmanagedStarts(n *notification) {
 	for _, task := range []string{ophistory.Start, ophistory.Promote} {
-		n.instances[task] = slices.DeleteFunc(n.instances[task], func(e notifyEntry) bool { return p.nativeRules() && !e.rsc.Managed })
+		n.instances[task] = slices.DeleteFunc(n.instances[task], func(e notifyEntry) bool { return gb.nativeRules() && !e.rsc.Managed })
 	}
 }
 
 // dropStrandedStops removes the stops on unclean nodes that cannot be fenced from a notification, because nothing
 // performs them. It reports whether that leaves a stop notification with nothing to announce.
-func (p *planner) dropStrandedStops(n *notification) (isEmptied bool) {
+func (gb *graphBuilder) dropStrandedStops(n *notification) (isEmptied bool) {
 	planned := len(n.instances[ophistory.Stop])
 	n.instances[ophistory.Stop] = slices.DeleteFunc(n.instances[ophistory.Stop], func(e notifyEntry) bool {
-		return p.nativeRules() && e.node.Unclean && !p.canFence(e.node)
+		return gb.nativeRules() && e.node.Unclean && !gb.canFence(e.node)
 	})
 	return n.task == ophistory.Stop && planned > 0 && len(n.instances[ophistory.Stop]) == 0
 }
@@ -143,15 +143,15 @@ func (n *notification) requireIfNeeded() {
 }
 
 // notifyAfterFencing notifies the other instances of a clone that fencing has stopped r.
-func (p *planner) notifyAfterFencing(r *resource, stop, fence *action) {
-	n := p.newNotification(r, ophistory.Stop, nil, fence)
+func (ab *actionBuilder) notifyAfterFencing(r *resource, stop, fence *action) {
+	n := ab.newNotification(r, ophistory.Stop, nil, fence)
 	if n == nil {
 		return
 	}
 	n.collect(r, false)
 	n.keys.Set("notify_stop_resource", r.ID)
 	n.keys.Set("notify_stop_uname", stop.node.Name)
-	r.top.eachLeaf(func(k *resource) { p.notifyInstance(k, n) })
+	r.top.eachLeaf(func(k *resource) { ab.notifyInstance(k, n) })
 }
 
 // collect adds the current state of instance r to the notification. If withActions is true, it also adds the instance's
@@ -194,7 +194,7 @@ func formatEntries(list []notifyEntry) (resources, nodes string) {
 	return cmp.Or(strings.Join(rs, " "), " "), cmp.Or(strings.Join(ns, " "), " ")
 }
 
-func (p *planner) addKeys(r *resource, n *notification) {
+func (gb *graphBuilder) addKeys(r *resource, n *notification) {
 	legacyNames := map[string]string{"unpromoted": "slave", "promoted": "master"}
 	for _, what := range []string{ophistory.Stop, ophistory.Start, ophistory.Demote, ophistory.Promote, "active", "unpromoted", "promoted"} {
 		rs, ns := formatEntries(n.instances[what])
@@ -206,7 +206,7 @@ func (p *planner) addKeys(r *resource, n *notification) {
 	rs, _ := formatEntries(n.instances["inactive"])
 	n.keys.Set("notify_inactive_resource", rs)
 	var available, all []string
-	for _, node := range p.Nodes {
+	for _, node := range gb.Nodes {
 		if r.Allowed[node.Index].In {
 			available = append(available, node.Name)
 		}
@@ -218,7 +218,7 @@ func (p *planner) addKeys(r *resource, n *notification) {
 		return
 	}
 	var hosts []string
-	for _, node := range p.Nodes {
+	for _, node := range gb.Nodes {
 		if launcher := node.launcher(); launcher != nil {
 			node = cmp.Or(launcher.current(), node)
 		}
@@ -229,7 +229,7 @@ func (p *planner) addKeys(r *resource, n *notification) {
 
 // notifyInstance creates the notify actions of an instance. It also adds the notification data to the instance's start,
 // stop, promote and demote actions.
-func (p *planner) notifyInstance(r *resource, n *notification) {
+func (as *actionSet) notifyInstance(r *resource, n *notification) {
 	for _, a := range r.actions {
 		switch a.task {
 		case ophistory.Start, ophistory.Stop, ophistory.Promote, ophistory.Demote:
@@ -247,17 +247,17 @@ func (p *planner) notifyInstance(r *resource, n *notification) {
 			if stop != nil && stop.is(pseudo) && (node.Unclean || node.RequiresReset) {
 				continue
 			}
-			p.notifyAction(r, node, n.pre, n.preDone, n)
+			as.notifyAction(r, node, n.pre, n.preDone, n)
 			if n.task == ophistory.Demote || stop == nil || stop.is(optional) {
-				p.notifyAfter(r, node, n)
+				as.notifyAfter(r, node, n)
 			}
 		}
 	}
 	if r.NextRole != model.RoleStopped && r.assignedTo != nil && (n.task == ophistory.Start || n.task == ophistory.Promote) && !connectionBlocked(start) {
 		if n.task == ophistory.Promote || start == nil || start.is(optional) {
-			p.notifyAction(r, r.assignedTo, n.pre, n.preDone, n)
+			as.notifyAction(r, r.assignedTo, n.pre, n.preDone, n)
 		}
-		p.notifyAfter(r, r.assignedTo, n)
+		as.notifyAfter(r, r.assignedTo, n)
 	}
 }
 
@@ -270,24 +270,24 @@ func connectionBlocked(start *action) bool {
 	return connect != nil && !connect.is(runnable)
 }
 
-func (p *planner) notifyAction(r *resource, node *node, point, done *action, n *notification) *action {
+func (as *actionSet) notifyAction(r *resource, node *node, point, done *action, n *notification) *action {
 	if point == nil || !node.Online || !point.is(runnable) {
 		return nil
 	}
 	key := r.ID + "_" + point.meta.Get("notify_type") + "_notify_" + point.meta.Get("notify_operation") + "_0"
-	a := p.ensureAction(r, key, ophistory.Notify, node, point.is(optional))
-	_, a.meta = p.actionAttributes(a)
-	_, pointMeta := p.actionAttributes(point)
+	a := as.ensureAction(r, key, ophistory.Notify, node, point.is(optional))
+	_, a.meta = as.actionAttributes(a)
+	_, pointMeta := as.actionAttributes(point)
 	a.meta.SetDefaults(pointMeta)
 	a.meta.SetAll(n.keys)
-	p.link(point, a, ordered)
-	p.link(a, done, ordered)
+	as.link(point, a, ordered)
+	as.link(a, done, ordered)
 	return a
 }
 
 // notifyAfter creates the post-notification for r on node, and orders the recurring operations of r after it.
-func (p *planner) notifyAfter(r *resource, node *node, n *notification) {
-	if a := p.notifyAction(r, node, n.post, n.postDone, n); a != nil {
+func (as *actionSet) notifyAfter(r *resource, node *node, n *notification) {
+	if a := as.notifyAction(r, node, n.post, n.postDone, n); a != nil {
 		a.priority = model.Infinity
 	}
 	if n.postDone == nil {
@@ -295,7 +295,7 @@ func (p *planner) notifyAfter(r *resource, node *node, n *notification) {
 	}
 	for i := len(r.actions) - 1; i >= 0; i-- {
 		if a := r.actions[i]; a.interval > 0 && a.task != ophistory.Cancel {
-			p.link(n.postDone, a, ordered)
+			as.link(n.postDone, a, ordered)
 		}
 	}
 }

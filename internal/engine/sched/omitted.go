@@ -14,7 +14,7 @@ type OmittedAction struct {
 // OmittedActions returns the actions that are not in the graph, the newest first.
 func (t *Result) OmittedActions() []OmittedAction {
 	var omitted []OmittedAction
-	for _, a := range slices.Backward(t.plan.actions) {
+	for _, a := range slices.Backward(t.actions) {
 		if a.inGraph {
 			continue
 		}

@@ -46,39 +46,6 @@ type ordering struct {
 	flags             orderFlags
 }
 
-func (p *planner) order(o ordering) {
-	if o.first == nil && o.firstAct != nil {
-		o.first = o.firstAct.rsc
-	}
-	if o.then == nil && o.thenAct != nil {
-		o.then = o.thenAct.rsc
-	}
-	if o.first == nil && o.firstAct == nil || o.then == nil && o.thenAct == nil {
-		return
-	}
-	if o.firstKey == "" && o.firstAct != nil {
-		o.firstKey = o.firstAct.key
-	}
-	if o.thenKey == "" && o.thenAct != nil {
-		o.thenKey = o.thenAct.key
-	}
-	p.orderMigration(p.addOrdering(o))
-}
-
-func (p *planner) addOrdering(o ordering) *ordering {
-	kept := p.slabs.orderings.New()
-	*kept = o
-	p.orderings = append(p.orderings, kept)
-	return kept
-}
-
-func (p *planner) orderTasks(first *resource, firstTask string, then *resource, thenTask string, flags orderFlags) {
-	if first == nil || then == nil {
-		return
-	}
-	p.order(ordering{first: first, firstKey: first.key(firstTask), then: then, thenKey: then.key(thenTask), flags: flags})
-}
-
 type orderKind int
 
 const (
@@ -95,19 +62,19 @@ const (
 	inverse
 )
 
-func (p *planner) unpackOrder(def cib.Constraint) {
+func (cb *constraintBuilder) unpackOrder(def cib.Constraint) {
 	kind := parseKind(def.Kind.Text, def.Score)
 	sym := parseSymmetry(def.Symmetrical, kind, symmetric)
 	if sets := cib.ResourceSets(def.XML); len(sets) > 0 {
-		p.orderList(p.readSets(sets), kind, sym)
+		cb.orderList(cb.readSets(sets), kind, sym)
 		return
 	}
-	first, firstMany := p.asSet(def.First)
-	then, thenMany := p.asSet(def.Then)
+	first, firstMany := cb.asSet(def.First)
+	then, thenMany := cb.asSet(def.Then)
 	if firstMany || thenMany {
 		first.Action, then.Action = def.FirstAction.Text, def.ThenAction.Text
 		first.RequireAll = value.BoolOr(def.RequireAll, true)
-		p.orderList([]resourceSet{first, then}, kind, sym)
+		cb.orderList([]resourceSet{first, then}, kind, sym)
 		return
 	}
 	if len(first.list) == 0 || len(then.list) == 0 {
@@ -115,7 +82,7 @@ func (p *planner) unpackOrder(def cib.Constraint) {
 	}
 	firstAction := cmp.Or(def.FirstAction.Text, ophistory.Start)
 	thenAction := cmp.Or(def.ThenAction.Text, firstAction)
-	p.orderPair(&def, first.list[0], firstAction, then.list[0], thenAction, kind, sym)
+	cb.orderPair(&def, first.list[0], firstAction, then.list[0], thenAction, kind, sym)
 }
 
 func parseKind(kind, score string) orderKind {
@@ -172,12 +139,12 @@ func kindFlags(kind orderKind, first string, sym symmetry) orderFlags {
 	return flags
 }
 
-func (p *planner) orderPair(def *cib.Constraint, first *resource, firstAction string, then *resource, thenAction string, kind orderKind, sym symmetry) {
+func (cb *constraintBuilder) orderPair(def *cib.Constraint, first *resource, firstAction string, then *resource, thenAction string, kind orderKind, sym symmetry) {
 	flags := kindFlags(kind, firstAction, sym)
 	if n := minimumFirst(first, def); n > 0 {
-		p.orderMinimum(def.ID, first, firstAction, then, thenAction, flags, n)
+		cb.orderMinimum(def.ID, first, firstAction, then, thenAction, flags, n)
 	} else {
-		p.orderTasks(first, firstAction, then, thenAction, flags)
+		cb.orderTasks(first, firstAction, then, thenAction, flags)
 	}
 	if sym != symmetric {
 		return
@@ -186,7 +153,7 @@ func (p *planner) orderPair(def *cib.Constraint, first *resource, firstAction st
 	if firstInv == "" || thenInv == "" {
 		return
 	}
-	p.orderTasks(then, thenInv, first, firstInv, kindFlags(kind, firstInv, inverse))
+	cb.orderTasks(then, thenInv, first, firstInv, kindFlags(kind, firstInv, inverse))
 }
 
 // minimumFirst returns how many instances of the clone "first" must be runnable before the dependent action can run. It
@@ -204,33 +171,33 @@ func minimumFirst(first *resource, def *cib.Constraint) int {
 	return 0
 }
 
-func (p *planner) orderMinimum(id string, first *resource, firstAction string, then *resource, thenAction string, flags orderFlags, n int) {
-	met := p.pseudoNamed("clone-one-or-more:" + id)
+func (cb *constraintBuilder) orderMinimum(id string, first *resource, firstAction string, then *resource, thenAction string, flags orderFlags, n int) {
+	met := cb.pseudoNamed("clone-one-or-more:" + id)
 	met.minInputs = n
 	met.set(minRunnable)
 	for _, k := range first.Children {
-		p.order(ordering{first: k, firstKey: k.key(firstAction), thenAct: met, flags: needsMinRunnable | firstImpliesThenGraphed})
+		cb.order(ordering{first: k, firstKey: k.key(firstAction), thenAct: met, flags: needsMinRunnable | firstImpliesThenGraphed})
 	}
-	p.order(ordering{firstAct: met, then: then, thenKey: then.key(thenAction), flags: flags | unrunnableFirstBlocks})
+	cb.order(ordering{firstAct: met, then: then, thenKey: then.key(thenAction), flags: flags | unrunnableFirstBlocks})
 }
 
-func (p *planner) orderList(sets []resourceSet, kind orderKind, sym symmetry) {
+func (cb *constraintBuilder) orderList(sets []resourceSet, kind orderKind, sym symmetry) {
 	for i, s := range sets {
 		if _, all := s.UpToUnknown(); !all {
 			return
 		}
-		p.orderWithin(s, kind, sym)
+		cb.orderWithin(s, kind, sym)
 		if i == 0 {
 			continue
 		}
-		p.orderTwoSets(sets[i-1], s, kind, sym)
+		cb.orderTwoSets(sets[i-1], s, kind, sym)
 		if sym == symmetric {
-			p.orderTwoSets(s, sets[i-1], kind, inverse)
+			cb.orderTwoSets(s, sets[i-1], kind, inverse)
 		}
 	}
 }
 
-func (p *planner) orderWithin(s resourceSet, kind orderKind, sym symmetry) {
+func (cb *constraintBuilder) orderWithin(s resourceSet, kind orderKind, sym symmetry) {
 	if s.Kind != "" {
 		kind = parseKind(s.Kind, "")
 	}
@@ -240,7 +207,7 @@ func (p *planner) orderWithin(s resourceSet, kind orderKind, sym symmetry) {
 	if kind == serializeOrder {
 		for i, a := range s.list {
 			for _, b := range s.list[i+1:] {
-				p.orderTasks(a, action, b, action, flags)
+				cb.orderTasks(a, action, b, action, flags)
 			}
 		}
 		return
@@ -249,7 +216,7 @@ func (p *planner) orderWithin(s resourceSet, kind orderKind, sym symmetry) {
 		return
 	}
 	for i := 1; i < len(s.list); i++ {
-		p.orderTasks(s.list[i-1], action, s.list[i], action, flags)
+		cb.orderTasks(s.list[i-1], action, s.list[i], action, flags)
 	}
 	inv := inverseTask[action]
 	if sym != symmetric || inv == "" {
@@ -257,11 +224,11 @@ func (p *planner) orderWithin(s resourceSet, kind orderKind, sym symmetry) {
 	}
 	flags = kindFlags(kind, inv, inverse)
 	for i := len(s.list) - 1; i > 0; i-- {
-		p.orderTasks(s.list[i], inv, s.list[i-1], inv, flags)
+		cb.orderTasks(s.list[i], inv, s.list[i-1], inv, flags)
 	}
 }
 
-func (p *planner) orderTwoSets(first, then resourceSet, kind orderKind, sym symmetry) {
+func (cb *constraintBuilder) orderTwoSets(first, then resourceSet, kind orderKind, sym symmetry) {
 	firstAction, thenAction := cmp.Or(first.Action, ophistory.Start), cmp.Or(then.Action, ophistory.Start)
 	if sym == inverse {
 		if firstAction, thenAction = inverseTask[firstAction], inverseTask[thenAction]; firstAction == "" || thenAction == "" {
@@ -270,25 +237,25 @@ func (p *planner) orderTwoSets(first, then resourceSet, kind orderKind, sym symm
 	}
 	flags := kindFlags(kind, firstAction, sym)
 	if !first.RequireAll && firstAction != ophistory.Stop && firstAction != ophistory.Demote {
-		p.orderAnyOf(first, firstAction, then, thenAction, flags)
+		cb.orderAnyOf(first, firstAction, then, thenAction, flags)
 		return
 	}
 	for _, f := range first.edge(sym != inverse) {
 		for _, t := range then.edge(sym == inverse) {
-			p.orderTasks(f, firstAction, t, thenAction, flags)
+			cb.orderTasks(f, firstAction, t, thenAction, flags)
 		}
 	}
 }
 
 // orderAnyOf orders two resource sets with require-all=false. The actions of the second set can run if the action of at
 // least one member of the first set is runnable.
-func (p *planner) orderAnyOf(first resourceSet, firstAction string, then resourceSet, thenAction string, flags orderFlags) {
-	met := p.pseudoNamed("one-or-more:" + first.ID)
+func (cb *constraintBuilder) orderAnyOf(first resourceSet, firstAction string, then resourceSet, thenAction string, flags orderFlags) {
+	met := cb.pseudoNamed("one-or-more:" + first.ID)
 	met.set(minRunnable)
 	for _, r := range first.list {
-		p.order(ordering{first: r, firstKey: r.key(firstAction), thenAct: met, flags: needsMinRunnable | firstImpliesThenGraphed})
+		cb.order(ordering{first: r, firstKey: r.key(firstAction), thenAct: met, flags: needsMinRunnable | firstImpliesThenGraphed})
 	}
 	for _, r := range then.list {
-		p.order(ordering{firstAct: met, then: r, thenKey: r.key(thenAction), flags: flags | unrunnableFirstBlocks})
+		cb.order(ordering{firstAct: met, then: r, thenKey: r.key(thenAction), flags: flags | unrunnableFirstBlocks})
 	}
 }

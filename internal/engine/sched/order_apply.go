@@ -12,69 +12,39 @@ import (
 // This file turns orderings between resources into relations between actions, and propagates action flags along the
 // relations until nothing changes. See DESIGN.md.
 
-// link orders the action "first" before the action "then", and reports whether it added a relation. It ignores
-// duplicates.
-func (p *planner) link(first, then *action, flags orderFlags) bool {
-	if flags == 0 || first == nil || then == nil || first == then {
-		return false
-	}
-	list, other := first.after, then
-	if len(then.before) < len(list) { // search the shorter list; thousands of actions may wait for one fencing action
-		list, other = then.before, first
-	}
-	for _, r := range list {
-		if r.action == other && r.initialFlags&flags != 0 {
-			return false
-		}
-	}
-	p.relate(&first.after, then, flags)
-	p.relate(&then.before, first, flags)
-	return true
-}
-
-// relate adds one end of an ordering to an action's list.
-func (p *planner) relate(list *[]*relation, to *action, flags orderFlags) {
-	if *list == nil {
-		*list = p.slabs.lists.List(4)[:0]
-	}
-	end := p.slabs.relations.New()
-	end.action, end.flags, end.initialFlags = to, flags, flags
-	*list = append(*list, end)
-}
-
 // applyOrderings turns the orderings into relations, in order of creation, and then propagates the action flags.
-func (p *planner) applyOrderings() {
-	for i := 0; i < len(p.orderings); i++ {
-		o := p.orderings[i]
+func (oa *orderApplier) applyOrderings() {
+	for i := 0; i < len(oa.orderings); i++ {
+		o := oa.orderings[i]
 		switch {
 		case o.first != nil:
-			p.orderFirst(o)
+			oa.orderFirst(o)
 		case o.then != nil:
-			p.orderThen(o.firstAct, o.then, o)
+			oa.orderThen(o.firstAct, o.then, o)
 		default:
-			p.link(o.firstAct, o.thenAct, o.flags)
+			oa.link(o.firstAct, o.thenAct, o.flags)
 		}
 	}
-	for i := len(p.actions) - 1; i >= 0; i-- {
-		p.blockDependents(p.actions[i])
+	for i := len(oa.actions) - 1; i >= 0; i-- {
+		oa.blockDependents(oa.actions[i])
 	}
-	p.orderProbes()
-	for i := len(p.actions) - 1; i >= 0; i-- {
-		p.update(p.actions[i])
+	oa.orderProbes()
+	for i := len(oa.actions) - 1; i >= 0; i-- {
+		oa.update(oa.actions[i])
 	}
-	p.updateAfterBlockedChildren()
-	p.dropInvalidOrderings()
+	oa.updateAfterBlockedChildren()
+	oa.dropInvalidOrderings()
 }
 
 // updateAfterBlockedChildren updates the actions that follow a blocked action of a group member or clone instance. An
 // ordering of the parent blocks the child's action without updating that action's successors. The graph omits
 // unrunnable inputs, so the successors would run without their prerequisite. This is a separate pass so that the
 // reported reasons match Pacemaker's.
-func (p *planner) updateAfterBlockedChildren() {
-	for i := 0; i < len(p.blockedChildren); i++ { // update may append to the list
-		for _, next := range slices.Backward(p.blockedChildren[i].after) {
+func (oa *orderApplier) updateAfterBlockedChildren() {
+	for i := 0; i < len(oa.blockedChildren); i++ { // update may append to the list
+		for _, next := range slices.Backward(oa.blockedChildren[i].after) {
 			if next.action.is(runnable) {
-				p.update(next.action)
+				oa.update(next.action)
 			}
 		}
 	}
@@ -109,7 +79,7 @@ func (o *ordering) waitsForCompletedStep() bool {
 		firstTask == ophistory.Demote && role >= model.RoleStopped && role < model.RolePromoted
 }
 
-func (p *planner) orderFirst(o *ordering) {
+func (oa *orderApplier) orderFirst(o *ordering) {
 	if o.flags&asymmetric != 0 && o.waitsForCompletedStep() {
 		o.flags &^= asymmetric
 	}
@@ -123,7 +93,7 @@ func (p *planner) orderFirst(o *ordering) {
 		task, ms, _ := splitKey(o.firstKey)
 		role := o.first.highestRole(true)
 		if (role > model.RoleStopped || task != ophistory.Stop) && (role != model.RoleUnpromoted || task != ophistory.Demote) {
-			firsts = []*action{p.ensureAction(o.first, ophistory.OpKey(o.first.ID, task, ms), task, nil, true)}
+			firsts = []*action{oa.ensureAction(o.first, ophistory.OpKey(o.first.ID, task, ms), task, nil, true)}
 		}
 	}
 	then := o.then
@@ -132,14 +102,14 @@ func (p *planner) orderFirst(o *ordering) {
 	}
 	for _, f := range firsts {
 		if then == nil {
-			p.link(f, o.thenAct, o.flags)
+			oa.link(f, o.thenAct, o.flags)
 		} else {
-			p.orderThen(f, then, o)
+			oa.orderThen(f, then, o)
 		}
 	}
 }
 
-func (p *planner) orderThen(first *action, r *resource, o *ordering) {
+func (oa *orderApplier) orderThen(first *action, r *resource, o *ordering) {
 	flags := o.flags
 	thens := []*action{o.thenAct}
 	if o.thenAct == nil {
@@ -150,7 +120,7 @@ func (p *planner) orderThen(first *action, r *resource, o *ordering) {
 	}
 	for _, t := range thens {
 		if first != nil {
-			p.link(first, t, flags)
+			oa.link(first, t, flags)
 		} else if flags&firstImpliesThen != 0 {
 			t.clear(runnable)
 		}
@@ -159,7 +129,7 @@ func (p *planner) orderThen(first *action, r *resource, o *ordering) {
 
 // completionOf returns the action to use when a is the first action of an ordering. For a group, clone or bundle, that
 // is the pseudo-action that marks the completion of a. Otherwise it is a itself.
-func (p *planner) completionOf(a *action) *action {
+func (oa *orderApplier) completionOf(a *action) *action {
 	r := a.rsc
 	if r == nil || r.Kind < model.Group || strings.Contains(a.key, "notify") {
 		return a
@@ -180,7 +150,7 @@ func (p *planner) completionOf(a *action) *action {
 	key := ophistory.OpKey(r.ID, done, a.interval)
 	// A bundle has no notification pseudo-actions. If it has notify=true, Pacemaker looks for one anyway, and then lets
 	// dependents proceed before the action has completed.
-	if r.Notify && (r.Kind == model.Clone || r.Kind == model.Bundle && !p.nativeRules()) {
+	if r.Notify && (r.Kind == model.Clone || r.Kind == model.Bundle && !oa.nativeRules()) {
 		key = r.ID + "_confirmed-post_notify_" + done + "_0"
 	}
 	return cmp.Or(r.find(key, "", nil), a)
@@ -204,7 +174,7 @@ func orderingNode(a *action) *node {
 
 // update propagates flags between the action "then" and its inputs, in both directions. It recurses into every action
 // that is affected by a change.
-func (p *planner) update(then *action) {
+func (oa *orderApplier) update(then *action) {
 	var all changed
 	last := then.flags
 	if then.is(minRunnable) {
@@ -212,7 +182,7 @@ func (p *planner) update(then *action) {
 		then.clear(runnable)
 	}
 	for i := len(then.before) - 1; i >= 0; i-- {
-		all |= p.updateInput(then, then.before[i])
+		all |= oa.updateInput(then, then.before[i])
 	}
 	if then.is(minRunnable) {
 		all &^= thenChanged
@@ -224,15 +194,15 @@ func (p *planner) update(then *action) {
 		return
 	}
 	if last&runnable != 0 && !then.is(runnable) {
-		p.blockDependents(then)
+		oa.blockDependents(then)
 	}
-	p.update(then)
+	oa.update(then)
 	for i := len(then.after) - 1; i >= 0; i-- {
-		p.update(then.after[i].action)
+		oa.update(then.after[i].action)
 	}
 }
 
-func (p *planner) updateInput(then *action, in *relation) changed {
+func (oa *orderApplier) updateInput(then *action, in *relation) changed {
 	first := in.action
 	thenNode, firstNode := orderingNode(then), orderingNode(first)
 	if in.flags&ifOnSameNode != 0 && firstNode != nil && thenNode != nil && firstNode != thenNode {
@@ -247,26 +217,26 @@ func (p *planner) updateInput(then *action, in *relation) changed {
 		}
 	}
 	if first.rsc != nil && then.rsc != nil && !then.rsc.Within(first.rsc.Resource) {
-		first = p.completionOf(first)
+		first = oa.completionOf(first)
 	}
 	if first == in.action {
-		ch = p.propagateFlags(first, then, p.flagsForOrdering(first, thenNode), p.flagsForOrdering(then, firstNode), in)
+		ch = oa.propagateFlags(first, then, oa.flagsForOrdering(first, thenNode), oa.flagsForOrdering(then, firstNode), in)
 	} else {
-		if p.link(first, then, in.flags) {
+		if oa.link(first, then, in.flags) {
 			ch = thenChanged
 		}
 		in.flags = 0 // disable this relation; the relation with the completion action replaces it
 	}
 	if ch&firstChanged != 0 {
 		for i := len(first.after) - 1; i >= 0; i-- {
-			p.update(first.after[i].action)
+			oa.update(first.after[i].action)
 		}
-		p.update(first)
+		oa.update(first)
 	}
 	return ch
 }
 
-func (p *planner) propagateFlags(first, then *action, firstFlags, thenFlags actionFlags, in *relation) changed {
+func (oa *orderApplier) propagateFlags(first, then *action, firstFlags, thenFlags actionFlags, in *relation) changed {
 	var ch changed
 	node := then.node
 	if in.flags&firstImpliesSameNodeThen != 0 {
@@ -277,7 +247,7 @@ func (p *planner) propagateFlags(first, then *action, firstFlags, thenFlags acti
 		if in.flags&when == 0 || then.rsc == nil {
 			return in.flags&when != 0
 		}
-		ch |= p.updateOrdered(then.rsc, first, then, node, flags, filter, when)
+		ch |= oa.updateOrdered(then.rsc, first, then, node, flags, filter, when)
 		return false
 	}
 	if apply(firstImpliesThen, firstFlags&optional, optional) && firstFlags&optional == 0 && then.is(optional) {
@@ -287,7 +257,7 @@ func (p *planner) propagateFlags(first, then *action, firstFlags, thenFlags acti
 	apply(intermediateStop, firstFlags, optional|runnable)
 	if in.flags&thenImpliesFirst != 0 {
 		if first.rsc != nil {
-			ch |= p.updateOrdered(first.rsc, first, then, node, firstFlags, optional, thenImpliesFirst)
+			ch |= oa.updateOrdered(first.rsc, first, then, node, firstFlags, optional, thenImpliesFirst)
 		} else if firstFlags&optional == 0 && first.is(runnable) {
 			first.clear(runnable)
 			ch |= firstChanged
@@ -296,7 +266,7 @@ func (p *planner) propagateFlags(first, then *action, firstFlags, thenFlags acti
 	apply(promotedThenImpliesFirst, firstFlags&optional, optional)
 	if in.flags&needsMinRunnable != 0 {
 		if then.rsc != nil {
-			ch |= p.updateOrdered(then.rsc, first, then, node, firstFlags, runnable, needsMinRunnable)
+			ch |= oa.updateOrdered(then.rsc, first, then, node, firstFlags, runnable, needsMinRunnable)
 		} else if firstFlags&runnable != 0 {
 			then.runnableInputs++
 			if then.runnableInputs >= then.minInputs && !then.is(runnable) {
@@ -309,7 +279,7 @@ func (p *planner) propagateFlags(first, then *action, firstFlags, thenFlags acti
 		if firstFlags&runnable == 0 && len(first.rsc.RunningOn) > 0 {
 			in.flags = 0
 		} else {
-			ch |= p.updateOrdered(then.rsc, first, then, node, firstFlags, runnable, unrunnableFirstBlocks)
+			ch |= oa.updateOrdered(then.rsc, first, then, node, firstFlags, runnable, unrunnableFirstBlocks)
 		}
 	}
 	if apply(unrunnableFirstBlocks, firstFlags, runnable) && firstFlags&runnable == 0 && then.is(runnable) {

@@ -9,28 +9,28 @@ import (
 
 // flagsForOrdering returns the flags of an action for an ordering on node n. A clone action is runnable if it is
 // runnable on any node.
-func (p *planner) flagsForOrdering(a *action, n *node) actionFlags {
+func (oa *orderApplier) flagsForOrdering(a *action, n *node) actionFlags {
 	if a.rsc == nil {
 		return a.flags
 	}
-	flags := p.actionFlags(a, nil)
+	flags := oa.actionFlags(a, nil)
 	if n == nil || a.rsc.Kind != model.Clone {
 		return flags
 	}
-	return p.actionFlags(a, n) | flags&runnable
+	return oa.actionFlags(a, n) | flags&runnable
 }
 
 // actionFlags returns the flags of an action. For a group, clone or bundle, they are derived from the actions of its
 // children.
-func (p *planner) actionFlags(a *action, n *node) actionFlags {
+func (ws *workspace) actionFlags(a *action, n *node) actionFlags {
 	if a.rsc == nil {
 		return a.flags
 	}
 	switch a.rsc.Kind {
 	case model.Group:
-		return p.groupFlags(a, n)
+		return ws.groupFlags(a, n)
 	case model.Clone, model.Bundle:
-		return p.cloneFlags(a, n)
+		return ws.cloneFlags(a, n)
 	}
 	return a.flags
 }
@@ -51,7 +51,7 @@ func plainTask(task string) string {
 	return task
 }
 
-func (p *planner) groupFlags(a *action, n *node) actionFlags {
+func (ws *workspace) groupFlags(a *action, n *node) actionFlags {
 	flags := optional | runnable | pseudo
 	task := plainTask(a.task)
 	for _, m := range a.rsc.Children {
@@ -62,7 +62,7 @@ func (p *planner) groupFlags(a *action, n *node) actionFlags {
 			}
 			continue
 		}
-		mf := p.actionFlags(ma, n)
+		mf := ws.actionFlags(ma, n)
 		if flags&optional != 0 && mf&optional == 0 {
 			flags &^= optional
 			a.clear(optional)
@@ -75,7 +75,7 @@ func (p *planner) groupFlags(a *action, n *node) actionFlags {
 	return flags
 }
 
-func (p *planner) cloneFlags(a *action, n *node) actionFlags {
+func (ws *workspace) cloneFlags(a *action, n *node) actionFlags {
 	if flags, ok := a.cachedFlags(n); ok {
 		if flags&optional == 0 {
 			a.clear(optional)
@@ -85,14 +85,14 @@ func (p *planner) cloneFlags(a *action, n *node) actionFlags {
 		}
 		return flags
 	}
-	flags := p.flagsOfInstances(a, n)
-	a.cacheFlags(n, flags, len(p.Nodes))
+	flags := ws.flagsOfInstances(a, n)
+	a.cacheFlags(n, flags, len(ws.Nodes))
 	return flags
 }
 
-func (p *planner) flagsOfInstances(a *action, n *node) actionFlags {
+func (ws *workspace) flagsOfInstances(a *action, n *node) actionFlags {
 	flags := optional | runnable | pseudo
-	task := p.originalTask(a)
+	task := originalTask(a)
 	anyRunnable := false
 	list := a.rsc.instances()
 	if a.rsc.Kind == model.Bundle && a.rsc.InnerClone != nil && (task == ophistory.Promote || task == ophistory.Demote || a.task == ophistory.Notify || a.task == taskNotified) {
@@ -107,7 +107,7 @@ func (p *planner) flagsOfInstances(a *action, n *node) actionFlags {
 		if ka == nil {
 			continue
 		}
-		kf := p.actionFlags(ka, n)
+		kf := ws.actionFlags(ka, n)
 		if flags&optional != 0 && kf&optional == 0 {
 			flags &^= optional
 			a.clear(optional)
@@ -125,7 +125,7 @@ func (p *planner) flagsOfInstances(a *action, n *node) actionFlags {
 
 // originalTask returns the instance task that corresponds to a clone's pseudo-action or notification. For a cloned
 // group, completion tasks are kept, because groups have those pseudo-actions too.
-func (p *planner) originalTask(a *action) string {
+func originalTask(a *action) string {
 	task := a.task
 	if task == ophistory.Notify || task == taskNotified {
 		if i := strings.LastIndex(a.key, "_notify_"); i >= 0 {

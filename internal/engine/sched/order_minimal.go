@@ -18,18 +18,18 @@ func onlyPaired(first, then *action) bool {
 
 // isNodeLocalProbe reports whether the ordering of probe before a clone's start (then) can be dropped. The ordering is
 // unnecessary if only the instance on the probe's own node needs to wait for the probe.
-func (p *planner) isNodeLocalProbe(probe, then *action) bool {
-	return isProbe(probe) && then.task == ophistory.Start && p.runsEverywhere(then.rsc) && probe.rsc != nil && probe.rsc.top == then.rsc
+func (ws *workspace) isNodeLocalProbe(probe, then *action) bool {
+	return isProbe(probe) && then.task == ophistory.Start && ws.runsEverywhere(then.rsc) && probe.rsc != nil && probe.rsc.top == then.rsc
 }
 
 // runsEverywhere reports whether r is a plain anonymous clone with one instance for every node except bundle nodes. An
 // instance of such a clone can start without knowing where other instances are running.
-func (p *planner) runsEverywhere(r *resource) bool {
+func (ws *workspace) runsEverywhere(r *resource) bool {
 	if r == nil || r.Kind != model.Clone || r.Unique || r.Promotable || r.Notify || r.CloneNodeMax != 1 {
 		return false
 	}
 	nodes := 0
-	for _, n := range p.Nodes {
+	for _, n := range ws.Nodes {
 		if !n.InBundle {
 			nodes++
 		}
@@ -39,8 +39,8 @@ func (p *planner) runsEverywhere(r *resource) bool {
 
 // withLocalProbes adds the probes on the same node to the inputs of an instance's start. They replace the inputs that
 // isNodeLocalProbe removes from the clone's start.
-func (p *planner) withLocalProbes(a *action, inputs []int) []int {
-	if a.rsc == nil || a.rsc.Kind != model.Primitive || a.task != ophistory.Start || !p.runsEverywhere(a.rsc.top) {
+func (gb *graphBuilder) withLocalProbes(a *action, inputs []int) []int {
+	if a.rsc == nil || a.rsc.Kind != model.Primitive || a.task != ophistory.Start || !gb.runsEverywhere(a.rsc.top) {
 		return inputs
 	}
 	cloneStart := a.rsc.top.find("", ophistory.Start, nil)
@@ -48,7 +48,7 @@ func (p *planner) withLocalProbes(a *action, inputs []int) []int {
 		return inputs
 	}
 	for _, in := range cloneStart.before {
-		if f := in.action; f.node == a.node && p.isNodeLocalProbe(f, cloneStart) && p.belongsInGraph(f) {
+		if f := in.action; f.node == a.node && gb.isNodeLocalProbe(f, cloneStart) && belongsInGraph(f) {
 			inputs = append(inputs, f.id)
 		}
 	}
@@ -63,27 +63,27 @@ func isProbe(a *action) bool { return a.task == ophistory.Monitor && a.interval 
 // dropInvalidOrderings disables two kinds of orderings: user-defined orderings between an action on a guest node and
 // the guest's launcher, and implicit orderings that would create a cycle. For example, if two resources swap nodes by
 // migration, the utilization orderings would make each wait for the other.
-func (p *planner) dropInvalidOrderings() {
-	for _, a := range slices.Backward(p.actions) {
+func (oa *orderApplier) dropInvalidOrderings() {
+	for _, a := range slices.Backward(oa.actions) {
 		for j := len(a.before) - 1; j >= 0; j-- {
-			if p.isInvalid(a, a.before[j]) {
+			if oa.isInvalid(a, a.before[j]) {
 				a.before[j].flags = 0
 			}
 		}
 	}
 }
 
-func (p *planner) isInvalid(a *action, in *relation) bool {
+func (oa *orderApplier) isInvalid(a *action, in *relation) bool {
 	f := in.action
 	if in.flags&guestAllowed == 0 && f.rsc != nil && a.rsc.launches(f.node) {
 		return true
 	}
 	// A bundle's connection is probed after its container has started. If the container restarts or moves, the stops
 	// that precede that start cannot wait for the probe.
-	if p.nativeRules() && in.flags == ordered && a.task == ophistory.Stop && isProbe(f) && f.rsc != nil && f.rsc.IsRemoteConnection {
-		return p.isInput(a, in) && p.waitsFor(f, a)
+	if oa.nativeRules() && in.flags == ordered && a.task == ophistory.Stop && isProbe(f) && f.rsc != nil && f.rsc.IsRemoteConnection {
+		return oa.isInput(a, in) && oa.waitsFor(f, a)
 	}
-	return in.flags == ifOnSameNodeOrTarget && a.rsc != nil && a.task == ophistory.MigrateTo && p.isInput(a, in) && p.waitsFor(f, a)
+	return in.flags == ifOnSameNodeOrTarget && a.rsc != nil && a.task == ophistory.MigrateTo && oa.isInput(a, in) && oa.waitsFor(f, a)
 }
 
 // launches reports whether r is the launcher of the guest node n.
@@ -92,7 +92,7 @@ func (r *resource) launches(n *node) bool {
 }
 
 // waitsFor reports whether a depends on target in the graph, directly or indirectly.
-func (p *planner) waitsFor(a, target *action) bool {
+func (oa *orderApplier) waitsFor(a, target *action) bool {
 	seen := map[*action]bool{}
 	var walk func(a *action) bool
 	walk = func(a *action) bool {
@@ -104,7 +104,7 @@ func (p *planner) waitsFor(a, target *action) bool {
 		}
 		seen[a] = true
 		for _, in := range a.before {
-			if p.isInput(a, in) && walk(in.action) {
+			if oa.isInput(a, in) && walk(in.action) {
 				return true
 			}
 		}

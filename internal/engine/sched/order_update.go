@@ -12,29 +12,29 @@ import (
 
 // updateOrdered applies one ordering flag, kind, to the actions "first" and "then". r is the resource of "then", or the
 // resource of "first" if kind is thenImpliesFirst.
-func (p *planner) updateOrdered(r *resource, first, then *action, n *node, flags, filter actionFlags, kind orderFlags) changed {
+func (oa *orderApplier) updateOrdered(r *resource, first, then *action, n *node, flags, filter actionFlags, kind orderFlags) changed {
 	switch r.Kind {
 	case model.Group:
 		if first.orderingIsNoOp(flags, filter, kind) {
 			return 0
 		}
-		ch := p.updatePlain(first, then, flags, filter, kind)
+		ch := oa.updatePlain(first, then, flags, filter, kind)
 		for _, m := range then.rsc.Children {
 			if ma := m.find("", then.task, n); ma != nil {
-				ch |= p.updateOrdered(m, first, ma, n, flags, filter, kind)
+				ch |= oa.updateOrdered(m, first, ma, n, flags, filter, kind)
 			}
 		}
 		return ch
 	case model.Clone, model.Bundle:
-		return p.updateInstances(first, then, n, flags, filter, kind)
+		return oa.updateInstances(first, then, n, flags, filter, kind)
 	}
-	return p.updatePlain(first, then, flags, filter, kind)
+	return oa.updatePlain(first, then, flags, filter, kind)
 }
 
-func (p *planner) updatePlain(first, then *action, flags, filter actionFlags, kind orderFlags) changed {
+func (oa *orderApplier) updatePlain(first, then *action, flags, filter actionFlags, kind orderFlags) changed {
 	thenFlags, firstFlags := then.flags, first.flags
 	if kind&asymmetric != 0 {
-		p.asymmetricOrder(first, then)
+		asymmetricOrder(first, then)
 	}
 	if kind&thenImpliesFirst != 0 && thenFlags&optional == 0 {
 		if filter&optional != 0 && flags&optional == 0 && firstFlags&optional != 0 {
@@ -76,9 +76,9 @@ func (p *planner) updatePlain(first, then *action, flags, filter actionFlags, ki
 	if thenFlags != then.flags {
 		ch |= thenChanged
 		if then.rsc != nil && then.rsc.Parent != nil {
-			p.update(then)
+			oa.update(then)
 			if thenFlags&runnable != 0 && !then.is(runnable) {
-				p.blockedChildren = append(p.blockedChildren, then)
+				oa.blockedChildren = append(oa.blockedChildren, then)
 			}
 		}
 	}
@@ -105,7 +105,7 @@ func (a *action) unset(flag actionFlags, because *action) {
 	a.setReason(text+" "+because.task, false)
 }
 
-func (p *planner) asymmetricOrder(first, then *action) {
+func asymmetricOrder(first, then *action) {
 	if then.rsc == nil || first.is(runnable) {
 		return
 	}
@@ -144,13 +144,13 @@ func restartOrder(stop, start *action, filter actionFlags) {
 	}
 }
 
-func (p *planner) updateInstances(first, then *action, n *node, flags, filter actionFlags, kind orderFlags) changed {
+func (oa *orderApplier) updateInstances(first, then *action, n *node, flags, filter actionFlags, kind orderFlags) changed {
 	if canInterleave(first, then) {
-		return p.updateInterleaved(first, then, n, filter, kind)
+		return oa.updateInterleaved(first, then, n, filter, kind)
 	}
 	var ch changed
 	if then.rsc != nil {
-		ch |= p.updatePlain(first, then, flags, filter, kind)
+		ch |= oa.updatePlain(first, then, flags, filter, kind)
 	}
 	if then.rsc == nil || then.rsc.Kind < model.Clone {
 		return ch
@@ -161,14 +161,14 @@ func (p *planner) updateInstances(first, then *action, n *node, flags, filter ac
 	}
 	for _, k := range then.rsc.instances() {
 		ka := k.find("", then.task, n)
-		if ka == nil || p.actionFlags(ka, n)&runnable == 0 {
+		if ka == nil || oa.actionFlags(ka, n)&runnable == 0 {
 			continue
 		}
-		kch := p.updateOrdered(k, first, ka, n, flags, filter, kind)
+		kch := oa.updateOrdered(k, first, ka, n, flags, filter, kind)
 		ch |= kch
 		if kch&thenChanged != 0 {
 			for i := len(ka.after) - 1; i >= 0; i-- {
-				p.update(ka.after[i].action)
+				oa.update(ka.after[i].action)
 			}
 		}
 	}
@@ -202,14 +202,14 @@ func canInterleave(first, then *action) bool {
 	return r.Interleave
 }
 
-func (p *planner) updateInterleaved(first, then *action, n *node, filter actionFlags, kind orderFlags) changed {
+func (oa *orderApplier) updateInterleaved(first, then *action, n *node, filter actionFlags, kind orderFlags) changed {
 	var ch changed
-	task := p.originalTask(first)
+	task := originalTask(first)
 	current := strings.HasSuffix(first.key, "_stopped_0") || strings.HasSuffix(first.key, "_demoted_0") // also matches the notifications for these actions
 	for _, k := range then.rsc.instances() {
-		partner := p.compatibleInstance(k, first.rsc, model.RoleUnknown, current)
+		partner := oa.compatibleInstance(k, first.rsc, model.RoleUnknown, current)
 		if partner == nil {
-			if !current && kind&(unrunnableFirstBlocks|firstImpliesThen) != 0 && p.unassign(k) {
+			if !current && kind&(unrunnableFirstBlocks|firstImpliesThen) != 0 && oa.unassign(k) {
 				ch |= thenChanged
 			}
 			continue
@@ -219,10 +219,10 @@ func (p *planner) updateInterleaved(first, then *action, n *node, filter actionF
 		if fa == nil || ta == nil {
 			continue
 		}
-		if p.link(fa, ta, kind) {
+		if oa.link(fa, ta, kind) {
 			ch |= firstChanged | thenChanged
 		}
-		ch |= p.updateOrdered(k, fa, ta, n, p.actionFlags(fa, n), filter, kind)
+		ch |= oa.updateOrdered(k, fa, ta, n, oa.actionFlags(fa, n), filter, kind)
 	}
 	return ch
 }
@@ -239,22 +239,22 @@ func interleavedAction(k *resource, task string, n *node, inner bool) *action {
 
 // unassign removes the node assignment of an instance that has no interleaved partner. It reports whether anything
 // changed.
-func (p *planner) unassign(r *resource) bool {
+func (oa *orderApplier) unassign(r *resource) bool {
 	if r.Kind != model.Primitive {
 		ch := false
 		for _, k := range r.Children {
-			ch = p.unassign(k) || ch
+			ch = oa.unassign(k) || ch
 		}
 		return ch
 	}
 	ch := r.assignedTo != nil
-	p.place(r, nil, true, true)
+	oa.place(r, nil, true, true)
 	return ch
 }
 
 // blockDependents blocks the mandatory colocation dependents of a resource if a, its start or promote action, is
 // unrunnable. For a group, clone or bundle, it does so only if that action is unrunnable for all children.
-func (p *planner) blockDependents(a *action) {
+func (oa *orderApplier) blockDependents(a *action) {
 	if a.is(runnable) || a.task != ophistory.Start && a.task != ophistory.Promote || a.rsc == nil {
 		return
 	}
@@ -267,30 +267,30 @@ func (p *planner) blockDependents(a *action) {
 			return
 		}
 	}
-	for _, c := range p.withThis(r) {
+	for _, c := range withThis(r) {
 		if c.score < model.Infinity || a.task == ophistory.Promote && c.primRole != model.RolePromoted {
 			continue
 		}
 		if c.depRole == model.RolePromoted {
-			p.markBlocked(c.dependent, a.rsc, ophistory.Promote)
+			oa.markBlocked(c.dependent, a.rsc, ophistory.Promote)
 		} else {
-			p.markBlocked(c.dependent, a.rsc, ophistory.Start)
+			oa.markBlocked(c.dependent, a.rsc, ophistory.Start)
 		}
 	}
 }
 
 // markBlocked makes the starts or promotes of dep and its descendants unrunnable.
-func (p *planner) markBlocked(dep, because *resource, task string) {
+func (oa *orderApplier) markBlocked(dep, because *resource, task string) {
 	for _, a := range slices.Backward(dep.actions) {
 		if a.task != task || !a.is(runnable) {
 			continue
 		}
 		a.clear(runnable)
 		a.setReason("colocation with "+because.ID, false)
-		p.blockDependents(a)
-		p.update(a)
+		oa.blockDependents(a)
+		oa.update(a)
 	}
 	for _, k := range dep.Children {
-		p.markBlocked(k, because, task)
+		oa.markBlocked(k, because, task)
 	}
 }

@@ -11,14 +11,14 @@ import (
 
 // addPromotionScores adds positive promotion scores to the instances' node scores, so that instances prefer nodes on
 // which they can be promoted.
-func (p *planner) addPromotionScores(clone *resource) {
+func (p *placer) addPromotionScores(clone *resource) {
 	for _, k := range clone.Children {
 		for _, n := range p.Nodes {
 			c := &k.Allowed[n.Index]
 			if !c.In || !n.Available() {
 				continue
 			}
-			score, _ := p.promotionScore(k, n)
+			score, _ := promotionScore(k, n)
 			if score > 0 {
 				c.Score = model.AddScores(c.Score, score)
 			}
@@ -28,15 +28,15 @@ func (p *planner) addPromotionScores(clone *resource) {
 }
 
 // promotionScore returns the promotion score of an instance on n, and whether one is set.
-func (p *planner) promotionScore(r *resource, n *node) (score int, ok bool) {
+func promotionScore(r *resource, n *node) (score int, ok bool) {
 	if len(r.Children) > 0 {
 		for _, m := range r.Children {
-			s, set := p.promotionScore(m, n)
+			s, set := promotionScore(m, n)
 			score, ok = model.AddScores(score, s), ok || set
 		}
 		return score, ok
 	}
-	if !p.promotionScoreApplies(r, n) {
+	if !promotionScoreApplies(r, n) {
 		return 0, false
 	}
 	for _, name := range []string{r.NameInHistory(), model.BaseName(r.ID)} {
@@ -53,12 +53,12 @@ func (p *planner) promotionScore(r *resource, n *node) (score int, ok bool) {
 // promotionScoreApplies reports whether the promotion score on n applies to the instance r. The score applies if r is
 // active on n or its state there is known. For an anonymous clone, it also applies if any instance was probed on n and
 // none is active there. If the state of r is unknown everywhere, the scores on all allowed nodes apply.
-func (p *planner) promotionScoreApplies(r *resource, n *node) bool {
+func promotionScoreApplies(r *resource, n *node) bool {
 	if c := r.Allowed[n.Index]; !c.In || c.Score < 0 {
 		return false
 	}
 	if !r.Unique {
-		switch active, known := p.anonymousOn(r, n); {
+		switch active, known := anonymousOn(r, n); {
 		case active == r, active == nil && known:
 			return true
 		}
@@ -68,13 +68,13 @@ func (p *planner) promotionScoreApplies(r *resource, n *node) bool {
 
 // anonymousOn returns the instance of the same primitive as r that is active on n, or nil. known reports whether the
 // state of any such instance is known on n.
-func (p *planner) anonymousOn(r *resource, n *node) (active *resource, known bool) {
+func anonymousOn(r *resource, n *node) (active *resource, known bool) {
 	at := &r.top.memberStates(model.BaseName(r.ID))[n.Index]
 	return at.active, at.known
 }
 
 // setInstanceRoles chooses the next role of each instance of a promotable clone.
-func (p *planner) setInstanceRoles(clone *resource) {
+func (p *placer) setInstanceRoles(clone *resource) {
 	clear(clone.placed)
 	for _, k := range clone.Children {
 		normalizeStartedRole(k)
@@ -102,7 +102,7 @@ func (p *planner) setInstanceRoles(clone *resource) {
 
 // setPromotionPriority computes the promotion priority of instance k. An instance that will not be active gets
 // -INFINITY.
-func (p *planner) setPromotionPriority(k, clone *resource) {
+func (p *placer) setPromotionPriority(k, clone *resource) {
 	k.promotionPriority = -model.Infinity
 	n := k.plannedNode()
 	if n == nil {
@@ -112,7 +112,7 @@ func (p *planner) setPromotionPriority(k, clone *resource) {
 	switch next {
 	case model.RoleStarted, model.RoleUnknown:
 		k.Priority = -1
-		if score, ok := p.promotionScore(k, n); ok {
+		if score, ok := promotionScore(k, n); ok {
 			k.Priority = score
 		}
 	case model.RoleUnpromoted, model.RoleStopped:
@@ -130,7 +130,7 @@ func (p *planner) setPromotionPriority(k, clone *resource) {
 			}
 		}
 	}
-	for _, c := range p.thisWith(k) {
+	for _, c := range thisWith(k) {
 		p.applyColocation(k, c.primary, c, true)
 	}
 	k.promotionPriority = k.Priority
@@ -139,14 +139,14 @@ func (p *planner) setPromotionPriority(k, clone *resource) {
 	}
 }
 
-func (p *planner) sortForPromotion(clone *resource) {
+func (p *placer) sortForPromotion(clone *resource) {
 	clone.mergingOnto, clone.choosingRoles = true, true
 	for _, k := range clone.Children {
 		if n := k.plannedNode(); n != nil && k.promotionPriority >= 0 && clone.Allowed[n.Index].In {
 			clone.Allowed[n.Index].Score = model.AddScores(k.promotionPriority, clone.Allowed[n.Index].Score)
 		}
 	}
-	for _, c := range p.withThis(clone) {
+	for _, c := range withThis(clone) {
 		if c.primRole == model.RolePromoted && c.hasInfluence(nil) {
 			p.mergeInto(clone, c, mergeActive|mergeNonNegative)
 		}
@@ -178,7 +178,7 @@ func (p *planner) sortForPromotion(clone *resource) {
 	clone.placementChanged()
 }
 
-func (p *planner) promotionNode(k, clone *resource) *node {
+func (p *placer) promotionNode(k, clone *resource) *node {
 	for _, m := range k.Children {
 		if p.promotionNode(m, clone) == nil {
 			return nil
@@ -193,7 +193,7 @@ func (p *planner) promotionNode(k, clone *resource) *node {
 			return nil
 		}
 		return n
-	case k.Priority < 0, !p.usableFor(n), clone.placed[n.Index] >= clone.PromotedNodeMax:
+	case k.Priority < 0, !usableFor(n), clone.placed[n.Index] >= clone.PromotedNodeMax:
 		return nil
 	case !p.Quorate && p.Config.NoQuorumPolicy == model.QuorumFreeze && k.highestRole(true) < model.RolePromoted:
 		return nil
@@ -235,7 +235,7 @@ func demoteNext(r *resource) {
 // followRole applies a colocation with a role of a promotable clone to the node scores of dep. An optional colocation
 // favors the nodes of the instances in that role. A mandatory one bans all other nodes, and adds the score with which
 // each instance was assigned. A colocation between two Promoted roles bans no nodes, so that dep can start.
-func (p *planner) followRole(dep, prim *resource, c *colocation) {
+func (p *placer) followRole(dep, prim *resource, c *colocation) {
 	keep := make([]bool, len(p.Nodes))
 	for _, k := range slices.Backward(prim.Children) {
 		n := k.plannedNode()
@@ -260,7 +260,7 @@ func (c *colocation) bothPromoted() bool {
 
 // promoteWithRole applies a colocation of the Promoted role of dep with a role of a promotable clone to the promotion
 // priority of dep. It returns the amount that it has added.
-func (p *planner) promoteWithRole(dep, prim *resource, c *colocation) int {
+func (p *placer) promoteWithRole(dep, prim *resource, c *colocation) int {
 	delta := 0
 	switch {
 	case p.partnerInRole(dep, prim, c):
@@ -274,7 +274,7 @@ func (p *planner) promoteWithRole(dep, prim *resource, c *colocation) int {
 
 // partnerInRole reports whether an instance of the primary will have the colocation's role on the dependent's node, or
 // on a node with the same value of node-attribute.
-func (p *planner) partnerInRole(dep, prim *resource, c *colocation) bool {
+func (p *placer) partnerInRole(dep, prim *resource, c *colocation) bool {
 	n := dep.plannedNode()
 	if c.attr == "" || n == nil {
 		return p.compatibleInstance(dep, prim, c.primRole, false) != nil
@@ -287,7 +287,7 @@ func (p *planner) partnerInRole(dep, prim *resource, c *colocation) bool {
 
 // favorMatchingNodes adds the colocation's score to the dependent's score on each node that matches n by
 // node-attribute.
-func (p *planner) favorMatchingNodes(dep *resource, n *node, c *colocation) {
+func (p *placer) favorMatchingNodes(dep *resource, n *node, c *colocation) {
 	value := p.nodeValue(c.primary, n, c.attr)
 	for _, m := range p.Nodes {
 		if cell := &dep.Allowed[m.Index]; cell.In && p.nodeValue(dep, m, c.attr) == value {
@@ -301,4 +301,12 @@ func firstPrimitive(r *resource) *resource {
 		r = r.Children[0]
 	}
 	return r
+}
+
+// ticketsForbidPromotion reports whether the clone's Promoted role requires a ticket that is missing; see
+// model.TicketConstraint.Lacking.
+func (p *placer) ticketsForbidPromotion(clone *resource) bool {
+	return slices.ContainsFunc(p.tickets, func(tc *model.TicketConstraint) bool {
+		return tc.Resource == clone.Resource && tc.Role == model.RolePromoted && tc.Lacking()
+	})
 }

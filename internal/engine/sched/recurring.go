@@ -17,7 +17,7 @@ type recurringOp struct {
 }
 
 // recurring creates the recurring operations of r for its assigned node and next role.
-func (p *planner) recurring(r *resource) {
+func (ab *actionBuilder) recurring(r *resource) {
 	if r.Blocked || r.Maintenance {
 		return
 	}
@@ -26,25 +26,25 @@ func (p *planner) recurring(r *resource) {
 	switch {
 	case n == nil, n.Maintenance:
 	case r.NextRole != model.RoleStopped || !r.Managed:
-		start = p.rscAction(r, ophistory.Start, n, true)
+		start = ab.rscAction(r, ophistory.Start, n, true)
 	}
-	for _, c := range p.Ops(r.Resource) {
-		op, ok := p.recurringOp(r, c)
+	for _, c := range ab.Ops(r.Resource) {
+		op, ok := ab.recurringOp(r, c)
 		if !ok {
 			continue
 		}
 		if start != nil && op.role != model.RoleStopped {
-			p.recurWhereActive(r, start, n, op)
+			ab.recurWhereActive(r, start, n, op)
 		}
 		if op.role == model.RoleStopped {
-			p.recurWhereStopped(r, n, op)
+			ab.recurWhereStopped(r, n, op)
 		}
 	}
 }
 
 // recurringOp converts a configured operation. It returns false if the operation is not recurring, is disabled, or is
 // configured twice with the same name and interval.
-func (p *planner) recurringOp(r *resource, c model.ConfiguredOp) (recurringOp, bool) {
+func (ab *actionBuilder) recurringOp(r *resource, c model.ConfiguredOp) (recurringOp, bool) {
 	if c.IntervalMS == 0 || !c.Enabled {
 		return recurringOp{}, false
 	}
@@ -53,7 +53,7 @@ func (p *planner) recurringOp(r *resource, c model.ConfiguredOp) (recurringOp, b
 		return recurringOp{}, false
 	}
 	same := 0
-	for _, o := range p.Ops(r.Resource) {
+	for _, o := range ab.Ops(r.Resource) {
 		if o.Name == c.Name && o.IntervalMS == c.IntervalMS {
 			same++
 		}
@@ -62,17 +62,17 @@ func (p *planner) recurringOp(r *resource, c model.ConfiguredOp) (recurringOp, b
 		role: c.Role()}, same == 1
 }
 
-func (p *planner) recurWhereActive(r *resource, start *action, n *node, op recurringOp) {
+func (ab *actionBuilder) recurWhereActive(r *resource, start *action, n *node, op recurringOp) {
 	a := r.find(op.key, "", n)
 	isOptional := a != nil && start.is(optional) && a.notifyType != reschedule
 	role := op.role
 	if role == model.RoleUnknown && r.NextRole == model.RolePromoted || role != model.RoleUnknown && role != r.NextRole {
 		if isOptional {
-			p.cancelForRole(r, n, op)
+			ab.cancelForRole(r, n, op)
 		}
 		return
 	}
-	mon := p.ensureAction(r, op.key, op.task, n, isOptional)
+	mon := ab.ensureAction(r, op.key, op.task, n, isOptional)
 	if !start.is(runnable) || !n.Online || n.Unclean {
 		mon.clear(runnable)
 	}
@@ -83,13 +83,13 @@ func (p *planner) recurWhereActive(r *resource, start *action, n *node, op recur
 		return
 	}
 	flags := firstImpliesThen | unrunnableFirstBlocks
-	p.order(ordering{first: r, firstKey: r.key(ophistory.Start), then: r, thenAct: mon, flags: flags})
-	p.order(ordering{first: r, firstKey: r.key(ophistory.ReloadAgent), then: r, thenAct: mon, flags: flags})
+	ab.order(ordering{first: r, firstKey: r.key(ophistory.Start), then: r, thenAct: mon, flags: flags})
+	ab.order(ordering{first: r, firstKey: r.key(ophistory.ReloadAgent), then: r, thenAct: mon, flags: flags})
 	switch {
 	case r.NextRole == model.RolePromoted:
-		p.order(ordering{first: r, firstKey: r.key(ophistory.Promote), then: r, thenAct: mon, flags: ordered | unrunnableFirstBlocks})
+		ab.order(ordering{first: r, firstKey: r.key(ophistory.Promote), then: r, thenAct: mon, flags: ordered | unrunnableFirstBlocks})
 	case r.Role == model.RolePromoted:
-		p.order(ordering{first: r, firstKey: r.key(ophistory.Demote), then: r, thenAct: mon, flags: ordered | unrunnableFirstBlocks})
+		ab.order(ordering{first: r, firstKey: r.key(ophistory.Demote), then: r, thenAct: mon, flags: ordered | unrunnableFirstBlocks})
 	}
 }
 
@@ -100,8 +100,8 @@ func (a *action) expect(status int) { a.meta.Set("op_target_rc", strconv.Itoa(st
 const reschedule = "reschedule"
 
 // cancelForRole cancels a recurring operation for a role that the resource is leaving.
-func (p *planner) cancelForRole(r *resource, n *node, op recurringOp) {
-	c := p.cancel(r, op.task, op.interval, n)
+func (ab *actionBuilder) cancelForRole(r *resource, n *node, op recurringOp) {
+	c := ab.cancel(r, op.task, op.interval, n)
 	after := ""
 	switch {
 	case r.Role == model.RolePromoted:
@@ -112,12 +112,12 @@ func (p *planner) cancelForRole(r *resource, n *node, op recurringOp) {
 		after = ophistory.Stop
 	}
 	if after != "" {
-		p.order(ordering{firstAct: c, first: r, then: r, thenKey: r.key(after), flags: unrunnableFirstBlocks})
+		ab.order(ordering{firstAct: c, first: r, then: r, thenKey: r.key(after), flags: unrunnableFirstBlocks})
 	}
 }
 
-func (p *planner) cancel(r *resource, task string, interval int64, n *node) *action {
-	a := p.ensureAction(r, ophistory.OpKey(r.ID, task, interval), ophistory.Cancel, n, false)
+func (as *actionSet) cancel(r *resource, task string, interval int64, n *node) *action {
+	a := as.ensureAction(r, ophistory.OpKey(r.ID, task, interval), ophistory.Cancel, n, false)
 	a.task = ophistory.Cancel
 	a.rsc.actionChanged()
 	a.meta.Set("operation", task)
@@ -126,19 +126,19 @@ func (p *planner) cancel(r *resource, task string, interval int64, n *node) *act
 }
 
 // cancelIfRunning cancels a monitor for the Stopped role before the resource starts on n.
-func (p *planner) cancelIfRunning(r *resource, n *node, op recurringOp) {
+func (ab *actionBuilder) cancelIfRunning(r *resource, n *node, op recurringOp) {
 	if r.find(op.key, "", n) == nil {
 		return
 	}
-	c := p.cancel(r, op.task, op.interval, n)
+	c := ab.cancel(r, op.task, op.interval, n)
 	if r.NextRole == model.RoleStarted || r.NextRole == model.RoleUnpromoted {
-		p.order(ordering{firstAct: c, first: r, then: r, thenKey: r.key(ophistory.Start), flags: unrunnableFirstBlocks})
+		ab.order(ordering{firstAct: c, first: r, then: r, thenKey: r.key(ophistory.Start), flags: unrunnableFirstBlocks})
 	}
 }
 
 // orderAfterStops orders a monitor for the Stopped role after the stops of r on n. A required stop also restarts the
 // monitor.
-func (p *planner) orderAfterStops(r *resource, n *node, mon *action) {
+func (ab *actionBuilder) orderAfterStops(r *resource, n *node, mon *action) {
 	for _, stop := range r.findAll(r.key(ophistory.Stop), n) {
 		if stop.node != n {
 			continue
@@ -150,30 +150,30 @@ func (p *planner) orderAfterStops(r *resource, n *node, mon *action) {
 			mon.clear(runnable)
 		}
 		if r.Managed {
-			p.order(ordering{firstAct: stop, then: r, thenAct: mon, flags: firstImpliesThen | unrunnableFirstBlocks})
+			ab.order(ordering{firstAct: stop, then: r, thenAct: mon, flags: firstImpliesThen | unrunnableFirstBlocks})
 		}
 	}
 }
 
 // recurWhereStopped schedules a monitor for the Stopped role on each node where r must not run. The monitor detects if
 // r is started outside the cluster's control.
-func (p *planner) recurWhereStopped(r *resource, active *node, op recurringOp) {
+func (ab *actionBuilder) recurWhereStopped(r *resource, active *node, op recurringOp) {
 	if !r.Unique {
 		return
 	}
-	for _, n := range p.Nodes {
+	for _, n := range ab.Nodes {
 		if n == active {
-			p.cancelIfRunning(r, n, op)
+			ab.cancelIfRunning(r, n, op)
 			continue
 		}
-		mon := p.ensureAction(r, op.key, op.task, n, r.find(op.key, "", n) != nil)
+		mon := ab.ensureAction(r, op.key, op.task, n, r.find(op.key, "", n) != nil)
 		mon.expect(ophistory.RCNotRunning)
 		if r.Managed {
 			for _, a := range r.findAll(r.key(ophistory.Monitor), n) {
-				p.link(a, mon, unrunnableFirstBlocks)
+				ab.link(a, mon, unrunnableFirstBlocks)
 			}
 		}
-		p.orderAfterStops(r, n, mon)
+		ab.orderAfterStops(r, n, mon)
 		if !n.Online || n.Unclean {
 			mon.clear(runnable)
 		}

@@ -1,23 +1,24 @@
 package sched
 
 import (
+	"slices"
+
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
-	"slices"
 )
 
 // Actions on a remote or guest node run through its connection, so they must be ordered relative to the connection's
 // start and stop.
 
-func (p *planner) orderRemote() {
-	for _, a := range slices.Backward(p.actions) {
+func (ab *actionBuilder) orderRemote() {
+	for _, a := range slices.Backward(ab.actions) {
 		r := a.rsc
 		if r == nil {
 			continue
 		}
 		if r.IsRemoteConnection && a.task == graph.ClearFailCount {
-			p.order(ordering{firstAct: a, then: r, thenKey: r.key(ophistory.Start), flags: ordered})
+			ab.order(ordering{firstAct: a, then: r, thenKey: r.key(ophistory.Start), flags: ordered})
 			continue
 		}
 		if a.node == nil || a.node.Kind == model.Member || a.is(pseudo) || a.node.Connection == nil {
@@ -25,12 +26,12 @@ func (p *planner) orderRemote() {
 		}
 		conn := a.node.Connection
 		if a.task == ophistory.Start {
-			p.stopsAfterConnection(a, conn)
+			ab.stopsAfterConnection(a, conn)
 		}
 		if conn.ContainedBy != nil {
-			p.orderOnGuest(a, conn)
+			ab.orderOnGuest(a, conn)
 		} else {
-			p.orderOnRemote(a, conn)
+			ab.orderOnRemote(a, conn)
 		}
 	}
 }
@@ -41,32 +42,32 @@ func (p *planner) orderRemote() {
 // Unlike in Pacemaker, the stop does not wait for a connection that is open and in use. If that connection
 // restarts, the resources on its remote node stop first, and their stops may in turn wait for the stop of the moving
 // resource. A stop on an unclean node does not wait either, because fencing takes the resource down anyway.
-func (p *planner) stopsAfterConnection(start *action, conn *resource) {
-	if p.nativeRules() && connected(start.node) && len(start.node.Active) > 0 {
+func (ab *actionBuilder) stopsAfterConnection(start *action, conn *resource) {
+	if ab.nativeRules() && connected(start.node) && len(start.node.Active) > 0 {
 		return
 	}
 	for _, s := range slices.Backward(start.rsc.actions) {
-		if p.nativeRules() && s.node != nil && s.node.Unclean {
+		if ab.nativeRules() && s.node != nil && s.node.Unclean {
 			continue
 		}
 		if s.task == ophistory.Stop && s.node != start.node {
-			p.order(ordering{first: conn, firstKey: conn.key(ophistory.Start), thenAct: s, flags: ordered})
+			ab.order(ordering{first: conn, firstKey: conn.key(ophistory.Start), thenAct: s, flags: ordered})
 		}
 	}
 }
 
-func (p *planner) afterStart(conn *resource, a *action, more orderFlags) {
-	p.order(ordering{first: conn, firstKey: conn.key(ophistory.Start), thenAct: a, flags: unrunnableFirstBlocks | guestAllowed | more})
+func (ab *actionBuilder) afterStart(conn *resource, a *action, more orderFlags) {
+	ab.order(ordering{first: conn, firstKey: conn.key(ophistory.Start), thenAct: a, flags: unrunnableFirstBlocks | guestAllowed | more})
 }
 
 // beforeStop orders a before the stop of the connection. Unlike Pacemaker, gpcs keeps the connection to a remote node if
 // a cannot run, because it would lose track of a running resource. That does not apply to a connection that only moves
 // or restarts. A guest's resources end with the guest.
-func (p *planner) beforeStop(a *action, conn *resource, more orderFlags) {
-	if p.nativeRules() && conn.ContainedBy == nil && conn.assignedTo == nil {
+func (ab *actionBuilder) beforeStop(a *action, conn *resource, more orderFlags) {
+	if ab.nativeRules() && conn.ContainedBy == nil && conn.assignedTo == nil {
 		more |= unrunnableFirstBlocks
 	}
-	p.order(ordering{firstAct: a, then: conn, thenKey: conn.key(ophistory.Stop), flags: guestAllowed | more})
+	ab.order(ordering{firstAct: a, then: conn, thenKey: conn.key(ophistory.Stop), flags: guestAllowed | more})
 }
 
 // leavesNode reports whether a is a stop or part of a live migration. Both run before the connection stops.
@@ -76,24 +77,24 @@ func (a *action) leavesNode() bool {
 
 // orderOnGuest orders an action on a guest node after the start, or before the stop, of the guest's launcher and
 // connection.
-func (p *planner) orderOnGuest(a *action, conn *resource) {
+func (ab *actionBuilder) orderOnGuest(a *action, conn *resource) {
 	launcher := conn.ContainedBy
 	switch {
 	case a.task == ophistory.Start || a.task == ophistory.Promote:
-		p.afterStart(launcher, a, firstImpliesThen)
-		p.afterStart(conn, a, 0)
+		ab.afterStart(launcher, a, firstImpliesThen)
+		ab.afterStart(conn, a, 0)
 	case a.leavesNode() || a.task == ophistory.Demote:
 		// If the launcher has failed, stopping it implies this action.
 		if !launcher.Failed {
-			p.beforeStop(a, conn, 0)
+			ab.beforeStop(a, conn, 0)
 		}
 	case a.task == ophistory.Cancel: // does not need to wait for the connection to start
 	case a.interval > 0:
-		p.afterStart(conn, a, firstImpliesThen)
-	case a.task == ophistory.Monitor && a.node.Online && p.probesUseOpenConnection(a.node):
-		p.beforeStop(a, conn, 0)
+		ab.afterStart(conn, a, firstImpliesThen)
+	case a.task == ophistory.Monitor && a.node.Online && ab.probesUseOpenConnection(a.node):
+		ab.beforeStop(a, conn, 0)
 	default:
-		p.afterStart(conn, a, 0)
+		ab.afterStart(conn, a, 0)
 	}
 }
 
@@ -110,8 +111,8 @@ const (
 
 // connectionHolder returns the node that has the connection open. After migrate_to, a connection counts as active on
 // two nodes, but only the source is connected until migrate_from succeeds.
-func (p *planner) connectionHolder(conn *resource) *node {
-	if source := p.node(conn.MigrationSource); p.nativeRules() && source != nil && slices.Contains(conn.RunningOn, source) {
+func (ws *workspace) connectionHolder(conn *resource) *node {
+	if source := ws.node(conn.MigrationSource); ws.nativeRules() && source != nil && slices.Contains(conn.RunningOn, source) {
 		return source
 	}
 	return conn.current()
@@ -120,20 +121,20 @@ func (p *planner) connectionHolder(conn *resource) *node {
 // probesUseOpenConnection reports whether probes on a remote or guest node run before its connection is restarted or
 // moved, as stops do. A stop may wait for a probe, so a probe that waited for the new connection would create an
 // ordering cycle. A failed connection is used for probes only if a resource has to stop through it anyway.
-func (p *planner) probesUseOpenConnection(n *node) bool {
+func (ws *workspace) probesUseOpenConnection(n *node) bool {
 	conn := n.Connection
-	if !p.nativeRules() || conn.StartPending || p.connectionState(n) != connAlive {
+	if !ws.nativeRules() || conn.StartPending || ws.connectionState(n) != connAlive {
 		return false
 	}
 	return slices.ContainsFunc(n.Active, func(active *model.Resource) bool {
-		r := p.resource(active)
+		r := ws.resource(active)
 		return !conn.Failed || r.Failed || r.assignedTo != n
 	})
 }
 
-func (p *planner) connectionState(n *node) connectionState {
+func (ws *workspace) connectionState(n *node) connectionState {
 	conn := n.Connection
-	host := p.connectionHolder(conn)
+	host := ws.connectionHolder(conn)
 	if conn.NextRole == model.RoleStopped || conn.assignedTo == nil {
 		switch {
 		case host != nil && host.Unclean:
@@ -154,64 +155,64 @@ func (p *planner) connectionState(n *node) connectionState {
 	return connAlive
 }
 
-func (p *planner) orderOnRemote(a *action, conn *resource) {
-	state := p.connectionState(a.node)
+func (ab *actionBuilder) orderOnRemote(a *action, conn *resource) {
+	state := ab.connectionState(a.node)
 	switch {
 	case a.task == ophistory.Start || a.task == ophistory.Promote:
 		if state == connFailed {
-			p.afterStart(conn, a, firstImpliesThen)
+			ab.afterStart(conn, a, firstImpliesThen)
 		} else {
-			p.afterStart(conn, a, 0)
+			ab.afterStart(conn, a, 0)
 		}
 	case a.leavesNode():
-		p.orderRemoteStop(a, conn, state)
+		ab.orderRemoteStop(a, conn, state)
 	case a.task == ophistory.Demote:
 		// If the connection is stopping, the demote already precedes the connection's stop, by way of the resource's
 		// stop.
 		if state == connResting || state == connUnknown {
-			p.afterStart(conn, a, 0)
+			ab.afterStart(conn, a, 0)
 		}
 	case a.interval > 0:
-		p.afterStart(conn, a, firstImpliesThen)
+		ab.afterStart(conn, a, firstImpliesThen)
 	default:
 		if a.task == ophistory.Monitor && state == connFailed {
-			p.markFence(a.node, "resources are in unknown state and connection is unrecoverable")
+			ab.markFence(a.node, "resources are in unknown state and connection is unrecoverable")
 		}
-		if conn.current() != nil && state == connStopped || a.task == ophistory.Monitor && p.probesUseOpenConnection(a.node) {
-			p.beforeStop(a, conn, unrunnableFirstBlocks)
+		if conn.current() != nil && state == connStopped || a.task == ophistory.Monitor && ab.probesUseOpenConnection(a.node) {
+			ab.beforeStop(a, conn, unrunnableFirstBlocks)
 		} else {
-			p.afterStart(conn, a, 0)
+			ab.afterStart(conn, a, 0)
 		}
 	}
 }
 
-func (p *planner) orderRemoteStop(a *action, conn *resource, state connectionState) {
+func (ab *actionBuilder) orderRemoteStop(a *action, conn *resource, state connectionState) {
 	switch {
-	case p.isStranded(a.node):
+	case ab.isStranded(a.node):
 		// The stop cannot run, and must not block the recovery of the connection.
 	case state == connAlive:
-		p.beforeStop(a, conn, thenImpliesFirst)
+		ab.beforeStop(a, conn, thenImpliesFirst)
 	case state == connFailed:
 		// Only fencing the remote node can stop the resource now.
-		p.markFence(a.node, "resources are active but connection is unrecoverable")
+		ab.markFence(a.node, "resources are active but connection is unrecoverable")
 	case conn.NextRole == model.RoleStopped:
-		p.beforeStop(a, conn, thenImpliesFirst)
+		ab.beforeStop(a, conn, thenImpliesFirst)
 	default:
-		p.afterStart(conn, a, 0)
+		ab.afterStart(conn, a, 0)
 	}
 }
 
 // isStranded reports whether n is an unclean remote node that cannot be fenced. Nothing runs on such a node until it
 // is connected again or confirmed to be off.
-func (p *planner) isStranded(n *node) bool {
-	return p.nativeRules() && n.Kind == model.RemoteNode && n.Unclean && !p.canFence(n)
+func (ab *actionBuilder) isStranded(n *node) bool {
+	return ab.nativeRules() && n.Kind == model.RemoteNode && n.Unclean && !ab.canFence(n)
 }
 
 // blockStrandedStops marks the stops and demotes on stranded nodes as unrunnable. The graph omits every action on an
 // unclean node. If such a stop still counted as runnable, the start on another node would not wait for it.
-func (p *planner) blockStrandedStops() {
-	for _, a := range p.actions {
-		if (a.task == ophistory.Stop || a.task == ophistory.Demote) && a.node != nil && !a.is(pseudo) && p.isStranded(a.node) {
+func (ab *actionBuilder) blockStrandedStops() {
+	for _, a := range ab.actions {
+		if (a.task == ophistory.Stop || a.task == ophistory.Demote) && a.node != nil && !a.is(pseudo) && ab.isStranded(a.node) {
 			a.clear(runnable)
 		}
 	}

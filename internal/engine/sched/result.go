@@ -18,21 +18,22 @@ type Result struct {
 	// Options.ShowUtilization is set.
 	Scores []ScoreLine
 	Colocations
+	actions []*action // all actions, including those that are not in the graph
 }
 
 // Assigned returns the node to which r is assigned, or nil.
 func (t *Result) Assigned(r *model.Resource) *model.Node {
-	return t.plan.resource(r).assignedTo.modelNode()
+	return t.ws.resource(r).assignedTo.modelNode()
 }
 
 // Score returns the final score of r on n. ok is false if n is not in the node table of r.
 func (t *Result) Score(r *model.Resource, n *model.Node) (score int, ok bool) {
-	c := t.plan.resource(r).Allowed[n.Index]
+	c := t.ws.resource(r).Allowed[n.Index]
 	return c.Score, c.In
 }
 
 // Colocations looks up the colocations of a cluster by resource.
-type Colocations struct{ plan *planner }
+type Colocations struct{ ws *workspace }
 
 // Colocation makes the placement of Dependent depend on that of Primary. A role of RoleUnknown matches any role.
 type Colocation struct {
@@ -45,19 +46,19 @@ type Colocation struct {
 
 // ReadColocations returns the configured colocations without assigning any resources.
 func ReadColocations(c *model.Cluster) Colocations {
-	p := newPlanner(c, Options{})
-	p.unpackConstraints()
-	return Colocations{p}
+	ws := newWorkspace(c, Options{})
+	newConstraintBuilder(ws).unpackConstraints()
+	return Colocations{ws}
 }
 
 // With returns the colocations in which r is the dependent.
 func (c Colocations) With(r *model.Resource) []Colocation {
-	return colocations(c.plan.resource(r).colocThis)
+	return colocations(c.ws.resource(r).colocThis)
 }
 
 // Followers returns the colocations in which r is the primary.
 func (c Colocations) Followers(r *model.Resource) []Colocation {
-	return colocations(c.plan.resource(r).colocWith)
+	return colocations(c.ws.resource(r).colocWith)
 }
 
 func colocations(list []*colocation) []Colocation {
@@ -120,7 +121,7 @@ func amounts(list option.Values) string {
 	return text
 }
 
-func (p *planner) show(r ScoreLine) { p.scores = append(p.scores, r) }
+func (ws *workspace) show(r ScoreLine) { ws.scores = append(ws.scores, r) }
 
 // readableInterval formats a duration in milliseconds for display, for example as "1m30s".
 func readableInterval(ms int64) string {

@@ -38,17 +38,17 @@ func nextStep(from, to model.Role) model.Role {
 }
 
 // step creates the actions that take r from one role to an adjacent role.
-func (p *planner) step(r *resource, from, to model.Role, n *node, isOptional, restarting bool) {
+func (ab *actionBuilder) step(r *resource, from, to model.Role, n *node, isOptional, restarting bool) {
 	switch {
 	case from == to || from == model.RoleStarted && to == model.RoleUnpromoted:
 	case from <= model.RoleStopped && to > model.RoleStopped:
-		p.start(r, n, isOptional, restarting)
+		ab.start(r, n, isOptional, restarting)
 	case to == model.RolePromoted:
-		p.promote(r, n, isOptional, restarting)
+		ab.promote(r, n, isOptional, restarting)
 	case from == model.RolePromoted:
-		p.demote(r, isOptional, restarting)
+		ab.demote(r, isOptional, restarting)
 	case from > model.RoleStopped:
-		p.stop(r, isOptional, restarting)
+		ab.stop(r, isOptional, restarting)
 	}
 }
 
@@ -57,9 +57,9 @@ func (r *resource) staysOn(n *node) bool {
 	return r.keepExpected && r.NextRole > model.RoleStopped && n == r.assignedTo && slices.Contains(r.RunningOn, n)
 }
 
-func (p *planner) start(r *resource, n *node, isOptional, restarting bool) {
-	a := p.rscAction(r, ophistory.Start, n, true)
-	p.orderVsUnfence(r, n, a, firstImpliesThen)
+func (ab *actionBuilder) start(r *resource, n *node, isOptional, restarting bool) {
+	a := ab.rscAction(r, ophistory.Start, n, true)
+	ab.orderVsUnfence(r, n, a, firstImpliesThen)
 	if a.is(runnable) && !isOptional {
 		a.clear(optional)
 	}
@@ -68,7 +68,7 @@ func (p *planner) start(r *resource, n *node, isOptional, restarting bool) {
 	}
 }
 
-func (p *planner) promote(r *resource, n *node, isOptional, restarting bool) {
+func (ab *actionBuilder) promote(r *resource, n *node, isOptional, restarting bool) {
 	for _, a := range r.findAll(r.key(ophistory.Start), n) {
 		if !a.is(runnable) {
 			for _, pr := range r.findAll(r.key(ophistory.Promote), n) {
@@ -77,21 +77,21 @@ func (p *planner) promote(r *resource, n *node, isOptional, restarting bool) {
 			return
 		}
 	}
-	if a := p.rscAction(r, ophistory.Promote, n, isOptional); restarting && r.staysOn(n) {
+	if a := ab.rscAction(r, ophistory.Promote, n, isOptional); restarting && r.staysOn(n) {
 		a.set(pseudo)
 	}
 }
 
-func (p *planner) demote(r *resource, isOptional, restarting bool) {
+func (ab *actionBuilder) demote(r *resource, isOptional, restarting bool) {
 	for _, n := range r.RunningOn {
 		if !restarting || !r.staysOn(n) {
-			p.rscAction(r, ophistory.Demote, n, isOptional)
+			ab.rscAction(r, ophistory.Demote, n, isOptional)
 		}
 	}
 }
 
 // stop creates a stop action on each node where r is active.
-func (p *planner) stop(r *resource, isOptional, restarting bool) {
+func (ab *actionBuilder) stop(r *resource, isOptional, restarting bool) {
 	for _, n := range r.RunningOn {
 		if restarting && r.staysOn(n) {
 			continue
@@ -102,7 +102,7 @@ func (p *planner) stop(r *resource, isOptional, restarting bool) {
 			}
 			isOptional = false
 		}
-		a := p.rscAction(r, ophistory.Stop, n, isOptional)
+		a := ab.rscAction(r, ophistory.Stop, n, isOptional)
 		switch {
 		case r.assignedTo == nil:
 			a.setReason("node availability", true)
@@ -112,41 +112,41 @@ func (p *planner) stop(r *resource, isOptional, restarting bool) {
 		if !r.Managed {
 			a.clear(runnable)
 		}
-		if p.needsUnfencing(r) { // unfence the node again before the resource restarts
-			p.link(a, p.fenceAction(n, "on", true, "", false), thenImpliesFirst)
+		if ab.needsUnfencing(r) { // unfence the node again before the resource restarts
+			ab.link(a, ab.fenceAction(n, "on", true, "", false), thenImpliesFirst)
 		}
 	}
 }
 
-func (p *planner) createActions(r *resource) {
+func (ab *actionBuilder) createActions(r *resource) {
 	switch r.Kind {
 	case model.Group:
-		p.createGroupActions(r)
+		ab.createGroupActions(r)
 	case model.Clone:
-		p.createCloneActions(r)
+		ab.createCloneActions(r)
 	case model.Bundle:
-		p.createBundleActions(r)
+		ab.createBundleActions(r)
 	default:
-		p.createPrimitiveActions(r)
+		ab.createPrimitiveActions(r)
 		return
 	}
-	if p.nativeRules() {
-		p.keepPendingStartOrdered(r)
+	if ab.nativeRules() {
+		ab.keepPendingStartOrdered(r)
 	}
 }
 
 // keepPendingStartOrdered keeps the "running" pseudo-action of a group, clone or bundle in the graph while the start
 // of a member is pending. That start is optional, so the pseudo-action would be omitted, and with it every ordering
 // after r. Pacemaker does not need this, because it waits for all pending actions before it starts a transition.
-func (p *planner) keepPendingStartOrdered(r *resource) {
+func (ab *actionBuilder) keepPendingStartOrdered(r *resource) {
 	pending := false
 	r.eachLeaf(func(leaf *resource) { pending = pending || leaf.StartPending && leaf.assignedTo != nil })
 	if pending {
-		p.rscAction(r, taskRunning, nil, true).set(alwaysInGraph)
+		ab.rscAction(r, taskRunning, nil, true).set(alwaysInGraph)
 	}
 }
 
-func (p *planner) createPrimitiveActions(r *resource) {
+func (ab *actionBuilder) createPrimitiveActions(r *resource) {
 	if r.NextRole == model.RoleUnknown {
 		r.NextRole = model.RoleStopped
 		if r.assignedTo != nil {
@@ -155,15 +155,15 @@ func (p *planner) createPrimitiveActions(r *resource) {
 	}
 	now := r.current()
 	for _, n := range r.DanglingMigrations {
-		p.rscAction(r, ophistory.Stop, n, false).set(abortMigrate)
+		ab.rscAction(r, ophistory.Stop, n, false).set(abortMigrate)
 	}
-	needStop, multiple := p.checkMultiple(r, now)
+	needStop, multiple := checkMultiple(r, now)
 	needPromote := false
 	moving := now != nil && r.assignedTo != nil && now != r.assignedTo && r.NextRole >= model.RoleStarted
-	migrate := moving && !multiple && p.canMigrate(r, now)
+	migrate := moving && !multiple && canMigrate(r, now)
 	needStop = needStop || moving
 	if r.StartPending && r.assignedTo != nil {
-		p.rscAction(r, ophistory.Start, r.assignedTo, true).set(alwaysInGraph)
+		ab.rscAction(r, ophistory.Start, r.assignedTo, true).set(alwaysInGraph)
 	}
 	switch {
 	case moving: // the remaining cases apply only to resources that stay on their node
@@ -173,23 +173,23 @@ func (p *planner) createPrimitiveActions(r *resource) {
 	case r.Blocked:
 		needStop = true
 	case r.Role > model.RoleStarted && now != nil && r.assignedTo != nil:
-		needStop = !p.rscAction(r, ophistory.Start, r.assignedTo, true).is(optional) || needStop
+		needStop = !ab.rscAction(r, ophistory.Start, r.assignedTo, true).is(optional) || needStop
 	}
-	p.restart(r, now, needStop, needPromote)
+	ab.restart(r, now, needStop, needPromote)
 	for role := r.Role; role != r.NextRole; {
 		next := nextStep(role, r.NextRole)
-		p.step(r, role, next, r.assignedTo, false, false)
+		ab.step(r, role, next, r.assignedTo, false, false)
 		role = next
 	}
-	p.recurring(r)
+	ab.recurring(r)
 	if migrate {
-		p.migrate(r, now)
+		ab.migrate(r, now)
 	}
 }
 
 // checkMultiple checks whether r is active on several nodes. It returns multiple if it is, and needStop if r must be
 // stopped as a result. A partial migration is treated as multiply active only if it cannot continue.
-func (p *planner) checkMultiple(r *resource, now *node) (needStop, multiple bool) {
+func checkMultiple(r *resource, now *node) (needStop, multiple bool) {
 	count := 0
 	// An instance on a lost node is counted only if the resource requires fencing. Otherwise the resource may start
 	// elsewhere before that node is fenced.
@@ -200,7 +200,7 @@ func (p *planner) checkMultiple(r *resource, now *node) (needStop, multiple bool
 	}
 	partial := r.PartialSource != nil || r.PartialTarget != nil
 	switch {
-	case partial && len(r.RunningOn) == 2 && r.assignedTo != nil && now == r.PartialSource && r.assignedTo == r.PartialTarget && p.canMigrate(r, now):
+	case partial && len(r.RunningOn) == 2 && r.assignedTo != nil && now == r.PartialSource && r.assignedTo == r.PartialTarget && canMigrate(r, now):
 		return false, false
 	case partial:
 		r.PartialSource, r.PartialTarget = nil, nil
@@ -214,31 +214,31 @@ func (p *planner) checkMultiple(r *resource, now *node) (needStop, multiple bool
 
 // restart creates the actions that stop r and bring it back to its current role on its assigned node. The actions are
 // optional unless needStop is true. needPromote makes just the promote required.
-func (p *planner) restart(r *resource, now *node, needStop, needPromote bool) {
+func (ab *actionBuilder) restart(r *resource, now *node, needStop, needPromote bool) {
 	role := r.Role
 	for role > model.RoleStopped {
 		next := nextStep(role, model.RoleStopped)
-		p.step(r, role, next, now, !needStop, true)
+		ab.step(r, role, next, now, !needStop, true)
 		role = next
 	}
 	for r.Role <= r.NextRole && role != r.Role && !r.Blocked {
 		next := nextStep(role, r.Role)
 		required := needStop || next == model.RolePromoted && needPromote
-		p.step(r, role, next, r.assignedTo, !required, true)
+		ab.step(r, role, next, r.assignedTo, !required, true)
 		role = next
 	}
 }
 
-func (p *planner) createGroupActions(r *resource) {
+func (ab *actionBuilder) createGroupActions(r *resource) {
 	for _, m := range r.Children {
-		p.createActions(m)
+		ab.createActions(m)
 	}
 	tasks := []string{ophistory.Start, taskRunning, ophistory.Stop, taskStopped}
 	if r.top.Promotable {
 		tasks = append(tasks, ophistory.Demote, taskDemoted, ophistory.Promote, taskPromoted)
 	}
 	for _, t := range tasks {
-		p.pseudoOf(r, t, true, true)
+		ab.pseudoOf(r, t, true, true)
 	}
 }
 
@@ -262,26 +262,26 @@ func (s *instanceState) add(r *resource) {
 	s.restarting = s.restarting || starting && stopping
 }
 
-func (p *planner) createCloneActions(r *resource) {
+func (ab *actionBuilder) createCloneActions(r *resource) {
 	var s instanceState
 	for _, k := range r.Children {
-		p.createActions(k)
+		ab.createActions(k)
 		k.eachLeaf(s.add)
 	}
-	start, started, stop, stopped := p.instancePseudos(r, s)
-	r.cloneActs = p.notifyPseudos(r, start, started, stop, stopped)
+	start, started, stop, stopped := ab.instancePseudos(r, s)
+	r.cloneActs = ab.notifyPseudos(r, start, started, stop, stopped)
 	if r.Promotable {
-		p.createPromotableActions(r)
+		ab.createPromotableActions(r)
 	}
 }
 
 // instancePseudos creates the pseudo-actions that surround the starts and stops of a clone's or bundle's instances.
-func (p *planner) instancePseudos(r *resource, s instanceState) (start, started, stop, stopped *action) {
-	start = p.pseudoOf(r, ophistory.Start, !s.starting, true)
-	started = p.pseudoOf(r, taskRunning, !s.starting, s.active || s.starting)
+func (ab *actionBuilder) instancePseudos(r *resource, s instanceState) (start, started, stop, stopped *action) {
+	start = ab.pseudoOf(r, ophistory.Start, !s.starting, true)
+	started = ab.pseudoOf(r, taskRunning, !s.starting, s.active || s.starting)
 	started.priority = model.Infinity
-	stop = p.pseudoOf(r, ophistory.Stop, !s.stopping, true)
-	stopped = p.pseudoOf(r, taskStopped, !s.stopping, true)
+	stop = ab.pseudoOf(r, ophistory.Stop, !s.stopping, true)
+	stopped = ab.pseudoOf(r, taskStopped, !s.stopping, true)
 	stopped.priority = model.Infinity
 	if !s.restarting {
 		stop.set(migratable)
@@ -289,7 +289,7 @@ func (p *planner) instancePseudos(r *resource, s instanceState) (start, started,
 	return start, started, stop, stopped
 }
 
-func (p *planner) createPromotableActions(r *resource) {
+func (ab *actionBuilder) createPromotableActions(r *resource) {
 	promoting, demoting := false, false
 	r.eachLeaf(func(k *resource) {
 		for _, a := range k.actions {
@@ -297,30 +297,30 @@ func (p *planner) createPromotableActions(r *resource) {
 			demoting = demoting || !a.is(optional) && a.task == ophistory.Demote
 		}
 	})
-	promote := p.pseudoOf(r, ophistory.Promote, !promoting, true)
-	promoted := p.pseudoOf(r, taskPromoted, !promoting, true)
+	promote := ab.pseudoOf(r, ophistory.Promote, !promoting, true)
+	promoted := ab.pseudoOf(r, taskPromoted, !promoting, true)
 	promoted.priority = model.Infinity
-	r.cloneActs.promote = p.newNotification(r, ophistory.Promote, promote, promoted)
-	demote := p.pseudoOf(r, ophistory.Demote, !demoting, true)
-	demoted := p.pseudoOf(r, taskDemoted, !demoting, true)
+	r.cloneActs.promote = ab.newNotification(r, ophistory.Promote, promote, promoted)
+	demote := ab.pseudoOf(r, ophistory.Demote, !demoting, true)
+	demoted := ab.pseudoOf(r, taskDemoted, !demoting, true)
 	demoted.priority = model.Infinity
-	r.cloneActs.demote = p.newNotification(r, ophistory.Demote, demote, demoted)
-	p.orderNotifications(&r.cloneActs)
+	r.cloneActs.demote = ab.newNotification(r, ophistory.Demote, demote, demoted)
+	ab.orderNotifications(&r.cloneActs)
 	for _, k := range r.Children {
 		k.Priority = r.Priority // discard the promotion priority, which is no longer needed
 	}
 }
 
 // cleanUp schedules deletion of the history of r on n, after its stop and before any start.
-func (p *planner) cleanUp(r *resource, n *node, isOptional bool) {
+func (cb *constraintBuilder) cleanUp(r *resource, n *node, isOptional bool) {
 	if r.Failed || n.Unclean || !n.Online {
 		return
 	}
-	p.rscAction(r, ophistory.Delete, n, isOptional)
+	cb.rscAction(r, ophistory.Delete, n, isOptional)
 	flags := ordered
 	if isOptional {
 		flags = firstImpliesThen
 	}
-	p.orderTasks(r, ophistory.Stop, r, ophistory.Delete, flags)
-	p.orderTasks(r, ophistory.Delete, r, ophistory.Start, flags)
+	cb.orderTasks(r, ophistory.Stop, r, ophistory.Delete, flags)
+	cb.orderTasks(r, ophistory.Delete, r, ophistory.Start, flags)
 }

@@ -25,9 +25,9 @@ type Decision struct {
 }
 
 // summarize returns the transition summary: the fencing actions, newest first, followed by the resource changes.
-func (p *planner) summarize() []Decision {
+func (gb *graphBuilder) summarize() []Decision {
 	var out []Decision
-	for _, a := range slices.Backward(p.actions) {
+	for _, a := range slices.Backward(gb.actions) {
 		if a.is(optional) || a.task != graph.Fence {
 			continue
 		}
@@ -37,25 +37,25 @@ func (p *planner) summarize() []Decision {
 		}
 		out = append(out, Decision{Node: true, Change: "Fence (" + a.meta.Get("stonith_action") + ")", Resource: name, Reason: a.reason})
 	}
-	for _, r := range p.Resources {
-		p.summarizeResource(r, &out)
+	for _, r := range gb.Resources {
+		summarizeResource(r, &out)
 	}
 	return out
 }
 
-func (p *planner) summarizeResource(r *resource, out *[]Decision) {
+func summarizeResource(r *resource, out *[]Decision) {
 	if r.Kind == model.Bundle {
 		for _, rep := range r.Replicas {
 			for _, k := range []*resource{rep.IP, rep.Container, rep.Connection, rep.Inner} {
 				if k != nil {
-					p.summarizeResource(k, out)
+					summarizeResource(k, out)
 				}
 			}
 		}
 		return
 	}
 	for _, k := range r.Children {
-		p.summarizeResource(k, out)
+		summarizeResource(k, out)
 	}
 	if r.Kind != model.Primitive {
 		return

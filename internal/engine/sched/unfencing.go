@@ -12,45 +12,45 @@ import (
 // run there (Pacemaker Explained, "Unfencing").
 
 // needsUnfencing reports whether r may run only on unfenced nodes.
-func (p *planner) needsUnfencing(r *resource) bool {
-	return p.Unfencing && r.Requires == model.RequiresUnfencing && !r.IsFenceDevice
+func (ws *workspace) needsUnfencing(r *resource) bool {
+	return ws.Unfencing && r.Requires == model.RequiresUnfencing && !r.IsFenceDevice
 }
 
 // orderVsUnfence orders the unfencing of n before the action a, if r requires unfencing. This also applies to fence
 // devices, because even their probes may fail before unfencing.
-func (p *planner) orderVsUnfence(r *resource, n *node, a *action, flags orderFlags) {
-	if n == nil || !p.needsUnfencing(r) && !(p.Unfencing && r.IsFenceDevice) {
+func (ab *actionBuilder) orderVsUnfence(r *resource, n *node, a *action, flags orderFlags) {
+	if n == nil || !ab.needsUnfencing(r) && !(ab.Unfencing && r.IsFenceDevice) {
 		return
 	}
-	p.link(p.fenceAction(n, "on", true, "", false), a, flags)
+	ab.link(ab.fenceAction(n, "on", true, "", false), a, flags)
 	if !n.unfenced() {
-		p.unfenceNode(n, "required by "+r.ID+" "+a.task)
+		ab.unfenceNode(n, "required by "+r.ID+" "+a.task)
 	}
 }
 
 // unfenceNode schedules unfencing of n if n is online, clean and not shutting down.
-func (p *planner) unfenceNode(n *node, reason string) {
-	if p.Unfencing && n.Online && !n.Unclean && !n.ShuttingDown {
-		p.fenceAction(n, "on", false, reason, false)
+func (as *actionSet) unfenceNode(n *node, reason string) {
+	if as.Unfencing && n.Online && !n.Unclean && !n.ShuttingDown {
+		as.fenceAction(n, "on", false, reason, false)
 	}
 }
 
 // repeatUnfencing schedules unfencing of n because the device r has changed. If n is nil or cannot be unfenced, it does
 // so for all nodes in the device's node table. It skips nodes that are already unfenced with the new parameters.
-func (p *planner) repeatUnfencing(r *resource, n *node, reason string) {
-	if !p.Unfencing || !r.IsFenceDevice {
+func (cb *constraintBuilder) repeatUnfencing(r *resource, n *node, reason string) {
+	if !cb.Unfencing || !r.IsFenceDevice {
 		return
 	}
 	unfence := func(n *node) {
-		if !p.UnfencedWith(r.Resource, n.modelNode()) {
-			p.unfenceNode(n, reason)
+		if !cb.UnfencedWith(r.Resource, n.modelNode()) {
+			cb.unfenceNode(n, reason)
 		}
 	}
 	if n != nil && n.Online && !n.Unclean && !n.ShuttingDown {
 		unfence(n)
 		return
 	}
-	for _, m := range p.Nodes {
+	for _, m := range cb.Nodes {
 		if r.Allowed[m.Index].In {
 			unfence(m)
 		}
@@ -58,17 +58,17 @@ func (p *planner) repeatUnfencing(r *resource, n *node, reason string) {
 }
 
 // orderRestartVsUnfence orders the stop of r before the unfencing of a node, and the start of r after it.
-func (p *planner) orderRestartVsUnfence(r *resource) {
-	if !p.needsUnfencing(r) {
+func (cb *constraintBuilder) orderRestartVsUnfence(r *resource) {
+	if !cb.needsUnfencing(r) {
 		return
 	}
-	for _, n := range p.Nodes {
+	for _, n := range cb.Nodes {
 		if !r.Allowed[n.Index].In {
 			continue
 		}
-		on := p.fenceAction(n, "on", true, "", false)
-		p.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: on, flags: ordered | ifOnSameNode})
-		p.order(ordering{firstAct: on, then: r, thenKey: r.key(ophistory.Start), flags: firstImpliesSameNodeThen | ifOnSameNode})
+		on := cb.fenceAction(n, "on", true, "", false)
+		cb.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: on, flags: ordered | ifOnSameNode})
+		cb.order(ordering{firstAct: on, then: r, thenKey: r.key(ophistory.Start), flags: firstImpliesSameNodeThen | ifOnSameNode})
 	}
 }
 
@@ -79,14 +79,14 @@ func (n *node) unfenced() bool {
 
 // deviceDigests adds the digests of all unfencing devices to the fencing action a. It reports whether any digest
 // differs from the one with which the node was last unfenced.
-func (p *planner) deviceDigests(a *action) bool {
-	if !p.Unfencing {
+func (ws *workspace) deviceDigests(a *action) bool {
+	if !ws.Unfencing {
 		return false
 	}
 	var all, secure strings.Builder
 	changed := false
 	var devices []*resource
-	for _, r := range p.Resources {
+	for _, r := range ws.Resources {
 		r.eachLeaf(func(r *resource) {
 			if r.Unfences() {
 				devices = append(devices, r)
@@ -94,7 +94,7 @@ func (p *planner) deviceDigests(a *action) bool {
 		})
 	}
 	for _, d := range slices.Backward(devices) {
-		allDigest, secureDigest := p.UnfencingDigests(d.Resource, a.node.modelNode())
+		allDigest, secureDigest := ws.UnfencingDigests(d.Resource, a.node.modelNode())
 		changed = changed || deviceChanged(a.node, allDigest, secureDigest)
 		all.WriteString(allDigest + ",")
 		secure.WriteString(secureDigest + ",")

@@ -15,11 +15,11 @@ import (
 // This file implements placement by node capacity and resource utilization.
 
 // consume subtracts the utilization of r from the free capacity of n. With a sign of -1, it adds the utilization back.
-func (p *planner) consume(n *node, r *resource, sign int) {
+func consume(n *node, r *resource, sign int) {
 	for _, need := range r.Utilization {
 		for i, have := range n.Utilization {
 			if have.Name == need.Name {
-				p.freeCapacity(n)[i] -= sign * model.Amount(need.Value)
+				freeCapacity(n)[i] -= sign * model.Amount(need.Value)
 			}
 		}
 	}
@@ -27,7 +27,7 @@ func (p *planner) consume(n *node, r *resource, sign int) {
 
 // freeCapacity returns the remaining capacity of n, in the same order as n.Utilization. The caller may modify the
 // slice.
-func (p *planner) freeCapacity(n *node) []int {
+func freeCapacity(n *node) []int {
 	if n.free == nil {
 		n.free = make([]int, len(n.Utilization))
 		for i, a := range n.Utilization {
@@ -37,10 +37,10 @@ func (p *planner) freeCapacity(n *node) []int {
 	return n.free
 }
 
-func (p *planner) freeNamed(n *node, name string) (int, bool) {
+func freeNamed(n *node, name string) (int, bool) {
 	for i, a := range n.Utilization {
 		if a.Name == name {
-			return p.freeCapacity(n)[i], true
+			return freeCapacity(n)[i], true
 		}
 	}
 	return 0, false
@@ -48,26 +48,26 @@ func (p *planner) freeNamed(n *node, name string) (int, bool) {
 
 // compareCapacity returns a negative number if a has more free capacity than b, and a positive number if it has less. A
 // node has more capacity if it has the higher value for more utilization attributes.
-func (p *planner) compareCapacity(a, b *node) int {
+func compareCapacity(a, b *node) int {
 	result := 0
 	for _, at := range a.Utilization {
-		x, _ := p.freeNamed(a, at.Name)
-		y, _ := p.freeNamed(b, at.Name)
+		x, _ := freeNamed(a, at.Name)
+		y, _ := freeNamed(b, at.Name)
 		result -= cmp.Compare(x, y)
 	}
 	for _, at := range b.Utilization {
-		if _, ok := p.freeNamed(a, at.Name); ok {
+		if _, ok := freeNamed(a, at.Name); ok {
 			continue
 		}
-		y, _ := p.freeNamed(b, at.Name)
+		y, _ := freeNamed(b, at.Name)
 		result -= cmp.Compare(0, y)
 	}
 	return result
 }
 
-func (p *planner) fits(n *node, needs option.Values) bool {
+func fits(n *node, needs option.Values) bool {
 	for _, need := range needs {
-		if have, _ := p.freeNamed(n, need.Name); model.Amount(need.Value) > have {
+		if have, _ := freeNamed(n, need.Name); model.Amount(need.Value) > have {
 			return false
 		}
 	}
@@ -77,11 +77,11 @@ func (p *planner) fits(n *node, needs option.Values) bool {
 // limitUtilization bans r from nodes that lack the capacity for r and all resources colocated with it. If no node can
 // hold them all, it bans only the nodes that cannot hold r alone, and returns the node with the most free capacity as
 // the preferred node. Otherwise it returns nil.
-func (p *planner) limitUtilization(r *resource) *node {
+func (p *placer) limitUtilization(r *resource) *node {
 	if p.Config.Placement == "default" {
 		return nil
 	}
-	all := p.colocatedResources(r, r, nil)
+	all := colocatedResources(r, r, nil)
 	if len(all) == 0 {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (p *planner) limitUtilization(r *resource) *node {
 	}
 	var sum option.Values
 	for _, o := range all {
-		p.addUtilization(&sum, o, all)
+		addUtilization(&sum, o, all)
 	}
 	var most *node
 	capable := false
@@ -98,8 +98,8 @@ func (p *planner) limitUtilization(r *resource) *node {
 		if c := r.Allowed[n.Index]; !c.In || c.Score < 0 || !n.Available() {
 			continue
 		}
-		capable = capable || p.fits(n, sum)
-		if most == nil || p.compareCapacity(n, most) < 0 {
+		capable = capable || fits(n, sum)
+		if most == nil || compareCapacity(n, most) < 0 {
 			most = n
 		}
 	}
@@ -109,7 +109,7 @@ func (p *planner) limitUtilization(r *resource) *node {
 		sum = r.Utilization
 	}
 	for _, n := range p.Nodes {
-		if c := r.Allowed[n.Index]; c.In && c.Score >= 0 && n.Available() && !p.fits(n, sum) {
+		if c := r.Allowed[n.Index]; c.In && c.Score >= 0 && n.Available() && !fits(n, sum) {
 			p.banFrom(r, n)
 		}
 	}
@@ -117,7 +117,7 @@ func (p *planner) limitUtilization(r *resource) *node {
 }
 
 // nodesInHashOrder returns the nodes in the order in which Pacemaker iterates over its node tables.
-func (p *planner) nodesInHashOrder() []*node {
+func (p *placer) nodesInHashOrder() []*node {
 	if p.tableOrder == nil {
 		p.tableOrder = tableOrder(p.Nodes)
 	}
@@ -126,7 +126,7 @@ func (p *planner) nodesInHashOrder() []*node {
 
 // addUtilization adds the utilization of r to sum if r is not assigned yet. For a collective resource, it adds the
 // children that will share a node, except those in the list "all", which are added separately.
-func (p *planner) addUtilization(sum *option.Values, r *resource, all []*resource) {
+func addUtilization(sum *option.Values, r *resource, all []*resource) {
 	if !r.provisional {
 		return
 	}
@@ -142,16 +142,16 @@ func (p *planner) addUtilization(sum *option.Values, r *resource, all []*resourc
 		}
 		for _, m := range members {
 			if !slices.Contains(all, m) {
-				p.addUtilization(sum, m, all)
+				addUtilization(sum, m, all)
 			}
 		}
 	case model.Clone:
 		if len(r.Children) > 0 && !anyInstanceIn(r, all) {
-			p.addUtilization(sum, r.Children[0], all)
+			addUtilization(sum, r.Children[0], all)
 		}
 	case model.Bundle:
 		if reps := r.Replicas; len(reps) > 0 {
-			p.addUtilization(sum, reps[0].Container, all) // all replicas are identical
+			addUtilization(sum, reps[0].Container, all) // all replicas are identical
 		}
 	}
 }
@@ -168,7 +168,7 @@ func anyInstanceIn(r *resource, list []*resource) bool {
 }
 
 // colocatedResources adds r to list, together with all resources that must run on the same node.
-func (p *planner) colocatedResources(r, orig *resource, list []*resource) []*resource {
+func colocatedResources(r, orig *resource, list []*resource) []*resource {
 	if slices.Contains(list, r) {
 		return list
 	}
@@ -176,19 +176,19 @@ func (p *planner) colocatedResources(r, orig *resource, list []*resource) []*res
 	if r.Kind == model.Group && r.movesAsOne() {
 		// The first and last members have the group's colocations.
 		for _, m := range r.Children {
-			list = p.colocatedResources(m, orig, list)
+			list = colocatedResources(m, orig, list)
 		}
 		return list
 	}
-	for _, c := range p.thisWith(r) {
-		if c.primary != orig && c.score >= model.Infinity && p.affects(r, c.primary, c, true) == affectsLocation {
-			list = p.colocatedResources(c.primary, orig, list)
+	for _, c := range thisWith(r) {
+		if c.primary != orig && c.score >= model.Infinity && affects(r, c.primary, c, true) == affectsLocation {
+			list = colocatedResources(c.primary, orig, list)
 		}
 	}
-	for _, c := range p.withThis(r) {
+	for _, c := range withThis(r) {
 		if c.dependent != orig && c.score >= model.Infinity && !(r.Kind == model.Clone && c.dependent.Kind != model.Clone) &&
-			p.affects(c.dependent, r, c, true) == affectsLocation {
-			list = p.colocatedResources(c.dependent, orig, list)
+			affects(c.dependent, r, c, true) == affectsLocation {
+			list = colocatedResources(c.dependent, orig, list)
 		}
 	}
 	return list
@@ -196,7 +196,7 @@ func (p *planner) colocatedResources(r, orig *resource, list []*resource) []*res
 
 // sortedForAssignment returns the top-level resources in assignment order. They are sorted by priority, then by their
 // score on their current node, then by their scores on the other nodes.
-func (p *planner) sortedForAssignment() []*resource {
+func (p *placer) sortedForAssignment() []*resource {
 	list := slices.Clone(p.Resources)
 	nodes := slices.Clone(p.Nodes)
 	base := make(model.NodeTable, len(p.Nodes))
@@ -208,13 +208,13 @@ func (p *planner) sortedForAssignment() []*resource {
 	for _, r := range list {
 		tables[r] = p.tableWithPrimaries(r)
 	}
-	sort.SliceStable(list, func(i, j int) bool { return p.assignedEarlier(list[i], list[j], tables, nodes) })
+	sort.SliceStable(list, func(i, j int) bool { return assignedEarlier(list[i], list[j], tables, nodes) })
 	return list
 }
 
 // tableWithPrimaries returns a copy of the node table of r, merged with the scores of its colocation primaries. For a
 // group, it starts from the last member, which depends on all the others.
-func (p *planner) tableWithPrimaries(r *resource) model.NodeTable {
+func (p *placer) tableWithPrimaries(r *resource) model.NodeTable {
 	m := r
 	if r.Kind == model.Group && len(r.Children) > 0 {
 		r.mergingOnto = true
@@ -230,7 +230,7 @@ func (p *planner) tableWithPrimaries(r *resource) model.NodeTable {
 	return t
 }
 
-func (p *planner) assignedEarlier(a, b *resource, tables map[*resource]model.NodeTable, nodes []*node) bool {
+func assignedEarlier(a, b *resource, tables map[*resource]model.NodeTable, nodes []*node) bool {
 	if a.Priority != b.Priority {
 		return a.Priority > b.Priority
 	}
@@ -252,26 +252,26 @@ func (p *planner) assignedEarlier(a, b *resource, tables map[*resource]model.Nod
 }
 
 // showCapacity records the free capacity of each node under the given title, if Options.ShowUtilization is set.
-func (p *planner) showCapacity(title string) {
-	if !p.opts.ShowUtilization {
+func (ws *workspace) showCapacity(title string) {
+	if !ws.opts.ShowUtilization {
 		return
 	}
-	for _, n := range p.Nodes {
+	for _, n := range ws.Nodes {
 		if n.BundleOnly {
 			continue // bundle nodes use the capacity of their host
 		}
 		free := make(option.Values, len(n.Utilization))
 		for i, a := range n.Utilization {
-			free[i] = value.Attr{Name: a.Name, Value: strconv.Itoa(p.freeCapacity(n)[i])}
+			free[i] = value.Attr{Name: a.Name, Value: strconv.Itoa(freeCapacity(n)[i])}
 		}
-		p.show(ScoreLine{Kind: Capacity, Stage: title, Node: n.Name, Amounts: free})
+		ws.show(ScoreLine{Kind: Capacity, Stage: title, Node: n.Name, Amounts: free})
 	}
 }
 
 // showUsage records the utilization of r on n, if Options.ShowUtilization is set.
-func (p *planner) showUsage(r *resource, n *node) {
-	if p.opts.ShowUtilization {
-		p.show(ScoreLine{Kind: ResourceUsage, Stage: "pcmk__assign_resource", Resource: r.ID, Node: n.Name, Amounts: r.Utilization})
+func (ws *workspace) showUsage(r *resource, n *node) {
+	if ws.opts.ShowUtilization {
+		ws.show(ScoreLine{Kind: ResourceUsage, Stage: "pcmk__assign_resource", Resource: r.ID, Node: n.Name, Amounts: r.Utilization})
 	}
 }
 

@@ -3,47 +3,23 @@ package sched
 import (
 	"slices"
 
-	"gpcs/internal/base/slab"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
 )
 
-// planner holds the mutable state of one scheduler run. The embedded model is never modified. A field that shadows a
-// field of the model is the planner's working copy of it.
-type planner struct {
+// workspace holds the working copies of the nodes and resources, which all stages of one scheduler run share. The
+// embedded model is never modified. A field that shadows a field of the model is the working copy of it.
+type workspace struct {
 	*model.Cluster
-	Nodes           []*node
-	Resources       []*resource // top-level resources, in assignment order
-	All             []*resource
-	opts            Options
-	recheckBy       int64     // Unix time at which the scheduler must run again; 0 if none
-	actions         []*action // in order of creation
-	orderings       []*ordering
-	locs            []*model.Location
-	tickets         []*model.TicketConstraint
-	globalActions   map[string]*action // actions that belong to no resource, by key
-	scores          []ScoreLine
-	tableOrder      []*node                // cache for nodesInHashOrder
-	byBase          map[string][]*resource // cache for primitivesByBaseName
-	visitedActions  []*action              // actions with the visited flag
-	blockedChildren []*action              // actions of child resources that an ordering made unrunnable
-	mergeID         int                    // number of the current score merge; see maxRepeatedMergeSteps
-	mergeSteps      int                    // colocations followed by the current merge
-	spare           []model.NodeTable      // free list for borrowCopy
-	uniqueNodeNames bool                   // see distinctNodes
-	afterAssignment []func()               // checks that checkHostAddresses runs
-	slabs           slabs
+	Nodes     []*node
+	Resources []*resource // top-level resources, in assignment order
+	All       []*resource
+	opts      Options
+	recheckBy int64 // Unix time at which the scheduler must run again; 0 if none
+	scores    []ScoreLine
 }
 
-// slabs holds the allocators for the objects that a scheduler run creates in large numbers.
-type slabs struct {
-	actions   slab.Of[action]
-	orderings slab.Of[ordering]
-	relations slab.Of[relation]
-	lists     slab.Of[*relation]
-}
-
-// node is the planner's working state for a node.
+// node is the working state for a node.
 type node struct {
 	*model.Node
 	model.NodeStatus // mutable copy
@@ -53,7 +29,7 @@ type node struct {
 	free             []int // remaining capacity, parallel to Utilization; see freeCapacity
 }
 
-// resource is the planner's working state for a resource.
+// resource is the working state for a resource.
 type resource struct {
 	*model.Resource
 	model.ResourceStatus // mutable copy
@@ -106,12 +82,12 @@ type replica struct {
 	Node                             *node
 }
 
-func newPlanner(c *model.Cluster, opts Options) *planner {
-	p := &planner{Cluster: c, opts: opts, globalActions: map[string]*action{}, uniqueNodeNames: distinctNodes(c)}
+func newWorkspace(c *model.Cluster, opts Options) *workspace {
+	ws := &workspace{Cluster: c, opts: opts}
 	nodes, resources := make([]node, len(c.Nodes)), make([]resource, len(c.All))
 	for i, n := range c.Nodes {
 		nodes[i] = node{Node: n, NodeStatus: n.NodeStatus}
-		p.Nodes = append(p.Nodes, &nodes[i])
+		ws.Nodes = append(ws.Nodes, &nodes[i])
 	}
 	cells := make(model.NodeTable, len(c.Nodes)*len(c.All))
 	for i, r := range c.All {
@@ -119,62 +95,64 @@ func newPlanner(c *model.Cluster, opts Options) *planner {
 		copy(allowed, r.Allowed)
 		resources[i] = resource{Resource: r, ResourceStatus: r.ResourceStatus, Allowed: allowed, Priority: r.Priority,
 			ExclusiveDiscovery: r.ExclusiveDiscovery, LockTime: r.LockTime, provisional: true}
-		p.All = append(p.All, &resources[i])
+		ws.All = append(ws.All, &resources[i])
 	}
-	for _, n := range p.Nodes {
-		n.Connection = p.resource(n.Node.Connection)
+	for _, n := range ws.Nodes {
+		n.Connection = ws.resource(n.Node.Connection)
 	}
-	for _, r := range p.All {
-		p.linkResource(r)
+	for _, r := range ws.All {
+		ws.linkResource(r)
 	}
-	p.Resources = p.resourcesOf(c.Resources)
-	return p
+	ws.Resources = ws.resourcesOf(c.Resources)
+	return ws
 }
 
-// linkResource sets the references in r to the planner's copies of the resources and nodes.
-func (p *planner) linkResource(r *resource) {
+// linkResource sets the references in r to the working copies of the resources and nodes.
+func (ws *workspace) linkResource(r *resource) {
 	src := r.Resource
-	r.Parent, r.ContainedBy, r.top = p.resource(src.Parent), p.resource(src.ContainedBy), p.resource(src.Top())
-	r.Children, r.Fillers = p.resourcesOf(src.Children), p.resourcesOf(src.Fillers)
-	r.activeNodes = p.nodesOf(src.CurrentNodes())
+	r.Parent, r.ContainedBy, r.top = ws.resource(src.Parent), ws.resource(src.ContainedBy), ws.resource(src.Top())
+	r.Children, r.Fillers = ws.resourcesOf(src.Children), ws.resourcesOf(src.Fillers)
+	r.activeNodes = ws.nodesOf(src.CurrentNodes())
 	if r.Kind == model.Bundle { // a bundle is active where its containers are
 		r.activeNodes = nil
 		for _, rep := range src.Replicas {
-			r.activeNodes = append(r.activeNodes, p.nodesOf(rep.Container.RunningOn)...)
+			r.activeNodes = append(r.activeNodes, ws.nodesOf(rep.Container.RunningOn)...)
 		}
 	}
-	r.RunningOn, r.DanglingMigrations, r.LockNode = p.nodesOf(src.RunningOn), p.nodesOf(src.DanglingMigrations), p.node(src.LockNode)
-	r.PartialSource, r.PartialTarget = p.node(src.PartialSource), p.node(src.PartialTarget)
+	r.RunningOn, r.DanglingMigrations, r.LockNode = ws.nodesOf(src.RunningOn), ws.nodesOf(src.DanglingMigrations), ws.node(src.LockNode)
+	r.PartialSource, r.PartialTarget = ws.node(src.PartialSource), ws.node(src.PartialTarget)
 	r.knownNowhere = !slices.Contains(r.Known, true)
 	if r.Kind >= model.Clone {
-		r.placed = make([]int, len(p.Nodes))
+		r.placed = make([]int, len(ws.Nodes))
 	}
-	r.InnerClone = p.resource(src.InnerClone)
+	r.InnerClone = ws.resource(src.InnerClone)
 	for _, rep := range src.Replicas {
-		r.Replicas = append(r.Replicas, &replica{Container: p.resource(rep.Container), IP: p.resource(rep.IP),
-			Connection: p.resource(rep.Connection), Inner: p.resource(rep.Inner), Node: p.node(rep.Node)})
+		r.Replicas = append(r.Replicas, &replica{Container: ws.resource(rep.Container), IP: ws.resource(rep.IP),
+			Connection: ws.resource(rep.Connection), Inner: ws.resource(rep.Inner), Node: ws.node(rep.Node)})
 	}
 }
 
 // resource returns the working state of r, or nil if r is nil.
-func (p *planner) resource(r *model.Resource) *resource {
+func (ws *workspace) resource(r *model.Resource) *resource {
 	if r == nil {
 		return nil
 	}
-	return p.All[r.Index]
+	return ws.All[r.Index]
 }
 
-func (p *planner) resourcesOf(list []*model.Resource) []*resource { return mapSlice(list, p.resource) }
+func (ws *workspace) resourcesOf(list []*model.Resource) []*resource {
+	return mapSlice(list, ws.resource)
+}
 
 // node returns the working state of n, or nil if n is nil.
-func (p *planner) node(n *model.Node) *node {
+func (ws *workspace) node(n *model.Node) *node {
 	if n == nil {
 		return nil
 	}
-	return p.Nodes[n.Index]
+	return ws.Nodes[n.Index]
 }
 
-func (p *planner) nodesOf(list []*model.Node) []*node { return mapSlice(list, p.node) }
+func (ws *workspace) nodesOf(list []*model.Node) []*node { return mapSlice(list, ws.node) }
 
 // mapSlice returns the result of applying convert to each element of list, or nil if list is empty.
 func mapSlice[From, To any](list []From, convert func(From) To) []To {
@@ -234,16 +212,19 @@ func (r *resource) status() *model.ResourceStatus {
 }
 
 // banFrom bans r and its descendants from n, or from all nodes if n is nil.
-func (p *planner) banFrom(r *resource, n *node) { p.addScore(r, n, -model.Infinity) }
+func (ws *workspace) banFrom(r *resource, n *node) { ws.addScore(r, n, -model.Infinity) }
 
 // addScore adds score for n to the node tables of r and its descendants. If n is nil, it does so for all nodes.
-func (p *planner) addScore(r *resource, n *node, score int) {
+func (ws *workspace) addScore(r *resource, n *node, score int) {
 	for _, k := range r.Children {
-		p.addScore(k, n, score)
+		ws.addScore(k, n, score)
 	}
-	p.AddNodeScore(r.Allowed, n.modelNode(), score)
+	ws.AddNodeScore(r.Allowed, n.modelNode(), score)
 	if n == nil && score <= -model.Infinity {
 		r.assignedTo = nil
 		r.placementChanged()
 	}
 }
+
+// nativeRules reports whether the scheduling rules in which gpcs differs from Pacemaker are enabled.
+func (ws *workspace) nativeRules() bool { return !ws.opts.PacemakerCompat }
