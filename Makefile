@@ -107,11 +107,10 @@ roles: ## Run the automation in CHECKOUT and its own tests in the lab (root, Deb
 	test/roles/run '$(CHECKOUT)' $(ONLY)
 
 # SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
-VMLAB ?= ../shared/vmlab
-vmlab: ## Test the deb on the virtual machines in VMLAB, with all or some SCENARIOS (root, Debian 12)
+vmlab: ## Test the deb on virtual machines, with all or some SCENARIOS (root, Debian 12)
 	scripts/setup packaging
 	packaging/build $(VERSION) amd64 arm64
-	VMLAB='$(VMLAB)' VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/vmlab/run $(SCENARIOS)
+	VMLAB_DEB='$(CURDIR)/dist/gpcs_$(VERSION)-1_amd64.deb' test/vmlab/run $(SCENARIOS)
 
 ##@ Simulate, inject faults and fuzz
 

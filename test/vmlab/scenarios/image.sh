@@ -1,18 +1,17 @@
-# Builds node images that have more than the lab's own. Sourced after common.sh.
-images=${VMLAB_DIR:-/var/lib/vmlab}/images
+# shellcheck shell=bash
+# Derives node images from the image "gpcs". Sourced after common.sh.
+images=$VMLAB_DIR/images
 
-# derive_image PROFILE FUNCTION: copies the gpcs image, and calls FUNCTION with the copy mounted at $root.
-# 'fresh N PROFILE' then boots the copy.
+# derive_image IMAGE FUNCTION: copies the gpcs image, and calls FUNCTION with the copy mounted at $root.
+# 'boot_nodes COUNT IMAGE' then boots the copy.
 derive_image() {
     local root status
-    vmlab down && vmlab image gpcs || return
-    rm -f "$images/$1.done"
+    vmlab down && vmlab image || return
     cp --sparse=always "$images/gpcs.img" "$images/$1.img" && root=$(mktemp -d) && mount -o loop "$images/$1.img" "$root" || return
     "$2" >"$images/$1.log" 2>&1
     status=$?
     umount "$root" && rmdir "$root" || return
     [ $status = 0 ] || { tail "$images/$1.log"; return 1; }
-    cp "$images/gpcs.done" "$images/$1.done"
 }
 
 # in_image COMMAND...: runs a command in the mounted image.
