@@ -4,4 +4,6 @@
 //
 // Files keep pcsd's formats, paths and modes, so that pcs and pcsd can read them. Additions are either keys in
 // known-hosts that pcs ignores, or separate files. The package does not use the network.
+//
+// DESIGN.md has the rules that span this package and the HTTP servers.
 package auth
