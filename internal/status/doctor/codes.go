@@ -1,84 +1,209 @@
 package doctor
 
 // Code identifies a kind of finding. Scripts depend on the values.
+//
+// The comment of each constant has the form "Name (severities): cause". docs/reference/doctor-findings.md is generated
+// from these comments.
 type Code string
 
-// The codes of all findings.
+// Findings about nodes.
 const (
-	AddressNotLocal       Code = "address-not-local"
-	AgentMismatch         Code = "agent-mismatch"
-	AgentMissing          Code = "agent-missing"
-	BanForgotten          Code = "ban-forgotten"
-	BootDisabled          Code = "boot-disabled"
-	CertificateExpiring   Code = "certificate-expiring"
-	CheckIncomplete       Code = "check-incomplete"
-	ClockSkew             Code = "clock-skew"
-	CloneMisconfigured    Code = "clone-misconfigured"
-	ClusterSplit          Code = "cluster-split"
-	ColocationConflict    Code = "colocation-conflict"
-	ColocationRole        Code = "colocation-role"
-	CorosyncConfDiffers   Code = "corosync-conf-differs"
-	DependencyMissing     Code = "dependency-missing"
-	DiskFull              Code = "disk-full"
-	Failback              Code = "failback"
-	FenceDeviceFailing    Code = "fence-device-failing"
-	FenceRace             Code = "fence-race"
-	FenceUnreliable       Code = "fence-unreliable"
-	FenceWrongMachine     Code = "fence-wrong-machine"
-	FencingDisabled       Code = "fencing-disabled"
-	FencingFailed         Code = "fencing-failed"
-	FileDiffers           Code = "file-differs"
-	FileMissing           Code = "file-missing"
-	FilesystemUnsafe      Code = "filesystem-unsafe"
-	KeyDiffers            Code = "key-differs"
-	LocationConflict      Code = "location-conflict"
-	Maintenance           Code = "maintenance"
-	MonitorMissing        Code = "monitor-missing"
-	MTUTooLarge           Code = "mtu-too-large"
-	NameLoopback          Code = "name-loopback"
-	NameMismatch          Code = "name-mismatch"
-	NameUnresolved        Code = "name-unresolved"
-	NoFailoverTarget      Code = "no-failover-target"
-	NoQuorum              Code = "no-quorum"
-	NoRoute               Code = "no-route"
-	NodeInCluster         Code = "node-in-cluster"
-	NodeNotAuthenticated  Code = "node-not-authenticated"
-	NodeStandby           Code = "node-standby"
-	NodeStopped           Code = "node-stopped"
-	NodeTooOld            Code = "node-too-old"
-	NodeUnclean           Code = "node-unclean"
-	NodeUnfenceable       Code = "node-unfenceable"
-	NodeUnknown           Code = "node-unknown"
-	NodeUnreachable       Code = "node-unreachable"
-	NodeWarning           Code = "node-warning"
-	OptionIgnored         Code = "option-ignored"
-	OrderCycle            Code = "order-cycle"
-	PartlyReachable       Code = "partly-reachable"
-	ProgramMissing        Code = "program-missing"
-	QuorumAtRisk          Code = "quorum-at-risk"
+	// NodeUnreachable (error, warning): gpcsd on the node does not respond. The finding is a warning if the node was
+	// put in standby or maintenance mode and then stopped.
+	NodeUnreachable Code = "node-unreachable"
+	// NodeInCluster (error): Only in the checks before a cluster is created: the host already has a `corosync.conf`.
+	NodeInCluster Code = "node-in-cluster"
+	// NodeNotAuthenticated (error): The node rejects this node's token, or its certificate has changed.
+	NodeNotAuthenticated Code = "node-not-authenticated"
+	// NodeTooOld (warning): The node's release does not support `pcs doctor`.
+	NodeTooOld Code = "node-too-old"
+	// NodeStopped (warning): Cluster services are stopped.
+	NodeStopped Code = "node-stopped"
+	// BootDisabled (warning, note): Some nodes do not start cluster services at boot. The finding is a note if no node
+	// does, because that is a common policy.
+	BootDisabled Code = "boot-disabled"
+	// NodeUnclean (error): The node has to be fenced before its resources are recovered.
+	NodeUnclean Code = "node-unclean"
+	// NodeWarning (warning): The node's daemon has a warning, which `pcs status` also shows.
+	NodeWarning Code = "node-warning"
+	// PartlyReachable (error): A node is excluded although it is running, because some members cannot reach it.
+	PartlyReachable Code = "partly-reachable"
+	// ClusterSplit (error): The running nodes disagree about the membership.
+	ClusterSplit Code = "cluster-split"
+	// NoQuorum (error, warning): The node's partition has no quorum. The finding is a warning while the node joins or
+	// waits for the quorum device's vote.
+	NoQuorum Code = "no-quorum"
+	// VersionDiffers (warning): The nodes run different builds of gpcs.
+	VersionDiffers Code = "version-differs"
+	// CorosyncConfDiffers (error): `corosync.conf` differs, or a node cannot read it.
+	CorosyncConfDiffers Code = "corosync-conf-differs"
+	// KeyDiffers (error): `/etc/corosync/authkey` differs, or a node cannot read it.
+	KeyDiffers Code = "key-differs"
+	// ClockSkew (warning): The node's clock differs from this node's clock by more than 2 s.
+	ClockSkew Code = "clock-skew"
+	// DiskFull (warning, error): The file system of the CIB, the daemon's state or `/var/log` has less than 100 MiB
+	// free. The finding is an error if the file system has less than 10 MiB free, has no free inodes, or is read-only.
+	DiskFull Code = "disk-full"
+	// CertificateExpiring (warning, error): The node's TLS certificate expires within 30 days, or has expired.
+	CertificateExpiring Code = "certificate-expiring"
+	// SELinuxDenial (warning): The last 2 MiB of the audit log contain an enforced denial for a cluster process from
+	// the last 24 hours.
+	SELinuxDenial Code = "selinux-denial"
+	// CheckIncomplete (note): A check timed out, or the data that it needs was not available.
+	CheckIncomplete Code = "check-incomplete"
+)
+
+// Findings about the network.
+const (
+	// NameUnresolved (error): A node cannot resolve a name in `corosync.conf`.
+	NameUnresolved Code = "name-unresolved"
+	// NameLoopback (error): A name resolves only to a loopback address, such as the 127.0.1.1 that Debian's installer
+	// writes.
+	NameLoopback Code = "name-loopback"
+	// NameMismatch (error): A node resolves a peer's name to an address that the peer does not use.
+	NameMismatch Code = "name-mismatch"
+	// AddressNotLocal (error): A node's link address is not assigned to any of its interfaces.
+	AddressNotLocal Code = "address-not-local"
+	// NoRoute (error): A node has no route to a peer on a link.
+	NoRoute Code = "no-route"
+	// UDPBlocked (error): Datagrams from a peer do not reach the heartbeat port.
+	UDPBlocked Code = "udp-blocked"
+	// TCPBlocked (warning): A peer cannot connect to the node's pcsd port on a link.
+	TCPBlocked Code = "tcp-blocked"
+	// MTUTooLarge (error): Small datagrams arrive, but datagrams as large as the sender's MTU do not.
+	MTUTooLarge Code = "mtu-too-large"
+	// VirtualIPConflict (error, warning): A virtual IP is the link address of a node, is on two nodes, or is used by a
+	// host outside the cluster. The finding is a warning if two resources have the same address.
+	VirtualIPConflict Code = "virtual-ip-conflict"
+	// VirtualIPNoInterface (error): No interface of a node is in the network of a virtual IP.
+	VirtualIPNoInterface Code = "virtual-ip-no-interface"
+)
+
+// Findings about resources.
+const (
+	// AgentMissing (error, warning): A resource agent, fence agent or unit is not installed. The finding is a warning
+	// for an alert agent.
+	AgentMissing Code = "agent-missing"
+	// ProgramMissing (error, warning): The program that a common agent or a unit starts is not installed. The finding
+	// is a warning if only a probe has reported it.
+	ProgramMissing Code = "program-missing"
+	// ValidationFailed (error, warning, note): The agent's `validate-all` action fails. The finding is not an error if
+	// an absent virtual IP could be the cause, or if the resource is running although its validation succeeds on no
+	// node.
+	ValidationFailed Code = "validation-failed"
+	// AgentMismatch (warning, note): Compared with the agent's metadata, a parameter is unknown or missing, an action
+	// is not supported, or a timeout is too short.
+	AgentMismatch Code = "agent-mismatch"
+	// UnitUnusable (error): The unit of a resource is masked, or systemd cannot load it.
+	UnitUnusable Code = "unit-unusable"
+	// ServiceDuplicated (warning): Two resources that can share a node manage the same unit or init script.
+	ServiceDuplicated Code = "service-duplicated"
+	// RunningOutside (error): A service runs on a node on which the cluster regards it as stopped.
+	RunningOutside Code = "running-outside"
+	// SecretMissing (error): The node lacks a value that was stored with `cibsecret`.
+	SecretMissing Code = "secret-missing"
+	// FileMissing (error): A file that a parameter names is missing on some nodes, or a configuration file is missing
+	// on all.
+	FileMissing Code = "file-missing"
+	// FileDiffers (warning): A file that a parameter names differs between nodes.
+	FileDiffers Code = "file-differs"
+	// UnitEnabled (error, warning): systemd starts a service that the cluster manages. The finding is only a warning
+	// if the resource does not name the unit, but uses an OCF agent for the same service.
+	UnitEnabled Code = "unit-enabled"
+	// FilesystemUnsafe (error, warning, note): A file system such as ext4 or XFS is cloned or has two resources, its
+	// device name is not stable, or `/etc/fstab` mounts the device or directory of a resource at boot. The finding is
+	// a warning for an entry of another type, such as NFS.
+	FilesystemUnsafe Code = "filesystem-unsafe"
+	// ResourceStopped (error): A resource is enabled, but a fault or the configuration keeps it stopped.
+	ResourceStopped Code = "resource-stopped"
+	// ResourceNotPromoted (error): A promotable clone runs, but a fault or the configuration keeps every instance
+	// unpromoted.
+	ResourceNotPromoted Code = "resource-not-promoted"
+	// ResourceWaiting (note, warning): A resource is stopped or unpromoted because of a state that you chose: standby,
+	// maintenance, a stopped node, a disabled dependency, a missing ticket, a time window or a limit on instances. The
+	// finding is a warning if a ban without an expiry also keeps it off a node.
+	ResourceWaiting Code = "resource-waiting"
+	// ResourceFailed (warning, error): An operation has failed and has not been cleaned up. The finding is an error if
+	// the failure blocks the recovery.
+	ResourceFailed Code = "resource-failed"
+)
+
+// Findings about the configuration.
+const (
+	// FencingDisabled (warning): `stonith-enabled` is false in a cluster of several nodes.
+	FencingDisabled Code = "fencing-disabled"
+	// NodeUnfenceable (error): The node has no watchdog fencing, and no other node can run a fence device whose host
+	// list or `list` action names it.
+	NodeUnfenceable Code = "node-unfenceable"
+	// FenceWrongMachine (error): Two nodes are fenced through the same BMC or plug, a BMC has no host list, or a
+	// device has the node's own address instead of its BMC's.
+	FenceWrongMachine Code = "fence-wrong-machine"
+	// FenceDeviceFailing (error): The last test of a device failed on all nodes, or on all except its target.
+	FenceDeviceFailing Code = "fence-device-failing"
+	// FencingFailed (warning): The last attempt to fence a node has failed.
+	FencingFailed Code = "fencing-failed"
+	// FenceUnreliable (warning, note): A device can report success too early, lacks unfencing, depends on the cluster,
+	// or needs fencing levels.
+	FenceUnreliable Code = "fence-unreliable"
+	// FenceRace (warning, note): Two nodes have equal fencing delays or none, or a node that starts alone does not
+	// wait for its peer.
+	FenceRace Code = "fence-race"
+	// QuorumIgnored (warning): `no-quorum-policy` is `ignore` with more than two nodes or with a quorum device.
+	QuorumIgnored Code = "quorum-ignored"
+	// QuorumAtRisk (warning): The cluster would lose quorum if one node failed.
+	QuorumAtRisk Code = "quorum-at-risk"
+	// QuorumDeviceDependent (warning): The qnetd server is a cluster node or a virtual IP of the cluster.
 	QuorumDeviceDependent Code = "quorum-device-dependent"
-	QuorumIgnored         Code = "quorum-ignored"
-	RecoveryLimited       Code = "recovery-limited"
-	RecoveryUnsafe        Code = "recovery-unsafe"
-	ResourceFailed        Code = "resource-failed"
-	ResourceNotPromoted   Code = "resource-not-promoted"
-	ResourceStopped       Code = "resource-stopped"
-	ResourceWaiting       Code = "resource-waiting"
-	RuleIneffective       Code = "rule-ineffective"
-	RunningOutside        Code = "running-outside"
-	SecretMissing         Code = "secret-missing"
-	SELinuxDenial         Code = "selinux-denial"
-	ServiceDuplicated     Code = "service-duplicated"
-	TCPBlocked            Code = "tcp-blocked"
-	TimeoutUnsafe         Code = "timeout-unsafe"
-	UDPBlocked            Code = "udp-blocked"
-	UnitEnabled           Code = "unit-enabled"
-	UnitUnusable          Code = "unit-unusable"
-	ValidationFailed      Code = "validation-failed"
-	VersionDiffers        Code = "version-differs"
-	VirtualIPConflict     Code = "virtual-ip-conflict"
-	VirtualIPNoInterface  Code = "virtual-ip-no-interface"
-	VotesMismatch         Code = "votes-mismatch"
+	// VotesMismatch (warning): `expected_votes` in `corosync.conf` differs from the votes of the nodes.
+	VotesMismatch Code = "votes-mismatch"
+	// TimeoutUnsafe (warning): SBD timeouts conflict; a heartbeat was late by half of the tolerance; an operation's
+	// duration lacks the unit `ms`; a monitor timeout is below 1 s; or a start, stop, promote, demote or fencing
+	// timeout is below 5 s.
+	TimeoutUnsafe Code = "timeout-unsafe"
+	// MonitorMissing (warning): A resource has no recurring monitor for one of its roles.
+	MonitorMissing Code = "monitor-missing"
+	// OptionIgnored (warning, note): An option or operation is misspelled, invalid or set in the wrong place; or
+	// utilization, node health, ACLs or a fencing property lack the setting that enables them.
+	OptionIgnored Code = "option-ignored"
+	// RecoveryUnsafe (warning): `on-fail`, `requires` or `startup-fencing` lets a resource start while it may still
+	// run elsewhere.
+	RecoveryUnsafe Code = "recovery-unsafe"
+	// RecoveryLimited (warning, note): `on-fail`, `migration-threshold`, `failure-timeout` or a cluster property
+	// prevents a recovery.
+	RecoveryLimited Code = "recovery-limited"
+	// Failback (note): A resource moves back to a returning node, because its stickiness is too low.
+	Failback Code = "failback"
+	// CloneMisconfigured (warning, note): A clone lacks `notify`, `interleave` or `promotable`, is colocated with a
+	// single resource, or does not suit its agent.
+	CloneMisconfigured Code = "clone-misconfigured"
+	// RuleIneffective (warning, note): A location rule always has the same result, compares numbers as strings or
+	// tests an unset attribute; or no rule tests a connectivity attribute.
+	RuleIneffective Code = "rule-ineffective"
+	// BanForgotten (warning): A constraint from a move or a ban has no expiry.
+	BanForgotten Code = "ban-forgotten"
+	// NodeStandby (warning): A node is in standby.
+	NodeStandby Code = "node-standby"
+	// Maintenance (warning): The cluster, a node or a resource is in maintenance mode or unmanaged.
+	Maintenance Code = "maintenance"
+	// OrderCycle (error): Mandatory start orderings form a cycle.
+	OrderCycle Code = "order-cycle"
+	// ColocationConflict (error): Constraints require two resources to run both on the same node and on different
+	// nodes.
+	ColocationConflict Code = "colocation-conflict"
+	// ColocationRole (warning, note): A virtual IP or storage is not colocated with the promoted role of its clone.
+	ColocationRole Code = "colocation-role"
+	// DependencyMissing (warning, note): A resource is not ordered after, or not colocated with, the storage, address,
+	// promotion or lock manager that it uses.
+	DependencyMissing Code = "dependency-missing"
+	// LocationConflict (warning, error): A resource is pinned to a node from which it is banned, or is banned from all
+	// nodes.
+	LocationConflict Code = "location-conflict"
+	// NodeUnknown (warning): A location constraint or a fencing level names a node that does not exist, or the CIB has
+	// a node that `corosync.conf` lacks.
+	NodeUnknown Code = "node-unknown"
+	// NoFailoverTarget (warning): The scheduler finds no node for a resource after the simulated loss of one node, and
+	// not because another node is down or in standby.
+	NoFailoverTarget Code = "no-failover-target"
 )
 
 // Codes lists all codes.

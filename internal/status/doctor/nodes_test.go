@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -137,18 +136,6 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 				t.Errorf("findings = %q, want %q", got, test.want)
 			}
 		})
-	}
-}
-
-func TestCodes_AreDocumented(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/doctor.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, code := range Codes {
-		if !strings.Contains(string(manual), "| `"+string(code)+"` |") {
-			t.Errorf("docs/doctor.md has no row for %s", code)
-		}
 	}
 }
 

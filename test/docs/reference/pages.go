@@ -25,6 +25,7 @@ func Pages(root string) (map[string]string, error) {
 		"properties": propertyTable, "metaAttributes": metaAttributeTable, "ignored": ignoredTable,
 		"values": validValues, "pcsdRoutes": pcsdRouteTable, "apiCommands": apiCommandTable,
 		"deviceOptions": deviceOptionTable, "builtinAgent": builtinAgentTable,
+		"findings":     func() (string, error) { return findingSections(root) },
 		"nativeRoutes": func() (string, error) { return nativeRouteTable(root) },
 		"metrics":      func(prefix string) (string, error) { return metricTable(root, prefix) },
 	}).ParseFS(templateFiles, "templates/*.tmpl")
