@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/acl"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -19,8 +19,8 @@ import (
 func newACL() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "acl", Summary: "Manage access control lists (ACLs) for the CIB."},
 		newACLConfig(), newACLEnable(), newACLDisable(), newACLRole(),
-		newACLTargetGroup("user", admin.ACLUser),
-		newACLTargetGroup("group", admin.ACLGroup),
+		newACLTargetGroup("user", acl.User),
+		newACLTargetGroup("group", acl.Group),
 		newACLPermission(), newACLShow(),
 	)
 }
@@ -203,7 +203,7 @@ func newACLTargetGroup(kind, tag string) *subcommand.Command {
 }
 
 func aclConfig(_ context.Context, c *console.Call, doc *cib.Document) error {
-	c.PrintLines(admin.ACLLines(doc))
+	c.PrintLines(acl.Lines(doc))
 	return nil
 }
 
@@ -214,13 +214,13 @@ func setACLEnabled(on bool) subcommand.Handler {
 }
 
 // parsePermissions parses a sequence of "<kind> <scope> <value>" triples.
-func parsePermissions(args []string) ([]admin.Permission, error) {
+func parsePermissions(args []string) ([]acl.Permission, error) {
 	if len(args)%3 != 0 {
 		return nil, console.ErrUsage
 	}
-	var permissions []admin.Permission
+	var permissions []acl.Permission
 	for group := range slices.Chunk(args, 3) {
-		permissions = append(permissions, admin.Permission{
+		permissions = append(permissions, acl.Permission{
 			Kind: strings.ToLower(group[0]), Scope: strings.ToLower(group[1]), Value: group[2],
 		})
 	}
@@ -263,9 +263,9 @@ func parseRoleAssignment(args []string, preposition string) (role, tag, name str
 	if len(args) == 2 {
 		switch args[0] {
 		case "user":
-			tag = admin.ACLUser
+			tag = acl.User
 		case "group":
-			tag = admin.ACLGroup
+			tag = acl.Group
 		default:
 			return "", "", "", console.ErrUsage
 		}

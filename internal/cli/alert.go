@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -141,7 +141,7 @@ func newAlertGetAllAlerts() *subcommand.Command {
 		Run: func(ctx context.Context, c *console.Call) error {
 			doc, err := c.ReadCIB(ctx)
 			if err == nil {
-				fmt.Fprintln(c.Stdout, edit.JSONLine(admin.ReadAlerts(doc, c.Clock()).List))
+				fmt.Fprintln(c.Stdout, edit.JSONLine(alert.Read(doc, c.Clock()).List))
 			}
 			return err
 		},
@@ -160,7 +160,7 @@ func newAlertShow() *subcommand.Command {
 }
 
 func alertConfig(c *console.Call, format string, doc *cib.Document) error {
-	alerts := admin.ReadAlerts(doc, c.Clock())
+	alerts := alert.Read(doc, c.Clock())
 	switch format {
 	case "json":
 		fmt.Fprintln(c.Stdout, edit.JSONIndented(alerts))
@@ -174,7 +174,7 @@ func alertConfig(c *console.Call, format string, doc *cib.Document) error {
 
 // parseAlert parses "<name>=<value>... [options ...] [meta ...]". primary is the attribute that is allowed in addition
 // to id and description: "path" for an alert, or "value" for a recipient.
-func parseAlert(args []string, primary string, mayHaveID bool) (a admin.AlertArgs, err error) {
+func parseAlert(args []string, primary string, mayHaveID bool) (a alert.Args, err error) {
 	allowed := []string{primary, "description"}
 	if mayHaveID {
 		allowed = append(allowed, "id")

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/cib/option"
@@ -235,7 +235,7 @@ func agentCandidates(ctx context.Context, c *console.Call, form string) []string
 		}
 		name, _ = metadata.ParseName(agent)
 	} else if doc, err := c.ReadCIB(ctx); err == nil {
-		name, _ = admin.AgentOf(doc, c.Args[0])
+		name, _ = resource.AgentOf(doc, c.Args[0])
 	}
 	meta, err := c.Agents().Metadata(ctx, name)
 	if err != nil {

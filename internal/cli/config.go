@@ -7,8 +7,8 @@ import (
 	"os"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/backup"
+	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/atomicfile"
@@ -41,7 +41,7 @@ func newConfig() *subcommand.Command {
 }
 
 func configShow(_ context.Context, c *console.Call, doc *cib.Document) error {
-	name := admin.ClusterNameIn(doc)
+	name := listing.ClusterNameIn(doc)
 	var nodes []string
 	corosync, confErr := c.CorosyncConf()
 	if confErr == nil {
@@ -51,7 +51,7 @@ func configShow(_ context.Context, c *console.Call, doc *cib.Document) error {
 	}
 	fmt.Fprintf(c.Stdout, "Cluster Name: %s\n", name)
 	fmt.Fprint(c.Stdout, status.ConfiguredNodesText(nodes, clistatus.CIBNodeNames(doc)))
-	c.PrintLines(admin.ConfigLines(doc, c.Has("--show-secrets"), c.Clock()))
+	c.PrintLines(listing.ConfigLines(doc, c.Has("--show-secrets"), c.Clock()))
 	if confErr == nil && (!c.Has("-f") || c.Has("--corosync_conf")) {
 		if text := strings.TrimRight(corosync.QuorumText(), "\n"); text != "" {
 			fmt.Fprintf(c.Stdout, "\nQuorum:\n  %s\n", strings.ReplaceAll(text, "\n", "\n  "))

@@ -11,7 +11,8 @@ import (
 
 	"github.com/sergi/go-diff/diffmatchpatch"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/cibpush"
+	"gpcs/internal/admin/listing"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -118,7 +119,7 @@ func checkpoint(c *console.Call, number string) (*cib.Document, error) {
 }
 
 func cibLines(c *console.Call, doc *cib.Document) []string {
-	return admin.ConfigLines(doc, false, c.Clock())
+	return listing.ConfigLines(doc, false, c.Clock())
 }
 
 func checkpointView(_ context.Context, c *console.Call) error {
@@ -183,5 +184,5 @@ func checkpointRestore(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return console.Fail("unable to read the checkpoint: %s", console.PathReason(err))
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.PushSection(doc, old.Root(), "configuration") })
+	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return cibpush.Section(doc, old.Root(), "configuration") })
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -182,31 +182,31 @@ func nodeAttribute(ctx context.Context, c *console.Call) error {
 }
 
 func nodeUtilization(ctx context.Context, c *console.Call) error {
-	node, name, format, set, err := nodeQuery(c)
+	nodeName, name, format, set, err := nodeQuery(c)
 	if err != nil {
 		return err
 	}
 	if !set {
-		return showNodes(ctx, c, node, name, format, true)
+		return showNodes(ctx, c, nodeName, name, format, true)
 	}
 	values, syntaxErr := subcommand.ParsePairs(c.Args[1:])
 	if syntaxErr == nil {
-		return command.SetNodeUtilization{Node: node, Values: values}.Run(ctx, c)
+		return command.SetNodeUtilization{Node: nodeName, Values: values}.Run(ctx, c)
 	}
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err
 	}
-	c.Report(admin.UtilizationWarning(doc)...) // pcs prints this warning before the syntax error
+	c.Report(node.UtilizationWarning(doc)...) // pcs prints this warning before the syntax error
 	return syntaxErr
 }
 
-func showNodes(ctx context.Context, c *console.Call, node, name, format string, utilization bool) error {
+func showNodes(ctx context.Context, c *console.Call, nodeName, name, format string, utilization bool) error {
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err
 	}
-	nodes := admin.ReadNodes(doc, c.Clock())
+	nodes := node.Read(doc, c.Clock())
 	switch format {
 	case "json":
 		fmt.Fprintln(c.Stdout, edit.JSONLine(nodes))
@@ -216,11 +216,11 @@ func showNodes(ctx context.Context, c *console.Call, node, name, format string, 
 		return nil
 	}
 	if utilization {
-		c.Report(admin.UtilizationWarning(doc)...)
+		c.Report(node.UtilizationWarning(doc)...)
 	}
-	if node != "" && !nodes.Has(node) && !slices.Contains(edit.KnownNodes(doc), node) {
-		return console.Fail("Unable to find a node: %s", node)
+	if nodeName != "" && !nodes.Has(nodeName) && !slices.Contains(edit.KnownNodes(doc), nodeName) {
+		return console.Fail("Unable to find a node: %s", nodeName)
 	}
-	c.PrintLines(nodes.Lines(utilization, node, name))
+	c.PrintLines(nodes.Lines(utilization, nodeName, name))
 	return nil
 }

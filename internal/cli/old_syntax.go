@@ -6,12 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/shell"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/constraint"
 	"gpcs/internal/cli/opt"
-	"gpcs/internal/cli/resource"
+	resourcecli "gpcs/internal/cli/resource"
 	"gpcs/internal/cli/stonith"
 	"gpcs/internal/cli/subcommand"
 )
@@ -33,7 +34,7 @@ func oldForms() []subcommand.OldForm {
 		subcommand.Renamed("status groups", "resource", "group", "list"),
 		subcommand.Renamed("pcsd clear-auth", "pcsd", "deauth"),
 		{Prefix: "alert recipient add", Rewrite: oldRecipient},
-	}, resource.OldForms(), stonith.OldForms(), constraint.OldForms())
+	}, resourcecli.OldForms(), stonith.OldForms(), constraint.OldForms())
 }
 
 // rewriteOldOptions rewrites options that current pcs no longer has. It runs before parsing, which would reject them.
@@ -86,7 +87,7 @@ func modernize(options opt.List, w *console.CommandLine, note string) {
 		break
 	}
 	if note != "" {
-		w.Notes = append(w.Notes, note+", the modern form is: pcs "+admin.CommandLine(append(slices.Clone(w.Args), displayOptions(options, w)...)))
+		w.Notes = append(w.Notes, note+", the modern form is: pcs "+shell.Join(append(slices.Clone(w.Args), displayOptions(options, w)...)))
 	}
 }
 
@@ -190,7 +191,7 @@ func resolveLegacyCloneNames(ctx context.Context, c *console.Call) {
 		if i < 2 || isNonResourceName(c.Args, i) {
 			continue
 		}
-		if id, ok := admin.ResolveMasterName(doc, arg); ok {
+		if id, ok := resource.ResolveMasterName(doc, arg); ok {
 			c.Args[i] = id
 			c.Notes = append(c.Notes, console.FormerName(arg, id))
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/property"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
@@ -152,15 +152,15 @@ func propertyConfig(ctx context.Context, c *console.Call) error {
 	if c.Has("--defaults") {
 		c.Report(report.NewDeprecation("DEPRECATED_OPTION", "Option --defaults is deprecated and will be removed. "+
 			"Please use command 'pcs property defaults' instead."))
-		known, _ := admin.KnownProperties(nil, true)
-		c.PrintLines(admin.DefaultLines(known))
+		known, _ := property.Known(nil, true)
+		c.PrintLines(property.DefaultLines(known))
 		return nil
 	}
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return err
 	}
-	sets := admin.ReadProperties(doc, c.Clock())
+	sets := property.Read(doc, c.Clock())
 	switch format {
 	case "json":
 		fmt.Fprintln(c.Stdout, edit.JSONLine(sets))
@@ -200,7 +200,7 @@ func propertyDefaults(_ context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	c.PrintLines(admin.DefaultLines(known))
+	c.PrintLines(property.DefaultLines(known))
 	return nil
 }
 
@@ -210,7 +210,7 @@ func namedProperties(c *console.Call, aspect string) ([]option.Property, error) 
 	if len(c.Args) > 0 && c.Has("--full") {
 		return nil, console.ErrUsage
 	}
-	known, unknown := admin.KnownProperties(c.Args, c.Has("--full"))
+	known, unknown := property.Known(c.Args, c.Has("--full"))
 	if unknown != nil {
 		word := "properties"
 		if len(unknown) == 1 {
@@ -229,18 +229,18 @@ func propertyDescribe(_ context.Context, c *console.Call) error {
 	case len(c.Args) > 0 || c.Has("--full"):
 		return console.Fail("property filtering is not supported with --output-format=json")
 	default:
-		fmt.Fprintln(c.Stdout, edit.JSONLine(admin.DescribeProperties()))
+		fmt.Fprintln(c.Stdout, edit.JSONLine(property.Describe()))
 		return nil
 	}
 	known, err := namedProperties(c, "description")
 	if err != nil {
 		return err
 	}
-	c.PrintLines(admin.DescriptionLines(known))
+	c.PrintLines(property.DescriptionLines(known))
 	return nil
 }
 
 func propertyDefinitions(_ context.Context, c *console.Call) error {
-	fmt.Fprint(c.Stdout, strings.TrimRight(admin.PropertyDefinitions(), "\n"), "\n")
+	fmt.Fprint(c.Stdout, strings.TrimRight(property.Definitions(), "\n"), "\n")
 	return nil
 }

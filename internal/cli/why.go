@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -43,7 +43,7 @@ func whyResource(ctx context.Context, c *console.Call, doc *cib.Document) error 
 			votes = nodestate.ExplainVotes(state)
 		}
 	}
-	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: admin.ApplyStep}, c.Args[0], c.Clock())
+	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, c.Args[0], c.Clock())
 	if errors.Is(err, explain.ErrNoResource) {
 		return console.Fail("resource or group '%s' does not exist. Run 'pcs resource' to list the resources", c.Args[0])
 	}

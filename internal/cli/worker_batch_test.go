@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -25,7 +25,7 @@ func batchOf(changes ...command.Change) command.Batch {
 }
 
 func createDummy(id string, attributes ...edit.Pair) command.CreateResource {
-	return command.CreateResource{AgentName: "ocf:pacemaker:Dummy", Resource: admin.NewResource{ID: id, Attributes: attributes}}
+	return command.CreateResource{AgentName: "ocf:pacemaker:Dummy", Resource: resource.New{ID: id, Attributes: attributes}}
 }
 
 func TestWorker_BatchIsOneChange(t *testing.T) {

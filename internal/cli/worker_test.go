@@ -14,9 +14,10 @@ import (
 	"sync"
 	"testing"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
@@ -173,14 +174,14 @@ func TestWorker_VersionAppliesOnlyToTheFirstWrite(t *testing.T) {
 }
 
 func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
-	create := func(agent string, allow admin.CreateOverrides, operation string, attributes, meta edit.Pairs) command.Request {
-		return command.CreateResource{AgentName: agent, Resource: admin.NewResource{ID: "r", Allow: allow, Attributes: attributes, Meta: meta,
+	create := func(agent string, allow resource.CreateOverrides, operation string, attributes, meta edit.Pairs) command.Request {
+		return command.CreateResource{AgentName: agent, Resource: resource.New{ID: "r", Allow: allow, Attributes: attributes, Meta: meta,
 			Operations: []edit.Pairs{{{Name: "name", Value: operation}, {Name: "interval", Value: "0s"}}}}}
 	}
 	const dummy, absent = "ocf:pacemaker:Dummy", "ocf:none:none"
 	typo, guest := edit.Pairs{{Name: "fkae", Value: "1"}}, edit.Pairs{{Name: "remote-node", Value: "g"}}
-	level := admin.Level{Index: "1", Target: &admin.LevelTarget{Kind: "node", Value: "n9"}, Devices: []string{"none"}}
-	type allow = admin.CreateOverrides
+	level := stonith.Level{Index: "1", Target: &stonith.LevelTarget{Kind: "node", Value: "n9"}, Devices: []string{"none"}}
+	type allow = resource.CreateOverrides
 	for _, test := range []struct {
 		request   command.Request
 		wantError string
@@ -192,8 +193,8 @@ func TestWorker_OverrideAppliesOnlyToItsCheck(t *testing.T) {
 		{create(absent, allow{InvalidAttributes: true}, "start", nil, nil), "UNABLE_TO_GET_AGENT_METADATA"},
 		{create(absent, allow{AbsentAgent: true}, "start", nil, nil), ""},
 		{create(dummy, allow{UnsuitableCommand: true}, "start", nil, guest), ""},
-		{command.AddLevel{Level: level, Allow: admin.LevelOverrides{UnknownNode: true}}, "STONITH_RESOURCES_DO_NOT_EXIST"},
-		{command.AddLevel{Level: level, Allow: admin.LevelOverrides{UnknownDevice: true}}, "NODE_NOT_FOUND"},
+		{command.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownNode: true}}, "STONITH_RESOURCES_DO_NOT_EXIST"},
+		{command.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownDevice: true}}, "NODE_NOT_FOUND"},
 	} {
 		result := startCIBDaemon(t).runWorker(t, command.Job{Request: test.request})
 		if got := errorCodes(result.Reports); got != test.wantError {

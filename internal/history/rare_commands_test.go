@@ -3,8 +3,15 @@ package history
 import (
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/acl"
+	"gpcs/internal/admin/alert"
+	"gpcs/internal/admin/bundle"
+	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/defaults"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -30,64 +37,66 @@ const fullConfiguration = `<configuration><crm_config><cluster_property_set id="
 func (e *editor) rareCommands() map[string]func(*cib.Document) report.List {
 	return map[string]func(*cib.Document) report.List{
 		"bundle create": func(d *cib.Document) report.List {
-			return admin.CreateBundle(d, e.one("k", "l"), admin.BundleParts{Type: "podman", Container: edit.Pairs{{Name: "image", Value: "x"}, {Name: "replicas", Value: e.one("1", "2")}},
+			return bundle.Create(d, e.one("k", "l"), bundle.Parts{Type: "podman", Container: edit.Pairs{{Name: "image", Value: "x"}, {Name: "replicas", Value: e.one("1", "2")}},
 				Ports: []edit.Pairs{{{Name: "port", Value: e.one("80", "81")}}}, Meta: e.pairs("priority"), Force: true})
 		},
 		"bundle update": func(d *cib.Document) report.List {
-			return admin.UpdateBundle(d, e.one("k", "l"), admin.BundleParts{Container: e.pairs("replicas"),
+			return bundle.Update(d, e.one("k", "l"), bundle.Parts{Container: e.pairs("replicas"),
 				Storage: []edit.Pairs{{{Name: "source-dir", Value: "/" + e.one("x", "y")}, {Name: "target-dir", Value: "/z"}}}, Force: true})
 		},
 		"bundle reset": func(d *cib.Document) report.List {
-			return admin.ResetBundle(d, e.one("k", "l"), admin.BundleParts{Container: edit.Pairs{{Name: "image", Value: "z"}}, Force: true})
+			return bundle.Reset(d, e.one("k", "l"), bundle.Parts{Container: edit.Pairs{{Name: "image", Value: "z"}}, Force: true})
 		},
 		"bundled": func(d *cib.Document) report.List {
-			return admin.CreateResource(d, admin.NewResource{ID: e.resource(), Agent: dummy(agentName), Allow: admin.ForceCreate(true), Bundle: new(e.one("k", "l"))})
+			return resource.Create(d, resource.New{ID: e.resource(), Agent: dummy(agentName), Allow: resource.ForceCreate(true), Bundle: new(e.one("k", "l"))})
 		},
 		"delete bundle": func(d *cib.Document) report.List {
-			return admin.DeleteResources(d, e.some("k", "l"), admin.Deletion{Offline: true, Force: true})
+			return resource.Delete(d, e.some("k", "l"), resource.Deletion{Offline: true, Force: true})
 		},
 		"op delete": func(d *cib.Document) report.List {
-			return admin.DeleteOperation(d, []string{e.resource(), e.one("monitor", "start", "stop")}, false)
+			return resource.DeleteOperation(d, []string{e.resource(), e.one("monitor", "start", "stop")}, false)
 		},
 		"op defaults": func(d *cib.Document) report.List {
-			return admin.UpdateDefaults(d, admin.OperationDefaults, e.pairs("timeout", "record-pending"))
+			return defaults.Update(d, defaults.Operations, e.pairs("timeout", "record-pending"))
 		},
 		"defaults set": func(d *cib.Document) report.List {
-			return admin.CreateDefaults(d, admin.ResourceDefaults, edit.Pairs{{Name: "id", Value: e.one("x", "y")}}, e.pairs("priority"), e.one("", "resource ::Dummy"), true)
+			return defaults.Create(d, defaults.Resources, edit.Pairs{{Name: "id", Value: e.one("x", "y")}}, e.pairs("priority"), e.one("", "resource ::Dummy"), true)
 		},
 		"no defaults": func(d *cib.Document) report.List {
-			return admin.DeleteDefaults(d, admin.ResourceDefaults, e.some("x", "y", "rsc_defaults-meta_attributes"))
+			return defaults.Delete(d, defaults.Resources, e.some("x", "y", "rsc_defaults-meta_attributes"))
 		},
 		"node utilization": func(d *cib.Document) report.List {
-			return admin.SetNodeUtilization(d, e.node(), edit.Pairs{{Name: "cpu", Value: e.one("", "4", "8")}})
+			return node.SetUtilization(d, e.node(), edit.Pairs{{Name: "cpu", Value: e.one("", "4", "8")}})
 		},
-		"rename": func(d *cib.Document) report.List { return admin.RenameNode(d, e.node(), "node9") },
+		"rename": func(d *cib.Document) report.List { return node.Rename(d, e.node(), "node9") },
 		"guest": func(d *cib.Document) report.List {
-			return admin.AddGuest(d, e.one("v1", "v2"), e.resource(), nil, edit.RemoteNodes(d), true)
+			return node.AddGuest(d, e.one("v1", "v2"), e.resource(), nil, edit.RemoteNodes(d), true)
 		},
 		"no guest": func(d *cib.Document) report.List {
-			return admin.RemoveGuest(d, e.one("v1", "v2"), admin.NodeRemoval{Force: true, Offline: true})
+			return node.RemoveGuest(d, e.one("v1", "v2"), node.Removal{Force: true, Offline: true})
 		},
 		"update alert": func(d *cib.Document) report.List {
-			return admin.UpdateAlert(d, e.one("alert", "alert-1"), admin.AlertArgs{Options: e.pairs("to"), Meta: e.pairs("timeout")})
+			return alert.Update(d, e.one("alert", "alert-1"), alert.Args{Options: e.pairs("to"), Meta: e.pairs("timeout")})
 		},
 		"recipient": func(d *cib.Document) report.List {
-			return admin.AddRecipient(d, e.one("alert", "alert-1"), admin.AlertArgs{Plain: edit.Pairs{{Name: "value", Value: e.one("joe", "ann")}}}, true)
+			return alert.AddRecipient(d, e.one("alert", "alert-1"), alert.Args{Plain: edit.Pairs{{Name: "value", Value: e.one("joe", "ann")}}}, true)
 		},
 		"no recipient": func(d *cib.Document) report.List {
-			return admin.DeleteRecipients(d, e.some("alert-recipient", "alert-recipient-1"))
+			return alert.DeleteRecipients(d, e.some("alert-recipient", "alert-recipient-1"))
 		},
 		"permission": func(d *cib.Document) report.List {
-			return admin.AddPermissions(d, e.one("r", "s"), []admin.Permission{{Kind: e.one("read", "write", "deny"), Scope: "id", Value: e.resource()}})
+			return acl.AddPermissions(d, e.one("r", "s"), []acl.Permission{{Kind: e.one("read", "write", "deny"), Scope: "id", Value: e.resource()}})
 		},
 		"assign": func(d *cib.Document) report.List {
-			return admin.AssignRole(d, e.one("r", "s"), "acl_target", e.one("joe", "ann"))
+			return acl.AssignRole(d, e.one("r", "s"), "acl_target", e.one("joe", "ann"))
 		},
 		"unassign": func(d *cib.Document) report.List {
-			return admin.UnassignRole(d, e.one("r", "s"), "acl_target", e.one("joe", "ann"), e.one("", "x") == "")
+			return acl.UnassignRole(d, e.one("r", "s"), "acl_target", e.one("joe", "ann"), e.one("", "x") == "")
 		},
-		"no user":  func(d *cib.Document) report.List { return admin.DeleteACLTarget(d, "acl_target", e.one("joe", "ann")) },
-		"no level": func(d *cib.Document) report.List { return admin.DeleteLevels(d, admin.Level{Index: e.one("1", "2")}) },
+		"no user": func(d *cib.Document) report.List { return acl.DeleteTarget(d, "acl_target", e.one("joe", "ann")) },
+		"no level": func(d *cib.Document) report.List {
+			return stonith.DeleteLevels(d, stonith.Level{Index: e.one("1", "2")})
+		},
 		"ticket": func(d *cib.Document) report.List {
 			return constraint.AddTicket(d, e.one("T", "U"), e.any(), "", edit.Pairs{{Name: "loss-policy", Value: e.one("stop", "fence")}}, constraint.Force(true))
 		},
@@ -107,10 +116,10 @@ func (e *editor) rareCommands() map[string]func(*cib.Document) report.List {
 			return constraint.DeleteConstraints(d, e.some("l", "location-a-node1-10", "colocation_set_a", "order_set_a"))
 		},
 		"clear": func(d *cib.Document) report.List {
-			return admin.ClearMoveConstraints(d, admin.MoveConstraint{Resource: e.any()}, false, time.UnixMilli(startMS))
+			return resource.ClearMoveConstraints(d, resource.MoveConstraint{Resource: e.any()}, false, time.UnixMilli(startMS))
 		},
 		"push": func(d *cib.Document) report.List {
-			return admin.PushSection(d, e.earlier().Root(), e.one("resources", "constraints", "configuration"))
+			return cibpush.Section(d, e.earlier().Root(), e.one("resources", "constraints", "configuration"))
 		},
 	}
 }

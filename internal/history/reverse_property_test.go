@@ -11,8 +11,15 @@ import (
 
 	"pgregory.net/rapid"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/acl"
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/defaults"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/property"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/stonith"
+	"gpcs/internal/admin/tag"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -61,75 +68,75 @@ func dummy(name metadata.Name) metadata.Agent { return metadata.Agent{Name: name
 func (e *editor) commands() map[string]func(*cib.Document) report.List {
 	return map[string]func(*cib.Document) report.List{
 		"create": func(d *cib.Document) report.List {
-			r := admin.NewResource{ID: e.resource(), Agent: dummy(agentName), Allow: admin.ForceCreate(true),
+			r := resource.New{ID: e.resource(), Agent: dummy(agentName), Allow: resource.ForceCreate(true),
 				Attributes: e.pairs("state", "fake", "password"), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: e.one("10s", "20s")}}}}
 			switch e.one("plain", "clone", "group") {
 			case "clone":
-				r.Clone = &admin.Clone{}
+				r.Clone = &resource.Clone{}
 			case "group":
-				r.Group = &admin.GroupPosition{Group: e.one("g", "h")}
+				r.Group = &resource.GroupPosition{Group: e.one("g", "h")}
 			}
-			return admin.CreateResource(d, r)
+			return resource.Create(d, r)
 		},
 		"update": func(d *cib.Document) report.List {
-			return admin.UpdateResource(d, e.resource(), admin.ResourceChange{Attributes: e.pairs("state", "fake", "more", "password"), Meta: e.pairs("priority", "is-managed"),
+			return resource.Update(d, e.resource(), resource.Change{Attributes: e.pairs("state", "fake", "more", "password"), Meta: e.pairs("priority", "is-managed"),
 				Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "timeout", Value: e.one("", "30s", "40s")}, {Name: "interval", Value: e.one("10s", "20s")}}}, Force: true}, dummy)
 		},
 		"meta": func(d *cib.Document) report.List {
-			return admin.UpdateMeta(d, e.any(), e.pairs("priority", "target-role", "own"), dummy, true)
+			return resource.UpdateMeta(d, e.any(), e.pairs("priority", "target-role", "own"), dummy, true)
 		},
 		"delete": func(d *cib.Document) report.List {
-			return admin.DeleteResources(d, e.some("a", "b", "c", "d", "g"), admin.Deletion{Offline: true, Force: true})
+			return resource.Delete(d, e.some("a", "b", "c", "d", "g"), resource.Deletion{Offline: true, Force: true})
 		},
-		"disable":  func(d *cib.Document) report.List { return admin.DisableResources(d, e.some("a", "b", "g", "a-clone")) },
-		"enable":   func(d *cib.Document) report.List { return admin.EnableResources(d, e.some("a", "b", "g", "a-clone")) },
-		"unmanage": func(d *cib.Document) report.List { return admin.UnmanageResources(d, e.some("a", "c", "g"), true) },
-		"manage":   func(d *cib.Document) report.List { return admin.ManageResources(d, e.some("a", "c", "g"), true) },
+		"disable":  func(d *cib.Document) report.List { return resource.Disable(d, e.some("a", "b", "g", "a-clone")) },
+		"enable":   func(d *cib.Document) report.List { return resource.Enable(d, e.some("a", "b", "g", "a-clone")) },
+		"unmanage": func(d *cib.Document) report.List { return resource.Unmanage(d, e.some("a", "c", "g"), true) },
+		"manage":   func(d *cib.Document) report.List { return resource.Manage(d, e.some("a", "c", "g"), true) },
 		"clone": func(d *cib.Document) report.List {
-			return admin.CloneResource(d, e.any(), admin.Clone{Meta: e.pairs("clone-max")}, dummy, true)
+			return resource.CloneResource(d, e.any(), resource.Clone{Meta: e.pairs("clone-max")}, dummy, true)
 		},
-		"unclone": func(d *cib.Document) report.List { return admin.Unclone(d, e.any()) },
+		"unclone": func(d *cib.Document) report.List { return resource.Unclone(d, e.any()) },
 		"group": func(d *cib.Document) report.List {
-			return admin.AddToGroup(d, e.some("a", "b", "c", "d"), admin.GroupPosition{Group: e.one("g", "h")})
+			return resource.AddToGroup(d, e.some("a", "b", "c", "d"), resource.GroupPosition{Group: e.one("g", "h")})
 		},
 		"order group": func(d *cib.Document) report.List {
-			return admin.AddToGroup(d, e.some("a", "b"), admin.GroupPosition{Group: "g", Adjacent: e.resource(), After: e.one("", "x") == ""})
+			return resource.AddToGroup(d, e.some("a", "b"), resource.GroupPosition{Group: "g", Adjacent: e.resource(), After: e.one("", "x") == ""})
 		},
-		"ungroup": func(d *cib.Document) report.List { return admin.Ungroup(d, e.one("g", "h"), e.some("a", "b", "c")) },
+		"ungroup": func(d *cib.Document) report.List { return resource.Ungroup(d, e.one("g", "h"), e.some("a", "b", "c")) },
 		"op": func(d *cib.Document) report.List {
-			return admin.AddOperation(d, e.resource(), edit.Pairs{{Name: "name", Value: e.one("start", "stop")}, {Name: "timeout", Value: "9s"}}, dummy, false, true)
+			return resource.AddOperation(d, e.resource(), edit.Pairs{{Name: "name", Value: e.one("start", "stop")}, {Name: "timeout", Value: "9s"}}, dummy, false, true)
 		},
 		"utilization": func(d *cib.Document) report.List {
-			return admin.SetResourceUtilization(d, e.resource(), edit.Pairs{{Name: "cpu", Value: e.one("", "1", "2")}})
+			return resource.SetUtilization(d, e.resource(), edit.Pairs{{Name: "cpu", Value: e.one("", "1", "2")}})
 		},
 		"property": func(d *cib.Document) report.List {
-			return admin.SetProperties(d, e.pairs("stonith-enabled", "no-quorum-policy", "own", "maintenance-mode"), admin.PropertyOptions{Force: true, Quiet: true})
+			return property.Set(d, e.pairs("stonith-enabled", "no-quorum-policy", "own", "maintenance-mode"), property.Options{Force: true, Quiet: true})
 		},
 		"standby": func(d *cib.Document) report.List {
-			return admin.SetNodeMode(d, "standby", e.one("", "x") == "", e.some("node1", "node2"), false)
+			return node.SetMode(d, "standby", e.one("", "x") == "", e.some("node1", "node2"), false)
 		},
 		"node": func(d *cib.Document) report.List {
-			return admin.SetNodeAttributes(d, e.node(), e.pairs("rack", "site"), true)
+			return node.SetAttributes(d, e.node(), e.pairs("rack", "site"), true)
 		},
 		"defaults": func(d *cib.Document) report.List {
-			return admin.UpdateDefaults(d, admin.ResourceDefaults, e.pairs("resource-stickiness", "priority"))
+			return defaults.Update(d, defaults.Resources, e.pairs("resource-stickiness", "priority"))
 		},
-		"tag": func(d *cib.Document) report.List { return admin.CreateTag(d, e.one("t", "u"), e.some("a", "b", "c")) },
+		"tag": func(d *cib.Document) report.List { return tag.Create(d, e.one("t", "u"), e.some("a", "b", "c")) },
 		"update tag": func(d *cib.Document) report.List {
-			return admin.UpdateTag(d, e.one("t", "u"), admin.TagChange{Add: e.some("a", "b", "d"), Remove: nil})
+			return tag.Update(d, e.one("t", "u"), tag.Change{Add: e.some("a", "b", "d"), Remove: nil})
 		},
-		"untag": func(d *cib.Document) report.List { return admin.DeleteTags(d, e.some("t", "u")) },
+		"untag": func(d *cib.Document) report.List { return tag.Delete(d, e.some("t", "u")) },
 		"role": func(d *cib.Document) report.List {
-			return admin.CreateRole(d, e.one("r", "s"), e.one("", "of x"), []admin.Permission{{Kind: "read", Scope: "xpath", Value: "/cib"}})
+			return acl.CreateRole(d, e.one("r", "s"), e.one("", "of x"), []acl.Permission{{Kind: "read", Scope: "xpath", Value: "/cib"}})
 		},
 		"user": func(d *cib.Document) report.List {
-			return admin.CreateACLTarget(d, "acl_target", e.one("joe", "ann"), e.some("r", "s"))
+			return acl.CreateTarget(d, "acl_target", e.one("joe", "ann"), e.some("r", "s"))
 		},
-		"no role": func(d *cib.Document) report.List { return admin.DeleteRole(d, e.one("r", "s"), true) },
+		"no role": func(d *cib.Document) report.List { return acl.DeleteRole(d, e.one("r", "s"), true) },
 		"alert": func(d *cib.Document) report.List {
-			return admin.CreateAlert(d, admin.AlertArgs{Plain: edit.Pairs{{Name: "path", Value: "/bin/" + e.one("x", "y")}}, Options: e.pairs("to", "secret")})
+			return alert.Create(d, alert.Args{Plain: edit.Pairs{{Name: "path", Value: "/bin/" + e.one("x", "y")}}, Options: e.pairs("to", "secret")})
 		},
-		"no alert": func(d *cib.Document) report.List { return admin.DeleteAlerts(d, []string{"alert"}) },
+		"no alert": func(d *cib.Document) report.List { return alert.Delete(d, []string{"alert"}) },
 		"prefer": func(d *cib.Document) report.List {
 			return constraint.PreferNodes(d, constraint.Target{Name: e.any()}, []constraint.NodeScore{{Node: e.node(), Score: e.one("10", "INFINITY"), Given: true}}, e.one("", "x") == "", true)
 		},
@@ -142,10 +149,10 @@ func (e *editor) commands() map[string]func(*cib.Document) report.List {
 		},
 		"no order": func(d *cib.Document) report.List { return constraint.DeleteOrders(d, e.some("a", "b")) },
 		"move": func(d *cib.Document) report.List {
-			return admin.AddMoveConstraint(d, admin.MoveConstraint{Resource: e.any(), Node: e.node(), Ban: e.one("", "x") == ""})
+			return resource.AddMoveConstraint(d, resource.MoveConstraint{Resource: e.any(), Node: e.node(), Ban: e.one("", "x") == ""})
 		},
 		"level": func(d *cib.Document) report.List {
-			return admin.AddLevel(d, admin.Level{Index: e.one("1", "2"), Target: &admin.LevelTarget{Kind: "node", Value: e.node()}, Devices: e.some("a", "b")}, admin.LevelOverrides{UnknownNode: true, UnknownDevice: true})
+			return stonith.AddLevel(d, stonith.Level{Index: e.one("1", "2"), Target: &stonith.LevelTarget{Kind: "node", Value: e.node()}, Devices: e.some("a", "b")}, stonith.LevelOverrides{UnknownNode: true, UnknownDevice: true})
 		},
 	}
 }

@@ -5,8 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/tag"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -16,33 +18,33 @@ import (
 func TestReverse_NamesConflictingChange(t *testing.T) {
 	create := func(id string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return admin.CreateResource(d, admin.NewResource{ID: id, Agent: dummy(agentName), Allow: admin.ForceCreate(true), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "10s"}}}})
+			return resource.Create(d, resource.New{ID: id, Agent: dummy(agentName), Allow: resource.ForceCreate(true), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "10s"}}}})
 		}
 	}
 	timeout := func(value string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return admin.UpdateResource(d, "a", admin.ResourceChange{Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "timeout", Value: value}}}, Force: true}, dummy)
+			return resource.Update(d, "a", resource.Change{Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "timeout", Value: value}}}, Force: true}, dummy)
 		}
 	}
 	order := func(d *cib.Document) report.List { return constraint.AddOrder(d, "db", "a", nil, true) }
 	group := func(d *cib.Document) report.List {
-		return admin.AddToGroup(d, []string{"db"}, admin.GroupPosition{Group: "g"})
+		return resource.AddToGroup(d, []string{"db"}, resource.GroupPosition{Group: "g"})
 	}
 	remove := func(d *cib.Document) report.List {
-		return admin.DeleteResources(d, []string{"db"}, admin.Deletion{Offline: true, Force: true})
+		return resource.Delete(d, []string{"db"}, resource.Deletion{Offline: true, Force: true})
 	}
 	meta := func(name string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return admin.UpdateMeta(d, "a", edit.Pairs{{Name: name, Value: "1"}}, dummy, true)
+			return resource.UpdateMeta(d, "a", edit.Pairs{{Name: name, Value: "1"}}, dummy, true)
 		}
 	}
-	alert := func(path string) func(*cib.Document) report.List {
+	addAlert := func(path string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return admin.CreateAlert(d, admin.AlertArgs{Plain: edit.Pairs{{Name: "path", Value: path}}})
+			return alert.Create(d, alert.Args{Plain: edit.Pairs{{Name: "path", Value: path}}})
 		}
 	}
-	noAlert := func(d *cib.Document) report.List { return admin.DeleteAlerts(d, []string{"alert"}) }
-	tag := func(d *cib.Document) report.List { return admin.CreateTag(d, "t", []string{"db"}) }
+	noAlert := func(d *cib.Document) report.List { return alert.Delete(d, []string{"alert"}) }
+	addTag := func(d *cib.Document) report.List { return tag.Create(d, "t", []string{"db"}) }
 	type steps []func(*cib.Document) report.List
 	var out strings.Builder
 	for _, c := range []struct {
@@ -52,7 +54,7 @@ func TestReverse_NamesConflictingChange(t *testing.T) {
 	}{
 		{"used by a constraint", steps{create("db"), order}, []string{"c41", "c42", "c41"}},
 		{"not the first", steps{meta("priority"), create("db"), order}, []string{"c42"}},
-		{"used by a tag", steps{create("db"), tag}, []string{"c41"}},
+		{"used by a tag", steps{create("db"), addTag}, []string{"c41"}},
 		{"moved into a group", steps{create("db"), group}, []string{"c41"}},
 		{"deleted", steps{create("db"), remove}, []string{"c41", "c42", "c41"}},
 		{"changed again", steps{timeout("30s"), timeout("40s"), create("db")}, []string{"c41", "c42", "c41"}},
@@ -60,7 +62,7 @@ func TestReverse_NamesConflictingChange(t *testing.T) {
 		{"undone and done again", steps{timeout("30s")}, []string{"c41", "c42", "c41", "c41"}},
 		{"undone without its number", steps{meta("priority"), timeout("30s")}, []string{"last", "c42", "last", "c42"}},
 		{"independent changes", steps{meta("priority"), meta("own")}, []string{"c41", "c42"}},
-		{"its section is gone", steps{alert("/bin/x"), alert("/bin/y"), noAlert}, []string{"c42", "c43", "c41"}},
+		{"its section is gone", steps{addAlert("/bin/x"), addAlert("/bin/y"), noAlert}, []string{"c42", "c43", "c41"}},
 		{"a later change is undone", steps{timeout("30s"), timeout("40s"), timeout("50s")}, []string{"c43", "c41"}},
 	} {
 		out.WriteString("== " + c.name + "\n")

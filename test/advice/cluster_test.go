@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
@@ -58,7 +58,7 @@ func doctorInput(doc *cib.Document, quorumDevice bool) doctor.Cluster {
 
 // examine returns the doctor's findings about the CIB, with the fixes that it offers.
 func examine(in doctor.Cluster) []doctor.Finding {
-	findings, fixer := slices.AppendSeq(doctor.CheckConfiguration(in), doctor.CheckFailover(in)), doctor.NewFixer(in, admin.ApplyStep)
+	findings, fixer := slices.AppendSeq(doctor.CheckConfiguration(in), doctor.CheckFailover(in)), doctor.NewFixer(in, fix.ApplyStep)
 	for i, f := range findings {
 		findings[i] = fixer.Offer(f)
 	}

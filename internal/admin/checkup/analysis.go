@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
 	"gpcs/internal/cib/redact"
@@ -54,7 +54,7 @@ func (a *analysis) run(in doctor.Cluster) {
 		}
 	}
 	a.update(func() { a.complete = true })
-	fixer := doctor.NewFixer(in, admin.ApplyStep)
+	fixer := doctor.NewFixer(in, fix.ApplyStep)
 	for _, severity := range []doctor.Severity{doctor.Error, doctor.Warning, doctor.Note} { // the number of trials is limited
 		for i, f := range found {
 			if f.Severity != severity {

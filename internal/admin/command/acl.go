@@ -3,23 +3,23 @@ package command
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/acl"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
 
 // ACLTarget is a user or a group that holds ACL roles.
 type ACLTarget struct {
-	// Kind is admin.ACLUser or admin.ACLGroup. AssignRole and UnassignRole look up the name if Kind is empty.
+	// Kind is acl.User or acl.Group. AssignRole and UnassignRole look up the name if Kind is empty.
 	Kind string
 	Name string
 }
 
 func (t ACLTarget) keyword() string {
-	return map[string]string{admin.ACLUser: "user", admin.ACLGroup: "group"}[t.Kind]
+	return map[string]string{acl.User: "user", acl.Group: "group"}[t.Kind]
 }
 
-func (l Line) permissions(permissions []admin.Permission) Line {
+func (l Line) permissions(permissions []acl.Permission) Line {
 	for _, p := range permissions {
 		l = l.arg(p.Kind, p.Scope, p.Value)
 	}
@@ -29,13 +29,13 @@ func (l Line) permissions(permissions []admin.Permission) Line {
 // CreateRole creates an ACL role.
 type CreateRole struct {
 	ID, Description string
-	Permissions     []admin.Permission
+	Permissions     []acl.Permission
 }
 
 // Run implements Change.
 func (r CreateRole) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.CreateRole(doc, r.ID, r.Description, r.Permissions)
+		return acl.CreateRole(doc, r.ID, r.Description, r.Permissions)
 	})
 }
 
@@ -53,7 +53,7 @@ type DeleteRole struct {
 // Run implements Change.
 func (r DeleteRole) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.DeleteRole(doc, r.ID, r.Autodelete)
+		return acl.DeleteRole(doc, r.ID, r.Autodelete)
 	})
 }
 
@@ -71,7 +71,7 @@ type AssignRole struct {
 // Run implements Change.
 func (r AssignRole) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.AssignRole(doc, r.Role, r.Target.Kind, r.Target.Name)
+		return acl.AssignRole(doc, r.Role, r.Target.Kind, r.Target.Name)
 	})
 }
 
@@ -90,7 +90,7 @@ type UnassignRole struct {
 // Run implements Change.
 func (r UnassignRole) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.UnassignRole(doc, r.Role, r.Target.Kind, r.Target.Name, r.Autodelete)
+		return acl.UnassignRole(doc, r.Role, r.Target.Kind, r.Target.Name, r.Autodelete)
 	})
 }
 
@@ -102,13 +102,13 @@ func (r UnassignRole) CommandLine() Line {
 // AddPermissions adds permissions to an ACL role.
 type AddPermissions struct {
 	Role        string
-	Permissions []admin.Permission
+	Permissions []acl.Permission
 }
 
 // Run implements Change.
 func (r AddPermissions) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.AddPermissions(doc, r.Role, r.Permissions)
+		return acl.AddPermissions(doc, r.Role, r.Permissions)
 	})
 }
 
@@ -123,7 +123,7 @@ type DeletePermission struct{ ID string }
 // Run implements Change.
 func (r DeletePermission) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.DeletePermission(doc, r.ID)
+		return acl.DeletePermission(doc, r.ID)
 	})
 }
 
@@ -141,7 +141,7 @@ type CreateACLTarget struct {
 // Run implements Change.
 func (r CreateACLTarget) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.CreateACLTarget(doc, r.Target.Kind, r.Target.Name, r.Roles)
+		return acl.CreateTarget(doc, r.Target.Kind, r.Target.Name, r.Roles)
 	})
 }
 
@@ -156,7 +156,7 @@ type DeleteACLTarget struct{ Target ACLTarget }
 // Run implements Change.
 func (r DeleteACLTarget) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.DeleteACLTarget(doc, r.Target.Kind, r.Target.Name)
+		return acl.DeleteTarget(doc, r.Target.Kind, r.Target.Name)
 	})
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
@@ -84,7 +84,7 @@ func LoadAgent(ctx context.Context, env Env, name metadata.Name, override report
 
 // OptionalAgents returns a function that looks up agent metadata. For an agent that does not respond, the function
 // returns metadata with Void set.
-func OptionalAgents(ctx context.Context, env Env) admin.Agents {
+func OptionalAgents(ctx context.Context, env Env) resource.Agents {
 	return func(name metadata.Name) metadata.Agent {
 		a, _ := LoadAgent(ctx, env, name, report.Never, false)
 		return a
@@ -113,17 +113,17 @@ func ValidationFor(strict bool) Validation {
 
 // check returns a check that runs the agent's validate-all action. The agent runs once for each set of attributes, even
 // if an edit is repeated.
-func (v Validation) check(ctx context.Context, env Env, a metadata.Agent) admin.AgentCheck {
+func (v Validation) check(ctx context.Context, env Env, a metadata.Agent) resource.AgentCheck {
 	if v == SkipValidation || a.Void || !slices.Contains(a.ActionNames(), "validate-all") {
-		return admin.AgentCheck{}
+		return resource.AgentCheck{}
 	}
 	type result struct {
 		ok     bool
 		output string
 	}
 	results := map[string]result{}
-	return admin.AgentCheck{Strict: v == RequireValidation, Run: func(params edit.Pairs) (bool, string) {
-		if v != RequireValidation && slices.ContainsFunc(params, func(p edit.Pair) bool { return p.Value == admin.SecretValue }) {
+	return resource.AgentCheck{Strict: v == RequireValidation, Run: func(params edit.Pairs) (bool, string) {
+		if v != RequireValidation && slices.ContainsFunc(params, func(p edit.Pair) bool { return p.Value == resource.SecretValue }) {
 			return true, "" // the agent would validate the placeholder instead of the secret
 		}
 		var assignments []string

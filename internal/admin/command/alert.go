@@ -3,22 +3,22 @@ package command
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
 
-func (l Line) alert(a admin.AlertArgs) Line {
+func (l Line) alert(a alert.Args) Line {
 	return l.pairs("", a.Plain).pairs("options", a.Options).pairs("meta", a.Meta)
 }
 
 // CreateAlert creates an alert.
-type CreateAlert struct{ Alert admin.AlertArgs }
+type CreateAlert struct{ Alert alert.Args }
 
 // Run implements Change.
 func (r CreateAlert) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.CreateAlert(doc, r.Alert)
+		return alert.Create(doc, r.Alert)
 	})
 }
 
@@ -30,13 +30,13 @@ func (r CreateAlert) CommandLine() Line {
 // UpdateAlert changes an alert. An empty value removes a setting.
 type UpdateAlert struct {
 	ID    string
-	Alert admin.AlertArgs
+	Alert alert.Args
 }
 
 // Run implements Change.
 func (r UpdateAlert) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.UpdateAlert(doc, r.ID, r.Alert)
+		return alert.Update(doc, r.ID, r.Alert)
 	})
 }
 
@@ -51,7 +51,7 @@ type DeleteAlerts struct{ IDs []string }
 // Run implements Change.
 func (r DeleteAlerts) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.DeleteAlerts(doc, r.IDs)
+		return alert.Delete(doc, r.IDs)
 	})
 }
 
@@ -63,14 +63,14 @@ func (r DeleteAlerts) CommandLine() Line {
 // AddRecipient adds a recipient to an alert.
 type AddRecipient struct {
 	AlertID        string
-	Recipient      admin.AlertArgs
+	Recipient      alert.Args
 	AllowSameValue bool
 }
 
 // Run implements Change.
 func (r AddRecipient) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.AddRecipient(doc, r.AlertID, r.Recipient, r.AllowSameValue)
+		return alert.AddRecipient(doc, r.AlertID, r.Recipient, r.AllowSameValue)
 	})
 }
 
@@ -82,14 +82,14 @@ func (r AddRecipient) CommandLine() Line {
 // UpdateRecipient changes a recipient. An empty value removes a setting.
 type UpdateRecipient struct {
 	ID             string
-	Recipient      admin.AlertArgs
+	Recipient      alert.Args
 	AllowSameValue bool
 }
 
 // Run implements Change.
 func (r UpdateRecipient) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.UpdateRecipient(doc, r.ID, r.Recipient, r.AllowSameValue)
+		return alert.UpdateRecipient(doc, r.ID, r.Recipient, r.AllowSameValue)
 	})
 }
 
@@ -104,7 +104,7 @@ type DeleteRecipients struct{ IDs []string }
 // Run implements Change.
 func (r DeleteRecipients) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.DeleteRecipients(doc, r.IDs)
+		return alert.DeleteRecipients(doc, r.IDs)
 	})
 }
 

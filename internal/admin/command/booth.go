@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/booth"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -35,11 +35,11 @@ func (r CleanUpTickets) Run(ctx context.Context, env Env) error {
 		if err != nil {
 			return err
 		}
-		names = func(doc *cib.Document) []string { return admin.TicketsExcept(doc, instance, configured) }
+		names = func(doc *cib.Document) []string { return booth.TicketsExcept(doc, instance, configured) }
 	}
 	granted := false
 	err := env.EditCIB(ctx, func(doc *cib.Document) (out report.List) {
-		granted, out = admin.ReleaseTickets(doc, names(doc))
+		granted, out = booth.ReleaseTickets(doc, names(doc))
 		return out
 	})
 	if err != nil {
@@ -51,7 +51,7 @@ func (r CleanUpTickets) Run(ctx context.Context, env Env) error {
 				"within %v. The ticket is in standby and was not cleaned up. Check 'pcs status' and try again", ticketReleaseTimeout))
 		}
 	}
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.CleanupTickets(doc, names(doc)) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return booth.CleanupTickets(doc, names(doc)) })
 }
 
 // CommandLine implements Described.
@@ -91,7 +91,7 @@ func (r SetTicketStandby) Run(ctx context.Context, env Env) error {
 	if err := env.Conclude(conf.ValidateBoothTicketName(r.Name)); err != nil {
 		return err
 	}
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.StandbyTicket(doc, r.Name, r.Standby) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return booth.StandbyTicket(doc, r.Name, r.Standby) })
 }
 
 // CommandLine implements Described.

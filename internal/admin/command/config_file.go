@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/configfile"
+	"gpcs/internal/admin/property"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/verify"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -34,7 +36,7 @@ func (ExportConfig) Query(ctx context.Context, env Env) (any, error) {
 	for _, r := range override.Records(doc) {
 		env.Report(report.NewWarning("OVERRIDE_EXPORTED", fmt.Sprintf("The file contains the %s, but not its expiry", override.Describe(r.OverrideTarget))))
 	}
-	doc = configfile.DeclineAgentDefaults(doc, admin.PrimitiveDefaults(doc, OptionalAgents(ctx, env)))
+	doc = configfile.DeclineAgentDefaults(doc, resource.PrimitiveDefaults(doc, OptionalAgents(ctx, env)))
 	text, err := configfile.Export(doc, env.Agents().PrivateParameters)
 	return string(text), err
 }
@@ -79,7 +81,7 @@ func (f ConfigFile) invalid(err error) report.Report {
 func (f ConfigFile) merge(ctx context.Context, env Env, file *configfile.File, doc *cib.Document, prune bool) (configfile.Merged, []configfile.Difference, report.List) {
 	out := upgrade.EnsureSchemaNew(doc, 3, 0)
 	before := doc.Copy()
-	file.AddAgentDefaults(doc, admin.PrimitiveDefaults(doc, OptionalAgents(ctx, env)))
+	file.AddAgentDefaults(doc, resource.PrimitiveDefaults(doc, OptionalAgents(ctx, env)))
 	merged, err := file.Merge(doc, prune)
 	if err != nil {
 		return merged, nil, report.List{f.invalid(err)}
@@ -222,7 +224,7 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 		}
 		return agents[name], reports
 	}
-	old, primitives := primitivesByID(before), admin.NewPrimitiveCheck(after, load, r.Force)
+	old, primitives := primitivesByID(before), resource.NewPrimitiveCheck(after, load, r.Force)
 	for _, e := range cib.Primitives(after.Section("resources")) {
 		at(e, primitives.Check(old[cib.ID(e)], e))
 	}
@@ -233,10 +235,10 @@ func (r ApplyConfig) check(ctx context.Context, env Env, before, after *cib.Docu
 		agent, _ := LoadAgent(ctx, env, name, report.Force, true) // the agent of an unchanged resource may be missing here
 		return agent
 	}
-	for _, f := range admin.CheckStructure(before, after, described, r.Force) {
+	for _, f := range verify.Structure(before, after, described, r.Force) {
 		at(f.Element, report.List{f.Report})
 	}
-	changed, reports := admin.CheckPropertyChanges(before, after, configfile.IsMaintained, propertyOptions(env, r.Force))
+	changed, reports := property.CheckChanges(before, after, configfile.IsMaintained, propertyOptions(env, r.Force))
 	at(cib.ByID(after, cib.PropertySetID), append(reports, checkFencingTimeouts(env, after, changed)...))
 	if !env.Offline() {
 		for _, e := range merged.ClusterOwned {

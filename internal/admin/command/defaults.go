@@ -3,31 +3,31 @@ package command
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 )
 
-func defaultsLine(of admin.DefaultsSection, args ...string) Line {
-	return pcs("resource", choose(of == admin.OperationDefaults, "op", ""), "defaults").arg(args...)
+func defaultsLine(of defaults.Section, args ...string) Line {
+	return pcs("resource", choose(of == defaults.Operations, "op", ""), "defaults").arg(args...)
 }
 
 // ReadDefaults returns the sets of resource or operation defaults, including those that have expired.
-type ReadDefaults struct{ Of admin.DefaultsSection }
+type ReadDefaults struct{ Of defaults.Section }
 
-// Query implements Query. The result is an admin.Defaults.
+// Query implements Query. The result is an defaults.Defaults.
 func (r ReadDefaults) Query(ctx context.Context, env Env) (any, error) {
 	doc, err := env.ReadCIB(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return admin.ReadDefaults(doc, r.Of, true, env.Clock()), nil
+	return defaults.Read(doc, r.Of, true, env.Clock()), nil
 }
 
 // CreateDefaults creates a set of resource or operation defaults.
 type CreateDefaults struct {
-	Of            admin.DefaultsSection
+	Of            defaults.Section
 	Options, Meta edit.Pairs
 	Rule          string // optional
 	Force         bool
@@ -36,7 +36,7 @@ type CreateDefaults struct {
 // Run implements Change.
 func (r CreateDefaults) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.CreateDefaults(doc, r.Of, r.Options, r.Meta, r.Rule, r.Force)
+		return defaults.Create(doc, r.Of, r.Options, r.Meta, r.Rule, r.Force)
 	})
 }
 
@@ -48,7 +48,7 @@ func (r CreateDefaults) CommandLine() Line {
 
 // UpdateDefaults changes resource or operation defaults. An empty value removes a default.
 type UpdateDefaults struct {
-	Of admin.DefaultsSection
+	Of defaults.Section
 	// Set is the ID of the set. If it is nil, the section's only set is changed or created.
 	Set  *string
 	Meta edit.Pairs
@@ -58,9 +58,9 @@ type UpdateDefaults struct {
 func (r UpdateDefaults) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
 		if r.Set == nil {
-			return admin.UpdateDefaults(doc, r.Of, r.Meta)
+			return defaults.Update(doc, r.Of, r.Meta)
 		}
-		return admin.UpdateDefaultsSet(doc, r.Of, *r.Set, r.Meta)
+		return defaults.UpdateSet(doc, r.Of, *r.Set, r.Meta)
 	})
 }
 
@@ -74,13 +74,13 @@ func (r UpdateDefaults) CommandLine() Line {
 
 // DeleteDefaults deletes sets of resource or operation defaults.
 type DeleteDefaults struct {
-	Of   admin.DefaultsSection
+	Of   defaults.Section
 	Sets []string
 }
 
 // Run implements Change.
 func (r DeleteDefaults) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteDefaults(doc, r.Of, r.Sets) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return defaults.Delete(doc, r.Of, r.Sets) })
 }
 
 // CommandLine implements Described.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/checkup"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -28,7 +28,7 @@ func (r AcceptFindings) Run(ctx context.Context, env Env) error {
 	case len(findings) == 0:
 		return Errorf("REQUIRED_OPTIONS_ARE_MISSING", nil, "Name a finding, such as file-differs:web")
 	case r.Remove:
-		return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UnacceptFindings(doc, findings) })
+		return env.EditCIB(ctx, func(doc *cib.Document) report.List { return checkup.UnacceptFindings(doc, findings) })
 	case strings.TrimSpace(r.Reason) == "":
 		return Errorf("REQUIRED_OPTIONS_ARE_MISSING", nil, "A reason is required to accept a finding")
 	}
@@ -45,7 +45,7 @@ func (r AcceptFindings) Run(ctx context.Context, env Env) error {
 				return report.List{report.Stop("ID_NOT_FOUND", "'"+a.Object+"' is neither a resource nor a node")}
 			}
 		}
-		return admin.AcceptFindings(doc, findings, r.Reason)
+		return checkup.AcceptFindings(doc, findings, r.Reason)
 	})
 }
 

@@ -7,38 +7,38 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
 )
 
-func levelTarget(t *admin.LevelTarget) string {
+func levelTarget(t *stonith.LevelTarget) string {
 	return choose(t.Kind == "node", "", t.Kind+"%") + t.Value
 }
 
 // AddLevel creates a fencing level.
 type AddLevel struct {
-	Level admin.Level
-	Allow admin.LevelOverrides
+	Level stonith.Level
+	Allow stonith.LevelOverrides
 }
 
 // Run implements Change.
 func (r AddLevel) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.AddLevel(doc, r.Level, r.Allow) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return stonith.AddLevel(doc, r.Level, r.Allow) })
 }
 
 // CommandLine implements Described.
 func (r AddLevel) CommandLine() Line {
 	return pcs("stonith", "level", "add", r.Level.Index, levelTarget(r.Level.Target)).arg(r.Level.Devices...).
-		pair("id", r.Level.ID).flag("--force", r.Allow != admin.LevelOverrides{})
+		pair("id", r.Level.ID).flag("--force", r.Allow != stonith.LevelOverrides{})
 }
 
 // DeleteLevels deletes the fencing levels that match a filter. An empty filter matches all levels.
 type DeleteLevels struct {
-	Filter admin.Level
+	Filter stonith.Level
 	// IgnoreMissing suppresses the error if no level matches.
 	IgnoreMissing bool
 	// TargetMayBeDevice treats the target name as a comma-separated list of devices if no level exists for a node with
@@ -51,9 +51,9 @@ func (r DeleteLevels) Run(ctx context.Context, env Env) error {
 	noMatch := func(out report.List) bool { return len(out) == 1 && out[0].Code == "CIB_FENCING_LEVEL_DOES_NOT_EXIST" }
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
 		f := r.Filter
-		out := admin.DeleteLevels(doc, f)
+		out := stonith.DeleteLevels(doc, f)
 		if noMatch(out) && r.TargetMayBeDevice && f.Target != nil && f.Target.Kind == "node" && len(f.Devices) == 0 {
-			if !admin.DeleteLevels(doc, admin.Level{Index: f.Index, Devices: strings.Split(f.Target.Value, ",")}).Failed() {
+			if !stonith.DeleteLevels(doc, stonith.Level{Index: f.Index, Devices: strings.Split(f.Target.Value, ",")}).Failed() {
 				return nil
 			}
 		}
@@ -82,7 +82,7 @@ func (VerifyLevels) Query(ctx context.Context, env Env) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, env.Conclude(admin.VerifyLevels(doc))
+	return nil, env.Conclude(stonith.VerifyLevels(doc))
 }
 
 // FenceNode reboots a node or powers it off.

@@ -1,6 +1,6 @@
 package command
 
-import "gpcs/internal/admin"
+import "gpcs/internal/admin/resource"
 
 // The requests in this file have no Run or Query method, because their implementations prompt, format text for a
 // terminal, or share their steps with commands that only the CLI has.
@@ -23,7 +23,7 @@ type CheckDaemons struct{ Nodes []string }
 
 // AddRemoteNode sets up Pacemaker Remote on a host and creates its connection resource, whose ID is the node's name.
 type AddRemoteNode struct {
-	Resource admin.NewResource
+	Resource resource.New
 	Address  string // the default is the host's address in known-hosts
 	NodeOverrides
 }

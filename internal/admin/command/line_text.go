@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/shell"
 	"gpcs/internal/cib/redact"
 )
 
@@ -15,8 +15,8 @@ func (l Line) String() string { return FormatLine("pcs", l.Argv()) }
 func FormatLine(program string, argv []string) string {
 	line := program
 	for _, arg := range redact.Args(program, moveOptionsLast(argv)) {
-		if rest := strings.ReplaceAll(arg, redact.Mark, "x"); admin.CommandLine([]string{rest}) != rest {
-			arg = admin.CommandLine([]string{arg}) // shell-quote the argument, unless only its secret mask needs quoting
+		if rest := strings.ReplaceAll(arg, redact.Mark, "x"); shell.Join([]string{rest}) != rest {
+			arg = shell.Join([]string{arg}) // shell-quote the argument, unless only its secret mask needs quoting
 		}
 		line += " " + arg
 	}

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/expiry"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/property"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -28,7 +30,7 @@ type SetNodeMode struct {
 
 // Run implements Change.
 func (r SetNodeMode) Run(ctx context.Context, env Env) error {
-	set := func(doc *cib.Document) report.List { return admin.SetNodeMode(doc, r.Mode, r.On, r.Nodes, r.All) }
+	set := func(doc *cib.Document) report.List { return node.SetMode(doc, r.Mode, r.On, r.Nodes, r.All) }
 	if r.On {
 		set = expiring(env, r.For, set, r.overrides)
 	} else if err := refuseDuration(r.For, "to turn "+r.Mode+" on"); err != nil {
@@ -47,9 +49,9 @@ func (r SetNodeMode) Run(ctx context.Context, env Env) error {
 
 func (r SetNodeMode) overrides(doc *cib.Document) []cib.OverrideTarget {
 	if r.All {
-		return admin.OverrideTargets(r.Mode, edit.KnownNodes(doc))
+		return expiry.Targets(r.Mode, edit.KnownNodes(doc))
 	}
-	return admin.OverrideTargets(r.Mode, r.Nodes)
+	return expiry.Targets(r.Mode, r.Nodes)
 }
 
 // CommandLine implements Described.
@@ -75,8 +77,8 @@ func (e MissingAttributeError) Unwrap() error { return e.error }
 func (r SetNodeAttributes) Run(ctx context.Context, env Env) error {
 	missing := false
 	err := env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		out := admin.SetNodeAttributes(doc, r.Node, r.Values, r.AllowMissing)
-		missing = len(out) > 0 && out[0].Code == admin.ErrNoAttribute
+		out := node.SetAttributes(doc, r.Node, r.Values, r.AllowMissing)
+		missing = len(out) > 0 && out[0].Code == node.ErrNoAttribute
 		return out
 	})
 	if err != nil && missing {
@@ -99,7 +101,7 @@ type SetNodeUtilization struct {
 // Run implements Change.
 func (r SetNodeUtilization) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return append(admin.UtilizationWarning(doc), admin.SetNodeUtilization(doc, r.Node, r.Values)...)
+		return append(node.UtilizationWarning(doc), node.SetUtilization(doc, r.Node, r.Values)...)
 	})
 }
 
@@ -120,7 +122,7 @@ type SetProperties struct {
 func (r SetProperties) Run(ctx context.Context, env Env) error {
 	options := propertyOptions(env, r.Force)
 	set := func(doc *cib.Document) report.List {
-		reports := admin.SetProperties(doc, r.Values, options)
+		reports := property.Set(doc, r.Values, options)
 		if reports.Failed() {
 			return reports
 		}
@@ -140,9 +142,9 @@ func (r SetProperties) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, set)
 }
 
-func propertyOptions(env Env, force bool) admin.PropertyOptions {
+func propertyOptions(env Env, force bool) property.Options {
 	// A running cluster accepts the property names of Pacemaker 2, so they cause no warning there.
-	options := admin.PropertyOptions{Force: force, Quiet: !env.Offline()}
+	options := property.Options{Force: force, Quiet: !env.Offline()}
 	if s, err := watchdog.Load(env.RootDir()); err == nil && s.Enabled {
 		options.WatchdogS, options.SharedDisks = int64(s.Timeout/time.Second), len(s.Disks) > 0
 	}

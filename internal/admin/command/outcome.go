@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -44,7 +44,7 @@ func isKeptStopped(r *model.Resource) bool {
 // brokenSince returns reports for the primitives that have failed since an earlier snapshot and are not running now. It
 // checks the primitives in ids and all primitives that were running in the earlier snapshot.
 func (s *snapshot) brokenSince(earlier *snapshot, ids []string) report.List {
-	wasRunning, running, named := earlier.running("").names(), s.running("").names(), admin.WithMembers(s.doc, ids)
+	wasRunning, running, named := earlier.running("").names(), s.running("").names(), resource.WithMembers(s.doc, ids)
 	broken := slices.DeleteFunc(s.failedSince(earlier), func(id string) bool {
 		return slices.Contains(running, id) || !slices.Contains(wasRunning, id) && !slices.Contains(named, id)
 	})
@@ -70,7 +70,7 @@ func (s *snapshot) stillOn(nodes []string) (reports report.List) {
 
 // satisfies reports whether a resource's placement satisfies a move constraint or a ban. before holds the instances
 // that were running without the constraint. If mustRun is true, all of their primitives must still be running.
-func (s *snapshot) satisfies(c admin.MoveConstraint, before instances, mustRun bool) bool {
+func (s *snapshot) satisfies(c resource.MoveConstraint, before instances, mustRun bool) bool {
 	active, running := s.active(c.Resource), s.running(c.Resource)
 	if c.Promoted {
 		before, active, running = before.promoted(), active.promoted(), running.promoted()
@@ -88,7 +88,7 @@ func (s *snapshot) satisfies(c admin.MoveConstraint, before instances, mustRun b
 }
 
 // CheckRelocated fails if a resource is not running on the node to which it was relocated.
-func CheckRelocated(ctx context.Context, env Env, goals []admin.BestNode) error {
+func CheckRelocated(ctx context.Context, env Env, goals []resource.BestNode) error {
 	s, err := observe(ctx, env)
 	if err != nil {
 		return err

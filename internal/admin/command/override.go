@@ -3,7 +3,7 @@ package command
 import (
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/expiry"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
@@ -23,9 +23,9 @@ func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Docu
 			return report.List{report.Stop(CodeCannotExpire, "'--for' cannot be used with '-f', because overrides expire only in a running cluster")}
 		case env.Offline():
 		case duration > 0:
-			reports = admin.SetExpiries(doc, targets(doc), duration)
+			reports = expiry.Set(doc, targets(doc), duration)
 		default:
-			reports = admin.CancelExpiries(doc, targets(doc))
+			reports = expiry.Cancel(doc, targets(doc))
 		}
 		if reports.Failed() {
 			return reports

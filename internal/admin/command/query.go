@@ -7,8 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/listing"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/property"
+	"gpcs/internal/admin/stonith"
+	"gpcs/internal/admin/tag"
 )
 
 // ConfigSection is a part of the configuration that ReadConfig returns.
@@ -44,22 +49,22 @@ func (r ReadConfig) Query(ctx context.Context, env Env) (any, error) {
 	}
 	switch now := env.Clock(); r.Section {
 	case Alerts:
-		return admin.ReadAlerts(doc, now), nil
+		return alert.Read(doc, now), nil
 	case Constraints:
 		return constraint.ReadConstraints(doc, now).Only("").WithoutExpired(), nil
 	case FencingLevels:
-		return admin.ReadLevels(doc), nil
+		return stonith.ReadLevels(doc), nil
 	case Nodes:
-		return admin.ReadNodes(doc, now), nil
+		return node.Read(doc, now), nil
 	case Properties:
-		return admin.ReadProperties(doc, now), nil
+		return property.Read(doc, now), nil
 	case Resources:
-		all, reports := admin.ReadResources(doc, now)
+		all, reports := listing.ReadResources(doc, now)
 		env.Report(reports...)
 		resources, _ := all.Filter(nil).WithoutStonith()
 		return resources, nil
 	case Tags:
-		tags, reports := admin.ReadTags(doc, nil)
+		tags, reports := tag.Read(doc, nil)
 		return tags, env.Conclude(reports)
 	}
 	return nil, fmt.Errorf("unknown configuration section %q", r.Section)
@@ -117,7 +122,7 @@ func (r ResourceRelations) Query(ctx context.Context, env Env) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	lines, reports := admin.ResourceRelations(doc, r.ID, r.Full)
+	lines, reports := listing.ResourceRelations(doc, r.ID, r.Full)
 	if reports.Failed() {
 		return nil, env.Conclude(reports)
 	}

@@ -3,7 +3,8 @@ package command
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -13,7 +14,7 @@ import (
 // CreateResource creates a resource or a fence device.
 type CreateResource struct {
 	// Resource describes the resource. Run sets its fields Agent and AgentCheck.
-	Resource   admin.NewResource
+	Resource   resource.New
 	AgentName  string
 	Stonith    bool
 	Validation Validation
@@ -22,28 +23,28 @@ type CreateResource struct {
 
 // Run implements Change.
 func (r CreateResource) Run(ctx context.Context, env Env) error {
-	resource, create := r.Resource, admin.CreateResource
+	primitive, create := r.Resource, resource.Create
 	name, reports := ResolveFenceAgent(r.AgentName)
 	switch {
 	case !r.Stonith:
 		name, reports = ResolveAgent(env, r.AgentName)
-	case resource.Group != nil || resource.Clone != nil || resource.Bundle != nil:
+	case primitive.Group != nil || primitive.Clone != nil || primitive.Bundle != nil:
 		return Errorf(codeWrongKind, nil, "A fence device cannot be in a group, clone or bundle. Create it on its own.")
 	default:
-		create = admin.CreateStonith
+		create = resource.CreateStonith
 	}
 	if reports.Failed() {
 		return env.Conclude(reports)
 	}
-	agent, more := LoadAgent(ctx, env, name, report.Force, resource.Allow.AbsentAgent)
+	agent, more := LoadAgent(ctx, env, name, report.Force, primitive.Allow.AbsentAgent)
 	if err := env.Conclude(append(reports, more...)); err != nil {
 		return err
 	}
-	resource.Agent, resource.AgentCheck = agent, r.Validation.check(ctx, env, agent)
-	if err := env.EditCIB(ctx, func(doc *cib.Document) report.List { return create(doc, resource) }); err != nil {
+	primitive.Agent, primitive.AgentCheck = agent, r.Validation.check(ctx, env, agent)
+	if err := env.EditCIB(ctx, func(doc *cib.Document) report.List { return create(doc, primitive) }); err != nil {
 		return err
 	}
-	return r.Wait.Await(ctx, env, []string{resource.ID}, resource.Starts())
+	return r.Wait.Await(ctx, env, []string{primitive.ID}, primitive.Starts())
 }
 
 // CommandLine implements Described.
@@ -51,7 +52,7 @@ func (r CreateResource) CommandLine() Line {
 	n := r.Resource
 	l := pcs(commandGroup(r.Stonith), "create", n.ID, r.AgentName).
 		pairs("", n.Attributes).operations(n.Operations).pairs("meta", n.Meta).
-		flag("--force", n.Allow != admin.CreateOverrides{}).flag("--disabled", n.Disabled).
+		flag("--force", n.Allow != resource.CreateOverrides{}).flag("--disabled", n.Disabled).
 		flag("--no-default-ops", n.MonitorsOnly).flag("--agent-validation", r.Validation == RequireValidation).wait(r.Wait)
 	switch {
 	case n.Clone != nil:
@@ -78,17 +79,17 @@ type UpdateResource struct {
 // Run implements Change.
 func (r UpdateResource) Run(ctx context.Context, env Env) error {
 	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
-		change := admin.ResourceChange{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
+		change := resource.Change{Attributes: r.Attributes, Meta: r.Meta, Operations: r.Operations, Stonith: r.Stonith, Force: r.Force}
 		var loaded report.List
 		// The agent is loaded inside the edit, because its name comes from the CIB.
-		if name, found := admin.AgentOf(doc, r.ID); found && name.IsStonith() == r.Stonith {
+		if name, found := resource.AgentOf(doc, r.ID); found && name.IsStonith() == r.Stonith {
 			var agent metadata.Agent
 			if agent, loaded = LoadAgent(ctx, env, name, report.Force, r.Force); loaded.Failed() {
 				return loaded.MarkFatal()
 			}
 			change.AgentCheck = r.Validation.check(ctx, env, agent)
 		}
-		return append(loaded, admin.UpdateResource(doc, r.ID, change, OptionalAgents(ctx, env))...)
+		return append(loaded, resource.Update(doc, r.ID, change, OptionalAgents(ctx, env))...)
 	})
 }
 
@@ -113,7 +114,7 @@ func (r SetMeta) Run(ctx context.Context, env Env) error {
 		return err
 	}
 	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
-		return admin.UpdateMeta(doc, r.ID, r.Meta, OptionalAgents(ctx, env), r.Force)
+		return resource.UpdateMeta(doc, r.ID, r.Meta, OptionalAgents(ctx, env), r.Force)
 	})
 }
 
@@ -134,7 +135,7 @@ func (r SetResourceUtilization) Run(ctx context.Context, env Env) error {
 		return err
 	}
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return append(admin.UtilizationWarning(doc), admin.SetResourceUtilization(doc, r.ID, r.Values)...)
+		return append(node.UtilizationWarning(doc), resource.SetUtilization(doc, r.ID, r.Values)...)
 	})
 }
 
@@ -163,7 +164,7 @@ func (r RemoveOperation) Run(ctx context.Context, env Env) error {
 	if r.Action != "" {
 		selector = append([]string{r.ID, r.Action}, r.Options...)
 	}
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteOperation(doc, selector, r.Stonith) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return resource.DeleteOperation(doc, selector, r.Stonith) })
 }
 
 // CommandLine implements Described.
@@ -181,8 +182,8 @@ func CheckKind(ctx context.Context, env Env, ids []string, stonith bool, subcomm
 		return err
 	}
 	for _, id := range ids {
-		agent, found := admin.AgentOf(doc, id)
-		if stonith && !admin.IsPlainResource(doc, id) || !stonith && (!found || !agent.IsStonith()) {
+		agent, found := resource.AgentOf(doc, id)
+		if stonith && !resource.IsPlainResource(doc, id) || !stonith && (!found || !agent.IsStonith()) {
 			continue
 		}
 		rejected, hint := choose(stonith, "resources", "stonith resources"), ""

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
@@ -32,7 +33,7 @@ func (r DeleteResources) Run(ctx context.Context, env Env) error {
 	var nodes []string // remote and guest nodes that are deleted with the resources
 	remove := func(doc *cib.Document) report.List {
 		before := edit.RemoteNodeNames(doc)
-		out := admin.DeleteResources(doc, r.IDs, admin.Deletion{Stonith: r.Stonith, Offline: env.Offline(), Force: r.Force})
+		out := resource.Delete(doc, r.IDs, resource.Deletion{Stonith: r.Stonith, Offline: env.Offline(), Force: r.Force})
 		after := edit.RemoteNodeNames(doc)
 		nodes = slices.DeleteFunc(before, func(n string) bool { return slices.Contains(after, n) })
 		return out
@@ -71,12 +72,12 @@ func forgetNodes(ctx context.Context, env Env, nodes []string) error {
 // StopBeforeDelete stops the active primitives that would be deleted with ids, and then applies remove unless it is
 // nil. If a step fails, it restores the target-roles of those primitives. Otherwise it returns the target-roles that it
 // has changed.
-func StopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (admin.TargetRoles, error) {
+func StopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (resource.TargetRoles, error) {
 	before, err := observe(ctx, env)
 	if err != nil {
 		return nil, err
 	}
-	primitives, reports := admin.PrimitivesOf(before.doc, ids)
+	primitives, reports := resource.PrimitivesOf(before.doc, ids)
 	if reports.Failed() {
 		return nil, env.Conclude(reports)
 	}
@@ -96,7 +97,7 @@ func StopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (
 	if len(running) == 0 {
 		return nil, finish()
 	}
-	roles := admin.SaveTargetRoles(before.doc, running)
+	roles := resource.SaveTargetRoles(before.doc, running)
 	predicted, err := before.predict(env, roles.Stop)
 	if err != nil {
 		return nil, err
@@ -164,7 +165,7 @@ func CheckNodesEmpty(ctx context.Context, env Env, nodes []string) error {
 	if err != nil {
 		return err
 	}
-	stay, err := explain.WhyStillActive(doc, nodes, admin.ApplyStep, env.Clock())
+	stay, err := explain.WhyStillActive(doc, nodes, fix.ApplyStep, env.Clock())
 	if err != nil {
 		return err
 	}

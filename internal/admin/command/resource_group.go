@@ -3,7 +3,9 @@ package command
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/idempotent"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/tag"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -12,7 +14,7 @@ import (
 // AddToGroup moves resources into a group, and creates the group if necessary.
 type AddToGroup struct {
 	IDs      []string
-	Position admin.GroupPosition
+	Position resource.GroupPosition
 	Wait     Wait
 	// IfMissing skips the resources that are already in the group at the requested position.
 	IfMissing bool
@@ -23,11 +25,11 @@ func (r AddToGroup) Run(ctx context.Context, env Env) error {
 	return r.Wait.AfterEdit(ctx, env, r.IDs, func(doc *cib.Document) report.List {
 		ids := r.IDs
 		if r.IfMissing {
-			if ids = admin.MissingFromGroup(doc, ids, r.Position); len(ids) == 0 {
+			if ids = idempotent.MissingFromGroup(doc, ids, r.Position); len(ids) == 0 {
 				return nil
 			}
 		}
-		return admin.AddToGroup(doc, ids, r.Position)
+		return resource.AddToGroup(doc, ids, r.Position)
 	})
 }
 
@@ -45,7 +47,7 @@ type RemoveFromGroup struct {
 
 // Run implements Change.
 func (r RemoveFromGroup) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, nil, func(doc *cib.Document) report.List { return admin.Ungroup(doc, r.Group, r.IDs) })
+	return r.Wait.AfterEdit(ctx, env, nil, func(doc *cib.Document) report.List { return resource.Ungroup(doc, r.Group, r.IDs) })
 }
 
 // CommandLine implements Described.
@@ -56,7 +58,7 @@ func (r RemoveFromGroup) CommandLine() Line {
 // CloneResource puts a resource or a group into a clone.
 type CloneResource struct {
 	ID    string
-	Clone admin.Clone
+	Clone resource.Clone
 	Force bool
 	Wait  Wait
 	// IfMissing accepts an existing clone that has the requested settings.
@@ -66,14 +68,14 @@ type CloneResource struct {
 // Run implements Change.
 func (r CloneResource) Run(ctx context.Context, env Env) error {
 	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
-		if r.IfMissing && admin.IsClonedAs(doc, r.ID, r.Clone) {
+		if r.IfMissing && idempotent.IsClonedAs(doc, r.ID, r.Clone) {
 			return nil
 		}
-		if out := admin.Cloneable(doc, r.ID); out.Failed() {
+		if out := resource.Cloneable(doc, r.ID); out.Failed() {
 			return out
 		}
 		var loaded report.List
-		out := admin.CloneResource(doc, r.ID, r.Clone, func(name metadata.Name) metadata.Agent {
+		out := resource.CloneResource(doc, r.ID, r.Clone, func(name metadata.Name) metadata.Agent {
 			agent, reports := LoadAgent(ctx, env, name, report.Force, r.Force)
 			loaded = append(loaded, reports...)
 			return agent
@@ -99,7 +101,7 @@ type UncloneResource struct {
 
 // Run implements Change.
 func (r UncloneResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List { return admin.Unclone(doc, r.ID) })
+	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List { return resource.Unclone(doc, r.ID) })
 }
 
 // CommandLine implements Described.
@@ -113,7 +115,7 @@ type CreateTag struct {
 
 // Run implements Change.
 func (r CreateTag) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.CreateTag(doc, r.ID, r.References) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return tag.Create(doc, r.ID, r.References) })
 }
 
 // CommandLine implements Described.
@@ -124,7 +126,7 @@ type DeleteTags struct{ IDs []string }
 
 // Run implements Change.
 func (r DeleteTags) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.DeleteTags(doc, r.IDs) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return tag.Delete(doc, r.IDs) })
 }
 
 // CommandLine implements Described.
@@ -133,12 +135,12 @@ func (r DeleteTags) CommandLine() Line { return pcs("tag", "remove").arg(r.IDs..
 // UpdateTag changes the list of resources in a tag.
 type UpdateTag struct {
 	ID     string
-	Change admin.TagChange
+	Change tag.Change
 }
 
 // Run implements Change.
 func (r UpdateTag) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.UpdateTag(doc, r.ID, r.Change) })
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return tag.Update(doc, r.ID, r.Change) })
 }
 
 // CommandLine implements Described.

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/expiry"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
@@ -24,8 +25,8 @@ type Placement struct {
 
 // constraint returns the constraint for the placement. action names the command in the error message for an invalid
 // lifetime.
-func (p Placement) constraint(action string, now time.Time) admin.MoveConstraint {
-	c := admin.MoveConstraint{Resource: p.Resource, Node: p.Node, Promoted: p.Promoted}
+func (p Placement) constraint(action string, now time.Time) resource.MoveConstraint {
+	c := resource.MoveConstraint{Resource: p.Resource, Node: p.Node, Promoted: p.Promoted}
 	lifetime := strings.TrimSpace(p.Lifetime)
 	if lifetime == "" {
 		return c
@@ -34,7 +35,7 @@ func (p Placement) constraint(action string, now time.Time) admin.MoveConstraint
 		lifetime = "P" + lifetime
 	}
 	var ok bool
-	if c.Until, ok = admin.LifetimeEnd(lifetime, now); !ok {
+	if c.Until, ok = resource.LifetimeEnd(lifetime, now); !ok {
 		c.LifetimeError = fmt.Sprintf("cannot %s resource '%s'\nInvalid duration specified: %s\nPlease refer to "+
 			"https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", action, p.Resource, lifetime)
 	}
@@ -49,12 +50,12 @@ func (p Placement) payload() report.Payload { return report.Payload{"resource_id
 
 // locateMovable checks that a resource can be moved and returns where it runs. For a bundle, that is the hosts of its
 // containers.
-func locateMovable(ctx context.Context, env Env, c admin.MoveConstraint) (status.ByRole, error) {
+func locateMovable(ctx context.Context, env Env, c resource.MoveConstraint) (status.ByRole, error) {
 	doc, err := env.ReadCIB(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if reports := admin.CheckMove(doc, c); reports.Failed() {
+	if reports := resource.CheckMove(doc, c); reports.Failed() {
 		return nil, env.Conclude(reports)
 	}
 	s, err := observe(ctx, env)
@@ -71,7 +72,7 @@ func locateMovable(ctx context.Context, env Env, c admin.MoveConstraint) (status
 const codeMoveError = "RESOURCE_MOVE_PCMK_ERROR"
 
 // direction returns "to node 'n1'", or "off node 'n1'" for a ban.
-func direction(c admin.MoveConstraint) string {
+func direction(c resource.MoveConstraint) string {
 	return fmt.Sprintf("%s node '%s'", choose(c.Ban, "off", "to"), c.Node)
 }
 
@@ -115,14 +116,14 @@ func (r ConstrainResource) Run(ctx context.Context, env Env) error {
 	})
 }
 
-func (r ConstrainResource) edit(env Env, c admin.MoveConstraint) Edit {
+func (r ConstrainResource) edit(env Env, c resource.MoveConstraint) Edit {
 	constrain := func(doc *cib.Document) report.List {
 		if r.For > 0 {
-			if reports := admin.CheckTimedBan(doc, c); reports.Failed() {
+			if reports := expiry.CheckTimedBan(doc, c); reports.Failed() {
 				return reports
 			}
 		}
-		return admin.AddMoveConstraint(doc, c)
+		return resource.AddMoveConstraint(doc, c)
 	}
 	if !c.Ban {
 		return constrain
@@ -150,9 +151,9 @@ func (r ClearResource) Run(ctx context.Context, env Env) error {
 }
 
 func (r ClearResource) edit(env Env) Edit {
-	c := admin.MoveConstraint{Resource: r.Resource, Node: r.Node, Promoted: r.Promoted}
+	c := resource.MoveConstraint{Resource: r.Resource, Node: r.Node, Promoted: r.Promoted}
 	return func(doc *cib.Document) report.List {
-		return admin.ClearMoveConstraints(doc, c, r.OnlyExpired, env.Clock())
+		return resource.ClearMoveConstraints(doc, c, r.OnlyExpired, env.Clock())
 	}
 }
 
@@ -166,7 +167,7 @@ type ClearRelocation struct{}
 
 // Run implements Change.
 func (ClearRelocation) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, admin.ClearRelocation)
+	return env.EditCIB(ctx, resource.ClearRelocation)
 }
 
 // CommandLine implements Described.
@@ -190,7 +191,7 @@ func (r MoveResource) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return err
 	}
-	constrain := func(doc *cib.Document) report.List { return admin.AddMoveConstraint(doc, c) }
+	constrain := func(doc *cib.Document) report.List { return resource.AddMoveConstraint(doc, c) }
 	if r.Strict {
 		if err := r.checkStrict(ctx, env, constrain); err != nil {
 			return err
@@ -238,7 +239,7 @@ func (r MoveResource) Run(ctx context.Context, env Env) error {
 // checkPossible fails if the resource would not move, or would move back when the constraint is removed. A failed
 // move would interrupt the service twice. If the move is permanent only if the agent changes its promotion scores,
 // checkPossible returns the edit that simulates that change.
-func (r MoveResource) checkPossible(env Env, before *snapshot, c admin.MoveConstraint, constrain, release Edit) (func(*cib.Document), error) {
+func (r MoveResource) checkPossible(env Env, before *snapshot, c resource.MoveConstraint, constrain, release Edit) (func(*cib.Document), error) {
 	running := before.running(r.Resource)
 	moved, err := before.predict(env, constrain)
 	if err != nil {
@@ -272,7 +273,7 @@ func (r MoveResource) checkPossible(env Env, before *snapshot, c admin.MoveConst
 }
 
 // resolveSource checks that the resource runs. If c has no node, it turns c into a ban from the resource's node.
-func (r MoveResource) resolveSource(ctx context.Context, env Env, c *admin.MoveConstraint) error {
+func (r MoveResource) resolveSource(ctx context.Context, env Env, c *resource.MoveConstraint) error {
 	where, err := locateMovable(ctx, env, *c)
 	if err != nil {
 		return err

@@ -3,7 +3,7 @@ package command
 import (
 	"context"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -24,9 +24,9 @@ func (r AddOperation) Run(ctx context.Context, env Env) error {
 	agents := OptionalAgents(ctx, env)
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
 		if r.Replaces != "" {
-			return admin.ReplaceOperation(doc, r.ID, r.Replaces, r.Operation, agents, r.Stonith, r.Force)
+			return resource.ReplaceOperation(doc, r.ID, r.Replaces, r.Operation, agents, r.Stonith, r.Force)
 		}
-		return admin.AddOperation(doc, r.ID, r.Operation, agents, r.Stonith, r.Force)
+		return resource.AddOperation(doc, r.ID, r.Operation, agents, r.Stonith, r.Force)
 	})
 }
 

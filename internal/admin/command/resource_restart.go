@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -46,7 +46,7 @@ func (r RestartResource) Run(ctx context.Context, env Env) error {
 	if err != nil {
 		return err
 	}
-	if outer := admin.CloneOrBundleOf(before.doc, r.ID); outer != "" && !r.Exact {
+	if outer := resource.CloneOrBundleOf(before.doc, r.ID); outer != "" && !r.Exact {
 		env.Report(report.NewWarning("RESOURCE_IN_CLONE", fmt.Sprintf(
 			"using %s... (if a resource is a clone or bundle you must use the clone or bundle name)", outer)))
 		r.ID = outer
@@ -95,7 +95,7 @@ func (r RestartResource) checkRunning(ctx context.Context, env Env, doc *cib.Doc
 		}
 		return nil
 	}
-	if reports := admin.BanTemporarily(doc.Copy(), r.ID, r.Node); reports.Failed() {
+	if reports := resource.BanTemporarily(doc.Copy(), r.ID, r.Node); reports.Failed() {
 		return env.Conclude(reports)
 	}
 	if !slices.Contains(where.Nodes(false), r.Node) {
@@ -224,12 +224,12 @@ func (r RestartResource) awaitStart(ctx context.Context, env Env, before *snapsh
 // steps returns the edits that stop and start the resource. undo is a request with the same effect as start.
 func (r RestartResource) steps(doc *cib.Document) (stop, start Edit, undo Change) {
 	if r.Node == "" {
-		roles := admin.SaveTargetRoles(doc, []string{r.ID})
+		roles := resource.SaveTargetRoles(doc, []string{r.ID})
 		return roles.Stop, roles.Restore, RestoreTargetRoles{Roles: roles}
 	}
-	return func(doc *cib.Document) report.List { return admin.BanTemporarily(doc, r.ID, r.Node) },
-		func(doc *cib.Document) report.List { return admin.RemoveTemporaryBan(doc, r.ID, r.Node) },
-		DeleteConstraints{IDs: []string{admin.BanID(r.ID, r.Node)}}
+	return func(doc *cib.Document) report.List { return resource.BanTemporarily(doc, r.ID, r.Node) },
+		func(doc *cib.Document) report.List { return resource.RemoveTemporaryBan(doc, r.ID, r.Node) },
+		DeleteConstraints{IDs: []string{resource.BanID(r.ID, r.Node)}}
 }
 
 // CommandLine implements Described.
@@ -238,7 +238,7 @@ func (r RestartResource) CommandLine() Line {
 }
 
 // RestoreTargetRoles undoes the temporary stop of a restart or a deletion.
-type RestoreTargetRoles struct{ Roles admin.TargetRoles }
+type RestoreTargetRoles struct{ Roles resource.TargetRoles }
 
 // Run implements Change.
 func (r RestoreTargetRoles) Run(ctx context.Context, env Env) error {

@@ -6,7 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/expiry"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
@@ -24,7 +25,7 @@ func (r EnableResources) Run(ctx context.Context, env Env) error {
 	if err := CheckKind(ctx, env, r.IDs, r.Stonith, "enable"); err != nil {
 		return err
 	}
-	return setTargetRole(ctx, env, r.IDs, true, r.Wait, func(doc *cib.Document) report.List { return admin.EnableResources(doc, r.IDs) })
+	return setTargetRole(ctx, env, r.IDs, true, r.Wait, func(doc *cib.Document) report.List { return resource.Enable(doc, r.IDs) })
 }
 
 // CommandLine implements Described.
@@ -36,7 +37,7 @@ func (r EnableResources) CommandLine() Line {
 func setTargetRole(ctx context.Context, env Env, ids []string, running bool, wait Wait, edit Edit) error {
 	var expanded []string
 	err := env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		expanded = admin.ExpandTags(doc, ids)
+		expanded = resource.ExpandTags(doc, ids)
 		if wait.Enabled {
 			wait.ignored = findBystanders(doc, expanded, env.Clock())
 		}
@@ -76,12 +77,12 @@ func (r DisableResources) Run(ctx context.Context, env Env) error {
 	}
 	disable := func(doc *cib.Document) report.List {
 		if r.Stonith {
-			return admin.DisableStonith(doc, r.IDs, r.AllowNoFencing)
+			return resource.DisableStonith(doc, r.IDs, r.AllowNoFencing)
 		}
-		return admin.DisableResources(doc, r.IDs)
+		return resource.Disable(doc, r.IDs)
 	}
 	return setTargetRole(ctx, env, r.IDs, false, r.Wait, expiring(env, r.For, disable, func(doc *cib.Document) []cib.OverrideTarget {
-		return admin.OverrideTargets(override.Disable, admin.ExpandTags(doc, r.IDs))
+		return expiry.Targets(override.Disable, resource.ExpandTags(doc, r.IDs))
 	}))
 }
 
@@ -92,10 +93,10 @@ func (r DisableResources) SideEffects(ctx context.Context, env Env) (*cib.Docume
 		return nil, nil, err
 	}
 	doc = doc.Copy()
-	if reports := admin.DisableResources(doc, r.IDs); reports.Failed() {
+	if reports := resource.Disable(doc, r.IDs); reports.Failed() {
 		return nil, nil, env.Conclude(reports)
 	}
-	others, err := affectedOthers(doc, admin.ExpandTags(doc, r.IDs), simulationTime(env, doc), r.AllowMoves)
+	others, err := affectedOthers(doc, resource.ExpandTags(doc, r.IDs), simulationTime(env, doc), r.AllowMoves)
 	return doc, others, err
 }
 
@@ -104,7 +105,7 @@ func (r DisableResources) checkSafe(ctx context.Context, env Env) error {
 	if err != nil || len(others) == 0 {
 		return err
 	}
-	disabled := admin.ExpandTags(doc, r.IDs)
+	disabled := resource.ExpandTags(doc, r.IDs)
 	if r.Simulate != nil {
 		text, err := r.Simulate(doc)
 		if err != nil {
@@ -140,11 +141,11 @@ func (r ManageResources) Run(ctx context.Context, env Env) error {
 		return err
 	}
 	if r.Managed {
-		return env.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.ManageResources(doc, r.IDs, r.Monitors) })
+		return env.EditCIB(ctx, func(doc *cib.Document) report.List { return resource.Manage(doc, r.IDs, r.Monitors) })
 	}
-	unmanage := func(doc *cib.Document) report.List { return admin.UnmanageResources(doc, r.IDs, r.Monitors) }
+	unmanage := func(doc *cib.Document) report.List { return resource.Unmanage(doc, r.IDs, r.Monitors) }
 	return env.EditCIB(ctx, expiring(env, r.For, unmanage, func(doc *cib.Document) []cib.OverrideTarget {
-		return admin.OverrideTargets(override.Unmanage, admin.UnmanagedIDs(doc, r.IDs))
+		return expiry.Targets(override.Unmanage, expiry.UnmanagedIDs(doc, r.IDs))
 	}))
 }
 

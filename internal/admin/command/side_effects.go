@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/engine/sched"
@@ -14,7 +14,7 @@ import (
 // would act. Monitors and notifications are ignored. If onlyStopped is true, it returns only the resources that would
 // stay stopped or demoted.
 func affectedOthers(doc *cib.Document, ids []string, now int64, onlyStopped bool) ([]string, error) {
-	own := admin.WithMembers(doc, ids)
+	own := resource.WithMembers(doc, ids)
 	result, err := sched.Schedule(doc, sched.Options{Now: now})
 	if err != nil {
 		return nil, simulationError(err)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
@@ -179,7 +179,7 @@ const maxExplained = 3
 func (s *snapshot) why(ids ...string) string {
 	var text strings.Builder
 	for _, id := range ids[:min(len(ids), maxExplained)] {
-		if chain, err := explain.WhyWith(s.doc, explain.Context{Apply: admin.ApplyStep}, id, s.now); err == nil {
+		if chain, err := explain.WhyWith(s.doc, explain.Context{Apply: fix.ApplyStep}, id, s.now); err == nil {
 			text.WriteString("\n" + strings.Join(chain.Lines(), "\n"))
 		}
 	}

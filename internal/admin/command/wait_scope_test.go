@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/engine/simulate"
@@ -52,7 +52,7 @@ func TestWait_IgnoresOnlyUnrelatedBusyResources(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			c := newSimulatedCluster(t, dummy("a", "resource-stickiness=100")+dummy("b", stopped)+dummy("slow", stopped),
 				location("a", "n1", "1")+tc.constraints)
-			admin.EnableResources(c.doc, []string{"slow"})
+			resource.Enable(c.doc, []string{"slow"})
 			err := tc.change.Run(t.Context(), stalledCluster{c})
 			got := c.output.String()
 			if err != nil {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -137,14 +137,14 @@ func rebootingNode(job *cib.RebootJob, node string) *cib.RebootNode {
 
 // CheckDeparture returns nil if a node may leave the cluster now and reboot for the job with the given ID. It is the
 // node's own last check, because the cluster may have changed since the DC's step.
-func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, node string) error {
-	host, err := findHost(hosts, node)
+func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, name string) error {
+	host, err := findHost(hosts, name)
 	if err != nil {
 		return err
 	}
 	job := c.Doc.RebootJob()
 	switch {
-	case !IsDue(job, node, host.BootID) || job.ID != jobID:
+	case !IsDue(job, name, host.BootID) || job.ID != jobID:
 		return errors.New("the rolling reboot was stopped")
 	case c.hasExpired(job):
 		return staleError(job)
@@ -153,16 +153,16 @@ func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, node string) error
 	if err != nil {
 		return err
 	}
-	if active := s.activeOn(node); len(active) > 0 {
-		return fmt.Errorf("%s became active on %s again", DescribeServices(active), node)
+	if active := s.activeOn(name); len(active) > 0 {
+		return fmt.Errorf("%s became active on %s again", DescribeServices(active), name)
 	}
-	if !admin.InStandby(c.Doc, node) {
-		return fmt.Errorf("node %s was taken out of standby", node)
+	if !node.InStandby(c.Doc, name) {
+		return fmt.Errorf("node %s was taken out of standby", name)
 	}
 	if err := s.checkCluster(job); err != nil {
 		return err
 	}
-	return s.checkNode(node, hosts)
+	return s.checkNode(name, hosts)
 }
 
 // hasExpired reports whether the time of the job's last step is more than job.Timeout in the past or in the future.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/expiry"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
@@ -148,12 +148,12 @@ func TestSetExpiries_RefusesStandbyOfJob(t *testing.T) {
 	w := newWorld(t, 3)
 	w.start("n1")
 	w.runUntil("drain n1")
-	targets := admin.OverrideTargets(override.Standby, []string{"n1", "n2"})
-	if out := admin.SetExpiries(w.Doc.Copy(), targets, time.Hour); !out.Failed() || out[0].Code != "OVERRIDE_BELONGS_TO_REBOOT" {
+	targets := expiry.Targets(override.Standby, []string{"n1", "n2"})
+	if out := expiry.Set(w.Doc.Copy(), targets, time.Hour); !out.Failed() || out[0].Code != "OVERRIDE_BELONGS_TO_REBOOT" {
 		t.Errorf("SetExpiries for the drained node = %v, want a refusal", out)
 	}
 	w.setMode("standby", true, "n1")
-	if out := admin.SetExpiries(w.Doc.Copy(), targets, time.Hour); out.Failed() {
+	if out := expiry.Set(w.Doc.Copy(), targets, time.Hour); out.Failed() {
 		t.Errorf("SetExpiries after a permanent standby = %v, want only a warning", out)
 	}
 }

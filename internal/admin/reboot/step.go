@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/status/explain"
@@ -145,7 +145,7 @@ func (s *snapshot) finishDrain(job *cib.RebootJob, n *cib.RebootNode) (*Step, st
 	if err := s.checkNode(n.Name, nil); err != nil {
 		return nil, "", err
 	}
-	if !admin.InStandby(s.Doc, n.Name) {
+	if !node.InStandby(s.Doc, n.Name) {
 		return nil, "", fmt.Errorf("node %s was taken out of standby", n.Name)
 	}
 	if active := s.activeOn(n.Name); len(active) > 0 {
@@ -175,7 +175,7 @@ func (s *snapshot) recover(job *cib.RebootJob, n *cib.RebootNode) (*Step, string
 		return s.step(job, edited, "return %s to service", n.Name), ""
 	}
 	// A node that the administrator keeps in standby cannot take its resources back.
-	if missing := s.missing(job, admin.InStandby(s.Doc, n.Name)); len(missing) > 0 {
+	if missing := s.missing(job, node.InStandby(s.Doc, n.Name)); len(missing) > 0 {
 		return nil, DescribeServices(missing) + " to run again"
 	}
 	n.Phase, job.Expected = cib.PhaseDone, nil
@@ -183,14 +183,14 @@ func (s *snapshot) recover(job *cib.RebootJob, n *cib.RebootNode) (*Step, string
 }
 
 // setStandby puts a node in standby. It returns false if the node is in standby already.
-func setStandby(doc *cib.Document, node string) bool {
-	return !admin.InStandby(doc, node) && !admin.SetNodeAttributes(doc, node, edit.Pairs{{Name: "standby", Value: cib.RebootStandby}}, false).Failed()
+func setStandby(doc *cib.Document, name string) bool {
+	return !node.InStandby(doc, name) && !node.SetAttributes(doc, name, edit.Pairs{{Name: "standby", Value: cib.RebootStandby}}, false).Failed()
 }
 
 // unsetStandby reverts setStandby, unless the attribute has been changed since.
-func unsetStandby(doc *cib.Document, node string) {
-	if admin.StandbyValue(doc, node) == cib.RebootStandby {
-		admin.SetNodeMode(doc, "standby", false, []string{node}, false)
+func unsetStandby(doc *cib.Document, name string) {
+	if node.StandbyValue(doc, name) == cib.RebootStandby {
+		node.SetMode(doc, "standby", false, []string{name}, false)
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/explain"
@@ -69,8 +69,8 @@ func (w *world) setProperty(name, value string) {
 	w.add("//cluster_property_set", fmt.Sprintf(`<nvpair id="p-%s" name="%s" value="%s"/>`, name, name, value))
 }
 
-func (w *world) setMode(mode string, on bool, node string) {
-	admin.SetNodeMode(w.Doc, mode, on, []string{node}, false)
+func (w *world) setMode(mode string, on bool, name string) {
+	node.SetMode(w.Doc, mode, on, []string{name}, false)
 }
 
 func (w *world) ban(resource, node string) {
@@ -149,7 +149,7 @@ func (w *world) runUntil(last string) {
 func (w *world) summary() (text string) {
 	for _, h := range w.hosts {
 		text += h.Node + h.BootID[len("boot"):]
-		if admin.InStandby(w.Doc, h.Node) {
+		if node.InStandby(w.Doc, h.Node) {
 			text += "(standby)"
 		}
 		text += " "

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
@@ -62,7 +62,7 @@ func (e *Env) AddRemoteNode(ctx context.Context, n NewRemoteNode) (*Plan, error)
 		return nil, err
 	}
 	if len(unreachable) > 0 {
-		e.Report(admin.HostsNotSetUp(unreachable, admin.Unreachable)...)
+		e.Report(node.HostsNotSetUp(unreachable, node.Unreachable)...)
 	} else if err := e.Conclude(e.checkRemoteHosts(ctx, h.targets)); err != nil {
 		return nil, err
 	}
@@ -179,7 +179,7 @@ func (h *remoteHosts) putKey(ctx context.Context, key []byte) error {
 	}
 	without := slices.DeleteFunc(slices.Clone(h.names), func(n string) bool { return len(h.written[n]) > 0 })
 	if len(without) > 0 {
-		h.Report(admin.KeyNotSent(without, admin.Unreachable))
+		h.Report(node.KeyNotSent(without, node.Unreachable))
 	}
 	return nil
 }
@@ -265,7 +265,7 @@ func (e *Env) RemoveRemoteNodes(ctx context.Context, l LeavingRemoteNodes) (*Pla
 		return nil, err
 	}
 	if len(unreachable) > 0 {
-		e.Report(admin.HostsNotTakenDown(unreachable, admin.Unreachable)...)
+		e.Report(node.HostsNotTakenDown(unreachable, node.Unreachable)...)
 	}
 	p := &Plan{deliver: e.Report, Steps: l.Before, Then: l.Then}
 	if len(h.targets) > 0 {
@@ -284,7 +284,7 @@ func (e *Env) destroyRemote(ctx context.Context, names []string) []Step {
 		h, unreachable = &remoteHosts{group: lenient.group(nil)}, names
 	}
 	if len(unreachable) > 0 {
-		e.Report(admin.HostsNotTakenDown(unreachable, admin.Unreachable)...)
+		e.Report(node.HostsNotTakenDown(unreachable, node.Unreachable)...)
 	}
 	if len(h.targets) == 0 {
 		return nil

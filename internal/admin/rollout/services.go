@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/status/explain"
@@ -258,7 +258,7 @@ func (e *Env) ReportPendingStops(ctx context.Context, nodes []string) (end func(
 			if err != nil {
 				continue // this node has already stopped, so the CIB is unavailable
 			}
-			list, err := explain.WhyStillActive(doc, nodes, admin.ApplyStep, time.Now())
+			list, err := explain.WhyStillActive(doc, nodes, fix.ApplyStep, time.Now())
 			if err != nil {
 				continue
 			}

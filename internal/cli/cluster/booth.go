@@ -67,7 +67,7 @@ func newBoothDestroy() *subcommand.Command {
 		Options:    opt.List{opt.Force.WithHelp("Continue even if the configuration cannot be read."), boothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,
-		Run:        subcommand.WithoutArgs(subcommand.With(booth, boothDestroy)),
+		Run:        subcommand.WithoutArgs(subcommand.With(selectBooth, boothDestroy)),
 	})
 }
 
@@ -78,7 +78,7 @@ func newBoothConfig() *subcommand.Command {
 		Options:    opt.List{boothName, opt.RequestTimeout},
 		Examples:   []string{"", "node2"},
 		Permission: subcommand.Root,
-		Run:        subcommand.AtMost(1, subcommand.With(booth, boothConfig)),
+		Run:        subcommand.AtMost(1, subcommand.With(selectBooth, boothConfig)),
 	})
 }
 
@@ -168,7 +168,7 @@ func newBoothPull() *subcommand.Command {
 		Options:    opt.List{boothName, opt.RequestTimeout},
 		Examples:   []string{"node2"},
 		Permission: subcommand.Root,
-		Run:        subcommand.Exactly(1, subcommand.With(booth, boothPull)),
+		Run:        subcommand.Exactly(1, subcommand.With(selectBooth, boothPull)),
 	})
 }
 
@@ -180,7 +180,7 @@ func newBoothSync() *subcommand.Command {
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.WithoutArgs(subcommand.With(booth, boothSync)),
+		Run:        subcommand.WithoutArgs(subcommand.With(selectBooth, boothSync)),
 	})
 }
 
@@ -193,8 +193,8 @@ type boothFiles struct {
 	overridden bool // true if --booth-conf and --booth-key replace this node's files
 }
 
-// booth returns the file paths of the booth instance that the command line selects.
-func booth(c *console.Call) (boothFiles, error) {
+// selectBooth returns the file paths of the booth instance that the command line selects.
+func selectBooth(c *console.Call) (boothFiles, error) {
 	instance, named := c.Value("--name")
 	if !named {
 		instance = rollout.DefaultBooth
@@ -248,7 +248,7 @@ func writeBoothKey(c *console.Call, file string, key []byte) error {
 
 // editBooth reads the booth configuration and applies edit. It writes the result unless edit reports an error.
 func editBooth(c *console.Call, edit func(*conf.Booth) report.List) error {
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return err
 	}
@@ -274,7 +274,7 @@ func boothSetup(_ context.Context, c *console.Call) error {
 	if err := c.Conclude(conf.ValidateBoothPeers(sites, arbitrators)); err != nil {
 		return err
 	}
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return err
 	}

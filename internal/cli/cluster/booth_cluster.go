@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/booth"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
@@ -25,7 +25,7 @@ func checkBoothUnused(ctx context.Context, c *console.Call, b boothFiles, doc *c
 		out = append(out, report.NewError("BOOTH_CONFIG_IS_USED", fmt.Sprintf("booth instance '%s' is used %s", b.instance, how)))
 	}
 	if doc != nil {
-		if ids := admin.BoothResources(doc, b.confOnNode); len(ids) > 0 {
+		if ids := booth.Resources(doc, b.confOnNode); len(ids) > 0 {
 			used("in cluster resource '" + ids[0] + "'")
 		}
 	}
@@ -43,7 +43,7 @@ func boothCreate(ctx context.Context, c *console.Call) error {
 	if len(c.Args) != 2 || c.Args[0] != "ip" {
 		return console.ErrUsage
 	}
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func boothCreate(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	if len(admin.BoothResources(doc, b.confOnNode)) > 0 {
+	if len(booth.Resources(doc, b.confOnNode)) > 0 {
 		return c.Conclude(report.List{report.NewError("BOOTH_ALREADY_IN_CIB",
 			fmt.Sprintf("booth instance '%s' is already created as cluster resource", b.instance))})
 	}
@@ -68,7 +68,7 @@ func boothCreate(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return admin.CreateBooth(doc, admin.NewBooth{Instance: b.instance, Config: b.confOnNode, IP: c.Args[1],
+		return booth.Create(doc, booth.NewSite{Instance: b.instance, Config: b.confOnNode, IP: c.Args[1],
 			AddressAgent: address, SiteAgent: service})
 	})
 }
@@ -78,13 +78,13 @@ func boothDelete(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return resource.Delete(ctx, c, admin.WithBoothAddresses(doc, ids), false)
+	return resource.Delete(ctx, c, booth.WithAddresses(doc, ids), false)
 }
 
 // boothResources returns the CIB and the IDs of the resources that run the selected booth instance. It fails if there
 // are none, or if there are several and --force is not given.
 func boothResources(ctx context.Context, c *console.Call) (*cib.Document, []string, error) {
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,7 +93,7 @@ func boothResources(ctx context.Context, c *console.Call) (*cib.Document, []stri
 		return nil, nil, err
 	}
 	var out report.List
-	ids := admin.BoothResources(doc, b.confOnNode)
+	ids := booth.Resources(doc, b.confOnNode)
 	switch {
 	case len(ids) == 0:
 		if c.Has("-f") {
@@ -123,7 +123,7 @@ func boothRestart(ctx context.Context, c *console.Call) error {
 }
 
 func boothService(ctx context.Context, c *console.Call, action string) error {
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func boothService(ctx context.Context, c *console.Call, action string) error {
 
 // BoothStatus implements "pcs booth status".
 func BoothStatus(ctx context.Context, c *console.Call) error {
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/booth"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -133,7 +133,7 @@ func boothTicket(ctx context.Context, c *console.Call, action string) error {
 	if len(c.Args) == 0 || len(c.Args) > 2 {
 		return console.ErrUsage
 	}
-	b, err := booth(c)
+	b, err := selectBooth(c)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func boothTicket(ctx context.Context, c *console.Call, action string) error {
 		if err != nil {
 			return err
 		}
-		addresses := admin.BoothAddresses(doc, b.confOnNode)
+		addresses := booth.Addresses(doc, b.confOnNode)
 		if len(addresses) != 1 {
 			return console.Fail("cannot determine local site ip, please specify site parameter")
 		}
@@ -156,7 +156,7 @@ func boothTicket(ctx context.Context, c *console.Call, action string) error {
 		if err != nil {
 			return err
 		}
-		if !slices.Contains(admin.BoothAddresses(doc, b.confOnNode), site) {
+		if !slices.Contains(booth.Addresses(doc, b.confOnNode), site) {
 			return console.Fail("%s is not an address of this site. To preview the effect on another site, run the command there", site)
 		}
 		c.Plan.ApplyEvent(explain.Ticket(ticket, action == "grant"))

@@ -11,7 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/cibpush"
+	"gpcs/internal/admin/shell"
+	"gpcs/internal/admin/verify"
+	"gpcs/internal/admin/warning"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -103,7 +106,7 @@ func parseScope(c *console.Call, arg string) (scope string, err error) {
 	case given && c.Has("--config"):
 		return "", console.Fail("Cannot use both scope and --config")
 	case given:
-		return scope, c.Conclude(admin.CheckScope(scope))
+		return scope, c.Conclude(cibpush.CheckScope(scope))
 	case c.Has("--config"):
 		return "configuration", nil
 	}
@@ -145,7 +148,7 @@ func readScope(ctx context.Context, c *console.Call, arg string) (text []byte, s
 	if err != nil {
 		return nil, "", err
 	}
-	part := admin.CIBSection(doc, scope)
+	part := cibpush.SectionOf(doc, scope)
 	if part == nil {
 		return nil, "", console.Fail("unable to get cib, scope '%s' not present in cib", scope)
 	}
@@ -175,7 +178,7 @@ func clusterVerify(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	faults := admin.VerifyCIB(doc)
+	faults := verify.CIB(doc)
 	if invalid := doc.Violations(); invalid != nil {
 		if faults == nil {
 			faults = []string{"error: CIB did not pass schema validation", "Configuration invalid"}
@@ -185,7 +188,7 @@ func clusterVerify(ctx context.Context, c *console.Call) error {
 			faults = append(faults, "The CIB uses the syntax of an older schema. Run 'pcs cluster cib-upgrade' to convert it.")
 		}
 	}
-	c.Advise(admin.RemoteWarnings(doc, !c.Has("-f"), c.Clock())...)
+	c.Advise(warning.AboutRemoteNodes(doc, !c.Has("-f"), c.Clock())...)
 	var cluster *conf.Corosync
 	if !c.Has("-f") {
 		cluster, _ = c.CorosyncConf() // 'pcs status' reports an unreadable corosync.conf
@@ -275,17 +278,17 @@ func push(ctx context.Context, c *console.Call, name string, data []byte, scope 
 	if err != nil {
 		return console.Fail("unable to parse new cib: syntax error: %v: '%s'", err, name)
 	}
-	if scope == "" && slices.Contains(admin.Scopes, root.Tag) {
+	if scope == "" && slices.Contains(cibpush.Scopes, root.Tag) {
 		scope = root.Tag
 	}
 	if scope != "" {
-		return pushCIB(ctx, c, func(doc *cib.Document) report.List { return admin.PushSection(doc, root, scope) })
+		return pushCIB(ctx, c, func(doc *cib.Document) report.List { return cibpush.Section(doc, root, scope) })
 	}
 	whole, err := parseCIBArgument("new", name, data)
 	if err != nil {
 		return err
 	}
-	return pushCIB(ctx, c, func(doc *cib.Document) report.List { return admin.PushCIB(doc, whole, !c.Has("-f")) })
+	return pushCIB(ctx, c, func(doc *cib.Document) report.List { return cibpush.Whole(doc, whole, !c.Has("-f")) })
 }
 
 func pushDiff(ctx context.Context, c *console.Call, original, pushed *cib.Document) error {
@@ -294,7 +297,7 @@ func pushDiff(ctx context.Context, c *console.Call, original, pushed *cib.Docume
 		return nil
 	}
 	return pushCIB(ctx, c, func(doc *cib.Document) report.List {
-		_, out := admin.PushDiff(doc, original, pushed)
+		_, out := cibpush.Diff(doc, original, pushed)
 		return out
 	})
 }
@@ -310,7 +313,7 @@ func pushCIB(ctx context.Context, c *console.Call, edit func(*cib.Document) repo
 	err = c.EditCIBAndWait(ctx, wait, func(doc *cib.Document) report.List {
 		before := doc.Bytes()
 		out := append(edit(doc), console.CheckSchema(before, doc, "unable to push cib")...)
-		faults = admin.VerifyCIB(doc)
+		faults = verify.CIB(doc)
 		return out
 	})
 	if err != nil {
@@ -367,7 +370,7 @@ func clusterEdit(ctx context.Context, c *console.Call) error {
 		if name, ok := c.Value("-f"); ok {
 			retryArgs = append(retryArgs, "-f", name)
 		}
-		c.Report(report.NewInfo("CIB_EDIT_KEPT", "Your edits were saved to a file. Correct them, then run: pcs "+admin.CommandLine(retryArgs)))
+		c.Report(report.NewInfo("CIB_EDIT_KEPT", "Your edits were saved to a file. Correct them, then run: pcs "+shell.Join(retryArgs)))
 	}
 	return err
 }

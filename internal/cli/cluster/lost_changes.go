@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/cibpush"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -149,7 +149,7 @@ func lostApply(ctx context.Context, c *console.Call, list []lostchanges.Changes)
 					l.Name, applyErr, l.Name))}
 			}
 		}
-		return admin.PushSection(doc, next.Root(), "configuration")
+		return cibpush.Section(doc, next.Root(), "configuration")
 	})
 	if err != nil {
 		return err

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -121,7 +121,7 @@ func clusterNodeRemove(ctx context.Context, c *console.Call) error {
 }
 
 func nodeRenameCIB(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.RenameNode(doc, c.Args[0], c.Args[1]) })
+	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return node.Rename(doc, c.Args[0], c.Args[1]) })
 }
 
 // nodeRenameCorosync implements "pcs cluster node rename-corosync". It changes only corosync.conf; references in the

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
@@ -221,7 +221,7 @@ func AddRemoteNode(ctx context.Context, c *console.Call, request command.AddRemo
 	}
 	r.Agent = agent
 	return remoteAddition{name, name, wait, func(doc *cib.Document) report.List {
-		return admin.AddRemote(doc, r, addr, nodes, c.Has("-f"))
+		return node.AddRemote(doc, r, addr, nodes, c.Has("-f"))
 	}, request.NodeOverrides}.add(ctx, c)
 }
 
@@ -242,6 +242,6 @@ func nodeAddGuest(ctx context.Context, c *console.Call) error {
 		options = options.With("remote-addr", defaultNodeAddress(c, c.Args[0]))
 	}
 	return remoteAddition{c.Args[0], c.Args[1], wait, func(doc *cib.Document) report.List {
-		return admin.AddGuest(doc, c.Args[0], c.Args[1], options, nodes, c.Has("-f"))
+		return node.AddGuest(doc, c.Args[0], c.Args[1], options, nodes, c.Has("-f"))
 	}, c.NodeOverrides()}.add(ctx, c)
 }

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -57,14 +58,14 @@ func newRemoveGuest() *subcommand.Command {
 
 // remoteRemoval describes the remote or guest nodes to remove. members has the names of the cluster nodes.
 type remoteRemoval struct {
-	leaving []admin.NodeToRemove
+	leaving []node.Leaving
 	names   []string
 	members []string
 }
 
 // findNodesToRemove uses find to look up the remote or guest nodes that id identifies.
 func findNodesToRemove(ctx context.Context, c *console.Call, id string, force bool,
-	find func(*cib.Document, string, bool) ([]admin.NodeToRemove, report.List)) (o remoteRemoval, err error) {
+	find func(*cib.Document, string, bool) ([]node.Leaving, report.List)) (o remoteRemoval, err error) {
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {
 		return o, err
@@ -74,7 +75,7 @@ func findNodesToRemove(ctx context.Context, c *console.Call, id string, force bo
 		return o, c.Conclude(reports)
 	}
 	members, err := c.ClusterNodes()
-	return remoteRemoval{leaving, admin.NodeNames(leaving), members}, err
+	return remoteRemoval{leaving, node.Names(leaving), members}, err
 }
 
 // reportRollbackFailure reports a non-nil error from a rollback, together with the remedy that the user must apply.
@@ -92,12 +93,12 @@ func nodeRemoveRemote(ctx context.Context, c *console.Call) error {
 // moves all resources off the nodes. It deletes the connection resources only after every step that can be rolled back.
 func RemoveRemoteNode(ctx context.Context, c *console.Call, r command.RemoveRemoteNode) error {
 	remove := func(doc *cib.Document) report.List {
-		return admin.RemoveRemote(doc, r.Node, admin.NodeRemoval{Force: r.Force, Offline: c.Has("-f")})
+		return node.RemoveRemote(doc, r.Node, node.Removal{Force: r.Force, Offline: c.Has("-f")})
 	}
 	if usesCIBFile(c) {
 		return c.EditCIB(ctx, remove)
 	}
-	o, err := findNodesToRemove(ctx, c, r.Node, r.Force, admin.FindRemoteNodes)
+	o, err := findNodesToRemove(ctx, c, r.Node, r.Force, node.FindRemoteNodes)
 	if err != nil {
 		return err
 	}
@@ -106,7 +107,7 @@ func RemoveRemoteNode(ctx context.Context, c *console.Call, r command.RemoveRemo
 	}
 	work := rollout.LeavingRemoteNodes{Names: o.names}
 	if !r.NoStop && !r.Force {
-		var stopped admin.TargetRoles
+		var stopped resource.TargetRoles
 		work.Before = []rollout.Step{rollout.NewStep("stop the connection to "+report.Quote(o.names), o.members, func(ctx context.Context) (err error) {
 			stopped, err = command.StopBeforeDelete(ctx, c, o.names, nil)
 			return err
@@ -132,7 +133,7 @@ func RemoveRemoteNode(ctx context.Context, c *console.Call, r command.RemoveRemo
 // restart the virtual machine or container.
 func nodeRemoveGuest(ctx context.Context, c *console.Call) error {
 	remove := func(doc *cib.Document) report.List {
-		return admin.RemoveGuest(doc, c.Args[0], admin.NodeRemoval{Force: c.Has("--force"), Offline: c.Has("-f")})
+		return node.RemoveGuest(doc, c.Args[0], node.Removal{Force: c.Has("--force"), Offline: c.Has("-f")})
 	}
 	wait, err := c.ResourceWait()
 	if err != nil {
@@ -141,7 +142,7 @@ func nodeRemoveGuest(ctx context.Context, c *console.Call) error {
 	if usesCIBFile(c) {
 		return c.EditCIBAndWait(ctx, wait, remove)
 	}
-	o, err := findNodesToRemove(ctx, c, c.Args[0], c.Has("--force"), admin.FindGuestNodes)
+	o, err := findNodesToRemove(ctx, c, c.Args[0], c.Has("--force"), node.FindGuestNodes)
 	if err != nil {
 		return err
 	}
@@ -156,7 +157,7 @@ func nodeRemoveGuest(ctx context.Context, c *console.Call) error {
 			}
 			return c.WaitApplied(ctx, max(wait, 0))
 		}, func(ctx context.Context) {
-			reportRollbackFailure(c, c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.RestoreGuests(doc, o.leaving) }),
+			reportRollbackFailure(c, c.EditCIB(ctx, func(doc *cib.Document) report.List { return node.RestoreGuests(doc, o.leaving) }),
 				"To restore the guest node, run 'pcs cluster node add-guest'")
 		}),
 	}}
@@ -170,14 +171,14 @@ func nodeRemoveGuest(ctx context.Context, c *console.Call) error {
 func (o remoteRemoval) evacuate(c *console.Call) rollout.Step {
 	var putInStandby []string // the nodes that this command put into standby
 	mode := func(on bool) func(doc *cib.Document) report.List {
-		return func(doc *cib.Document) report.List { return admin.SetNodeMode(doc, "standby", on, putInStandby, false) }
+		return func(doc *cib.Document) report.List { return node.SetMode(doc, "standby", on, putInStandby, false) }
 	}
 	return rollout.NewStep("move resources off "+report.Quote(o.names), o.members, func(ctx context.Context) error {
 		doc, err := c.ReadCIB(ctx)
 		if err != nil {
 			return err
 		}
-		putInStandby = slices.DeleteFunc(slices.Clone(o.names), func(n string) bool { return admin.InStandby(doc, n) })
+		putInStandby = slices.DeleteFunc(slices.Clone(o.names), func(n string) bool { return node.InStandby(doc, n) })
 		if err := c.EditCIB(ctx, mode(true)); err != nil {
 			return err
 		}

@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/warning"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
@@ -73,7 +73,7 @@ func (c *Call) editCIB(ctx context.Context, edit func(*cib.Document) report.List
 			return nil
 		}
 		doc.BumpVersion(old) // otherwise a cluster would reject the file as older than its own CIB
-		c.Advise(admin.ChangeWarnings(old, doc, admin.ChangeTarget{Now: c.Clock()})...)
+		c.Advise(warning.AboutChange(old, doc, warning.ChangeTarget{Now: c.Clock()})...)
 		return WriteFile(name, doc.Bytes())
 	}
 	return editLiveCIB(ctx, c, edit)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/idempotent"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
@@ -19,7 +19,7 @@ func (c *Call) editIfNotExists(ctx context.Context, edit func(*cib.Document) rep
 	changed := false
 	err := c.editCIB(ctx, func(doc *cib.Document) (out report.List) {
 		var missing []string
-		if changed, missing, out = admin.CreateIfMissing(doc, c.Args, edit); len(missing) > 0 {
+		if changed, missing, out = idempotent.CreateIfMissing(doc, c.Args, edit); len(missing) > 0 {
 			out = append(report.List{report.NewInfo("", "The existing configuration lacks: "+strings.Join(missing, ", "))}, out...)
 		}
 		return out

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -80,7 +80,7 @@ func addColocation(ctx context.Context, c *console.Call) error {
 	if rewritten := insertWith(c.Args); rewritten != nil {
 		if doc, err := c.ReadCIB(ctx); err != nil {
 			return err
-		} else if !admin.AreResources(doc, rewritten.resources[0]) && !admin.AreResources(doc, rewritten.resources[1]) {
+		} else if !resource.AreResources(doc, rewritten.resources[0]) && !resource.AreResources(doc, rewritten.resources[1]) {
 			return console.ErrUsage
 		}
 		c.Args = rewritten.args

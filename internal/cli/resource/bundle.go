@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/bundle"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
@@ -23,9 +23,9 @@ func bundleCommand(spec subcommand.Spec, create, reset bool) *subcommand.Command
 	spec.Permission, spec.Plan = subcommand.Write, subcommand.PlanCIB
 	spec.FormAt = 1
 	spec.Form = func(*console.Call) subcommand.Form {
-		return bundleForm(new(admin.BundleParts), create, create || reset)
+		return bundleForm(new(bundle.Parts), create, create || reset)
 	}
-	spec.Run = subcommand.AtLeast(1, func(ctx context.Context, c *console.Call) error { return bundle(ctx, c, create, reset) })
+	spec.Run = subcommand.AtLeast(1, func(ctx context.Context, c *console.Call) error { return editBundle(ctx, c, create, reset) })
 	return subcommand.New(spec)
 }
 
@@ -67,17 +67,17 @@ func newBundle() *subcommand.Command {
 	)
 }
 
-func bundle(ctx context.Context, c *console.Call, create, reset bool) error {
-	parts := admin.BundleParts{Disabled: c.Has("--disabled"), Force: c.Has("--force")}
+func editBundle(ctx context.Context, c *console.Call, create, reset bool) error {
+	parts := bundle.Parts{Disabled: c.Has("--disabled"), Force: c.Has("--force")}
 	if err := bundleForm(&parts, create, create || reset).Read(c.Args[1:]); err != nil {
 		return err
 	}
-	edit := admin.UpdateBundle
+	edit := bundle.Update
 	switch {
 	case create:
-		edit = admin.CreateBundle
+		edit = bundle.Create
 	case reset:
-		edit = admin.ResetBundle
+		edit = bundle.Reset
 	}
 	if create && !c.Has("-f") {
 		warnIfEngineMissing(c, parts.Type)
@@ -112,7 +112,7 @@ func warnIfEngineMissing(c *console.Call, engine string) {
 }
 
 // bundleForm returns the syntax of the arguments that follow a bundle ID. Parsing stores the values in parts.
-func bundleForm(parts *admin.BundleParts, create, onlyNew bool) subcommand.Form {
+func bundleForm(parts *bundle.Parts, create, onlyNew bool) subcommand.Form {
 	return subcommand.Form{
 		{Read: checkBundleKeywords},
 		{Name: "container", Takes: "container options...", Read: func(s *subcommand.Clause) (err error) {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -28,14 +28,14 @@ func newCloneCommand(name, summary string, promotable bool) *subcommand.Command 
 		Examples:   []string{"db meta clone-max=2"},
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanCIB,
-		Form:       func(*console.Call) subcommand.Form { return cloneForm(new(admin.Clone), new(bool)) },
+		Form:       func(*console.Call) subcommand.Form { return cloneForm(new(resource.Clone), new(bool)) },
 		FormAt:     1,
 		Run:        subcommand.AtLeast(1, func(ctx context.Context, c *console.Call) error { return cloneResource(ctx, c, promotable) }),
 	})
 }
 
 func cloneResource(ctx context.Context, c *console.Call, promotable bool) error {
-	r := command.CloneResource{ID: c.Args[0], Clone: admin.Clone{Promotable: promotable}, Force: c.Has("--force"),
+	r := command.CloneResource{ID: c.Args[0], Clone: resource.Clone{Promotable: promotable}, Force: c.Has("--force"),
 		IfMissing: c.Has(console.IfNotExists)}
 	bare := false // true if meta attributes are given without the keyword "meta"
 	syntaxErr := cloneForm(&r.Clone, &bare).Read(c.Args[1:])
@@ -48,7 +48,7 @@ func cloneResource(ctx context.Context, c *console.Call, promotable bool) error 
 		if err != nil {
 			return err
 		}
-		if out := admin.Cloneable(doc, r.ID); out.Failed() && !r.IfMissing {
+		if out := resource.Cloneable(doc, r.ID); out.Failed() && !r.IfMissing {
 			return c.Conclude(out)
 		}
 	}
@@ -64,7 +64,7 @@ func cloneResource(ctx context.Context, c *console.Call, promotable bool) error 
 
 // cloneForm returns the syntax of the arguments that follow the ID of the resource to clone. Parsing fills in clone,
 // and sets *bare if meta attributes are given without the keyword "meta".
-func cloneForm(clone *admin.Clone, bare *bool) subcommand.Form {
+func cloneForm(clone *resource.Clone, bare *bool) subcommand.Form {
 	return subcommand.Form{
 		{Name: "op", Read: func(*subcommand.Clause) error {
 			return console.Fail("op settings must be changed on base resource, not the clone")

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/listing"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -26,7 +26,7 @@ func newConfig() *subcommand.Command {
 }
 
 func config(c *console.Call, format string, doc *cib.Document) error {
-	all, reports := admin.ReadResources(doc, c.Clock())
+	all, reports := listing.ReadResources(doc, c.Clock())
 	c.Report(reports...)
 	ids := c.Args
 	if len(ids) > 0 {
@@ -39,7 +39,7 @@ func config(c *console.Call, format string, doc *cib.Document) error {
 		}
 	}
 	if format == "text" {
-		c.PrintLines(admin.View{All: all, Only: ids, Secrets: c.Has("--show-secrets")}.Text())
+		c.PrintLines(listing.View{All: all, Only: ids, Secrets: c.Has("--show-secrets")}.Text())
 		return nil
 	}
 	chosen, reports := all.Filter(ids).WithoutStonith()

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -60,18 +60,18 @@ func create(ctx context.Context, c *console.Call) error {
 
 // createArgs accumulates the parsed arguments of "pcs resource create".
 type createArgs struct {
-	admin.NewResource
+	resource.New
 	parentCount int // number of groups, clones and bundles requested; at most one is valid
 }
 
 // parseCreateArgs parses the command line of "pcs resource create".
-func parseCreateArgs(c *console.Call) (admin.NewResource, error) {
-	w := &createArgs{NewResource: NewPrimitive(c)}
+func parseCreateArgs(c *console.Call) (resource.New, error) {
+	w := &createArgs{New: NewPrimitive(c)}
 	dashes := ""
 	if !c.Has("--future") {
 		dashes = "--"
 		if err := w.groupOptions(c); err != nil {
-			return w.NewResource, err
+			return w.New, err
 		}
 	}
 	err := w.form(c).Read(c.Args[2:])
@@ -84,7 +84,7 @@ func parseCreateArgs(c *console.Call) (admin.NewResource, error) {
 	case dashes != "" && c.Has("--before") && c.Has("--after"):
 		err = errBeforeAndAfter
 	}
-	return w.NewResource, err
+	return w.New, err
 }
 
 const errBeforeAndAfter = console.MessageError("you cannot specify both --before and --after")
@@ -93,20 +93,20 @@ const errBeforeAndAfter = console.MessageError("you cannot specify both --before
 // default, and the newer syntax with --future.
 func (w *createArgs) form(c *console.Call) subcommand.Form {
 	if c.Has("--future") {
-		return append(PrimitiveForm(&w.NewResource), w.group(), w.futureClone("clone"), w.futureClone("promotable"),
+		return append(PrimitiveForm(&w.New), w.group(), w.futureClone("clone"), w.futureClone("promotable"),
 			w.bundle(true, rejectedKeyword("meta", "meta options", "bundle"), rejectedKeyword("op", "op settings", "bundle")))
 	}
 	const removed = "this will be removed and %s will have to be specified before '%s'"
 	return append(subcommand.Form{w.clone(c, "clone"), w.clone(c, "promotable"),
 		w.bundle(false, misplacedKeyword(c, "bundle", "meta", "meta options", fmt.Sprintf(removed, "meta options", "bundle")),
 			misplacedKeyword(c, "bundle", "op", "operations", fmt.Sprintf(removed, "operations", "bundle"))),
-	}, PrimitiveForm(&w.NewResource)...)
+	}, PrimitiveForm(&w.New)...)
 }
 
 // groupOptions parses --group, --before and --after, and warns that keywords will replace these options.
 func (w *createArgs) groupOptions(c *console.Call) error {
 	group, grouped := c.Value("--group")
-	m := admin.GroupPosition{Group: group}
+	m := resource.GroupPosition{Group: group}
 	for _, option := range []string{"--group", "--before", "--after"} {
 		value, given := c.Value(option)
 		switch {
@@ -129,7 +129,7 @@ func (w *createArgs) groupOptions(c *console.Call) error {
 
 // group returns the parser for the "group" keyword of the --future syntax, which selects a group and a position in it.
 func (w *createArgs) group() subcommand.Keyword {
-	var m admin.GroupPosition
+	var m resource.GroupPosition
 	position := func(name string) subcommand.Keyword {
 		return subcommand.Keyword{Name: name, Takes: "resource id", Read: func(s *subcommand.Clause) error {
 			if m.Adjacent != "" {
@@ -163,7 +163,7 @@ func (w *createArgs) bundle(once bool, then ...subcommand.Keyword) subcommand.Ke
 // keyword apply to the resource, not to its clone.
 func (w *createArgs) clone(c *console.Call, kind string) subcommand.Keyword {
 	var options []string
-	clone := admin.Clone{Promotable: kind == "promotable"}
+	clone := resource.Clone{Promotable: kind == "promotable"}
 	return subcommand.Keyword{Name: kind, Then: subcommand.Form{
 		{Read: func(s *subcommand.Clause) error {
 			if clone.ID, options = cutCloneID(s.Args); len(options) > 0 {
@@ -195,7 +195,7 @@ func misplacedKeyword(c *console.Call, after, keyword, what, future string) subc
 
 // futureClone returns the parser for the "clone" or "promotable" keyword of the --future syntax.
 func (w *createArgs) futureClone(kind string) subcommand.Keyword {
-	clone := admin.Clone{Promotable: kind == "promotable"}
+	clone := resource.Clone{Promotable: kind == "promotable"}
 	return subcommand.Keyword{Name: kind, Once: true, Then: subcommand.Form{
 		{Read: func(s *subcommand.Clause) error {
 			var options []string

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cli/console"
@@ -55,11 +55,11 @@ func debug(ctx context.Context, c *console.Call, subcommandName, action, force s
 	if err != nil {
 		return err
 	}
-	target, reports := admin.FindDebugTarget(doc, c.Args[0], subcommandName, action, c.Clock())
+	target, reports := resource.FindDebugTarget(doc, c.Args[0], subcommandName, action, c.Clock())
 	if reports.Failed() {
 		return c.Conclude(reports)
 	}
-	if bundle := admin.BundleOf(doc, c.Args[0]); bundle != "" {
+	if bundle := resource.BundleOf(doc, c.Args[0]); bundle != "" {
 		return refuseBundled(c, force, bundle)
 	}
 	if c.Has("--full") {

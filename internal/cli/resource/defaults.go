@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/cli/subcommand"
 )
 
-func newDefaultsSet(of admin.DefaultsSection, example string) *subcommand.Command {
+func newDefaultsSet(of defaults.Section, example string) *subcommand.Command {
 	remove := func(ctx context.Context, c *console.Call) error {
 		return command.DeleteDefaults{Of: of, Sets: c.Args}.Run(ctx, c)
 	}
@@ -53,9 +53,9 @@ func newDefaultsSet(of admin.DefaultsSection, example string) *subcommand.Comman
 }
 
 // NewDefaults returns the command group "defaults" for resources or for operations.
-func NewDefaults(of admin.DefaultsSection) *subcommand.Command {
+func NewDefaults(of defaults.Section) *subcommand.Command {
 	subject, example := "resource meta attributes", "resource-stickiness=100"
-	if of == admin.OperationDefaults {
+	if of == defaults.Operations {
 		subject, example = "operations", "timeout=60s"
 	}
 	config := func(ctx context.Context, c *console.Call) error { return showDefaults(ctx, c, of) }
@@ -90,7 +90,7 @@ func NewDefaults(of admin.DefaultsSection) *subcommand.Command {
 	)
 }
 
-func showDefaults(ctx context.Context, c *console.Call, of admin.DefaultsSection) error {
+func showDefaults(ctx context.Context, c *console.Call, of defaults.Section) error {
 	format, err := c.OutputFormat()
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func showDefaults(ctx context.Context, c *console.Call, of admin.DefaultsSection
 		return err
 	}
 	skipRules := c.Has("--no-expire-check")
-	defaults := admin.ReadDefaults(doc, of, c.Has("--all") || skipRules, c.Clock())
+	defaults := defaults.Read(doc, of, c.Has("--all") || skipRules, c.Clock())
 	if skipRules {
 		defaults = defaults.WithoutEffects()
 	}
@@ -124,7 +124,7 @@ func showDefaults(ctx context.Context, c *console.Call, of admin.DefaultsSection
 	return nil
 }
 
-func createDefaults(ctx context.Context, c *console.Call, of admin.DefaultsSection) error {
+func createDefaults(ctx context.Context, c *console.Call, of defaults.Section) error {
 	var options, meta edit.Pairs
 	var rule []string
 	err := subcommand.Form{
@@ -142,7 +142,7 @@ func createDefaults(ctx context.Context, c *console.Call, of admin.DefaultsSecti
 	return command.CreateDefaults{Of: of, Options: options, Meta: meta, Rule: strings.Join(rule, " "), Force: c.Has("--force")}.Run(ctx, c)
 }
 
-func updateDefaultsSet(ctx context.Context, c *console.Call, of admin.DefaultsSection) error {
+func updateDefaultsSet(ctx context.Context, c *console.Call, of defaults.Section) error {
 	var meta edit.Pairs
 	form := subcommand.Form{{Name: "meta", Once: true, Read: subcommand.Pairs(&meta)}}
 	if err := form.Read(c.Args[1:]); err != nil {
@@ -151,7 +151,7 @@ func updateDefaultsSet(ctx context.Context, c *console.Call, of admin.DefaultsSe
 	return command.UpdateDefaults{Of: of, Set: &c.Args[0], Meta: meta}.Run(ctx, c)
 }
 
-func updateDefaults(ctx context.Context, c *console.Call, of admin.DefaultsSection) error {
+func updateDefaults(ctx context.Context, c *console.Call, of defaults.Section) error {
 	meta, err := subcommand.ParsePairs(c.Args)
 	if err != nil {
 		return err

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/listing"
 	"gpcs/internal/agent/agentjson"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/report"
@@ -41,7 +41,7 @@ func DescribeAgent(ctx context.Context, c *console.Call, name metadata.Name) err
 	if reports.Failed() {
 		return c.Conclude(reports)
 	}
-	c.PrintLines(admin.DescribeAgent(agent, c.Has("--full")))
+	c.PrintLines(listing.DescribeAgent(agent, c.Has("--full")))
 	return nil
 }
 

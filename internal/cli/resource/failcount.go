@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
@@ -35,7 +35,7 @@ func showFailcounts(ctx context.Context, c *console.Call) error {
 	filter := status.FailcountFilter{
 		Resource: id, Node: options["node"], Operation: options["operation"], Interval: options["interval"],
 	}
-	if err := c.Conclude(admin.CheckFailcountFilter(filter.Operation, filter.Interval)); err != nil {
+	if err := c.Conclude(resource.CheckFailcountFilter(filter.Operation, filter.Interval)); err != nil {
 		return err
 	}
 	doc, err := c.ReadCIB(ctx)

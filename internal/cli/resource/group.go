@@ -3,8 +3,9 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/listing"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -63,13 +64,13 @@ func newGroupDelete() *subcommand.Command {
 }
 
 func listGroups(_ context.Context, c *console.Call, doc *cib.Document) error {
-	all, _ := admin.ReadResources(doc, c.Clock())
-	c.PrintLines(admin.ResourceGroups(all))
+	all, _ := listing.ReadResources(doc, c.Clock())
+	c.PrintLines(listing.ResourceGroups(all))
 	return nil
 }
 
 func addToGroup(ctx context.Context, c *console.Call) error {
-	m := admin.GroupPosition{Group: c.Args[0]}
+	m := resource.GroupPosition{Group: c.Args[0]}
 	after, isAfter := c.Value("--after")
 	before, isBefore := c.Value("--before")
 	switch {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
@@ -14,7 +14,7 @@ import (
 
 func newOp() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "op", Summary: "Manage the operations of resources."},
-		append(OpCommands(false), NewDefaults(admin.OperationDefaults))...,
+		append(OpCommands(false), NewDefaults(defaults.Operations))...,
 	)
 }
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -12,14 +12,14 @@ import (
 )
 
 // NewPrimitive returns a new resource or fence device, initialized from the ID and the flags on the command line.
-func NewPrimitive(c *console.Call) admin.NewResource {
-	return admin.NewResource{ID: c.Args[0], MonitorsOnly: c.Has("--no-default-ops"), Disabled: c.Has("--disabled"),
-		Allow: admin.ForceCreate(c.Has("--force"))}
+func NewPrimitive(c *console.Call) resource.New {
+	return resource.New{ID: c.Args[0], MonitorsOnly: c.Has("--no-default-ops"), Disabled: c.Has("--disabled"),
+		Allow: resource.ForceCreate(c.Has("--force"))}
 }
 
 // PrimitiveForm returns the syntax of the agent options, meta attributes and operations of a new resource or fence
 // device. Parsing stores the values in r.
-func PrimitiveForm(r *admin.NewResource) subcommand.Form {
+func PrimitiveForm(r *resource.New) subcommand.Form {
 	return subcommand.Form{
 		{Takes: "agent options...", Read: subcommand.Pairs(&r.Attributes)},
 		{Name: "meta", Takes: "meta options...", Read: subcommand.Pairs(&r.Meta)},
@@ -101,3 +101,6 @@ func operationPairs(c *console.Call, name string, options []string) (edit.Pairs,
 	}
 	return append(edit.Pairs{{Name: "name", Value: name}}, pairs.Without("name")...), nil
 }
+
+// CreateForm returns the keywords that may follow the agent of a new fence device, for completion.
+func CreateForm(*console.Call) subcommand.Form { return PrimitiveForm(new(resource.New)) }

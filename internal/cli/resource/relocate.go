@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
@@ -78,7 +78,7 @@ func cibWithoutStickiness(ctx context.Context, c *console.Call, ids []string) (d
 		return nil, nil, err
 	}
 	doc = live.Copy()
-	touched, reports := admin.ClearStickiness(doc, ids)
+	touched, reports := resource.ClearStickiness(doc, ids)
 	if reports.Failed() {
 		return nil, nil, c.Conclude(report.List{report.Stop("RESOURCE_NOT_FOUND", reports[0].Text)})
 	}
@@ -87,7 +87,7 @@ func cibWithoutStickiness(ctx context.Context, c *console.Call, ids []string) (d
 
 // preferredNodes runs the scheduler without stickiness, and returns the nodes to which the selected resources would
 // move.
-func preferredNodes(ctx context.Context, c *console.Call) ([]admin.BestNode, error) {
+func preferredNodes(ctx context.Context, c *console.Call) ([]resource.BestNode, error) {
 	if err := command.CheckKind(ctx, c, c.Args, false, ""); err != nil {
 		return nil, err
 	}
@@ -104,9 +104,9 @@ func preferredNodes(ctx context.Context, c *console.Call) ([]admin.BestNode, err
 }
 
 // transitionTargets returns the node on which the transition starts or promotes each instance of the wanted resources.
-func transitionTargets(result *sched.Result, wanted func(id string) bool) []admin.BestNode {
+func transitionTargets(result *sched.Result, wanted func(id string) bool) []resource.BestNode {
 	var keys []string
-	found := map[string]admin.BestNode{}
+	found := map[string]resource.BestNode{}
 	for _, synapse := range result.Graph.Synapses {
 		for _, a := range synapse.Actions {
 			if a.Rsc == nil || !slices.Contains([]string{"start", "migrate_from", "promote"}, a.Operation) {
@@ -127,10 +127,10 @@ func transitionTargets(result *sched.Result, wanted func(id string) bool) []admi
 			if w.Promoted && a.Operation != "promote" {
 				continue // a promotion takes precedence over a start
 			}
-			found[key] = admin.BestNode{Resource: id, Node: a.Node, Promoted: a.Operation == "promote"}
+			found[key] = resource.BestNode{Resource: id, Node: a.Node, Promoted: a.Operation == "promote"}
 		}
 	}
-	var list []admin.BestNode
+	var list []resource.BestNode
 	for _, k := range keys {
 		list = append(list, found[k])
 	}
@@ -149,9 +149,9 @@ func relocateDryRun(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	doc = doc.Copy()
-	c.Report(admin.Relocate(doc, targets)...)
+	c.Report(resource.Relocate(doc, targets)...)
 	c.Done(waitingToMove)
-	c.Report(admin.ClearRelocation(doc)...)
+	c.Report(resource.ClearRelocation(doc)...)
 	return nil
 }
 
@@ -162,7 +162,7 @@ func relocateRun(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	var waitErr error
-	err = c.Temporarily(ctx, func(doc *cib.Document) report.List { return admin.Relocate(doc, targets) }, admin.ClearRelocation,
+	err = c.Temporarily(ctx, func(doc *cib.Document) report.List { return resource.Relocate(doc, targets) }, resource.ClearRelocation,
 		command.ClearRelocation{}, func() {
 			c.Done(waitingToMove)
 			idle, err := c.WaitIdle(ctx, console.DefaultWaitTimeout)

@@ -1,7 +1,7 @@
 package resource
 
 import (
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -21,7 +21,7 @@ func New() *subcommand.Command {
 		newMove(), newMoveWithConstraint(), newBan(), newClear(),
 		newRelocate(),
 		newStandards(), newProviders(), newAgents(), newList(), newDescribe(), newAgentInfo(),
-		NewDefaults(admin.ResourceDefaults), newUtilization(),
+		NewDefaults(defaults.Resources), newUtilization(),
 		newBundle(),
 		newClone(), newPromotable(), newUnclone(),
 	)

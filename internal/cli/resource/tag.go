@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/tag"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -72,7 +72,7 @@ func newTagUpdate() *subcommand.Command {
 		Examples:   []string{"shop add cache --after web remove db"},
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanCIB,
-		Form:       func(*console.Call) subcommand.Form { return tagForm(new(admin.TagChange)) },
+		Form:       func(*console.Call) subcommand.Form { return tagForm(new(tag.Change)) },
 		FormAt:     1,
 		Run:        subcommand.AtLeast(1, tagUpdate),
 	})
@@ -90,7 +90,7 @@ func newTagList() *subcommand.Command {
 }
 
 func tagConfig(c *console.Call, format string, doc *cib.Document) error {
-	tags, unknown := admin.ReadTags(doc, c.Args)
+	tags, unknown := tag.Read(doc, c.Args)
 	if unknown != nil {
 		return c.Conclude(unknown)
 	}
@@ -116,7 +116,7 @@ func tagDelete(ctx context.Context, c *console.Call) error {
 var errNoIDs = console.UsageError{Hint: "Specify at least one id for 'add' or 'remove' arguments."}
 
 // tagForm returns the syntax of the arguments that follow the tag ID in "pcs tag update".
-func tagForm(change *admin.TagChange) subcommand.Form {
+func tagForm(change *tag.Change) subcommand.Form {
 	return subcommand.Form{
 		{Name: "add", Takes: "resource id...", Once: true, Read: subcommand.Some(&change.Add, errNoIDs)},
 		{Name: "remove", Takes: "resource id...", Once: true, Read: subcommand.Some(&change.Remove, errNoIDs)},
@@ -124,7 +124,7 @@ func tagForm(change *admin.TagChange) subcommand.Form {
 }
 
 func tagUpdate(ctx context.Context, c *console.Call) error {
-	var change admin.TagChange
+	var change tag.Change
 	if err := tagForm(&change).Read(c.Args[1:]); err != nil {
 		return err
 	}

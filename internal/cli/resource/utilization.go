@@ -3,8 +3,10 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/listing"
+	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -41,21 +43,21 @@ func utilization(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	c.Report(admin.UtilizationWarning(doc)...)
+	c.Report(node.UtilizationWarning(doc)...)
 	if len(c.Args) < 2 {
 		id := ""
 		if len(c.Args) == 1 {
 			id = c.Args[0]
 		}
-		all, _ := admin.ReadResources(doc, c.Clock())
-		lines, reports := admin.ResourceUtilization(all, id)
+		all, _ := listing.ReadResources(doc, c.Clock())
+		lines, reports := listing.ResourceUtilization(all, id)
 		if reports.Failed() {
 			return c.Conclude(reports)
 		}
 		c.PrintLines(lines)
 		return nil
 	}
-	if out := admin.SetResourceUtilization(doc, c.Args[0], nil); out.Failed() { // pcs reports an unknown resource first
+	if out := resource.SetUtilization(doc, c.Args[0], nil); out.Failed() { // pcs reports an unknown resource first
 		return c.Conclude(out)
 	}
 	return syntaxErr

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/listing"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -28,12 +30,12 @@ func newConfig() *subcommand.Command {
 
 // config prints the configuration of fence devices. The formats text and cmd include the fencing levels.
 func config(c *console.Call, format string, doc *cib.Document) error {
-	all, _ := admin.ReadResources(doc, c.Clock())
+	all, _ := listing.ReadResources(doc, c.Clock())
 	devices := all.Stonith()
 	if len(c.Args) > 0 {
 		var known []string
 		for _, id := range c.Args {
-			if name, found := admin.AgentOf(doc, id); found && name.IsStonith() {
+			if name, found := resource.AgentOf(doc, id); found && name.IsStonith() {
 				known = append(known, id)
 			} else {
 				c.Report(report.NewWarning("RESOURCE_NOT_FOUND", fmt.Sprintf("Unable to find stonith device '%s'", id)))
@@ -52,9 +54,9 @@ func config(c *console.Call, format string, doc *cib.Document) error {
 		fmt.Fprintln(c.Stdout, edit.JSONLine(devices))
 	case "cmd":
 		commands := devices.Commands()
-		c.PrintLines([]string{strings.Join(append(commands, admin.ReadLevels(doc).Commands()...), ";\n")})
+		c.PrintLines([]string{strings.Join(append(commands, stonith.ReadLevels(doc).Commands()...), ";\n")})
 	default:
-		c.PrintLines(admin.View{All: devices, Secrets: c.Has("--show-secrets")}.StonithText())
+		c.PrintLines(listing.View{All: devices, Secrets: c.Has("--show-secrets")}.StonithText())
 		if levels := status.LevelsText(doc, "  "); levels != "" {
 			fmt.Fprintf(c.Stdout, "\nFencing Levels:\n%s", levels)
 		}

@@ -3,7 +3,6 @@ package stonith
 import (
 	"context"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -34,7 +33,7 @@ func newCreate() *subcommand.Command {
 		},
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanCIB,
-		Form:       func(*console.Call) subcommand.Form { return resource.PrimitiveForm(new(admin.NewResource)) },
+		Form:       resource.CreateForm,
 		FormAt:     2,
 		Run:        create,
 	})

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -16,7 +16,7 @@ import (
 	"gpcs/internal/status"
 )
 
-func completeLevel(*console.Call) subcommand.Form { return levelForm(new(admin.Level)) }
+func completeLevel(*console.Call) subcommand.Form { return levelForm(new(stonith.Level)) }
 
 func newLevel() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{
@@ -99,9 +99,9 @@ func newLevelVerify() *subcommand.Command {
 func levelConfig(c *console.Call, format string, doc *cib.Document) error {
 	switch format {
 	case "json":
-		fmt.Fprintln(c.Stdout, edit.JSONLine(admin.ReadLevels(doc)))
+		fmt.Fprintln(c.Stdout, edit.JSONLine(stonith.ReadLevels(doc)))
 	case "cmd":
-		c.PrintLines([]string{strings.Join(admin.ReadLevels(doc).Commands(), ";\n")})
+		c.PrintLines([]string{strings.Join(stonith.ReadLevels(doc).Commands(), ";\n")})
 	default:
 		fmt.Fprint(c.Stdout, status.LevelsText(doc, ""))
 	}
@@ -109,18 +109,18 @@ func levelConfig(c *console.Call, format string, doc *cib.Document) error {
 }
 
 // levelTarget parses the target of a fencing level, which is a node name or kind%value.
-func levelTarget(arg string) (*admin.LevelTarget, error) {
+func levelTarget(arg string) (*stonith.LevelTarget, error) {
 	kind, value, found := strings.Cut(arg, "%")
 	switch {
 	case !found:
-		return &admin.LevelTarget{Kind: "node", Value: arg}, nil
+		return &stonith.LevelTarget{Kind: "node", Value: arg}, nil
 	case kind == "node" || kind == "regexp":
-		return &admin.LevelTarget{Kind: kind, Value: value}, nil
+		return &stonith.LevelTarget{Kind: kind, Value: value}, nil
 	case kind == "attrib":
 		if !strings.Contains(value, "=") {
 			return nil, console.Fail("missing value of '%s' option", value)
 		}
-		return &admin.LevelTarget{Kind: kind, Value: value}, nil
+		return &stonith.LevelTarget{Kind: kind, Value: value}, nil
 	}
 	return nil, console.Fail("'%s' is not an allowed type for '%s', use attrib, node, regexp", kind, arg)
 }
@@ -130,7 +130,7 @@ func levelAdd(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	level := admin.Level{Index: c.Args[0], Target: target}
+	level := stonith.Level{Index: c.Args[0], Target: target}
 	for _, arg := range c.Args[2:] {
 		if id, isID := strings.CutPrefix(arg, "id="); isID {
 			level.ID = id
@@ -142,11 +142,11 @@ func levelAdd(ctx context.Context, c *console.Call) error {
 		return console.ErrUsage
 	}
 	force := c.Has("--force")
-	return command.AddLevel{Level: level, Allow: admin.LevelOverrides{UnknownNode: force, UnknownDevice: force}}.Run(ctx, c)
+	return command.AddLevel{Level: level, Allow: stonith.LevelOverrides{UnknownNode: force, UnknownDevice: force}}.Run(ctx, c)
 }
 
 // levelForm returns the syntax of the keywords "target" and "stonith". Parsing stores their values in level.
-func levelForm(level *admin.Level) subcommand.Form {
+func levelForm(level *stonith.Level) subcommand.Form {
 	return subcommand.Form{
 		{Read: checkLevelKeywords},
 		{Name: "target", Takes: "node", Read: func(s *subcommand.Clause) (err error) {
@@ -178,7 +178,7 @@ func checkLevelKeywords(all *subcommand.Clause) error {
 }
 
 func levelDelete(ctx context.Context, c *console.Call) error {
-	level := admin.Level{Index: c.Args[0]}
+	level := stonith.Level{Index: c.Args[0]}
 	if err := levelForm(&level).Read(c.Args[1:]); err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func levelClear(ctx context.Context, c *console.Call) error {
 	if len(c.Args) == 1 && c.Args[0] != "target" && c.Args[0] != "stonith" {
 		return clearLevelsOf(ctx, c, c.Args[0])
 	}
-	var level admin.Level
+	var level stonith.Level
 	if err := levelForm(&level).Read(c.Args); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ func clearLevelsOf(ctx context.Context, c *console.Call, arg string) error {
 	}
 	c.Report(report.NewDeprecation("DEPRECATED_SYNTAX", fmt.Sprintf("'pcs stonith level clear' uses the syntax of an older pcs, the modern "+
 		"forms are: pcs stonith level clear target %s, pcs stonith level clear stonith %s", arg, strings.ReplaceAll(arg, ",", " "))))
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return admin.ClearLevels(doc, *target, arg) })
+	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return stonith.ClearLevels(doc, *target, arg) })
 }
 
 func levelVerify(ctx context.Context, c *console.Call) error {

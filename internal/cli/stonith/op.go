@@ -1,13 +1,13 @@
 package stonith
 
 import (
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
 )
 
 func newOp() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "op", Summary: "Manage the operations of fence devices."},
-		append(resource.OpCommands(true), resource.NewDefaults(admin.OperationDefaults))...,
+		append(resource.OpCommands(true), resource.NewDefaults(defaults.Operations))...,
 	)
 }

@@ -1,7 +1,7 @@
 package stonith
 
 import (
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
 )
@@ -11,7 +11,7 @@ func New() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "stonith", Summary: "Manage fence devices and fencing."},
 		newCreate(), newConfig(), newDelete(), newUpdate(), newEnable(), newDisable(), newList(),
 		newDescribe(), newAgentInfo(), newOp(),
-		resource.NewDefaults(admin.ResourceDefaults),
+		resource.NewDefaults(defaults.Resources),
 		resource.NewMeta(true),
 		resource.NewDescription("stonith", "fence-node1"),
 		newLevel(), newStonithSBD(), newUpdateScsiDevices(), newStatus(), newFence(), newConfirm(),

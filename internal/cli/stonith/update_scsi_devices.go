@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -34,7 +34,7 @@ func newUpdateScsiDevices() *subcommand.Command {
 }
 
 func updateScsiDevices(ctx context.Context, c *console.Call) error {
-	var change admin.ScsiDevices
+	var change stonith.ScsiDevices
 	var deleted []string
 	none := console.UsageError{Hint: "You must specify either list of set devices or at least one device for add or delete/remove devices"}
 	err := subcommand.Form{
@@ -57,7 +57,7 @@ func updateScsiDevices(ctx context.Context, c *console.Call) error {
 type scsiUpdate struct {
 	*console.Call
 	id     string
-	change admin.ScsiDevices
+	change stonith.ScsiDevices
 
 	added    []string          // disks that are new to the fence device
 	members  map[string]string // node name to incarnation, for the members that can access the existing disks
@@ -87,11 +87,11 @@ func (u *scsiUpdate) run(ctx context.Context) error {
 // apply changes the device in doc, and returns the disks that were added.
 func (u *scsiUpdate) apply(doc *cib.Document) ([]string, report.List) {
 	before := doc.Copy()
-	if reports := admin.UpdateScsiDevices(doc, u.id, u.change); reports.Failed() {
+	if reports := stonith.UpdateScsiDevices(doc, u.id, u.change); reports.Failed() {
 		return nil, reports
 	}
-	had := admin.ScsiDisks(before, u.id)
-	return slices.DeleteFunc(admin.ScsiDisks(doc, u.id), func(disk string) bool { return slices.Contains(had, disk) }), nil
+	had := stonith.ScsiDisks(before, u.id)
+	return slices.DeleteFunc(stonith.ScsiDisks(doc, u.id), func(disk string) bool { return slices.Contains(had, disk) }), nil
 }
 
 func (u *scsiUpdate) unfenceMembers(ctx context.Context) error {

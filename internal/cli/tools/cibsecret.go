@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
@@ -81,7 +81,7 @@ func (s *secretTool) configuredValue(ctx context.Context) (string, error) {
 }
 
 func (s *secretTool) runCommand(ctx context.Context, command, configured string) error {
-	secret := configured == admin.SecretValue
+	secret := configured == resource.SecretValue
 	switch {
 	case command == "stash" && (configured == "" || secret):
 		return errors.New("the parameter is not set in the CIB, or is already a secret")
@@ -101,7 +101,7 @@ func (s *secretTool) runCommand(ctx context.Context, command, configured string)
 		}
 		return s.removeSecret(ctx)
 	}
-	value, err := catalog.Finder{Root: s.Root}.Secret(s.resource, s.parameter, admin.SecretValue)
+	value, err := catalog.Finder{Root: s.Root}.Secret(s.resource, s.parameter, resource.SecretValue)
 	if err != nil || command == "check" {
 		return err
 	}
@@ -120,7 +120,7 @@ func (s *secretTool) storeSecret(ctx context.Context, value string) error {
 	if err := s.distribute(ctx, map[string]string{s.resource + "/" + s.parameter: value}); err != nil {
 		return err
 	}
-	return s.setInCIB(ctx, admin.SecretValue)
+	return s.setInCIB(ctx, resource.SecretValue)
 }
 
 // setInCIB sets the parameter in the CIB, or deletes it if value is "". With --no-cib, it does nothing.

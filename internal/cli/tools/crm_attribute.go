@@ -9,8 +9,8 @@ import (
 	"regexp"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/admin/property"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 )
@@ -269,7 +269,7 @@ func (a *attributeTool) update(ctx context.Context, found []*cib.Element) int {
 	if len(found) > 1 {
 		return a.reportAmbiguous(found)
 	}
-	if lost := admin.ObsoletePropertyWarning(a.doc, a.name); lost != "" && a.place.Scope == "crm_config" {
+	if lost := property.ObsoleteWarning(a.doc, a.name); lost != "" && a.place.Scope == "crm_config" {
 		a.addError("warning: %s", lost)
 	}
 	return a.apply(ctx, []cib.Op{a.place.Put(a.doc, a.name, a.last("id"), value)})

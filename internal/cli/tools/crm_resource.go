@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -224,7 +224,7 @@ func (r *resourceTool) open(ctx context.Context, command resourceCommand) int {
 		return r.end(exitError, "%s", console.ErrorReason(err))
 	}
 	r.view = status.FromModel(r.cluster, s.Doc, s.Now)
-	if id, ok := admin.ResolveMasterName(s.Doc, r.id); ok {
+	if id, ok := resource.ResolveMasterName(s.Doc, r.id); ok {
 		r.addError("%s", console.FormerName(r.id, id))
 		r.id = id
 	}

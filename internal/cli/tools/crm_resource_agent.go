@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cib"
@@ -42,7 +42,7 @@ func (a *bufferedCall) agentAction(ctx context.Context) int {
 		optionName = "validate"
 	}
 	id, named := a.value("resource")
-	target := admin.DebugTarget{Agent: metadata.Name{Standard: a.last("class"), Provider: a.last("provider"), Type: a.last("agent")}, Timeout: option.DefaultTimeout}
+	target := resource.DebugTarget{Agent: metadata.Name{Standard: a.last("class"), Provider: a.last("provider"), Type: a.last("agent")}, Timeout: option.DefaultTimeout}
 	if named {
 		var code int
 		if target, code = a.resolveDebugTarget(ctx, id, optionName, action); code != exitOK {
@@ -82,7 +82,7 @@ func (a *bufferedCall) agentAction(ctx context.Context) int {
 }
 
 // applyAgentOptions passes --option, --timeout and the check level on to the agent.
-func (a *bufferedCall) applyAgentOptions(target *admin.DebugTarget, checkLevel string) {
+func (a *bufferedCall) applyAgentOptions(target *resource.DebugTarget, checkLevel string) {
 	for _, parameter := range a.values("option") {
 		target.Env = append(target.Env, "OCF_RESKEY_"+parameter)
 	}
@@ -115,25 +115,25 @@ func (a *bufferedCall) checkCloneInactive(doc *cib.Document, id, action string) 
 
 // resolveDebugTarget returns the agent and the environment for running an action of a resource outside the cluster. If
 // the resource does not support that, it prints the error and returns a nonzero exit status.
-func (a *bufferedCall) resolveDebugTarget(ctx context.Context, id, option, action string) (admin.DebugTarget, int) {
+func (a *bufferedCall) resolveDebugTarget(ctx context.Context, id, option, action string) (resource.DebugTarget, int) {
 	doc, err := a.loadCIB(ctx)
 	if err != nil {
-		return admin.DebugTarget{}, a.cibError(err)
+		return resource.DebugTarget{}, a.cibError(err)
 	}
-	unable := func(what string) (admin.DebugTarget, int) {
+	unable := func(what string) (resource.DebugTarget, int) {
 		a.addError("Sorry, the %s option doesn't support %s resources", option, what)
-		return admin.DebugTarget{}, a.failWithStatus(exitUnimplemented)
+		return resource.DebugTarget{}, a.failWithStatus(exitUnimplemented)
 	}
-	if admin.BundleOf(doc, id) != "" {
+	if resource.BundleOf(doc, id) != "" {
 		return unable("bundled")
 	}
 	e := definition(doc, id)
 	if e == nil {
-		return admin.DebugTarget{}, a.end(exitNoSuch, "Resource '%s' not found\nError performing operation: No such object", id)
+		return resource.DebugTarget{}, a.end(exitNoSuch, "Resource '%s' not found\nError performing operation: No such object", id)
 	}
 	if isCloneTag(e.Tag) {
 		if code := a.checkCloneInactive(doc, id, action); code != exitOK {
-			return admin.DebugTarget{}, code
+			return resource.DebugTarget{}, code
 		}
 		if members := cib.Members(e); len(members) > 0 {
 			e = members[0]
@@ -144,9 +144,9 @@ func (a *bufferedCall) resolveDebugTarget(ctx context.Context, id, option, actio
 		return unable("group")
 	case cib.AgentClass(e) == "stonith" && option != "validate":
 		a.addError("Sorry, the %s option doesn't support %s resources yet", option, "stonith")
-		return admin.DebugTarget{}, a.failWithStatus(exitUnimplemented)
+		return resource.DebugTarget{}, a.failWithStatus(exitUnimplemented)
 	}
-	target, reports := admin.FindDebugTarget(doc, cib.ID(e), "", action, a.Clock())
+	target, reports := resource.FindDebugTarget(doc, cib.ID(e), "", action, a.Clock())
 	if reports.Failed() {
 		return target, a.end(exitError, "%s", reports[0].Text)
 	}

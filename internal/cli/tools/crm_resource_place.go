@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/crmtools"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
@@ -35,7 +35,7 @@ func (r *resourceTool) move(ctx context.Context) int {
 	}
 	s := r.moveOptions(promoted)
 	var ops []cib.Op
-	for _, id := range admin.MoveConstraints(r.Doc, admin.MoveConstraint{Resource: s.Resource}, false, r.Now) {
+	for _, id := range resource.MoveConstraints(r.Doc, resource.MoveConstraint{Resource: s.Resource}, false, r.Now) {
 		if id == "cli-prefer-"+s.Resource || id == "cli-ban-"+s.Resource+"-on-"+s.Node {
 			ops = append(ops, dropLocation(id))
 		}
@@ -128,19 +128,19 @@ func (r *resourceTool) promotedOnly() bool {
 	return true
 }
 
-func (r *resourceTool) moveOptions(promoted bool) admin.MoveConstraint {
-	return admin.MoveConstraint{Resource: r.id, Node: r.node.Name, Promoted: promoted}
+func (r *resourceTool) moveOptions(promoted bool) resource.MoveConstraint {
+	return resource.MoveConstraint{Resource: r.id, Node: r.node.Name, Promoted: promoted}
 }
 
 // applyLifetime sets the expiry time of the constraint from --lifetime. It returns a nonzero exit status if the value
 // is invalid.
-func (r *resourceTool) applyLifetime(s *admin.MoveConstraint) int {
+func (r *resourceTool) applyLifetime(s *resource.MoveConstraint) int {
 	lifetime, ok := r.value("lifetime")
 	if !ok {
 		return exitOK
 	}
 	var known bool
-	if s.Until, known = admin.LifetimeEnd(lifetime, r.Now); !known {
+	if s.Until, known = resource.LifetimeEnd(lifetime, r.Now); !known {
 		r.addError("Invalid duration specified: %s\n"+
 			"Please refer to https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", lifetime)
 		return r.end(exitUsage, "")
@@ -160,7 +160,7 @@ func (r *resourceTool) ban(ctx context.Context) int {
 	return r.banOn(ctx, r.moveOptions(r.has("promoted")))
 }
 
-func (r *resourceTool) banOn(ctx context.Context, s admin.MoveConstraint) int {
+func (r *resourceTool) banOn(ctx context.Context, s resource.MoveConstraint) int {
 	if code := r.applyLifetime(&s); code != exitOK {
 		return code
 	}
@@ -169,12 +169,12 @@ func (r *resourceTool) banOn(ctx context.Context, s admin.MoveConstraint) int {
 	return r.apply(ctx, r.banOps(s)...)
 }
 
-func (r *resourceTool) banOps(s admin.MoveConstraint) []cib.Op {
+func (r *resourceTool) banOps(s resource.MoveConstraint) []cib.Op {
 	e := s.Constraint(r.Doc)
 	return []cib.Op{dropLocation(cib.ID(e)), {Kind: cib.Modify, XML: constraintXML(e)}}
 }
 
-func (r *resourceTool) warnBan(s admin.MoveConstraint) {
+func (r *resourceTool) warnBan(s resource.MoveConstraint) {
 	if r.has("quiet") {
 		return
 	}
@@ -195,12 +195,12 @@ func (r *resourceTool) clear(ctx context.Context) int {
 			return code
 		}
 	}
-	s := admin.MoveConstraint{Resource: r.id}
+	s := resource.MoveConstraint{Resource: r.id}
 	if r.node != nil {
 		s.Node = r.node.Name
 	}
 	var ops []cib.Op
-	ids := admin.MoveConstraints(r.Doc, s, r.has("expired"), r.Clock())
+	ids := resource.MoveConstraints(r.Doc, s, r.has("expired"), r.Clock())
 	if prefer := "cli-prefer-" + r.id; r.has("force") && !r.has("expired") && !slices.Contains(ids, prefer) && r.location(prefer) != nil {
 		ids = append(ids, prefer) // with --force, remove the move constraint even if it is for another node
 	}

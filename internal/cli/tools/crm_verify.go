@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/verify"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 )
@@ -48,13 +48,13 @@ func crmVerify(ctx context.Context, a *bufferedCall) int {
 			a.addError("%s", f)
 		}
 	}
-	faults, warnings := admin.CheckCIB(doc, a.Clock().Unix())
+	faults, warnings := verify.CheckCIB(doc, a.Clock().Unix())
 	verdict := "Configuration invalid"
 	switch {
 	case len(faults) > 0:
-		faults = append(append(faults, warnings...), admin.InvalidCIBLine)
+		faults = append(append(faults, warnings...), verify.InvalidCIBLine)
 	case len(problems) > 0:
-		faults = []string{admin.InvalidCIBLine}
+		faults = []string{verify.InvalidCIBLine}
 	case len(warnings) > 0: // as in Pacemaker 3.0, warnings have the same exit status as errors
 		faults, verdict = warnings, "Configuration may need attention"
 	default:

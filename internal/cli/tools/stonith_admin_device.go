@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/api"
@@ -161,13 +161,13 @@ func (s *stonithCall) register(ctx context.Context) int {
 		if !s.Agents().Installed(s.agentName()) {
 			return report.List{report.NewError("", "No such device")}
 		}
-		return admin.RegisterDevice(doc, s.subject, s.agentName().Type, s.params)
+		return stonith.RegisterDevice(doc, s.subject, s.agentName().Type, s.params)
 	})
 }
 
 func (s *stonithCall) deregister(ctx context.Context) int {
 	return s.editDevices(ctx, "Can't unregister device "+s.subject, func(doc *cib.Document) report.List {
-		return admin.DeregisterDevice(doc, s.subject)
+		return stonith.DeregisterDevice(doc, s.subject)
 	})
 }
 
@@ -184,13 +184,13 @@ func (s *stonithCall) registerLevel(ctx context.Context) int {
 		return s.endWith(exitUsage, "%s: --device is missing", failure)
 	}
 	return s.editDevices(ctx, failure, func(doc *cib.Document) report.List {
-		return admin.RegisterLevel(doc, admin.ParseRegisteredTarget(s.subject), int(s.index), devices)
+		return stonith.RegisterLevel(doc, stonith.ParseRegisteredTarget(s.subject), int(s.index), devices)
 	})
 }
 
 func (s *stonithCall) deregisterLevel(ctx context.Context) int {
 	return s.editDevices(ctx, "Can't unregister topology level "+strconv.Itoa(int(s.index))+" for "+s.subject, func(doc *cib.Document) report.List {
-		return admin.DeregisterLevel(doc, admin.ParseRegisteredTarget(s.subject), int(s.index))
+		return stonith.DeregisterLevel(doc, stonith.ParseRegisteredTarget(s.subject), int(s.index))
 	})
 }
 

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -244,7 +244,7 @@ const shutdownLogInterval = 30 * time.Second
 // DescribeRemaining lists the resources that are still active on this node, with the reasons. The text starts with "; "
 // so that it can be appended to a message.
 func (e *Evacuator) DescribeRemaining() string {
-	list, err := explain.WhyStillActive(e.opts.Cluster.Document(), []string{e.opts.NodeName}, admin.ApplyStep, time.Now())
+	list, err := explain.WhyStillActive(e.opts.Cluster.Document(), []string{e.opts.NodeName}, fix.ApplyStep, time.Now())
 	if err != nil || len(list) == 0 {
 		return "; see 'pcs status'"
 	}

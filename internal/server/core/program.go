@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/auth"
 	"gpcs/internal/server/library"
 )
@@ -36,7 +36,7 @@ func (b *Backend) LibraryCaller(u auth.User) library.Caller {
 		ResolveCloneID: func(ctx context.Context, name string) string {
 			// Ignore an unreadable CIB here, because the command itself reports that error.
 			if doc, err := b.Readable(ctx, u, true); err == nil {
-				if id, ok := admin.ResolveMasterName(doc, name); ok {
+				if id, ok := resource.ResolveMasterName(doc, name); ok {
 					return id
 				}
 			}

@@ -3,8 +3,8 @@ package library
 import (
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/auth"
 	"gpcs/internal/conf"
 )
@@ -78,14 +78,14 @@ func fencingCommands() []Command {
 	return inV1(auth.Write, []Command{
 		{Name: "fencing_topology.add_level", Params: "level target_type target_value devices force_device? force_node?",
 			decode: func(p *params) command.Request {
-				return command.AddLevel{Level: admin.Level{Index: p.id("level"), Target: p.levelTarget(), Devices: p.ids("devices")},
-					Allow: admin.LevelOverrides{UnknownNode: p.allow("force_node"), UnknownDevice: p.allow("force_device")}}
+				return command.AddLevel{Level: stonith.Level{Index: p.id("level"), Target: p.levelTarget(), Devices: p.ids("devices")},
+					Allow: stonith.LevelOverrides{UnknownNode: p.allow("force_node"), UnknownDevice: p.allow("force_device")}}
 			}},
 		{Name: "fencing_topology.remove_all_levels", decode: constant(command.DeleteLevels{})},
 		{Name: "fencing_topology.remove_levels_by_params",
 			Params: "level? target_type? target_value? devices? ignore_if_missing? target_may_be_a_device?",
 			decode: func(p *params) command.Request {
-				filter := admin.Level{Index: p.text("level"), Devices: p.list("devices")}
+				filter := stonith.Level{Index: p.text("level"), Devices: p.list("devices")}
 				if p.values["target_value"] != nil {
 					filter.Target = p.levelTarget()
 				}
@@ -100,21 +100,21 @@ func fencingCommands() []Command {
 	})
 }
 
-func (p *params) levelTarget() *admin.LevelTarget {
+func (p *params) levelTarget() *stonith.LevelTarget {
 	switch p.text("target_type") {
 	case "regexp":
-		return &admin.LevelTarget{Kind: "regexp", Value: p.id("target_value")}
+		return &stonith.LevelTarget{Kind: "regexp", Value: p.id("target_value")}
 	case "attribute":
 		pair := p.list("target_value")
 		if len(pair) != 2 || !validName(pair[0]) {
 			p.wrongType("target_value", "list of a name and a value")
 		}
-		return &admin.LevelTarget{Kind: "attrib", Value: strings.Join(pair, "=")}
+		return &stonith.LevelTarget{Kind: "attrib", Value: strings.Join(pair, "=")}
 	case "node", "":
 	default:
 		p.wrongType("target_type", "node, regexp or attribute")
 	}
-	return &admin.LevelTarget{Kind: "node", Value: p.id("target_value")}
+	return &stonith.LevelTarget{Kind: "node", Value: p.id("target_value")}
 }
 
 func (p *params) sbdOverrides() command.NodeOverrides {

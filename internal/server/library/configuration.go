@@ -4,7 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/acl"
+	"gpcs/internal/admin/alert"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/api"
@@ -29,7 +30,7 @@ func aclCommands() []Command {
 		{Name: "acl.remove_permission", Params: "permission_id", decode: func(p *params) command.Request {
 			return command.DeletePermission{ID: p.id("permission_id")}
 		}},
-	}, aclTargetCommands("target", admin.ACLUser), aclTargetCommands("group", admin.ACLGroup)))
+	}, aclTargetCommands("target", acl.User), aclTargetCommands("group", acl.Group)))
 }
 
 // aclTargetCommands returns the commands for users ("target") or for groups ("group").
@@ -51,8 +52,8 @@ func aclTargetCommands(subject, kind string) []Command {
 }
 
 // permissions returns permission_info_list, in which each item is a list of access, scope type and scope.
-func (p *params) permissions() []admin.Permission {
-	var permissions []admin.Permission
+func (p *params) permissions() []acl.Permission {
+	var permissions []acl.Permission
 	for _, item := range p.items("permission_info_list") {
 		nested := &params{values: map[string]any{"item": item}}
 		parts := nested.list("item")
@@ -60,15 +61,15 @@ func (p *params) permissions() []admin.Permission {
 			p.wrongType("permission_info_list", "list of three")
 			return nil
 		}
-		permissions = append(permissions, admin.Permission{Kind: strings.ToLower(parts[0]), Scope: strings.ToLower(parts[1]), Value: parts[2]})
+		permissions = append(permissions, acl.Permission{Kind: strings.ToLower(parts[0]), Scope: strings.ToLower(parts[1]), Value: parts[2]})
 	}
 	return permissions
 }
 
 func alertCommands() []Command {
 	const sets = " instance_attribute_dict meta_attribute_dict "
-	settings := func(p *params, plain ...edit.Pairs) admin.AlertArgs {
-		return admin.AlertArgs{Plain: slices.Concat(plain...), Options: p.pairs("instance_attribute_dict"), Meta: p.pairs("meta_attribute_dict")}
+	settings := func(p *params, plain ...edit.Pairs) alert.Args {
+		return alert.Args{Plain: slices.Concat(plain...), Options: p.pairs("instance_attribute_dict"), Meta: p.pairs("meta_attribute_dict")}
 	}
 	description := func(p *params) edit.Pairs { return optionalPair("description", p.text("description")) }
 	return inV1(auth.Write, []Command{

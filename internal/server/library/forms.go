@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/redact"
 )
@@ -134,7 +134,7 @@ func (f *Form) Unclone() command.Request {
 // ChangeGroup decodes resource_change_group. Without a new group, the resource leaves its group.
 func (f *Form) ChangeGroup() command.Request {
 	ids := []string{f.required("resource_id")}
-	position := admin.GroupPosition{Group: f.get("group_id"), Adjacent: f.get("in_group_reference_resource_id")}
+	position := resource.GroupPosition{Group: f.get("group_id"), Adjacent: f.get("in_group_reference_resource_id")}
 	if position.Group == "" {
 		return command.RemoveFromGroup{Group: f.required("old_group_id"), IDs: ids}
 	}

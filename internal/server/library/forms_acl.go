@@ -3,11 +3,11 @@ package library
 import (
 	"strings"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/acl"
 	"gpcs/internal/admin/command"
 )
 
-var aclKinds = map[string]string{"user": admin.ACLUser, "group": admin.ACLGroup}
+var aclKinds = map[string]string{"user": acl.User, "group": acl.Group}
 
 // CreateRole decodes the form of add_acl_role.
 func (f *Form) CreateRole() command.Request {
@@ -31,9 +31,9 @@ func (f *Form) AddACL() command.Request {
 	if item != "permission" {
 		f.reject("item", "invalid")
 	}
-	permission := admin.Permission{Kind: strings.ToLower(f.required("type")), Scope: strings.ToLower(f.required("xpath_id")),
+	permission := acl.Permission{Kind: strings.ToLower(f.required("type")), Scope: strings.ToLower(f.required("xpath_id")),
 		Value: f.required("query_id")}
-	return command.AddPermissions{Role: role, Permissions: []admin.Permission{permission}}
+	return command.AddPermissions{Role: role, Permissions: []acl.Permission{permission}}
 }
 
 // RemoveACL decodes the form of remove_acl.

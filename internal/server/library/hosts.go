@@ -1,8 +1,8 @@
 package library
 
 import (
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/conf"
@@ -21,7 +21,7 @@ func hostCommands() []Command {
 			return command.RemoveNodes{Nodes: p.ids("node_names"), NodeOverrides: p.nodeOverrides()}
 		}},
 		{Name: "cluster.node_add_remote", Params: "host_name server?", PlanContactsHosts: true, decode: func(p *params) command.Request {
-			return command.AddRemoteNode{Resource: admin.NewResource{ID: p.id("host_name"), Allow: admin.ForceCreate(p.force)},
+			return command.AddRemoteNode{Resource: resource.New{ID: p.id("host_name"), Allow: resource.ForceCreate(p.force)},
 				Address: p.text("server"), NodeOverrides: p.nodeOverrides()}
 		}},
 		{Name: "cluster.node_remove_remote", Params: "node_name", decode: func(p *params) command.Request {

@@ -3,8 +3,8 @@ package library
 import (
 	"slices"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/defaults"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib/edit"
@@ -14,7 +14,7 @@ import (
 // defaults.
 func resourceOptionCommands() []Command {
 	return slices.Concat(plainResource.operationCommands("resource"), fenceDevice.operationCommands("stonith"),
-		defaultsCommands("resource", admin.ResourceDefaults), defaultsCommands("operation", admin.OperationDefaults))
+		defaultsCommands("resource", defaults.Resources), defaultsCommands("operation", defaults.Operations))
 }
 
 func (k resourceKind) operationCommands(group string) []Command {
@@ -42,7 +42,7 @@ func (p *params) operation(name string) edit.Pairs {
 	return slices.Concat(optionalPair("name", action), op.Without("name"))
 }
 
-func defaultsCommands(subject string, of admin.DefaultsSection) []Command {
+func defaultsCommands(subject string, of defaults.Section) []Command {
 	prefix := "cib_options." + subject + "_defaults_"
 	return notInV1(auth.Write, []Command{
 		{Name: prefix + "config", Need: auth.Read, decode: constant(command.ReadDefaults{Of: of})},

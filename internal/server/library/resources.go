@@ -4,8 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/tag"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib/edit"
@@ -32,14 +33,14 @@ var (
 )
 
 func resourceCreationCommands() []Command {
-	const resource, device = "resource_id resource_agent_name operation_list", "stonith_id stonith_agent_name operations"
+	const primitive, device = "resource_id resource_agent_name operation_list", "stonith_id stonith_agent_name operations"
 	return inV1(auth.Write, []Command{
-		{Name: "resource.create", Params: resource + creationParams, decode: func(p *params) command.Request { return plainResource.create(p) }},
-		{Name: "resource.create_in_group", Params: resource + creationParams + groupParams, decode: plainResource.createInGroup},
-		{Name: "resource.create_as_clone", Params: resource + creationParams + "clone_meta_options clone_id? allow_incompatible_clone_meta_attributes?",
+		{Name: "resource.create", Params: primitive + creationParams, decode: func(p *params) command.Request { return plainResource.create(p) }},
+		{Name: "resource.create_in_group", Params: primitive + creationParams + groupParams, decode: plainResource.createInGroup},
+		{Name: "resource.create_as_clone", Params: primitive + creationParams + "clone_meta_options clone_id? allow_incompatible_clone_meta_attributes?",
 			decode: func(p *params) command.Request {
 				r := plainResource.create(p)
-				r.Resource.Clone = &admin.Clone{ID: p.text("clone_id"), Meta: p.pairs("clone_meta_options")}
+				r.Resource.Clone = &resource.Clone{ID: p.text("clone_id"), Meta: p.pairs("clone_meta_options")}
 				return r
 			}},
 		{Name: "stonith.create", Params: device + creationParams, decode: func(p *params) command.Request { return fenceDevice.create(p) }},
@@ -49,10 +50,10 @@ func resourceCreationCommands() []Command {
 
 func (k resourceKind) create(p *params) command.CreateResource {
 	return command.CreateResource{
-		Resource: admin.NewResource{
+		Resource: resource.New{
 			ID: p.id(k.id), Attributes: p.pairs("instance_attributes"), Meta: p.pairs("meta_attributes"), Operations: p.operations(k.operations),
 			MonitorsOnly: p.isFalse("use_default_operations"), Disabled: p.isTrue("ensure_disabled"),
-			Allow: admin.CreateOverrides{
+			Allow: resource.CreateOverrides{
 				AbsentAgent:           p.allow("allow_absent_agent"),
 				InvalidOperation:      p.allow("allow_invalid_operation"),
 				InvalidAttributes:     p.allow("allow_invalid_instance_attributes"),
@@ -111,8 +112,8 @@ func (p *params) operations(name string) []edit.Pairs {
 	return operations
 }
 
-func (p *params) groupPosition() admin.GroupPosition {
-	m := admin.GroupPosition{Group: p.id("group_id"), Adjacent: p.text("adjacent_resource_id")}
+func (p *params) groupPosition() resource.GroupPosition {
+	m := resource.GroupPosition{Group: p.id("group_id"), Adjacent: p.text("adjacent_resource_id")}
 	m.After = p.isTrue("put_after_adjacent") && m.Adjacent != ""
 	return m
 }
@@ -196,7 +197,7 @@ func resourceEditCommands() []Command {
 			return command.RemoveFromGroup{Group: p.id("group_id"), IDs: p.list("resource_id_list"), Wait: p.wait()}
 		}},
 		{Name: "resource.clone", Params: "resource_id clone_meta_options? wait?", decode: func(p *params) command.Request {
-			clone := admin.Clone{Meta: p.pairs("clone_meta_options")}
+			clone := resource.Clone{Meta: p.pairs("clone_meta_options")}
 			return command.CloneResource{ID: p.id("resource_id"), Clone: clone, Force: p.force, Wait: p.wait()}
 		}},
 		{Name: "resource.unclone", Params: "resource_id wait?", decode: func(p *params) command.Request {
@@ -240,7 +241,7 @@ func tagCommands() []Command {
 		}},
 		{Name: "tag.remove", Params: "tag_list", decode: func(p *params) command.Request { return command.DeleteTags{IDs: p.ids("tag_list")} }},
 		{Name: "tag.update", Params: "tag_id idref_add idref_remove adjacent_idref? put_after_adjacent?", decode: func(p *params) command.Request {
-			change := admin.TagChange{Add: p.list("idref_add"), Remove: p.list("idref_remove"), Adjacent: p.text("adjacent_idref")}
+			change := tag.Change{Add: p.list("idref_add"), Remove: p.list("idref_remove"), Adjacent: p.text("adjacent_idref")}
 			change.Before = !p.isTrue("put_after_adjacent") && change.Adjacent != ""
 			if len(change.Add)+len(change.Remove) == 0 {
 				p.failEmpty("idref_add")

@@ -13,9 +13,10 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
+	"gpcs/internal/admin/resource"
+	"gpcs/internal/admin/stonith"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 )
@@ -154,13 +155,13 @@ func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
 		`{"resource_id":"r","resource_agent_name":"a","operation_list":[],"meta_attributes":{},"instance_attributes":{},"clone_meta_options":{}}`,
 		func(r command.Request) any { return r.(command.CreateResource).Resource.Allow },
 		map[string]any{
-			"allow_absent_agent":                       admin.CreateOverrides{AbsentAgent: true},
-			"allow_invalid_operation":                  admin.CreateOverrides{InvalidOperation: true},
-			"allow_invalid_instance_attributes":        admin.CreateOverrides{InvalidAttributes: true},
-			"allow_not_suitable_command":               admin.CreateOverrides{UnsuitableCommand: true},
-			"allow_incompatible_clone_meta_attributes": admin.CreateOverrides{IncompatibleCloneMeta: true},
+			"allow_absent_agent":                       resource.CreateOverrides{AbsentAgent: true},
+			"allow_invalid_operation":                  resource.CreateOverrides{InvalidOperation: true},
+			"allow_invalid_instance_attributes":        resource.CreateOverrides{InvalidAttributes: true},
+			"allow_not_suitable_command":               resource.CreateOverrides{UnsuitableCommand: true},
+			"allow_incompatible_clone_meta_attributes": resource.CreateOverrides{IncompatibleCloneMeta: true},
 		},
-		admin.CreateOverrides{AbsentAgent: true, InvalidOperation: true, InvalidAttributes: true, UnsuitableCommand: true, IncompatibleCloneMeta: true},
+		resource.CreateOverrides{AbsentAgent: true, InvalidOperation: true, InvalidAttributes: true, UnsuitableCommand: true, IncompatibleCloneMeta: true},
 	}, {
 		"constraint.order.create_with_set", `{"resource_set_list":[{"ids":["a"]}],"constraint_options":{}}`,
 		func(r command.Request) any { return r.(command.AddSetConstraint).Allow },
@@ -169,8 +170,8 @@ func TestRun_EachOverrideSetsOnlyItsField(t *testing.T) {
 	}, {
 		"fencing_topology.add_level", `{"level":1,"target_type":"node","target_value":"n","devices":["d"]}`,
 		func(r command.Request) any { return r.(command.AddLevel).Allow },
-		map[string]any{"force_node": admin.LevelOverrides{UnknownNode: true}, "force_device": admin.LevelOverrides{UnknownDevice: true}},
-		admin.LevelOverrides{UnknownNode: true, UnknownDevice: true},
+		map[string]any{"force_node": stonith.LevelOverrides{UnknownNode: true}, "force_device": stonith.LevelOverrides{UnknownDevice: true}},
+		stonith.LevelOverrides{UnknownNode: true, UnknownDevice: true},
 	}, {
 		"sbd.enable_sbd", `{"default_watchdog":null,"watchdog_dict":{},"sbd_options":{}}`,
 		func(r command.Request) any {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/property"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/server/pcsd"
@@ -22,7 +22,7 @@ const (
 )
 
 func (s *Server) propertyDefinitions(pcsd.Call) pcsd.Response {
-	return pcsd.Response{JSON: json.RawMessage(admin.PropertyDefinitions())}
+	return pcsd.Response{JSON: json.RawMessage(property.Definitions())}
 }
 
 // clusterStatus serves cluster_status, from which pcs-web-ui renders the cluster. If cluster services are stopped on

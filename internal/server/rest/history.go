@@ -7,7 +7,8 @@ import (
 	"net/http"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
+	"gpcs/internal/admin/listing"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
@@ -232,7 +233,7 @@ func (p *historyView) configuration(r *history.Record) ([]string, error) {
 	if doc, err = p.readable(doc); err != nil {
 		return nil, err
 	}
-	return admin.ConfigLines(redact.FromCIB(doc, p.private).Document(doc), false, p.now), nil
+	return listing.ConfigLines(redact.FromCIB(doc, p.private).Document(doc), false, p.now), nil
 }
 
 // getBlame returns the last change of each option of an element, or of the whole configuration.
@@ -298,7 +299,7 @@ func (s *Server) getWhy(w http.ResponseWriter, r *http.Request, user auth.User) 
 	if doc, err = p.readable(doc); err != nil {
 		return err
 	}
-	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: admin.ApplyStep}, id, at)
+	chain, err := explain.WhyWith(doc, explain.Context{Votes: votes, Apply: fix.ApplyStep}, id, at)
 	if errors.Is(err, explain.ErrNoResource) {
 		return &api.Error{Code: api.CodeNotFound, Message: fmt.Sprintf("resource or group '%s' does not exist", id)}
 	}

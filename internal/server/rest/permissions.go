@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"gpcs/internal/admin"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/shell"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/server/core"
@@ -32,7 +32,7 @@ func (s *Server) setPermission(r *http.Request, user auth.User, change api.Permi
 		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}
 	record := api.CommandRecord{Client: "pcs", User: author(user, change.User), Reason: change.Reason,
-		Command: "pcs " + admin.CommandLine(request.Args())}
+		Command: "pcs " + shell.Join(request.Args())}
 	err, sendErr := s.ChangePermissions(r.Context(), user, record, func(list []auth.Permission) []auth.Permission {
 		return auth.WithPermission(list, change.Permission)
 	})

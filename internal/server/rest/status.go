@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
@@ -126,7 +126,7 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 	if visible != doc {
 		g.State = core.VisibleState(state, doc, visible)
 	}
-	overview, err := explain.Inspect(visible, explain.Context{Votes: nodestate.ExplainVotes(state), Apply: admin.ApplyStep}, now)
+	overview, err := explain.Inspect(visible, explain.Context{Votes: nodestate.ExplainVotes(state), Apply: fix.ApplyStep}, now)
 	if err != nil {
 		return nil, err
 	}

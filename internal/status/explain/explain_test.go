@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/explain"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")
 
-var withTrials = explain.Context{Apply: admin.ApplyStep}
+var withTrials = explain.Context{Apply: fix.ApplyStep}
 
 var now = time.Unix(1700000000, 0).UTC()
 
@@ -83,7 +83,7 @@ func TestWhyStillActive(t *testing.T) {
 		{"maintenance", ranOnN1, `<nvpair id="o2" name="maintenance-mode" value="true"/>`,
 			"ip is active on n1: the cluster is in maintenance mode and does not manage resources (pcs property set maintenance-mode=false)"},
 	} {
-		list, err := explain.WhyStillActive(cluster(t, primitives, "", c.options, c.onN1, ""), []string{"n1"}, admin.ApplyStep, now)
+		list, err := explain.WhyStillActive(cluster(t, primitives, "", c.options, c.onN1, ""), []string{"n1"}, fix.ApplyStep, now)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/cib"
 	"gpcs/internal/status/explain"
 )
@@ -224,7 +224,7 @@ func TestWhyWith_Causes(t *testing.T) {
 			if c.settle {
 				settled(t, doc)
 			}
-			chain, err := explain.WhyWith(doc, explain.Context{Votes: c.votes, Apply: admin.ApplyStep}, c.ask, now)
+			chain, err := explain.WhyWith(doc, explain.Context{Votes: c.votes, Apply: fix.ApplyStep}, c.ask, now)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,7 +12,7 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// Applier makes the change of a step in doc, with the code of the real command. It is admin.ApplyStep, which this
+// Applier makes the change of a step in doc, with the code of the real command. It is fix.ApplyStep, which this
 // package cannot import.
 type Applier func(doc *cib.Document, step Step, now time.Time) error
 

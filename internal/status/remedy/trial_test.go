@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/admin"
+	"gpcs/internal/admin/fix"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/status/remedy"
@@ -58,7 +58,7 @@ func TestTrial_Try(t *testing.T) {
 		{remedy.Meta("bmc", true, "target-role", "Stopped"), "weakens"},
 		{remedy.Meta("db", false, "requires", "nothing"), "weakens"},
 	} {
-		_, err := remedy.NewTrial(doc, admin.ApplyStep, time.Unix(0, 0)).Try([]remedy.Step{test.step})
+		_, err := remedy.NewTrial(doc, fix.ApplyStep, time.Unix(0, 0)).Try([]remedy.Step{test.step})
 		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s: error = %v, want %q", remedy.CommandLine(test.step), err, test.want)
 		}

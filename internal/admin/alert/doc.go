@@ -1,0 +1,2 @@
+// Package alert edits and prints alerts and their recipients.
+package alert

@@ -1,0 +1,2 @@
+// Package expiry sets and cancels the expiry times that --for attaches to overrides, such as standby or a ban.
+package expiry

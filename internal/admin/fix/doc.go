@@ -1,0 +1,2 @@
+// Package fix applies a suggested command to a CIB, so that the suggestion can be simulated before it is shown.
+package fix

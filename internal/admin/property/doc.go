@@ -1,0 +1,2 @@
+// Package property validates, sets, describes and prints cluster properties.
+package property

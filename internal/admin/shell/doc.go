@@ -1,0 +1,2 @@
+// Package shell formats command lines for a POSIX shell.
+package shell
