@@ -20,12 +20,6 @@ const (
 	maxStartRetry = 8 * time.Second
 )
 
-// awaitSettled resets the crash counter once this node has joined and the cluster is idle.
-func (i *instance) awaitSettled(ctx context.Context) error {
-	crashloop.NewCounter(i.root).ResetWhenSettled(ctx, i.executor.Joined, i.waitIdle)
-	return nil
-}
-
 // startAtBoot starts cluster services without an administrator's command, and keeps trying if that fails. The caller
 // must hold d.commands.
 func (d *Daemon) startAtBoot() error {

@@ -117,7 +117,7 @@ func New(opts Options) (*Daemon, error) {
 func (d *Daemon) unitState() (s systemd.State) {
 	_ = d.withCommandLock(func() error {
 		if i := d.current(); i != nil {
-			s = systemd.State{Corosync: true, Pacemaker: !i.evacuator.Evacuated(), Qdevice: i.active.cfg.Device != nil && !i.active.cfg.DeviceStopped}
+			s = systemd.State{Corosync: true, Pacemaker: !i.resources.evacuator.Evacuated(), Qdevice: i.config.active.cfg.Device != nil && !i.config.active.cfg.DeviceStopped}
 		}
 		return nil
 	})
@@ -275,6 +275,11 @@ func (d *Daemon) running() (*instance, error) {
 		Message: "cluster services are not running on " + d.name + "; start them with 'pcs cluster start'"}
 }
 
+// dial opens a cluster connection to another node.
+func (d *Daemon) dial(ctx context.Context, dialer *net.Dialer, _ uint32, host string) (net.Conn, error) {
+	return dialer.DialContext(ctx, "tcp", net.JoinHostPort(host, strconv.Itoa(d.opts.Port)))
+}
+
 // handleStream passes a cluster connection from another node to cluster services. It closes the connection if they are
 // stopped.
 func (d *Daemon) handleStream(conn net.Conn) {
@@ -302,23 +307,23 @@ func (d *Daemon) State() api.State {
 	}
 	d.mu.Unlock()
 	if i != nil {
-		s.Running = !i.evacuator.Evacuated()
+		s.Running = !i.resources.evacuator.Evacuated()
 		i.cluster.State().Fill(&s)
 		for n, m := range s.View.Members {
 			if m.Online {
 				s.View.Members[n].SilentMS = time.Since(i.cluster.LastAcknowledged(m.ID)).Milliseconds()
 			}
 		}
-		s.Fencing = i.fenceTests()
-		s.Warnings = append(s.Warnings, i.warnings.List()...)
+		s.Fencing = fenceTests(i.fencing.service)
+		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
 		if u := i.cluster.Document().Unconfirmed(); u != nil {
-			s.Warnings = append(s.Warnings, unconfirmedWarning(u, i.recorder.RollbackHold(u)))
+			s.Warnings = append(s.Warnings, unconfirmedWarning(u, i.reporting.recorder.RollbackHold(u)))
 		}
 		if text := reboot.Warning(i.cluster.Document().RebootJob()); text != "" {
 			s.Warnings = append(s.Warnings, text)
 		}
-		s.Private = i.attributes.Private()
-		s.Watchdog = i.watchdog.Device()
+		s.Private = i.attributes.service.Private()
+		s.Watchdog = i.fencing.watchdog.Device()
 	}
 	s.Warnings = append(s.Warnings, d.hostWarnings.List()...)
 	s.Warnings = append(s.Warnings, warnings.LostChanges(d.opts.Root)...)

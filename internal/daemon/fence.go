@@ -5,55 +5,59 @@ import (
 	"context"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/membership"
+	"gpcs/internal/daemon/driver"
 	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
+	"gpcs/internal/fence/selffence/member"
 	"gpcs/internal/history"
 )
 
-// fencingNode implements service.Node with the other components of an instance.
-type fencingNode struct{ i *instance }
+// fencingNode implements service.Node. The fencing service is created before the components that it uses, so cluster,
+// watchdog and driver are set later. They are all set before cluster services start.
+type fencingNode struct {
+	views    *viewCache
+	cluster  *cluster.Cluster
+	watchdog *member.Service
+	driver   *driver.Driver
+}
 
-func (n fencingNode) Cluster() fencer.Cluster {
-	s := n.i.cluster.CachedState()
-	c := coordinator.FencerCluster(s.Status, n.i.views.of(s), n.i.cluster.HoldsLease())
-	c.Doc, c.Suspects = n.i.cluster.Document(), s.Suspects
+func (n *fencingNode) Cluster() fencer.Cluster {
+	s := n.cluster.CachedState()
+	c := coordinator.FencerCluster(s.Status, n.views.of(s), n.cluster.HoldsLease())
+	c.Doc, c.Suspects = n.cluster.Document(), s.Suspects
 	return c
 }
 
-func (n fencingNode) Send(ctx context.Context, m fencer.Send) error {
-	return n.i.cluster.Send(ctx, m.To, m.Kind, m.Payload)
+func (n *fencingNode) Send(ctx context.Context, m fencer.Send) error {
+	return n.cluster.Send(ctx, m.To, m.Kind, m.Payload)
 }
 
-func (n fencingNode) Reset(from uint32) { n.i.watchdog.Reset(from) }
+func (n *fencingNode) Reset(from uint32) { n.watchdog.Reset(from) }
 
-func (n fencingNode) Expel(e fencer.Expel) { n.i.cluster.Expel(membership.Peer(e)) }
+func (n *fencingNode) Expel(e fencer.Expel) { n.cluster.Expel(membership.Peer(e)) }
 
-func (n fencingNode) Report(ctx context.Context, r fencer.Report) { n.i.engine.post(ctx, r.Deliver) }
-
-func (i *instance) newFencing() *service.Service {
-	return service.New(service.Options{Root: i.root, Log: i.fenceLog(), Node: fencingNode{i},
-		Fencer: fencer.Config{Self: i.self, Name: i.name, ID: i.uuid}})
-}
+func (n *fencingNode) Report(ctx context.Context, r fencer.Report) { n.driver.Post(ctx, r.Deliver) }
 
 // watchMembershipForFencing updates the fencing service on every membership change.
 // Unlike the controller, the service must also learn that a view has closed.
-func (i *instance) watchMembershipForFencing(ctx context.Context) error {
-	states, stop := i.cluster.Watch()
+func watchMembershipForFencing(ctx context.Context, c *cluster.Cluster, fencing *service.Service) error {
+	states, stop := c.Watch()
 	defer stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-states:
-			i.fencing.Update()
+			fencing.Update()
 		}
 	}
 }
 
-func (i *instance) fenceTests() (list []api.FenceTest) {
-	for _, t := range i.fencing.Tests() {
+func fenceTests(fencing *service.Service) (list []api.FenceTest) {
+	for _, t := range fencing.Tests() {
 		list = append(list, api.FenceTest{Device: t.Device, Node: t.Node, GoodMS: t.GoodMS, TriedMS: t.TriedMS, Error: t.Error})
 	}
 	return list
@@ -67,13 +71,13 @@ func (d *Daemon) Fence(ctx context.Context, r api.FenceRequest) error {
 	}
 	r.Client = cmp.Or(r.Client, "stonith_admin")
 	if !history.IsUserClient(r.Client) {
-		return i.fenceRequests.Fence(ctx, r)
+		return i.fencing.requests.Fence(ctx, r)
 	}
 	record := fenceCommand(r)
-	i.recorder.CommandRan(record) // record before fencing, because this node may be the target
-	if err = i.fenceRequests.Fence(ctx, r); err != nil && ctx.Err() == nil && i.ctx.Err() == nil {
+	i.reporting.recorder.CommandRan(record) // record before fencing, because this node may be the target
+	if err = i.fencing.requests.Fence(ctx, r); err != nil && ctx.Err() == nil && i.life.ctx.Err() == nil {
 		record.Failed = true
-		i.recorder.CommandRan(record)
+		i.reporting.recorder.CommandRan(record)
 	}
 	return err
 }
@@ -84,5 +88,5 @@ func (d *Daemon) useFenceDevice(ctx context.Context, r api.FenceDeviceRequest) (
 	if err != nil {
 		return api.FenceDeviceResult{}, err
 	}
-	return i.fenceRequests.UseDevice(ctx, r)
+	return i.fencing.requests.UseDevice(ctx, r)
 }

@@ -4,43 +4,61 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"os"
 	"time"
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/executor"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/watchdog"
 )
 
-// handleOwnFencing reports whether the CIB records this incarnation of the daemon as fenced, and reacts if it does.
+// ownFencing describes how this node continues after it has survived being fenced.
+type ownFencing struct {
+	leave  bool // true if the node must leave the cluster
+	fabric bool // true if the fence device unfences nodes when they join
+}
+
+// ownFencingDetector detects that the cluster has fenced this node although the node is alive.
+type ownFencingDetector struct {
+	node     localNode
+	log      *slog.Logger
+	cluster  *cluster.Cluster
+	executor *executor.Executor
+	restart  func(ownFencing) // restarts cluster services in the background
+}
+
+// handle reports whether the CIB records this incarnation of the daemon as fenced, and reacts if it does.
 // This happens if a fence device reported a false success, or an administrator wrongly confirmed the fencing. Other
 // nodes may then start the resources that run here.
 //
 // The node releases its virtual IPs immediately and restarts cluster services, so that the cluster probes it again.
 // Depending on fencing-reaction, the node then stays in the cluster or leaves it. With panic, it brings the machine
 // down instead of restarting cluster services.
-func (i *instance) handleOwnFencing(doc *cib.Document) bool {
-	s := i.cluster.CachedState()
+func (f *ownFencingDetector) handle(doc *cib.Document) bool {
+	s := f.cluster.CachedState()
 	for _, m := range s.Members {
-		if m.ID != i.self || !controller.WasFenced(doc, i.node().ID, m.Incarnation) {
+		if m.ID != f.node.id || !controller.WasFenced(doc, f.node.inCIB().ID, m.Incarnation) {
 			continue
 		}
-		i.log.Error("this node was fenced and is still alive; releasing virtual IPs and rejoining the cluster. " +
+		f.log.Error("this node was fenced and is still alive; releasing virtual IPs and rejoining the cluster. " +
 			"Check the fence device that reported it as off; see 'pcs stonith ledger'")
-		i.executor.Withdraw()
-		i.fabricFenced = fence.WasFabricFenced(doc, i.name)
+		f.executor.Withdraw()
+		fabric := fence.WasFabricFenced(doc, f.node.name)
 		reaction := controller.FenceReaction(doc, time.Now())
 		if reaction == controller.Panic {
 			action := cmp.Or(os.Getenv("PCMK_panic_action"), "reboot")
-			i.log.Error("fencing-reaction is panic: running the panic action on this machine", "action", action)
-			if err := watchdog.OpenMachine(i.root).Reset(watchdog.PanicAction(action), nil); err != nil {
-				i.log.Error("failed to run the panic action; leaving the cluster instead", "err", err)
+			f.log.Error("fencing-reaction is panic: running the panic action on this machine", "action", action)
+			if err := watchdog.OpenMachine(f.node.root).Reset(watchdog.PanicAction(action), nil); err != nil {
+				f.log.Error("failed to run the panic action; leaving the cluster instead", "err", err)
 			}
 		}
-		i.restart(i, reaction != controller.Rejoin)
+		f.restart(ownFencing{leave: reaction != controller.Rejoin, fabric: fabric})
 		return true
 	}
 	return false
@@ -50,24 +68,24 @@ func (i *instance) handleOwnFencing(doc *cib.Document) bool {
 const reprobeTimeout = time.Minute
 
 // restartAfterFencing restarts cluster services if i is still the current instance. The cluster then probes this node
-// and stops the resources that must not run here. If leave is true, the node leaves the cluster afterwards. The restart
-// stops i, so it runs in a goroutine of the daemon.
-func (d *Daemon) restartAfterFencing(i *instance, leave bool) {
+// and stops the resources that must not run here. If f.leave is true, the node leaves the cluster afterwards. The
+// restart stops i, so it runs in a goroutine of the daemon.
+func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 	d.work.Go(func() {
 		replaced := false
 		err := d.withCommandLock(func() error {
 			if replaced = d.current() != i; replaced {
 				return nil
 			}
-			if i.fabricFenced {
-				return d.rejoinAfterFabricFencing(i, leave)
+			if f.fabric {
+				return d.rejoinAfterFabricFencing(i, f.leave)
 			}
 			if err := d.killServices(); err != nil {
 				return err
 			}
 			return d.finishRestart()
 		})
-		if err == nil && leave && !replaced && !i.fabricFenced {
+		if err == nil && f.leave && !replaced && !f.fabric {
 			d.log.Error("this node was fenced while it was alive; leaving the cluster")
 			probeCtx, cancel := context.WithTimeout(d.ctx, reprobeTimeout)
 			_ = d.Idle(probeCtx) // a shutdown request takes effect only after the node has rejoined
@@ -87,9 +105,9 @@ func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
 	if err := d.killServices(); err != nil {
 		return err
 	}
-	if left := i.executor.StopAll(d.ctx); len(left) > 0 {
+	if left := i.resources.executor.StopAll(d.ctx); len(left) > 0 {
 		text := fmt.Sprintf("Node %s was fenced from its storage or network and could not stop %s. It stays out of the cluster, "+
-			"because joining would restore its access while other nodes use the data. Restart this machine", i.name, report.Quote(left))
+			"because joining would restore its access while other nodes use the data. Restart this machine", i.node.name, report.Quote(left))
 		d.log.Error(text)
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -100,21 +118,4 @@ func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
 		return nil
 	}
 	return d.startServices()
-}
-
-// submitLedger adds the records of this node's fencing ledger that are missing from the CIB. Records are missing after
-// a restart of the whole cluster, or after this node was partitioned.
-func (i *instance) submitLedger(ctx context.Context) {
-	// Remove rejoined nodes from the saved list of departed nodes before the controller acts on the view.
-	i.fencing.Update()
-	ops := fence.Offer(i.cluster.Document(), i.fencing.Records())
-	if len(ops) == 0 {
-		return
-	}
-	i.group.Go(func() error {
-		if _, err := i.cluster.Submit(ctx, cib.Request{Origin: i.name, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}); err != nil {
-			i.fenceLog().Warn("failed to submit fencing ledger records to the CIB", "records", len(ops), "err", err)
-		}
-		return nil
-	})
 }

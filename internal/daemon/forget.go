@@ -75,5 +75,5 @@ func (d *Daemon) Refresh(ctx context.Context, r api.RefreshRequest) error {
 	if err != nil {
 		return err
 	}
-	return i.refresher.Refresh(ctx, r)
+	return i.resources.refresher.Refresh(ctx, r)
 }

@@ -17,7 +17,7 @@ import (
 // Refused records refused logins in the history, if cluster services are running.
 func (d *Daemon) Refused(user, source string, times int) {
 	if i := d.current(); i != nil {
-		i.recorder.LoginRefused(user, source, times)
+		i.reporting.recorder.LoginRefused(user, source, times)
 	}
 }
 
@@ -25,7 +25,7 @@ func (d *Daemon) Refused(user, source string, times int) {
 func (d *Daemon) RecordCommand(c api.CommandRecord) error {
 	i, err := d.running()
 	if err == nil {
-		i.recorder.CommandRan(c)
+		i.reporting.recorder.CommandRan(c)
 	}
 	return err
 }
@@ -36,7 +36,7 @@ func (d *Daemon) FlushHistory(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return i.recorder.Flush(ctx)
+	return i.reporting.recorder.Flush(ctx)
 }
 
 // fenceCommand returns the history's description of a fencing request.
@@ -55,7 +55,7 @@ func (d *Daemon) Follow(since string) (*store.Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	return i.recorder.Follow(since)
+	return i.reporting.recorder.Follow(since)
 }
 
 // unconfirmedWarning returns the status warning about changes that an administrator has not confirmed. hold is the

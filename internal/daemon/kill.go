@@ -27,11 +27,11 @@ func (d *Daemon) killNode(ctx context.Context, nodeID uint32, reason string) err
 	if err != nil {
 		return err
 	}
-	s, k := i.cluster.State(), killRequest{i.name, reason}
+	s, k := i.cluster.State(), killRequest{i.node.name, reason}
 	for _, m := range s.Members {
 		switch {
 		case m.ID != nodeID || !m.Online:
-		case nodeID == i.self:
+		case nodeID == i.node.id:
 			return d.killSelf(i, k)
 		default:
 			i.log.Warn("killing node at the request of a client", "node", m.Name, "reason", reason)
@@ -63,9 +63,9 @@ func (d *Daemon) killSelf(i *instance, k killRequest) error {
 		if d.current() != i {
 			return nil
 		}
-		why := fmt.Sprintf("Cluster services on %s stopped at %s because a client on %s killed the node (%s)", i.name, time.Now().Format(time.DateTime), k.By, k.Reason)
+		why := fmt.Sprintf("Cluster services on %s stopped at %s because a client on %s killed the node (%s)", i.node.name, time.Now().Format(time.DateTime), k.By, k.Reason)
 		i.log.Error(why)
-		i.executor.Withdraw()
+		i.resources.executor.Withdraw()
 		err := d.killServices()
 		d.mu.Lock()
 		defer d.mu.Unlock()

@@ -18,7 +18,7 @@ func TestDaemon_AppliesStartState(t *testing.T) {
 		n.write(n.root.Join("/etc/default/pacemaker"), "PCMK_node_start_state="+test.state+"\n")
 		n.mustDo("start")
 		i := n.current()
-		wait.Until(t, "the start state to settle", func() bool { return i.executor.Joined() && !i.startState.Pending() })
+		wait.Until(t, "the start state to settle", func() bool { return i.resources.executor.Joined() && !i.resources.record.startState.Pending() })
 		must(t, n.Idle(n.context()))
 		history := cib.History(i.cluster.Document(), "1", "slow")
 		if history == nil {

@@ -5,17 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 )
-
-// newReboots creates the component for rolling reboots. i.cluster must be set.
-func (i *instance) newReboots(d *Daemon) *rebootd.Service {
-	return rebootd.New(i.ctx, rebootd.Options{Log: i.log, NodeName: i.name, Cluster: i.cluster, Host: d.rebootHost, WaitIdle: i.waitIdle,
-		Depart: func(job *cib.RebootJob) { d.work.Go(func() { d.rebootFor(i, job) }) }})
-}
 
 // RebootHosts returns the host information of each member that is needed to plan a rolling reboot.
 func (d *Daemon) RebootHosts(ctx context.Context) ([]api.RebootHost, error) {
@@ -37,13 +30,13 @@ func (d *Daemon) ControlReboot(ctx context.Context, r api.RebootRequest) error {
 
 // rebootFor leaves the cluster cleanly and reboots the host. If that fails, the node returns to the cluster.
 func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
-	if err := i.reboots.CheckDeparture(i.ctx, job.ID); err != nil {
+	if err := i.reboots.CheckDeparture(i.life.ctx, job.ID); err != nil {
 		d.log.Error("failed to reboot the host", "err", err)
 		d.rebootHost.Failed(job.ID, err)
 		return
 	}
-	i.recorder.CommandRan(api.CommandRecord{User: job.User, Client: "pcs", Invocation: job.ID, Stops: []string{i.name},
-		Command: "rolling reboot: stop cluster services on " + i.name})
+	i.reporting.recorder.CommandRan(api.CommandRecord{User: job.User, Client: "pcs", Invocation: job.ID, Stops: []string{i.node.name},
+		Command: "rolling reboot: stop cluster services on " + i.node.name})
 	left, err := d.leaveFor(i, job)
 	if err == nil {
 		d.log.Warn("rebooting the host for a rolling reboot", "user", job.User)
@@ -68,16 +61,16 @@ func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
 // leaveFor stops cluster services for a rolling reboot. Unlike a normal stop, it fails if the node cannot announce a
 // clean departure. left reports whether cluster services were stopped.
 func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error) {
-	if err := d.evacuate(i.ctx); err != nil {
+	if err := d.evacuate(i.life.ctx); err != nil {
 		return false, fmt.Errorf("stop resources: %w", err)
 	}
 	// Check only after the shutdown request is in the CIB, to avoid a race with an abort. Either this check detects
 	// that the job was aborted, or the next job detects the shutdown request.
-	if err := i.reboots.CheckDeparture(i.ctx, job.ID); err != nil {
+	if err := i.reboots.CheckDeparture(i.life.ctx, job.ID); err != nil {
 		return false, err
 	}
 	err = d.withCommandLock(func() error {
-		if d.current() != i || !i.evacuator.Evacuated() || !i.mayLeave() {
+		if d.current() != i || !i.resources.evacuator.Evacuated() || !i.resources.guard.mayLeave() {
 			return errors.New("the node cannot leave the cluster cleanly")
 		}
 		left = true

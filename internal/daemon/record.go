@@ -2,17 +2,26 @@ package daemon
 
 import (
 	"context"
-	"time"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/model"
+	"gpcs/internal/cluster"
+	"gpcs/internal/daemon/nodesettings"
+	"gpcs/internal/engine/executor"
 )
 
-// watchRecord makes the executor submit the operation record whenever this node joins.
-func (i *instance) watchRecord(ctx context.Context) error {
-	docs, stopDocs := i.cluster.WatchDocument()
+// recordKeeper makes the executor submit the operation record whenever this node joins.
+type recordKeeper struct {
+	nodeID     string
+	cluster    *cluster.Cluster
+	views      *viewCache
+	executor   *executor.Executor
+	startState *nodesettings.StartState
+}
+
+func (k *recordKeeper) run(ctx context.Context) error {
+	docs, stopDocs := k.cluster.WatchDocument()
 	defer stopDocs()
-	states, stopStates := i.cluster.Watch()
+	states, stopStates := k.cluster.Watch()
 	defer stopStates()
 	for {
 		select {
@@ -21,37 +30,20 @@ func (i *instance) watchRecord(ctx context.Context) error {
 		case <-docs:
 		case <-states:
 		}
-		i.syncRecord()
+		k.sync()
 	}
 }
 
-func (i *instance) syncRecord() {
-	i.startState.Settle()
-	i.executor.Document(func() (*cib.Document, string, string) {
-		return i.cluster.Document(), i.node().ID, i.views.of(i.cluster.CachedState()).MembershipID()
+// submitted notifies the executor that its operation record has been submitted.
+func (k *recordKeeper) submitted() {
+	k.executor.Submitted()
+	k.sync()
+}
+
+// sync passes the current CIB and membership to the executor.
+func (k *recordKeeper) sync() {
+	k.startState.Settle()
+	k.executor.Document(func() (*cib.Document, string, string) {
+		return k.cluster.Document(), k.nodeID, k.views.of(k.cluster.CachedState()).MembershipID()
 	})
-}
-
-// activeManaged returns the managed resources that may be active on this node according to its operation record.
-func (i *instance) activeManaged() []string {
-	return managedOn(i.cluster.Document(), i.name, i.executor.Active())
-}
-
-// managedOn returns the subset of resources that the cluster manages on a node. If the CIB cannot be read, it returns
-// all of them.
-func managedOn(doc *cib.Document, node string, resources []string) []string {
-	if len(resources) == 0 || doc == nil {
-		return resources
-	}
-	c, err := model.UnpackForExecution(doc, time.Now().Unix())
-	if err != nil {
-		return resources
-	}
-	return c.ManagedOn(node, resources)
-}
-
-// mayLeave reports whether this node may announce a clean departure, after which the other nodes start its resources
-// without fencing it.
-func (i *instance) mayLeave() bool {
-	return (i.evacuator.Evacuated() || i.executor.Joined()) && len(i.activeManaged()) == 0
 }

@@ -25,8 +25,8 @@ func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 	n.mustDo("kill")
 	n.mustDo("start")
 	i := n.current()
-	wait.Until(t, "the node to join", i.executor.Joined)
-	if i.mayLeave() {
+	wait.Until(t, "the node to join", i.resources.executor.Joined)
+	if i.resources.guard.mayLeave() {
 		t.Error("mayLeave() = true during a stop, want false")
 	}
 	allow()
@@ -34,8 +34,8 @@ func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 	if h := cib.History(i.cluster.Document(), "1", "slow"); h == nil || h.FindElement("lrm_rsc_op[@operation='stop'][@rc-code='0']") == nil {
 		t.Errorf("CIB = %s, want a successful stop in the history", i.cluster.Document().Bytes())
 	}
-	if !i.mayLeave() {
-		t.Errorf("mayLeave() = false with the active resources %v, want true", i.executor.Active())
+	if !i.resources.guard.mayLeave() {
+		t.Errorf("mayLeave() = false with the active resources %v, want true", i.resources.executor.Active())
 	}
 }
 
@@ -45,8 +45,8 @@ func TestDaemon_LeavesCleanlyWithUnmanagedResource(t *testing.T) {
 		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="is-managed" value="false"/></meta_attributes></primitive></resources>`}}})
 	must(t, err)
 	n.mustDo("stop pacemaker")
-	if i := n.current(); !i.mayLeave() || !slices.Equal(i.executor.Active(), []string{"slow"}) {
-		t.Errorf("mayLeave() = %v, Active() = %v; want true, [slow]", i.mayLeave(), i.executor.Active())
+	if i := n.current(); !i.resources.guard.mayLeave() || !slices.Equal(i.resources.executor.Active(), []string{"slow"}) {
+		t.Errorf("mayLeave() = %v, Active() = %v; want true, [slow]", i.resources.guard.mayLeave(), i.resources.executor.Active())
 	}
 	n.mustDo("destroy")
 	if entries, err := executor.NewStore(n.root).Load(); len(entries) > 0 || err != nil {
@@ -62,7 +62,7 @@ func TestDaemon_EvacuatedNodeRenewsShutdownRequest(t *testing.T) {
 	n.deleteShutdownRequest()
 	wait.Until(t, "the request to be renewed", func() bool { return controller.WantsToLeave(i.cluster.Document(), "1") })
 	must(t, n.Idle(n.context()))
-	if active := i.executor.Active(); len(active) > 0 {
+	if active := i.resources.executor.Active(); len(active) > 0 {
 		t.Errorf("Active() on an evacuated node = %v, want none", active)
 	}
 }

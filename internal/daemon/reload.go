@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"reflect"
 	"time"
 
 	"gpcs/internal/api/client"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/loadconf"
+	"gpcs/internal/conf"
 )
 
 // activeConfig is the configuration that cluster services are running with: corosync.conf and the cluster key.
@@ -17,6 +19,15 @@ type activeConfig struct {
 	cfg cluster.Config
 	key []byte
 }
+
+// loadedConfig is the configuration of an instance. A reload replaces it.
+type loadedConfig struct {
+	active activeConfig
+	file   *conf.Corosync // the corosync.conf from which active was loaded
+}
+
+// kindReload tells a peer to reload corosync.conf and the cluster key.
+const kindReload = "reload"
 
 const (
 	reloadTimeout = 10 * time.Second
@@ -40,14 +51,14 @@ func (d *Daemon) reload(broadcast bool) error {
 	}
 	file, err := readConf(d.opts.Root)
 	if err == nil {
-		err = file.CheckTimingChange(i.file)
+		err = file.CheckTimingChange(i.config.file)
 	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
 	}
-	cfg, self, _, err := loadconf.Config(file, d.opts.Root, i.host, d.log)
+	cfg, self, _, err := loadconf.Config(file, d.opts.Root, i.node.host, d.log)
 	if err == nil {
-		err = loadconf.CheckReload(i.active.cfg, cfg, onlineIDs(i.cluster.State()), client.SameHost)
+		err = loadconf.CheckReload(i.config.active.cfg, cfg, onlineIDs(i.cluster.State()), client.SameHost)
 	}
 	if err != nil {
 		return fmt.Errorf("reload failed; keeping the current configuration: %w", err)
@@ -57,26 +68,26 @@ func (d *Daemon) reload(broadcast bool) error {
 		return fmt.Errorf("reload failed; keeping the current key: %w", err)
 	}
 	if broadcast {
-		i.broadcastReload()
+		broadcastReload(i.life.ctx, i.log, i.cluster, i.node.id)
 	}
 	next := activeConfig{cfg, key}
-	if reflect.DeepEqual(i.active, next) {
-		i.file = file
+	if reflect.DeepEqual(i.config.active, next) {
+		i.config.file = file
 		i.ipcServer.Configure(file)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(d.ctx, reloadTimeout)
 	defer cancel()
-	if self != i.self {
+	if self != i.node.id {
 		err = cluster.ErrRestart
 	} else {
 		err = i.cluster.Configure(ctx, cfg, key)
 	}
 	switch {
 	case err == nil:
-		i.active, i.file = next, file
+		i.config = loadedConfig{active: next, file: file}
 		i.ipcServer.Configure(file)
-		i.watchdog.Configure(i.ctx, cfg)
+		i.fencing.watchdog.Configure(i.life.ctx, cfg)
 		if cfg.Device == nil {
 			return setMarker(loadconf.DeviceStoppedFile(d.opts.Root), false) // a device that is added later must not start out stopped
 		}
@@ -119,17 +130,18 @@ func (d *Daemon) reloadInBackground() {
 	})
 }
 
-func (i *instance) broadcastReload() {
-	ctx, cancel := context.WithTimeout(i.ctx, time.Second)
+// broadcastReload tells all online members except self to reload.
+func broadcastReload(ctx context.Context, log *slog.Logger, c *cluster.Cluster, self uint32) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	for _, m := range i.cluster.State().Members {
-		if !m.Online || m.ID == i.self {
+	for _, m := range c.State().Members {
+		if !m.Online || m.ID == self {
 			continue
 		}
-		if err := i.cluster.Send(ctx, m.ID, kindReload, nil); err != nil {
-			i.log.Warn("failed to send reload request", "node", m.Name, "err", err)
+		if err := c.Send(ctx, m.ID, kindReload, nil); err != nil {
+			log.Warn("failed to send reload request", "node", m.Name, "err", err)
 		}
 	}
 	// If a node gets another ID, the reload closes the streams with that node.
-	i.cluster.Flush(reloadFlushTimeout)
+	c.Flush(reloadFlushTimeout)
 }

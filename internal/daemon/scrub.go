@@ -4,16 +4,18 @@ import (
 	"context"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"gpcs/internal/admin/scrub"
+	"gpcs/internal/cluster"
 )
 
-// scrubSecrets runs the scrubber, and wakes it when the configuration or the set of peers changes.
-func (i *instance) scrubSecrets(ctx context.Context) error {
-	scrubber := scrub.New(i.root, i.log)
-	i.group.Go(func() error { return scrubber.Run(ctx) })
-	docs, stopDocs := i.cluster.WatchDocument()
+// scrubSecrets runs scrubber in group, and wakes it when the configuration or the set of peers changes.
+func scrubSecrets(ctx context.Context, scrubber *scrub.Scrubber, c *cluster.Cluster, group *errgroup.Group) error {
+	group.Go(func() error { return scrubber.Run(ctx) })
+	docs, stopDocs := c.WatchDocument()
 	defer stopDocs()
-	states, stopStates := i.cluster.Watch()
+	states, stopStates := c.Watch()
 	defer stopStates()
 	var version string
 	var peers []uint32
@@ -29,7 +31,7 @@ func (i *instance) scrubSecrets(ctx context.Context) error {
 		case state := <-states:
 			if online := state.OnlinePeers(); !slices.Equal(online, peers) {
 				peers = online
-				scrubber.Update(i.cluster.Document())
+				scrubber.Update(c.Document())
 			}
 		}
 	}

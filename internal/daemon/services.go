@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/daemon/crashloop"
+	"gpcs/internal/daemon/driver"
 	"gpcs/internal/engine/attr/attrd"
 	"gpcs/internal/engine/fencer/service"
 )
@@ -104,7 +105,7 @@ func (d *Daemon) reportStartWait(what string) {
 
 func (d *Daemon) tryStart() error {
 	if i := d.current(); i != nil {
-		return i.evacuator.Cancel()
+		return i.resources.evacuator.Cancel()
 	}
 	if err := backup.RollBackInterrupted(d.opts.Root); err != nil {
 		return err
@@ -124,7 +125,7 @@ func (d *Daemon) tryStart() error {
 		return errors.Join(err, setMarker(d.runningFile(), wasRunning))
 	}
 	d.stopRetrying()
-	i.start()
+	i.start(d)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.instance = i
@@ -161,7 +162,7 @@ func (d *Daemon) Document(ctx context.Context, local bool) (*cib.Document, error
 		return nil, err
 	}
 	if local {
-		return i.attributes.WithAccepted(i.cluster.Document), nil
+		return i.attributes.service.WithAccepted(i.cluster.Document), nil
 	}
 	return i.cluster.Read(ctx)
 }
@@ -172,8 +173,8 @@ func (d *Daemon) Submit(ctx context.Context, r cib.Request) (cib.Version, error)
 	if err != nil {
 		return cib.Version{}, err
 	}
-	r.Origin = cmp.Or(r.Origin, i.name)
-	return i.attributes.Submit(ctx, r)
+	r.Origin = cmp.Or(r.Origin, i.node.name)
+	return i.attributes.service.Submit(ctx, r)
 }
 
 // Idle waits until the cluster has no pending actions. It keeps waiting if cluster services restart in the meantime, as
@@ -184,7 +185,7 @@ func (d *Daemon) Idle(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := i.waitIdle(ctx); !errors.Is(err, errServicesStopped) {
+		if err := i.control.dc.WaitIdle(ctx); !errors.Is(err, driver.ErrStopped) {
 			return err
 		}
 		d.awaitCommand(ctx)

@@ -45,9 +45,9 @@ var errActiveAgain = errors.New("managed resources are active on the evacuated n
 func (d *Daemon) leaveIfEvacuated() error {
 	switch i := d.current(); {
 	case i == nil:
-	case !i.evacuator.Requested():
+	case !i.resources.evacuator.Requested():
 		return evacuation.ErrStarted
-	case !i.evacuator.Evacuated() || !i.mayLeave():
+	case !i.resources.evacuator.Evacuated() || !i.resources.guard.mayLeave():
 		return errActiveAgain
 	}
 	return d.leave()
@@ -69,7 +69,7 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 	var attempt *evacuation.Attempt
 	_ = d.withCommandLock(func() error {
 		if i := d.current(); i != nil {
-			attempt = i.evacuator.Start()
+			attempt = i.resources.evacuator.Start()
 		}
 		return nil
 	})
@@ -87,7 +87,7 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 
 func (d *Daemon) describeRemaining() string {
 	if i := d.current(); i != nil {
-		return i.evacuator.DescribeRemaining()
+		return i.resources.evacuator.DescribeRemaining()
 	}
 	return ""
 }
@@ -97,13 +97,13 @@ func (d *Daemon) describeRemaining() string {
 func (d *Daemon) leave() error {
 	switch i := d.current(); {
 	case i == nil:
-	case !i.mayLeave():
-		d.log.Warn("not announcing a clean departure; the other nodes will treat this node as lost", "active", i.activeManaged())
-		if controller.DropsWhenIsolated(i.cluster.Document(), i.name) {
-			i.executor.Withdraw()
+	case !i.resources.guard.mayLeave():
+		d.log.Warn("not announcing a clean departure; the other nodes will treat this node as lost", "active", i.resources.guard.activeManaged())
+		if controller.DropsWhenIsolated(i.cluster.Document(), i.node.name) {
+			i.resources.executor.Withdraw()
 		}
 	default:
-		i.executor.Left()
+		i.resources.executor.Left()
 		draining, cancelDrain := context.WithTimeout(d.ctx, drainTimeout)
 		defer cancelDrain()
 		i.ipcServer.Leave(draining)
@@ -128,11 +128,11 @@ func (d *Daemon) destroy(ctx context.Context) error {
 	}
 	return d.withCommandLock(func() error {
 		if i := d.current(); i != nil && len(i.cluster.State().OnlinePeers()) > 0 {
-			i.departing.Store(true) // the evacuation may have failed, so the DC may still send a start
-			if active := i.activeManaged(); len(active) > 0 {
-				i.departing.Store(false)
+			i.resources.guard.departing.Store(true) // the evacuation may have failed, so the DC may still send a start
+			if active := i.resources.guard.activeManaged(); len(active) > 0 {
+				i.resources.guard.departing.Store(false)
 				return fmt.Errorf("%s %s: %s. Stop them and run 'pcs resource refresh', or run 'pcs cluster kill' on that node "+
-					"to leave them running. Then try again", api.ResourcesStillActive, i.name, report.Quote(active))
+					"to leave them running. Then try again", api.ResourcesStillActive, i.node.name, report.Quote(active))
 			}
 		}
 		if evacuateErr != nil {

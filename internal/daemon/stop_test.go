@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,7 +15,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/attr"
-	"gpcs/internal/engine/controller"
 	"gpcs/test/wait"
 )
 
@@ -86,7 +86,7 @@ func TestStop_CorosyncStopsResourcesFirst(t *testing.T) {
 	allow()
 	i := n.current()
 	n.mustDo("stop corosync")
-	if active := i.executor.Active(); len(active) > 0 || n.current() != nil {
+	if active := i.resources.executor.Active(); len(active) > 0 || n.current() != nil {
 		t.Errorf("after the stop: active = %v, running = %v; want none, false", active, n.current() != nil)
 	}
 }
@@ -105,7 +105,7 @@ func TestStop_WaitsForResourceThatIsManagedAgain(t *testing.T) {
 	stopping()
 	i, result := n.current(), make(chan error, 1)
 	go func() { result <- n.do("stop corosync") }()
-	wait.Until(t, "the node to be evacuated again or to leave", func() bool { return !i.evacuator.Evacuated() || n.current() == nil })
+	wait.Until(t, "the node to be evacuated again or to leave", func() bool { return !i.resources.evacuator.Evacuated() || n.current() == nil })
 	if n.current() == nil {
 		t.Error("the node left while its resource was stopping")
 	}
@@ -118,7 +118,7 @@ func TestStop_WaitsForResourceThatIsManagedAgain(t *testing.T) {
 // deleteShutdownRequest deletes the shutdown attribute, as the DC does when a node rejoins.
 func (n *testNode) deleteShutdownRequest() {
 	n.t.Helper()
-	must(n.t, n.current().changeAttribute(n.context(), attr.Unset("1", "shutdown")))
+	must(n.t, attributeChanger(n.current().cluster, "alone")(n.context(), attr.Unset("1", "shutdown")))
 }
 
 // The DC deletes the shutdown attribute when it records a join, so the node must set it again.
@@ -142,8 +142,8 @@ func TestKill_InterruptsStop(t *testing.T) {
 	stopping()
 	i := n.current()
 	n.mustDo("kill")
-	if err := <-result; !errors.Is(err, evacuation.ErrInterrupted) || i.evacuator.Evacuated() {
-		t.Errorf("stop = %v, evacuated = %v; want %v, false", err, i.evacuator.Evacuated(), evacuation.ErrInterrupted)
+	if err := <-result; !errors.Is(err, evacuation.ErrInterrupted) || i.resources.evacuator.Evacuated() {
+		t.Errorf("stop = %v, evacuated = %v; want %v, false", err, i.resources.evacuator.Evacuated(), evacuation.ErrInterrupted)
 	}
 	if n.State().Running || n.current() != nil || exists(n.runningFile()) {
 		t.Error("cluster services were not killed")
@@ -184,18 +184,25 @@ monitor) [ -e "$OCF_RESKEY_dir/up" ] || exit 7 ;;
 esac
 `
 
+// observedContext closes waiting when a function begins to wait for it.
+type observedContext struct {
+	context.Context
+	once    sync.Once
+	waiting chan struct{}
+}
+
+func (c *observedContext) Done() <-chan struct{} {
+	c.once.Do(func() { close(c.waiting) })
+	return c.Context.Done()
+}
+
 // Idle fails immediately if cluster services stop, and keeps waiting if they restart.
 func TestIdle_SurvivesRestartButNotStop(t *testing.T) {
 	n, stopping, _, allow := newBusyNode(t)
 	startWaiter := func() <-chan error {
-		i, result, waiting := n.current(), make(chan error, 1), make(chan int, 1)
-		go func() { result <- n.Idle(n.context()) }()
-		for present := 0; present == 0; present = <-waiting {
-			i.engine.post(n.context(), func(*controller.Controller, time.Time) []controller.Effect {
-				waiting <- len(i.engine.waiting)
-				return nil
-			})
-		}
+		ctx, result := &observedContext{Context: n.context(), waiting: make(chan struct{})}, make(chan error, 1)
+		go func() { result <- n.Idle(ctx) }()
+		<-ctx.waiting
 		return result
 	}
 	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
@@ -212,7 +219,7 @@ func TestIdle_SurvivesRestartButNotStop(t *testing.T) {
 
 	n.mustDo("start")
 	result = startWaiter()
-	n.restartAfterFencing(n.current(), false)
+	n.restartAfterFencing(n.current(), ownFencing{})
 	allow()
 	if err := <-result; err != nil {
 		t.Errorf("Idle() across a restart = %v, want nil", err)

@@ -57,10 +57,10 @@ func (d *Daemon) unblock(ctx context.Context, absent []string, as *cib.Caller) e
 // switchDevice starts or stops the quorum device client on this node only.
 func (d *Daemon) switchDevice(do string) error {
 	i := d.current()
-	configured := i != nil && i.active.cfg.Device != nil
+	configured := i != nil && i.config.active.cfg.Device != nil
 	switch {
 	case do == "start" && i != nil && !configured:
-		return &api.Error{Code: api.CodeInvalid, Message: cmp.Or(i.active.cfg.DeviceError, "corosync.conf has no quorum device; add one with 'pcs quorum device add'")}
+		return &api.Error{Code: api.CodeInvalid, Message: cmp.Or(i.config.active.cfg.DeviceError, "corosync.conf has no quorum device; add one with 'pcs quorum device add'")}
 	case do == "start":
 		return d.setDeviceStopped(false)
 	case do == "stop":

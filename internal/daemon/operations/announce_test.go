@@ -1,4 +1,4 @@
-package daemon
+package operations
 
 import (
 	"context"
@@ -38,5 +38,12 @@ func TestAnnouncer_WithdrawsAnOperationThatDoesNotBegin(t *testing.T) {
 		if isPending := doc.Root().FindElement(pending) != nil; began != test.begins || isPending != test.begins || (len(skipped) == 0) != test.begins {
 			t.Errorf("%s: began = %t, pending = %t, returned orders = %d, want the operation to begin = %t", name, began, isPending, len(skipped), test.begins)
 		}
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

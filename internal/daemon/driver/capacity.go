@@ -1,4 +1,4 @@
-package daemon
+package driver
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"gpcs/internal/engine/controller"
@@ -13,10 +14,24 @@ import (
 
 const capacityInterval = 10 * time.Second
 
-// reportCapacity reports to the DC how many actions this node can run concurrently. It sends a report to each new DC,
-// and whenever the capacity changes.
-func (i *instance) reportCapacity(ctx context.Context) error {
-	states, stop := i.cluster.Watch()
+// CapacityReporter reports to the DC how many actions this node can run concurrently. It is safe for concurrent use.
+type CapacityReporter struct {
+	cluster     Cluster
+	link        *Link
+	actionLimit int
+
+	waitingAgents  atomic.Int64
+	waitingChanged chan struct{} // signaled when waitingAgents changes
+}
+
+// NewCapacityReporter returns a reporter that sends through link. For actionLimit, see controller.Capacity.
+func NewCapacityReporter(cluster Cluster, link *Link, actionLimit int) *CapacityReporter {
+	return &CapacityReporter{cluster: cluster, link: link, actionLimit: actionLimit, waitingChanged: make(chan struct{}, 1)}
+}
+
+// Run sends a report to each new DC, and whenever the capacity changes.
+func (r *CapacityReporter) Run(ctx context.Context) error {
+	states, stop := r.cluster.Watch()
 	defer stop()
 	tick := time.NewTicker(capacityInterval)
 	defer tick.Stop()
@@ -27,7 +42,7 @@ func (i *instance) reportCapacity(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
-		case <-i.waitingChanged:
+		case <-r.waitingChanged:
 		case s := <-states:
 			if !s.Open || s.DC == dc {
 				continue
@@ -35,32 +50,18 @@ func (i *instance) reportCapacity(ctx context.Context) error {
 			dc, reported = s.DC, controller.Capacity{}
 		}
 		current := capacity()
-		current.Waiting, current.ActionLimit = int(i.waitingAgents.Load()), i.settings.ActionLimit
-		if dc != 0 && current != reported && i.sendCapacity(ctx, dc, current) == nil {
+		current.Waiting, current.ActionLimit = int(r.waitingAgents.Load()), r.actionLimit
+		if dc != 0 && current != reported && r.link.reportCapacity(ctx, dc, current) == nil {
 			reported = current
 		}
 	}
 }
 
-func (i *instance) sendCapacity(ctx context.Context, dc uint32, current controller.Capacity) error {
-	if dc == i.self {
-		i.postCapacity(ctx, i.self, current)
-		return nil
-	}
-	return i.cluster.SendJSON(ctx, dc, kindCapacity, current)
-}
-
-func (i *instance) postCapacity(ctx context.Context, from uint32, reported controller.Capacity) {
-	i.engine.post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect {
-		return c.Capacity(now, from, reported)
-	})
-}
-
-// setWaitingAgents records how many running agents are idle, so that the DC can send additional actions.
-func (i *instance) setWaitingAgents(agents int) {
-	i.waitingAgents.Store(int64(agents))
+// SetWaitingAgents records how many running agents are idle, so that the DC can send additional actions.
+func (r *CapacityReporter) SetWaitingAgents(agents int) {
+	r.waitingAgents.Store(int64(agents))
 	select {
-	case i.waitingChanged <- struct{}{}:
+	case r.waitingChanged <- struct{}{}:
 	default: // a report is already pending
 	}
 }

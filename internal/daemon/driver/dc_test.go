@@ -1,4 +1,4 @@
-package daemon
+package driver
 
 import (
 	"fmt"
@@ -317,4 +317,11 @@ func TestDC_UnfencesJoiningNodeOnce(t *testing.T) {
 	}
 	d.change(cib.Op{Kind: cib.Modify, XML: `<nodes><node id="2" uname="n2" description="x"/></nodes>`})
 	d.wantTargets("after another decision", "")
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

@@ -1,4 +1,4 @@
-package daemon
+package driver
 
 import "testing"
 

@@ -1,15 +1,26 @@
-package daemon
+// Package tuning adjusts the Go runtime and the process priority of gpcsd while cluster services run.
+package tuning
 
 import (
 	"context"
+	"log/slog"
 	"os"
 	"runtime"
 	"runtime/debug"
 	"sync"
 
+	"golang.org/x/sync/errgroup"
+
 	"gpcs/internal/base/priority"
 	"gpcs/internal/base/timerslack"
+	"gpcs/internal/cluster"
 )
+
+// Cluster is the part of cluster.Cluster that this package uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Watch() (<-chan cluster.State, func())
+}
 
 // extraProcs is added to GOMAXPROCS. Without it, the heartbeat thread would have to wait for another thread to yield
 // its Go scheduler slot, and on a busy machine that thread may itself be waiting for a CPU.
@@ -28,30 +39,30 @@ const (
 // defaultProcs returns the initial value of GOMAXPROCS.
 var defaultProcs = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 
-// maintainPriority keeps the daemon responsive until ctx ends. At startup, it tunes the Go runtime for the cluster's
-// size. It does not override values that are set in the environment.
-func (i *instance) maintainPriority(ctx context.Context) error {
-	large := len(i.cluster.CachedState().Members) > largeCluster
+// Run keeps the daemon responsive until ctx ends. At startup, it tunes the Go runtime for the cluster's size. It does
+// not override values that are set in the environment. group tracks its goroutines, which exit when ctx ends.
+func Run(ctx context.Context, log *slog.Logger, c Cluster, group *errgroup.Group) error {
+	large := len(c.CachedState().Members) > largeCluster
 	if large && os.Getenv("GOGC") == "" {
 		defer debug.SetGCPercent(debug.SetGCPercent(largeGCPercent))
 	}
-	i.group.Go(func() error {
+	group.Go(func() error {
 		if err := timerslack.SlowMonitor(ctx); err != nil {
-			i.log.Debug("failed to slow down the runtime's monitor thread", "err", err)
+			log.Debug("failed to slow down the runtime's monitor thread", "err", err)
 		}
 		return nil
 	})
 	if os.Getenv("GOMAXPROCS") == "" {
-		i.group.Go(func() error { i.setMaxProcs(ctx, large); return nil })
+		group.Go(func() error { setMaxProcs(ctx, c, large); return nil })
 	}
-	return priority.Maintain(ctx, i.log)
+	return priority.Maintain(ctx, log)
 }
 
 // setMaxProcs sets GOMAXPROCS. In a large cluster, it returns only when this node has a view or ctx ends.
-func (i *instance) setMaxProcs(ctx context.Context, large bool) {
+func setMaxProcs(ctx context.Context, c Cluster, large bool) {
 	if large {
 		runtime.GOMAXPROCS(defaultProcs() + largeExtraProcs)
-		states, stop := i.cluster.Watch()
+		states, stop := c.Watch()
 		defer stop()
 		for hasView := false; !hasView && ctx.Err() == nil; {
 			select {

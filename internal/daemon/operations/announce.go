@@ -1,4 +1,4 @@
-package daemon
+package operations
 
 import (
 	"cmp"
@@ -19,17 +19,17 @@ type announcedOrder struct {
 }
 
 // isCurrent reports whether this node is still in the view in which o was issued.
-func (i *instance) isCurrent(o announcedOrder) bool {
-	return i.commandView(o.view.Node) == o.view.Counter
+func (s *Starter) isCurrent(o announcedOrder) bool {
+	return s.opts.Cluster.CachedState().CommandView(o.view.Node) == o.view.Counter
 }
 
-// runAnnouncedOrders starts operations after it has recorded them as pending in the CIB; see
-// ophistory.Op.NeedsAnnouncement. Orders that are queued together are recorded in one request.
-func (i *instance) runAnnouncedOrders(ctx context.Context) error {
+// Run starts operations after it has recorded them as pending in the CIB; see ophistory.Op.NeedsAnnouncement. Orders
+// that are queued together are recorded in one request.
+func (s *Starter) Run(ctx context.Context) error {
 	for sent := 0; ; sent++ {
 		var orders, skipped []announcedOrder
-		for _, o := range i.announcedOrders.Wait(ctx) {
-			if i.isCurrent(o) && (len(orders) == 0 || o.view == orders[0].view) {
+		for _, o := range s.orders.Wait(ctx) {
+			if s.isCurrent(o) && (len(orders) == 0 || o.view == orders[0].view) {
 				orders = append(orders, o)
 			} else {
 				skipped = append(skipped, o)
@@ -39,12 +39,13 @@ func (i *instance) runAnnouncedOrders(ctx context.Context) error {
 			return nil
 		}
 		if len(orders) > 0 {
-			a := announcer{node: i.node(), document: i.cluster.Document, submit: i.submitWithRetry, isCurrent: i.isCurrent, run: i.runOperation}
-			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", i.uuid, sent), orders)...)
+			a := announcer{node: s.opts.Node, document: s.opts.Cluster.Document, submit: s.submitWithRetry,
+				isCurrent: s.isCurrent, run: s.runOperation}
+			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", s.opts.UUID, sent), orders)...)
 		}
 		for _, o := range skipped { // if the DC is unchanged, it schedules these again
-			i.log.Warn("skipping operation from an earlier view", "op", o.Key(), "node", cmp.Or(o.Node, i.name))
-			i.results.Put(ophistory.Result{Op: o.Op, Outcome: ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled}})
+			s.opts.Log.Warn("skipping operation from an earlier view", "op", o.Key(), "node", cmp.Or(o.Node, s.opts.Node.Name))
+			s.opts.Results.put(ophistory.Result{Op: o.Op, Outcome: ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled}})
 		}
 	}
 }
@@ -82,14 +83,14 @@ func (a announcer) begin(ctx context.Context, id string, orders []announcedOrder
 
 // submitWithRetry submits a change until it is applied. It returns an error if the change can no longer be applied or
 // ctx ends.
-func (i *instance) submitWithRetry(ctx context.Context, r cib.Request) error {
-	r.Origin, r.Client, r.User = i.name, "crmd", "hacluster"
+func (s *Starter) submitWithRetry(ctx context.Context, r cib.Request) error {
+	r.Origin, r.Client, r.User = s.opts.Node.Name, "crmd", "hacluster"
 	for {
-		_, err := i.cluster.Submit(ctx, r)
+		_, err := s.opts.Cluster.Submit(ctx, r)
 		if err == nil || errors.Is(err, cib.ErrViewChanged) || errors.Is(err, cib.ErrNotFound) || ctx.Err() != nil {
 			return err
 		}
-		i.log.Warn("failed to record pending operation; retrying", "err", err)
+		s.opts.Log.Warn("failed to record pending operation; retrying", "err", err)
 		select {
 		case <-time.After(resultRetryDelay):
 		case <-ctx.Done():

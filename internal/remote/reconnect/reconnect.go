@@ -1,7 +1,13 @@
-package daemon
+// Package reconnect reconnects remote nodes as soon as they are reachable again.
+//
+// Connection attempts fail while a host boots, and some of those failures would block further attempts. The DC clears
+// those failures, as it does for a member that joins. The check only opens the TCP port, which is harmless to the
+// remote node.
+package reconnect
 
 import (
 	"context"
+	"log/slog"
 	"net"
 	"sync"
 	"time"
@@ -9,6 +15,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cluster"
 )
 
 // The interval, timeout and concurrency of the TCP checks of offline remote nodes.
@@ -18,33 +25,46 @@ const (
 	maxPortChecks     = 50
 )
 
-// reconnectRemotes runs on the DC and reconnects remote nodes as soon as they are reachable again. Connection attempts
-// fail while a host boots, and some of those failures would block further attempts. reconnectRemotes clears those
-// failures, as the DC does for a member that joins. The check only opens the TCP port, which is harmless to the remote
-// node.
-func (i *instance) reconnectRemotes(ctx context.Context) error {
+// Cluster is the part of cluster.Cluster that Run uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Document() *cib.Document
+	UntilBeat(period time.Duration) time.Duration
+}
+
+// Options configures Run.
+type Options struct {
+	Log     *slog.Logger
+	NodeID  uint32
+	Cluster Cluster
+	// Refresh deletes the operation history of a connection resource.
+	Refresh func(context.Context, api.RefreshRequest) error
+}
+
+// Run checks the offline remote nodes while this node is the DC, until ctx ends.
+func Run(ctx context.Context, opts Options) error {
 	open := map[string]bool{} // for each offline node, whether its port was open at the last check
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(i.cluster.UntilBeat(portCheckInterval)):
+		case <-time.After(opts.Cluster.UntilBeat(portCheckInterval)):
 		}
-		if i.dc() != i.self {
+		if opts.Cluster.CachedState().DC != opts.NodeID {
 			clear(open)
 			continue
 		}
 		before := open
 		open = map[string]bool{}
-		doc := i.cluster.Document()
+		doc := opts.Cluster.Document()
 		for host, isOpen := range checkPorts(ctx, remotenode.Disconnected(doc)) {
 			open[host.Node] = isOpen
 			if !isOpen || !hasReturned(doc, host, before) {
 				continue
 			}
-			i.log.Info("remote node is reachable again", "node", host.Node)
-			if err := i.refresher.Refresh(ctx, api.RefreshRequest{Resource: host.Node}); err != nil {
-				i.log.Warn("failed to clear connection failures of remote node", "node", host.Node, "err", err)
+			opts.Log.Info("remote node is reachable again", "node", host.Node)
+			if err := opts.Refresh(ctx, api.RefreshRequest{Resource: host.Node}); err != nil {
+				opts.Log.Warn("failed to clear connection failures of remote node", "node", host.Node, "err", err)
 				open[host.Node] = false
 			}
 		}

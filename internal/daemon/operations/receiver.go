@@ -1,0 +1,132 @@
+// Package operations takes the DC's commands through this node. A Receiver accepts or refuses each command. A Starter
+// passes the accepted operations to the executor or to a remote node. A ResultWriter records their results in the CIB
+// and notifies the DC.
+package operations
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cluster"
+	"gpcs/internal/cluster/membership"
+	"gpcs/internal/daemon/driver"
+	"gpcs/internal/engine/coordinator"
+)
+
+// Cluster is the part of cluster.Cluster that this package uses.
+type Cluster interface {
+	CachedState() cluster.State
+	HoldsLease() bool
+	Document() *cib.Document
+	Submit(context.Context, cib.Request) (cib.Version, error)
+	Send(ctx context.Context, to uint32, kind string, payload []byte) error
+	SendJSON(ctx context.Context, to uint32, kind string, message any) error
+}
+
+// Accepted holds the commands that this node has accepted from DCs. The Receiver adds them, and the ResultWriter marks
+// them as finished. The zero value is ready to use, and is safe for concurrent use.
+type Accepted struct {
+	mu       sync.Mutex
+	commands ophistory.Commands
+}
+
+func (a *Accepted) accept(c ophistory.Command, currentView uint64) (ophistory.Op, ophistory.Disposition) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.commands.Accept(c, currentView)
+}
+
+func (a *Accepted) finish(keys []string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.commands.Finish(keys)
+}
+
+func (a *Accepted) notInProgress(keys []string) []string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.commands.NotInProgress(keys)
+}
+
+// ReceiverOptions configures a Receiver.
+type ReceiverOptions struct {
+	Log      *slog.Logger
+	Cluster  Cluster
+	Accepted *Accepted
+	Starter  *Starter
+	Results  *ResultWriter
+	// Release is called when the DC reports that all resources of this departing node have stopped.
+	Release func()
+	// Group tracks the goroutines that respond to the DC. They exit when the context that was passed to NewReceiver ends.
+	Group *errgroup.Group
+}
+
+// Receiver accepts or refuses the DC's commands. Its methods do not block, and are safe for concurrent use.
+type Receiver struct {
+	ctx  context.Context // ends when cluster services stop
+	opts ReceiverOptions
+}
+
+// NewReceiver returns a Receiver for the cluster services that stop when ctx ends.
+func NewReceiver(ctx context.Context, opts ReceiverOptions) *Receiver {
+	return &Receiver{ctx: ctx, opts: opts}
+}
+
+// Accept starts a command from the DC. It returns false if this node refuses the command.
+func (r *Receiver) Accept(from uint32, c ophistory.Command) bool {
+	status := r.opts.Cluster.CachedState().Status
+	currentView := coordinator.AcceptingView(status, r.opts.Cluster.HoldsLease(), from, c.Action.Operation)
+	op, duty := r.opts.Accepted.accept(c, currentView)
+	switch duty {
+	case ophistory.Refuse:
+		r.opts.Log.Warn("command refused: different view or no membership lease",
+			"op", c.Action.Key, "decided_in", c.View, "view", currentView)
+		return false
+	case ophistory.Release:
+		r.opts.Release()
+	case ophistory.CancelMonitor:
+		r.opts.Starter.cancelMonitor(op)
+	case ophistory.Execute:
+		r.opts.Results.expect(time.Now(), c)
+		r.opts.Starter.start(membership.Ballot{Counter: c.View, Node: from}, op)
+	}
+	return true
+}
+
+// HandleExecute handles a driver.KindExecute message.
+func (r *Receiver) HandleExecute(from uint32, payload []byte) {
+	var c ophistory.Command
+	if err := json.Unmarshal(payload, &c); err != nil || c.Action == nil {
+		r.opts.Log.Error("invalid command from the DC", "node", from, "err", err)
+		return
+	}
+	if !r.Accept(from, c) {
+		r.opts.Group.Go(func() error {
+			_ = r.opts.Cluster.Send(r.ctx, from, driver.KindRefused, []byte(c.Key)) // an unreachable DC needs no response
+			return nil
+		})
+	}
+}
+
+// HandleQuery handles a driver.KindQuery message. It reports to the DC which of the queried actions are not in progress
+// on this node.
+func (r *Receiver) HandleQuery(dc uint32, payload []byte) {
+	var keys []string
+	if err := json.Unmarshal(payload, &keys); err != nil {
+		r.opts.Log.Error("received an invalid query for in-flight actions from the DC", "node", dc, "err", err)
+		return
+	}
+	if keys = r.opts.Accepted.notInProgress(keys); len(keys) > 0 {
+		r.opts.Group.Go(func() error {
+			_ = r.opts.Cluster.SendJSON(r.ctx, dc, driver.KindEnded, keys) // an unreachable DC needs no response
+			return nil
+		})
+	}
+}

@@ -1,0 +1,123 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cluster"
+	"gpcs/internal/daemon/driver"
+	"gpcs/internal/engine/alert/dispatch"
+	"gpcs/internal/engine/attr/attrd"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/coordinator"
+	"gpcs/internal/engine/executor"
+	"gpcs/internal/engine/fencer/service"
+	"gpcs/internal/engine/runner"
+	"gpcs/internal/fence"
+	"gpcs/internal/remote/router"
+)
+
+// viewWatcher passes membership changes to the components that depend on them.
+type viewWatcher struct {
+	nodeName      string
+	log, fenceLog *slog.Logger
+	group         *errgroup.Group // tracks the goroutines that submit the fencing ledger
+
+	cluster    *cluster.Cluster
+	executor   *executor.Executor
+	router     *router.Router
+	fencing    *service.Service
+	attributes *attrd.Service
+	alerts     *dispatch.Dispatcher
+	driver     *driver.Driver
+}
+
+// run performs the coordinator's actions for each membership change.
+func (w *viewWatcher) run(ctx context.Context) error {
+	states, stop := w.cluster.Watch()
+	defer stop()
+	var tracker coordinator.Tracker
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case s := <-states:
+			a := tracker.Update(s.Status, configuredNodes(s))
+			if a.Withdraw {
+				w.withdraw(s)
+			}
+			if a.Recheck {
+				w.log.Info("membership lease acquired")
+				w.executor.Recheck()
+			}
+			if a.MemberLost {
+				w.router.MemberLost()
+			}
+			if a.View != nil {
+				if a.View.LinksDown = runner.Disconnected(s.Addresses); a.View.LinksDown && a.MemberLost {
+					w.log.Warn("no cluster link has a carrier", "addresses", s.Addresses)
+				}
+				w.enterView(ctx, *a.View)
+			}
+		}
+	}
+}
+
+func (w *viewWatcher) enterView(ctx context.Context, v controller.View) {
+	w.alerts.ViewChanged(v)
+	w.submitLedger(ctx)
+	w.attributes.ViewChanged(ctx, v)
+	w.driver.Post(ctx, func(c *controller.Controller, now time.Time) []controller.Effect { return c.View(now, v) })
+}
+
+// submitLedger adds the records of this node's fencing ledger that are missing from the CIB. Records are missing after
+// a restart of the whole cluster, or after this node was partitioned.
+func (w *viewWatcher) submitLedger(ctx context.Context) {
+	// Remove rejoined nodes from the saved list of departed nodes before the controller acts on the view.
+	w.fencing.Update()
+	ops := fence.Offer(w.cluster.Document(), w.fencing.Records())
+	if len(ops) == 0 {
+		return
+	}
+	w.group.Go(func() error {
+		r := cib.Request{Origin: w.nodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}
+		if _, err := w.cluster.Submit(ctx, r); err != nil {
+			w.fenceLog.Warn("failed to submit fencing ledger records to the CIB", "records", len(ops), "err", err)
+		}
+		return nil
+	})
+}
+
+// releaseVirtualIPs removes this node's virtual IPs. It runs in the heartbeat thread, and leaves the slower cleanup to
+// withdraw.
+func releaseVirtualIPs(doc *cib.Document, nodeName string, agents *runner.Runner) {
+	if controller.DropsWhenIsolated(doc, nodeName) {
+		agents.ReleaseAddresses()
+	}
+}
+
+// withdraw releases the resources that other nodes may take over now that this node's lease has ended.
+// Resources on remote nodes keep running, because another member connects to them.
+func (w *viewWatcher) withdraw(s cluster.State) {
+	var gone []string
+	if controller.DropsWhenIsolated(w.cluster.Document(), w.nodeName) {
+		gone = w.executor.Withdraw()
+	}
+	if len(gone) > 0 {
+		w.log.Warn("membership lease lost; released virtual IPs and remote node connections", "resources", gone)
+	} else if s.View != nil { // do not warn before the first view: that lease belonged to the previous daemon
+		w.log.Warn("membership lease lost; this node is isolated from the quorum")
+	}
+}
+
+func configuredNodes(s cluster.State) []coordinator.Node {
+	nodes := make([]coordinator.Node, len(s.Members))
+	for i, m := range s.Members {
+		nodes[i] = coordinator.Node{ID: m.ID, Name: m.Name, Unnamed: m.Unnamed}
+	}
+	return nodes
+}
