@@ -45,8 +45,11 @@ func (r *Recorder) Transition(d TransitionInfo, by Attribution) Record {
 	return by.stamped(rec)
 }
 
-// markResumed marks the decisions that continue those of an aborted transition. It adds the transitions that made them
-// first to the causes.
+// markResumed links the moves of r to the transition that originally scheduled them.
+//
+// If a transition is aborted, the next transition schedules the unfinished moves again. The history must attribute such
+// a move to its original cause, not to the event that aborted the transition. For each move of r that repeats a move of
+// aborted, markResumed sets Move.PlannedIn to the ID of the original transition, and adds that ID to r.Cause.
 func (r *Record) markResumed(aborted *Record) {
 	earlier := make(map[string]Move, len(aborted.Moves))
 	for _, m := range aborted.Moves {

@@ -145,21 +145,28 @@ func (w *ReplayWindow) Accept(seq uint64) bool {
 // kindHeartbeat is the first byte of the body of a heartbeat. Release 0.2 also sends the kinds 2 and 3, which are ignored.
 const kindHeartbeat = 1
 
-// heartbeat is the wire form of a heartbeat. It shows that the sender is alive and whether it hears the receiver. Its
-// timestamps also measure the round-trip time.
+// heartbeat is the wire form of a heartbeat. It shows that the sender is alive, and whether the sender receives the
+// receiver's heartbeats. Its timestamps also measure the round-trip time.
 type heartbeat struct {
-	sent  uint64 // sender's clock in ns
-	hears uint64 // incarnation of the receiver that the sender hears, or 0
-	echo  uint64 // sent field of the receiver's last heartbeat on this link, or 0
-	held  uint64 // ns since that heartbeat arrived
-	acked uint64 // like echo, but for the newest heartbeat on any link
+	// sent is the time on the sender's clock at which it sent this heartbeat, in nanoseconds.
+	sent uint64
+	// hears is the incarnation number in the heartbeats that the sender is getting from the receiver, or 0 if it gets
+	// none. If hears is the receiver's current incarnation, the receiver knows that traffic flows in both directions.
+	hears uint64
+	// echo repeats the sent field of the last heartbeat that the sender got from the receiver on this link, or is 0.
+	// held is the time since that heartbeat arrived, in nanoseconds. The receiver computes the link's round-trip time by
+	// subtracting both from its own clock.
+	echo, held uint64
+	// acked is like echo, but refers to the newest heartbeat on any link.
+	acked uint64
 
 	jitter, tolerance time.Duration // see Heartbeat
 	grant             lease.Grant
 }
 
-// The five timestamps are followed by 64-bit words. Durations are in microseconds. The missing positions are 0, because
-// release 0.2 gives them a meaning. That release ends its heartbeats before wordTolerance.
+// After its first byte, a heartbeat is a sequence of 64-bit words. Words 0 to 4 are sent, hears, echo, held and acked.
+// These constants are the positions of the other words. Durations are in microseconds. Words 11 and 12 must be 0,
+// because release 0.2 interprets them. The heartbeats of that release end before wordTolerance.
 const (
 	wordJitter        = 5
 	wordBallotHigh    = 6
