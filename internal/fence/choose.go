@@ -22,7 +22,7 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	onlyIfAutomatic := d.metadataUnknown
 	d = p.deviceOn(m, d)
 	p.seq++
-	r := Run{Seq: p.seq, Node: m, Order: Order{Device: d, Action: p.req.Action, Target: p.req.Target, NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
+	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target, NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
 	r.OnlyIfAutomatic = onlyIfAutomatic
 	p.chooseAction(&r)
 	if r.NeedsHostCheck && !p.fullTimeout && d.hasDefaultHostCheckTimeout() {
@@ -67,7 +67,7 @@ func (p *Plan) chooseAction(r *Run) {
 
 // hostCheckTimeout is how long a member may take to find out whether a device can fence the target before another
 // member is tried. The check can hang on a member whose route to the device is blocked. If all members exceed this
-// timeout, they are tried again with the order's full timeout.
+// timeout, they are tried again with the job's full timeout.
 const hostCheckTimeout = 5 * time.Second
 
 // delay returns the delay in ms for the next attempt with d, and marks that delay as used. Request.DelayMS applies once

@@ -160,7 +160,7 @@ func (d Device) Action(action string) string {
 }
 
 // usesNativeReboot reports whether the configuration alone rules out the sequence off, status, on for a reboot. See
-// also Order.MayReboot.
+// also Job.MayReboot.
 func (d Device) usesNativeReboot() bool {
 	method := strings.ToLower(d.Params["method"])
 	if method == "" && ByDisk(d.Agent) { // SBD cannot power on a machine that has powered itself off

@@ -97,7 +97,7 @@ func TestDevices_InheritDefaultsAndGroupAttributes(t *testing.T) {
 	}
 }
 
-// An order carries the parameters that the device has on the executor. A member is skipped if, with its parameters, the
+// A job carries the parameters that the device has on the executor. A member is skipped if, with its parameters, the
 // device cannot fence the target.
 func TestPlan_UsesExecutorsParameters(t *testing.T) {
 	doc, err := cib.Parse([]byte(cibWithRules))
@@ -108,11 +108,11 @@ func TestPlan_UsesExecutorsParameters(t *testing.T) {
 	p := NewPlan(doc, Request{Target: "n3", Action: Off, TimeoutMS: 1000, Members: members})
 	run, ok := p.Begin(time.Unix(0, 0))[0].(Run)
 	if !ok || run.Node.Name != "n2" || run.Device.Params["ip"] != "10.0.2.1" {
-		t.Errorf("first order = %+v, want it on n2 with ip 10.0.2.1", run)
+		t.Errorf("first job = %+v, want it on n2 with ip 10.0.2.1", run)
 	}
 	next, ok := p.HandleReply(time.Unix(0, 0), run.Seq, Reply{Reason: "no"})[0].(Run)
 	if !ok || next.Node.Name != "n1" || next.Device.Params["ip"] != "10.0.1.1" {
-		t.Errorf("second order = %+v, want it on n1 with ip 10.0.1.1", next)
+		t.Errorf("second job = %+v, want it on n1 with ip 10.0.1.1", next)
 	}
 	members = []Member{{2, "n2"}, {3, "n3"}}
 	p = NewPlan(doc, Request{Target: "n1", Action: Off, TimeoutMS: 1000, Members: members})

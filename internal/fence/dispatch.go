@@ -6,15 +6,15 @@ import "time"
 type phase int
 
 const (
-	awaitingSilence phase = iota // Request.NotBefore or LeaseEnd has not passed; there is no current order
-	holdingOrder                 // the current order has been chosen but not sent
-	awaitingReply                // the current order has been sent
+	awaitingSilence phase = iota // Request.NotBefore or LeaseEnd has not passed; there is no current job
+	holdingJob                   // the current job has been chosen but not sent
+	awaitingReply                // the current job has been sent
 )
 
-// conflictRetry is the maximum interval at which a held order is rechecked for conflicts with other plans.
+// conflictRetry is the maximum interval at which a held job is rechecked for conflicts with other plans.
 const conflictRetry = 250 * time.Millisecond
 
-// startsAfterLease reports whether an order for d waits for Request.LeaseEnd.
+// startsAfterLease reports whether a job for d waits for Request.LeaseEnd.
 //
 // A node that is alone may be in a fencing race. The two nodes' leases can end a whole tolerance apart, which would
 // cancel out the delay that decides the race. Such a node writes to the disks at once and postpones the proof instead.
@@ -22,20 +22,20 @@ func (p *Plan) startsAfterLease(d Device) bool {
 	return d.Agent == WatchdogAgent || ByDisk(d.Agent) && len(p.req.Members) > 1
 }
 
-// hold stores the given Run as the current order. It sends the order unless it is delayed or conflicts with another plan.
+// hold stores the given Run as the current job. It sends the job unless it is delayed or conflicts with another plan.
 //
 // If the target is a member, the plan waits for the delay itself instead of leaving it to the executor. If two members
-// are to fence each other, the order with the shorter delay is then sent first, regardless of which request arrived
+// are to fence each other, the job with the shorter delay is then sent first, regardless of which request arrived
 // first.
 func (p *Plan) hold(now time.Time, run Run) []Effect {
 	if p.target != (Member{}) && run.DelayMS > 0 {
 		p.dueAt, run.DelayMS = now.Add(time.Duration(run.DelayMS)*time.Millisecond), 0
 	}
-	p.running, p.phase = run, holdingOrder
+	p.running, p.phase = run, holdingJob
 	return p.dispatch(now)
 }
 
-// dispatch sends the held order if it is due and does not conflict with another plan.
+// dispatch sends the held job if it is due and does not conflict with another plan.
 func (p *Plan) dispatch(now time.Time) []Effect {
 	run := p.running
 	switch {
@@ -62,9 +62,9 @@ func (p *Plan) dispatch(now time.Time) []Effect {
 	return []Effect{run}
 }
 
-// conflicts reports whether the held order conflicts with an order that another plan has sent. They conflict if the
-// other order fences the held order's executor, or if this plan's target is the other order's executor. Two such orders
-// together could switch both nodes off and leave no node to switch them on. Only an order that has been sent can block
+// conflicts reports whether the held job conflicts with a job that another plan has sent. They conflict if the
+// other job fences the held job's executor, or if this plan's target is the other job's executor. Two such jobs
+// together could switch both nodes off and leave no node to switch them on. Only a job that has been sent can block
 // another, so two plans cannot wait for each other.
 func (p *Plan) conflicts() bool {
 	if p.req.Action == On || p.req.Concurrent == nil {

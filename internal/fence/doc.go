@@ -2,7 +2,7 @@
 // and what proves that the node is off. It corresponds to the decision logic and the fencing history of
 // pacemaker-fenced.
 //
-// The package does no I/O. A Plan receives device replies and the current time, and returns the orders to run next.
+// The package does no I/O. A Plan receives device replies and the current time, and returns the jobs to run next.
 // Package fence/device runs the devices, engine/fencer executes plans on the DC, and the controller records the results
 // in the CIB.
 package fence

@@ -2,11 +2,11 @@ package fence
 
 import "slices"
 
-// Effect is an output of a Plan: an order for the caller to send, or a result for it to record.
+// Effect is an output of a Plan: a job for the caller to send, or a result for it to record.
 type Effect interface{ effect() }
 
-// Order is an instruction to a member to run an action on a fence device.
-type Order struct {
+// Job is an instruction to a member to run an action on a fence device.
+type Job struct {
 	Device         Device `json:"device"`
 	Action         string `json:"action"` // Off, On, Status, or Reboot if the device reboots natively
 	Target         string `json:"target"`
@@ -16,7 +16,7 @@ type Order struct {
 	Retries        int    `json:"retries"`
 	// TargetID is the target's node ID, or 0 if it is not a cluster node. The executor sets it.
 	TargetID uint32 `json:"-"`
-	// MayReboot is true if the order is the Off of a reboot that uses no other device. Only the executor has the
+	// MayReboot is true if the job is the Off of a reboot that uses no other device. Only the executor has the
 	// agent's metadata. Unless that shows the agent's reboot to be off followed by on, the executor runs reboot
 	// instead, and sets Reply.RanReboot. Release 0.2.0 ignores the field.
 	MayReboot bool `json:"may_reboot,omitempty"`
@@ -28,20 +28,20 @@ type Order struct {
 	LeaseMS     int64 `json:"token_ms,omitempty"`
 	AwaitsLease bool  `json:"awaits_lease,omitempty"`
 	// ProofDelayMS is how long the executor withholds a success, because the target's lease outlasts the start of an SBD
-	// disk order by that time.
+	// disk job by that time.
 	ProofDelayMS int64 `json:"proof_delay_ms,omitempty"`
 	// OnlyIfAutomatic is true if the DC could not read the agent's metadata for an unfencing. The executor acts only if
 	// the agent's on action has automatic="1", and replies Unfit if it does not. Release 0.2.0 always acts.
 	OnlyIfAutomatic bool `json:"only_if_automatic,omitempty"`
 }
 
-// Run tells the caller to send an order to the member Node. The caller passes Seq and the reply to Plan.HandleReply.
+// Run tells the caller to send a job to the member Node. The caller passes Seq and the reply to Plan.HandleReply.
 type Run struct {
 	Seq  int
 	Node Member
-	Order
-	// Claim is what a successful reply would prove. The member reports it to the next DC if the DC that sent the order
-	// is lost. Claim.Devices is empty if this order alone proves nothing.
+	Job
+	// Claim is what a successful reply would prove. The member reports it to the next DC if the DC that sent the job
+	// is lost. Claim.Devices is empty if this job alone proves nothing.
 	Claim Proven
 }
 
@@ -65,7 +65,7 @@ type Proven struct {
 type Ended struct {
 	OK       bool
 	Failures []string
-	// Unfinished is true if the target is off and should have been powered on, but the order was stale; see
+	// Unfinished is true if the target is off and should have been powered on, but the job was stale; see
 	// Reply.Stale.
 	Unfinished bool
 	// Spared is true if the plan ended without a proof because the target rejoined.
@@ -85,8 +85,8 @@ const (
 	TimedOut Cause = "timeout"   // the last device that can fence the target did not respond in time
 )
 
-// ProvedBy completes p, the Claim of an order, with the data in the order's reply r. It returns false if p is empty, the
-// order failed, or the reply does not identify the incarnation that was fenced.
+// ProvedBy completes p, the Claim of a job, with the data in the job's reply r. It returns false if p is empty, the
+// job failed, or the reply does not identify the incarnation that was fenced.
 func (p Proven) ProvedBy(r Reply) (Proven, bool) {
 	if len(p.Devices) == 0 || !r.OK || r.TargetIncarnation == 0 {
 		return Proven{}, false
@@ -111,26 +111,26 @@ type Reply struct {
 	Unfit    bool `json:"unfit"` // the device cannot fence this target
 	// Unavailable is true if this member cannot run the action, because it lacks the agent or is not the target.
 	Unavailable bool `json:"unavailable,omitempty"`
-	// NoMetadata is true if this member cannot read the metadata that Order.OnlyIfAutomatic needs.
+	// NoMetadata is true if this member cannot read the metadata that Job.OnlyIfAutomatic needs.
 	NoMetadata bool `json:"no_metadata,omitempty"`
-	// RanReboot is true if the executor ran reboot instead of off; see Order.MayReboot.
+	// RanReboot is true if the executor ran reboot instead of off; see Job.MayReboot.
 	RanReboot bool `json:"ran_reboot,omitempty"`
-	// PoweredOff is true in the reply to a Status order if the device controls the target's power and reports that it
+	// PoweredOff is true in the reply to a Status job if the device controls the target's power and reports that it
 	// is off.
 	// Nodes below feature level 4 never set it.
 	PoweredOff bool `json:"powered_off,omitempty"`
-	// Slow is true if the host check (whether the device can fence the target) exceeded Order.HostCheckTimeoutMS.
+	// Slow is true if the host check (whether the device can fence the target) exceeded Job.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`
-	// TimedOut is true if the order failed because its timeout expired.
+	// TimedOut is true if the job failed because its timeout expired.
 	TimedOut bool `json:"timed_out,omitempty"`
 	// StaysOff is true if a reboot must not switch the target on with this device, because the agent lacks the reboot or
 	// on action, or uses on for unfencing. That is typical of devices that disconnect a node from its storage or network.
 	StaysOff bool `json:"stays,omitempty"`
-	// Aborted is true if the member aborted an SBD disk order, because the target joined after the agent had started
-	// and was lost again. The order's success would have proved nothing about the second loss.
+	// Aborted is true if the member aborted an SBD disk job, because the target joined after the agent had started
+	// and was lost again. The job's success would have proved nothing about the second loss.
 	Aborted bool `json:"aborted,omitempty"`
-	// Stale is true if the member rejected the order because its sender is not, or is no longer, the DC, or because the
-	// member has lost its lease. It is also true if the DC did not send the order because a new view was forming.
+	// Stale is true if the member rejected the job because its sender is not, or is no longer, the DC, or because the
+	// member has lost its lease. It is also true if the DC did not send the job because a new view was forming.
 	Stale  bool   `json:"stale,omitempty"`
 	Reason string `json:"reason"`
 	// TargetIncarnation is the incarnation of the target that was in the executing member's view when the device

@@ -17,7 +17,7 @@ const (
 	Status = "status"
 )
 
-// replyGrace is how long a plan waits for a member's reply beyond the timeout of the order.
+// replyGrace is how long a plan waits for a member's reply beyond the timeout of the job.
 const replyGrace = 5 * time.Second
 
 // Member is a node that can run devices.
@@ -65,12 +65,12 @@ type Request struct {
 	Device, Disks string
 }
 
-// OutdatedReason is the Reply.Reason of an order that was valid when it arrived, but no longer when it was due.
+// OutdatedReason is the Reply.Reason of a job that was valid when it arrived, but no longer when it was due.
 const OutdatedReason = "the DC or the membership changed before the device could run"
 
-// OrderStillValid reports whether the condition under which an order was issued still holds. wasQuorate and wasMember
+// JobStillValid reports whether the condition under which a job was issued still holds. wasQuorate and wasMember
 // are Request.Quorate and Request.Member. quorate and isMember describe the current view.
-func OrderStillValid(wasQuorate, wasMember, quorate, isMember bool) bool {
+func JobStillValid(wasQuorate, wasMember, quorate, isMember bool) bool {
 	return quorate || !wasQuorate && (!wasMember || isMember)
 }
 
@@ -82,7 +82,7 @@ const (
 )
 
 // Plan is the state machine that fences one node. It tries the levels in order until all devices of one level have
-// succeeded, with at most one fencing order outstanding. A Plan is not safe for concurrent use.
+// succeeded, with at most one fencing job outstanding. A Plan is not safe for concurrent use.
 type Plan struct {
 	req Request
 	// target is the Member entry of the node to be fenced. It is zero if that node was not a member when the plan was
@@ -106,16 +106,16 @@ type Plan struct {
 
 	// awaitedAgents are the agents whose metadata an unfencing waits for. HandleMetadata clears the field.
 	awaitedAgents []string
-	// deviceFailed is true if an order for the current device has failed for another reason than unreadable metadata.
+	// deviceFailed is true if a job for the current device has failed for another reason than unreadable metadata.
 	// resetTries clears it.
 	deviceFailed bool
 
 	// poweringOn is true once the target of a reboot is proven to be off and only has to be powered on. It is never
 	// cleared.
 	poweringOn bool
-	// stale is true if the last order was rejected as outdated; see Reply.Stale.
+	// stale is true if the last job was rejected as outdated; see Reply.Stale.
 	stale bool
-	// requestDelayUsed is true once Request.DelayMS has been added to an order.
+	// requestDelayUsed is true once Request.DelayMS has been added to a job.
 	requestDelayUsed bool
 	// delayedDevice is the ID of the last device whose delay was applied. Retries with that device are not delayed.
 	delayedDevice string
@@ -125,13 +125,13 @@ type Plan struct {
 	// seenOff is true if all devices of the current level reported that the target is off. The level then runs without
 	// waiting for Request.NotBefore and without delays. next clears it if the level fails.
 	seenOff bool
-	// sent is the number of orders sent.
+	// sent is the number of jobs sent.
 	sent int
-	// dueAt is the time at which the delay of a held order ends.
+	// dueAt is the time at which the delay of a held job ends.
 	dueAt time.Time
-	// running is the current order, held or sent. Replies with another Seq are ignored.
+	// running is the current job, held or sent. Replies with another Seq are ignored.
 	running Run
-	// actsAt is the time at which the executor's delay for the sent order ends and the device can act.
+	// actsAt is the time at which the executor's delay for the sent job ends and the device can act.
 	actsAt time.Time
 	// deadline is the time at which the plan needs the next Tick.
 	deadline time.Time
@@ -150,7 +150,7 @@ type Plan struct {
 	cause    Cause
 
 	// spared is set by Spare if the target rejoined too late to end the plan at once. If no device of the level has
-	// succeeded, the plan ends when the current order fails.
+	// succeeded, the plan ends when the current job fails.
 	spared bool
 	// repeatLevel is set by Spare if the target rejoined after some devices of the level had succeeded. Someone may
 	// have undone their effect, so completeLevel clears the flag and runs the whole level again.
@@ -254,7 +254,7 @@ func (p *Plan) Begin(now time.Time) []Effect {
 	return p.next(now)
 }
 
-// HandleReply handles the reply to the Run with the given Seq. It ignores replies to earlier orders.
+// HandleReply handles the reply to the Run with the given Seq. It ignores replies to earlier jobs.
 func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	if p.ended || p.phase == awaitingSilence || seq != p.running.Seq {
 		return nil
@@ -306,8 +306,8 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	return p.next(now)
 }
 
-// Lost notifies the plan that a member has left, or has restarted and forgotten its orders. If that member had the
-// current order, the plan tries another member.
+// Lost notifies the plan that a member has left, or has restarted and forgotten its jobs. If that member had the
+// current job, the plan tries another member.
 func (p *Plan) Lost(now time.Time, node uint32) []Effect {
 	p.req.Members = slices.DeleteFunc(p.req.Members, func(m Member) bool { return m.ID == node })
 	if p.ended || p.running.Node.ID != node {
@@ -319,12 +319,12 @@ func (p *Plan) Lost(now time.Time, node uint32) []Effect {
 // Deadline returns the time at which the plan needs a Tick.
 func (p *Plan) Deadline() time.Time { return p.deadline }
 
-// Tick advances the plan to now. It sends an order that has become due, or fails one that has timed out.
+// Tick advances the plan to now. It sends a job that has become due, or fails one that has timed out.
 func (p *Plan) Tick(now time.Time) []Effect {
 	switch {
 	case p.ended:
 		return nil
-	case p.phase == holdingOrder:
+	case p.phase == holdingJob:
 		return p.dispatch(now)
 	case now.Before(p.deadline):
 		return nil
@@ -336,7 +336,7 @@ func (p *Plan) Tick(now time.Time) []Effect {
 	return p.HandleReply(now, p.running.Seq, Reply{Reason: "timed out waiting for the member's reply", TimedOut: true})
 }
 
-// next issues the order for the next device, moves on to the next level, or ends the plan.
+// next issues the job for the next device, moves on to the next level, or ends the plan.
 func (p *Plan) next(now time.Time) []Effect {
 	for p.level < len(p.levels) {
 		if !p.seenOff && now.Before(p.req.NotBefore) {
@@ -396,7 +396,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 	return append([]Effect{proven}, p.next(now)...)
 }
 
-// claim returns the Proven effect to report if all the given devices succeed. last is the order for the last device.
+// claim returns the Proven effect to report if all the given devices succeed. last is the job for the last device.
 func (p *Plan) claim(done []string, last Run) Proven {
 	c := Proven{Proof: offReported, Devices: done, Delegate: last.Node.Name, Rebooted: last.Action == Reboot}
 	watchdog := slices.Contains(done, watchdogDevice)
@@ -414,11 +414,11 @@ func (p *Plan) claim(done []string, last Run) Proven {
 	return c
 }
 
-// cancelMargin is the time allowed for a cancellation to reach a member before the order's delay expires.
+// cancelMargin is the time allowed for a cancellation to reach a member before the job's delay expires.
 const cancelMargin = 250 * time.Millisecond
 
 // Spare notifies the plan that its target has rejoined. If no device can have acted yet, the plan ends, and the caller
-// decides again whether to fence the target. Otherwise the plan waits for the current order. If that order fails and no
+// decides again whether to fence the target. Otherwise the plan waits for the current job. If that job fails and no
 // device has succeeded, the plan ends without a retry: if only the reply was lost, a retry would fence the target
 // twice.
 func (p *Plan) Spare(now time.Time) []Effect {
@@ -433,8 +433,8 @@ func (p *Plan) Spare(now time.Time) []Effect {
 	return nil
 }
 
-// Abandoning reports whether the target has rejoined and the plan is only waiting for the reply to its current order.
-// The caller should cancel that order. If the device has not acted yet, for example during
+// Abandoning reports whether the target has rejoined and the plan is only waiting for the reply to its current job.
+// The caller should cancel that job. If the device has not acted yet, for example during
 // the delay parameter of a built-in agent, it then does not act at all.
 func (p *Plan) Abandoning() bool { return p.spared && !p.ended && !p.poweringOn && len(p.done) == 0 }
 

@@ -213,11 +213,11 @@ func TestPlan_OnlyLastDeviceClaimsProof(t *testing.T) {
 	p := NewPlan(doc, Request{Target: "n2", Action: Reboot, TimeoutMS: 1000, Members: []Member{{1, "n1"}, {2, "n2"}}})
 	first, ok := p.Begin(now)[0].(Run)
 	if _, claims := first.Claim.ProvedBy(Reply{OK: true, Verified: true, TargetIncarnation: 7}); !ok || claims {
-		t.Fatalf("first order = %+v, want no claim for the first of two devices", first)
+		t.Fatalf("first job = %+v, want no claim for the first of two devices", first)
 	}
 	second, ok := p.HandleReply(now, first.Seq, Reply{OK: true, Verified: true})[0].(Run)
 	if !ok {
-		t.Fatal("got no order for the second device")
+		t.Fatal("got no job for the second device")
 	}
 	for _, c := range []struct {
 		reply Reply
@@ -254,7 +254,7 @@ func TestPlan_MayReboot(t *testing.T) {
 		p := NewPlan(parseConfig(t, c.config), Request{Target: "n2", Action: c.action, Members: []Member{{1, "n1"}}})
 		run := p.Begin(time.Unix(1000, 0))[0].(Run)
 		if run.Action != Off || run.MayReboot != c.want {
-			t.Errorf("%s with %q: order = %+v, want off with MayReboot = %t", c.action, c.config, run.Order, c.want)
+			t.Errorf("%s with %q: job = %+v, want off with MayReboot = %t", c.action, c.config, run.Job, c.want)
 		}
 		if proven, _ := run.Claim.ProvedBy(Reply{OK: true, RanReboot: true, TargetIncarnation: 7}); c.want && (!proven.Rebooted || proven.SwitchOn != nil) {
 			t.Errorf("ProvedBy() after a reboot = %+v, want Rebooted without SwitchOn", proven)
@@ -262,7 +262,7 @@ func TestPlan_MayReboot(t *testing.T) {
 	}
 }
 
-func TestOrderStillValid(t *testing.T) {
+func TestJobStillValid(t *testing.T) {
 	for _, c := range []struct{ wasQuorate, wasMember, quorate, isMember, want bool }{
 		{true, false, true, false, true},
 		{true, false, false, true, false},
@@ -271,7 +271,7 @@ func TestOrderStillValid(t *testing.T) {
 		{false, true, true, false, true},
 		{false, false, false, false, true}, // quorum is ignored, or an administrator requested the fencing
 	} {
-		if got := OrderStillValid(c.wasQuorate, c.wasMember, c.quorate, c.isMember); got != c.want {
+		if got := JobStillValid(c.wasQuorate, c.wasMember, c.quorate, c.isMember); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
 		}
 	}
@@ -316,6 +316,6 @@ func TestPlan_LastMemberFencesItself(t *testing.T) {
 	if effects := NewPlan(doc, Request{Target: "n1", Action: Off, TimeoutMS: 1000}).Begin(time.Unix(0, 0)); len(effects) == 0 {
 		t.Error("Begin returned no effects")
 	} else if run, ok := effects[0].(Run); ok {
-		t.Errorf("got the order %v although there is no member", run)
+		t.Errorf("got the job %v although there is no member", run)
 	}
 }

@@ -31,7 +31,7 @@ func (p *Plan) PowerQueries() []Run {
 				continue
 			}
 			d = p.devices.From(m.Name, d)
-			queries = append(queries, Run{Node: m, Order: Order{Device: d, Action: Status, Target: p.req.Target,
+			queries = append(queries, Run{Node: m, Job: Job{Device: d, Action: Status, Target: p.req.Target,
 				NeedsHostCheck: d.CanFence(p.req.Target) == Ask, TimeoutMS: p.req.TimeoutMS, Retries: 1}})
 		}
 	}

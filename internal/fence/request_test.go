@@ -7,32 +7,32 @@ import (
 	"time"
 )
 
-// failingOrders runs a plan in which every order fails, and returns the orders as "DEVICE@MEMBER".
+// failingJobs runs a plan in which every job fails, and returns the jobs as "DEVICE@MEMBER".
 // It appends "?" if the member must first ask the device whether it fences the target.
-func failingOrders(t *testing.T, config string, req Request) string {
+func failingJobs(t *testing.T, config string, req Request) string {
 	t.Helper()
 	if req.TimeoutMS = 60000; req.Members == nil {
 		req.Members = []Member{{1, "n1"}}
 	}
 	now := time.Unix(1000, 0)
 	p := NewPlan(parseConfig(t, config), req)
-	var orders []string
+	var jobs []string
 	for effects := p.Begin(now); ; {
 		run, ok := effects[0].(Run)
 		if !ok {
-			return strings.Join(orders, " ")
+			return strings.Join(jobs, " ")
 		}
-		order := run.Device.ID + "@" + run.Node.Name
+		job := run.Device.ID + "@" + run.Node.Name
 		if run.NeedsHostCheck {
-			order += "?" + run.Device.HostCheck()
+			job += "?" + run.Device.HostCheck()
 		}
 		if run.DelayMS > 0 {
-			order += fmt.Sprint("+", run.DelayMS)
+			job += fmt.Sprint("+", run.DelayMS)
 		}
 		if disks := run.Device.Params[DisksParameter]; disks != "" {
-			order += ":" + disks
+			job += ":" + disks
 		}
-		orders = append(orders, order)
+		jobs = append(jobs, job)
 		effects = p.HandleReply(now, run.Seq, Reply{Reason: "failed"})
 	}
 }
@@ -72,8 +72,8 @@ func TestPlan_ChoosesDevicesForRequest(t *testing.T) {
 		{"added disks", scsi, Request{Target: "n2", Action: On, Members: members, Device: "b", Disks: "/c"}, "b@n2:/c"},
 		{"added disks of an unknown device", scsi, Request{Target: "n2", Action: On, Members: members, Device: "x", Disks: "/c"}, ""},
 	} {
-		if got := failingOrders(t, c.config, c.req); got != c.want {
-			t.Errorf("%s: orders = %q, want %q", c.name, got, c.want)
+		if got := failingJobs(t, c.config, c.req); got != c.want {
+			t.Errorf("%s: jobs = %q, want %q", c.name, got, c.want)
 		}
 	}
 }

@@ -86,7 +86,7 @@ func TestPlan_CompletesInterruptedReboot(t *testing.T) {
 	p := NewPlan(doc, Request{Target: "n1", Action: Reboot, TimeoutMS: 60000, SwitchOn: []string{"d", "gone"}, Members: []Member{{1, "n1"}, {2, "n2"}}})
 	run := p.Begin(now)[0].(Run)
 	if run.Action != On || run.Node.Name != "n2" || run.DelayMS != 0 {
-		t.Fatalf("order = %+v, want on by n2 without a delay", run)
+		t.Fatalf("job = %+v, want on by n2 without a delay", run)
 	}
 	if e := p.HandleReply(now, run.Seq, Reply{Stale: true})[0].(Ended); !e.OK || !e.Unfinished {
 		t.Errorf("result after a stale reply = %+v, want OK and Unfinished", e)

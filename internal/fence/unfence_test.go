@@ -57,7 +57,7 @@ func TestPlan_MembersDecideIfDCLacksMetadata(t *testing.T) {
 	ok, noMetadata := Reply{OK: true}, Reply{Unavailable: true, NoMetadata: true}
 	for _, c := range []struct {
 		name    string
-		replies []Reply // to the orders for fence_a
+		replies []Reply // to the jobs for fence_a
 		wantOK  bool
 	}{
 		{"the second member unfences", []Reply{noMetadata, ok}, true},
@@ -103,7 +103,7 @@ func TestPlan_OnlyUnfencingWaitsForMetadata(t *testing.T) {
 			t.Errorf("%s: plan waits = %t, want %t", action, waits, wantWait)
 		}
 		if wantWait && len(p.Tick(p.Deadline())) != 1 {
-			t.Errorf("%s: no order was sent although the metadata is overdue", action)
+			t.Errorf("%s: no job was sent although the metadata is overdue", action)
 		}
 	}
 }

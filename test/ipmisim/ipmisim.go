@@ -142,7 +142,7 @@ func (b *Board) Off(timeout time.Duration, extraParams ...string) fence.Reply {
 		}
 	}
 	d := fence.Device{ID: "bmc", Agent: "fence_ipmilan", Params: params}
-	return device.New(paths.Root("/"), nil).Fence(context.Background(), device.Order{Order: fence.Order{
+	return device.New(paths.Root("/"), nil).Fence(context.Background(), device.Job{Job: fence.Job{
 		Device: d, Action: fence.Off, Target: "machine",
 		TimeoutMS: timeout.Milliseconds(), Retries: d.Retries(fence.Off)}})
 }

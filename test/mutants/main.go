@@ -10,7 +10,7 @@
 //	A description of the fault.
 //
 //	sim: -fencing
-//	-- internal/engine/fencer/orders.go --
+//	-- internal/engine/fencer/jobs.go --
 //	text that occurs exactly once in the file
 //	-- becomes --
 //	its replacement

@@ -14,7 +14,7 @@ type fenceState struct {
 	w             *world
 	hosts         []string // names of the machines that the devices can control
 	devices       []*device
-	dropReplies   bool      // if true, responses to fencing orders are dropped
+	dropReplies   bool      // if true, responses to fencing jobs are dropped
 	runningAgents int       // number of running fence agents
 	sbd           *sbdSetup // if not nil, SBD replaces the power devices
 	scenario
@@ -148,12 +148,12 @@ func (h *host) resumeAgents() {
 	}
 }
 
-// deviceRun is the execution of one fencing order on a device. It models package fence/device.
+// deviceRun is the execution of one fencing job on a device. It models package fence/device.
 type deviceRun struct {
 	f          *fenceState
 	by         *daemon
 	device     *device
-	order      fence.Order
+	job        fence.Job
 	target     *host
 	deadline   time.Duration
 	stillValid func() bool
@@ -164,7 +164,7 @@ type deviceRun struct {
 // retryPause is the delay between attempts and between status polls.
 const retryPause = 250 * time.Millisecond
 
-func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool, done func(fence.Reply)) {
+func (f *fenceState) runJob(by *daemon, r fence.Job, stillValid func() bool, done func(fence.Reply)) {
 	if f.w.hostNamed(r.Target) == nil {
 		done(fence.Reply{Reason: "unknown target"})
 		return
@@ -179,7 +179,7 @@ func (f *fenceState) runOrder(by *daemon, r fence.Order, stillValid func() bool,
 		f.sbd.deliver(by, r, stillValid, done)
 		return
 	}
-	u := &deviceRun{f: f, by: by, device: f.device(r.Device.ID), order: r, target: f.w.hostNamed(r.Target),
+	u := &deviceRun{f: f, by: by, device: f.device(r.Device.ID), job: r, target: f.w.hostNamed(r.Target),
 		deadline: f.w.now + time.Duration(r.TimeoutMS)*time.Millisecond, stillValid: stillValid, done: done}
 	u.try()
 }
@@ -225,29 +225,29 @@ func (u *deviceRun) try() {
 		u.done(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
 		return
 	}
-	if u.order.Action == fence.Status {
+	if u.job.Action == fence.Status {
 		off := false
 		u.invokeAgent(func() { off = !u.device.isOn(u.target) }, func(ok bool) { u.done(fence.Reply{OK: ok, PoweredOff: ok && off}) })
 		return
 	}
 	u.tries++
 	boots, off := u.target.boots, !u.target.power
-	on := u.order.Action == fence.On
+	on := u.job.Action == fence.On
 	act := func() {
 		if u.device.lies && !on {
 			u.f.w.stats.Lies++
 			return
 		}
 		if u.target.boots != boots || off && u.target.power {
-			u.f.recordFault() // the machine restarted while the fencing order was delayed
+			u.f.recordFault() // the machine restarted while the fencing job was delayed
 		}
 		u.f.setPower(u.device, u.target, on)
-		if u.order.Action == fence.Reboot {
+		if u.job.Action == fence.Reboot {
 			u.f.runningAgents++
 			u.f.w.after(u.f.w.between(100*time.Millisecond, token), func() { u.f.runningAgents--; u.f.setPower(u.device, u.target, true) })
 		}
 	}
-	if u.order.Action == fence.Off { // many BMCs acknowledge the command before the power is off
+	if u.job.Action == fence.Off { // many BMCs acknowledge the command before the power is off
 		now := act
 		act = func() {
 			if !u.device.isOn(u.target) {
@@ -260,11 +260,11 @@ func (u *deviceRun) try() {
 	}
 	u.invokeAgent(act, func(ok bool) {
 		switch {
-		case ok && (u.order.Action != fence.Off || u.f.w.opt.Mutant == skipStatusCheck):
+		case ok && (u.job.Action != fence.Off || u.f.w.opt.Mutant == skipStatusCheck):
 			u.done(fence.Reply{OK: true})
 		case ok:
 			u.verify()
-		case u.tries < u.order.Retries && u.f.w.now+retryPause < u.deadline:
+		case u.tries < u.job.Retries && u.f.w.now+retryPause < u.deadline:
 			u.by.after(retryPause, timer, u.try)
 		default:
 			u.done(fence.Reply{Reason: "the device cannot be reached"})

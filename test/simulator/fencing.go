@@ -157,33 +157,33 @@ func withoutRecords(r cib.Request) cib.Request {
 	return r
 }
 
-// runDevice runs an order from the DC on a device. It checks that a node without quorum does not fence a node outside
+// runDevice runs a job from the DC on a device. It checks that a node without quorum does not fence a node outside
 // its own partition, unless the administrator requested it or no-quorum-policy is "ignore".
 func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	d, w := f.e.d, f.e.d.h.w
-	w.logf("%s: %s of %s with %s", d.h.name, e.Order.Action, e.Order.Target, e.Order.Device.ID)
-	if dc := w.quorateDC(); dc != nil && e.Order.Action != fence.Status {
+	w.logf("%s: %s of %s with %s", d.h.name, e.Job.Action, e.Job.Target, e.Job.Device.ID)
+	if dc := w.quorateDC(); dc != nil && e.Job.Action != fence.Status {
 		w.fences.maybeCrashDuringFencing(dc, d.h)
 	}
 	targetIncarnation := uint64(0) // the target's incarnation in this node's view, or 0 if it is not a member
-	w.fences.runOrder(d, e.Order, func() (inForce bool) {
+	w.fences.runJob(d, e.Job, func() (inForce bool) {
 		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.InForce(e.ID); return nil })
 		// A partition without quorum may fence one of its own members, for example after a failed stop. That does not
 		// affect the resources of other partitions.
-		target := w.hostNamed(e.Order.Target)
+		target := w.hostNamed(e.Job.Target)
 		if !target.isRemote() {
 			targetIncarnation = viewNode(f.e.currentView(), target).Incarnation
 		}
-		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Order.Action != fence.On && e.Order.Action != fence.Status && !asked && targetIncarnation == 0 &&
+		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On && e.Job.Action != fence.Status && !asked && targetIncarnation == 0 &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
-		if inForce && !d.h.mayActivate() && !w.conf.votes.TwoNode && (e.Order.Action == fence.Off || e.Order.Action == fence.Reboot) {
+		if inForce && !d.h.mayActivate() && !w.conf.votes.TwoNode && (e.Job.Action == fence.Off || e.Job.Action == fence.Reboot) {
 			w.fail("%s fences %s in a quorate view, but without a lease", d.h.name, target.name)
 		}
 		return inForce
 	}, func(r fence.Reply) {
-		if target := w.hostNamed(e.Order.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis { // turning off one of two power feeds does not prove that the machine is off
+		if target := w.hostNamed(e.Job.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis { // turning off one of two power feeds does not prove that the machine is off
 			w.fences.verifiedOff[target.name] = verifiedOff{d, w.now, target.boots}
 		}
 		f.step(func(c *fencer.Core, now time.Time) []fencer.Effect { return c.DeviceFinished(now, e.ID, r) })

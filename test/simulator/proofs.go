@@ -111,7 +111,7 @@ func (f *fenceState) recordNetworkFault(d time.Duration) {
 }
 
 // recordStall records a stall of duration d. A partition during a long stall is a double fault, and a two-node cluster
-// guarantees a survivor only for single faults. The stalled node's fencing order may arrive just as its peer's fencing
+// guarantees a survivor only for single faults. The stalled node's fencing job may arrive just as its peer's fencing
 // delay ends.
 func (f *fenceState) recordStall(d time.Duration) {
 	if f != nil && d > token/2 {
@@ -145,7 +145,7 @@ func (f *fenceState) checkSwitchOff(h *host) {
 	case f.sbd != nil && f.joinedSinceOrder(h): // the cluster cannot tell whether the daemon started before the message was written
 	case h.isRemote() && !f.targetWasMember[h] && h.router() != nil && f.dcAtOrder[h] != w.quorateDC(): // the result proves nothing about the next DC's connection
 	case f.executedBy[h] == h: // the node fenced itself, so no survivor has a proof
-	case f.orderedInMinority[h]: // the quorate partition is unaware of the fencing order and sees only that a member was lost
+	case f.orderedInMinority[h]: // the quorate partition is unaware of the fencing job and sees only that a member was lost
 	case w.now < f.networkFaultUntil || w.now < f.degradedUntil: // the result may be lost
 	default:
 		h.causes.offByFencing = true

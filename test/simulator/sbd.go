@@ -315,15 +315,15 @@ type sbdDelivery struct {
 	to         *host
 	message    sbd.Message
 	done       func(fence.Reply)
-	order      fence.Order
+	job        fence.Job
 	stillValid func() bool
 	tries      int
 	deadline   time.Duration
 	replied    bool
 }
 
-func (s *sbdSetup) deliver(by *daemon, r fence.Order, stillValid func() bool, done func(fence.Reply)) {
-	l := &sbdDelivery{s: s, by: by, to: s.w.hostNamed(r.Target), order: r, stillValid: stillValid, done: done, deadline: s.w.now + time.Duration(r.TimeoutMS)*time.Millisecond}
+func (s *sbdSetup) deliver(by *daemon, r fence.Job, stillValid func() bool, done func(fence.Reply)) {
+	l := &sbdDelivery{s: s, by: by, to: s.w.hostNamed(r.Target), job: r, stillValid: stillValid, done: done, deadline: s.w.now + time.Duration(r.TimeoutMS)*time.Millisecond}
 	l.message = map[string]sbd.Message{fence.Reboot: sbd.Reset, fence.Off: sbd.Off, fence.On: sbd.Clear}[r.Action]
 	by.after(l.deadline-s.w.now, timer, func() { l.reply(fence.Reply{Reason: "agent fence_sbd timed out"}) })
 	l.try()
@@ -349,7 +349,7 @@ func (l *sbdDelivery) try() {
 			return // the remaining disks may suffice, or the failure has already been handled
 		}
 		l.by.runOrDefer(timer, func() {
-			if l.tries < l.order.Retries && w.now+retryPause < l.deadline {
+			if l.tries < l.job.Retries && w.now+retryPause < l.deadline {
 				l.by.after(retryPause, timer, l.try)
 				return
 			}
@@ -392,7 +392,7 @@ func (l *sbdDelivery) try() {
 // on the disks, because a node clears its mailbox when it starts again.
 func (l *sbdDelivery) delivered() {
 	switch {
-	case l.order.Action != fence.Off:
+	case l.job.Action != fence.Off:
 		l.reply(fence.Reply{OK: true})
 	case l.s.reportsOff(l.by.h, l.to):
 		l.reply(fence.Reply{OK: true, Verified: true})

@@ -12,25 +12,25 @@ import (
 	"gpcs/internal/cluster/membership"
 )
 
-// announcedOrder is an operation that needs an announcement, with the view in which the DC issued it.
-type announcedOrder struct {
+// announcedOp is an operation that needs an announcement, with the view in which the DC issued it.
+type announcedOp struct {
 	ophistory.Op
 	view membership.Ballot
 }
 
 // isCurrent reports whether this node is still in the view in which o was issued.
-func (s *Starter) isCurrent(o announcedOrder) bool {
+func (s *Starter) isCurrent(o announcedOp) bool {
 	return s.opts.Cluster.CachedState().CommandView(o.view.Node) == o.view.Counter
 }
 
-// Run starts operations after it has recorded them as pending in the CIB; see ophistory.Op.NeedsAnnouncement. Orders
-// that are queued together are recorded in one request.
+// Run starts operations after it has recorded them as pending in the CIB; see ophistory.Op.NeedsAnnouncement.
+// Operations that are queued together are recorded in one request.
 func (s *Starter) Run(ctx context.Context) error {
 	for sent := 0; ; sent++ {
-		var orders, skipped []announcedOrder
-		for _, o := range s.orders.Wait(ctx) {
-			if s.isCurrent(o) && (len(orders) == 0 || o.view == orders[0].view) {
-				orders = append(orders, o)
+		var batch, skipped []announcedOp
+		for _, o := range s.pending.Wait(ctx) {
+			if s.isCurrent(o) && (len(batch) == 0 || o.view == batch[0].view) {
+				batch = append(batch, o)
 			} else {
 				skipped = append(skipped, o)
 			}
@@ -38,10 +38,10 @@ func (s *Starter) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if len(orders) > 0 {
+		if len(batch) > 0 {
 			a := announcer{node: s.opts.Node, document: s.opts.Cluster.Document, submit: s.submitWithRetry,
 				isCurrent: s.isCurrent, run: s.runOperation}
-			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", s.opts.UUID, sent), orders)...)
+			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", s.opts.UUID, sent), batch)...)
 		}
 		for _, o := range skipped { // if the DC is unchanged, it schedules these again
 			s.opts.Log.Warn("skipping operation from an earlier view", "op", o.Key(), "node", cmp.Or(o.Node, s.opts.Node.Name))
@@ -55,20 +55,20 @@ type announcer struct {
 	node      ophistory.Node
 	document  func() *cib.Document
 	submit    func(context.Context, cib.Request) error
-	isCurrent func(announcedOrder) bool
+	isCurrent func(announcedOp) bool
 	run       func(ophistory.Op)
 }
 
-// begin announces operations and starts them. It returns the orders that it did not start, because the view changed or
-// the announcement failed.
-func (a announcer) begin(ctx context.Context, id string, orders []announcedOrder) (skipped []announcedOrder) {
+// begin announces operations and starts them. It returns the operations that it did not start, because the view changed
+// or the announcement failed.
+func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (skipped []announcedOp) {
 	before := a.document()
-	ops := make([]ophistory.Op, len(orders))
-	for n, o := range orders {
+	ops := make([]ophistory.Op, len(batch))
+	for n, o := range batch {
 		ops[n] = o.Op
 	}
-	err := a.submit(ctx, cib.Request{ID: id, View: orders[0].view.String(), Ops: ophistory.PendingChanges(before, a.node, ops, time.Now().Unix())})
-	for n, o := range orders {
+	err := a.submit(ctx, cib.Request{ID: id, View: batch[0].view.String(), Ops: ophistory.PendingChanges(before, a.node, ops, time.Now().Unix())})
+	for n, o := range batch {
 		if err == nil && a.isCurrent(o) {
 			a.run(o.Op)
 			continue

@@ -20,7 +20,7 @@ func TestAnnouncer_WithdrawsAnOperationThatDoesNotBegin(t *testing.T) {
 	} {
 		doc, began := cib.New("pacemaker-3.9", "3.19.0"), false
 		a := announcer{node: ophistory.Node{ID: "1", Name: "alone"}, document: func() *cib.Document { return doc },
-			isCurrent: func(announcedOrder) bool { return test.sameView }, run: func(ophistory.Op) { began = true },
+			isCurrent: func(announcedOp) bool { return test.sameView }, run: func(ophistory.Op) { began = true },
 			submit: func(_ context.Context, r cib.Request) (err error) {
 				doc, err = cib.Apply(doc, r, "")
 				must(t, err)
@@ -34,9 +34,9 @@ func TestAnnouncer_WithdrawsAnOperationThatDoesNotBegin(t *testing.T) {
 			}}
 		op := ophistory.Op{Node: "r1", Operation: ophistory.Start, TransitionKey: "1:2:0:uuid"}
 		op.Rsc.ID = "app"
-		skipped := a.begin(t.Context(), "id", []announcedOrder{{Op: op}})
+		skipped := a.begin(t.Context(), "id", []announcedOp{{Op: op}})
 		if isPending := doc.Root().FindElement(pending) != nil; began != test.begins || isPending != test.begins || (len(skipped) == 0) != test.begins {
-			t.Errorf("%s: began = %t, pending = %t, returned orders = %d, want the operation to begin = %t", name, began, isPending, len(skipped), test.begins)
+			t.Errorf("%s: began = %t, pending = %t, skipped = %d, want the operation to begin = %t", name, began, isPending, len(skipped), test.begins)
 		}
 	}
 }

@@ -43,20 +43,20 @@ type StarterOptions struct {
 // Starter starts accepted operations on this node and on the remote nodes that it is connected to. It is safe for
 // concurrent use.
 type Starter struct {
-	opts   StarterOptions
-	orders *queue.Queue[announcedOrder] // the operations that wait for Run
+	opts    StarterOptions
+	pending *queue.Queue[announcedOp] // the operations that wait for Run
 }
 
 // NewStarter returns a Starter. Operations that need an announcement wait until Run starts.
 func NewStarter(opts StarterOptions) *Starter {
-	return &Starter{opts: opts, orders: queue.New[announcedOrder]()}
+	return &Starter{opts: opts, pending: queue.New[announcedOp]()}
 }
 
 // start starts an operation that the DC issued in the given view, either on this node or on a remote node.
 func (s *Starter) start(view membership.Ballot, op ophistory.Op) {
 	s.opts.Metadata.WhenLoaded(op.Rsc, func() {}) // prefetch the agent's metadata, which is needed to record the result
 	if op.NeedsAnnouncement() {
-		s.orders.Put(announcedOrder{op, view})
+		s.pending.Put(announcedOp{op, view})
 		return
 	}
 	s.runOperation(op)

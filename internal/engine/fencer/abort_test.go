@@ -7,7 +7,7 @@ import (
 	"gpcs/internal/cib"
 )
 
-func TestCore_AbortsDiskOrderIfTargetRejoinsAndIsLostAgain(t *testing.T) {
+func TestCore_AbortsDiskJobIfTargetRejoinsAndIsLostAgain(t *testing.T) {
 	join := func(c *testCluster, incarnation uint64) {
 		c.alive[1] = incarnation
 		c.lastView++
@@ -35,7 +35,7 @@ func TestCore_AbortsDiskOrderIfTargetRejoinsAndIsLostAgain(t *testing.T) {
 			}
 			c.fence("n2", 0)
 			if !c.inForce(1) {
-				t.Fatal("the order is not in force")
+				t.Fatal("the job is not in force")
 			}
 			c.log = nil
 			tc.after(c)
@@ -49,7 +49,7 @@ func TestCore_AbortsDiskOrderIfTargetRejoinsAndIsLostAgain(t *testing.T) {
 	}
 }
 
-func TestCore_DoesNotAbortDiskOrderAfterOtherDevices(t *testing.T) {
+func TestCore_DoesNotAbortDiskJobAfterOtherDevices(t *testing.T) {
 	disk := `<primitive id="disk" class="stonith" type="fence_sbd"/>`
 	c := newTestCluster(t, 3, board+disk, "")
 	level := cib.NewElement("fencing-level", "id", "l", "target", "n2", "index", "1", "devices", "board,disk")

@@ -43,13 +43,13 @@ func TestCore_MutualFencingLeavesOneSurvivor(t *testing.T) {
 			c.runDevice(tc.survivor, true)
 			c.pass(3 * time.Second)
 			if len(c.running) > 0 {
-				t.Errorf("the fenced node still got an order: %+v", c.running)
+				t.Errorf("the fenced node still got a job: %+v", c.running)
 			}
 		})
 	}
 }
 
-func TestCore_HeldOrderIsSentWhenTheOtherPlanFails(t *testing.T) {
+func TestCore_HeldJobIsSentWhenTheOtherPlanFails(t *testing.T) {
 	c := newTestCluster(t, 2, board, "")
 	c.begin(1, reboot("n2", 0))
 	c.begin(2, reboot("n1", 0))
@@ -114,7 +114,7 @@ func TestCore_TargetThatReturnsDuringAgentDelayIsSpared(t *testing.T) {
 	c.wantLog("n1 ended: false n2 came back before it was fenced, and is spared")
 }
 
-func TestCore_WatchdogOrderDoesNotResetRebootedTarget(t *testing.T) {
+func TestCore_WatchdogJobDoesNotResetRebootedTarget(t *testing.T) {
 	c := newTestCluster(t, 2, "", "")
 	c.begin(1, fence.Request{Target: "n2", Action: fence.Off, WatchdogMS: 5000})
 	c.wantLog("n2 reset")

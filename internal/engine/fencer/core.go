@@ -14,7 +14,7 @@ import (
 type Config struct {
 	Self uint32
 	Name string // name of this node
-	ID   string // unique to this daemon start; used in order and request IDs
+	ID   string // unique to this daemon start; used in job and request IDs
 }
 
 // Cluster is a snapshot of the cluster state as this node sees it.
@@ -37,13 +37,13 @@ type Cluster struct {
 type Core struct {
 	cfg     Config
 	cluster Cluster
-	// lastID is the counter for order and request IDs. It only increases.
+	// lastID is the counter for job and request IDs. It only increases.
 	lastID int
 	// plans holds the plans in progress. It is empty except on the DC. A Fence effect of the controller adds one, and
 	// endPlan removes it.
 	plans []*plan
-	// orders holds the orders that this node has accepted. handleOrder adds one, and reply removes it.
-	orders []*order
+	// jobs holds the jobs that this node has accepted. handleJob adds one, and reply removes it.
+	jobs []*job
 	// proofs holds the recent successes of this node's devices, in case a new DC does not know about them.
 	proofs []*proof
 	// requests holds the administrator requests made on this node that have no response yet.
@@ -78,9 +78,9 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	c.forgetReturnedSuspects()
 	c.sendProofsToNewDC(now)
 	c.sendRequestsToNewDC()
-	for _, o := range slices.Clone(c.orders) {
-		c.awaitReset(now, o)
-		c.abortIfLostAgain(now, o)
+	for _, j := range slices.Clone(c.jobs) {
+		c.awaitReset(now, j)
+		c.abortIfLostAgain(now, j)
 	}
 	return c.advance(now)
 }
@@ -99,7 +99,7 @@ func (c *Core) advance(now time.Time) []Effect {
 		for _, p := range slices.Clone(c.plans) {
 			c.applyPlanEffects(now, p, p.Tick(now))
 		}
-		c.runDueOrders(now)
+		c.runDueJobs(now)
 		c.querySuspects(now)
 		c.retryRequests(now)
 		c.broadcastTests()
@@ -121,9 +121,9 @@ func (c *Core) requestWake(now time.Time) {
 	for _, p := range c.plans {
 		earlier(p.Deadline())
 	}
-	for _, o := range c.orders {
-		if !o.awaitsDevice() {
-			earlier(o.dueAt)
+	for _, j := range c.jobs {
+		if !j.awaitsDevice() {
+			earlier(j.dueAt)
 		}
 	}
 	for _, r := range c.requests {
@@ -156,7 +156,7 @@ func (c *Core) find(match func(controller.Node) bool) controller.Node {
 }
 
 // term identifies a period in which one daemon was the DC, and both it and this node were members without interruption.
-// When the term changes, the DC may have forgotten its orders and the results that it received, and messages in transit
+// When the term changes, the DC may have forgotten its jobs and the results that it received, and messages in transit
 // may have been lost. The zero term means that there is no DC.
 type term struct {
 	node               uint32

@@ -1,8 +1,8 @@
 // Package fencer implements the per-node fencing logic as a pure state machine.
 //
-// On the DC, it executes the controller's fencing plans by sending orders to members. On every member, it executes the
-// DC's orders, forwards administrator requests to the DC, and schedules tests of the fence devices. If the DC is lost,
-// a member reports the results of that DC's orders to the next DC.
+// On the DC, it executes the controller's fencing plans by sending jobs to members. On every member, it executes the
+// DC's jobs, forwards administrator requests to the DC, and schedules tests of the fence devices. If the DC is lost,
+// a member reports the results of that DC's jobs to the next DC.
 //
 // The inputs are events: a membership change, a message, a device result or a tick. The outputs are effects: send a
 // message, run a device, or report to the controller.

@@ -16,16 +16,16 @@ type Send struct {
 	To      uint32
 	Kind    string
 	Payload []byte
-	order   string // ID of the order in the message, if any
+	job     string // ID of the job in the message, if any
 	request string // ID of the request in the message, if any
 }
 
-// RunDevice tells the caller to execute an order with a fence device. The caller must check InForce before each
+// RunDevice tells the caller to execute a job with a fence device. The caller must check InForce before each
 // attempt, and pass the outcome to DeviceFinished.
 type RunDevice struct {
 	ID     string
-	Order  fence.Order
-	Reboot bool // the order is part of a reboot
+	Job    fence.Job
+	Reboot bool // the job is part of a reboot
 }
 
 // AbortDevice tells the caller to kill the agent of the RunDevice effect with the same ID. Its outcome is ignored.

@@ -116,7 +116,7 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 			}
 		case RunDevice:
 			c.running = append(c.running, e)
-			c.logf(id, "%s %s with %s", e.Order.Action, e.Order.Target, e.Order.Device.ID)
+			c.logf(id, "%s %s with %s", e.Job.Action, e.Job.Target, e.Job.Device.ID)
 		case AbortDevice:
 			c.logf(id, "abort")
 		case Test:
@@ -196,11 +196,11 @@ func (c *testCluster) finishDevice(id uint32, ok bool) {
 	})
 }
 
-// runDevice checks that the oldest device's order is in force, and then completes it.
+// runDevice checks that the oldest device's job is in force, and then completes it.
 func (c *testCluster) runDevice(id uint32, ok bool) {
 	c.t.Helper()
 	if !c.inForce(id) {
-		c.t.Error("the order is not in force")
+		c.t.Error("the job is not in force")
 	}
 	c.finishDevice(id, ok)
 }
@@ -231,7 +231,7 @@ func TestCore_AnotherMemberRetriesAfterFailure(t *testing.T) {
 	c.wantLog("n1 proven: off verified by status", "n1 ended: true off of n3 with device board on n1: no route", "n2 result: n3 12")
 }
 
-func TestCore_OrderFailsWhenItsMemberIsLost(t *testing.T) {
+func TestCore_JobFailsWhenItsMemberIsLost(t *testing.T) {
 	c := newTestCluster(t, 3, board, bannedOnN1)
 	c.fence("n3", 0)
 	c.wantLog("n2 off n3 with board")
@@ -242,8 +242,8 @@ func TestCore_OrderFailsWhenItsMemberIsLost(t *testing.T) {
 	c.wantLog("n1 ended: false off of n3 with device board on n2: the member that was to run the device left, rejoined or was fenced")
 }
 
-// A delayed order is not executed if the DC changes, restarts, cancels the order, or loses this node in the meantime.
-func TestCore_StaleOrdersAreNotExecuted(t *testing.T) {
+// A delayed job is not executed if the DC changes, restarts, cancels the job, or loses this node in the meantime.
+func TestCore_StaleJobsAreNotExecuted(t *testing.T) {
 	for name, change := range map[string]func(c *testCluster){
 		"another DC":       func(c *testCluster) { c.dc = 3 },
 		"no DC":            func(c *testCluster) { c.dc = 0 },
@@ -277,14 +277,14 @@ func TestCore_StaleOrdersAreNotExecuted(t *testing.T) {
 	}
 }
 
-// The result of a lost DC's order is sent to each later DC, even a restarted daemon on the same node, until it is in
+// The result of a lost DC's job is sent to each later DC, even a restarted daemon on the same node, until it is in
 // the CIB.
 func TestCore_ProofIsSentToNextDC(t *testing.T) {
 	c := newTestCluster(t, 3, board, bannedOnN1)
 	c.fence("n1", 0)
 	c.wantLog("n2 off n1 with board")
 	if !c.inForce(2) {
-		t.Fatal("the order is not in force")
+		t.Fatal("the job is not in force")
 	}
 	c.lose(1)
 	c.dc = 3
@@ -308,7 +308,7 @@ func TestCore_RemoteNodeProofIsSentToNextDC(t *testing.T) {
 	c.fence("far", 0)
 	c.wantLog("n2 off far with board")
 	if !c.inForce(2) {
-		t.Fatal("the order is not in force")
+		t.Fatal("the job is not in force")
 	}
 	c.lose(1)
 	c.dc = 3
@@ -394,8 +394,8 @@ func TestCore_MessageFormatOfEarlierReleases(t *testing.T) {
 			`"claim":{"Proof":"off verified by status","Devices":["board"],"Delegate":"n2","SwitchOn":["board"],"Back":false,"Struck":0},"quorate":true}`))
 	})
 	c.wantLog("n2 off n1 with board")
-	if use := c.running[0]; use.Order.Device.Params["ip"] != "192.0.2.1" || use.Order.TimeoutMS != 60000 || use.Order.Retries != 2 || !use.Reboot {
-		t.Errorf("decoded order = %+v, want the parameters, timeout, retries and goal of the message", use)
+	if use := c.running[0]; use.Job.Device.Params["ip"] != "192.0.2.1" || use.Job.TimeoutMS != 60000 || use.Job.Retries != 2 || !use.Reboot {
+		t.Errorf("decoded job = %+v, want the parameters, timeout, retries and goal of the message", use)
 	}
 	f := c.cores[1]
 	f.InForce("x-1")

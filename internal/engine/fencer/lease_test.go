@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestCore_DelayedOrderWaitsForLease(t *testing.T) {
+func TestCore_DelayedJobWaitsForLease(t *testing.T) {
 	pause := func(t *testing.T) *testCluster {
 		c := newTestCluster(t, 3, board, "")
 		c.lose(2)
@@ -26,19 +26,19 @@ func TestCore_DelayedOrderWaitsForLease(t *testing.T) {
 	})
 	t.Run("the wait counts towards the timeout", func(t *testing.T) {
 		c := pause(t)
-		timeoutMS := c.cores[0].orders[0].Order.TimeoutMS
+		timeoutMS := c.cores[0].jobs[0].Job.TimeoutMS
 		c.pass(3 * time.Second)
 		c.noLease = false
 		c.pass(leasePollInterval)
-		if got := c.running[0].Order.TimeoutMS; got <= 0 || got > timeoutMS-3000 {
+		if got := c.running[0].Job.TimeoutMS; got <= 0 || got > timeoutMS-3000 {
 			t.Errorf("agent timeout = %d ms, want a maximum of %d ms", got, timeoutMS-3000)
 		}
 	})
 	t.Run("lease is never granted", func(t *testing.T) {
 		c := pause(t)
-		c.pass(time.Duration(c.cores[0].orders[0].Order.TimeoutMS) * time.Millisecond)
-		if len(c.running) > 0 || len(c.cores[0].orders) > 0 {
-			t.Errorf("%d devices run and %d orders wait, want none; log: %q", len(c.running), len(c.cores[0].orders), c.log)
+		c.pass(time.Duration(c.cores[0].jobs[0].Job.TimeoutMS) * time.Millisecond)
+		if len(c.running) > 0 || len(c.cores[0].jobs) > 0 {
+			t.Errorf("%d devices run and %d jobs wait, want none; log: %q", len(c.running), len(c.cores[0].jobs), c.log)
 		}
 	})
 	t.Run("another node is the DC", func(t *testing.T) {
@@ -46,7 +46,7 @@ func TestCore_DelayedOrderWaitsForLease(t *testing.T) {
 		c.dc, c.noLease = 3, false
 		c.pass(time.Second)
 		if len(c.running) > 0 {
-			t.Errorf("the order was executed: %q", c.log)
+			t.Errorf("the job was executed: %q", c.log)
 		}
 	})
 }

@@ -11,10 +11,10 @@ import (
 
 // Kinds of messages between the fencers of a cluster.
 const (
-	kindOrder   = "fence"        // from the DC to the member that runs a device
-	kindReply   = "fenced"       // the outcome of an order
-	kindCancel  = "forgo"        // cancels an order that has not been executed yet
-	kindResult  = "witness"      // proof that a node is off, sent to a DC other than the one that gave the order
+	kindJob     = "fence"        // from the DC to the member that runs a device
+	kindReply   = "fenced"       // the outcome of a job
+	kindCancel  = "forgo"        // cancels a job that has not been executed yet
+	kindResult  = "witness"      // proof that a node is off, sent to a DC other than the one that gave the job
 	kindRequest = "ask-fence"    // an administrator's request, to the DC
 	kindAnswer  = "answer"       // the response to an administrator's request
 	kindTests   = "fence-tested" // the results of a member's device tests
@@ -24,21 +24,21 @@ const (
 	kindOff         = "powered-off" // a member is off according to a fence device
 )
 
-// orderMessage is an order, or the reply to an order if Reply is set.
-type orderMessage struct {
+// jobMessage is a job, or the reply to a job if Reply is set.
+type jobMessage struct {
 	ID    string       `json:"id"`
-	Order fence.Order  `json:"order"`
+	Job   fence.Job    `json:"order"`
 	Goal  string       `json:"goal"`  // action of the whole plan, such as "reboot"
-	Claim fence.Proven `json:"claim"` // the proof that results if the order succeeds
-	// Quorate is true if the order was given with quorum. It is then valid only while the view has quorum.
+	Claim fence.Proven `json:"claim"` // the proof that results if the job succeeds
+	// Quorate is true if the job was given with quorum. It is then valid only while the view has quorum.
 	Quorate bool `json:"quorate,omitempty"`
-	// Member is true if the order was given without quorum, for a target that was a member. It is then valid only while
+	// Member is true if the job was given without quorum, for a target that was a member. It is then valid only while
 	// the target is a member.
 	Member bool         `json:"member,omitempty"`
 	Reply  *fence.Reply `json:"reply,omitempty"`
 }
 
-// IsReply reports whether the message carries the outcome of an order.
+// IsReply reports whether the message carries the outcome of a job.
 func (s Send) IsReply() bool { return s.Kind == kindReply }
 
 // message is a message that this node sends to itself.
@@ -69,8 +69,8 @@ func (c *Core) Receive(now time.Time, from uint32, kind string, payload []byte) 
 	var body any
 	var err error
 	switch kind {
-	case kindOrder, kindReply, kindCancel:
-		body, err = decode[orderMessage](payload)
+	case kindJob, kindReply, kindCancel:
+		body, err = decode[jobMessage](payload)
 	case kindResult:
 		body, err = decode[controller.FencingResult](payload)
 	case kindRequest:
@@ -103,14 +103,14 @@ func decode[T any](payload []byte) (T, error) {
 
 func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 	switch body := body.(type) {
-	case orderMessage:
+	case jobMessage:
 		switch {
 		case kind == kindCancel:
 			c.handleCancel(body.ID)
 		case body.Reply != nil:
 			c.handleReply(now, body)
 		default:
-			c.handleOrder(now, from, body)
+			c.handleJob(now, from, body)
 		}
 	case controller.FencingResult, controller.FenceRequest:
 		c.out = append(c.out, Report{Event: body})
@@ -132,8 +132,8 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 // because they are sent again.
 func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	switch s.Kind {
-	case kindOrder:
-		c.handleReply(now, orderMessage{ID: s.order, Reply: &fence.Reply{Reason: fmt.Sprintf("the node is unreachable: %v", err)}})
+	case kindJob:
+		c.handleReply(now, jobMessage{ID: s.job, Reply: &fence.Reply{Reason: fmt.Sprintf("the node is unreachable: %v", err)}})
 	case kindReply:
 		c.log(fmt.Sprintf("failed to send the result of a fencing order to the DC: %v", err))
 	case kindResult:

@@ -14,11 +14,11 @@ type plan struct {
 	*fence.Plan
 	seq  int // Seq of the controller.Fence
 	req  fence.Request
-	open []sentOrder // orders of this plan that await a reply
+	open []sentJob // jobs of this plan that await a reply
 }
 
-// sentOrder is an order that has been sent and has no reply yet.
-type sentOrder struct {
+// sentJob is a job that has been sent and has no reply yet.
+type sentJob struct {
 	id   string
 	run  int // fence.Run.Seq
 	node uint32
@@ -45,7 +45,7 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 		if p := c.planOf(e.Seq); p != nil {
 			c.applyPlanEffects(now, p, p.Spare(now))
 			if p.Abandoning() {
-				c.cancelOrders(p)
+				c.cancelJobs(p)
 			}
 		}
 	case controller.Lost:
@@ -84,7 +84,7 @@ func (c *Core) allPlans(yield func(*fence.Plan) bool) {
 }
 
 // dropExecutor keeps a node that has just been fenced from running fence devices for any other plan. The node can stay
-// in the view for up to one tolerance, and must not get an order in that time.
+// in the view for up to one tolerance, and must not get a job in that time.
 func (c *Core) dropExecutor(now time.Time, fenced *plan) {
 	n := c.named(fenced.req.Target)
 	if !n.Online || fenced.req.Action == fence.On {
@@ -109,16 +109,16 @@ func (c *Core) Fencing(target string) bool {
 	return slices.ContainsFunc(c.plans, func(p *plan) bool { return target == "" || p.req.Target == target })
 }
 
-// applyPlanEffects turns the effects of a plan into orders and reports.
+// applyPlanEffects turns the effects of a plan into jobs and reports.
 func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fence.Run:
 			c.lastID++
-			m := orderMessage{ID: fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID), Order: e.Order, Goal: p.req.Action, Claim: e.Claim,
+			m := jobMessage{ID: fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID), Job: e.Job, Goal: p.req.Action, Claim: e.Claim,
 				Quorate: p.req.Quorate, Member: p.req.Member}
-			p.open = append(p.open, sentOrder{m.ID, e.Seq, e.Node.ID})
-			c.sendOrder(p, e.Node.ID, m)
+			p.open = append(p.open, sentJob{m.ID, e.Seq, e.Node.ID})
+			c.sendJob(p, e.Node.ID, m)
 		case fence.Proven:
 			c.out = append(c.out, Report{p.seq, e})
 			c.dropExecutor(now, p)
@@ -129,36 +129,36 @@ func (c *Core) applyPlanEffects(now time.Time, p *plan, effects []fence.Effect) 
 	}
 }
 
-// sendOrder sends an order of p to a member, or fails it if this node is not the DC of an open view. A member that has
-// not yet learned of the new view would execute the order, although the target may have rejoined. A level that has
+// sendJob sends a job of p to a member, or fails it if this node is not the DC of an open view. A member that has
+// not yet learned of the new view would execute the job, although the target may have rejoined. A level that has
 // begun is exempt, because it continues even if the target rejoins.
-func (c *Core) sendOrder(p *plan, to uint32, m orderMessage) {
+func (c *Core) sendJob(p *plan, to uint32, m jobMessage) {
 	if c.cluster.DC != c.cfg.Self && !p.LevelBegun() {
 		m.Reply = &fence.Reply{Stale: true, Reason: "the membership was changing, so the device was not run; try again"}
 		c.send(Send{To: c.cfg.Self, Kind: kindReply}, m)
 		return
 	}
-	c.send(Send{To: to, Kind: kindOrder, order: m.ID}, m)
+	c.send(Send{To: to, Kind: kindJob, job: m.ID}, m)
 }
 
-// endPlan removes a plan and cancels its orders. Devices that are already running continue, and handleReply still
+// endPlan removes a plan and cancels its jobs. Devices that are already running continue, and handleReply still
 // reports their results.
 func (c *Core) endPlan(p *plan) {
 	c.plans = slices.DeleteFunc(c.plans, func(o *plan) bool { return o == p })
-	c.cancelOrders(p)
+	c.cancelJobs(p)
 }
 
-func (c *Core) cancelOrders(p *plan) {
+func (c *Core) cancelJobs(p *plan) {
 	for _, s := range p.open {
-		c.send(Send{To: s.node, Kind: kindCancel}, orderMessage{ID: s.id})
+		c.send(Send{To: s.node, Kind: kindCancel}, jobMessage{ID: s.id})
 	}
 }
 
-// handleReply passes the outcome of an order to its plan. If the plan has ended, a success is reported to the
+// handleReply passes the outcome of a job to its plan. If the plan has ended, a success is reported to the
 // controller as a FencingResult.
-func (c *Core) handleReply(now time.Time, m orderMessage) {
+func (c *Core) handleReply(now time.Time, m jobMessage) {
 	for _, p := range c.plans {
-		if i := slices.IndexFunc(p.open, func(s sentOrder) bool { return s.id == m.ID }); i >= 0 {
+		if i := slices.IndexFunc(p.open, func(s sentJob) bool { return s.id == m.ID }); i >= 0 {
 			run := p.open[i].run
 			p.open = slices.Delete(p.open, i, i+1)
 			c.applyPlanEffects(now, p, p.HandleReply(now, run, *m.Reply))

@@ -87,7 +87,7 @@ func (c *Core) querySuspects(now time.Time) {
 				queryID := fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID)
 				s.queries[queryID] = offReport{Node: id, Incarnation: n.Incarnation, Device: q.Device.ID}
 				q.TargetID = id
-				c.out = append(c.out, RunDevice{ID: queryID, Order: q.Order})
+				c.out = append(c.out, RunDevice{ID: queryID, Job: q.Job})
 			}
 		}
 	}
@@ -136,11 +136,11 @@ func (c *Core) queryFinished(s *suspect, id string, r fence.Reply) {
 	}
 }
 
-// reportFenced tells the members that the target of an order is off, if the order has completed its fencing level.
-func (c *Core) reportFenced(o *order, r fence.Reply) {
-	stopsNode := o.Order.Device.MayControlPower() || fence.ByDisk(o.Order.Device.Agent)
-	if r.OK && o.takesDown() && stopsNode && len(o.Claim.Devices) > 0 && o.attemptTarget.Online {
-		c.broadcastOff(offReport{Node: o.attemptTarget.ID, Incarnation: o.attemptTarget.Incarnation})
+// reportFenced tells the members that the target of a job is off, if the job has completed its fencing level.
+func (c *Core) reportFenced(j *job, r fence.Reply) {
+	stopsNode := j.Job.Device.MayControlPower() || fence.ByDisk(j.Job.Device.Agent)
+	if r.OK && j.takesDown() && stopsNode && len(j.Claim.Devices) > 0 && j.attemptTarget.Online {
+		c.broadcastOff(offReport{Node: j.attemptTarget.ID, Incarnation: j.attemptTarget.Incarnation})
 	}
 }
 

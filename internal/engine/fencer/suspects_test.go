@@ -53,7 +53,7 @@ func TestCore_PowerSuppliesMustBeOffTogether(t *testing.T) {
 	for round, want := range []bool{false, false, true} {
 		for len(c.running) > 0 {
 			query := c.running[0]
-			c.reportPower(1, round == 2 || (query.Order.Device.ID == "pdu") == (round == 1))
+			c.reportPower(1, round == 2 || (query.Job.Device.ID == "pdu") == (round == 1))
 		}
 		if got := slices.Contains(c.log, "n2 expel n3"); got != want {
 			t.Fatalf("round %d: expelled = %v, want %v", round, got, want)

@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/fence"
 )
 
-// proofRetention is how long a node keeps the result of an order, in case the DC is lost before it has stored the
+// proofRetention is how long a node keeps the result of a job, in case the DC is lost before it has stored the
 // result.
 const proofRetention = time.Minute
 
@@ -19,28 +19,28 @@ type proof struct {
 	controller.FencingResult
 	// sentTo is the term of the last DC that was sent the result. It is cleared if sending fails.
 	sentTo term
-	// orderedBy is the node ID of the DC that gave the order.
-	orderedBy uint32
-	provenAt  time.Time
+	// sentBy is the node ID of the DC that gave the job.
+	sentBy   uint32
+	provenAt time.Time
 }
 
 // result returns the fencing result that the message's reply proves. The boolean is false if it proves nothing.
-func (m orderMessage) result() (controller.FencingResult, bool) {
+func (m jobMessage) result() (controller.FencingResult, bool) {
 	p, ok := m.Claim.ProvedBy(*m.Reply)
-	return controller.FencingResult{Target: m.Order.Target, Action: m.Goal, Proven: p}, ok
+	return controller.FencingResult{Target: m.Job.Target, Action: m.Goal, Proven: p}, ok
 }
 
 // keepProof keeps a successful result until the CIB contains it or proofRetention has passed. Without the result, the
 // next DC would fence the target a second time if the DC is lost, for example because the DC was the target.
-func (c *Core) keepProof(now time.Time, m orderMessage, o *order) {
+func (c *Core) keepProof(now time.Time, m jobMessage, j *job) {
 	r, ok := m.result()
 	if !ok {
 		return
 	}
-	if o.from != c.cfg.Self {
+	if j.from != c.cfg.Self {
 		c.out = append(c.out, Report{Event: r}) // this node may become the next DC
 	}
-	c.proofs = append(c.proofs, &proof{FencingResult: r, sentTo: o.dc, orderedBy: o.from, provenAt: now})
+	c.proofs = append(c.proofs, &proof{FencingResult: r, sentTo: j.dc, sentBy: j.from, provenAt: now})
 	c.sendProofsToNewDC(now)
 }
 
@@ -82,26 +82,26 @@ func (c *Core) markProofsUnsent(dc uint32) {
 }
 
 const (
-	// formerOrderPollInterval is how often an order that waits for a former DC's order is checked again.
-	formerOrderPollInterval = 100 * time.Millisecond
-	// proofDeliveryTime is how long a new DC is given to record a proof and to cancel its own order for the target.
+	// formerJobPollInterval is how often a job that waits for a former DC's job is checked again.
+	formerJobPollInterval = 100 * time.Millisecond
+	// proofDeliveryTime is how long a new DC is given to record a proof and to cancel its own job for the target.
 	proofDeliveryTime = time.Second
 )
 
-// awaitsFormerOrder reports whether an order must not start because this node is fencing the same target for a former
-// DC, or has just done so. That result may make the order unnecessary, and the target may already be booting.
+// awaitsFormerJob reports whether a job must not start because this node is fencing the same target for a former
+// DC, or has just done so. That result may make the job unnecessary, and the target may already be booting.
 //
-// Only an order that uses the same device is waited for, so a hanging device does not delay other devices. An order for a
+// Only a job that uses the same device is waited for, so a hanging device does not delay other devices. A job for a
 // target that was already lost is not waited for, because its result is not sent to the next DC.
-func (c *Core) awaitsFormerOrder(now time.Time, o *order) bool {
-	if !o.takesDown() {
+func (c *Core) awaitsFormerJob(now time.Time, j *job) bool {
+	if !j.takesDown() {
 		return false
 	}
-	running := slices.ContainsFunc(c.orders, func(former *order) bool {
-		return former.from != o.from && former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
-			former.Order.Target == o.Order.Target && former.Order.Device.ID == o.Order.Device.ID
+	running := slices.ContainsFunc(c.jobs, func(former *job) bool {
+		return former.from != j.from && former.attempting && former.takesDown() && former.fencedIncarnation != 0 &&
+			former.Job.Target == j.Job.Target && former.Job.Device.ID == j.Job.Device.ID
 	})
 	return running || slices.ContainsFunc(c.proofs, func(p *proof) bool {
-		return p.orderedBy != o.from && p.Target == o.Order.Target && p.Action != fence.On && now.Before(p.provenAt.Add(proofDeliveryTime))
+		return p.sentBy != j.from && p.Target == j.Job.Target && p.Action != fence.On && now.Before(p.provenAt.Add(proofDeliveryTime))
 	})
 }

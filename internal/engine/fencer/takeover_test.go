@@ -7,15 +7,15 @@ import (
 	"gpcs/internal/engine/controller"
 )
 
-// repeatOrder returns a cluster in which n2 is fencing n1 for n1, the former DC. n2 has become the DC and has ordered the
+// repeatJob returns a cluster in which n2 is fencing n1 for n1, the former DC. n2 has become the DC and has ordered the
 // fencing of target.
-func repeatOrder(t *testing.T, target string) *testCluster {
+func repeatJob(t *testing.T, target string) *testCluster {
 	t.Helper()
 	c := newTestCluster(t, 3, board, bannedOnN1)
 	c.fence("n1", 0)
 	c.wantLog("n2 off n1 with board")
 	if !c.inForce(2) {
-		t.Fatal("the order is not in force")
+		t.Fatal("the job is not in force")
 	}
 	c.lose(1)
 	c.dc = 2
@@ -23,9 +23,9 @@ func repeatOrder(t *testing.T, target string) *testCluster {
 	return c
 }
 
-func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
+func TestCore_JobAwaitsFormerDCsJob(t *testing.T) {
 	t.Run("the new DC accepts the result", func(t *testing.T) {
-		c := repeatOrder(t, "n1")
+		c := repeatJob(t, "n1")
 		c.pass(5 * time.Second)
 		c.wantLog()
 		c.finishDevice(2, true)
@@ -35,20 +35,20 @@ func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
 		c.wantLog("n2 result: n1 10", "n2 result: n1 10")
 	})
 	t.Run("the new DC cannot use the result", func(t *testing.T) {
-		c := repeatOrder(t, "n1")
+		c := repeatJob(t, "n1")
 		c.finishDevice(2, true)
 		c.log = nil
-		c.pass(proofDeliveryTime + formerOrderPollInterval)
+		c.pass(proofDeliveryTime + formerJobPollInterval)
 		c.wantLog("n2 off n1 with board")
 	})
-	t.Run("the former order fails", func(t *testing.T) {
-		c := repeatOrder(t, "n1")
+	t.Run("the former job fails", func(t *testing.T) {
+		c := repeatJob(t, "n1")
 		c.finishDevice(2, false)
 		c.wantLog()
-		c.pass(formerOrderPollInterval)
+		c.pass(formerJobPollInterval)
 		c.wantLog("n2 off n1 with board")
 	})
-	t.Run("the former order has not reached its device", func(t *testing.T) {
+	t.Run("the former job has not reached its device", func(t *testing.T) {
 		c := newTestCluster(t, 3, board, bannedOnN1)
 		c.fence("n1", 0)
 		c.lose(1)
@@ -56,7 +56,7 @@ func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
 		c.fence("n1", 0)
 		c.wantLog("n2 off n1 with board", "n2 off n1 with board")
 	})
-	t.Run("the target was lost before the former order", func(t *testing.T) {
+	t.Run("the target was lost before the former job", func(t *testing.T) {
 		c := newTestCluster(t, 5, board, bannedOnN1)
 		c.lose(5)
 		c.fence("n5", 0)
@@ -67,28 +67,28 @@ func TestCore_OrderAwaitsFormerDCsOrder(t *testing.T) {
 		c.wantLog("n2 off n5 with board", "n2 off n5 with board")
 	})
 	t.Run("the wait counts towards the timeout", func(t *testing.T) {
-		c := repeatOrder(t, "n1")
+		c := repeatJob(t, "n1")
 		c.pass(4 * time.Second)
 		c.finishDevice(2, false)
-		c.pass(formerOrderPollInterval)
-		if got := c.running[0].Order.TimeoutMS; got != 5900 {
+		c.pass(formerJobPollInterval)
+		if got := c.running[0].Job.TimeoutMS; got != 5900 {
 			t.Errorf("timeout after a wait of 4.1 s = %d ms, want 5900 of 10000", got)
 		}
 	})
-	t.Run("the former order outlasts the timeout", func(t *testing.T) {
-		c := repeatOrder(t, "n1")
+	t.Run("the former job outlasts the timeout", func(t *testing.T) {
+		c := repeatJob(t, "n1")
 		c.pass(10 * time.Second)
 		c.wantLog("n3 off n1 with board")
 	})
 	t.Run("the DC begins a new view during the wait", func(t *testing.T) {
-		c := repeatOrder(t, "n1")
+		c := repeatJob(t, "n1")
 		c.forming = 2
-		c.pass(formerOrderPollInterval)
+		c.pass(formerJobPollInterval)
 		if len(c.running) != 1 || c.cores[1].Fencing("n1") {
-			t.Errorf("%d devices run, log %q; want only the former order, and an ended plan", len(c.running), c.log)
+			t.Errorf("%d devices run, log %q; want only the former job, and an ended plan", len(c.running), c.log)
 		}
 	})
 	t.Run("another target", func(t *testing.T) {
-		repeatOrder(t, "n3").wantLog("n2 off n3 with board")
+		repeatJob(t, "n3").wantLog("n2 off n3 with board")
 	})
 }

@@ -8,15 +8,15 @@ import (
 	"gpcs/internal/fence"
 )
 
-// A target that was a member when the order arrived may keep its lease for one tolerance after it has left the
+// A target that was a member when the job arrived may keep its lease for one tolerance after it has left the
 // view.
 func TestAwaitReset_CoversTheLeaseOfAFormerMember(t *testing.T) {
 	changed := time.Unix(1000, 0)
 	for sentTo, want := range map[uint64]time.Duration{0: 10 * time.Second, 7: 14 * time.Second} {
 		c := &Core{}
 		c.cluster.View.Nodes = []controller.Node{{ID: 2, Name: "n2"}}
-		o := &order{resetSentTo: sentTo}
-		o.Order = fence.Order{Device: fence.Device{Agent: fence.WatchdogAgent}, Target: "n2", TimeoutMS: 10000, LeaseMS: 4000}
+		o := &job{resetSentTo: sentTo}
+		o.Job = fence.Job{Device: fence.Device{Agent: fence.WatchdogAgent}, Target: "n2", TimeoutMS: 10000, LeaseMS: 4000}
 		c.awaitReset(changed, o)
 		if got := o.dueAt.Sub(changed); got != want {
 			t.Errorf("reset sent to incarnation %d: wait = %v, want %v", sentTo, got, want)
@@ -24,13 +24,13 @@ func TestAwaitReset_CoversTheLeaseOfAFormerMember(t *testing.T) {
 	}
 }
 
-func TestHandleOrder_RefusesAWatchdogOrderWithoutAWait(t *testing.T) {
+func TestHandleJob_RefusesAWatchdogJobWithoutAWait(t *testing.T) {
 	c := New(Config{Self: 1, Name: "n1"})
 	c.cluster = Cluster{DC: 2, View: controller.View{Quorate: true, Nodes: []controller.Node{{ID: 2, Name: "n2", Online: true}, {ID: 3, Name: "n3"}}}}
 	now := time.Unix(1000, 0)
-	c.handleOrder(now, 2, orderMessage{ID: "o", Order: fence.Order{Device: fence.Device{Agent: fence.WatchdogAgent}, Action: fence.Off, Target: "n3"}})
-	c.runDueOrders(now)
-	m, err := decode[orderMessage](c.out[0].(Send).Payload)
+	c.handleJob(now, 2, jobMessage{ID: "o", Job: fence.Job{Device: fence.Device{Agent: fence.WatchdogAgent}, Action: fence.Off, Target: "n3"}})
+	c.runDueJobs(now)
+	m, err := decode[jobMessage](c.out[0].(Send).Payload)
 	if err != nil || m.Reply == nil || m.Reply.OK {
 		t.Errorf("reply = %+v, %v, want a failure", m.Reply, err)
 	}

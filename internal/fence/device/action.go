@@ -11,21 +11,21 @@ import (
 	"gpcs/internal/fence"
 )
 
-// execute runs the off, on or reboot of an order.
-func (u *handle) execute(ctx context.Context, o Order) fence.Reply {
-	r, d := u.r, o.Device
+// execute runs the off, on or reboot of a job.
+func (u *handle) execute(ctx context.Context, j Job) fence.Reply {
+	r, d := u.r, j.Device
 	reboots, err := r.canReboot(ctx, d)
 	lacksReboot := err == nil && !reboots
 	switchesOn := reboots && r.supports(ctx, d, fence.On) && !r.reservesOnForUnfencing(ctx, d)
-	if o.Reboot && o.Action == fence.On && !switchesOn {
-		return r.staysOff(o, err)
+	if j.Reboot && j.Action == fence.On && !switchesOn {
+		return r.staysOff(j, err)
 	}
-	if o.Action == fence.On && !o.Reboot && r.Node != "" && r.Node != o.Target && !d.Unfences && r.unfencesOnlyItself(ctx, d) {
+	if j.Action == fence.On && !j.Reboot && r.Node != "" && r.Node != j.Target && !d.Unfences && r.unfencesOnlyItself(ctx, d) {
 		return fence.Reply{Unavailable: true, Reason: fmt.Sprintf("agent %s can unfence only the node that runs it", d.Agent)}
 	}
-	action := o.Action
+	action := j.Action
 	switch {
-	case o.MayReboot && !lacksReboot && !u.splitsReboot(ctx):
+	case j.MayReboot && !lacksReboot && !u.splitsReboot(ctx):
 		action = fence.Reboot
 	case action == fence.Off && d.Action(fence.Off) == fence.Off && !r.hasAction(ctx, d, fence.Off):
 		action = fence.Reboot
@@ -33,36 +33,36 @@ func (u *handle) execute(ctx context.Context, o Order) fence.Reply {
 	case d.Action(fence.Reboot) == fence.Off, d.Action(fence.Reboot) == fence.Reboot && lacksReboot:
 		action = fence.Off
 	}
-	reply := u.runAndVerify(ctx, o, d.Action(action))
-	reply.RanReboot = o.MayReboot && action == fence.Reboot
+	reply := u.runAndVerify(ctx, j, d.Action(action))
+	reply.RanReboot = j.MayReboot && action == fence.Reboot
 	reply.StaysOff = reply.OK && action == fence.Off && err == nil && !switchesOn
 	return reply
 }
 
 // runAndVerify runs one of the agent's own actions. If the agent's status is known to follow the power, it then waits
 // for the new state. Any other agent is trusted, as in Pacemaker.
-func (u *handle) runAndVerify(ctx context.Context, o Order, agentAction string) fence.Reply {
-	if agentAction == fence.Reboot && u.session != nil && !u.session.bmc.cycle && o.Target != u.r.Node {
-		return u.rebootByOffOn(ctx, o)
+func (u *handle) runAndVerify(ctx context.Context, j Job, agentAction string) fence.Reply {
+	if agentAction == fence.Reboot && u.session != nil && !u.session.bmc.cycle && j.Target != u.r.Node {
+		return u.rebootByOffOn(ctx, j)
 	}
-	reply := u.runWithRetries(ctx, o, agentAction)
+	reply := u.runWithRetries(ctx, j, agentAction)
 	switch {
 	case !reply.OK || u.session == nil && !u.usesOnOff(ctx):
 	case agentAction == fence.Off:
-		reply = u.verifyOff(ctx, o)
-	case agentAction == fence.On && o.Reboot:
-		reply = u.awaitPowerOn(ctx, o)
+		reply = u.verifyOff(ctx, j)
+	case agentAction == fence.On && j.Reboot:
+		reply = u.awaitPowerOn(ctx, j)
 	}
 	return reply
 }
 
 // rebootByOffOn is the built-in IPMI agent's reboot for method=onoff. As with fence_ipmilan, it succeeds once the
 // machine was off, even if the machine does not start.
-func (u *handle) rebootByOffOn(ctx context.Context, o Order) fence.Reply {
-	reply := u.runAndVerify(ctx, o, fence.Off)
+func (u *handle) rebootByOffOn(ctx context.Context, j Job) fence.Reply {
+	reply := u.runAndVerify(ctx, j, fence.Off)
 	if reply.OK && sleep(ctx, u.session.bmc.powerWait) {
-		if res := u.call(ctx, fence.On, o.Target); !res.ok() {
-			u.r.log.Warn("failed to power on a fenced node", "device", u.d.ID, "target", o.Target, "reason", res.reason)
+		if res := u.call(ctx, fence.On, j.Target); !res.ok() {
+			u.r.log.Warn("failed to power on a fenced node", "device", u.d.ID, "target", j.Target, "reason", res.reason)
 		}
 	}
 	return reply
@@ -108,24 +108,24 @@ func (r *Runner) canReboot(ctx context.Context, d fence.Device) (bool, error) {
 
 // staysOff returns the reply to the on step of a reboot if the device must not switch the target on. err is the error
 // from canReboot.
-func (r *Runner) staysOff(o Order, err error) fence.Reply {
+func (r *Runner) staysOff(j Job, err error) fence.Reply {
 	if err != nil {
-		return fence.Reply{Reason: fmt.Sprintf("cannot determine whether agent %s supports reboot: %v", o.Device.Agent, err)}
+		return fence.Reply{Reason: fmt.Sprintf("cannot determine whether agent %s supports reboot: %v", j.Device.Agent, err)}
 	}
-	r.log.Info("node stays off: the fence agent lacks the reboot or on action, or uses on for unfencing", "device", o.Device.ID, "target", o.Target)
+	r.log.Info("node stays off: the fence agent lacks the reboot or on action, or uses on for unfencing", "device", j.Device.ID, "target", j.Target)
 	return fence.Reply{OK: true, StaysOff: true}
 }
 
-func (u *handle) runWithRetries(ctx context.Context, o Order, agentAction string) fence.Reply {
+func (u *handle) runWithRetries(ctx context.Context, j Job, agentAction string) fence.Reply {
 	var last result
-	for try := range max(1, o.Retries) {
+	for try := range max(1, j.Retries) {
 		if try > 0 && !sleep(ctx, statusPause) {
 			break
 		}
-		if !o.valid() { // also before the first attempt, because the host check can take long
+		if !j.valid() { // also before the first attempt, because the host check can take long
 			return staleReply
 		}
-		if last = u.call(ctx, agentAction, o.Target); last.ok() {
+		if last = u.call(ctx, agentAction, j.Target); last.ok() {
 			return fence.Reply{OK: true}
 		}
 	}

@@ -39,7 +39,7 @@ func TestFence_SplitsRebootOnlyForMethodOnOff(t *testing.T) {
 			m.Parameters = []metadata.Parameter{{Name: "method", Default: c.method}}
 		}
 		r.meta["fence_fake"] = m
-		o := order(map[string]string{})
+		o := job(map[string]string{})
 		if name, value, given := strings.Cut(c.param, "="); given {
 			o.Device.Params[name] = value
 		}
@@ -56,7 +56,7 @@ func TestFence_TrustsAgentWithUnknownStatus(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	touch(t, dir, "deaf")
 	r.meta["fence_fake"] = metadata.Agent{Actions: []metadata.Action{{Name: "on"}, {Name: "off"}, {Name: "reboot"}, {Name: "status"}}}
-	o := order(nil)
+	o := job(nil)
 	o.Reboot = true
 	for _, o.Action = range []string{fence.Off, fence.On} {
 		if got := r.Fence(t.Context(), o); got != (fence.Reply{OK: true}) {
@@ -72,7 +72,7 @@ func TestFence_TrustsAgentWithUnknownStatus(t *testing.T) {
 func TestFence_UnreadableStatusDoesNotOverruleAgent(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	touch(t, dir, "flaky")
-	if got := r.Fence(t.Context(), order(nil)); got != (fence.Reply{OK: true}) || agentActions(t, dir) != "off status" {
+	if got := r.Fence(t.Context(), job(nil)); got != (fence.Reply{OK: true}) || agentActions(t, dir) != "off status" {
 		t.Errorf("Fence() = %+v after %q, want an unverified success after \"off status\"", got, agentActions(t, dir))
 	}
 }

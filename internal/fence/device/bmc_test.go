@@ -167,9 +167,9 @@ func hasPayload(packet []byte, want types.PayloadType) bool {
 	return ok && types.AuthType(packet[4]) == types.AuthTypeRMCPPlus && types.PayloadType(kind) == want
 }
 
-// order returns an order to power off the machine. Each further parameter has the form name=value.
-func (b *testBMC) order(more ...string) Order {
-	o := order(map[string]string{"ip": b.host, "ipport": b.port, "username": "admin", "password": "secret", "lanplus": "1",
+// job returns a job to power off the machine. Each further parameter has the form name=value.
+func (b *testBMC) job(more ...string) Job {
+	o := job(map[string]string{"ip": b.host, "ipport": b.port, "username": "admin", "password": "secret", "lanplus": "1",
 		"pcmk_host_list": "n1", "power_wait": "0"})
 	o.Device.Agent, o.Retries = "fence_ipmilan", 1
 	for _, p := range more {

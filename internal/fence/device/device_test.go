@@ -73,14 +73,14 @@ func touch(t *testing.T, dir, name string) {
 	}
 }
 
-func order(params map[string]string) Order {
-	return Order{Order: fence.Order{Device: fence.Device{ID: "d", Agent: "fence_fake", Params: params}, Action: fence.Off, Target: "n1",
+func job(params map[string]string) Job {
+	return Job{Job: fence.Job{Device: fence.Device{ID: "d", Agent: "fence_fake", Params: params}, Action: fence.Off, Target: "n1",
 		TimeoutMS: 20000, Retries: 2}}
 }
 
 func TestFence_VerifiesOffAndPassesSecretsOnStdin(t *testing.T) {
 	r, dir := newFakeRunner(t)
-	reply := r.Fence(context.Background(), order(map[string]string{"passwd": "hush", "pcmk_host_map": "n1:m1", "action": "reboot"}))
+	reply := r.Fence(context.Background(), job(map[string]string{"passwd": "hush", "pcmk_host_map": "n1:m1", "action": "reboot"}))
 	if !reply.OK || !reply.Verified {
 		t.Fatalf("Fence() = %+v, want a verified success", reply)
 	}
@@ -101,7 +101,7 @@ func TestFence_ResolvesLocalSecrets(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	var tested error
 	r.Tested = func(_ fence.Device, err error) { tested = err }
-	o := order(map[string]string{"passwd": "lrm://", "pcmk_host_check": "none"})
+	o := job(map[string]string{"passwd": "lrm://", "pcmk_host_check": "none"})
 	if reply := r.Fence(context.Background(), o); reply.OK || !strings.Contains(reply.Reason, "the secret passwd of d is not on this node") {
 		t.Errorf("Fence() without the secret = %+v, want an error that names the secret", reply)
 	}
@@ -120,7 +120,7 @@ func TestFence_ResolvesLocalSecrets(t *testing.T) {
 func TestFence_FailsIfMachineStaysOn(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	touch(t, dir, "deaf")
-	o := order(map[string]string{"pcmk_host_check": "none"})
+	o := job(map[string]string{"pcmk_host_check": "none"})
 	o.TimeoutMS = 2000
 	reply := r.Fence(context.Background(), o)
 	if reply.OK || !strings.Contains(reply.Reason, "still on") {
@@ -130,7 +130,7 @@ func TestFence_FailsIfMachineStaysOn(t *testing.T) {
 
 func TestFence_ChecksTargetList(t *testing.T) {
 	r, _ := newFakeRunner(t)
-	o := order(nil)
+	o := job(nil)
 	o.NeedsHostCheck = true
 	if reply := r.Fence(context.Background(), o); !reply.Unfit {
 		t.Errorf("Fence() of an unlisted node = %+v, want an unknown target", reply)
@@ -143,7 +143,7 @@ func TestFence_ChecksTargetList(t *testing.T) {
 
 func TestMonitor(t *testing.T) {
 	r, dir := newFakeRunner(t)
-	d := order(nil).Device
+	d := job(nil).Device
 	if err := r.Monitor(context.Background(), d, 20*time.Second, 0); err != nil {
 		t.Error(err)
 	}
@@ -188,7 +188,7 @@ func TestInput_HostArgument(t *testing.T) {
 			params[name] = value
 		}
 		want := "action=off\nnodename=n1\n" + c.want
-		if got := strings.TrimSpace(r.input(context.Background(), order(params).Device, fence.Off, "n1")); got != strings.TrimSpace(want) {
+		if got := strings.TrimSpace(r.input(context.Background(), job(params).Device, fence.Off, "n1")); got != strings.TrimSpace(want) {
 			t.Errorf("%s: input = %q, want %q", c.name, got, want)
 		}
 	}
@@ -198,7 +198,7 @@ func TestInput_HostArgument(t *testing.T) {
 func TestRunner_RenamedActions(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	touch(t, dir, "renamed")
-	o := order(map[string]string{"pcmk_host_check": "dynamic-list", "pcmk_off_action": "poweroff", "pcmk_status_action": "state",
+	o := job(map[string]string{"pcmk_host_check": "dynamic-list", "pcmk_off_action": "poweroff", "pcmk_status_action": "state",
 		"pcmk_list_action": "nodes", "pcmk_monitor_action": "ping"})
 	o.Target, o.NeedsHostCheck = "m7", true
 	if reply := r.Fence(context.Background(), o); !reply.OK {
@@ -245,7 +245,7 @@ func TestQueryCanFence(t *testing.T) {
 		if c.off {
 			remove(t, dir, "on")
 		}
-		if got, _, err := r.newHandle(order(params).Device, c.target, forFencing).queryCanFence(context.Background(), c.target); got != c.want || err != nil != c.wantErr {
+		if got, _, err := r.newHandle(job(params).Device, c.target, forFencing).queryCanFence(context.Background(), c.target); got != c.want || err != nil != c.wantErr {
 			t.Errorf("%s: host check = %t, %v, want %t and error = %t", c.name, got, err, c.want, c.wantErr)
 		}
 	}
@@ -256,7 +256,7 @@ func TestMonitor_TimeoutAndRetries(t *testing.T) {
 	for params, works := range map[string]bool{"": true, "pcmk_monitor_retries=1": false} {
 		r, dir := newFakeRunner(t)
 		touch(t, dir, "flaky")
-		d := order(nil).Device
+		d := job(nil).Device
 		d.Params = map[string]string{"pcmk_monitor_timeout": "20s"}
 		if name, value, given := strings.Cut(params, "="); given {
 			d.Params[name] = value

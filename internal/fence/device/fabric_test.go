@@ -16,7 +16,7 @@ import (
 func TestFence_AgentWithoutRebootLeavesTargetOff(t *testing.T) {
 	for _, c := range []struct {
 		name, actions, params, action string
-		reboot                        bool // the order is part of a reboot
+		reboot                        bool // the job is part of a reboot
 		stays                         bool
 		want                          string // the actions that the agent ran
 	}{
@@ -37,7 +37,7 @@ func TestFence_AgentWithoutRebootLeavesTargetOff(t *testing.T) {
 			m.Actions = append(m.Actions, metadata.Action{Name: name})
 		}
 		r.meta["fence_fake"] = m
-		o := order(map[string]string{"pcmk_host_check": "none"})
+		o := job(map[string]string{"pcmk_host_check": "none"})
 		if name, value, given := strings.Cut(c.params, "="); given {
 			o.Device.Params[name] = value
 		}

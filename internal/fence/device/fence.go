@@ -12,21 +12,21 @@ import (
 	"gpcs/internal/fence"
 )
 
-// Order is a fence.Order with the context that this node needs to execute it.
-type Order struct {
-	fence.Order
-	// Reboot is true if the order is part of a reboot of the target.
+// Job is a fence.Job with the context that this node needs to execute it.
+type Job struct {
+	fence.Job
+	// Reboot is true if the job is part of a reboot of the target.
 	Reboot bool
-	// IsValid is called before each attempt and reports whether the order is still in force. If it is nil, the order is
-	// always valid. Without this check, an order from a lost DC could power off a node that the next DC has already
+	// IsValid is called before each attempt and reports whether the job is still in force. If it is nil, the job is
+	// always valid. Without this check, a job from a lost DC could power off a node that the next DC has already
 	// fenced and that is running again.
 	IsValid func() bool
 }
 
-// staleReply is the reply to an order that is no longer valid.
+// staleReply is the reply to a job that is no longer valid.
 var staleReply = fence.Reply{Stale: true, Reason: fence.OutdatedReason}
 
-func (o Order) valid() bool { return o.IsValid == nil || o.IsValid() }
+func (j Job) valid() bool { return j.IsValid == nil || j.IsValid() }
 
 // The interval between status polls doubles from firstPause to statusPause. Many machines power off immediately, but a
 // slow BMC should not be polled constantly.
@@ -35,52 +35,52 @@ const (
 	statusPause = 250 * time.Millisecond
 )
 
-// Fence executes an order whose DelayMS has already passed. If requested, it first checks that the device can fence the
-// target. It then runs the action and, if the agent allows, verifies the result. It returns within the order's timeout, plus
+// Fence executes a job whose DelayMS has already passed. If requested, it first checks that the device can fence the
+// target. It then runs the action and, if the agent allows, verifies the result. It returns within the job's timeout, plus
 // the time to end the session.
 //
-// A Status order is a query about a silent node. It yields to fencing, and fails at once during a back-off.
-func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(o.TimeoutMS)*time.Millisecond)
+// A Status job is a query about a silent node. It yields to fencing, and fails at once during a back-off.
+func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(j.TimeoutMS)*time.Millisecond)
 	defer cancel()
-	if o.OnlyIfAutomatic {
-		if ok, refusal := r.checkAutomatic(ctx, o.Device.Agent); !ok {
+	if j.OnlyIfAutomatic {
+		if ok, refusal := r.checkAutomatic(ctx, j.Device.Agent); !ok {
 			return refusal
 		}
 	}
 	var err error
-	if o.Device, err = r.withSecrets(o.Device); err != nil {
+	if j.Device, err = r.withSecrets(j.Device); err != nil {
 		return fence.Reply{Reason: err.Error()}
 	}
-	u := r.newHandle(o.Device, o.Target, forFencing)
+	u := r.newHandle(j.Device, j.Target, forFencing)
 	defer u.close()
-	u.targetID = o.TargetID
-	if o.Action == fence.Status {
+	u.targetID = j.TargetID
+	if j.Action == fence.Status {
 		if u.purpose = forPowerQuery; u.backsOff() {
 			return fence.Reply{Reason: "the power status was not queried, because the device recently failed on this node"}
 		}
 	}
-	if delay := u.preActionDelay(ctx, o); !sleep(ctx, delay) {
+	if delay := u.preActionDelay(ctx, j); !sleep(ctx, delay) {
 		return fence.Reply{Reason: fmt.Sprintf("the device's own delay (%v) exceeds the action's timeout", delay)}
 	}
 	if ctx, err = u.acquire(ctx); err != nil {
 		return fence.Reply{Reason: "timed out while the device was busy with other actions"}
 	}
-	if !o.valid() {
+	if !j.valid() {
 		return staleReply
 	}
-	if o.NeedsHostCheck {
-		if ok, refusal := u.checkTarget(ctx, o); !ok {
+	if j.NeedsHostCheck {
+		if ok, refusal := u.checkTarget(ctx, j); !ok {
 			return refusal
 		}
 	}
-	if o.Action == fence.Status {
-		return u.checkPower(ctx, o)
+	if j.Action == fence.Status {
+		return u.checkPower(ctx, j)
 	}
 	start := time.Now()
-	reply := u.execute(ctx, o)
+	reply := u.execute(ctx, j)
 	reply.TimedOut = !reply.OK && errors.Is(ctx.Err(), context.DeadlineExceeded)
-	r.log.Info("fence action completed", "device", o.Device.ID, "op", o.Action, "target", o.Target, "ok", reply.OK,
+	r.log.Info("fence action completed", "device", j.Device.ID, "op", j.Action, "target", j.Target, "ok", reply.OK,
 		"verified", reply.Verified, "reason", reply.Reason, "ms", time.Since(start).Milliseconds())
 	return reply
 }
@@ -88,11 +88,11 @@ func (r *Runner) Fence(ctx context.Context, o Order) fence.Reply {
 // preActionDelay returns how long to wait before the action. Before off or reboot, that is the delay parameter of the
 // built-in IPMI agent; installed agents apply it themselves. Before the on step of a reboot, it is power_wait, because
 // a power supply that is still shutting down ignores "on".
-func (u *handle) preActionDelay(ctx context.Context, o Order) time.Duration {
+func (u *handle) preActionDelay(ctx context.Context, j Job) time.Duration {
 	switch {
-	case o.Action == fence.Status, o.Action == fence.On && !o.Reboot, o.Action != fence.On && u.session == nil:
+	case j.Action == fence.Status, j.Action == fence.On && !j.Reboot, j.Action != fence.On && u.session == nil:
 		return 0
-	case o.Action != fence.On:
+	case j.Action != fence.On:
 		return u.session.bmc.delay
 	case u.session != nil:
 		return u.session.bmc.powerWait

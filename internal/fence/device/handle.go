@@ -11,7 +11,7 @@ import (
 	"gpcs/internal/fence/device/ipmi"
 )
 
-// handle holds the state of a device during one order, monitor, query or test, which can run several actions.
+// handle holds the state of a device during one job, monitor, query or test, which can run several actions.
 type handle struct {
 	r       *Runner
 	d       fence.Device // with its secrets

@@ -34,7 +34,7 @@ func TestIPMI_PowersOff(t *testing.T) {
 		`password="secret"`, "port_as_ip=1 ip= plug=dynamic pcmk_host_map=n1:127.0.0.1"} {
 		t.Run(params, func(t *testing.T) {
 			b := startBMC(t)
-			b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.order(strings.Fields(params)...)))
+			b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.job(strings.Fields(params)...)))
 			if got := b.logins(); got > 1 {
 				t.Errorf("got %d logins, want one session for off and status", got)
 			}
@@ -45,7 +45,7 @@ func TestIPMI_PowersOff(t *testing.T) {
 func TestIPMI_IPv6Address(t *testing.T) {
 	for _, host := range []string{"::1", "[::1]"} {
 		b := startBMCAt(t, "::1")
-		b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.order("ip="+host)))
+		b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.job("ip="+host)))
 	}
 }
 
@@ -57,7 +57,7 @@ func TestIPMI_SurvivesLossOfAnyPacket(t *testing.T) {
 			b, packets := startBMC(t), 0
 			lost := func([]byte) bool { packets++; return packets == n+1 }
 			b.disturb(lost, func(response []byte) [][]byte { return slices.DeleteFunc([][]byte{response}, lost) })
-			b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.order(fastRetries)))
+			b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.job(fastRetries)))
 		})
 	}
 }
@@ -77,7 +77,7 @@ func TestIPMI_AcceptsLateResponses(t *testing.T) {
 		}
 		return now
 	})
-	b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.order(fastRetries)))
+	b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.job(fastRetries)))
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	seen := map[string]bool{}
@@ -104,7 +104,7 @@ func TestIPMI_IgnoresDamagedResponses(t *testing.T) {
 			}
 			return append(packets, response)
 		})
-		b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.order(lanplus)))
+		b.wantOff(t, newBareRunner(t).Fence(t.Context(), b.job(lanplus)))
 	}
 }
 
@@ -121,7 +121,7 @@ func TestIPMI_FallsBackToCipherSuite3(t *testing.T) {
 			return is17 && ignores
 		}, nil)
 		for range 2 {
-			b.wantOff(t, r.Fence(t.Context(), b.order("ipmitool_timeout=1")))
+			b.wantOff(t, r.Fence(t.Context(), b.job("ipmitool_timeout=1")))
 		}
 		if b.disturb(nil, nil); requests != 1 {
 			t.Errorf("ignores=%t: suite 17 was requested %d times, want 1", ignores, requests)
@@ -139,7 +139,7 @@ func TestIPMI_ReportsReasonAfterOneLogin(t *testing.T) {
 		"lanplus=0 username=other": "login refused: Get Session Challenge failed: ",
 	} {
 		b := startBMC(t)
-		reply := newBareRunner(t).Fence(t.Context(), b.order(strings.Fields(params)...))
+		reply := newBareRunner(t).Fence(t.Context(), b.job(strings.Fields(params)...))
 		if want = "BMC 127.0.0.1: " + want; reply.OK || !strings.HasPrefix(reply.Reason, want) || b.logins() > 1 {
 			t.Errorf("%s: Fence() = %+v after %d logins, want %q after a maximum of one", params, reply, b.logins(), want)
 		}
@@ -180,7 +180,7 @@ func TestIPMI_FallsBackOnlyWithoutUsableV20(t *testing.T) {
 			t.Parallel()
 			b := startBMC(t)
 			b.disturb(c.drop, c.respond)
-			o := b.order(strings.Fields("cipher=3 login_timeout=1 ipmitool_timeout=200ms " + c.params)...)
+			o := b.job(strings.Fields("cipher=3 login_timeout=1 ipmitool_timeout=200ms " + c.params)...)
 			o.Device.Agent, o.TimeoutMS = "fence_idrac", 60000
 			delete(o.Device.Params, "lanplus")
 			reply := newBareRunner(t).Fence(t.Context(), o)
@@ -216,7 +216,7 @@ func TestIPMI_CanceledLoginReleasesSession(t *testing.T) {
 			}
 			return [][]byte{response}
 		})
-		if reply := newBareRunner(t).Fence(ctx, b.order()); reply.OK || b.machine.log() != "" {
+		if reply := newBareRunner(t).Fence(ctx, b.job()); reply.OK || b.machine.log() != "" {
 			t.Errorf("canceled at %v: Fence() = %+v after the commands %q, want a failure without a command", step, reply, b.machine.log())
 		}
 		b.wantNoSession(t)
@@ -226,16 +226,16 @@ func TestIPMI_CanceledLoginReleasesSession(t *testing.T) {
 
 func TestIPMI_WaitsForFreeSession(t *testing.T) {
 	b := startBMC(t)
-	settings, _ := parseIPMI(b.order().Device, "")
+	settings, _ := parseIPMI(b.job().Device, "")
 	holder, err := ipmi.Dial(t.Context(), settings.Config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if reply := newBareRunner(t).Fence(t.Context(), b.order("login_timeout=0")); !strings.Contains(reply.Reason, "no free session: Insufficient resources") {
+	if reply := newBareRunner(t).Fence(t.Context(), b.job("login_timeout=0")); !strings.Contains(reply.Reason, "no free session: Insufficient resources") {
 		t.Errorf("Fence() = %+v, want the BMC's reason", reply)
 	}
 	done := make(chan fence.Reply)
-	go func() { done <- newBareRunner(t).Fence(t.Context(), b.order("login_timeout=20", fastRetries)) }()
+	go func() { done <- newBareRunner(t).Fence(t.Context(), b.job("login_timeout=20", fastRetries)) }()
 	wait.Until(t, "repeated refusals", func() bool { return b.count(types.PayloadTypeRmcpOpenSessionRequest) > 6 })
 	holder.Close()
 	b.wantOff(t, <-done)
@@ -258,7 +258,7 @@ func TestIPMI_PowerCommands(t *testing.T) {
 		if err := b.machine.Chassis.SetPower(t.Context(), c.wasOn); err != nil {
 			t.Fatal(err)
 		}
-		o := b.order(strings.Fields(c.params)...)
+		o := b.job(strings.Fields(c.params)...)
 		o.Action = c.action
 		reply := newBareRunner(t).Fence(t.Context(), o)
 		if on, _ := b.machine.PowerState(t.Context()); !reply.OK || b.machine.log() != c.want || on != c.wantOn {
@@ -269,7 +269,7 @@ func TestIPMI_PowerCommands(t *testing.T) {
 
 // A BMC acknowledges a power cycle before the power is off.
 func TestIPMI_CycleDoesNotSucceedBeforePowerWait(t *testing.T) {
-	o := startBMC(t).order("method=cycle", "power_wait=60")
+	o := startBMC(t).job("method=cycle", "power_wait=60")
 	o.Action, o.TimeoutMS = fence.Reboot, 500
 	if reply := newBareRunner(t).Fence(t.Context(), o); reply.OK {
 		t.Errorf("Fence() = %+v, want a timeout", reply)

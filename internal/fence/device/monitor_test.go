@@ -42,23 +42,23 @@ func hangFirstAction(t *testing.T, dir string, use func()) (join func()) {
 	return wg.Wait
 }
 
-func powerQuery(o Order) Order {
+func powerQuery(o Job) Job {
 	o.Action = fence.Status
 	return o
 }
 
 func TestRunner_TestYields(t *testing.T) {
-	for name, use := range map[string]func(*Runner, Order) bool{
-		"monitor":     func(r *Runner, o Order) bool { return r.Monitor(t.Context(), o.Device, 20*time.Second, 0) == nil },
-		"query":       func(r *Runner, o Order) bool { return r.Query(t.Context(), o.Device, 20*time.Second) == nil },
-		"power query": func(r *Runner, o Order) bool { return r.Fence(t.Context(), powerQuery(o)).OK },
-		"fencing":     func(r *Runner, o Order) bool { return r.Fence(t.Context(), o).OK },
+	for name, use := range map[string]func(*Runner, Job) bool{
+		"monitor":     func(r *Runner, o Job) bool { return r.Monitor(t.Context(), o.Device, 20*time.Second, 0) == nil },
+		"query":       func(r *Runner, o Job) bool { return r.Query(t.Context(), o.Device, 20*time.Second) == nil },
+		"power query": func(r *Runner, o Job) bool { return r.Fence(t.Context(), powerQuery(o)).OK },
+		"fencing":     func(r *Runner, o Job) bool { return r.Fence(t.Context(), o).OK },
 	} {
 		for _, limit := range []string{"1", "-1"} {
 			t.Run(name+limit, func(t *testing.T) {
 				t.Parallel()
 				r, dir := newFakeRunner(t)
-				o, results := order(map[string]string{"pcmk_action_limit": limit}), recordResults(r)
+				o, results := job(map[string]string{"pcmk_action_limit": limit}), recordResults(r)
 				join := hangFirstAction(t, dir, func() { r.Test(t.Context(), o.Device, usualTest) })
 				if !use(r, o) {
 					t.Error("failed while a test was running")
@@ -80,7 +80,7 @@ func TestRunner_CanceledTestMayLogOut(t *testing.T) {
 	touch(t, dir, "hold")
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
-	wg.Go(func() { r.Test(ctx, order(nil).Device, usualTest) })
+	wg.Go(func() { r.Test(ctx, job(nil).Device, usualTest) })
 	wait.Until(t, "the agent to start", func() bool { return agentActions(t, dir) != "" })
 	cancel()
 	remove(t, dir, "hold")
@@ -91,11 +91,11 @@ func TestRunner_CanceledTestMayLogOut(t *testing.T) {
 
 func TestRunner_PowerQueryYieldsToFencing(t *testing.T) {
 	r, dir := newFakeRunner(t)
-	query := powerQuery(order(nil))
+	query := powerQuery(job(nil))
 	query.TimeoutMS = time.Hour.Milliseconds()
 	join := hangFirstAction(t, dir, func() { r.Fence(t.Context(), query) })
 	r.Test(t.Context(), query.Device, usualTest)
-	if reply := r.Fence(t.Context(), order(nil)); !reply.OK {
+	if reply := r.Fence(t.Context(), job(nil)); !reply.OK {
 		t.Errorf("Fence() during a power query = %+v, want success", reply)
 	}
 	if join(); agentActions(t, dir) != "status off status" {
@@ -111,7 +111,7 @@ func TestRunner_TestEndsWithItsWindow(t *testing.T) {
 		r, dir := newFakeRunner(t)
 		results := recordResults(r)
 		touch(t, dir, "hang")
-		if r.Test(t.Context(), order(nil).Device, c.req); len(results()) != c.wantResults {
+		if r.Test(t.Context(), job(nil).Device, c.req); len(results()) != c.wantResults {
 			t.Errorf("Test(%+v) of a hanging agent reported %v, want %d failures", c.req, results(), c.wantResults)
 		}
 	}
@@ -119,7 +119,7 @@ func TestRunner_TestEndsWithItsWindow(t *testing.T) {
 
 func TestRunner_RefusedLoginStopsOptionalUses(t *testing.T) {
 	b, r := startBMC(t), newBareRunner(t)
-	o, results := b.order("password=lrm://"), recordResults(r)
+	o, results := b.job("password=lrm://"), recordResults(r)
 	setPassword := func(password string) {
 		filetest.Write(t, r.root.Join("/var/lib/pacemaker/lrm/secrets/d/password"), password, 0o600)
 	}
@@ -154,7 +154,7 @@ func TestRunner_RefusedLoginStopsOptionalUses(t *testing.T) {
 // An installed agent's failure may be a refused login.
 func TestRunner_FailingAgentIsTestedLessAndLess(t *testing.T) {
 	r, dir := newFakeRunner(t)
-	d := order(nil).Device
+	d := job(nil).Device
 	touch(t, dir, "broken")
 	var minutes []int // at which the agent ran
 	for minute := range 3 * 24 * 60 {
@@ -171,7 +171,7 @@ func TestRunner_FailingAgentIsTestedLessAndLess(t *testing.T) {
 		t.Errorf("the agent ran %d times, at the minutes %v; want 0, 1, 5, 21 and 85", len(calls), minutes)
 	}
 	remove(t, dir, "broken")
-	if err := r.Query(t.Context(), d, time.Minute); err != nil || !r.Fence(t.Context(), powerQuery(order(nil))).OK {
+	if err := r.Query(t.Context(), d, time.Minute); err != nil || !r.Fence(t.Context(), powerQuery(job(nil))).OK {
 		t.Errorf("Query() = %v, want a success that ends the back-off", err)
 	}
 }
@@ -179,7 +179,7 @@ func TestRunner_FailingAgentIsTestedLessAndLess(t *testing.T) {
 // The fencer matches a result with the parameters in the CIB, and may request a test as soon as Monitored is called.
 func TestMonitor_ReportsConfiguredDeviceAfterLogout(t *testing.T) {
 	b, r := startBMC(t), newBareRunner(t)
-	d := b.order("password=lrm://").Device
+	d := b.job("password=lrm://").Device
 	filetest.Write(t, r.root.Join("/var/lib/pacemaker/lrm/secrets/d/password"), "secret", 0o600)
 	config, sessions := "", -1
 	r.Tested = func(tested fence.Device, _ error) { config = fence.ConfigOf(tested) }

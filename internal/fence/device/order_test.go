@@ -11,8 +11,8 @@ import (
 	"gpcs/test/wait"
 )
 
-// An order is retried according to pcmk_off_retries, but only while it is valid.
-func TestFence_RetriesWhileOrderIsValid(t *testing.T) {
+// A job is retried according to pcmk_off_retries, but only while it is valid.
+func TestFence_RetriesWhileJobIsValid(t *testing.T) {
 	for name, c := range map[string]struct {
 		retries int
 		inForce int // number of validity checks that succeed
@@ -26,7 +26,7 @@ func TestFence_RetriesWhileOrderIsValid(t *testing.T) {
 	} {
 		r, dir := newFakeRunner(t)
 		touch(t, dir, "fails")
-		o, checks := order(nil), 0
+		o, checks := job(nil), 0
 		o.Retries = c.retries
 		o.IsValid = func() bool { checks++; return checks <= c.inForce }
 		if got := r.Fence(context.Background(), o); got != c.want {
@@ -43,9 +43,9 @@ func TestFence_ActionLimit(t *testing.T) {
 		touch(t, dir, "hold")
 		params := map[string]string{"pcmk_action_limit": limit}
 		first := make(chan fence.Reply, 1)
-		go func() { first <- r.Fence(context.Background(), order(params)) }()
+		go func() { first <- r.Fence(context.Background(), job(params)) }()
 		wait.Until(t, "the agent to run", func() bool { _, err := os.Stat(filepath.Join(dir, "input")); return err == nil })
-		o := order(params)
+		o := job(params)
 		o.TimeoutMS, o.Retries = 100, 1
 		if got := r.Fence(context.Background(), o); got.OK || strings.Contains(got.Reason, "busy") != busy {
 			t.Errorf("limit %q: second Fence() = %+v, want a failure with busy = %t", limit, got, busy)

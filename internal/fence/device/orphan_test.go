@@ -16,7 +16,7 @@ import (
 func TestRunner_KillOrphansStopsAgentOfEarlierDaemon(t *testing.T) {
 	earlier, dir := newFakeRunner(t)
 	touch(t, dir, "hold")
-	o := order(nil)
+	o := job(nil)
 	o.Retries = 1
 	replied := make(chan fence.Reply)
 	go func() { replied <- earlier.Fence(t.Context(), o) }()

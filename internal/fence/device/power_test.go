@@ -33,7 +33,7 @@ func TestRunner_OnlyPowerDevicesReportPoweredOff(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		o := order(nil)
+		o := job(nil)
 		o.Action, o.Reboot = fence.Status, true
 		reply := r.Fence(t.Context(), o)
 		if called := agentActions(t, dir); reply.PoweredOff != tc.want || called != tc.wantCalled {

@@ -16,7 +16,7 @@ import (
 
 func TestRunner_Queries(t *testing.T) {
 	r, dir := newFakeRunner(t)
-	ctx, d := context.Background(), order(map[string]string{"pcmk_monitor_retries": "1"}).Device
+	ctx, d := context.Background(), job(map[string]string{"pcmk_monitor_retries": "1"}).Device
 	if got, err := r.Targets(ctx, d, time.Minute); err != nil || !slices.Equal(got, []string{"m1", "m2"}) {
 		t.Errorf("Targets() = %q, %v, want m1 and m2", got, err)
 	}
@@ -35,14 +35,14 @@ func TestRunner_FencingCancelsAQuery(t *testing.T) {
 	r, dir := newFakeRunner(t)
 	running, result := make(chan struct{}), make(chan error)
 	go func() {
-		result <- r.query(context.Background(), order(nil).Device, "monitor", "", time.Hour, func(ctx context.Context, _ *handle) error {
+		result <- r.query(context.Background(), job(nil).Device, "monitor", "", time.Hour, func(ctx context.Context, _ *handle) error {
 			close(running)
 			<-ctx.Done()
 			return ctx.Err()
 		})
 	}()
 	<-running
-	reply := r.Fence(context.Background(), order(nil))
+	reply := r.Fence(context.Background(), job(nil))
 	if _, err := os.Stat(filepath.Join(dir, "on")); !reply.OK || err == nil {
 		t.Fatalf("Fence() during a query = %+v, want the machine to be off", reply)
 	}
@@ -54,7 +54,7 @@ func TestRunner_FencingCancelsAQuery(t *testing.T) {
 func TestRunner_WatchdogDeviceNeverFences(t *testing.T) {
 	r, _ := newFakeRunner(t)
 	r.Node = "n1"
-	o := order(map[string]string{"pcmk_host_list": "n1", "pcmk_monitor_retries": "1"})
+	o := job(map[string]string{"pcmk_host_list": "n1", "pcmk_monitor_retries": "1"})
 	o.Device.Agent, o.Retries = fence.WatchdogAgent, 1
 	if err := r.Monitor(context.Background(), o.Device, time.Minute, 0); err == nil {
 		t.Error("Monitor() on a listed node without SBD succeeded")

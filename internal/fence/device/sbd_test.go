@@ -42,29 +42,29 @@ func TestBuiltinSBD_FencesWithDiskMajority(t *testing.T) {
 	root := rootWithDisks(t, "/dev/a", "/dev/b", "/dev/c")
 	r := New(root, nil)
 	d := fence.Device{ID: "sbd", Agent: "fence_sbd", Params: map[string]string{"devices": "/dev/a,/dev/b,/dev/c"}}
-	order := func(target, action string) fence.Reply {
-		return r.Fence(context.Background(), Order{Order: fence.Order{Target: target, Action: action, Device: d, TimeoutMS: 10000, NeedsHostCheck: true}})
+	job := func(target, action string) fence.Reply {
+		return r.Fence(context.Background(), Job{Job: fence.Job{Target: target, Action: action, Device: d, TimeoutMS: 10000, NeedsHostCheck: true}})
 	}
 	if err := r.Monitor(context.Background(), d, time.Minute, 0); err != nil {
 		t.Error(err)
 	}
 	start := time.Now()
-	if reply := order("node1", fence.Off); !reply.OK || time.Since(start) < 2*time.Second {
+	if reply := job("node1", fence.Off); !reply.OK || time.Since(start) < 2*time.Second {
 		t.Errorf("Fence(off) = %+v after %v, want success after msgwait", reply, time.Since(start))
 	}
-	if reply := order("node3", fence.Off); reply.OK || !reply.Unfit {
+	if reply := job("node3", fence.Off); reply.OK || !reply.Unfit {
 		t.Errorf("Fence() of a node without a slot = %+v, want an unknown target", reply)
 	}
 	// Fencing tolerates the loss of one of three disks, but not of two.
 	filetest.Write(t, root.Join("/dev/b"), "", 0o600)
-	if reply := order("node2", fence.Reboot); !reply.OK {
+	if reply := job("node2", fence.Reboot); !reply.OK {
 		t.Errorf("Fence() with two of three disks = %+v, want success", reply)
 	}
 	if err := r.Monitor(context.Background(), d, time.Minute, 0); err != nil {
 		t.Errorf("Monitor() with two of three disks = %v, want success", err)
 	}
 	filetest.Write(t, root.Join("/dev/c"), "", 0o600)
-	if reply := order("node2", fence.Reboot); reply.OK {
+	if reply := job("node2", fence.Reboot); reply.OK {
 		t.Error("Fence() succeeded with only one of three disks")
 	}
 	if err := r.Monitor(context.Background(), d, time.Minute, 0); err == nil || !strings.Contains(err.Error(), "/dev/c: disk is too small") {

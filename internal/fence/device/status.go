@@ -14,19 +14,19 @@ import (
 
 // verifyOff polls the machine's status until it is off. An installed agent has already waited for that itself, so only
 // a status of "on" can overrule it. If its status cannot be read, the reply is successful but not verified.
-func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
+func (u *handle) verifyOff(ctx context.Context, j Job) fence.Reply {
 	ctx, cancel := u.powerTimeout(ctx)
 	defer cancel()
 	reason := ""
 	for pause := firstPause; ; pause = min(2*pause, statusPause) {
-		res := u.call(ctx, fence.Status, o.Target)
+		res := u.call(ctx, fence.Status, j.Target)
 		switch {
 		case res.code == exitOff:
 			return fence.Reply{OK: true, Verified: true}
 		case res.ok():
 			reason = "the device reports that the machine is still on"
 		case reason == "" && u.session == nil:
-			u.r.log.Warn("cannot verify that the node is off; relying on the fence agent", "device", u.d.ID, "target", o.Target, "reason", res.reason)
+			u.r.log.Warn("cannot verify that the node is off; relying on the fence agent", "device", u.d.ID, "target", j.Target, "reason", res.reason)
 			return fence.Reply{OK: true}
 		case reason == "" || ctx.Err() == nil: // after a timeout, keep the more specific earlier reason
 			reason = "cannot read the machine's status after switching it off: " + res.reason
@@ -39,15 +39,15 @@ func (u *handle) verifyOff(ctx context.Context, o Order) fence.Reply {
 
 // checkPower checks whether the target is off. Only an agent that can reboot controls power. For other agents, "off"
 // means that the target is disconnected from its storage or network.
-func (u *handle) checkPower(ctx context.Context, o Order) fence.Reply {
+func (u *handle) checkPower(ctx context.Context, j Job) fence.Reply {
 	if reboots, err := u.r.canReboot(ctx, u.d); err != nil || !reboots || !u.r.supports(ctx, u.d, fence.Status) {
 		return fence.Reply{Reason: "the device does not report the power status"}
 	}
-	switch res := u.runReadOnly(ctx, fence.Status, o.Target); res.code {
+	switch res := u.runReadOnly(ctx, fence.Status, j.Target); res.code {
 	case exitOK:
 		return fence.Reply{OK: true}
 	case exitOff:
-		u.r.log.Info("fence device reports that the node is already off", "device", u.d.ID, "target", o.Target)
+		u.r.log.Info("fence device reports that the node is already off", "device", u.d.ID, "target", j.Target)
 		return fence.Reply{OK: true, PoweredOff: true}
 	default:
 		return fence.Reply{Reason: res.reason}
@@ -70,19 +70,19 @@ const powerOnRetryInterval = 5 * time.Second
 
 // awaitPowerOn polls until the machine is on, and repeats the on action while it stays off. It returns success if the
 // status cannot be read.
-func (u *handle) awaitPowerOn(ctx context.Context, o Order) fence.Reply {
+func (u *handle) awaitPowerOn(ctx context.Context, j Job) fence.Reply {
 	retries, err := strconv.Atoi(u.d.Params["retry_on"])
 	limited := err == nil
 	lastOn := time.Now()
 	for pause := firstPause; ; pause = min(2*pause, statusPause) {
-		if res := u.call(ctx, fence.Status, o.Target); res.code != exitOff {
+		if res := u.call(ctx, fence.Status, j.Target); res.code != exitOff {
 			return fence.Reply{OK: true, Verified: res.ok()}
 		}
 		if time.Since(lastOn) >= powerOnRetryInterval {
 			if retries--; limited && retries < 0 {
 				break
 			}
-			u.call(ctx, fence.On, o.Target)
+			u.call(ctx, fence.On, j.Target)
 			lastOn = time.Now()
 		}
 		if !sleep(ctx, max(pause, statusSleep(u.d))) {
@@ -94,14 +94,14 @@ func (u *handle) awaitPowerOn(ctx context.Context, o Order) fence.Reply {
 
 // checkTarget queries whether the device can fence the target. If not, it also returns the reply to send. Only a
 // definite answer rules the device out, because a query that fails here may succeed on another member.
-func (u *handle) checkTarget(ctx context.Context, o Order) (bool, fence.Reply) {
+func (u *handle) checkTarget(ctx context.Context, j Job) (bool, fence.Reply) {
 	checkCtx := ctx
-	if o.HostCheckTimeoutMS > 0 {
-		limited, cancel := context.WithTimeout(ctx, time.Duration(o.HostCheckTimeoutMS)*time.Millisecond)
+	if j.HostCheckTimeoutMS > 0 {
+		limited, cancel := context.WithTimeout(ctx, time.Duration(j.HostCheckTimeoutMS)*time.Millisecond)
 		defer cancel()
 		checkCtx = limited
 	}
-	switch can, listed, err := u.queryCanFence(checkCtx, o.Target); {
+	switch can, listed, err := u.queryCanFence(checkCtx, j.Target); {
 	case err != nil:
 		return false, fence.Reply{Slow: checkCtx.Err() != nil && ctx.Err() == nil,
 			Reason: fmt.Sprintf("cannot query the device's targets from this node: %v", err)}

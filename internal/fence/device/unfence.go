@@ -22,7 +22,7 @@ func (r *Runner) AutomaticAgents(ctx context.Context, agents []string) map[strin
 	return automatic
 }
 
-// checkAutomatic implements Order.OnlyIfAutomatic. If the order must not run, it returns false and the reply.
+// checkAutomatic implements Job.OnlyIfAutomatic. If the job must not run, it returns false and the reply.
 func (r *Runner) checkAutomatic(ctx context.Context, agent string) (bool, fence.Reply) {
 	ctx, cancel := context.WithTimeout(ctx, fence.MetadataTimeout)
 	defer cancel()

@@ -15,7 +15,7 @@ func TestFence_RebootDoesNotUnfence(t *testing.T) {
 		r, dir := newFakeRunner(t)
 		r.meta["fence_fake"] = metadata.Agent{Parameters: []metadata.Parameter{{Name: "method"}},
 			Actions: []metadata.Action{on, {Name: "off"}, {Name: "reboot"}, {Name: "status"}}}
-		o := order(nil)
+		o := job(nil)
 		o.Reboot = true
 		for _, o.Action = range []string{fence.Off, fence.On} { // one of several devices in a level
 			if got := r.Fence(t.Context(), o); !got.OK || !got.StaysOff {
@@ -45,7 +45,7 @@ func TestFence_OnlyIfAutomatic(t *testing.T) {
 	} {
 		r, _ := newFakeRunner(t)
 		r.meta["fence_fake"] = metadata.Agent{Actions: []metadata.Action{{Name: "on", Automatic: c.automatic}}}
-		o := order(nil)
+		o := job(nil)
 		o.Action, o.Device.Agent, o.OnlyIfAutomatic = fence.On, c.agent, true
 		got := r.Fence(t.Context(), o)
 		if got.Reason = ""; got != c.want {
@@ -58,9 +58,9 @@ func TestFence_ReportsUnavailableDevice(t *testing.T) {
 	r, _ := newFakeRunner(t)
 	r.Node = "another node"
 	r.meta["fence_fake"] = metadata.Agent{Actions: []metadata.Action{{Name: "on", OnTarget: true}}}
-	unfence, missing := order(nil), order(nil)
+	unfence, missing := job(nil), job(nil)
 	unfence.Action, missing.Device.Agent = fence.On, "fence_absent"
-	for _, o := range []Order{unfence, missing} {
+	for _, o := range []Job{unfence, missing} {
 		if got := r.Fence(t.Context(), o); got.OK || !got.Unavailable {
 			t.Errorf("Fence(%s with %s) = %+v, want that the device is unavailable", o.Action, o.Device.Agent, got)
 		}
@@ -75,7 +75,7 @@ func TestFence_PassesNodeID(t *testing.T) {
 	}{{"nodeid", "", 7, "7"}, {"nodeid", "3", 7, "3"}, {"nodeid", "", 0, ""}, {"port", "", 7, ""}} {
 		r, dir := newFakeRunner(t)
 		r.meta["fence_fake"] = metadata.Agent{Parameters: []metadata.Parameter{{Name: c.parameter}}, Actions: []metadata.Action{{Name: "off"}}}
-		o := order(map[string]string{})
+		o := job(map[string]string{})
 		if o.TargetID = c.targetID; c.configured != "" {
 			o.Device.Params["nodeid"] = c.configured
 		}

@@ -71,7 +71,7 @@ type Service struct {
 	core     *fencer.Core
 	departed departedFile
 	waiters  map[string]chan fencer.Answer // callers that wait in Request, by request ID
-	aborts   map[string]context.CancelFunc // kills the agent of each running order, by order ID
+	aborts   map[string]context.CancelFunc // kills the agent of each running job, by job ID
 }
 
 // New kills the fence agents that an earlier daemon left behind and loads the saved state.
@@ -195,7 +195,7 @@ func (s *Service) step(event func(now time.Time) []fencer.Effect) {
 }
 
 func (s *Service) useDevice(ctx context.Context, e fencer.RunDevice) {
-	reply := s.Devices.Fence(ctx, device.Order{Order: e.Order, Reboot: e.Reboot, IsValid: func() (inForce bool) {
+	reply := s.Devices.Fence(ctx, device.Job{Job: e.Job, Reboot: e.Reboot, IsValid: func() (inForce bool) {
 		s.step(func(time.Time) []fencer.Effect { inForce = s.core.InForce(e.ID); return nil })
 		return inForce
 	}})
