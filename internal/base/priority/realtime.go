@@ -40,11 +40,14 @@ type RealTime struct {
 
 // EnterRealTime gives the calling thread a SCHED_RR priority from 1 to 99. Threads and processes that it starts do not
 // inherit the priority. The goroutine must be locked to its thread, and must call Progress in each iteration of its loop.
+// The thread is excluded from CPU profiles for the rest of its life.
 func EnterRealTime(level uint32) (*RealTime, error) {
+	blockProfilingSignal()
 	r := &RealTime{tid: unix.Gettid(), guardDone: make(chan syscall.Errno, 1),
 		attr: unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_RR, Priority: level, Flags: unix.SCHED_FLAG_RESET_ON_FORK}}
 	go func() {
 		runtime.LockOSThread() // the thread ends with the goroutine
+		blockProfilingSignal()
 		r.guardDone <- r.guard()
 	}()
 	for atomic.LoadUint32(&r.guardTID) == 0 {
@@ -59,6 +62,14 @@ func EnterRealTime(level uint32) (*RealTime, error) {
 		return nil, errno
 	}
 	return r, nil
+}
+
+// blockProfilingSignal blocks SIGPROF in the calling thread. The runtime's handler for that signal waits for a lock in a
+// loop around sched_yield(2), and nothing would lower the priority of the guard if it spun there.
+func blockProfilingSignal() {
+	var set unix.Sigset_t
+	set.Val[0] = 1 << (unix.SIGPROF - 1)
+	_ = unix.PthreadSigmask(unix.SIG_BLOCK, &set, nil) // fails only for invalid arguments
 }
 
 // Progress tells the guard that the thread is not stuck, and restores the priority if it was lowered.

@@ -1,7 +1,10 @@
 package priority
 
 import (
+	"fmt"
+	"os"
 	"runtime"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -95,6 +98,26 @@ func TestRealTime_ProgressRestoresPriority(t *testing.T) {
 	} {
 		if step.do(); policy(t) != step.want {
 			t.Errorf("policy after %s = %d, want %d", step.name, policy(t), step.want)
+		}
+	}
+}
+
+func TestRealTime_BlocksProfilingSignal(t *testing.T) {
+	runtime.LockOSThread()
+	thread, err := EnterRealTime(1)
+	if err != nil {
+		t.Skip("NOT RUN: real-time priority is not permitted:", err)
+	}
+	defer thread.Stop()
+	for name, tid := range map[string]int{"thread": thread.tid, "guard": int(thread.guardTID)} {
+		status, err := os.ReadFile(fmt.Sprintf("/proc/self/task/%d/status", tid))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var blocked uint64
+		_, mask, _ := strings.Cut(string(status), "SigBlk:")
+		if _, err := fmt.Sscanf(mask, "%x", &blocked); err != nil || blocked&(1<<(unix.SIGPROF-1)) == 0 {
+			t.Errorf("blocked signals of the %s = %#x, %v; want SIGPROF among them", name, blocked, err)
 		}
 	}
 }
