@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"io/fs"
 	"net"
 	"net/http"
@@ -176,19 +177,7 @@ func TestLocalSocket_RejectsUsersOutsideHaclient(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("NOT RUN: requires root to connect as other users")
 	}
-	n := start(t, nil)
-	open, err := os.MkdirTemp("", "gpcs") // a directory that every user can enter
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(open) })
-	if err := os.Chmod(open, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	socket := filepath.Join(open, "s")
-	if err := os.Rename(n.unix, socket); err != nil {
-		t.Fatal(err)
-	}
+	socket := start(t, nil).publicSocket()
 	for uid, want := range map[int]int{0: 200, 1001: 200, 1002: 401, 65534: 401} {
 		transport := &http.Transport{DisableKeepAlives: true,
 			DialContext: func(context.Context, string, string) (net.Conn, error) { return dialAs(uid, socket) }}
@@ -202,6 +191,21 @@ func TestLocalSocket_RejectsUsersOutsideHaclient(t *testing.T) {
 			t.Errorf("user id %d: %d %s, want %d", uid, code, body, want)
 		}
 	}
+}
+
+// publicSocket moves the local socket into a directory that every user can enter, and returns its new path.
+func (n *node) publicSocket() string {
+	n.t.Helper()
+	open, err := os.MkdirTemp("", "gpcs")
+	if err != nil {
+		n.t.Fatal(err)
+	}
+	n.t.Cleanup(func() { _ = os.RemoveAll(open) })
+	socket := filepath.Join(open, "s")
+	if err := errors.Join(os.Chmod(open, 0o755), os.Rename(n.unix, socket)); err != nil {
+		n.t.Fatal(err)
+	}
+	return socket
 }
 
 // dialAs connects to socket as the user uid. It changes the effective user ID of one thread, which exits with its

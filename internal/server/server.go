@@ -57,6 +57,8 @@ type Options struct {
 	Streams func(net.Conn)
 	// DisableWebUI disables the gpcs web UI, pcs-web-ui and their logins.
 	DisableWebUI bool
+	// Profiles enables the runtime profiles for root on the local socket; see package profile.
+	Profiles bool
 	// SessionIdle is the idle timeout of a web UI session. The default is auth.SessionIdle.
 	SessionIdle time.Duration
 	Log         *slog.Logger
@@ -133,7 +135,11 @@ func (s *Server) Serve(ctx context.Context, tcp, unix net.Listener) error {
 		g.Go(func() error { return s.serve(ctx, s.httpServer(true), tls.NewListener(s.limitConns(tcp), secured)) })
 	}
 	if unix != nil {
-		g.Go(func() error { return s.serve(ctx, s.httpServer(false), s.limitConns(unix)) })
+		local := s.httpServer(false)
+		if s.Profiles {
+			local.Handler = s.withProfiles(ctx, local.Handler)
+		}
+		g.Go(func() error { return s.serve(ctx, local, s.limitConns(unix)) })
 	}
 	err := g.Wait()
 	s.backend.Tasks.Stop()

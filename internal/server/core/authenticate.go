@@ -79,6 +79,17 @@ func (b *Backend) authenticate(r *http.Request, rt *Route) (auth.User, error) {
 	return auth.User{}, errUnauthenticated
 }
 
+// AdmitLocalRoot reports whether a request comes from root on the local socket, and is not sent on behalf of a user. If
+// so, it protects the connection from the connection limiter until the response has been sent.
+func AdmitLocalRoot(r *http.Request) bool {
+	uid, local := r.Context().Value(peerKey{}).(uint32)
+	if named, err := client.CallerFromHeader(r.Header); !local || uid != 0 || named != nil || err != nil {
+		return false
+	}
+	holdConn(r, auth.User{Name: auth.Superuser})
+	return true
+}
+
 // requestToken returns the token of a request, or "" if it has none. pcs sends the token in a cookie, and monitoring
 // systems send it as a bearer token.
 func requestToken(r *http.Request) string {
