@@ -10,8 +10,8 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -26,10 +26,14 @@ import (
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/selffence"
 	"gpcs/internal/history"
-	"gpcs/internal/server"
 )
 
+// memProfileRate is the runtime's default rate of heap samples. Linking runtime/pprof turns sampling on in every process
+// that runs this executable, but only the daemon of a cluster member serves profiles.
+var memProfileRate = runtime.MemProfileRate
+
 func main() {
+	runtime.MemProfileRate = 0
 	if len(os.Args) > 1 && os.Args[1] == selffence.Command { // dispatch this before any other code reads the system disk
 		exitOnError(selffence.Main(paths.FromEnv(), os.Args[2:]))
 		return
@@ -40,20 +44,15 @@ func main() {
 	}
 	volume.UseHelpers()
 	readSettings(paths.FromEnv())
-	showVersion := flag.Bool("version", false, "print the version and exit")
-	full := flag.Bool("full", false, "with --version: also print the pcsd capabilities")
-	debug := flag.Bool("debug", envIsTrue("PCSD_DEBUG"), "enable debug logging (PCSD_DEBUG=true)")
+	var o options
+	o.define(flag.CommandLine)
 	flag.Parse()
-	if *showVersion {
-		fmt.Println(version.PCS)
-		if *full {
-			fmt.Println(strings.Join(server.Capabilities(), " "))
-		}
+	if o.printVersion(os.Stdout) {
 		return
 	}
 	err := enableFIPSIfRequired(paths.FromEnv())
 	if err == nil {
-		err = dispatch(*debug, flag.Args())
+		err = dispatch(o.debug, flag.Args())
 	}
 	exitOnError(err)
 }
@@ -94,6 +93,7 @@ func dispatch(debug bool, args []string) error {
 }
 
 func run(ctx context.Context, debug bool) error {
+	runtime.MemProfileRate = memProfileRate
 	launch.Prepare()
 	log := logging.New(os.Stderr, logLevel(debug))
 	log.Info("gpcsd starts", "version", version.Current().String(), "fips", fips140.Enabled())
