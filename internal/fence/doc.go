@@ -4,5 +4,5 @@
 //
 // The package does no I/O. A Plan receives device replies and the current time, and returns the jobs to run next.
 // Package fence/device runs the devices, engine/fencer executes plans on the DC, and the controller records the results
-// in the CIB.
+// in the CIB. DESIGN.md has the rules that span these packages.
 package fence

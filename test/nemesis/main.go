@@ -3,7 +3,7 @@
 // Each cluster runs a virtual IP and a promotable resource that appends to a file shared by all nodes, while
 // clients change the CIB. A run passes if no resource was active on two nodes in violation of the guarantees,
 // no acknowledged change was lost, the cluster recovered from every fault, and each stop, reset and fencing had a
-// cause. docs/sandbox.md describes the set-ups.
+// cause. README.md describes the set-ups.
 //
 // Nemesis needs root, bash, nft, tc, mkfs.ext4, FUSE and loop devices.
 // "nemesis -check FILE" checks a recorded history again.
