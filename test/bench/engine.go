@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -11,22 +10,20 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"gpcs/test/recordings"
 )
 
 // shapes are the generated clusters on which the schedulers are timed.
 var shapes = []struct {
 	name string
-	args []string
-	slow bool // Pacemaker needs minutes for this input, so only gpcs is timed
+	args []string // for gen-cib
+	slow bool     // Pacemaker needs minutes for this input, so only gpcs is timed
 }{
-	{"16 nodes, 200 resources, a node lost", []string{"-n", "16", "-r", "200", "-s", "failover"}, false},
-	{"32 nodes, 1000 resources, a node lost", []string{"-n", "32", "-r", "1000", "-s", "failover"}, false},
-	{"64 nodes, 5000 resources, a node lost", []string{"-n", "64", "-r", "5000", "-s", "failover"}, false},
-	{"16 nodes, 200 resources, start with probes", []string{"-n", "16", "-r", "200", "-s", "start", "--probes", "all"}, false},
-	{"32 nodes, 400 resources, start with probes", []string{"-n", "32", "-r", "400", "-s", "start", "--probes", "all"}, false},
-	{"32 nodes, 1000 resources, start with probes", []string{"-n", "32", "-r", "1000", "-s", "start", "--probes", "all"}, true},
+	{"16 nodes, 200 resources, a node lost", []string{"16", "200", "failover"}, false},
+	{"32 nodes, 1000 resources, a node lost", []string{"32", "1000", "failover"}, false},
+	{"64 nodes, 5000 resources, a node lost", []string{"64", "5000", "failover"}, false},
+	{"16 nodes, 200 resources, start with probes", []string{"16", "200", "start"}, false},
+	{"32 nodes, 400 resources, start with probes", []string{"32", "400", "start"}, false},
+	{"32 nodes, 1000 resources, start with probes", []string{"32", "1000", "start"}, true},
 }
 
 const (
@@ -38,14 +35,6 @@ const (
 // engines times the crm_simulate processes of gpcs and of Pacemaker on the same inputs. It skips Pacemaker if it is
 // not installed.
 func engines() error {
-	generator, err := recordings.Find("lab/gen-cib")
-	if errors.Is(err, recordings.ErrMissing) {
-		fmt.Println("engine: SKIPPED, the cluster generator lab/gen-cib was not found in ../shared next to the repository")
-		return nil
-	}
-	if err != nil {
-		return err
-	}
 	dir, err := os.MkdirTemp("", "bench-engine")
 	if err != nil {
 		return err
@@ -64,7 +53,7 @@ func engines() error {
 	var grown []growth
 	for _, s := range shapes {
 		input := filepath.Join(dir, "input.xml")
-		if err := generate(generator, input, s.args); err != nil {
+		if err := generate(input, s.args); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 		a, _, err := timeEngine(ours, input)
@@ -96,9 +85,9 @@ func engines() error {
 	return nil
 }
 
-func generate(generator, file string, args []string) error {
+func generate(file string, args []string) error {
 	var text, note bytes.Buffer
-	gen := exec.Command(generator, args...)
+	gen := exec.Command("test/bench/gen-cib", args...)
 	gen.Stdout, gen.Stderr = &text, &note
 	if err := gen.Run(); err != nil {
 		return fmt.Errorf("%w: %s", err, note.String())
