@@ -93,7 +93,7 @@ func (e *engine) syncRecord() {
 const unprobed = "unprobed"
 
 // hasUnprobed reports whether a history may include the "unprobed" resource. Rolling upgrades exclude it, because the DC
-// does not wait for operation records then; see internal/engine/lrm/DESIGN.md.
+// does not wait for operation records then.
 func (w *world) hasUnprobed() bool { return w.opt.Seed%3 == 0 }
 
 func configureUnprobed(doc *cib.Document) {
