@@ -7,14 +7,14 @@ package api
 
 import (
 	"gpcs/internal/base/version"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 // Paths of the native gpcs endpoints. Bodies are JSON unless noted otherwise.
 const (
 	PathCIB     = "/api/gpcs/v1/cib"         // GET: the DC's CIB as XML; ?local=1 selects this node's copy
-	PathCheck   = "/api/gpcs/v1/cib/check"   // POST cib.Request; fails if the ACLs deny it, and changes nothing
-	PathChange  = "/api/gpcs/v1/cib/change"  // POST cib.Request -> ChangeResult
+	PathCheck   = "/api/gpcs/v1/cib/check"   // POST txn.Request; fails if the ACLs deny it, and changes nothing
+	PathChange  = "/api/gpcs/v1/cib/change"  // POST txn.Request -> ChangeResult
 	PathState   = "/api/gpcs/v1/state"       // GET: State
 	PathCluster = "/api/gpcs/v1/cluster"     // POST ClusterCommand, this node only
 	PathRefresh = "/api/gpcs/v1/lrm/refresh" // POST RefreshRequest: clear the operation history and probe again
@@ -205,7 +205,7 @@ type ClusterCommand struct {
 	Node   uint32 `json:"node,omitempty"`
 	Reason string `json:"reason,omitempty"`
 	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
-	As *cib.Caller `json:"-"`
+	As *cibacl.Caller `json:"-"`
 }
 
 // KillNode makes a member terminate its cluster services as if it had crashed, so that it is fenced.
@@ -227,7 +227,7 @@ type RefreshRequest struct {
 	Reason  string `json:"reason,omitempty"`
 	User    string `json:"user,omitempty"`
 	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
-	As *cib.Caller `json:"-"`
+	As *cibacl.Caller `json:"-"`
 }
 
 // The actions of a FenceRequest.
@@ -247,7 +247,7 @@ type FenceRequest struct {
 	// Client is the name of the requesting program. The default is stonith_admin.
 	Client string `json:"client,omitempty"`
 	// As is set by the server. It is the user whose ACLs apply to changes of the CIB, or nil for a superuser.
-	As *cib.Caller `json:"-"`
+	As *cibacl.Caller `json:"-"`
 	// Timeout is the timeout for each device in seconds. 0 means stonith-timeout.
 	Timeout int32 `json:"timeout,omitempty"`
 	// Delay is an additional wait in seconds before fencing. -1 disables pcmk_delay_base and pcmk_delay_max.

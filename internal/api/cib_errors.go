@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 // cibErrors maps error codes to the errors of package cib that clients need to distinguish.
@@ -12,7 +13,7 @@ var cibErrors = []struct {
 	is   error
 }{
 	{CodeConflict, cib.ErrConflict},
-	{CodeDenied, cib.ErrDenied},
+	{CodeDenied, cibacl.ErrDenied},
 	{CodeNotFound, cib.ErrNotFound},
 	{CodeExists, cib.ErrExists},
 	{CodeOlder, cib.ErrOlder},

@@ -5,7 +5,7 @@ package api
 type CommandRecord struct {
 	Command string `json:"command"` // the command line, with secrets masked
 	Reason  string `json:"reason,omitempty"`
-	// Invocation identifies the run of the command. See cib.Request.
+	// Invocation identifies the run of the command. See txn.Request.
 	Invocation string `json:"invocation"`
 	// Stops and Starts list the nodes that the command takes out of the cluster, or brings into it.
 	Stops  []string `json:"stops,omitempty"`

@@ -1,10 +1,12 @@
 package api
 
-import "gpcs/internal/cib"
+import (
+	"gpcs/internal/cib/rebootjob"
+)
 
 // RollingReboot is the progress of the latest rolling reboot.
 type RollingReboot struct {
-	State     cib.RebootState `json:"state"`
+	State     rebootjob.State `json:"state"`
 	User      string          `json:"user"`            // user who started or last resumed the rolling reboot
 	Error     string          `json:"error,omitempty"` // why the rolling reboot is halted
 	StartedMS int64           `json:"started"`
@@ -15,11 +17,11 @@ type RollingReboot struct {
 // RebootNode is the progress of one node in a rolling reboot.
 type RebootNode struct {
 	Name  string          `json:"name"`
-	Phase cib.RebootPhase `json:"phase"`
+	Phase rebootjob.Phase `json:"phase"`
 }
 
 // RollingRebootOf returns the progress of a job, or nil if job is nil.
-func RollingRebootOf(job *cib.RebootJob) *RollingReboot {
+func RollingRebootOf(job *rebootjob.Job) *RollingReboot {
 	if job == nil {
 		return nil
 	}

@@ -29,14 +29,6 @@ const accessorCIB = `<cib crm_feature_set="3.19.0" have-quorum="1" cib-last-writ
         <recipient id="r1" value="root" description="admin"/><recipient id="r2"/>
       </alert>
     </alerts>
-    <acls>
-      <acl_group id="ops" name="operators"><role id="ro"/></acl_group>
-      <acl_role id="ro" description="d">
-        <acl_permission id="ro-1" kind="read" xpath=""/><acl_permission id="ro-2" kind="deny" object-type="nvpair" attribute="value"/>
-        <acl_permission id="ro-3" kind="write" reference="db"/>
-      </acl_role>
-      <acl_target id="alice"/>
-    </acls>
   </configuration>
   <status>
     <node_state id="1"><lrm><lrm_resources>
@@ -117,11 +109,6 @@ func TestAccessors_Sections(t *testing.T) {
 		{"ReadAlerts", ReadAlerts(doc), []Alert{{XML: ByID(doc, "mail"), ID: "mail", Path: "/bin/mail", Description: "d",
 			Recipients: []Recipient{{ByID(doc, "r1"), "r1", "root", "admin"}, {XML: ByID(doc, "r2"), ID: "r2"}},
 			Selectors:  []string{"select_nodes", "select_attributes"}, Attributes: []string{"standby"}}}},
-		{"ACLTargets", ACLTargets(doc), []ACLTarget{{"ops", "operators", true, []string{"ro"}}, {"alice", "alice", false, []string{}}}},
-		{"ACLRoles", ACLRoles(doc), []ACLRole{{"ro", "d", []ACLPermission{
-			{ID: "ro-1", Kind: "read", XPath: Optional{"", true}},
-			{ID: "ro-2", Kind: "deny", ObjectType: Optional{"nvpair", true}, Attribute: "value"},
-			{ID: "ro-3", Kind: "write", Reference: Optional{"db", true}}}}}},
 		{"FindEntry(2, db, db_last_0)", ReadRawEntry(FindEntry(doc, "2", "db", "db_last_0")).Task, "stop"},
 		{"FindEntry(1, web, db_last_0)", FindEntry(doc, "1", "web", "db_last_0"), (*Element)(nil)},
 		{"FindEntry(1, db, db_monitor_0)", FindEntry(doc, "1", "db", "db_monitor_0"), (*Element)(nil)},
@@ -135,7 +122,7 @@ func TestAccessors_MissingSections(t *testing.T) {
 	doc := mustParse(t, `<cib/>`)
 	for call, got := range map[string]any{
 		"TopResources": TopResources(doc), "Lineage": Lineage(doc, "db"), "PrimitiveIDs": PrimitiveIDs(doc, "db"),
-		"Constraints": Constraints(doc), "ReadAlerts": ReadAlerts(doc), "ACLRoles": ACLRoles(doc), "ACLTargets": ACLTargets(doc),
+		"Constraints": Constraints(doc), "ReadAlerts": ReadAlerts(doc),
 		"FindEntry": FindEntry(doc, "1", "db", "db_last_0"), "FindConfiguration": doc.FindConfiguration(),
 		"HasQuorum": HasQuorum(doc), "LastUpdate": LastUpdate(doc),
 	} {

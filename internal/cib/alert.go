@@ -19,7 +19,7 @@ type Recipient struct {
 // ReadAlerts returns the alerts and their recipients in document order.
 func ReadAlerts(doc *Document) []Alert {
 	var alerts []Alert
-	for _, e := range entries(doc, "alerts", "alert") {
+	for _, e := range SectionEntries(doc, "alerts", "alert") {
 		a := Alert{XML: e, ID: ID(e), Path: Value(e, "path"), Description: Description(e)}
 		for _, r := range e.SelectElements("recipient") {
 			a.Recipients = append(a.Recipients, Recipient{XML: r, ID: ID(r), Value: Value(r, "value"), Description: Description(r)})

@@ -13,68 +13,74 @@ import (
 	"gpcs/internal/cib/value"
 )
 
-// Errors that callers of Apply and PatchDocument can test for.
+// Errors that callers of ApplyBatch and PatchDocument can test for.
 var (
 	ErrNotFound = errors.New("no such element in the configuration")
 	ErrExists   = errors.New("the element already exists")
 	ErrOlder    = errors.New("the update was older than the existing configuration")
 )
 
-// Apply runs a request on a copy of doc and returns the copy with the next version. It increments epoch if the
+// Batch is a list of operations that take effect together.
+type Batch struct {
+	Ops                  []Op
+	Origin, Client, User string // stored as update-origin, update-client and update-user
+	// Guard, if set, receives the result before it gets its version, and may reject it. It may edit the result only if
+	// FullCopy is set.
+	Guard func(next *Document) error
+	// FullCopy keeps the result from sharing elements with the original. See Share.
+	FullCopy bool
+}
+
+// ApplyBatch runs a batch on a copy of doc and returns the copy with the next version. It increments epoch if the
 // configuration changed, and num_updates if only the status changed. If nothing changed, it returns doc itself. now is
-// the value for cib-last-written, in ctime(3) format. Apply never modifies doc.
+// the value for cib-last-written, in ctime(3) format. ApplyBatch never modifies doc, and checks no permission: other
+// packages must call txn.Apply.
 //
-// Apply returns ErrConflict if the request is based on a different configuration, and ErrDenied if r.As may not make
-// the change. It returns ErrNotFound, ErrExists, ErrOlder or ErrPatch, wrapped with the failed operation. All other
-// errors match ErrInvalid.
-func Apply(doc *Document, r Request, now string) (*Document, error) {
+// ApplyBatch returns the guard's error unchanged. It returns ErrNotFound, ErrExists, ErrOlder or ErrPatch, wrapped with
+// the failed operation. All other errors match ErrInvalid.
+func ApplyBatch(doc *Document, b Batch, now string) (*Document, error) {
 	current := doc.Version()
-	if err := doc.checkBase(r); err != nil {
-		return nil, err
-	}
-	next, err := doc.applyOps(r)
+	next, err := doc.applyOps(b)
 	if err != nil {
 		return nil, err
 	}
-	if err := next.checkSize(r.Ops); err != nil {
+	if err := next.checkSize(b.Ops); err != nil {
 		return nil, invalidError{err}
 	}
-	if slices.ContainsFunc(r.Ops, mayAddLongResourceID) {
+	if slices.ContainsFunc(b.Ops, mayAddLongResourceID) {
 		if err := checkNewResourceIDs(doc, next); err != nil {
 			return nil, invalidError{err}
 		}
 	}
-	if slices.ContainsFunc(r.Ops, func(op Op) bool { return len(op.XML) > reservedEnvBytes }) {
+	if slices.ContainsFunc(b.Ops, func(op Op) bool { return len(op.XML) > reservedEnvBytes }) {
 		if err := next.checkAgentLimits(doc); err != nil {
 			return nil, invalidError{err}
 		}
 	}
-	if r.As != nil {
-		if err := checkWriteAccess(doc, next, *r.As); err != nil {
+	if b.Guard != nil {
+		if err := b.Guard(next); err != nil {
 			return nil, err
 		}
 	}
-	next.guardUnconfirmed(doc, r)
-	next.guardRebootJob(doc, r)
 	config := next.BumpVersion(doc)
 	if config {
-		next.setAuthor(r, now)
+		next.setAuthor(b, now)
 	} else if next.Version() == current {
 		return doc, nil
 	}
 	return next, nil
 }
 
-// applyOps runs the operations of a request on a copy of d. If d is shared, the copy may share the unchanged elements
+// applyOps runs the operations of a batch on a copy of d. If d is shared, the copy may share the unchanged elements
 // with d; see applyShared.
-func (d *Document) applyOps(r Request) (*Document, error) {
-	if d.shared && r.As == nil && r.Reboot == nil {
-		if next := d.applyShared(r.Ops); next != nil {
+func (d *Document) applyOps(b Batch) (*Document, error) {
+	if d.shared && !b.FullCopy {
+		if next := d.applyShared(b.Ops); next != nil {
 			return next, nil
 		}
 	}
 	next := d.Copy()
-	for i, op := range r.Ops {
+	for i, op := range b.Ops {
 		if err := next.applyOp(op); err != nil {
 			return nil, markInvalid(fmt.Errorf("operation %d (%s): %w", i+1, op.Kind, err))
 		}
@@ -85,8 +91,8 @@ func (d *Document) applyOps(r Request) (*Document, error) {
 	return next, nil
 }
 
-// BumpVersion sets the version of d, which was derived from old, to the next version as described at Apply. It reports
-// whether the configuration changed.
+// BumpVersion sets the version of d, which was derived from old, to the next version as described at ApplyBatch. It
+// reports whether the configuration changed.
 func (d *Document) BumpVersion(old *Document) (config bool) {
 	current := old.Version()
 	version := current
@@ -120,16 +126,16 @@ func (d *Document) checkParseable() error {
 	return checkDepth(root, maxDepth)
 }
 
-func (d *Document) setAuthor(r Request, now string) {
+func (d *Document) setAuthor(b Batch, now string) {
 	set := func(name, value string) {
 		if value != "" {
 			d.Root().CreateAttr(name, value)
 		}
 	}
 	set("cib-last-written", now)
-	set("update-origin", r.Origin)
-	set("update-client", r.Client)
-	set("update-user", r.User)
+	set("update-origin", b.Origin)
+	set("update-client", b.Client)
+	set("update-user", b.User)
 }
 
 // runtimeAttrs are the attributes of <cib> that the DC maintains. Changing them is not a configuration change.
@@ -138,49 +144,8 @@ var runtimeAttrs = map[string]bool{
 	"update-client": true, "update-user": true, "have-quorum": true, "dc-uuid": true, "no-quorum-panic": true,
 }
 
-// changedSections reports whether the configuration and the status differ between two CIBs.
-func changedSections(old, new *Document) (config, status bool) {
-	config, status = changedRootAttrs(old, new)
-	config = config || !sameTree(old.Root().SelectElement("configuration"), new.Root().SelectElement("configuration"))
-	status = status || !sameTree(old.Root().SelectElement("status"), new.Root().SelectElement("status"))
-	return config, status
-}
-
-// changedRootAttrs is like changedSections, but compares only the attributes of <cib>.
-func changedRootAttrs(old, new *Document) (config, status bool) {
-	for _, a := range append(append([]Attr{}, old.Root().Attr...), new.Root().Attr...) {
-		if old.Root().SelectAttrValue(a.Key, "") == new.Root().SelectAttrValue(a.Key, "") {
-			continue
-		}
-		switch a.Key {
-		case "have-quorum", "dc-uuid", "no-quorum-panic":
-			status = true
-		default:
-			config = config || !runtimeAttrs[a.Key]
-		}
-	}
-	return config, status
-}
-
-// sameTree reports whether two elements and their descendants are equal. The order of children matters, but the order
-// of attributes does not.
-func sameTree(a, b *Element) bool {
-	if a == b || a == nil || b == nil {
-		return a == b
-	}
-	if a.FullTag() != b.FullTag() || len(a.Attr) != len(b.Attr) || len(a.Child) != len(b.Child) {
-		return false
-	}
-	if !sameAttrs(a, b) {
-		return false
-	}
-	for i := range a.Child {
-		if a.Child[i] != b.Child[i] && !sameToken(a.Child[i], b.Child[i]) {
-			return false
-		}
-	}
-	return true
-}
+// IsRuntimeAttr reports whether the DC maintains the attribute of <cib> that has the given name.
+func IsRuntimeAttr(name string) bool { return runtimeAttrs[name] }
 
 func sameAttrs(a, b *Element) bool {
 	for i, at := range a.Attr {
@@ -199,7 +164,7 @@ func sameToken(a, b etree.Token) bool {
 	switch a := a.(type) {
 	case *Element:
 		b, ok := b.(*Element)
-		return ok && sameTree(a, b)
+		return ok && SameTree(a, b)
 	case *etree.CharData:
 		b, ok := b.(*etree.CharData)
 		return ok && a.Data == b.Data
@@ -410,6 +375,9 @@ func (d *Document) replace(path string, e *Element) error {
 	parent.InsertChildAt(at, e.Copy())
 	return nil
 }
+
+// Fragment returns a Document whose root is a copy of e, so that paths can be evaluated against a part of a CIB.
+func Fragment(e *Element) *Document { return &Document{tree: documentOf(e)} }
 
 func documentOf(e *Element) *etree.Document {
 	t := etree.NewDocument()

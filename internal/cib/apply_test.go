@@ -1,12 +1,10 @@
 package cib
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 const small = `<cib admin_epoch="0" epoch="5" num_updates="7" validate-with="pacemaker-3.9">
@@ -47,7 +45,7 @@ func TestApply(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			doc := mustParse(t, small)
 			before := doc.Digest()
-			got, err := Apply(doc, Request{Ops: []Op{c.op}}, "Mon Nov 23 05:04:18 2026")
+			got, err := ApplyBatch(doc, Batch{Ops: []Op{c.op}}, "Mon Nov 23 05:04:18 2026")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -75,72 +73,23 @@ func flat(d *Document) string {
 func TestApply_Errors(t *testing.T) {
 	cases := []struct {
 		name string
-		r    Request
+		r    Batch
 		want error
 	}{
-		{"conflict", Request{Base: &Base{Version: Version{Epoch: 4}}, Ops: []Op{{Kind: Delete, Path: "//primitive"}}}, ErrConflict},
-		{"no such parent", Request{Ops: []Op{{Kind: Create, Path: "//tags", XML: "<tag/>"}}}, ErrNotFound},
-		{"exists", Request{Ops: []Op{{Kind: Create, Path: "//resources", XML: `<primitive id="r"/>`}}}, ErrExists},
-		{"older", Request{Ops: []Op{{Kind: Replace, XML: `<cib epoch="4"><configuration/></cib>`}}}, ErrOlder},
-		{"patch of another", Request{Ops: []Op{{Kind: Patch, XML: `<diff format="2"><change operation="delete" path="/cib/nothing"/></diff>`}}}, ErrPatch},
-		{"all or none", Request{Ops: []Op{{Kind: Delete, Path: "//primitive"}, {Kind: Replace, Path: "//nothing", XML: "<a/>"}}}, ErrNotFound},
+		{"no such parent", Batch{Ops: []Op{{Kind: Create, Path: "//tags", XML: "<tag/>"}}}, ErrNotFound},
+		{"exists", Batch{Ops: []Op{{Kind: Create, Path: "//resources", XML: `<primitive id="r"/>`}}}, ErrExists},
+		{"older", Batch{Ops: []Op{{Kind: Replace, XML: `<cib epoch="4"><configuration/></cib>`}}}, ErrOlder},
+		{"patch of another", Batch{Ops: []Op{{Kind: Patch, XML: `<diff format="2"><change operation="delete" path="/cib/nothing"/></diff>`}}}, ErrPatch},
+		{"all or none", Batch{Ops: []Op{{Kind: Delete, Path: "//primitive"}, {Kind: Replace, Path: "//nothing", XML: "<a/>"}}}, ErrNotFound},
 	}
 	for _, c := range cases {
 		doc := mustParse(t, small)
-		if _, err := Apply(doc, c.r, ""); !errors.Is(err, c.want) {
-			t.Errorf("%s: Apply() = %v, want %v", c.name, err, c.want)
+		if _, err := ApplyBatch(doc, c.r, ""); !errors.Is(err, c.want) {
+			t.Errorf("%s: ApplyBatch() = %v, want %v", c.name, err, c.want)
 		}
 	}
-	if _, err := Apply(mustParse(t, small), Request{Ops: []Op{{Kind: Delete, Path: "//["}}}, ""); err == nil {
+	if _, err := ApplyBatch(mustParse(t, small), Batch{Ops: []Op{{Kind: Delete, Path: "//["}}}, ""); err == nil {
 		t.Error("Apply accepted an invalid XPath")
-	}
-}
-
-func TestApply_StatusChangeDoesNotConflict(t *testing.T) {
-	// Operation results arrive constantly, and must not make an administrator's edit fail.
-	doc := mustParse(t, small)
-	base := doc.Base()
-	doc, err := Apply(doc, Request{Ops: []Op{{Kind: Modify, XML: `<status><node_state id="2"/></status>`}}}, "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Apply(doc, Request{Base: base, Ops: []Op{{Kind: Delete, Path: "//primitive"}}}, ""); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// Two partitions can reach the same epoch with different configurations. An edit that is based on one of them must not
-// be applied to the other.
-func TestApply_BaseFromOtherPartitionConflicts(t *testing.T) {
-	doc := mustParse(t, small)
-	side := func(value string) *Document {
-		next, err := Apply(doc, Request{Ops: []Op{{Kind: Modify, XML: `<crm_config>
-			<cluster_property_set id="p"><nvpair id="p-x" name="x" value="` + value + `"/></cluster_property_set>
-		</crm_config>`}}}, "now")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return next
-	}
-	ours, theirs := side("1"), side("2")
-	if ours.Version() != theirs.Version() {
-		t.Fatalf("versions are %s and %s, want them equal", ours.Version(), theirs.Version())
-	}
-	read := mustParse(t, string(theirs.Bytes())) // as a client would receive it
-	edit := Request{Base: read.Base(), Ops: []Op{{Kind: Delete, Path: "//primitive"}}}
-	if _, err := Apply(ours, edit, "now"); !errors.Is(err, ErrConflict) {
-		t.Errorf("Apply(edit based on the other partition) = %v, want ErrConflict", err)
-	}
-	if _, err := Apply(theirs, edit, "now"); err != nil {
-		t.Error(err)
-	}
-	// An older client sends only the version, without a digest.
-	if err := json.Unmarshal([]byte(`{"base":{"AdminEpoch":0,"Epoch":6,"NumUpdates":0}}`), &edit); err != nil {
-		t.Fatal(err)
-	}
-	edit.Base.Digest = ""
-	if _, err := Apply(ours, edit, "now"); err != nil {
-		t.Error(err)
 	}
 }
 
@@ -203,7 +152,7 @@ func TestApply_EnforcesSizeLimit(t *testing.T) {
 	text := strings.Repeat("x", 7<<20)
 	for n := range 12 {
 		op := Op{Kind: Modify, XML: fmt.Sprintf(`<nodes><node id="%d" uname="%s"/></nodes>`, n, text)}
-		next, err := Apply(doc, Request{Ops: []Op{op}}, "")
+		next, err := ApplyBatch(doc, Batch{Ops: []Op{op}}, "")
 		if errors.Is(err, ErrTooLarge) {
 			if n < 8 {
 				t.Errorf("ErrTooLarge after %d nodes, want at least 8 to fit", n)
@@ -219,25 +168,4 @@ func TestApply_EnforcesSizeLimit(t *testing.T) {
 		doc = next
 	}
 	t.Error("Apply never returned ErrTooLarge")
-}
-
-func TestRequest_Stamped(t *testing.T) {
-	const pairs = `<set><nvpair id="a" value="%s"/><nvpair id="b" value="1"/></set>`
-	for _, c := range []struct{ name, stamp, xml, want string }{
-		{"nested pair", "a", fmt.Sprintf(pairs, "1"), fmt.Sprintf(pairs, "99")},
-		{"root pair", "a", `<nvpair id="a" value="1"/>`, `<nvpair id="a" value="99"/>`},
-		{"no stamp", "", `<nvpair value="1"/>`, `<nvpair value="1"/>`},
-		{"unknown ID", "c", fmt.Sprintf(pairs, "1"), fmt.Sprintf(pairs, "1")},
-		{"other element", "a", `<op id="a"/>`, `<op id="a"/>`},
-		{"invalid XML", "a", `<nvpair id="a"`, `<nvpair id="a"`},
-	} {
-		r := Request{Ops: []Op{{Kind: Modify, XML: c.xml, Stamp: c.stamp}}}
-		got := r.Stamped(time.Unix(99, 0)).Ops[0].XML
-		if strings.Join(strings.Fields(got), "") != strings.Join(strings.Fields(c.want), "") {
-			t.Errorf("%s: Stamped() has XML %s, want %s", c.name, got, c.want)
-		}
-		if r.Ops[0].XML != c.xml {
-			t.Errorf("%s: Stamped() changed the original request to %s", c.name, r.Ops[0].XML)
-		}
-	}
 }

@@ -76,7 +76,7 @@ func AddedRemoteNodes(before, after *Document) (ids []string) {
 	}
 	for _, t := range new.Child[len(old.Child):] {
 		e, ok := t.(*Element)
-		if !ok || !sameTree(e, NewElement("node", "id", ID(e), "type", "remote", "uname", ID(e))) {
+		if !ok || !SameTree(e, NewElement("node", "id", ID(e), "type", "remote", "uname", ID(e))) {
 			return nil
 		}
 		ids = append(ids, ID(e))
@@ -86,7 +86,7 @@ func AddedRemoteNodes(before, after *Document) (ids []string) {
 	sections := slices.Clone(configuration.Child)
 	sections[slices.Index(sections, etree.Token(new))] = &Element{Space: new.Space, Tag: new.Tag, Attr: new.Attr, Child: new.Child[:len(old.Child)]}
 	without := &Element{Space: configuration.Space, Tag: configuration.Tag, Attr: configuration.Attr, Child: sections}
-	if rootChanged, _ := changedRootAttrs(before, after); rootChanged || !sameTree(before.Root().SelectElement("configuration"), without) {
+	if rootChanged, _ := changedRootAttrs(before, after); rootChanged || !SameTree(before.Root().SelectElement("configuration"), without) {
 		return nil
 	}
 	return ids

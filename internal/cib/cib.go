@@ -2,6 +2,8 @@
 // parses, prints, validates and versions the CIB, applies cibadmin-style operations to it, and computes and applies
 // patches in Pacemaker's format 2.
 //
+// Package cib/txn adds what a request of a user or a daemon needs: conflict detection, ACLs and protected records.
+//
 // The package does no I/O and does not read the clock. Package cib/store saves the CIB on disk, and cluster/replica
 // replicates it between nodes. Together they replace pacemaker-based.
 package cib
@@ -47,8 +49,8 @@ type Document struct {
 	historyIndexes historyIndexes
 	// cache is non-nil only while this Document is being derived from another.
 	cache *editCache
-	// expiries lists the override expiries to submit together with an edit. See RequestExpiry.
-	expiries []Expiry
+	// attached lists the operations to submit together with an edit. See SetAttachedOps.
+	attached []Op
 }
 
 // configurationSections are the mandatory sections of <configuration>, in Pacemaker's order.
@@ -216,7 +218,7 @@ func child(parent *Element, tag string) *Element {
 func (d *Document) Copy() *Document {
 	tree := d.tree.Copy()
 	detachCopy(&tree.Element)
-	return &Document{tree: tree, size: d.size, expiries: d.expiries}
+	return &Document{tree: tree, size: d.size, attached: d.attached}
 }
 
 // detachCopy prepares a copied tree for independent use. It clears the pointers from attributes to their original

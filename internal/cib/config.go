@@ -5,16 +5,16 @@ import "strings"
 // This file has the accessors for the configuration section. None of them modifies the CIB. A missing section yields
 // an empty list, and a missing attribute an empty string.
 
-// entries returns the children of a section that have the given tag.
-func entries(doc *Document, section, tag string) []*Element {
+// SectionEntries returns the children of a section that have the given tag.
+func SectionEntries(doc *Document, section, tag string) []*Element {
 	if s := doc.Find(section); s != nil {
 		return s.SelectElements(tag)
 	}
 	return nil
 }
 
-// referencedIDs returns the IDs of the children of e that have the given tag. The result is never nil.
-func referencedIDs(e *Element, tag string) []string {
+// ReferencedIDs returns the IDs of the children of e that have the given tag. The result is never nil.
+func ReferencedIDs(e *Element, tag string) []string {
 	ids := []string{}
 	for _, ref := range e.SelectElements(tag) {
 		ids = append(ids, ID(ref))
@@ -32,7 +32,7 @@ func Name(e *Element) string { return Value(e, "name") }
 func Description(e *Element) string { return Value(e, "description") }
 
 // PropertySets returns the sets of cluster properties.
-func PropertySets(doc *Document) []*Element { return entries(doc, "crm_config", PropertySet) }
+func PropertySets(doc *Document) []*Element { return SectionEntries(doc, "crm_config", PropertySet) }
 
 // Pairs returns the nvpairs of a set. It does not follow id-ref or evaluate rules; package option does that.
 func Pairs(set *Element) []*Element { return set.SelectElements("nvpair") }
@@ -41,7 +41,7 @@ func Pairs(set *Element) []*Element { return set.SelectElements("nvpair") }
 func PairValue(pair *Element) string { return Value(pair, "value") }
 
 // Nodes returns the entries of the nodes section.
-func Nodes(doc *Document) []*Element { return entries(doc, "nodes", "node") }
+func Nodes(doc *Document) []*Element { return SectionEntries(doc, "nodes", "node") }
 
 // NodeName returns the name of a node, given its entry in the nodes section or its node_state.
 func NodeName(e *Element) string { return Value(e, "uname") }
@@ -81,7 +81,7 @@ func AgentType(e *Element) string { return Value(e, "type") }
 func TemplateID(primitive *Element) string { return Value(primitive, "template") }
 
 // Locations returns the location constraints.
-func Locations(doc *Document) []*Element { return entries(doc, "constraints", "rsc_location") }
+func Locations(doc *Document) []*Element { return SectionEntries(doc, "constraints", "rsc_location") }
 
 // LocationPath returns the XPath of the location constraint with the given ID.
 func LocationPath(id string) string {
@@ -89,22 +89,22 @@ func LocationPath(id string) string {
 }
 
 // Orderings returns the ordering constraints.
-func Orderings(doc *Document) []*Element { return entries(doc, "constraints", "rsc_order") }
+func Orderings(doc *Document) []*Element { return SectionEntries(doc, "constraints", "rsc_order") }
 
 // ResourceSets returns the resource sets of a constraint.
 func ResourceSets(constraint *Element) []*Element { return constraint.SelectElements("resource_set") }
 
 // SetMembers returns the IDs in a resource set. The result is never nil.
-func SetMembers(set *Element) []string { return referencedIDs(set, "resource_ref") }
+func SetMembers(set *Element) []string { return ReferencedIDs(set, "resource_ref") }
 
 // Rules returns the rules that are direct children of e.
 func Rules(e *Element) []*Element { return e.SelectElements("rule") }
 
 // Tags returns the entries of the tags section.
-func Tags(doc *Document) []*Element { return entries(doc, "tags", "tag") }
+func Tags(doc *Document) []*Element { return SectionEntries(doc, "tags", "tag") }
 
 // TagMembers returns the IDs that a tag refers to. The result is never nil.
-func TagMembers(tag *Element) []string { return referencedIDs(tag, "obj_ref") }
+func TagMembers(tag *Element) []string { return ReferencedIDs(tag, "obj_ref") }
 
 // FencingLevel is an entry of the fencing topology. It selects nodes by Target, by TargetPattern, or by
 // TargetAttribute and TargetValue.
@@ -118,7 +118,7 @@ type FencingLevel struct {
 // FencingLevels returns the fencing topology in document order.
 func FencingLevels(doc *Document) []FencingLevel {
 	var levels []FencingLevel
-	for _, e := range entries(doc, "fencing-topology", "fencing-level") {
+	for _, e := range SectionEntries(doc, "fencing-topology", "fencing-level") {
 		levels = append(levels, FencingLevel{Index: Value(e, "index"), Devices: strings.Split(Value(e, "devices"), ","),
 			Target: Value(e, "target"), TargetPattern: Value(e, "target-pattern"),
 			TargetAttribute: Value(e, "target-attribute"), TargetValue: Value(e, "target-value")})

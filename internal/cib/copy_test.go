@@ -13,7 +13,7 @@ func TestApply_EarlierDocumentsAreReleased(t *testing.T) {
 	var earlier []weak.Pointer[Element]
 	for n := range 20 {
 		earlier = append(earlier, weak.Make(doc.Root()))
-		next, err := Apply(doc, Request{Ops: []Op{ModifyStatus(NewElement("node_state", "id", "1", fmt.Sprintf("attribute%d", n), "1"))}}, "")
+		next, err := ApplyBatch(doc, Batch{Ops: []Op{ModifyStatus(NewElement("node_state", "id", "1", fmt.Sprintf("attribute%d", n), "1"))}}, "")
 		if err != nil {
 			t.Fatal(err)
 		}

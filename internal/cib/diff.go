@@ -107,7 +107,7 @@ func (d differ) element(path, node string, old, new *Element) {
 			diff.AddChild(NewElement("change", "operation", "move", "path", path+"/"+k.step(), "position", strconv.Itoa(i)))
 			list = insert(append(list[:at:at], list[at+1:]...), i, k)
 		}
-		if before := before[k]; !sameTree(before, c) {
+		if before := before[k]; !SameTree(before, c) {
 			d.element(path+"/"+k.step(), node, before, c)
 		}
 	}

@@ -38,8 +38,8 @@ type pacemakerDiffer struct {
 	changes    map[*Element]*Element // attribute changes, by new element
 }
 
-// elementsAndComments returns the children of e that are elements or comments.
-func elementsAndComments(e *Element) []etree.Token {
+// ElementsAndComments returns the children of e that are elements or comments.
+func ElementsAndComments(e *Element) []etree.Token {
 	list := make([]etree.Token, 0, len(e.Child))
 	for _, t := range e.Child {
 		switch t.(type) {
@@ -52,7 +52,7 @@ func elementsAndComments(e *Element) []etree.Token {
 
 func (f *pacemakerDiffer) compare(path string, old, new *Element) {
 	f.attributes(path, old, new)
-	before, after := elementsAndComments(old), elementsAndComments(new)
+	before, after := ElementsAndComments(old), ElementsAndComments(new)
 	matches := matchChildren(before, after)
 	for i, t := range before {
 		counterpart, matched := matches[t]
@@ -179,7 +179,7 @@ func (f *pacemakerDiffer) write(path string, t etree.Token, at int) {
 		if c := f.changes[e]; c != nil {
 			f.diff.AddChild(c)
 		}
-		for i, part := range elementsAndComments(e) {
+		for i, part := range ElementsAndComments(e) {
 			if f.created[part] {
 				addCreate(f.diff, path, i, part)
 			} else {

@@ -80,18 +80,3 @@ func TestPacemakerPatch_RejectsMismatch(t *testing.T) {
 		t.Errorf("patching with a wrong digest: got %v, want ErrPatch", err)
 	}
 }
-
-func TestShowAccess(t *testing.T) {
-	doc := mustParse(t, `<cib epoch="1"><configuration><nodes/><resources/><acls><acl_role id="r">`+
-		`<acl_permission id="1" kind="read" xpath="/cib"/><acl_permission id="2" kind="write" xpath="//resources"/>`+
-		`<acl_permission id="3" kind="deny" xpath="//acls"/></acl_role><acl_target id="tony"><role id="r"/></acl_target></acls></configuration></cib>`)
-	for style, want := range map[string]string{
-		"text":      "    <nodes/>\n    \n    vvv---[ WRITABLE ]---vvv\n    <resources/>\n    \n    vvv---[ ~DENIED~ ]---vvv\n    <acls>\n",
-		"color":     "    \x1b[34m<nodes/>\x1b[0m\n    \x1b[32m<resources/>\x1b[0m\n    \x1b[31m<acls>\n",
-		"namespace": "    <nodes/>\n    <pcmk-access-writable:resources/>\n    <pcmk-access-denied:acls>\n",
-	} {
-		if got := string(doc.ShowAccess(doc.Root(), Caller{User: "tony"}, style)); !strings.Contains(got, want) {
-			t.Errorf("ShowAccess(%s) =\n%s\nwant it to contain %q", style, got, want)
-		}
-	}
-}

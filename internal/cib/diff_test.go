@@ -52,7 +52,7 @@ func TestPatchDocument_RoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, Print(diff))
 		}
-		if got.Digest() != new.Digest() && !sameTree(got.Root(), new.Root()) {
+		if got.Digest() != new.Digest() && !SameTree(got.Root(), new.Root()) {
 			t.Fatalf("patched:\n%s\nwanted:\n%s\ndiff:\n%s", got.Bytes(), new.Bytes(), Print(diff))
 		}
 	})

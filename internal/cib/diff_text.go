@@ -29,8 +29,8 @@ func DiffText(diff *Element) string {
 			b.WriteString("+~ " + path + " moved to offset " + c.SelectAttrValue("position", "") + "\n")
 		case "create":
 			head := "++ " + path + ":  "
-			for _, t := range elementsAndComments(c) {
-				for _, line := range strings.Split(printToken(t), "\n") {
+			for _, t := range ElementsAndComments(c) {
+				for _, line := range strings.Split(PrintToken(t), "\n") {
 					b.WriteString(head + line + "\n")
 					head = "++ " + strings.Repeat(" ", len(head)-3)
 				}
@@ -72,8 +72,8 @@ func attrsText(path string, list *Element) string {
 	return text
 }
 
-// printToken prints an element or a comment without a trailing newline.
-func printToken(t etree.Token) string {
+// PrintToken prints an element or a comment without a trailing newline.
+func PrintToken(t etree.Token) string {
 	if e, ok := t.(*Element); ok {
 		return strings.TrimRight(string(Print(e)), "\n")
 	}

@@ -118,4 +118,4 @@ func FindEntry(doc *Document, node, rsc, id string) *Element {
 }
 
 // HasShutdownLock reports whether a resource history has a shutdown-lock attribute, even one that was reset to 0.
-func HasShutdownLock(history *Element) bool { return optional(history, "shutdown-lock").Present }
+func HasShutdownLock(history *Element) bool { return OptionalAttr(history, "shutdown-lock").Present }

@@ -64,7 +64,7 @@ func tryOp(t *testing.T, doc *Document, op Op) {
 			t.Errorf("%s: panic: %v", name, r)
 		}
 	}()
-	next, err := Apply(doc, Request{ID: "1", Ops: []Op{op, {Kind: Modify, XML: `<crm_config/>`}}}, "now")
+	next, err := ApplyBatch(doc, Batch{Ops: []Op{op, {Kind: Modify, XML: `<crm_config/>`}}}, "now")
 	if err != nil {
 		return
 	}
@@ -106,7 +106,7 @@ func TestApply_RejectsUnparseableResult(t *testing.T) {
 		"too deep":        {Kind: Create, Path: "/cib/configuration/resources", XML: deep},
 		"too deep, by id": {Kind: Modify, Path: "/cib/configuration/resources", XML: deep},
 	} {
-		next, err := Apply(doc, Request{Ops: []Op{op}}, "now")
+		next, err := ApplyBatch(doc, Batch{Ops: []Op{op}}, "now")
 		if err == nil {
 			_, err = Parse(next.Bytes())
 			t.Errorf("%s: Apply succeeded, want an error; parsing the result: %v", name, err)

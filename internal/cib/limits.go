@@ -18,9 +18,12 @@ type invalidError struct{ error }
 func (r invalidError) Unwrap() error        { return r.error }
 func (r invalidError) Is(target error) bool { return target == ErrInvalid }
 
+// Invalid returns an error that has the text of err and matches ErrInvalid.
+func Invalid(err error) error { return invalidError{err} }
+
 // markInvalid makes err match ErrInvalid, unless it already matches a more specific sentinel error.
 func markInvalid(err error) error {
-	for _, sentinel := range []error{ErrConflict, ErrDenied, ErrNotFound, ErrExists, ErrOlder, ErrPatch} {
+	for _, sentinel := range []error{ErrConflict, ErrNotFound, ErrExists, ErrOlder, ErrPatch} {
 		if errors.Is(err, sentinel) {
 			return err
 		}

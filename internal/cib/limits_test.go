@@ -65,11 +65,11 @@ func TestApply_RejectsOversizedOptions(t *testing.T) {
 		"patch":   {Kind: Patch, XML: string(Print(Diff(doc, with)))},
 		"no XML":  {Kind: Modify, XML: "<nodes"},
 	} {
-		if _, err := Apply(doc, Request{Ops: []Op{op}}, ""); !errors.Is(err, ErrInvalid) {
-			t.Errorf("%s: Apply() = %v, want ErrInvalid", name, err)
+		if _, err := ApplyBatch(doc, Batch{Ops: []Op{op}}, ""); !errors.Is(err, ErrInvalid) {
+			t.Errorf("%s: ApplyBatch() = %v, want ErrInvalid", name, err)
 		}
 	}
-	if next, err := Apply(with, Request{Ops: []Op{{Kind: Modify, XML: `<crm_config><cluster_property_set id="s"/></crm_config>`}}}, ""); err != nil || next == with {
+	if next, err := ApplyBatch(with, Batch{Ops: []Op{{Kind: Modify, XML: `<crm_config><cluster_property_set id="s"/></crm_config>`}}}, ""); err != nil || next == with {
 		t.Errorf("an existing oversized option blocks other changes: %v", err)
 	}
 }

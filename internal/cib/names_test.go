@@ -30,7 +30,7 @@ func TestResourceID_OnlyNewLongNamesAreRefused(t *testing.T) {
 		if err := CheckChange(with(stored), with(stored+test.added)); (err != nil) != test.refused {
 			t.Errorf("%s: Fit = %v, want refused = %v", test.name, err, test.refused)
 		}
-		_, err := Apply(with(stored), Request{Ops: []Op{{Kind: Modify, XML: "<resources>" + test.added + "</resources>"}}}, "")
+		_, err := ApplyBatch(with(stored), Batch{Ops: []Op{{Kind: Modify, XML: "<resources>" + test.added + "</resources>"}}}, "")
 		if (err != nil) != test.refused || test.refused && !errors.Is(err, ErrInvalid) {
 			t.Errorf("%s: Apply = %v, want refused = %v", test.name, err, test.refused)
 		}

@@ -19,8 +19,8 @@ func NewNodes(doc *Document) []string {
 // is saved to disk.
 func SetNewNodesOps(names []string) []Op {
 	if len(names) == 0 {
-		return []Op{{Kind: Delete, Path: "/cib/status/" + NewNodesTag}, newEpoch}
+		return []Op{{Kind: Delete, Path: "/cib/status/" + NewNodesTag}, NewEpoch()}
 	}
 	// The colon prevents a clash with configuration IDs.
-	return []Op{ModifyStatus(NewElement(NewNodesTag, "id", "gpcs:new-nodes", "names", strings.Join(names, " "))), newEpoch}
+	return []Op{ModifyStatus(NewElement(NewNodesTag, "id", "gpcs:new-nodes", "names", strings.Join(names, " "))), NewEpoch()}
 }

@@ -89,7 +89,7 @@ func WatchdogTimeoutMS(state *Element) int64 {
 // AnnouncesWatchdog reports whether the node has announced exactly this watchdog timeout. A node without an
 // announcement has the timeout 0.
 func AnnouncesWatchdog(state *Element, timeoutMS int64) bool {
-	return optional(state, "watchdog").Or("0") == strconv.FormatInt(timeoutMS, 10)
+	return OptionalAttr(state, "watchdog").Or("0") == strconv.FormatInt(timeoutMS, 10)
 }
 
 // SwitchOnAttr is the node_state attribute that lists the fence devices which still have to power the node on.

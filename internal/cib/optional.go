@@ -14,7 +14,7 @@ func (o Optional) Or(fallback string) string {
 	return fallback
 }
 
-func optional(e *Element, name string) Optional {
+func OptionalAttr(e *Element, name string) Optional {
 	if a := e.SelectAttr(name); a != nil {
 		return Optional{a.Value, true}
 	}

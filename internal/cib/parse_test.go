@@ -49,7 +49,7 @@ func TestParseFast_MatchesEtree(t *testing.T) {
 			t.Fatalf("parseFast accepted %q, but etree did not: %v", text, err)
 		}
 		dropWhitespace(want.Root())
-		if !sameTree(want.Root(), got.Root()) {
+		if !SameTree(want.Root(), got.Root()) {
 			t.Fatalf("%q became\n%swanted\n%s", text, Print(got.Root()), Print(want.Root()))
 		}
 	}

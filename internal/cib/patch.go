@@ -126,7 +126,7 @@ func createdToken(parent, c *Element) (at int, created etree.Token, err error) {
 	if at, err = childPosition(parent, c); err != nil {
 		return 0, nil, err
 	}
-	list := elementsAndComments(c)
+	list := ElementsAndComments(c)
 	if len(list) != 1 {
 		return 0, nil, errors.New("the change must contain exactly one element to create")
 	}

@@ -98,7 +98,7 @@ func OwnPairs(e *Element, kind string) []*Element {
 }
 
 // OptionalValue is like PairValue, but distinguishes a missing value from an empty one.
-func OptionalValue(pair *Element) Optional { return optional(pair, "value") }
+func OptionalValue(pair *Element) Optional { return OptionalAttr(pair, "value") }
 
 // ContainsPair reports whether e contains, at any depth, an nvpair with one of the names. e may be nil.
 func ContainsPair(e *Element, names ...string) bool {

@@ -57,7 +57,7 @@ func TestApply_ReplaceByPathProducesValidCIB(t *testing.T) {
 		t.Fatal(err)
 	}
 	op := Op{Kind: Replace, Path: "//primitive[@id='d']", XML: `<primitive id="d" class="ocf" provider="p" type="Other"/>`}
-	next, err := Apply(doc, Request{Ops: []Op{op}}, "")
+	next, err := ApplyBatch(doc, Batch{Ops: []Op{op}}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,9 +25,6 @@ func (d *Document) modifyShared(xml string) bool {
 	if !strings.HasPrefix(xml, "<status") && !strings.HasPrefix(xml, "<nodes") && !strings.HasPrefix(xml, "<cib ") {
 		return false
 	}
-	if strings.Contains(xml, RebootTag) || strings.Contains(xml, UnconfirmedTag) {
-		return false // guardRebootJob and guardUnconfirmed cannot edit a shared Document
-	}
 	e, err := ParseElement([]byte(xml))
 	if err != nil || checkDepth(e, maxDepth-2) != nil {
 		return false

@@ -50,7 +50,7 @@ func anyStatusOp(t *rapid.T) Op {
 		return Op{Kind: Modify, XML: fmt.Sprintf(`<nodes><node id="%s" type="remote" uname="%[1]s"/></nodes>`, id)}
 	case 7:
 		return Op{Kind: Modify, XML: rapid.SampledFrom([]string{`<cib have-quorum="1" dc-uuid="2"/>`, `<cib validate-with="none"/>`,
-			`<cib have-quorum="0"><status/></cib>`, "<status><" + UnconfirmedTag + ` changes="c99"/></status>`}).Draw(t, "xml")}
+			`<cib have-quorum="0"><status/></cib>`, `<status><unconfirmed changes="c99"/></status>`}).Draw(t, "xml")}
 	case 0:
 		return Op{Kind: Delete, Path: HistoryPath("1", "db")}
 	case 1:
@@ -79,14 +79,14 @@ func TestShare_MatchesFullCopy(t *testing.T) {
 		}
 		var earlier []snapshot
 		for range rapid.IntRange(1, 12).Draw(t, "requests") {
-			r := Request{}
+			r := Batch{}
 			for range rapid.IntRange(1, 3).Draw(t, "operations") {
 				r.Ops = append(r.Ops, anyStatusOp(t))
 			}
-			want, wantErr := Apply(whole, r, "")
-			got, err := Apply(shared, r, "")
+			want, wantErr := ApplyBatch(whole, r, "")
+			got, err := ApplyBatch(shared, r, "")
 			if fmt.Sprint(err) != fmt.Sprint(wantErr) {
-				t.Fatalf("Apply(shared) = %v, want %v", err, wantErr)
+				t.Fatalf("ApplyBatch(shared) = %v, want %v", err, wantErr)
 			}
 			if err != nil {
 				continue
@@ -162,14 +162,14 @@ func TestShare_MembershipChangesCopyOnlyTheirNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	doc.Share()
-	next, err := Apply(doc, Request{Ops: []Op{{Kind: Modify, XML: `<cib dc-uuid="1"/>`},
+	next, err := ApplyBatch(doc, Batch{Ops: []Op{{Kind: Modify, XML: `<cib dc-uuid="1"/>`},
 		{Kind: Delete, Path: NodeStatePath("r1") + "/transient_attributes"}, {Kind: Modify, XML: `<nodes><node id="r1"/></nodes>`}}}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	patched, err := PatchDocument(doc, Diff(doc, next))
 	if err != nil || NodeState(next, "1") != NodeState(doc, "1") || NodeState(patched, "1") != NodeState(doc, "1") {
-		t.Errorf("Apply() or PatchDocument() copied an unchanged node_state; error: %v", err)
+		t.Errorf("ApplyBatch() or PatchDocument() copied an unchanged node_state; error: %v", err)
 	}
 }
 
@@ -198,7 +198,7 @@ func TestShare_EarlierDocumentsAreReleased(t *testing.T) {
 		if n%20 == 10 {
 			op = Op{Kind: Modify, XML: fmt.Sprintf(`<crm_config><cluster_property_set id="o%d"/></crm_config>`, n)}
 		}
-		next, err := Apply(doc, Request{Ops: []Op{op}}, "")
+		next, err := ApplyBatch(doc, Batch{Ops: []Op{op}}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -222,14 +222,14 @@ func TestApply_LargeStatusChangeIsLinear(t *testing.T) {
 	}
 	doc := New("pacemaker-3.9", "3.16.1")
 	doc.Share()
-	doc, err := Apply(doc, Request{Ops: []Op{all("1")}}, "")
+	doc, err := ApplyBatch(doc, Batch{Ops: []Op{all("1")}}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	request := Request{Ops: []Op{all("2")}}
+	request := Batch{Ops: []Op{all("2")}}
 	var next *Document
 	allocs := testing.AllocsPerRun(1, func() {
-		next, err = Apply(doc, request, "")
+		next, err = ApplyBatch(doc, request, "")
 		if err == nil {
 			_, err = PatchDocument(doc, Diff(doc, next))
 		}
@@ -261,7 +261,7 @@ func BenchmarkApply_OneResultInLargeStatus(b *testing.B) {
 				n++
 				state := NewElement("node_state", "id", "1")
 				state.AddChild(NewHistories("1", NewElement("lrm_resource", "id", "r7", "n", fmt.Sprint(n))))
-				next, err := Apply(doc, Request{Ops: []Op{ModifyStatus(state)}}, "")
+				next, err := ApplyBatch(doc, Batch{Ops: []Op{ModifyStatus(state)}}, "")
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -9,7 +9,7 @@ func TestStatus_RoundTrip(t *testing.T) {
 	rsc := NewElement("lrm_resource", "id", "db")
 	rsc.AddChild(NewElement("lrm_rsc_op", "id", "db_last_0"))
 	state.AddChild(NewHistories("1", rsc))
-	doc, err := Apply(New("pacemaker-3.9", "3.16.2"), Request{Ops: []Op{ModifyStatus(state)}}, "")
+	doc, err := ApplyBatch(New("pacemaker-3.9", "3.16.2"), Batch{Ops: []Op{ModifyStatus(state)}}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

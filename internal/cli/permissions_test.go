@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/server"
@@ -57,11 +58,11 @@ func (n *permissionNode) Document(context.Context, bool) (*cib.Document, error) 
 	return n.doc.Copy(), nil
 }
 
-func (n *permissionNode) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
+func (n *permissionNode) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	r.As = nil
-	next, err := cib.Apply(n.doc, r, "now")
+	next, err := txn.Apply(n.doc, r, "now")
 	if err == nil {
 		n.doc = next
 	}

@@ -13,7 +13,9 @@ import (
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 func batchOf(changes ...command.Change) command.Batch {
@@ -45,7 +47,7 @@ func TestWorker_BatchIsOneChange(t *testing.T) {
 	if text := string(d.doc.Bytes()); !strings.Contains(text, "Tulip-4711") || !strings.Contains(text, "rsc_colocation") {
 		t.Errorf("the CIB lacks the password or the constraint:\n%s", text)
 	}
-	if u := d.doc.Unconfirmed(); u == nil || u.Within != time.Minute || u.Command != plan.Line {
+	if u := unconfirmed.Read(d.doc); u == nil || u.Within != time.Minute || u.Command != plan.Line {
 		t.Errorf("unconfirmed change = %+v, want the batch with one minute", u)
 	}
 }
@@ -134,7 +136,7 @@ func TestWorker_BatchStepCannotLiftACLs(t *testing.T) {
 		if d.doc, err = cib.Parse([]byte(strings.Replace(workerCIB, "<crm_config/>", amysACLs, 1))); err != nil {
 			t.Fatal(err)
 		}
-		d.as = &cib.Caller{User: "amy"}
+		d.as = &cibacl.Caller{User: "amy"}
 		batch := batchOf(test.steps...)
 		batch.CheckEachStep = true
 		reports := d.runWorker(t, command.Job{Request: batch}).Reports
@@ -144,7 +146,7 @@ func TestWorker_BatchStepCannotLiftACLs(t *testing.T) {
 			}
 			continue
 		}
-		if text := fmt.Sprint(reports); len(d.commands) > 0 || !strings.Contains(text, "Step 2 (step): ") || !strings.Contains(text, cib.ErrDenied.Error()) {
+		if text := fmt.Sprint(reports); len(d.commands) > 0 || !strings.Contains(text, "Step 2 (step): ") || !strings.Contains(text, cibacl.ErrDenied.Error()) {
 			t.Errorf("%s: reports %v and changes %q, want step 2 denied and no change", test.name, reports, d.commands)
 		}
 	}

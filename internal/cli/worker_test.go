@@ -22,8 +22,10 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli/console"
 )
 
@@ -45,7 +47,7 @@ type cibDaemon struct {
 	// rival, if not nil, is the other client's edit. Otherwise that client only increases the epoch.
 	rival func(*cib.Document)
 	// as, if not nil, is the user to whom the ACLs apply.
-	as *cib.Caller
+	as *cibacl.Caller
 	// loseResponses makes the daemon apply changes but report a timeout.
 	loseResponses bool
 }
@@ -72,7 +74,7 @@ func (d *cibDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if r.URL.Path == api.PathCIB {
-		if visible, err := d.doc.Readable(option.Restricted(d.doc, d.as)); err == nil {
+		if visible, err := cibacl.Readable(d.doc, option.Restricted(d.doc, d.as)); err == nil {
 			_, _ = w.Write(visible.Bytes())
 		}
 		return
@@ -84,14 +86,14 @@ func (d *cibDaemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			d.rival(d.doc)
 		}
 	}
-	var request cib.Request
+	var request txn.Request
 	_ = json.NewDecoder(r.Body).Decode(&request)
 	request.As = d.as
 	switch next, err := option.Apply(d.doc, request, "now"); {
 	case errors.Is(err, cib.ErrConflict):
 		w.WriteHeader(http.StatusConflict)
 		_ = json.NewEncoder(w).Encode(api.Error{Code: api.CodeConflict, Message: err.Error()})
-	case errors.Is(err, cib.ErrDenied):
+	case errors.Is(err, cibacl.ErrDenied):
 		w.WriteHeader(http.StatusForbidden)
 		_ = json.NewEncoder(w).Encode(api.Error{Code: api.CodeDenied, Message: err.Error()})
 	case err != nil:

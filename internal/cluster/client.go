@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/replica"
 )
@@ -16,9 +17,9 @@ import (
 // waits while no view is open, and repeats the request if the DC is replaced. The request's ID, which is generated if
 // it is empty, prevents the change from being applied twice. If ctx is cancelled, the change may still be applied.
 //
-// The error can wrap an error of cib.Apply, such as cib.ErrConflict, ErrNotFound, ErrExists or ErrOlder. It wraps
+// The error can wrap an error of txn.Apply, such as cib.ErrConflict, ErrNotFound, ErrExists or ErrOlder. It wraps
 // replica.ErrNotStored if too few members could write the change to disk.
-func (c *Cluster) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
+func (c *Cluster) Submit(ctx context.Context, r txn.Request) (cib.Version, error) {
 	if r.ID == "" {
 		r.ID = rand.Text()
 	}

@@ -15,6 +15,7 @@ import (
 
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cluster/gossip"
 	"gpcs/internal/cluster/leasefile"
@@ -151,19 +152,19 @@ func (c *Cluster) meshOptions() link.Options {
 // record.
 func clearStatus(doc *cib.Document) {
 	cib.ClearDC(doc)
-	status, job := doc.Section("status"), doc.RebootJob()
+	status, job := doc.Section("status"), rebootjob.Read(doc)
 	for _, e := range status.ChildElements() {
-		if !store.SurvivesRestart(e.Tag) || e.Tag == cib.RebootTag {
+		if !store.SurvivesRestart(e.Tag) || e.Tag == rebootjob.Tag {
 			status.RemoveChild(e)
 		}
 	}
 	if !job.Unfinished() {
 		return
 	}
-	if job.State == cib.RebootRunning {
-		job.State, job.Error = cib.RebootHalted, "the cluster was restarted from a saved CIB"
+	if job.State == rebootjob.Running {
+		job.State, job.Error = rebootjob.Halted, "the cluster was restarted from a saved CIB"
 	}
-	doc.SetRebootJob(job)
+	rebootjob.Write(doc, job)
 }
 
 // Run runs the cluster protocols until ctx is cancelled or Leave is called. If Leave was not called, the other nodes

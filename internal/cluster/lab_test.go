@@ -23,6 +23,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/link"
 	"gpcs/internal/cluster/membership"
 )
@@ -341,8 +342,8 @@ func (l *lab) form(ids ...uint32) {
 	}
 }
 
-func create(name string) cib.Request {
-	return cib.Request{ID: name, Ops: []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources",
+func create(name string) txn.Request {
+	return txn.Request{ID: name, Ops: []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources",
 		XML: fmt.Sprintf(`<primitive id="%s" class="ocf" provider="heartbeat" type="Dummy"/>`, name)}}}
 }
 

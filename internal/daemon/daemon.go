@@ -22,6 +22,8 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/selinux"
 	"gpcs/internal/base/version"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
@@ -316,10 +318,10 @@ func (d *Daemon) State() api.State {
 		}
 		s.Fencing = fenceTests(i.fencing.service)
 		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
-		if u := i.cluster.Document().Unconfirmed(); u != nil {
+		if u := unconfirmed.Read(i.cluster.Document()); u != nil {
 			s.Warnings = append(s.Warnings, unconfirmedWarning(u, i.reporting.recorder.RollbackHold(u)))
 		}
-		if text := reboot.Warning(i.cluster.Document().RebootJob()); text != "" {
+		if text := reboot.Warning(rebootjob.Read(i.cluster.Document())); text != "" {
 			s.Warnings = append(s.Warnings, text)
 		}
 		s.Private = i.attributes.service.Private()

@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/conf"
 	"gpcs/internal/daemon/management"
 	"gpcs/internal/history"
@@ -319,7 +320,7 @@ func TestForgetNodes_RemovesNodesFromCIB(t *testing.T) {
 	n.mustDo("start")
 	must(t, n.Idle(n.context()))
 	add := func(id, name string) {
-		_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{
+		_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{
 			{Kind: cib.Modify, XML: fmt.Sprintf(`<nodes><node id="%s" uname="%s"/></nodes>`, id, name)},
 			{Kind: cib.Modify, XML: fmt.Sprintf(`<status><node_state id="%s" uname="%s"/></status>`, id, name)}}})
 		must(t, err)

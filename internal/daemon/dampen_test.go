@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gpcs/internal/admin/crmtools"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr/attrd"
 )
 
@@ -17,7 +17,7 @@ func TestSubmit_DelaysDampenedAttribute(t *testing.T) {
 	i := n.current()
 	documents, stop := i.cluster.WatchDocument()
 	defer stop()
-	set := func(name, value string, ms int64) *cib.Dampen {
+	set := func(name, value string, ms int64) *txn.Dampen {
 		r := crmtools.AttributePlace{Scope: "status", NodeID: "1", NodeName: "alone"}.Change(i.cluster.Document(), name, &value, ms, false)
 		r.ID = name + value
 		_, err := n.Submit(n.context(), r)

@@ -10,15 +10,17 @@ import (
 	"gpcs/internal/admin/backup"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/store"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
 
 // forgetNodes deletes permanently removed nodes and their fencing history from the CIB, like "crm_node --remove". If
 // cluster services are stopped, it edits the CIB file.
-func (d *Daemon) forgetNodes(ctx context.Context, nodes []string, as *cib.Caller) error {
-	r := cib.Request{Origin: d.name, Client: "crm_node", User: "hacluster", As: as}
+func (d *Daemon) forgetNodes(ctx context.Context, nodes []string, as *cibacl.Caller) error {
+	r := txn.Request{Origin: d.name, Client: "crm_node", User: "hacluster", As: as}
 	if as != nil {
 		r.User = as.Author()
 	}
@@ -40,7 +42,7 @@ func (d *Daemon) forgetNodes(ctx context.Context, nodes []string, as *cib.Caller
 	return d.withCommandLock(func() error { return d.forgetInFile(r) })
 }
 
-func (d *Daemon) forgetInFile(r cib.Request) error {
+func (d *Daemon) forgetInFile(r txn.Request) error {
 	if d.current() != nil {
 		return errors.New("cluster services were started in the meantime, try again")
 	}
@@ -59,7 +61,7 @@ func (d *Daemon) forgetInFile(r cib.Request) error {
 		return errors.New(loaded.Warning)
 	}
 	r.As = option.Restricted(loaded.Doc, r.As)
-	changed, err := cib.Apply(loaded.Doc, r, time.Now().Format(time.ANSIC))
+	changed, err := txn.Apply(loaded.Doc, r, time.Now().Format(time.ANSIC))
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gpcs/internal/api"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
 
@@ -17,7 +17,7 @@ func TestForgetNodes_RemovesFencingHistory(t *testing.T) {
 	must(t, err)
 	for _, target := range []string{"gone", "other"} {
 		record := fence.Chain(fence.Record{ID: target, Target: target, Action: fence.Off, State: fence.Success}, "")
-		_, err = n.Submit(n.context(), cib.Request{Ops: fence.Append(doc, record)})
+		_, err = n.Submit(n.context(), txn.Request{Ops: fence.Append(doc, record)})
 		must(t, err)
 	}
 	must(t, n.Do(n.context(), api.ClusterCommand{Do: "forget", Nodes: []string{"gone"}}))

@@ -9,7 +9,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cluster"
 	"gpcs/internal/history/store"
 )
@@ -60,7 +60,7 @@ func (d *Daemon) Follow(since string) (*store.Reader, error) {
 
 // unconfirmedWarning returns the status warning about changes that an administrator has not confirmed. hold is the
 // condition for which the rollback is waiting, or "".
-func unconfirmedWarning(u *cib.Unconfirmed, hold string) string {
+func unconfirmedWarning(u *unconfirmed.Record, hold string) string {
 	if u.Failed != "" {
 		return u.String() + " was not confirmed in time, and the cluster could not roll it back: " + strings.ReplaceAll(u.Failed, "\n", ". ") +
 			". Correct the configuration, then run 'pcs apply --confirm'"

@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/server"
 )
 
@@ -77,7 +77,7 @@ func TestManagementAPI_StartLoadsCertificate(t *testing.T) {
 
 func TestManagementAPI_OrdinaryUserCannotSwitch(t *testing.T) {
 	n := newNode(t, false)
-	err := n.Do(t.Context(), api.ClusterCommand{Do: systemd.SyncAPI, As: &cib.Caller{}})
+	err := n.Do(t.Context(), api.ClusterCommand{Do: systemd.SyncAPI, As: &cibacl.Caller{}})
 	if refusal, ok := errors.AsType[*api.Error](err); !ok || refusal.Code != api.CodeDenied {
 		t.Errorf("Do(%s) = %v, want %s", systemd.SyncAPI, err, api.CodeDenied)
 	}

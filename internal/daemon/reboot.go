@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
 )
 
 // RebootHosts returns the host information of each member that is needed to plan a rolling reboot.
@@ -29,7 +29,7 @@ func (d *Daemon) ControlReboot(ctx context.Context, r api.RebootRequest) error {
 }
 
 // rebootFor leaves the cluster cleanly and reboots the host. If that fails, the node returns to the cluster.
-func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
+func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 	if err := i.reboots.CheckDeparture(i.life.ctx, job.ID); err != nil {
 		d.log.Error("failed to reboot the host", "err", err)
 		d.rebootHost.Failed(job.ID, err)
@@ -60,7 +60,7 @@ func (d *Daemon) rebootFor(i *instance, job *cib.RebootJob) {
 
 // leaveFor stops cluster services for a rolling reboot. Unlike a normal stop, it fails if the node cannot announce a
 // clean departure. left reports whether cluster services were stopped.
-func (d *Daemon) leaveFor(i *instance, job *cib.RebootJob) (left bool, err error) {
+func (d *Daemon) leaveFor(i *instance, job *rebootjob.Job) (left bool, err error) {
 	if err := d.evacuate(i.life.ctx); err != nil {
 		return false, fmt.Errorf("stop resources: %w", err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
@@ -18,7 +19,7 @@ import (
 
 func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 	n, stopping, _, allow := newBusyNode(t)
-	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+	_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
 		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`}}})
 	must(t, err)
 	stopping()
@@ -41,7 +42,7 @@ func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 
 func TestDaemon_LeavesCleanlyWithUnmanagedResource(t *testing.T) {
 	n, _, _, _ := newBusyNode(t)
-	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+	_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
 		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="is-managed" value="false"/></meta_attributes></primitive></resources>`}}})
 	must(t, err)
 	n.mustDo("stop pacemaker")

@@ -6,13 +6,15 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 )
 
 func TestRefresh_AppliesACLs(t *testing.T) {
 	n := newNode(t, true)
 	n.mustDo("start")
 	// Only the node "away" has an operation history. It is not a member, so nothing probes the resource again.
-	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<cib><configuration>
+	_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<cib><configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled" value="false"/>
 <nvpair id="o-p" name="enable-startup-probes" value="false"/><nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set></crm_config>
 <nodes><node id="7" uname="away"/></nodes>
@@ -32,10 +34,10 @@ func TestRefresh_AppliesACLs(t *testing.T) {
 		user, resource string
 		want           error
 	}{
-		{"stranger", "app", cib.ErrDenied}, {"reader", "app", cib.ErrDenied}, {"reader", "", cib.ErrDenied},
-		{"outsider", "app", cib.ErrDenied}, {"outsider", "", cib.ErrDenied}, {"operator", "app", nil},
+		{"stranger", "app", cibacl.ErrDenied}, {"reader", "app", cibacl.ErrDenied}, {"reader", "", cibacl.ErrDenied},
+		{"outsider", "app", cibacl.ErrDenied}, {"outsider", "", cibacl.ErrDenied}, {"operator", "app", nil},
 	} {
-		got := n.Refresh(n.context(), api.RefreshRequest{Resource: c.resource, Node: "away", User: c.user, As: &cib.Caller{User: c.user}})
+		got := n.Refresh(n.context(), api.RefreshRequest{Resource: c.resource, Node: "away", User: c.user, As: &cibacl.Caller{User: c.user}})
 		doc, err := n.Document(n.context(), false)
 		must(t, err)
 		if kept := cib.History(doc, "7", "app") != nil; !errors.Is(got, c.want) || kept != (c.want != nil) {

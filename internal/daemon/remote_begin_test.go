@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/runner"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/remoted"
@@ -59,7 +60,7 @@ func TestRemoteNode_AppliesStartState(t *testing.T) {
 		t.Cleanup(func() { end(); running.Wait() })
 
 		n.mustDo("start")
-		_, err = n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<configuration>
+		_, err = n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<configuration>
 <crm_config><cluster_property_set id="o"><nvpair id="o-s" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
 <resources><primitive id="r1" class="ocf" provider="pacemaker" type="remote"><instance_attributes id="r1-i">
 <nvpair id="r1-s" name="server" value="127.0.0.1"/><nvpair id="r1-p" name="port" value="%d"/></instance_attributes></primitive>

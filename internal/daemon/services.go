@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/tickets"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/internal/daemon/driver"
@@ -168,7 +169,7 @@ func (d *Daemon) Document(ctx context.Context, local bool) (*cib.Document, error
 }
 
 // Submit applies a change to the CIB and returns the new version.
-func (d *Daemon) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
+func (d *Daemon) Submit(ctx context.Context, r txn.Request) (cib.Version, error) {
 	i, err := d.running()
 	if err != nil {
 		return cib.Version{}, err

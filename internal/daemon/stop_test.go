@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/attr"
 	"gpcs/test/wait"
@@ -28,7 +29,7 @@ func newBusyNode(t *testing.T) (n *testNode, stopping, stopped, allow func()) {
 	n.write(agent, slowAgent)
 	must(t, os.Chmod(agent, 0o755))
 	n.mustDo("start")
-	_, err := n.Submit(n.context(), cib.Request{ID: "setup", Ops: []cib.Op{
+	_, err := n.Submit(n.context(), txn.Request{ID: "setup", Ops: []cib.Op{
 		{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="c"><nvpair id="f" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`},
 		{Kind: cib.Modify, XML: fmt.Sprintf(`<resources><primitive id="slow" class="ocf" provider="test" type="Slow"><instance_attributes id="i">`+
 			`<nvpair id="d" name="dir" value="%s"/></instance_attributes><operations><op id="s" name="stop" interval="0" timeout="600s"/>`+
@@ -95,7 +96,7 @@ func TestStop_CorosyncStopsResourcesFirst(t *testing.T) {
 func TestStop_WaitsForResourceThatIsManagedAgain(t *testing.T) {
 	n, stopping, _, allow := newBusyNode(t)
 	setManaged := func(value string) {
-		_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<resources><primitive id="slow">` +
+		_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<resources><primitive id="slow">` +
 			`<meta_attributes id="m"><nvpair id="r" name="is-managed" value="` + value + `"/></meta_attributes></primitive></resources>`}}})
 		must(t, err)
 	}
@@ -205,7 +206,7 @@ func TestIdle_SurvivesRestartButNotStop(t *testing.T) {
 		<-ctx.waiting
 		return result
 	}
-	_, err := n.Submit(n.context(), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+	_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
 		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`}}})
 	must(t, err)
 	stopping()

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/engine/alert/dispatch"
@@ -84,7 +85,7 @@ func (w *viewWatcher) submitLedger(ctx context.Context) {
 		return
 	}
 	w.group.Go(func() error {
-		r := cib.Request{Origin: w.nodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}
+		r := txn.Request{Origin: w.nodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}
 		if _, err := w.cluster.Submit(ctx, r); err != nil {
 			w.fenceLog.Warn("failed to submit fencing ledger records to the CIB", "records", len(ops), "err", err)
 		}

@@ -10,6 +10,8 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/loadconf"
 )
 
@@ -31,7 +33,7 @@ func (d *Daemon) expectVotes(ctx context.Context, votes int) error {
 
 // unblock cancels wait_for_all. It first marks the absent nodes as down in the CIB, because the cluster would otherwise
 // fence them as soon as it is quorate.
-func (d *Daemon) unblock(ctx context.Context, absent []string, as *cib.Caller) error {
+func (d *Daemon) unblock(ctx context.Context, absent []string, as *cibacl.Caller) error {
 	i, err := d.running()
 	if err != nil {
 		return err
@@ -47,7 +49,7 @@ func (d *Daemon) unblock(ctx context.Context, absent []string, as *cib.Caller) e
 			"in_ccm", "false", "crmd", "offline", "join", "down", "expected", "down")))
 	}
 	if len(ops) > 0 {
-		if _, err := d.Submit(ctx, cib.Request{Client: "gpcsd", As: as, Ops: ops}); err != nil {
+		if _, err := d.Submit(ctx, txn.Request{Client: "gpcsd", As: as, Ops: ops}); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/cluster/tickets"
@@ -143,13 +145,13 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any]) {
 	d.ipcSessions = nil
 	i.reboots = rebootd.New(ctx, rebootd.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Host: d.rebootHost,
 		WaitIdle: func(ctx context.Context) error { return i.control.dc.WaitIdle(ctx) },
-		Depart:   func(job *cib.RebootJob) { d.work.Go(func() { d.rebootFor(i, job) }) }})
+		Depart:   func(job *rebootjob.Job) { d.work.Go(func() { d.rebootFor(i, job) }) }})
 }
 
 // attributeChanger returns a function that sets or removes an attribute of this node.
 func attributeChanger(c *cluster.Cluster, nodeName string) func(context.Context, cib.Op) error {
 	return func(ctx context.Context, op cib.Op) error {
-		_, err := c.Submit(ctx, cib.Request{Origin: nodeName, Client: "attrd", User: "hacluster", Ops: []cib.Op{op}})
+		_, err := c.Submit(ctx, txn.Request{Origin: nodeName, Client: "attrd", User: "hacluster", Ops: []cib.Op{op}})
 		return err
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // cibWithRecords returns a CIB with n chained records for the target n2.
@@ -21,7 +22,7 @@ func cibWithRecords(t *testing.T, n int) *cib.Document {
 
 func mustApply(t *testing.T, doc *cib.Document, ops []cib.Op) *cib.Document {
 	t.Helper()
-	next, err := cib.Apply(doc, cib.Request{Ops: ops}, "")
+	next, err := txn.Apply(doc, txn.Request{Ops: ops}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

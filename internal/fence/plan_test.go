@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // TestPlan runs the scripts in testdata. The command "plan" starts a plan for the given configuration, and the other
@@ -294,7 +295,7 @@ func TestWasFabricFenced(t *testing.T) {
 		want                  bool
 	}{{Reboot, Success, "power", false}, {Reboot, Success, "power,san", true}, {On, Success, "san", true}, {Reboot, Failed, "power", true}, {Off, Success, "power", false}} {
 		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: c.action, State: c.state, Device: c.device, CompletedMS: int64(i)}
-		next, err := cib.Apply(doc, cib.Request{Ops: Append(doc, Chain(r, ""))}, "")
+		next, err := txn.Apply(doc, txn.Request{Ops: Append(doc, Chain(r, ""))}, "")
 		if err != nil {
 			t.Fatal(err)
 		}

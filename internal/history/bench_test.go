@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // BenchmarkStatusChange records one action result in a CIB with 32 nodes and 500 resources, in which every resource has
@@ -24,7 +25,7 @@ func BenchmarkStatusChange(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	after, err := cib.Apply(before, cib.Request{Ops: []cib.Op{modify(`<status><node_state id="17"><lrm id="17"><lrm_resources><lrm_resource id="r321"><lrm_rsc_op id="r321_last_0" ` +
+	after, err := txn.Apply(before, txn.Request{Ops: []cib.Op{modify(`<status><node_state id="17"><lrm id="17"><lrm_resources><lrm_resource id="r321"><lrm_rsc_op id="r321_last_0" ` +
 		`operation="start" rc-code="0" transition-key="9:4:0:5b1e0000-0000-0000-0000-000000000000"/></lrm_resource></lrm_resources></lrm></node_state></status>`)}}, "")
 	if err != nil {
 		b.Fatal(err)
@@ -56,7 +57,7 @@ func BenchmarkChange(b *testing.B) {
 	var r Recorder
 	for i := 0; b.Loop(); i++ {
 		b.StopTimer()
-		after, err := cib.Apply(before, cib.Request{Ops: []cib.Op{modify(fmt.Sprintf(`<nodes><node id="1"><instance_attributes id="nodes-1"><nvpair id="x" name="x" value="%d"/></instance_attributes></node></nodes>`, i))}}, "")
+		after, err := txn.Apply(before, txn.Request{Ops: []cib.Op{modify(fmt.Sprintf(`<nodes><node id="1"><instance_attributes id="nodes-1"><nvpair id="x" name="x" value="%d"/></instance_attributes></node></nodes>`, i))}}, "")
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/fence"
@@ -85,7 +86,7 @@ func (p *fakeCluster) by() Attribution {
 
 func (p *fakeCluster) apply(by Attribution, ops ...cib.Op) {
 	p.t.Helper()
-	next, err := cib.Apply(p.doc, cib.Request{Ops: ops, User: by.User, Client: by.Client, Origin: by.Origin}, "")
+	next, err := txn.Apply(p.doc, txn.Request{Ops: ops, User: by.User, Client: by.Client, Origin: by.Origin}, "")
 	if err != nil {
 		p.t.Fatal(err)
 	}

@@ -24,6 +24,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/txn"
 )
 
 // someResources is a small initial configuration.
@@ -173,7 +174,7 @@ func (e *editor) change(what string, do func(*cib.Document) error) bool {
 	by := e.cluster.by()
 	by.User, by.Command = "root", what
 	by.Undoes = e.undoes
-	next, err := cib.Apply(before, cib.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}, Base: before.Base()}, "")
+	next, err := txn.Apply(before, txn.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}, Base: before.Base()}, "")
 	if err != nil {
 		e.t.Fatalf("%s: %v", what, err)
 	}

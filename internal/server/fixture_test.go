@@ -25,6 +25,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/history/store"
 	"gpcs/test/filetest"
 )
@@ -36,14 +37,14 @@ type fakeCluster struct {
 	doc      *cib.Document
 	commands []string
 	refused  []string
-	requests []cib.Request
+	requests []txn.Request
 	err      error
 	history  *store.Writer
 }
 
 func (f *fakeCluster) Document(context.Context, bool) (*cib.Document, error) { return f.doc, f.err }
 
-func (f *fakeCluster) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
+func (f *fakeCluster) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.requests = append(f.requests, r)

@@ -18,7 +18,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"
 )
@@ -83,7 +83,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 	doc := newAccessNode(t).loadOpenAPI()
 	compared := map[*openapi3.Schema]bool{}
 	for name, value := range map[string]any{
-		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": cib.Request{},
+		"Error": api.Error{}, "Login": api.Login{}, "Session": api.Session{}, "ChangeRequest": txn.Request{},
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 func TestNativeAPI_ReadsAndChangesCIB(t *testing.T) {
@@ -93,7 +94,7 @@ func TestNativeAPI_AppliesACLs(t *testing.T) {
 			t.Errorf("check = %d %s after %d requests, want %d and no new request", code, body, len(n.cluster.requests), want)
 		}
 	}
-	n.cluster.err = cib.ErrDenied
+	n.cluster.err = cibacl.ErrDenied
 	if code, body := n.raw("POST", api.PathChange, strings.NewReader(change), "application/json", amy); code != 403 || !strings.Contains(body, api.CodeDenied) {
 		t.Errorf("denied change = %d %s, want 403 DENIED", code, body)
 	}

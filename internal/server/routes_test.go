@@ -18,6 +18,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/server/library"
 )
 
@@ -133,7 +135,7 @@ type accessNode struct {
 	tokens  map[string]string // by user
 	actors  []string          // the ACL subject of each change that reached the cluster; "" for none
 
-	submitted []cib.Request
+	submitted []txn.Request
 }
 
 // recordingCluster records the user on whose behalf the server changes the cluster.
@@ -142,11 +144,11 @@ type recordingCluster struct {
 	n *accessNode
 }
 
-func (c recordingCluster) record(as *cib.Caller) {
-	c.n.actors = append(c.n.actors, cmp.Or(as, &cib.Caller{}).User)
+func (c recordingCluster) record(as *cibacl.Caller) {
+	c.n.actors = append(c.n.actors, cmp.Or(as, &cibacl.Caller{}).User)
 }
 
-func (c recordingCluster) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
+func (c recordingCluster) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
 	c.record(r.As)
 	c.n.submitted = append(c.n.submitted, r)
 	return cib.Version{}, nil

@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/server/core"
@@ -71,7 +72,7 @@ type indiscreetCluster struct{ Cluster }
 
 var errIndiscreet = errors.New(quotesSecrets)
 
-func (indiscreetCluster) Submit(context.Context, cib.Request) (cib.Version, error) {
+func (indiscreetCluster) Submit(context.Context, txn.Request) (cib.Version, error) {
 	return cib.Version{}, errIndiscreet
 }
 func (indiscreetCluster) Do(context.Context, api.ClusterCommand) error      { return errIndiscreet }

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/fence"
 )
 
@@ -40,7 +41,7 @@ func FromModel(cluster *model.Cluster, doc *cib.Document, now time.Time) *View {
 	b.summary()
 	b.view.Fencing, b.view.PendingFencing = fence.History(doc), fence.Pending(doc)
 	b.view.Overrides = currentOverrides(doc, b.view.Now)
-	b.view.Unconfirmed = doc.Unconfirmed()
+	b.view.Unconfirmed = unconfirmed.Read(doc)
 	return b.view
 }
 

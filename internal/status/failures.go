@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/redact"
 )
@@ -61,7 +62,7 @@ func ReadFailures(doc *cib.Document) []Failure {
 func newFailure(history *cib.Element, node string, h *cib.HistoryEntry) Failure {
 	id, _, _ := strings.Cut(cib.ID(history), ":")
 	f := Failure{Resource: id, Node: node, Operation: h.Task, IntervalMS: h.IntervalMS, Time: max(0, h.LastChange),
-		ExitStatus: h.ExitStatus, Result: ophistory.ExitText(h.ExitStatus), ExitReason: h.ExitReason, Output: cib.FailureOutput(h.XML)}
+		ExitStatus: h.ExitStatus, Result: ophistory.ExitText(h.ExitStatus), ExitReason: h.ExitReason, Output: agentoutput.Read(h.XML)}
 	f.isOCF = cib.AgentClass(history) == "ocf"
 	if h.Probe() {
 		f.Operation = "probe"

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
 
 // A pending fencing action has no delegate and no completion time. crm_mon lists it in a separate section, unless the
 // whole fencing history is shown.
 func TestText_PendingFencing(t *testing.T) {
-	doc, err := cib.Apply(cib.New("pacemaker-3.9", "3.16.1"), cib.Request{Ops: []cib.Op{
+	doc, err := txn.Apply(cib.New("pacemaker-3.9", "3.16.1"), txn.Request{Ops: []cib.Op{
 		fence.MarkPending(fence.Record{ID: "u-1", Target: "n2", Action: fence.Reboot, Origin: "n1", Client: "pacemaker-controld"})}}, "")
 	if err != nil {
 		t.Fatal(err)

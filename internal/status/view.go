@@ -3,8 +3,8 @@ package status
 import (
 	"time"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/fence"
 )
 
@@ -23,8 +23,8 @@ type View struct {
 	PendingFencing []fence.Record // fencing actions in progress
 	Tickets        []Ticket
 	Bans           []Ban
-	Overrides      []override.Record // overrides that have an expiry time
-	Unconfirmed    *cib.Unconfirmed  // the change that awaits confirmation, or nil
+	Overrides      []override.Record   // overrides that have an expiry time
+	Unconfirmed    *unconfirmed.Record // the change that awaits confirmation, or nil
 }
 
 // Summary holds the data of the "Cluster Summary" section.

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/doctor"
 	"gpcs/internal/status/explain"
 )
@@ -155,14 +156,14 @@ func stop(doc *cib.Document, node string) {
 }
 
 // rebooting puts the node in a phase of a rolling reboot.
-func rebooting(t *testing.T, doc *cib.Document, node string, phase cib.RebootPhase) *cib.Document {
+func rebooting(t *testing.T, doc *cib.Document, node string, phase rebootjob.Phase) *cib.Document {
 	t.Helper()
-	doc = edit(t, doc, "pcs node attribute "+node+" standby="+cib.RebootStandby)
-	if settle(doc); phase == cib.PhaseRebooting {
+	doc = edit(t, doc, "pcs node attribute "+node+" standby="+rebootjob.Standby)
+	if settle(doc); phase == rebootjob.PhaseRebooting {
 		stop(doc, node)
 	}
-	job := &cib.RebootJob{ID: "1", State: cib.RebootRunning, Nodes: []cib.RebootNode{{Name: node, Phase: phase, OwnStandby: true}}}
-	doc.SetRebootJob(job)
+	job := &rebootjob.Job{ID: "1", State: rebootjob.Running, Nodes: []rebootjob.Node{{Name: node, Phase: phase, OwnStandby: true}}}
+	rebootjob.Write(doc, job)
 	return doc
 }
 
@@ -191,8 +192,8 @@ func TestDoctor_LeavesHealthyClustersAlone(t *testing.T) {
 				if s.nodes == 1 {
 					continue
 				}
-				check(n+" drained", rebooting(t, healthy, n, cib.PhaseDraining), "", "")
-				check(n+" rebooting", rebooting(t, healthy, n, cib.PhaseRebooting), "", "")
+				check(n+" drained", rebooting(t, healthy, n, rebootjob.PhaseDraining), "", "")
+				check(n+" rebooting", rebooting(t, healthy, n, rebootjob.PhaseRebooting), "", "")
 				stopped := healthy.Copy()
 				stop(stopped, n)
 				check(n+" stopped", stopped, doctor.QuorumAtRisk, "")

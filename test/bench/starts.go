@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/test/failover"
 )
 
@@ -168,7 +169,7 @@ func addResources(c *failover.Cluster, xml string) (time.Duration, error) {
 		return 0, err
 	}
 	defer daemon.Close()
-	request := cib.Request{Client: "bench", Ops: []cib.Op{{Kind: cib.Modify, XML: "<resources>" + xml + "</resources>"}}}
+	request := txn.Request{Client: "bench", Ops: []cib.Op{{Kind: cib.Modify, XML: "<resources>" + xml + "</resources>"}}}
 	begin := time.Now()
 	if _, err := daemon.Local().Change(context.Background(), request); err != nil {
 		return 0, err

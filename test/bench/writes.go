@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/test/failover"
 )
 
@@ -39,8 +40,8 @@ func writes(c *failover.Cluster) error {
 	return largeCIB(c)
 }
 
-func change(name, value string) cib.Request {
-	return cib.Request{Client: "bench", Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(
+func change(name, value string) txn.Request {
+	return txn.Request{Client: "bench", Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(
 		`<nodes><node id="1"><instance_attributes id="nodes-1"><nvpair id="nodes-1-%s" name=%q value=%q/></instance_attributes></node></nodes>`,
 		name, name, value)}}}
 }
@@ -127,7 +128,7 @@ func largeCIB(c *failover.Cluster) error {
 	defer cl.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), 4*waitTimeout)
 	defer cancel()
-	if _, err := cl.Local().Change(ctx, cib.Request{Client: "bench", Ops: []cib.Op{{Kind: cib.Modify, XML: text.String()}}}); err != nil {
+	if _, err := cl.Local().Change(ctx, txn.Request{Client: "bench", Ops: []cib.Op{{Kind: cib.Modify, XML: text.String()}}}); err != nil {
 		return err
 	}
 	if err := c.AwaitSettled(waitTimeout); err != nil {

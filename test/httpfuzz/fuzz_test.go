@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/history/store"
 	"gpcs/internal/server"
 	"gpcs/test/filetest"
@@ -39,7 +40,7 @@ func (c *fakeCluster) Document(context.Context, bool) (*cib.Document, error) {
 	return c.doc, nil
 }
 
-func (c *fakeCluster) Submit(context.Context, cib.Request) (cib.Version, error) {
+func (c *fakeCluster) Submit(context.Context, txn.Request) (cib.Version, error) {
 	return cib.Version{}, c.change()
 }
 

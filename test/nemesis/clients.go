@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/test/nemesis/history"
 )
 
@@ -56,14 +57,14 @@ func sleepRandomly(ctx context.Context, random *rand.Rand, mean time.Duration) b
 	}
 }
 
-func attribute(name, value string) cib.Request {
+func attribute(name, value string) txn.Request {
 	set := cib.NewElement("instance_attributes", "id", "nodes-1")
 	set.AddChild(cib.NewElement("nvpair", "id", "nodes-1-"+name, "name", name, "value", value))
 	node := cib.NewElement("node", "id", "1")
 	node.AddChild(set)
 	nodes := cib.NewElement("nodes")
 	nodes.AddChild(node)
-	return cib.Request{Client: "nemesis", Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(nodes))}}}
+	return txn.Request{Client: "nemesis", Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(nodes))}}}
 }
 
 // record runs an operation and records its start and end times, its outcome, and the quorum state of the node.

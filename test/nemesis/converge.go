@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/daemon/crashloop"
 	"gpcs/test/failover"
 	"gpcs/test/nemesis/history"
@@ -266,7 +267,7 @@ func (r *run) clear(set []string) error {
 	for _, item := range set {
 		ops = append(ops, cib.Op{Kind: cib.Delete, Path: attributes + "/nvpair[@id='nodes-1-" + setPrefix + item + "']"})
 	}
-	e.Outcome, e.Version = r.nodes[0].changeCIB(cib.Request{Client: "nemesis", Ops: ops})
+	e.Outcome, e.Version = r.nodes[0].changeCIB(txn.Request{Client: "nemesis", Ops: ops})
 	e.Ended = r.Now()
 	r.Add(e)
 	if e.Outcome != history.Acked {

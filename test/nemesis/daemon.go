@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/sandbox"
 	"gpcs/test/nemesis/history"
 )
@@ -31,7 +32,7 @@ func (n *node) daemon() (*client.Target, error) {
 }
 
 // changeCIB requests a change and returns its outcome, and the CIB version if the change was acknowledged.
-func (n *node) changeCIB(r cib.Request) (outcome, version string) {
+func (n *node) changeCIB(r txn.Request) (outcome, version string) {
 	daemon, err := n.daemon()
 	if err != nil {
 		return history.Refused, ""
@@ -51,7 +52,7 @@ func failureOutcome(err error) string {
 		return history.Refused // the request was never sent
 	}
 	var f *client.Failure
-	if !errors.As(err, &f) || f.Code == "" || errors.Is(f.Err, cib.ErrMayBeApplied) {
+	if !errors.As(err, &f) || f.Code == "" || errors.Is(f.Err, txn.ErrMayBeApplied) {
 		return history.Unknown
 	}
 	if f.Code == api.CodeConflict || f.Code == api.CodeNotRunning || strings.Contains(f.Reason, refusedByDisk) {

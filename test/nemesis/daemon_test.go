@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/test/nemesis/history"
 )
 
@@ -18,7 +19,7 @@ func TestFailureOutcome(t *testing.T) {
 		want    string
 	}{
 		{&client.Failure{Code: api.CodeConflict, Err: cib.ErrConflict}, history.Refused},
-		{&client.Failure{Code: api.CodeConflict, Err: errors.Join(cib.ErrConflict, cib.ErrMayBeApplied)}, history.Unknown},
+		{&client.Failure{Code: api.CodeConflict, Err: errors.Join(cib.ErrConflict, txn.ErrMayBeApplied)}, history.Unknown},
 		{&client.Failure{Code: api.CodeInvalid, Reason: "the change " + refusedByDisk}, history.Refused},
 		{&client.Failure{Code: api.CodeInvalid, Reason: "the change could not be stored: it is in force"}, history.Unknown},
 		{&client.Failure{Reason: "timed out"}, history.Unknown},

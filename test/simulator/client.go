@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
 )
@@ -138,8 +139,8 @@ func (c *client) finishCall() {
 	c.w.after(c.w.between(10*time.Millisecond, pause), c.next)
 }
 
-func (k *call) request() cib.Request {
-	r := cib.Request{ID: k.id, Origin: k.d.h.name, Client: "sim", User: "root"}
+func (k *call) request() txn.Request {
+	r := txn.Request{ID: k.id, Origin: k.d.h.name, Client: "sim", User: "root"}
 	switch k.kind {
 	case kindStatus:
 		r.Ops = []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<status><tickets><ticket_state id="%s" owner="%s"/></tickets></status>`, k.key, k.value)}}
@@ -197,7 +198,7 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 	}
 	w := k.client.w
 	w.logf("client %d received the response to %s: %s quorate %v %v", k.client.n, k.id, r.Version, quorate, r.Err)
-	refused := errors.Is(r.Err, cib.ErrConflict) && !errors.Is(r.Err, cib.ErrMayBeApplied)
+	refused := errors.Is(r.Err, cib.ErrConflict) && !errors.Is(r.Err, txn.ErrMayBeApplied)
 	if quorate && (r.Err == nil || refused) {
 		w.logicalTime++
 		if k.ended = w.logicalTime; k.kind == kindRead && w.recentDiskFailure() {

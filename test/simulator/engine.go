@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
 	"gpcs/internal/engine/attr"
@@ -133,7 +134,7 @@ func (e *engine) send(f controller.Execute) {
 	}
 }
 
-func (e *engine) submit(r cib.Request, done func(error)) {
+func (e *engine) submit(r txn.Request, done func(error)) {
 	d := e.d
 	r.Origin = d.h.name
 	switch d.h.w.opt.Mutant {
@@ -358,7 +359,7 @@ func (e *engine) record() {
 
 func (e *engine) recordBatch(id string, kept []ophistory.Result, ended []string) {
 	w := e.d.h.w
-	r := cib.Request{ID: id}
+	r := txn.Request{ID: id}
 	r.Ops = ophistory.Batch(e.d.core.Document(), ophistory.Node{ID: fmt.Sprint(e.d.h.id), Name: e.d.h.name}, kept,
 		func(ophistory.Op) ophistory.Agent { return ophistory.Agent{} }, e.d.h.timeOfDay())
 	if len(r.Ops) == 0 {
@@ -427,7 +428,7 @@ func (e *engine) setShutdown(value string) {
 	}
 	e.requestSeq++
 	e.shutdownPending = true
-	e.submit(cib.Request{ID: fmt.Sprintf("%s-shutdown-%d", e.uuid, e.requestSeq), Ops: []cib.Op{op}}, func(error) {
+	e.submit(txn.Request{ID: fmt.Sprintf("%s-shutdown-%d", e.uuid, e.requestSeq), Ops: []cib.Op{op}}, func(error) {
 		e.shutdownPending = false
 		if next := e.nextShutdown; next != nil {
 			e.nextShutdown = nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/coordinator"
@@ -152,7 +153,7 @@ func firstOfLevels(doc *cib.Document) *cib.Document {
 }
 
 // withoutRecords returns r without the operations that add fencing ledger records.
-func withoutRecords(r cib.Request) cib.Request {
+func withoutRecords(r txn.Request) txn.Request {
 	r.Ops = slices.DeleteFunc(slices.Clone(r.Ops), func(o cib.Op) bool { return strings.Contains(o.XML, "<fence_event") })
 	return r
 }

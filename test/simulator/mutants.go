@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/sched"
 )
@@ -116,7 +117,7 @@ func (w *world) schedule(doc *cib.Document, now int64) (*graph.Graph, error) {
 		}
 	case retryForever:
 		if _, ops, err := controller.Forget(doc, now, controller.Refresh{Failed: true}); err == nil && len(ops) > 0 {
-			if doc, err = cib.Apply(doc, cib.Request{Ops: ops}, ""); err != nil {
+			if doc, err = txn.Apply(doc, txn.Request{Ops: ops}, ""); err != nil {
 				return nil, err
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 )
 
@@ -221,7 +222,7 @@ func (p *plan) cleanup(w *world) {
 		w.logf("the administrator cleans up failures")
 		w.noteCommand()
 		w.requestSeq++
-		d.engine.submit(cib.Request{ID: fmt.Sprintf("cleanup-%d", w.requestSeq), Ops: ops}, func(error) {})
+		d.engine.submit(txn.Request{ID: fmt.Sprintf("cleanup-%d", w.requestSeq), Ops: ops}, func(error) {})
 	}
 	for _, h := range w.hosts {
 		if inStandby(doc, h) {

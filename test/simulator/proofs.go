@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/fence"
 )
@@ -181,7 +182,7 @@ func (l *ledger) merge(doc *cib.Document) {
 func (e *engine) offerLedger() {
 	if ops := fence.Offer(e.d.core.Document(), e.d.h.ledger.list); len(ops) > 0 {
 		e.requestSeq++
-		e.submit(cib.Request{ID: fmt.Sprintf("%s-ledger-%d", e.uuid, e.requestSeq), Ops: ops}, func(error) {})
+		e.submit(txn.Request{ID: fmt.Sprintf("%s-ledger-%d", e.uuid, e.requestSeq), Ops: ops}, func(error) {})
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/lrm"
 	"gpcs/internal/remote/connection"
@@ -98,9 +99,9 @@ func (r *router) announceAndRun(op ophistory.Op, view membership.Ballot) {
 	id := fmt.Sprintf("%s-begin-%d", e.uuid, e.requestSeq)
 	self := ophistory.Node{ID: e.d.h.idText(), Name: e.d.h.name}
 	ops := ophistory.PendingChanges(before, self, []ophistory.Op{op}, e.d.h.timeOfDay())
-	r.submitWithRetry(cib.Request{ID: id, View: view.String(), Ops: ops}, func(err error) {
+	r.submitWithRetry(txn.Request{ID: id, View: view.String(), Ops: ops}, func(err error) {
 		if err != nil || e.d.obeyedView(view.Node) != view.Counter {
-			r.submitWithRetry(cib.Request{ID: id + "-not", Ops: []cib.Op{ophistory.UndoPending(before, self, op)}}, func(error) { end() })
+			r.submitWithRetry(txn.Request{ID: id + "-not", Ops: []cib.Op{ophistory.UndoPending(before, self, op)}}, func(error) { end() })
 			return
 		}
 		r.announcing--
@@ -109,9 +110,9 @@ func (r *router) announceAndRun(op ophistory.Op, view membership.Ballot) {
 }
 
 // submitWithRetry submits a change until it is applied or fails permanently, as package daemon does.
-func (r *router) submitWithRetry(request cib.Request, done func(error)) {
+func (r *router) submitWithRetry(request txn.Request, done func(error)) {
 	r.e.submit(request, func(err error) {
-		if err == nil || errors.Is(err, cib.ErrViewChanged) || errors.Is(err, cib.ErrNotFound) {
+		if err == nil || errors.Is(err, txn.ErrViewChanged) || errors.Is(err, cib.ErrNotFound) {
 			done(err)
 			return
 		}

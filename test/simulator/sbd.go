@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
 )
@@ -235,7 +235,7 @@ func (f *selfFenceClient) announce() {
 	if ops := fence.AnnounceWatchdog(d.core.Document(), d.h.idText(), d.h.name, f.s.Watchdog); ops != nil {
 		f.announcing = true
 		e.requestSeq++
-		e.submit(cib.Request{ID: fmt.Sprintf("%s-watchdog-%d", e.uuid, e.requestSeq), Ops: ops}, func(error) { f.announcing = false })
+		e.submit(txn.Request{ID: fmt.Sprintf("%s-watchdog-%d", e.uuid, e.requestSeq), Ops: ops}, func(error) { f.announcing = false })
 	}
 }
 

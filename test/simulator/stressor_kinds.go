@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 )
 
@@ -274,7 +275,7 @@ func (w *world) submitChangeVia(d *daemon, description string, ops ...cib.Op) {
 		w.noteCommand()
 	}
 	w.requestSeq++
-	d.engine.submit(cib.Request{ID: fmt.Sprintf("change-%d", w.requestSeq), Ops: ops}, func(err error) {
+	d.engine.submit(txn.Request{ID: fmt.Sprintf("change-%d", w.requestSeq), Ops: ops}, func(err error) {
 		if err != nil && description != "" {
 			w.after(token, func() { w.submitChange(description, ops...) })
 		}

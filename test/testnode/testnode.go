@@ -30,6 +30,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/conf"
 	"gpcs/internal/history/store"
 	"gpcs/internal/server"
@@ -240,7 +241,7 @@ func (n *Node) Document(_ context.Context, local bool) (*cib.Document, error) {
 	return n.doc.Copy(), nil
 }
 
-func (n *Node) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
+func (n *Node) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.conflicts > 0 {
@@ -250,7 +251,7 @@ func (n *Node) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
 		v.Epoch++
 		n.doc.SetVersion(v)
 	}
-	next, err := cib.Apply(n.doc, r, "now")
+	next, err := txn.Apply(n.doc, r, "now")
 	if err != nil {
 		return cib.Version{}, err
 	}

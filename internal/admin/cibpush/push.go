@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // Scopes lists the CIB sections that can be read and pushed separately.
@@ -90,7 +91,7 @@ func Diff(doc, original, pushed *cib.Document) (changed bool, out report.List) {
 	if cib.DiffEmpty(diff) {
 		return false, nil
 	}
-	next, err := cib.Apply(doc, cib.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}}, "")
+	next, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}}, "")
 	if err != nil {
 		return true, report.List{report.Stop("CIB_PUSH_ERROR", "unable to push cib\n"+err.Error())}
 	}

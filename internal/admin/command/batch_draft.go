@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 )
@@ -97,7 +98,7 @@ func (d *draft) CorosyncConfFile() (string, []byte, error)         { return d.ou
 func (d *draft) Temporarily(context.Context, Edit, Edit, Change, func()) error { return errMustStop }
 func (d *draft) WaitIdle(context.Context, time.Duration) (bool, error)         { return false, errMustWait }
 
-func (d *draft) ConfirmChange(context.Context, string) (*cib.Unconfirmed, error) {
+func (d *draft) ConfirmChange(context.Context, string) (*unconfirmed.Record, error) {
 	return nil, errOutsideCIB
 }
 func (d *draft) ClusterView(context.Context, error) (*status.View, error) { return nil, errOutsideCIB }

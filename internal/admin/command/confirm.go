@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 // ConfirmChange confirms a pending change, which cancels its automatic rollback.
@@ -36,8 +37,8 @@ func (r ConfirmChange) Run(ctx context.Context, env Env) error {
 
 // AwaitingConfirmation returns the record of the changes that await confirmation. It fails if there is none, or if id
 // is not empty and the record does not list it.
-func AwaitingConfirmation(doc *cib.Document, id string) (*cib.Unconfirmed, error) {
-	u := doc.Unconfirmed()
+func AwaitingConfirmation(doc *cib.Document, id string) (*unconfirmed.Record, error) {
+	u := unconfirmed.Read(doc)
 	if u == nil || id != "" && !slices.Contains(u.Changes, id) {
 		return nil, Errorf("NOTHING_TO_CONFIRM", nil, "%s awaiting confirmation. %s was confirmed or rolled back; see 'pcs history'",
 			choose(id == "", "no change is", "change '"+id+"' is not"), choose(id == "", "Any earlier change", "If it was pending, it"))

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 )
@@ -69,7 +70,7 @@ type CIBAccess interface {
 	Temporarily(ctx context.Context, set, unset Edit, undo Change, during func()) error
 	// ConfirmChange confirms the change that awaits confirmation, and returns that change. If id is not empty, it
 	// fails unless that is the change's history ID.
-	ConfirmChange(ctx context.Context, id string) (*cib.Unconfirmed, error)
+	ConfirmChange(ctx context.Context, id string) (*unconfirmed.Record, error)
 	// WaitIdle reports whether the cluster finished all actions within the timeout.
 	WaitIdle(ctx context.Context, timeout time.Duration) (bool, error)
 	// ClusterView returns the status of the cluster. If the cluster is stopped on this node, it returns the error

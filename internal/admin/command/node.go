@@ -47,7 +47,7 @@ func (r SetNodeMode) Run(ctx context.Context, env Env) error {
 	})
 }
 
-func (r SetNodeMode) overrides(doc *cib.Document) []cib.OverrideTarget {
+func (r SetNodeMode) overrides(doc *cib.Document) []override.OverrideTarget {
 	if r.All {
 		return expiry.Targets(r.Mode, edit.KnownNodes(doc))
 	}
@@ -135,8 +135,8 @@ func (r SetProperties) Run(ctx context.Context, env Env) error {
 		}
 	}
 	if value.True(mode) {
-		set = expiring(env, r.For, set, func(*cib.Document) []cib.OverrideTarget {
-			return []cib.OverrideTarget{{Kind: override.ClusterMaintenance}}
+		set = expiring(env, r.For, set, func(*cib.Document) []override.OverrideTarget {
+			return []override.OverrideTarget{{Kind: override.ClusterMaintenance}}
 		})
 	}
 	return env.EditCIB(ctx, set)

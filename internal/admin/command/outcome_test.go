@@ -11,6 +11,7 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/engine/simulate"
 )
@@ -84,7 +85,7 @@ func (c *simulatedCluster) Conclude(reports report.List) error {
 
 func (c *simulatedCluster) CheckEdit(context.Context, Edit) error {
 	if c.denied {
-		return cib.ErrDenied
+		return cibacl.ErrDenied
 	}
 	return nil
 }
@@ -206,7 +207,7 @@ func TestChange_ChecksItsOutcome(t *testing.T) {
 
 		"delete": {resources: group(), constraints: gOnN1, change: DeleteResources{IDs: []string{"b"}}, wantPlacement: "a@n1"},
 		"delete that is denied": {resources: dummy("a"), constraints: aOnN1, denied: true, change: DeleteResources{IDs: []string{"a"}},
-			wantError: cib.ErrDenied.Error(), refused: true, wantPlacement: "a@n1"},
+			wantError: cibacl.ErrDenied.Error(), refused: true, wantPlacement: "a@n1"},
 		"delete with an unmanaged resource": {resources: dummy("a") + dummy("b"), constraints: aOnN1 + location("b", "n1", "50"),
 			change:    after(ManageResources{IDs: []string{"b"}}, DeleteResources{IDs: []string{"a", "b"}}),
 			wantError: "Cannot stop resource 'b'", refused: true, wantPlacement: "a@n1 b@n1"},

@@ -15,7 +15,7 @@ const CodeCannotExpire = "OVERRIDE_CANNOT_EXPIRE"
 // expiring wraps an edit that sets overrides, such as standby or a ban, so that they expire after duration. If duration
 // is zero, the overrides are permanent, even if they had an expiry. targets returns the overrides that the edit sets in
 // a CIB.
-func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Document) []cib.OverrideTarget) Edit {
+func expiring(env Env, duration time.Duration, edit Edit, targets func(*cib.Document) []override.OverrideTarget) Edit {
 	return func(doc *cib.Document) report.List {
 		var reports report.List
 		switch {

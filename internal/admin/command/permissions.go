@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 )
 
@@ -87,18 +88,18 @@ func permissionLockout(caller auth.User, before, after []auth.Permission) report
 
 // ACLLockout returns a warning if a change takes away the caller's right to edit or disable the ACLs.
 // before and after are the parts of the CIB that the caller can read.
-func ACLLockout(caller cib.Caller, before, after *cib.Document) report.List {
+func ACLLockout(caller cibacl.Caller, before, after *cib.Document) report.List {
 	// Every CIB has crm_config. If the section is missing, ACLs hide it, so they are enabled.
 	hidden := before.Find("crm_config") == nil
 	controlsACLs := func(doc *cib.Document) bool {
 		return !hidden && option.Restricted(doc, &caller) == nil ||
-			doc.SectionWritable(caller, "acls") || doc.SectionWritable(caller, "crm_config")
+			cibacl.SectionWritable(doc, caller, "acls") || cibacl.SectionWritable(doc, caller, "crm_config")
 	}
 	if controlsACLs(after) || !controlsACLs(before) {
 		return nil
 	}
 	effect := "change or disable the ACLs"
-	if _, err := after.Readable(&caller); err != nil {
+	if _, err := cibacl.Readable(after, &caller); err != nil {
 		effect = "see or change anything in the cluster"
 	}
 	return report.List{report.NewWarning(codeLockout, fmt.Sprintf("This change locks you out: %s will no longer be able to %s. "+

@@ -5,11 +5,12 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 )
 
 func TestACLLockout(t *testing.T) {
-	anna := cib.Caller{User: "anna", Groups: []string{"ops"}}
+	anna := cibacl.Caller{User: "anna", Groups: []string{"ops"}}
 	// document returns the part of a CIB that anna can read if filter is true. Her group has the given permission.
 	document := func(enabled, permission string, filter bool) *cib.Document {
 		doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0"><configuration>
@@ -17,7 +18,7 @@ func TestACLLockout(t *testing.T) {
 <nodes/><resources/><constraints/><acls><acl_role id="r"><acl_permission id="p" ` + permission + `/></acl_role>
 <acl_group id="ops"><role id="r"/></acl_group></acls></configuration><status/></cib>`))
 		if err == nil && filter {
-			doc, err = doc.Readable(option.Restricted(doc, &anna))
+			doc, err = cibacl.Readable(doc, option.Restricted(doc, &anna))
 		}
 		if err != nil {
 			t.Fatal(err)

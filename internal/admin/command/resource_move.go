@@ -128,8 +128,8 @@ func (r ConstrainResource) edit(env Env, c resource.MoveConstraint) Edit {
 	if !c.Ban {
 		return constrain
 	}
-	return expiring(env, r.For, constrain, func(*cib.Document) []cib.OverrideTarget {
-		return []cib.OverrideTarget{{Kind: override.Ban, Target: c.Resource, Node: c.Node}}
+	return expiring(env, r.For, constrain, func(*cib.Document) []override.OverrideTarget {
+		return []override.OverrideTarget{{Kind: override.Ban, Target: c.Resource, Node: c.Node}}
 	})
 }
 

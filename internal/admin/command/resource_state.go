@@ -81,7 +81,7 @@ func (r DisableResources) Run(ctx context.Context, env Env) error {
 		}
 		return resource.Disable(doc, r.IDs)
 	}
-	return setTargetRole(ctx, env, r.IDs, false, r.Wait, expiring(env, r.For, disable, func(doc *cib.Document) []cib.OverrideTarget {
+	return setTargetRole(ctx, env, r.IDs, false, r.Wait, expiring(env, r.For, disable, func(doc *cib.Document) []override.OverrideTarget {
 		return expiry.Targets(override.Disable, resource.ExpandTags(doc, r.IDs))
 	}))
 }
@@ -144,7 +144,7 @@ func (r ManageResources) Run(ctx context.Context, env Env) error {
 		return env.EditCIB(ctx, func(doc *cib.Document) report.List { return resource.Manage(doc, r.IDs, r.Monitors) })
 	}
 	unmanage := func(doc *cib.Document) report.List { return resource.Unmanage(doc, r.IDs, r.Monitors) }
-	return env.EditCIB(ctx, expiring(env, r.For, unmanage, func(doc *cib.Document) []cib.OverrideTarget {
+	return env.EditCIB(ctx, expiring(env, r.For, unmanage, func(doc *cib.Document) []override.OverrideTarget {
 		return expiry.Targets(override.Unmanage, expiry.UnmanagedIDs(doc, r.IDs))
 	}))
 }

@@ -14,6 +14,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/rule/syntax"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cib/upgrade"
 )
 
@@ -161,7 +162,7 @@ func (x *exporter) element(e *cib.Element, named bool) *yaml.Node {
 func (x *exporter) checkComplete(e *cib.Element, exported map[*cib.Element]bool) {
 	for _, child := range e.ChildElements() {
 		isWrapper := slices.ContainsFunc(vocabulary[e.Tag], func(f field) bool { return f.wrapper == child.Tag })
-		if !exported[child] && !isWrapper && child.Tag != cib.UnconfirmedTag && x.err == nil {
+		if !exported[child] && !isWrapper && child.Tag != unconfirmed.Tag && x.err == nil {
 			x.err = fmt.Errorf("cannot export <%s> in <%s id=%q>. Run 'pcs cluster verify' to check the configuration",
 				child.Tag, e.Tag, cib.ID(e))
 		}

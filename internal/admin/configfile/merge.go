@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 // Merged describes the result of File.Merge.
@@ -233,7 +234,7 @@ func insert(parent, child *cib.Element, following []*cib.Element) {
 func removeUnlisted(e *cib.Element) {
 	hasMaintained := e.Tag == cib.PropertySet && slices.ContainsFunc(e.ChildElements(), isMaintainedPair)
 	switch {
-	case e.Tag == cib.UnconfirmedTag || isMaintainedPair(e):
+	case e.Tag == unconfirmed.Tag || isMaintainedPair(e):
 	case hasMaintained || cib.IsTag(e, "crm_config", "nodes", "resources", "constraints", "node"):
 		for _, child := range e.ChildElements() {
 			removeUnlisted(child)

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/txn"
 )
 
 // ScopeTransientUtilization is the AttributePlace.Scope of the transient utilization attributes of a node.
@@ -194,11 +195,11 @@ func (p AttributePlace) Named(doc *cib.Document, names *regexp.Regexp) []string 
 // Change returns a request that sets a transient attribute, or deletes it if value is nil. The write is delayed by
 // waitMS milliseconds to collect further changes. If hidden is true, the attribute is private and is never written to
 // the CIB.
-func (p AttributePlace) Change(doc *cib.Document, name string, value *string, waitMS int64, hidden bool) cib.Request {
+func (p AttributePlace) Change(doc *cib.Document, name string, value *string, waitMS int64, hidden bool) txn.Request {
 	if hidden {
-		return cib.Request{Dampen: &cib.Dampen{Attribute: name, Node: p.NodeID, Private: true, Value: value}}
+		return txn.Request{Dampen: &txn.Dampen{Attribute: name, Node: p.NodeID, Private: true, Value: value}}
 	}
-	r := cib.Request{Dampen: &cib.Dampen{Attribute: name, Node: p.NodeID, Milliseconds: waitMS, Value: value}}
+	r := txn.Request{Dampen: &txn.Dampen{Attribute: name, Node: p.NodeID, Milliseconds: waitMS, Value: value}}
 	if value == nil {
 		r.Ops = []cib.Op{p.Remove(name)}
 	} else {

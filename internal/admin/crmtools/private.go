@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 )
 
@@ -67,11 +69,11 @@ func anyNodeHas(doc *cib.Document, name string) bool {
 
 // Readable returns the attributes that the ACLs would allow c to read if they were transient attributes in doc.
 // It returns all of them if c is nil.
-func (p PrivateAttributes) Readable(doc *cib.Document, c *cib.Caller) PrivateAttributes {
+func (p PrivateAttributes) Readable(doc *cib.Document, c *cibacl.Caller) PrivateAttributes {
 	if c == nil || len(p) == 0 {
 		return p
 	}
-	visible, err := p.In(doc).Readable(c)
+	visible, err := cibacl.Readable(p.In(doc), c)
 	if err != nil {
 		return nil
 	}
@@ -96,12 +98,12 @@ func (p PrivateAttributes) Readable(doc *cib.Document, c *cib.Caller) PrivateAtt
 const delayPrefix = "#delay-"
 
 // SetDelay returns the request that sets the default delay of an attribute. A delay of 0 removes it.
-func (p AttributePlace) SetDelay(name string, delayMS int64) cib.Request {
-	d := &cib.Dampen{Attribute: delayPrefix + name, Node: p.NodeID, Private: true}
+func (p AttributePlace) SetDelay(name string, delayMS int64) txn.Request {
+	d := &txn.Dampen{Attribute: delayPrefix + name, Node: p.NodeID, Private: true}
 	if text := strconv.FormatInt(delayMS, 10); delayMS > 0 {
 		d.Value = &text
 	}
-	return cib.Request{Dampen: d}
+	return txn.Request{Dampen: d}
 }
 
 // DelayMS returns the default delay of an attribute on a node, or 0 if it has none.

@@ -10,13 +10,14 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/rebootjob"
 )
 
 // Targets returns an OverrideTarget of the given kind for each node or resource name.
-func Targets(kind string, names []string) []cib.OverrideTarget {
-	var targets []cib.OverrideTarget
+func Targets(kind string, names []string) []override.OverrideTarget {
+	var targets []override.OverrideTarget
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		targets = append(targets, cib.OverrideTarget{Kind: kind, Target: name})
+		targets = append(targets, override.OverrideTarget{Kind: kind, Target: name})
 	}
 	return targets
 }
@@ -35,7 +36,7 @@ func UnmanagedIDs(doc *cib.Document, ids []string) []string {
 
 // Cancel requests that the overrides become permanent. If ACLs hide the status section, the existing expiries
 // are not visible, so the request covers all targets.
-func Cancel(doc *cib.Document, targets []cib.OverrideTarget) report.List {
+func Cancel(doc *cib.Document, targets []override.OverrideTarget) report.List {
 	var out report.List
 	records := override.Records(doc)
 	for _, t := range targets {
@@ -43,8 +44,8 @@ func Cancel(doc *cib.Document, targets []cib.OverrideTarget) report.List {
 		if expires {
 			out = append(out, report.NewWarning("OVERRIDE_EXPIRY_CANCELLED", fmt.Sprintf("The %s no longer expires", override.Describe(t))))
 		}
-		if expires || doc.Find("status") == nil || slices.ContainsFunc(doc.RequestedExpiries(), func(x cib.Expiry) bool { return x.OverrideTarget == t }) {
-			doc.RequestExpiry(cib.Expiry{OverrideTarget: t})
+		if expires || doc.Find("status") == nil || slices.ContainsFunc(override.RequestedExpiries(doc), func(x override.Expiry) bool { return x.OverrideTarget == t }) {
+			override.RequestExpiry(doc, override.Expiry{OverrideTarget: t})
 		}
 	}
 	return out
@@ -53,12 +54,12 @@ func Cancel(doc *cib.Document, targets []cib.OverrideTarget) report.List {
 // Set requests that the overrides expire after a duration. Call it before the edit that sets them. An
 // override that is already in effect without an expiry stays permanent, because an administrator may rely on it.
 // Set fails if all targets have such an override.
-func Set(doc *cib.Document, targets []cib.OverrideTarget, duration time.Duration) report.List {
+func Set(doc *cib.Document, targets []override.OverrideTarget, duration time.Duration) report.List {
 	var out report.List
 	permanent := override.Permanent(doc, targets)
 	for _, t := range targets {
 		if !slices.Contains(permanent, t) {
-			doc.RequestExpiry(cib.Expiry{OverrideTarget: t, Seconds: int64(duration / time.Second)})
+			override.RequestExpiry(doc, override.Expiry{OverrideTarget: t, Seconds: int64(duration / time.Second)})
 			continue
 		}
 		if t.Kind == override.Standby && drainedForReboot(doc, t.Target) {
@@ -78,9 +79,9 @@ func Set(doc *cib.Document, targets []cib.OverrideTarget, duration time.Duration
 
 // drainedForReboot reports whether a node was put in standby by a rolling reboot, which will also end the standby.
 func drainedForReboot(doc *cib.Document, name string) bool {
-	job := doc.RebootJob()
-	return job.Unfinished() && node.StandbyValue(doc, name) == cib.RebootStandby &&
-		slices.ContainsFunc(job.Nodes, func(n cib.RebootNode) bool { return n.Name == name && n.OwnStandby })
+	job := rebootjob.Read(doc)
+	return job.Unfinished() && node.StandbyValue(doc, name) == rebootjob.Standby &&
+		slices.ContainsFunc(job.Nodes, func(n rebootjob.Node) bool { return n.Name == name && n.OwnStandby })
 }
 
 // CheckTimedBan rejects a temporary ban if the previous constraints could not be restored when it expires.

@@ -7,19 +7,20 @@ import (
 
 	"gpcs/internal/admin/node"
 	"gpcs/internal/api"
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 // checkCluster returns an error if the state of the cluster prevents the job from continuing.
-func (s *snapshot) checkCluster(job *cib.RebootJob) error {
+func (s *snapshot) checkCluster(job *rebootjob.Job) error {
 	switch {
 	case !s.State.View.Quorate:
 		return errors.New("the cluster has no quorum. See 'pcs quorum status'")
 	case s.model.Config.Maintenance:
 		return errors.New("the cluster is in maintenance mode, so resources cannot move. Run 'pcs property set maintenance-mode=false'")
-	case s.Doc.Unconfirmed() != nil:
-		return fmt.Errorf("%s is not confirmed yet. Run 'pcs apply --confirm' first", s.Doc.Unconfirmed())
+	case unconfirmed.Read(s.Doc) != nil:
+		return fmt.Errorf("%s is not confirmed yet. Run 'pcs apply --confirm' first", unconfirmed.Read(s.Doc))
 	}
 	for _, n := range s.model.Nodes {
 		if n.Kind == model.Member && n.Unclean && !s.isMember(n.Name) {
@@ -33,8 +34,8 @@ func (s *snapshot) checkCluster(job *cib.RebootJob) error {
 	for _, name := range job.Members {
 		isCurrent := current != nil && current.Name == name
 		switch n := s.model.Node(name); {
-		case isCurrent && current.Phase == cib.PhaseRebooting:
-		case isCurrent && current.Phase == cib.PhaseRecovering: // the node's shutdown request may still be in the CIB
+		case isCurrent && current.Phase == rebootjob.PhaseRebooting:
+		case isCurrent && current.Phase == rebootjob.PhaseRecovering: // the node's shutdown request may still be in the CIB
 		case n != nil && n.ShuttingDown:
 			return fmt.Errorf("node %s is leaving the cluster. Wait until it has left", name)
 		}
@@ -48,7 +49,7 @@ func (s *snapshot) checkCluster(job *cib.RebootJob) error {
 }
 
 // absentMember returns a node that has left the cluster unexpectedly during the job, or "".
-func (c Cluster) absentMember(job *cib.RebootJob) string {
+func (c Cluster) absentMember(job *rebootjob.Job) string {
 	for _, name := range job.Members {
 		if !c.isMember(name) && rebootingNode(job, name) == nil {
 			return name
@@ -68,8 +69,8 @@ type QuorumLoss struct {
 
 // Observe returns the step that halts the job if quorum was lost and has now returned. Otherwise it returns nil.
 func (l *QuorumLoss) Observe(c Cluster) *Step {
-	switch job := c.Doc.RebootJob(); {
-	case job == nil || job.State != cib.RebootRunning:
+	switch job := rebootjob.Read(c.Doc); {
+	case job == nil || job.State != rebootjob.Running:
 	case !c.State.View.Quorate:
 		if l.job == job.ID && l.node == "" {
 			l.node = c.absentMember(job)
@@ -119,17 +120,17 @@ func findHost(hosts []api.RebootHost, node string) (api.RebootHost, error) {
 }
 
 // IsDue reports whether node must reboot now for job. bootID is the node's current boot ID. job may be nil.
-func IsDue(job *cib.RebootJob, node, bootID string) bool {
+func IsDue(job *rebootjob.Job, node, bootID string) bool {
 	n := rebootingNode(job, node)
 	return n != nil && n.BootID == bootID
 }
 
 // rebootingNode returns the job's entry for node if the job is running and is rebooting that node, or else nil.
-func rebootingNode(job *cib.RebootJob, node string) *cib.RebootNode {
-	if job == nil || job.State != cib.RebootRunning {
+func rebootingNode(job *rebootjob.Job, node string) *rebootjob.Node {
+	if job == nil || job.State != rebootjob.Running {
 		return nil
 	}
-	if n := job.Current(); n != nil && n.Name == node && n.Phase == cib.PhaseRebooting {
+	if n := job.Current(); n != nil && n.Name == node && n.Phase == rebootjob.PhaseRebooting {
 		return n
 	}
 	return nil
@@ -142,7 +143,7 @@ func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, name string) error
 	if err != nil {
 		return err
 	}
-	job := c.Doc.RebootJob()
+	job := rebootjob.Read(c.Doc)
 	switch {
 	case !IsDue(job, name, host.BootID) || job.ID != jobID:
 		return errors.New("the rolling reboot was stopped")
@@ -166,10 +167,10 @@ func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, name string) error
 }
 
 // hasExpired reports whether the time of the job's last step is more than job.Timeout in the past or in the future.
-func (c Cluster) hasExpired(job *cib.RebootJob) bool {
+func (c Cluster) hasExpired(job *rebootjob.Job) bool {
 	return c.Now.Sub(job.Updated).Abs() > job.Timeout
 }
 
-func staleError(job *cib.RebootJob) error {
+func staleError(job *rebootjob.Job) error {
 	return fmt.Errorf("it made no progress for more than %s, or the clocks of the nodes differ", job.Timeout)
 }

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/nodestate"
 )
 
@@ -136,7 +137,7 @@ func (s services) lostIn(after services) []string {
 
 // missing returns the services in job.Expected that have too few instances. While the node is drained, one instance is
 // enough, and accepted outages are left out. A service that has been disabled or deleted is never missing.
-func (s *snapshot) missing(job *cib.RebootJob, drained bool) (names []string) {
+func (s *snapshot) missing(job *rebootjob.Job, drained bool) (names []string) {
 	running := runningServices(s.model, "")
 	for _, entry := range job.Expected {
 		name, count, _ := strings.Cut(entry, "=")

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
 )
 
 // Default, minimum and maximum timeout of a rolling reboot.
@@ -22,7 +22,7 @@ const (
 // Control returns the step that starts, resumes or aborts a job, or the reason to refuse the request. id is the new ID of
 // the job. An abort needs neither id nor hosts.
 func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) (*Step, error) {
-	job, timeout := c.Doc.RebootJob(), time.Duration(r.TimeoutS)*time.Second
+	job, timeout := rebootjob.Read(c.Doc), time.Duration(r.TimeoutS)*time.Second
 	switch {
 	case r.Do != api.RebootStart && r.Do != api.RebootResume && r.Do != api.RebootAbort:
 		return nil, fmt.Errorf("unknown action %q: expected start, resume or abort", r.Do)
@@ -33,7 +33,7 @@ func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) 
 	case r.Do == api.RebootStart && job.Unfinished():
 		return nil, fmt.Errorf("a rolling reboot by %s is already %s. See 'pcs cluster reboot --status'", job.User, job.State)
 	case r.Do == api.RebootStart:
-		return start(c, hosts, r, &cib.RebootJob{ID: id, Started: c.Now, Timeout: cmp.Or(timeout, DefaultTimeout)})
+		return start(c, hosts, r, &rebootjob.Job{ID: id, Started: c.Now, Timeout: cmp.Or(timeout, DefaultTimeout)})
 	case !job.Unfinished():
 		return nil, errors.New("no rolling reboot is running or halted")
 	case r.Do == api.RebootAbort && !c.State.View.Quorate:
@@ -42,14 +42,14 @@ func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) 
 			"No node is rebooted without quorum")
 	case r.Do == api.RebootAbort:
 		return abort(c, job, r.User), nil
-	case job.State == cib.RebootRunning:
+	case job.State == rebootjob.Running:
 		return nil, errors.New("the rolling reboot is not halted. See 'pcs cluster reboot --status'")
 	}
 	job.ID, job.Timeout = id, cmp.Or(timeout, job.Timeout)
 	return resume(c, hosts, r, job)
 }
 
-func start(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.RebootJob) (*Step, error) {
+func start(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootjob.Job) (*Step, error) {
 	var configured, names []string
 	for _, m := range c.State.View.Members {
 		configured = append(configured, m.Name)
@@ -63,7 +63,7 @@ func start(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.Rebo
 		}
 		if !slices.Contains(names, name) {
 			names = append(names, name)
-			job.Nodes = append(job.Nodes, cib.RebootNode{Name: name, Phase: cib.PhasePending})
+			job.Nodes = append(job.Nodes, rebootjob.Node{Name: name, Phase: rebootjob.PhasePending})
 		}
 	}
 	if err := activate(c, hosts, r, job); err != nil {
@@ -72,22 +72,22 @@ func start(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.Rebo
 	return c.step(job, nil, "start for %s", strings.Join(names, ", ")), nil
 }
 
-func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.RebootJob) (*Step, error) {
+func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootjob.Job) (*Step, error) {
 	if n := job.Current(); n != nil {
 		if !c.isMember(n.Name) {
 			return nil, fmt.Errorf("node %s is offline. Start it, or run 'pcs cluster reboot --abort'", n.Name)
 		}
 		host, err := findHost(hosts, n.Name)
 		switch {
-		case n.Phase == cib.PhaseRecovering && !n.OwnStandby:
+		case n.Phase == rebootjob.PhaseRecovering && !n.OwnStandby:
 			job.Expected = nil // resuming accepts the current resource state as the new baseline
-		case n.Phase == cib.PhaseRecovering:
-		case n.Phase == cib.PhaseRebooting && host.BootID != "" && host.BootID != n.BootID:
-			n.Phase = cib.PhaseRecovering
+		case n.Phase == rebootjob.PhaseRecovering:
+		case n.Phase == rebootjob.PhaseRebooting && host.BootID != "" && host.BootID != n.BootID:
+			n.Phase = rebootjob.PhaseRecovering
 		case err != nil:
 			return nil, err
 		default:
-			n.Phase = cib.PhasePending // the node has not rebooted, so all checks are repeated
+			n.Phase = rebootjob.PhasePending // the node has not rebooted, so all checks are repeated
 		}
 	}
 	r.Outages = slices.Concat(job.Outages, r.Outages)
@@ -99,12 +99,12 @@ func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.Reb
 
 // activate sets a job to running, with the current state of the cluster as its baseline. It fails unless all pending
 // nodes can be rebooted.
-func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.RebootJob) error {
+func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootjob.Job) error {
 	s, err := c.unpack()
 	if err != nil {
 		return err
 	}
-	job.State, job.Error, job.User = cib.RebootRunning, "", r.User
+	job.State, job.Error, job.User = rebootjob.Running, "", r.User
 	job.Members, job.Failures, job.Outages = c.members(), s.failures(), slices.Compact(slices.Sorted(slices.Values(r.Outages)))
 	if err := s.checkCluster(job); err != nil {
 		return err
@@ -112,7 +112,7 @@ func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.R
 	var problems []error
 	for i := range job.Nodes {
 		n := &job.Nodes[i]
-		if n.Phase != cib.PhasePending {
+		if n.Phase != rebootjob.PhasePending {
 			continue
 		}
 		host, err := findHost(hosts, n.Name)
@@ -122,7 +122,7 @@ func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *cib.R
 	return errors.Join(problems...)
 }
 
-func abort(c Cluster, job *cib.RebootJob, user string) *Step {
+func abort(c Cluster, job *rebootjob.Job, user string) *Step {
 	edited := c.Doc.Copy()
 	for i, n := range job.Nodes {
 		if n.OwnStandby {
@@ -130,7 +130,7 @@ func abort(c Cluster, job *cib.RebootJob, user string) *Step {
 			job.Nodes[i].OwnStandby = false
 		}
 	}
-	job.State, job.Error = cib.RebootAborted, ""
+	job.State, job.Error = rebootjob.Aborted, ""
 	step := c.step(job, edited, "abort")
 	step.Request.User = user
 	return step

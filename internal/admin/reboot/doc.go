@@ -1,6 +1,6 @@
 // Package reboot makes the decisions of a rolling reboot. It does no I/O; package rebootd runs it in gpcsd.
 //
-// The job is a record in the CIB (cib.RebootJob). Each [Step] replaces that record and may change one node's standby in
+// The job is a record in the CIB (rebootjob.Job). Each [Step] replaces that record and may change one node's standby in
 // the same CIB update. The update is conditional on the CIB version, so only one of two concurrent steps is stored.
 //
 //	pending    -> draining    [Next] on the DC, if the cluster is idle and the drain causes no unplanned outage

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/explain"
 )
 
@@ -27,15 +28,15 @@ type NodePlan struct {
 //
 // For a new job, Plan chooses that order. It always takes the node with the fewest resources to move, so that resources
 // move to nodes that are already done. In a tie, the local node goes last.
-func Plan(c Cluster, job *cib.RebootJob) ([]NodePlan, error) {
+func Plan(c Cluster, job *rebootjob.Job) ([]NodePlan, error) {
 	sim := &simulation{doc: c.Doc.Copy(), now: c.Now}
 	if _, err := sim.apply(func(*cib.Document) {}); err != nil {
 		return nil, err
 	}
-	isNew := !c.Doc.RebootJob().Unfinished()
-	remaining := slices.DeleteFunc(slices.Clone(job.Nodes), func(n cib.RebootNode) bool { return n.Phase == cib.PhaseDone })
-	if job.State == cib.RebootAborted {
-		remaining = slices.DeleteFunc(c.Doc.RebootJob().Nodes, func(n cib.RebootNode) bool { return !n.OwnStandby })
+	isNew := !rebootjob.Read(c.Doc).Unfinished()
+	remaining := slices.DeleteFunc(slices.Clone(job.Nodes), func(n rebootjob.Node) bool { return n.Phase == rebootjob.PhaseDone })
+	if job.State == rebootjob.Aborted {
+		remaining = slices.DeleteFunc(rebootjob.Read(c.Doc).Nodes, func(n rebootjob.Node) bool { return !n.OwnStandby })
 	}
 	for _, n := range remaining {
 		if n.OwnStandby {
@@ -46,12 +47,12 @@ func Plan(c Cluster, job *cib.RebootJob) ([]NodePlan, error) {
 	for len(remaining) > 0 {
 		next := remaining[0]
 		if isNew {
-			next = slices.MinFunc(remaining, func(a, b cib.RebootNode) int {
+			next = slices.MinFunc(remaining, func(a, b rebootjob.Node) int {
 				return cmp.Compare(sim.cost(a.Name, c.State.Node), sim.cost(b.Name, c.State.Node))
 			})
 		}
-		remaining = slices.DeleteFunc(remaining, func(n cib.RebootNode) bool { return n == next })
-		plan, err := sim.visit(next, job.State == cib.RebootRunning && next.Phase == cib.PhasePending)
+		remaining = slices.DeleteFunc(remaining, func(n rebootjob.Node) bool { return n == next })
+		plan, err := sim.visit(next, job.State == rebootjob.Running && next.Phase == rebootjob.PhasePending)
 		if err != nil {
 			return nil, err
 		}
@@ -120,7 +121,7 @@ func (s *simulation) cost(node, local string) (cost int) {
 
 // visit simulates the remaining steps for one node: the drain if reboots is true, and the return from standby if the
 // job set that standby.
-func (s *simulation) visit(n cib.RebootNode, reboots bool) (plan NodePlan, err error) {
+func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err error) {
 	plan.Node = n.Name
 	if reboots {
 		before := runningServices(s.model, "")

@@ -12,6 +12,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/status/explain"
 )
 
@@ -49,7 +51,7 @@ func TestNext_Disturbances(t *testing.T) {
 		{"drained node leaves", "drain n1", func(w *world) { w.leave("n1") }, "halted: node n1 has left", ""},
 		{"maintenance mode", "drain n1", func(w *world) { w.setProperty("maintenance-mode", "true") }, "halted: the cluster is in maintenance", ""},
 		{"unconfirmed change", "drain n1", func(w *world) {
-			w.Doc.Section("status").AddChild(cib.NewElement(cib.UnconfirmedTag, "id", cib.UnconfirmedTag))
+			w.Doc.Section("status").AddChild(cib.NewElement(unconfirmed.Tag, "id", unconfirmed.Tag))
 		}, "halted: ", ""},
 		{"quorum gets tight", "drain n1", func(w *world) { w.State.Quorum.Needed = 3 }, "halted: the cluster would lose quorum", ""},
 		{"node ignores the order", "reboot n1", func(*world) {}, "", "n1 to reboot"},
@@ -290,7 +292,7 @@ func TestPlan_ResumedNodeCanBePromoted(t *testing.T) {
 	w.settle()
 	w.start("n2", "n1")
 	w.runUntil("n2 has rebooted")
-	plans, err := Plan(w.Cluster, w.Doc.RebootJob())
+	plans, err := Plan(w.Cluster, rebootjob.Read(w.Doc))
 	if w.must(err); len(plans) != 2 || len(plans[1].Outages) > 0 {
 		t.Errorf("Plan() = %+v, want two nodes and no outage while n1 reboots", plans)
 	}

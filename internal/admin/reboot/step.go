@@ -9,6 +9,8 @@ import (
 	"gpcs/internal/admin/node"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/status/explain"
 )
 
@@ -16,11 +18,11 @@ import (
 type Step struct {
 	Text string // describes the step for the history
 	// Request stores the step. It fails with cib.ErrConflict if the job or the configuration has changed meanwhile.
-	Request cib.Request
+	Request txn.Request
 }
 
 // Job returns the job after the step, or nil if s is nil.
-func (s *Step) Job() *cib.RebootJob {
+func (s *Step) Job() *rebootjob.Job {
 	if s == nil {
 		return nil
 	}
@@ -29,10 +31,10 @@ func (s *Step) Job() *cib.RebootJob {
 
 // step returns the step that stores job. edited, if not nil, is a copy of the CIB in which a standby attribute has been
 // changed.
-func (c Cluster) step(job *cib.RebootJob, edited *cib.Document, format string, args ...any) *Step {
+func (c Cluster) step(job *rebootjob.Job, edited *cib.Document, format string, args ...any) *Step {
 	job.Updated = c.Now
 	text := fmt.Sprintf(format, args...)
-	r := cib.Request{Client: "pcs", User: job.User, Command: "rolling reboot: " + text, Invocation: job.ID, Base: c.Doc.Base(), Reboot: job}
+	r := txn.Request{Client: "pcs", User: job.User, Command: "rolling reboot: " + text, Invocation: job.ID, Base: c.Doc.Base(), Reboot: job}
 	if edited != nil {
 		if diff := cib.Diff(c.Doc, edited); !cib.DiffEmpty(diff) {
 			r.Ops = []cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(diff))}}
@@ -43,30 +45,30 @@ func (c Cluster) step(job *cib.RebootJob, edited *cib.Document, format string, a
 
 // Halt returns the step that halts the job, or nil if no job is running. It does not take any node out of standby.
 func Halt(c Cluster, reason error) *Step {
-	job := c.Doc.RebootJob()
-	if job == nil || job.State != cib.RebootRunning {
+	job := rebootjob.Read(c.Doc)
+	if job == nil || job.State != rebootjob.Running {
 		return nil
 	}
-	job.State, job.Error = cib.RebootHalted, reason.Error()
+	job.State, job.Error = rebootjob.Halted, reason.Error()
 	return c.step(job, nil, "halted: %s", job.Error)
 }
 
 // Rejoin returns the step that marks node as rebooted, or nil if no such step is due.
 func Rejoin(c Cluster, node, bootID string) *Step {
-	job := c.Doc.RebootJob()
+	job := rebootjob.Read(c.Doc)
 	n := rebootingNode(job, node)
 	if n == nil || n.BootID == bootID || !c.State.View.Quorate || c.hasExpired(job) {
 		return nil
 	}
-	n.Phase = cib.PhaseRecovering
+	n.Phase = rebootjob.PhaseRecovering
 	return c.step(job, nil, "%s has rebooted", node)
 }
 
 // Next returns the DC's next step, or nil if it must wait. Without quorum it always waits, because another partition may
 // continue the job.
 func Next(c Cluster) *Step {
-	job := c.Doc.RebootJob()
-	if job == nil || job.State != cib.RebootRunning || !c.State.View.Quorate {
+	job := rebootjob.Read(c.Doc)
+	if job == nil || job.State != rebootjob.Running || !c.State.View.Quorate {
 		return nil
 	}
 	s, err := c.unpack()
@@ -93,28 +95,28 @@ const awaitedIdle = "the cluster to become idle"
 
 // advance returns one of: the next step, a description of what the job is waiting for, or an error that halts the job.
 // It modifies job.
-func (s *snapshot) advance(job *cib.RebootJob) (step *Step, awaited string, err error) {
+func (s *snapshot) advance(job *rebootjob.Job) (step *Step, awaited string, err error) {
 	n := job.Current()
 	switch {
 	case n == nil:
-		job.State = cib.RebootDone
+		job.State = rebootjob.Done
 		return s.step(job, nil, "finished"), "", nil
-	case n.Phase == cib.PhasePending:
+	case n.Phase == rebootjob.PhasePending:
 		return s.beginDrain(job, n)
-	case n.Phase == cib.PhaseDraining:
+	case n.Phase == rebootjob.PhaseDraining:
 		return s.finishDrain(job, n)
-	case n.Phase == cib.PhaseRebooting && s.isMember(n.Name):
+	case n.Phase == rebootjob.PhaseRebooting && s.isMember(n.Name):
 		return nil, n.Name + " to reboot", nil
-	case n.Phase == cib.PhaseRebooting:
+	case n.Phase == rebootjob.PhaseRebooting:
 		return nil, n.Name + " to come back", nil
-	case n.Phase == cib.PhaseRecovering:
+	case n.Phase == rebootjob.PhaseRecovering:
 		step, awaited = s.recover(job, n)
 		return step, awaited, nil
 	}
 	return nil, "", fmt.Errorf("node %s is in the unknown phase %q", n.Name, n.Phase)
 }
 
-func (s *snapshot) beginDrain(job *cib.RebootJob, n *cib.RebootNode) (*Step, string, error) {
+func (s *snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, string, error) {
 	if err := s.checkNode(n.Name, nil); err != nil || !s.Idle {
 		return nil, awaitedIdle, err
 	}
@@ -137,11 +139,11 @@ func (s *snapshot) beginDrain(job *cib.RebootJob, n *cib.RebootNode) (*Step, str
 			job.Expected = append(job.Expected, fmt.Sprintf("%s=%d", name, before[name]))
 		}
 	}
-	n.Phase = cib.PhaseDraining
+	n.Phase = rebootjob.PhaseDraining
 	return s.step(job, edited, "drain %s", n.Name), "", nil
 }
 
-func (s *snapshot) finishDrain(job *cib.RebootJob, n *cib.RebootNode) (*Step, string, error) {
+func (s *snapshot) finishDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, string, error) {
 	if err := s.checkNode(n.Name, nil); err != nil {
 		return nil, "", err
 	}
@@ -157,11 +159,11 @@ func (s *snapshot) finishDrain(job *cib.RebootJob, n *cib.RebootNode) (*Step, st
 	if !s.Idle {
 		return nil, awaitedIdle, nil
 	}
-	n.Phase = cib.PhaseRebooting
+	n.Phase = rebootjob.PhaseRebooting
 	return s.step(job, nil, "reboot %s", n.Name), "", nil
 }
 
-func (s *snapshot) recover(job *cib.RebootJob, n *cib.RebootNode) (*Step, string) {
+func (s *snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string) {
 	if node := s.model.Node(n.Name); node == nil || !node.Online || node.Pending || node.ShuttingDown {
 		return nil, n.Name + " to come online"
 	}
@@ -178,28 +180,28 @@ func (s *snapshot) recover(job *cib.RebootJob, n *cib.RebootNode) (*Step, string
 	if missing := s.missing(job, node.InStandby(s.Doc, n.Name)); len(missing) > 0 {
 		return nil, DescribeServices(missing) + " to run again"
 	}
-	n.Phase, job.Expected = cib.PhaseDone, nil
+	n.Phase, job.Expected = rebootjob.PhaseDone, nil
 	return s.step(job, nil, "%s is done", n.Name), ""
 }
 
 // setStandby puts a node in standby. It returns false if the node is in standby already.
 func setStandby(doc *cib.Document, name string) bool {
-	return !node.InStandby(doc, name) && !node.SetAttributes(doc, name, edit.Pairs{{Name: "standby", Value: cib.RebootStandby}}, false).Failed()
+	return !node.InStandby(doc, name) && !node.SetAttributes(doc, name, edit.Pairs{{Name: "standby", Value: rebootjob.Standby}}, false).Failed()
 }
 
 // unsetStandby reverts setStandby, unless the attribute has been changed since.
 func unsetStandby(doc *cib.Document, name string) {
-	if node.StandbyValue(doc, name) == cib.RebootStandby {
+	if node.StandbyValue(doc, name) == rebootjob.Standby {
 		node.SetMode(doc, "standby", false, []string{name}, false)
 	}
 }
 
 // Warning returns the status warning about an unfinished job, or "". job may be nil.
-func Warning(job *cib.RebootJob) string {
+func Warning(job *rebootjob.Job) string {
 	if !job.Unfinished() {
 		return ""
 	}
-	if job.State == cib.RebootHalted {
+	if job.State == rebootjob.Halted {
 		return fmt.Sprintf("The rolling reboot by %s is halted: %s. Run 'pcs cluster reboot --resume' or 'pcs cluster reboot --abort'", job.User, job.Error)
 	}
 	progress := ""

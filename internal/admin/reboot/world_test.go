@@ -9,6 +9,8 @@ import (
 	"gpcs/internal/admin/node"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/status/explain"
 )
 
@@ -61,7 +63,7 @@ func (w *world) settle() {
 func (w *world) add(path, xml string) {
 	w.t.Helper()
 	var err error
-	w.Doc, err = cib.Apply(w.Doc, cib.Request{Ops: []cib.Op{{Kind: cib.Modify, Path: path, XML: xml}}}, "")
+	w.Doc, err = txn.Apply(w.Doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, Path: path, XML: xml}}}, "")
 	w.must(err)
 }
 
@@ -103,7 +105,7 @@ func (w *world) boot(node string) {
 func (w *world) store(step *Step) {
 	w.t.Helper()
 	var err error
-	w.Doc, err = cib.Apply(w.Doc, step.Request, "")
+	w.Doc, err = txn.Apply(w.Doc, step.Request, "")
 	w.must(err)
 	w.log = append(w.log, step.Text)
 }
@@ -129,7 +131,7 @@ func (w *world) runUntil(last string) {
 		w.settle()
 		step := Next(w.Cluster)
 		for i, h := range w.hosts {
-			if job := w.Doc.RebootJob(); step == nil && IsDue(job, h.Node, h.BootID) {
+			if job := rebootjob.Read(w.Doc); step == nil && IsDue(job, h.Node, h.BootID) {
 				w.must(CheckDeparture(w.Cluster, w.hosts, job.ID, h.Node))
 				w.leave(h.Node)
 				w.boot(h.Node)
@@ -154,5 +156,5 @@ func (w *world) summary() (text string) {
 		}
 		text += " "
 	}
-	return text + string(w.Doc.RebootJob().State)
+	return text + string(rebootjob.Read(w.Doc).State)
 }

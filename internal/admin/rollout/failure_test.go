@@ -26,6 +26,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
@@ -175,7 +176,7 @@ var operations = []struct {
 		l.must(err)
 		l.must(add.Run(ctx))
 		remove := rollout.NewStep("remove it", l.cluster.NodeNames(), func(ctx context.Context) error {
-			_, err := l.nodes[0].Submit(ctx, cib.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: "//primitive"}}})
+			_, err := l.nodes[0].Submit(ctx, txn.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: "//primitive"}}})
 			return err
 		}, nil).Uninterruptible("pcs resource delete node3")
 		return l.env.RemoveRemoteNodes(ctx, rollout.LeavingRemoteNodes{Names: []string{"node3"}, Then: []rollout.Step{remove, l.env.ForgetNodes([]string{"node3"}, l.cluster.NodeNames())}})
@@ -232,7 +233,7 @@ var qnetdStore = sync.OnceValue(func() fstest.MapFS {
 func addRemote(ctx context.Context, l *lab) (*rollout.Plan, error) {
 	members := l.cluster.NodeNames()
 	return l.env.AddRemoteNode(ctx, rollout.NewRemoteNode{Name: "node3", Members: members, AddToCIB: rollout.NewStep("add it", members, func(ctx context.Context) error {
-		_, err := l.nodes[0].Submit(ctx, cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<resources><primitive id="node3" class="ocf" provider="pacemaker" type="remote"/></resources>`}}})
+		_, err := l.nodes[0].Submit(ctx, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<resources><primitive id="node3" class="ocf" provider="pacemaker" type="remote"/></resources>`}}})
 		return err
 	}, nil)})
 }

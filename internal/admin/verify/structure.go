@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/rule/syntax"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 // Finding is a report about one element of a CIB.
@@ -73,7 +74,7 @@ func (c *structureCheck) refuse(e *cib.Element, format string, args ...any) {
 // check validates e and its descendants, and records the findings in c.
 func (c *structureCheck) check(e *cib.Element) {
 	switch e.Tag {
-	case cib.UnconfirmedTag:
+	case unconfirmed.Tag:
 		return
 	case "constraints":
 		checker := constraint.NewChecker(c.doc)

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 const formType = "application/x-www-form-urlencoded"
@@ -102,7 +103,7 @@ func decodeAPIError(err error) error {
 			f.Err = cibErr
 		}
 		if e.MayBeApplied {
-			f.Err = errors.Join(f.Err, cib.ErrMayBeApplied)
+			f.Err = errors.Join(f.Err, txn.ErrMayBeApplied)
 		}
 	}
 	return f
@@ -129,14 +130,14 @@ func (t *Target) RequireWholeConfiguration(ctx context.Context) error {
 
 // Change submits a CIB change. If the change is rejected with a code that api.CIBError knows, the error wraps the
 // corresponding error of package cib, such as cib.ErrConflict.
-func (t *Target) Change(ctx context.Context, r cib.Request) (api.ChangeResult, error) {
+func (t *Target) Change(ctx context.Context, r txn.Request) (api.ChangeResult, error) {
 	var result api.ChangeResult
 	err := t.call(ctx, http.MethodPost, api.PathChange, 0, r, &result)
 	return result, err
 }
 
-// CheckChange returns cib.ErrDenied if the caller may not make a change. It changes nothing.
-func (t *Target) CheckChange(ctx context.Context, r cib.Request) error {
+// CheckChange returns cibacl.ErrDenied if the caller may not make a change. It changes nothing.
+func (t *Target) CheckChange(ctx context.Context, r txn.Request) error {
 	return t.call(ctx, http.MethodPost, api.PathCheck, 0, r, nil)
 }
 

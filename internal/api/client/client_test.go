@@ -20,6 +20,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 func startPeer(t *testing.T, h http.HandlerFunc) (auth.Host, string) {
@@ -187,7 +188,7 @@ func TestTarget_HTTPErrors(t *testing.T) {
 		t.Errorf("HTTP 403: error = %q, want pcs's message", err)
 	}
 	status, body = 409, `{"code":"CONFLICT","message":"changed"}`
-	if _, err = target.Change(t.Context(), cib.Request{}); !errors.Is(err, cib.ErrConflict) {
+	if _, err = target.Change(t.Context(), txn.Request{}); !errors.Is(err, cib.ErrConflict) {
 		t.Errorf("HTTP 409: error = %v, want cib.ErrConflict", err)
 	}
 	status, body = 503, `{"code":"NO_QUORUM","message":"no quorum here"}`

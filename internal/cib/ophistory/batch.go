@@ -2,6 +2,7 @@ package ophistory
 
 import (
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // RecordsPending reports whether the operation is recorded in the CIB as pending when it starts. If the DC fails during
@@ -67,7 +68,7 @@ func Batch(doc *cib.Document, n Node, batch []Result, agent func(Op) Agent, nowS
 		next := Changes(doc, n, r, agent(r.Op), nowS)
 		// Apply each failure, so that a later failure in the batch increments the updated fail count.
 		if r.Failed() {
-			if changed, err := cib.Apply(doc, cib.Request{Ops: next}, ""); err == nil {
+			if changed, err := txn.Apply(doc, txn.Request{Ops: next}, ""); err == nil {
 				doc = changed
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 	"gpcs/test/recordings"
 )
@@ -169,7 +170,7 @@ func TestAgent_Action(t *testing.T) {
 // apply returns doc with the changes for a result applied.
 func apply(t *testing.T, doc *cib.Document, r Result, nowS int64) *cib.Document {
 	t.Helper()
-	next, err := cib.Apply(doc, cib.Request{Ops: Changes(doc, node, r, nginx, nowS)}, "now")
+	next, err := txn.Apply(doc, txn.Request{Ops: Changes(doc, node, r, nginx, nowS)}, "now")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -278,11 +279,11 @@ func checkRefusalIsRecordedAsProbe(t *testing.T, operation string) {
 	r.Op.TransitionKey = "3:4:0:uuid"
 	r.Outcome = NotStarted("no quorum")
 	doc := cib.New("pacemaker-3.9", version.Features)
-	doc, err := cib.Apply(doc, cib.Request{Ops: Changes(doc, node, PendingOp(r.Op, r.CallID, 1), nginx, 1)}, "")
+	doc, err := txn.Apply(doc, txn.Request{Ops: Changes(doc, node, PendingOp(r.Op, r.CallID, 1), nginx, 1)}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	doc, err = cib.Apply(doc, cib.Request{Ops: Changes(doc, node, r, nginx, 1)}, "")
+	doc, err = txn.Apply(doc, txn.Request{Ops: Changes(doc, node, r, nginx, 1)}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

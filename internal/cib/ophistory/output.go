@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
 )
 
 // Limits on the output of failed operations. The CIB is replicated and has a maximum size, so output must never crowd
@@ -65,10 +66,10 @@ func OutputChanges(doc *cib.Document, n Node, r Result, lines []string) []cib.Op
 		n = Node{ID: r.Op.Node, Name: r.Op.Node}
 	}
 	state := cib.NodeState(doc, n.ID)
-	if state == nil || cib.CountFailureOutputs(state, r.Op.Rsc.ID) >= maxOutputsPerNode {
+	if state == nil || agentoutput.Count(state, r.Op.Rsc.ID) >= maxOutputsPerNode {
 		return nil
 	}
-	return []cib.Op{cib.SetFailureOutput(n.ID, r.Op.Rsc.ID, Record(n.Name, r, Agent{})[0], lines)}
+	return []cib.Op{agentoutput.SetOp(n.ID, r.Op.Rsc.ID, Record(n.Name, r, Agent{})[0], lines)}
 }
 
 // IsFault reports whether the result is a real failure, and not just a probe that found an unexpected but healthy state.

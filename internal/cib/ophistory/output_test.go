@@ -7,8 +7,11 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/agentoutput"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 )
 
 func TestOutputLines_BoundsAndEscapes(t *testing.T) {
@@ -44,7 +47,7 @@ func newOutputCluster(t *testing.T, permissions string) *outputCluster {
 }
 
 func (c *outputCluster) apply(ops []cib.Op) error {
-	doc, err := cib.Apply(c.doc, cib.Request{Ops: ops}, "")
+	doc, err := txn.Apply(c.doc, txn.Request{Ops: ops}, "")
 	if err == nil {
 		c.doc, err = cib.Parse(doc.Bytes())
 	}
@@ -66,7 +69,7 @@ func (c *outputCluster) fail(rsc string, callID int, lines ...string) ophistory.
 }
 
 func storedOutput(doc *cib.Document, rsc string) []string {
-	return cib.FailureOutput(doc.Root().FindElement("//lrm_rsc_op[@id='" + rsc + "_last_failure_0']"))
+	return agentoutput.Read(doc.Root().FindElement("//lrm_rsc_op[@id='" + rsc + "_last_failure_0']"))
 }
 
 func TestOutputChanges_BelongToOneFailure(t *testing.T) {
@@ -96,7 +99,7 @@ func TestOutputChanges_LimitPerNode(t *testing.T) {
 		c.fail(fmt.Sprint("r", n), n+1, "text")
 	}
 	c.fail("r0", 100, "newer")
-	if count, got := cib.CountFailureOutputs(cib.NodeState(c.doc, "1"), ""), storedOutput(c.doc, "r0"); count != 50 || !slices.Equal(got, []string{"newer"}) {
+	if count, got := agentoutput.Count(cib.NodeState(c.doc, "1"), ""), storedOutput(c.doc, "r0"); count != 50 || !slices.Equal(got, []string{"newer"}) {
 		t.Errorf("%d outputs, r0 has %q; want 50 and the newer output", count, got)
 	}
 }
@@ -113,7 +116,7 @@ func TestFailureOutput_RequiresReadableResource(t *testing.T) {
 	} {
 		c := newOutputCluster(t, permissions)
 		c.fail("db", 1, "confidential")
-		visible, err := c.doc.Readable(&cib.Caller{User: "alice"})
+		visible, err := cibacl.Readable(c.doc, &cibacl.Caller{User: "alice"})
 		if err != nil {
 			t.Fatal(err)
 		}

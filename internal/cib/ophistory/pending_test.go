@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 )
 
 // An operation on a remote node is recorded as pending before it starts. If it never starts, the previous entry is
@@ -31,16 +32,16 @@ func TestPendingChanges_RecordAndUndo(t *testing.T) {
 			return ""
 		}
 		op := Op{Rsc: graph.Resource{ID: "web", Class: "ocf", Type: "Dummy"}, Node: "r1", Operation: Start, TransitionKey: "8:8:0:u"}
-		next, err := cib.Apply(doc, cib.Request{Ops: PendingChanges(doc, Node{ID: "1", Name: "n1"}, []Op{op}, 7)}, "")
+		next, err := txn.Apply(doc, txn.Request{Ops: PendingChanges(doc, Node{ID: "1", Name: "n1"}, []Op{op}, 7)}, "")
 		if err != nil || lastEntry(next) != "start 8:8:0:u" || next.Root().FindElement("//lrm_rsc_op[@op-status='-1']") == nil {
 			t.Fatalf("%s: want a pending start in the CIB, got error %v and\n%s", name, err, next.Bytes())
 		}
 		if c.meanwhile != "" {
-			if next, err = cib.Apply(next, cib.Request{Ops: []cib.Op{{Kind: cib.Replace, Path: cib.HistoryPath("r1", "web"), XML: c.meanwhile}}}, ""); err != nil {
+			if next, err = txn.Apply(next, txn.Request{Ops: []cib.Op{{Kind: cib.Replace, Path: cib.HistoryPath("r1", "web"), XML: c.meanwhile}}}, ""); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if back, err := cib.Apply(next, cib.Request{Ops: []cib.Op{UndoPending(doc, Node{ID: "1", Name: "n1"}, op)}}, ""); err == nil {
+		if back, err := txn.Apply(next, txn.Request{Ops: []cib.Op{UndoPending(doc, Node{ID: "1", Name: "n1"}, op)}}, ""); err == nil {
 			next = back
 		}
 		if got := lastEntry(next); got != c.after {
@@ -65,7 +66,7 @@ func TestPendingChanges_LocalMigration(t *testing.T) {
 		{PendingChanges(doc, self, []Op{op}, 7), "migrate_to 6"},
 		{[]cib.Op{UndoPending(doc, self, op)}, "start 5"},
 	} {
-		if next, err = cib.Apply(next, cib.Request{Ops: step.ops}, ""); err != nil {
+		if next, err = txn.Apply(next, txn.Request{Ops: step.ops}, ""); err != nil {
 			t.Fatal(err)
 		}
 		if last := cib.ReadRawEntry(cib.FindEntry(next, "1", "vm", "vm_last_0")); last.Task+" "+last.CallID != step.want {

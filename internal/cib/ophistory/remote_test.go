@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/txn"
 )
 
 const remoteStatus = `<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources/>
@@ -35,7 +36,7 @@ func TestBatch_RemoteNodeJoinsAndLeaves(t *testing.T) {
 		}
 		r := Result{Op: Op{Rsc: connection, Operation: c.operation, TransitionKey: "1:1:0:x"}, Outcome: Outcome{ConnectionChange: c.standing}, CallID: 4}
 		web := Result{Op: Op{Rsc: graph.Resource{ID: "web", Class: "ocf", Provider: "heartbeat", Type: "nginx"}, Operation: Start, Node: "r1", TransitionKey: "2:1:0:x"}, CallID: 9}
-		doc, err = cib.Apply(doc, cib.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r, web}, func(Op) Agent { return Agent{} }, 7)}, "")
+		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r, web}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +65,7 @@ func TestChanges_RemoteIncarnationsIncrease(t *testing.T) {
 	for range 3 {
 		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Start, TransitionKey: "1:1:0:x"},
 			Outcome: Outcome{ConnectionChange: Joined}, RunAt: 1000}
-		if doc, err = cib.Apply(doc, cib.Request{Ops: Changes(doc, Node{ID: "2", Name: "node2"}, r, Agent{}, 7)}, ""); err != nil {
+		if doc, err = txn.Apply(doc, txn.Request{Ops: Changes(doc, Node{ID: "2", Name: "node2"}, r, Agent{}, 7)}, ""); err != nil {
 			t.Fatal(err)
 		}
 		now := remotenode.Incarnation(doc, "r1")
@@ -100,7 +101,7 @@ func TestBatch_KeepsCompleteRemoteHistory(t *testing.T) {
 		}
 		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Start, TransitionKey: "1:1:0:x"},
 			Outcome: Outcome{ConnectionChange: Rejoined, RemoteProgress: ParseRemoteProgress(c.progress)}, CallID: 4}
-		doc, err = cib.Apply(doc, cib.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
+		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +137,7 @@ func TestBatch_ErasesHistoryOfReleasedRemoteNode(t *testing.T) {
 		}
 		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Start, TransitionKey: "1:1:0:x"},
 			Outcome: Outcome{ConnectionChange: Joined, RemoteProgress: ParseRemoteProgress("ab-5")}, CallID: 4}
-		doc, err = cib.Apply(doc, cib.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
+		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,7 +170,7 @@ func TestChanges_RemoteNodeLeavesBeforeProbes(t *testing.T) {
 		}
 		r := Result{Op: Op{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Operation: Stop, TransitionKey: "1:1:0:x"},
 			Outcome: Outcome{ConnectionChange: Left}, RunAt: 1000 + c.after}
-		if doc, err = cib.Apply(doc, cib.Request{Ops: Changes(doc, Node{ID: "2", Name: "node2"}, r, Agent{}, 7)}, ""); err != nil {
+		if doc, err = txn.Apply(doc, txn.Request{Ops: Changes(doc, Node{ID: "2", Name: "node2"}, r, Agent{}, 7)}, ""); err != nil {
 			t.Fatal(err)
 		}
 		if gone := cib.NodeState(doc, "r1") == nil; gone != c.gone {

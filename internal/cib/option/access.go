@@ -1,6 +1,9 @@
 package option
 
-import "gpcs/internal/cib"
+import (
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+)
 
 // AccessControl reports whether ACLs are enabled (enable-acl). A property set with a rule can enable them, but cannot
 // disable them.
@@ -17,7 +20,7 @@ func AccessControl(doc *cib.Document) bool {
 // Restricted returns c if the ACLs of doc apply to that user, and nil if the user has full access. The users root and
 // hacluster and a nil caller always have full access. Everyone has full access if ACLs are disabled. See the chapter on
 // ACLs in Pacemaker Explained.
-func Restricted(doc *cib.Document, c *cib.Caller) *cib.Caller {
+func Restricted(doc *cib.Document, c *cibacl.Caller) *cibacl.Caller {
 	if c == nil || c.User == "root" || c.User == "hacluster" || !AccessControl(doc) {
 		return nil
 	}

@@ -1,17 +1,20 @@
 package option
 
-import "gpcs/internal/cib"
+import (
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+)
 
 // ReadableVersion returns the part of an earlier CIB that c may read. It returns old itself if the ACLs of the present
 // CIB do not apply to c.
 //
 // An element is readable only if the ACLs of both old and present allow it. Resources that c cannot see in present are
 // removed too, because deleting a resource also deletes the permissions that refer to it.
-func ReadableVersion(old, present *cib.Document, c *cib.Caller) (*cib.Document, error) {
+func ReadableVersion(old, present *cib.Document, c *cibacl.Caller) (*cib.Document, error) {
 	if Restricted(present, c) == nil {
 		return old, nil
 	}
-	visible, err := present.Readable(c)
+	visible, err := cibacl.Readable(present, c)
 	if err != nil {
 		return nil, err
 	}
@@ -19,7 +22,7 @@ func ReadableVersion(old, present *cib.Document, c *cib.Caller) (*cib.Document, 
 	if Restricted(old, c) != nil {
 		versions = append(versions, old)
 	}
-	out, err := old.ReadableUnder(*c, versions...)
+	out, err := cibacl.ReadableUnder(old, *c, versions...)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 func TestReadableVersion(t *testing.T) {
@@ -36,7 +37,7 @@ func TestReadableVersion(t *testing.T) {
 		{"deleted, and older than its denial", version("false", web+db, ""), version("true", web, ""), "web port"},
 		{"ACLs are disabled now", version("true", web+db, denyDB), version("false", web, ""), "web port db"},
 	} {
-		doc, err := ReadableVersion(c.old, c.present, &cib.Caller{User: "amy"})
+		doc, err := ReadableVersion(c.old, c.present, &cibacl.Caller{User: "amy"})
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}

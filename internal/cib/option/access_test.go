@@ -3,7 +3,7 @@ package option
 import (
 	"testing"
 
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 // A set with lower precedence cannot disable ACLs, regardless of its position. A set with a rule can only enable them.
@@ -23,7 +23,7 @@ func TestRestricted(t *testing.T) {
 		{"on in a set with a rule", set("a", ` score="5"`, until2001+on) + set("b", "", off), "amy", true},
 		{"off in a set with a rule", set("a", ` score="5"`, until2001+off) + set("b", "", on), "amy", true},
 	} {
-		if got := Restricted(doc(t, c.config), &cib.Caller{User: c.user}) != nil; got != c.want {
+		if got := Restricted(doc(t, c.config), &cibacl.Caller{User: c.user}) != nil; got != c.want {
 			t.Errorf("%s: restricted = %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -6,16 +6,18 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 )
 
-// ErrNeedsGrant is returned for a request with KeepACLs that would change the ACLs. It wraps cib.ErrDenied.
-var ErrNeedsGrant = fmt.Errorf("%w: changing the ACLs or enable-acl requires the 'grant' permission", cib.ErrDenied)
+// ErrNeedsGrant is returned for a request with KeepACLs that would change the ACLs. It wraps cibacl.ErrDenied.
+var ErrNeedsGrant = fmt.Errorf("%w: changing the ACLs or enable-acl requires the 'grant' permission", cibacl.ErrDenied)
 
-// Apply is like cib.Apply, but adds the access rules that depend on cluster options. It applies the ACLs to r.As only
+// Apply is like txn.Apply, but adds the access rules that depend on cluster options. It applies the ACLs to r.As only
 // if enable-acl is true, and it enforces r.KeepACLs.
-func Apply(doc *cib.Document, r cib.Request, now string) (*cib.Document, error) {
+func Apply(doc *cib.Document, r txn.Request, now string) (*cib.Document, error) {
 	r.As = Restricted(doc, r.As)
-	next, err := cib.Apply(doc, r, now)
+	next, err := txn.Apply(doc, r, now)
 	if err == nil && r.KeepACLs && changesACLs(doc, next) {
 		return nil, ErrNeedsGrant
 	}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 )
 
 func TestApply_KeepACLs(t *testing.T) {
@@ -34,12 +36,12 @@ func TestApply_KeepACLs(t *testing.T) {
 		"delete a resource and a whole role": {[]cib.Op{remove("//primitive"), remove("//acl_role"), remove("//role")}, true},
 		"delete the section":                 {[]cib.Op{remove("//acls")}, true},
 	} {
-		request := cib.Request{As: &cib.Caller{User: "amy"}, Ops: test.ops}
+		request := txn.Request{As: &cibacl.Caller{User: "amy"}, Ops: test.ops}
 		if _, err := Apply(doc, request, ""); err != nil {
 			t.Errorf("%s: Apply() without KeepACLs = %v, want no error", name, err)
 		}
 		request.KeepACLs = true
-		if _, err := Apply(doc, request, ""); errors.Is(err, cib.ErrDenied) != test.denied || !test.denied && err != nil {
+		if _, err := Apply(doc, request, ""); errors.Is(err, cibacl.ErrDenied) != test.denied || !test.denied && err != nil {
 			t.Errorf("%s: Apply() = %v, want denied = %t", name, err, test.denied)
 		}
 	}

@@ -54,7 +54,7 @@ func (r *Reader) Deref(e *cib.Element) *cib.Element {
 
 // Add adds to v the nvpairs from the attribute sets of e that have the tag kind and whose rules hold. Values already in
 // v are kept. If two sets contain the same name, the set with the higher score wins. With equal scores, the later set
-// wins (Pacemaker Explained, "Controlling Attribute Sets"). e may be nil.
+// wins (Pacemaker Explained, "Option Precedence"). e may be nil.
 func (r *Reader) Add(v *Values, e *cib.Element, kind string, holds func(rule *cib.Element) bool) {
 	if e == nil {
 		return

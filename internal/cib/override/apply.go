@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 )
 
@@ -15,9 +17,9 @@ import (
 const maxReasonLength = 200
 
 // Apply is like option.Apply, but also maintains the expiry records. It discards direct edits to the records, drops the
-// records of overrides that the request has changed, and runs the request's cib.Expire operations.
-func Apply(doc *cib.Document, r cib.Request, now time.Time) (*cib.Document, error) {
-	ops, expiries, err := cib.SplitExpiries(r.Ops)
+// records of overrides that the request has changed, and runs the request's Expire operations.
+func Apply(doc *cib.Document, r txn.Request, now time.Time) (*cib.Document, error) {
+	ops, expiries, err := SplitExpiries(r.Ops)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +52,7 @@ func Apply(doc *cib.Document, r cib.Request, now time.Time) (*cib.Document, erro
 }
 
 // nextRecords returns the records for next, which is the result of applying r to doc.
-func nextRecords(doc, next *cib.Document, r cib.Request, expiries []cib.Expiry, now time.Time) ([]Record, error) {
+func nextRecords(doc, next *cib.Document, r txn.Request, expiries []Expiry, now time.Time) ([]Record, error) {
 	existing := Records(doc)
 	// If an override is being extended, it must still restore the values from before it was first set.
 	earlier, config := &configuration{doc: Ended(doc, existing...)}, &configuration{doc: next}
@@ -79,7 +81,7 @@ func nextRecords(doc, next *cib.Document, r cib.Request, expiries []cib.Expiry, 
 		return records, nil
 	}
 	// Setting an expiry requires the same ACL permissions as ending the override.
-	if _, err := option.Apply(next, cib.Request{As: r.As, Ops: patch(next, Ended(next, changed...))}, ""); err != nil {
+	if _, err := option.Apply(next, txn.Request{As: r.As, Ops: patch(next, Ended(next, changed...))}, ""); err != nil {
 		return nil, err
 	}
 	return records, nil
@@ -87,7 +89,7 @@ func nextRecords(doc, next *cib.Document, r cib.Request, expiries []cib.Expiry, 
 
 // newRecord returns the expiry record for an override that is set in config. The values to restore are read from the
 // configuration passed as earlier.
-func newRecord(earlier, config *configuration, x cib.Expiry, now time.Time) (Record, error) {
+func newRecord(earlier, config *configuration, x Expiry, now time.Time) (Record, error) {
 	r := Record{OverrideTarget: x.OverrideTarget, Change: config.doc.Version().Epoch, Duration: value.Seconds(x.Seconds)}
 	r.Until = now.Add(r.Duration)
 	if r.Duration < MinDuration || r.Duration > MaxDuration {
@@ -106,7 +108,7 @@ func newRecord(earlier, config *configuration, x cib.Expiry, now time.Time) (Rec
 }
 
 func xmlText(text string) string {
-	runes := []rune(cib.Caller{User: text}.Author())
+	runes := []rune(cibacl.Caller{User: text}.Author())
 	return string(runes[:min(len(runes), maxReasonLength)])
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // The attributes of a node_state.
@@ -36,8 +37,8 @@ func n1Is(attributes, children string) cib.Op {
 func TestTimer_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 	const shutdown = `<transient_attributes id="1"><instance_attributes id="s"><nvpair id="s1" name="shutdown" value="9"/>` +
 		`</instance_attributes></transient_attributes>`
-	maintenance := func(node string) cib.Request {
-		return root(set(node, "maintenance", "on"), after(cib.OverrideTarget{Kind: NodeMaintenance, Target: node}, 60))
+	maintenance := func(node string) txn.Request {
+		return root(set(node, "maintenance", "on"), after(OverrideTarget{Kind: NodeMaintenance, Target: node}, 60))
 	}
 	states := []struct {
 		name   string
@@ -55,15 +56,15 @@ func TestTimer_WaitsForNodeThatMayRunUnmanagedResources(t *testing.T) {
 	}
 	for _, tc := range []struct {
 		name     string
-		requests []cib.Request
+		requests []txn.Request
 		manages  bool // the expiry makes db managed on n1
 	}{
-		{"node maintenance", []cib.Request{maintenance("n1")}, true},
-		{"maintenance mode", []cib.Request{root(set("o", "maintenance-mode", "true"), after(cib.OverrideTarget{Kind: ClusterMaintenance}, 60))}, true},
-		{"unmanage", []cib.Request{root(unmanageOn...)}, true},
-		{"maintenance of another node", []cib.Request{root(set("n1", "maintenance", "on")), maintenance("n2")}, false},
-		{"resource stays unmanaged", []cib.Request{root(set("n1", "maintenance", "on")), root(unmanageOn...)}, false},
-		{"standby", []cib.Request{root(set("n1", "maintenance", "on")), root(standbyOn, after(standby, 60))}, false},
+		{"node maintenance", []txn.Request{maintenance("n1")}, true},
+		{"maintenance mode", []txn.Request{root(set("o", "maintenance-mode", "true"), after(OverrideTarget{Kind: ClusterMaintenance}, 60))}, true},
+		{"unmanage", []txn.Request{root(unmanageOn...)}, true},
+		{"maintenance of another node", []txn.Request{root(set("n1", "maintenance", "on")), maintenance("n2")}, false},
+		{"resource stays unmanaged", []txn.Request{root(set("n1", "maintenance", "on")), root(unmanageOn...)}, false},
+		{"standby", []txn.Request{root(set("n1", "maintenance", "on")), root(standbyOn, after(standby, 60))}, false},
 	} {
 		for _, fencing := range []string{"true", "false"} {
 			for _, n1 := range states {

@@ -13,7 +13,7 @@ import (
 // Tag is the tag of the status element that holds the records.
 const Tag = "overrides"
 
-// The values of cib.OverrideTarget.Kind.
+// The values of OverrideTarget.Kind.
 const (
 	Standby            = "standby"             // Target is a node
 	NodeMaintenance    = "maintenance"         // Target is a node
@@ -25,7 +25,7 @@ const (
 
 // Record describes an override that expires.
 type Record struct {
-	cib.OverrideTarget
+	OverrideTarget
 	User, Reason string
 	// Change is the epoch at which the expiry was set or last extended.
 	Change int64
@@ -43,7 +43,7 @@ type Record struct {
 func (r Record) Left(now time.Time) time.Duration { return min(r.Duration, max(0, r.Until.Sub(now))) }
 
 // Describe names an override, for example "standby of node node1".
-func Describe(t cib.OverrideTarget) string {
+func Describe(t OverrideTarget) string {
 	switch t.Kind {
 	case Standby:
 		return "standby of node " + t.Target
@@ -106,7 +106,7 @@ func readRecord(e *cib.Element) Record {
 		return n
 	}
 	r := Record{
-		OverrideTarget: cib.OverrideTarget{Kind: cib.Value(e, "kind"), Target: cib.Value(e, "target"), Node: cib.Value(e, "on")},
+		OverrideTarget: OverrideTarget{Kind: cib.Value(e, "kind"), Target: cib.Value(e, "target"), Node: cib.Value(e, "on")},
 		User:           cib.Value(e, "user"), Reason: cib.Value(e, "reason"), Change: number("change"),
 		Duration: value.Seconds(max(0, number("for"))), Until: time.Unix(number("until"), 0),
 	}

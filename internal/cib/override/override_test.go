@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 )
 
 var start = time.Unix(1_790_000_000, 0)
@@ -24,29 +26,29 @@ const testCIB = `<cib epoch="1" num_updates="0" admin_epoch="0" validate-with="p
 </configuration><status/></cib>`
 
 var (
-	standby    = cib.OverrideTarget{Kind: Standby, Target: "n1"}
-	disable    = cib.OverrideTarget{Kind: Disable, Target: "db"}
+	standby    = OverrideTarget{Kind: Standby, Target: "n1"}
+	disable    = OverrideTarget{Kind: Disable, Target: "db"}
 	standbyOn  = set("n1", "standby", "on")
 	disableOn  = set("db-meta", "target-role", "Stopped")
 	unmanageOn = []cib.Op{set("db-meta", "is-managed", "false"), {Kind: cib.Modify, Path: "//operations", XML: `<op id="db-monitor" enabled="false"/>`},
-		after(cib.OverrideTarget{Kind: Unmanage, Target: "db"}, 60)}
+		after(OverrideTarget{Kind: Unmanage, Target: "db"}, 60)}
 )
 
 func set(id, name, value string) cib.Op {
 	return cib.Op{Kind: cib.Modify, Path: "//*[@id='" + id + "']", XML: fmt.Sprintf(`<nvpair id="%s-%s" name="%[2]s" value="%s"/>`, id, name, value)}
 }
 
-func after(t cib.OverrideTarget, seconds int64) cib.Op {
-	return cib.Expiry{OverrideTarget: t, Seconds: seconds}.Op()
+func after(t OverrideTarget, seconds int64) cib.Op {
+	return Expiry{OverrideTarget: t, Seconds: seconds}.Op()
 }
 func remove(path string) cib.Op      { return cib.Op{Kind: cib.Delete, Path: path} }
-func root(ops ...cib.Op) cib.Request { return cib.Request{User: "root", Reason: "disk\x00", Ops: ops} }
-func dba(ops ...cib.Op) cib.Request {
-	return cib.Request{User: "dba", As: &cib.Caller{User: "dba"}, Ops: ops}
+func root(ops ...cib.Op) txn.Request { return txn.Request{User: "root", Reason: "disk\x00", Ops: ops} }
+func dba(ops ...cib.Op) txn.Request {
+	return txn.Request{User: "dba", As: &cibacl.Caller{User: "dba"}, Ops: ops}
 }
 
 // run applies the requests to testCIB. Only the last one may fail.
-func run(t *testing.T, requests ...cib.Request) (*cib.Document, error) {
+func run(t *testing.T, requests ...txn.Request) (*cib.Document, error) {
 	t.Helper()
 	doc, err := cib.Parse([]byte(testCIB))
 	for _, r := range requests {
@@ -66,14 +68,14 @@ func run(t *testing.T, requests ...cib.Request) (*cib.Document, error) {
 
 func TestTimer_RestoresEarlierConfiguration(t *testing.T) {
 	ban := cib.Op{Kind: cib.Create, Path: "//constraints", XML: `<rsc_location id="cli-ban-db-on-n1" rsc="db" node="n1" score="-INFINITY"/>`}
-	for name, requests := range map[string][]cib.Request{
+	for name, requests := range map[string][]txn.Request{
 		"standby":          {root(standbyOn, after(standby, 60))},
-		"node maintenance": {root(set("n2", "maintenance", "on"), after(cib.OverrideTarget{Kind: NodeMaintenance, Target: "n2"}, 60))},
-		"maintenance mode": {root(set("o", "maintenance-mode", "true"), after(cib.OverrideTarget{Kind: ClusterMaintenance}, 60))},
+		"node maintenance": {root(set("n2", "maintenance", "on"), after(OverrideTarget{Kind: NodeMaintenance, Target: "n2"}, 60))},
+		"maintenance mode": {root(set("o", "maintenance-mode", "true"), after(OverrideTarget{Kind: ClusterMaintenance}, 60))},
 		"disable":          {dba(disableOn, after(disable, 60))},
 		"extension":        {dba(disableOn, after(disable, 10)), root(disableOn, after(disable, 60))},
 		"unmanage":         {root(unmanageOn...)},
-		"ban":              {root(ban, after(cib.OverrideTarget{Kind: Ban, Target: "db", Node: "n1"}, 60))},
+		"ban":              {root(ban, after(OverrideTarget{Kind: Ban, Target: "db", Node: "n1"}, 60))},
 		"two at once":      {root(standbyOn, disableOn, after(standby, 60), after(disable, 60))},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -110,30 +112,30 @@ func TestApply_MaintainsRecords(t *testing.T) {
 <setting id="y" element="n2-standby" after="true"/></override></overrides></status>`}
 	for _, tc := range []struct {
 		name     string
-		requests []cib.Request
+		requests []txn.Request
 		want     string
 		err      error
 	}{
-		{"unrelated change", []cib.Request{timed, root(disableOn)}, "n1 1m", nil},
-		{"extension", []cib.Request{timed, root(after(standby, 120))}, "n1 2m", nil},
-		{"cancellation", []cib.Request{timed, root(after(standby, 0))}, "", nil},
-		{"ended and begun again", []cib.Request{timed, root(remove("//*[@id='n1-standby']")), root(standbyOn)}, "", nil},
-		{"value changed", []cib.Request{timed, root(set("n1", "standby", "true"))}, "", nil},
-		{"node deleted", []cib.Request{timed, root(remove("//node[@id='1']"))}, "", nil},
-		{"resource deleted", []cib.Request{root(unmanageOn...), root(remove("//primitive"))}, "", nil},
-		{"monitor deleted", []cib.Request{root(unmanageOn...), root(remove("//op"))}, "db 1m", nil},
-		{"forged record", []cib.Request{dba(forged)}, "", nil},
-		{"forged record with a change", []cib.Request{timed, dba(forged, disableOn)}, "n1 1m", nil},
-		{"edited record", []cib.Request{timed, dba(cib.Op{Kind: cib.Modify, Path: "//overrides", XML: `<override id="gpcs:override-1" for="5"/>`})}, "n1 1m", nil},
-		{"deleted record", []cib.Request{timed, dba(remove("//overrides"))}, "n1 1m", nil},
-		{"extension without access", []cib.Request{timed, dba(after(standby, 5))}, "", cib.ErrDenied},
-		{"cancellation without access", []cib.Request{timed, dba(after(standby, 0))}, "", cib.ErrDenied},
-		{"another user's permanent override", []cib.Request{root(standbyOn), dba(after(standby, 5))}, "", cib.ErrInvalid},
-		{"permanent in another spelling", []cib.Request{root(set("n2", "standby", "on"), after(cib.OverrideTarget{Kind: Standby, Target: "n2"}, 60))}, "", cib.ErrInvalid},
-		{"no override", []cib.Request{root(after(standby, 60))}, "", cib.ErrInvalid},
-		{"unknown kind", []cib.Request{root(standbyOn, after(cib.OverrideTarget{Kind: "x"}, 60))}, "", cib.ErrInvalid},
-		{"negative duration", []cib.Request{root(standbyOn, after(standby, -1))}, "", cib.ErrInvalid},
-		{"malformed expiry", []cib.Request{root(cib.Op{Kind: cib.Expire, XML: "{"})}, "", cib.ErrInvalid},
+		{"unrelated change", []txn.Request{timed, root(disableOn)}, "n1 1m", nil},
+		{"extension", []txn.Request{timed, root(after(standby, 120))}, "n1 2m", nil},
+		{"cancellation", []txn.Request{timed, root(after(standby, 0))}, "", nil},
+		{"ended and begun again", []txn.Request{timed, root(remove("//*[@id='n1-standby']")), root(standbyOn)}, "", nil},
+		{"value changed", []txn.Request{timed, root(set("n1", "standby", "true"))}, "", nil},
+		{"node deleted", []txn.Request{timed, root(remove("//node[@id='1']"))}, "", nil},
+		{"resource deleted", []txn.Request{root(unmanageOn...), root(remove("//primitive"))}, "", nil},
+		{"monitor deleted", []txn.Request{root(unmanageOn...), root(remove("//op"))}, "db 1m", nil},
+		{"forged record", []txn.Request{dba(forged)}, "", nil},
+		{"forged record with a change", []txn.Request{timed, dba(forged, disableOn)}, "n1 1m", nil},
+		{"edited record", []txn.Request{timed, dba(cib.Op{Kind: cib.Modify, Path: "//overrides", XML: `<override id="gpcs:override-1" for="5"/>`})}, "n1 1m", nil},
+		{"deleted record", []txn.Request{timed, dba(remove("//overrides"))}, "n1 1m", nil},
+		{"extension without access", []txn.Request{timed, dba(after(standby, 5))}, "", cibacl.ErrDenied},
+		{"cancellation without access", []txn.Request{timed, dba(after(standby, 0))}, "", cibacl.ErrDenied},
+		{"another user's permanent override", []txn.Request{root(standbyOn), dba(after(standby, 5))}, "", cib.ErrInvalid},
+		{"permanent in another spelling", []txn.Request{root(set("n2", "standby", "on"), after(OverrideTarget{Kind: Standby, Target: "n2"}, 60))}, "", cib.ErrInvalid},
+		{"no override", []txn.Request{root(after(standby, 60))}, "", cib.ErrInvalid},
+		{"unknown kind", []txn.Request{root(standbyOn, after(OverrideTarget{Kind: "x"}, 60))}, "", cib.ErrInvalid},
+		{"negative duration", []txn.Request{root(standbyOn, after(standby, -1))}, "", cib.ErrInvalid},
+		{"malformed expiry", []txn.Request{root(cib.Op{Kind: Expire, XML: "{"})}, "", cib.ErrInvalid},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			doc, err := run(t, tc.requests...)

@@ -41,7 +41,7 @@ type configuration struct {
 
 // values returns the configuration values that an override of t may change. When the override expires, only these
 // values are restored.
-func (c *configuration) values(t cib.OverrideTarget) configValues {
+func (c *configuration) values(t OverrideTarget) configValues {
 	switch t.Kind {
 	case Standby, NodeMaintenance:
 		nodes := children(c.doc.Find("nodes"), "node")
@@ -107,7 +107,7 @@ func monitors(resource *cib.Element) configValues {
 
 // ban returns the constraint that "pcs resource ban" creates. The text omits the resource, because cloning a resource
 // transfers its constraints to the clone.
-func ban(doc *cib.Document, t cib.OverrideTarget) configValues {
+func ban(doc *cib.Document, t OverrideTarget) configValues {
 	for _, e := range children(doc.Find("constraints"), "rsc_location") {
 		if cib.ID(e) == "cli-ban-"+t.Target+"-on-"+t.Node {
 			text := strings.Join([]string{cib.Value(e, "node"), cib.Value(e, "score"), cib.Value(e, "role")}, " ")
@@ -146,9 +146,9 @@ func Ended(doc *cib.Document, records ...Record) *cib.Document {
 }
 
 // Permanent returns the targets whose override is in effect in doc and would not be ended by any expiry.
-func Permanent(doc *cib.Document, targets []cib.OverrideTarget) []cib.OverrideTarget {
+func Permanent(doc *cib.Document, targets []OverrideTarget) []OverrideTarget {
 	config := &configuration{doc: Ended(doc, Records(doc)...)}
-	return slices.DeleteFunc(slices.Clone(targets), func(t cib.OverrideTarget) bool { return !config.values(t).impose() })
+	return slices.DeleteFunc(slices.Clone(targets), func(t OverrideTarget) bool { return !config.values(t).impose() })
 }
 
 func (values configValues) impose() bool {

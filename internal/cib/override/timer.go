@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // Timer tracks the deadlines of the overrides on one node. It measures them on a monotonic clock, so that a step of the
@@ -16,7 +17,7 @@ type Timer struct {
 
 // timerKey identifies one expiry. Extending an override gives it a new key.
 type timerKey struct {
-	cib.OverrideTarget
+	OverrideTarget
 	change int64
 	until  int64
 }
@@ -55,7 +56,7 @@ func (t *Timer) Next() (deadline time.Duration, exists bool) {
 // EndRequest returns the request that ends the overdue overrides of one change, so that the history can name that
 // change and its user. It returns false if no override of doc is overdue, or if every overdue one has Hold set. The
 // request fails with cib.ErrConflict if the configuration or an expiry changes first.
-func (t *Timer) EndRequest(doc *cib.Document, wall time.Time, monotonic time.Duration) (cib.Request, bool) {
+func (t *Timer) EndRequest(doc *cib.Document, wall time.Time, monotonic time.Duration) (txn.Request, bool) {
 	var due []Record
 	for _, r := range Current(doc, wall) {
 		if deadline, known := t.deadlines[r.key()]; known && deadline <= monotonic && r.Hold == "" && (due == nil || r.Change == due[0].Change) {
@@ -63,14 +64,14 @@ func (t *Timer) EndRequest(doc *cib.Document, wall time.Time, monotonic time.Dur
 		}
 	}
 	if due == nil {
-		return cib.Request{}, false
+		return txn.Request{}, false
 	}
 	first := due[0]
 	subject := Describe(first.OverrideTarget)
 	if len(due) > 1 {
 		subject += fmt.Sprintf(" and %d more", len(due)-1)
 	}
-	return cib.Request{Client: "gpcs", User: first.User, Reason: first.Reason, Undoes: []string{}, Automatic: true,
+	return txn.Request{Client: "gpcs", User: first.User, Reason: first.Reason, Undoes: []string{}, Automatic: true,
 		Command: fmt.Sprintf("expiry of change %d: %s ended after %s", first.Change, subject, FormatDuration(first.Duration)),
 		Base:    doc.Base(), Ops: patch(doc, Ended(doc, due...))}, true
 }

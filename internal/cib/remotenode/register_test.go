@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 func TestRegisterOps_AddsNodeOnce(t *testing.T) {
 	doc := cib.New("pacemaker-3.9", "3.16.1")
-	doc, err := cib.Apply(doc, cib.Request{Ops: RegisterOps(doc, "r1")}, "")
+	doc, err := txn.Apply(doc, txn.Request{Ops: RegisterOps(doc, "r1")}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,8 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 // Each new membership view changes the CIB's lineage, but usually not its configuration. This file lets Save write only
@@ -16,7 +18,7 @@ import (
 // SurvivesRestart reports whether a child of the status section is kept when the daemon starts. The rest of the status
 // is not saved when it changes, so no reader may rely on it being current.
 func SurvivesRestart(tag string) bool {
-	return tag == cib.UnconfirmedTag || tag == override.Tag || tag == cib.RebootTag || tag == cib.NewNodesTag
+	return tag == unconfirmed.Tag || tag == override.Tag || tag == rebootjob.Tag || tag == cib.NewNodesTag
 }
 
 // volatileAttributes are the attributes of the root element that change with the status.

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 func TestSave_RewritesCIBOnlyIfItMatters(t *testing.T) {
@@ -32,8 +34,8 @@ func TestSave_RewritesCIBOnlyIfItMatters(t *testing.T) {
 			set := d.Section("status").CreateElement("node_state").CreateElement("transient_attributes").CreateElement("instance_attributes")
 			set.AddChild(cib.NewElement("nvpair", "name", "maintenance", "value", "true"))
 		}, true},
-		{"unconfirmed change", addStatus(cib.UnconfirmedTag), true},
-		{"rolling reboot", addStatus(cib.RebootTag), true},
+		{"unconfirmed change", addStatus(unconfirmed.Tag), true},
+		{"rolling reboot", addStatus(rebootjob.Tag), true},
 		{"cib.xml deleted", func(_ *cib.Document, dir string) { _ = os.Remove(filepath.Join(dir, "cib.xml")) }, true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

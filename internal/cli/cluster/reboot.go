@@ -10,7 +10,7 @@ import (
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/base/printable"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/opt"
@@ -105,7 +105,7 @@ func reviewReboot(ctx context.Context, c *console.Call, plans []reboot.NodePlan,
 
 // readRebootJob returns the latest rolling reboot job, or nil. It returns an unfinished job only if this node has
 // quorum, because a node that has just booted may have a stale copy.
-func readRebootJob(ctx context.Context, c *console.Call) (*cib.RebootJob, error) {
+func readRebootJob(ctx context.Context, c *console.Call) (*rebootjob.Job, error) {
 	state, err := c.LocalState(ctx)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func readRebootJob(ctx context.Context, c *console.Call) (*cib.RebootJob, error)
 	if err != nil {
 		return nil, err
 	}
-	job := doc.RebootJob()
+	job := rebootjob.Read(doc)
 	if job.Unfinished() && !state.View.Quorate {
 		return nil, console.Fail("this node has no quorum, so its status of the rolling reboot may be stale. Try another node")
 	}
@@ -131,7 +131,7 @@ func rebootStatus(ctx context.Context, c *console.Call) error {
 		return nil
 	}
 	fmt.Fprintf(c.Stdout, "Rolling reboot by %s, started at %s: %s\n", printable.Line(job.User), job.Started.Format(time.DateTime), job.State)
-	if c.Has("--follow") && job.State == cib.RebootRunning {
+	if c.Has("--follow") && job.State == rebootjob.Running {
 		return followReboot(ctx, c)
 	}
 	for _, n := range job.Nodes {
@@ -141,12 +141,12 @@ func rebootStatus(ctx context.Context, c *console.Call) error {
 }
 
 // rebootResult returns an error if a job is halted or aborted.
-func rebootResult(job *cib.RebootJob) error {
+func rebootResult(job *rebootjob.Job) error {
 	switch job.State {
-	case cib.RebootHalted:
+	case rebootjob.Halted:
 		return console.Fail("the rolling reboot is halted: %s. Run 'pcs cluster reboot --resume' or 'pcs cluster reboot --abort'",
 			printable.Line(job.Error))
-	case cib.RebootAborted:
+	case rebootjob.Aborted:
 		return console.Fail("the rolling reboot was aborted")
 	}
 	return nil
@@ -166,7 +166,7 @@ func followReboot(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	printed := map[string]cib.RebootPhase{}
+	printed := map[string]rebootjob.Phase{}
 	for lastRead := time.Now(); ; {
 		job, err := readRebootJob(ctx, c)
 		switch {
@@ -177,13 +177,13 @@ func followReboot(ctx context.Context, c *console.Call) error {
 		case err == nil:
 			lastRead = time.Now()
 			printPhases(c, job, printed)
-			if job.State == cib.RebootDone {
+			if job.State == rebootjob.Done {
 				fmt.Fprintln(c.Stdout, "The rolling reboot is done.")
 			}
-			if job.State != cib.RebootRunning {
+			if job.State != rebootjob.Running {
 				return rebootResult(job)
 			}
-		case printed[state.Node] == cib.PhaseDraining || printed[state.Node] == cib.PhaseRebooting:
+		case printed[state.Node] == rebootjob.PhaseDraining || printed[state.Node] == rebootjob.PhaseRebooting:
 			fmt.Fprintln(c.Stdout, "This node has left the cluster to reboot. The rolling reboot continues.")
 			return console.ExitError{Code: exitRebootContinues}
 		case time.Since(lastRead) > rebootReadTimeout:
@@ -197,9 +197,9 @@ func followReboot(ctx context.Context, c *console.Call) error {
 }
 
 // printPhases prints each node's reboot phase if it differs from the one in the map printed, and updates that map.
-func printPhases(c *console.Call, job *cib.RebootJob, printed map[string]cib.RebootPhase) {
+func printPhases(c *console.Call, job *rebootjob.Job, printed map[string]rebootjob.Phase) {
 	for _, n := range job.Nodes {
-		if n.Phase != cib.PhasePending && n.Phase != printed[n.Name] {
+		if n.Phase != rebootjob.PhasePending && n.Phase != printed[n.Name] {
 			fmt.Fprintf(c.Stdout, "%s %s: %s\n", c.Clock().Format(time.TimeOnly), n.Name, n.Phase)
 		}
 		printed[n.Name] = n.Phase

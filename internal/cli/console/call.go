@@ -14,7 +14,7 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/unconfirmed"
 )
 
 // Env holds the standard streams, the root directory and other process-level inputs of a command.
@@ -69,11 +69,11 @@ type Call struct {
 	ReadOnly      bool           // the command changes nothing, so ReadCIB need not wait for the end of an outage
 	ConfirmWithin time.Duration  // time allowed for confirming a change; 0 if no confirmation is needed
 	edits         editHistory
-	unconfirmed   *cib.Unconfirmed // this command's change that awaits confirmation, or nil
-	warned        []string         // the texts that WarnAboutChange has reported
-	reasonUsed    bool             // set by Reason once the --reason text has been used
-	Base          []byte           // corosync.conf as the command read it before editing
-	record        *pendingRecord   // history record; set by the command's first action that is not a CIB edit
+	unconfirmed   *unconfirmed.Record // this command's change that awaits confirmation, or nil
+	warned        []string            // the texts that WarnAboutChange has reported
+	reasonUsed    bool                // set by Reason once the --reason text has been used
+	Base          []byte              // corosync.conf as the command read it before editing
+	record        *pendingRecord      // history record; set by the command's first action that is not a CIB edit
 	// Undoes lists the IDs of the changes that the command reverts. The history records them with its edit.
 	Undoes []string
 	// OnReport, if not nil, receives the reports that Report would otherwise print.

@@ -7,6 +7,8 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 )
 
 // CheckEdit implements command.Env.
@@ -29,8 +31,8 @@ func (c *Call) CheckEdit(ctx context.Context, edit command.Edit) error {
 	}
 	// Return only an ACL denial. Ignore other errors, such as a daemon without this endpoint: the actual write is
 	// checked again.
-	err = daemon.CheckChange(ctx, cib.Request{Base: old.Base(), Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
-	if errors.Is(err, cib.ErrDenied) {
+	err = daemon.CheckChange(ctx, txn.Request{Base: old.Base(), Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
+	if errors.Is(err, cibacl.ErrDenied) {
 		return c.pushError(err)
 	}
 	return nil

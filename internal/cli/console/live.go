@@ -20,6 +20,8 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cib/value"
 )
 
@@ -168,10 +170,10 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 			}
 			diff = cib.Diff(old, edited)
 		} else if c.undoesUnconfirmed(old) {
-			edited.SetUnconfirmed(nil)
+			unconfirmed.Write(edited, nil)
 			diff = cib.Diff(old, edited)
 		}
-		_, err = daemon.Change(ctx, cib.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.HistoryLine, Reason: c.Reason(), Base: old.Base(),
+		_, err = daemon.Change(ctx, txn.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.HistoryLine, Reason: c.Reason(), Base: old.Base(),
 			Invocation: c.Invocation,
 			Undoes:     append([]string{}, c.Undoes...), // never nil, which would mean "unknown"
 			Ops:        changeOps(diff, expiries)})
@@ -182,7 +184,7 @@ func editLiveCIB(ctx context.Context, c *Call, edit func(*cib.Document) report.L
 		if err != nil {
 			return c.pushError(err)
 		}
-		c.unconfirmed = edited.Unconfirmed()
+		c.unconfirmed = unconfirmed.Read(edited)
 		c.WarnAboutChange(old, edited)
 		return c.Conclude(append(reports, c.expiryReports(ctx, expiries)...))
 	}

@@ -6,7 +6,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // editHistory records what the requests of one command have done to the live CIB, so that an error message can state
@@ -39,7 +39,7 @@ func (h *editHistory) summary() string {
 // wasRefused reports whether an error proves that a request was not applied and never will be.
 func wasRefused(err error) bool {
 	var f *client.Failure
-	if !errors.As(err, &f) || errors.Is(err, cib.ErrMayBeApplied) {
+	if !errors.As(err, &f) || errors.Is(err, txn.ErrMayBeApplied) {
 		return false
 	}
 	return !f.Sent() || f.Code == api.CodeNotRunning ||

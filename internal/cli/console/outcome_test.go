@@ -9,12 +9,13 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 func TestEditHistory_Summary(t *testing.T) {
 	const unchanged, check, partly = "Nothing was changed", "Check with", "The earlier steps"
 	conflict := &client.Failure{Status: 409, Code: api.CodeConflict, Err: cib.ErrConflict}
-	afterLostDC := &client.Failure{Status: 409, Code: api.CodeConflict, Err: errors.Join(cib.ErrConflict, cib.ErrMayBeApplied)}
+	afterLostDC := &client.Failure{Status: 409, Code: api.CodeConflict, Err: errors.Join(cib.ErrConflict, txn.ErrMayBeApplied)}
 	for name, c := range map[string]struct {
 		results []error
 		want    string

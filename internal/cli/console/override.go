@@ -27,12 +27,12 @@ func (c *Call) ForOption() (time.Duration, error) {
 
 // expiriesToSend returns the expiry times (--for) that an edit sets or cancels. It fails if the cluster might ignore
 // one of them.
-func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([]cib.Expiry, error) {
-	expiries, records := edited.RequestedExpiries(), override.Records(old)
+func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([]override.Expiry, error) {
+	expiries, records := override.RequestedExpiries(edited), override.Records(old)
 	if len(expiries) == 0 {
 		return nil, nil
 	}
-	changesRecord := slices.ContainsFunc(expiries, func(x cib.Expiry) bool { return findRecord(records, x) >= 0 })
+	changesRecord := slices.ContainsFunc(expiries, func(x override.Expiry) bool { return findRecord(records, x) >= 0 })
 	obstacle := ""
 	if c.OnRemoteNode() {
 		obstacle = "this is a remote node. Run the command on a cluster node"
@@ -42,20 +42,20 @@ func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([
 		obstacle = "a rollback would not restore the previous expiry time. Run the command without --confirm-within"
 	case obstacle == "":
 		return expiries, nil
-	case !changesRecord && !slices.ContainsFunc(expiries, func(x cib.Expiry) bool { return x.Seconds > 0 }):
+	case !changesRecord && !slices.ContainsFunc(expiries, func(x override.Expiry) bool { return x.Seconds > 0 }):
 		return nil, nil // the edit only cancels expiries that are not visible here, possibly because of ACLs
 	}
 	return nil, command.Errorf(command.CodeCannotExpire, nil, "unable to set or cancel an expiry: %s. %s", obstacle, c.edits.summary())
 }
 
-func findRecord(records []override.Record, x cib.Expiry) int {
+func findRecord(records []override.Record, x override.Expiry) int {
 	return slices.IndexFunc(records, func(r override.Record) bool { return r.OverrideTarget == x.OverrideTarget })
 }
 
 // expiryReports returns a report for each expiry that the command has set. It reads the records back, because the DC's
 // clock determines the time.
-func (c *Call) expiryReports(ctx context.Context, expiries []cib.Expiry) report.List {
-	expiries = slices.DeleteFunc(slices.Clone(expiries), func(x cib.Expiry) bool { return x.Seconds == 0 })
+func (c *Call) expiryReports(ctx context.Context, expiries []override.Expiry) report.List {
+	expiries = slices.DeleteFunc(slices.Clone(expiries), func(x override.Expiry) bool { return x.Seconds == 0 })
 	if len(expiries) == 0 {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (c *Call) expiryReports(ctx context.Context, expiries []cib.Expiry) report.
 }
 
 // changeOps returns the CIB operations that apply a diff and set or cancel its expiry times.
-func changeOps(diff *cib.Element, expiries []cib.Expiry) []cib.Op {
+func changeOps(diff *cib.Element, expiries []override.Expiry) []cib.Op {
 	ops := []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}
 	for _, x := range expiries {
 		ops = append(ops, x.Op())

@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 // Permissions implements command.Env.
@@ -53,6 +53,6 @@ func (c *Call) SetPermission(ctx context.Context, p auth.Permission, description
 // is the user on whose behalf gpcsd runs this process.
 func (c *Call) WarnIfACLsLockOut(p *Planned) {
 	if daemons, err := c.Daemons(); err == nil && daemons.As != nil && !daemons.As.Super() {
-		c.Report(command.ACLLockout(cib.Caller{User: daemons.As.Name, Groups: daemons.As.Groups}, p.First, p.Doc)...)
+		c.Report(command.ACLLockout(cibacl.Caller{User: daemons.As.Name, Groups: daemons.As.Groups}, p.First, p.Doc)...)
 	}
 }

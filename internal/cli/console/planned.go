@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/override"
 	"gpcs/internal/fence"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/nodestate"
@@ -43,7 +44,7 @@ func (p *Planned) edit(c *Call, edit func(*cib.Document) report.List) error {
 	edited := p.Doc.Copy()
 	reports := edit(edited)
 	if !reports.Failed() {
-		p.Touched = p.Touched || !cib.DiffEmpty(cib.Diff(p.Doc, edited)) || len(edited.RequestedExpiries()) > 0
+		p.Touched = p.Touched || !cib.DiffEmpty(cib.Diff(p.Doc, edited)) || len(override.RequestedExpiries(edited)) > 0
 		c.WarnAboutChange(p.Doc, edited)
 		p.Doc = edited
 	}

@@ -10,17 +10,19 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/txn"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/history"
 )
 
 // requireConfirmation marks edited so that the cluster rolls the edit back unless it is confirmed within
 // c.ConfirmWithin. It fails if another command's change is still awaiting confirmation.
 func (c *Call) requireConfirmation(old, edited *cib.Document) error {
-	previous := old.Unconfirmed()
+	previous := unconfirmed.Read(old)
 	// Status warnings show this command line, so also mask the parameters that agent metadata marks as secret.
 	// HistoryLine does not mask those.
 	secrets := redact.FromCIB(edited, c.Agents().PrivateParameters)
-	u := cib.Unconfirmed{Within: c.ConfirmWithin, Until: c.Clock().Add(c.ConfirmWithin), Command: secrets.Command(c.HistoryLine)}
+	u := unconfirmed.Record{Within: c.ConfirmWithin, Until: c.Clock().Add(c.ConfirmWithin), Command: secrets.Command(c.HistoryLine)}
 	switch {
 	case previous == nil || previous.Failed != "":
 	case c.unconfirmed == nil || !slices.Equal(previous.Changes, c.unconfirmed.Changes):
@@ -30,24 +32,24 @@ func (c *Call) requireConfirmation(old, edited *cib.Document) error {
 		u.Changes = previous.Changes
 	}
 	u.Changes = append(slices.Clone(u.Changes), fmt.Sprintf("c%d", old.Version().Epoch+1))
-	edited.SetUnconfirmed(&u)
+	unconfirmed.Write(edited, &u)
 	return nil
 }
 
 // undoesUnconfirmed reports whether this command reverts all changes in doc that await confirmation.
 func (c *Call) undoesUnconfirmed(doc *cib.Document) bool {
-	u := doc.Unconfirmed()
+	u := unconfirmed.Read(doc)
 	return u != nil && !slices.ContainsFunc(u.Changes, func(change string) bool {
 		return !slices.ContainsFunc(c.Undoes, func(id string) bool { return history.Short(id) == change })
 	})
 }
 
 // Unconfirmed returns this command's change that awaits confirmation, or nil if there is none.
-func (c *Call) Unconfirmed() *cib.Unconfirmed { return c.unconfirmed }
+func (c *Call) Unconfirmed() *unconfirmed.Record { return c.unconfirmed }
 
 // ConfirmChange confirms the change that awaits confirmation, so that the cluster keeps it, and returns that change.
 // If id is not empty, it must name that change. A retry confirms only the change that the first attempt found.
-func (c *Call) ConfirmChange(ctx context.Context, id string) (*cib.Unconfirmed, error) {
+func (c *Call) ConfirmChange(ctx context.Context, id string) (*unconfirmed.Record, error) {
 	for range conflictRetries {
 		doc, err := LiveCIB(ctx, c)
 		if err != nil {
@@ -64,8 +66,8 @@ func (c *Call) ConfirmChange(ctx context.Context, id string) (*cib.Unconfirmed, 
 		if err != nil {
 			return nil, err
 		}
-		_, err = daemon.Change(ctx, cib.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.HistoryLine, Reason: c.Reason(), Base: doc.Base(),
-			Ops: cib.ClearUnconfirmedOps()})
+		_, err = daemon.Change(ctx, txn.Request{ID: RandomID(), Client: "cibadmin", User: UserName(), Command: c.HistoryLine, Reason: c.Reason(), Base: doc.Base(),
+			Ops: unconfirmed.ClearOps()})
 		deadline := u.Until.In(c.Clock().Location()).Format(time.TimeOnly)
 		switch {
 		case err == nil:

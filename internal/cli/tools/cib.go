@@ -14,7 +14,9 @@ import (
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/conf/ignored"
 )
@@ -48,15 +50,15 @@ func (t *toolCall) loadCIB(ctx context.Context) (*cib.Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	return doc.Readable(option.Restricted(doc, t.actingUser()))
+	return cibacl.Readable(doc, option.Restricted(doc, t.actingUser()))
 }
 
 // actingUser returns the user whose ACLs apply to the call, or nil if the caller acts as itself.
-func (t *toolCall) actingUser() *cib.Caller {
+func (t *toolCall) actingUser() *cibacl.Caller {
 	name, ok := t.value("user")
 	if !ok {
 		if as, err := client.CallerFromEnv(os.Getenv); err == nil && os.Getenv(api.EnvCaller) != "" {
-			return &cib.Caller{User: as.Name, Groups: as.Groups} // gpcsd has already looked up the groups
+			return &cibacl.Caller{User: as.Name, Groups: as.Groups} // gpcsd has already looked up the groups
 		}
 		name = os.Getenv(api.EnvUser)
 	}
@@ -106,12 +108,12 @@ func (t *toolCall) runningState(ctx context.Context) (api.State, error) {
 
 // change applies operations to the file from cibFile, or else to the live CIB.
 func (t *toolCall) change(ctx context.Context, ops ...cib.Op) error {
-	return t.submit(ctx, cib.Request{Ops: ops})
+	return t.submit(ctx, txn.Request{Ops: ops})
 }
 
 // submit is like change, but takes a whole request, which can also have a base version or a delay. It fills in the
 // request's ID and origin.
-func (t *toolCall) submit(ctx context.Context, request cib.Request) error {
+func (t *toolCall) submit(ctx context.Context, request txn.Request) error {
 	if err := t.checkArgText(); err != nil {
 		return err
 	}
@@ -130,7 +132,7 @@ func (t *toolCall) submit(ctx context.Context, request cib.Request) error {
 		}
 		// Do not record the client and the user in a file. Those CIB attributes describe changes in the cluster.
 		request.Client, request.User, request.As = "", "", option.Restricted(doc, request.As)
-		changed, err := cib.Apply(doc, request, "")
+		changed, err := txn.Apply(doc, request, "")
 		if err != nil {
 			return err
 		}

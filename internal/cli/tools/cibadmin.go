@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cli/console"
 )
 
@@ -190,7 +191,7 @@ func (t *toolCall) cibMatches(doc *cib.Document) ([]*cib.Element, error) {
 
 // showAccess prints a part of the CIB with the acting user's access to it.
 func (t *toolCall) showAccess(doc *cib.Document, part *cib.Element) int {
-	text, out := string(doc.ShowAccess(part, *t.actingUser(), t.accessStyle())), t.Stdout
+	text, out := string(cibacl.ShowAccess(doc, part, *t.actingUser(), t.accessStyle())), t.Stdout
 	if terminal := console.UnwrapWriter(out); console.IsTerminal(terminal) {
 		pieces := strings.Split(text, "\x1b") // XML cannot contain ESC, so each one starts a color code
 		for i := range pieces {
@@ -219,7 +220,7 @@ func (t *toolCall) accessStyle() string {
 func (t *toolCall) checkShowAccess() (status int, ok bool) {
 	style, as := t.accessStyle(), t.actingUser()
 	switch {
-	case !slices.Contains(cib.AccessStyles, style):
+	case !slices.Contains(cibacl.AccessStyles, style):
 		return t.errorf(exitUsage, "Unrecognized value for --show-access: \"%s\"", style), false
 	case as == nil:
 		return t.errorf(exitUsage, "The supplied command requires -U user specified."), false

@@ -12,6 +12,8 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cli/console"
 )
@@ -117,7 +119,7 @@ func (t *toolCall) cibEdit(ctx context.Context, e crmtools.Edit) int {
 		// A running cluster maintains the status section itself, but in a file the edit replaces it.
 		ops = append(ops, cib.Op{Kind: cib.Replace, Path: "/cib/status", XML: string(cib.Print(status))})
 	}
-	r := cib.Request{Ops: ops}
+	r := txn.Request{Ops: ops}
 	if e.Action == "patch" {
 		r.Base = crmtools.PatchBase(e.Data)
 	}
@@ -231,15 +233,15 @@ func (t *toolCall) inputXML() (string, error) {
 }
 
 // callerNamed returns a system user and that user's groups, for ACL checks. An unknown user has no groups.
-func callerNamed(name string) cib.Caller {
+func callerNamed(name string) cibacl.Caller {
 	user, err := auth.LookUp("", name)
 	if err != nil {
-		return cib.Caller{User: name}
+		return cibacl.Caller{User: name}
 	}
-	return cib.Caller{User: name, Groups: user.Groups}
+	return cibacl.Caller{User: name, Groups: user.Groups}
 }
 
-func (t *toolCall) cibChange(ctx context.Context, doc *cib.Document, r cib.Request) int {
+func (t *toolCall) cibChange(ctx context.Context, doc *cib.Document, r txn.Request) int {
 	if t.cibFile() == "" {
 		if _, err := t.runningState(ctx); err != nil {
 			return t.reportCIBError(err)
@@ -256,8 +258,8 @@ func (t *toolCall) cibChange(ctx context.Context, doc *cib.Document, r cib.Reque
 
 // checkChange applies a request to a copy of the CIB. If the request does not apply or the result violates the schema,
 // it prints the error and returns the exit status and false.
-func (t *toolCall) checkChange(doc *cib.Document, r cib.Request) (status int, ok bool) {
-	next, err := cib.Apply(doc, r, "")
+func (t *toolCall) checkChange(doc *cib.Document, r txn.Request) (status int, ok bool) {
+	next, err := txn.Apply(doc, r, "")
 	switch {
 	case errors.Is(err, cib.ErrConflict) && doc.Version().Compare(r.Base.Version) < 0:
 		return t.refuseCall(exitError, "Application of update diff failed, requesting full refresh"), false
@@ -292,7 +294,7 @@ var cibErrorTable = []struct {
 	status int
 	text   string
 }{
-	{cib.ErrDenied, exitDenied, "Permission denied"},
+	{cibacl.ErrDenied, exitDenied, "Permission denied"},
 	{cib.ErrPatch, exitError, "Application of update diff failed"},
 	{cib.ErrNotFound, exitNoSuch, "No such device or address"},
 	{cib.ErrExists, exitExists, "File exists"},

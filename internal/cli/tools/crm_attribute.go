@@ -12,6 +12,8 @@ import (
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/admin/property"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli/console"
 )
 
@@ -132,7 +134,7 @@ func (a *attributeTool) run(ctx context.Context) int {
 	}
 	var err error
 	if a.doc, err = a.loadCIB(ctx); err != nil {
-		if errors.Is(err, cib.ErrDenied) {
+		if errors.Is(err, cibacl.ErrDenied) {
 			return a.end(exitDenied, "Error performing operation: Permission denied")
 		}
 		return a.cibError(err)
@@ -276,9 +278,9 @@ func (a *attributeTool) update(ctx context.Context, found []*cib.Element) int {
 }
 
 func (a *attributeTool) apply(ctx context.Context, ops []cib.Op) int {
-	var d *cib.Dampen
+	var d *txn.Dampen
 	if a.place.Section() == "status" && a.name != "" { // this change supersedes a delayed change from attrd_updater
-		d = &cib.Dampen{Attribute: a.name, Node: a.place.NodeID}
+		d = &txn.Dampen{Attribute: a.name, Node: a.place.NodeID}
 		if value, ok := a.value("update"); ok && a.lastOf("update", "delete") == "update" {
 			d.Value = &value
 		}
@@ -286,7 +288,7 @@ func (a *attributeTool) apply(ctx context.Context, ops []cib.Op) int {
 	if ops == nil && (d == nil || a.cibFile() != "") {
 		return a.end(exitOK, "")
 	}
-	if err := a.submit(ctx, cib.Request{Ops: ops, Dampen: d}); err != nil {
+	if err := a.submit(ctx, txn.Request{Ops: ops, Dampen: d}); err != nil {
 		status, text := describeCIBError(err)
 		if value, ok := a.value("update"); ok && !a.xml {
 			a.addError("Error setting %s=%s (section=%s, set=%s): %s", a.name, value, a.place.Section(), cmp.Or(a.place.Set, "<null>"), text)

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/status"
@@ -213,7 +214,7 @@ func (r *resourceTool) open(ctx context.Context, command resourceCommand) int {
 	switch {
 	case err == stopped:
 		return r.end(ExitDisconnected, "Could not connect to the CIB: Transport endpoint is not connected\nError performing operation: Not connected")
-	case errors.Is(err, cib.ErrDenied):
+	case errors.Is(err, cibacl.ErrDenied):
 		r.addError("Could not obtain the current CIB: Permission denied")
 		return r.end(exitDenied, "Error performing operation: %s", exitText(exitDenied))
 	case err != nil:

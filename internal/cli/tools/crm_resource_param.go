@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/sched"
 )
 
@@ -104,7 +105,7 @@ func (r *resourceTool) setParameter(ctx context.Context) int {
 // change applies operations to the CIB, unless the result would violate the schema. That happens if an agent sets the
 // utilization of a cloned resource, because a clone cannot have utilization attributes.
 func (r *resourceTool) change(ctx context.Context, ops ...cib.Op) error {
-	if next, err := cib.Apply(r.Doc, cib.Request{Ops: ops}, ""); err == nil && len(crmtools.Nonconforming(r.Doc, next)) > 0 {
+	if next, err := txn.Apply(r.Doc, txn.Request{Ops: ops}, ""); err == nil && len(crmtools.Nonconforming(r.Doc, next)) > 0 {
 		return errNonconforming
 	}
 	return r.bufferedCall.change(ctx, ops...)

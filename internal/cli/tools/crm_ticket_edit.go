@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cli/console"
 )
@@ -154,7 +155,7 @@ func (k *ticketTool) attributes() (set *cib.Element, drop []string, err error) {
 // failChange prints the error of a failed ticket change and returns the exit status.
 func (k *ticketTool) failChange(err error) int {
 	switch {
-	case errors.Is(err, cib.ErrDenied):
+	case errors.Is(err, cibacl.ErrDenied):
 		return k.end(exitDenied, "Could not modify ticket: %s", console.ErrorReason(err))
 	case errors.Is(err, context.DeadlineExceeded):
 		return k.end(exitTimeout, "Could not modify ticket: the cluster did not respond within %v. To check the state of the ticket, run: crm_ticket -t %s -q",

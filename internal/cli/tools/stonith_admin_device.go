@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/fence"
 )
@@ -209,7 +210,7 @@ func (s *stonithCall) editDevices(ctx context.Context, failure string, edit func
 			return s.endWith(exitError, "%s: %s", failure, reports[0].Text)
 		}
 		if diff := cib.Diff(old, edited); !cib.DiffEmpty(diff) {
-			err = s.submit(ctx, cib.Request{Base: old.Base(), Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
+			err = s.submit(ctx, txn.Request{Base: old.Base(), Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}})
 		}
 		switch {
 		case err == nil:

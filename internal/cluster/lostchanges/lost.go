@@ -19,6 +19,7 @@ import (
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/replica"
 )
 
@@ -179,8 +180,8 @@ func (c Changes) Apply(doc *cib.Document) (*cib.Document, error) {
 		if cib.DiffEmpty(diff) {
 			continue
 		}
-		r := cib.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}}
-		if next, err = cib.Apply(next, r, ""); err != nil {
+		r := txn.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.Print(diff))}}}
+		if next, err = txn.Apply(next, r, ""); err != nil {
 			return nil, err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
@@ -41,7 +42,7 @@ func FuzzReceive(f *testing.F) {
 		{View: &membership.Message{Kind: membership.RequestOverride, Override: quorum.Override{Expected: 1}}},
 		{Replica: &replica.Message{Kind: replica.Patch, Ballot: b, Seq: 1, Diff: `<diff format="2"/>`}},
 		{Replica: &replica.Message{Kind: replica.Snapshot, Ballot: b, Seq: 1, Document: []byte(`{"text":"<cib/>"}`)}},
-		{Replica: &replica.Message{Kind: replica.Forward, ID: "x", Request: &cib.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: "//*"}}}}},
+		{Replica: &replica.Message{Kind: replica.Forward, ID: "x", Request: &txn.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: "//*"}}}}},
 		{Replica: &replica.Message{Kind: replica.Settled, Ballot: b, Seq: -1}},
 	} {
 		data, err := json.Marshal(m)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
@@ -44,7 +45,7 @@ func TestReceive_SurvivorOutranksRebootedPeer(t *testing.T) {
 		for range 100 {
 			settle(c, c.Tick(0, time.Time{}))
 		}
-		edit := cib.Request{ID: "edit", Ops: []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources",
+		edit := txn.Request{ID: "edit", Ops: []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources",
 			XML: `<primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/>`}}}
 		if edited := settle(c, c.StepReplica(replica.Submit{Request: edit}, time.Time{})); edited.Agreed.Epoch == 0 || edited.Ballot != shared.Ballot {
 			t.Fatalf("lineage after an edit = %v, want ballot %v with a higher version", edited, shared.Ballot)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 	"gpcs/internal/cluster/replica"
@@ -60,7 +61,7 @@ func TestNew_SurvivorKeepsPrecedenceUntilReboot(t *testing.T) {
 	} {
 		n := &loneNode{disk: replica.Store{Doc: cib.New("pacemaker-3.9", "3.16.2"), Lineage: shared}}
 		n.start(running, 100)
-		edit := cib.Request{ID: "edit", Ops: []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources",
+		edit := txn.Request{ID: "edit", Ops: []cib.Op{{Kind: cib.Create, Path: "/cib/configuration/resources",
 			XML: `<primitive id="web" class="ocf" provider="heartbeat" type="Dummy"/>`}}}
 		n.apply(n.StepReplica(replica.Submit{Request: edit}, time.Time{}))
 		for _, memory := range tc.starts {

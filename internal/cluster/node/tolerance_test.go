@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 )
@@ -24,7 +25,7 @@ func TestCore_ToleranceFollowsFencing(t *testing.T) {
 		{"migrated with short timeouts", migrated + `<nvpair id="c" name="corosync-timeouts" value="false"/>`, timing.Unfenced},
 		{"disabled by a rule", `<rule id="r"><date_expression id="d" operation="gt" start="2020-01-01"/></rule>` + disabled, timing.Fenced},
 	} {
-		doc, err := cib.Apply(cib.New("pacemaker-3.9", "3.16.2"), cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+		doc, err := txn.Apply(cib.New("pacemaker-3.9", "3.16.2"), txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
 			XML: `<crm_config><cluster_property_set id="s">` + tc.properties + `</cluster_property_set></crm_config>`}}}, "")
 		if err != nil {
 			t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 )
@@ -109,7 +110,7 @@ type Core struct {
 // request is a request from a client of this node that has not been answered yet.
 type request struct {
 	id              string
-	change          *cib.Request      // nil for a read
+	change          *txn.Request      // nil for a read
 	sentTick        int               // tick of the last attempt to send it to a DC
 	sentBytes       int               // total size of all transmissions
 	view            membership.Ballot // view in which a DC last received it; zero if none has
@@ -396,14 +397,14 @@ func (c *Core) removeRequest(id string) *request {
 }
 
 // reply emits the response to a client of this node. If a change fails after it was also sent to an earlier DC, the
-// error includes cib.ErrMayBeApplied. The earlier DC may have applied the change before its response was lost.
+// error includes txn.ErrMayBeApplied. The earlier DC may have applied the change before its response was lost.
 func (c *Core) reply(r Reply) {
 	pending := c.removeRequest(r.ID)
 	if pending == nil {
 		return
 	}
 	if r.Err != nil && pending.change != nil && pending.sentToEarlierDC {
-		r.Err = fmt.Errorf("%w; %w", r.Err, cib.ErrMayBeApplied)
+		r.Err = fmt.Errorf("%w; %w", r.Err, txn.ErrMayBeApplied)
 	}
 	c.emit(r)
 }

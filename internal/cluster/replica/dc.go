@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -52,7 +53,7 @@ type entry struct {
 type heldRequest struct {
 	from   uint32
 	id     string
-	change *cib.Request
+	change *txn.Request
 }
 
 // progress holds the last sequence numbers that a member has applied and has written to disk.
@@ -106,7 +107,7 @@ func (c *Core) onForward(from uint32, m Message, now time.Time) {
 }
 
 // serve executes a request on the DC. A request that is pending or was already applied is not applied again.
-func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time) {
+func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time) {
 	for _, e := range c.dc.pending {
 		if e.id == id {
 			if !slices.Contains(e.waiters, from) {
@@ -129,7 +130,7 @@ func (c *Core) serve(from uint32, id string, change *cib.Request, now time.Time)
 		c.confirm(from, id, v, v.NumUpdates == 0 && change.Client != controllerClient && !change.Automatic)
 		return
 	}
-	next, err := c.doc, error(cib.ErrViewChanged)
+	next, err := c.doc, error(txn.ErrViewChanged)
 	if change.View == "" || change.View == c.view.Ballot.String() {
 		next, err = override.Apply(c.doc, change.Stamped(now), now)
 	}

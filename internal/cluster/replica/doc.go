@@ -2,7 +2,7 @@
 // enough members have it. Core is a deterministic state machine without I/O, which builds on the views of package
 // cluster/membership.
 //
-// All requests go to the DC. The DC applies them one at a time with cib.Apply, and sends each resulting patch to the
+// All requests go to the DC. The DC applies them one at a time with txn.Apply, and sends each resulting patch to the
 // members with a sequence number that starts at 1 in each view. A member that misses a patch, or whose result differs,
 // fetches the whole CIB.
 //

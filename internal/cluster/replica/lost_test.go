@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // A member keeps an edit as unshared until a Settled message from the DC covers that edit. A message for the previous
@@ -22,7 +23,7 @@ func TestSettled_KeepsLaterEditUnshared(t *testing.T) {
 			}
 			edit := func(id string) {
 				op := cib.Op{Kind: cib.Create, Path: "/cib/configuration/resources", XML: `<primitive id="` + id + `" class="lsb" type="x"/>`}
-				s.step(1, Submit{cib.Request{ID: id, Ops: []cib.Op{op}}})
+				s.step(1, Submit{txn.Request{ID: id, Ops: []cib.Op{op}}})
 			}
 			settle := func() Unshared {
 				s.step(1, Tick{})

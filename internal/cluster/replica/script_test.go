@@ -10,6 +10,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 )
@@ -148,7 +149,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 	case "view":
 		s.install(d)
 	case "submit":
-		r := cib.Request{ID: d.CmdArgs[1].Key, Automatic: d.HasArg("automatic")}
+		r := txn.Request{ID: d.CmdArgs[1].Key, Automatic: d.HasArg("automatic")}
 		d.MaybeScanArgs(s.t, "of", &r.View)
 		d.MaybeScanArgs(s.t, "by", &r.User)
 		d.MaybeScanArgs(s.t, "client", &r.Client)
@@ -236,7 +237,7 @@ func TestCore_LargeChangeIsSentOnce(t *testing.T) {
 	for i := range 50 {
 		fmt.Fprintf(&xml, `<tag id="t%d" text="%s"/>`, i, text)
 	}
-	s.step(2, Submit{cib.Request{ID: "a", Ops: []cib.Op{{Kind: cib.Modify, XML: `<tags>` + xml.String() + `</tags>`}}}})
+	s.step(2, Submit{txn.Request{ID: "a", Ops: []cib.Op{{Kind: cib.Modify, XML: `<tags>` + xml.String() + `</tags>`}}}})
 	sent := func(ticks int, kinds ...Kind) (n int) {
 		for range ticks {
 			for id := range s.cores {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/quorum"
 )
@@ -39,7 +41,7 @@ type Event interface{ event() }
 
 // Submit requests a change on behalf of a client of this node. The request's ID must be unique. A request that is
 // repeated with the same ID is applied only once.
-type Submit struct{ Request cib.Request }
+type Submit struct{ Request txn.Request }
 
 // Read requests a CIB that contains all changes that were acknowledged before this event.
 type Read struct{ ID string }
@@ -132,7 +134,7 @@ type Changed struct {
 // By records who requested a change of the CIB, and when.
 type By struct {
 	At int64 `json:"at"` // Unix time in ms, by the DC's clock
-	// These fields are copied from cib.Request.
+	// These fields are copied from txn.Request.
 	User       string   `json:"user,omitempty"`
 	Client     string   `json:"client,omitempty"`
 	Origin     string   `json:"origin,omitempty"`
@@ -178,7 +180,7 @@ type Message struct {
 	Seq     int64             `json:"seq,omitempty"`     // patch, snapshot, settled; ack, fetch: last one applied
 	Durable int64             `json:"durable,omitempty"` // ack: the sender's Core.durableSeq
 	ID      string            `json:"id,omitempty"`      // forward of a read, result, patch: the request id
-	Request *cib.Request      `json:"request,omitempty"` // forward: nil for a read
+	Request *txn.Request      `json:"request,omitempty"` // forward: nil for a read
 	Version cib.Version       `json:"version,omitzero"`  // result, patch
 	Diff    string            `json:"diff,omitempty"`    // patch: empty if the patch only needs an acknowledgement
 	Digest  string            `json:"digest,omitempty"`  // patch of the configuration: digest of the result
@@ -256,11 +258,11 @@ func (s snapshot) encode() []byte {
 // errorsByCode maps the error codes on the wire to the errors that callers test for with errors.Is.
 var errorsByCode = map[string]error{
 	"conflict":  cib.ErrConflict,
-	"denied":    cib.ErrDenied,
+	"denied":    cibacl.ErrDenied,
 	"not-found": cib.ErrNotFound,
 	"exists":    cib.ErrExists,
 	"older":     cib.ErrOlder,
-	"passed":    cib.ErrViewChanged,
+	"passed":    txn.ErrViewChanged,
 	"patch":     cib.ErrPatch,
 	"invalid":   cib.ErrInvalid,
 	"store":     ErrNotStored,

@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/ophistory/ophistorytest"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -106,7 +107,7 @@ func (d *testDC) do(effects []controller.Effect) {
 
 func (d *testDC) change(ops ...cib.Op) {
 	d.t.Helper()
-	next, err := cib.Apply(d.doc, cib.Request{Ops: ops}, "")
+	next, err := txn.Apply(d.doc, txn.Request{Ops: ops}, "")
 	must(d.t, err)
 	d.doc = next
 	d.do(d.c.Document(d.now, next))

@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/peinput"
@@ -27,7 +28,7 @@ type Cluster interface {
 	CachedState() cluster.State
 	Watch() (<-chan cluster.State, func())
 	Document() *cib.Document
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 	Send(ctx context.Context, to uint32, kind string, payload []byte) error
 	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 )
 
@@ -54,7 +55,7 @@ func (s *Starter) Run(ctx context.Context) error {
 type announcer struct {
 	node      ophistory.Node
 	document  func() *cib.Document
-	submit    func(context.Context, cib.Request) error
+	submit    func(context.Context, txn.Request) error
 	isCurrent func(announcedOp) bool
 	run       func(ophistory.Op)
 }
@@ -67,7 +68,7 @@ func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (s
 	for n, o := range batch {
 		ops[n] = o.Op
 	}
-	err := a.submit(ctx, cib.Request{ID: id, View: batch[0].view.String(), Ops: ophistory.PendingChanges(before, a.node, ops, time.Now().Unix())})
+	err := a.submit(ctx, txn.Request{ID: id, View: batch[0].view.String(), Ops: ophistory.PendingChanges(before, a.node, ops, time.Now().Unix())})
 	for n, o := range batch {
 		if err == nil && a.isCurrent(o) {
 			a.run(o.Op)
@@ -75,7 +76,7 @@ func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (s
 		}
 		// Withdraw the announcement, or the DC would wait for the operation. An earlier attempt may have been applied
 		// even if the last one failed.
-		_ = a.submit(ctx, cib.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{ophistory.UndoPending(before, a.node, o.Op)}})
+		_ = a.submit(ctx, txn.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{ophistory.UndoPending(before, a.node, o.Op)}})
 		skipped = append(skipped, o)
 	}
 	return skipped
@@ -83,11 +84,11 @@ func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (s
 
 // submitWithRetry submits a change until it is applied. It returns an error if the change can no longer be applied or
 // ctx ends.
-func (s *Starter) submitWithRetry(ctx context.Context, r cib.Request) error {
+func (s *Starter) submitWithRetry(ctx context.Context, r txn.Request) error {
 	r.Origin, r.Client, r.User = s.opts.Node.Name, "crmd", "hacluster"
 	for {
 		_, err := s.opts.Cluster.Submit(ctx, r)
-		if err == nil || errors.Is(err, cib.ErrViewChanged) || errors.Is(err, cib.ErrNotFound) || ctx.Err() != nil {
+		if err == nil || errors.Is(err, txn.ErrViewChanged) || errors.Is(err, cib.ErrNotFound) || ctx.Err() != nil {
 			return err
 		}
 		s.opts.Log.Warn("failed to record pending operation; retrying", "err", err)

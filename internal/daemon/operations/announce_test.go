@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 )
 
 func TestAnnouncer_WithdrawsAnOperationThatDoesNotBegin(t *testing.T) {
@@ -16,13 +17,13 @@ func TestAnnouncer_WithdrawsAnOperationThatDoesNotBegin(t *testing.T) {
 	}{
 		"announced":                     {nil, true, true},
 		"the view changes afterwards":   {nil, false, false},
-		"a repeated announcement fails": {cib.ErrViewChanged, true, false},
+		"a repeated announcement fails": {txn.ErrViewChanged, true, false},
 	} {
 		doc, began := cib.New("pacemaker-3.9", "3.19.0"), false
 		a := announcer{node: ophistory.Node{ID: "1", Name: "alone"}, document: func() *cib.Document { return doc },
 			isCurrent: func(announcedOp) bool { return test.sameView }, run: func(ophistory.Op) { began = true },
-			submit: func(_ context.Context, r cib.Request) (err error) {
-				doc, err = cib.Apply(doc, r, "")
+			submit: func(_ context.Context, r txn.Request) (err error) {
+				doc, err = txn.Apply(doc, r, "")
 				must(t, err)
 				if r.View == "" {
 					return nil

@@ -14,6 +14,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/daemon/driver"
@@ -25,7 +26,7 @@ type Cluster interface {
 	CachedState() cluster.State
 	HoldsLease() bool
 	Document() *cib.Document
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 	Send(ctx context.Context, to uint32, kind string, payload []byte) error
 	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/replica"
 	"gpcs/internal/daemon/nodesettings"
 	"gpcs/internal/engine/failureoutput"
@@ -111,7 +112,7 @@ func (w *ResultWriter) Run(ctx context.Context) error {
 func (w *ResultWriter) submitResults(ctx context.Context, id string, batch []ophistory.Result) {
 	agent := func(op ophistory.Op) ophistory.Agent { return w.opts.Metadata.Cached(op.Rsc) }
 	for ctx.Err() == nil {
-		r := cib.Request{ID: id, Origin: w.opts.Node.Name, Client: "crmd", User: "hacluster", Automatic: true}
+		r := txn.Request{ID: id, Origin: w.opts.Node.Name, Client: "crmd", User: "hacluster", Automatic: true}
 		doc := w.opts.Cluster.Document()
 		r.Ops = slices.Concat(w.opts.StartState.Changes(doc, batch), remoteStartStates(doc, batch),
 			ophistory.Batch(doc, w.opts.Node, batch, agent, time.Now().Unix()))

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -261,7 +262,7 @@ func TestChanged_DetectsEvents(t *testing.T) {
 	doc := parseCIB(t, "", "")
 	for i, r := range []fence.Record{{ID: "1", Target: "old", CompletedMS: 1}, {ID: "2", Target: "new", CompletedMS: 2},
 		{ID: "3", Target: "past", CompletedMS: 1, Archived: true}, {ID: "4", Target: "gone", Action: fence.Leave, CompletedMS: 4}} {
-		next, err := cib.Apply(doc, cib.Request{Ops: []cib.Op(fence.Append(doc, r))}, "")
+		next, err := txn.Apply(doc, txn.Request{Ops: []cib.Op(fence.Append(doc, r))}, "")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // Held holds the dampened changes whose delay has not expired. The zero value is ready for use.
@@ -25,13 +25,13 @@ type Held struct {
 // group holds the pending changes of one attribute on all nodes. They are applied together when the delay expires.
 type group struct {
 	due     time.Time
-	changes map[string]cib.Request // by node id
+	changes map[string]txn.Request // by node id
 }
 
 // Add records a change, which must have Dampen set. present is the attribute's value in the CIB, or nil if it is not
 // set. A change to the current or already pending value does not extend the delay. A change without a delay only
 // discards the pending change for the same attribute and node, and the caller applies it.
-func (h *Held) Add(now time.Time, r cib.Request, present *string) {
+func (h *Held) Add(now time.Time, r txn.Request, present *string) {
 	d := r.Dampen
 	g := h.waiting[d.Attribute]
 	if d.Milliseconds <= 0 {
@@ -52,7 +52,7 @@ func (h *Held) Add(now time.Time, r cib.Request, present *string) {
 		return
 	}
 	if g == nil {
-		g = &group{changes: map[string]cib.Request{}}
+		g = &group{changes: map[string]txn.Request{}}
 		if h.waiting == nil {
 			h.waiting = map[string]*group{}
 		}
@@ -71,8 +71,8 @@ func equalValues(a, b *string) bool {
 
 // Due removes and returns the changes whose delay has expired. It merges the changes of one attribute into one request,
 // except that requests subject to ACLs stay separate. It drops changes for node IDs for which member returns false.
-func (h *Held) Due(now time.Time, member func(node string) bool) []cib.Request {
-	var due []cib.Request
+func (h *Held) Due(now time.Time, member func(node string) bool) []txn.Request {
+	var due []txn.Request
 	for name, g := range h.waiting {
 		if g.due.After(now) {
 			continue
@@ -80,13 +80,13 @@ func (h *Held) Due(now time.Time, member func(node string) bool) []cib.Request {
 		delete(h.waiting, name)
 		due = append(due, g.requests(member)...)
 	}
-	slices.SortFunc(due, func(a, b cib.Request) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(due, func(a, b txn.Request) int { return strings.Compare(a.ID, b.ID) })
 	return due
 }
 
-func (g *group) requests(member func(string) bool) []cib.Request {
-	var merged *cib.Request
-	var all []cib.Request
+func (g *group) requests(member func(string) bool) []txn.Request {
+	var merged *txn.Request
+	var all []txn.Request
 	for node, r := range g.changes {
 		if !member(node) {
 			continue

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 )
 
-func change(node, v string, as *cib.Caller) cib.Request {
-	r := cib.Request{ID: node + "=" + v, As: as, Ops: []cib.Op{{Path: node + "=" + v}},
-		Dampen: &cib.Dampen{Attribute: "pingd", Node: node, Value: &v, Milliseconds: 5000}}
+func change(node, v string, as *cibacl.Caller) txn.Request {
+	r := txn.Request{ID: node + "=" + v, As: as, Ops: []cib.Op{{Path: node + "=" + v}},
+		Dampen: &txn.Dampen{Attribute: "pingd", Node: node, Value: &v, Milliseconds: 5000}}
 	if v == "" {
 		r.Dampen.Value = nil
 	}
@@ -59,7 +61,7 @@ func TestHeld_AppliesChangesOfAllNodesTogether(t *testing.T) {
 	h.Add(at(20), change("1", "0", nil), &old)
 	h.Add(at(21), change("1", "100", nil), &old)
 	h.Add(at(22), change("3", "", nil), &old)
-	h.Add(at(22), change("4", "7", &cib.Caller{User: "joe"}), nil)
+	h.Add(at(22), change("4", "7", &cibacl.Caller{User: "joe"}), nil)
 	h.Add(at(22), change("5", "", nil), nil) // removal of an attribute that is not set
 	if got := ops(at(30), func(node string) bool { return node != "3" }); !slices.Equal(got, []string{"1=100", "4=7"}) {
 		t.Errorf("changes due at 30s = %q, want 1=100 and 4=7", got)

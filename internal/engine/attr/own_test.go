@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // A daemon restart must be invisible to agents: the promoted database keeps its promotion score and stays promoted.
@@ -49,7 +50,7 @@ func TestOwn_RestoresAttributesAfterPartition(t *testing.T) {
 		if restored == nil {
 			return ""
 		}
-		changed, err := cib.Apply(doc, cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(restored))}}}, "")
+		changed, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(restored))}}}, "")
 		if err != nil {
 			t.Fatal(err)
 		}

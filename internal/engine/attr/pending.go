@@ -5,7 +5,7 @@ import (
 	"maps"
 	"time"
 
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // writeGrace is how long after its delay a change may take to reach a node's copy of the CIB.
@@ -28,7 +28,7 @@ type pendingChange struct {
 
 // Add records a change with or without a delay, and reports whether that altered the pending changes. present is the
 // attribute's value in the CIB, or nil if it is not set.
-func (p *Pending) Add(now time.Time, d cib.Dampen, present *string) bool {
+func (p *Pending) Add(now time.Time, d txn.Dampen, present *string) bool {
 	maps.DeleteFunc(p.changes, func(_ pendingKey, c *pendingChange) bool { return !now.Before(c.expiresAt) })
 	key := pendingKey{d.Node, d.Attribute}
 	old := p.changes[key]

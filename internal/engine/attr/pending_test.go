@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 func TestPending_ShowsChangeUntilItIsWrittenOrLost(t *testing.T) {
@@ -32,7 +32,7 @@ func TestPending_ShowsChangeUntilItIsWrittenOrLost(t *testing.T) {
 		{30, "delayed", "1", new("slow"), true, "map[1:map[#pending-link:slow]]"},
 	} {
 		now, shared := start.Add(time.Duration(step.second)*time.Second), false
-		switch d := (cib.Dampen{Node: step.node, Attribute: "link", Value: step.value}); step.event {
+		switch d := (txn.Dampen{Node: step.node, Attribute: "link", Value: step.value}); step.event {
 		case "delayed":
 			d.Milliseconds = 10000
 			fallthrough

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 )
 
@@ -65,7 +66,7 @@ func TestBootstrapOptions_WritesOnce(t *testing.T) {
 	if own == nil {
 		t.Fatal("bootstrapOptions() = nil, want operations")
 	}
-	doc, err := cib.Apply(doc, cib.Request{Ops: own}, "")
+	doc, err := txn.Apply(doc, txn.Request{Ops: own}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 )
 
 func TestActionLimit(t *testing.T) {
@@ -48,7 +49,7 @@ func withOption(t *testing.T, option string) *cib.Document {
 	if name == "" {
 		return doc
 	}
-	doc, err := cib.Apply(doc, cib.Request{Ops: []cib.Op{setOption(name, value)}}, "")
+	doc, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{setOption(name, value)}}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

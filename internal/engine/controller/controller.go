@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
@@ -173,7 +174,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 	if c.syncSeq == seq {
 		c.syncSeq = 0
 	}
-	if err != nil && !errors.Is(err, cib.ErrViewChanged) {
+	if err != nil && !errors.Is(err, txn.ErrViewChanged) {
 		c.log(c.transitionNum, "failed to update the CIB: "+err.Error())
 		c.notBefore = now.Add(retryDelay)
 	}
@@ -222,10 +223,10 @@ func (c *Controller) flushEffects() []Effect {
 // partitioned DC may receive the other partition's CIB before the view that goes with it. The changes that it derives
 // from that CIB must not reach the next DC.
 func (c *Controller) submitInView(ops ...cib.Op) int {
-	return c.submitRequest(step{}, cib.Request{View: c.ballot(), Ops: ops})
+	return c.submitRequest(step{}, txn.Request{View: c.ballot(), Ops: ops})
 }
 
-// ballot returns the value of cib.Request.View for the current view.
+// ballot returns the value of txn.Request.View for the current view.
 func (c *Controller) ballot() string { return fmt.Sprintf("%d.%d", c.view.Number, c.view.Self) }
 
 // resetDCState discards all state that only a DC has.
@@ -273,7 +274,7 @@ func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 	// The other changes refer to nodes by ID, so they are derived from the result of a renumbering.
 	renumbering := renumberChanges(c.doc, c.view)
 	if renumbering != nil && c.mayAttempt(now, renumbering[:1]) {
-		c.syncSeq = c.submitRequest(step{}, cib.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering})
+		c.syncSeq = c.submitRequest(step{}, txn.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering})
 		return
 	}
 	var config []cib.Op

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory/ophistorytest"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 )
 
@@ -104,7 +105,7 @@ func (b *testBed) endPause() {
 // change applies operations to the CIB and passes the new version to the controller.
 func (b *testBed) change(ops ...cib.Op) {
 	b.t.Helper()
-	next, err := cib.Apply(b.doc, cib.Request{Ops: ops}, "")
+	next, err := txn.Apply(b.doc, txn.Request{Ops: ops}, "")
 	if err != nil {
 		b.t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
 
@@ -14,7 +15,7 @@ type Effect interface{ effect() }
 // Submit tells the caller to submit a CIB change, and to pass the outcome to Controller.Submitted with the same Seq.
 type Submit struct {
 	Seq     int
-	Request cib.Request
+	Request txn.Request
 }
 
 // Execute tells the caller to send an action to a node. The result of a resource action arrives through the CIB. If

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // renew writes a ticket renewal as the booth daemon does. ahead is the offset of the daemon's clock.
@@ -75,7 +76,7 @@ func TestTicket_LastMomentRenewalIsKept(t *testing.T) {
 		t.Fatalf("submits = %v, want one revocation", b.held)
 	}
 	b.renew(0, 20*time.Second)
-	if _, err := cib.Apply(b.doc, b.held[0].Request, ""); err == nil {
+	if _, err := txn.Apply(b.doc, b.held[0].Request, ""); err == nil {
 		t.Error("the revocation applies to the renewed ticket, want an error")
 	}
 }

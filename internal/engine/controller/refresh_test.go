@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 const withHistory = `<cib><configuration><resources>
@@ -57,7 +58,7 @@ func TestForget(t *testing.T) {
 		if fmt.Sprint(got) != c.want {
 			t.Errorf("%s: Forget() = %v, want %s", name, got, c.want)
 		}
-		if next, err := cib.Apply(doc, cib.Request{Ops: ops}, ""); err != nil {
+		if next, err := txn.Apply(doc, txn.Request{Ops: ops}, ""); err != nil {
 			t.Errorf("%s: applying the operations failed: %v", name, err)
 		} else if left, _, _ := Forget(next, 0, c.r); len(left) > 0 {
 			t.Errorf("%s: a second Forget() = %v, want none", name, left)
@@ -88,7 +89,7 @@ func TestForget_KeepsFailCountsOfOtherOperations(t *testing.T) {
 		if err != nil {
 			t.Fatalf("Forget(%+v) failed: %v", r, err)
 		}
-		next, err := cib.Apply(doc, cib.Request{Ops: ops}, "")
+		next, err := txn.Apply(doc, txn.Request{Ops: ops}, "")
 		if err != nil {
 			t.Fatalf("Forget(%+v): applying the operations failed: %v", r, err)
 		}

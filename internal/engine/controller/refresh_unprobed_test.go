@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 func TestForget_KeepsActiveResourcesThatAreNotProbed(t *testing.T) {
@@ -43,7 +44,7 @@ func TestForget_KeepsActiveResourcesThatAreNotProbed(t *testing.T) {
 		}
 		_, ops, err := Forget(doc, 0, Refresh{Resource: "a"})
 		if err == nil {
-			doc, err = cib.Apply(doc, cib.Request{Ops: ops}, "")
+			doc, err = txn.Apply(doc, txn.Request{Ops: ops}, "")
 		}
 		if err != nil {
 			t.Fatalf("%s: %v", tc.name, err)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // A node's ID in corosync.conf can change while the CIB is kept, for example if a tool numbers the nodes by position or
@@ -98,7 +99,7 @@ func renumber(elements []*cib.Element, v View) (result []*cib.Element, changed b
 // ID while the change cannot be stored.
 func renumbered(doc *cib.Document, v View) (*cib.Document, error) {
 	if ops := renumberChanges(doc, v); ops != nil {
-		return cib.Apply(doc, cib.Request{Ops: ops}, "")
+		return txn.Apply(doc, txn.Request{Ops: ops}, "")
 	}
 	return doc, nil
 }

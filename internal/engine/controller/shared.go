@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // shared is the state that the Controller and its fenceCoordinator have in common:
@@ -28,10 +29,10 @@ func (c *shared) log(number int, text string) {
 
 // submit emits a Submit effect and returns its sequence number. The outcome confirms or fails the given step.
 func (c *shared) submit(confirms step, ops ...cib.Op) int {
-	return c.submitRequest(confirms, cib.Request{Ops: ops})
+	return c.submitRequest(confirms, txn.Request{Ops: ops})
 }
 
-func (c *shared) submitRequest(confirms step, r cib.Request) int {
+func (c *shared) submitRequest(confirms step, r txn.Request) int {
 	c.seq++
 	c.pending[c.seq] = confirms
 	r.ID, r.Client, r.User = fmt.Sprintf("%s-%d", c.cfg.UUID, c.seq), "crmd", "hacluster"

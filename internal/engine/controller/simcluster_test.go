@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/ophistory/ophistorytest"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/sched"
 
@@ -216,7 +217,7 @@ func (s *simCluster) do(effects []controller.Effect) {
 
 func (s *simCluster) change(ops ...cib.Op) {
 	s.t.Helper()
-	next, err := cib.Apply(s.doc, cib.Request{Ops: ops}, "")
+	next, err := txn.Apply(s.doc, txn.Request{Ops: ops}, "")
 	if err != nil {
 		s.t.Fatal(err)
 	}

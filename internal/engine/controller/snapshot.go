@@ -9,6 +9,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
@@ -67,7 +69,7 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	for _, state := range status.ChildElements() {
 		switch state.Tag {
 		case "node_state":
-		case fence.HistoryTag, cib.UnconfirmedTag, cib.RebootTag, cib.NewNodesTag: // irrelevant to scheduling
+		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, cib.NewNodesTag: // irrelevant to scheduling
 			continue
 		default:
 			s.otherStatus += string(cib.Print(state))

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 func TestSnapshot_IncrementalEqualsFresh(t *testing.T) {
@@ -26,7 +27,7 @@ func TestSnapshot_IncrementalEqualsFresh(t *testing.T) {
 					</lrm_resource></lrm_resources></lrm></node_state></status>`, rsc, task, call)}
 			}
 			var err error
-			if doc, err = cib.Apply(doc, cib.Request{Ops: []cib.Op{op}}, ""); err != nil {
+			if doc, err = txn.Apply(doc, txn.Request{Ops: []cib.Op{op}}, ""); err != nil {
 				t.Fatal(err)
 			}
 			doc.Share()

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/transition"
 )
 
@@ -71,7 +72,7 @@ func TestFencing_LastNodeCompletesRebootsWithoutQuorum(t *testing.T) {
 }
 
 func TestController_ConfirmsViewBeforeTakeover(t *testing.T) {
-	for _, result := range []error{nil, cib.ErrViewChanged} {
+	for _, result := range []error{nil, txn.ErrViewChanged} {
 		b := newTestBed(t)
 		b.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="cib-bootstrap-options">` +
 			`<nvpair id="a" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>`})

@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cluster"
 )
@@ -23,7 +24,7 @@ const backlog = 256
 type Cluster interface {
 	CachedState() cluster.State
 	Document() *cib.Document
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 }
 
 // Journal is the part of runner.Runner that a Writer uses.
@@ -120,7 +121,7 @@ func (w *Writer) store(ctx context.Context, r ophistory.Result, text string) {
 		return
 	}
 	w.requests++
-	request := cib.Request{ID: fmt.Sprintf("%s-output-%d", w.opts.UUID, w.requests), Origin: w.opts.Node.Name, Client: "crmd", User: "hacluster", Ops: ops}
+	request := txn.Request{ID: fmt.Sprintf("%s-output-%d", w.opts.UUID, w.requests), Origin: w.opts.Node.Name, Client: "crmd", User: "hacluster", Ops: ops}
 	if _, err := w.opts.Cluster.Submit(ctx, request); err != nil {
 		w.opts.Log.Debug("failed to store the output of a failed operation", "rsc", r.Op.Rsc.ID, "err", err)
 	}

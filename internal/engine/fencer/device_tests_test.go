@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
 
@@ -85,7 +86,7 @@ func TestCore_NoTestThatCouldDisturb(t *testing.T) {
 		}},
 		"fencing pending": {monitoredBoard, func(c *testCluster, _ *fence.MonitorRun) {
 			var err error
-			if c.doc, err = cib.Apply(c.doc, cib.Request{Ops: []cib.Op{fence.MarkPending(fence.Record{ID: "r", Target: "n3", Action: fence.Off})}}, ""); err != nil {
+			if c.doc, err = txn.Apply(c.doc, txn.Request{Ops: []cib.Op{fence.MarkPending(fence.Record{ID: "r", Target: "n3", Action: fence.Off})}}, ""); err != nil {
 				t.Fatal(err)
 			}
 		}},

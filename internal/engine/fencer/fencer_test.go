@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/fence"
 )
@@ -66,7 +67,7 @@ const bannedOnN1 = `<rsc_location id="l" rsc="board" node="n1" score="-INFINITY"
 // modifiedCIB returns the CIB with xml merged into it.
 func (c *testCluster) modifiedCIB(xml string) *cib.Document {
 	c.t.Helper()
-	doc, err := cib.Apply(c.doc, cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: xml}}}, "")
+	doc, err := txn.Apply(c.doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: xml}}}, "")
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 )
 
 // A core caches its earliest delayed job and the histories that it has read. It must behave like a core whose caches
@@ -40,7 +41,7 @@ func TestCore_CachesDoNotChangeEffects(t *testing.T) {
 			}
 		}
 		change := func(ops ...cib.Op) {
-			if doc, err = cib.Apply(doc, cib.Request{Ops: ops}, ""); err != nil {
+			if doc, err = txn.Apply(doc, txn.Request{Ops: ops}, ""); err != nil {
 				t.Fatal(err)
 			}
 			doc.Share()

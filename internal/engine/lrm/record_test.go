@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 )
 
 // testNode drives a core for the resource "db" and keeps what survives a daemon restart.
@@ -95,7 +96,7 @@ func (n *testNode) deliverCIB(results ...ophistory.Result) {
 		`<status><node_state id="1" crmd="online" incarnation="%s" fenced="%s"/></status></cib>`, n.config, life, n.fenced))
 	if err == nil && len(results) > 0 {
 		ops := ophistory.Batch(doc, ophistory.Node{ID: "1", Name: "n1"}, results, func(ophistory.Op) ophistory.Agent { return ophistory.Agent{} }, 0)
-		doc, err = cib.Apply(doc, cib.Request{Ops: ops}, "")
+		doc, err = txn.Apply(doc, txn.Request{Ops: ops}, "")
 	}
 	if err != nil {
 		n.t.Fatal(err)

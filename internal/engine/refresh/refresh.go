@@ -12,14 +12,16 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 )
 
 // Cluster is the part of cluster.Cluster that a Service uses.
 type Cluster interface {
 	Read(context.Context) (*cib.Document, error)
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 }
 
 // Options configures a Service.
@@ -41,7 +43,7 @@ func (s *Service) Refresh(ctx context.Context, r api.RefreshRequest) error {
 	if err != nil {
 		return err
 	}
-	visible, err := doc.Readable(option.Restricted(doc, r.As))
+	visible, err := cibacl.Readable(doc, option.Restricted(doc, r.As))
 	if err != nil {
 		return err
 	}
@@ -54,9 +56,9 @@ func (s *Service) Refresh(ctx context.Context, r api.RefreshRequest) error {
 		return nil
 	}
 	if visible != doc && slices.ContainsFunc(gone, func(g controller.Forgotten) bool { return isHidden(doc, visible, g.Resource) }) {
-		return cib.ErrDenied
+		return cibacl.ErrDenied
 	}
-	_, err = s.opts.Cluster.Submit(ctx, cib.Request{Origin: s.opts.NodeName, Client: "crm_resource", User: cmp.Or(r.User, "root"), As: r.As,
+	_, err = s.opts.Cluster.Submit(ctx, txn.Request{Origin: s.opts.NodeName, Client: "crm_resource", User: cmp.Or(r.User, "root"), As: r.As,
 		Command: r.Command, Reason: r.Reason, Ops: ops})
 	if err != nil {
 		return err

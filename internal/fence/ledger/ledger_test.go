@@ -6,13 +6,14 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence"
 )
 
 func add(t *testing.T, doc *cib.Document, id string) *cib.Document {
 	t.Helper()
 	r := fence.Chain(fence.Record{ID: id, Target: "n1", Action: fence.Off, State: fence.Success}, fence.LastHash(fence.Records(doc)))
-	next, err := cib.Apply(doc, cib.Request{Ops: fence.Append(doc, r)}, "")
+	next, err := txn.Apply(doc, txn.Request{Ops: fence.Append(doc, r)}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

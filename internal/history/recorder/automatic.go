@@ -10,7 +10,7 @@ import (
 // automaticRetryInterval is the time between two attempts to end an override or to roll back a change.
 const automaticRetryInterval = 3 * time.Second
 
-// automaticBasis returns the CIB on which an expiry or a rollback is based, and the value for cib.Request.View. The
+// automaticBasis returns the CIB on which an expiry or a rollback is based, and the value for txn.Request.View. The
 // decision depends on which nodes the CIB shows as absent. The function therefore returns false unless this node has
 // quorum and the DC has recorded the loss of every node outside the view.
 func automaticBasis(c Cluster) (doc *cib.Document, view string, ok bool) {

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/txn"
 )
 
 // expirer removes temporary overrides (set with --for) when they expire. Every member tracks the deadlines, but only
@@ -74,7 +75,7 @@ func (x *expirer) endOverdue(ctx context.Context) {
 	switch _, err := x.opts.Cluster.Submit(ctx, request); {
 	case err == nil:
 		x.opts.Log.Info("override expired", "change", request.Command, "user", request.User)
-	case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict) && !errors.Is(err, cib.ErrViewChanged):
+	case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict) && !errors.Is(err, txn.ErrViewChanged):
 		x.opts.Log.Warn("failed to remove an expired override; retrying", "change", request.Command, "err", err)
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/replica"
@@ -36,7 +37,7 @@ type Cluster interface {
 	State() cluster.State
 	CachedState() cluster.State
 	Document() *cib.Document
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 

@@ -9,6 +9,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/redact"
+	"gpcs/internal/cib/txn"
+	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/history"
 )
 
@@ -29,7 +31,7 @@ type snapshot struct {
 
 // updateRollback starts, restarts or stops the rollback timer for a new CIB. records describes the change.
 func (r *Recorder) updateRollback(before, after *cib.Document, records []history.Record) {
-	p, unconfirmed := &r.pending, after.Unconfirmed()
+	p, unconfirmed := &r.pending, unconfirmed.Read(after)
 	if unconfirmed == nil || unconfirmed.Failed != "" {
 		if p.cancel != nil {
 			p.cancel()
@@ -76,7 +78,7 @@ func (r *Recorder) rollBackAfter(ctx context.Context, delay time.Duration, chang
 		if !ok || attempt == 0 && !r.opts.Cluster.CachedState().IsDC() {
 			continue
 		}
-		unconfirmed := doc.Unconfirmed()
+		unconfirmed := unconfirmed.Read(doc)
 		if unconfirmed == nil || unconfirmed.Failed != "" || !slices.Equal(unconfirmed.Changes, changeIDs) {
 			return
 		}
@@ -99,7 +101,7 @@ type rollbackHold struct {
 
 // RollbackHold returns the condition for which the overdue rollback of u is waiting, or "". It is safe for concurrent
 // use.
-func (r *Recorder) RollbackHold(u *cib.Unconfirmed) string {
+func (r *Recorder) RollbackHold(u *unconfirmed.Record) string {
 	if h := r.rollbackHold.Load(); h != nil && slices.Equal(h.changeIDs, u.Changes) {
 		return h.condition
 	}
@@ -108,8 +110,8 @@ func (r *Recorder) RollbackHold(u *cib.Unconfirmed) string {
 
 // rollbackRequest returns the request that rolls back the changes, or that records why they cannot be rolled back. If the
 // rollback must wait, it returns the result of override.Hold instead.
-func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapshots map[string]snapshot) (_ cib.Request, hold string) {
-	req := cib.Request{Origin: r.opts.NodeName, Client: "gpcs", User: "hacluster", Base: doc.Base(), Automatic: true,
+func (r *Recorder) rollbackRequest(doc *cib.Document, u *unconfirmed.Record, snapshots map[string]snapshot) (_ txn.Request, hold string) {
+	req := txn.Request{Origin: r.opts.NodeName, Client: "gpcs", User: "hacluster", Base: doc.Base(), Automatic: true,
 		Reason: "not confirmed by " + u.Until.Format(time.TimeOnly)}
 	reverted, err := r.revertChanges(doc, u, snapshots)
 	if err != nil {
@@ -119,17 +121,17 @@ func (r *Recorder) rollbackRequest(doc *cib.Document, u *cib.Unconfirmed, snapsh
 		return req, ""
 	}
 	if hold := override.Hold(doc, reverted, time.Now()); hold != "" {
-		return cib.Request{}, hold
+		return txn.Request{}, hold
 	}
 	r.opts.Log.Warn("rolling back unconfirmed changes", "changes", u.Changes, "command",
 		redact.FromCIB(doc, r.builder.Private).Command(u.Command))
 	req.Command, req.Undoes = "pcs undo "+u.Numbers(" "), u.Changes
-	req.Ops = append([]cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, reverted)))}}, cib.ClearUnconfirmedOps()...)
+	req.Ops = append([]cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, reverted)))}}, unconfirmed.ClearOps()...)
 	return req, ""
 }
 
 // revertChanges returns a copy of doc without the unconfirmed changes. It reverts the newest change first.
-func (r *Recorder) revertChanges(doc *cib.Document, u *cib.Unconfirmed, snapshots map[string]snapshot) (*cib.Document, error) {
+func (r *Recorder) revertChanges(doc *cib.Document, u *unconfirmed.Record, snapshots map[string]snapshot) (*cib.Document, error) {
 	h, err := r.readChanges(u.Until.Add(-u.Within).AddDate(0, 0, -1), time.Now().AddDate(0, 0, 1))
 	if err != nil {
 		// With snapshots, the history is needed only to name conflicting changes.

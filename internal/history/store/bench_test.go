@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/history"
 )
 
@@ -27,7 +28,7 @@ func BenchmarkChange(b *testing.B) {
 	at := day.UnixMilli()
 	for n := 1; b.Loop(); n++ {
 		at += 10
-		next, err := cib.Apply(doc, cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<nodes><node id="1" uname="n%d"/></nodes>`, at)}}}, "")
+		next, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(`<nodes><node id="1" uname="n%d"/></nodes>`, at)}}}, "")
 		if err != nil {
 			b.Fatal(err)
 		}

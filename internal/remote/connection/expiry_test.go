@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 )
 
 // withHistory passes the core a CIB in which the resource a has the given results on r1.
@@ -14,7 +15,7 @@ func (k *fixture) withHistory(results ...ophistory.Result) {
 	doc := cib.New("pacemaker-3.9", "3.16.1")
 	for _, r := range results {
 		var err error
-		if doc, err = cib.Apply(doc, cib.Request{Ops: ophistory.Changes(doc, ophistory.Node{}, r, ophistory.Agent{}, 1)}, ""); err != nil {
+		if doc, err = txn.Apply(doc, txn.Request{Ops: ophistory.Changes(doc, ophistory.Node{}, r, ophistory.Agent{}, 1)}, ""); err != nil {
 			k.t.Fatal(err)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/remote/wire"
 )
 
@@ -40,7 +41,7 @@ func TestProxy_ACLsApplyToRemoteNode(t *testing.T) {
 		for _, c := range [][3]string{{"attrd", "768", update}, {"attrd", "768", private}, {"attrd", "768", dampened},
 			{"attrd", "768", clear}, {"crmd", "256", refresh}} {
 			_, err := wire.ParseCIBReply(wire.Payload(newRestricted().request(c[0], c[1], c[2])[0]))
-			if role.write && err != nil || !role.write && !errors.Is(err, cib.ErrDenied) {
+			if role.write && err != nil || !role.write && !errors.Is(err, cibacl.ErrDenied) {
 				t.Errorf("role %s: result of %s = %v, want success: %t", role.kind, c[2], err, role.write)
 			}
 		}

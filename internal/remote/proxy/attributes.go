@@ -7,7 +7,9 @@ import (
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/remote/wire"
 )
@@ -15,7 +17,7 @@ import (
 // attributes handles a request for pacemaker-attrd. Its clients are attrd_updater and crm_failcount, and for transient
 // attributes crm_attribute and crm_master.
 func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
-	changes, queue := []func(Facts) (cib.Request, error){noChange}, r.node
+	changes, queue := []func(Facts) (txn.Request, error){noChange}, r.node
 	switch wire.Attr(msg, "task") {
 	case "query":
 		p.respond(r, attributeValues(f, r.node, msg))
@@ -25,10 +27,10 @@ func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
 			queue += " attributes" // the node's other changes may wait for the end of an outage
 		}
 		for _, name := range attributeNames(f, r.node, msg) {
-			changes = append(changes, func(f Facts) (cib.Request, error) { return r.setAttribute(f, name, msg), nil })
+			changes = append(changes, func(f Facts) (txn.Request, error) { return r.setAttribute(f, name, msg), nil })
 		}
 	case "clear-failure":
-		changes = append(changes, func(f Facts) (cib.Request, error) { return r.clearFailures(f, msg) })
+		changes = append(changes, func(f Facts) (txn.Request, error) { return r.clearFailures(f, msg) })
 	}
 	var refused error
 	for i, c := range changes {
@@ -46,7 +48,7 @@ func (p *Proxy) attributes(f Facts, r request, msg *cib.Element) {
 func waitsForCluster(msg *cib.Element) bool { return wire.Attr(msg, "attr_sync_point") != "" }
 
 // noChange builds an empty CIB request. It is used for requests that modify no value, such as a refresh or a new delay.
-func noChange(Facts) (cib.Request, error) { return cib.Request{}, nil }
+func noChange(Facts) (txn.Request, error) { return txn.Request{}, nil }
 
 // targetHost returns the node that an attribute request refers to. The default is the requesting node.
 func targetHost(node string, msg *cib.Element) string {
@@ -74,10 +76,10 @@ func attributeNames(f Facts, node string, msg *cib.Element) []string {
 	return transient(f.Doc, targetHost(node, msg)).Named(f.Private.In(f.Doc), names)
 }
 
-func (s *session) setAttribute(f Facts, name string, msg *cib.Element) cib.Request {
+func (s *session) setAttribute(f Facts, name string, msg *cib.Element) txn.Request {
 	place := transient(f.Doc, targetHost(s.node, msg))
 	if place.NodeID == "" || name == "" {
-		return cib.Request{}
+		return txn.Request{}
 	}
 	var to *string
 	if a := msg.SelectAttr("attr_value"); a != nil {
@@ -99,7 +101,7 @@ func attributeValues(f Facts, node string, msg *cib.Element) *cib.Element {
 	if msg.SelectAttr("attr_host") != nil {
 		only = targetHost(node, msg)
 	}
-	doc, err := f.Private.In(f.Doc).Readable(option.Restricted(f.Doc, &cib.Caller{User: node}))
+	doc, err := cibacl.Readable(f.Private.In(f.Doc), option.Restricted(f.Doc, &cibacl.Caller{User: node}))
 	if err != nil { // the ACLs hide everything from the remote node
 		return reply
 	}
@@ -121,7 +123,7 @@ func attributeValues(f Facts, node string, msg *cib.Element) *cib.Element {
 }
 
 // clearFailures returns the change that clears the fail counts of one or all resources, on one or all nodes.
-func (s *session) clearFailures(f Facts, msg *cib.Element) (cib.Request, error) {
+func (s *session) clearFailures(f Facts, msg *cib.Element) (txn.Request, error) {
 	rsc, operation := ".+", ".+"
 	if name := wire.Attr(msg, "attr_resource"); name != "" {
 		rsc = regexp.QuoteMeta(name) + "(:[0-9]+)?"
@@ -132,7 +134,7 @@ func (s *session) clearFailures(f Facts, msg *cib.Element) (cib.Request, error) 
 	}
 	names, err := regexp.Compile("^(fail-count|last-failure)-" + rsc + "#" + operation + "$")
 	if err != nil {
-		return cib.Request{}, err
+		return txn.Request{}, err
 	}
 	r := s.change(f, nil)
 	for _, state := range cib.NodeStates(f.Doc) {

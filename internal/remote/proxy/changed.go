@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/remote/wire"
 )
@@ -43,12 +44,12 @@ func (p *Proxy) Changed(doc *cib.Document) []Effect {
 // diffNotification returns the notification for a CIB change, limited to what the node's ACLs allow it to read. It
 // returns nil if the node may read nothing.
 func diffNotification(old, next *cib.Document, node string) *cib.Element {
-	as := &cib.Caller{User: node}
-	old, err := old.Readable(option.Restricted(old, as))
+	as := &cibacl.Caller{User: node}
+	old, err := cibacl.Readable(old, option.Restricted(old, as))
 	if err != nil {
 		return nil
 	}
-	if next, err = next.Readable(option.Restricted(next, as)); err != nil {
+	if next, err = cibacl.Readable(next, option.Restricted(next, as)); err != nil {
 		return nil
 	}
 	m := cib.NewElement("notify", "t", "cib_notify", "subt", "cib_diff_notify", wire.CIBOp, "cib_modify", "cib_rc", "0")

@@ -3,6 +3,7 @@ package proxy
 import (
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/remote/wire"
 )
@@ -25,7 +26,7 @@ func (p *Proxy) document(f Facts, r request, msg *cib.Element) {
 	case op == "" && msg.Tag == "nothing":
 		p.respond(r, cib.NewElement("ack"))
 	case r.server == "cib_ro":
-		p.replyCIB(r, msg, nil, cib.ErrDenied)
+		p.replyCIB(r, msg, nil, cibacl.ErrDenied)
 	default:
 		p.edit(f, r, msg)
 	}
@@ -57,7 +58,7 @@ func requestTarget(msg *cib.Element) (section, path string) {
 
 // query returns the requested part of the CIB, limited to what the node's ACLs allow it to read.
 func query(f Facts, node string, msg *cib.Element) (*cib.Element, error) {
-	doc, err := f.Doc.Readable(option.Restricted(f.Doc, &cib.Caller{User: node}))
+	doc, err := cibacl.Readable(f.Doc, option.Restricted(f.Doc, &cibacl.Caller{User: node}))
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/remote/wire"
@@ -120,13 +122,13 @@ func (p *Proxy) forget(now time.Time, f Facts, r request, msg *cib.Element) {
 		refresh.Node = wire.Attr(data, "on_node")
 		refresh.Resource, _, _ = strings.Cut(wire.Attr(data.SelectElement("primitive"), "id"), ":")
 	}
-	p.submit(f, r.node, func(f Facts) (cib.Request, error) {
+	p.submit(f, r.node, func(f Facts) (txn.Request, error) {
 		_, ops, err := controller.Forget(f.Doc, now.Unix(), refresh)
 		if errors.Is(err, cib.ErrNotFound) {
-			return cib.Request{}, nil
+			return txn.Request{}, nil
 		}
 		if err != nil {
-			return cib.Request{}, errors.Join(cib.ErrInvalid, err)
+			return txn.Request{}, errors.Join(cib.ErrInvalid, err)
 		}
 		return r.change(f, ops), nil
 	}, func(f Facts, err error) {
@@ -137,8 +139,8 @@ func (p *Proxy) forget(now time.Time, f Facts, r request, msg *cib.Element) {
 }
 
 // change returns a CIB request on behalf of the remote node. The request is subject to that node's ACLs.
-func (s *session) change(f Facts, ops []cib.Op) cib.Request {
-	return cib.Request{Origin: f.Node, Client: s.client, User: s.node, As: &cib.Caller{User: s.node}, Ops: ops}
+func (s *session) change(f Facts, ops []cib.Op) txn.Request {
+	return txn.Request{Origin: f.Node, Client: s.client, User: s.node, As: &cibacl.Caller{User: s.node}, Ops: ops}
 }
 
 // handleShutdown handles a remote node's shutdown request by setting its shutdown attribute, which makes the cluster
@@ -155,9 +157,9 @@ func (p *Proxy) handleShutdown(now time.Time, f Facts, node string) {
 		respond(wire.ShutdownNack)
 		return
 	}
-	p.submit(f, node, func(f Facts) (cib.Request, error) {
+	p.submit(f, node, func(f Facts) (txn.Request, error) {
 		ops := []cib.Op{attr.Set(node, "shutdown", strconv.FormatInt(now.Unix(), 10))}
-		return cib.Request{Origin: f.Node, Client: "crmd", User: "hacluster", Ops: ops}, nil
+		return txn.Request{Origin: f.Node, Client: "crmd", User: "hacluster", Ops: ops}, nil
 	}, func(_ Facts, err error) {
 		if err != nil {
 			respond(wire.ShutdownNack)

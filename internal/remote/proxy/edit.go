@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/remote/wire"
 )
@@ -20,19 +21,19 @@ var edits = map[string]string{
 // edit handles a request that changes the CIB.
 func (p *Proxy) edit(f Facts, r request, msg *cib.Element) {
 	dryRun := wire.Int(msg, wire.CIBOptions)&wire.DryRun != 0
-	p.submit(f, r.node, func(f Facts) (cib.Request, error) {
+	p.submit(f, r.node, func(f Facts) (txn.Request, error) {
 		ops, base, err := operations(f.Doc, msg)
 		if err != nil {
-			return cib.Request{}, err
+			return txn.Request{}, err
 		}
 		change := r.change(f, ops)
 		change.Base = base
-		next, err := cib.Apply(f.Doc, cib.Request{Ops: ops}, "")
+		next, err := txn.Apply(f.Doc, txn.Request{Ops: ops}, "")
 		switch {
 		case err == nil && configChanged(f.Doc, next) && crmtools.Nonconforming(f.Doc, next) != nil:
-			return cib.Request{}, wire.ErrNonconforming
+			return txn.Request{}, wire.ErrNonconforming
 		case dryRun:
-			return cib.Request{}, err
+			return txn.Request{}, err
 		}
 		return change, nil // any other error is detected when the change is applied to the latest CIB
 	}, func(_ Facts, err error) {
@@ -105,7 +106,7 @@ func transactionOps(doc *cib.Document, requests []*cib.Element) (all []cib.Op, b
 		if err != nil {
 			return nil, nil, err
 		}
-		if doc, err = cib.Apply(doc, cib.Request{Ops: ops}, ""); err != nil {
+		if doc, err = txn.Apply(doc, txn.Request{Ops: ops}, ""); err != nil {
 			return nil, nil, err
 		}
 		if all = slices.Concat(all, ops); on != nil {

@@ -3,6 +3,7 @@ package proxy
 import (
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // Facts is the router's view of the cluster, from which responses are computed.
@@ -34,7 +35,7 @@ type Answer struct {
 // Proxy.Submitted with ID, because later changes in the same queue wait for it.
 type Submit struct {
 	ID      int
-	Request cib.Request
+	Request txn.Request
 }
 
 func (Answer) effect() {}

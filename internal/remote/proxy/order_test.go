@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/wire"
 )
 
@@ -62,7 +63,7 @@ func TestProxy_WaitingClientGetsOneResponse(t *testing.T) {
 			i := random.IntN(len(inFlight))
 			s := inFlight[i]
 			inFlight = slices.Delete(inFlight, i, i+1)
-			next, err := cib.Apply(b.f.Doc, s.Request, "")
+			next, err := txn.Apply(b.f.Doc, s.Request, "")
 			if random.IntN(4) == 0 {
 				err = errors.New("the DC has changed")
 			}
@@ -169,7 +170,7 @@ func TestProxy_NotificationsAndOversizedMessages(t *testing.T) {
 	b := newFixture(t, twoNodes)
 	b.request("cib_ro", "768", `<m cib_op="cib_notify" cib_notify_type="cib_diff_notify" cib_notify_activate="1"/>`)
 	change := func(xml string) string {
-		next, err := cib.Apply(b.f.Doc, cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: xml}}}, "")
+		next, err := txn.Apply(b.f.Doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: xml}}}, "")
 		if err != nil {
 			t.Fatal(err)
 		}

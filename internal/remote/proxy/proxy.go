@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/wire"
 )
 
@@ -41,7 +42,7 @@ type request struct {
 // change is a CIB change that has been submitted or is queued behind other changes from the same node.
 type change struct {
 	id    int // Submit.ID, or 0 while the change is queued
-	build func(Facts) (cib.Request, error)
+	build func(Facts) (txn.Request, error)
 	done  func(Facts, error)
 }
 
@@ -140,7 +141,7 @@ func (p *Proxy) isOpen(s *session) bool { return p.sessions[s.sessionKey] == s }
 // submit queues a change behind the earlier changes in the named queue. When the change reaches the head of the queue,
 // build computes the request from the current CIB. build may return an empty request. done is then called with the
 // result.
-func (p *Proxy) submit(f Facts, queue string, build func(Facts) (cib.Request, error), done func(Facts, error)) {
+func (p *Proxy) submit(f Facts, queue string, build func(Facts) (txn.Request, error), done func(Facts, error)) {
 	p.changes[queue] = append(p.changes[queue], &change{build: build, done: done})
 	if len(p.changes[queue]) == 1 {
 		p.submitNext(f, queue)

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/remote/wire"
 )
@@ -44,7 +45,7 @@ func (b *fixture) execute(effects []Effect) (sent []*cib.Element) {
 			effects = effects[1:]
 		case Submit:
 			e.Request.As = option.Restricted(b.f.Doc, e.Request.As)
-			next, err := cib.Apply(b.f.Doc, e.Request, "")
+			next, err := txn.Apply(b.f.Doc, e.Request, "")
 			if d := e.Request.Dampen; d != nil && err == nil { // as attrd does
 				err = attr.CheckWrite(b.f.Doc, d, e.Request.As)
 			}

@@ -15,6 +15,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/psktls"
 	"gpcs/internal/remote/wire"
 	"gpcs/test/testbin"
@@ -99,7 +100,7 @@ func (r *router) execute(effects []Effect) {
 					r.f.Private[d.Node][d.Attribute] = *d.Value
 				}
 			}
-			next, err := cib.Apply(r.f.Doc, e.Request, time.Now().Format(time.ANSIC))
+			next, err := txn.Apply(r.f.Doc, e.Request, time.Now().Format(time.ANSIC))
 			if err == nil {
 				r.f.Doc = next
 			}

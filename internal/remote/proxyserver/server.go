@@ -12,6 +12,7 @@ import (
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/runner"
 	"gpcs/internal/remote/proxy"
@@ -36,7 +37,7 @@ type Router interface {
 
 // Attributes is the part of attrd.Service that the server uses.
 type Attributes interface {
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 	WithAccepted(read func() *cib.Document) *cib.Document
 	Private() map[string]map[string]string
 	ForgetRemote(ctx context.Context, node string)

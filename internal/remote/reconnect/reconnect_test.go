@@ -5,11 +5,12 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
+	"gpcs/internal/cib/txn"
 )
 
 func TestHasReturned_NotBeforeFirstConnection(t *testing.T) {
 	doc := cib.New("pacemaker-3.9", "3.16.1")
-	doc, err := cib.Apply(doc, cib.Request{Ops: remotenode.RegisterOps(doc, "old")}, "")
+	doc, err := txn.Apply(doc, txn.Request{Ops: remotenode.RegisterOps(doc, "old")}, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/sched"
 	"gpcs/internal/history/store"
 	"gpcs/internal/remote/wire"
@@ -144,7 +145,7 @@ var errMembersOnly = &api.Error{Code: api.CodeInvalid, Message: "this operation 
 const retries = 20
 
 // Submit applies a change from a local tool by translating it into requests to the cluster's daemons.
-func (c *Cluster) Submit(ctx context.Context, r cib.Request) (version cib.Version, err error) {
+func (c *Cluster) Submit(ctx context.Context, r txn.Request) (version cib.Version, err error) {
 	for range retries {
 		var doc *cib.Document
 		if doc, err = c.Document(ctx, true); err != nil {
@@ -164,7 +165,7 @@ func (c *Cluster) Submit(ctx context.Context, r cib.Request) (version cib.Versio
 	return version, err
 }
 
-func (c *Cluster) execute(ctx context.Context, r cib.Request, p plan) error {
+func (c *Cluster) execute(ctx context.Context, r txn.Request, p plan) error {
 	by := caller{r.User, r.Client}
 	if r.As != nil {
 		by.user = r.As.User

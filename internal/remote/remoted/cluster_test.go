@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/wire"
 )
 
@@ -19,34 +20,34 @@ func TestPlanChange(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	modify := func(xml string) cib.Request {
-		return cib.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: "<cib>" + xml + "</cib>"}}}
+	modify := func(xml string) txn.Request {
+		return txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: "<cib>" + xml + "</cib>"}}}
 	}
-	remove := func(path string) cib.Request { return cib.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: path}}} }
-	status := func(xml string) cib.Request {
+	remove := func(path string) txn.Request { return txn.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: path}}} }
+	status := func(xml string) txn.Request {
 		return modify(`<status><node_state id="r1" uname="r1">` + xml + `</node_state></status>`)
 	}
 	five := "5"
 	for name, c := range map[string]struct {
-		request cib.Request
+		request txn.Request
 		want    string // "" if the change is rejected
 	}{
 		"transient attribute": {status(`<transient_attributes id="r1"><instance_attributes id="s"><nvpair id="x" name="a" value="5"/></instance_attributes></transient_attributes>`),
 			`task="update" attr_name="a" attr_host="r1" attr_is_remote="1" attr_is_private="0" attr_value="5"`},
-		"dampened attribute": {cib.Request{Dampen: &cib.Dampen{Attribute: "a", Node: "1", Value: &five, Milliseconds: 1500}},
+		"dampened attribute": {txn.Request{Dampen: &txn.Dampen{Attribute: "a", Node: "1", Value: &five, Milliseconds: 1500}},
 			`attr_host="node1" attr_is_remote="0" attr_is_private="0" attr_value="5" attr_dampening="1500ms"`},
 		"deleted attribute":         {remove("//nvpair[@name='a']"), `attr_name="a" attr_host="r1" attr_is_remote="1" attr_is_private="0"/>`},
 		"deleted missing attribute": {remove("//nvpair[@name='b']"), "nothing"},
 		"permanent attribute": {modify(`<configuration><nodes><node id="r1" uname="r1" type="remote"><instance_attributes id="n"/></node></nodes></configuration>`),
 			`cib_op="cib_modify" cib_callid="2" cib_callopt="4096" cib_section="configuration"><cib_calldata><configuration><nodes><node id="r1" uname="r1" type="remote">`},
 		"deleted element": {remove("//node[@id='1']"), `cib_op="cib_delete" cib_callid="2" cib_callopt="4098" cib_section="/cib/configuration/nodes/node[@id=&apos;1&apos;]"`},
-		"an unknown node": {cib.Request{Dampen: &cib.Dampen{Attribute: "a", Node: "7"}}, ""},
+		"an unknown node": {txn.Request{Dampen: &txn.Dampen{Attribute: "a", Node: "7"}}, ""},
 		"the history":     {status(`<lrm id="r1"/>`), ""},
 		"a node's state":  {remove("//node_state[@id='r1']"), ""},
-		"no difference":   {cib.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: "<diff/>"}}}, "nothing"},
-		"replaced section": {cib.Request{Ops: []cib.Op{{Kind: cib.Replace, XML: "<resources><primitive id='d'/></resources>"}}},
+		"no difference":   {txn.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: "<diff/>"}}}, "nothing"},
+		"replaced section": {txn.Request{Ops: []cib.Op{{Kind: cib.Replace, XML: "<resources><primitive id='d'/></resources>"}}},
 			`cib_op="cib_apply_diff" cib_callid="2" cib_callopt="4096"><cib_calldata><diff format="2"><version><source admin_epoch="0" epoch="5" num_updates="3"/><target admin_epoch="0" epoch="6" num_updates="0"/>`},
-		"created existing element": {cib.Request{Ops: []cib.Op{{Kind: cib.Create, Path: "//nodes", XML: "<node id='1'/>"}}}, ""},
+		"created existing element": {txn.Request{Ops: []cib.Op{{Kind: cib.Create, Path: "//nodes", XML: "<node id='1'/>"}}}, ""},
 	} {
 		p, err := planChange(doc, c.request)
 		got := "nothing"

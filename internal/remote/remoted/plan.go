@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/admin/crmtools"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/remote/wire"
 )
 
@@ -18,7 +19,7 @@ type plan struct {
 
 // planChange translates a CIB change into requests for the cluster's daemons. It applies the change to doc locally to
 // find its effect, and so returns the same errors as a member would.
-func planChange(doc *cib.Document, r cib.Request) (p plan, err error) {
+func planChange(doc *cib.Document, r txn.Request) (p plan, err error) {
 	var requested []wire.Attribute
 	if d := r.Dampen; d != nil {
 		node := cib.NodeState(doc, d.Node)
@@ -33,7 +34,7 @@ func planChange(doc *cib.Document, r cib.Request) (p plan, err error) {
 	}
 	// Clear the identity fields: the cluster enforces the ACLs and records the author.
 	r.As, r.Origin, r.Client, r.User = nil, "", "", ""
-	next, err := cib.Apply(doc, r, "")
+	next, err := txn.Apply(doc, r, "")
 	if err != nil {
 		return p, err
 	}

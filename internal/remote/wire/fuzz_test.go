@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
@@ -24,7 +25,7 @@ func frame(text string) []byte {
 func FuzzRead(f *testing.F) {
 	op := ophistory.Op{Rsc: graph.Resource{ID: "db"}, Operation: "monitor", Attrs: []value.Attr{{Name: "7up", Value: "a\nb"}}}
 	for _, m := range []*cib.Element{Hello(1), NewRequest(2, Exec, OpElement(op)), Result(ophistory.Result{Op: op}, true),
-		CIBReply(Query(), "client", cib.ErrDenied, cib.NewElement("cib")), ToCluster(Request, "1")} {
+		CIBReply(Query(), "client", cibacl.ErrDenied, cib.NewElement("cib")), ToCluster(Request, "1")} {
 		f.Add(true, cib.Line(m))
 		f.Add(false, frame(string(cib.Line(m))+"\x00"))
 	}

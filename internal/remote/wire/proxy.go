@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 // Proxy is the element that tunnels IPC between the cluster's daemons and the remote host. The other constants are its
@@ -104,7 +105,7 @@ var cibErrors = []struct {
 	err error
 	rc  int
 }{
-	{cib.ErrDenied, -13}, {cib.ErrNotFound, -6}, {cib.ErrExists, -17}, {cib.ErrOlder, -205}, {cib.ErrConflict, -207}, {cib.ErrPatch, -206},
+	{cibacl.ErrDenied, -13}, {cib.ErrNotFound, -6}, {cib.ErrExists, -17}, {cib.ErrOlder, -205}, {cib.ErrConflict, -207}, {cib.ErrPatch, -206},
 	{cib.ErrInvalid, Incomplete}, {ErrNonconforming, -203}, {ErrLatestSchema, -211}, {ErrUnsupported, Unsupported}, {ErrTooLong, -90}, {ErrTimeout, -62},
 }
 

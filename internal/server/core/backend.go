@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/history/store"
 	"gpcs/internal/server/library"
 	"gpcs/internal/status/metrics"
@@ -24,7 +25,7 @@ type Cluster interface {
 	// Document returns this node's copy of the CIB if local is true, and the DC's copy otherwise.
 	Document(ctx context.Context, local bool) (*cib.Document, error)
 	// Submit changes the CIB and returns its version afterwards.
-	Submit(ctx context.Context, r cib.Request) (cib.Version, error)
+	Submit(ctx context.Context, r txn.Request) (cib.Version, error)
 	// State returns this node's current view of itself and the cluster.
 	State() api.State
 	// Do runs a command on this node's cluster services.

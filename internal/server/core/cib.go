@@ -14,18 +14,20 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/store"
+	"gpcs/internal/cib/txn"
 )
 
 // This file applies the CIB ACLs to callers. Handlers read and change the CIB through these functions.
 
 // ACLSubject returns the user as the subject of CIB ACLs.
-func ACLSubject(u auth.User) *cib.Caller { return &cib.Caller{User: u.Name, Groups: u.Groups} }
+func ACLSubject(u auth.User) *cibacl.Caller { return &cibacl.Caller{User: u.Name, Groups: u.Groups} }
 
-// ActingAs returns the value of cib.Request.As for a change that the user has requested. It is nil for a superuser.
-func ActingAs(u auth.User) *cib.Caller {
+// ActingAs returns the value of txn.Request.As for a change that the user has requested. It is nil for a superuser.
+func ActingAs(u auth.User) *cibacl.Caller {
 	if u.Super() {
 		return nil
 	}
@@ -38,7 +40,7 @@ func (b *Backend) Readable(ctx context.Context, user auth.User, local bool) (*ci
 	if err != nil {
 		return nil, err
 	}
-	return doc.Readable(option.Restricted(doc, ACLSubject(user)))
+	return cibacl.Readable(doc, option.Restricted(doc, ACLSubject(user)))
 }
 
 // ReadableWhole is like Readable, but returns a *Denial if ACLs hide a part of the configuration.
@@ -47,7 +49,7 @@ func (b *Backend) ReadableWhole(ctx context.Context, user auth.User, local bool)
 	if err != nil {
 		return nil, err
 	}
-	visible, err := doc.Readable(option.Restricted(doc, ACLSubject(user)))
+	visible, err := cibacl.Readable(doc, option.Restricted(doc, ACLSubject(user)))
 	if err != nil || visible == doc {
 		return visible, err
 	}
@@ -74,7 +76,7 @@ func (b *Backend) ReadableState(ctx context.Context, user auth.User) (api.State,
 	if restricted == nil {
 		return state, doc, nil
 	}
-	visible, err := doc.Readable(restricted)
+	visible, err := cibacl.Readable(doc, restricted)
 	if err != nil {
 		return api.State{}, nil, err
 	}
@@ -86,7 +88,7 @@ func (b *Backend) ReadableState(ctx context.Context, user auth.User) (api.State,
 
 // Submit changes the CIB on behalf of the user. Only a superuser's request may name another author or ACL subject,
 // as cibadmin --user does.
-func (b *Backend) Submit(ctx context.Context, user auth.User, request cib.Request) (cib.Version, error) {
+func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Request) (cib.Version, error) {
 	if request.Reboot != nil {
 		return cib.Version{}, &api.Error{Code: api.CodeDenied,
 			Message: "only gpcsd may change the record of a rolling reboot. Use 'pcs cluster reboot'"}
@@ -162,8 +164,8 @@ func (b *Backend) RequireWholeCIB(ctx context.Context, user auth.User) error {
 // there is no such resource. It guards files that belong to the configuration.
 func (b *Backend) RequireWriteAccess(ctx context.Context, user auth.User, resource string) error {
 	doc, err := b.restrictingCIB(ctx, user)
-	if doc != nil && !doc.Writable(*ACLSubject(user), resource) {
-		return &Denial{user: user.Name, reason: cib.ErrDenied.Error()}
+	if doc != nil && !cibacl.Writable(doc, *ACLSubject(user), resource) {
+		return &Denial{user: user.Name, reason: cibacl.ErrDenied.Error()}
 	}
 	return err
 }

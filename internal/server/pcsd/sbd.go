@@ -15,6 +15,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/fence/watchdog"
 )
 
@@ -101,9 +103,9 @@ func (s *Server) setWatchdogTimeout(value string) func(Call) Response {
 		}
 		doc, err := s.Cluster.Document(c.Context(), false)
 		if err == nil {
-			_, err = s.Submit(c.Context(), c.User, cib.Request{Client: "pcsd", Ops: watchdogTimeoutOps(doc, value)})
+			_, err = s.Submit(c.Context(), c.User, txn.Request{Client: "pcsd", Ops: watchdogTimeoutOps(doc, value)})
 		}
-		if errors.Is(err, cib.ErrDenied) {
+		if errors.Is(err, cibacl.ErrDenied) {
 			return forbidden(err)
 		}
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 )
 
 // Enabling or disabling SBD removes the old watchdog timeout under both names of the property.
@@ -13,12 +14,12 @@ func TestWatchdogTimeoutOps_RemovesOldTimeout(t *testing.T) {
 		`<nvpair id="y" name="fencing-watchdog-timeout" value="10s"/><nvpair id="z" name="stonith-enabled" value="true"/>`} {
 		for _, value := range []string{"", "0"} {
 			doc := cib.New("pacemaker-3.9", "3.16.1")
-			doc, err := cib.Apply(doc, cib.Request{Ops: []cib.Op{{Kind: cib.Modify,
+			doc, err := txn.Apply(doc, txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
 				XML: `<crm_config><cluster_property_set id="mine">` + before + `</cluster_property_set></crm_config>`}}}, "")
 			if err != nil {
 				t.Fatal(err)
 			}
-			if doc, err = cib.Apply(doc, cib.Request{Ops: watchdogTimeoutOps(doc, value)}, ""); err != nil {
+			if doc, err = txn.Apply(doc, txn.Request{Ops: watchdogTimeoutOps(doc, value)}, ""); err != nil {
 				t.Fatal(err)
 			}
 			text := string(doc.Bytes())

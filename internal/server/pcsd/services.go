@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/server/pcswebui/viewmodel"
@@ -138,7 +139,7 @@ type nodeState struct {
 func (s *Server) nodeStatus(c Call) Response {
 	state := s.Cluster.State()
 	doc, err := s.Readable(c.Context(), c.User, true)
-	if errors.Is(err, cib.ErrDenied) {
+	if errors.Is(err, cibacl.ErrDenied) {
 		return forbidden(err)
 	}
 	if !state.Running || err != nil {

@@ -14,6 +14,8 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/server/core"
 	"gpcs/internal/status"
@@ -33,7 +35,7 @@ func (s *Server) getCIB(w http.ResponseWriter, r *http.Request, user auth.User) 
 	return nil
 }
 
-func (s *Server) changeCIB(r *http.Request, user auth.User, request cib.Request) (any, error) {
+func (s *Server) changeCIB(r *http.Request, user auth.User, request txn.Request) (any, error) {
 	var before cib.Version
 	if doc, err := s.Cluster.Document(r.Context(), true); err == nil {
 		before = doc.Version()
@@ -72,7 +74,7 @@ func (s *Server) clusterCommand(r *http.Request, user auth.User, c api.ClusterCo
 // because root connects as hacluster.
 func author(user auth.User, named string) string {
 	if user.Super() && named != "" {
-		return cib.Caller{User: named}.Author()
+		return cibacl.Caller{User: named}.Author()
 	}
 	return core.ACLSubject(user).Author()
 }

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/rule/syntax"
@@ -26,7 +27,7 @@ func (s *Server) getConfig(w http.ResponseWriter, r *http.Request, user auth.Use
 		return err
 	}
 	a, err := s.configCache.get(doc.Version().Configuration(), aclKey(doc, user), func() (any, error) {
-		visible, err := doc.Readable(option.Restricted(doc, core.ACLSubject(user)))
+		visible, err := cibacl.Readable(doc, option.Restricted(doc, core.ACLSubject(user)))
 		if err != nil {
 			return nil, err
 		}

@@ -3,6 +3,7 @@ package rest
 import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 // alerts returns the alerts and their recipients.
@@ -21,20 +22,20 @@ func (c *configReader) alerts() (list []api.ConfigAlert) {
 
 // acls returns the ACL roles, users and groups. It does not set Enabled, because the user's ACLs can hide that property.
 func (c *configReader) acls() (out api.ConfigACLs) {
-	for _, t := range cib.ACLTargets(c.doc) {
+	for _, t := range cibacl.Targets(c.doc) {
 		kind := "user"
 		if t.IsGroup {
 			kind = "group"
 		}
 		out.Targets = append(out.Targets, api.ConfigACLTarget{ID: t.ID, Name: t.Name, Kind: kind, Roles: t.Roles})
 	}
-	for _, r := range cib.ACLRoles(c.doc) {
+	for _, r := range cibacl.Roles(c.doc) {
 		out.Roles = append(out.Roles, aclRole(r))
 	}
 	return out
 }
 
-func aclRole(r cib.ACLRole) api.ConfigACLRole {
+func aclRole(r cibacl.Role) api.ConfigACLRole {
 	role := api.ConfigACLRole{ID: r.ID, Description: r.Description}
 	for _, p := range r.Permissions {
 		permission := api.ConfigACLPermission{ID: p.ID, Kind: p.Kind}

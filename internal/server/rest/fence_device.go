@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/server/core"
 )
@@ -25,7 +26,7 @@ func (s *Server) fenceDevice(r *http.Request, user auth.User, request api.FenceD
 		return nil, &api.Error{Code: api.CodeDenied,
 			Message: "user " + user.Name + " is subject to ACLs and cannot unfence nodes. Use 'pcs stonith update'"}
 	}
-	if doc, err = doc.Readable(restricted); err != nil {
+	if doc, err = cibacl.Readable(doc, restricted); err != nil {
 		return nil, err
 	}
 	switch {

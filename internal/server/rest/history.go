@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/history"
@@ -32,7 +33,7 @@ type historyView struct {
 	// services are stopped, current is the last recorded CIB, or nil for a superuser.
 	current *cib.Document
 	// restricted is the user to whom the ACLs apply, or nil if the user may see everything.
-	restricted *cib.Caller
+	restricted *cibacl.Caller
 	// canSee reports whether the user may read a resource. It is set only if restricted is not nil.
 	canSee func(resource string) bool
 }
@@ -57,7 +58,7 @@ func (s *Server) historyFor(ctx context.Context, user auth.User) (*historyView, 
 	}
 	p.current = doc
 	if p.restricted = option.Restricted(doc, core.ACLSubject(user)); p.restricted != nil {
-		visible, err := doc.Readable(p.restricted)
+		visible, err := cibacl.Readable(doc, p.restricted)
 		if err != nil {
 			return nil, err
 		}
@@ -245,7 +246,7 @@ func (s *Server) getBlame(w http.ResponseWriter, r *http.Request, user auth.User
 	if p.current == nil {
 		return &api.Error{Code: api.CodeNotRunning, Message: "cluster services are not running"}
 	}
-	doc, err := p.current.Copy().Readable(p.restricted) // the shared CIB has no usable parent pointers, but a copy does
+	doc, err := cibacl.Readable(p.current.Copy(), p.restricted) // the shared CIB has no usable parent pointers, but a copy does
 	if err != nil {
 		return err
 	}

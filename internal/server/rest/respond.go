@@ -11,7 +11,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/server/core"
 )
 
@@ -29,7 +29,7 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	switch {
 	case errors.As(err, &e):
 	case api.CIBErrorCode(err) != "":
-		e = &api.Error{Code: api.CIBErrorCode(err), Message: err.Error(), MayBeApplied: errors.Is(err, cib.ErrMayBeApplied)}
+		e = &api.Error{Code: api.CIBErrorCode(err), Message: err.Error(), MayBeApplied: errors.Is(err, txn.ErrMayBeApplied)}
 	case core.TooLarge(err) != "":
 		e = &api.Error{Code: api.CodeInvalid, Message: core.TooLarge(err)}
 	case errors.Is(err, context.DeadlineExceeded):

@@ -13,7 +13,9 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/static"
@@ -119,7 +121,7 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 		g.Problems = problems(nil, nodestate.OwnWarnings(state), state)
 		return g, nil
 	}
-	visible, err := doc.Readable(option.Restricted(doc, core.ACLSubject(user)))
+	visible, err := cibacl.Readable(doc, option.Restricted(doc, core.ACLSubject(user)))
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +139,7 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 		return nil, err
 	}
 	g.Version, g.Status = doc.Version().String(), status.Bytes()
-	g.RollingReboot = api.RollingRebootOf(visible.RebootJob())
+	g.RollingReboot = api.RollingRebootOf(rebootjob.Read(visible))
 	fencing := dashboard.Fencing(visible, overview.Status, nodestate.FenceTests(g.State, visible, now))
 	if visible != doc && fencing.State != dashboard.Fencing(doc, overview.Status, nodestate.FenceTests(state, doc, now)).State {
 		fencing = api.FencingReadiness{State: "unknown", Nodes: []api.NodeReadiness{}} // do not judge by a part of the configuration

@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/remedy"
@@ -47,10 +48,10 @@ func checkOverrides(in Cluster, c *model.Cluster) []Finding {
 
 func checkNodeModes(in Cluster, c *model.Cluster) []Finding {
 	var found []Finding
-	job := in.CIB.RebootJob()
+	job := rebootjob.Read(in.CIB)
 	for _, n := range c.Nodes {
 		// The job ends its own standby, also if it is halted and then resumed or aborted.
-		byReboot := job.Unfinished() && slices.ContainsFunc(job.Nodes, func(step cib.RebootNode) bool { return step.Name == n.Name && step.OwnStandby })
+		byReboot := job.Unfinished() && slices.ContainsFunc(job.Nodes, func(step rebootjob.Node) bool { return step.Name == n.Name && step.OwnStandby })
 		if value.True(n.Attributes.Get("standby")) && !byReboot { // the model sets Standby only for a node that has a status
 			found = append(found, newFinding(Warning, NodeStandby, "%s cannot run resources", n.Name).onNodes(n.Name).
 				withEvidence("the node is in standby").withRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "standby"})))

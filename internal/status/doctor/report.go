@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/status/explain"
 )
@@ -85,10 +86,10 @@ func plannedAbsences(in Cluster) (names []string) {
 // IsRebooting reports whether a rolling reboot has taken the node out of the cluster and is waiting for it to be ready
 // again. The job watches that node, and halts with a warning if it does not return.
 func (in Cluster) IsRebooting(node string) bool {
-	job := in.CIB.RebootJob()
-	if in.State == nil || job == nil || job.State != cib.RebootRunning {
+	job := rebootjob.Read(in.CIB)
+	if in.State == nil || job == nil || job.State != rebootjob.Running {
 		return false
 	}
 	step := job.Current()
-	return step != nil && step.Name == node && (step.Phase == cib.PhaseRebooting || step.Phase == cib.PhaseRecovering)
+	return step != nil && step.Name == node && (step.Phase == rebootjob.PhaseRebooting || step.Phase == rebootjob.PhaseRecovering)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/model"
 )
 
@@ -38,7 +38,7 @@ func checkSwitches(in Cluster, l layout) []Finding {
 				withEvidence("the cluster stops it on an unhealthy node").withFix("set the meta attribute allow-unhealthy-nodes of %s to true", r.Top().ID))
 		}
 	}
-	if len(cib.ACLTargets(in.CIB)) > 0 && !c.Config.Flag("enable-acl") {
+	if len(cibacl.Targets(in.CIB)) > 0 && !c.Config.Flag("enable-acl") {
 		report(Note, "enable-acl", "its ACLs", "enable-acl is false", "to enforce them, set enable-acl to true")
 	}
 	if c.Config.PriorityFencingDelay > 0 && !slices.ContainsFunc(c.All, func(r *model.Resource) bool { return r.Priority != 0 }) {

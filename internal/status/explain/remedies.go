@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/status/remedy"
 )
 
@@ -102,8 +103,8 @@ func (e *explainer) resetMeta(r *model.Resource, name, normal string, reset reme
 }
 
 func (e *explainer) endNodeMode(n *model.Node, mode string) remedy.Remedy {
-	byReboot := func(step cib.RebootNode) bool { return step.Name == n.Name && step.OwnStandby }
-	if job := e.doc.RebootJob(); mode == "standby" && job.Unfinished() && slices.ContainsFunc(job.Nodes, byReboot) {
+	byReboot := func(step rebootjob.Node) bool { return step.Name == n.Name && step.OwnStandby }
+	if job := rebootjob.Read(e.doc); mode == "standby" && job.Unfinished() && slices.ContainsFunc(job.Nodes, byReboot) {
 		return remedy.Advise("the rolling reboot ends this standby; see: pcs cluster reboot --status")
 	}
 	return remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: mode})

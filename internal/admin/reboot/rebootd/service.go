@@ -18,6 +18,8 @@ import (
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 )
 
@@ -27,7 +29,7 @@ type Cluster interface {
 	Document() *cib.Document
 	WatchDocument() (<-chan *cib.Document, func())
 	Read(context.Context) (*cib.Document, error)
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 	SendJSON(ctx context.Context, to uint32, kind string, payload any) error
 }
 
@@ -41,7 +43,7 @@ type Options struct {
 	WaitIdle func(context.Context) error
 	// Depart begins leaving the cluster and rebooting this node. It must not block. The departure must pass
 	// Service.CheckDeparture, and must call Host.Failed if it does not end in a reboot.
-	Depart func(job *cib.RebootJob)
+	Depart func(job *rebootjob.Job)
 }
 
 // Service coordinates a rolling reboot while this node is the DC, and reboots this node when its turn comes.
@@ -68,7 +70,7 @@ func (s *Service) Run(ctx context.Context) error {
 	docs, unwatch := s.opts.Cluster.WatchDocument()
 	defer unwatch()
 	for ctx.Err() == nil {
-		if job := s.opts.Cluster.Document().RebootJob(); job == nil || job.State != cib.RebootRunning {
+		if job := rebootjob.Read(s.opts.Cluster.Document()); job == nil || job.State != rebootjob.Running {
 			select {
 			case <-ctx.Done():
 			case <-docs:
@@ -135,7 +137,7 @@ func (s *Service) ownStep(c reboot.Cluster) *reboot.Step {
 	if err != nil {
 		return nil // the job times out if it is waiting for this node
 	}
-	job := c.Doc.RebootJob()
+	job := rebootjob.Read(c.Doc)
 	if !reboot.IsDue(job, s.opts.NodeName, bootID) {
 		return reboot.Rejoin(c, s.opts.NodeName, bootID)
 	}
@@ -196,10 +198,10 @@ func (s *Service) tryControl(ctx context.Context, r api.RebootRequest) error {
 	}
 	c, _ := s.observe(doc)
 	step, err := reboot.Control(c, hosts, r, rand.Text())
-	if job := step.Job(); err == nil && job.State == cib.RebootRunning {
+	if job := step.Job(); err == nil && job.State == rebootjob.Running {
 		// Only a valid request may add permits. The second check fails if a node could not store its permit.
 		query := hostQuery{Job: job.ID}
-		for _, n := range slices.DeleteFunc(slices.Clone(job.Nodes), func(n cib.RebootNode) bool { return n.Phase != cib.PhasePending }) {
+		for _, n := range slices.DeleteFunc(slices.Clone(job.Nodes), func(n rebootjob.Node) bool { return n.Phase != rebootjob.PhasePending }) {
 			query.Permitted = append(query.Permitted, n.Name)
 		}
 		step, err = reboot.Control(c, s.queryHosts(ctx, query), r, job.ID)

@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
@@ -24,7 +25,7 @@ import (
 
 // Kinds of the messages about node attributes.
 const (
-	KindDampen  = "dampen"  // sent to the DC: a cib.Request that is delayed together with the changes of other nodes
+	KindDampen  = "dampen"  // sent to the DC: a txn.Request that is delayed together with the changes of other nodes
 	KindPrivate = "private" // a privateMessage
 )
 
@@ -33,7 +34,7 @@ type Cluster interface {
 	CachedState() cluster.State
 	Document() *cib.Document
 	WatchDocument() (<-chan *cib.Document, func())
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 	SendJSON(ctx context.Context, to uint32, kind string, message any) error
 }
 
@@ -52,7 +53,7 @@ type Options struct {
 type Service struct {
 	ctx      context.Context // ends when cluster services stop
 	opts     Options
-	dampened *queue.Queue[cib.Request] // consumed by RunDampening
+	dampened *queue.Queue[txn.Request] // consumed by RunDampening
 	updates  updateQueue               // consumed by RunUpdates
 
 	// mu guards the following fields. It is held while sending, so that peers receive changes in order.
@@ -66,7 +67,7 @@ type Service struct {
 // New returns a service with the private attributes that a previous daemon has saved.
 // ctx must end when cluster services stop.
 func New(ctx context.Context, opts Options) *Service {
-	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[cib.Request](), informed: controller.Audience{}}
+	s := &Service{ctx: ctx, opts: opts, dampened: queue.New[txn.Request](), informed: controller.Audience{}}
 	s.updates.added = make(chan struct{}, 1)
 	s.loadPrivate()
 	return s
@@ -74,7 +75,7 @@ func New(ctx context.Context, opts Options) *Service {
 
 // Submit applies a CIB request. A private, dampened or accepted attribute change has not reached the CIB when Submit
 // returns, so it has the zero version. All other requests are passed to the cluster.
-func (s *Service) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
+func (s *Service) Submit(ctx context.Context, r txn.Request) (cib.Version, error) {
 	if r.Dampen == nil {
 		s.Flush(ctx)
 		if err := ctx.Err(); err != nil {

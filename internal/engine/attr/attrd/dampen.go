@@ -9,13 +9,14 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/attr"
 )
 
 // dampen passes an attribute change to the DC, which delays the changes of all nodes together. If the DC fails while
 // it holds a change, the agent's next monitor repeats the change.
-func (s *Service) dampen(ctx context.Context, r cib.Request) error {
+func (s *Service) dampen(ctx context.Context, r txn.Request) error {
 	v := s.opts.Cluster.CachedState().View
 	switch {
 	case v == nil:
@@ -29,7 +30,7 @@ func (s *Service) dampen(ctx context.Context, r cib.Request) error {
 
 // HandleDampen processes a message of kind KindDampen. It does not block.
 func (s *Service) HandleDampen(from uint32, payload []byte) {
-	var r cib.Request
+	var r txn.Request
 	if err := json.Unmarshal(payload, &r); err != nil || r.Dampen == nil {
 		s.opts.Log.Error("invalid dampened attribute change", "node", from, "err", err)
 		return
@@ -64,7 +65,7 @@ func (s *Service) RunDampening(ctx context.Context) error {
 }
 
 // sharePending makes a delayed change visible to queries on all members, or withdraws the one that d supersedes.
-func (s *Service) sharePending(ctx context.Context, d *cib.Dampen) {
+func (s *Service) sharePending(ctx context.Context, d *txn.Dampen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.addPendingLocked(d) {
@@ -72,7 +73,7 @@ func (s *Service) sharePending(ctx context.Context, d *cib.Dampen) {
 	}
 }
 
-func (s *Service) addPendingLocked(d *cib.Dampen) bool {
+func (s *Service) addPendingLocked(d *txn.Dampen) bool {
 	return s.pending.Add(time.Now(), *d, s.valueInCIB(d.Node, d.Attribute))
 }
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/base/atomicfile"
-	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 	"gpcs/internal/engine/controller"
 )
@@ -22,7 +22,7 @@ type privateMessage struct {
 	// Remote holds the attributes of the remote nodes that the sender is responsible for.
 	Remote map[string]map[string]string `json:"remote,omitempty"`
 	// Pending is a change of a transient attribute that alters attr.Pending. Release 0.2.0 ignores it.
-	Pending *cib.Dampen `json:"pending,omitempty"`
+	Pending *txn.Dampen `json:"pending,omitempty"`
 }
 
 func (s *Service) loadPrivate() {
@@ -35,7 +35,7 @@ func (s *Service) loadPrivate() {
 
 // setPrivate changes a private attribute of this node or of a remote node. It forwards a change for another cluster
 // node to that node.
-func (s *Service) setPrivate(ctx context.Context, d *cib.Dampen) error {
+func (s *Service) setPrivate(ctx context.Context, d *txn.Dampen) error {
 	id, err := strconv.ParseUint(d.Node, 10, 32)
 	if err != nil { // remote nodes are identified by name
 		s.updateRemote(ctx, func(p *attr.Private) { p.SetRemote(d.Node, d.Attribute, d.Value) })
@@ -75,7 +75,7 @@ func (s *Service) updateRemote(ctx context.Context, update func(*attr.Private)) 
 }
 
 // sendPrivateLocked sends peers the attributes of this node and of its remote nodes. pending may be nil.
-func (s *Service) sendPrivateLocked(ctx context.Context, peers []uint32, pending *cib.Dampen) {
+func (s *Service) sendPrivateLocked(ctx context.Context, peers []uint32, pending *txn.Dampen) {
 	message := privateMessage{All: s.private.Of(s.opts.NodeID), Remote: s.private.OwnedRemote(), Pending: pending}
 	for _, id := range peers {
 		if s.opts.Cluster.SendJSON(ctx, id, KindPrivate, message) != nil {

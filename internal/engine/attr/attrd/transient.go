@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/attr"
 )
 
@@ -25,7 +26,7 @@ func (s *Service) RunRestore(ctx context.Context) error {
 				saved = s.saveTransient(own.Sets(), saved)
 				continue
 			}
-			r := cib.Request{Origin: s.opts.NodeName, Client: "attrd", User: "hacluster",
+			r := txn.Request{Origin: s.opts.NodeName, Client: "attrd", User: "hacluster",
 				Ops: []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(missing))}}}
 			if _, err := s.opts.Cluster.Submit(ctx, r); err != nil && ctx.Err() == nil {
 				s.opts.Log.Warn("failed to restore transient node attributes after rejoining", "err", err)

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 )
 
@@ -24,7 +25,7 @@ const maxUpdateWait = time.Second
 type update struct {
 	queuedAt time.Time
 	// request and accepted are guarded by updateQueue.mu.
-	request  cib.Request
+	request  txn.Request
 	accepted bool
 
 	done    chan struct{} // closed when version and err are set
@@ -40,7 +41,7 @@ type updateQueue struct {
 }
 
 // queueUpdate queues a change, and waits until it is applied or accepted. An accepted change has the zero version.
-func (s *Service) queueUpdate(ctx context.Context, r cib.Request) (cib.Version, error) {
+func (s *Service) queueUpdate(ctx context.Context, r txn.Request) (cib.Version, error) {
 	u, deadline := s.updates.add(r)
 	overdue := time.NewTimer(time.Until(deadline))
 	defer overdue.Stop()
@@ -61,7 +62,7 @@ func (s *Service) queueUpdate(ctx context.Context, r cib.Request) (cib.Version, 
 }
 
 // mayAccept reports whether a request is valid for this node's CIB and leaves the configuration unchanged.
-func (s *Service) mayAccept(r cib.Request) bool {
+func (s *Service) mayAccept(r txn.Request) bool {
 	if r.Dampen.Wait {
 		return false
 	}
@@ -71,7 +72,7 @@ func (s *Service) mayAccept(r cib.Request) bool {
 }
 
 // add appends a change. It also returns the time at which the oldest change is overdue.
-func (q *updateQueue) add(r cib.Request) (*update, time.Time) {
+func (q *updateQueue) add(r txn.Request) (*update, time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	u := &update{queuedAt: time.Now(), request: r, done: make(chan struct{})}
@@ -109,11 +110,11 @@ func (q *updateQueue) accept(u *update) bool {
 }
 
 // first returns the oldest change and its request, or nil.
-func (q *updateQueue) first() (*update, cib.Request) {
+func (q *updateQueue) first() (*update, txn.Request) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.list) == 0 {
-		return nil, cib.Request{}
+		return nil, txn.Request{}
 	}
 	return q.list[0], q.list[0].request
 }
@@ -148,13 +149,13 @@ func (s *Service) RunUpdates(ctx context.Context) error {
 }
 
 // sendUpdate passes a change to the DC. A dampened change has the zero version.
-func (s *Service) sendUpdate(ctx context.Context, r cib.Request) (cib.Version, error) {
+func (s *Service) sendUpdate(ctx context.Context, r txn.Request) (cib.Version, error) {
 	if r.Dampen.Milliseconds > 0 {
 		return cib.Version{}, s.dampen(ctx, r)
 	}
 	// An immediate change supersedes a delayed one. If the DC is unreachable, either no change is waiting, or the waiting
 	// change is lost with the DC.
-	_ = s.dampen(ctx, cib.Request{ID: r.ID, Dampen: r.Dampen})
+	_ = s.dampen(ctx, txn.Request{ID: r.ID, Dampen: r.Dampen})
 	r.Dampen = nil
 	return s.opts.Cluster.Submit(ctx, r)
 }
@@ -189,7 +190,7 @@ func (s *Service) WithAccepted(read func() *cib.Document) *cib.Document {
 	if len(ops) == 0 {
 		return doc
 	}
-	next, err := cib.Apply(doc, cib.Request{Ops: ops}, "")
+	next, err := txn.Apply(doc, txn.Request{Ops: ops}, "")
 	if err != nil || next == doc {
 		return doc // RunUpdates logs a change that the DC rejects
 	}

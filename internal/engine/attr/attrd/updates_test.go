@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/attr"
 )
@@ -34,7 +35,7 @@ func (c *silentDC) Document() *cib.Document {
 	return c.doc
 }
 
-func (c *silentDC) Submit(ctx context.Context, r cib.Request) (cib.Version, error) {
+func (c *silentDC) Submit(ctx context.Context, r txn.Request) (cib.Version, error) {
 	select {
 	case <-c.resume:
 	case <-ctx.Done():
@@ -42,7 +43,7 @@ func (c *silentDC) Submit(ctx context.Context, r cib.Request) (cib.Version, erro
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	next, err := cib.Apply(c.doc, r, "")
+	next, err := txn.Apply(c.doc, r, "")
 	if err != nil {
 		return cib.Version{}, err
 	}
@@ -57,9 +58,9 @@ func serviceWithSilentDC(t *testing.T) (*Service, *silentDC) {
 	return s, dc
 }
 
-func setRequest(name, value string) cib.Request {
-	return cib.Request{ID: name + "=" + value, Ops: []cib.Op{attr.Set("1", name, value)},
-		Dampen: &cib.Dampen{Node: "1", Attribute: name, Value: &value}}
+func setRequest(name, value string) txn.Request {
+	return txn.Request{ID: name + "=" + value, Ops: []cib.Op{attr.Set("1", name, value)},
+		Dampen: &txn.Dampen{Node: "1", Attribute: name, Value: &value}}
 }
 
 func TestSubmit_AcceptsTransientAttributesDuringOutage(t *testing.T) {
@@ -80,7 +81,7 @@ func TestSubmit_AcceptsTransientAttributesDuringOutage(t *testing.T) {
 		if got := TransientValue(local, "1", "a"); got == nil || *got != "49" || local.Version() != dc.Document().Version() {
 			t.Errorf("this node's CIB = %s, want a=49 and the version of the cluster's CIB", local.Bytes())
 		}
-		go s.Submit(t.Context(), cib.Request{ID: "later"})
+		go s.Submit(t.Context(), txn.Request{ID: "later"})
 		synctest.Wait()
 		close(dc.resume)
 		synctest.Wait()
@@ -91,11 +92,11 @@ func TestSubmit_AcceptsTransientAttributesDuringOutage(t *testing.T) {
 }
 
 func TestSubmit_WaitsForTheDC(t *testing.T) {
-	for name, change := range map[string]func(*cib.Request){
-		"the client wants to wait": func(r *cib.Request) { r.Dampen.Wait = true },
-		"not an attribute update":  func(r *cib.Request) { r.Dampen = nil },
-		"invalid":                  func(r *cib.Request) { r.Ops[0].XML = "<" },
-		"changes the configuration": func(r *cib.Request) {
+	for name, change := range map[string]func(*txn.Request){
+		"the client wants to wait": func(r *txn.Request) { r.Dampen.Wait = true },
+		"not an attribute update":  func(r *txn.Request) { r.Dampen = nil },
+		"invalid":                  func(r *txn.Request) { r.Ops[0].XML = "<" },
+		"changes the configuration": func(r *txn.Request) {
 			r.Ops = append(r.Ops, cib.Op{Kind: cib.Modify, XML: `<nodes><node id="9" uname="n"/></nodes>`})
 		},
 	} {

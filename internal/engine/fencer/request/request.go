@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
@@ -22,7 +23,7 @@ import (
 type Cluster interface {
 	CachedState() cluster.State
 	Document() *cib.Document
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 }
 
 // Fencer is the part of service.Service that a Handler uses.
@@ -55,7 +56,7 @@ func (h *Handler) Fence(ctx context.Context, r api.FenceRequest) error {
 		if len(ops) == 0 {
 			return nil
 		}
-		_, err := h.opts.Cluster.Submit(ctx, cib.Request{Origin: h.opts.NodeName, Client: "stonith_admin", User: r.User, As: r.As, Ops: ops})
+		_, err := h.opts.Cluster.Submit(ctx, txn.Request{Origin: h.opts.NodeName, Client: "stonith_admin", User: r.User, As: r.As, Ops: ops})
 		return err
 	}
 	h.opts.Log.Info("fencing requested", "do", r.Do, "target", r.Node, "user", r.User, "program", r.Client)

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/service"
@@ -36,7 +37,7 @@ type stoppingNode struct {
 func (n *stoppingNode) Document() *cib.Document { return n.doc }
 
 func (n *stoppingNode) Request(context.Context, controller.FenceRequest) (_ fencer.Answer, err error) {
-	if n.doc, err = cib.Apply(n.doc, cib.Request{Ops: fence.Append(n.doc, n.record)}, ""); err != nil {
+	if n.doc, err = txn.Apply(n.doc, txn.Request{Ops: fence.Append(n.doc, n.record)}, ""); err != nil {
 		return fencer.Answer{}, err
 	}
 	return fencer.Answer{}, service.ErrStopped

@@ -13,6 +13,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/leasefile"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
@@ -151,7 +152,7 @@ func TestService_HungDiskBlocksNeitherDocumentNorStop(t *testing.T) {
 	for _, id := range []string{"a", "b"} {
 		var err error
 		record := fence.Record{ID: id, Target: "n2", Reason: strings.Repeat("x", 2<<20)}
-		if doc, err = cib.Apply(doc, cib.Request{Ops: fence.Append(doc, record)}, ""); err != nil {
+		if doc, err = txn.Apply(doc, txn.Request{Ops: fence.Append(doc, record)}, ""); err != nil {
 			t.Fatal(err)
 		}
 		s.Document(doc)

@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/selffence"
@@ -23,7 +24,7 @@ type Cluster interface {
 	CachedState() cluster.State
 	LastGranted() (time.Duration, bool)
 	Document() *cib.Document
-	Submit(context.Context, cib.Request) (cib.Version, error)
+	Submit(context.Context, txn.Request) (cib.Version, error)
 }
 
 // Options configures a Service.
@@ -163,7 +164,7 @@ func (f *Service) Announce(ctx context.Context, doc *cib.Document) {
 		return
 	}
 	f.opts.Group.Go(func() error {
-		if _, err := f.opts.Cluster.Submit(ctx, cib.Request{Origin: f.opts.NodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}); err != nil {
+		if _, err := f.opts.Cluster.Submit(ctx, txn.Request{Origin: f.opts.NodeName, Client: "pacemaker-fenced", User: "hacluster", Ops: ops}); err != nil {
 			f.opts.Log.Warn("failed to announce this node's watchdog", "err", err)
 		}
 		return nil

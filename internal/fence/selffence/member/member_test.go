@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 )
 
@@ -25,7 +26,7 @@ func (c *fakeCluster) CachedState() cluster.State         { return cluster.State
 func (c *fakeCluster) LastGranted() (time.Duration, bool) { return 0, false }
 func (c *fakeCluster) Document() *cib.Document            { return c.doc }
 
-func (c *fakeCluster) Submit(_ context.Context, r cib.Request) (cib.Version, error) {
+func (c *fakeCluster) Submit(_ context.Context, r txn.Request) (cib.Version, error) {
 	c.submitted = append(c.submitted, r.Ops...)
 	return cib.Version{}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/cib/rule/syntax"
 )
 
@@ -146,14 +147,14 @@ func readACLs(doc *cib.Document) ACLs {
 	if doc == nil {
 		return acls
 	}
-	for _, r := range cib.ACLRoles(doc) {
+	for _, r := range cibacl.Roles(doc) {
 		role := Role{Description: r.Description, Permissions: []string{}}
 		for _, p := range r.Permissions {
 			role.Permissions = append(role.Permissions, formatPermission(p))
 		}
 		acls.Roles[r.ID] = role
 	}
-	for _, t := range cib.ACLTargets(doc) {
+	for _, t := range cibacl.Targets(doc) {
 		if t.IsGroup {
 			acls.Groups[t.ID] = t.Roles
 		} else {
@@ -164,7 +165,7 @@ func readACLs(doc *cib.Document) ACLs {
 }
 
 // formatPermission formats an ACL permission, for example as "read xpath /cib (id)".
-func formatPermission(p cib.ACLPermission) string {
+func formatPermission(p cibacl.Permission) string {
 	scope := ""
 	switch {
 	case p.XPath.Present:

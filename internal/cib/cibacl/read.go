@@ -1,4 +1,8 @@
-package cib
+package cibacl
+
+import (
+	"gpcs/internal/cib"
+)
 
 // identityAttrs are the attributes of <cib> that a user needs in order to submit a change. They reveal nothing about
 // the configuration.
@@ -6,23 +10,23 @@ var identityAttrs = map[string]bool{
 	"admin_epoch": true, "epoch": true, "num_updates": true, "validate-with": true, "crm_feature_set": true,
 }
 
-// Readable returns a copy of the CIB with only the elements that c may read. If c is nil, no ACLs apply and Readable
+// Readable returns a copy of d with only the elements that c may read. If c is nil, no ACLs apply and Readable
 // returns d itself (see option.Restricted). An unreadable element that has a readable descendant keeps only its tag and
 // ID. Readable returns ErrDenied if c may not read anything.
-func (d *Document) Readable(c *Caller) (*Document, error) {
+func Readable(d *cib.Document, c *Caller) (*cib.Document, error) {
 	if c == nil {
 		return d, nil
 	}
-	return d.ReadableUnder(*c, d)
+	return ReadableUnder(d, *c, d)
 }
 
 // ReadableUnder returns a copy of d with only the elements that c may read under the ACLs of every CIB in withACLs.
 // It returns ErrDenied if no element is left.
-func (d *Document) ReadableUnder(c Caller, withACLs ...*Document) (*Document, error) {
+func ReadableUnder(d *cib.Document, c Caller, withACLs ...*cib.Document) (*cib.Document, error) {
 	out := d.Copy()
-	var evaluated []map[*Element]access
+	var evaluated []map[*cib.Element]access
 	for _, source := range withACLs { // evaluate all rules first: a path may test an element that is then removed
-		accesses := evaluateRules(out, source.accessRules(c))
+		accesses := evaluateRules(out, accessRules(source, c))
 		denyFailureOutputs(out, accesses)
 		evaluated = append(evaluated, accesses)
 	}
@@ -36,7 +40,7 @@ func (d *Document) ReadableUnder(c Caller, withACLs ...*Document) (*Document, er
 
 // removeUnreadable removes the unreadable parts of e and reports whether anything is left. An element without an access
 // level of its own inherits that of its parent.
-func removeUnreadable(e *Element, inherited access, accesses map[*Element]access) bool {
+func removeUnreadable(e *cib.Element, inherited access, accesses map[*cib.Element]access) bool {
 	own := inherited
 	if w := accesses[e]; w != accessUnset {
 		own = w
@@ -56,7 +60,7 @@ func removeUnreadable(e *Element, inherited access, accesses map[*Element]access
 		return false
 	}
 	for i := 0; i < len(e.Child); {
-		if _, ok := e.Child[i].(*Element); ok {
+		if _, ok := e.Child[i].(*cib.Element); ok {
 			i++
 		} else {
 			e.RemoveChildAt(i)

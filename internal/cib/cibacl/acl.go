@@ -1,4 +1,6 @@
-package cib
+// Package cibacl evaluates the access control lists in a CIB: what a user may read and change. Package cib/txn applies
+// them to requests. The package does no I/O.
+package cibacl
 
 import (
 	"cmp"
@@ -6,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"gpcs/internal/cib"
 )
 
 // ErrDenied is returned if the ACLs do not allow a user to read or change the CIB.
@@ -46,7 +50,7 @@ type accessRule struct {
 
 // accessRules returns the ACL rules that apply to a user and the user's groups. These are the permissions of all their
 // roles, plus those that a CIB from Pacemaker 1.1.11 or older assigns directly to an acl_user.
-func (d *Document) accessRules(c Caller) []accessRule {
+func accessRules(d *cib.Document, c Caller) []accessRule {
 	acls := d.Find("acls")
 	if acls == nil {
 		return nil
@@ -75,7 +79,7 @@ func (d *Document) accessRules(c Caller) []accessRule {
 }
 
 // matches reports whether an acl_target, acl_group or acl_user element applies to the caller.
-func (c Caller) matches(e *Element) bool {
+func (c Caller) matches(e *cib.Element) bool {
 	name := e.SelectAttrValue("name", e.SelectAttrValue("id", ""))
 	switch e.Tag {
 	case "acl_target", "acl_user":
@@ -86,7 +90,7 @@ func (c Caller) matches(e *Element) bool {
 	return false
 }
 
-func appendRule(rules []accessRule, e *Element) []accessRule {
+func appendRule(rules []accessRule, e *cib.Element) []accessRule {
 	level := map[string]access{"read": mayRead, "write": mayWrite, "deny": denied}[e.SelectAttrValue("kind", e.Tag)]
 	if level == accessUnset {
 		return rules
@@ -95,7 +99,7 @@ func appendRule(rules []accessRule, e *Element) []accessRule {
 }
 
 // rulePath returns an XPath expression for the elements that a permission selects by xpath, reference or object-type.
-func rulePath(e *Element) string {
+func rulePath(e *cib.Element) string {
 	first := func(names ...string) string {
 		for _, n := range names {
 			if v := e.SelectAttrValue(n, ""); v != "" {
@@ -128,12 +132,12 @@ func xpathLiteral(s string) string {
 
 // evaluateRules returns the access level of each element of d that a rule selects. A deny rule with an invalid path
 // denies access to everything, because the elements that it should protect are unknown.
-func evaluateRules(d *Document, rules []accessRule) map[*Element]access {
-	out := map[*Element]access{}
+func evaluateRules(d *cib.Document, rules []accessRule) map[*cib.Element]access {
+	out := map[*cib.Element]access{}
 	for _, r := range rules {
 		found, err := d.XPath(r.path)
 		if err != nil && r.level == denied {
-			return map[*Element]access{d.Root(): denied}
+			return map[*cib.Element]access{d.Root(): denied}
 		}
 		for _, e := range found {
 			out[e] = max(out[e], r.level)

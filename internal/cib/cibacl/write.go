@@ -1,23 +1,25 @@
-package cib
+package cibacl
 
 import (
 	"fmt"
 	"slices"
+
+	"gpcs/internal/cib"
 )
 
-// checkWriteAccess returns an error that wraps ErrDenied and names the element if c may not make the changes between
+// CheckWrite returns an error that wraps ErrDenied and names the element if c may not make the changes between
 // the CIBs before and after. It uses the ACLs in before. A created element must be writable in after. A changed or
 // deleted element must be writable in before. The descendants of a deleted element are not checked.
-func checkWriteAccess(before, after *Document, c Caller) error {
-	rules := before.accessRules(c)
+func CheckWrite(before, after *cib.Document, c Caller) error {
+	rules := accessRules(before, c)
 	w := writeChecker{before: evaluateRules(before, rules), after: evaluateRules(after, rules)}
 	return w.checkElement(before.Root(), after.Root(), accessUnset, accessUnset)
 }
 
 // writeChecker compares two CIBs. It holds the access levels of the elements before and after the change.
-type writeChecker struct{ before, after map[*Element]access }
+type writeChecker struct{ before, after map[*cib.Element]access }
 
-func (w writeChecker) checkElement(old, new *Element, oldInherited, newInherited access) error {
+func (w writeChecker) checkElement(old, new *cib.Element, oldInherited, newInherited access) error {
 	oldOwn, newOwn := effectiveAccess(w.before[old], oldInherited), effectiveAccess(w.after[new], newInherited)
 	if oldOwn != mayWrite && !sameOwnContent(old, new) {
 		return deniedError("change", old)
@@ -47,20 +49,20 @@ func (w writeChecker) checkElement(old, new *Element, oldInherited, newInherited
 
 // childKey identifies an element among its siblings. nth distinguishes siblings that have the same tag and ID.
 type childKey struct {
-	key
-	nth int
+	tag, id string
+	nth     int
 }
 
 // childList holds the child elements of one parent, in order.
 type childList struct {
 	keys  []childKey
-	byKey map[childKey]*Element
+	byKey map[childKey]*cib.Element
 }
 
-func listChildren(parent *Element) childList {
-	c := childList{byKey: map[childKey]*Element{}}
+func listChildren(parent *cib.Element) childList {
+	c := childList{byKey: map[childKey]*cib.Element{}}
 	for _, e := range parent.ChildElements() {
-		k := childKey{key: keyOf(e)}
+		k := childKey{tag: e.FullTag(), id: cib.ID(e)}
 		for c.byKey[k] != nil {
 			k.nth++
 		}
@@ -74,7 +76,7 @@ func (c childList) sharedWith(others childList) []childKey {
 	return slices.DeleteFunc(slices.Clone(c.keys), func(k childKey) bool { return others.byKey[k] == nil })
 }
 
-func (w writeChecker) checkCreated(e *Element, inherited access) error {
+func (w writeChecker) checkCreated(e *cib.Element, inherited access) error {
 	own := effectiveAccess(w.after[e], inherited)
 	if own != mayWrite && !(own == mayRead && isScaffolding(e)) {
 		return deniedError("create", e)
@@ -89,7 +91,7 @@ func (w writeChecker) checkCreated(e *Element, inherited access) error {
 
 // isScaffolding reports whether e is only a container: it has no attribute other than id, and it is not part of the ACL
 // section. As in Pacemaker, a user who may write the content of such an element may also create the element.
-func isScaffolding(e *Element) bool {
+func isScaffolding(e *cib.Element) bool {
 	for _, a := range e.Attr {
 		if a.Key != "id" {
 			return false
@@ -112,11 +114,11 @@ func effectiveAccess(own, inherited access) access {
 
 // sameOwnContent reports whether two elements have the same attributes and text, ignoring their child elements. It also
 // ignores the attributes of <cib> that the DC maintains.
-func sameOwnContent(a, b *Element) bool {
-	covers := func(a, b *Element) bool {
+func sameOwnContent(a, b *cib.Element) bool {
+	covers := func(a, b *cib.Element) bool {
 		for _, at := range a.Attr {
 			other := b.SelectAttr(at.FullKey())
-			if (other == nil || other.Value != at.Value) && !(a.Tag == "cib" && runtimeAttrs[at.Key]) {
+			if (other == nil || other.Value != at.Value) && !(a.Tag == "cib" && cib.IsRuntimeAttr(at.Key)) {
 				return false
 			}
 		}
@@ -125,7 +127,7 @@ func sameOwnContent(a, b *Element) bool {
 	return covers(a, b) && covers(b, a) && a.Text() == b.Text()
 }
 
-func deniedError(action string, e *Element) error {
+func deniedError(action string, e *cib.Element) error {
 	id := e.SelectAttrValue("id", "")
 	if id != "" {
 		id = fmt.Sprintf(` id="%s"`, id)
@@ -135,28 +137,28 @@ func deniedError(action string, e *Element) error {
 
 // Writable reports whether the ACLs let c change a resource and everything in it. If there is no such resource,
 // it reports whether they let c change the whole configuration. It does not check whether ACLs are enabled.
-func (d *Document) Writable(c Caller, resource string) bool {
+func Writable(d *cib.Document, c Caller, resource string) bool {
 	doc := d.Copy()
-	target := FindResource(doc, resource)
+	target := cib.FindResource(doc, resource)
 	if target == nil {
 		target = doc.Configuration()
 	}
-	return doc.writable(c, target)
+	return writable(doc, c, target)
 }
 
 // SectionWritable is like Writable, but for a section of the configuration.
-func (d *Document) SectionWritable(c Caller, section string) bool {
+func SectionWritable(d *cib.Document, c Caller, section string) bool {
 	doc := d.Copy()
-	return doc.writable(c, doc.Section(section))
+	return writable(doc, c, doc.Section(section))
 }
 
-func (d *Document) writable(c Caller, target *Element) bool {
-	accesses := evaluateRules(d, d.accessRules(c))
+func writable(d *cib.Document, c Caller, target *cib.Element) bool {
+	accesses := evaluateRules(d, accessRules(d, c))
 	own := accessUnset
 	for e := target; e != nil && own == accessUnset; e = e.Parent() {
 		own = accesses[e]
 	}
-	return own == mayWrite && !slices.ContainsFunc(target.FindElements(".//*"), func(e *Element) bool {
+	return own == mayWrite && !slices.ContainsFunc(target.FindElements(".//*"), func(e *cib.Element) bool {
 		return effectiveAccess(accesses[e], mayWrite) != mayWrite
 	})
 }

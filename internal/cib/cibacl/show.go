@@ -1,8 +1,10 @@
-package cib
+package cibacl
 
 import (
 	"bytes"
 	"strings"
+
+	"gpcs/internal/cib"
 )
 
 // AccessStyles are the output styles of ShowAccess: text markers between lines, terminal colors, or XML namespaces.
@@ -18,9 +20,9 @@ var accessNames = map[access]struct{ text, color, space string }{
 
 // ShowAccess prints e, annotated with the access that the ACLs give c to each element, even if ACLs are disabled. e is
 // a part of the CIB or a query result made of such parts. The ACL paths are evaluated against e only.
-func (d *Document) ShowAccess(e *Element, c Caller, style string) []byte {
-	part := &Document{tree: documentOf(e.Copy())}
-	a := accessPrinter{style: style, accesses: evaluateRules(part, d.accessRules(c))}
+func ShowAccess(d *cib.Document, e *cib.Element, c Caller, style string) []byte {
+	part := cib.Fragment(e)
+	a := accessPrinter{style: style, accesses: evaluateRules(part, accessRules(d, c))}
 	a.WriteString("<!-- ACLs as evaluated for user " + c.User + " -->\n")
 	a.print(part.Root(), denied, 0)
 	return a.Bytes()
@@ -29,11 +31,11 @@ func (d *Document) ShowAccess(e *Element, c Caller, style string) []byte {
 type accessPrinter struct {
 	bytes.Buffer
 	style    string
-	accesses map[*Element]access
+	accesses map[*cib.Element]access
 }
 
 // print prints e and its descendants, one per line. outer is the access level of e's parent.
-func (a *accessPrinter) print(e *Element, outer access, depth int) {
+func (a *accessPrinter) print(e *cib.Element, outer access, depth int) {
 	own := outer
 	if w := a.accesses[e]; w != accessUnset {
 		own = w
@@ -59,17 +61,17 @@ func (a *accessPrinter) print(e *Element, outer access, depth int) {
 	}
 	inner := e.Copy()
 	inner.Child = nil
-	tag := strings.TrimSuffix(string(Print(inner)), "\n")
-	if len(elementsAndComments(e)) == 0 {
+	tag := strings.TrimSuffix(string(cib.Print(inner)), "\n")
+	if len(cib.ElementsAndComments(e)) == 0 {
 		a.WriteString(begin + tag + end)
 		return
 	}
 	a.WriteString(begin + strings.TrimSuffix(tag, "/>") + ">\n")
-	for _, t := range elementsAndComments(e) {
-		if c, ok := t.(*Element); ok {
+	for _, t := range cib.ElementsAndComments(e) {
+		if c, ok := t.(*cib.Element); ok {
 			a.print(c, own, depth+1)
 		} else {
-			a.WriteString(margin + "  " + printToken(t) + "\n")
+			a.WriteString(margin + "  " + cib.PrintToken(t) + "\n")
 		}
 	}
 	if a.style == "color" {

@@ -1,4 +1,6 @@
-package cib
+// Package unconfirmed stores, in the status section of the CIB, the changes that are rolled back unless a user confirms
+// them in time.
+package unconfirmed
 
 import (
 	"fmt"
@@ -7,16 +9,17 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/value"
 )
 
-// UnconfirmedTag is the tag of the status element that records unconfirmed changes.
-const UnconfirmedTag = "unconfirmed"
+// Tag is the tag of the status element that records unconfirmed changes.
+const Tag = "unconfirmed"
 
-// Unconfirmed records configuration changes that the cluster rolls back unless a user confirms them in time. The record
+// Record lists configuration changes that the cluster rolls back unless a user confirms them in time. The record
 // is created and removed together with an epoch increment, so that the members save it to disk like the changes
 // themselves.
-type Unconfirmed struct {
+type Record struct {
 	Changes []string      // history IDs, such as "c42"
 	Within  time.Duration // time allowed for the confirmation
 	Until   time.Time     // deadline, by the clock of the node that received the command
@@ -25,8 +28,8 @@ type Unconfirmed struct {
 	Failed string
 }
 
-// Unconfirmed returns the record of unconfirmed changes, or nil if there is none. d may be nil.
-func (d *Document) Unconfirmed() *Unconfirmed {
+// Read returns the record of unconfirmed changes, or nil if there is none. d may be nil.
+func Read(d *cib.Document) *Record {
 	if d == nil {
 		return nil
 	}
@@ -34,7 +37,7 @@ func (d *Document) Unconfirmed() *Unconfirmed {
 	if status == nil {
 		return nil
 	}
-	e := status.SelectElement(UnconfirmedTag)
+	e := status.SelectElement(Tag)
 	if e == nil {
 		return nil
 	}
@@ -42,14 +45,14 @@ func (d *Document) Unconfirmed() *Unconfirmed {
 		n, _ := strconv.ParseInt(e.SelectAttrValue(name, "0"), 10, 64)
 		return n
 	}
-	return &Unconfirmed{Changes: strings.Fields(e.SelectAttrValue("changes", "")), Within: value.Seconds(number("within")),
+	return &Record{Changes: strings.Fields(e.SelectAttrValue("changes", "")), Within: value.Seconds(number("within")),
 		Until: time.Unix(number("until"), 0), Command: e.SelectAttrValue("command", ""), Failed: e.SelectAttrValue("failed", "")}
 }
 
-// SetUnconfirmed replaces the record of unconfirmed changes. A nil u removes it.
-func (d *Document) SetUnconfirmed(u *Unconfirmed) {
+// Write replaces the record of unconfirmed changes. A nil u removes it.
+func Write(d *cib.Document, u *Record) {
 	status := d.Section("status")
-	for _, old := range status.SelectElements(UnconfirmedTag) {
+	for _, old := range status.SelectElements(Tag) {
 		status.RemoveChild(old)
 	}
 	if u != nil {
@@ -57,30 +60,31 @@ func (d *Document) SetUnconfirmed(u *Unconfirmed) {
 	}
 }
 
-// guardUnconfirmed resets d's record of unconfirmed changes to the record in old, unless r is allowed to replace it.
+// Guard resets the record in d to the record in old, unless the request that derived d is allowed to replace it.
+// restricted is true if ACLs apply to the request.
 //
 // The cluster rolls back the listed changes as hacluster. A request may therefore add only its own change to the list
 // of pending changes. The check also discards a stale record in a restored CIB.
-func (d *Document) guardUnconfirmed(old *Document, r Request) {
-	u, previous := d.Unconfirmed(), old.Unconfirmed()
+func Guard(d, old *cib.Document, restricted bool) {
+	u, previous := Read(d), Read(old)
 	if u == nil {
 		return
 	}
 	if previous != nil && slices.Equal(u.Changes, previous.Changes) {
-		if r.As != nil && !slices.Equal(u.attributes(), previous.attributes()) { // only the cluster may modify an existing record
-			d.SetUnconfirmed(previous)
+		if restricted && !slices.Equal(u.attributes(), previous.attributes()) { // only the cluster may modify an existing record
+			Write(d, previous)
 		}
 		return
 	}
 	own := []string{fmt.Sprintf("c%d", old.Version().Epoch+1)}
 	extends := previous != nil && previous.Failed == "" && slices.Equal(u.Changes, slices.Concat(previous.Changes, own))
-	if config, _ := changedSections(old, d); !config || !extends && !slices.Equal(u.Changes, own) {
-		d.SetUnconfirmed(previous)
+	if !cib.ConfigurationChanged(old, d) || !extends && !slices.Equal(u.Changes, own) {
+		Write(d, previous)
 	}
 }
 
 // String describes the changes for messages, for example "Change 42 (pcs node standby node1)".
-func (u *Unconfirmed) String() string {
+func (u *Record) String() string {
 	word := "Change "
 	if len(u.Changes) > 1 {
 		word = "Changes "
@@ -89,18 +93,18 @@ func (u *Unconfirmed) String() string {
 }
 
 // Numbers returns the change numbers as users type them, without the "c" prefix and joined by sep.
-func (u *Unconfirmed) Numbers(sep string) string {
+func (u *Record) Numbers(sep string) string {
 	return strings.ReplaceAll(strings.Join(u.Changes, sep), "c", "")
 }
 
 // attributes returns the names and values of the record's XML attributes.
-func (u *Unconfirmed) attributes() [][2]string {
+func (u *Record) attributes() [][2]string {
 	return [][2]string{{"changes", strings.Join(u.Changes, " ")}, {"within", strconv.FormatInt(int64(u.Within/time.Second), 10)},
 		{"until", strconv.FormatInt(u.Until.Unix(), 10)}, {"command", u.Command}, {"failed", u.Failed}}
 }
 
-func (u *Unconfirmed) element() *Element {
-	e := NewElement(UnconfirmedTag, "id", UnconfirmedTag)
+func (u *Record) element() *cib.Element {
+	e := cib.NewElement(Tag, "id", Tag)
 	for _, a := range u.attributes() {
 		if a[1] != "" {
 			e.CreateAttr(a[0], a[1])
@@ -109,16 +113,13 @@ func (u *Unconfirmed) element() *Element {
 	return e
 }
 
-// newEpoch increments the epoch, which causes a status change to be saved to disk.
-var newEpoch = Op{Kind: Modify, XML: `<cib epoch="epoch++"/>`}
-
-// ClearUnconfirmedOps returns the operations that remove the record of unconfirmed changes.
-func ClearUnconfirmedOps() []Op {
-	return []Op{{Kind: Delete, Path: "/cib/status/" + UnconfirmedTag}, newEpoch}
+// ClearOps returns the operations that remove the record of unconfirmed changes.
+func ClearOps() []cib.Op {
+	return []cib.Op{{Kind: cib.Delete, Path: "/cib/status/" + Tag}, cib.NewEpoch()}
 }
 
 // RollbackFailedOps returns the operations that record why the changes could not be rolled back.
-func (u Unconfirmed) RollbackFailedOps(reason string) []Op {
+func (u Record) RollbackFailedOps(reason string) []cib.Op {
 	u.Failed = reason
-	return []Op{{Kind: Modify, Path: "/cib/status", XML: string(Print(u.element()))}, newEpoch}
+	return []cib.Op{{Kind: cib.Modify, Path: "/cib/status", XML: string(cib.Print(u.element()))}, cib.NewEpoch()}
 }

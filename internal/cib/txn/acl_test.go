@@ -1,9 +1,12 @@
-package cib
+package txn
 
 import (
 	"errors"
 	"strings"
 	"testing"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
 )
 
 const aclDocument = `<cib validate-with="pacemaker-3.7" epoch="5" num_updates="0" admin_epoch="0" update-user="root">
@@ -35,9 +38,9 @@ const aclDocument = `<cib validate-with="pacemaker-3.7" epoch="5" num_updates="0
   <status/>
 </cib>`
 
-func aclDoc(t *testing.T) *Document {
+func aclDoc(t *testing.T) *cib.Document {
 	t.Helper()
-	doc, err := Parse([]byte(aclDocument))
+	doc, err := cib.Parse([]byte(aclDocument))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,17 +50,17 @@ func aclDoc(t *testing.T) *Document {
 // The expected results were checked against Pacemaker's cibadmin --query --user.
 func TestReadable(t *testing.T) {
 	for _, tc := range []struct {
-		caller     Caller
+		caller     cibacl.Caller
 		has, hasnt []string
 	}{
-		{Caller{User: "tony"}, []string{`name="target-role"`, "<instance_attributes", `id="b"`}, []string{"secret", "a-p"}},
-		{Caller{User: "amy"}, []string{`<primitive id="a">`, "a-tr", `uname="node1"`, `epoch="5"`}, []string{"secret", `id="b"`, "crm_config", "instance_attributes", "update-user", "Dummy"}},
-		{Caller{User: "carl", Groups: []string{"haclient", "ops"}}, []string{"a-tr"}, []string{"crm_config"}},
-		{Caller{User: "bob"}, []string{"a-tr", "enable-acl"}, []string{"secret", `<primitive id="b"`}},
-		{Caller{User: "old"}, []string{`<primitive id="b" class="ocf"`, "node1"}, []string{`id="a"`}},
+		{cibacl.Caller{User: "tony"}, []string{`name="target-role"`, "<instance_attributes", `id="b"`}, []string{"secret", "a-p"}},
+		{cibacl.Caller{User: "amy"}, []string{`<primitive id="a">`, "a-tr", `uname="node1"`, `epoch="5"`}, []string{"secret", `id="b"`, "crm_config", "instance_attributes", "update-user", "Dummy"}},
+		{cibacl.Caller{User: "carl", Groups: []string{"haclient", "ops"}}, []string{"a-tr"}, []string{"crm_config"}},
+		{cibacl.Caller{User: "bob"}, []string{"a-tr", "enable-acl"}, []string{"secret", `<primitive id="b"`}},
+		{cibacl.Caller{User: "old"}, []string{`<primitive id="b" class="ocf"`, "node1"}, []string{`id="a"`}},
 	} {
 		doc := aclDoc(t)
-		seen, err := doc.Readable(&tc.caller)
+		seen, err := cibacl.Readable(doc, &tc.caller)
 		if err != nil {
 			t.Errorf("Readable(%v): %v", tc.caller, err)
 			continue
@@ -78,24 +81,24 @@ func TestReadable(t *testing.T) {
 		}
 	}
 	for _, user := range []string{"nobody", "mistyped"} {
-		if _, err := aclDoc(t).Readable(&Caller{User: user}); !errors.Is(err, ErrDenied) {
-			t.Errorf("Readable(%s) = %v, want ErrDenied", user, err)
+		if _, err := cibacl.Readable(aclDoc(t), &cibacl.Caller{User: user}); !errors.Is(err, cibacl.ErrDenied) {
+			t.Errorf("Readable(%s) = %v, want cibacl.ErrDenied", user, err)
 		}
 	}
 	open := aclDoc(t)
-	if seen, err := open.Readable(nil); err != nil || seen != open {
+	if seen, err := cibacl.Readable(open, nil); err != nil || seen != open {
 		t.Errorf("Readable(nil) did not return the CIB itself; error: %v", err)
 	}
 }
 
 // The expected results were checked against Pacemaker's cibadmin --user.
 func TestApply_EnforcesACLs(t *testing.T) {
-	modify := func(xml string) Op { return Op{Kind: Modify, XML: "<resources>" + xml + "</resources>"} }
-	create := func(path, xml string) Op { return Op{Kind: Create, Path: path, XML: xml} }
-	remove := func(path string) Op { return Op{Kind: Delete, Path: path} }
+	modify := func(xml string) cib.Op { return cib.Op{Kind: cib.Modify, XML: "<resources>" + xml + "</resources>"} }
+	create := func(path, xml string) cib.Op { return cib.Op{Kind: cib.Create, Path: path, XML: xml} }
+	remove := func(path string) cib.Op { return cib.Op{Kind: cib.Delete, Path: path} }
 	for _, tc := range []struct {
 		user string
-		op   Op
+		op   cib.Op
 		ok   bool
 	}{
 		{"mistyped", remove("//nvpair[@id='a-tr']"), false},
@@ -116,8 +119,8 @@ func TestApply_EnforcesACLs(t *testing.T) {
 		{"bob", remove("//acl_role[@id='reader']"), false},
 		{"nobody", modify(`<primitive id="b" type="x"/>`), false},
 	} {
-		_, err := Apply(aclDoc(t), Request{As: &Caller{User: tc.user}, Ops: []Op{tc.op}}, "now")
-		if tc.ok && err != nil || !tc.ok && !errors.Is(err, ErrDenied) {
+		_, err := Apply(aclDoc(t), Request{As: &cibacl.Caller{User: tc.user}, Ops: []cib.Op{tc.op}}, "now")
+		if tc.ok && err != nil || !tc.ok && !errors.Is(err, cibacl.ErrDenied) {
 			t.Errorf("%s: Apply(%s %s %s) = %v, want allowed = %t", tc.user, tc.op.Kind, tc.op.Path, tc.op.XML, err, tc.ok)
 		}
 	}
@@ -126,8 +129,8 @@ func TestApply_EnforcesACLs(t *testing.T) {
 // A user who can read only part of the CIB can submit a patch that is based on that part.
 func TestApply_PatchBasedOnReadablePart(t *testing.T) {
 	doc := aclDoc(t)
-	c := Caller{User: "amy"}
-	seen, err := doc.Readable(&c)
+	c := cibacl.Caller{User: "amy"}
+	seen, err := cibacl.Readable(doc, &c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,8 +140,8 @@ func TestApply_PatchBasedOnReadablePart(t *testing.T) {
 		t.Fatalf("XPath() = %v, %v; want one element", found, err)
 	}
 	found[0].CreateAttr("value", "Started")
-	patch := Op{Kind: Patch, XML: string(Print(Diff(seen, edited)))}
-	next, err := Apply(doc, Request{As: &c, Base: seen.Base(), Ops: []Op{patch}}, "now")
+	patch := cib.Op{Kind: cib.Patch, XML: string(cib.Print(cib.Diff(seen, edited)))}
+	next, err := Apply(doc, Request{As: &c, Base: seen.Base(), Ops: []cib.Op{patch}}, "now")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,162 @@
+// Package rebootjob stores the record of a rolling reboot in the status section of the CIB.
+package rebootjob
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/value"
+)
+
+// Tag is the tag of the status element that stores a Job.
+const Tag = "rolling_reboot"
+
+// Standby is the value that a rolling reboot writes to the standby attribute. 'pcs node standby' writes "on", so
+// the job can detect that an administrator has also put the node in standby in the meantime.
+const Standby = "yes"
+
+// State is the state of a rolling reboot.
+type State string
+
+// The states of a rolling reboot. A job advances automatically only while it is running.
+const (
+	Running State = "running"
+	Halted  State = "halted" // waits for an administrator to resume or abort it
+	Done    State = "done"
+	Aborted State = "aborted"
+)
+
+// Phase is the progress of one node in a rolling reboot.
+type Phase string
+
+// The phases of a node, in order.
+const (
+	PhasePending    Phase = "pending"
+	PhaseDraining   Phase = "draining"   // the node is in standby, and its resources are moving away
+	PhaseRebooting  Phase = "rebooting"  // the node may leave the cluster and reboot
+	PhaseRecovering Phase = "recovering" // the node has rejoined with a new boot ID
+	PhaseDone       Phase = "done"
+)
+
+// Job is the record of a rolling reboot. Only Request.Reboot changes it. Package admin/reboot implements the
+// state transitions.
+type Job struct {
+	// ID is random, and changes when the job is resumed. A node reboots only if it holds a permit for this ID.
+	ID      string
+	State   State
+	User    string // user who started or last resumed the job
+	Error   string // why the job is halted
+	Started time.Time
+	Updated time.Time     // time of the last step, by the clock of the node that performed the step
+	Timeout time.Duration // maximum time between two steps
+	Nodes   []Node        // in the order in which they are rebooted
+
+	Members  []string // the nodes that were online when the job was started or resumed
+	Failures []string // the resource failures that existed when the job was started or resumed
+	Outages  []string // the services that the user allows to be unavailable while a node is drained
+	// Expected lists the services that must be running again before the current node is done, as "service=instances".
+	Expected []string
+}
+
+// Node is one node of a Job.
+type Node struct {
+	Name   string
+	Phase  Phase
+	BootID string // the kernel's boot ID before the reboot
+	// OwnStandby is true while the node is in standby because the job put it there.
+	OwnStandby bool
+}
+
+// Unfinished reports whether the job is running or halted. j may be nil.
+func (j *Job) Unfinished() bool {
+	return j != nil && (j.State == Running || j.State == Halted)
+}
+
+// Current returns the first node that is not done, or nil if there is none.
+func (j *Job) Current() *Node {
+	if i := slices.IndexFunc(j.Nodes, func(n Node) bool { return n.Phase != PhaseDone }); i >= 0 {
+		return &j.Nodes[i]
+	}
+	return nil
+}
+
+// Read returns a copy of the record of the latest rolling reboot, or nil if there is none. d may be nil.
+func Read(d *cib.Document) *Job {
+	e := element(d)
+	if e == nil {
+		return nil
+	}
+	text := func(name string) string { return e.SelectAttrValue(name, "") }
+	number := func(name string) int64 {
+		n, _ := strconv.ParseInt(text(name), 10, 64)
+		return n
+	}
+	j := &Job{ID: text("job"), State: State(text("state")), User: text("user"), Error: text("error"),
+		Started: time.Unix(number("started"), 0), Updated: time.Unix(number("updated"), 0), Timeout: value.Seconds(number("timeout")),
+		Members: strings.Fields(text("members")), Failures: strings.Fields(text("failures")),
+		Outages: strings.Fields(text("outages")), Expected: strings.Fields(text("expected"))}
+	for _, n := range e.ChildElements() {
+		j.Nodes = append(j.Nodes, Node{Name: n.SelectAttrValue("node", ""), Phase: Phase(n.SelectAttrValue("phase", "")),
+			BootID: n.SelectAttrValue("boot-id", ""), OwnStandby: n.SelectAttrValue("own-standby", "") == "true"})
+	}
+	return j
+}
+
+func element(d *cib.Document) *cib.Element {
+	if d == nil {
+		return nil
+	}
+	if status := d.Find("status"); status != nil {
+		return status.SelectElement(Tag)
+	}
+	return nil
+}
+
+// Write replaces the record of the rolling reboot. A nil j removes it.
+func Write(d *cib.Document, j *Job) {
+	if j == nil {
+		setElement(d, nil)
+		return
+	}
+	seconds := func(n int64) string { return strconv.FormatInt(n, 10) }
+	e := cib.NewElement(Tag, "id", Tag, "job", j.ID, "state", string(j.State), "user", j.User, "error", j.Error,
+		"started", seconds(j.Started.Unix()), "updated", seconds(j.Updated.Unix()), "timeout", seconds(int64(j.Timeout/time.Second)),
+		"members", strings.Join(j.Members, " "), "failures", strings.Join(j.Failures, " "),
+		"outages", strings.Join(j.Outages, " "), "expected", strings.Join(j.Expected, " "))
+	for i, n := range j.Nodes {
+		e.AddChild(cib.NewElement("reboot_step", "id", Tag+"-"+strconv.Itoa(i+1), "node", n.Name, "phase", string(n.Phase),
+			"boot-id", n.BootID, "own-standby", strconv.FormatBool(n.OwnStandby)))
+	}
+	setElement(d, e)
+}
+
+func setElement(d *cib.Document, e *cib.Element) {
+	status := d.Section("status")
+	for _, old := range status.SelectElements(Tag) {
+		status.RemoveChild(old)
+	}
+	if e != nil {
+		status.AddChild(e)
+	}
+}
+
+// Guard stores j in d, which a request has derived from old. If j is nil, it discards all changes that the request has
+// made to the record. The record makes hosts reboot, so write access to the CIB must not be enough to change it.
+func Guard(d, old *cib.Document, j *Job) {
+	previous := element(old)
+	switch {
+	case j != nil:
+		Write(d, j)
+		// A new epoch saves the record to disk, and makes a concurrent step fail its check of Request.Base.
+		v := old.Version()
+		d.SetVersion(cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch + 1})
+	case cib.SameTree(element(d), previous):
+	case previous == nil:
+		setElement(d, nil)
+	default:
+		setElement(d, previous.Copy())
+	}
+}

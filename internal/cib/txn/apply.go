@@ -1,0 +1,41 @@
+// Package txn defines the request that changes the CIB atomically, and applies it. It detects conflicting changes,
+// enforces the ACLs, and protects the status records that make the cluster act. The package does no I/O.
+package txn
+
+import (
+	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/cib/unconfirmed"
+)
+
+// Apply runs a request on a copy of doc and returns the copy with the next version, as described at cib.ApplyBatch.
+// It also returns cib.ErrConflict if the request is based on a different configuration, and cibacl.ErrDenied if r.As may
+// not make the change.
+func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
+	if err := checkBase(doc, r); err != nil {
+		return nil, err
+	}
+	guard := func(next *cib.Document) error {
+		if r.As != nil {
+			if err := cibacl.CheckWrite(doc, next, *r.As); err != nil {
+				return err
+			}
+		}
+		unconfirmed.Guard(next, doc, r.As != nil)
+		rebootjob.Guard(next, doc, r.Reboot)
+		return nil
+	}
+	return cib.ApplyBatch(doc, cib.Batch{
+		Ops: r.Ops, Origin: r.Origin, Client: r.Client, User: r.User,
+		Guard: guard, FullCopy: r.As != nil || r.Reboot != nil || slices.ContainsFunc(r.Ops, namesProtectedRecord),
+	}, now)
+}
+
+// namesProtectedRecord reports whether op may write a record that the guards have to reset.
+func namesProtectedRecord(op cib.Op) bool {
+	return strings.Contains(op.XML, rebootjob.Tag) || strings.Contains(op.XML, unconfirmed.Tag)
+}
