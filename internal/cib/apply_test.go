@@ -24,10 +24,12 @@ func TestApply(t *testing.T) {
 	}{
 		{"status by modify", Op{Kind: Modify, XML: `<status><node_state id="1" crmd="online"><lrm id="1"/></node_state></status>`},
 			"0.5.8", `<node_state id="1" uname="n1" crmd="online"><lrm id="1"/></node_state>`},
-		{"configuration by modify", Op{Kind: Modify, XML: `<crm_config><cluster_property_set id="o"><nvpair id="o-a" value="2"/></cluster_property_set></crm_config>`},
+		{"configuration by modify", Op{Kind: Modify,
+			XML: `<crm_config><cluster_property_set id="o"><nvpair id="o-a" value="2"/></cluster_property_set></crm_config>`},
 			"0.6.0", `<nvpair id="o-a" name="a" value="2"/>`},
 		{"modify below a path", Op{Kind: Modify, Path: "//nodes", XML: `<node id="1" uname="n1"/>`}, "0.6.0", `<nodes><node id="1" uname="n1"/></nodes>`},
-		{"a new section", Op{Kind: Modify, XML: `<op_defaults><meta_attributes id="d"/></op_defaults>`}, "0.6.0", `<op_defaults><meta_attributes id="d"/></op_defaults>`},
+		{"a new section", Op{Kind: Modify, XML: `<op_defaults><meta_attributes id="d"/></op_defaults>`}, "0.6.0",
+			`<op_defaults><meta_attributes id="d"/></op_defaults>`},
 		{"nothing new", Op{Kind: Modify, XML: `<resources><primitive id="r"/></resources>`}, "0.5.7", `<primitive id="r"/>`},
 		{"create", Op{Kind: Create, Path: "//resources", XML: `<primitive id="s"/>`}, "0.6.0", `<primitive id="r"/><primitive id="s"/>`},
 		{"replace a section", Op{Kind: Replace, XML: `<resources><group id="g"/></resources>`}, "0.6.0", `<resources><group id="g"/></resources>`},
@@ -94,7 +96,8 @@ func TestApply_Errors(t *testing.T) {
 }
 
 func TestXPath(t *testing.T) {
-	doc := mustParse(t, `<cib><configuration><resources><group id="g"><primitive id="a"/><primitive id="b" class="ocf"/></group><primitive id="c"/></resources></configuration></cib>`)
+	doc := mustParse(t, `<cib><configuration><resources><group id="g"><primitive id="a"/><primitive id="b" class="ocf"/>`+
+		`</group><primitive id="c"/></resources></configuration></cib>`)
 	for expr, want := range map[string]string{
 		"//primitive":                       "a b c",
 		"//primitive[@class]":               "b",

@@ -54,7 +54,8 @@ func indexOfToken(list []etree.Token, k key) int {
 // is called before list is modified.
 func (d *Document) updateHistoryIndex(list *Element, node string) {
 	idx := d.historyIndexes[node]
-	if list.Tag != "lrm_resources" || len(list.Child) < minIndexedLen || idx != nil && len(list.Child)-idx.covers < minIndexedLen || onlyHistoryList(NodeState(d, node)) != list {
+	if list.Tag != "lrm_resources" || len(list.Child) < minIndexedLen || idx != nil && len(list.Child)-idx.covers < minIndexedLen ||
+		onlyHistoryList(NodeState(d, node)) != list {
 		return
 	}
 	idx = &historyIndex{covers: len(list.Child), positions: make(map[string]int, len(list.Child))}

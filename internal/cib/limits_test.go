@@ -69,7 +69,8 @@ func TestApply_RejectsOversizedOptions(t *testing.T) {
 			t.Errorf("%s: ApplyBatch() = %v, want ErrInvalid", name, err)
 		}
 	}
-	if next, err := ApplyBatch(with, Batch{Ops: []Op{{Kind: Modify, XML: `<crm_config><cluster_property_set id="s"/></crm_config>`}}}, ""); err != nil || next == with {
+	if next, err := ApplyBatch(with, Batch{Ops: []Op{{Kind: Modify,
+		XML: `<crm_config><cluster_property_set id="s"/></crm_config>`}}}, ""); err != nil || next == with {
 		t.Errorf("an existing oversized option blocks other changes: %v", err)
 	}
 }

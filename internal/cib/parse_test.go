@@ -19,7 +19,8 @@ func parseWithEtree(text string) (*etree.Document, error) {
 // texts are XML samples, both well-formed and malformed.
 var texts = []string{
 	`<cib epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/></configuration><status/></cib>`,
-	"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<cib epoch=\"1\">\n  <configuration>\n    <nodes><node id='1' uname='a b'/></nodes>\n  </configuration>\n</cib>\n",
+	"<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<cib epoch=\"1\">\n  <configuration>\n    <nodes><node id='1' uname='a " +
+		"b'/></nodes>\n  </configuration>\n</cib>\n",
 	`<rule id="r" boolean-op="and"><expression value="a &lt; b &amp;&amp; &quot;c&quot; &gt; d &apos;"/></rule>`,
 	`<a b="&#10;&#x9;&#xA;" c="` + "\t\n" + `"/>`,
 	`<a><!-- why --><b/>text<c/>more</a>`,

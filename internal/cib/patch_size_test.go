@@ -17,7 +17,9 @@ func TestPrintPatch(t *testing.T) {
 	node := NewElement("node", "id", "1", "uname", "node1")
 	node.AddChild(set)
 	old.Section("nodes").AddChild(node)
-	next, err := ApplyBatch(old, Batch{Origin: "node1", Client: "crm_attribute", User: "root", Ops: []Op{{Kind: Modify, XML: `<nodes><node id="1"><instance_attributes id="nodes-1"><nvpair id="nodes-1-color" value="red"/></instance_attributes></node></nodes>`}}}, "Mon Nov 23 10:00:00 2026")
+	next, err := ApplyBatch(old, Batch{Origin: "node1", Client: "crm_attribute", User: "root",
+		Ops: []Op{{Kind: Modify, XML: `<nodes><node id="1"><instance_attributes id="nodes-1"><nvpair id="nodes-1-color" ` +
+			`value="red"/></instance_attributes></node></nodes>`}}}, "Mon Nov 23 10:00:00 2026")
 	if err != nil {
 		t.Fatal(err)
 	}

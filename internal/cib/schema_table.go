@@ -65,8 +65,9 @@ var grammar = map[string]shape{
 	"nodes": {children: "node*"},
 	"node":  {attrs: "id! uname! type:nodetype description score:score", children: "instance_attributes* utilization*"},
 
-	"resources":  {children: "primitive* template* group* clone* master*@-3.10 bundle*@2.8"},
-	"primitive":  {attrs: "id:id! class:class provider type template:ref description", children: settings + " operations? utilization*", extraCheck: checkPrimitive},
+	"resources": {children: "primitive* template* group* clone* master*@-3.10 bundle*@2.8"},
+	"primitive": {attrs: "id:id! class:class provider type template:ref description",
+		children: settings + " operations? utilization*", extraCheck: checkPrimitive},
 	"template":   {attrs: "id:id! " + agent, children: settings + " operations? utilization*", extraCheck: checkProvider},
 	"group":      {attrs: "id:id! description", children: settings + " primitive+"},
 	"clone":      {attrs: "id:id! description", children: settings + " primitive? group?", extraCheck: checkOneResource},
@@ -88,7 +89,8 @@ var grammar = map[string]shape{
 	"rsc_location": {attrs: "id:id! rsc:ref rsc-pattern@2.2 role:role score:score score-attribute@-1.3 score-attribute-mangle@-1.3 " +
 		"node resource-discovery:discovery@2.2 domain@-1.3", children: "resource_set* rule*@-3.10 rule?@4.0 lifetime?@-3.10", extraCheck: checkLocation},
 	"rsc_colocation": {attrs: "id:id! rsc:ref with-rsc:ref rsc-role:role with-rsc-role:role node-attribute score:score " +
-		"score-attribute@-2.10 score-attribute-mangle@-2.10 influence@3.5", children: "resource_set* lifetime?@-3.10", extraCheck: requireAttrsOrSets("rsc", "with-rsc")},
+		"score-attribute@-2.10 score-attribute-mangle@-2.10 influence@3.5", children: "resource_set* lifetime?@-3.10",
+		extraCheck: requireAttrsOrSets("rsc", "with-rsc")},
 	"rsc_order": {attrs: "id:id! first:ref then:ref first-action:action then-action:action symmetrical:boolean " +
 		"require-all:boolean score:score kind:kind", children: "resource_set* lifetime?@-3.10", extraCheck: requireAttrsOrSets("first", "then")},
 	"rsc_ticket": {attrs: "id:id! rsc:ref rsc-role:role ticket! loss-policy:loss", children: "resource_set*", extraCheck: requireAttrsOrSets("rsc")},

@@ -20,7 +20,8 @@ type stateReader struct {
 
 func (s *stateReader) read(h *cib.HistoryEntry) {
 	switch h.Task {
-	case ophistory.Monitor, ophistory.Start, ophistory.Stop, ophistory.Promote, ophistory.Demote, ophistory.MigrateTo, ophistory.MigrateFrom, ophistory.ReportedFailure:
+	case ophistory.Monitor, ophistory.Start, ophistory.Stop, ophistory.Promote, ophistory.Demote, ophistory.MigrateTo,
+		ophistory.MigrateFrom, ophistory.ReportedFailure:
 	default:
 		return
 	}

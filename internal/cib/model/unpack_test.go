@@ -36,7 +36,8 @@ func entry(task string, interval, call, rc int) string {
 		`last-rc-change="1600000000" transition-key="3:4:0:u"/>`, task, interval, call, rc)
 }
 
-const dummy = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="a-m" name="monitor" interval="10s"/></operations></primitive>`
+const dummy = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="a-m" name="monitor" ` +
+	`interval="10s"/></operations></primitive>`
 
 func TestUnpack_RunningResource(t *testing.T) {
 	c := unpack(t, dummy, "", entry("start", 0, 2, 0)+entry("monitor", 10000, 3, 0))

@@ -78,7 +78,8 @@ func TestCommands_IgnoresDuplicates(t *testing.T) {
 }
 
 func TestCommands_Dispositions(t *testing.T) {
-	for operation, want := range map[string]Disposition{"start": Execute, "monitor": Execute, "notify": Execute, "cancel": CancelMonitor, "do_shutdown": Release, "delete": Execute, "lrm_delete": Execute} {
+	for operation, want := range map[string]Disposition{"start": Execute, "monitor": Execute, "notify": Execute,
+		"cancel": CancelMonitor, "do_shutdown": Release, "delete": Execute, "lrm_delete": Execute} {
 		var c Commands
 		command := Command{View: 2, Key: "k", Action: &graph.Action{Operation: operation, Rsc: &graph.Resource{ID: "r"}}}
 		if _, got := c.Accept(command, 1); got != Refuse {

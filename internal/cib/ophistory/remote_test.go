@@ -35,7 +35,8 @@ func TestBatch_RemoteNodeJoinsAndLeaves(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := Result{Op: Op{Rsc: connection, Operation: c.operation, TransitionKey: "1:1:0:x"}, Outcome: Outcome{ConnectionChange: c.standing}, CallID: 4}
-		web := Result{Op: Op{Rsc: graph.Resource{ID: "web", Class: "ocf", Provider: "heartbeat", Type: "nginx"}, Operation: Start, Node: "r1", TransitionKey: "2:1:0:x"}, CallID: 9}
+		web := Result{Op: Op{Rsc: graph.Resource{ID: "web", Class: "ocf", Provider: "heartbeat", Type: "nginx"}, Operation: Start,
+			Node: "r1", TransitionKey: "2:1:0:x"}, CallID: 9}
 		doc, err = txn.Apply(doc, txn.Request{Ops: Batch(doc, Node{ID: "2", Name: "node2"}, []Result{r, web}, func(Op) Agent { return Agent{} }, 7)}, "")
 		if err != nil {
 			t.Fatal(err)

@@ -11,8 +11,10 @@ func MetaAttributes() []Property {
 		{Name: "priority", Type: "score", Default: "0", Summary: "Priority of the resource",
 			Description: "If not all resources can run, those with a lower priority are stopped first."},
 		{Name: "critical", Type: "boolean", Default: "true", Summary: "Default for the influence option of colocation constraints",
-			Description: "Whether this resource's location preferences and failures can move the resources that it is colocated with. Applies to constraints that do not set influence."},
-		{Name: "target-role", Type: "select", Default: "Started", Values: []string{"Stopped", "Started", "Unpromoted", "Promoted"}, Summary: "The state to keep the resource in",
+			Description: "Whether this resource's location preferences and failures can move the resources that it is colocated " +
+				"with. Applies to constraints that do not set influence."},
+		{Name: "target-role", Type: "select", Default: "Started", Values: []string{"Stopped", "Started", "Unpromoted", "Promoted"},
+			Summary:     "The state to keep the resource in",
 			Description: "Stopped keeps the resource stopped. Unpromoted lets it run but prevents promotion. Started and Promoted let it run and be promoted."},
 		{Name: "is-managed", Type: "boolean", Default: "true", Summary: "Whether the cluster may start and stop the resource",
 			Description: "If false, the cluster leaves the resource in its current state but still monitors it."},
@@ -21,13 +23,17 @@ func MetaAttributes() []Property {
 		{Name: "resource-stickiness", Type: "score", Summary: "Score added to the node on which the resource is running",
 			Description: "How strongly the resource prefers to stay on its current node. The default is 1 for clone instances and 0 for other resources."},
 		{Name: "requires", Type: "select", Values: []string{"nothing", "quorum", "fencing", "unfencing"}, Summary: "Condition for starting the resource",
-			Description: "'nothing' lets the resource always start. 'quorum' requires quorum. 'fencing' also requires that failed nodes have been fenced. 'unfencing' also requires that the resource's own node has been unfenced."},
+			Description: "'nothing' lets the resource always start. 'quorum' requires quorum. 'fencing' also requires that " +
+				"failed nodes have been fenced. 'unfencing' also requires that the resource's own node has been unfenced."},
 		{Name: "migration-threshold", Type: "score", Default: "INFINITY", Summary: "Number of failures on a node before the resource moves",
 			Description: "After this many failures on a node, the resource cannot run there until the failures are cleaned up."},
 		{Name: "failure-timeout", Type: "duration", Default: "0", Summary: "Time after which a failure expires",
 			Description: "A value of 0 keeps failures until they are cleaned up."},
-		{Name: "multiple-active", Type: "select", Default: "stop_start", Values: []string{"block", "stop_only", "stop_start", "stop_unexpected"}, Summary: "What to do if the resource is active on more than one node",
-			Description: "block takes no action. stop_only stops all instances. stop_start stops all instances and then starts one. stop_unexpected stops only the extra instances."},
+		{Name: "multiple-active", Type: "select", Default: "stop_start",
+			Values:  []string{"block", "stop_only", "stop_start", "stop_unexpected"},
+			Summary: "What to do if the resource is active on more than one node",
+			Description: "block takes no action. stop_only stops all instances. stop_start stops all instances and then starts " +
+				"one. stop_unexpected stops only the extra instances."},
 		{Name: "allow-migrate", Type: "boolean", Summary: "Whether the resource supports live migration",
 			Description: "If true, the cluster moves the resource with migrate_to and migrate_from instead of stop and start."},
 		{Name: "allow-unhealthy-nodes", Type: "boolean", Default: "false", Summary: "Whether the resource may run on unhealthy nodes",
@@ -45,7 +51,8 @@ func MetaAttributes() []Property {
 		{Name: "remote-allow-migrate", Type: "boolean", Default: "true", Summary: "Whether the connection supports live migration",
 			Description: "Whether the connection to the guest node can be migrated."},
 		{Name: KillLeftovers, Type: "boolean", Default: "true", Summary: "Whether leftover processes are killed before a start",
-			Description: "If true, processes that the resource's agent started earlier on a node are killed before the resource starts there again. Pacemaker ignores this attribute and never kills them."},
+			Description: "If true, processes that the resource's agent started earlier on a node are killed before the resource " +
+				"starts there again. Pacemaker ignores this attribute and never kills them."},
 	}
 }
 

@@ -78,11 +78,13 @@ func TestDocument_MasksAndLearnsSecrets(t *testing.T) {
 // A known secret never survives masking, regardless of the surrounding text.
 func TestHide_KnownSecretNeverSurvives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		secret := rapid.StringMatching(`[a-zA-Z0-9&<>"'=:/+ %-]{6,20}`).Filter(func(s string) bool { return len(strings.TrimSpace(s)) >= minLength }).Draw(t, "secret")
+		secret := rapid.StringMatching(`[a-zA-Z0-9&<>"'=:/+ %-]{6,20}`).Filter(func(s string) bool { return len(strings.TrimSpace(s)) >= minLength }).Draw(t,
+			"secret")
 		before, after := rapid.String().Draw(t, "before"), rapid.String().Draw(t, "after")
 		var s Secrets
 		s.Add(secret, rapid.StringN(4, 8, -1).Draw(t, "another"))
-		if got := string(s.Hide([]byte(before + secret + after))); strings.Contains(got, strings.TrimSpace(secret)) && !strings.Contains(Mark+before+after, strings.TrimSpace(secret)) {
+		if got := string(s.Hide([]byte(before + secret + after))); strings.Contains(got, strings.TrimSpace(secret)) &&
+			!strings.Contains(Mark+before+after, strings.TrimSpace(secret)) {
 			t.Fatalf("secret %q is still visible in %q", secret, got)
 		}
 	})

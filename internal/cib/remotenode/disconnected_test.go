@@ -30,8 +30,10 @@ func TestDisconnected(t *testing.T) {
 			fmt.Sprintf(connection, "unwanted", pair("target-role", "Stopped"), ""),
 			fmt.Sprintf(connection, "trying", "", ""),
 			fmt.Sprintf(connection, "moved", "", pair("addr", "192.0.2.5")+pair("port", "4000")),
-			`<primitive id="vm" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="vm-m">` + pair("remote-node", "guest") + `</meta_attributes></primitive>`,
-		}, "") + `</resources></configuration><status><node_state id="here" remote_node="true" in_ccm="true"/><node_state id="left" remote_node="true" in_ccm="false"/>` +
+			`<primitive id="vm" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="vm-m">` + pair("remote-node", "guest") +
+				`</meta_attributes></primitive>`,
+		}, "") + `</resources></configuration><status><node_state id="here" remote_node="true" in_ccm="true"/><node_state ` +
+			`id="left" remote_node="true" in_ccm="false"/>` +
 			history(c.id, c.status) + `</status></cib>`))
 		if err != nil {
 			t.Fatal(err)

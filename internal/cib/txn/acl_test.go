@@ -54,7 +54,8 @@ func TestReadable(t *testing.T) {
 		has, hasnt []string
 	}{
 		{cibacl.Caller{User: "tony"}, []string{`name="target-role"`, "<instance_attributes", `id="b"`}, []string{"secret", "a-p"}},
-		{cibacl.Caller{User: "amy"}, []string{`<primitive id="a">`, "a-tr", `uname="node1"`, `epoch="5"`}, []string{"secret", `id="b"`, "crm_config", "instance_attributes", "update-user", "Dummy"}},
+		{cibacl.Caller{User: "amy"}, []string{`<primitive id="a">`, "a-tr", `uname="node1"`, `epoch="5"`},
+			[]string{"secret", `id="b"`, "crm_config", "instance_attributes", "update-user", "Dummy"}},
 		{cibacl.Caller{User: "carl", Groups: []string{"haclient", "ops"}}, []string{"a-tr"}, []string{"crm_config"}},
 		{cibacl.Caller{User: "bob"}, []string{"a-tr", "enable-acl"}, []string{"secret", `<primitive id="b"`}},
 		{cibacl.Caller{User: "old"}, []string{`<primitive id="b" class="ocf"`, "node1"}, []string{`id="a"`}},
@@ -112,7 +113,8 @@ func TestApply_EnforcesACLs(t *testing.T) {
 		{"bob", remove("//nvpair[@id='a-p']"), false},
 		{"bob", remove("//primitive[@id='b']"), false},
 		{"bob", create("//resources", `<group id="g"><primitive id="c" class="ocf" type="x"/></group>`), true},
-		{"bob", create("//resources", `<primitive id="c" class="ocf" type="x"><instance_attributes id="i"><nvpair id="n" name="passwd" value="mine"/></instance_attributes></primitive>`), false},
+		{"bob", create("//resources", `<primitive id="c" class="ocf" type="x"><instance_attributes id="i"><nvpair id="n" `+
+			`name="passwd" value="mine"/></instance_attributes></primitive>`), false},
 		{"bob", modify(`<primitive id="a"><instance_attributes id="a-ia"><nvpair id="a-p" value="mine"/></instance_attributes></primitive>`), false},
 		{"bob", modify(`<primitive id="a"><instance_attributes id="a-ia"><nvpair id="a-q" name="fake" value="x"/></instance_attributes></primitive>`), true},
 		{"bob", create("//constraints", `<rsc_location id="c" rsc="a" node="node1" score="5"/>`), false},

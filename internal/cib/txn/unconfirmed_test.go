@@ -51,7 +51,8 @@ func TestApply_RestoreDoesNotReviveUnconfirmed(t *testing.T) {
 	change := func(value string) *cib.Document {
 		edited := doc.Copy()
 		edited.Section("crm_config").CreateAttr("description", value)
-		unconfirmed.Write(edited, &unconfirmed.Record{Changes: []string{fmt.Sprintf("c%d", doc.Version().Epoch+1)}, Within: time.Minute, Until: time.Unix(1795441782, 0)})
+		unconfirmed.Write(edited, &unconfirmed.Record{Changes: []string{fmt.Sprintf("c%d", doc.Version().Epoch+1)}, Within: time.Minute,
+			Until: time.Unix(1795441782, 0)})
 		apply(cib.Op{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, edited)))})
 		return doc
 	}

@@ -25,7 +25,8 @@ func TestDuration(t *testing.T) {
 			t.Errorf("%s after %s: %s (%q), want %s (%q)", c.text, c.from, got, d, c.to, c.words)
 		}
 	}
-	for _, text := range []string{"", "P", "1Y", "P1", "PY", "P1Z", "P1YM", "P99999999999Y", "PT", "PT0S", "P0Y0D", "PT1S-1S", "P 1D", "P306783379W", "PT596524H"} {
+	for _, text := range []string{"", "P", "1Y", "P1", "PY", "P1Z", "P1YM", "P99999999999Y", "PT", "PT0S", "P0Y0D", "PT1S-1S",
+		"P 1D", "P306783379W", "PT596524H"} {
 		if d, ok := ReadDuration(text); ok {
 			t.Errorf("ReadDuration(%q) = %v, want a failure", text, d)
 		}

@@ -43,8 +43,9 @@ func TestSchedule_LimitsExcessiveConfigurations(t *testing.T) {
 		"huge clone-max":            {clone(""), ""},
 		"huge clone-node-max":       {clone(`<nvpair id="y" name="clone-node-max" value="1000000000"/>`), ""},
 		"huge clone-max of a group": {strings.Replace(clone(""), primitive("a"), members(20), 1), ""},
-		"huge replica count":        {`<bundle id="u"><podman image="i" replicas="1000000000" replicas-per-host="1000000000"/><network ip-range-start="10.0.0.1"/>` + primitive("a") + `</bundle>`, ""},
-		"full mesh of colocations":  {net.String(), mesh.String()},
+		"huge replica count": {`<bundle id="u"><podman image="i" replicas="1000000000" ` +
+			`replicas-per-host="1000000000"/><network ip-range-start="10.0.0.1"/>` + primitive("a") + `</bundle>`, ""},
+		"full mesh of colocations": {net.String(), mesh.String()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			doc, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config/><nodes>` + nodes.String() + `</nodes><resources>` +

@@ -163,7 +163,8 @@ func TestBundle_InstanceStaysFailedAfterConnectionStop(t *testing.T) {
 // Pacemaker starts the dependent too early if notify=true is set on the bundle instead of its primitive.
 func TestBundle_WithNotifyCompletesBeforeDependents(t *testing.T) {
 	s := newTestCluster()
-	for _, line := range []string{"nodes n1", "primitive db", "bundle store db replicas=1 notify=true", "primitive app", `<rsc_order id="o" first="store" then="app"/>`} {
+	for _, line := range []string{"nodes n1", "primitive db", "bundle store db replicas=1 notify=true", "primitive app",
+		`<rsc_order id="o" first="store" then="app"/>`} {
 		if err := s.parseLine(line); err != nil {
 			t.Fatal(err)
 		}

@@ -15,14 +15,16 @@ func (s *testCluster) xml() string {
 	if get(options, "stonith-enabled", "") == "" {
 		options = append(options, pair{"stonith-enabled", "false"})
 	}
-	fmt.Fprintf(&b, `<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.1" epoch="1" num_updates="1" admin_epoch="0" %s dc-uuid="1"><configuration>`+"\n", s.quorum)
+	fmt.Fprintf(&b, `<cib validate-with="pacemaker-3.9" crm_feature_set="3.16.1" epoch="1" num_updates="1" admin_epoch="0" `+
+		`%s dc-uuid="1"><configuration>`+"\n", s.quorum)
 	fmt.Fprintf(&b, "<crm_config>%s</crm_config>\n<nodes>\n", pairSet("cluster_property_set", "cib-bootstrap-options", options))
 	for _, n := range s.nodes {
 		kind := ""
 		if n.state == "remote" {
 			kind = ` type="remote"`
 		}
-		fmt.Fprintf(&b, `<node id="%s" uname="%s"%s>%s%s</node>`+"\n", n.id, n.name, kind, pairSet("instance_attributes", n.name+"-attrs", n.attrs), pairSet("utilization", n.name+"-capacity", n.capacity))
+		fmt.Fprintf(&b, `<node id="%s" uname="%s"%s>%s%s</node>`+"\n", n.id, n.name, kind,
+			pairSet("instance_attributes", n.name+"-attrs", n.attrs), pairSet("utilization", n.name+"-capacity", n.capacity))
 	}
 	b.WriteString("</nodes>\n<resources>\n")
 	for _, r := range s.resources {
@@ -69,7 +71,8 @@ func (r *testResource) write(b *strings.Builder) {
 		}
 	}
 	b.WriteString(">" + r.inner)
-	b.WriteString(pairSet("meta_attributes", r.id+"-meta", r.meta) + pairSet("instance_attributes", r.id+"-params", r.params) + pairSet("utilization", r.id+"-needs", r.needs))
+	b.WriteString(pairSet("meta_attributes", r.id+"-meta", r.meta) + pairSet("instance_attributes", r.id+"-params", r.params) +
+		pairSet("utilization", r.id+"-needs", r.needs))
 	if len(r.ops) > 0 {
 		b.WriteString("<operations>")
 		for i, op := range r.ops {

@@ -38,7 +38,8 @@ func document(t *testing.T, pairs ...string) *cib.Document {
 	return doc
 }
 
-const dummy = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="a-m" name="monitor" interval="10s" timeout="20s"/></operations></primitive>`
+const dummy = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="a-m" name="monitor" ` +
+	`interval="10s" timeout="20s"/></operations></primitive>`
 
 // digestOf returns the digest of an operation without parameters.
 func digestOf(interval string) string {
@@ -58,7 +59,8 @@ func history(id string, entries ...string) string {
 			expected = f[5]
 		}
 		b.WriteString(`<lrm_rsc_op id="` + id + "_" + f[0] + "_" + f[1] + `" operation_key="` + id + "_" + f[0] + "_" + f[1] + `" operation="` + f[0] +
-			`" interval="` + f[1] + `" call-id="` + f[2] + `" rc-code="` + f[3] + `" op-status="` + f[4] + `" last-rc-change="1600000000" op-digest="` + digestOf(f[1]) + `" transition-key="3:4:` + expected +
+			`" interval="` + f[1] + `" call-id="` + f[2] + `" rc-code="` + f[3] + `" op-status="` + f[4] +
+			`" last-rc-change="1600000000" op-digest="` + digestOf(f[1]) + `" transition-key="3:4:` + expected +
 			`:u" transition-magic="0:0;3:4:` + expected + `:u"/>`)
 	}
 	b.WriteString(`</lrm_resource>`)

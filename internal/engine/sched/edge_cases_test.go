@@ -41,7 +41,8 @@ func TestSchedule_MatchesPacemakerOnEdgeCases(t *testing.T) {
 	byPolicy := func(policy string) string { return strings.Replace(ticket, "POLICY", policy, 1) }
 	running := []string{"RESOURCES", dummy, "HISTORY1", history("a", probedStopped, started, monitored), "HISTORY2", history("a", probedStopped)}
 	with := func(more ...string) []string { return append(more, running...) }
-	guest := `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m"><nvpair id="mg" name="remote-node" value="g"/></meta_attributes></primitive>`
+	guest := `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m"><nvpair id="mg" ` +
+		`name="remote-node" value="g"/></meta_attributes></primitive>`
 	for _, c := range []struct {
 		name  string
 		pairs []string
@@ -53,9 +54,11 @@ func TestSchedule_MatchesPacemakerOnEdgeCases(t *testing.T) {
 		{"missing digest forces a restart", []string{"RESOURCES", dummy,
 			"HISTORY1", strings.ReplaceAll(history("a", probedStopped, started), "op-digest", "x-digest"), "HISTORY2", history("a", probedStopped)},
 			"a_monitor_10000@n1 a_start_0@n1 a_stop_0@n1"},
-		{"hard execution error moves the resource", with("HISTORY1", history("a", probedStopped, started, "monitor 10000 3 1 5 0")), "a_monitor_10000@n2 a_start_0@n2 a_stop_0@n1"},
+		{"hard execution error moves the resource", with("HISTORY1", history("a", probedStopped, started, "monitor 10000 3 1 5 0")),
+			"a_monitor_10000@n2 a_start_0@n2 a_stop_0@n1"},
 		{"fatal execution error stops the resource", with("HISTORY1", history("a", probedStopped, started, "monitor 10000 3 1 6 0")), "a_stop_0@n1"},
-		{"missing secrets move the resource", with("HISTORY1", history("a", probedStopped, started, "monitor 10000 3 1 11 0")), "a_monitor_10000@n2 a_start_0@n2 a_stop_0@n1"},
+		{"missing secrets move the resource", with("HISTORY1", history("a", probedStopped, started, "monitor 10000 3 1 11 0")),
+			"a_monitor_10000@n2 a_start_0@n2 a_stop_0@n1"},
 		{"cancelled operation is ignored", with("HISTORY1", history("a", probedStopped, started, monitored, "stop 0 4 1 1 0")), ""},
 		{"last fence device is stopped after removal", []string{"OPTIONS", option("stonith-enabled", "true"), "HISTORY1", device},
 			"f_delete_0@n1 f_stop_0@n1"},
@@ -76,14 +79,18 @@ func TestSchedule_MatchesPacemakerOnEdgeCases(t *testing.T) {
 				"b-ip-10.0.0.1_monitor_0@n1 b-ip-10.0.0.1_monitor_0@n2 b-ip-10.0.0.1_monitor_60000@n1 b-ip-10.0.0.1_start_0@n1 b-podman-0_monitor_0@n1 " +
 				"b-podman-0_monitor_0@n2 b-podman-0_monitor_60000@n1 b-podman-0_start_0@n1 b_running_0 b_start_0 load_stopped_n1 load_stopped_n2"},
 		{"exclusive discovery applies even if its rule matches no node", []string{"RESOURCES", dummy,
-			"CONSTRAINTS", `<rsc_location id="l" rsc="a" resource-discovery="exclusive"><rule id="r" score="INFINITY"><date_expression id="d" operation="lt" end="2005-01-01"/></rule></rsc_location>`}, ""},
-		{"remote-node is ignored on a remote connection", []string{"RESOURCES", strings.Replace(guest, `provider="heartbeat" type="Dummy"`, `provider="pacemaker" type="remote"`, 1)},
+			"CONSTRAINTS", `<rsc_location id="l" rsc="a" resource-discovery="exclusive"><rule id="r" score="INFINITY">` +
+				`<date_expression id="d" operation="lt" end="2005-01-01"/></rule></rsc_location>`}, ""},
+		{"remote-node is ignored on a remote connection",
+			[]string{"RESOURCES", strings.Replace(guest, `provider="heartbeat" type="Dummy"`, `provider="pacemaker" type="remote"`, 1)},
 			"a_monitor_0@n1 a_monitor_0@n2 a_start_0@n1"},
 		{"rules do not inherit the constraint's role", with("CONSTRAINTS",
-			`<rsc_location id="l" rsc="a" role="Promoted"><rule id="r" score="-INFINITY"><expression id="e" attribute="#uname" operation="eq" value="n1"/></rule></rsc_location>`),
+			`<rsc_location id="l" rsc="a" role="Promoted"><rule id="r" score="-INFINITY"><expression id="e" attribute="#uname" `+
+				`operation="eq" value="n1"/></rule></rsc_location>`),
 			"a_monitor_10000@n2 a_start_0@n2 a_stop_0@n1"},
 		{"set members after an unknown reference are ignored", with("CONSTRAINTS",
-			`<rsc_location id="l" score="-INFINITY" node="n1"><resource_set id="s"><resource_ref id="nobody"/><resource_ref id="a"/></resource_set></rsc_location>`), ""},
+			`<rsc_location id="l" score="-INFINITY" node="n1"><resource_set id="s"><resource_ref id="nobody"/><resource_ref `+
+				`id="a"/></resource_set></rsc_location>`), ""},
 		{"ungranted ticket: stop", with("CONSTRAINTS", byPolicy("stop")), "a_stop_0@n1"},
 		{"ungranted ticket: freeze a running resource", with("CONSTRAINTS", byPolicy("freeze")), ""},
 		{"ungranted ticket: freeze a stopped resource", []string{"RESOURCES", dummy, "CONSTRAINTS", byPolicy("freeze"),
@@ -110,7 +117,8 @@ func TestSchedule_MatchesPacemakerOnEdgeCases(t *testing.T) {
 // A promotion is reported as blocked if the preceding start cannot run for lack of quorum.
 func TestSchedule_PromotionBlockedWithoutQuorum(t *testing.T) {
 	doc := document(t, "RESOURCES", `<clone id="c"><meta_attributes id="m"><nvpair id="mp" name="promotable" value="true"/></meta_attributes>`+dummy+`</clone>`,
-		"TRANSIENT1", `<transient_attributes id="1"><instance_attributes id="s1"><nvpair id="s1m" name="master-a" value="5"/></instance_attributes></transient_attributes>`)
+		"TRANSIENT1", `<transient_attributes id="1"><instance_attributes id="s1"><nvpair id="s1m" name="master-a" value="5"/>`+
+			`</instance_attributes></transient_attributes>`)
 	doc.Root().CreateAttr("have-quorum", "0")
 	list := schedule(t, doc).Summary
 	if len(list) == 0 || list[0].Change != "Promote" || !list[0].Blocked {

@@ -36,17 +36,22 @@ func fuzzSeeds() []string {
 	return []string{
 		"<cib/>", doc("", "", ""),
 		doc(dummy("a", "")+dummy("b", ""), `<rsc_order id="o" first="a" then="b"/><rsc_colocation id="c" rsc="b" with-rsc="a" score="INFINITY"/>`, both),
-		doc(dummy("a", "")+dummy("b", ""), `<rsc_colocation id="c" rsc="b" with-rsc="a" score="10"/><rsc_colocation id="d" rsc="a" with-rsc="b" score="-20"/>`, history("1", lost, "a", "b")+history("2", up)),
+		doc(dummy("a", "")+dummy("b", ""),
+			`<rsc_colocation id="c" rsc="b" with-rsc="a" score="10"/><rsc_colocation id="d" rsc="a" with-rsc="b" score="-20"/>`,
+			history("1", lost, "a", "b")+history("2", up)),
 		doc(`<group id="g">`+dummy("a", "")+dummy("b", "")+`</group>`, `<rsc_location id="l" rsc="g" node="n2" score="5"/>`, both),
 		doc(`<clone id="k">`+meta("k", "promotable", "true")+dummy("a", "")+`</clone>`, "", both),
-		doc(`<clone id="k">`+meta("k", "notify", "true")+`<group id="g">`+dummy("a", "")+`</group></clone>`, "", history("1", up, "a", "a:1")+history("2", lost, "a")),
+		doc(`<clone id="k">`+meta("k", "notify", "true")+`<group id="g">`+dummy("a", "")+`</group></clone>`, "",
+			history("1", up, "a", "a:1")+history("2", lost, "a")),
 		doc(dummy("vm", meta("vm", "remote-node", "guest"))+dummy("a", ""), "", history("1", up, "vm", "guest")+history("guest", "", "a")),
 		doc(`<primitive id="r" class="ocf" provider="pacemaker" type="remote"/>`+dummy("a", ""), "", history("1", lost, "r")+history("r", "", "a")),
 		doc(`<bundle id="u"><podman image="i" replicas="2" promoted-max="1"/><network ip-range-start="10.0.0.1"><port-mapping id="p" port="80"/></network>`+
 			`<storage><storage-mapping id="s" source-dir-root="/a" target-dir="/b"/></storage>`+dummy("a", "")+`</bundle>`, "", both),
 		doc(`<bundle id="u"><docker image="i" network="host"/>`+dummy("a", "")+`</bundle><clone id="k">`+dummy("b", "")+`</clone>`,
-			`<rsc_order id="o" first="u" then="k"/><rsc_colocation id="c" rsc="k" with-rsc="u" score="INFINITY"/>`, history("1", up, "u-docker-0", "u-0")+history("2", lost)),
-		doc(dummy("a", ""), `<rsc_order id="o"><resource_set id="s" require-all="false"><resource_ref id="a"/><resource_ref id="x"/></resource_set></rsc_order><rsc_ticket id="t" rsc="a" ticket="T" loss-policy="fence"/>`, both),
+			`<rsc_order id="o" first="u" then="k"/><rsc_colocation id="c" rsc="k" with-rsc="u" score="INFINITY"/>`,
+			history("1", up, "u-docker-0", "u-0")+history("2", lost)),
+		doc(dummy("a", ""), `<rsc_order id="o"><resource_set id="s" require-all="false"><resource_ref id="a"/><resource_ref `+
+			`id="x"/></resource_set></rsc_order><rsc_ticket id="t" rsc="a" ticket="T" loss-policy="fence"/>`, both),
 	}
 }
 

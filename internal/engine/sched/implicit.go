@@ -234,7 +234,8 @@ func (cb *constraintBuilder) cloneConstraints(r *resource) {
 
 // orderPromotions orders the pseudo-actions of a promotable clone or bundle.
 func (cb *constraintBuilder) orderPromotions(r *resource) {
-	for _, o := range [][2]string{{ophistory.Demote, taskDemoted}, {taskStopped, ophistory.Start}, {taskStopped, ophistory.Promote}, {taskDemoted, ophistory.Stop}, {taskDemoted, ophistory.Start},
+	for _, o := range [][2]string{{ophistory.Demote, taskDemoted}, {taskStopped, ophistory.Start}, {taskStopped, ophistory.Promote},
+		{taskDemoted, ophistory.Stop}, {taskDemoted, ophistory.Start},
 		{taskDemoted, ophistory.Promote}, {taskRunning, ophistory.Promote}} {
 		cb.orderTasks(r, o[0], r, o[1], ordered)
 	}

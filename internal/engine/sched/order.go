@@ -139,7 +139,8 @@ func kindFlags(kind orderKind, first string, sym symmetry) orderFlags {
 	return flags
 }
 
-func (cb *constraintBuilder) orderPair(def *cib.Constraint, first *resource, firstAction string, then *resource, thenAction string, kind orderKind, sym symmetry) {
+func (cb *constraintBuilder) orderPair(def *cib.Constraint, first *resource, firstAction string, then *resource,
+	thenAction string, kind orderKind, sym symmetry) {
 	flags := kindFlags(kind, firstAction, sym)
 	if n := minimumFirst(first, def); n > 0 {
 		cb.orderMinimum(def.ID, first, firstAction, then, thenAction, flags, n)

@@ -95,7 +95,8 @@ func (ws *workspace) flagsOfInstances(a *action, n *node) actionFlags {
 	task := originalTask(a)
 	anyRunnable := false
 	list := a.rsc.instances()
-	if a.rsc.Kind == model.Bundle && a.rsc.InnerClone != nil && (task == ophistory.Promote || task == ophistory.Demote || a.task == ophistory.Notify || a.task == taskNotified) {
+	if a.rsc.Kind == model.Bundle && a.rsc.InnerClone != nil &&
+		(task == ophistory.Promote || task == ophistory.Demote || a.task == ophistory.Notify || a.task == taskNotified) {
 		list = a.rsc.InnerClone.Children // these actions belong to the primitives inside the containers
 	}
 	for _, k := range list {

@@ -11,8 +11,10 @@ import (
 
 // The implied fencing of a guest waits for all probes of its host resource, and for no other action.
 func TestOrderProbesBeforeGuestFencing(t *testing.T) {
-	doc, err := cib.Parse([]byte(`<cib have-quorum="1" dc-uuid="1"><configuration><crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources>` +
-		`<primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain"><meta_attributes id="m"><nvpair id="r" name="remote-node" value="g1"/></meta_attributes></primitive>` +
+	doc, err := cib.Parse([]byte(`<cib have-quorum="1" dc-uuid="1"><configuration><crm_config/><nodes><node id="1" ` +
+		`uname="n1"/><node id="2" uname="n2"/></nodes><resources>` +
+		`<primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain"><meta_attributes id="m"><nvpair id="r" ` +
+		`name="remote-node" value="g1"/></meta_attributes></primitive>` +
 		`</resources><constraints/></configuration><status/></cib>`))
 	if err != nil {
 		t.Fatal(err)

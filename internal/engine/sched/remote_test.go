@@ -39,7 +39,8 @@ var device = strings.Replace(history("f", probedStopped, started), `class="ocf" 
 func TestSchedule_DisconnectedGuestIsNotRestarted(t *testing.T) {
 	const host = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m"><nvpair id="mg" name="remote-node" value="g"/></meta_attributes></primitive>
 		<primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/><primitive id="f" class="stonith" type="fence_x"/>`
-	got := scheduleWithRemote(t, "g", `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`, "RESOURCES", host, "HISTORY1", history("a", probedStopped, started)+connection("g", probedStopped)+device+history("b", probedStopped),
+	got := scheduleWithRemote(t, "g", `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`, "RESOURCES",
+		host, "HISTORY1", history("a", probedStopped, started)+connection("g", probedStopped)+device+history("b", probedStopped),
 		"HISTORY2", history("a", probedStopped)+connection("g", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
 	if !strings.Contains(got, "g_start_0@n1") || strings.Contains(got, "a_") || strings.Contains(got, "b_") {
 		t.Errorf("actions = %s, want a start of g and no actions for a or b", got)
@@ -52,7 +53,8 @@ func TestSchedule_GuestIsProbedBeforeRecovery(t *testing.T) {
 		<primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/><primitive id="f" class="stonith" type="fence_x"/>`
 	for _, role := range []string{"", `<nvpair id="mr" name="target-role" value="Stopped"/>`} {
 		doc := document(t, `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`, "RESOURCES", strings.Replace(host, "ROLE", role, 1),
-			"HISTORY1", device+history("b", probedStopped), "HISTORY2", history("a", probedStopped)+connection("g", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
+			"HISTORY1", device+history("b", probedStopped), "HISTORY2",
+			history("a", probedStopped)+connection("g", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
 		state, err := cib.ParseElement([]byte(onGuest))
 		if err != nil {
 			t.Fatal(err)
@@ -78,7 +80,8 @@ func TestSchedule_FencingRemoteNodeRequiresQuorum(t *testing.T) {
 		quorum, option string
 		fenced         bool
 	}{{"1", "", true}, {"0", "", false}, {"0", option("fence-remote-without-quorum", "true"), true}} {
-		got := scheduleWithRemote(t, "r", `have-quorum="1"`, `have-quorum="`+c.quorum+`"`, `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`,
+		got := scheduleWithRemote(t, "r", `have-quorum="1"`, `have-quorum="`+c.quorum+`"`, `name="stonith-enabled" value="false"`,
+			`name="stonith-enabled" value="true"`,
 			"OPTIONS", c.option, "RESOURCES", resources, "HISTORY1", connection("r", probedStopped, started, "monitor 10000 3 1 4 0")+device+history("b", probedStopped),
 			"HISTORY2", connection("r", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
 		if strings.Contains(got, "stonith-r") != c.fenced {
@@ -102,7 +105,8 @@ func TestSchedule_NeverConnectedNodeDelaysOnlyBriefly(t *testing.T) {
 		{"connection overdue", "", 1600000010, false, 0},
 		{"node was connected before", `</node><node id="r" type="remote" uname="r">`, 1600000010, true, 1600000013},
 	} {
-		doc := document(t, `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`, "RESOURCES", resources, "CONSTRAINTS", prefersRemote, "ATTRS2", c.node,
+		doc := document(t, `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="true"`, "RESOURCES", resources,
+			"CONSTRAINTS", prefersRemote, "ATTRS2", c.node,
 			"HISTORY1", connection("r", probedStopped, "start 0 2 193 -1 0")+device+history("b", probedStopped),
 			"HISTORY2", connection("r", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
 		r, err := sched.Schedule(doc, sched.Options{Now: c.now})
@@ -141,7 +145,8 @@ func TestSchedule_FailedFirstConnectionDelaysNothing(t *testing.T) {
 		<primitive id="f" class="stonith" type="fence_x"/>`
 	for _, fencing := range []string{"false", "true"} {
 		doc := document(t, `name="stonith-enabled" value="false"`, `name="stonith-enabled" value="`+fencing+`"`, "RESOURCES", resources,
-			"TRANSIENT1", `<transient_attributes id="1"><instance_attributes id="s"><nvpair id="c" name="fail-count-r#start_0" value="INFINITY"/></instance_attributes></transient_attributes>`,
+			"TRANSIENT1", `<transient_attributes id="1"><instance_attributes id="s"><nvpair id="c" name="fail-count-r#start_0" `+
+				`value="INFINITY"/></instance_attributes></transient_attributes>`,
 			"HISTORY1", connection("r", probedStopped, "start 0 2 1 2 0")+device+history("b", probedStopped),
 			"HISTORY2", connection("r", probedStopped)+history("f", probedStopped)+history("b", probedStopped))
 		r, err := sched.Schedule(doc, sched.Options{Now: 1600000100})
@@ -161,7 +166,8 @@ func TestSchedule_NoContainerOnGuestNode(t *testing.T) {
 	const resources = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m"><nvpair id="mg" name="remote-node" value="g"/></meta_attributes></primitive>
 		<bundle id="box"><podman image="x" replicas="1"/><network control-port="3121"/><primitive id="i" class="ocf" provider="heartbeat" type="Dummy"/></bundle>`
 	doc := document(t, "RESOURCES", resources, "CONSTRAINTS", `<rsc_location id="l" rsc="box" node="g" score="100"/>`,
-		"HISTORY1", history("a", probedStopped, started)+connection("g", probedStopped, started), "HISTORY2", history("a", probedStopped)+connection("g", probedStopped))
+		"HISTORY1", history("a", probedStopped, started)+connection("g", probedStopped, started), "HISTORY2",
+		history("a", probedStopped)+connection("g", probedStopped))
 	r, err := sched.Schedule(doc, sched.Options{Now: 1600000100})
 	if err != nil {
 		t.Fatal(err)
@@ -177,7 +183,8 @@ func TestSchedule_NoMoveToDisconnectedNode(t *testing.T) {
 	const resources = `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/><primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>`
 	const prefersRemote = `<rsc_location id="l" rsc="b" node="r" score="100"/>`
 	for start, moves := range map[string]bool{"start 0 2 193 -1 0": false, "start 0 2 0 0 0": true} {
-		doc := document(t, "RESOURCES", resources, "CONSTRAINTS", prefersRemote, "HISTORY1", connection("r", probedStopped, start)+history("b", probedStopped, started),
+		doc := document(t, "RESOURCES", resources, "CONSTRAINTS", prefersRemote, "HISTORY1",
+			connection("r", probedStopped, start)+history("b", probedStopped, started),
 			"HISTORY2", connection("r", probedStopped)+history("b", probedStopped))
 		addRemoteState(t, doc, `in_ccm="true" node_fenced="0"`)
 		r, err := sched.Schedule(doc, sched.Options{Now: 1600000001})
@@ -194,7 +201,8 @@ func TestSchedule_NoMoveToDisconnectedNode(t *testing.T) {
 func TestSchedule_StartDoesNotWaitForReleasedNode(t *testing.T) {
 	const resources = `<primitive id="r" class="ocf" provider="pacemaker" type="remote"/><primitive id="b" class="ocf" provider="heartbeat" type="Dummy"/>`
 	for _, in := range []string{"false", "true"} {
-		doc := document(t, "RESOURCES", resources, "ATTRS2", `</node><node id="r" type="remote" uname="r">`, "HISTORY1", connection("r", probedStopped, "start 0 2 193 -1 0")+history("b", probedStopped),
+		doc := document(t, "RESOURCES", resources, "ATTRS2", `</node><node id="r" type="remote" uname="r">`, "HISTORY1",
+			connection("r", probedStopped, "start 0 2 193 -1 0")+history("b", probedStopped),
 			"HISTORY2", connection("r", probedStopped)+history("b", probedStopped))
 		addRemoteState(t, doc, `in_ccm="`+in+`" node_fenced="0"`)
 		r, err := sched.Schedule(doc, sched.Options{Now: 1600000100})

@@ -162,7 +162,8 @@ func (s *changeLine) stops() []Decision {
 		if r.shownRole() > model.RoleStarted {
 			details = r.shownRole().String() + " " + n.Name
 		}
-		d := Decision{Change: "Stop", Resource: r.ID, Details: details, Blocked: stop != nil && !stop.is(runnable), From: n.Name, Role: r.shownRole(), NextRole: model.RoleStopped}
+		d := Decision{Change: "Stop", Resource: r.ID, Details: details, Blocked: stop != nil && !stop.is(runnable), From: n.Name,
+			Role: r.shownRole(), NextRole: model.RoleStopped}
 		if why != nil {
 			d.Reason = why.reason
 		}
