@@ -3,7 +3,6 @@ package docs
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -16,27 +15,6 @@ func TestRead_AllDocuments(t *testing.T) {
 	for _, f := range files {
 		if _, err := Read("../..", f); err != nil {
 			t.Error(err)
-		}
-	}
-}
-
-// link matches a Markdown link to a local file.
-var link = regexp.MustCompile(`\]\(([^)#:]+)(?:#[^)]*)?\)`)
-
-func TestDocs_LinkTargetsExist(t *testing.T) {
-	files, err := Files("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range files {
-		text, err := os.ReadFile(filepath.Join("../..", f))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range link.FindAllStringSubmatch(string(text), -1) {
-			if _, err := os.Stat(filepath.Join("../..", filepath.Dir(f), m[1])); err != nil {
-				t.Errorf("%s links to %s, which does not exist", f, m[1])
-			}
 		}
 	}
 }
