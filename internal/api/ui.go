@@ -5,19 +5,28 @@ import (
 )
 
 // Paths of the endpoints that the web UI uses. Other clients may use them too. "{...}" marks a path parameter.
+// internal/server/rest/openapi.json describes the query parameters.
 const (
-	PathSession     = "/api/gpcs/v1/session"        // GET Session; POST Login -> Session; DELETE
-	PathStatus      = "/api/gpcs/v1/status"         // GET: StatusResponse, with ETag
-	PathConfig      = "/api/gpcs/v1/config"         // GET: Config, with ETag
-	PathWhy         = "/api/gpcs/v1/why/{id}"       // GET ?at=: Why
-	PathPlan        = "/api/gpcs/v1/plan"           // POST CommandRequest -> Plan
-	PathWhatIf      = "/api/gpcs/v1/whatif"         // POST WhatIf -> Plan
-	PathDo          = "/api/gpcs/v1/do"             // POST CommandRequest -> CommandResult; 409 if Version is outdated
-	PathHistory     = "/api/gpcs/v1/history"        // GET ?since=&until=&node=&resource=&user=&kind=&last=: HistoryResponse
-	PathEventDetail = "/api/gpcs/v1/history/{id}"   // GET ?config=1: EventDetail
-	PathBlame       = "/api/gpcs/v1/blame"          // GET ?id=: []history.BlameEntry
-	PathAgents      = "/api/gpcs/v1/agents"         // GET ?stonith=1: names of agents
-	PathAgent       = "/api/gpcs/v1/agents/{agent}" // GET: Agent, as "ocf:heartbeat:IPaddr2" or "stonith:fence_ipmilan"
+	// PathSession returns the caller's Session on GET. A POST with a Login opens a session, and DELETE closes it.
+	PathSession = "/api/gpcs/v1/session"
+	// PathStatus returns a StatusResponse, and PathConfig returns a Config. Both support If-None-Match.
+	PathStatus = "/api/gpcs/v1/status"
+	PathConfig = "/api/gpcs/v1/config"
+	// PathWhy returns the Why of a resource, now or at the time in the query parameter "at".
+	PathWhy = "/api/gpcs/v1/why/{id}"
+	// PathPlan takes a CommandRequest, and PathWhatIf takes a WhatIf. Both return a Plan and change nothing.
+	PathPlan   = "/api/gpcs/v1/plan"
+	PathWhatIf = "/api/gpcs/v1/whatif"
+	// PathDo runs a CommandRequest and returns a CommandResult. The status is 409 if the request's Version is outdated.
+	PathDo = "/api/gpcs/v1/do"
+	// PathHistory returns a HistoryResponse, and PathEventDetail returns the EventDetail of one event.
+	PathHistory     = "/api/gpcs/v1/history"
+	PathEventDetail = "/api/gpcs/v1/history/{id}"
+	// PathBlame returns a list of history.BlameEntry.
+	PathBlame = "/api/gpcs/v1/blame"
+	// PathAgents lists the names of the agents. PathAgent returns the Agent with a name such as "stonith:fence_ipmilan".
+	PathAgents = "/api/gpcs/v1/agents"
+	PathAgent  = "/api/gpcs/v1/agents/{agent}"
 )
 
 // Login is the request that opens a web UI session.
@@ -29,7 +38,7 @@ type Login struct {
 // Session describes the logged-in user and the node that serves the session. User is empty if there is no session.
 type Session struct {
 	User        string   `json:"user"`
-	Permissions []string `json:"may"` // permissions: read, write, grant, full
+	Permissions []string `json:"permissions" legacy:"may"` // permissions: read, write, grant, full
 	Node        string   `json:"node"`
 	Cluster     string   `json:"cluster"`
 }
@@ -53,11 +62,11 @@ type StatusResponse struct {
 
 // Cell is the state of one resource on one node.
 type Cell struct {
-	// State is one of "runs", "promoted", "starting", "stopping", "failed" (failed on the node, or banned from it by a
-	// failure), "lost" (was active when the node was lost), "could" (is allowed to run on the node) and "may-not".
-	State string `json:"is"`
+	// State is one of "started", "promoted", "starting", "stopping", "failed" (failed on the node, or banned from it by
+	// a failure), "lost" (was active when the node was lost), "allowed" (can run on the node) and "not-allowed".
+	State string `json:"state"`
 	Why   string `json:"why,omitempty"` // why the resource is not allowed, has failed or is incomplete
-	// Detail refines "runs" and "promoted". It is "partial" for a group with stopped members, and "unpromoted".
+	// Detail refines "started" and "promoted". It is "partial" for a group with stopped members, and "unpromoted".
 	Detail string `json:"detail,omitempty"`
 }
 
@@ -184,13 +193,13 @@ type Plan struct {
 	Line           string      `json:"line"`    // the equivalent command line, without secrets
 	Version        string      `json:"version"` // admin_epoch.epoch of the CIB used; empty if no CIB is involved
 	Diff           []string    `json:"diff"`    // lines that begin with "- " or "+ "
-	AlreadyPending []string    `json:"anyway,omitempty"`
+	AlreadyPending []string    `json:"already_pending,omitempty" legacy:"anyway"`
 	Stages         []PlanStage `json:"stages"`         // in chronological order
 	Work           []string    `json:"work,omitempty"` // the steps on each node, for multi-node commands
 	// Stopped lists the resources that would remain stopped. Downtimes holds the expected downtime of other resources,
 	// estimated from the history.
 	Stopped   []string `json:"stopped,omitempty"`
-	Downtimes []string `json:"away,omitempty"`
+	Downtimes []string `json:"downtimes,omitempty" legacy:"away"`
 	// Errors lists the reasons why the command would fail. If there are any, the plan cannot be executed, unless each
 	// error has a Force option and that option is given.
 	Errors   []Refusal `json:"errors,omitempty"`
@@ -213,7 +222,7 @@ type PlanCommand struct {
 type PlanStage struct {
 	Changes      []string `json:"changes"`
 	Steps        []string `json:"steps"`
-	NeverSettles bool     `json:"endless,omitempty"`
+	NeverSettles bool     `json:"never_settles,omitempty" legacy:"endless"`
 }
 
 // Refusal is one reason why a command is rejected.
@@ -261,7 +270,7 @@ type Why struct {
 
 // HistoryResponse holds the cluster's events grouped by root cause, oldest first.
 type HistoryResponse struct {
-	Groups []EventGroup `json:"stories"`
+	Groups []EventGroup `json:"groups" legacy:"stories"`
 	Gaps   []Gap        `json:"gaps,omitempty"`
 	Oldest int64        `json:"oldest,omitempty"` // start of the history in Unix ms
 }
@@ -307,7 +316,7 @@ type Gap struct {
 
 // EventDetail describes one event and the configuration changes that it made.
 type EventDetail struct {
-	Group EventGroup `json:"story"`
+	Group EventGroup `json:"group" legacy:"story"`
 	Diff  []string   `json:"diff,omitempty"`
 	// Config is the configuration at the time of the event, as "pcs config" prints it. It is set only on request.
 	Config []string `json:"config,omitempty"`

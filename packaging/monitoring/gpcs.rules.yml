@@ -139,7 +139,7 @@ groups:
           description: "Run 'pcs doctor' on the node to see the error."
 
       - alert: GpcsStatusWarning
-        expr: gpcs_troubles > 0
+        expr: gpcs_warnings > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -2,6 +2,7 @@ package qdevice
 
 import (
 	"encoding/json"
+	"errors"
 	"testing"
 
 	"gpcs/internal/api"
@@ -20,7 +21,13 @@ func TestStatus_KeepsReleasedJSON(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := json.Marshal(StatusFromAPI(&device).API())
-	if err != nil || string(got) != releasedStatus {
-		t.Errorf("round trip = %s, %v, want %s", got, err, releasedStatus)
+	var released, current map[string]json.RawMessage
+	if err := errors.Join(err, json.Unmarshal([]byte(releasedStatus), &released), json.Unmarshal(got, &current)); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range released {
+		if string(current[name]) != string(want) {
+			t.Errorf("%s after a round trip = %s, want %s", name, current[name], want)
+		}
 	}
 }

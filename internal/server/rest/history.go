@@ -191,7 +191,7 @@ func (s *Server) getEventDetail(w http.ResponseWriter, r *http.Request, user aut
 			return err
 		}
 	}
-	writeJSON(w, http.StatusOK, out)
+	writeJSON(w, http.StatusOK, selectNames(r, out))
 	return nil
 }
 

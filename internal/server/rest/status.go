@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -29,7 +30,7 @@ import (
 type responseCache struct {
 	mu      sync.Mutex
 	version string                      // the version for which the entries were built
-	entries map[string]*static.Response // by aclKey of the user
+	entries map[string]*static.Response // by a key that contains the aclKey of the user
 }
 
 // get returns the cached response for key, and calls build if there is none. It first discards all entries if version
@@ -71,14 +72,15 @@ func (s *Server) getStatus(w http.ResponseWriter, r *http.Request, user auth.Use
 		return err
 	}
 	state := s.Cluster.State()
-	a, err := s.statusCache.get(stateKey(doc, state), aclKey(doc, user), func() (any, error) {
+	key := strconv.FormatBool(wantsLegacyNames(r)) + " " + aclKey(doc, user)
+	a, err := s.statusCache.get(stateKey(doc, state), key, func() (any, error) {
 		secrets := s.Secrets(r.Context(), doc)
 		g, err := s.buildStatus(doc, state, user, secrets)
 		if err != nil {
 			return nil, err
 		}
 		g.State.Private = maskAttributes(g.State.Private, secrets)
-		return redact.Sentences(secrets, g), nil
+		return selectNames(r, redact.Sentences(secrets, g)), nil
 	})
 	if err != nil {
 		return err

@@ -56,7 +56,7 @@ func TestSummarize_CountsMembersInsteadOfGroups(t *testing.T) {
 	}
 	grid := Grid(overview)
 	for id, want := range map[string]string{"g": "partial", "a": "", "db-clone": "unpromoted", "cg-clone": ""} {
-		if got := grid[id]["n1"]; got.State != "runs" || got.Detail != want {
+		if got := grid[id]["n1"]; got.State != "started" || got.Detail != want {
 			t.Errorf("cell of %s = %+v, want runs with the detail %q", id, got, want)
 		}
 	}

@@ -66,6 +66,6 @@ func TestInspect_FatalFailureBansGroupMemberEverywhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	if row := overview.Grid["web"]; row["n1"].State != explain.Failed || row["n2"].State != explain.CannotRun {
-		t.Errorf("row of web = %v, want failed on n1 and may-not on n2", row)
+		t.Errorf("row of web = %v, want failed on n1 and not-allowed on n2", row)
 	}
 }

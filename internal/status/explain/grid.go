@@ -13,14 +13,14 @@ type CellState string
 
 // States of a resource on a node.
 const (
-	Runs      CellState = "runs"
+	Runs      CellState = "started"
 	Promoted  CellState = "promoted"
 	Starting  CellState = "starting"
 	Stopping  CellState = "stopping"
 	Failed    CellState = "failed"  // failed on the node, or cannot run there because of a failure
 	Lost      CellState = "lost"    // was active when the node was lost, and may still be running
-	CanRun    CellState = "could"   // not active on the node, but allowed to run there
-	CannotRun CellState = "may-not" // not allowed to run on the node
+	CanRun    CellState = "allowed"   // not active on the node, but allowed to run there
+	CannotRun CellState = "not-allowed" // not allowed to run on the node
 )
 
 // Cell describes one resource on one node.

@@ -239,8 +239,8 @@ tests:
 
   - interval: 1m
     input_series:
-      - {series: 'gpcs_troubles{cluster="c",instance="n1"}', values: '1x90'}
-      - {series: 'gpcs_troubles{cluster="c",instance="n2"}', values: '0x90'}
+      - {series: 'gpcs_warnings{cluster="c",instance="n1"}', values: '1x90'}
+      - {series: 'gpcs_warnings{cluster="c",instance="n2"}', values: '0x90'}
     alert_rule_test:
       - {alertname: GpcsStatusWarning, eval_time: 9m}
       - alertname: GpcsStatusWarning

@@ -51,7 +51,7 @@ func metricTable(root, prefix string) (string, error) {
 		if len(f.Samples) == 0 {
 			return "", fmt.Errorf("exampleFacts gives no sample of %s, so its labels are unknown", f.Name)
 		}
-		if strings.HasPrefix(f.Name, prefix) {
+		if strings.HasPrefix(f.Name, prefix) && !f.Legacy {
 			rows = append(rows, []string{code(f.Name), f.Kind, labels(f), sentence(f.Help)})
 		}
 	}
