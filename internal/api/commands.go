@@ -36,6 +36,19 @@ type CommandParameter struct {
 	Options string `json:"options,omitempty"`
 }
 
+// MaxCommandLines is the maximum number of commands in a CommandLinesRequest.
+const MaxCommandLines = 200
+
+// CommandLinesRequest lists the commands to convert to pcs command lines. Their parameters may be incomplete.
+type CommandLinesRequest struct {
+	Commands []CommandRequest `json:"commands"`
+}
+
+// CommandLines has a command line without secrets for each command of a CommandLinesRequest. It is empty for a query.
+type CommandLines struct {
+	Lines []string `json:"lines"`
+}
+
 // The types of command parameters.
 const (
 	ParamString       = "string"

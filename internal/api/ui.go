@@ -19,6 +19,8 @@ const (
 	PathWhatIf = "/api/gpcs/v1/whatif"
 	// PathDo runs a CommandRequest and returns a CommandResult. The status is 409 if the request's Version is outdated.
 	PathDo = "/api/gpcs/v1/do"
+	// PathCommandLines takes a CommandLinesRequest and returns CommandLines.
+	PathCommandLines = "/api/gpcs/v1/command-lines"
 	// PathHistory returns a HistoryResponse, and PathEventDetail returns the EventDetail of one event.
 	PathHistory     = "/api/gpcs/v1/history"
 	PathEventDetail = "/api/gpcs/v1/history/{id}"

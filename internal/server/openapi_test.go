@@ -96,6 +96,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 		"Permissions": api.Permissions{}, "PermissionChange": api.PermissionChange{}, "PermissionChangeResult": api.PermissionChangeResult{},
 		"RevokeTokensRequest": api.RevokeTokensRequest{}, "RevokedTokens": api.RevokedTokens{}, "RotatedToken": api.RotatedToken{},
 		"CommandCatalog": api.CommandCatalog{}, "Override": api.Override{},
+		"CommandLinesRequest": api.CommandLinesRequest{}, "CommandLines": api.CommandLines{},
 	} {
 		compareSchema(t, name, doc.Components.Schemas[name].Value, reflect.TypeOf(value), compared)
 	}
@@ -170,6 +171,7 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"repairNode":        {body: `{"do":"open-firewall"}`},
 	"planCommand":       {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]}}`},
 	"runCommand":        {body: `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--force"]}`},
+	"getCommandLines":   {body: `{"commands":[{"command":"resource.delete","params":{"resource_id":"web"}}]}`},
 	"planNodeLoss":      {body: `{"lost":"n1"}`},
 	"createToken":       {body: `{"name":"prometheus","scope":"metrics"}`},
 	"revokeTokens":      {body: `{"user":"granter"}`},

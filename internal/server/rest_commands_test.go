@@ -119,3 +119,23 @@ func TestGetCIB_WholeConfiguration(t *testing.T) {
 		t.Errorf("a user who may read everything got %d %.100s, want the CIB", code, text)
 	}
 }
+
+func TestCommandLines(t *testing.T) {
+	n := startSampleNode(t, false)
+	const remove = `{"command":"resource.delete","params":{"resource_id":"web"}}`
+	for _, c := range []struct {
+		commands string
+		code     int
+		want     string
+	}{
+		{remove + `,{"command":"sbd.get_config"}`, http.StatusOK, `{"lines":["pcs resource delete web",""]}`},
+		{`{"command":"stonith.update","params":{"stonith_id":"f","instance_attributes":{"password":"Secret.1"}}}`, http.StatusOK, "password=***"},
+		{`{"command":"resource.nothing"}`, http.StatusBadRequest, "unknown command"},
+		{strings.Repeat(remove+",", api.MaxCommandLines) + remove, http.StatusBadRequest, "the limit is 200"},
+	} {
+		code, text := n.postJSON(api.PathCommandLines, `{"commands":[`+c.commands+`]}`, n.token)
+		if code != c.code || !strings.Contains(text, c.want) || len(n.program.runs) > 0 {
+			t.Errorf("%.100s = %d %s after %d invocations, want %d %s without any", c.commands, code, text, len(n.program.runs), c.code, c.want)
+		}
+	}
+}

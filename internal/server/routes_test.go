@@ -33,7 +33,7 @@ POST     write -       /api/gpcs/v1/cib/check
 GET      read  metrics /metrics
 GET      read  session /api/gpcs/v1/state idle events status config blame history timeline agents
 	/api/gpcs/v1/history/{id} /api/gpcs/v1/why/{id} /api/gpcs/v1/agents/{agent}
-POST     read  session /api/gpcs/v1/plan whatif do flush
+POST     read  session /api/gpcs/v1/plan whatif do flush command-lines
 POST     write session /api/gpcs/v1/cluster /api/gpcs/v1/lrm/refresh /api/gpcs/v1/record /api/gpcs/v1/fence/device
 POST     full  session /api/gpcs/v1/fence
 GET      full  session /api/gpcs/v1/report

@@ -66,6 +66,8 @@ func (s *Server) Routes() []core.Route {
 		{Methods: core.MethodGet, Pattern: api.PathAgent, Need: auth.Read, Session: true, Handle: s.native(s.getAgent)},
 		{Methods: core.MethodPost, Pattern: api.PathPlan, Need: auth.Read, Session: true, Handle: s.native(jsonHandler(s.plan))},
 		{Methods: core.MethodPost, Pattern: api.PathWhatIf, Need: auth.Read, Session: true, Handle: s.native(jsonHandler(s.whatIf))},
+		{Methods: core.MethodPost, Pattern: api.PathCommandLines, Need: auth.Read, Session: true,
+			Handle: s.native(jsonHandler(commandLines))},
 		// The handler also checks the permission that the command requires.
 		{Methods: core.MethodPost, Pattern: api.PathDo, Need: auth.Read, Session: true, Handle: s.native(jsonHandler(s.runCommand))},
 	}
