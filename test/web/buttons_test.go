@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// The UI computes each button's tooltip without a request. It must equal the command line in the server's plan.
+// The UI requests the tooltips of the buttons together. Each must equal the command line in the server's plan.
 func TestButtons_TooltipMatchesPlan(t *testing.T) {
 	tier.Fast(t)
 	s := adminSession(t, "node1")
@@ -21,6 +21,8 @@ func TestButtons_TooltipMatchesPlan(t *testing.T) {
 		{"#/resource/db-clone", "Restart"}, {"#/constraints", "Remove .*"}, {"#/changes", "Undo"}, {"#/fencing", "Test now"}} {
 		s.must(s.Show(Screen{Name: screen[0], Hash: screen[0]}))
 		s.find("button", "^"+screen[1]+"$")
+		_, err := query(s.Tab, chromedp.Poll[bool](buttons+`.length > 0`))
+		s.must(err)
 		titles, err := query(s.Tab, chromedp.Evaluate[[]string](buttons+`.map((b) => b.title)`))
 		s.must(err)
 		for _, title := range titles {

@@ -137,8 +137,7 @@ func TestCreate_PreviewMasksQuotedPassword(t *testing.T) {
 		const form = document.createElement("form");
 		form.append(Object.assign(document.createElement("input"), { type: "password", name: "password", value: "it's a" }));
 		const preview = m.commandPreview(form, () => ["stonith.update", { stonith_id: "f", instance_attributes: { password: "it's a" } }]);
-		preview.draw();
-		return preview.element.textContent;
+		return preview.draw().then(() => preview.element.textContent);
 	})`)
 	if !strings.Contains(got, "password=*****") || strings.Contains(got, "s a") {
 		t.Errorf("command line = %q, want a masked password", got)

@@ -17,7 +17,7 @@ import (
 // The UI loads nothing from other hosts, and never interprets strings as HTML or code.
 func TestFiles_SelfContained(t *testing.T) {
 	forbidden := regexp.MustCompile(`https?://|innerHTML|eval\(`)
-	allowed := regexp.MustCompile(`(?m)^\s*// .*|http://www\.w3\.org/2000/svg`) // comments and the SVG namespace
+	allowed := regexp.MustCompile(`(?m)^\s*(//|\*) .*|http://www\.w3\.org/2000/svg`) // comments and the SVG namespace
 	for name, file := range files() {
 		if found := forbidden.Find(allowed.ReplaceAll(file.plain.body, nil)); found != nil {
 			t.Errorf("%s contains %q", name, found)

@@ -11,19 +11,17 @@ export function announcer() {
   const politeRegion = h("div", { role: "status" }),
     alertRegion = h("div", { role: "alert" });
   let announced = live.snapshot,
-    lastAnnouncedAt = 0,
-    timer;
+    lastAnnouncedAt = 0;
+  /** @type {Timer} */
+  let timer;
   const announce = () => {
     const updates = describeChanges(announced, live.snapshot);
     announced = live.snapshot;
-    timer = null;
+    timer = undefined;
     if (updates.length === 0) return;
     lastAnnouncedAt = Date.now();
-    for (const [region, urgent] of [
-      [politeRegion, false],
-      [alertRegion, true],
-    ]) {
-      const texts = updates.filter((n) => n.urgent === urgent).map((n) => n.text);
+    for (const region of [politeRegion, alertRegion]) {
+      const texts = updates.filter((n) => n.urgent === (region === alertRegion)).map((n) => n.text);
       region.textContent = [
         ...texts.slice(0, maxMessages),
         texts.length > maxMessages && `${texts.length - maxMessages} more changes`,
@@ -39,12 +37,16 @@ export function announcer() {
   return h("div", { class: "visually-hidden" }, politeRegion, alertRegion);
 }
 
-const activeStates = ["runs", "promoted", "unpromoted", "partial"];
-const activeNodes = (cells = {}) => Object.keys(cells).filter((node) => activeStates.includes(cells[node].is));
+const activeStates = ["started", "promoted", "unpromoted", "partial"];
+/** @param {Cells} [cells] */
+const activeNodes = (cells = {}) => Object.keys(cells).filter((node) => activeStates.includes(cells[node].state));
 
+/** @param {Snapshot} old @param {Snapshot} current */
 function describeChanges(old, current) {
-  const list = [],
-    add = (text, urgent = false) => list.push({ text, urgent });
+  /** @type {{text: string, urgent: boolean}[]} */
+  const list = [];
+  /** @param {string} text @param {boolean} [urgent] */
+  const add = (text, urgent = false) => list.push({ text, urgent });
   for (const n of current.status.nodes) {
     const before = old.status.nodes.find((o) => o.name === n.name);
     if (before && before.state !== n.state) add(`${n.name} is ${n.state.toLowerCase()}`, !n.online);
@@ -55,7 +57,9 @@ function describeChanges(old, current) {
       after = activeNodes(cells),
       stoppedOn = before.filter((n) => !after.includes(n)),
       startedOn = after.filter((n) => !before.includes(n));
-    const failed = Object.keys(cells).filter((n) => cells[n].is === "failed" && old.grid[id]?.[n]?.is !== "failed");
+    const failed = Object.keys(cells).filter(
+      (n) => cells[n].state === "failed" && old.grid[id]?.[n]?.state !== "failed",
+    );
     if (failed.length > 0) add(`${id} failed on ${failed.join(", ")}`, true);
     else if (stoppedOn.length > 0 && startedOn.length > 0)
       add(`${id} moved from ${stoppedOn.join(", ")} to ${startedOn.join(", ")}`);

@@ -1,32 +1,70 @@
 // HTTP client for the REST API of the node that serves the web UI.
 
+import { messageOf } from "./dom.js";
 import { adaptMessages, forWeb } from "./wording.js";
 
 const apiRoot = "/api/gpcs/v1/";
 
-// RequestError is a failed request. status is the HTTP status, or 0 if the node did not respond. wait is the number of
-// milliseconds to wait before a retry.
-class RequestError extends Error {
-  constructor(status, { code = "", message, wait = 0 }) {
+/** RequestError is a failed request. */
+export class RequestError extends Error {
+  /**
+   * @param {number} status the HTTP status, or 0 if the node did not respond
+   * @param {Partial<api.Error> & {message: string}} details
+   */
+  constructor(status, { code, message, wait = 0 }) {
     super(forWeb(message));
-    Object.assign(this, { status, code, wait });
+    this.status = status;
+    this.code = code;
+    /** The number of milliseconds to wait before a retry. */
+    this.wait = wait;
   }
 }
+
+/** @param {unknown} error @returns {number} the HTTP status of a failed request, or 0 if there was no response */
+export const statusOf = (error) => (error instanceof RequestError ? error.status : 0);
+
+/** MessagesError is a failure with several messages, which a form shows separately. */
+export class MessagesError extends Error {
+  /** @param {string[]} messages */
+  constructor(messages) {
+    super(messages.join(" "));
+    this.messages = messages;
+  }
+}
+
+/** @param {unknown} error a caught value */
+export const messagesOf = (error) => (error instanceof MessagesError ? error.messages : [messageOf(error)]);
+
+/** statusPath requests the status without the names that only older clients read. */
+export const statusPath = "status?legacy=0";
 
 const csrfHeaders = { "X-Requested-With": "XMLHttpRequest" }; // a cross-origin page cannot send this header
 
 // Request the session and the status while the other modules are still loading. The status waits for the session,
 // because without one the request would fail, and the browser would log an error.
-const prefetch = (path) => fetch(apiRoot + path, { headers: csrfHeaders });
-const prefetched = { session: prefetch("session") };
-prefetched.status = prefetched.session.then(
-  async (response) => response.ok && (await response.clone().json()).user && prefetch("status"),
-  () => null,
-);
+const prefetchedSession = fetch(apiRoot + "session", { headers: csrfHeaders });
+/** @type {Record<string, Promise<Response | null>>} */
+const prefetched = {
+  session: prefetchedSession,
+  [statusPath]: prefetchedSession.then(
+    async (response) =>
+      response.ok && (await response.clone().json()).user
+        ? fetch(apiRoot + statusPath, { headers: csrfHeaders })
+        : null,
+    () => null,
+  ),
+};
 for (const path in prefetched) prefetched[path].catch(() => {}); // send() reports the error when it uses the response
 
-// send makes one request and returns the response. If tag is the ETag of an earlier response and nothing has changed,
-// the response has status 304.
+/** @typedef {{body?: unknown, signal?: AbortSignal, tag?: string}} RequestOptions */
+
+/**
+ * send makes one request and returns the response. If tag is the ETag of an earlier response and nothing has changed,
+ * the response has status 304.
+ * @param {string} method
+ * @param {string} path
+ * @param {RequestOptions} [requestOptions]
+ */
 export async function send(method, path, { body, signal, tag } = {}) {
   const headers = {
     ...csrfHeaders,
@@ -39,7 +77,12 @@ export async function send(method, path, { body, signal, tag } = {}) {
   try {
     response =
       (await pending) ||
-      (await fetch(apiRoot + path, { method, headers, signal, body: body === undefined ? undefined : JSON.stringify(body) }));
+      (await fetch(apiRoot + path, {
+        method,
+        headers,
+        signal,
+        body: body === undefined ? undefined : JSON.stringify(body),
+      }));
   } catch {
     throw new RequestError(0, { message: "The node is not responding." });
   }
@@ -48,36 +91,68 @@ export async function send(method, path, { body, signal, tag } = {}) {
   let details = {};
   try {
     details = JSON.parse(text);
-  } catch {} // a proxy may respond with something other than JSON
+  } catch {
+    // A proxy may respond with something other than JSON.
+  }
   throw new RequestError(response.status, { message: text.trim() || response.statusText, ...details });
 }
 
-let renewSession,
-  waitingRequests = 0;
+/** @type {(() => Promise<unknown>) | undefined} */
+let renewSession;
+let waitingRequests = 0;
 
-// onSessionExpired sets the function that opens a new session when the current one has expired.
+/**
+ * onSessionExpired sets the function that opens a new session when the current one has expired.
+ * @param {() => Promise<unknown>} f
+ */
 export const onSessionExpired = (f) => (renewSession = f);
 
 // isRenewingSession reports whether any request is waiting for a new session.
 export const isRenewingSession = () => waitingRequests > 0;
 
-// request is like send, but it renews an expired session and retries.
+/**
+ * request is like send, but it renews an expired session and retries.
+ * @param {string} method
+ * @param {string} path
+ * @param {RequestOptions} [options]
+ */
 export async function request(method, path, options) {
   for (;;) {
     try {
       return await send(method, path, options);
     } catch (error) {
-      if (error.status !== 401 || !renewSession) throw error;
+      if (statusOf(error) !== 401 || !renewSession) throw error;
       waitingRequests++;
       await renewSession().finally(() => waitingRequests--);
     }
   }
 }
 
-export const get = async (path) => (await request("GET", path)).json();
+/**
+ * get requests a route of openapi.json, such as "agents/{agent}". The other parameters form the query.
+ * @template {Route} R
+ * @param {R} route
+ * @param {GetParameters<R>} [parameters]
+ * @returns {Promise<ResponseBody<R, "get">>}
+ */
+export async function get(route, parameters) {
+  let path = String(route);
+  const query = new URLSearchParams();
+  for (const [name, value] of Object.entries(parameters ?? {})) {
+    if (route.includes(`{${name}}`)) path = path.replace(`{${name}}`, encodeURIComponent(String(value)));
+    else if (value) query.set(name, String(value));
+  }
+  return (await request("GET", query.size > 0 ? `${path}?${query}` : path)).json();
+}
 
-// post is for the routes that plan and run commands. It adapts their messages, but not the result of a query.
-export async function post(path, body) {
-  const response = await (await request("POST", path, { body })).json();
-  return path === "do" ? { ...response, lines: response.lines.map(forWeb) } : adaptMessages(response);
+/**
+ * post is for the routes that plan and run commands. It adapts their messages, but not the result of a query.
+ * @template {Route} R
+ * @param {R} route
+ * @param {RequestBody<R>} body
+ * @returns {Promise<ResponseBody<R, "post">>}
+ */
+export async function post(route, body) {
+  const response = await (await request("POST", route, { body })).json();
+  return route === "do" ? { ...response, lines: response.lines.map(forWeb) } : adaptMessages(response);
 }

@@ -9,7 +9,10 @@ import { overrideBanners, relevantOverrides } from "./overrides.js";
 import { rebootBanner } from "./reboot.js";
 import { loadStyles } from "./operations.js";
 
-// withoutTimeLeft drops the field that changes with time, so that a banner keeps the focus while it counts down.
+/**
+ * withoutTimeLeft drops the field that changes with time, so that a banner keeps the focus while it counts down.
+ * @param {object} [item]
+ */
 const withoutTimeLeft = (item) => item && { ...item, seconds_left: undefined };
 
 // banners returns the element that holds the banners and keeps them up to date.
@@ -25,7 +28,10 @@ export function banners() {
     if (unconfirmed || job || expiring.length > 0) loadStyles();
     renderIfChanged(confirmation, [withoutTimeLeft(unconfirmed)], () => {
       setChildren(confirmation, unconfirmed && confirmationBanner(unconfirmed));
-      setChildren(announcement, unconfirmed && (unconfirmed.failed ? "A rollback has failed." : "A change is awaiting confirmation."));
+      setChildren(
+        announcement,
+        unconfirmed && (unconfirmed.failed ? "A rollback has failed." : "A change is awaiting confirmation."),
+      );
     });
     renderIfChanged(reboot, [job, location.hash], () => setChildren(reboot, rebootBanner(job)));
     renderIfChanged(overrides, expiring.map(withoutTimeLeft), () => setChildren(overrides, overrideBanners(expiring)));
@@ -36,6 +42,7 @@ export function banners() {
   return h("div", { class: "banners" }, confirmation, reboot, overrides, announcement);
 }
 
+/** @param {api.UnconfirmedChange} unconfirmedChange */
 function confirmationBanner({ changes, command, failed, seconds_left }) {
   const change = changes.at(-1);
   return h(

@@ -5,9 +5,10 @@ import { live } from "./live.js";
 import { commandButton, moveTargets } from "./plan.js";
 import { choiceDialog, screenURL, placementParts, stateLabels } from "./components.js";
 
+/** @param {string} id @param {string} node @param {boolean} isFenceDevice */
 export function show(id, node, isFenceDevice) {
   const cells = live.snapshot.grid[id],
-    { is: state, why } = cells?.[node] ?? { is: "may-not" };
+    { state, why } = cells?.[node] ?? { state: "not-allowed" };
   choiceDialog(
     `${id} on ${node}`,
     h("p", {}, h("span", { class: "state", "data-state": state }, stateLabels[state])),

@@ -1,6 +1,6 @@
 // The Changes screen: who changed the configuration, when and why, with a diff and an Undo button for each change.
 
-import { timestamp, h, setChildren, syncChildren } from "./dom.js";
+import { h, hasItems, messageOf, setChildren, syncChildren, timestamp } from "./dom.js";
 import { get } from "./api.js";
 import { copyButton, dialog, diffView } from "./dialog.js";
 import { reloadOnEvents, fetchHistory } from "./live.js";
@@ -11,6 +11,7 @@ export const title = () => "Changes";
 
 const pageSize = 50;
 
+/** @param {HTMLElement} root @param {RouteParams} params */
 export async function show(root, { id: selectedID }) {
   const message = h("span", { role: "status" }),
     list = h("ol", { class: "timeline change-list" });
@@ -30,13 +31,14 @@ export async function show(root, { id: selectedID }) {
   setChildren(root, pageHeader("Configuration changes", message), list, moreButton);
   return reloadOnEvents(load);
 
+  /** @returns {Promise<void>} */
   async function load() {
-    const { stories: groups, oldest } = await fetchHistory({ kind: "change", since: "1970-01-01", last: limit + 1 });
-    const changes = (groups ?? [])
+    const { groups, oldest = 0 } = await fetchHistory({ kind: "change", since: "1970-01-01", last: limit + 1 });
+    const changes = groups
       .slice(-limit)
       .filter((change) => change.kind === "change")
       .reverse();
-    moreButton.hidden = (groups ?? []).length <= limit;
+    moreButton.hidden = groups.length <= limit;
     if (selectedID && !moreButton.hidden && limit < 1000 && !changes.some((change) => change.id === selectedID)) {
       // the URL refers to an older change
       limit *= 4;
@@ -56,10 +58,11 @@ export async function show(root, { id: selectedID }) {
       (change) => changeItem(change, change.id === selectedID),
     );
     if (selectedID) list.querySelector("details[open]")?.scrollIntoView({ block: "center" });
-    selectedID = null;
+    selectedID = undefined;
   }
 }
 
+/** @param {api.EventGroup} change @param {boolean} open */
 function changeItem(change, open) {
   const body = h("div", null, "...");
   const details = h(
@@ -87,13 +90,14 @@ function changeItem(change, open) {
   );
 }
 
+/** @param {HTMLElement} body @param {api.EventGroup} change */
 async function loadDetails(body, change) {
   try {
-    const { diff: lines, story: group } = await get("history/" + encodeURIComponent(change.id));
+    const { diff: lines, group } = await get("history/{id}", { id: change.id, legacy: "0" });
     setChildren(
       body,
-      lines?.length > 0 ? diffView(lines) : h("p", { class: "muted" }, "No diff is recorded."),
-      group.lines?.length > 0 &&
+      hasItems(lines) ? diffView(lines) : h("p", { class: "muted" }, "No diff is recorded."),
+      hasItems(group.lines) &&
         h(
           "ul",
           { class: "outcomes" },
@@ -107,16 +111,19 @@ async function loadDetails(body, change) {
       ),
     );
   } catch (error) {
-    setChildren(body, h("p", { class: "bad" }, error.message));
+    setChildren(body, h("p", { class: "bad" }, messageOf(error)));
   }
 }
 
-// showConfigAfter opens a dialog with the whole configuration as it was after a change.
+/**
+ * showConfigAfter opens a dialog with the whole configuration as it was after a change.
+ * @param {api.EventGroup} change
+ */
 async function showConfigAfter(change) {
   const text = h("pre", { class: "code", tabindex: "0" }, "..."),
     modal = dialog(`Configuration after ${change.id}`, text);
-  const { config } = await get(`history/${encodeURIComponent(change.id)}?config=1`).catch((error) => ({
-    config: [error.message],
+  const { config } = await get("history/{id}", { id: change.id, config: 1, legacy: "0" }).catch((error) => ({
+    config: [messageOf(error)],
   }));
   setChildren(text, (config ?? ["This configuration is no longer in the history."]).join("\n").trim());
   modal.append(

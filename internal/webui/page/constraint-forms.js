@@ -1,6 +1,6 @@
 // The forms for every kind of constraint.
 
-import { h } from "./dom.js";
+import { find, h, must } from "./dom.js";
 import { configWithBatch } from "./batch.js";
 import { formButton, formDialog } from "./form.js";
 import { createControl } from "./controls.js";
@@ -8,29 +8,27 @@ import { commandButton } from "./plan.js";
 import { actionMenu, named, openButton } from "./resource-forms.js";
 
 /**
- * @typedef {object} Constraint
- * @property {string} id
- * @property {{command: string, params: object}} [request] what would create the constraint again
- */
-
-/**
  * constraintButtons returns the buttons that edit and remove a constraint.
- * @param {Constraint} constraint
- * @returns {(HTMLElement | null | false)[]}
+ * @param {api.ConfigConstraint} constraint
+ * @returns {Child}
  */
 export const constraintButtons = ({ id, request }) => [
-  Boolean(request) && named(openButton("Edit ...", () => editConstraint(id, request)) || null, `Edit ${id}`),
-  named(commandButton("Remove", "constraint.delete", { constraint_id: id }, { title: `Remove constraint ${id}` }), `Remove ${id}`),
+  request && named(openButton("Edit ...", () => editConstraint(id, request)) || null, `Edit ${id}`),
+  named(
+    commandButton("Remove", "constraint.delete", { constraint_id: id }, { title: `Remove constraint ${id}` }),
+    `Remove ${id}`,
+  ),
 ];
 
 /**
  * editConstraint opens a form that replaces a constraint in one change. Parameters without a field keep their values.
  * @param {string} id
- * @param {{command: string, params: object}} request
+ * @param {api.ConstraintRequest} request
  */
 async function editConstraint(id, { command, params }) {
-  const fields = editFields(constrainable(await configWithBatch()))[command],
-    isShown = ([name]) => fields.some((f) => (f.name ?? f) === name);
+  const fields = editFields(constrainable(await configWithBatch()))[command];
+  /** @param {[string, unknown]} entry */
+  const isShown = ([name]) => fields.some((f) => (typeof f === "string" ? f : f.name) === name);
   formDialog(command, {
     title: `Edit constraint ${id}`,
     fields,
@@ -44,16 +42,28 @@ async function editConstraint(id, { command, params }) {
 /**
  * editFields returns the fields for editing a constraint, by the command that creates it.
  * @param {string[]} choices the resources to offer
- * @returns {Record<string, (string | object)[]>}
+ * @returns {Record<string, FieldSpec[]>}
  */
 function editFields(choices) {
-  const resource = (name, open) => ({ name, choices, open }),
-    options = (name, spec) => ({ name, whole: true, show: true, ...spec }),
-    withSets = (show) => [{ name: "resource_set_list", control: setsControl, choices, show }, options("constraint_options")];
+  /** @param {string} name @param {boolean} [open] */
+  const resource = (name, open) => ({ name, choices, open });
+  /** @param {string} name @param {ControlSpec} [spec] @returns {FieldSpec} */
+  const options = (name, spec) => ({ name, whole: true, show: true, ...spec });
+  /** @param {string[]} show @returns {FieldSpec[]} */
+  const withSets = (show) => [
+    { name: "resource_set_list", control: setsControl, choices, show },
+    options("constraint_options"),
+  ];
   return {
     "constraint.location.create": [resource("resource_id", true), "node", "score"],
     "constraint.location.create_with_rule": [resource("resource_id", true), "rule", "score", "role"],
-    "constraint.colocation.create": [resource("resource_id"), "resource_role", resource("with_resource_id"), "with_resource_role", "score"],
+    "constraint.colocation.create": [
+      resource("resource_id"),
+      "resource_role",
+      resource("with_resource_id"),
+      "with_resource_role",
+      "score",
+    ],
     "constraint.order.create": [
       ...[resource("first_resource_id"), "first_action", resource("then_resource_id"), "then_action", "kind"],
       options("options", { options: "order_set", show: ["symmetrical"] }),
@@ -67,23 +77,31 @@ function editFields(choices) {
 
 /**
  * constrainable returns the resources that a constraint can name, which excludes those inside a clone or bundle.
- * @param {{resources: {id: string, kind: string, parent?: string}[]}} config
+ * @param {api.Config} config
  * @param {string} [always] a resource to include in any case
  * @returns {string[]}
  */
 function constrainable({ resources }, always) {
-  const byID = new Map(resources.map((r) => [r.id, r])),
-    multiInstance = (r) => r && (["clone", "bundle"].includes(r.kind) || multiInstance(byID.get(r.parent)));
-  return resources.filter((r) => r.id === always || !multiInstance(byID.get(r.parent))).map((r) => r.id);
+  const byID = new Map(resources.map((r) => [r.id, r]));
+  /** @param {api.ConfigResource} r @returns {boolean} */
+  const isInsideClone = (r) => {
+    const parent = byID.get(r.parent ?? "");
+    return parent !== undefined && (["clone", "bundle"].includes(parent.kind) || isInsideClone(parent));
+  };
+  return resources.filter((r) => r.id === always || !isInsideClone(r)).map((r) => r.id);
 }
 
-// addConstraintButton returns the button that offers all kinds of constraints. id is the resource to preselect, if any.
+/**
+ * addConstraintButton returns the button that offers all kinds of constraints. id is the resource to preselect, if any.
+ * @param {string} [id]
+ */
 export const addConstraintButton = (id) =>
   openButton("Add constraint ...", async () => {
     const choices = constrainable(await configWithBatch(), id);
     actionMenu("Add a constraint", [...plainKinds(id, choices), ...setKinds(id, choices)]);
   });
 
+/** @param {string | undefined} id @param {string[]} choices @returns {MenuItem[]} */
 const plainKinds = (id, choices) => [
   [
     formButton("Location ...", "constraint.location.create_with_rule", {
@@ -118,7 +136,13 @@ const plainKinds = (id, choices) => [
   [
     formButton("Colocation ...", "constraint.colocation.create", {
       title: "Add a colocation constraint",
-      fields: [{ name: "resource_id", value: id, choices }, "resource_role", { name: "with_resource_id", choices }, "with_resource_role", "score"],
+      fields: [
+        { name: "resource_id", value: id, choices },
+        "resource_role",
+        { name: "with_resource_id", choices },
+        "with_resource_role",
+        "score",
+      ],
     }),
     "Keep two resources together or apart.",
   ],
@@ -145,13 +169,22 @@ const plainKinds = (id, choices) => [
   ],
 ];
 
+/** @param {string | undefined} id @param {string[]} choices @returns {MenuItem[]} */
 function setKinds(id, choices) {
-  const sets = (show) => ({ name: "resource_set_list", control: setsControl, choices, show, value: id && [{ ids: [id] }] });
+  /** @param {string[]} show */
+  const sets = (show) => ({
+    name: "resource_set_list",
+    control: setsControl,
+    choices,
+    show,
+    value: id && [{ ids: [id] }],
+  });
   return [
     [
       formButton("Colocation with sets ...", "constraint.colocation.create_with_set", {
         title: "Add a colocation constraint with sets",
-        intro: "In a sequential set, each resource is placed with the one before it. Each set is placed with the next set.",
+        intro:
+          "In a sequential set, each resource is placed with the one before it. Each set is placed with the next set.",
         fields: [sets(["sequential", "role"]), { name: "constraint_options", show: true }],
       }),
       "Keep several resources together or apart.",
@@ -174,16 +207,31 @@ function setKinds(id, choices) {
   ];
 }
 
-// setsControl edits a list of resource sets. show lists the set options that apply to the kind of constraint.
+/** @typedef {{ids?: string[], options?: Record<string, string>}} ResourceSet */
+
+/**
+ * setsControl edits a list of resource sets. show lists the set options that apply to the kind of constraint.
+ * @param {ResolvedSpec} spec
+ * @param {ControlContext} context
+ * @returns {Control}
+ */
 function setsControl({ choices, options, show, value }, context) {
-  const known = context.tables[options].filter((o) => show.includes(o.name));
-  const area = h("div", { class: "stack" }),
-    readers = new Map();
-  const renumber = () => [...area.children].forEach((set, n) => (set.firstChild.textContent = `Set ${n + 1}`));
+  const known = context.tables[String(options)].filter((o) => show === true || show?.includes(o.name));
+  const area = h("div", { class: "stack" });
+  /** @type {Map<Element, () => unknown>} */
+  const readers = new Map();
+  const renumber = () => [...area.children].forEach((set, n) => (find(set, "legend").textContent = `Set ${n + 1}`));
+  /** @param {ResourceSet} [resourceSet] */
   const addSet = ({ ids, options: configured } = {}) => {
-    const members = createControl({ type: "list", name: "ids", label: "Resources", required: true, choices, value: ids }, context),
-      settings = createControl({ type: "pairs", label: "Set options", options: known, show: true, value: configured, whole: true }, context);
-    settings.element.querySelector("legend").classList.add("visually-hidden");
+    const members = createControl(
+        { type: "list", name: "ids", label: "Resources", required: true, choices, value: ids },
+        context,
+      ),
+      settings = createControl(
+        { type: "pairs", label: "Set options", options: known, show: true, value: configured, whole: true },
+        context,
+      );
+    find(settings.element, "legend").classList.add("visually-hidden");
     const remove = () => {
       set.remove();
       renumber();
@@ -202,10 +250,10 @@ function setsControl({ choices, options, show, value }, context) {
     renumber();
     return set;
   };
-  const addButton = h("button", { type: "button", onclick: () => addSet().querySelector("select").focus() }, "Add a set");
-  (value || [{}]).forEach((set) => addSet(set));
+  const addButton = h("button", { type: "button", onclick: () => find(addSet(), "select").focus() }, "Add a set");
+  /** @type {ResourceSet[]} */ (value || [{}]).forEach((set) => addSet(set));
   return {
     element: h("div", { class: "wide stack" }, area, h("div", null, addButton)),
-    read: () => [...area.children].map((set) => readers.get(set)()),
+    read: () => [...area.children].map((set) => must(readers.get(set))()),
   };
 }

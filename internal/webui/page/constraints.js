@@ -1,6 +1,6 @@
 // The Constraints screen: a diagram, a table, and short forms for the most common constraints.
 
-import { h, setChildren, syncChildren } from "./dom.js";
+import { findAll, h, setChildren, syncChildren } from "./dom.js";
 import { live, hasPermission } from "./live.js";
 import { constraintDiagram } from "./diagram.js";
 import { configWithBatch } from "./batch.js";
@@ -12,12 +12,17 @@ import { resourceLink } from "./resource-forms.js";
 
 export const title = () => "Constraints";
 
+/** @param {HTMLElement} root @param {RouteParams} params */
 export async function show(root, { id: selectedID }) {
   const diagram = h("div", { class: "scrollable diagram-area" }),
     body = h("tbody"),
     tags = h("div"),
     note = h("p", { class: "muted" }),
-    legend = h("p", { class: "muted small" }, "Arrows show the start order. The resources in a dashed frame run on the same node.");
+    legend = h(
+      "p",
+      { class: "muted small" },
+      "Arrows show the start order. The resources in a dashed frame run on the same node.",
+    );
   const table = h(
     "table",
     { class: "constraint-table" },
@@ -41,13 +46,22 @@ export async function show(root, { id: selectedID }) {
     legend,
     table,
     hasPermission("write") &&
-      h("section", { class: "card" }, h("h2", null, "Add a simple constraint"), constraintForms(await configWithBatch())),
+      h(
+        "section",
+        { class: "card" },
+        h("h2", null, "Add a simple constraint"),
+        constraintForms(await configWithBatch()),
+      ),
     tags,
   );
 
-  // Hovering over a row or focusing it highlights its constraint in the diagram.
+  /**
+   * Hovering over a row or focusing it highlights its constraint in the diagram.
+   * @param {string} [id]
+   */
   const highlight = (id) =>
-    diagram.querySelectorAll("[data-constraint]").forEach((e) => e.classList.toggle("on", e.dataset.constraint === id));
+    findAll(diagram, "[data-constraint]").forEach((e) => e.classList.toggle("on", e.dataset.constraint === id));
+  /** @param {api.ConfigConstraint} c */
   const constraintRow = (c) =>
     h(
       "tr",
@@ -67,7 +81,7 @@ export async function show(root, { id: selectedID }) {
       h("td", null, h("div", { class: "row" }, constraintButtons(c))),
     );
 
-  let version;
+  let version = "";
   async function draw() {
     const config = await live.config();
     if (config.version === version) return;
@@ -96,18 +110,24 @@ export async function show(root, { id: selectedID }) {
     setChildren(diagram, constraintDiagram({ ...config, constraints: list }));
     syncChildren(body, list, (c) => JSON.stringify(c), constraintRow);
     if (selectedID) document.getElementById("constraint-" + selectedID)?.scrollIntoView({ block: "center" });
-    selectedID = null;
+    selectedID = undefined;
   }
   await draw();
   const stops = [await showTags(tags), live.on("snapshot", () => draw().catch(() => {}))];
   return () => stops.forEach((stop) => stop());
 }
 
-// constraintForms returns one form for each type of constraint. Each form reads like a sentence.
+/**
+ * constraintForms returns one form for each type of constraint. Each form reads like a sentence.
+ * @param {api.Config} config
+ */
 function constraintForms(config) {
-  const resources = config.resources.toSorted((a, b) => (a.fences ?? false) - (b.fences ?? false)).map((r) => r.id),
+  const resources = config.resources
+      .toSorted((a, b) => Number(a.fences ?? false) - Number(b.fences ?? false))
+      .map((r) => r.id),
     others = [...resources.slice(1), resources[0]],
     nodes = config.nodes.map((n) => n.name);
+  /** @param {string} name @param {string} label @param {Choice[]} values */
   const select = (name, label, values) =>
     h(
       "select",
@@ -128,6 +148,11 @@ function constraintForms(config) {
         title: "A number, or INFINITY to make the constraint mandatory",
       }),
     );
+  /**
+   * @param {string} label
+   * @param {(data: Params, signedScore: unknown) => Command} toCommand
+   * @param {...Child} controls
+   */
   const form = (label, toCommand, ...controls) =>
     h(
       "form",
@@ -136,7 +161,7 @@ function constraintForms(config) {
         "aria-label": label,
         onsubmit: (e) => {
           e.preventDefault();
-          const data = Object.fromEntries(new FormData(e.target));
+          const data = Object.fromEntries(new FormData(/** @type {HTMLFormElement} */ (e.target)));
           const [command, params] = toCommand(data, data.sign === "negative" ? "-" + data.score : data.score);
           previewCommand(command, params, { title: "Add a constraint" });
         },

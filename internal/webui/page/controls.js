@@ -1,45 +1,47 @@
-// The controls of the form builder, one for each type of parameter. A control is { element, read }. read() returns the
-// value to send, or undefined to omit the parameter.
-//
-// A control is created from a spec: a parameter's descriptor (name, type, label, description, required, default,
-// choices, refers, options), in which a form can replace any property. A spec can also have:
-//
-//   value      The initial value. For pairs, an object or a list of { name, value, secret }.
-//   choices    A list of values or [value, label], or a function that returns the list for the configuration including the
-//              batch. The default is the objects that "refers" names.
-//   open       Accept values other than the choices, such as the name of a new group.
-//   secret     Mask the input.
-//   options    For pairs: the name of a table of known options, or a list in the format of an agent's parameters.
-//   show       For pairs: the names that always have a field, or true for all known options.
-//   whole      For pairs: send all values. By default, only changed values are sent, and "" for a cleared one.
-//   control    (spec, context) => control. Replaces the control of the type.
+// The controls of the form builder, one for each type of parameter. types/ui.d.ts describes Control and ControlSpec.
 
-import { h, setChildren } from "./dom.js";
+import { find, h, setChildren } from "./dom.js";
 import { field } from "./fields.js";
 
 if (!document.querySelector("link[href='form.css']"))
   document.head.append(h("link", { rel: "stylesheet", href: "form.css" }));
 
-const resourceIDs = (matches) => (config) => config.resources.filter(matches).map((r) => r.id);
+/** @type {Record<NonNullable<api.CommandParameter["refers"]>, (config: api.Config) => string[]>} */
 const references = {
-  resource: resourceIDs((r) => !r.fences),
-  group: resourceIDs((r) => r.kind === "group"),
-  device: resourceIDs((r) => r.fences),
+  resource: (config) => config.resources.filter((r) => !r.fences).map((r) => r.id),
+  group: (config) => config.resources.filter((r) => r.kind === "group").map((r) => r.id),
+  device: (config) => config.resources.filter((r) => r.fences).map((r) => r.id),
   node: (config) => config.nodes.map((n) => n.name),
   tag: (config) => Object.keys(config.tags ?? {}),
   constraint: (config) => config.constraints.map((c) => c.id),
 };
 
-// createControl returns the control for a spec. context holds config, which may be null, and the option tables.
+/**
+ * createControl returns the control for a spec. context holds config, which may be null, and the option tables.
+ * @param {ControlSpec} spec
+ * @param {ControlContext} context
+ * @returns {Control}
+ */
 export function createControl(spec, context) {
-  const create = spec.control ?? controls[spec.type];
+  const create = spec.control ?? controls[spec.type ?? "json"];
   if (!create) throw new Error(`The parameter ${spec.name} needs its own control.`);
-  const { config } = context,
-    choices = typeof spec.choices === "function" ? config && spec.choices(config) : (spec.choices ?? (config && references[spec.refers]?.(config)));
+  const source = spec.choices ?? (spec.refers && references[spec.refers]),
+    choices = typeof source !== "function" ? source : context.config ? source(context.config) : undefined;
   return create({ ...spec, choices }, context);
 }
 
-function textControl({ name, label, description, required, value = "", choices, open, secret, default: placeholder }) {
+/** @param {ResolvedSpec} spec */
+function textControl({
+  name = "",
+  label,
+  description,
+  required,
+  value = "",
+  choices,
+  open,
+  secret,
+  default: placeholder,
+}) {
   const element = field(name, {
     label,
     required,
@@ -49,12 +51,13 @@ function textControl({ name, label, description, required, value = "", choices, 
     short: description,
     [open ? "suggestions" : "values"]: choices,
   });
-  const input = element.querySelector("input, select");
+  const input = find(element, "input, select");
   return { element, read: () => (secret ? input.value : input.value.trim()) || (value === "" ? undefined : "") };
 }
 
+/** @param {ResolvedSpec} spec */
 function booleanControl({ name, label, description, value, default: initial }) {
-  const input = h("input", { type: "checkbox", name, checked: value ?? initial === "true" });
+  const input = h("input", { type: "checkbox", name, checked: Boolean(value ?? initial === "true") });
   const element = h(
     "div",
     { class: "field wide" },
@@ -64,17 +67,28 @@ function booleanControl({ name, label, description, value, default: initial }) {
   return { element, read: () => input.checked };
 }
 
-// listControl edits an ordered list. Without choices, it is a text field with values separated by spaces.
+/**
+ * listControl edits an ordered list. Without choices, it is a text field with values separated by spaces.
+ * @param {ResolvedSpec} spec
+ */
 function listControl(spec) {
-  if (!spec.choices) {
+  const { choices } = spec,
+    initial = /** @type {string[] | undefined} */ (spec.value);
+  if (!choices) {
     const description = spec.description ?? "Separate the values with spaces.";
-    const text = textControl({ ...spec, description, value: spec.value?.join(" ") });
+    const text = textControl({ ...spec, description, value: initial?.join(" ") });
     return { element: text.element, read: () => text.read()?.split(/\s+/).filter(Boolean) };
   }
-  const items = [...(spec.value ?? [])];
-  const element = field(spec.name, { label: spec.label, required: spec.required, values: [""], short: spec.description });
-  const select = element.querySelector("select"),
+  const items = [...(initial ?? [])];
+  const element = field(spec.name ?? "", {
+    label: spec.label,
+    required: spec.required,
+    values: [""],
+    short: spec.description,
+  });
+  const select = find(element, "select"),
     list = h("ol", { class: "picked", "aria-label": `${spec.label}: selected` });
+  /** @param {string} text @param {string} name @param {() => unknown} edit */
   const button = (text, name, edit) =>
     h("button", { type: "button", "aria-label": name, onclick: () => (edit(), draw(), select.focus()) }, text);
   const draw = () => {
@@ -82,7 +96,10 @@ function listControl(spec) {
     setChildren(
       select,
       h("option", { value: "" }, "Select ..."),
-      spec.choices.filter((c) => !items.includes(c)).map((c) => h("option", { value: c }, c)),
+      choices
+        .map(String)
+        .filter((c) => !items.includes(c))
+        .map((c) => h("option", { value: c }, c)),
     );
     setChildren(
       list,
@@ -105,15 +122,26 @@ function listControl(spec) {
   return { element, read: () => [...items, ...selected()] };
 }
 
-// pairsControl edits name-value pairs. Any name can be added, and known names have their help and choices.
+/**
+ * pairsControl edits name-value pairs. Any name can be added, and known names have their help and choices.
+ * @param {ResolvedSpec} spec
+ * @param {ControlContext} context
+ */
 function pairsControl({ label, description, options, value, show = [], whole, required }, { tables }) {
+  /** @type {KnownOption[]} */
   const known = (typeof options === "string" ? tables[options] : options) ?? [];
-  const configured = Array.isArray(value) ? value : Object.entries(value ?? {}).map(([name, value]) => ({ name, value }));
-  const inputs = new Map(),
-    area = h("div", { class: "fields" });
+  /** @type {api.ConfigValue[]} */
+  const configured = Array.isArray(value)
+    ? value
+    : Object.entries(value ?? {}).map(([name, value]) => ({ name, value }));
+  /** @type {Map<string, Input>} */
+  const inputs = new Map();
+  const area = h("div", { class: "fields" });
+  /** @param {string} name */
   const inputFor = (name) => {
-    if (inputs.has(name)) return inputs.get(name);
-    const o = known.find((o) => o.name === name) ?? {},
+    const existing = inputs.get(name);
+    if (existing) return existing;
+    const o = known.find((o) => o.name === name) ?? { name },
       current = configured.find((v) => v.name === name),
       masked = current?.secret || current?.value?.includes("******"); // never save a masked value
     const element = field(name, {
@@ -126,19 +154,23 @@ function pairsControl({ label, description, options, value, show = [], whole, re
       long: o.longdesc,
     });
     area.append(element);
-    inputs.set(name, element.querySelector("input, select"));
-    return inputs.get(name);
+    const input = find(element, "input, select");
+    inputs.set(name, input);
+    return input;
   };
   [...(show === true ? known.map((o) => o.name) : show), ...configured.map((v) => v.name)].forEach(inputFor);
   const others = known.map((o) => o.name).filter((name) => !inputs.has(name));
-  const hint = [description, configured.length > 0 && !whole && "Clear a value to remove it."].filter(Boolean).join(" ");
+  const hint = [description, configured.length > 0 && !whole && "Clear a value to remove it."]
+    .filter(Boolean)
+    .join(" ");
   const element = h(
     "fieldset",
     { class: "pairs wide" },
     h("legend", null, label),
     hint && h("p", { class: "small muted" }, hint),
     area,
-    show !== true && nameAdder(inputs.size > 0 ? "Add another by name" : "Name", others, (name) => inputFor(name).focus()),
+    show !== true &&
+      nameAdder(inputs.size > 0 ? "Add another by name" : "Name", others, (name) => inputFor(name).focus()),
   );
   const read = () => {
     const sent = [...inputs].filter(([, i]) => (whole ? i.value : i.value !== i.dataset.initial));
@@ -148,10 +180,16 @@ function pairsControl({ label, description, options, value, show = [], whole, re
   return { element, read };
 }
 
-// nameAdder returns a field in which the user enters a name, and passes the name to add.
+/**
+ * nameAdder returns a field in which the user enters a name, and passes the name to add.
+ * @param {string} label
+ * @param {string[]} suggestions
+ * @param {(name: string) => void} add
+ */
 function nameAdder(label, suggestions, add) {
   const element = field("_new_name", { label, suggestions }),
-    input = element.querySelector("input");
+    input = find(element, "input");
+  /** @param {Event} e */
   const submit = (e) => {
     e.preventDefault(); // Enter must not submit the form
     const name = input.value.trim();
@@ -164,6 +202,7 @@ function nameAdder(label, suggestions, add) {
   return element;
 }
 
+/** @type {Partial<Record<api.CommandParameter["type"], ControlFactory>>} */
 const controls = {
   string: textControl,
   seconds: textControl,

@@ -9,16 +9,17 @@ import { commandButton } from "./plan.js";
 /**
  * drawQuery fills root with draw(result, view), where result is that of a query and view is select(snapshot). No event
  * announces a changed file, so it repeats the query whenever the view changes or a dialog closes.
+ * @template {keyof QueryResults} Query
  * @template View
  * @param {HTMLElement} root
- * @param {string} query the name of an API command without parameters
- * @param {(snapshot: object) => View} select
- * @param {(result: any, view: View) => any} draw
+ * @param {Query} query the name of an API command without parameters
+ * @param {(snapshot: Snapshot) => View} select
+ * @param {(result: QueryResults[Query], view: View) => Child} draw
  * @returns {Promise<() => void>} a function that stops the updates
  */
 export async function drawQuery(root, query, select, draw) {
   let latestRequest = 0,
-    lastView;
+    lastView = "";
   const load = async () => {
     const request = ++latestRequest,
       view = select(live.snapshot);
@@ -26,7 +27,7 @@ export async function drawQuery(root, query, select, draw) {
     const { result } = await runQuery(query);
     if (request === latestRequest) renderIfChanged(root, [result, view], () => setChildren(root, draw(result, view)));
   };
-  const reload = () => load().catch(() => (lastView = undefined)); // the next snapshot retries
+  const reload = () => load().catch(() => (lastView = "")); // the next snapshot retries
   await load();
   const unsubscribe = live.on("snapshot", (snapshot) => JSON.stringify(select(snapshot)) !== lastView && reload());
   document.addEventListener("close", reload, true);
@@ -48,7 +49,12 @@ export const restartRow = (running, text) =>
     { class: "row spread restart" },
     h("p", { class: "muted" }, text),
     running
-      ? commandButton("Stop the cluster", "cluster.stop", { nodes: [] }, { title: "Stop the cluster on all nodes", class: "danger" })
+      ? commandButton(
+          "Stop the cluster",
+          "cluster.stop",
+          { nodes: [] },
+          { title: "Stop the cluster on all nodes", class: "danger" },
+        )
       : commandButton("Start the cluster", "cluster.start", { nodes: [] }, { title: "Start the cluster on all nodes" }),
   );
 

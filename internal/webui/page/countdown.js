@@ -1,13 +1,20 @@
 // Countdowns to a time on the node's clock. They do not depend on the browser's clock.
 
-import { h } from "./dom.js";
+import { h, must } from "./dom.js";
 import { live } from "./live.js";
 
-// deadline returns the time on the node's clock for a seconds_left field of the current snapshot.
+/**
+ * deadline returns the time on the node's clock for a seconds_left field of the current snapshot.
+ * @param {number} secondsLeft
+ */
 export const deadline = (secondsLeft) => live.snapshot.at + secondsLeft * 1000;
 
-// formatTimeLeft formats seconds as "45 s", "4 min 05 s", "2 h 10 min" or "3 days 4 h".
+/**
+ * formatTimeLeft formats seconds as "45 s", "4 min 05 s", "2 h 10 min" or "3 days 4 h".
+ * @param {number} seconds
+ */
 function formatTimeLeft(seconds) {
+  /** @param {number} unit @param {number} [limit] */
   const part = (unit, limit = Infinity) => Math.floor(seconds / unit) % limit;
   if (seconds < 60) return `${seconds} s`;
   if (seconds < 3600) return `${part(60)} min ${String(part(1, 60)).padStart(2, "0")} s`;
@@ -15,16 +22,21 @@ function formatTimeLeft(seconds) {
   return `${part(86400)} days ${part(3600, 24)} h`;
 }
 
+/** @param {Element} element */
 function update(element) {
-  const seconds = Math.round((element.deadlineMS - live.clockOffsetMS - performance.now()) / 1000);
+  const seconds = Math.round(
+    (Date.parse(must(element.getAttribute("datetime"))) - live.clockOffsetMS - performance.now()) / 1000,
+  );
   const text = seconds > 0 ? `in ${formatTimeLeft(seconds)}` : "now";
   if (element.textContent !== text) element.textContent = text;
 }
 
-// countdown returns an element that reads "in 4 min 05 s" and finally "now". Screen readers do not announce its ticks.
+/**
+ * countdown returns an element that reads "in 4 min 05 s" and finally "now". Screen readers do not announce its ticks.
+ * @param {number} deadlineMS
+ */
 export function countdown(deadlineMS) {
   const element = h("time", { class: "countdown", datetime: new Date(deadlineMS).toISOString(), role: "timer" });
-  element.deadlineMS = deadlineMS;
   update(element);
   return element;
 }

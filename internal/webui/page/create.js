@@ -1,10 +1,20 @@
 // The Create screen: a form for a new resource or fence device, built from the agent's metadata.
 
-import { h, setChildren } from "./dom.js";
+import { find, h, messageOf, must, setChildren } from "./dom.js";
 import { get } from "./api.js";
 import { live, hasPermission } from "./live.js";
-import { agentNotFound, commandPreview, fenceDevicePreset, field, findAgent, newOperationFields, parameterFields, changedValues } from "./fields.js";
-import { checkAndPreview, commandCatalog, formButton, onSubmit } from "./form.js";
+import {
+  agentNotFound,
+  commandPreview,
+  fenceDevicePreset,
+  field,
+  findAgent,
+  newOperationFields,
+  parameterFields,
+  changedValues,
+} from "./fields.js";
+import { commandCatalog } from "./catalog.js";
+import { checkAndPreview, formButton, onSubmit } from "./form.js";
 import { groupCandidates } from "./resource-config.js";
 import { metaSection } from "./resource-forms.js";
 import { pageHeader, screenURL } from "./components.js";
@@ -14,6 +24,7 @@ import { wizardTiles } from "./welcome.js";
 export const title = () => "Create";
 
 // Each kind of resource has a label, a pattern for the matching agents, a default name and its common parameters.
+/** @type {Record<string, [label: string, agents: RegExp, name: string, common: string[]]>} */
 const kinds = {
   address: ["A virtual IP", /^ocf:heartbeat:IPaddr2$/, "virtual_ip", ["ip", "cidr_netmask", "nic"]],
   filesystem: ["A file system", /^ocf:heartbeat:Filesystem$/, "data", ["device", "directory", "fstype", "options"]],
@@ -34,15 +45,20 @@ const kinds = {
   any: ["Another resource", /^(?!stonith:)/, "resource", []],
 };
 
+/** @param {HTMLElement} root @param {RouteParams} params */
 export async function show(root, { kind = "address", agent: requestedAgent, group }) {
   if (!Object.hasOwn(kinds, kind)) throw new Error("Page not found.");
   if (!hasPermission("write"))
-    return setChildren(root, pageHeader("Create a resource"), h("p", { class: "card" }, "This requires the write permission."));
+    return setChildren(
+      root,
+      pageHeader("Create a resource"),
+      h("p", { class: "card" }, "This requires the write permission."),
+    );
   const [config, { options }, ...lists] = await Promise.all([
       configWithBatch(),
       commandCatalog(),
       get("agents"),
-      get("agents?stonith=1"),
+      get("agents", { stonith: 1 }),
     ]),
     agents = lists.flat();
   const formArea = h("div"),
@@ -60,9 +76,17 @@ export async function show(root, { kind = "address", agent: requestedAgent, grou
       ),
     ),
   );
-  setChildren(root, pageHeader("Create a resource", null, groupButton(config)), wizardTiles(), kindChoice, message, formArea);
+  setChildren(
+    root,
+    pageHeader("Create a resource", null, groupButton(config)),
+    wizardTiles(),
+    kindChoice,
+    message,
+    formArea,
+  );
 
   let latestRequest = 0;
+  /** @param {string} key @param {string} [name] @returns {Promise<void>} */
   async function selectKind(key, name) {
     const requestID = ++latestRequest,
       [, pattern, defaultName, common] = kinds[key],
@@ -100,7 +124,7 @@ export async function show(root, { kind = "address", agent: requestedAgent, grou
       );
     if (!chosen) return setChildren(formArea, agentField);
     try {
-      const agent = await get("agents/" + encodeURIComponent(chosen));
+      const agent = await get("agents/{agent}", { agent: chosen });
       if (requestID === latestRequest)
         setChildren(
           formArea,
@@ -108,12 +132,13 @@ export async function show(root, { kind = "address", agent: requestedAgent, grou
           resourceForm(config, options, agent, unusedName(config, defaultName), common, group),
         );
     } catch (error) {
-      if (requestID === latestRequest) setChildren(formArea, agentField, h("p", { class: "bad" }, error.message));
+      if (requestID === latestRequest) setChildren(formArea, agentField, h("p", { class: "bad" }, messageOf(error)));
     }
   }
   await selectKind(kind, requestedAgent);
 }
 
+/** @param {api.Config} config */
 const groupButton = (config) =>
   groupCandidates(config).length > 0 &&
   formButton("Group existing resources ...", "resource.group_add", {
@@ -122,11 +147,16 @@ const groupButton = (config) =>
       { name: "group_id", label: "Name", choices: [], open: true },
       { name: "resource_id_list", choices: groupCandidates(config) },
     ],
-    onApplied: ({ group_id }) => (location.hash = screenURL("resource", group_id)),
+    onApplied: ({ group_id }) => (location.hash = screenURL("resource", String(group_id))),
   });
 
-// unusedName returns name, with a number appended if a resource already has that name.
+/**
+ * unusedName returns name, with a number appended if a resource already has that name.
+ * @param {api.Config} config
+ * @param {string} name
+ */
 function unusedName(config, name) {
+  /** @param {string} id */
   const taken = (id) => config.resources.some((r) => r.id === id);
   if (!taken(name)) return name;
   let n = 2;
@@ -134,13 +164,21 @@ function unusedName(config, name) {
   return name + n;
 }
 
-// resourceForm returns the form for an agent. The names of the form's own fields start with an underscore, so that they
-// do not collide with agent parameters.
+/**
+ * resourceForm returns the form for an agent. The names of the form's own fields start with an underscore, so that they
+ * do not collide with agent parameters.
+ * @param {api.Config} config
+ * @param {OptionTables} optionTables
+ * @param {api.Agent} agent
+ * @param {string} id
+ * @param {string[]} common
+ * @param {string} [group]
+ */
 function resourceForm(config, optionTables, agent, id, common, group = "") {
   const isFenceDevice = agent.name.startsWith("stonith:"),
     groups = config.resources.filter((r) => r.kind === "group").map((r) => r.id);
   const name = field("_name", { label: "Name", required: true });
-  name.querySelector("input").value = id;
+  find(name, "input").value = id;
   const placement =
     !isFenceDevice &&
     h(
@@ -178,10 +216,12 @@ function resourceForm(config, optionTables, agent, id, common, group = "") {
         groups.map((g) => h("option", { value: g })),
       ),
     );
-  const sections = [parameterFields(agent, { common, preset: isFenceDevice ? fenceDevicePreset : {} }), newOperationFields(agent)],
+  const parameters = parameterFields(agent, { common, preset: isFenceDevice ? fenceDevicePreset : {} }),
+    operations = newOperationFields(agent),
     meta = metaSection(optionTables, "primitive"),
     message = h("div", { class: "bad", role: "alert", hidden: true });
 
+  /** @returns {Command} */
   function buildCommand() {
     const values = new FormData(form),
       commandGroup = isFenceDevice ? "stonith" : "resource",
@@ -189,8 +229,8 @@ function resourceForm(config, optionTables, agent, id, common, group = "") {
     const params = {
       [commandGroup + "_id"]: id,
       [commandGroup + "_agent_name"]: agent.name.replace("stonith:", ""),
-      instance_attributes: changedValues(sections[0]),
-      [isFenceDevice ? "operations" : "operation_list"]: sections[1].read(),
+      instance_attributes: changedValues(parameters),
+      [isFenceDevice ? "operations" : "operation_list"]: operations.read(),
       meta_attributes: meta.read(),
     };
     switch (values.get("_place")) {
@@ -209,14 +249,14 @@ function resourceForm(config, optionTables, agent, id, common, group = "") {
     { class: "form", "aria-label": "New resource" },
     h("p", { class: "muted" }, agent.shortdesc),
     name,
-    sections[0],
+    parameters,
     placement,
-    sections[1],
+    operations,
     meta.element,
     message,
   );
   onSubmit(form, message, async () => {
-    const id = name.querySelector("input").value;
+    const id = find(name, "input").value;
     if ((await checkAndPreview(...buildCommand(), `Create ${id}`)) === true) location.hash = screenURL("resource", id);
   });
   const preview = commandPreview(form, buildCommand);
@@ -234,9 +274,9 @@ function resourceForm(config, optionTables, agent, id, common, group = "") {
   );
   const updateGroupField = () => {
     if (!placement) return;
-    const { _group: input, _place: placementInput } = form.elements;
-    input.required = placementInput.value === "group";
-    input.parentNode.hidden = !input.required;
+    const input = find(form, "input[name=_group]");
+    input.required = find(form, "input[name=_place]:checked").value === "group";
+    must(input.parentElement).hidden = !input.required;
   };
   form.addEventListener("change", () => {
     updateGroupField();

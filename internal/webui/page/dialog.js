@@ -1,11 +1,15 @@
 // Dialogs, and the command, list and diff elements that several screens use.
 
-import { h } from "./dom.js";
+import { find, h, hasItems } from "./dom.js";
 
 let dialogCount = 0;
 
-// dialog opens a modal dialog. Closing the dialog removes it and returns the focus to the element that had it before,
-// or to the screen's heading if that element no longer exists.
+/**
+ * dialog opens a modal dialog. Closing the dialog removes it and returns the focus to the element that had it before,
+ * or to the screen's heading if that element no longer exists.
+ * @param {string} title
+ * @param {...Child} content
+ */
 export function dialog(title, ...content) {
   const previousFocus = document.activeElement;
   const heading = h("h2", { id: `dialog-${++dialogCount}`, tabindex: "-1" }, title);
@@ -13,10 +17,10 @@ export function dialog(title, ...content) {
   modal.addEventListener("close", () => {
     modal.remove();
     const focusTarget =
-      previousFocus?.isConnected && previousFocus !== document.body
+      previousFocus instanceof HTMLElement && previousFocus.isConnected && previousFocus !== document.body
         ? previousFocus
-        : document.querySelector("main h1, main");
-    focusTarget?.focus({ preventScroll: true });
+        : find(document, "main h1, main");
+    focusTarget.focus({ preventScroll: true });
   });
   document.body.append(modal);
   modal.showModal();
@@ -24,7 +28,12 @@ export function dialog(title, ...content) {
   return modal;
 }
 
-// copyButton returns a button that copies the current result of text() to the clipboard and shows a confirmation.
+/**
+ * copyButton returns a button that copies the current result of text() to the clipboard and shows a confirmation.
+ * @param {() => string} text
+ * @param {string} [label]
+ * @param {string} [subject]
+ */
 export function copyButton(text, label = "Copy", subject) {
   const name = subject ? "Copy " + subject : null;
   const button = h(
@@ -47,7 +56,10 @@ export function copyButton(text, label = "Copy", subject) {
   return button;
 }
 
-// commandBlock returns a command line with a Copy button.
+/**
+ * commandBlock returns a command line with a Copy button.
+ * @param {string} text
+ */
 export const commandBlock = (text) =>
   h(
     "div",
@@ -56,22 +68,35 @@ export const commandBlock = (text) =>
     copyButton(() => text, "Copy", text),
   );
 
-// remedy renders the server's advice for a problem. Only a complete command gets a Copy button. Advice that has
-// conditions, alternatives, placeholders or a description of the command's output is shown as text.
+/**
+ * remedy renders the server's advice for a problem. Only a complete command gets a Copy button. Advice that has
+ * conditions, alternatives, placeholders or a description of the command's output is shown as text.
+ * @param {string} text
+ */
 export const remedy = (text) =>
   /^pcs /.test(text) && !/, | \(|\.\.\.| shows /.test(text) ? commandBlock(text) : h("p", null, text);
 
-// textList returns a list with one item per line, or false if there are no lines.
+/**
+ * textList returns a list with one item per line, or false if there are no lines.
+ * @param {string[]} [lines]
+ * @param {Attributes | null} [attributes]
+ * @param {"ul" | "ol"} [tag]
+ */
 export const textList = (lines, attributes, tag = "ul") =>
-  lines?.length > 0 &&
+  hasItems(lines) &&
   h(
     tag,
     attributes,
     lines.map((line) => h("li", null, line)),
   );
 
-// diffView renders lines that begin with "- " or "+ ". Screen readers announce a word in place of the color.
+/** @type {Record<string, [className: string, spokenPrefix: string]>} */
 const diffMarkers = { "-": ["minus", "removed: "], "+": ["plus", "added: "] };
+
+/**
+ * diffView renders lines that begin with "- " or "+ ". Screen readers announce a word in place of the color.
+ * @param {string[]} lines
+ */
 export const diffView = (lines) =>
   h(
     "div",

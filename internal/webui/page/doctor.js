@@ -7,6 +7,7 @@ import { doctorPanel } from "./findings.js";
 
 export const title = () => "Doctor";
 
+/** @param {HTMLElement} root */
 export function show(root) {
   if (!hasPermission("full")) {
     const text = "The checks read files on all nodes, so they require the full permission.";

@@ -1,7 +1,9 @@
 // The field of the plan dialog that makes a standby, maintenance, disable, unmanage or ban expire.
 
 import { h } from "./dom.js";
+import { commandCatalog } from "./catalog.js";
 
+/** @type {Record<string, string>} */
 const durations = {
   "": "Until it is ended manually",
   "15m": "15 minutes",
@@ -15,26 +17,33 @@ const durations = {
   "7d": "7 days",
 };
 
-// setsOverride reports whether the parameters of a command that accepts a duration turn something on that can expire.
+/**
+ * setsOverride reports whether the parameters of a command that accepts a duration turn something on that can expire.
+ * @param {{standby?: boolean, maintenance?: boolean, cluster_properties?: Params}} params
+ */
 function setsOverride({ standby, maintenance, cluster_properties: properties }) {
   if (properties) return Object.keys(properties).length === 1 && properties["maintenance-mode"] === "true";
   return standby ?? maintenance ?? true;
 }
 
-// durationField returns a field that sets the parameter "for" of a request and then calls onChange. It stays hidden
-// unless the command has that parameter.
+/**
+ * durationField returns a field that sets the parameter "for" of a request and then calls onChange. It stays hidden
+ * unless the command has that parameter.
+ * @param {api.CommandRequest} request
+ * @param {() => unknown} onChange
+ */
 export function durationField(request, onChange) {
-  const initial = request.params?.for ?? "";
-  const onchange = ({ target }) => {
-    request.params = { ...request.params, for: target.value || undefined };
+  const initial = String(request.params?.for ?? "");
+  const onchange = () => {
+    request.params = { ...request.params, for: select.value || undefined };
     onChange();
   };
   const options = Object.entries({ ...durations, [initial]: durations[initial] ?? initial }).map(([value, label]) =>
     h("option", { value, selected: value === initial }, label),
   );
-  const field = h("label", { hidden: true }, "Duration", h("select", { name: "for", onchange }, options));
-  import("./form.js")
-    .then(({ commandCatalog }) => commandCatalog())
+  const select = h("select", { name: "for", onchange }, options),
+    field = h("label", { hidden: true }, "Duration", select);
+  commandCatalog()
     .then(({ commands }) => {
       const hasParameter = commands[request.command]?.parameters.some((p) => p.name === "for");
       field.hidden = !(hasParameter && setsOverride(request.params ?? {}));

@@ -5,12 +5,15 @@ import { get } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { dialog } from "./dialog.js";
 import { commandPreview, operationFields, parameterFields, changedValues } from "./fields.js";
-import { checkAndPreview, commandCatalog, onSubmit } from "./form.js";
+import { commandCatalog } from "./catalog.js";
+import { checkAndPreview, onSubmit } from "./form.js";
 import { metaSection } from "./resource-forms.js";
 import { commandButton } from "./plan.js";
-import { commandLine } from "./cmdline.js";
 
-// editDialog opens the dialog for a resource. Clearing a field removes the option, so that its default applies.
+/**
+ * editDialog opens the dialog for a resource. Clearing a field removes the option, so that its default applies.
+ * @param {string} id
+ */
 export async function editDialog(id) {
   if (!hasPermission("write")) return;
   const config = await live.config(),
@@ -18,7 +21,7 @@ export async function editDialog(id) {
   if (!resource) return;
   const agent =
     resource.agent &&
-    (await get("agents/" + encodeURIComponent(resource.agent)).catch((error) => ({
+    (await get("agents/{agent}", { agent: resource.agent }).catch((error) => ({
       parameters: [],
       shortdesc: error.message,
     })));
@@ -28,9 +31,12 @@ export async function editDialog(id) {
     meta: metaSection((await commandCatalog()).options, resource.kind, resource.meta),
   };
   const commandGroup = resource.fences ? "stonith" : "resource";
-  // A group, clone or bundle has only meta attributes.
+  /**
+   * A group, clone or bundle has only meta attributes.
+   * @returns {Command}
+   */
   const buildCommand = () =>
-    !agent
+    !sections.parameters || !sections.operations
       ? ["resource.meta", { resource_id: id, meta_attributes: sections.meta.read() }]
       : [
           commandGroup + ".update",
@@ -54,9 +60,9 @@ export async function editDialog(id) {
   onSubmit(form, message, async () => (await checkAndPreview(...buildCommand(), `Update ${id}`)) && modal.close());
   const preview = commandPreview(form, buildCommand),
     close = () => modal.close();
-  const initialLine = commandLine(...buildCommand()),
+  const unchanged = JSON.stringify(buildCommand()),
     submitButton = h("button", { class: "primary", disabled: true }, "See the plan");
-  form.addEventListener("input", () => (submitButton.disabled = commandLine(...buildCommand()) === initialLine));
+  form.addEventListener("input", () => (submitButton.disabled = JSON.stringify(buildCommand()) === unchanged));
   form.append(
     h(
       "div",
@@ -82,7 +88,11 @@ export async function editDialog(id) {
   closeWhenDeleted(modal, id);
 }
 
-// closeWhenDeleted closes the dialog when the resource is deleted, from this dialog or by anyone else.
+/**
+ * closeWhenDeleted closes the dialog when the resource is deleted, from this dialog or by anyone else.
+ * @param {HTMLDialogElement} modal
+ * @param {string} id
+ */
 function closeWhenDeleted(modal, id) {
   const check = async () => {
     if (!(await live.config()).resources.some((r) => r.id === id)) modal.close();

@@ -1,34 +1,46 @@
 // Renders a plan: its effects on resources, its commands and its diff.
 
-import { h } from "./dom.js";
+import { h, hasItems } from "./dom.js";
 import { commandBlock, diffView, textList } from "./dialog.js";
 
 // disruptivePattern matches the lines of a plan that need to be highlighted.
 const disruptivePattern = /(^|\s)(stop|stopped|fence|fenced|restart|restarted|demoted)([\s.,:;]|$)/;
 
+/** @param {api.Plan} plan */
 const effectLines = (plan) => [
   ...(plan.stages ?? []).flatMap((stage) => stage.changes ?? []),
   ...(plan.stopped ?? []),
   ...(plan.work ?? []),
 ];
 
-// callout returns one paragraph per text in a box of the given tone, or false if there are no texts.
+/**
+ * callout returns one paragraph per text in a box of the given tone, or false if there are no texts.
+ * @param {string | null} tone
+ * @param {Child[]} [texts]
+ * @param {Attributes} [attributes]
+ */
 export const callout = (tone, texts, attributes) =>
-  texts?.length > 0 &&
+  hasItems(texts) &&
   h(
     "div",
     { class: "callout", "data-tone": tone, ...attributes },
     texts.map((text) => h("p", null, text)),
   );
 
-// planEffects renders the expected effects of a plan, starting with the resources that would be down. If old is an
-// earlier plan, the differences from it are marked.
+/**
+ * planEffects renders the expected effects of a plan, starting with the resources that would be down. If old is an
+ * earlier plan, the differences from it are marked.
+ * @param {api.Plan} plan
+ * @param {api.Plan} [old]
+ */
 export function planEffects(plan, old) {
   const oldLines = old && effectLines(old),
     newLines = effectLines(plan);
+  /** @param {string} text */
   const marked = (text) => [oldLines && !oldLines.includes(text) && h("strong", { class: "changed" }, "new: "), text];
+  /** @param {string[] | null} [texts] @param {"ul" | "ol"} [tag] */
   const effectList = (texts, tag = "ul") =>
-    texts?.length > 0 &&
+    hasItems(texts) &&
     h(
       tag,
       null,
@@ -36,18 +48,18 @@ export function planEffects(plan, old) {
     );
   return [
     newLines.length === 0 && callout("good", ["No resource would be started, stopped or moved."]),
-    callout("warn", [...(plan.stopped ?? []).map(marked), ...(plan.away ?? [])]),
+    callout("warn", [...(plan.stopped ?? []).map(marked), ...(plan.downtimes ?? [])]),
     plan.stages?.map((stage, n) => [
-      n > 0 && stage.changes?.length > 0 && h("h4", null, "Then"),
+      n > 0 && hasItems(stage.changes) && h("h4", null, "Then"),
       effectList(stage.changes),
-      stage.steps?.length > 0 &&
+      hasItems(stage.steps) &&
         h(
           "details",
           { open: stage.steps.length <= 6 },
           h("summary", null, `Actions in order (${stage.steps.length})`),
           textList(stage.steps, null, "ol"),
         ),
-      stage.endless && callout("bad", ["The cluster would never become idle, because constraints conflict."]),
+      stage.never_settles && callout("bad", ["The cluster would never become idle, because constraints conflict."]),
     ]),
     effectList(plan.work, "ol"),
     oldLines?.some((text) => !newLines.includes(text)) && [
@@ -58,14 +70,17 @@ export function planEffects(plan, old) {
         oldLines.filter((text) => !newLines.includes(text)).map((text) => h("li", null, h("del", null, text))),
       ),
     ],
-    plan.anyway?.length > 0 && [
+    hasItems(plan.already_pending) && [
       h("h3", null, "Already pending, regardless of this change"),
-      textList(plan.anyway, { class: "muted" }),
+      textList(plan.already_pending, { class: "muted" }),
     ],
   ];
 }
 
-// planCommands renders the command line of a plan, or the numbered command lines of a batch.
+/**
+ * planCommands renders the command line of a plan, or the numbered command lines of a batch.
+ * @param {api.Plan} plan
+ */
 export const planCommands = ({ line, commands }) =>
   commands
     ? [
@@ -78,7 +93,10 @@ export const planCommands = ({ line, commands }) =>
       ]
     : line && [h("h3", null, "Command"), commandBlock(line)];
 
-// planDiff renders the configuration diff of a plan. A long diff is collapsed.
+/**
+ * planDiff renders the configuration diff of a plan. A long diff is collapsed.
+ * @param {api.Plan} plan
+ */
 export const planDiff = ({ diff }) => [
   h("h3", null, "Configuration diff"),
   !diff?.length

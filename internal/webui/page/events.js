@@ -1,14 +1,16 @@
 // The Events screen: the cluster's history, grouped by root cause, newest first.
 
-import { timestamp, h, setChildren, syncChildren } from "./dom.js";
+import { find, h, hasItems, setChildren, syncChildren, timestamp } from "./dom.js";
 import { get } from "./api.js";
-import { reloadOnEvents, live, fetchHistory } from "./live.js";
-import { downtimeBadge, eventOrigin, eventSummary, pageHeader } from "./components.js";
+import { fetchHistory, isGroup, live, reloadOnEvents } from "./live.js";
+import { downtimeBadge, eventOrigin, eventSummary, pageHeader, renderIfChanged } from "./components.js";
 import { timelineChart } from "./timeline.js";
 import { copyButton, diffView } from "./dialog.js";
 
+/** @param {RouteParams} params */
 export const title = ({ id }) => id ?? "Events";
 
+/** @type {Record<string, string>} */
 const kindLabels = {
   change: "configuration",
   view: "membership",
@@ -26,16 +28,25 @@ const periods = {
   "1970-01-01": "All time",
 };
 const pageSize = 100;
+/** @param {string} id */
 const eventURL = (id) => "#/events/" + encodeURIComponent(id);
 
-// formatOffset formats the time between the root cause and an event.
+/**
+ * formatOffset formats the time between the root cause and an event.
+ * @param {number} ms
+ */
 const formatOffset = (ms) =>
   ms < 60_000 ? `+${(ms / 1000).toFixed(1)} s` : `+${Math.floor(ms / 60_000)} min ${Math.floor((ms / 1000) % 60)} s`;
 
-// eventTree returns a nested list in which each event is below its cause. The event with the ID marked is highlighted.
+/**
+ * eventTree returns a nested list in which each event is below its cause. The event with the ID marked is highlighted.
+ * @param {api.EventGroup} group
+ * @param {string} [marked]
+ */
 function eventTree(group, marked) {
-  const top = h("ul", { class: "tree" }),
-    ancestors = [];
+  const top = h("ul", { class: "tree" });
+  /** @type {HTMLElement[]} */
+  const ancestors = [];
   for (const e of group.events ?? []) {
     const item = h(
       "li",
@@ -59,16 +70,21 @@ function eventTree(group, marked) {
   return top;
 }
 
-// groupDetails returns the outcomes of an event group, and all of its events with their times.
+/**
+ * groupDetails returns the outcomes of an event group, and all of its events with their times.
+ * @param {api.EventGroup} group
+ * @param {string} [marked]
+ */
 const groupDetails = (group, marked) => [
   group.title !== group.summary && h("p", { class: group.command && "code" }, group.title),
-  group.lines?.length > 0 &&
+  hasItems(group.lines) &&
     h(
       "ul",
       { class: "outcomes" },
       group.lines.map((text) => h("li", null, text)),
     ),
-  group.events?.length > 1 &&
+  group.events &&
+    group.events.length > 1 &&
     h(
       "details",
       { class: "all", open: Boolean(marked) },
@@ -84,53 +100,57 @@ const groupDetails = (group, marked) => [
   ),
 ];
 
-// eventGroupItem has the syncChildren callbacks for an expandable event group, or for a gap in the history.
-export const eventGroupItem = {
-  key: (group) => group.id ?? "gap" + group.from,
-  make: (group) =>
-    group.from
-      ? h("li", { class: "gap" })
-      : h(
-          "li",
-          null,
-          h(
-            "details",
-            { class: "event-group", ontoggle: (e) => e.target === e.currentTarget && e.target.fill?.() },
-            h("summary"),
-            h("div"),
-          ),
-        ),
-  update(item, group) {
-    if (group.from) return setChildren(item, timestamp(group.from), " to ", timestamp(group.to), ": ", group.text);
-    const serialized = JSON.stringify(group);
-    if (item.renderedData === serialized) return;
-    item.renderedData = serialized;
-    const [details] = item.children,
-      [summary, body] = details.children;
-    setChildren(
-      summary,
-      timestamp(group.at),
-      h(
-        "span",
-        { class: "event-text" },
-        h("span", null, eventSummary(group), " ", downtimeBadge(group)),
-        eventOrigin(group),
-        group.reason && h("q", { class: "muted small" }, group.reason),
-      ),
-      h("span", { class: "kind" }, kindLabels[group.kind] ?? group.kind),
-    );
-    details.fill = () => details.open && setChildren(body, groupDetails(group));
-    details.fill();
-  },
-};
+/**
+ * syncHistory shows event groups, which the user can expand, and the gaps in the history.
+ * @param {HTMLElement} list
+ * @param {HistoryEntry[]} entries
+ */
+export const syncHistory = (list, entries) =>
+  syncChildren(
+    list,
+    entries,
+    (entry) => (isGroup(entry) ? entry.id : "gap" + entry.from),
+    (entry) =>
+      isGroup(entry)
+        ? h("li", null, h("details", { class: "event-group" }, h("summary"), h("div")))
+        : h("li", { class: "gap" }),
+    (item, entry) =>
+      isGroup(entry)
+        ? renderIfChanged(item, entry, () => updateGroup(find(item, "details"), entry))
+        : setChildren(item, timestamp(entry.from), " to ", timestamp(entry.to), ": ", entry.text),
+  );
 
+/** @param {HTMLDetailsElement} details @param {api.EventGroup} group */
+function updateGroup(details, group) {
+  const [summary, body] = details.children;
+  setChildren(
+    summary,
+    timestamp(group.at),
+    h(
+      "span",
+      { class: "event-text" },
+      h("span", null, eventSummary(group), " ", downtimeBadge(group)),
+      eventOrigin(group),
+      group.reason && h("q", { class: "muted small" }, group.reason),
+    ),
+    h("span", { class: "kind" }, kindLabels[group.kind] ?? group.kind),
+  );
+  const fill = () => details.open && setChildren(body, groupDetails(group));
+  details.ontoggle = fill;
+  fill();
+}
+
+/** @param {number} ms */
 const formatTime = (ms) => new Date(ms).toLocaleString("sv"); // "2026-11-23 08:04:50", in local time
 
-// historyText formats event groups as "pcs history" prints them.
+/**
+ * historyText formats event groups as "pcs history" prints them.
+ * @param {HistoryEntry[]} groups
+ */
 const historyText = (groups) =>
   groups
     .map((s) =>
-      s.from
+      !isGroup(s)
         ? `${formatTime(s.from)} to ${formatTime(s.to)}: ${s.text}`
         : [`${formatTime(s.at)}  ${s.title}  ${s.id}`, ...(s.lines ?? []).map((line) => " ".repeat(21) + line)].join(
             "\n",
@@ -138,10 +158,12 @@ const historyText = (groups) =>
     )
     .join("\n") + "\n";
 
+/** @param {HTMLElement} root @param {RouteParams} params */
 export async function show(root, { id, ...query }) {
   if (id) return showEvent(root, id);
   // The history is also available while cluster services are stopped.
   const config = live.snapshot.state.running ? await live.config() : { resources: [], nodes: [] };
+  /** @param {string} name @param {string} label @param {Record<string, string>} values @param {string} [emptyLabel] */
   const filterSelect = (name, label, values, emptyLabel) =>
     h(
       "label",
@@ -156,6 +178,7 @@ export async function show(root, { id, ...query }) {
         ),
       ),
     );
+  /** @param {string[]} list */
   const asOptions = (list) => Object.fromEntries(list.map((name) => [name, name]));
   const form = h(
     "form",
@@ -192,8 +215,9 @@ export async function show(root, { id, ...query }) {
   const untilTime = () => query.until && new Date(query.until).toISOString(),
     chartQuery = () => ({ since: query.since ?? "1d", until: untilTime(), resource: query.resource }),
     chart = timelineChart(chartQuery());
-  let limit = pageSize,
-    result = { all: [] };
+  let limit = pageSize;
+  /** @type {{all: HistoryEntry[], oldest?: number}} */
+  let result = { all: [] };
   setChildren(
     root,
     pageHeader(
@@ -208,13 +232,13 @@ export async function show(root, { id, ...query }) {
   );
 
   function draw() {
-    syncChildren(list, result.all.slice(0, limit), eventGroupItem.key, eventGroupItem.make, eventGroupItem.update);
+    syncHistory(list, result.all.slice(0, limit));
     moreButton.hidden = result.all.length <= limit;
     const filtered = Object.entries(query).some(([name, value]) => value && name !== "since");
     setChildren(
       message,
       result.all.length > 0 ? null : filtered ? "No events match the filter." : "No events in this period.",
-      result.oldest > 0 && [" The history starts at ", timestamp(result.oldest), "."],
+      !!result.oldest && [" The history starts at ", timestamp(result.oldest), "."],
     );
   }
   async function load() {
@@ -226,8 +250,10 @@ export async function show(root, { id, ...query }) {
     draw();
   }
   function applyFilter() {
-    query = Object.fromEntries([...new FormData(form)].filter(([, value]) => value));
-    history.replaceState(null, "", "#/events?" + new URLSearchParams(query));
+    query = Object.fromEntries(
+      [...new FormData(form)].flatMap(([name, value]) => (value ? [[name, String(value)]] : [])),
+    );
+    history.replaceState(null, "", "#/events?" + new URLSearchParams(/** @type {Record<string, string>} */ (query)));
     limit = pageSize;
     chart.update(chartQuery());
     load().catch((error) => setChildren(message, error.message));
@@ -242,16 +268,20 @@ export async function show(root, { id, ...query }) {
   };
 }
 
-// showEvent shows one event with its cause, its consequences and its configuration diff.
+/**
+ * showEvent shows one event with its cause, its consequences and its configuration diff.
+ * @param {HTMLElement} root
+ * @param {string} id
+ */
 async function showEvent(root, id) {
   return reloadOnEvents(async () => {
-    const { story: group, diff: lines } = await get("history/" + encodeURIComponent(id));
+    const { group, diff: lines } = await get("history/{id}", { id, legacy: "0" });
     setChildren(
       root,
       h("p", null, h("a", { href: "#/events" }, "All events")),
       pageHeader(group.summary || group.title, [timestamp(group.at), " ", downtimeBadge(group)]),
       h("div", { class: "card stack" }, groupDetails(group, id)),
-      lines?.length > 0 && [h("h2", null, "Configuration diff"), diffView(lines)],
+      hasItems(lines) && [h("h2", null, "Configuration diff"), diffView(lines)],
     );
   });
 }

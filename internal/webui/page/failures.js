@@ -1,10 +1,11 @@
 // The output of failed operations, as "pcs resource failure show" prints it.
 
-import { h, setChildren, timestamp } from "./dom.js";
+import { h, hasItems, messageOf, must, setChildren, timestamp } from "./dom.js";
 import { live } from "./live.js";
 import { renderIfChanged } from "./components.js";
 import { loadStyles, runQuery } from "./operations.js";
 
+/** @param {Failure} f */
 function failureView(f) {
   const subject = `${f.operation} of ${f.resource} on ${f.node}`;
   return h(
@@ -15,35 +16,53 @@ function failureView(f) {
       {},
       h("b", {}, subject),
       `: ${f.result}`,
-      f.exit_reason && !f.output?.some((line) => line.includes(f.exit_reason)) && ` (${f.exit_reason})`,
+      f.exit_reason && !f.output?.some((line) => line.includes(must(f.exit_reason))) && ` (${f.exit_reason})`,
       f.time > 0 && h("span", { class: "muted" }, " · ", timestamp(f.time * 1000)),
     ),
-    f.output?.length > 0
-      ? h("pre", { class: "code", tabindex: 0, role: "group", "aria-label": `Output of ${subject}` }, f.output.join("\n"))
+    hasItems(f.output)
+      ? h(
+          "pre",
+          { class: "code", tabindex: 0, role: "group", "aria-label": `Output of ${subject}` },
+          f.output.join("\n"),
+        )
       : h("p", { class: "muted" }, `No output was recorded. Check the system log of ${f.node}.`),
   );
 }
 
-// failureViews renders the failures of a resource and its members, newest first.
+/**
+ * failureViews renders the failures of a resource and its members, newest first.
+ * @param {string} resource
+ */
 async function failureViews(resource) {
   try {
-    const [{ result }] = await Promise.all([runQuery("resource.get_failures", { resource_id: resource }), loadStyles()]);
+    const [{ result }] = await Promise.all([
+      runQuery("resource.get_failures", { resource_id: resource }),
+      loadStyles(),
+    ]);
     return result.reverse().map(failureView);
   } catch (error) {
-    return [h("p", { class: "bad" }, `Cannot read the output of failed operations: ${error.message}`)];
+    return [h("p", { class: "bad" }, `Cannot read the output of failed operations: ${messageOf(error)}`)];
   }
 }
 
-// showFailures appends the failures of a resource to an element.
+/**
+ * showFailures appends the failures of a resource to an element.
+ * @param {HTMLElement} element
+ * @param {string} resource
+ */
 export async function showFailures(element, resource) {
-  if (live.snapshot.status.failures?.length > 0) element.append(...(await failureViews(resource)));
+  if (hasItems(live.snapshot.status.failures)) element.append(...(await failureViews(resource)));
 }
 
-// failureCard returns a card with the failures of a resource, which is hidden while there are none, and a function that
-// stops its updates.
+/**
+ * failureCard returns a card with the failures of a resource, which is hidden while there are none, and a function that
+ * stops its updates.
+ * @param {string} resource
+ */
 export function failureCard(resource) {
   const element = h("section", { class: "card stack", hidden: true });
   let latestRequest = 0;
+  /** @param {api.StatusFailure[]} failures */
   const load = async (failures) => {
     const request = ++latestRequest;
     const content = failures.length > 0 ? await failureViews(resource) : [];

@@ -5,9 +5,13 @@ import { emptyState, screenURL } from "./components.js";
 import { formButton } from "./form.js";
 import { rowButton, section, table } from "./sections.js";
 
-// levelsCard returns the card. nodes holds the names to suggest as targets.
+/**
+ * levelsCard returns the card. nodes holds the names to suggest as targets.
+ * @param {api.ConfigFenceLevel[]} levels
+ * @param {string[]} nodes
+ */
 export function levelsCard(levels, nodes) {
-  const sorted = levels.toSorted((a, b) => a.target.localeCompare(b.target) || a.level - b.level);
+  const sorted = levels.toSorted((a, b) => a.target.localeCompare(b.target) || Number(a.level) - Number(b.level));
   return section(
     "Fencing levels",
     "All devices of a level must succeed. If one fails, the next level is tried.",
@@ -18,10 +22,16 @@ export function levelsCard(levels, nodes) {
   );
 }
 
+/** @param {api.ConfigFenceLevel} fenceLevel */
 function levelRow({ target, level, devices }) {
   const params = parseTarget(target),
     { target_type: kind, target_value: value } = params;
-  const name = kind === "node" ? value : kind === "regexp" ? `Nodes that match ${value}` : `Nodes with ${value.join("=")}`;
+  const name =
+    kind === "node"
+      ? value
+      : kind === "regexp"
+        ? `Nodes that match ${value}`
+        : `Nodes with ${[value].flat().join("=")}`;
   return [
     name,
     `Level ${level}`,
@@ -33,19 +43,24 @@ function levelRow({ target, level, devices }) {
   ];
 }
 
-// parseTarget converts the target of a level ("regexp%web.*", "attrib%rack=1" or a node name) to command parameters.
+/**
+ * parseTarget converts the target of a level ("regexp%web.*", "attrib%rack=1" or a node name) to command parameters.
+ * @param {string} text
+ */
 function parseTarget(text) {
-  const [, kind, value] = text.match(/^(regexp|attrib)%(.*)$/s) ?? [, "node", text];
+  const [, kind, value] = text.match(/^(regexp|attrib)%(.*)$/s) ?? [text, "node", text];
   return kind === "attrib"
     ? { target_type: "attribute", target_value: splitAttribute(value) }
     : { target_type: kind, target_value: value };
 }
 
+/** @param {string} text */
 function splitAttribute(text) {
   const [, name, value] = text.match(/^([^=]+)=(.+)$/s) ?? [];
   return name && [name, value];
 }
 
+/** @param {string[]} nodes */
 const addButton = (nodes) =>
   formButton("Add level ...", "fencing_topology.add_level", {
     fields: [
@@ -70,8 +85,9 @@ const addButton = (nodes) =>
     ],
     values: { target_type: "node", level: "1" },
     build(params) {
-      const target = params.target_type === "attribute" ? splitAttribute(params.target_value ?? "") : params.target_value;
-      if (!target) throw new Error(`Invalid target '${params.target_value ?? ""}'. Write an attribute as NAME=VALUE.`);
+      const text = String(params.target_value ?? ""),
+        target = params.target_type === "attribute" ? splitAttribute(text) : text;
+      if (!target) throw new Error(`Invalid target '${text}'. Write an attribute as NAME=VALUE.`);
       return ["fencing_topology.add_level", { ...params, target_value: target }];
     },
   });

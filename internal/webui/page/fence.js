@@ -1,38 +1,26 @@
 // Fence device status and manual fencing. Fencing cannot be undone, so it has its own confirmation dialog.
 
-import { relativeTime, h, setChildren } from "./dom.js";
-import { post } from "./api.js";
+import { h, messageOf, relativeTime, setChildren } from "./dom.js";
+import { post, statusOf } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { dialog, textList } from "./dialog.js";
 import { planEffects } from "./plan.js";
-import { commandLine } from "./cmdline.js";
-
-/**
- * @typedef {object} DeviceReadiness
- * @property {string} id
- * @property {"ready" | "untested" | "failing" | "unfenceable"} state
- * @property {{node: string, last_good: number, error?: string}} [test]
- */
-
-/**
- * @typedef {object} NodeReadiness
- * @property {string} name
- * @property {"ready" | "watchdog" | "untested" | "failing" | "unfenceable"} state
- * @property {string} [reason]
- * @property {DeviceReadiness[]} devices
- */
+import { commandLine } from "./command-lines.js";
 
 /**
  * readinessOf returns the server's verdict on a node. There is none for a guest node, or if ACLs hide the devices.
  * @param {string} node
- * @returns {NodeReadiness | undefined}
+ * @returns {api.NodeReadiness | undefined}
  */
 export const readinessOf = (node) => live.snapshot.dashboard?.fencing.nodes.find((n) => n.name === node);
 
-/** The icon and the label for each state of a NodeReadiness. */
+/**
+ * The icon and the label for each state of a node.
+ * @type {Record<api.NodeReadiness["state"], [icon: string, label: string]>}
+ */
 export const readinessLabels = {
-  ready: ["runs", "Ready"],
-  watchdog: ["runs", "Watchdog only"],
+  ready: ["started", "Ready"],
+  watchdog: ["started", "Watchdog only"],
   untested: ["pending", "Not verified"],
   failing: ["failed", "No working device"],
   unfenceable: ["failed", "No device"],
@@ -40,7 +28,7 @@ export const readinessLabels = {
 
 /**
  * readinessItems returns list items that say how a node would be fenced.
- * @param {NodeReadiness | undefined} readiness
+ * @param {api.NodeReadiness | undefined} readiness
  * @returns {(HTMLElement | false)[]}
  */
 export function readinessItems(readiness) {
@@ -53,27 +41,32 @@ export function readinessItems(readiness) {
   ];
 }
 
-/** @param {DeviceReadiness} device @param {string} node @returns {HTMLElement} */
+/** @param {api.DeviceReadiness} device @param {string} node @returns {HTMLElement} */
 function deviceItem({ id, state, test }, node) {
-  switch (state) {
-    case "ready":
-      if (!test.last_good) return h("li", { class: "good" }, `${id}: running on ${test.node}`);
-      return h("li", { class: "good" }, id, ": test passed ", relativeTime(test.last_good), ` on ${test.node}`);
-    case "failing":
-      return h(
-        "li",
-        { class: "bad" },
-        `${id}: test failed on ${test.node}: ${test.error}`,
-        test.last_good > 0 && [". Last passed ", relativeTime(test.last_good)],
-      );
-    case "untested":
-      return h("li", { class: "warn" }, id, ": not yet tested on another node");
+  if (state === "untested") return h("li", { class: "warn" }, id, ": not yet tested on another node");
+  if (state === "ready" && test) {
+    if (!test.last_good) return h("li", { class: "good" }, `${id}: running on ${test.node}`);
+    return h("li", { class: "good" }, id, ": test passed ", relativeTime(test.last_good), ` on ${test.node}`);
   }
+  if (state === "failing" && test)
+    return h(
+      "li",
+      { class: "bad" },
+      `${id}: test failed on ${test.node}: ${test.error}`,
+      test.last_good > 0 && [". Last passed ", relativeTime(test.last_good)],
+    );
   return h("li", { class: "bad" }, `${id}: missing, disabled or unable to fence ${node}`);
 }
 
-// guardedButton returns a button that is enabled only after the user has typed the node's name. The button ignores the
-// Enter key, so that a habitual key press cannot power off a node.
+/**
+ * guardedButton returns a button that is enabled only after the user has typed the node's name. The button ignores the
+ * Enter key, so that a habitual key press cannot power off a node.
+ * @param {string} node
+ * @param {string} label
+ * @param {string} command
+ * @param {() => Params} params
+ * @param {(...command: Command) => unknown} run
+ */
 function guardedButton(node, label, command, params, run) {
   const button = h(
     "button",
@@ -81,13 +74,13 @@ function guardedButton(node, label, command, params, run) {
       type: "button",
       class: "danger",
       disabled: true,
-      title: commandLine(command, params()),
       "aria-description": "Activate with the mouse or the space bar",
       onkeydown: (e) => e.key === "Enter" && e.preventDefault(),
       onclick: () => run(command, params()),
     },
     label,
   );
+  commandLine(command, params()).then((line) => (button.title = line));
   const nameInput = h("input", {
     autocomplete: "off",
     autocapitalize: "none",
@@ -102,7 +95,10 @@ function guardedButton(node, label, command, params, run) {
   };
 }
 
-// fenceDialog opens a dialog to fence a node, or to confirm that the node is already powered off.
+/**
+ * fenceDialog opens a dialog to fence a node, or to confirm that the node is already powered off.
+ * @param {string} node
+ */
 export async function fenceDialog(node) {
   if (!hasPermission("full")) return;
   const effects = h("div", { class: "plan-effects" }, "Simulating ..."),
@@ -111,6 +107,7 @@ export async function fenceDialog(node) {
   const leaveOff = h("input", { type: "checkbox" });
   const member = live.snapshot.state.view.members?.some((m) => m.name === node && m.online);
 
+  /** @param {string} command @param {Params} params */
   async function run(command, params) {
     fenceControl.disable();
     confirmControl.disable();
@@ -134,7 +131,9 @@ export async function fenceDialog(node) {
         h(
           "span",
           { class: "bad" },
-          error.status ? error.message : "The node did not respond. Check the Fencing screen before you try again.",
+          statusOf(error)
+            ? messageOf(error)
+            : "The node did not respond. Check the Fencing screen before you try again.",
         ),
       );
     }
@@ -194,12 +193,11 @@ export async function fenceDialog(node) {
     h("div", { class: "row" }, close, message),
   );
   modal.classList.add("plan");
-  const unsubscribers = ["disconnected", "reconnected"].map((kind) =>
-    live.on(kind, () => [fenceControl, confirmControl].forEach((b) => b.updateEnabled())),
-  );
+  const updateButtons = () => [fenceControl, confirmControl].forEach((b) => b.updateEnabled());
+  const unsubscribers = [live.on("disconnected", updateButtons), live.on("reconnected", updateButtons)];
   modal.addEventListener("close", () => unsubscribers.forEach((unsubscribe) => unsubscribe()));
   const plan = post("whatif", { lost: node }).then(
-    (plan) => setChildren(effects, member ? planEffects(plan) : textList(plan.anyway) || "None"),
+    (plan) => setChildren(effects, member ? planEffects(plan) : textList(plan.already_pending) || "None"),
     (error) => setChildren(effects, h("p", { class: "bad" }, error.message)),
   );
   // Show the buttons last, so that they do not move under the pointer, but do not wait indefinitely for the simulation.

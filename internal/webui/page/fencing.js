@@ -1,8 +1,8 @@
 // The Fencing screen: whether each node can be fenced, device test results, fencing levels and fencing history.
 
-import { relativeTime, timestamp, h, setChildren, syncChildren } from "./dom.js";
+import { find, h, must, relativeTime, setChildren, syncChildren, timestamp } from "./dom.js";
 import { reloadOnEvents, live, hasPermission, fetchHistory } from "./live.js";
-import { eventGroupItem } from "./events.js";
+import { syncHistory } from "./events.js";
 import { fenceDialog, readinessItems, readinessLabels } from "./fence.js";
 import { renderIfChanged } from "./components.js";
 import { commandButton } from "./plan.js";
@@ -10,6 +10,7 @@ import { levelsCard } from "./fence-levels.js";
 
 export const title = () => "Fencing";
 
+/** @param {HTMLElement} root */
 export async function show(root) {
   const ready = h("ul", { class: "list ready" }),
     levels = h("div"),
@@ -56,7 +57,7 @@ export async function show(root) {
     const config = await live.config(),
       nodes = config.nodes.map((n) => n.name),
       devices = config.resources.filter((r) => r.fences);
-    const { state: overall, nodes: states } = live.snapshot.dashboard.fencing;
+    const { state: overall, nodes: states } = must(live.snapshot.dashboard).fencing;
     const { fencing } = live.snapshot.state;
     setChildren(
       warning,
@@ -89,9 +90,9 @@ export async function show(root) {
             ),
         ),
       (item, readiness) => {
-        const [, state, deviceList] = item.children;
+        const state = find(item, ".state");
         [state.dataset.state, state.textContent] = readinessLabels[readiness.state];
-        setChildren(deviceList, readinessItems(readiness));
+        setChildren(find(item, "ul"), readinessItems(readiness));
       },
     );
     [table.hidden, noDevicesNote.hidden] = [devices.length === 0, devices.length > 0];
@@ -113,8 +114,8 @@ export async function show(root) {
   const unsubscribe = live.on("snapshot", () => draw().catch(() => {}));
   await draw();
   const stopReloading = await reloadOnEvents(async () => {
-    const { all, oldest } = await fetchHistory({ kind: "fencing", since: "1970-01-01", last: 100 });
-    syncChildren(historyList, all.slice(0, 100), eventGroupItem.key, eventGroupItem.make, eventGroupItem.update);
+    const { all, oldest = 0 } = await fetchHistory({ kind: "fencing", since: "1970-01-01", last: 100 });
+    syncHistory(historyList, all.slice(0, 100));
     setChildren(
       emptyNote,
       all.length === 0 && ["No node has been fenced", oldest > 0 && [" since ", timestamp(oldest)], "."],
@@ -126,7 +127,10 @@ export async function show(root) {
   };
 }
 
-// deviceRow creates the row for a device. updateDeviceRow fills in the nodes on which its test passed or failed.
+/**
+ * deviceRow creates the row for a device. updateDeviceRow fills in the nodes on which its test passed or failed.
+ * @param {api.ConfigResource} device
+ */
 const deviceRow = (device) =>
   h(
     "tr",
@@ -141,24 +145,23 @@ const deviceRow = (device) =>
     ),
   );
 
+/** @param {HTMLTableRowElement} row @param {api.ConfigResource} device */
 function updateDeviceRow(row, device) {
   const [head, passedCell, failedCell] = row.cells,
     tests = (live.snapshot.state.fencing ?? []).filter((t) => t.device === device.id),
     results = Object.groupBy(tests, (t) => (t.error ? "bad" : "good"));
+  /** @param {api.FenceTest} t @param {string} state @param {number} time */
   const testResult = (t, state, time) =>
     h("span", { class: "test" }, h("span", { class: "state", "data-state": state }, t.node), " ", relativeTime(time));
   setChildren(
     head,
     h("a", { href: "#/resource/" + encodeURIComponent(device.id) }, device.id),
-    h(
-      "div",
-      { class: "muted small" },
-      device.targets ? "Targets: " + device.targets.join(", ") : "No known targets",
-    ),
+    h("div", { class: "muted small" }, device.targets ? "Targets: " + device.targets.join(", ") : "No known targets"),
   );
   setChildren(
     passedCell,
-    results.good?.map((t) => testResult(t, "runs", t.last_good)) ?? h("span", { class: "muted" }, "No test has passed"),
+    results.good?.map((t) => testResult(t, "started", t.last_good)) ??
+      h("span", { class: "muted" }, "No test has passed"),
   );
   setChildren(
     failedCell,

@@ -1,31 +1,57 @@
 // Form fields for agent parameters and operations, shared by the Create and Edit forms and the form builder.
 
-import { h, setChildren } from "./dom.js";
-import { commandLine } from "./cmdline.js";
+import { findAll, h, hasItems, setChildren } from "./dom.js";
+import { commandLine } from "./command-lines.js";
 
 let fieldCount = 0;
 
-// field returns a labeled input with its descriptions. The long description expands only on request. Expanding it on
-// focus would move the controls below it between the press and the release of a mouse click.
-//
-// values turns the input into a select. Each item is a value or [value, label]. suggestions are offered while typing.
-// initial is the value that counts as unchanged.
+/**
+ * @typedef {object} FieldOptions
+ * @property {string} [label]
+ * @property {string} [value]
+ * @property {string} [initial] the value that counts as unchanged
+ * @property {Choice[]} [values] turns the input into a select
+ * @property {string[]} [suggestions] offered while typing
+ * @property {string} [type] the type of an agent parameter
+ * @property {string} [placeholder]
+ * @property {boolean} [required]
+ * @property {boolean} [secret]
+ * @property {string} [short] the description
+ * @property {string} [long] the help text
+ */
+
+/**
+ * field returns a labeled input with its descriptions. The long description expands only on request. Expanding it on
+ * focus would move the controls below it between the press and the release of a mouse click.
+ * @param {string} name
+ * @param {FieldOptions} [options]
+ */
 export function field(
   name,
-  { label = name, value = "", initial = value, values, suggestions, type, placeholder, required, secret, short, long } = {},
+  {
+    label = name,
+    value = "",
+    initial = value,
+    values,
+    suggestions,
+    type,
+    placeholder,
+    required,
+    secret,
+    short,
+    long,
+  } = {},
 ) {
   const id = `field-${++fieldCount}`,
     describedBy = [short && id + "-s", long && long !== short && id + "-l"].filter(Boolean).join(" ");
-  const choices = values?.length > 0 ? values : type === "boolean" ? ["true", "false"] : null;
+  const choices = hasItems(values) ? values : type === "boolean" ? ["true", "false"] : null;
   const common = { id, name, required, "data-initial": initial, "aria-describedby": describedBy || null };
   const input = choices
     ? h(
         "select",
         common,
         h("option", { value: "" }, placeholder ? `${placeholder} (default)` : required ? "Select ..." : "default"),
-        [...new Map([...choices, !choices.flat().includes(value) && value].filter(Boolean).map((v) => (Array.isArray(v) ? v : [v, v])))].map(([v, text]) =>
-          h("option", { value: v, selected: v === value }, text),
-        ),
+        [...optionLabels(choices, value)].map(([v, text]) => h("option", { value: v, selected: v === value }, text)),
       )
     : h("input", {
         ...common,
@@ -59,24 +85,43 @@ export function field(
   );
 }
 
-// changedValues returns, by name, the values of the fields in container that differ from their initial values.
+/**
+ * optionLabels returns the label of each choice, by value. It adds the current value if that is not one of the choices.
+ * @param {Choice[]} choices
+ * @param {string} current
+ */
+function optionLabels(choices, current) {
+  const all = choices.flat().includes(current) ? choices : [...choices, current];
+  return new Map(all.filter(Boolean).map((choice) => (Array.isArray(choice) ? choice : [choice, choice])));
+}
+
+/**
+ * changedValues returns, by name, the values of the fields in container that differ from their initial values.
+ * @param {HTMLElement} container
+ */
 export const changedValues = (container) =>
   Object.fromEntries(
-    [...container.querySelectorAll("input[data-initial], select[data-initial]")]
+    findAll(container, "input[data-initial], select[data-initial]")
       .filter((i) => i.value !== i.dataset.initial)
       .map((i) => [i.name, i.value]),
   );
 
-// parameterFields returns the fields for an agent's parameters. Required, common and configured parameters come first,
-// and the others are collapsed. preset has values that are sent unless the user changes them.
+/**
+ * parameterFields returns the fields for an agent's parameters. Required, common and configured parameters come first,
+ * and the others are collapsed. preset has values that are sent unless the user changes them.
+ * @param {{parameters: KnownOption[]}} agent
+ * @param {{common?: string[], configured?: api.ConfigValue[], preset?: Record<string, string>}} [options]
+ */
 export function parameterFields(agent, { common = [], configured = [], preset = {} } = {}) {
   const values = new Map(configured.map((v) => [v.name, v]));
+  /** @type {KnownOption[]} */
   const known = [
     ...agent.parameters,
     ...configured
       .filter((v) => !agent.parameters.some((p) => p.name === v.name))
       .map((v) => ({ name: v.name, secret: v.secret })),
   ];
+  /** @param {KnownOption} p */
   const parameterField = (p) => {
     const current = values.get(p.name),
       masked = current?.secret || current?.value?.includes("******"); // never save a masked value
@@ -92,6 +137,7 @@ export function parameterFields(agent, { common = [], configured = [], preset = 
       long: p.longdesc,
     });
   };
+  /** @param {KnownOption} p */
   const rank = (p) =>
     p.required ? -2 : common.includes(p.name) ? common.indexOf(p.name) : values.has(p.name) ? 50 : 99;
   const first = known.filter((p) => rank(p) < 99).sort((a, b) => rank(a) - rank(b)),
@@ -128,27 +174,33 @@ export function findAgent(agents, name) {
  * @param {string} name
  * @returns {string}
  */
-export const agentNotFound = (name) => `'${name}' is not the name of exactly one installed agent. Select an agent from the list.`;
+export const agentNotFound = (name) =>
+  `'${name}' is not the name of exactly one installed agent. Select an agent from the list.`;
 
 const editableActions = ["monitor", "start", "promote", "demote", "stop"];
 
-// operationFields returns fields for operation intervals and timeouts. It covers only the first operation with each
-// name and role, because "pcs resource update" replaces only that operation.
-//
-// The result's read(includeMonitors) returns the modified operations, and also the unmodified monitors if
-// includeMonitors is true. Each operation has all of its options, because pcs replaces an operation as a whole.
+/**
+ * operationFields returns fields for operation intervals and timeouts. It covers only the first operation with each
+ * name and role, because "pcs resource update" replaces only that operation.
+ *
+ * The result's read(includeMonitors) returns the modified operations, and also the unmodified monitors if
+ * includeMonitors is true. Each operation has all of its options, because pcs replaces an operation as a whole.
+ * @param {api.ConfigOperation[]} [configured]
+ */
 export function operationFields(configured = []) {
-  const option = (o, name) => o.options.find((v) => v.name === name)?.value;
-  const operationKey = (o) => `${o.name} ${option(o, "role") ?? ""}`,
-    known = configured.filter(
-      (o, n) =>
-        editableActions.includes(o.name) &&
-        configured.findIndex((other) => operationKey(other) === operationKey(o)) === n,
-    );
+  /** @param {api.ConfigOperation} o @param {string} name */
+  const option = (o, name) => o.options?.find((v) => v.name === name)?.value;
+  /** @param {api.ConfigOperation} o */
+  const operationKey = (o) => `${o.name} ${option(o, "role") ?? ""}`;
+  const known = configured.filter(
+    (o, n) =>
+      editableActions.includes(o.name) &&
+      configured.findIndex((other) => operationKey(other) === operationKey(o)) === n,
+  );
   const all = [
     ...["monitor", "start", "stop"]
       .filter((name) => !known.some((o) => o.name === name))
-      .map((name) => ({ name, options: [] })),
+      .map((name) => ({ id: "", name, options: [] })),
     ...known,
   ];
   const rows = all
@@ -169,12 +221,15 @@ export function operationFields(configured = []) {
     h("legend", null, "Operations"),
     rows.map((r) => r.fields),
   );
-  fieldset.read = (includeMonitors = false) =>
+  const read = (includeMonitors = false) =>
     rows
-      .map(({ o, fields }) => [o, Object.assign({}, ...fields.map(changedValues))])
-      .filter(([o, changed]) => Object.keys(changed).length > 0 || (includeMonitors && o.name === "monitor"))
-      .map(([o, changed]) => {
-        const current = { ...Object.fromEntries(o.options.map((v) => [v.name, v.value])), ...changed };
+      .map(({ o, fields }) => ({
+        o,
+        changed: Object.fromEntries(fields.flatMap((f) => Object.entries(changedValues(f)))),
+      }))
+      .filter(({ o, changed }) => Object.keys(changed).length > 0 || (includeMonitors && o.name === "monitor"))
+      .map(({ o, changed }) => {
+        const current = { ...Object.fromEntries((o.options ?? []).map((v) => [v.name, v.value])), ...changed };
         return {
           name: o.name,
           ...Object.fromEntries(
@@ -182,29 +237,44 @@ export function operationFields(configured = []) {
           ),
         };
       });
-  return fieldset;
+  return Object.assign(fieldset, { read });
 }
 
-// newOperationFields is like operationFields, for a resource that does not exist yet. pcs adds all of the agent's
-// monitors unless the command names one. That includes monitors with a check level, which usually fail without further
-// parameters, so read() names the other monitors explicitly. It also does so if the user has modified any monitor.
+/**
+ * newOperationFields is like operationFields, for a resource that does not exist yet. pcs adds all of the agent's
+ * monitors unless the command names one. That includes monitors with a check level, which usually fail without further
+ * parameters, so read() names the other monitors explicitly. It also does so if the user has modified any monitor.
+ * @param {api.Agent} agent
+ */
 export function newOperationFields(agent) {
-  const basic = agent.monitors.filter((m) => !m.options.some((o) => o.name === "OCF_CHECK_LEVEL"));
+  const basic = agent.monitors.filter((m) => !m.options?.some((o) => o.name === "OCF_CHECK_LEVEL"));
   const fieldset = operationFields(basic),
     read = fieldset.read;
   fieldset.read = () => read(basic.length < agent.monitors.length || read().some((o) => o.name === "monitor"));
   return fieldset;
 }
 
-// commandPreview shows the command line for the [command, params] that build() returns while the user fills in a form.
-// Passwords are masked before they are quoted.
+/**
+ * commandPreview shows the command line for the [command, params] that build() returns while the user fills in a form.
+ * Passwords are masked before they are sent.
+ * @param {HTMLFormElement} form
+ * @param {() => Command} build
+ */
 export function commandPreview(form, build) {
-  const code = h("code"),
-    draw = () => {
-      const secrets = [...form.querySelectorAll("input[type=password]")].map((input) => input.name);
-      const mask = (name, value) => (value && typeof value === "string" && secrets.includes(name) ? "*****" : value);
-      setChildren(code, commandLine(...JSON.parse(JSON.stringify(build(), mask))));
-    };
+  const code = h("code");
+  let latestRequest = 0;
+  const draw = async () => {
+    const request = ++latestRequest,
+      secrets = findAll(form, "input[type=password]").map((input) => input.name);
+    /** @type {Command} */
+    const masked = JSON.parse(
+      JSON.stringify(build(), (name, value) =>
+        value && typeof value === "string" && secrets.includes(name) ? "*****" : value,
+      ),
+    );
+    const line = await commandLine(...masked);
+    if (request === latestRequest) setChildren(code, line);
+  };
   form.addEventListener("input", draw);
   return { element: h("div", { class: "command", "aria-label": "Command line" }, code), draw };
 }

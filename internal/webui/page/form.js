@@ -1,56 +1,40 @@
 // The generic form builder. It creates the form for an API command from the descriptor that the node serves, and
 // submits it through the plan dialog.
 //
-//   formButton("Ban ...", "resource.ban", { title: `Ban ${id}`, fixed: { resource_id: id }, fields: ["node", "lifetime"] })
+//   formButton("Ban ...", "resource.ban", { fixed: { resource_id: id }, fields: ["node", "lifetime"] })
 //
-// commandForm returns a form, formDialog shows the form in a dialog, and formButton opens that dialog. Their options:
-//
-//   title      The heading of the dialogs, and the accessible name of the form.
-//   intro      Text or elements to show above the fields.
-//   fixed      Parameters that are sent but not shown.
-//   fields     The fields, in order. The default is every parameter that is not fixed, optional or an override. An item
-//              is a parameter name, or an object with a name and properties that replace those of the descriptor (see
-//              controls.js). A name that starts with "_" is not a parameter: only build() receives its value.
-//   values     The initial values, by field name.
-//   build      (params) => [command, params]. Adjusts the request before it is sent.
-//   before     Requests, as { command, params }, that run before the command in the same change.
-//   submit     async (command, params) => applied. Replaces the check and the plan dialog, for example in a wizard. An
-//              error that it throws is shown in the form.
-//   onApplied  (params) => {}. Called when the command was applied, but not when it was added to the batch.
-//   onDone     Called in both cases.
-//   submitLabel, onCancel()
+// commandForm returns a form, formDialog shows the form in a dialog, and formButton opens that dialog. FormOptions
+// in types/ui.d.ts describes their options.
 //
 // Empty fields are omitted. A field that the user has cleared is sent as "". An unknown command or parameter is an
 // error here, and also in TestFiles_NameOnlyExistingCommands.
 
-import { h, setChildren } from "./dom.js";
-import { post } from "./api.js";
+import { findAll, h, must, setChildren, targetOf } from "./dom.js";
+import { MessagesError, messagesOf, post } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { dialog } from "./dialog.js";
 import { configWithBatch, dependentPlan } from "./batch.js";
 import { previewCommand } from "./plan.js";
+import { commandCatalog } from "./catalog.js";
 import { createControl } from "./controls.js";
 
-let catalog;
-
-// commandCatalog returns a promise for { commands, options }: the descriptors and the tables of known options.
-export function commandCatalog() {
-  return (catalog ??= fetch("commands.json")
-    .then((response) => response.json())
-    .catch(() => {
-      catalog = null;
-      throw new Error("The node is not responding.");
-    }));
-}
-
-// commandForm returns a promise for a form element.
+/**
+ * commandForm returns a promise for a form element.
+ * @param {string} command
+ * @param {FormOptions} [options]
+ */
 export async function commandForm(command, options = {}) {
   const { title = command, intro, fixed = {}, values = {}, build, submitLabel = "See the plan", onCancel } = options;
   const { commands, options: tables } = await commandCatalog();
   const specs = fieldSpecs(command, commands[command], options);
   // Only references need the configuration, which a node without a running cluster does not have.
-  const config = specs.some((s) => (s.refers && !s.choices) || s.control || typeof s.choices === "function") ? await configWithBatch().catch(() => null) : null;
-  const controls = specs.map((s) => [s.name, createControl({ value: values[s.name], ...s }, { config, tables })]);
+  const config = specs.some((s) => (s.refers && !s.choices) || s.control || typeof s.choices === "function")
+    ? await configWithBatch().catch(() => null)
+    : null;
+  const controls = specs.map((s) => ({
+    name: s.name,
+    ...createControl({ value: values[s.name], ...s }, { config, tables }),
+  }));
   const message = h("div", { class: "bad", role: "alert", hidden: true });
   const form = h(
     "form",
@@ -59,7 +43,7 @@ export async function commandForm(command, options = {}) {
     h(
       "div",
       { class: "fields" },
-      controls.map(([, control]) => control.element),
+      controls.map((control) => control.element),
     ),
     message,
     h(
@@ -69,8 +53,9 @@ export async function commandForm(command, options = {}) {
       onCancel && h("button", { type: "button", onclick: onCancel }, "Cancel"),
     ),
   );
+  /** @returns {Command} */
   const read = () => {
-    const entered = controls.map(([name, control]) => [name, control.read()]).filter(([, v]) => v !== undefined);
+    const entered = controls.map((control) => [control.name, control.read()]).filter(([, v]) => v !== undefined);
     const params = { ...fixed, ...Object.fromEntries(entered) };
     const [name, built] = build?.(params) ?? [command, params];
     const step = { command: name, params: completeParams(commands[name], built) };
@@ -85,39 +70,62 @@ export async function commandForm(command, options = {}) {
   return form;
 }
 
-// fieldSpecs merges the fields that a form asks for with the command's descriptor.
+/**
+ * fieldSpecs merges the fields that a form asks for with the command's descriptor.
+ * @param {string} command
+ * @param {api.CommandDescriptor | undefined} descriptor
+ * @param {FormOptions} options
+ */
 function fieldSpecs(command, descriptor, { fields, fixed = {}, values = {} }) {
   if (!descriptor) throw new Error(`The node does not have the command ${command}.`);
+  /** @param {string} name */
   const parameter = (name) => {
-    const found = name.startsWith("_") ? { type: "string" } : descriptor.parameters.find((p) => p.name === name);
+    /** @type {(ControlSpec & {name: string}) | undefined} */
+    const found = name.startsWith("_") ? { name, type: "string" } : descriptor.parameters.find((p) => p.name === name);
     if (!found) throw new Error(`The command ${command} does not have the parameter ${name}.`);
     return found;
   };
   Object.keys({ ...fixed, ...values }).forEach(parameter);
   fields ??= descriptor.parameters.filter((p) => !p.optional && !p.override && !(p.name in fixed));
-  return fields.filter(Boolean).map((f) => (typeof f === "string" ? parameter(f) : { ...parameter(f.name), ...f }));
+  return fields
+    .filter((f) => f !== false && f !== undefined)
+    .map((f) => (typeof f === "string" ? parameter(f) : { ...parameter(f.name), ...f }));
 }
 
-// completeParams drops the form's own fields, and adds null for each parameter that must be present.
+/**
+ * completeParams drops the form's own fields, and adds null for each parameter that must be present.
+ * @param {api.CommandDescriptor} descriptor
+ * @param {Params} params
+ */
 const completeParams = (descriptor, params) =>
   Object.fromEntries([
     ...descriptor.parameters.filter((p) => !p.optional).map((p) => [p.name, null]),
     ...Object.entries(params).filter(([name, value]) => !name.startsWith("_") && value !== undefined),
   ]);
 
-// checkAndPreview opens the plan dialog, unless the command has errors that cannot be overridden. It throws those, so
-// that the form can show them where the user can correct them.
+/**
+ * checkAndPreview opens the plan dialog, unless the command has errors that cannot be overridden. It throws those, so
+ * that the form can show them where the user can correct them.
+ * @param {string} command
+ * @param {Params} params
+ * @param {string} title
+ */
 export async function checkAndPreview(command, params, title) {
   const plan = await post("plan", { command, params }),
     { errors = [] } = (await dependentPlan({ command, params }, plan)) ?? plan;
-  if (errors.some((e) => !e.force)) throw Object.assign(new Error(), { texts: errors.map((e) => e.text) });
+  if (errors.some((e) => !e.force)) throw new MessagesError(errors.map((e) => e.text));
   return previewCommand(command, params, { title });
 }
 
-// onSubmit calls submit when the form is submitted. If submit throws, each error is shown at the field that it names,
-// or else in the element message.
+/**
+ * onSubmit calls submit when the form is submitted. If submit throws, each error is shown at the field that it names,
+ * or else in the element message.
+ * @param {HTMLFormElement} form
+ * @param {HTMLElement} message
+ * @param {() => unknown} submit
+ */
 export function onSubmit(form, message, submit) {
-  form.addEventListener("input", (e) => clearError(e.target));
+  form.addEventListener("input", (e) => clearError(targetOf(e)));
   form.addEventListener("submit", async (e) => {
     e.preventDefault();
     if (form.ariaBusy === "true") return;
@@ -127,15 +135,16 @@ export function onSubmit(form, message, submit) {
     try {
       await submit();
     } catch (error) {
-      showErrors(form, message, error.texts ?? [error.message]);
+      showErrors(form, message, messagesOf(error));
     } finally {
       form.ariaBusy = null;
     }
   });
 }
 
+/** @param {HTMLFormElement} form @param {HTMLElement} message @param {string[]} texts */
 function showErrors(form, message, texts) {
-  const inputs = [...form.querySelectorAll(".field > :is(input, select)[name]")];
+  const inputs = findAll(form, ".field > :is(input, select)[name]");
   const unplaced = [];
   for (const text of texts) {
     const input = inputNamedBy(text, inputs);
@@ -144,14 +153,19 @@ function showErrors(form, message, texts) {
   }
   setChildren(message, unplaced);
   message.hidden = unplaced.length === 0;
-  const first = form.querySelector("[aria-invalid]");
+  const [first] = findAll(form, "[aria-invalid]");
   if (first) first.focus();
   else message.scrollIntoView({ block: "center" });
 }
 
-// inputNamedBy returns the input that an error message is about, or undefined if that is ambiguous. Messages quote the
-// rejected value, the option's name, or both.
+/**
+ * inputNamedBy returns the input that an error message is about, or undefined if that is ambiguous. Messages quote the
+ * rejected value, the option's name, or both.
+ * @param {string} text
+ * @param {Input[]} inputs
+ */
 function inputNamedBy(text, inputs) {
+  /** @param {string} s */
   const quoted = (s) => s && [`'${s}'`, `"${s}"`].some((q) => text.includes(q));
   const byValue = inputs.filter((i) => quoted(i.value) || quoted(`${i.name}=${i.value}`)),
     words = text.split(/[\s,:'"]+/);
@@ -160,15 +174,17 @@ function inputNamedBy(text, inputs) {
   )?.[0];
 }
 
+/** @param {Input} input @param {string} text */
 function showError(input, text) {
   const id = input.id + "-e";
-  if (input.ariaInvalid) return document.getElementById(id).append(h("div", null, text));
+  if (input.ariaInvalid) return must(document.getElementById(id)).append(h("div", null, text));
   input.after(h("div", { id, class: "bad small field-error", role: "alert" }, h("div", null, text)));
   input.ariaInvalid = "true";
   input.setAttribute("aria-errormessage", id);
   input.closest("details")?.setAttribute("open", "");
 }
 
+/** @param {Element} input */
 function clearError(input) {
   if (!input.ariaInvalid) return;
   document.getElementById(input.id + "-e")?.remove();
@@ -176,7 +192,11 @@ function clearError(input) {
   input.removeAttribute("aria-errormessage");
 }
 
-// formDialog shows a command's form in a dialog.
+/**
+ * formDialog shows a command's form in a dialog.
+ * @param {string} command
+ * @param {FormOptions} [options]
+ */
 export async function formDialog(command, options = {}) {
   const content = await commandForm(command, {
     ...options,
@@ -189,8 +209,13 @@ export async function formDialog(command, options = {}) {
   const modal = dialog(options.title ?? command, content);
 }
 
-// formButton returns a button that opens a command's form, or null if the user lacks the permission. In addition to
-// the options of a form, it accepts class, permission, and name for an accessible name that differs from the label.
+/**
+ * formButton returns a button that opens a command's form, or null if the user lacks the permission. In addition to
+ * the options of a form, it accepts class, permission, and name for an accessible name that differs from the label.
+ * @param {string} label
+ * @param {string} command
+ * @param {FormOptions & ButtonOptions & {name?: string}} [options]
+ */
 export function formButton(label, command, { class: className, permission = "write", name, ...options } = {}) {
   if (!hasPermission(permission)) return null;
   return h(

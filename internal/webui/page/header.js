@@ -1,8 +1,8 @@
 // The header of every screen: cluster name, navigation, and the status of quorum, fencing and the connection.
 
-import { timestamp, h, setChildren, svg } from "./dom.js";
+import { find, h, setChildren, svg, targetOf, timestamp } from "./dom.js";
 import { live, hasPermission } from "./live.js";
-import { faultsOf } from "./components.js";
+import { faultsOf } from "./problems.js";
 
 // navigation lists the links of the sidebar: the screen's path, the label, and the icon as a 16 x 16 SVG path.
 const navigation = [
@@ -18,9 +18,13 @@ const navigation = [
   ["create", "Create", "M8 3v10M3 8h10"],
 ];
 
+/** @param {string} d */
 const icon = (d) => svg("svg", { class: "icon", viewBox: "0 0 16 16", "aria-hidden": true }, svg("path", { d }));
 
-// sidebar returns the cluster name and the navigation. In a narrow window, a button opens the navigation.
+/**
+ * sidebar returns the cluster name and the navigation. In a narrow window, a button opens the navigation.
+ * @param {Record<string, string>} screens
+ */
 function sidebar(screens) {
   const links = navigation
     .filter(([path]) => Object.hasOwn(screens, path) && (path !== "create" || hasPermission("write")))
@@ -30,7 +34,7 @@ function sidebar(screens) {
     {
       type: "button",
       class: "nav-toggle",
-      onclick: () => (toggle.ariaExpanded = toggle.ariaExpanded !== "true"),
+      onclick: () => (toggle.ariaExpanded = String(toggle.ariaExpanded !== "true")),
     },
     icon("M2 4h12M2 8h12M2 12h12"),
     "Menu",
@@ -39,7 +43,7 @@ function sidebar(screens) {
     const section = location.hash.split(/[/?]/)[1] ?? "",
       current = links.find((a) => [section, section + "s"].includes(a.hash.slice(2))); // a node belongs to "nodes"
     for (const a of links) a.ariaCurrent = a === current ? "page" : null;
-    toggle.ariaExpanded = false;
+    toggle.ariaExpanded = "false";
   };
   addEventListener("hashchange", markCurrentLink);
   markCurrentLink();
@@ -52,7 +56,10 @@ function sidebar(screens) {
   );
 }
 
-// header returns the header. The navigation has a link for each of its paths that is a key of screens.
+/**
+ * header returns the header. The navigation has a link for each of its paths that is a key of screens.
+ * @param {Record<string, string>} screens
+ */
 export function header(screens) {
   const health = h("div", { class: "health" }),
     disconnectedBanner = h("div", { class: "banner", "data-severity": "critical", role: "alert", hidden: true });
@@ -136,7 +143,7 @@ const fencingIndicators = {
 /**
  * drawFencing shows the cluster's fencing readiness in a link.
  * @param {HTMLElement} link
- * @param {{state: string, nodes: {name: string, state: string}[]}} fencing
+ * @param {api.FencingReadiness} fencing
  */
 function drawFencing(link, { state, nodes }) {
   const [tone, label] = fencingIndicators[state],
@@ -146,15 +153,18 @@ function drawFencing(link, { state, nodes }) {
   setChildren(link, h("b", {}, label));
 }
 
-// urlOnNode returns the URL of the current screen on another node. It keeps the form of the current host: an IP
-// address, or a node name with its domain.
+/**
+ * urlOnNode returns the URL of the current screen on another node. It keeps the form of the current host: an IP
+ * address, or a node name with its domain.
+ * @param {api.Member} member
+ */
 function urlOnNode({ name, address }) {
   const host = /^[\d.]+$|:/.test(location.hostname)
     ? address
     : location.hostname.startsWith(live.snapshot.state.node)
       ? location.hostname.replace(live.snapshot.state.node, name)
       : name;
-  const url = new URL(location);
+  const url = new URL(location.href);
   url.hostname = host.includes(":") ? `[${host}]` : host;
   return url;
 }
@@ -172,12 +182,14 @@ function alarmCount() {
   );
 }
 
+/** @param {string} severity @param {string} label @param {string} detail @param {string} [className] */
 const indicator = (severity, label, detail, className = "") =>
   h("span", { class: "indicator " + className, "data-state": severity }, h("b", {}, label), " ", h("span", {}, detail));
 
 // userMenu returns the menu of the logged-in user.
 function userMenu() {
   const theme = localStorage.getItem("gpcs-colours") ?? "";
+  /** @param {string} value @param {string} text */
   const themeOption = (value, text) =>
     h(
       "label",
@@ -202,7 +214,7 @@ function userMenu() {
         if (e.key !== "Escape" || !menu.open) return;
         e.preventDefault();
         menu.open = false;
-        menu.firstChild.focus();
+        find(menu, "summary").focus();
       },
     },
     h("summary", {}, live.session.user),
@@ -220,6 +232,6 @@ function userMenu() {
       h("button", { type: "button", onclick: async () => (await import("./login.js")).logout() }, "Log out"),
     ),
   );
-  addEventListener("click", (e) => !menu.contains(e.target) && (menu.open = false));
+  addEventListener("click", (e) => !menu.contains(targetOf(e)) && (menu.open = false));
   return menu;
 }

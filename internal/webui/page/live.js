@@ -3,12 +3,32 @@
 // A browser opens at most six connections to a host, and an event stream occupies one permanently. Therefore only the
 // tab that holds a Web Lock reads the stream, and it broadcasts the messages to the other tabs.
 
-import { request, get, isRenewingSession } from "./api.js";
+import { messageOf, must } from "./dom.js";
+import { get, isRenewingSession, request, statusOf, statusPath } from "./api.js";
 import { adaptMessages } from "./wording.js";
 
 // The node sends a heartbeat every second. After this much silence, the connection is considered lost.
 const contactTimeoutMS = 3000;
 const channel = new BroadcastChannel("gpcs-events");
+
+/**
+ * @typedef {object} Notifications the argument of each kind of listener
+ * @property {Snapshot} snapshot
+ * @property {StreamEvent} event
+ * @property {undefined} disconnected
+ * @property {undefined} reconnected
+ */
+
+/**
+ * @typedef {object} StreamMessage a message from the tab that reads the stream
+ * @property {string} [kind] the type of a server-sent event, or "trying" while the tab connects
+ * @property {Omit<StreamEvent, "kind">} [data]
+ * @property {string} [id] the event's ID
+ * @property {number} [within] the maximum time until the next message, in milliseconds
+ * @property {string} [slow] why the node refuses the stream
+ */
+
+/** @type {{[Kind in keyof Notifications]: Set<(data: Notifications[Kind]) => unknown>}} */
 const listeners = { snapshot: new Set(), event: new Set(), disconnected: new Set(), reconnected: new Set() };
 
 // ClusterStoppedError reports that there is no configuration, because cluster services are not running on the node.
@@ -16,9 +36,16 @@ export class ClusterStoppedError extends Error {
   message = "Cluster services are not running on this node.";
 }
 
+/** @type {Snapshot | undefined} */
+let snapshot;
+
 export const live = {
-  snapshot: null, // the latest api.StatusResponse
-  session: null, // api.Session
+  /** The latest status. main.js loads it before it shows anything that reads it. */
+  get snapshot() {
+    return must(snapshot);
+  },
+  /** @type {api.Session} */
+  session: { user: "", permissions: [], node: "", cluster: "" },
   disconnected: false, // if true, the snapshot is stale and all actions are disabled
   lastContact: Date.now(), // when the node was last known to respond
   clockOffsetMS: 0, // the node's clock minus performance.now(); up to 1 s too high, so that no countdown runs late
@@ -26,8 +53,8 @@ export const live = {
 
   // config returns a promise for the current configuration, which is cached until the CIB's epoch changes.
   config() {
-    if (live.snapshot?.state.running === false) return Promise.reject(new ClusterStoppedError());
-    const version = live.snapshot?.version.split(".", 2).join(".");
+    if (live.snapshot.state.running === false) return Promise.reject(new ClusterStoppedError());
+    const version = live.snapshot.version.split(".", 2).join(".");
     if (!config || configVersion !== version) {
       configVersion = version;
       config = get("config");
@@ -36,18 +63,34 @@ export const live = {
     return config;
   },
 
-  // on adds a listener for one kind of notification. It returns a function that removes the listener.
+  /**
+   * on adds a listener for one kind of notification. It returns a function that removes the listener.
+   * @template {keyof Notifications} Kind
+   * @param {Kind} kind
+   * @param {(data: Notifications[Kind]) => unknown} f
+   * @returns {Stop}
+   */
   on(kind, f) {
     listeners[kind].add(f);
     return () => listeners[kind].delete(f);
   },
 };
 
-let config, configVersion;
+/** @type {Promise<api.Config> | null} */
+let config = null;
+let configVersion = "";
 
-// hasPermission reports whether the user has a permission. The UI hides actions that the user may not perform.
-export const hasPermission = (permission) => live.session?.may?.includes(permission) ?? false;
+/**
+ * hasPermission reports whether the user has a permission. The UI hides actions that the user may not perform.
+ * @param {PermissionLevel} permission
+ */
+export const hasPermission = (permission) => live.session.permissions.includes(permission);
 
+/**
+ * @template {keyof Notifications} Kind
+ * @param {Kind} kind
+ * @param {Notifications[Kind]} data
+ */
 function emit(kind, data) {
   for (const f of [...listeners[kind]]) {
     try {
@@ -58,7 +101,10 @@ function emit(kind, data) {
   }
 }
 
-let fetching, stale, statusETag;
+/** @type {Promise<void> | null} */
+let fetching = null;
+let stale = false,
+  statusETag = "";
 
 // refresh fetches the current status. Calls made during a fetch cause one more fetch after it.
 export function refresh() {
@@ -67,17 +113,17 @@ export function refresh() {
     try {
       while (stale) {
         stale = false;
-        const response = await request("GET", "status", { tag: statusETag });
-        live.clockOffsetMS = Date.parse(response.headers.get("Date")) + 1000 - performance.now();
+        const response = await request("GET", statusPath, { tag: statusETag });
+        live.clockOffsetMS = Date.parse(response.headers.get("Date") ?? "") + 1000 - performance.now();
         if (response.status === 304) continue;
-        live.snapshot = await response.json();
-        statusETag = response.headers.get("ETag");
-        live.snapshot.status ??= { nodes: [], resources: [], summary: {} }; // cluster services are stopped
-        live.snapshot.grid ??= {};
-        showDetails(live.snapshot.grid);
-        omitBannerWarnings(live.snapshot);
-        adaptMessages([live.snapshot.problems, live.snapshot.grid]);
-        emit("snapshot", live.snapshot);
+        /** @type {api.Status} */
+        const body = await response.json();
+        statusETag = response.headers.get("ETag") ?? "";
+        snapshot = { ...body, status: body.status ?? { nodes: [], resources: [], summary: {} } };
+        showDetails(snapshot.grid);
+        omitBannerWarnings(snapshot);
+        adaptMessages([snapshot.problems, snapshot.grid]);
+        emit("snapshot", snapshot);
       }
     } finally {
       fetching = null;
@@ -87,28 +133,33 @@ export function refresh() {
 
 /**
  * showDetails replaces the state of each cell with its detail, such as "unpromoted", if the server has sent one.
- * @param {Record<string, Record<string, {is: string, detail?: string}>>} grid
+ * @param {Snapshot["grid"]} grid
  */
 function showDetails(grid) {
-  for (const cell of Object.values(grid).flatMap(Object.values)) cell.is = cell.detail ?? cell.is;
+  for (const cell of Object.values(grid).flatMap((row) => Object.values(row))) cell.state = cell.detail ?? cell.state;
 }
 
-// omitBannerWarnings removes the warning about a change that awaits confirmation, because a banner shows that change.
+/**
+ * omitBannerWarnings removes the warning about a change that awaits confirmation, because a banner shows that change.
+ * @param {Snapshot} snapshot
+ */
 function omitBannerWarnings(snapshot) {
   const { unconfirmed } = snapshot.status;
   if (!unconfirmed) return;
-  const isOther = (text) => !text.startsWith(unconfirmed.description);
-  snapshot.problems = snapshot.problems.filter((p) => isOther(p.text));
-  snapshot.state.troubles = snapshot.state.troubles?.filter(isOther);
+  snapshot.problems = snapshot.problems.filter((p) => !p.text.startsWith(unconfirmed.description));
 }
 
-// reloadOnEvents calls f now, and again after each event or reconnection, with a minimum interval of one second. It
-// returns a function that stops the calls.
+/**
+ * reloadOnEvents calls f now, and again after each event or reconnection, with a minimum interval of one second. It
+ * returns a function that stops the calls.
+ * @param {() => Promise<unknown>} f
+ */
 export async function reloadOnEvents(f) {
+  /** @type {Timer} */
   let timer;
   const scheduleReload = () =>
     (timer ??= setTimeout(() => {
-      timer = null;
+      timer = undefined;
       f().catch(() => {}); // the header reports a lost connection, and f runs again after reconnecting
     }, 1000));
   const unsubscribers = [live.on("event", scheduleReload), live.on("reconnected", scheduleReload)];
@@ -119,20 +170,27 @@ export async function reloadOnEvents(f) {
   };
 }
 
-// fetchHistory queries the history. The result's field "all" has the event groups and gaps, newest first. Set
-// query.last, because the cost grows with the number of groups.
+/**
+ * fetchHistory queries the history. The result's field "all" has the event groups and gaps, newest first. Set
+ * query.last, because the cost grows with the number of groups.
+ * @param {GetParameters<"history">} query
+ */
 export async function fetchHistory(query) {
-  const response = await get("history?" + new URLSearchParams(Object.entries(query).filter(([, value]) => value)));
-  return {
-    ...response,
-    all: [...(response.stories ?? []), ...(response.gaps ?? [])].sort((a, b) => (b.at ?? b.from) - (a.at ?? a.from)),
-  };
+  const response = await get("history", { ...query, legacy: "0" });
+  return { ...response, all: [...response.groups, ...(response.gaps ?? [])].sort((a, b) => startOf(b) - startOf(a)) };
 }
 
-let contactTimer,
-  leaderTimer,
-  lastEventID = "",
-  stream;
+/** @param {HistoryEntry} entry */
+export const isGroup = (entry) => "id" in entry;
+
+/** @param {HistoryEntry} entry */
+const startOf = (entry) => (isGroup(entry) ? entry.at : entry.from);
+
+let contactTimer = 0,
+  leaderTimer = 0,
+  lastEventID = "";
+/** @type {AbortController | null} */
+let stream = null;
 
 // markAlive records that the node has responded. The connection is considered lost after timeoutMS of silence.
 function markAlive(timeoutMS = contactTimeoutMS) {
@@ -141,7 +199,7 @@ function markAlive(timeoutMS = contactTimeoutMS) {
   contactTimer = setTimeout(markDisconnected, timeoutMS);
   if (!live.disconnected) return;
   live.disconnected = false;
-  emit("reconnected");
+  emit("reconnected", undefined);
 }
 
 function markDisconnected() {
@@ -149,30 +207,35 @@ function markDisconnected() {
   stream?.abort();
   if (live.disconnected) return;
   live.disconnected = true;
-  emit("disconnected");
+  emit("disconnected", undefined);
 }
 
-// handleMessage processes a message from the tab that reads the stream, which may be this tab.
+/**
+ * handleMessage processes a message from the tab that reads the stream, which may be this tab.
+ * @param {StreamMessage} message
+ */
 function handleMessage({ kind, data, id, within, slow }) {
   if (id) lastEventID = id;
   clearTimeout(leaderTimer);
-  if (!stream) leaderTimer = setTimeout(() => becomeLeader({ steal: true }), 3 * contactTimeoutMS); // that tab is suspended
+  // If the messages stop, the tab that reads the stream is suspended.
+  if (!stream) leaderTimer = setTimeout(() => becomeLeader({ steal: true }), 3 * contactTimeoutMS);
   if (kind === "trying") return;
   if (live.streamError !== (slow ?? "")) {
     live.streamError = slow ?? "";
-    emit("snapshot", live.snapshot);
+    if (snapshot) emit("snapshot", snapshot);
   }
   markAlive(within);
   if (kind === "status") refresh().catch(() => {});
   else if (kind) emit("event", { kind, ...data });
 }
 
+/** @param {StreamMessage} message */
 function broadcast(message) {
   channel.postMessage(message);
   handleMessage(message);
 }
 
-channel.onmessage = ({ data }) => handleMessage(data);
+channel.addEventListener("message", ({ data }) => handleMessage(data));
 
 // startEventStream starts to receive events. The user must be logged in.
 export function startEventStream() {
@@ -182,7 +245,10 @@ export function startEventStream() {
 
 let term = 0;
 
-// becomeLeader waits for the lock, then reads the stream until another tab steals the lock.
+/**
+ * becomeLeader waits for the lock, then reads the stream until another tab steals the lock.
+ * @param {LockOptions} lockOptions
+ */
 async function becomeLeader(lockOptions) {
   const ownTerm = ++term;
   try {
@@ -209,24 +275,29 @@ async function readStream() {
     });
     clearTimeout(connectTimer);
     broadcast({ kind: "status" }); // the status may have changed before the stream was opened
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    const reader = must(response.body).pipeThrough(new TextDecoderStream()).getReader();
     for (let text = ""; ;) {
       const { value, done } = await reader.read();
       if (done) return 500;
       const frames = (text + value).split("\n\n");
-      text = frames.pop();
+      text = frames.pop() ?? "";
       for (const frame of frames) broadcast(parseFrame(frame));
     }
   } catch (error) {
-    if (!error.status) return 1000;
+    if (!statusOf(error)) return 1000;
     // The node refused the stream, for example because it has too many clients. Poll instead.
-    broadcast({ kind: "status", slow: error.message, within: 3 * contactTimeoutMS });
+    broadcast({ kind: "status", slow: messageOf(error), within: 3 * contactTimeoutMS });
     return 2 * contactTimeoutMS;
   }
 }
 
-// parseFrame parses one server-sent event. See https://html.spec.whatwg.org/multipage/server-sent-events.html.
+/**
+ * parseFrame parses one server-sent event. See https://html.spec.whatwg.org/multipage/server-sent-events.html.
+ * @param {string} frame
+ * @returns {StreamMessage}
+ */
 function parseFrame(frame) {
+  /** @type {Record<string, string>} */
   const fields = {};
   for (const line of frame.split("\n")) {
     const separator = line.indexOf(": ");

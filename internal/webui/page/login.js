@@ -1,19 +1,22 @@
 // The login dialog. It covers the current screen, so that no input is lost when a session expires.
 
-import { h, setChildren } from "./dom.js";
-import { send } from "./api.js";
+import { h, messageOf, setChildren } from "./dom.js";
+import { RequestError, send } from "./api.js";
 import { live } from "./live.js";
 
 const channel = new BroadcastChannel("gpcs-login");
-let pendingLogin;
+/** @type {Promise<void> | null} */
+let pendingLogin = null;
 
 // login resolves when the user has logged in, in this tab or in another tab.
 export const login = () => (pendingLogin ??= showLoginDialog().finally(() => (pendingLogin = null)));
 
+/** @returns {Promise<void>} */
 function showLoginDialog() {
   return new Promise((resolve) => {
-    const previous = live.session ?? {};
-    let busy, countdownTimer;
+    const previous = live.session;
+    let busy = false,
+      countdownTimer = 0;
     const user = h("input", {
       id: "user",
       name: "username",
@@ -44,6 +47,7 @@ function showLoginDialog() {
     );
     const dialog = h("dialog", { class: "login", "aria-label": "Log in", oncancel: (e) => e.preventDefault() }, form);
 
+    /** @param {Event} event */
     async function submit(event) {
       event.preventDefault();
       if (busy) return;
@@ -60,10 +64,11 @@ function showLoginDialog() {
         close(await response.json());
       } catch (error) {
         password.select();
-        const retryAt = Date.now() + error.wait; // the node delays any earlier attempt
+        // The node delays any earlier attempt.
+        const retryAt = Date.now() + (error instanceof RequestError ? error.wait : 0);
         const showCountdown = () => {
           const secondsLeft = Math.ceil((retryAt - Date.now()) / 1000);
-          setChildren(message, error.message, secondsLeft > 0 && ` Try again in ${secondsLeft} s.`);
+          setChildren(message, messageOf(error), secondsLeft > 0 && ` Try again in ${secondsLeft} s.`);
           if (secondsLeft <= 0) clearInterval(countdownTimer);
         };
         countdownTimer = setInterval(showCountdown, 1000);
@@ -74,8 +79,10 @@ function showLoginDialog() {
       }
     }
 
+    /** @param {api.Session} session */
     function close(session) {
-      if (previous.user && previous.user !== session.user) return location.reload(); // another user may have other permissions
+      // Another user may have other permissions.
+      if (previous.user && previous.user !== session.user) return location.reload();
       live.session = session;
       channel.onmessage = null;
       clearInterval(countdownTimer);
@@ -85,6 +92,7 @@ function showLoginDialog() {
     }
 
     channel.onmessage = async () => {
+      /** @type {api.Session} */
       const session = await (await send("GET", "session")).json();
       if (session.user) close(session);
     };

@@ -1,11 +1,12 @@
 // Entry point of the web UI: logs the user in, loads the cluster status and routes URLs to screens.
 
-import { h, setChildren } from "./dom.js";
+import { findAll, h, messageOf, setChildren } from "./dom.js";
 import { get, onSessionExpired } from "./api.js";
 import { ClusterStoppedError, live, refresh, startEventStream } from "./live.js";
-import { faultsOf } from "./components.js";
+import { faultsOf } from "./problems.js";
 import { header } from "./header.js";
 
+/** @type {Record<string, string>} */
 const screens = {
   "": "overview",
   resource: "resource",
@@ -23,12 +24,13 @@ const screens = {
   settings: "settings",
 };
 const main = h("main", { id: "screen", tabindex: -1 });
+/** @type {Map<string | undefined, {y: number, key?: string}>} */
 const savedPositions = new Map(); // by URL fragment: the scroll position and focus when the user left the screen
 let closeScreen = () => {},
-  currentHash,
   latestNavigation = 0,
-  screenTitle = "",
-  headerElement;
+  screenTitle = "";
+/** @type {string | undefined} */
+let currentHash;
 
 // parseRoute splits the URL fragment into a screen name and parameters. For "#/resource/web?node=n1", they are
 // "resource" and {id: "web", node: "n1"}.
@@ -51,6 +53,7 @@ async function route() {
     const { name, params } = parseRoute();
     if (!Object.hasOwn(screens, name)) throw new Error("Page not found.");
     root.classList.add(screens[name]);
+    /** @type {ScreenModule} */
     const screen = await import(`./${screens[name]}.js`);
     if (navigationID !== latestNavigation) return;
     closeScreen();
@@ -80,25 +83,41 @@ async function route() {
   savedPositions.delete(location.hash);
   scrollTo(0, saved?.y ?? 0);
   // Restore the focus on a screen that the user returns to. On any other screen, focus the heading.
-  const focus = saved && (document.getElementById(saved.key) ?? root.querySelector('[tabindex="0"]'));
+  const focus = saved && (document.getElementById(saved.key ?? "") ?? findAll(root, '[tabindex="0"]').at(0));
   if (!first) (focus ?? heading(root)).focus({ preventScroll: true });
 }
 
-// errorContent returns what replaces a screen that failed to load. A stopped node offers to start the cluster.
+/**
+ * errorContent returns what replaces a screen that failed to load. A stopped node offers to start the cluster.
+ * @param {unknown} error
+ */
 async function errorContent(error) {
   const welcome = error instanceof ClusterStoppedError && (await import("./welcome.js").catch(() => null));
-  if (welcome) return [h("h1", {}, "This page needs a running cluster"), welcome.welcomeCard({ ...live.snapshot.state, running: false })];
+  if (welcome)
+    return [
+      h("h1", {}, "This page needs a running cluster"),
+      welcome.welcomeCard({ ...live.snapshot.state, running: false }),
+    ];
   console.error(error);
   return h(
     "div",
     { class: "card notice" },
     h("h1", {}, "Cannot display this page"),
-    h("p", {}, error.message),
-    h("p", {}, h("button", { type: "button", onclick: () => location.reload() }, "Reload"), " ", h("a", { href: "#/" }, "Go to the overview")),
+    h("p", {}, messageOf(error)),
+    h(
+      "p",
+      {},
+      h("button", { type: "button", onclick: () => location.reload() }, "Reload"),
+      " ",
+      h("a", { href: "#/" }, "Go to the overview"),
+    ),
   );
 }
 
-// mountScreen shows a screen. The header is added together with the first screen, so that layout runs only once.
+/**
+ * mountScreen shows a screen. The header is added together with the first screen, so that layout runs only once.
+ * @param {HTMLElement} root
+ */
 function mountScreen(root) {
   setChildren(main, root);
   if (!headerElement.isConnected) main.before(headerElement);
@@ -111,14 +130,19 @@ function updateTitle() {
     (count > 0 ? `(${count}) ` : "") + [screenTitle, live.session.cluster || "gpcs"].filter(Boolean).join(" · ");
 }
 
+/** @param {HTMLElement} root */
 function heading(root) {
   const h1 = root.querySelector("h1") ?? main;
   h1.tabIndex = -1;
   return h1;
 }
 
-// retryUntilReady calls f until it succeeds, and shows the latest error meanwhile. A node that is starting cannot
-// respond yet.
+/**
+ * retryUntilReady calls f until it succeeds, and shows the latest error meanwhile. A node that is starting cannot
+ * respond yet.
+ * @template T
+ * @param {() => Promise<T>} f
+ */
 async function retryUntilReady(f) {
   for (;;) {
     try {
@@ -130,7 +154,7 @@ async function retryUntilReady(f) {
           "div",
           { class: "card", role: "alert" },
           h("h1", {}, "Waiting for the node"),
-          h("p", {}, error.message),
+          h("p", {}, messageOf(error)),
           h("p", { class: "muted" }, "Retrying automatically."),
         ),
       );
@@ -139,11 +163,15 @@ async function retryUntilReady(f) {
   }
 }
 
-// importWithRetry loads a module in the background, and retries after a network error.
-async function importWithRetry(name) {
+/**
+ * importWithRetry loads a module in the background, and retries after a network error.
+ * @template T
+ * @param {() => Promise<T>} load
+ */
+async function importWithRetry(load) {
   for (;;) {
     try {
-      return await import(`./${name}.js`);
+      return await load();
     } catch {
       await new Promise((resolve) => setTimeout(resolve, 2000));
     }
@@ -171,7 +199,7 @@ live.session = await retryUntilReady(() => get("session"));
 if (!live.session.user) await login();
 onSessionExpired(login);
 await retryUntilReady(refresh);
-headerElement = header(screens);
+const headerElement = header(screens);
 live.on("snapshot", updateTitle);
 addEventListener("hashchange", route);
 await route();
@@ -180,10 +208,11 @@ await route();
 requestAnimationFrame(() =>
   setTimeout(async () => {
     startEventStream();
-    document.body.append((await importWithRetry("announcer")).announcer());
-    headerElement.append((await importWithRetry("banners")).banners());
-    if (sessionStorage.getItem("gpcs-batch")) await importWithRetry("tray");
-    for (const name of ["cell", "login"]) await importWithRetry(name);
+    document.body.append((await importWithRetry(() => import("./announcer.js"))).announcer());
+    headerElement.append((await importWithRetry(() => import("./banners.js"))).banners());
+    await importWithRetry(() => import("./tray.js"));
+    await importWithRetry(() => import("./cell.js"));
+    await importWithRetry(() => import("./login.js"));
   }),
 );
 

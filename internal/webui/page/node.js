@@ -7,7 +7,6 @@ import { commandButton, simulateFailureButton } from "./plan.js";
 import { formButton } from "./form.js";
 import { section } from "./sections.js";
 import {
-  problemList,
   capitalize,
   renderIfChanged,
   recentEvents,
@@ -16,10 +15,13 @@ import {
   valueList,
   stateLabels,
 } from "./components.js";
+import { problemList } from "./problems.js";
 
-export const title = ({ id }) => id;
+/** @param {RouteParams} params */
+export const title = ({ id = "" }) => id;
 
-export async function show(root, { id }) {
+/** @param {HTMLElement} root @param {RouteParams} params */
+export async function show(root, { id = "" }) {
   let config = await live.config();
   const events = recentEvents({ node: id });
   const head = h("div", { class: "title" }),
@@ -70,7 +72,7 @@ export async function show(root, { id }) {
     renderIfChanged(actions, node, () => setChildren(actions, actionButtons(id, node, member)));
     const here = status.resources
       .map((r) => ({ ...r, cell: grid[r.id]?.[id] }))
-      .filter(({ cell }) => cell && !["could", "may-not"].includes(cell.is));
+      .filter(({ cell }) => cell && !["allowed", "not-allowed"].includes(cell.state));
     renderIfChanged(resourceCard, here, () =>
       setChildren(
         resourceCard,
@@ -88,9 +90,9 @@ export async function show(root, { id }) {
                     "span",
                     {},
                     h("a", { href: screenURL("resource", id) }, id),
-                    kind === "group" && h("span", { class: "muted" }, ": ", children.map((c) => c.id).join(", ")),
+                    kind === "group" && h("span", { class: "muted" }, ": ", children?.map((c) => c.id).join(", ")),
                   ),
-                  h("span", { class: "state", "data-state": cell.is }, stateLabels[cell.is]),
+                  h("span", { class: "state", "data-state": cell.state }, stateLabels[cell.state]),
                   cell.why && h("span", { class: "muted" }, cell.why),
                 ),
               ),
@@ -123,6 +125,7 @@ export async function show(root, { id }) {
   };
 }
 
+/** @param {string} id @param {api.StatusNode} [node] @param {api.Member} [member] */
 function actionButtons(id, node, member) {
   const names = { node_names: [id] },
     online = node?.online;
@@ -155,18 +158,25 @@ function actionButtons(id, node, member) {
   ];
 }
 
+/**
+ * @param {string} id
+ * @param {api.Member | undefined} member
+ * @param {api.StatusNode | undefined} node
+ * @param {api.State} state
+ */
 function detailCards(id, member, node, state) {
-  const links = (state.links ?? []).filter((l) => id === state.node || l.peer === member?.id),
-    name = (peer) => state.view.members.find((m) => m.id === peer)?.name ?? peer;
+  const links = (state.links ?? []).filter((l) => id === state.node || l.peer === member?.id);
+  /** @param {number} peer */
+  const name = (peer) => state.view.members?.find((m) => m.id === peer)?.name ?? peer;
   return [
     h(
       "section",
       { class: "card" },
       h("h2", {}, "Membership"),
       valueList([
-        { name: "Votes", value: member?.votes ?? "none" },
+        { name: "Votes", value: String(member?.votes ?? "none") },
         { name: "Address", value: member?.address ?? "unknown" },
-        { name: "Node ID", value: member?.id ?? node?.id },
+        { name: "Node ID", value: String(member?.id ?? node?.id) },
       ]),
     ),
     links.length > 0 &&
@@ -209,8 +219,13 @@ function detailCards(id, member, node, state) {
   ];
 }
 
-// attributeCards returns the cards for a node's attributes and utilization. current holds the attributes in the status,
-// which also has the transient ones that agents set.
+/**
+ * attributeCards returns the cards for a node's attributes and utilization. current holds the attributes in the status,
+ * which also has the transient ones that agents set.
+ * @param {string} id
+ * @param {Partial<api.ConfigNode>} [configured]
+ * @param {Record<string, string>} [current]
+ */
 function attributeCards(id, { attributes = [], utilization = [] } = {}, current = {}) {
   const transient = Object.entries(current)
     .filter(([name]) => !attributes.some((a) => a.name === name))

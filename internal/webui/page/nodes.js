@@ -1,6 +1,6 @@
 // The Nodes screen: lists, adds and removes cluster nodes and remote nodes.
 
-import { h, setChildren } from "./dom.js";
+import { findAll, h, setChildren } from "./dom.js";
 import { live } from "./live.js";
 import { capitalize, emptyState, nodeState, pageHeader, renderIfChanged, screenURL } from "./components.js";
 import { readinessLabels, readinessOf } from "./fence.js";
@@ -19,7 +19,7 @@ export const title = () => "Nodes";
  * @property {[string, string]} state the icon and the label
  * @property {boolean} isDC
  * @property {number} resources the number of active resources
- * @property {string} [fencing] the fencing readiness
+ * @property {api.NodeReadiness["state"]} [fencing] the fencing readiness
  */
 
 /** @param {HTMLElement} root @returns {Promise<() => void>} a function that stops the updates */
@@ -39,7 +39,13 @@ export async function show(root) {
         lists,
         membersCard(members),
         remotesCard(remotes),
-        guests.length > 0 && section("Guest nodes", null, null, nodeTable("Guest nodes", guests, () => null)),
+        guests.length > 0 &&
+          section(
+            "Guest nodes",
+            null,
+            null,
+            nodeTable("Guest nodes", guests, () => null),
+          ),
       ),
     );
   };
@@ -62,23 +68,36 @@ function rowOf(name, address) {
   };
 }
 
+/** @param {string} caption @param {Row[]} nodes @param {(name: string) => Child} removeButton */
 function nodeTable(caption, nodes, removeButton) {
+  /** @param {[string, string]} label @param {Child} [prefix] */
   const stateLabel = ([state, text], prefix) => h("span", { class: "state", "data-state": state }, prefix, text);
+  /** @param {Row} node */
   const row = ({ name, address, state, isDC, resources, fencing }) => [
     [
       h("a", { href: screenURL("node", name) }, name),
-      h("div", { class: "small muted" }, [address !== name && address, isDC && "DC", name === live.snapshot.state.node && "serves this page"].filter(Boolean).join(" · ")),
+      h(
+        "div",
+        { class: "small muted" },
+        [address !== name && address, isDC && "DC", name === live.snapshot.state.node && "serves this page"]
+          .filter(Boolean)
+          .join(" · "),
+      ),
     ],
     stateLabel(state),
     resources === 1 ? "1 resource" : `${resources} resources`,
-    fencing ? stateLabel(readinessLabels[fencing], h("span", { class: "narrow-only" }, "Fencing: ")) : h("span", { class: "muted" }, "Unknown"),
+    fencing
+      ? stateLabel(readinessLabels[fencing], h("span", { class: "narrow-only" }, "Fencing: "))
+      : h("span", { class: "muted" }, "Unknown"),
     removeButton(name),
   ];
   return table(caption, ["Node", "State", "Running", "Fencing"], nodes.map(row));
 }
 
+/** @type {ButtonOptions} */
 const removal = { permission, class: "danger" };
 
+/** @param {Row[]} members */
 const membersCard = (members) =>
   section(
     "Cluster nodes",
@@ -105,6 +124,7 @@ const membersCard = (members) =>
         ),
   );
 
+/** @param {Row[]} remotes */
 const remotesCard = (remotes) =>
   section(
     "Remote nodes",
@@ -132,10 +152,16 @@ const loginFields = [
   { name: "_address", label: "Login address", description: "ADDRESS or ADDRESS:PORT. The default is the host name." },
 ];
 
-// afterLogin returns the form options that authenticate the host before they run command, if the user has entered a
-// password. The password is sent only with host.auth.
+/**
+ * afterLogin returns the form options that authenticate the host before they run command, if the user has entered a
+ * password. The password is sent only with host.auth.
+ * @param {string} command
+ * @param {string} title
+ * @returns {FormOptions}
+ */
 function afterLogin(command, title) {
-  let entered;
+  /** @type {Params} */
+  let entered = {};
   return {
     build: (params) => [command, (entered = params)],
     async submit(name, params) {
@@ -145,7 +171,7 @@ function afterLogin(command, title) {
         if (!(await checkAndPreview("host.auth", { host_name, address, password }, `Authenticate ${host_name}`)))
           return false;
         // If the next command fails, the user can correct it without logging in again.
-        for (const input of document.querySelectorAll("dialog :is([name=_password], [name=_address])")) input.value = "";
+        for (const input of findAll(document, "dialog input:is([name=_password], [name=_address])")) input.value = "";
       }
       return checkAndPreview(name, params, `${title} ${host_name}`);
     },

@@ -1,19 +1,19 @@
 // Overrides that expire: standby, maintenance, disable, unmanage and ban with a duration.
 
-import { h } from "./dom.js";
+import { h, must } from "./dom.js";
 import { live } from "./live.js";
-import { screenURL } from "./components.js";
+import { findResource, screenURL } from "./components.js";
 import { commandButton } from "./plan.js";
 import { countdown, deadline } from "./countdown.js";
 
+/** @param {string} screen @param {string} id */
 const link = (screen, id) => h("a", { href: screenURL(screen, id) }, id);
 
-const findResource = (list, id) =>
-  (list ?? []).reduce((found, r) => found ?? (r.id === id ? r : findResource(r.children, id)), undefined);
-
+/** @param {string} id */
 const isFenceDevice = (id) => findResource(live.snapshot.status.resources, id)?.agent?.startsWith("stonith:");
 
 // kinds has, for each kind of override, a function that returns its description and the command that ends it.
+/** @type {Record<api.Override["kind"], (override: api.Override) => [description: Child, ...Command]>} */
 const kinds = {
   standby: ({ target }) => [
     ["Standby of ", link("node", target)],
@@ -30,19 +30,19 @@ const kinds = {
     "cluster_property.set_properties",
     { cluster_properties: { "maintenance-mode": "false" } },
   ],
-  disable: ({ target }) => [
-    ["Disabled state of ", link("resource", target)],
-    ...(isFenceDevice(target)
-      ? ["stonith.enable", { stonith_ids: [target] }]
-      : ["resource.enable", { resource_or_tag_ids: [target] }]),
-  ],
+  disable: ({ target }) => {
+    const description = ["Disabled state of ", link("resource", target)];
+    return isFenceDevice(target)
+      ? [description, "stonith.enable", { stonith_ids: [target] }]
+      : [description, "resource.enable", { resource_or_tag_ids: [target] }];
+  },
   unmanage: ({ target }) => [
     ["Unmanaged state of ", link("resource", target)],
     "resource.manage",
     { resource_or_tag_ids: [target] },
   ],
   ban: ({ target, node }) => [
-    ["Ban of ", link("resource", target), " from ", link("node", node)],
+    ["Ban of ", link("resource", target), " from ", link("node", must(node))],
     "resource.unmove_unban",
     { resource_id: target, node },
   ],
@@ -52,6 +52,7 @@ const kinds = {
 // all of them, and the screen of a node or resource shows its own.
 export function relevantOverrides() {
   const screen = location.hash.split("?")[0];
+  /** @param {api.Override} override */
   const concernsScreen = ({ kind, target, node }) =>
     screen === screenURL(["standby", "maintenance"].includes(kind) ? "node" : "resource", target) ||
     (node && screen === screenURL("node", node));
@@ -60,6 +61,7 @@ export function relevantOverrides() {
     .sort((a, b) => a.expires - b.expires);
 }
 
+/** @param {api.Override} override */
 function overrideBanner(override) {
   const [description, command, params] = kinds[override.kind](override);
   return h(
@@ -76,10 +78,17 @@ function overrideBanner(override) {
   );
 }
 
-// overrideBanners returns a banner for each override. If there are many, all but the first two are folded.
+/**
+ * overrideBanners returns a banner for each override. If there are many, all but the first two are folded.
+ * @param {api.Override[]} overrides
+ */
 export function overrideBanners(overrides) {
   const all = overrides.map(overrideBanner);
   if (all.length <= 3) return all;
-  const summary = h("summary", { class: "banner", "data-severity": "info" }, `${all.length - 2} more overrides expire later`);
+  const summary = h(
+    "summary",
+    { class: "banner", "data-severity": "info" },
+    `${all.length - 2} more overrides expire later`,
+  );
   return [all.slice(0, 2), h("details", {}, summary, all.slice(2))];
 }

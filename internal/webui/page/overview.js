@@ -1,10 +1,9 @@
 // The Overview screen: problems, the state of every resource on every node, and recent events.
 
-import { h, setChildren, syncChildren } from "./dom.js";
+import { childByKey, findAll, h, must, setChildren, syncChildren, targetOf } from "./dom.js";
 import { live } from "./live.js";
 import {
   pageHeader,
-  problemList,
   capitalize,
   renderIfChanged,
   recentEvents,
@@ -15,9 +14,13 @@ import {
   placementParts,
   stateLabels,
 } from "./components.js";
+import { problemList } from "./problems.js";
 
 export const title = () => "";
 
+/** @typedef {api.StatusResource & {hasMembers?: boolean, open?: boolean, fences?: boolean, parent?: string}} Row */
+
+/** @type {Map<string, boolean>} */
 const expandedGroups = new Map(); // by group ID: whether the user expanded or collapsed it
 const maxExpandedRows = 40; // groups start expanded if the table has at most this many rows
 const rowsPerFrame = 20; // rows added per animation frame
@@ -25,6 +28,7 @@ let renderedRows = innerHeight / 30; // initially about one screenful
 let filter = "",
   focusedCell = ["", ""]; // the focused cell, as [resource ID, node name]
 
+/** @param {HTMLElement} root */
 export function show(root) {
   const summary = h("section", { class: "overview-summary", "aria-label": "Problems" }),
     description = h("span"),
@@ -70,10 +74,14 @@ export function show(root) {
   };
 }
 
-// describeCluster returns a sentence with the number of online nodes and started resources.
+/**
+ * describeCluster returns a sentence with the number of online nodes and started resources.
+ * @param {Snapshot} snapshot
+ */
 function describeCluster(snapshot) {
-  const { total, started, disabled } = snapshot.dashboard.resources,
+  const { total, started, disabled } = must(snapshot.dashboard).resources,
     { nodes } = snapshot.status;
+  /** @param {number} count @param {number} of @param {string} noun */
   const share = (count, of, noun) => `${count} of ${of} ${noun}${of === 1 ? "" : "s"}`;
   return [
     `${share(nodes.filter((n) => n.online).length, nodes.length, "node")} online`,
@@ -84,10 +92,13 @@ function describeCluster(snapshot) {
 
 const allClear = () => h("p", { class: "card all-clear" }, "Nothing needs attention.");
 
-// drawMaintenanceToggle shows the button that turns the cluster's maintenance mode on or off.
+/**
+ * drawMaintenanceToggle shows the button that turns the cluster's maintenance mode on or off.
+ * @param {HTMLElement} element
+ */
 async function drawMaintenanceToggle(element) {
   const { commandButton } = await import("./plan.js"),
-    enabled = live.snapshot.dashboard.maintenance;
+    enabled = must(live.snapshot.dashboard).maintenance;
   const label = enabled ? "Leave maintenance mode" : "Enter maintenance mode";
   const params = { cluster_properties: { "maintenance-mode": String(!enabled) } };
   renderIfChanged(element, enabled, () =>
@@ -98,6 +109,7 @@ async function drawMaintenanceToggle(element) {
 // Matrix is the table of resources by node. The arrow keys move the focus between its cells.
 class Matrix {
   constructor() {
+    this.pendingFrame = 0;
     this.search = h("input", {
       type: "search",
       value: filter,
@@ -132,13 +144,7 @@ class Matrix {
     this.element = h(
       "section",
       { class: "card matrix", "aria-label": "Resources" },
-      h(
-        "div",
-        { class: "row tools" },
-        h("h2", {}, "Resources"),
-        this.count,
-        this.search,
-      ),
+      h("div", { class: "row tools" }, h("h2", {}, "Resources"), this.count, this.search),
       this.nodes,
       this.table,
       h(
@@ -157,7 +163,7 @@ class Matrix {
       this.head,
       [null, ...nodes],
       (n) => n?.name ?? "",
-      (n) => (n ? h("th", { role: "columnheader", scope: "col" }) : this.head.firstChild),
+      (n) => (n ? h("th", { role: "columnheader", scope: "col" }) : this.head.cells[0]),
       (th, n) => n && updateNodeHeader(th, n),
     );
     syncChildren(
@@ -170,7 +176,7 @@ class Matrix {
     if (renderedRows < list.length && !this.pendingFrame)
       this.pendingFrame = requestAnimationFrame(() =>
         setTimeout(() => {
-          this.pendingFrame = null;
+          this.pendingFrame = 0;
           renderedRows += rowsPerFrame;
           this.draw();
         }),
@@ -201,26 +207,32 @@ class Matrix {
     this.setTabStop();
   }
 
-  // setTabStop makes one cell the table's only tab stop, because the table can have thousands of cells.
+  /**
+   * setTabStop makes one cell the table's only tab stop, because the table can have thousands of cells.
+   * @param {HTMLElement} [next]
+   */
   setTabStop(next) {
     const old = this.table.querySelector('[tabindex="0"]'),
-      row = this.body.childrenByKey.get(focusedCell[0]) ?? this.body.rows[0];
-    const cell = next ?? ((focusedCell[1] && row?.childrenByKey.get(focusedCell[1])) || row?.querySelector("a"));
+      row = childByKey(this.body, focusedCell[0]) ?? this.body.rows[0];
+    const cell = next ?? ((focusedCell[1] && row && childByKey(row, focusedCell[1])) || row?.querySelector("a"));
     if (old !== cell) {
-      old?.setAttribute("tabindex", -1);
-      cell?.setAttribute("tabindex", 0);
+      old?.setAttribute("tabindex", "-1");
+      cell?.setAttribute("tabindex", "0");
     }
   }
 
-  onFocus({ target }) {
+  /** @param {FocusEvent} event */
+  onFocus(event) {
+    const target = targetOf(event);
     if (!target.matches("td, th a")) return;
-    focusedCell = [target.closest("tr").dataset.id ?? "", target.dataset.node ?? ""];
+    focusedCell = [resourceOf(target), target.dataset.node ?? ""];
     this.setTabStop(target);
   }
 
+  /** @param {KeyboardEvent} event */
   onKeyDown(event) {
-    const cell = event.target.closest("td, th"),
-      row = cell.parentNode,
+    const cell = /** @type {HTMLTableCellElement} */ (targetOf(event).closest("td, th")),
+      row = rowOf(cell),
       table = [...this.table.rows];
     const [x, y] = [cell.cellIndex, table.indexOf(row)];
     const next = {
@@ -235,30 +247,42 @@ class Matrix {
       const target = table[next[1]]?.cells[next[0]];
       (target?.querySelector("a") ?? target)?.focus();
     } else if (event.key === "Enter" && cell.matches("td")) this.open(cell);
-    else if (event.key === " " && row.querySelector("[aria-expanded]")) this.toggleGroup(row.dataset.id);
+    else if (event.key === " " && row.querySelector("[aria-expanded]")) this.toggleGroup(resourceOf(row));
     else return;
     event.preventDefault();
   }
 
-  onClick({ target }) {
-    const cell = target.closest("td");
-    if (target.closest("[aria-expanded]")) this.toggleGroup(target.closest("tr").dataset.id);
+  /** @param {MouseEvent} event */
+  onClick(event) {
+    const target = targetOf(event),
+      cell = target.closest("td");
+    if (target.closest("[aria-expanded]")) this.toggleGroup(resourceOf(target));
     else if (cell) this.open(cell);
   }
 
+  /** @param {string} id */
   toggleGroup(id) {
-    expandedGroups.set(id, !this.body.childrenByKey.get(id).querySelector("[aria-expanded=true]"));
+    expandedGroups.set(id, !childByKey(this.body, id)?.querySelector("[aria-expanded=true]"));
     this.draw();
   }
 
-  // open shows the dialog for a cell.
+  /**
+   * open shows the dialog for a cell.
+   * @param {HTMLElement} cell
+   */
   async open(cell) {
     cell.focus();
     const { show } = await import("./cell.js");
     if (!document.querySelector("dialog[open]"))
-      show(cell.parentNode.dataset.id, cell.dataset.node, cell.parentNode.matches(".fences"));
+      show(resourceOf(cell), must(cell.dataset.node), rowOf(cell).matches(".fences"));
   }
 }
+
+/** @param {Element} element */
+const rowOf = (element) => must(element.closest("tr"));
+
+/** @param {Element} element @returns {string} the ID of the resource in whose row the element is, or "" */
+const resourceOf = (element) => rowOf(element).dataset.id ?? "";
 
 // Cells are cloned from these templates, which is about three times as fast as creating each one.
 const cellTemplate = h("td", { role: "gridcell", tabindex: -1 }),
@@ -269,25 +293,38 @@ const cellTemplate = h("td", { role: "gridcell", tabindex: -1 }),
     ]),
   );
 
+/** @param {api.StatusNode | null} node */
 function createCell(node) {
   if (!node) return h("th", { role: "rowheader", scope: "row" });
-  const td = cellTemplate.cloneNode();
+  const td = /** @type {HTMLTableCellElement} */ (cellTemplate.cloneNode());
   td.dataset.node = node.name;
   return td;
 }
 
-// updateCell shows the state of a resource on a node in td.
-function updateCell(td, { is, why } = { is: "may-not" }) {
-  if (td.is === is && td.why === why) return;
-  const state = stateTemplates[is].cloneNode(true);
-  if (td.is) state.classList.add("updated");
-  if (why) state.title = why;
-  td.replaceChildren(state);
-  Object.assign(td, { is, why });
+/** @type {WeakMap<HTMLElement, Cell>} */
+const shownCells = new WeakMap();
+
+/**
+ * updateCell shows the state of a resource on a node in td.
+ * @param {HTMLElement} td
+ * @param {Cell} [cell]
+ */
+function updateCell(td, cell = { state: "not-allowed" }) {
+  const shown = shownCells.get(td);
+  if (shown?.state === cell.state && shown.why === cell.why) return;
+  const label = /** @type {HTMLElement} */ (stateTemplates[cell.state].cloneNode(true));
+  if (shown) label.classList.add("updated");
+  if (cell.why) label.title = cell.why;
+  td.replaceChildren(label);
+  shownCells.set(td, cell);
 }
 
-// updateNodeHeader shows a node's name, its state unless it is online, and whether it is the DC. A remark such as
-// "(with active resources)" does not fit, and appears only in the tooltip.
+/**
+ * updateNodeHeader shows a node's name, its state unless it is online, and whether it is the DC. A remark such as
+ * "(with active resources)" does not fit, and appears only in the tooltip.
+ * @param {HTMLElement} element
+ * @param {api.StatusNode} n
+ */
 const updateNodeHeader = (element, n) => {
   const isDC = n.name === live.snapshot.status.summary.dc;
   renderIfChanged(element, n.state + isDC, () =>
@@ -299,12 +336,17 @@ const updateNodeHeader = (element, n) => {
         shortNodeName(n.name),
       ),
       n.state !== "online" &&
-        h("span", { class: "state", "data-state": nodeState(n), title: n.state }, capitalize(n.state.replace(/ \(.*/, ""))),
+        h(
+          "span",
+          { class: "state", "data-state": nodeState(n), title: n.state },
+          capitalize(n.state.replace(/ \(.*/, "")),
+        ),
       isDC && h("abbr", { title: "Designated Controller: the node that schedules all resources" }, "DC"),
     ),
   );
 };
 
+/** @param {Row} r @param {Cells} cells */
 function rowHeader(r, cells) {
   const flag = [
     r.disabled && "disabled",
@@ -319,7 +361,7 @@ function rowHeader(r, cells) {
     h(
       "div",
       { class: "name" },
-      r.children &&
+      r.hasMembers &&
         h("button", { class: "expander", tabindex: -1, "aria-expanded": r.open, "aria-label": `Members of ${r.id}` }),
       h("a", { href: screenURL("resource", r.id), tabindex: -1 }, r.id),
       h("span", { class: "muted small agent-type" }, r.agent?.split(":").pop() ?? r.kind),
@@ -329,10 +371,16 @@ function rowHeader(r, cells) {
   );
 }
 
-// visibleRows returns the rows that match the filter. Members follow their expanded group, and fence devices are last.
+/**
+ * visibleRows returns the rows that match the filter. Members follow their expanded group, and fence devices are last.
+ * @param {api.StatusResource[]} resources
+ * @param {Snapshot["grid"]} grid
+ */
 function visibleRows(resources, grid) {
-  const terms = filter.toLowerCase().split(/\s+/).filter(Boolean),
-    isFenceDevice = (r) => Boolean(r.agent?.startsWith("stonith:"));
+  const terms = filter.toLowerCase().split(/\s+/).filter(Boolean);
+  /** @param {api.StatusResource} r */
+  const isFenceDevice = (r) => Boolean(r.agent?.startsWith("stonith:"));
+  /** @param {api.StatusResource} r */
   const matches = (r) => {
     const text = [
       r.id,
@@ -346,22 +394,23 @@ function visibleRows(resources, grid) {
       .toLowerCase();
     return terms.every((w) => text.includes(w));
   };
-  const out = [],
-    expandByDefault = Object.keys(grid).length <= maxExpandedRows;
-  for (const r of [...resources].sort((a, b) => isFenceDevice(a) - isFenceDevice(b))) {
+  /** @type {Row[]} */
+  const out = [];
+  const expandByDefault = Object.keys(grid).length <= maxExpandedRows;
+  for (const r of [...resources].sort((a, b) => Number(isFenceDevice(a)) - Number(isFenceDevice(b)))) {
     const members = (r.children ?? []).filter((c) => c.id in grid),
       found = members.filter(matches);
     if (!matches(r) && found.length === 0) continue;
     const open = terms.length > 0 ? found.length > 0 : (expandedGroups.get(r.id) ?? expandByDefault);
-    out.push({ ...r, children: members.length > 0, open, fences: isFenceDevice(r) });
-    if (open) out.push(...(terms.length > 0 ? found : members).map((c) => ({ ...c, children: false, parent: r.id })));
+    out.push({ ...r, hasMembers: members.length > 0, open, fences: isFenceDevice(r) });
+    if (open) out.push(...(terms.length > 0 ? found : members).map((c) => ({ ...c, parent: r.id })));
   }
   return out;
 }
 
 addEventListener("keydown", (event) => {
-  const search = document.querySelector(".matrix input");
-  if (event.key !== "/" || !search || event.target.matches("input, textarea, select")) return;
+  const [search] = findAll(document, ".matrix input");
+  if (event.key !== "/" || !search || targetOf(event).matches("input, textarea, select")) return;
   event.preventDefault();
   search.focus();
 });

@@ -5,15 +5,8 @@ import { hasPermission } from "./live.js";
 import { commandButton } from "./plan.js";
 
 /**
- * @typedef {object} Action a fix that the server has tried on a copy of the CIB
- * @property {string} label
- * @property {string} command
- * @property {object} params
- */
-
-/**
  * actionButton returns a button that previews an action, or null if the user may not run it.
- * @param {Action} action
+ * @param {api.Action} action
  * @returns {HTMLElement | null}
  */
 export const actionButton = ({ label, command, params }) => commandButton(label, command, params);
@@ -21,7 +14,7 @@ export const actionButton = ({ label, command, params }) => commandButton(label,
 /**
  * fixView returns the button for an action. Without an action that the user may run, it returns the text of the fix.
  * @param {string} text
- * @param {Action} [action]
- * @returns {HTMLElement}
+ * @param {api.Action} [action]
+ * @returns {HTMLElement | null}
  */
 export const fixView = (text, action) => (action && hasPermission("write") ? actionButton(action) : remedy(text));

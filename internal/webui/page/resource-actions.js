@@ -1,6 +1,6 @@
 // The actions of the resource screen. Frequent actions are buttons, and the others are listed under "More".
 
-import { h } from "./dom.js";
+import { h, hasItems } from "./dom.js";
 import { live, hasPermission } from "./live.js";
 import { editDialog } from "./edit.js";
 import { formButton } from "./form.js";
@@ -8,7 +8,12 @@ import { commandButton, moveTargets, simulateFailureButton } from "./plan.js";
 import { choiceDialog, stateLabels } from "./components.js";
 import { actionMenu, openButton } from "./resource-forms.js";
 
-// actionButtons returns the actions for a resource. r is its status, which is missing until the cluster has probed it.
+/**
+ * actionButtons returns the actions for a resource. r is its status, which is missing until the cluster has probed it.
+ * @param {api.ConfigResource} definition
+ * @param {api.StatusResource | undefined} r
+ * @param {api.Config} config
+ */
 export function actionButtons(definition, r, config) {
   const { id } = definition,
     edit = openButton("Edit ...", () => editDialog(id));
@@ -20,7 +25,7 @@ export function actionButtons(definition, r, config) {
       commandButton("Clean up", "stonith.cleanup", { stonith_id: id }),
       edit,
     ];
-  const isActive = r?.nodes?.length > 0;
+  const isActive = hasItems(r?.nodes);
   return [
     r?.disabled
       ? commandButton("Enable", "resource.enable", { resource_or_tag_ids: [id] }, { class: "primary" })
@@ -35,9 +40,17 @@ export function actionButtons(definition, r, config) {
       }),
     isActive && commandButton("Restart", "resource.restart", { resource_id: id }),
     definition.promotable && switchoverButton(id),
-    isActive && definition.kind !== "clone" && moveTargets(id).length > 0 && openButton("Move ...", () => moveDialog(id)),
+    isActive &&
+      definition.kind !== "clone" &&
+      moveTargets(id).length > 0 &&
+      openButton("Move ...", () => moveDialog(id)),
     config.constraints.some((c) => c.from_move && c.resources.includes(id)) &&
-      commandButton("Clear", "resource.unmove_unban", { resource_id: id }, { title: `Clear the bans and moves of ${id}` }),
+      commandButton(
+        "Clear",
+        "resource.unmove_unban",
+        { resource_id: id },
+        { title: `Clear the bans and moves of ${id}` },
+      ),
     commandButton("Clean up", "resource.cleanup", { resource_id: id }),
     edit,
     hasPermission("write")
@@ -46,6 +59,12 @@ export function actionButtons(definition, r, config) {
   ];
 }
 
+/**
+ * @param {api.ConfigResource} definition
+ * @param {api.StatusResource | undefined} r
+ * @param {api.Config} config
+ * @returns {MenuItem[]}
+ */
 const rareActions = (definition, r, config) => {
   const { id } = definition;
   return [
@@ -68,9 +87,12 @@ const rareActions = (definition, r, config) => {
         }),
       "The cluster no longer starts, stops or recovers it.",
     ],
-    [commandButton("Refresh", "resource.refresh", { resource_id: id }), "Delete its operation history and probe it on all nodes."],
+    [
+      commandButton("Refresh", "resource.refresh", { resource_id: id }),
+      "Delete its operation history and probe it on all nodes.",
+    ],
     ...structureActions(definition, config),
-    ...(r?.nodes ?? []).slice(0, 2).map((node) => [simulateFailureButton(node), "Show what would happen, without affecting the cluster."]),
+    ...(r?.nodes ?? []).slice(0, 2).map(simulationItem),
     [
       commandButton("Delete", "resource.delete", { resource_id: id }, { title: `Delete ${id}`, class: "danger" }),
       "Stop it, and remove it with its constraints.",
@@ -78,16 +100,28 @@ const rareActions = (definition, r, config) => {
   ];
 };
 
-// structureActions returns the actions that put a resource into a group or a clone, or take it out.
+/** @param {string} node @returns {MenuItem} */
+const simulationItem = (node) => [
+  simulateFailureButton(node),
+  "Show what would happen, without affecting the cluster.",
+];
+
+/**
+ * structureActions returns the actions that put a resource into a group or a clone, or take it out.
+ * @param {api.ConfigResource} resource
+ * @param {api.Config} config
+ * @returns {MenuItem[]}
+ */
 function structureActions({ id, kind, parent }, config) {
   const parentKind = config.resources.find((r) => r.id === parent)?.kind,
     cloneable = !parent && (kind === "primitive" || kind === "group");
+  /** @param {string} label @param {string} title @param {Record<string, string>} preset @param {string[]} show */
   const cloneButton = (label, title, preset, show) =>
     formButton(label, "resource.clone", {
       title,
       fixed: { resource_id: id },
       fields: [{ name: "clone_meta_options", show }],
-      build: (p) => ["resource.clone", { ...p, clone_meta_options: { ...p.clone_meta_options, ...preset } }],
+      build: (p) => ["resource.clone", { ...p, clone_meta_options: Object.assign({}, p.clone_meta_options, preset) }],
     });
   return [
     [
@@ -101,7 +135,8 @@ function structureActions({ id, kind, parent }, config) {
       "Members of a group run on the same node and start in order.",
     ],
     [
-      kind === "group" && commandButton("Ungroup", "resource.group_remove", { group_id: id }, { title: `Ungroup ${id}` }),
+      kind === "group" &&
+        commandButton("Ungroup", "resource.group_remove", { group_id: id }, { title: `Ungroup ${id}` }),
       "Remove the group and keep its members.",
     ],
     [
@@ -110,7 +145,11 @@ function structureActions({ id, kind, parent }, config) {
     ],
     [
       cloneable &&
-        cloneButton("Make promotable ...", `Make ${id} promotable`, { promotable: "true" }, ["clone-max", "promoted-max", "notify"]),
+        cloneButton("Make promotable ...", `Make ${id} promotable`, { promotable: "true" }, [
+          "clone-max",
+          "promoted-max",
+          "notify",
+        ]),
       "Run an instance on each node, and promote one of them.",
     ],
     [
@@ -121,12 +160,16 @@ function structureActions({ id, kind, parent }, config) {
   ];
 }
 
-// switchoverButton returns the button that promotes another instance, or null if there is none. The move's constraint
-// is temporary. With one candidate, the button opens the plan directly.
+/**
+ * switchoverButton returns the button that promotes another instance, or null if there is none. The move's constraint
+ * is temporary. With one candidate, the button opens the plan directly.
+ * @param {string} id
+ */
 function switchoverButton(id) {
   const cells = Object.entries(live.snapshot.grid[id] ?? {}),
-    candidates = cells.filter(([, cell]) => cell.is === "unpromoted").map(([node]) => node);
-  if (candidates.length === 0 || !cells.some(([, cell]) => cell.is === "promoted")) return null;
+    candidates = cells.filter(([, cell]) => cell.state === "unpromoted").map(([node]) => node);
+  if (candidates.length === 0 || !cells.some(([, cell]) => cell.state === "promoted")) return null;
+  /** @param {string} node */
   const promote = (node) =>
     commandButton(
       `Switch over to ${node}`,
@@ -144,16 +187,23 @@ function switchoverButton(id) {
       );
 }
 
-// moveDialog lists the nodes, each with a Move button or the reason why the resource cannot run there.
+/**
+ * moveDialog lists the nodes, each with a Move button or the reason why the resource cannot run there.
+ * @param {string} id
+ */
 function moveDialog(id) {
   const targets = moveTargets(id);
   choiceDialog(
     `Move ${id}`,
-    h("p", { class: "muted" }, "A move can take colocated resources along. The plan shows which, and whether the move is possible."),
+    h(
+      "p",
+      { class: "muted" },
+      "A move can take colocated resources along. The plan shows which, and whether the move is possible.",
+    ),
     h(
       "ul",
       { class: "list move-targets" },
-      Object.entries(live.snapshot.grid[id]).map(([node, { is, why }]) =>
+      Object.entries(live.snapshot.grid[id]).map(([node, { state, why }]) =>
         h(
           "li",
           {},
@@ -161,7 +211,7 @@ function moveDialog(id) {
           h(
             "span",
             {},
-            h("span", { class: "state", "data-state": is }, stateLabels[is]),
+            h("span", { class: "state", "data-state": state }, stateLabels[state]),
             why && h("span", { class: "muted" }, ": ", why),
           ),
           targets.includes(node) &&

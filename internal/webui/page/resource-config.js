@@ -10,10 +10,20 @@ import { actionTable, card, metaControl, named, openButton, resourceLink } from 
 
 const none = () => h("p", { class: "muted" }, "None");
 
-// membersCard lists the resources in a group, clone or bundle. It returns false for a primitive.
+/**
+ * membersCard lists the resources in a group, clone or bundle. It returns false for a primitive.
+ * @param {api.ConfigResource} resource
+ * @param {api.Config} config
+ */
 export function membersCard({ id, kind }, config) {
   const members = config.resources.filter((r) => r.parent === id),
     isGroup = kind === "group";
+  /**
+   * @param {string} label
+   * @param {string} member
+   * @param {api.ConfigResource | undefined} neighbor
+   * @param {boolean} after
+   */
   const moveButton = (label, member, neighbor, after) =>
     neighbor &&
     named(
@@ -25,6 +35,7 @@ export function membersCard({ id, kind }, config) {
       ),
       `${label}: ${member}`,
     );
+  /** @param {api.ConfigResource} resource @param {number} n */
   const buttons = ({ id: member }, n) => [
     moveButton("Up", member, members[n - 1], false),
     moveButton("Down", member, members[n + 1], true),
@@ -47,7 +58,10 @@ export function membersCard({ id, kind }, config) {
           title: `Add members to ${id}`,
           fixed: { group_id: id },
           fields: [
-            { name: "resource_id_list", choices: (current) => groupCandidates(current).filter((r) => !members.some((m) => m.id === r)) },
+            {
+              name: "resource_id_list",
+              choices: (current) => groupCandidates(current).filter((r) => !members.some((m) => m.id === r)),
+            },
             { name: "adjacent_resource_id", label: "Insert before", choices: members.map((m) => m.id) },
           ],
         }),
@@ -63,7 +77,10 @@ export function membersCard({ id, kind }, config) {
   );
 }
 
-// groupCandidates returns the resources that can be put into a group.
+/**
+ * groupCandidates returns the resources that can be put into a group.
+ * @param {api.Config} config
+ */
 export function groupCandidates(config) {
   const groups = new Set(config.resources.filter((r) => r.kind === "group").map((r) => r.id));
   return config.resources
@@ -71,9 +88,16 @@ export function groupCandidates(config) {
     .map((r) => r.id);
 }
 
+/** @param {api.ConfigResource} resource */
 export const parametersCard = ({ id, agent, parameters }) =>
-  agent && card("Parameters", openButton("Change parameters ...", () => editDialog(id)), valueList(parameters));
+  agent &&
+  card(
+    "Parameters",
+    openButton("Change parameters ...", () => editDialog(id)),
+    valueList(parameters),
+  );
 
+/** @param {api.ConfigResource} resource */
 export const metaCard = ({ id, kind, fences, meta }) =>
   card(
     kind === "clone" ? "Clone options and meta attributes" : "Meta attributes",
@@ -83,12 +107,15 @@ export const metaCard = ({ id, kind, fences, meta }) =>
       fixed: { resource_id: id },
       fields: [{ name: "meta_attributes", control: (_, { tables }) => metaControl(tables, kind, meta) }],
       build: ({ meta_attributes }) =>
-        fences ? ["stonith.update", { stonith_id: id, meta_attributes }] : ["resource.meta", { resource_id: id, meta_attributes }],
+        fences
+          ? ["stonith.update", { stonith_id: id, meta_attributes }]
+          : ["resource.meta", { resource_id: id, meta_attributes }],
     }),
     valueList(meta),
     h("p", null, h("a", { href: "#/settings/defaults" }, "Resource and operation defaults")),
   );
 
+/** @param {api.ConfigResource} resource */
 export const utilizationCard = ({ id, agent, fences, utilization }) =>
   agent &&
   !fences &&
@@ -103,32 +130,42 @@ export const utilizationCard = ({ id, agent, fences, utilization }) =>
     valueList(utilization),
   );
 
+/** @param {api.ConfigResource} resource */
 export function operationsCard({ id, agent, fences, operations = [] }) {
   if (!agent) return false;
   const show = ["name", "interval", "timeout", "role", "on-fail"],
     columns = ["interval", "timeout"];
+  /** @param {api.ConfigOperation} o */
   const row = (o) => {
-    const label = [o.name, ...o.options.filter((v) => v.name === "interval").map((v) => v.value)].join(" ");
+    const options = o.options ?? [];
+    const label = [o.name, ...options.filter((v) => v.name === "interval").map((v) => v.value)].join(" ");
     return [
       [
         o.name,
         h(
           "div",
           { class: "muted small" },
-          o.options.map((v) => !columns.includes(v.name) && `${v.name}=${v.secret ? "••••••" : v.value} `),
+          options.map((v) => !columns.includes(v.name) && `${v.name}=${v.secret ? "••••••" : (v.value ?? "")} `),
         ),
       ],
-      ...columns.map((name) => o.options.find((v) => v.name === name)?.value ?? "default"),
+      ...columns.map((name) => options.find((v) => v.name === name)?.value ?? "default"),
       [
         formButton("Change ...", "resource.update_operation", {
           title: `Change operation ${o.id}`,
           name: `Change ${label} ...`,
           fixed: { resource_id: id, operation_id: o.id },
-          fields: [{ name: "operation", show, value: [{ name: "name", value: o.name }, ...o.options] }],
-          build: fences ? ({ operation }) => ["stonith.update_operation", { stonith_id: id, operation_id: o.id, operation }] : null,
+          fields: [{ name: "operation", show, value: [{ name: "name", value: o.name }, ...options] }],
+          build: fences
+            ? ({ operation }) => ["stonith.update_operation", { stonith_id: id, operation_id: o.id, operation }]
+            : null,
         }),
         named(
-          commandButton("Remove", "resource.remove_operation", { operation_id: o.id }, { title: `Remove operation ${o.id}` }),
+          commandButton(
+            "Remove",
+            "resource.remove_operation",
+            { operation_id: o.id },
+            { title: `Remove operation ${o.id}` },
+          ),
           `Remove ${label}`,
         ),
       ],
@@ -142,13 +179,16 @@ export function operationsCard({ id, agent, fences, operations = [] }) {
       fields: [{ name: "operation", show, value: { name: "monitor" } }],
       build: fences ? ({ operation }) => ["stonith.add_operation", { stonith_id: id, operation }] : null,
     }),
-    operations.length === 0 ? none() : actionTable("Operations", ["Action", "Interval", "Timeout"], operations.map(row)),
+    operations.length === 0
+      ? none()
+      : actionTable("Operations", ["Action", "Interval", "Timeout"], operations.map(row)),
   );
 }
 
+/** @param {api.ConfigResource} resource @param {api.Config} config */
 export function constraintsCard({ id }, config) {
   const constraints = config.constraints.filter((c) => c.resources.includes(id)),
-    tags = Object.keys(config.tags ?? {}).filter((tag) => config.tags[tag].includes(id));
+    tags = Object.keys(config.tags ?? {}).filter((tag) => config.tags?.[tag].includes(id));
   return card(
     "Constraints",
     addConstraintButton(id),

@@ -1,32 +1,50 @@
 // The screen for one resource: where it is running and why, its configuration, and the available actions.
 
-import { h, setChildren } from "./dom.js";
+import { h, hasItems, setChildren } from "./dom.js";
 import { get } from "./api.js";
-import { live, fetchHistory } from "./live.js";
+import { fetchHistory, isGroup, live } from "./live.js";
 import { adaptMessages } from "./wording.js";
 import { fixView } from "./remedies.js";
 import { failureCard } from "./failures.js";
 import { timelineChart } from "./timeline.js";
 import { commandButton } from "./plan.js";
-import { problemList, renderIfChanged, recentEvents, screenURL, valueList, placement } from "./components.js";
+import { findResource, renderIfChanged, recentEvents, screenURL, valueList, placement } from "./components.js";
+import { problemList } from "./problems.js";
 import { actionButtons } from "./resource-actions.js";
-import { constraintsCard, membersCard, metaCard, operationsCard, parametersCard, utilizationCard } from "./resource-config.js";
+import {
+  constraintsCard,
+  membersCard,
+  metaCard,
+  operationsCard,
+  parametersCard,
+  utilizationCard,
+} from "./resource-config.js";
 import { card } from "./resource-forms.js";
 
 // tabs maps the value of the URL parameter "tab" to a label, and to a function that returns the tab's cards. The Status
 // tab shows its cards next to the placement and the events.
+/** @type {Record<string, [label: string, cards: (definition: api.ConfigResource, config: api.Config) => Child]>} */
 const tabs = {
-  status: ["Status", (d, config) => [membersCard(d, config), d.agent && card("Parameters", null, valueList(d.parameters))]],
+  status: [
+    "Status",
+    (d, config) => [membersCard(d, config), d.agent && card("Parameters", null, valueList(d.parameters))],
+  ],
   configuration: [
     "Configuration",
     (d) =>
       d.agent
-        ? h("div", { class: "columns" }, h("div", {}, parametersCard(d), operationsCard(d)), h("div", {}, metaCard(d), utilizationCard(d)))
+        ? h(
+            "div",
+            { class: "columns" },
+            h("div", {}, parametersCard(d), operationsCard(d)),
+            h("div", {}, metaCard(d), utilizationCard(d)),
+          )
         : metaCard(d),
   ],
   constraints: ["Constraints", constraintsCard],
 };
 
+/** @param {string} id @param {string} current */
 const tabLinks = (id, current) =>
   h(
     "nav",
@@ -34,17 +52,28 @@ const tabLinks = (id, current) =>
     Object.entries(tabs).map(([tab, [label]]) =>
       h(
         "a",
-        { href: screenURL("resource", id) + (tab === "status" ? "" : "?tab=" + tab), "aria-current": tab === current ? "page" : null },
+        {
+          href: screenURL("resource", id) + (tab === "status" ? "" : "?tab=" + tab),
+          "aria-current": tab === current ? "page" : null,
+        },
         label,
       ),
     ),
   );
 
-export const title = ({ id }) => id;
+/** @param {RouteParams} params */
+export const title = ({ id = "" }) => id;
 
-// show displays the resource while it exists. The resource can be deleted, and restored by an undo, at any time.
-export async function show(root, { id, tab }) {
-  let existed, cleanup;
+/**
+ * show displays the resource while it exists. The resource can be deleted, and restored by an undo, at any time.
+ * @param {HTMLElement} root
+ * @param {RouteParams} params
+ */
+export async function show(root, { id = "", tab = "" }) {
+  /** @type {boolean | undefined} */
+  let existed;
+  /** @type {Stop | void} */
+  let cleanup;
   const checkExistence = async () => {
     const exists = (await live.config()).resources.some((r) => r.id === id);
     if (exists === existed) return;
@@ -60,6 +89,7 @@ export async function show(root, { id, tab }) {
   };
 }
 
+/** @param {HTMLElement} root @param {string} id @param {string} tab */
 async function showResource(root, id, tab) {
   const events = tab === "status" && recentEvents({ resource: id }),
     timeline = events && timelineChart({ resource: id }),
@@ -76,7 +106,7 @@ async function showResource(root, id, tab) {
       definition = config.resources.find((r) => r.id === id);
     if (!definition) return;
     // A resource inside a clone or bundle has no row of its own.
-    const cells = grid[id] ?? Object.fromEntries((r?.nodes ?? []).map((node) => [node, { is: "runs" }]));
+    const cells = grid[id] ?? Object.fromEntries((r?.nodes ?? []).map((node) => [node, { state: "started" }]));
     renderIfChanged(head, [definition, cells, r], () =>
       setChildren(
         head,
@@ -85,13 +115,17 @@ async function showResource(root, id, tab) {
         h(
           "p",
           { class: "muted" },
-          [definition.agent ?? (definition.promotable ? "promotable clone" : definition.kind), definition.description].filter(Boolean).join(" · "),
+          [definition.agent ?? (definition.promotable ? "promotable clone" : definition.kind), definition.description]
+            .filter(Boolean)
+            .join(" · "),
         ),
         h(
           "p",
           { class: "row" },
           placement(cells),
-          [r?.disabled && "Disabled", r && !r.managed && "Unmanaged", r?.blocked && "Blocked"].map((flag) => flag && h("span", { class: "badge" }, flag)),
+          [r?.disabled && "Disabled", r && !r.managed && "Unmanaged", r?.blocked && "Blocked"].map(
+            (flag) => flag && h("span", { class: "badge" }, flag),
+          ),
         ),
       ),
     );
@@ -106,7 +140,7 @@ async function showResource(root, id, tab) {
   };
   const explain = async () => {
     if (tab !== "status") return;
-    const why = adaptMessages(await get("why/" + encodeURIComponent(id)));
+    const why = adaptMessages(await get("why/{id}", { id }));
     renderIfChanged(explanation, why, () =>
       setChildren(
         explanation,
@@ -115,10 +149,11 @@ async function showResource(root, id, tab) {
       ),
     );
   };
+  /** @type {Timer} */
   let timer;
   const scheduleExplain = () =>
     (timer ??= setTimeout(() => {
-      timer = null;
+      timer = undefined;
       explain().catch(() => {});
     }, 500));
   await draw();
@@ -128,7 +163,7 @@ async function showResource(root, id, tab) {
     problemArea,
     failures.element,
     tabLinks(id, tab),
-    events
+    events && timeline
       ? h(
           "div",
           { class: "columns" },
@@ -149,15 +184,13 @@ async function showResource(root, id, tab) {
   };
 }
 
-function findResource(list, id) {
-  for (const r of list ?? []) {
-    const found = r.id === id ? r : findResource(r.children, id);
-    if (found) return found;
-  }
-}
-
-// causeChain renders one resource in a chain of causes, with the resources that it depends on nested below it.
-// shownID is the resource of the screen, whose exit reasons are already in the card of failed operations.
+/**
+ * causeChain renders one resource in a chain of causes, with the resources that it depends on nested below it.
+ * shownID is the resource of the screen, whose exit reasons are already in the card of failed operations.
+ * @param {api.Chain} r
+ * @param {string} shownID
+ * @returns {HTMLElement}
+ */
 const causeChain = (r, shownID) =>
   h(
     "li",
@@ -166,7 +199,7 @@ const causeChain = (r, shownID) =>
     " ",
     r.state,
     r.plans?.map((p) => h("p", { class: "warn" }, p)),
-    r.causes?.length > 0 &&
+    hasItems(r.causes) &&
       h(
         "ul",
         {},
@@ -177,23 +210,31 @@ const causeChain = (r, shownID) =>
             c.node && [h("b", {}, c.node), ": "],
             r.resource === shownID ? withoutExitReason(c.text, shownID) : c.text,
             c.undo && h("div", {}, fixView(c.undo, c.action)),
-            c.from?.length > 0 && h("ul", {}, c.from.map((other) => causeChain(other, shownID))),
+            hasItems(c.from) &&
+              h(
+                "ul",
+                {},
+                c.from.map((other) => causeChain(other, shownID)),
+              ),
           ),
         ),
       ),
   );
 
+/** @param {string} text @param {string} id */
 const withoutExitReason = (text, id) =>
   (live.snapshot.status.failures ?? [])
     .filter((f) => f.resource === id && f.reason)
     .reduce((rest, f) => rest.replace(": " + f.reason, ""), text);
 
-// showMissing reports that a resource does not exist, and links to the last change that affected it.
+/**
+ * showMissing reports that a resource does not exist, and links to the last change that affected it.
+ * @param {HTMLElement} root
+ * @param {string} id
+ */
 async function showMissing(root, id) {
-  const { all } = await fetchHistory({ since: "1970-01-01", resource: id, kind: "change", last: 1 }).catch(() => ({
-    all: [],
-  }));
-  const last = all.find((s) => s.id);
+  const history = await fetchHistory({ since: "1970-01-01", resource: id, kind: "change", last: 1 }).catch(() => null);
+  const last = history?.all.find(isGroup);
   setChildren(
     root,
     h(

@@ -11,7 +11,7 @@ import { section, table } from "./sections.js";
  * @property {string} type the agent, or the kind of a resource that has none
  * @property {string} [parent] the group or clone that contains the resource
  * @property {string[]} flags
- * @property {Record<string, {is: string}>} cells
+ * @property {Cells} cells
  */
 
 /** @returns {string} */
@@ -23,11 +23,18 @@ export const title = () => "Resources";
  */
 export async function show(root) {
   const lists = h("div", { class: "stack" });
-  const search = h("input", { type: "search", placeholder: "Filter", "aria-label": "Filter by name or agent", oninput: () => update() });
+  const search = h("input", {
+    type: "search",
+    placeholder: "Filter",
+    "aria-label": "Filter by name or agent",
+    oninput: () => update(),
+  });
   const draw = async () => {
     const { resources } = await live.config(),
       terms = search.value.toLowerCase().split(/\s+/);
-    const matches = (row) => terms.every((term) => [row.id, row.type, row.parent].join(" ").toLowerCase().includes(term));
+    /** @param {Row} row */
+    const matches = (row) =>
+      terms.every((term) => [row.id, row.type, row.parent].join(" ").toLowerCase().includes(term));
     const [services, devices] = [false, true].map((fences) => rowsOf(resources, fences).filter(matches));
     renderIfChanged(lists, [services, devices], () =>
       setChildren(
@@ -35,7 +42,11 @@ export async function show(root) {
         services.length > 0 && resourceTable("Services", services),
         devices.length > 0 && resourceTable("Fence devices", devices),
         services.length + devices.length === 0 &&
-          h("div", { class: "card" }, emptyState(resources.length > 0 ? "No resource matches the filter" : "No resources")),
+          h(
+            "div",
+            { class: "card" },
+            emptyState(resources.length > 0 ? "No resource matches the filter" : "No resources"),
+          ),
       ),
     );
   };
@@ -48,15 +59,16 @@ export async function show(root) {
 
 /**
  * rowsOf returns a row for each fence device, or for each other resource. A clone shares a row with its primitive.
- * @param {object[]} resources the resources of the configuration
+ * @param {api.ConfigResource[]} resources the resources of the configuration
  * @param {boolean} fences
  * @returns {Row[]}
  */
 function rowsOf(resources, fences) {
-  const { grid, status } = live.snapshot,
-    flatten = (list) => list.flatMap((r) => [r, ...flatten(r.children ?? [])]),
-    states = new Map(flatten(status.resources).map((r) => [r.id, r])),
-    children = Map.groupBy(resources, (r) => r.parent);
+  const { grid, status } = live.snapshot;
+  /** @param {api.StatusResource[]} list @returns {api.StatusResource[]} */
+  const withMembers = (list) => list.flatMap((r) => [r, ...withMembers(r.children ?? [])]);
+  const states = new Map(withMembers(status.resources).map((r) => [r.id, r]));
+  const children = Map.groupBy(resources, (r) => r.parent);
   return resources
     .filter((r) => r.id in grid && Boolean(r.fences) === fences)
     .map(({ id, kind, agent, parent, promotable }) => {
@@ -66,7 +78,11 @@ function rowsOf(resources, fences) {
         id,
         parent,
         type: agent ?? [promotable ? "promotable clone" : kind, inner].filter(Boolean).join(" of "),
-        flags: [state?.disabled && "Disabled", state?.blocked && "Blocked", state?.managed === false && "Unmanaged"].filter(Boolean),
+        flags: [
+          state?.disabled && "Disabled",
+          state?.blocked && "Blocked",
+          state?.managed === false && "Unmanaged",
+        ].filter((flag) => typeof flag === "string"),
         cells: grid[id],
       };
     });
@@ -74,10 +90,16 @@ function rowsOf(resources, fences) {
 
 /** @param {string} heading @param {Row[]} rows @returns {HTMLElement} */
 function resourceTable(heading, rows) {
+  /** @param {Row} row */
   const cells = ({ id, type, parent, flags, cells }) => [
     [h("a", { href: screenURL("resource", id) }, id), parent && h("div", { class: "small muted" }, `in ${parent}`)],
     h("span", { class: "muted" }, type),
-    h("div", { class: "row" }, placement(cells), flags.map((flag) => h("span", { class: "badge" }, flag))),
+    h(
+      "div",
+      { class: "row" },
+      placement(cells),
+      flags.map((flag) => h("span", { class: "badge" }, flag)),
+    ),
     null,
   ];
   return section(heading, null, null, table(heading, ["Resource", "Type", "State"], rows.map(cells)));

@@ -9,9 +9,13 @@ import { drawConfig, rowButton, section, table } from "./sections.js";
 
 const permission = "grant";
 
-// Changing ACLs needs the write permission in addition to grant.
+/**
+ * Changing ACLs needs the write permission in addition to grant.
+ * @param {Child} buttons
+ */
 const ifEditable = (buttons) => hasPermission("write") && buttons;
 
+/** @param {HTMLElement} root */
 export const show = (root) =>
   drawConfig(
     root,
@@ -26,6 +30,7 @@ export const show = (root) =>
     ],
   );
 
+/** @param {boolean} enabled @param {api.ConfigACLTarget[]} targets */
 function enableCard(enabled, targets) {
   const exempt = ["root", "hacluster"].includes(live.session.user);
   return section(
@@ -55,7 +60,10 @@ function enableCard(enabled, targets) {
   );
 }
 
-// permissionFields returns the fields for one permission. withPermission turns their values into the API's list.
+/**
+ * permissionFields returns the fields for one permission. withPermission turns their values into the API's list.
+ * @returns {FieldSpec[]}
+ */
 const permissionFields = () => [
   { name: "_access", label: "Access", required: true, value: "read", choices: ["read", "write", "deny"] },
   {
@@ -76,12 +84,15 @@ const permissionFields = () => [
   },
 ];
 
+/** @param {string} command @returns {(params: Params) => Command} */
 const withPermission = (command) => (params) => [
   command,
   { ...params, permission_info_list: [[params._access, params._scope_type, params._scope]] },
 ];
 
+/** @param {api.ConfigACLRole[]} roles */
 function rolesCard(roles) {
+  /** @param {api.ConfigACLRole} role */
   const row = ({ id, description, permissions = [] }) => [
     [id, description && h("div", { class: "small muted" }, description)],
     entryList(permissions.map(permissionEntry)),
@@ -111,6 +122,7 @@ function rolesCard(roles) {
   );
 }
 
+/** @param {Child[]} entries */
 const entryList = (entries) =>
   entries.length === 0
     ? h("span", { class: "muted" }, "None")
@@ -120,10 +132,11 @@ const entryList = (entries) =>
         entries.map((entry) => h("li", { class: "row" }, entry)),
       );
 
+/** @param {api.ConfigACLPermission} entry */
 function permissionEntry({ id, kind, scope = [] }) {
   const text = scope.map((v) => (v.name === "xpath" ? v.value : `${v.name.replace("reference", "id")} ${v.value}`));
   return [
-    h("span", { class: "badge", "data-tone": { deny: "bad", write: "info" }[kind] }, kind),
+    h("span", { class: "badge", "data-tone": { deny: "bad", write: "info", read: null }[kind] }, kind),
     h("code", null, text.join(", ")),
     ifEditable(
       rowButton(
@@ -155,7 +168,9 @@ const targetCommands = {
   },
 };
 
+/** @param {api.ConfigACLTarget[]} targets @param {string[]} roleIDs */
 function targetsCard(targets, roleIDs) {
+  /** @param {[string, {create: string, key: string}]} entry */
   const addButton = ([kind, { create, key }]) =>
     formButton(`Add ${kind} ...`, create, { permission, fields: [key, { name: "role_list", choices: roleIDs }] });
   return section(
@@ -172,9 +187,11 @@ function targetsCard(targets, roleIDs) {
   );
 }
 
+/** @param {api.ConfigACLTarget} target @param {string[]} roleIDs */
 function targetRow({ id, name, kind, roles }, roleIDs) {
   const { key, remove, assign, unassign } = targetCommands[kind],
     unassigned = roleIDs.filter((role) => !roles.includes(role));
+  /** @param {string} role */
   const roleEntry = (role) => [
     role,
     ifEditable(

@@ -5,6 +5,7 @@ import { emptyState, valueList } from "./components.js";
 import { formButton } from "./form.js";
 import { drawConfig, rowButton, section, table } from "./sections.js";
 
+/** @param {HTMLElement} root */
 export const show = (root) =>
   drawConfig(
     root,
@@ -23,13 +24,17 @@ export const show = (root) =>
     ],
   );
 
-// attributeValues returns the initial values that the edit forms of alerts and recipients share.
+/**
+ * attributeValues returns the initial values that the edit forms of alerts and recipients share.
+ * @param {api.ConfigAlert | api.ConfigRecipient} element
+ */
 const attributeValues = ({ description, options, meta }) => ({
   description,
   instance_attribute_dict: options,
   meta_attribute_dict: meta,
 });
 
+/** @param {api.ConfigAlert} alert */
 function alertCard(alert) {
   const { id, path, description, options = [], meta = [], recipients = [] } = alert;
   return section(
@@ -59,16 +64,21 @@ function alertCard(alert) {
   );
 }
 
-// editedText returns the field for a required value. A value that contains a masked secret starts empty, so that the
-// mask is never saved.
+/**
+ * editedText returns the field for a required value. A value that contains a masked secret starts empty, so that the
+ * mask is never saved.
+ * @param {string} name
+ * @param {string} value
+ */
 const editedText = (name, value) =>
   value.includes("******")
     ? { name, description: "The value contains a secret. Leave the field empty to keep it." }
     : { name, value, required: true };
 
+/** @param {api.ConfigRecipient} recipient */
 function recipientRow(recipient) {
   const { id, value, description, options = [], meta = [] } = recipient;
-  const settings = [...options, ...meta].map((v) => `${v.name}=${v.secret ? "••••••" : v.value}`).join(", ");
+  const settings = [...options, ...meta].map((v) => `${v.name}=${v.secret ? "••••••" : (v.value ?? "")}`).join(", ");
   return [
     [value, description && h("div", { class: "small muted" }, description)],
     id,

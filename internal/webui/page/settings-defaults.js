@@ -1,13 +1,13 @@
 // The Defaults page of the Settings screen: the values that apply to resources and operations that do not set their own.
 
 import { h, setChildren } from "./dom.js";
-import { post } from "./api.js";
+import { runQuery } from "./operations.js";
 import { formButton } from "./form.js";
 import { commandButton } from "./plan.js";
 import { emptyState, valueList } from "./components.js";
 import { actionTable, card, commonMeta, named, onConfig } from "./resource-forms.js";
 
-const sections = [
+const sections = /** @type {const} */ ([
   {
     noun: "resource",
     heading: "Resource defaults",
@@ -20,17 +20,18 @@ const sections = [
   {
     noun: "operation",
     heading: "Operation defaults",
-    show: ["timeout"],
+    show: /** @type {string[]} */ (["timeout"]),
     read: "cib_options.operation_defaults_config",
     create: "cib_options.operation_defaults_create",
     update: "cib_options.operation_defaults_update",
     remove: "cib_options.operation_defaults_remove",
   },
-];
+]);
 
+/** @param {(typeof sections)[number]} section */
 async function sectionCard({ noun, heading, show, read, create, update, remove }) {
-  const { ok, lines, result } = await post("do", { command: read, params: {} });
-  if (!ok) throw new Error(lines.join(" "));
+  const { result } = await runQuery(read);
+  /** @param {DefaultsSet} defaultsSet */
   const row = ({ id, nvpairs, rule }) => [
     [valueList(nvpairs), h("div", { class: "muted small" }, id)],
     rule?.as_string ?? "Always",
@@ -57,5 +58,6 @@ async function sectionCard({ noun, heading, show, read, create, update, remove }
   );
 }
 
+/** @param {HTMLElement} root */
 export const show = (root) =>
   onConfig(async () => setChildren(root, h("div", { class: "stack" }, await Promise.all(sections.map(sectionCard)))));

@@ -1,7 +1,7 @@
 // The page that exports the configuration as a YAML file, compares a file with the cluster, and applies it.
 
 import { h, setChildren, syncChildren } from "./dom.js";
-import { post } from "./api.js";
+import { messagesOf, post } from "./api.js";
 import { live, hasPermission } from "./live.js";
 import { diffView, textList } from "./dialog.js";
 import { previewCommand } from "./plan.js";
@@ -9,9 +9,13 @@ import { loadStyles, runQuery } from "./operations.js";
 
 const maxFileBytes = 4 << 20; // the API's limit for a request
 
-// decodeFile returns the text of a file in UTF-8, or in UTF-16 with a byte order mark.
+/**
+ * decodeFile returns the text of a file in UTF-8, or in UTF-16 with a byte order mark.
+ * @param {File} file
+ */
 async function decodeFile(file) {
-  if (file.size > maxFileBytes) throw new Error(`${file.name} is larger than 4 MiB. Apply it from the command line on a node.`);
+  if (file.size > maxFileBytes)
+    throw new Error(`${file.name} is larger than 4 MiB. Apply it from the command line on a node.`);
   const bytes = new Uint8Array(await file.arrayBuffer());
   const encoding = { "255,254": "utf-16le", "254,255": "utf-16be" }[bytes.slice(0, 2).join()] ?? "utf-8";
   try {
@@ -21,19 +25,28 @@ async function decodeFile(file) {
   }
 }
 
+/** @param {string} name @param {string} text */
 function download(name, text) {
   const url = URL.createObjectURL(new Blob([text], { type: "application/yaml" }));
   h("a", { href: url, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(url), 60_000);
 }
 
-// secretNames returns the names in the references of the form {env: NAME}.
+/**
+ * secretNames returns the names in the references of the form {env: NAME}.
+ * @param {string} text
+ */
 const secretNames = (text) => [
   ...new Set([...text.matchAll(/(?:\{|^)\s*["']?env["']?\s*:\s*["']?([A-Za-z_]\w*)/gm)].map((match) => match[1])),
 ];
 
-const differenceLines = ({ path, old, new: value }) => [old && `- ${path}: ${old}`, value && `+ ${path}: ${value}`].filter(Boolean);
+/** @param {Difference} difference */
+const differenceLines = ({ path, old, new: value }) => [
+  ...(old ? [`- ${path}: ${old}`] : []),
+  ...(value ? [`+ ${path}: ${value}`] : []),
+];
 
+/** @param {string} label @param {() => unknown} onclick @param {string} [className] */
 const actionButton = (label, onclick, className) =>
   h("button", { type: "button", class: className, "data-action": true, disabled: live.disconnected, onclick }, label);
 
@@ -53,7 +66,11 @@ class FileEditor {
       "fieldset",
       { hidden: true, class: "stack" },
       h("legend", {}, "Secrets"),
-      h("p", { class: "muted" }, "The file refers to these variables. Leave a field empty to keep the cluster's value."),
+      h(
+        "p",
+        { class: "muted" },
+        "The file refers to these variables. Leave a field empty to keep the cluster's value.",
+      ),
       this.secretFields,
     );
     this.prune = h("input", { type: "checkbox", onchange: () => this.showResult() });
@@ -77,6 +94,7 @@ class FileEditor {
     );
   }
 
+  /** @param {string} text */
   setText(text) {
     this.text.value = text;
     this.textChanged();
@@ -94,8 +112,9 @@ class FileEditor {
     this.showResult();
   }
 
+  /** @param {HTMLInputElement} input */
   open(input) {
-    const [file] = input.files;
+    const [file] = input.files ?? [];
     // Clear the input, so that the same file can be uploaded again after it has been corrected.
     if (file) this.attempt(async () => this.setText(await decodeFile(file))).then(() => (input.value = ""));
   }
@@ -106,20 +125,27 @@ class FileEditor {
     return { config: this.text.value, secrets: Object.fromEntries(given.map((input) => [input.name, input.value])) };
   }
 
+  /** @param {...Child} content */
   showResult(...content) {
     setChildren(this.result, content);
   }
 
-  // attempt runs an action and shows its errors.
+  /**
+   * attempt runs an action and shows its errors.
+   * @param {() => unknown} action
+   */
   async attempt(action) {
     try {
       await action();
     } catch (error) {
-      this.showResult((error.lines ?? [error.message]).map((message) => this.errorView(message)));
+      this.showResult(messagesOf(error).map((message) => this.errorView(message)));
     }
   }
 
-  // errorView renders a message. If it names a line, the view quotes that line and has a button that selects it.
+  /**
+   * errorView renders a message. If it names a line, the view quotes that line and has a button that selects it.
+   * @param {string} message
+   */
   errorView(message) {
     message = message.replace(/^config: /, "");
     const number = Number(/^line (\d+): /.exec(message)?.[1]),
@@ -135,6 +161,7 @@ class FileEditor {
     );
   }
 
+  /** @param {number} number */
   selectLine(number) {
     const lines = this.text.value.split("\n"),
       start = lines.slice(0, number - 1).reduce((sum, line) => sum + line.length + 1, 0);
@@ -171,12 +198,17 @@ class FileEditor {
   }
 }
 
+/** @param {HTMLElement} root */
 export async function show(root) {
   if (!hasPermission("write"))
-    return setChildren(root, h("p", { class: "card" }, "Exporting and applying the file require the write permission."));
+    return setChildren(
+      root,
+      h("p", { class: "card" }, "Exporting and applying the file require the write permission."),
+    );
   await loadStyles();
   const editor = new FileEditor(),
     message = h("p", { class: "bad status-message", role: "alert" });
+  /** @param {(text: string) => void} use */
   const withExport = (use) => async () => {
     setChildren(message);
     await runQuery("config.export").then(
@@ -184,6 +216,7 @@ export async function show(root) {
       (error) => setChildren(message, `Cannot export the configuration: ${error.message}`),
     );
   };
+  /** @param {string} text */
   const edit = (text) => {
     editor.setText(text);
     editor.text.focus();
@@ -196,11 +229,18 @@ export async function show(root) {
       "section",
       { class: "card stack" },
       h("h2", {}, "Export"),
-      h("p", { class: "muted" }, "The file has the resources, constraints and properties. Secrets are references, not values."),
+      h(
+        "p",
+        { class: "muted" },
+        "The file has the resources, constraints and properties. Secrets are references, not values.",
+      ),
       h(
         "div",
         { class: "row" },
-        actionButton("Download", withExport((text) => download(`${live.session.cluster}.yaml`, text))),
+        actionButton(
+          "Download",
+          withExport((text) => download(`${live.session.cluster}.yaml`, text)),
+        ),
         actionButton("Edit here", withExport(edit)),
       ),
       message,

@@ -19,20 +19,24 @@ const permission = "full";
  * @typedef {object} View
  * @property {boolean} running
  * @property {string} node the node that serves the UI
- * @property {{number: number, up: boolean, peer: string}[]} health
+ * @property {{number: number, up: boolean, peer?: string}[]} health
  */
 
 /** @param {HTMLElement} root @returns {Promise<() => void>} a function that stops the updates */
 export const show = (root) => drawQuery(root, "cluster.get_corosync_conf_struct", viewOf, linksCard);
 
-/** @param {{state: object}} snapshot @returns {View} */
+/** @param {Snapshot} snapshot @returns {View} */
 const viewOf = ({ state }) => ({
   running: state.running,
   node: state.node,
-  health: (state.links ?? []).map(({ number, up, peer }) => ({ number, up, peer: state.view.members?.find((m) => m.id === peer)?.name })),
+  health: (state.links ?? []).map(({ number, up, peer }) => ({
+    number,
+    up,
+    peer: state.view.members?.find((m) => m.id === peer)?.name,
+  })),
 });
 
-/** @param {object} corosync @returns {Link[]} */
+/** @param {CorosyncConfig} corosync @returns {Link[]} */
 function linksOf({ nodes, links_options: options }) {
   const addresses = nodes.flatMap(({ name, addrs }) => addrs.map(({ link, addr }) => ({ link, name, addr })));
   return [...Map.groupBy(addresses, (a) => a.link)].map(([number, list]) => {
@@ -41,10 +45,16 @@ function linksOf({ nodes, links_options: options }) {
   });
 }
 
-/** @param {object} corosync @param {View} view @returns {HTMLElement} */
+/** @param {CorosyncConfig} corosync @param {View} view @returns {HTMLElement} */
 function linksCard(corosync, view) {
-  const links = linksOf(corosync),
-    addresses = { name: "node_addr_map", show: true, options: corosync.nodes.map(({ name }) => ({ name, required: true })) };
+  const links = linksOf(corosync);
+  /** @type {FieldSpec} */
+  const addresses = {
+    name: "node_addr_map",
+    show: true,
+    options: corosync.nodes.map(({ name }) => ({ name, required: true })),
+  };
+  /** @param {Link} link */
   const row = ({ number, addresses: current, options }) => [
     `Link ${number}`,
     linkState(number, view),
@@ -56,11 +66,20 @@ function linksCard(corosync, view) {
         title: `Edit link ${number}`,
         intro: "The cluster must be stopped on all nodes.",
         fixed: { linknumber: number },
-        fields: [{ ...addresses, required: false }, { name: "link_options", show: ["link_priority"] }],
+        fields: [
+          { ...addresses, required: false },
+          { name: "link_options", show: ["link_priority"] },
+        ],
         values: { node_addr_map: current, link_options: options },
       }),
       links.length > 1 &&
-        rowButton("Remove", `Remove link ${number}`, "cluster.remove_links", { linknumber_list: [number] }, { permission, class: "danger" }),
+        rowButton(
+          "Remove",
+          `Remove link ${number}`,
+          "cluster.remove_links",
+          { linknumber_list: [number] },
+          { permission, class: "danger" },
+        ),
     ],
   ];
   return section(
@@ -72,7 +91,10 @@ function linksCard(corosync, view) {
       fields: [addresses, { name: "link_options", show: ["link_priority"] }],
     }),
     table("Links", ["Link", "State", "Addresses and options"], links.map(row)),
-    restartRow(view.running, "Editing a link requires a stopped cluster. To avoid downtime, add a new link and remove the old one."),
+    restartRow(
+      view.running,
+      "Editing a link requires a stopped cluster. To avoid downtime, add a new link and remove the old one.",
+    ),
   );
 }
 

@@ -1,7 +1,7 @@
 // The Settings page for pcsd permissions. They are stored outside the CIB, so the page reloads them after each event.
 
 import { h, setChildren } from "./dom.js";
-import { get } from "./api.js";
+import { get, statusOf } from "./api.js";
 import { live, hasPermission, reloadOnEvents } from "./live.js";
 import { capitalize, emptyState, renderIfChanged, valueList } from "./components.js";
 import { formButton } from "./form.js";
@@ -9,6 +9,7 @@ import { rowButton, section, table } from "./sections.js";
 
 const permission = "grant";
 
+/** @type {Record<string, string>} */
 const levels = {
   read: "View the status, the configuration and the history.",
   write: "Change the configuration, and start and stop nodes. Includes read.",
@@ -16,6 +17,7 @@ const levels = {
   full: "Includes the other three. Also fence, add and remove nodes, and read the nodes' tokens.",
 };
 
+/** @param {HTMLElement} root */
 export async function show(root) {
   const denied = () => emptyState("You cannot view the permissions", "This page needs the grant permission.");
   if (!hasPermission(permission)) return void setChildren(root, denied());
@@ -23,7 +25,7 @@ export async function show(root) {
     const list = await get("permissions").then(
       (response) => response.permissions,
       async (error) => {
-        if (error.status !== 403) throw error;
+        if (statusOf(error) !== 403) throw error;
         live.session = await get("session"); // the user has just lost the permission
         return null;
       },
@@ -33,6 +35,7 @@ export async function show(root) {
   return reloadOnEvents(load);
 }
 
+/** @param {api.Permission[]} list @param {() => unknown} reload */
 function cards(list, reload) {
   const addButton = formButton("Add user or group ...", "permissions.set", {
     class: "primary",
@@ -41,6 +44,7 @@ function cards(list, reload) {
     values: { type: "user" },
     onApplied: reload,
   });
+  /** @param {api.Permission} entry */
   const row = ({ type, name, allow }) => [
     name,
     capitalize(type),
@@ -86,11 +90,15 @@ function cards(list, reload) {
   ];
 }
 
-// levelsField returns the field with one checkbox per permission. Only users who have full can grant or revoke it.
+/**
+ * levelsField returns the field with one checkbox per permission. Only users who have full can grant or revoke it.
+ * @param {string[]} current
+ * @returns {FieldSpec}
+ */
 const levelsField = (current) => ({
   name: "allow",
-  control: ({ label, choices }) => {
-    const boxes = choices.map((value) =>
+  control: ({ label, choices = [] }) => {
+    const boxes = choices.map(String).map((value) =>
       h("input", {
         type: "checkbox",
         name: "allow-" + value,

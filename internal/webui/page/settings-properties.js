@@ -1,16 +1,18 @@
 // The Settings page for cluster properties and maintenance mode. Names, defaults and help come from the option table
 // that the CLI validates against.
 
-import { h, setChildren } from "./dom.js";
+import { find, findAll, h, must, setChildren } from "./dom.js";
 import { live } from "./live.js";
 import { commandButton } from "./plan.js";
-import { commandCatalog, formButton } from "./form.js";
+import { commandCatalog } from "./catalog.js";
+import { formButton } from "./form.js";
 import { field } from "./fields.js";
 import { drawConfig, rowButton, section, table } from "./sections.js";
 
 // The cluster sets these properties itself. 'pcs cluster rename' changes the name.
 const readOnly = ["cluster-name", "cluster-infrastructure", "dc-version", "have-watchdog", "last-lrm-refresh"];
 
+/** @param {HTMLElement} root */
 export async function show(root) {
   const { properties: known } = (await commandCatalog()).options;
   const maintenance = h("div"),
@@ -20,9 +22,9 @@ export async function show(root) {
     onlySet = h("input", { type: "checkbox" });
   const filter = () => {
     const words = search.value.toLowerCase().split(/\s+/),
-      rows = [...list.querySelectorAll("tbody tr")];
+      rows = findAll(list, "tbody tr");
     for (const row of rows) {
-      const text = row.cells[0].textContent.toLowerCase();
+      const text = find(row, "th").textContent.toLowerCase();
       row.hidden = !words.every((w) => text.includes(w)) || (onlySet.checked && !row.querySelector("[data-set]"));
     }
     count.textContent = `${rows.filter((row) => !row.hidden).length} of ${rows.length} properties`;
@@ -37,8 +39,8 @@ export async function show(root) {
   setChildren(root, maintenance, section("Cluster properties", null, null, controls, list));
   return drawConfig(
     list,
-    (config) => [config.properties, live.snapshot.dashboard.maintenance],
-    ([configured, inMaintenance]) => {
+    (config) => ({ configured: config.properties, inMaintenance: must(live.snapshot.dashboard).maintenance }),
+    ({ configured, inMaintenance }) => {
       setChildren(maintenance, maintenanceCard(inMaintenance));
       queueMicrotask(filter);
       return table("Cluster properties", ["Property", "Value"], mergeProperties(known, configured).map(propertyRow));
@@ -46,6 +48,7 @@ export async function show(root) {
   );
 }
 
+/** @param {boolean} enabled */
 function maintenanceCard(enabled) {
   return section(
     ["Maintenance mode ", h("span", { class: "badge", "data-tone": enabled && "warn" }, enabled ? "On" : "Off")],
@@ -59,9 +62,16 @@ function maintenanceCard(enabled) {
   );
 }
 
-// mergeProperties returns one item per property, sorted by name. Its "set" lists the configured values under the
-// current name and the older name, in order of precedence. A configured property that is not known has its own item.
+/** @typedef {KnownOption & {names: string[], set: api.ConfigValue[]}} Property */
+
+/**
+ * mergeProperties returns one item per property, sorted by name. Its "set" lists the configured values under the
+ * current name and the older name, in order of precedence. A configured property that is not known has its own item.
+ * @param {api.AgentParameter[]} known
+ * @param {api.ConfigValue[]} configured
+ */
 function mergeProperties(known, configured) {
+  /** @type {Property[]} */
   const items = known
     .filter((p) => !p.replaced_by)
     .map((p) => {
@@ -73,13 +83,17 @@ function mergeProperties(known, configured) {
   return items.sort((a, b) => a.name.localeCompare(b.name));
 }
 
+/** @param {Property} p */
 function propertyRow(p) {
   const [current] = p.set,
     olderNames = p.names.slice(1).join(", ");
   const heading = [
     p.name,
     p.advanced && [" ", h("span", { class: "badge" }, "Advanced")],
-    h("div", { class: "small muted" }, [p.shortdesc?.replace(/\.?$/, "."), olderNames && ` Older name: ${olderNames}.`]),
+    h("div", { class: "small muted" }, [
+      p.shortdesc?.replace(/\.?$/, "."),
+      olderNames && ` Older name: ${olderNames}.`,
+    ]),
   ];
   const notes = [current && current.name !== p.name && `Set as ${current.name}`, p.default && `Default: ${p.default}`];
   const value = current
@@ -91,6 +105,7 @@ function propertyRow(p) {
   return [heading, value, !readOnly.includes(p.name) && propertyButtons(p)];
 }
 
+/** @param {Property} p */
 function propertyButtons(p) {
   const [current] = p.set,
     name = current?.name ?? p.name, // change the value that is in effect, under whichever name it has
@@ -99,7 +114,7 @@ function propertyButtons(p) {
     const spec = { ...p, short: p.shortdesc, value: current?.value, placeholder: p.default, secret: current?.secret };
     const element = field(name, { ...spec, required: !current });
     element.classList.add("wide");
-    return { element, read: () => ({ [name]: element.querySelector("input, select").value.trim() }) };
+    return { element, read: () => ({ [name]: find(element, "input, select").value.trim() }) };
   };
   return [
     current &&

@@ -1,6 +1,6 @@
 // The Settings page for the quorum device.
 
-import { h } from "./dom.js";
+import { find, h } from "./dom.js";
 import { emptyState, valueList } from "./components.js";
 import { drawQuery, pairList } from "./corosync.js";
 import { checkAndPreview, formButton } from "./form.js";
@@ -21,17 +21,31 @@ const permission = "full";
 /** @param {HTMLElement} root @returns {Promise<() => void>} a function that stops the updates */
 export const show = (root) => drawQuery(root, "cluster.get_corosync_conf_struct", viewOf, deviceCard);
 
-/** @param {{state: object}} snapshot @returns {View} */
-const viewOf = ({ state: { running, node, quorum, device } }) => ({ running, node, quorum, votes: device?.votes, error: device?.trouble });
+/** @param {Snapshot} snapshot @returns {View} */
+const viewOf = ({ state: { running, node, quorum, device } }) => ({
+  running,
+  node,
+  quorum,
+  votes: device?.votes,
+  error: device?.error,
+});
 
-/** @param {object} corosync @param {View} view @returns {HTMLElement} */
+/** @param {CorosyncConfig} corosync @param {View} view @returns {HTMLElement} */
 function deviceCard({ quorum_device: device }, view) {
   const { total, expected, needed } = view.quorum;
   return section(
     "Quorum device",
     "A qnetd server outside of the cluster decides which partition keeps running after a network split.",
     device
-      ? [editButton(device), commandButton("Remove", "quorum.remove_device", {}, { permission, title: "Remove the quorum device", class: "danger" })]
+      ? [
+          editButton(device),
+          commandButton(
+            "Remove",
+            "quorum.remove_device",
+            {},
+            { permission, title: "Remove the quorum device", class: "danger" },
+          ),
+        ]
       : addButton(),
     device
       ? [
@@ -57,30 +71,39 @@ function deviceState({ running, node, votes, error }) {
 
 /** @returns {HTMLElement | null} */
 function addButton() {
-  let entered;
+  /** @type {Params} */
+  let entered = {};
   return formButton("Add quorum device ...", "quorum.add_device", {
     permission,
     class: "primary",
     intro: "gpcs must be running on the server, and its qnetd service must be set up.",
     fields: [
       { name: "_host", label: "qnetd server", required: true },
-      { name: "_password", label: "Password of hacluster", secret: true, description: "Leave it empty if the server is already authenticated." },
+      {
+        name: "_password",
+        label: "Password of hacluster",
+        secret: true,
+        description: "Leave it empty if the server is already authenticated.",
+      },
       { name: "model_options", label: "Options", show: ["algorithm"], whole: true },
     ],
     values: { model_options: { algorithm: "ffsplit" } },
-    build: (params) => ["quorum.add_device", { model_options: { ...(entered = params).model_options, host: params._host } }],
+    build(params) {
+      entered = params;
+      return ["quorum.add_device", { model_options: Object.assign({}, params.model_options, { host: params._host }) }];
+    },
     async submit(command, params) {
       const { _host: host_name, _password: password } = entered;
       if (password) {
         if (!(await checkAndPreview("host.auth", { host_name, password }, `Authenticate ${host_name}`))) return false;
-        document.querySelector("dialog [name=_password]").value = ""; // a second attempt needs no login
+        find(document, "dialog input[name=_password]").value = ""; // a second attempt needs no login
       }
       return checkAndPreview(command, params, "Add a quorum device");
     },
   });
 }
 
-/** @param {object} device @returns {HTMLElement | null} */
+/** @param {CorosyncDevice} device @returns {HTMLElement | null} */
 const editButton = ({ model_options, generic_options: { votes, ...generic_options }, heuristics_options }) =>
   formButton("Edit ...", "quorum.update_device", {
     permission,

@@ -7,6 +7,7 @@ import { previewCommand } from "./plan.js";
 import { countRebooted, currentNode, isUnfinished, phases, rebootButtons } from "./reboot.js";
 
 // states has the label and the tone of each state of a job.
+/** @type {Record<api.RollingReboot["state"], [label: string, tone: string]>} */
 const states = {
   running: ["In progress", "info"],
   halted: ["Halted", "bad"],
@@ -14,8 +15,10 @@ const states = {
   aborted: ["Aborted", "warn"],
 };
 
+/** @param {[label: string, tone?: string]} content */
 const badge = ([label, tone]) => h("span", { class: "badge", "data-tone": tone }, label);
 
+/** @param {api.RollingReboot} job @param {api.RebootNode} node */
 function nodeBadge(job, node) {
   if (job.state === "running" || node.phase === "done") return badge(phases[node.phase]);
   const [label, tone] = states[job.state];
@@ -23,6 +26,7 @@ function nodeBadge(job, node) {
   return badge(job.state === "aborted" ? ["Not rebooted"] : phases.pending);
 }
 
+/** @param {api.RollingReboot} job */
 const progressView = (job) => [
   h(
     "div",
@@ -55,6 +59,7 @@ const progressView = (job) => [
 function startForm() {
   const choices = h("div", { class: "kinds" }),
     message = h("p", { class: "bad status-message", role: "alert" });
+  /** @param {Event} event */
   const submit = (event) => {
     event.preventDefault();
     const selected = new FormData(form).getAll("node");
@@ -85,6 +90,7 @@ function startForm() {
   return { form, choices };
 }
 
+/** @param {HTMLElement} root */
 export function show(root) {
   const progress = h("section", { class: "card stack" }),
     status = h("p", { class: "visually-hidden", role: "status" }),

@@ -10,18 +10,6 @@ import { commandButton } from "./plan.js";
 import { section, table } from "./sections.js";
 
 /**
- * @typedef {object} SBDNode
- * @property {string} node
- * @property {string} [error] why the other properties are unknown
- * @property {boolean} enabled
- * @property {boolean} running
- * @property {string} [watchdog]
- * @property {string[]} [devices]
- * @property {Record<string, string>} [options]
- * @property {string} [fencing_timeout] how long watchdog fencing should wait for the node
- */
-
-/**
  * @typedef {object} View
  * @property {boolean} running
  * @property {string[]} online the names of the online members
@@ -31,7 +19,7 @@ import { section, table } from "./sections.js";
 /** @param {HTMLElement} root @returns {Promise<() => void>} a function that stops the updates */
 export const show = (root) => drawQuery(root, "sbd.get_config", viewOf, sbdCard);
 
-/** @param {{state: object, dashboard?: object}} snapshot @returns {View} */
+/** @param {Snapshot} snapshot @returns {View} */
 const viewOf = ({ state, dashboard }) => ({
   running: state.running,
   online: (state.view.members ?? []).filter((m) => m.online).map((m) => m.name),
@@ -42,6 +30,7 @@ const viewOf = ({ state, dashboard }) => ({
 function sbdCard(nodes, { running, fencing }) {
   const enabled = nodes.filter((n) => n.enabled),
     [first] = enabled;
+  /** @param {SBDNode} n */
   const row = (n) => [
     h("a", { href: screenURL("node", n.node) }, n.node),
     sbdState(n),
@@ -52,7 +41,10 @@ function sbdCard(nodes, { running, fencing }) {
   return section(
     "SBD",
     "With SBD, a node fences itself through its watchdog. Each node needs a watchdog device.",
-    [configureButton(nodes, enabled), first && commandButton("Disable SBD", "sbd.disable_sbd", {}, { class: "danger" })],
+    [
+      configureButton(nodes, enabled),
+      first && commandButton("Disable SBD", "sbd.disable_sbd", {}, { class: "danger" }),
+    ],
     table("SBD by node", ["Node", "State", "Watchdog", "Shared disks"], nodes.map(row)),
     first?.options && valueList(pairList(first.options)),
     first?.running && fencing?.includes("unfenceable") && nextStep(first),
@@ -65,20 +57,27 @@ function sbdState({ error, enabled, running }) {
   const [state, text] = error
     ? ["offline", `Unknown: ${error}`]
     : enabled
-      ? running ? ["online", "Running"] : ["pending", "Enabled, starts with the cluster"]
-      : running ? ["pending", "Running until the cluster stops"] : ["stopped", "Disabled"];
+      ? running
+        ? ["online", "Running"]
+        : ["pending", "Enabled, starts with the cluster"]
+      : running
+        ? ["pending", "Running until the cluster stops"]
+        : ["stopped", "Disabled"];
   return h("span", { class: "state", "data-state": state }, text);
 }
 
 /**
  * nextStep says how to make the cluster use SBD, which is running but does not fence all nodes yet.
  * @param {SBDNode} node
- * @returns {HTMLElement}
+ * @returns {Child}
  */
 function nextStep({ devices, fencing_timeout }) {
   const action = devices
-    ? hasPermission("write") && h("a", { class: "button", href: "#/create?kind=fence&agent=stonith:fence_sbd" }, "Create the SBD fence device")
-    : commandButton("Use watchdog fencing", "cluster_property.set_properties", { cluster_properties: { "stonith-watchdog-timeout": fencing_timeout } });
+    ? hasPermission("write") &&
+      h("a", { class: "button", href: "#/create?kind=fence&agent=stonith:fence_sbd" }, "Create the SBD fence device")
+    : commandButton("Use watchdog fencing", "cluster_property.set_properties", {
+        cluster_properties: { "stonith-watchdog-timeout": fencing_timeout },
+      });
   return callout("warn", ["SBD is running, but the cluster cannot fence all nodes yet.", action].filter(Boolean));
 }
 
@@ -90,8 +89,10 @@ function nextStep({ devices, fencing_timeout }) {
  * @returns {HTMLElement | null}
  */
 function configureButton(nodes, enabled) {
-  const [first] = enabled,
-    differing = (key) => Object.fromEntries(enabled.filter((n) => String(n[key]) !== String(first[key])).map((n) => [n.node, n[key]]));
+  const [first] = enabled;
+  /** @param {"watchdog" | "devices"} key */
+  const differing = (key) =>
+    Object.fromEntries(enabled.filter((n) => String(n[key]) !== String(first[key])).map((n) => [n.node, n[key]]));
   return formButton(first ? "Edit ..." : "Enable SBD ...", "sbd.enable_sbd", {
     title: first ? "Edit SBD" : "Enable SBD",
     class: !first && "primary",
@@ -101,7 +102,12 @@ function configureButton(nodes, enabled) {
       { name: "sbd_options", show: ["SBD_WATCHDOG_TIMEOUT"], whole: true },
       { name: "watchdog_dict", options: nodes.map((n) => ({ name: n.node })), whole: true },
     ],
-    values: { default_watchdog: first?.watchdog, default_device_list: first?.devices, sbd_options: first?.options, watchdog_dict: differing("watchdog") },
+    values: {
+      default_watchdog: first?.watchdog,
+      default_device_list: first?.devices,
+      sbd_options: first?.options,
+      watchdog_dict: differing("watchdog"),
+    },
     build(params) {
       const keepsDisks = String(params.default_device_list) === String(first?.devices);
       return ["sbd.enable_sbd", { ...params, node_device_dict: keepsDisks ? differing("devices") : undefined }];

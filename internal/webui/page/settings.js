@@ -8,6 +8,7 @@ import { pageHeader } from "./components.js";
 if (!document.querySelector("link[href='settings.css']"))
   document.head.append(h("link", { rel: "stylesheet", href: "settings.css" }));
 
+/** @type {Record<string, string>} */
 const pages = {
   properties: "Properties",
   defaults: "Defaults",
@@ -21,8 +22,10 @@ const pages = {
   reboot: "Rolling reboot",
 };
 
+/** @param {RouteParams} params */
 export const title = ({ id = "properties" }) => (Object.hasOwn(pages, id) ? `${pages[id]} · Settings` : "Settings");
 
+/** @param {HTMLElement} root @param {RouteParams} params */
 export async function show(root, { id = "properties" }) {
   if (id === "nodes") return location.replace("#/nodes"); // the address of that screen in release 0.2
   if (!Object.hasOwn(pages, id)) throw new Error("Page not found.");

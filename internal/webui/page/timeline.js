@@ -1,20 +1,31 @@
 // The timeline chart: on which node each resource ran, and in which state, according to the history.
 
-import { h, setChildren, svg, timestamp } from "./dom.js";
+import { h, hasItems, setChildren, svg, timestamp } from "./dom.js";
 import { get } from "./api.js";
 import { live, reloadOnEvents } from "./live.js";
 import { emptyState, screenURL, shortNodeName } from "./components.js";
 
-const ranges = { "1h": "Last hour", "6h": "Last 6 hours", "1d": "Last 24 hours", "7d": "Last 7 days", "30d": "Last 30 days" };
+const ranges = {
+  "1h": "Last hour",
+  "6h": "Last 6 hours",
+  "1d": "Last 24 hours",
+  "7d": "Last 7 days",
+  "30d": "Last 30 days",
+};
 const maxRows = 10; // until the user asks for all
 const laneHeight = 22,
   laneGap = 2;
 const nodeColors = 6; // the number of .node-N classes in screens.css
 const tickSteps = [1, 5, 15, 30, 60, 120, 300, 900, 1800, 3600, 10800, 21600, 43200, 86400, 172800, 604800]; // seconds
 
-// timelineChart returns a card with the chart, and a function that stops its updates. query can have the fields
-// resource, since and until, as in the history API. If it has no since, the card has its own control for the range.
-// The result's method update(query) replaces the query.
+/** @typedef {{resource?: string, since?: string, until?: string}} TimelineQuery */
+
+/**
+ * timelineChart returns a card with the chart, and a function that stops its updates. query can have the fields
+ * resource, since and until, as in the history API. If it has no since, the card has its own control for the range.
+ * The result's method update(query) replaces the query.
+ * @param {TimelineQuery} [query]
+ */
 export function timelineChart(query = {}) {
   const body = h("div", { class: "stack" }, h("p", { class: "muted" }, "Loading ..."));
   const range = h(
@@ -24,8 +35,9 @@ export function timelineChart(query = {}) {
   );
   let showAll = false,
     latestRequest = 0,
-    unsubscribe,
-    stopped;
+    unsubscribe = () => {},
+    stopped = false;
+  /** @param {api.Timeline} timeline */
   const draw = (timeline) => {
     const rows = chartRows(timeline, query.resource),
       shown = showAll ? rows : rows.slice(0, maxRows);
@@ -33,7 +45,12 @@ export function timelineChart(query = {}) {
     const showMore = () => ((showAll = true), draw(timeline));
     setChildren(
       body,
-      h("div", { class: "chart" }, shown.map((row) => chartRow(row, timeline)), axis(timeline)),
+      h(
+        "div",
+        { class: "chart" },
+        shown.map((row) => chartRow(row, timeline)),
+        axis(timeline),
+      ),
       h(
         "div",
         { class: "row spread small" },
@@ -44,9 +61,8 @@ export function timelineChart(query = {}) {
     );
   };
   const load = async () => {
-    const request = ++latestRequest,
-      parameters = Object.entries({ ...query, since: query.since ?? range.value }).filter(([, value]) => value);
-    const timeline = await get("timeline?" + new URLSearchParams(parameters));
+    const request = ++latestRequest;
+    const timeline = await get("timeline", { ...query, since: query.since ?? range.value });
     if (request === latestRequest) draw(timeline);
   };
   const reload = () => load().catch((error) => setChildren(body, h("p", { class: "bad" }, error.message)));
@@ -58,19 +74,24 @@ export function timelineChart(query = {}) {
       h("div", { class: "head" }, h("h2", {}, "Timeline"), range),
       body,
     ),
+    /** @param {TimelineQuery} next */
     update(next) {
       query = next;
       reload();
     },
     stop() {
       stopped = true;
-      unsubscribe?.();
+      unsubscribe();
     },
   };
 }
 
-// chartRows groups the spans by resource. The resources with the most changes come first, so that they stay visible in
-// a large cluster. Fence devices are shown only on request.
+/**
+ * chartRows groups the spans by resource. The resources with the most changes come first, so that they stay visible in
+ * a large cluster. Fence devices are shown only on request.
+ * @param {api.Timeline} timeline
+ * @param {string} [requested]
+ */
 function chartRows({ spans }, requested) {
   const { resources } = live.snapshot.status,
     devices = new Set(resources.filter((r) => r.agent?.startsWith("stonith:")).map((r) => r.id));
@@ -80,37 +101,58 @@ function chartRows({ spans }, requested) {
   return rows.length > maxRows ? rows.sort((a, b) => b.spans.length - a.spans.length) : rows;
 }
 
+/** @param {number} ms @param {api.Timeline} timeline */
 const percent = (ms, { from, to }) => (100 * (ms - from)) / Math.max(1, to - from);
 
-// extent returns the SVG attributes for a period. A short period is widened, so that it stays visible.
+/**
+ * extent returns the SVG attributes for a period. A short period is widened, so that it stays visible.
+ * @param {api.Span | api.Gap} period
+ * @param {api.Timeline} timeline
+ */
 function extent(period, timeline) {
   const x = Math.min(99.6, Math.max(0, percent(period.from, timeline)));
   return { x: x + "%", width: Math.max(0.4, Math.min(100, percent(period.to, timeline)) - x) + "%" };
 }
 
+/** @param {string} name */
 function nodeClass(name) {
   const index = live.snapshot.status.nodes.findIndex((n) => n.name === name);
   return index < 0 ? "" : `node-${index % nodeColors}`;
 }
 
+/** @param {number} ms */
 const formatTime = (ms) => timestamp(ms).textContent;
+/** @param {api.Span} span */
 const describe = (span) => `${span.state} on ${span.node} from ${formatTime(span.from)} to ${formatTime(span.to)}`;
 
-// chartRow returns a resource's name and its bars. A resource that ran on several nodes at once has one lane per node.
-// Screen readers get the latest spans as text.
+/**
+ * chartRow returns a resource's name and its bars. A resource that ran on several nodes at once has one lane per node.
+ * Screen readers get the latest spans as text.
+ * @param {{id: string, spans: api.Span[]}} row
+ * @param {api.Timeline} timeline
+ */
 function chartRow({ id, spans }, timeline) {
   const concurrent = spans.some((span, i) => i > 0 && span.from < spans[i - 1].to),
     lanes = concurrent ? [...new Set(spans.map((span) => span.node))].sort() : [""];
+  /** @param {api.Span} span */
   const y = (span) => Math.max(0, lanes.indexOf(span.node)) * (laneHeight + laneGap);
+  /** @param {api.Span} span */
   const bar = (span) =>
     svg(
       "svg",
-      { ...extent(span, timeline), y: y(span), height: laneHeight, class: `span ${nodeClass(span.node)}`, "data-state": span.state },
+      {
+        ...extent(span, timeline),
+        y: y(span),
+        height: laneHeight,
+        class: `span ${nodeClass(span.node)}`,
+        "data-state": span.state,
+      },
       svg("title", {}, describe(span)),
       svg("rect", { width: "100%", height: "100%", rx: 3 }),
       percent(span.to, timeline) - percent(span.from, timeline) > (innerWidth < 640 ? 25 : 10) &&
         svg("text", { x: 6, y: 15 }, shortNodeName(span.node), span.state !== "Started" && ` · ${span.state}`),
     );
+  /** @param {api.Span} span */
   const isFailed = (span) => span.state === "Failed";
   return [
     h("a", { href: screenURL("resource", id.split(":")[0]) }, id),
@@ -121,7 +163,7 @@ function chartRow({ id, spans }, timeline) {
         "aria-label": `${id}: ${spans.slice(-20).map(describe).join("; ")}`,
         height: lanes.length * (laneHeight + laneGap) - laneGap,
       },
-      spans.toSorted((a, b) => isFailed(a) - isFailed(b)).map(bar), // failures are drawn on top
+      spans.toSorted((a, b) => Number(isFailed(a)) - Number(isFailed(b))).map(bar), // failures are drawn on top
       timeline.gaps?.map((gap) =>
         svg("rect", { ...extent(gap, timeline), height: "100%", class: "unknown" }, svg("title", {}, gap.text)),
       ),
@@ -129,11 +171,15 @@ function chartRow({ id, spans }, timeline) {
   ];
 }
 
-// axis returns the time labels, at round local times.
+/**
+ * axis returns the time labels, at round local times.
+ * @param {api.Timeline} timeline
+ */
 function axis(timeline) {
   const { from, to } = timeline,
     count = innerWidth < 640 ? 2.5 : 6;
   const step = 1000 * (tickSteps.find((s) => s * 1000 * count >= to - from) ?? Math.ceil((to - from) / count / 1000));
+  /** @type {Intl.DateTimeFormatOptions} */
   const time = { hour: "2-digit", minute: "2-digit", hourCycle: "h23", ...(step < 60_000 && { second: "2-digit" }) };
   const format = new Intl.DateTimeFormat(undefined, step >= 86400_000 ? { day: "numeric", month: "short" } : time);
   const offset = new Date(from).getTimezoneOffset() * 60_000,
@@ -149,16 +195,21 @@ function axis(timeline) {
   return svg("svg", { class: "axis", height: 20, "aria-hidden": true }, ticks);
 }
 
+/** @param {api.Timeline} timeline */
 function legend({ spans, gaps }) {
-  const item = (label, attributes) => h("span", attributes, label),
-    has = (state) => spans.some((span) => span.state === state);
+  /** @param {string} label @param {Attributes} [attributes] */
+  const item = (label, attributes) => h("span", attributes, label);
+  /** @param {api.Span["state"]} state */
+  const has = (state) => spans.some((span) => span.state === state);
   return h(
     "div",
     { class: "chart-legend", "aria-hidden": true },
-    [...new Set(spans.map((span) => span.node))].sort().map((n) => item(shortNodeName(n), { class: `span ${nodeClass(n)}` })),
+    [...new Set(spans.map((span) => span.node))]
+      .sort()
+      .map((n) => item(shortNodeName(n), { class: `span ${nodeClass(n)}` })),
     has("Promoted") && item("Promoted", { class: "span", "data-state": "Promoted" }),
     has("Failed") && item("Failed", { class: "span", "data-state": "Failed" }),
     item("Stopped, or node lost"),
-    gaps?.length > 0 && item("Not recorded", { class: "unknown" }),
+    hasItems(gaps) && item("Not recorded", { class: "unknown" }),
   );
 }

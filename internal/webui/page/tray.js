@@ -1,6 +1,6 @@
 // The tray below the header, which lists the edits of the batch on every screen.
 
-import { h, setChildren } from "./dom.js";
+import { find, h, setChildren } from "./dom.js";
 import { live } from "./live.js";
 import { dialog } from "./dialog.js";
 import { batch, batchSteps, discardBatch, isBatchComplete, removeFromBatch } from "./batch.js";
@@ -20,10 +20,11 @@ const tray = h(
 
 const editCount = () => (batch.edits.length === 1 ? "1 edit" : `${batch.edits.length} edits`);
 
+/** @param {import("./batch.js").BatchEdit} edit @param {number} n */
 function editItem(edit, n) {
   const remove = () => {
     removeFromBatch(edit);
-    (tray.hidden ? document.querySelector("main") : summary).focus();
+    (tray.hidden ? find(document, "main") : summary).focus();
   };
   return h(
     "li",
@@ -33,7 +34,8 @@ function editItem(edit, n) {
       "div",
       null,
       h("code", null, edit.line),
-      !edit.step && h("p", { class: "bad" }, "The password was not kept across the reload. Remove this edit, and enter it again."),
+      !edit.step &&
+        h("p", { class: "bad" }, "The password was not kept across the reload. Remove this edit, and enter it again."),
     ),
     h("button", { type: "button", "aria-label": `Remove edit ${n + 1}`, onclick: remove }, "Remove"),
   );
@@ -64,11 +66,11 @@ function confirmDiscard() {
       h("button", null, "Keep"),
     ),
   );
-  modal.addEventListener("close", () => tray.hidden && document.querySelector("main").focus());
+  modal.addEventListener("close", () => tray.hidden && find(document, "main").focus());
 }
 
 batch.onChange = draw;
 live.on("disconnected", draw);
 live.on("reconnected", draw);
 draw();
-document.querySelector("main").before(tray);
+find(document, "main").before(tray);

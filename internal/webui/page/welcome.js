@@ -4,9 +4,13 @@ import { h } from "./dom.js";
 import { hasPermission } from "./live.js";
 import { commandButton } from "./plan.js";
 
-// welcomeCard returns the next steps for a node that is not in a cluster, a stopped node, or an empty cluster.
+/**
+ * welcomeCard returns the next steps for a node that is not in a cluster, a stopped node, or an empty cluster.
+ * @param {api.State} state
+ */
 export const welcomeCard = (state) => (state.running ? emptyClusterCard() : stoppedCard(state));
 
+/** @param {api.State} state */
 const stoppedCard = (state) =>
   h(
     "div",
@@ -23,17 +27,31 @@ const stoppedCard = (state) =>
           ),
         ]
       : [
-          h("p", {}, "The guided setup authenticates the nodes, checks the network between them, and starts the cluster."),
+          h(
+            "p",
+            {},
+            "The guided setup authenticates the nodes, checks the network between them, and starts the cluster.",
+          ),
           h("p", { class: "row" }, h("a", { class: "button primary", href: "#/setup" }, "Create a cluster")),
           h("p", { class: "muted" }, "To join an existing cluster, add this node in the web UI of one of its members."),
         ],
   );
 
 // wizards describes the wizards, by the last part of their URL.
+/** @type {Record<string, {title: string, description: string}>} */
 export const wizards = {
-  fencing: { title: "Fencing for all nodes", description: "Lets the cluster power off a failed node, so that it can recover safely." },
-  address: { title: "Virtual IP with a service", description: "Runs a service at an address that moves with it between nodes." },
-  filesystem: { title: "File system with a service", description: "Mounts shared storage on the node that runs a service." },
+  fencing: {
+    title: "Fencing for all nodes",
+    description: "Lets the cluster power off a failed node, so that it can recover safely.",
+  },
+  address: {
+    title: "Virtual IP with a service",
+    description: "Runs a service at an address that moves with it between nodes.",
+  },
+  filesystem: {
+    title: "File system with a service",
+    description: "Mounts shared storage on the node that runs a service.",
+  },
 };
 
 // wizardTiles returns the links to the wizards.

@@ -1,14 +1,20 @@
 // Fields that the wizards share.
 
-import { h, setChildren } from "./dom.js";
+import { find, h, messageOf, setChildren } from "./dom.js";
 import { get } from "./api.js";
 import { agentNotFound, field, findAgent } from "./fields.js";
 
-export const valueOf = (element) => element.querySelector("input, select").value.trim();
+/** @param {HTMLElement} element */
+export const valueOf = (element) => find(element, "input, select").value.trim();
 
-export const fetchAgent = (name) => get("agents/" + encodeURIComponent(name));
+/** @param {string} name */
+export const fetchAgent = (name) => get("agents/{agent}", { agent: name });
 
-// freeID returns name, with a number appended if a resource already has that ID.
+/**
+ * freeID returns name, with a number appended if a resource already has that ID.
+ * @param {api.Config} config
+ * @param {string} name
+ */
 export function freeID(config, name) {
   for (let n = 1; ; n++) {
     const id = n === 1 ? name : `${name}-${n}`;
@@ -16,12 +22,29 @@ export function freeID(config, name) {
   }
 }
 
-// agentChooser returns a field for one of the given agents, followed by the fields for that agent. render(metadata)
-// returns those as { content, read }. The chooser's read() calls that read, and its redraw() calls render again.
+/**
+ * agentChooser returns a field for one of the given agents, followed by the fields for that agent. render(metadata)
+ * returns those as { content, read }. The chooser's read() calls that read, and its redraw() calls render again.
+ * @template T
+ * @param {string} label
+ * @param {string[]} agents
+ * @param {string} initial
+ * @param {(agent: api.Agent) => {content: Child, read: () => T}} render
+ */
 export async function agentChooser(label, agents, initial, render) {
-  const choice = field("_agent", { label, value: initial, required: true, suggestions: agents, placeholder: "Type to search" }),
+  const choice = field("_agent", {
+      label,
+      value: initial,
+      required: true,
+      suggestions: agents,
+      placeholder: "Type to search",
+    }),
+    input = find(choice, "input"),
     area = h("div", { class: "stack" });
-  let agent, fields;
+  /** @type {api.Agent | null} */
+  let agent = null;
+  /** @type {{content: Child, read: () => T} | null} */
+  let fields = null;
   const chosen = () => findAgent(agents, valueOf(choice));
   const redraw = () => {
     fields = agent && render(agent);
@@ -37,14 +60,14 @@ export async function agentChooser(label, agents, initial, render) {
       redraw();
     } catch (error) {
       agent = null;
-      setChildren(area, h("p", { class: "bad", role: "alert" }, error.message));
+      setChildren(area, h("p", { class: "bad", role: "alert" }, messageOf(error)));
     }
   };
   choice.addEventListener("input", load);
-  choice.addEventListener("change", ({ target }) => (target.value = chosen() ?? target.value));
+  choice.addEventListener("change", () => (input.value = chosen() ?? input.value));
   await load();
   const read = () => {
-    if (!agent || chosen() !== agent.name) throw new Error(agentNotFound(valueOf(choice)));
+    if (!agent || !fields || chosen() !== agent.name) throw new Error(agentNotFound(valueOf(choice)));
     return fields.read();
   };
   return { element: h("div", { class: "stack" }, choice, area), read, redraw };

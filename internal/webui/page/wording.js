@@ -109,11 +109,23 @@ const replacements = [
   [/^Step (\d+) \([a-z_.]+\): /g, "Edit $1: "],
   [/ && pcs /g, ", then run: pcs "],
   [/Invalid command payload: /g, ""],
-  [/(?:field "(\w+)" is empty|missing value for field "(\w+)")/g, (_, a, b) => `Enter a value for ${fieldLabel(a ?? b)}`],
-  [/wrong value type for field "(\w+)" - should be "[^"]*"/g, (_, name) => `The value of ${fieldLabel(name)} is not valid`],
+  [
+    /(?:field "(\w+)" is empty|missing value for field "(\w+)")/g,
+    (_, a, b) => `Enter a value for ${fieldLabel(a ?? b)}`,
+  ],
+  [
+    /wrong value type for field "(\w+)" - should be "[^"]*"/g,
+    (_, name) => `The value of ${fieldLabel(name)} is not valid`,
+  ],
   [/ not known to pcs, /g, " not known to the cluster, "],
-  [/the constraint was created by 'pcs resource move' or 'pcs resource ban'/g, "a move or a ban created the constraint"],
+  [
+    /the constraint was created by 'pcs resource move' or 'pcs resource ban'/g,
+    "a move or a ban created the constraint",
+  ],
 ];
+
+/** @type {Record<string, string | undefined>} */
+const verbs = { R: "Use ", r: "use " };
 
 /**
  * forWeb returns a message with the buttons and pages of the UI in place of options and commands.
@@ -122,10 +134,13 @@ const replacements = [
  */
 export function forWeb(message) {
   if (!/pcs |--|field "|^Step |payload/.test(message)) return message; // the grid has thousands of messages
-  const text = replacements.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), message);
+  const text = replacements.reduce(
+    (rest, [pattern, replacement]) => rest.replace(pattern, /** @type {string} */ (replacement)),
+    message,
+  );
   return text.replace(commandPattern, (whole, run, see, start, line, runQuoted, quoted) => {
     const place = placeOf(line ?? quoted),
-      verb = { R: "Use ", r: "use " }[run ?? runQuoted];
+      verb = verbs[run ?? runQuoted];
     if (!place) return whole;
     if (start === "" && !text.startsWith(whole + " shows ")) return "Use " + place;
     return (verb ?? (see ? "see " : start === ": " ? ": use " : "")) + place;
@@ -143,8 +158,9 @@ const messageFields = new Set(["text", "summary", "why", "fix", "undo", "evidenc
  * @returns {T}
  */
 export function adaptMessages(value, isMessage = false) {
-  if (typeof value === "string") return isMessage ? forWeb(value) : value;
-  for (const [key, item] of Object.entries(value ?? {}))
-    if (key !== "params") value[key] = adaptMessages(item, Array.isArray(value) ? isMessage : messageFields.has(key));
+  if (typeof value === "string") return isMessage ? /** @type {T} */ (forWeb(value)) : value;
+  const members = /** @type {Record<string, unknown>} */ (value ?? {});
+  for (const [key, item] of Object.entries(members))
+    if (key !== "params") members[key] = adaptMessages(item, Array.isArray(value) ? isMessage : messageFields.has(key));
   return value;
 }
