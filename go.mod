@@ -2,6 +2,8 @@ module gpcs
 
 go 1.26.0
 
+ignore ./node_modules
+
 require (
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/antchfx/xpath v1.3.9
