@@ -72,12 +72,13 @@ race: ## Run the race detector on the packages that start goroutines
 	@scripts/test race
 
 # actionlint would also run shellcheck and pyflakes if they are installed, and its result would depend on the host.
-lint: ## Run gofmt, go vet, staticcheck and actionlint
+lint: ## Run gofmt, go vet, staticcheck, actionlint, tsc and ESLint
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); \
 	if [ -n "$$unformatted" ]; then echo "not formatted, run gofmt -w:"; echo "$$unformatted"; exit 1; fi
 	$(GO) vet ./...
 	$(GO) tool staticcheck ./...
 	$(GO) tool -modfile=.ci/tools.mod actionlint -shellcheck= -pyflakes=
+	scripts/lint-web
 
 # packaging/verify-units also prints each unit's exposure score, from 0 (best) to 10.
 # SELINUX_POLICIES lists built SELinux policies to test with; see test/vmlab/README.md.
