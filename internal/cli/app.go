@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
@@ -13,7 +14,6 @@ import (
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/constraint"
 	"gpcs/internal/cli/history"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/stonith"
@@ -156,12 +156,14 @@ func didYouMean(cmd *subcommand.Command, word string) string {
 }
 
 func newRoot() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{
+	root := subcommand.Group(subcommand.Spec{
 		Use:     "pcs",
 		Summary: "Configure and control a high-availability cluster.",
 		Details: "Use 'pcs <command> --help' for the options and examples of a command.",
 		Options: opt.List{opt.File, opt.CorosyncConf, opt.RequestTimeout},
 	}, topLevelCommands()...)
+	subcommand.AddDeclared(root)
+	return root
 }
 
 // topLevelCommands returns the direct subcommands of pcs.

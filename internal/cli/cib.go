@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"gpcs/internal/cli/opt"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
 )

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/backup"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
@@ -16,7 +17,6 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	clistatus "gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"

@@ -11,13 +11,12 @@ import (
 
 	"github.com/sergi/go-diff/diffmatchpatch"
 
-	"gpcs/internal/admin/cibpush"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/base/lazyregexp"
-	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -184,5 +183,5 @@ func checkpointRestore(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return console.Fail("unable to read the checkpoint: %s", console.PathReason(err))
 	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return cibpush.Section(doc, old.Root(), "configuration") })
+	return c.Execute(ctx, command.RestoreCheckpoint{Checkpoint: old})
 }

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/configfile"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status/explain"
 )
@@ -139,7 +139,7 @@ func configApply(ctx context.Context, c *console.Call) error {
 			return reviewConfig(ctx, c, before, after, differences)
 		}
 	}
-	return request.Run(ctx, c)
+	return c.Execute(ctx, request)
 }
 
 // reviewConfig prints a configuration change and the resulting cluster actions, and reports whether to proceed.

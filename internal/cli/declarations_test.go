@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

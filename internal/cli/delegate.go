@@ -14,12 +14,12 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

@@ -1,7 +1,8 @@
 // Package cli implements the pcs command line. It parses the arguments as pcs does, resolves the command, runs it on a
 // CIB file (-f) or through gpcsd, and prints the result.
 //
-// A small command group is one file in this package. A large group has its own subpackage, with one file per
-// subcommand. The CLI makes no decisions for the cluster, and it never imports the daemon or the engine's runtime
-// packages.
+// A subcommand that only runs a request is created from its descriptor in package admin/command. The others are here:
+// a small command group is one file in this package, and a large group has its own subpackage, with one file per
+// subcommand. The CLI changes the CIB only through requests. It makes no decisions for the cluster, and it never
+// imports the daemon or the engine's runtime packages.
 package cli

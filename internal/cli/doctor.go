@@ -8,13 +8,13 @@ import (
 
 	"gpcs/internal/admin/checkup"
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status/doctor"
 )
@@ -122,7 +122,7 @@ func acceptFindings(ctx context.Context, c *console.Call) error {
 	} else if strings.TrimSpace(reason) == "" {
 		return console.Fail("--accept needs a reason. Add it with --reason")
 	}
-	if err := request.Run(ctx, c); err != nil {
+	if err := c.Execute(ctx, request); err != nil {
 		return err
 	}
 	c.Done(done + ": " + strings.Join(request.Findings, ", "))

@@ -3,10 +3,10 @@ package cli
 import (
 	"slices"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

@@ -4,24 +4,29 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"gpcs/internal/admin/command"
 )
 
-// If a command group has its own package, each subcommand must be in a file of the same name: "pcs resource move" is
-// in resource/move.go. A subcommand that two groups share may be in the package of either group.
+// If a command group has its own package, each subcommand is in a file of the same name: "pcs resource config" is
+// in resource/config.go. A subcommand that two groups share may be in the package of either group. Subcommands that
+// are created from a descriptor have no code here.
 func TestLayout_EachSubcommandHasItsOwnFile(t *testing.T) {
 	packages := map[string][]string{"resource": {"resource"}, "stonith": {"stonith", "resource"}, "constraint": {"constraint"}, "status": {"status", "cluster"}}
-	sharedFile := map[string]string{"remove": "delete", "unmanage": "manage"}
+	declared := map[string]bool{}
+	for _, d := range command.Commands() {
+		if group, _, _ := strings.Cut(d.Name, " "); d.Summary != "" {
+			declared[d.Name], declared[group+" "+d.Synonym] = true, true
+		}
+	}
 	for _, group := range newRoot().Commands() {
 		for _, v := range group.Commands() {
 			name := v.Name()
-			if packages[group.Name()] == nil || v.Hidden {
+			if packages[group.Name()] == nil || v.Hidden || declared[group.Name()+" "+name] {
 				continue
 			}
 			if strings.HasPrefix(name, "debug-") {
 				name = "debug"
-			}
-			if other := sharedFile[name]; other != "" {
-				name = other
 			}
 			found := false
 			for _, dir := range packages[group.Name()] {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/migration"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/api/client"
@@ -17,7 +18,6 @@ import (
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/conf"

@@ -8,19 +8,18 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/node"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
-var nodeModeOptions = opt.List{opt.All.WithHelp("Apply to all nodes."), opt.Wait, opt.File}
-
 func newNode() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "node", Summary: "Manage the attributes and modes of nodes."},
-		newNodeAttribute(), newNodeUtilization(), newNodeStandby(), newNodeUnstandby(), newNodeMaintenance(),
-		newNodeUnmaintenance(), newNodePacemakerStatus(),
+		newNodeAttribute(), newNodeUtilization(),
+		newNodePacemakerStatus(),
 	)
 }
 
@@ -57,88 +56,6 @@ func newNodeUtilization() *subcommand.Command {
 	})
 }
 
-func newNodeStandby() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "standby [--all | <node>...] [--for <duration>] [--wait[=n]]",
-		Summary:    "Move all resources off nodes and keep them off.",
-		Details:    "The default is this node. A node in standby still votes for quorum.",
-		Options:    append(opt.List{opt.For}, nodeModeOptions...),
-		Examples:   []string{"node1 --wait", "node1 --for 2h --reason 'replace a disk'"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        nodeMode("standby", true),
-	})
-}
-
-func newNodeUnstandby() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "unstandby [--all | <node>...] [--wait[=n]]",
-		Summary:    "Allow nodes in standby to run resources again.",
-		Details:    "The default is this node.",
-		Options:    nodeModeOptions,
-		Examples:   []string{"node1"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        nodeMode("standby", false),
-	})
-}
-
-func newNodeMaintenance() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "maintenance [--all | <node>...] [--for <duration>] [--wait[=n]]",
-		Summary:    "Stop managing and monitoring the resources on nodes.",
-		Details:    "The default is this node. The resources keep running.",
-		Options:    append(opt.List{opt.For}, nodeModeOptions...),
-		Examples:   []string{"node1", "node1 --for 2h --reason 'replace a disk'"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        nodeMode("maintenance", true),
-	})
-}
-
-func newNodeUnmaintenance() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "unmaintenance [--all | <node>...] [--wait[=n]]",
-		Summary:    "Resume managing the resources on nodes.",
-		Details:    "The default is this node.",
-		Options:    nodeModeOptions,
-		Examples:   []string{"--all"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        nodeMode("maintenance", false),
-	})
-}
-
-// nodeMode returns a handler that turns a mode on or off for the named nodes, for all nodes (--all), or by default for
-// this node.
-func nodeMode(mode string, on bool) subcommand.Handler {
-	return func(ctx context.Context, c *console.Call) error {
-		names, all := c.Args, c.Has("--all")
-		if len(names) > 0 && all {
-			return console.Fail("Cannot specify both --all and a list of nodes.")
-		}
-		if len(names) == 0 && !all && c.Has("-f") {
-			return console.Fail("Node(s) must be specified if -f is used")
-		}
-		wait, err := c.WaitSeconds()
-		if err != nil {
-			return err
-		}
-		if len(names) == 0 && !all {
-			state, err := c.LocalState(ctx)
-			if err != nil {
-				return err
-			}
-			names = []string{state.Node}
-		}
-		duration, err := c.ForOption()
-		if err != nil {
-			return err
-		}
-		return command.SetNodeMode{Mode: mode, On: on, Nodes: names, All: all, Wait: command.WaitFor(wait), For: duration}.Run(ctx, c)
-	}
-}
-
 // nodeQuery parses the arguments of "node attribute" and "node utilization". node and name filter what is shown. set is
 // true if the command sets values instead of showing them.
 func nodeQuery(c *console.Call) (node, name, format string, set bool, err error) {
@@ -170,11 +87,11 @@ func nodeAttribute(ctx context.Context, c *console.Call) error {
 	if !set {
 		return showNodes(ctx, c, node, name, format, false)
 	}
-	values, err := subcommand.ParsePairs(c.Args[1:])
+	values, err := grammar.ParsePairs(c.Args[1:])
 	if err != nil {
 		return err
 	}
-	err = command.SetNodeAttributes{Node: node, Values: values, AllowMissing: c.Has("--force")}.Run(ctx, c)
+	err = c.Execute(ctx, command.SetNodeAttributes{Node: node, Values: values, AllowMissing: c.Has("--force")})
 	if errors.As(err, new(command.MissingAttributeError)) {
 		return console.ExitError{Code: 2}
 	}
@@ -189,9 +106,9 @@ func nodeUtilization(ctx context.Context, c *console.Call) error {
 	if !set {
 		return showNodes(ctx, c, nodeName, name, format, true)
 	}
-	values, syntaxErr := subcommand.ParsePairs(c.Args[1:])
+	values, syntaxErr := grammar.ParsePairs(c.Args[1:])
 	if syntaxErr == nil {
-		return command.SetNodeUtilization{Node: nodeName, Values: values}.Run(ctx, c)
+		return c.Execute(ctx, command.SetNodeUtilization{Node: nodeName, Values: values})
 	}
 	doc, err := c.ReadCIB(ctx)
 	if err != nil {

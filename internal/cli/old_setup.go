@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/cli/opt"
+	"gpcs/internal/admin/command/opt"
 )
 
 // oldTotem and oldQuorum map the options of "cluster setup" in pcs 0.9 to the current names of the totem and quorum

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/shell"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/constraint"
-	"gpcs/internal/cli/opt"
 	resourcecli "gpcs/internal/cli/resource"
 	"gpcs/internal/cli/stonith"
 	"gpcs/internal/cli/subcommand"

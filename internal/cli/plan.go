@@ -6,10 +6,10 @@ import (
 	"io"
 	"maps"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

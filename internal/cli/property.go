@@ -5,13 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/property"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -23,7 +22,7 @@ var propertyShowOptions = opt.List{
 
 func newProperty() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "property", Summary: "Manage cluster properties."},
-		newPropertyConfig(), newPropertySet(), newPropertyUnset(), newPropertyDefaults(),
+		newPropertyConfig(), newPropertyDefaults(),
 		newPropertyDescribe(), newPropertyGetClusterPropertiesDefinition(), newPropertyList(),
 		newPropertyShow(),
 	)
@@ -39,34 +38,6 @@ func newPropertyConfig() *subcommand.Command {
 		Plan:       subcommand.PlanCIB,
 		Default:    true,
 		Run:        propertyConfig,
-	})
-}
-
-func newPropertySet() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "set <property>=[<value>]... [--force] [--for <duration>]",
-		Summary: "Set cluster properties.",
-		Details: "An empty value removes a property.",
-		Options: opt.List{
-			opt.Force.WithHelp("Allow unknown properties and invalid values."), opt.File,
-			opt.For.WithHelp("With maintenance-mode=true, end maintenance mode after this time, such as 30min or 2h."),
-		},
-		Examples:   []string{"maintenance-mode=true", "maintenance-mode=true --for 2h"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(1, propertySet),
-	})
-}
-
-func newPropertyUnset() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "unset <property>... [--force]",
-		Summary:    "Remove cluster properties, so that their defaults apply.",
-		Options:    opt.List{opt.Force.WithHelp("Do not fail if a property is not set."), opt.File},
-		Examples:   []string{"maintenance-mode"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(1, propertyUnset),
 	})
 }
 
@@ -170,29 +141,6 @@ func propertyConfig(ctx context.Context, c *console.Call) error {
 		c.PrintLines(sets.Lines(c.Has("--all"), c.Args))
 	}
 	return nil
-}
-
-func propertySet(ctx context.Context, c *console.Call) error {
-	values, err := subcommand.ParsePairs(c.Args)
-	if err != nil {
-		return err
-	}
-	duration, err := c.ForOption()
-	if err != nil {
-		return err
-	}
-	return command.SetProperties{Values: values, Force: c.Has("--force"), For: duration}.Run(ctx, c)
-}
-
-func propertyUnset(ctx context.Context, c *console.Call) error {
-	if err := subcommand.UniqueArgs(c.Args); err != nil {
-		return err
-	}
-	var values edit.Pairs
-	for _, name := range c.Args {
-		values = values.With(name, "")
-	}
-	return command.SetProperties{Values: values, Force: c.Has("--force")}.Run(ctx, c)
 }
 
 func propertyDefaults(_ context.Context, c *console.Call) error {

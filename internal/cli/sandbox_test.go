@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -28,7 +29,7 @@ func TestSandbox_OptionsEndAtCommand(t *testing.T) {
 			t.Errorf("%s: %v", tt.args, err)
 			continue
 		}
-		if c != tt.want || strings.Join(rest, " ") != tt.rest {
+		if !reflect.DeepEqual(c, tt.want) || strings.Join(rest, " ") != tt.rest {
 			t.Errorf("parseOptions(%q) = %+v and %q, want %+v and %q", tt.args, c, rest, tt.want, tt.rest)
 		}
 	}
@@ -36,12 +37,13 @@ func TestSandbox_OptionsEndAtCommand(t *testing.T) {
 
 func TestSandbox_CommandLineErrors(t *testing.T) {
 	tests := map[string]string{
-		"up -n":                         "Error: option -n requires argument\n",
-		"up -n x":                       "Error: -n takes a number of nodes, not 'x'\n",
-		"":                              sandboxUsage,
-		"up now":                        sandboxUsage,
-		"--name ../x down":              "Error: invalid sandbox name \"../x\"\n",
-		"--name no-such-box kill node1": "Error: no such sandbox: \"no-such-box\". Create one with 'gpcs sandbox up', or list existing sandboxes with 'gpcs sandbox list'\n",
+		"up -n":            "Error: option -n requires argument\n",
+		"up -n x":          "Error: -n takes a number of nodes, not 'x'\n",
+		"":                 sandboxUsage,
+		"up now":           sandboxUsage,
+		"--name ../x down": "Error: invalid sandbox name \"../x\"\n",
+		"--name no-such-box kill node1": "Error: no such sandbox: \"no-such-box\". Create one with 'gpcs sandbox up', or list " +
+			"existing sandboxes with 'gpcs sandbox list'\n",
 	}
 	for args, want := range tests {
 		var out, errs bytes.Buffer

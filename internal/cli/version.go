@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 )

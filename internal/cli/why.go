@@ -5,12 +5,12 @@ import (
 	"errors"
 	"slices"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/fix"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/nodestate"

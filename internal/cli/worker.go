@@ -13,7 +13,6 @@ import (
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
 	"gpcs/internal/cli/resource"
@@ -51,8 +50,8 @@ type worker struct {
 
 func runJob(ctx context.Context, env console.Env, job command.Job) command.Result {
 	env.Stdin, env.Stdout = strings.NewReader(""), io.Discard
-	if described, ok := job.Request.(command.Described); ok {
-		env = env.WithCommandLine("pcs", described.CommandLine().Argv())
+	if line, ok := command.LineOf(job.Request); ok {
+		env = env.WithCommandLine("pcs", line.Argv())
 	}
 	w := &worker{}
 	w.call = &console.Call{Env: env, CommandLine: &console.CommandLine{}, Job: job, OnReport: w.collect, ConfirmWithin: job.ConfirmWithin}
@@ -99,10 +98,6 @@ func (w *worker) run(ctx context.Context) (any, error) {
 		return r.Query(ctx, c)
 	case command.Undo:
 		return nil, history.Undo(ctx, c, r)
-	case command.AddRemoteNode:
-		return nil, cluster.AddRemoteNode(ctx, c, r, -1)
-	case command.RemoveRemoteNode:
-		return nil, cluster.RemoveRemoteNode(ctx, c, r)
 	case command.CheckDaemons:
 		return status.CheckDaemons(ctx, c, r), nil
 	case command.ShowStatus:
@@ -117,7 +112,7 @@ func (w *worker) run(ctx context.Context) (any, error) {
 // preview runs the job's request on a copy of the CIB. If the request would fail, the plan contains the errors.
 func (w *worker) preview(ctx context.Context) (*api.Plan, error) {
 	c := w.call
-	described, ok := c.Job.Request.(command.Described)
+	line, ok := command.LineOf(c.Job.Request)
 	if !ok {
 		return nil, fmt.Errorf("request type %T cannot be planned", c.Job.Request)
 	}
@@ -140,7 +135,7 @@ func (w *worker) preview(ctx context.Context) (*api.Plan, error) {
 			return nil, err
 		}
 	}
-	h := newPlanCollector(c, described.CommandLine().Argv())
+	h := newPlanCollector(c, line.Argv())
 	h.reports = w.reports
 	plan := h.plan(p)
 	plan.Batchable, plan.CanRollBack = command.IsConfigEdit(c.Job.Request), command.CanRollBack(c.Job.Request)

@@ -21,7 +21,8 @@ func runBatch(ctx context.Context, c *console.Call, batch command.Batch) ([]api.
 	describe := func() {
 		var lines []string
 		for i, step := range batch.Steps {
-			line := console.Env{}.WithCommandLine("pcs", maskPairs(&secrets, step.Change.CommandLine().Argv())).HistoryLine
+			stepLine, _ := command.LineOf(step.Change)
+			line := console.Env{}.WithCommandLine("pcs", maskPairs(&secrets, stepLine.Argv())).HistoryLine
 			commands[i] = api.PlanCommand{Line: line, HasSecret: strings.Contains(line, redact.Mark)}
 			lines = append(lines, line)
 		}

@@ -109,8 +109,8 @@ func (f *fakeProgram) lastJob() command.Job {
 
 // lastLine returns the command line that describes the last job, or "".
 func (f *fakeProgram) lastLine() string {
-	if described, ok := f.lastJob().Request.(command.Described); ok {
-		return strings.Join(described.CommandLine().Argv(), " ")
+	if described, ok := command.LineOf(f.lastJob().Request); ok {
+		return strings.Join(described.Argv(), " ")
 	}
 	return ""
 }
@@ -119,9 +119,11 @@ func (f *fakeProgram) lastLine() string {
 func TestAPIv2_EffectiveUser(t *testing.T) {
 	n := start(t, nil)
 	body := func(user string) string {
-		return `{"command_name":"fencing_topology.verify","params":{},"options":{"request_timeout":7,"effective_username":"` + user + `","effective_groups":["haclient"]}}`
+		return `{"command_name":"fencing_topology.verify","params":{},"options":{"request_timeout":7,"effective_username":"` + user +
+			`","effective_groups":["haclient"]}}`
 	}
-	for _, c := range []struct{ who, as, runs string }{{"hacluster", "joe", "joe"}, {"hacluster", "jürgen b;c", "jürgen b;c"}, {"amy", "hacluster", "amy"}, {"hacluster", "hacluster", "hacluster"}} {
+	for _, c := range []struct{ who, as, runs string }{{"hacluster", "joe", "joe"}, {"hacluster", "jürgen b;c", "jürgen b;c"},
+		{"amy", "hacluster", "amy"}, {"hacluster", "hacluster", "hacluster"}} {
 		n.token = n.login(c.who)
 		code, text := n.raw("POST", "/api/v2/task/run", strings.NewReader(body(c.as)), "application/json", n.token)
 		run := n.program.last()
@@ -206,7 +208,8 @@ func TestAPIv2_AgentMetadata(t *testing.T) {
 		}
 	}
 	list, err := json.Marshal(n.v2("resource_agent.get_agents_list", "{}").Result)
-	if builtIn := `{"provider":"heartbeat","standard":"ocf","type":"IPaddr2"}`; err != nil || !strings.Contains(string(list), name) || !strings.Contains(string(list), builtIn) {
+	if builtIn := `{"provider":"heartbeat","standard":"ocf","type":"IPaddr2"}`; err != nil ||
+		!strings.Contains(string(list), name) || !strings.Contains(string(list), builtIn) {
 		t.Errorf("agents = %s, %v, want the installed and the built-in agents", list, err)
 	}
 	const rest = `"advanced":false,"default":%s,"deprecated":false,"deprecated_by":[],"deprecated_desc":null,"enum_values":null,"longdesc":%s,"name":"%s",` +
@@ -216,7 +219,8 @@ func TestAPIv2_AgentMetadata(t *testing.T) {
 		fmt.Sprintf(rest, "null", `"L"`, "ip", true, true, `"S"`, "string", `"`+metadata.ImplicitGroupPrefix+`ip"`)+`},{`+
 		fmt.Sprintf(rest, `"24"`, "null", "mask", false, false, "null", "integer", "null")+`}],"shortdesc":"Short"}`)
 	for params, code := range map[string]string{`{"agent_name":{"standard":"ocf","provider":"own","type":"nope"}}`: "UNABLE_TO_GET_AGENT_METADATA",
-		`{"agent_name":"ocf:own:fake"}`: "COMMAND_INVALID_PAYLOAD", `{"agent_name":{"standard":"ocf","provider":"..","type":"../x"}}`: "UNABLE_TO_GET_AGENT_METADATA"} {
+		`{"agent_name":"ocf:own:fake"}`:                                   "COMMAND_INVALID_PAYLOAD",
+		`{"agent_name":{"standard":"ocf","provider":"..","type":"../x"}}`: "UNABLE_TO_GET_AGENT_METADATA"} {
 		if dto := n.v2("resource_agent.get_agent_metadata", params); dto.Finish != library.Fail || dto.Reports[0].Message.Code != code {
 			t.Errorf("metadata of %s = %+v, want a failure with %s", params, dto, code)
 		}

@@ -2,8 +2,15 @@ package command
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"gpcs/internal/admin/acl"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
@@ -16,7 +23,83 @@ type ACLTarget struct {
 }
 
 func (t ACLTarget) keyword() string {
-	return map[string]string{acl.User: "user", acl.Group: "group"}[t.Kind]
+	return choose(t.Kind == acl.User, "user", choose(t.Kind == acl.Group, "group", ""))
+}
+
+func roleParam(field *string) param.Param { return param.ID("role_id", field).Label("Role") }
+
+// subject returns the word for the kind of target in the names of API commands and parameters.
+func (t ACLTarget) subject() string { return choose(t.Kind == acl.User, "target", "group") }
+
+// aclTargetVariants calls describe for a user and for a group. It passes the parameter that names the target, and a
+// value of that kind.
+func aclTargetVariants[T any](target *ACLTarget, describe func(kind ACLTarget, name param.Param) T) []T {
+	return []T{
+		describe(ACLTarget{Kind: acl.User}, param.ID("target_id", &target.Name).Label("User")),
+		describe(ACLTarget{Kind: acl.Group}, param.ID("group_id", &target.Name).Label("Group")),
+	}
+}
+
+// permissionsParam returns the parameter permission_info_list. Each item is a list of access, scope type and scope.
+func permissionsParam(field *[]acl.Permission) param.Param {
+	return param.Custom("permission_info_list", api.ParamJSON, func(p *param.Values, name string) {
+		for _, item := range p.Items(name) {
+			nested := param.NewValues(map[string]any{"item": item})
+			permission, err := parsePermissions(nested.List("item"))
+			if nested.Err != nil || err != nil || len(permission) != 1 {
+				p.WrongType(name, "list of three")
+				return
+			}
+			*field = append(*field, permission...)
+		}
+	})
+}
+
+// parsePermissions parses a sequence of "<kind> <scope> <value>" triples.
+func parsePermissions(args []string) ([]acl.Permission, error) {
+	if len(args)%3 != 0 {
+		return nil, grammar.ErrUsage
+	}
+	var permissions []acl.Permission
+	for group := range slices.Chunk(args, 3) {
+		permissions = append(permissions, acl.Permission{
+			Kind: strings.ToLower(group[0]), Scope: strings.ToLower(group[1]), Value: group[2],
+		})
+	}
+	return permissions, nil
+}
+
+// autodeleteOption returns the term for the deprecated option --autodelete.
+func autodeleteOption(help string, field *bool) Term {
+	term := flag(opt.AutoDelete.WithHelp(help), field)
+	term.parse = func(_ context.Context, in *Input) error {
+		if *field = in.Has("--autodelete"); *field {
+			in.deprecated("DEPRECATED_OPTION", "Flag '--autodelete' is deprecated and might be removed in a future release.")
+		}
+		return nil
+	}
+	return term
+}
+
+// assignmentArgs returns the term for "[to] [user|group] <name>". preposition is "to" or "from".
+func assignmentArgs(preposition string, target *ACLTarget) Term {
+	parse := func(_ context.Context, in *Input) error {
+		if in.Args[0] == preposition {
+			in.next()
+		}
+		switch {
+		case len(in.Args) == 1:
+			in.deprecated("DEPRECATED_SYNTAX", "Assigning / unassigning a role to a user / group without specifying 'user' "+
+				"or 'group' keyword is deprecated and might be removed in a future release.")
+		case len(in.Args) == 2 && (in.Args[0] == "user" || in.Args[0] == "group"):
+			target.Kind = choose(in.next() == "user", acl.User, acl.Group)
+		default:
+			return grammar.ErrUsage
+		}
+		target.Name = in.next()
+		return nil
+	}
+	return irregular(1, parse, func(l Line) Line { return l.arg(preposition, target.keyword(), target.Name) })
 }
 
 func (l Line) permissions(permissions []acl.Permission) Line {
@@ -39,9 +122,30 @@ func (r CreateRole) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r CreateRole) CommandLine() Line {
-	return pcs("acl", "role", "create", r.ID).pair("description", r.Description).permissions(r.Permissions)
+var _ = declare(configEdit, func(r *CreateRole) Descriptor {
+	return Descriptor{
+		Name:       "acl role create",
+		Usage:      "<role id> [description=<text>] [((read | write | deny) (xpath <query> | id <id>))...]",
+		Summary:    "Create a role.",
+		Details:    "Each permission grants or denies access to the elements that an XPath query or an ID selects.",
+		Examples:   []string{"observer description='Read-only access' read xpath /cib"},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.ID), irregular(0, r.parse, r.print), accepts(opt.File, opt.IfNotExists)},
+		API: []API{endpoint("acl.create_role", auth.Grant,
+			roleParam(&r.ID), permissionsParam(&r.Permissions), param.Text("description", &r.Description)).inV1()},
+	}
+})
+
+func (r *CreateRole) parse(_ context.Context, in *Input) (err error) {
+	if len(in.Args) > 0 && strings.HasPrefix(in.Args[0], "description=") && in.Args[0] != "description=" {
+		r.Description = strings.TrimPrefix(in.next(), "description=")
+	}
+	r.Permissions, err = parsePermissions(in.Args)
+	return err
+}
+
+func (r *CreateRole) print(l Line) Line {
+	return l.pair("description", r.Description).permissions(r.Permissions)
 }
 
 // DeleteRole deletes an ACL role.
@@ -57,10 +161,20 @@ func (r DeleteRole) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r DeleteRole) CommandLine() Line {
-	return pcs("acl", "role", "delete", r.ID).flag("--autodelete", r.Autodelete)
-}
+var _ = declare(configEdit, func(r *DeleteRole) Descriptor {
+	return Descriptor{
+		Name:       "acl role delete",
+		Synonym:    "remove",
+		Usage:      "<role id> [--autodelete]",
+		Summary:    "Delete a role and unassign it from all users and groups.",
+		Examples:   []string{"observer"},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.ID),
+			autodeleteOption("Also delete the users and groups that have no other role.", &r.Autodelete), accepts(opt.File)},
+		API: []API{endpoint("acl.remove_role", auth.Grant,
+			roleParam(&r.ID), param.Bool("autodelete_users_groups", &r.Autodelete).Optional()).inV1()},
+	}
+})
 
 // AssignRole assigns an ACL role to a user or a group.
 type AssignRole struct {
@@ -75,10 +189,21 @@ func (r AssignRole) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r AssignRole) CommandLine() Line {
-	return pcs("acl", "role", "assign", r.Role, "to", r.Target.keyword(), r.Target.Name)
-}
+var _ = declare(configEdit, func(r *AssignRole) Descriptor {
+	return Descriptor{
+		Name:       "acl role assign",
+		Usage:      "<role id> [to] [user|group] <name>",
+		Summary:    "Assign a role to a user or a group.",
+		Details:    "Specify 'user' or 'group' if a user and a group have the same name.",
+		Examples:   []string{"observer to user anna"},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.Role), assignmentArgs("to", &r.Target), accepts(opt.File)},
+		API: aclTargetVariants(&r.Target, func(kind ACLTarget, name param.Param) API {
+			return endpoint("acl.assign_role_to_"+kind.subject(), auth.Grant,
+				roleParam(&r.Role), name, set(&r.Target.Kind, kind.Kind)).inV1()
+		}),
+	}
+})
 
 // UnassignRole removes an ACL role from a user or a group.
 type UnassignRole struct {
@@ -94,10 +219,22 @@ func (r UnassignRole) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r UnassignRole) CommandLine() Line {
-	return pcs("acl", "role", "unassign", r.Role, "from", r.Target.keyword(), r.Target.Name).flag("--autodelete", r.Autodelete)
-}
+var _ = declare(configEdit, func(r *UnassignRole) Descriptor {
+	return Descriptor{
+		Name:       "acl role unassign",
+		Usage:      "<role id> [from] [user|group] <name> [--autodelete]",
+		Summary:    "Unassign a role from a user or a group.",
+		Examples:   []string{"observer from user anna"},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.Role), assignmentArgs("from", &r.Target),
+			autodeleteOption("Also delete the user or group if it has no other role.", &r.Autodelete), accepts(opt.File)},
+		API: aclTargetVariants(&r.Target, func(kind ACLTarget, name param.Param) API {
+			return endpoint("acl.unassign_role_from_"+kind.subject(), auth.Grant,
+				roleParam(&r.Role), name, set(&r.Target.Kind, kind.Kind),
+				param.Bool("autodelete_"+kind.subject(), &r.Autodelete).Optional()).inV1()
+		}),
+	}
+})
 
 // AddPermissions adds permissions to an ACL role.
 type AddPermissions struct {
@@ -112,10 +249,25 @@ func (r AddPermissions) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r AddPermissions) CommandLine() Line {
-	return pcs("acl", "permission", "add", r.Role).permissions(r.Permissions)
+var _ = declare(configEdit, func(r *AddPermissions) Descriptor {
+	return Descriptor{
+		Name:       "acl permission add",
+		Usage:      "<role id> ((read | write | deny) (xpath <query> | id <id>))...",
+		Summary:    "Add permissions to a role.",
+		Examples:   []string{"operator write id db"},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.Role), irregular(3, r.parse, r.print), accepts(opt.File, opt.IfNotExists)},
+		API: []API{endpoint("acl.add_permission", auth.Grant, roleParam(&r.Role), permissionsParam(&r.Permissions).Required(),
+			param.Implicit(func(p *param.Values) { p.Require("permission_info_list", len(r.Permissions)) })).inV1()},
+	}
+})
+
+func (r *AddPermissions) parse(_ context.Context, in *Input) (err error) {
+	r.Permissions, err = parsePermissions(in.Args)
+	return err
 }
+
+func (r *AddPermissions) print(l Line) Line { return l.permissions(r.Permissions) }
 
 // DeletePermission deletes a permission of an ACL role.
 type DeletePermission struct{ ID string }
@@ -127,10 +279,19 @@ func (r DeletePermission) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r DeletePermission) CommandLine() Line {
-	return pcs("acl", "permission", "delete", r.ID)
-}
+var _ = declare(configEdit, func(r *DeletePermission) Descriptor {
+	return Descriptor{
+		Name:       "acl permission delete",
+		Synonym:    "remove",
+		Usage:      "<permission id>",
+		Summary:    "Delete a permission from its role.",
+		Details:    "'pcs acl config' shows the permission IDs.",
+		Examples:   []string{"operator-write"},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.ID), accepts(opt.File)},
+		API:    []API{endpoint("acl.remove_permission", auth.Grant, param.ID("permission_id", &r.ID)).inV1()},
+	}
+})
 
 // CreateACLTarget adds a user or a group to the ACLs.
 type CreateACLTarget struct {
@@ -145,10 +306,21 @@ func (r CreateACLTarget) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r CreateACLTarget) CommandLine() Line {
-	return pcs("acl", r.Target.keyword(), "create", r.Target.Name).arg(r.Roles...)
-}
+var _ = declareVariants(configEdit, func(r *CreateACLTarget) []Descriptor {
+	return aclTargetVariants(&r.Target, func(kind ACLTarget, name param.Param) Descriptor {
+		return Descriptor{
+			Name:       "acl " + kind.keyword() + " create",
+			Usage:      "<name> [<role id>]...",
+			Summary:    "Add a system " + kind.keyword() + " to the ACLs, with the given roles.",
+			Examples:   []string{"monitoring observer"},
+			Permission: auth.Grant, Plan: PlanCIB,
+			Fixed:  fixed(&r.Target.Kind, kind.Kind),
+			Syntax: Syntax{arg(&r.Target.Name), args(0, &r.Roles), accepts(opt.File, opt.IfNotExists)},
+			API: []API{endpoint("acl.create_"+kind.subject(), auth.Grant,
+				name, param.List("role_list", &r.Roles).Label("Roles")).inV1()},
+		}
+	})
+})
 
 // DeleteACLTarget removes a user or a group from the ACLs.
 type DeleteACLTarget struct{ Target ACLTarget }
@@ -160,7 +332,18 @@ func (r DeleteACLTarget) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r DeleteACLTarget) CommandLine() Line {
-	return pcs("acl", r.Target.keyword(), "delete", r.Target.Name)
-}
+var _ = declareVariants(configEdit, func(r *DeleteACLTarget) []Descriptor {
+	return aclTargetVariants(&r.Target, func(kind ACLTarget, name param.Param) Descriptor {
+		return Descriptor{
+			Name:       "acl " + kind.keyword() + " delete",
+			Synonym:    "remove",
+			Usage:      "<name>",
+			Summary:    "Remove a " + kind.keyword() + " from the ACLs.",
+			Examples:   []string{"monitoring"},
+			Permission: auth.Grant, Plan: PlanCIB,
+			Fixed:  fixed(&r.Target.Kind, kind.Kind),
+			Syntax: Syntax{arg(&r.Target.Name), accepts(opt.File)},
+			API:    []API{endpoint("acl.remove_"+kind.subject(), auth.Grant, name).inV1()},
+		}
+	})
+})

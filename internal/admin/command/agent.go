@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/agent/metadata"
@@ -153,4 +155,23 @@ func secretsOf(env Env, agent metadata.Name, params edit.Pairs) *redact.Secrets 
 		}
 	}
 	return secrets
+}
+
+// validationOption returns the term for --agent-validation.
+func validationOption(field *Validation) Term {
+	return Term{options: opt.List{opt.AgentValidation},
+		parse: func(_ context.Context, in *Input) error {
+			*field = ValidationFor(in.Has("--agent-validation"))
+			return nil
+		},
+		print: func(l Line) Line { return l.flag("--agent-validation", *field == RequireValidation) }}
+}
+
+// validationForCall returns the validation mode for an API call. strict is true if the call requires the validation.
+func validationForCall(p *param.Values, strict bool) Validation {
+	if p.MayRunAgents == nil || !p.MayRunAgents() {
+		p.ValidationDenied = strict
+		return SkipValidation
+	}
+	return ValidationFor(strict)
 }

@@ -2,15 +2,56 @@ package command
 
 import (
 	"context"
+	"slices"
 
 	"gpcs/internal/admin/alert"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/edit"
 )
 
-func (l Line) alert(a alert.Args) Line {
-	return l.pairs("", a.Plain).pairs("options", a.Options).pairs("meta", a.Meta)
+// alertArgs returns the term for "<name>=<value>... [options ...] [meta ...]". names lists the attributes that may
+// precede the keywords.
+func alertArgs(least int, a *alert.Args, names ...string) Term {
+	parse := func(_ context.Context, in *Input) error {
+		return grammar.Form{
+			{Read: func(s *grammar.Clause) (err error) {
+				a.Plain, err = grammar.AllowedPairs(s.Args, names...)
+				return err
+			}},
+			{Name: "options", Read: grammar.Pairs(&a.Options)},
+			{Name: "meta", Read: grammar.Pairs(&a.Meta)},
+		}.Read(in.Args)
+	}
+	return irregular(least, parse, func(l Line) Line {
+		return l.pairs("", a.Plain).pairs("options", a.Options).pairs("meta", a.Meta)
+	})
 }
+
+func asAlertPath(p param.Param) param.Param {
+	return p.Label("Agent").Help("The path of an executable file that exists on every node.")
+}
+
+func asRecipientValue(p param.Param) param.Param {
+	return p.Label("Recipient").
+		Help("The alert agent receives this value in CRM_alert_recipient. It is often an email address or a URL.")
+}
+
+func alertOptionsParam(a *alert.Args) param.Param {
+	return param.Pairs("instance_attribute_dict", &a.Options).Label("Options").
+		Help("The alert agent receives these options as environment variables.")
+}
+
+func alertMetaParam(a *alert.Args) param.Param {
+	return param.Pairs("meta_attribute_dict", &a.Meta).Label("Meta attributes").
+		Help("For example timeout, timestamp-format and enabled.")
+}
+
+const allowSameValueHelp = "Allow a value that another recipient of the alert already has."
 
 // CreateAlert creates an alert.
 type CreateAlert struct{ Alert alert.Args }
@@ -22,10 +63,27 @@ func (r CreateAlert) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r CreateAlert) CommandLine() Line {
-	return pcs("alert", "create").alert(r.Alert)
-}
+var _ = declare(configEdit, func(r *CreateAlert) Descriptor {
+	var path, description string
+	var id edit.Pairs
+	return Descriptor{
+		Name: "alert create",
+		Usage: "path=<path> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary: "Create an alert.",
+		Details: "The cluster runs the alert agent at <path> for every node event, fencing event and resource event. The " +
+			"agent receives the options as environment variables.",
+		Examples:   []string{"path=/usr/local/bin/alert_file.sh id=log meta timeout=15s"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{alertArgs(1, &r.Alert, "path", "description", "id"), accepts(opt.File, opt.IfNotExists)},
+		API: []API{endpoint("alert.create_alert", auth.Write,
+			param.Pair("alert_id", "id", &id).Label("Name"), asAlertPath(param.ID("path", &path)),
+			alertOptionsParam(&r.Alert), alertMetaParam(&r.Alert), param.Text("description", &description).Optional(),
+			param.Implicit(func(*param.Values) {
+				r.Alert.Plain = slices.Concat(OptionalPair("path", path), id, OptionalPair("description", description))
+			})).inV1()},
+	}
+})
 
 // UpdateAlert changes an alert. An empty value removes a setting.
 type UpdateAlert struct {
@@ -40,10 +98,22 @@ func (r UpdateAlert) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r UpdateAlert) CommandLine() Line {
-	return pcs("alert", "update", r.ID).alert(r.Alert)
-}
+var _ = declare(configEdit, func(r *UpdateAlert) Descriptor {
+	return Descriptor{
+		Name: "alert update",
+		Usage: "<alert id> [path=<path>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary:    "Change an alert.",
+		Details:    "An empty value removes an option.",
+		Examples:   []string{"log meta timeout=30s"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.ID), alertArgs(0, &r.Alert, "path", "description"), accepts(opt.File)},
+		API: []API{endpoint("alert.update_alert", auth.Write,
+			param.ID("alert_id", &r.ID).Label("Name"), asAlertPath(param.Pair("path", "path", &r.Alert.Plain)),
+			alertOptionsParam(&r.Alert), alertMetaParam(&r.Alert),
+			param.Pair("description", "description", &r.Alert.Plain).Optional()).inV1()},
+	}
+})
 
 // DeleteAlerts deletes alerts.
 type DeleteAlerts struct{ IDs []string }
@@ -55,10 +125,18 @@ func (r DeleteAlerts) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r DeleteAlerts) CommandLine() Line {
-	return pcs("alert", "remove").arg(r.IDs...)
-}
+var _ = declare(configEdit, func(r *DeleteAlerts) Descriptor {
+	return Descriptor{
+		Name:    "alert delete",
+		Synonym: "remove", PrintSynonym: true,
+		Usage:      "<alert id>...",
+		Summary:    "Delete alerts and their recipients.",
+		Examples:   []string{"log"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{args(1, &r.IDs), accepts(opt.File)},
+		API:    []API{endpoint("alert.remove_alert", auth.Write, param.IDs("alert_id_list", &r.IDs)).inV1()},
+	}
+})
 
 // AddRecipient adds a recipient to an alert.
 type AddRecipient struct {
@@ -74,10 +152,30 @@ func (r AddRecipient) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r AddRecipient) CommandLine() Line {
-	return pcs("alert", "recipient", "add", r.AlertID).alert(r.Recipient).flag("--force", r.AllowSameValue)
-}
+var _ = declare(configEdit, func(r *AddRecipient) Descriptor {
+	var value, description string
+	var id edit.Pairs
+	return Descriptor{
+		Name: "alert recipient add",
+		Usage: "<alert id> value=<value> [id=<id>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary: "Add a recipient to an alert.",
+		Details: "The alert agent runs once for each recipient and receives its value, such as an address or a " +
+			"file name.",
+		Examples:   []string{"log value=/var/log/cluster-alerts.log id=log-file"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.AlertID), alertArgs(1, &r.Recipient, "value", "description", "id"),
+			force(allowSameValueHelp, &r.AllowSameValue), accepts(opt.File, opt.IfNotExists)},
+		API: []API{endpoint("alert.add_recipient", auth.Write,
+			param.ID("alert_id", &r.AlertID).Label("Name"), asRecipientValue(param.ID("recipient_value", &value)),
+			alertOptionsParam(&r.Recipient), alertMetaParam(&r.Recipient),
+			param.Pair("recipient_id", "id", &id).Optional().Label("Recipient ID"),
+			param.Text("description", &description).Optional(), param.Override("allow_same_value", &r.AllowSameValue),
+			param.Implicit(func(*param.Values) {
+				r.Recipient.Plain = slices.Concat(OptionalPair("value", value), id, OptionalPair("description", description))
+			})).inV1()},
+	}
+})
 
 // UpdateRecipient changes a recipient. An empty value removes a setting.
 type UpdateRecipient struct {
@@ -93,10 +191,24 @@ func (r UpdateRecipient) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r UpdateRecipient) CommandLine() Line {
-	return pcs("alert", "recipient", "update", r.ID).alert(r.Recipient).flag("--force", r.AllowSameValue)
-}
+var _ = declare(configEdit, func(r *UpdateRecipient) Descriptor {
+	return Descriptor{
+		Name: "alert recipient update",
+		Usage: "<recipient id> [value=<value>] [description=<text>] [options [<name>=<value>]...] [meta " +
+			"[<name>=<value>]...]",
+		Summary:    "Change a recipient.",
+		Details:    "An empty value removes an option.",
+		Examples:   []string{"log-file value=/var/log/alerts.log"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.ID), alertArgs(0, &r.Recipient, "value", "description"),
+			force(allowSameValueHelp, &r.AllowSameValue), accepts(opt.File)},
+		API: []API{endpoint("alert.update_recipient", auth.Write,
+			param.ID("recipient_id", &r.ID).Label("Recipient ID"), alertOptionsParam(&r.Recipient), alertMetaParam(&r.Recipient),
+			asRecipientValue(param.Pair("recipient_value", "value", &r.Recipient.Plain)).Optional(),
+			param.Pair("description", "description", &r.Recipient.Plain).Optional(),
+			param.Override("allow_same_value", &r.AllowSameValue)).inV1()},
+	}
+})
 
 // DeleteRecipients deletes recipients of alerts.
 type DeleteRecipients struct{ IDs []string }
@@ -108,7 +220,15 @@ func (r DeleteRecipients) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r DeleteRecipients) CommandLine() Line {
-	return pcs("alert", "recipient", "remove").arg(r.IDs...)
-}
+var _ = declare(configEdit, func(r *DeleteRecipients) Descriptor {
+	return Descriptor{
+		Name:    "alert recipient delete",
+		Synonym: "remove", PrintSynonym: true,
+		Usage:      "<recipient id>...",
+		Summary:    "Delete recipients.",
+		Examples:   []string{"log-file"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{args(1, &r.IDs), accepts(opt.File)},
+		API:    []API{endpoint("alert.remove_recipient", auth.Write, param.IDs("recipient_id_list", &r.IDs)).inV1()},
+	}
+})

@@ -25,32 +25,6 @@ const (
 	MaxConfirmTimeout = 7 * 24 * time.Hour
 )
 
-// IsConfigEdit reports whether a request only edits the CIB's configuration, so that it can be a step of a Batch.
-// Such a request still fails in a batch if it has to wait for the cluster.
-func IsConfigEdit(request Request) bool {
-	switch request.(type) {
-	case CreateResource, UpdateResource, SetMeta, SetResourceUtilization, AddOperation, RemoveOperation, DeleteResources,
-		EnableResources, DisableResources, ManageResources,
-		AddToGroup, RemoveFromGroup, CloneResource, UncloneResource, ConstrainResource, ClearResource,
-		CreateTag, DeleteTags, UpdateTag, CreateDefaults, UpdateDefaults, DeleteDefaults,
-		PreferNodes, AddLocation, AddLocationRule, AddColocation, AddOrder, AddSetConstraint, AddTicket, DeleteTicket, DeleteConstraints,
-		CreateRole, DeleteRole, AssignRole, UnassignRole, AddPermissions, DeletePermission, CreateACLTarget, DeleteACLTarget,
-		CreateAlert, UpdateAlert, DeleteAlerts, AddRecipient, UpdateRecipient, DeleteRecipients,
-		SetNodeMode, SetNodeAttributes, SetNodeUtilization, SetProperties, AddLevel, DeleteLevels:
-		return true
-	}
-	return false
-}
-
-// CanRollBack reports whether the cluster can revert all effects of a request, as Job.ConfirmWithin requires.
-func CanRollBack(request Request) bool {
-	switch request.(type) {
-	case Batch, ApplyConfig, Undo:
-		return true
-	}
-	return IsConfigEdit(request)
-}
-
 // Batch runs several edits on one copy of the CIB, and stores the result as one change. Each step sees the result of
 // the steps before it. If a step fails, nothing is stored.
 type Batch struct {
@@ -112,8 +86,14 @@ func (r Batch) runStep(ctx context.Context, d *draft, change Change) report.List
 	return append(d.reports, report.Stop("", err.Error()))
 }
 
-// CommandLine implements Described. A batch has no single command line, so the worker joins the steps' command lines.
-func (r Batch) CommandLine() Line {
+var _ = declare(reversible, func(r *Batch) Descriptor {
+	return Descriptor{
+		Print: r.print,
+	}
+})
+
+// print returns a summary. A batch has no single command line, so the worker joins the lines of the steps.
+func (r *Batch) print() Line {
 	l := pcs("batch")
 	for _, step := range r.Steps {
 		l = l.arg(step.Name)

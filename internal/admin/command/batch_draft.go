@@ -122,3 +122,5 @@ func (d *draft) RequireWholeConfiguration(ctx context.Context) error {
 }
 
 func (d *draft) SetPermission(context.Context, auth.Permission, string) error { return errOutsideCIB }
+
+func (d *draft) UseFenceDevice(context.Context, api.FenceDeviceRequest) error { return errOutsideCIB }

@@ -9,7 +9,11 @@ import (
 	"time"
 
 	"gpcs/internal/admin/booth"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/agent/metadata"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/conf"
@@ -54,10 +58,21 @@ func (r CleanUpTickets) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return booth.CleanupTickets(doc, names(doc)) })
 }
 
-// CommandLine implements Described.
-func (r CleanUpTickets) CommandLine() Line {
-	return pcs("booth", "ticket", "cleanup").arg(r.Names...).option("--name", r.Instance)
-}
+var _ = declare(plain, func(r *CleanUpTickets) Descriptor {
+	return Descriptor{
+		Name:       "booth ticket cleanup",
+		Usage:      "[ticket]",
+		Summary:    "Remove a ticket from the CIB.",
+		Details:    "Without a name, remove all tickets that are not in the booth configuration.",
+		Examples:   []string{"", "web"},
+		Permission: auth.Super, Plan: PlanEffects,
+		Syntax: Syntax{args(0, &r.Names).atMost(1), valueOption(opt.BoothName, &r.Instance)},
+		API: []API{
+			endpoint("booth.ticket_cleanup", auth.Write, param.OneID("ticket_name", &r.Names)),
+			endpoint("booth.ticket_cleanup_auto", auth.Write, param.Text("instance_name", &r.Instance).Optional()),
+		},
+	}
+})
 
 // configuredTickets returns the tickets in the configuration of a booth instance on this node.
 func configuredTickets(env Env, instance string) ([]string, error) {
@@ -94,7 +109,47 @@ func (r SetTicketStandby) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return booth.StandbyTicket(doc, r.Name, r.Standby) })
 }
 
-// CommandLine implements Described.
-func (r SetTicketStandby) CommandLine() Line {
-	return pcs("booth", "ticket", choose(r.Standby, "standby", "unstandby"), r.Name)
+var _ = declareVariants(plain, func(r *SetTicketStandby) []Descriptor {
+	return []Descriptor{{
+		Name:       "booth ticket standby",
+		Usage:      "<ticket>",
+		Summary:    "Put a ticket into standby at this site.",
+		Details:    "The site keeps the ticket, but stops the resources that depend on it.",
+		Examples:   []string{"web"},
+		Permission: auth.Write, Plan: PlanEffects,
+		Fixed:  fixed(&r.Standby, true),
+		Syntax: Syntax{arg(&r.Name)},
+		API:    []API{endpoint("booth.ticket_standby", auth.Write, param.ID("ticket_name", &r.Name))},
+	}, {
+		Name:       "booth ticket unstandby",
+		Usage:      "<ticket>",
+		Summary:    "Take a ticket out of standby at this site.",
+		Examples:   []string{"web"},
+		Permission: auth.Write, Plan: PlanEffects,
+		Syntax: Syntax{arg(&r.Name)},
+		API:    []API{endpoint("booth.ticket_unstandby", auth.Write, param.ID("ticket_name", &r.Name))},
+	}}
+})
+
+// CreateBoothSite creates the resources that run a booth site in this cluster.
+type CreateBoothSite struct {
+	// Site describes the site. Run sets its agents.
+	Site  booth.NewSite
+	Force bool // allow agents that are not installed
+}
+
+// Run implements Change.
+func (r CreateBoothSite) Run(ctx context.Context, env Env) error {
+	var reports report.List
+	load := func(provider, agentType string) metadata.Agent {
+		name := metadata.Name{Standard: "ocf", Provider: provider, Type: agentType}
+		agent, more := LoadAgent(ctx, env, name, report.Force, r.Force)
+		reports = append(reports, more...)
+		return agent
+	}
+	r.Site.AddressAgent, r.Site.SiteAgent = load("heartbeat", "IPaddr2"), load("pacemaker", "booth-site")
+	if err := env.Conclude(reports); err != nil {
+		return err
+	}
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return booth.Create(doc, r.Site) })
 }

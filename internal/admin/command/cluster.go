@@ -9,7 +9,11 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/conf"
@@ -67,8 +71,17 @@ func (s NodeSelection) names(env Env) ([]string, error) {
 	return names, nil
 }
 
-func (s NodeSelection) line(subcommand string) Line {
-	return pcs("cluster", subcommand).arg(s.Nodes...).flag("--all", s.All)
+// syntax returns the terms for "[--all | <node>...]", followed by more.
+func (s *NodeSelection) syntax(more ...Term) Syntax {
+	return append(Syntax{args(0, &s.Nodes), flag(opt.All, &s.All)}, more...)
+}
+
+// param returns the parameter "nodes". An empty list selects all nodes.
+func (s *NodeSelection) param() param.Param {
+	return param.Custom("nodes", api.ParamList, func(p *param.Values, name string) {
+		s.Nodes = p.List(name)
+		s.All = len(s.Nodes) == 0
+	})
 }
 
 // checkMembers returns all members of the cluster, or an error if one of nodes is not a member.
@@ -118,8 +131,13 @@ func (r StartCluster) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (StartCluster) AffectsResources() bool { return true }
 
-// CommandLine implements Described.
-func (r StartCluster) CommandLine() Line { return r.line("start").wait(r.Wait) }
+var _ = declare(plain, func(r *StartCluster) Descriptor {
+	return Descriptor{
+		Name:   "cluster start",
+		Syntax: r.syntax(waitOption(&r.Wait)),
+		API:    []API{endpoint("cluster.start", auth.Write, r.param())},
+	}
+})
 
 // StopCluster stops cluster services on nodes.
 type StopCluster struct {
@@ -161,8 +179,13 @@ func (r StopCluster) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (StopCluster) AffectsResources() bool { return true }
 
-// CommandLine implements Described.
-func (r StopCluster) CommandLine() Line { return r.line("stop").flag("--force", r.AllowQuorumLoss) }
+var _ = declare(recovery, func(r *StopCluster) Descriptor {
+	return Descriptor{
+		Name:   "cluster stop",
+		Syntax: r.syntax(flag(opt.Force, &r.AllowQuorumLoss)),
+		API:    []API{endpoint("cluster.stop", auth.Write, r.param(), param.Force(&r.AllowQuorumLoss))},
+	}
+})
 
 // SetClusterAutostart sets whether nodes start cluster services at boot.
 type SetClusterAutostart struct {
@@ -182,10 +205,18 @@ func (r SetClusterAutostart) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (SetClusterAutostart) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r SetClusterAutostart) CommandLine() Line {
-	return r.line(choose(r.Enabled, "enable", "disable"))
-}
+var _ = declareVariants(plain, func(r *SetClusterAutostart) []Descriptor {
+	return []Descriptor{{
+		Name:   "cluster enable",
+		Fixed:  fixed(&r.Enabled, true),
+		Syntax: r.syntax(),
+		API:    []API{endpoint("cluster.enable", auth.Write, r.param())},
+	}, {
+		Name:   "cluster disable",
+		Syntax: r.syntax(),
+		API:    []API{endpoint("cluster.disable", auth.Write, r.param())},
+	}}
+})
 
 // DestroyCluster stops cluster services on all nodes and removes the cluster configuration from them.
 type DestroyCluster struct{ Force bool }
@@ -212,10 +243,12 @@ func (r DestroyCluster) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (DestroyCluster) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r DestroyCluster) CommandLine() Line {
-	return NodeSelection{All: true}.line("destroy").flag("--force", r.Force)
-}
+var _ = declare(plain, func(r *DestroyCluster) Descriptor {
+	return Descriptor{
+		Name:   "cluster destroy",
+		Syntax: Syntax{flag(opt.All, new(true)), flag(opt.Force, &r.Force)},
+	}
+})
 
 // ClearNode deletes the cluster's remaining records of a removed node.
 type ClearNode struct {
@@ -251,10 +284,18 @@ func (r ClearNode) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (ClearNode) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r ClearNode) CommandLine() Line {
-	return pcs("cluster", "node", "clear", r.Node).flag("--force", r.AllowMember)
-}
+var _ = declare(plain, func(r *ClearNode) Descriptor {
+	return Descriptor{
+		Name:       "cluster node clear",
+		Usage:      "<node name>",
+		Summary:    "Delete the cluster's remaining records of a removed node.",
+		Examples:   []string{"node3"},
+		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
+		Syntax: Syntax{arg(&r.Node), force("Continue even if the node is still in the configuration.", &r.AllowMember)},
+		API: []API{endpoint("cluster.node_clear", auth.Write,
+			nodeNameParam(&r.Node), param.Override("allow_clear_cluster_node", &r.AllowMember)).inV1()},
+	}
+})
 
 // GenerateUUID gives the cluster a new UUID. Force allows replacing an existing one.
 type GenerateUUID struct{ NodeOverrides }
@@ -290,7 +331,10 @@ func (r GenerateUUID) Apply(env Env, cluster *conf.Corosync) error {
 // AffectsResources implements NodeChange.
 func (GenerateUUID) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r GenerateUUID) CommandLine() Line {
-	return pcs("cluster", "config", "uuid", "generate").flag("--force", r.Force).flag("--skip-offline", r.SkipOffline)
-}
+var _ = declare(plain, func(r *GenerateUUID) Descriptor {
+	return Descriptor{
+		Name:   "cluster config uuid generate",
+		Syntax: Syntax{flag(opt.Force, &r.Force), flag(opt.SkipOffline, &r.SkipOffline)},
+		API:    []API{endpoint("cluster.generate_cluster_uuid", auth.Super, ForceFlagsParam(&r.NodeOverrides)).inV1()},
+	}
+})

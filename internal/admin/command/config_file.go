@@ -9,11 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/configfile"
 	"gpcs/internal/admin/property"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/agent/metadata"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -41,6 +44,12 @@ func (ExportConfig) Query(ctx context.Context, env Env) (any, error) {
 	return string(text), err
 }
 
+var _ = declare(plain, func(*ExportConfig) Descriptor {
+	return Descriptor{API: []API{
+		endpoint("config.export", auth.Write),
+	}}
+})
+
 // ConfigFile is a YAML file in the format of ExportConfig.
 type ConfigFile struct {
 	Name string // for messages
@@ -50,6 +59,13 @@ type ConfigFile struct {
 	// ReadFile resolves references of the form {file: PATH}. It is nil for an API request, because the caller must not
 	// be able to read this node's files.
 	ReadFile func(path string) ([]byte, error) `json:"-"`
+}
+
+// params returns the parameters that hold the file, followed by more.
+func (f *ConfigFile) params(more ...param.Param) []param.Param {
+	return append([]param.Param{
+		set(&f.Name, "config"), param.Text("config", &f.Text), param.Map("secrets", &f.Variables).Optional(),
+	}, more...)
 }
 
 func (f ConfigFile) parse() (*configfile.File, error) {
@@ -78,7 +94,8 @@ func (f ConfigFile) invalid(err error) report.Report {
 }
 
 // merge merges file into doc, and returns the resulting differences and any warnings.
-func (f ConfigFile) merge(ctx context.Context, env Env, file *configfile.File, doc *cib.Document, prune bool) (configfile.Merged, []configfile.Difference, report.List) {
+func (f ConfigFile) merge(ctx context.Context, env Env, file *configfile.File, doc *cib.Document, prune bool) (configfile.Merged,
+	[]configfile.Difference, report.List) {
 	out := upgrade.EnsureSchemaNew(doc, 3, 0)
 	before := doc.Copy()
 	file.AddAgentDefaults(doc, resource.PrimitiveDefaults(doc, OptionalAgents(ctx, env)))
@@ -120,6 +137,12 @@ func (r DiffConfig) Query(ctx context.Context, env Env) (any, error) {
 	return append([]configfile.Difference{}, differences...), env.Conclude(reports)
 }
 
+var _ = declare(plain, func(r *DiffConfig) Descriptor {
+	return Descriptor{
+		API: []API{endpoint("config.diff", auth.Write, r.File.params()...).needsWholeCIB()},
+	}
+})
+
 // ApplyConfig merges a file into the configuration in one change.
 type ApplyConfig struct {
 	File ConfigFile
@@ -130,10 +153,14 @@ type ApplyConfig struct {
 	Review func(before, after *cib.Document, differences []configfile.Difference) (bool, error) `json:"-"`
 }
 
-// CommandLine implements Described.
-func (r ApplyConfig) CommandLine() Line {
-	return pcs("config", "apply", r.File.Name).flag("--prune", r.Prune).flag("--force", r.Force).flag("--yes", true)
-}
+var _ = declare(reversible, func(r *ApplyConfig) Descriptor {
+	return Descriptor{
+		Name:   "config apply",
+		Syntax: Syntax{arg(&r.File.Name), flag(opt.Prune, &r.Prune), flag(opt.Force, &r.Force), flag(opt.Yes, new(true))},
+		API: []API{endpoint("config.apply", auth.Write,
+			r.File.params(param.Bool("prune", &r.Prune).Optional(), param.Force(&r.Force))...).needsWholeCIB()},
+	}
+})
 
 // Run implements Change.
 func (r ApplyConfig) Run(ctx context.Context, env Env) error {

@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/unconfirmed"
@@ -16,8 +19,13 @@ type ConfirmChange struct {
 	Change string
 }
 
-// CommandLine implements Described.
-func (ConfirmChange) CommandLine() Line { return pcs("apply").flag("--confirm", true) }
+var _ = declare(plain, func(r *ConfirmChange) Descriptor {
+	return Descriptor{
+		Name:   "apply",
+		Syntax: Syntax{flag(opt.Confirm, new(true))},
+		API:    []API{endpoint("history.confirm", auth.Write, param.Text("change", &r.Change).Optional())},
+	}
+})
 
 // Run implements Change.
 func (r ConfirmChange) Run(ctx context.Context, env Env) error {

@@ -2,15 +2,49 @@ package command
 
 import (
 	"context"
+	"strings"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/defaults"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 )
 
-func defaultsLine(of defaults.Section, args ...string) Line {
-	return pcs("resource", choose(of == defaults.Operations, "op", ""), "defaults").arg(args...)
+// defaultsKind holds what differs between the commands for resource defaults and for operation defaults.
+type defaultsKind struct {
+	section           defaults.Section
+	group             string // the words between "resource" or "stonith" and the subcommand
+	api               string // the prefix of the API commands
+	options           string // the table of known options
+	example, ruleHelp string
+}
+
+// forEachDefaults calls describe for resource defaults and for operation defaults. It completes the descriptors with
+// the section, the permission, and the command groups "pcs resource" and "pcs stonith".
+func forEachDefaults(of *defaults.Section, describe func(defaultsKind) []Descriptor) (list []Descriptor) {
+	for _, k := range []defaultsKind{
+		{defaults.Resources, "defaults", "cib_options.resource_defaults_", "meta", "resource-stickiness=100",
+			"Applies the defaults only to matching resources, for example: resource ocf:heartbeat:IPaddr2."},
+		{defaults.Operations, "op defaults", "cib_options.operation_defaults_", "operation_defaults", "timeout=60s",
+			"Applies the defaults only to matching operations, for example: op monitor and resource ::pgsql."},
+	} {
+		for _, d := range describe(k) {
+			name := " " + k.group + " " + d.Name
+			d.Name, d.Aliases, d.Fixed = "resource"+name, []string{"stonith" + name}, fixed(of, k.section, d.Fixed...)
+			d.Permission, d.Plan = auth.Write, PlanCIB
+			list = append(list, d)
+		}
+	}
+	return list
+}
+
+func (k defaultsKind) valuesParam(field *edit.Pairs) param.Param {
+	return param.RequiredPairs("nvpairs", field).Label("Defaults").Options(k.options)
 }
 
 // ReadDefaults returns the sets of resource or operation defaults, including those that have expired.
@@ -24,6 +58,15 @@ func (r ReadDefaults) Query(ctx context.Context, env Env) (any, error) {
 	}
 	return defaults.Read(doc, r.Of, true, env.Clock()), nil
 }
+
+var _ = declareVariants(plain, func(r *ReadDefaults) []Descriptor {
+	return forEachDefaults(&r.Of, func(k defaultsKind) []Descriptor {
+		return []Descriptor{{
+			Name: "config",
+			API:  []API{endpoint(k.api+"config", auth.Read)},
+		}}
+	})
+})
 
 // CreateDefaults creates a set of resource or operation defaults.
 type CreateDefaults struct {
@@ -40,10 +83,40 @@ func (r CreateDefaults) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r CreateDefaults) CommandLine() Line {
-	return defaultsLine(r.Of, "set", "create").pairs("", r.Options).pairs("meta", r.Meta).
-		arg(choose(r.Rule == "", "", "rule"), r.Rule).flag("--force", r.Force)
+var _ = declareVariants(configEdit, func(r *CreateDefaults) []Descriptor {
+	return forEachDefaults(&r.Of, func(k defaultsKind) []Descriptor {
+		return []Descriptor{{
+			Name:     "set create",
+			Usage:    "[<set options>] [meta [<name>=<value>]...] [rule [<expression>]]",
+			Summary:  "Create a set of default values.",
+			Details:  "With a rule, the set applies only if the rule matches. The set options are id and score.",
+			Examples: []string{"id=site meta " + k.example},
+			Syntax: Syntax{irregular(0, r.parse, r.print),
+				accepts(opt.File), force("Allow unknown set options.", &r.Force), accepts(opt.IfNotExists)},
+			API: []API{endpoint(k.api+"create", auth.Write, k.valuesParam(&r.Meta),
+				param.Pairs("nvset_options", &r.Options).Optional().Label("Set options").
+					Help("If several sets apply, the one with the highest score takes precedence."),
+				param.Text("nvset_rule", &r.Rule).Optional().Label("Rule").Help(k.ruleHelp), param.Force(&r.Force))},
+		}}
+	})
+})
+
+func (r *CreateDefaults) parse(_ context.Context, in *Input) error {
+	var rule []string
+	err := grammar.Form{
+		{Read: grammar.Pairs(&r.Options)},
+		{Name: "meta", Once: true, Read: grammar.Pairs(&r.Meta)},
+		{Name: "rule", Once: true, Read: grammar.Args(&rule)},
+	}.Read(in.Args)
+	if r.Rule = strings.Join(rule, " "); err == nil && len(rule) > 1 {
+		in.deprecated("DEPRECATED_ARGUMENT", "Specifying a rule as multiple arguments is deprecated and might be "+
+			"removed in a future release, specify the rule as a single string instead")
+	}
+	return err
+}
+
+func (r *CreateDefaults) print(l Line) Line {
+	return l.pairs("", r.Options).pairs("meta", r.Meta).arg(choose(r.Rule == "", "", "rule"), r.Rule)
 }
 
 // UpdateDefaults changes resource or operation defaults. An empty value removes a default.
@@ -64,13 +137,39 @@ func (r UpdateDefaults) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r UpdateDefaults) CommandLine() Line {
-	if r.Set == nil {
-		return defaultsLine(r.Of, "update").pairs("", r.Meta)
-	}
-	return defaultsLine(r.Of, "set", "update", *r.Set).pairs("meta", r.Meta)
+var _ = declareVariants(configEdit, func(r *UpdateDefaults) []Descriptor {
+	return forEachDefaults(&r.Of, func(k defaultsKind) []Descriptor {
+		return []Descriptor{{
+			Name:     "update",
+			Usage:    "<name>=<value>...",
+			Summary:  "Change default values. Fails if there are several sets of defaults.",
+			Details:  "An empty value removes a default.",
+			Examples: []string{k.example},
+			Fixed:    fixed(&r.Set, nil),
+			Syntax:   Syntax{pairArgs(0, &r.Meta), accepts(opt.File)},
+			API: []API{endpoint(k.api+"update", auth.Write, k.valuesParam(&r.Meta),
+				param.Custom("nvset_id", api.ParamString, func(p *param.Values, name string) {
+					if id := p.Text(name); id != "" {
+						r.Set = &id
+					}
+				}).Optional())},
+		}, {
+			Name:     "set update",
+			Usage:    "<set id> [meta [<name>=<value>]...]",
+			Summary:  "Change the values in a set.",
+			Details:  "An empty value removes a default.",
+			Examples: []string{"site meta " + k.example},
+			Syntax:   Syntax{irregular(1, r.parseSet, r.printSet), accepts(opt.File)},
+		}}
+	})
+})
+
+func (r *UpdateDefaults) parseSet(_ context.Context, in *Input) error {
+	r.Set = new(in.next())
+	return grammar.Form{{Name: "meta", Once: true, Read: grammar.Pairs(&r.Meta)}}.Read(in.Args)
 }
+
+func (r *UpdateDefaults) printSet(l Line) Line { return l.arg(*r.Set).pairs("meta", r.Meta) }
 
 // DeleteDefaults deletes sets of resource or operation defaults.
 type DeleteDefaults struct {
@@ -83,5 +182,16 @@ func (r DeleteDefaults) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return defaults.Delete(doc, r.Of, r.Sets) })
 }
 
-// CommandLine implements Described.
-func (r DeleteDefaults) CommandLine() Line { return defaultsLine(r.Of, "set", "delete").arg(r.Sets...) }
+var _ = declareVariants(configEdit, func(r *DeleteDefaults) []Descriptor {
+	return forEachDefaults(&r.Of, func(k defaultsKind) []Descriptor {
+		return []Descriptor{{
+			Name:     "set delete",
+			Synonym:  "remove",
+			Usage:    "[<set id>]...",
+			Summary:  "Delete sets of default values.",
+			Examples: []string{"site"},
+			Syntax:   Syntax{args(0, &r.Sets), accepts(opt.File)},
+			API:      []API{endpoint(k.api+"remove", auth.Write, param.IDs("nvset_id_list", &r.Sets))},
+		}}
+	})
+})

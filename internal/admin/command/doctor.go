@@ -2,10 +2,15 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"gpcs/internal/admin/checkup"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/doctor"
 )
@@ -43,14 +48,41 @@ func (r RunDoctor) Query(ctx context.Context, env Env) (any, error) {
 	return cluster.Run(ctx)
 }
 
+var _ = declare(plain, func(r *RunDoctor) Descriptor {
+	return Descriptor{
+		API: []API{endpoint("doctor.check", auth.Full,
+			param.Custom("nodes", api.ParamJSON, r.readHosts).Optional(),
+			param.Bool("skip_agents", &r.SkipAgents).Optional()).needsWholeCIB()},
+	}
+})
+
+func (r *RunDoctor) readHosts(p *param.Values, name string) {
+	for _, n := range ReadNewNodes(p, name) {
+		repeated := slices.ContainsFunc(r.NewHosts, func(other conf.NewNode) bool { return other.Name == n.Name })
+		if repeated || len(r.NewHosts) == api.MaxPlannedNodes || len(n.Addrs) > conf.MaxLinks {
+			p.WrongType(name, fmt.Sprintf("list of up to %d different nodes, each with up to %d addresses",
+				api.MaxPlannedNodes, conf.MaxLinks))
+			return
+		}
+		r.NewHosts = append(r.NewHosts, n.NewNode)
+	}
+}
+
 // RepairNodes runs the repair for one "pcs doctor" finding on the affected nodes.
 type RepairNodes struct {
 	Nodes  []string
 	Repair api.Repair
 }
 
-// CommandLine implements Described. The match is approximate: "pcs doctor --fix" repairs all findings.
-func (RepairNodes) CommandLine() Line { return pcs("doctor").flag("--fix", true) }
+var _ = declare(plain, func(r *RepairNodes) Descriptor {
+	return Descriptor{
+		Name:   "doctor",
+		Syntax: Syntax{flag(opt.Fix, new(true))}, // approximate: "pcs doctor --fix" repairs all findings
+		API: []API{endpoint("doctor.repair", auth.Full,
+			param.ID("repair", &r.Repair.Do), param.Text("unit", &r.Repair.Unit).Optional(),
+			param.Text("zone", &r.Repair.Zone).Optional(), nodeNamesParam(&r.Nodes)).needsWholeCIB()},
+	}
+})
 
 // AffectsResources implements NodeChange.
 func (RepairNodes) AffectsResources() bool { return false }

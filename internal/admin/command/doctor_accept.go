@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/checkup"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -39,7 +41,8 @@ func (r AcceptFindings) Run(ctx context.Context, env Env) error {
 		}
 		for _, a := range findings {
 			if a.Object == "" && !slices.Contains(doctor.ClusterWideCodes, a.Code) {
-				return report.List{report.Stop("REQUIRED_OPTIONS_ARE_MISSING", "Name the resource or node for which '"+a.String()+"' is accepted, as in "+a.String()+":NAME")}
+				return report.List{report.Stop("REQUIRED_OPTIONS_ARE_MISSING",
+					"Name the resource or node for which '"+a.String()+"' is accepted, as in "+a.String()+":NAME")}
 			}
 			if a.Object != "" && c.Find(a.Object) == nil && c.Node(a.Object) == nil {
 				return report.List{report.Stop("ID_NOT_FOUND", "'"+a.Object+"' is neither a resource nor a node")}
@@ -49,8 +52,17 @@ func (r AcceptFindings) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r AcceptFindings) CommandLine() Line {
+var _ = declare(plain, func(r *AcceptFindings) Descriptor {
+	return Descriptor{
+		Print: r.print,
+		API: []API{
+			endpoint("doctor.accept", auth.Full, param.IDs("findings", &r.Findings), param.Text("comment", &r.Reason)),
+			endpoint("doctor.unaccept", auth.Full, param.IDs("findings", &r.Findings), set(&r.Remove, true)),
+		},
+	}
+})
+
+func (r *AcceptFindings) print() Line {
 	return pcs("doctor").option(choose(r.Remove, "--unaccept", "--accept"), strings.Join(r.Findings, ",")).option("--reason", r.Reason)
 }
 

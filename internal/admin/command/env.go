@@ -85,6 +85,7 @@ type NodeAccess interface {
 	// RunOnLocalNode sends a command to the local daemon. The text in failure is the prefix of any error message.
 	RunOnLocalNode(ctx context.Context, command api.ClusterCommand, failure string) error
 	Fence(context.Context, api.FenceRequest) error
+	UseFenceDevice(context.Context, api.FenceDeviceRequest) error
 	Refresh(context.Context, api.RefreshRequest) error
 	// Permissions returns the pcsd permissions on this node.
 	Permissions(context.Context) (api.Permissions, error)

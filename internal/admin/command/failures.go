@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/status"
 )
@@ -17,6 +19,13 @@ type ListFailures struct {
 
 // Query implements Query. It returns the same result as Read.
 func (r ListFailures) Query(ctx context.Context, env Env) (any, error) { return r.Read(ctx, env) }
+
+var _ = declare(plain, func(r *ListFailures) Descriptor {
+	return Descriptor{API: []API{
+		endpoint("resource.get_failures", auth.Read,
+			asResource(param.Text("resource_id", &r.ID)).Optional(), optionalNodeParam(&r.Node)),
+	}}
+})
 
 // Read returns the failures, oldest first.
 func (r ListFailures) Read(ctx context.Context, env Env) ([]status.Failure, error) {

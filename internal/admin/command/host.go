@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/conf"
@@ -34,9 +35,18 @@ func (r AuthenticateHost) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (AuthenticateHost) AffectsResources() bool { return false }
 
-// CommandLine implements Described. It omits the credentials, for which the CLI prompts.
-func (r AuthenticateHost) CommandLine() Line {
-	return pcs("host", "auth", r.Host).pair("addr", r.Address)
+var _ = declare(plain, func(r *AuthenticateHost) Descriptor {
+	return Descriptor{
+		// The command line omits the credentials, for which the CLI prompts.
+		Print: func() Line { return pcs("host", "auth", r.Host).pair("addr", r.Address) },
+		API: []API{endpoint("host.auth", auth.Full, hostNameParam(&r.Host),
+			param.Text("address", &r.Address).Optional().Help("ADDRESS or ADDRESS:PORT. The default is the host name."),
+			param.ID("password", &r.Password).Label("Password of hacluster"), set(&r.User, auth.Superuser))},
+	}
+})
+
+func hostNameParam(field *string) param.Param {
+	return param.ID("host_name", field).Help("The name by which the cluster knows the host.")
 }
 
 // LocalCluster returns this node's corosync.conf, or nil if the file is missing, is invalid or lists no nodes.

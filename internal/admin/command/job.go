@@ -48,34 +48,6 @@ func VersionConflict(expected, actual string) error {
 		"the configuration was changed after this change was planned: expected version %s, found %s. No changes were made", expected, actual)
 }
 
-// requestTypes lists the requests that a Job can carry.
-var requestTypes = []Request{
-	CreateResource{}, UpdateResource{}, SetMeta{}, SetResourceUtilization{}, RemoveOperation{}, DeleteResources{},
-	EnableResources{}, DisableResources{}, ManageResources{}, RestartResource{}, RestoreTargetRoles{}, ForgetHistory{},
-	AddToGroup{}, RemoveFromGroup{}, CloneResource{}, UncloneResource{},
-	MoveResource{}, ConstrainResource{}, ClearResource{}, ClearRelocation{},
-	AddOperation{}, ReadDefaults{}, CreateDefaults{}, UpdateDefaults{}, DeleteDefaults{},
-	CreateTag{}, DeleteTags{}, UpdateTag{},
-	PreferNodes{}, AddLocation{}, AddLocationRule{}, AddColocation{}, AddOrder{}, AddSetConstraint{}, AddTicket{}, DeleteTicket{},
-	DeleteConstraints{},
-	CreateRole{}, DeleteRole{}, AssignRole{}, UnassignRole{}, AddPermissions{}, DeletePermission{},
-	CreateACLTarget{}, DeleteACLTarget{},
-	CreateAlert{}, UpdateAlert{}, DeleteAlerts{}, AddRecipient{}, UpdateRecipient{}, DeleteRecipients{},
-	SetNodeMode{}, SetNodeAttributes{}, SetNodeUtilization{}, SetProperties{},
-	AddLevel{}, DeleteLevels{}, VerifyLevels{}, FenceNode{}, ConfirmFencing{}, CleanFenceHistory{},
-	CleanUpTickets{}, SetTicketStandby{},
-	EnableSBD{}, DisableSBD{}, ReadSBD{},
-	AddLink{}, UpdateLink{}, RemoveLinks{}, AddQuorumDevice{}, UpdateQuorumDevice{}, RemoveQuorumDevice{},
-	StartCluster{}, StopCluster{}, SetClusterAutostart{}, DestroyCluster{}, ClearNode{}, GenerateUUID{},
-	AddNode{}, RemoveNodes{}, CheckNodeRemoval{}, AddRemoteNode{}, RemoveRemoteNode{}, SetPermission{},
-	RollingReboot{},
-	CheckQnetdCertificate{}, SetUpQnetdCertificate{},
-	ReadConfig{}, ListStandards{}, ListProviders{}, ListAgentTypes{}, ResourceRelations{},
-	ExportConfig{}, DiffConfig{}, ApplyConfig{}, Batch{},
-	RunDoctor{}, RepairNodes{}, AcceptFindings{}, ListFailures{}, ConfirmChange{},
-	ShowStatus{}, Undo{}, CheckDaemons{}, AuthenticateHost{},
-}
-
 // encodedJob is a Job as JSON. The format is private to one version of gpcs.
 type encodedJob struct {
 	Job
@@ -99,8 +71,8 @@ func DecodeJob(data []byte) (Job, error) {
 	if err := decodeStrictly(data, &encoded); err != nil {
 		return Job{}, fmt.Errorf("decode job: %w", err)
 	}
-	for _, known := range requestTypes {
-		if t := reflect.TypeOf(known); t.Name() == encoded.Type {
+	for _, declared := range declarations {
+		if t := declared.request; t.Name() == encoded.Type {
 			request := reflect.New(t)
 			if err := decodeStrictly(encoded.Fields, request.Interface()); err != nil {
 				return Job{}, fmt.Errorf("decode %s: %w", encoded.Type, err)

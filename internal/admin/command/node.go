@@ -2,19 +2,18 @@ package command
 
 import (
 	"context"
-	"slices"
 	"time"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/expiry"
 	"gpcs/internal/admin/node"
-	"gpcs/internal/admin/property"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/override"
-	"gpcs/internal/cib/value"
-	"gpcs/internal/fence"
-	"gpcs/internal/fence/watchdog"
 )
 
 // SetNodeMode puts nodes into standby or maintenance mode, or takes them out of it.
@@ -54,9 +53,76 @@ func (r SetNodeMode) overrides(doc *cib.Document) []override.OverrideTarget {
 	return expiry.Targets(r.Mode, r.Nodes)
 }
 
-// CommandLine implements Described.
-func (r SetNodeMode) CommandLine() Line {
-	return pcs("node", choose(r.On, "", "un")+r.Mode).arg(r.Nodes...).flag("--all", r.All).wait(r.Wait).expiresAfter(r.For)
+var _ = declareVariants(configEdit, func(r *SetNodeMode) []Descriptor {
+	describe := func(mode string, on bool, d Descriptor) Descriptor {
+		d.Name, d.Fixed = "node "+choose(on, "", "un")+mode, fixed(&r.Mode, mode, fixed(&r.On, on)...)
+		d.Syntax = Syntax{irregular(0, r.parse, r.print)}
+		if on {
+			d.Syntax = append(d.Syntax, accepts(opt.For))
+			name, state := "node."+mode+"_un"+mode, param.Bool(mode, &r.On)
+			list := endpoint(name+"_list", auth.Write, state, nodeNamesParam(&r.Nodes), waitParam(&r.Wait), forParam(&r.For))
+			list.PathV1 = PathV1(name)
+			d.API = []API{
+				endpoint(name+"_all", auth.Write, state, set(&r.All, true), waitParam(&r.Wait), forParam(&r.For)).inV1(), list,
+			}
+		}
+		d.Syntax = append(d.Syntax, accepts(opt.All.WithHelp("Apply to all nodes."), opt.Wait, opt.File))
+		return d
+	}
+	return []Descriptor{describe("standby", true, Descriptor{
+		Usage:      "[--all | <node>...] [--for <duration>] [--wait[=n]]",
+		Summary:    "Move all resources off nodes and keep them off.",
+		Details:    "The default is this node. A node in standby still votes for quorum.",
+		Examples:   []string{"node1 --wait", "node1 --for 2h --reason 'replace a disk'"},
+		Permission: auth.Write, Plan: PlanCIB,
+	}), describe("standby", false, Descriptor{
+		Usage:      "[--all | <node>...] [--wait[=n]]",
+		Summary:    "Allow nodes in standby to run resources again.",
+		Details:    "The default is this node.",
+		Examples:   []string{"node1"},
+		Permission: auth.Write, Plan: PlanCIB,
+	}), describe("maintenance", true, Descriptor{
+		Usage:      "[--all | <node>...] [--for <duration>] [--wait[=n]]",
+		Summary:    "Stop managing and monitoring the resources on nodes.",
+		Details:    "The default is this node. The resources keep running.",
+		Examples:   []string{"node1", "node1 --for 2h --reason 'replace a disk'"},
+		Permission: auth.Write, Plan: PlanCIB,
+	}), describe("maintenance", false, Descriptor{
+		Usage:      "[--all | <node>...] [--wait[=n]]",
+		Summary:    "Resume managing the resources on nodes.",
+		Details:    "The default is this node.",
+		Examples:   []string{"--all"},
+		Permission: auth.Write, Plan: PlanCIB,
+	})}
+})
+
+// parse selects the named nodes, all nodes, or by default this node.
+func (r *SetNodeMode) parse(ctx context.Context, in *Input) error {
+	r.Nodes, r.All = in.Args, in.Has("--all")
+	isLocal := len(r.Nodes) == 0 && !r.All
+	switch {
+	case len(r.Nodes) > 0 && r.All:
+		return grammar.Fail("Cannot specify both --all and a list of nodes.")
+	case isLocal && in.Offline():
+		return grammar.Fail("Node(s) must be specified if -f is used")
+	}
+	timeout, err := in.WaitSeconds()
+	if err != nil {
+		return err
+	}
+	if r.Wait = WaitFor(timeout); isLocal {
+		state, err := in.LocalState(ctx)
+		if err != nil {
+			return err
+		}
+		r.Nodes = []string{state.Node}
+	}
+	r.For, err = in.ForOption()
+	return err
+}
+
+func (r *SetNodeMode) print(l Line) Line {
+	return l.arg(r.Nodes...).flag("--all", r.All).wait(r.Wait).expiresAfter(r.For)
 }
 
 // SetNodeAttributes sets permanent attributes of a node. An empty value removes an attribute.
@@ -87,10 +153,14 @@ func (r SetNodeAttributes) Run(ctx context.Context, env Env) error {
 	return err
 }
 
-// CommandLine implements Described.
-func (r SetNodeAttributes) CommandLine() Line {
-	return pcs("node", "attribute", r.Node).pairs("", r.Values).flag("--force", r.AllowMissing)
-}
+var _ = declare(configEdit, func(r *SetNodeAttributes) Descriptor {
+	return Descriptor{
+		Name:   "node attribute",
+		Syntax: Syntax{arg(&r.Node), pairArgs(1, &r.Values), flag(opt.Force, &r.AllowMissing)},
+		API: []API{endpoint("node.attribute", auth.Write,
+			nodeParam(&r.Node), param.RequiredPairs("attributes", &r.Values), param.Force(&r.AllowMissing))},
+	}
+})
 
 // SetNodeUtilization sets utilization attributes of a node. An empty value removes an attribute.
 type SetNodeUtilization struct {
@@ -105,65 +175,10 @@ func (r SetNodeUtilization) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r SetNodeUtilization) CommandLine() Line {
-	return pcs("node", "utilization", r.Node).pairs("", r.Values)
-}
-
-// SetProperties sets cluster properties. An empty value removes a property.
-type SetProperties struct {
-	Values edit.Pairs
-	Force  bool
-	// For, if not zero, is the time after which maintenance mode ends. Values must then be only maintenance-mode=true.
-	For time.Duration
-}
-
-// Run implements Change. It also checks the self-fencing timeouts if the request changes one of them.
-func (r SetProperties) Run(ctx context.Context, env Env) error {
-	options := propertyOptions(env, r.Force)
-	set := func(doc *cib.Document) report.List {
-		reports := property.Set(doc, r.Values, options)
-		if reports.Failed() {
-			return reports
-		}
-		return append(reports, checkFencingTimeouts(env, doc, r.Values)...)
+var _ = declare(configEdit, func(r *SetNodeUtilization) Descriptor {
+	return Descriptor{
+		Name:   "node utilization",
+		Syntax: Syntax{arg(&r.Node), pairArgs(1, &r.Values)},
+		API:    []API{endpoint("node.utilization", auth.Write, nodeParam(&r.Node), utilizationParam(&r.Values))},
 	}
-	mode, _ := r.Values.Get("maintenance-mode")
-	if !value.True(mode) || len(r.Values) > 1 {
-		if err := refuseDuration(r.For, "with maintenance-mode=true and no other property"); err != nil {
-			return err
-		}
-	}
-	if value.True(mode) {
-		set = expiring(env, r.For, set, func(*cib.Document) []override.OverrideTarget {
-			return []override.OverrideTarget{{Kind: override.ClusterMaintenance}}
-		})
-	}
-	return env.EditCIB(ctx, set)
-}
-
-func propertyOptions(env Env, force bool) property.Options {
-	// A running cluster accepts the property names of Pacemaker 2, so they cause no warning there.
-	options := property.Options{Force: force, Quiet: !env.Offline()}
-	if s, err := watchdog.Load(env.RootDir()); err == nil && s.Enabled {
-		options.WatchdogS, options.SharedDisks = int64(s.Timeout/time.Second), len(s.Disks) > 0
-	}
-	return options
-}
-
-// checkFencingTimeouts compares the fencing timeouts in doc with this node's timeouts. It does nothing unless changed
-// contains one of those properties.
-func checkFencingTimeouts(env Env, doc *cib.Document, changed edit.Pairs) report.List {
-	var timeouts fence.Timeouts
-	if slices.ContainsFunc([]string{edit.WatchdogTimeoutProperty, edit.LegacyWatchdogTimeoutProperty, "fencing-timeout", "stonith-timeout"}, changed.Has) {
-		timeouts = watchdog.WithLocalCorosync(env.RootDir(), watchdog.LocalTimeouts(env.RootDir()))
-		// A changed SBD configuration applies only after a restart.
-		timeouts.Watchdog = max(timeouts.Watchdog, fence.LongestWatchdogTimeout(doc))
-	}
-	return timeouts.WithCIB(doc, env.Clock().Unix()).Check()
-}
-
-// CommandLine implements Described.
-func (r SetProperties) CommandLine() Line {
-	return pcs("property", "set").pairs("", r.Values).flag("--force", r.Force).expiresAfter(r.For)
-}
+})

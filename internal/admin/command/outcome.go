@@ -1,7 +1,6 @@
 package command
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
@@ -85,24 +84,4 @@ func (s *snapshot) satisfies(c resource.MoveConstraint, before instances, mustRu
 	return (len(before) == 0 || len(running) > 0) && !slices.ContainsFunc(before, func(i instance) bool {
 		return !slices.Contains(names, i.primitive) && cib.FindResource(s.doc, i.primitive) != nil
 	})
-}
-
-// CheckRelocated fails if a resource is not running on the node to which it was relocated.
-func CheckRelocated(ctx context.Context, env Env, goals []resource.BestNode) error {
-	s, err := observe(ctx, env)
-	if err != nil {
-		return err
-	}
-	var reports report.List
-	for _, goal := range goals {
-		arrived := s.running(goal.Resource).on(goal.Node)
-		if goal.Promoted {
-			arrived = arrived.promoted()
-		}
-		if len(arrived) == 0 {
-			detail := fmt.Sprintf("%s on node '%s'", choose(goal.Promoted, " as promoted", ""), goal.Node)
-			reports = append(reports, s.notRunning([]string{goal.Resource}, detail))
-		}
-	}
-	return env.Conclude(reports)
 }

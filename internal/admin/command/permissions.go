@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -68,8 +69,30 @@ func (r SetPermission) Args() []string {
 	return slices.Concat([]string{"pcsd", "permissions", choose(len(r.Allow) == 0, "remove", "set"), r.Type, r.Name}, r.Allow)
 }
 
-// CommandLine implements Described.
-func (r SetPermission) CommandLine() Line { return pcs(r.Args()...) }
+var _ = declareVariants(plain, func(r *SetPermission) []Descriptor {
+	return []Descriptor{{
+		Name:    "pcsd permissions set",
+		Usage:   "user|group <name> (read|write|grant|full)...",
+		Summary: "Replace the pcsd permissions of a user or group on all nodes.",
+		Details: "'write' includes 'read'. 'grant' allows changing permissions and ACLs. 'full' includes the other three. " +
+			"Only a user who has 'full' can grant or revoke it.",
+		Examples:   []string{"user anna read write", "group operators read"},
+		Permission: auth.Grant, Plan: PlanNodes,
+		Syntax: Syntax{arg(&r.Type), arg(&r.Name), args(1, &r.Allow)},
+		Print:  func() Line { return pcs(r.Args()...) },
+		API: []API{endpoint("permissions.set", auth.Grant,
+			param.ID("type", &r.Type).Choices("user", "group"), param.ID("name", &r.Name),
+			param.List("allow", &r.Allow).Label("Permissions").Choices(auth.GrantableLevels()...))},
+	}, {
+		Name:       "pcsd permissions remove",
+		Usage:      "user|group <name>",
+		Summary:    "Remove the pcsd permissions of a user or group on all nodes.",
+		Details:    "A user still has the permissions that are granted to the user's groups.",
+		Examples:   []string{"user anna"},
+		Permission: auth.Grant, Plan: PlanNodes,
+		Syntax: Syntax{arg(&r.Type), arg(&r.Name)},
+	}}
+})
 
 // permissionLockout returns a warning if the caller has pcsd permissions in before but not in after.
 func permissionLockout(caller auth.User, before, after []auth.Permission) report.List {

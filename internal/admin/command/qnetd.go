@@ -3,8 +3,10 @@ package command
 import (
 	"context"
 
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cluster/qnetd/certs"
 )
@@ -18,6 +20,13 @@ type CheckQnetdCertificate struct{ Host, Cluster string }
 func (r CheckQnetdCertificate) Query(ctx context.Context, env Env) (any, error) {
 	return r.Present(ctx, env)
 }
+
+var _ = declare(plain, func(r *CheckQnetdCertificate) Descriptor {
+	return Descriptor{API: []API{
+		endpoint("quorum.device_net_certificate_check_local", auth.Read,
+			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster)),
+	}}
+})
 
 // Present reports whether the certificate exists.
 func (r CheckQnetdCertificate) Present(ctx context.Context, env Env) (bool, error) {
@@ -53,6 +62,13 @@ func (r SetUpQnetdCertificate) Query(ctx context.Context, env Env) (any, error) 
 	}
 	return nil, CertificateError("QDEVICE_CERTIFICATE_IMPORT_ERROR", "Unable to import quorum device certificate", store.Import(certificate.Own))
 }
+
+var _ = declare(plain, func(r *SetUpQnetdCertificate) Descriptor {
+	return Descriptor{API: []API{
+		endpoint("quorum.device_net_certificate_setup_local", auth.Write,
+			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster)),
+	}}
+})
 
 func qnetdServer(env Env, host string) (*rollout.Env, *client.Target, error) {
 	e, err := env.Rollout()

@@ -8,12 +8,16 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/alert"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/property"
 	"gpcs/internal/admin/stonith"
 	"gpcs/internal/admin/tag"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 )
 
 // ConfigSection is a part of the configuration that ReadConfig returns.
@@ -70,6 +74,23 @@ func (r ReadConfig) Query(ctx context.Context, env Env) (any, error) {
 	return nil, fmt.Errorf("unknown configuration section %q", r.Section)
 }
 
+var _ = declare(plain, func(r *ReadConfig) Descriptor {
+	query := func(name string, section ConfigSection) API {
+		// pcs evaluates rules only on request. gpcs always evaluates them, so it accepts and ignores both parameters.
+		return endpoint(name, auth.Read, set(&r.Section, section),
+			param.Custom("evaluate_expired", api.ParamJSON, nil).Optional(),
+			param.Custom("evaluate_rules", api.ParamJSON, nil).Optional())
+	}
+	return Descriptor{
+		API: []API{
+			query("alert.get_config_dto", Alerts), query("cluster.get_corosync_conf_struct", Corosync),
+			query("cluster_property.get_properties", Properties), query("constraint.get_config", Constraints),
+			query("fencing_topology.get_config_dto", FencingLevels), query("node.get_config_dto", Nodes),
+			query("resource.get_configured_resources", Resources), query("tag.get_config_dto", Tags),
+		},
+	}
+})
+
 // ListStandards returns the standards of the installed agents.
 type ListStandards struct{}
 
@@ -77,6 +98,16 @@ type ListStandards struct{}
 func (ListStandards) Query(_ context.Context, env Env) (any, error) {
 	return env.Agents().Standards(), nil
 }
+
+var _ = declare(plain, func(*ListStandards) Descriptor {
+	return Descriptor{
+		Name:       "resource standards",
+		Summary:    "List the supported resource agent standards.",
+		Examples:   []string{""},
+		Permission: auth.None,
+		API:        []API{endpoint("resource_agent.list_standards", auth.Read).onlyInV1()},
+	}
+})
 
 // ListProviders returns the providers of the installed OCF agents.
 type ListProviders struct{}
@@ -89,6 +120,16 @@ func (ListProviders) Query(_ context.Context, env Env) (any, error) {
 	}
 	return providers, nil
 }
+
+var _ = declare(plain, func(*ListProviders) Descriptor {
+	return Descriptor{
+		Name:       "resource providers",
+		Summary:    "List the installed OCF providers.",
+		Examples:   []string{""},
+		Permission: auth.None,
+		API:        []API{endpoint("resource_agent.list_ocf_providers", auth.Read).onlyInV1()},
+	}
+})
 
 // ListAgentTypes returns the types of the installed resource agents.
 type ListAgentTypes struct {
@@ -110,6 +151,19 @@ func (r ListAgentTypes) Query(_ context.Context, env Env) (any, error) {
 	return types, nil
 }
 
+var _ = declare(plain, func(r *ListAgentTypes) Descriptor {
+	return Descriptor{
+		Name:       "resource agents",
+		Usage:      "[standard[:provider]]",
+		Summary:    "List the installed resource agents, optionally of one standard or provider.",
+		Examples:   []string{"ocf:heartbeat"},
+		Permission: auth.None,
+		Syntax:     Syntax{optionalArg(&r.Filter)},
+		API: []API{endpoint("resource_agent.list_agents_for_standard_and_provider", auth.Read,
+			param.Text("standard_provider", &r.Filter).Optional()).onlyInV1()},
+	}
+})
+
 // ResourceRelations returns the tree of the orderings, groups, clones and bundles that involve a resource.
 type ResourceRelations struct {
 	ID   string
@@ -128,3 +182,17 @@ func (r ResourceRelations) Query(ctx context.Context, env Env) (any, error) {
 	}
 	return lines, nil
 }
+
+var _ = declare(plain, func(r *ResourceRelations) Descriptor {
+	return Descriptor{
+		Name:       "resource relations",
+		Usage:      "<resource id> [--full]",
+		Summary:    "Show a tree of the resources that are related to a resource.",
+		Details:    "The tree follows order constraints, groups, clones and bundles.",
+		Examples:   []string{"web"},
+		Permission: auth.Read, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.ID), accepts(opt.File),
+			flag(opt.Full.WithHelp("Include resource types and constraint IDs."), &r.Full)},
+		API: []API{endpoint("resource.relations", auth.Read, resourceParam(&r.ID))},
+	}
+})

@@ -3,7 +3,10 @@ package command
 import (
 	"context"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/auth"
 	"gpcs/internal/conf"
 )
 
@@ -40,8 +43,30 @@ func (r AddQuorumDevice) Apply(env Env, cluster *conf.Corosync) (needsStop bool,
 // AffectsResources implements NodeChange.
 func (AddQuorumDevice) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r AddQuorumDevice) CommandLine() Line {
+var _ = declare(plain, func(r *AddQuorumDevice) Descriptor {
+	d := &r.Device
+	return Descriptor{
+		Print: r.print,
+		API: []API{endpoint("quorum.add_device", auth.Full,
+			qnetdOptionsParam(d), deviceTimeoutsParam(d), heuristicsParam(d), set(&d.Model, "net"),
+			nodeOverridesParam(&r.NodeOverrides)).contactsHosts()},
+	}
+})
+
+func qnetdOptionsParam(d *conf.DeviceChange) param.Param {
+	return param.Map("model_options", &d.ModelOpts).Label("qnetd server").Options("qnetd")
+}
+
+func deviceTimeoutsParam(d *conf.DeviceChange) param.Param {
+	return param.Map("generic_options", &d.Options).Optional().Label("Timeouts").Options("quorum_device")
+}
+
+func heuristicsParam(d *conf.DeviceChange) param.Param {
+	return param.Map("heuristics_options", &d.Heuristics).Optional().Label("Heuristics").Options("heuristics").
+		Help("Each option whose name starts with exec_ is a command. The server prefers a partition whose commands succeed.")
+}
+
+func (r *AddQuorumDevice) print() Line {
 	d := r.Device
 	return pcs("quorum", "device", "add").values("", d.Options).arg("model", d.Model).values("", d.ModelOpts).
 		values("heuristics", d.Heuristics).overrides(r.NodeOverrides)
@@ -78,8 +103,17 @@ func (r UpdateQuorumDevice) Apply(env Env, cluster *conf.Corosync) error {
 // AffectsResources implements NodeChange.
 func (UpdateQuorumDevice) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r UpdateQuorumDevice) CommandLine() Line {
+var _ = declare(plain, func(r *UpdateQuorumDevice) Descriptor {
+	d := &r.Device
+	return Descriptor{
+		Print: r.print,
+		API: []API{endpoint("quorum.update_device", auth.Full,
+			qnetdOptionsParam(d).Optional(), deviceTimeoutsParam(d), heuristicsParam(d),
+			requireChange(&d.ModelOpts, &d.Options, &d.Heuristics), nodeOverridesParam(&r.NodeOverrides)).contactsHosts()},
+	}
+})
+
+func (r *UpdateQuorumDevice) print() Line {
 	d := r.Device
 	return pcs("quorum", "device", "update").values("", d.Options).values("model", d.ModelOpts).
 		values("heuristics", d.Heuristics).overrides(r.NodeOverrides)
@@ -105,7 +139,10 @@ func (r RemoveQuorumDevice) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (RemoveQuorumDevice) AffectsResources() bool { return false }
 
-// CommandLine implements Described.
-func (r RemoveQuorumDevice) CommandLine() Line {
-	return pcs("quorum", "device", "delete").overrides(r.NodeOverrides)
-}
+var _ = declare(plain, func(r *RemoveQuorumDevice) Descriptor {
+	return Descriptor{
+		Name:   "quorum device delete",
+		Syntax: Syntax{flag(opt.Force, &r.Force), flag(opt.SkipOffline, &r.SkipOffline)},
+		API:    []API{endpoint("quorum.remove_device", auth.Full, nodeOverridesParam(&r.NodeOverrides))},
+	}
+})

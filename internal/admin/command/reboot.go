@@ -7,8 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 )
 
@@ -85,8 +87,20 @@ func planReboot(ctx context.Context, env Env, request api.RebootRequest) (plans 
 	return reboot.Plan(c, step.Job())
 }
 
-// CommandLine implements Described.
-func (r RollingReboot) CommandLine() Line {
+var _ = declare(plain, func(r *RollingReboot) Descriptor {
+	timeout := param.Seconds("timeout", &r.Timeout).Optional()
+	return Descriptor{
+		Print: r.print,
+		API: []API{
+			endpoint("cluster.reboot_start", auth.Full,
+				set(&r.Do, api.RebootStart), param.List("nodes", &r.Nodes).Optional(), timeout).needsWholeCIB(),
+			endpoint("cluster.reboot_resume", auth.Full, set(&r.Do, api.RebootResume), timeout).needsWholeCIB(),
+			endpoint("cluster.reboot_abort", auth.Full, set(&r.Do, api.RebootAbort)).needsWholeCIB(),
+		},
+	}
+})
+
+func (r *RollingReboot) print() Line {
 	line := pcs("cluster", "reboot").arg(r.Nodes...).flag(choose(r.Do == api.RebootStart, "--rolling", "--"+r.Do), true)
 	return line.option("--step-timeout", choose(r.Timeout > 0, strconv.Itoa(int(r.Timeout/time.Second))+"s", ""))
 }

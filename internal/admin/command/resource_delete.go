@@ -7,10 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/fix"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -42,7 +45,7 @@ func (r DeleteResources) Run(ctx context.Context, env Env) error {
 	if env.Offline() || r.Stonith || r.NoStop || r.Force {
 		err = env.EditCIB(ctx, remove)
 	} else if err = env.CheckEdit(ctx, remove); err == nil {
-		_, err = StopBeforeDelete(ctx, env, r.IDs, remove)
+		_, err = stopBeforeDelete(ctx, env, r.IDs, remove)
 	}
 	if err != nil || env.Offline() || len(nodes) == 0 {
 		return err
@@ -59,20 +62,47 @@ func (r DeleteResources) Run(ctx context.Context, env Env) error {
 	return forgetNodes(ctx, env, nodes)
 }
 
-// CommandLine implements Described.
-func (r DeleteResources) CommandLine() Line {
-	return pcs(commandGroup(r.Stonith), "delete").arg(r.IDs...).flag("--no-stop", r.NoStop).flag("--force", r.Force)
-}
+var _ = declareVariants(configEdit, func(r *DeleteResources) []Descriptor {
+	api := func(k resourceKind) []API {
+		return []API{endpoint(k.group+".delete", auth.Write, k.asID(param.OneID(k.id(), &r.IDs)), param.Force(&r.Force))}
+	}
+	return []Descriptor{{
+		Name:       "resource delete",
+		Synonym:    "remove",
+		Usage:      "<resource id|group id|bundle id|clone id>... [--no-stop] [--future]",
+		Summary:    "Stop and delete resources.",
+		Details:    "Constraints that refer to them are deleted too, as are groups and clones that become empty.",
+		Examples:   []string{"web"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Fixed: fixed(&r.Stonith, false),
+		Syntax: Syntax{uniqueArgs(1, &r.IDs),
+			force("Do not stop the resources first, and treat forceable errors as warnings.", &r.Force),
+			accepts(opt.File, opt.Future.Ignored()), flag(opt.NoStop, &r.NoStop)},
+		API: api(plainResource),
+	}, {
+		Name:       "stonith delete",
+		Synonym:    "remove",
+		Usage:      "<stonith id>...",
+		Summary:    "Delete fence devices.",
+		Examples:   []string{"fence-node1"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Fixed:  fixed(&r.Stonith, true),
+		Syntax: Syntax{uniqueArgs(1, &r.IDs), accepts(opt.File), force(allowNoFencingHelp, &r.Force)},
+		API:    api(fenceDevice),
+	}}
+})
+
+const allowNoFencingHelp = "Continue even if no means of fencing would remain."
 
 func forgetNodes(ctx context.Context, env Env, nodes []string) error {
 	return env.RunOnLocalNode(ctx, api.ClusterCommand{Do: "forget", Nodes: nodes},
 		fmt.Sprintf("Unable to remove node(s) %s from pacemaker", report.Quote(nodes)))
 }
 
-// StopBeforeDelete stops the active primitives that would be deleted with ids, and then applies remove unless it is
+// stopBeforeDelete stops the active primitives that would be deleted with ids, and then applies remove unless it is
 // nil. If a step fails, it restores the target-roles of those primitives. Otherwise it returns the target-roles that it
 // has changed.
-func StopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (resource.TargetRoles, error) {
+func stopBeforeDelete(ctx context.Context, env Env, ids []string, remove Edit) (resource.TargetRoles, error) {
 	before, err := observe(ctx, env)
 	if err != nil {
 		return nil, err

@@ -3,10 +3,12 @@ package command
 import (
 	"context"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/idempotent"
 	"gpcs/internal/admin/resource"
-	"gpcs/internal/admin/tag"
-	"gpcs/internal/agent/metadata"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
@@ -22,7 +24,7 @@ type AddToGroup struct {
 
 // Run implements Change.
 func (r AddToGroup) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, r.IDs, func(doc *cib.Document) report.List {
+	return r.Wait.afterEdit(ctx, env, r.IDs, func(doc *cib.Document) report.List {
 		ids := r.IDs
 		if r.IfMissing {
 			if ids = idempotent.MissingFromGroup(doc, ids, r.Position); len(ids) == 0 {
@@ -33,9 +35,58 @@ func (r AddToGroup) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// CommandLine implements Described.
-func (r AddToGroup) CommandLine() Line {
-	return pcs("resource", "group", "add", r.Position.Group).arg(r.IDs...).adjacentTo(r.Position.Adjacent, r.Position.After).wait(r.Wait)
+var _ = declare(configEdit, func(r *AddToGroup) Descriptor {
+	return Descriptor{
+		Name: "resource group add",
+		Usage: "<group id> <resource id> [resource id]... [--before <resource id> | --after <resource id>] " +
+			"[--wait[=n]]",
+		Summary:    "Add resources to a group.",
+		Details:    "The group is created if it does not exist.",
+		Examples:   []string{"frontend vip web"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.Position.Group), irregular(1, r.parse, r.print),
+			accepts(opt.After.WithHelp("Insert the resources after this member."),
+				opt.Before.WithHelp("Insert the resources before this member."), opt.File),
+			flag(opt.IfNotExists, &r.IfMissing), waitOption(&r.Wait)},
+		API: []API{endpoint("resource.group_add", auth.Write,
+			groupParam(&r.Position.Group), asMembers(param.IDs("resource_id_list", &r.IDs)),
+			adjacentParam(&r.Position), putAfterParam(&r.Position), waitParam(&r.Wait)).inV1()},
+	}
+})
+
+func (r *AddToGroup) parse(_ context.Context, in *Input) error {
+	if in.Has("--after") && in.Has("--before") {
+		return errBeforeAndAfter
+	}
+	r.IDs, r.Position.After = in.Args, in.Has("--after")
+	r.Position.Adjacent, _ = in.Value(choose(r.Position.After, "--after", "--before"))
+	return nil
+}
+
+func (r *AddToGroup) print(l Line) Line {
+	return l.arg(r.IDs...).adjacentTo(r.Position.Adjacent, r.Position.After)
+}
+
+func groupParam(field *string) param.Param {
+	return param.ID("group_id", field).Label("Group").Refers("group")
+}
+
+func asMembers(p param.Param) param.Param {
+	return p.Label("Resources").Refers("resource").Help("Group members start in this order and stop in reverse order.")
+}
+
+func adjacentParam(position *resource.GroupPosition) param.Param {
+	return param.Text("adjacent_resource_id", &position.Adjacent).Optional().Label("Next to").Refers("resource").
+		Help("A member of the group. The default is the end of the group.")
+}
+
+const putAfterLabel = "Insert after that member instead of before it"
+
+// putAfterParam returns the parameter put_after_adjacent, which must follow adjacentParam.
+func putAfterParam(position *resource.GroupPosition) param.Param {
+	return param.Custom("put_after_adjacent", api.ParamBoolean, func(p *param.Values, name string) {
+		position.After = p.Bool(name) && position.Adjacent != ""
+	}).Optional().Label(putAfterLabel)
 }
 
 // RemoveFromGroup moves resources out of a group. If IDs is empty, it dissolves the group.
@@ -47,104 +98,31 @@ type RemoveFromGroup struct {
 
 // Run implements Change.
 func (r RemoveFromGroup) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, nil, func(doc *cib.Document) report.List { return resource.Ungroup(doc, r.Group, r.IDs) })
-}
-
-// CommandLine implements Described.
-func (r RemoveFromGroup) CommandLine() Line {
-	return pcs("resource", "group", "remove", r.Group).arg(r.IDs...).wait(r.Wait)
-}
-
-// CloneResource puts a resource or a group into a clone.
-type CloneResource struct {
-	ID    string
-	Clone resource.Clone
-	Force bool
-	Wait  Wait
-	// IfMissing accepts an existing clone that has the requested settings.
-	IfMissing bool
-}
-
-// Run implements Change.
-func (r CloneResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List {
-		if r.IfMissing && idempotent.IsClonedAs(doc, r.ID, r.Clone) {
-			return nil
-		}
-		if out := resource.Cloneable(doc, r.ID); out.Failed() {
-			return out
-		}
-		var loaded report.List
-		out := resource.CloneResource(doc, r.ID, r.Clone, func(name metadata.Name) metadata.Agent {
-			agent, reports := LoadAgent(ctx, env, name, report.Force, r.Force)
-			loaded = append(loaded, reports...)
-			return agent
-		}, r.Force)
-		if loaded.Failed() {
-			return loaded.MarkFatal()
-		}
-		return append(loaded, out...)
+	return r.Wait.afterEdit(ctx, env, nil, func(doc *cib.Document) report.List {
+		return resource.Ungroup(doc, r.Group, r.IDs)
 	})
 }
 
-// CommandLine implements Described.
-func (r CloneResource) CommandLine() Line {
-	return pcs("resource", choose(r.Clone.Promotable, "promotable", "clone"), r.ID, r.Clone.ID).
-		pairs("meta", r.Clone.Meta).flag("--force", r.Force).wait(r.Wait)
-}
-
-// UncloneResource removes the clone around a resource or a group.
-type UncloneResource struct {
-	ID   string
-	Wait Wait
-}
-
-// Run implements Change.
-func (r UncloneResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, []string{r.ID}, func(doc *cib.Document) report.List { return resource.Unclone(doc, r.ID) })
-}
-
-// CommandLine implements Described.
-func (r UncloneResource) CommandLine() Line { return pcs("resource", "unclone", r.ID).wait(r.Wait) }
-
-// CreateTag creates a tag.
-type CreateTag struct {
-	ID         string
-	References []string
-}
-
-// Run implements Change.
-func (r CreateTag) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return tag.Create(doc, r.ID, r.References) })
-}
-
-// CommandLine implements Described.
-func (r CreateTag) CommandLine() Line { return pcs("tag", "create", r.ID).arg(r.References...) }
-
-// DeleteTags deletes tags.
-type DeleteTags struct{ IDs []string }
-
-// Run implements Change.
-func (r DeleteTags) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return tag.Delete(doc, r.IDs) })
-}
-
-// CommandLine implements Described.
-func (r DeleteTags) CommandLine() Line { return pcs("tag", "remove").arg(r.IDs...) }
-
-// UpdateTag changes the list of resources in a tag.
-type UpdateTag struct {
-	ID     string
-	Change tag.Change
-}
-
-// Run implements Change.
-func (r UpdateTag) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return tag.Update(doc, r.ID, r.Change) })
-}
-
-// CommandLine implements Described.
-func (r UpdateTag) CommandLine() Line {
-	c := r.Change
-	return pcs("tag", "update", r.ID).section("add", c.Add...).section("remove", c.Remove...).adjacentTo(c.Adjacent, !c.Before)
-}
+var _ = declareVariants(configEdit, func(r *RemoveFromGroup) []Descriptor {
+	syntax := Syntax{arg(&r.Group), args(0, &r.IDs), accepts(opt.File), waitOption(&r.Wait)}
+	return []Descriptor{{
+		Name:    "resource group delete",
+		Synonym: "remove", PrintSynonym: true,
+		Usage:      "<group id> [<resource id>]... [--wait[=n]]",
+		Summary:    "Remove the named resources, or all resources, from a group.",
+		Details:    "The resources are kept. An empty group is deleted.",
+		Examples:   []string{"frontend web"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: syntax,
+		API: []API{endpoint("resource.group_remove", auth.Write,
+			groupParam(&r.Group), asMembers(param.List("resource_id_list", &r.IDs)).Optional(), waitParam(&r.Wait))},
+	}, {
+		Name:       "resource ungroup",
+		Usage:      "<group id> [<resource id>]... [--wait[=n]]",
+		Summary:    "Remove the named resources, or all resources, from a group.",
+		Details:    "The resources are kept. An empty group is deleted.",
+		Examples:   []string{"frontend"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: syntax,
+	}}
+})

@@ -8,7 +8,11 @@ import (
 	"strconv"
 	"time"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/value"
@@ -141,9 +145,70 @@ func (r ForgetHistory) forgetResource(ctx context.Context, env Env, view *status
 	return nil
 }
 
-// CommandLine implements Described.
-func (r ForgetHistory) CommandLine() Line {
-	return pcs(commandGroup(r.Stonith), choose(r.OnlyFailed, "cleanup", "refresh"), r.Resource).
-		pair("node", r.Node).pair("operation", r.Operation).pair("interval", r.Interval).
-		flag("--strict", r.Strict).flag("--force", r.AllowManyProbes && !r.OnlyFailed)
+var _ = declareVariants(plain, func(r *ForgetHistory) []Descriptor {
+	strict := flag(opt.Strict.WithHelp("Apply only to the named resource, not to its whole group or clone."), &r.Strict)
+	api := func(k resourceKind, name string, operation, interval param.Param, more ...param.Param) []API {
+		return []API{endpoint(k.group+"."+name, auth.Write, append(more, k.asID(param.Text(k.id(), &r.Resource)).Optional(),
+			optionalNodeParam(&r.Node), operation.Optional(), interval.Optional(),
+			param.Bool("strict", &r.Strict).Optional())...)}
+	}
+	cleanup := forEachKind(func(k resourceKind) Descriptor {
+		return Descriptor{
+			Name:       k.group + " cleanup",
+			Usage:      "[<resource id>] [node=<node>] [operation=<operation> [interval=<interval>]] [--strict]",
+			Summary:    "Clear failed operations and fail counts, then probe the affected resources again.",
+			Details:    "The default is all resources on all nodes.",
+			Examples:   []string{"", "node=node1 operation=monitor"},
+			Permission: auth.Write, Plan: PlanEffects,
+			Fixed:  fixed(&r.Stonith, k.stonith, fixed(&r.OnlyFailed, true)...),
+			Syntax: Syntax{r.selectorArgs("node", "operation", "interval"), strict, accepts(opt.RequestTimeout)},
+			API:    api(k, "cleanup", param.Text("operation", &r.Operation), param.Text("interval", &r.Interval)),
+		}
+	})
+	return append(cleanup, forEachKind(func(k resourceKind) Descriptor {
+		return Descriptor{
+			Name:       k.group + " refresh",
+			Usage:      "[<resource id>] [node=<node>] [--strict]",
+			Summary:    "Clear the whole operation history of resources, then probe them again.",
+			Details:    "The default is all resources on all nodes. Use 'cleanup' to clear only failures.",
+			Examples:   []string{"node=node1"},
+			Permission: auth.Write, Plan: PlanEffects,
+			Fixed: fixed(&r.Stonith, k.stonith),
+			Syntax: Syntax{check(warnAboutFull), r.selectorArgs("node"),
+				force("Continue even if this causes a large number of probes.", &r.AllowManyProbes),
+				accepts(opt.Full.WithHelp("Deprecated, because refreshing all nodes is the default. pcs 0.12 rejects this option.")),
+				strict, accepts(opt.RequestTimeout)},
+			API: api(k, "refresh", notInRefresh("operation"), notInRefresh("interval"), param.Force(&r.AllowManyProbes)),
+		}
+	})...)
+})
+
+// selectorArgs returns the term for "[<resource id>] [<name>=<value>]...", with the given names.
+func (r *ForgetHistory) selectorArgs(names ...string) Term {
+	parse := func(_ context.Context, in *Input) error {
+		id, options, err := grammar.ResourceAndOptions(in.Args, names...)
+		r.Resource, r.Node, r.Operation, r.Interval = id, options["node"], options["operation"], options["interval"]
+		return err
+	}
+	return irregular(0, parse, func(l Line) Line {
+		return l.arg(r.Resource).pair("node", r.Node).pair("operation", r.Operation).pair("interval", r.Interval)
+	})
+}
+
+// warnAboutFull warns about "refresh --full". Earlier releases accept the option, so scripts may use it.
+func warnAboutFull(_ context.Context, in *Input) error {
+	if in.Has("--full") {
+		in.deprecated("DEPRECATED_OPTION", "Option '--full' is deprecated and might be removed in a future release, "+
+			"the history of all resources is deleted if no resource is specified")
+	}
+	return nil
+}
+
+// notInRefresh returns a parameter of "cleanup" that must be null in "refresh".
+func notInRefresh(name string) param.Param {
+	return param.Custom(name, api.ParamJSON, func(p *param.Values, name string) {
+		if p.Has(name) {
+			p.WrongType(name, "null: a refresh applies to all operations")
+		}
+	})
 }

@@ -7,171 +7,15 @@ import (
 	"strings"
 	"time"
 
-	"gpcs/internal/admin/expiry"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/override"
-	"gpcs/internal/status"
 )
-
-// Placement selects a resource and a node for a move, ban or clear.
-type Placement struct {
-	Resource string
-	Node     string // optional
-	Promoted bool   // apply to the promoted role only
-	Lifetime string // optional; an ISO 8601 duration, of which the leading "P" may be omitted
-}
-
-// constraint returns the constraint for the placement. action names the command in the error message for an invalid
-// lifetime.
-func (p Placement) constraint(action string, now time.Time) resource.MoveConstraint {
-	c := resource.MoveConstraint{Resource: p.Resource, Node: p.Node, Promoted: p.Promoted}
-	lifetime := strings.TrimSpace(p.Lifetime)
-	if lifetime == "" {
-		return c
-	}
-	if lifetime[0] >= '0' && lifetime[0] <= '9' {
-		lifetime = "P" + lifetime
-	}
-	var ok bool
-	if c.Until, ok = resource.LifetimeEnd(lifetime, now); !ok {
-		c.LifetimeError = fmt.Sprintf("cannot %s resource '%s'\nInvalid duration specified: %s\nPlease refer to "+
-			"https://en.wikipedia.org/wiki/ISO_8601#Durations for examples of valid durations", action, p.Resource, lifetime)
-	}
-	return c
-}
-
-func (p Placement) line(subcommand string) Line {
-	return pcs("resource", subcommand, p.Resource, p.Node).pair("lifetime", p.Lifetime).flag("--promoted", p.Promoted)
-}
-
-func (p Placement) payload() report.Payload { return report.Payload{"resource_id": p.Resource} }
-
-// locateMovable checks that a resource can be moved and returns where it runs. For a bundle, that is the hosts of its
-// containers.
-func locateMovable(ctx context.Context, env Env, c resource.MoveConstraint) (status.ByRole, error) {
-	doc, err := env.ReadCIB(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if reports := resource.CheckMove(doc, c); reports.Failed() {
-		return nil, env.Conclude(reports)
-	}
-	s, err := observe(ctx, env)
-	if err != nil {
-		return nil, err
-	}
-	where := s.view().ByRole(c.Resource)
-	for role, nodes := range where {
-		where[role] = slices.DeleteFunc(nodes, func(name string) bool { return s.cluster.Node(name).InBundle })
-	}
-	return where, nil
-}
-
-const codeMoveError = "RESOURCE_MOVE_PCMK_ERROR"
-
-// direction returns "to node 'n1'", or "off node 'n1'" for a ban.
-func direction(c resource.MoveConstraint) string {
-	return fmt.Sprintf("%s node '%s'", choose(c.Ban, "off", "to"), c.Node)
-}
-
-// ConstrainResource creates a constraint that moves a resource to a node or bans it from a node. Without a node, it
-// bans the resource from the node on which it runs.
-type ConstrainResource struct {
-	Placement
-	Ban  bool
-	Wait Wait
-	// For, if not zero, is the time after which the cluster removes a ban.
-	For time.Duration
-}
-
-// Run implements Change.
-func (r ConstrainResource) Run(ctx context.Context, env Env) error {
-	c := r.constraint(choose(r.Ban, "ban", "move"), env.Clock())
-	c.Ban = r.Ban
-	if c.Node == "" {
-		where, err := locateMovable(ctx, env, c)
-		if err != nil {
-			return err
-		}
-		nodes := where.Nodes(r.Promoted)
-		switch {
-		case len(nodes) == 0:
-			return Errorf(choose(r.Ban, "CANNOT_BAN_RESOURCE_STOPPED_NO_NODE_SPECIFIED", "CANNOT_MOVE_RESOURCE_STOPPED_NO_NODE_SPECIFIED"),
-				r.payload(), "You must specify a node when moving/banning a stopped resource")
-		case len(nodes) > 1:
-			return Errorf(codeMoveError, r.payload(), "cannot move resource '%[1]s'\ncrm_resource: Resource '%[1]s' not moved: "+
-				"active in %[2]d locations.\nTo prevent '%[1]s' from running on a specific location, specify a node.", r.Resource, len(nodes))
-		}
-		c.Ban, c.Node = true, nodes[0]
-	}
-	return r.Wait.afterEditCheck(ctx, env, []string{r.Resource}, r.edit(env, c), func(before, after *snapshot) report.List {
-		if after.satisfies(c, before.running(r.Resource), !r.Ban) {
-			return nil
-		}
-		text := fmt.Sprintf("resource '%s' did not move %s. The constraint remains; to remove it, run 'pcs resource clear %[1]s'%[3]s",
-			r.Resource, direction(c), after.why(r.Resource))
-		return report.List{report.NewError(codeMoveError, text).With(r.payload())}
-	})
-}
-
-func (r ConstrainResource) edit(env Env, c resource.MoveConstraint) Edit {
-	constrain := func(doc *cib.Document) report.List {
-		if r.For > 0 {
-			if reports := expiry.CheckTimedBan(doc, c); reports.Failed() {
-				return reports
-			}
-		}
-		return resource.AddMoveConstraint(doc, c)
-	}
-	if !c.Ban {
-		return constrain
-	}
-	return expiring(env, r.For, constrain, func(*cib.Document) []override.OverrideTarget {
-		return []override.OverrideTarget{{Kind: override.Ban, Target: c.Resource, Node: c.Node}}
-	})
-}
-
-// CommandLine implements Described.
-func (r ConstrainResource) CommandLine() Line {
-	return r.line(choose(r.Ban, "ban", "move-with-constraint")).wait(r.Wait).expiresAfter(r.For)
-}
-
-// ClearResource removes the constraints that ConstrainResource created.
-type ClearResource struct {
-	Placement
-	OnlyExpired bool
-	Wait        Wait
-}
-
-// Run implements Change.
-func (r ClearResource) Run(ctx context.Context, env Env) error {
-	return r.Wait.AfterEdit(ctx, env, []string{r.Resource}, r.edit(env))
-}
-
-func (r ClearResource) edit(env Env) Edit {
-	c := resource.MoveConstraint{Resource: r.Resource, Node: r.Node, Promoted: r.Promoted}
-	return func(doc *cib.Document) report.List {
-		return resource.ClearMoveConstraints(doc, c, r.OnlyExpired, env.Clock())
-	}
-}
-
-// CommandLine implements Described.
-func (r ClearResource) CommandLine() Line {
-	return r.line("clear").flag("--expired", r.OnlyExpired).wait(r.Wait)
-}
-
-// ClearRelocation removes the constraints that "pcs resource relocate run" created.
-type ClearRelocation struct{}
-
-// Run implements Change.
-func (ClearRelocation) Run(ctx context.Context, env Env) error {
-	return env.EditCIB(ctx, resource.ClearRelocation)
-}
-
-// CommandLine implements Described.
-func (ClearRelocation) CommandLine() Line { return pcs("resource", "relocate", "clear") }
 
 // MoveResource moves a resource with a temporary constraint. It is refused if the resource would not move or would
 // move back, and fails if the resource does not end up running at its destination.
@@ -312,7 +156,32 @@ func (r MoveResource) checkStrict(ctx context.Context, env Env, constrain Edit) 
 		With(report.Payload{"resource_id": r.Resource, "affected_resources": others})})
 }
 
-// CommandLine implements Described.
-func (r MoveResource) CommandLine() Line {
-	return r.line("move").flag("--strict", r.Strict).wait(Wait{Timeout: r.Timeout})
+var _ = declare(plain, func(r *MoveResource) Descriptor {
+	return Descriptor{
+		Name:    "resource move",
+		Usage:   "<resource id> [destination node] [--promoted] [--strict] [--wait[=n]]",
+		Summary: "Move a resource to another node without leaving a constraint behind.",
+		Details: "Without a destination, the cluster chooses the node. The command is refused if the resource would " +
+			"not move, or would return as soon as the temporary constraint is removed.",
+		Examples:   []string{"web node2"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{check(refuseRollback), removedOptions("-f"), r.args("move"),
+			flag(opt.Strict.WithHelp("Fail if the move would affect any other resource."), &r.Strict), accepts(opt.File),
+			flag(opt.Promoted, &r.Promoted), timeoutOption(opt.Wait, (*Input).ResourceWait, &r.Timeout)},
+		API: r.api("resource.move_autoclean",
+			param.Custom("wait_timeout", api.ParamString, func(p *param.Values, name string) {
+				if !strings.HasPrefix(p.Text(name), "-") { // in pcs, a negative number selects the default timeout
+					r.Timeout = p.Seconds(name)
+				}
+			}).Optional(),
+			param.Bool("strict", &r.Strict).Optional()),
+	}
+})
+
+func refuseRollback(_ context.Context, in *Input) error {
+	if in.RollsBack() {
+		return grammar.Fail("'pcs resource move' makes no lasting configuration change, so it cannot be rolled back. " +
+			"Use 'pcs resource move-with-constraint'. Nothing was done.")
+	}
+	return nil
 }

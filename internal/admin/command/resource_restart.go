@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
@@ -232,10 +235,22 @@ func (r RestartResource) steps(doc *cib.Document) (stop, start Edit, undo Change
 		DeleteConstraints{IDs: []string{resource.BanID(r.ID, r.Node)}}
 }
 
-// CommandLine implements Described.
-func (r RestartResource) CommandLine() Line {
-	return pcs("resource", "restart", r.ID, r.Node).wait(Wait{Timeout: r.Timeout})
-}
+var _ = declare(plain, func(r *RestartResource) Descriptor {
+	var wait Wait
+	return Descriptor{
+		Name:    "resource restart",
+		Usage:   "<resource id> [node] [--wait=n]",
+		Summary: "Stop a resource and start it again.",
+		Details: "For a clone or a bundle, name a node to restart only the instance on that node. The command fails " +
+			"if a resource that it stopped does not start again.",
+		Examples:   []string{"web", "db-clone node2 --wait=120"},
+		Permission: auth.Write, Plan: PlanEffects,
+		Syntax: Syntax{arg(&r.ID), optionalArg(&r.Node),
+			timeoutOption(opt.Wait.WithHelp("Wait at most this long for the restart."), (*Input).WaitSeconds, &r.Timeout)},
+		API: []API{endpoint("resource.restart", auth.Write, resourceParam(&r.ID), waitParam(&wait),
+			param.Implicit(func(*param.Values) { r.Timeout = wait.Timeout }))},
+	}
+})
 
 // RestoreTargetRoles undoes the temporary stop of a restart or a deletion.
 type RestoreTargetRoles struct{ Roles resource.TargetRoles }
@@ -245,7 +260,8 @@ func (r RestoreTargetRoles) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, r.Roles.Restore)
 }
 
-// CommandLine implements Described.
-func (r RestoreTargetRoles) CommandLine() Line {
-	return pcs("resource", "enable").arg(r.Roles.IDs()...)
-}
+var _ = declare(plain, func(r *RestoreTargetRoles) Descriptor {
+	return Descriptor{
+		Print: func() Line { return pcs("resource", "enable").arg(r.Roles.IDs()...) },
+	}
+})

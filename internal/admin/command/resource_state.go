@@ -6,8 +6,13 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/expiry"
 	"gpcs/internal/admin/resource"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
@@ -28,9 +33,53 @@ func (r EnableResources) Run(ctx context.Context, env Env) error {
 	return setTargetRole(ctx, env, r.IDs, true, r.Wait, func(doc *cib.Document) report.List { return resource.Enable(doc, r.IDs) })
 }
 
-// CommandLine implements Described.
-func (r EnableResources) CommandLine() Line {
-	return pcs(commandGroup(r.Stonith), "enable").arg(r.IDs...).wait(r.Wait)
+var _ = declareVariants(configEdit, func(r *EnableResources) []Descriptor {
+	syntax := Syntax{stateArgs(&r.IDs, &r.Stonith, "enable"), accepts(opt.File), waitOption(&r.Wait)}
+	return []Descriptor{{
+		Name:       "resource enable",
+		Usage:      "<resource id | tag id>... [--wait[=n]]",
+		Summary:    "Allow the cluster to start resources.",
+		Examples:   []string{"web"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Fixed:  fixed(&r.Stonith, false),
+		Syntax: syntax,
+		API:    []API{endpoint("resource.enable", auth.Write, resourcesOrTagsParam(&r.IDs), waitParam(&r.Wait)).inV1()},
+	}, {
+		Name:       "stonith enable",
+		Usage:      "<stonith id>... [--wait[=n]]",
+		Summary:    "Allow the cluster to use fence devices.",
+		Examples:   []string{"fence-node1"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Fixed:  fixed(&r.Stonith, true),
+		Syntax: syntax,
+		API: []API{endpoint("stonith.enable", auth.Write, asFenceDevices(param.IDs("stonith_ids", &r.IDs)),
+			waitParam(&r.Wait))},
+	}}
+})
+
+func resourcesOrTagsParam(field *[]string) param.Param {
+	return resourcesParam("resource_or_tag_ids", field)
+}
+
+// stateArgs returns the term for the IDs of the subcommand "enable" or "disable".
+func stateArgs(ids *[]string, stonith *bool, subcommand string) Term {
+	term := args(0, ids)
+	term.parse = func(ctx context.Context, in *Input) error {
+		*ids = in.Args
+		return CheckStateArgs(ctx, in, *stonith, subcommand)
+	}
+	return term
+}
+
+// CheckStateArgs checks the arguments of the subcommand "enable" or "disable".
+func CheckStateArgs(ctx context.Context, in *Input, stonith bool, subcommand string) error {
+	switch {
+	case len(in.Args) == 0:
+		return grammar.Fail("You must specify %sresource(s) to %s", choose(stonith, "stonith ", ""), subcommand)
+	case in.Has("--wait"): // pcs reports an ID of the wrong kind before it parses --wait
+		return CheckKind(ctx, in, in.Args, stonith, subcommand)
+	}
+	return nil
 }
 
 // setTargetRole applies an edit and waits until the resources, and the members of tags, are running or stopped.
@@ -120,11 +169,33 @@ func (r DisableResources) checkSafe(ctx context.Context, env Env) error {
 		With(report.Payload{"disabled_resource_list": disabled, "affected_resource_list": others})})
 }
 
-// CommandLine implements Described.
-func (r DisableResources) CommandLine() Line {
-	return pcs(commandGroup(r.Stonith), choose(r.Safe, "safe-disable", "disable")).arg(r.IDs...).
-		flag("--no-strict", r.Safe && r.AllowMoves).flag("--force", r.AllowNoFencing).wait(r.Wait).expiresAfter(r.For)
-}
+var _ = declareVariants(configEdit, func(r *DisableResources) []Descriptor {
+	return []Descriptor{{
+		Name:       "stonith disable",
+		Usage:      "<stonith id>... [--for <duration>] [--wait[=n]]",
+		Summary:    "Prevent the cluster from using fence devices.",
+		Examples:   []string{"fence-node1"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Fixed: fixed(&r.Stonith, true),
+		Syntax: Syntax{stateArgs(&r.IDs, &r.Stonith, "disable"), force(allowNoFencingHelp, &r.AllowNoFencing),
+			accepts(opt.File), forOption(opt.For, &r.For), waitOption(&r.Wait)},
+		API: []API{endpoint("stonith.disable", auth.Write, asFenceDevices(param.IDs("stonith_ids", &r.IDs)),
+			waitParam(&r.Wait), forParam(&r.For), param.Force(&r.AllowNoFencing))},
+	}, {
+		Name:   "resource safe-disable",
+		Fixed:  fixed(&r.Safe, true),
+		Syntax: Syntax{args(1, &r.IDs), flag(opt.NoStrict, &r.AllowMoves), forOption(opt.For, &r.For), waitOption(&r.Wait)},
+		API: []API{endpoint("resource.disable_safe", auth.Write, resourcesOrTagsParam(&r.IDs),
+			param.Custom("strict", api.ParamBoolean, func(p *param.Values, name string) {
+				r.Safe, r.AllowMoves = !p.Force, !p.Bool(name)
+			}), waitParam(&r.Wait), forParam(&r.For)).inV1()},
+	}, {
+		Name:   "resource disable",
+		Syntax: Syntax{args(1, &r.IDs), forOption(opt.For, &r.For), waitOption(&r.Wait)},
+		API: []API{endpoint("resource.disable", auth.Write,
+			resourcesOrTagsParam(&r.IDs), waitParam(&r.Wait), forParam(&r.For)).inV1()},
+	}}
+})
 
 // ManageResources sets whether the cluster may start and stop resources.
 type ManageResources struct {
@@ -149,7 +220,30 @@ func (r ManageResources) Run(ctx context.Context, env Env) error {
 	}))
 }
 
-// CommandLine implements Described.
-func (r ManageResources) CommandLine() Line {
-	return pcs("resource", choose(r.Managed, "manage", "unmanage")).arg(r.IDs...).flag("--monitor", r.Monitors).expiresAfter(r.For)
-}
+var _ = declareVariants(configEdit, func(r *ManageResources) []Descriptor {
+	monitors := param.Bool("with_monitor", &r.Monitors).Optional().Label("Include the monitors").
+		Help("Monitors are disabled while the resource is unmanaged.")
+	return []Descriptor{{
+		Name:       "resource manage",
+		Usage:      "<resource id | tag id>... [--monitor]",
+		Summary:    "Let the cluster start and stop resources again.",
+		Examples:   []string{"web --monitor"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Fixed: fixed(&r.Managed, true),
+		Syntax: Syntax{args(1, &r.IDs), accepts(opt.File),
+			flag(opt.Monitor.WithHelp("Also enable their monitor operations."), &r.Monitors)},
+		WrongCount: "You must specify resource(s) to manage",
+		API:        []API{endpoint("resource.manage", auth.Write, resourcesOrTagsParam(&r.IDs), monitors).inV1()},
+	}, {
+		Name:       "resource unmanage",
+		Usage:      "<resource id | tag id>... [--monitor] [--for <duration>]",
+		Summary:    "Prevent the cluster from starting or stopping resources.",
+		Examples:   []string{"web --monitor"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{args(1, &r.IDs), accepts(opt.File), forOption(opt.For, &r.For),
+			flag(opt.Monitor.WithHelp("Also disable their monitor operations."), &r.Monitors)},
+		WrongCount: "You must specify resource(s) to unmanage",
+		API: []API{endpoint("resource.unmanage", auth.Write, resourcesOrTagsParam(&r.IDs), monitors,
+			forParam(&r.For)).inV1()},
+	}}
+})

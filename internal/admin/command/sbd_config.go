@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
@@ -49,6 +50,12 @@ func (ReadSBD) Query(ctx context.Context, env Env) (any, error) {
 	setFencingTimeouts(list, active)
 	return list, nil
 }
+
+var _ = declare(plain, func(*ReadSBD) Descriptor {
+	return Descriptor{API: []API{
+		endpoint("sbd.get_config", auth.Read),
+	}}
+})
 
 // setFencingTimeouts sets the FencingTimeout of the nodes that use SBD. The property applies to all nodes, now and
 // after a restart, so it is based on the longest of the configured watchdog timeouts and the active one.

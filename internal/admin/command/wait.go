@@ -54,13 +54,13 @@ func (w Wait) Await(ctx context.Context, env Env, ids []string, running bool) er
 	return env.Conclude(reports)
 }
 
-// AfterEdit applies an edit. If the Wait is enabled, it waits for the cluster, reports where the resources run, and
+// afterEdit applies an edit. If the Wait is enabled, it waits for the cluster, reports where the resources run, and
 // fails if a resource has failed in the meantime and is not running.
-func (w Wait) AfterEdit(ctx context.Context, env Env, ids []string, edit Edit) error {
+func (w Wait) afterEdit(ctx context.Context, env Env, ids []string, edit Edit) error {
 	return w.afterEditCheck(ctx, env, ids, edit, func(_, _ *snapshot) report.List { return nil })
 }
 
-// afterEditCheck is like AfterEdit, but also runs a caller-supplied check on the resulting state.
+// afterEditCheck is like afterEdit, but also runs a caller-supplied check on the resulting state.
 func (w Wait) afterEditCheck(ctx context.Context, env Env, ids []string, edit Edit, check func(before, after *snapshot) report.List) error {
 	if !w.Enabled {
 		return env.EditCIB(ctx, edit)

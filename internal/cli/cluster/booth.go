@@ -9,12 +9,13 @@ import (
 	"os"
 	"path/filepath"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 )
@@ -25,7 +26,7 @@ func NewBooth() *subcommand.Command {
 		return subcommand.New(subcommand.Spec{
 			Use:        action,
 			Summary:    help,
-			Options:    opt.List{boothName},
+			Options:    opt.List{opt.BoothName},
 			Examples:   []string{""},
 			Permission: subcommand.Root,
 			Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothService(ctx, c, action) }),
@@ -52,7 +53,7 @@ func newBoothSetup() *subcommand.Command {
 		Details: "The total number of sites and arbitrators must be odd.",
 		Options: opt.List{
 			opt.Force.WithHelp("Overwrite an existing configuration and key."),
-			opt.BoothConf, opt.BoothKey, boothName,
+			opt.BoothConf, opt.BoothKey, opt.BoothName,
 		},
 		Examples:   []string{"sites 192.0.2.10 198.51.100.10 arbitrators 203.0.113.10"},
 		Permission: subcommand.Root,
@@ -64,7 +65,7 @@ func newBoothDestroy() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "destroy",
 		Summary:    "Delete the booth configuration and key from this node.",
-		Options:    opt.List{opt.Force.WithHelp("Continue even if the configuration cannot be read."), boothName},
+		Options:    opt.List{opt.Force.WithHelp("Continue even if the configuration cannot be read."), opt.BoothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Run:        subcommand.WithoutArgs(subcommand.With(selectBooth, boothDestroy)),
@@ -75,7 +76,7 @@ func newBoothConfig() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "config [<node>]",
 		Summary:    "Show the booth configuration of this node or of another node.",
-		Options:    opt.List{boothName, opt.RequestTimeout},
+		Options:    opt.List{opt.BoothName, opt.RequestTimeout},
 		Examples:   []string{"", "node2"},
 		Permission: subcommand.Root,
 		Run:        subcommand.AtMost(1, subcommand.With(selectBooth, boothConfig)),
@@ -88,7 +89,7 @@ func newBoothCreate() *subcommand.Command {
 		Summary: "Create the resources that run booth on a virtual IP in this cluster.",
 		Options: opt.List{
 			opt.Force.WithHelp("Continue even if a resource agent is not installed."),
-			opt.File, boothName,
+			opt.File, opt.BoothName,
 		},
 		Examples:   []string{"ip 192.0.2.10"},
 		Permission: subcommand.Write,
@@ -101,7 +102,7 @@ func newBoothEnableAuthfile() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "enable-authfile",
 		Summary:    "Add the option enable-authfile to the booth configuration.",
-		Options:    opt.List{opt.BoothConf, opt.BoothKey, boothName},
+		Options:    opt.List{opt.BoothConf, opt.BoothKey, opt.BoothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, true) }),
@@ -112,7 +113,7 @@ func newBoothCleanEnableAuthfile() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "clean-enable-authfile",
 		Summary:    "Remove the option enable-authfile from the booth configuration.",
-		Options:    opt.List{opt.BoothConf, opt.BoothKey, boothName},
+		Options:    opt.List{opt.BoothConf, opt.BoothKey, opt.BoothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Run:        subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error { return boothAuthfile(c, false) }),
@@ -127,7 +128,7 @@ func newBoothDelete() *subcommand.Command {
 		Options: opt.List{
 			opt.Force.WithHelp("Delete all resources of the booth instance if there are several, without stopping them " +
 				"first."),
-			opt.File, boothName, opt.NoStop, opt.Future.Ignored(),
+			opt.File, opt.BoothName, opt.NoStop, opt.Future.Ignored(),
 		},
 		Examples:   []string{""},
 		Permission: subcommand.Write,
@@ -142,7 +143,7 @@ func newBoothRestart() *subcommand.Command {
 		Summary: "Restart the booth resource of this cluster.",
 		Options: opt.List{
 			opt.Force.WithHelp("Restart all resources of the booth instance if there are several."),
-			boothName,
+			opt.BoothName,
 		},
 		Examples:   []string{""},
 		Permission: subcommand.Write,
@@ -154,7 +155,7 @@ func newBoothStatus() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "status",
 		Summary:    "Show the status of the booth tickets, peers and daemon on this node.",
-		Options:    opt.List{boothName},
+		Options:    opt.List{opt.BoothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Run:        subcommand.WithoutArgs(BoothStatus),
@@ -165,7 +166,7 @@ func newBoothPull() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "pull <node>",
 		Summary:    "Copy the booth configuration and key from another node to this node.",
-		Options:    opt.List{boothName, opt.RequestTimeout},
+		Options:    opt.List{opt.BoothName, opt.RequestTimeout},
 		Examples:   []string{"node2"},
 		Permission: subcommand.Root,
 		Run:        subcommand.Exactly(1, subcommand.With(selectBooth, boothPull)),
@@ -176,7 +177,7 @@ func newBoothSync() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "sync [--skip-offline]",
 		Summary:    "Copy the booth configuration and key from this node to all cluster nodes.",
-		Options:    opt.List{opt.SkipOffline, opt.RequestTimeout, opt.BoothConf, opt.BoothKey, boothName},
+		Options:    opt.List{opt.SkipOffline, opt.RequestTimeout, opt.BoothConf, opt.BoothKey, opt.BoothName},
 		Examples:   []string{""},
 		Permission: subcommand.Root,
 		Plan:       subcommand.PlanNodes,
@@ -264,7 +265,8 @@ func editBooth(c *console.Call, edit func(*conf.Booth) report.List) error {
 
 func boothSetup(_ context.Context, c *console.Call) error {
 	var sites, arbitrators []string
-	form := subcommand.Form{{Name: "sites", Once: true, Read: subcommand.Args(&sites)}, {Name: "arbitrators", Once: true, Read: subcommand.Args(&arbitrators)}}
+	form := grammar.Form{{Name: "sites", Once: true, Read: grammar.Args(&sites)},
+		{Name: "arbitrators", Once: true, Read: grammar.Args(&arbitrators)}}
 	if err := form.Read(c.Args); err != nil {
 		return err
 	}

@@ -7,11 +7,10 @@ import (
 
 	"gpcs/internal/admin/booth"
 	"gpcs/internal/admin/command"
-	"gpcs/internal/agent/metadata"
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/resource"
 )
 
 // boothProgram is the booth client, which the booth package installs.
@@ -60,17 +59,8 @@ func boothCreate(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	c.Advise(config.TimingWarnings()...)
-	address, reports := command.LoadAgent(ctx, c, metadata.Name{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"},
-		report.Force, c.Has("--force"))
-	service, moreReports := command.LoadAgent(ctx, c, metadata.Name{Standard: "ocf", Provider: "pacemaker", Type: "booth-site"},
-		report.Force, c.Has("--force"))
-	if err := c.Conclude(append(reports, moreReports...)); err != nil {
-		return err
-	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		return booth.Create(doc, booth.NewSite{Instance: b.instance, Config: b.confOnNode, IP: c.Args[1],
-			AddressAgent: address, SiteAgent: service})
-	})
+	site := booth.NewSite{Instance: b.instance, Config: b.confOnNode, IP: c.Args[1]}
+	return c.Execute(ctx, command.CreateBoothSite{Site: site, Force: c.Has("--force")})
 }
 
 func boothDelete(ctx context.Context, c *console.Call) error {
@@ -78,7 +68,11 @@ func boothDelete(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return resource.Delete(ctx, c, booth.WithAddresses(doc, ids), false)
+	ids = booth.WithAddresses(doc, ids)
+	if err := grammar.UniqueArgs(ids); err != nil {
+		return err
+	}
+	return c.Execute(ctx, command.DeleteResources{IDs: ids, NoStop: c.Has("--no-stop"), Force: c.Has("--force")})
 }
 
 // boothResources returns the CIB and the IDs of the resources that run the selected booth instance. It fails if there
@@ -113,9 +107,12 @@ func boothRestart(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
+	timeout, err := c.WaitSeconds()
+	if err != nil {
+		return err
+	}
 	for _, id := range ids {
-		c.Args = []string{id}
-		if err := resource.Restart(ctx, c); err != nil {
+		if err := c.Execute(ctx, command.RestartResource{ID: id, Timeout: max(timeout, 0)}); err != nil {
 			return err
 		}
 	}

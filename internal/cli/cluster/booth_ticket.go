@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/booth"
-	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/status/explain"
@@ -20,7 +20,7 @@ func newBoothTicket() *subcommand.Command {
 			Use:        action + " <ticket> [<site address>]",
 			Summary:    help,
 			Details:    "The site defaults to this cluster.",
-			Options:    opt.List{boothName},
+			Options:    opt.List{opt.BoothName},
 			Examples:   []string{"web", "web 198.51.100.10"},
 			Permission: subcommand.Root,
 			Plan:       subcommand.PlanEffects,
@@ -28,8 +28,7 @@ func newBoothTicket() *subcommand.Command {
 		})
 	}
 	return subcommand.Group(subcommand.Spec{Use: "ticket", Summary: "Manage booth tickets."},
-		newBoothTicketAdd(), newBoothTicketDelete(), newBoothTicketCleanup(), newBoothTicketStandby(),
-		newBoothTicketUnstandby(),
+		newBoothTicketAdd(), newBoothTicketDelete(),
 		grant("grant", "Grant a ticket to a site."),
 		grant("revoke", "Revoke a ticket from a site."),
 	)
@@ -41,7 +40,7 @@ func newBoothTicketAdd() *subcommand.Command {
 		Summary: "Add a ticket to the booth configuration on this node.",
 		Options: opt.List{
 			opt.Force.WithHelp("Allow unknown ticket options."),
-			opt.BoothConf, opt.BoothKey, boothName,
+			opt.BoothConf, opt.BoothKey, opt.BoothName,
 		},
 		Examples:   []string{"web expire=600"},
 		Permission: subcommand.Root,
@@ -54,51 +53,15 @@ func newBoothTicketDelete() *subcommand.Command {
 		Use:        "delete <ticket>",
 		Synonym:    "remove",
 		Summary:    "Remove a ticket from the booth configuration on this node.",
-		Options:    opt.List{opt.BoothConf, opt.BoothKey, boothName},
+		Options:    opt.List{opt.BoothConf, opt.BoothKey, opt.BoothName},
 		Examples:   []string{"web"},
 		Permission: subcommand.Root,
 		Run:        subcommand.Exactly(1, boothTicketRemove),
 	})
 }
 
-func newBoothTicketCleanup() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "cleanup [ticket]",
-		Summary:    "Remove a ticket from the CIB.",
-		Details:    "Without a name, remove all tickets that are not in the booth configuration.",
-		Options:    opt.List{boothName},
-		Examples:   []string{"", "web"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanEffects,
-		Run:        subcommand.AtMost(1, boothTicketCleanup),
-	})
-}
-
-func newBoothTicketStandby() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "standby <ticket>",
-		Summary:    "Put a ticket into standby at this site.",
-		Details:    "The site keeps the ticket, but stops the resources that depend on it.",
-		Examples:   []string{"web"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanEffects,
-		Run:        subcommand.Exactly(1, func(ctx context.Context, c *console.Call) error { return ticketStandby(ctx, c, true) }),
-	})
-}
-
-func newBoothTicketUnstandby() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "unstandby <ticket>",
-		Summary:    "Take a ticket out of standby at this site.",
-		Examples:   []string{"web"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanEffects,
-		Run:        subcommand.Exactly(1, func(ctx context.Context, c *console.Call) error { return ticketStandby(ctx, c, false) }),
-	})
-}
-
 func boothTicketAdd(_ context.Context, c *console.Call) error {
-	options, err := subcommand.ParseMap(c.Args[1:])
+	options, err := grammar.ParseMap(c.Args[1:])
 	if err != nil {
 		return err
 	}
@@ -116,15 +79,6 @@ func boothTicketAdd(_ context.Context, c *console.Call) error {
 
 func boothTicketRemove(_ context.Context, c *console.Call) error {
 	return editBooth(c, func(b *conf.Booth) report.List { return b.RemoveTicket(c.Args[0]) })
-}
-
-func boothTicketCleanup(ctx context.Context, c *console.Call) error {
-	instance, _ := c.Value("--name")
-	return command.CleanUpTickets{Names: c.Args, Instance: instance}.Run(ctx, c)
-}
-
-func ticketStandby(ctx context.Context, c *console.Call, standby bool) error {
-	return command.SetTicketStandby{Name: c.Args[0], Standby: standby}.Run(ctx, c)
 }
 
 // boothTicket implements "pcs booth ticket grant" and "pcs booth ticket revoke". It runs the booth client, and the

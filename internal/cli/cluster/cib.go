@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/cibpush"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/shell"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/admin/warning"
@@ -20,7 +22,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/upgrade"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/conf/ignored"
@@ -31,7 +32,6 @@ func clusterCIBCommands() []*subcommand.Command {
 	return []*subcommand.Command{
 		newClusterCIB(),
 		newClusterCIBPush(),
-		newClusterCIBUpgrade(),
 		newClusterEdit(),
 		newClusterVerify(),
 	}
@@ -60,18 +60,6 @@ func newClusterCIBPush() *subcommand.Command {
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanCIB,
 		Run:        subcommand.AtMost(2, cibPush),
-	})
-}
-
-func newClusterCIBUpgrade() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "cib-upgrade",
-		Summary:    "Upgrade the CIB to the newest schema.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{""},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(cibUpgrade),
 	})
 }
 
@@ -155,19 +143,6 @@ func readScope(ctx context.Context, c *console.Call, arg string) (text []byte, s
 	return cib.Print(part), scope, nil
 }
 
-func cibUpgrade(ctx context.Context, c *console.Call) error {
-	err := c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if upgrade.Obstacles(doc) != nil {
-			return console.CheckSchema(nil, doc, "unable to upgrade cluster:")
-		}
-		return upgrade.UpgradeSchema(doc)
-	})
-	if err == nil {
-		c.Done("Cluster CIB has been upgraded to latest version")
-	}
-	return err
-}
-
 func clusterVerify(ctx context.Context, c *console.Call) error {
 	if name, ok := c.Value("-f"); ok {
 		if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
@@ -183,7 +158,7 @@ func clusterVerify(ctx context.Context, c *console.Call) error {
 		if faults == nil {
 			faults = []string{"error: CIB did not pass schema validation", "Configuration invalid"}
 		}
-		faults = append(console.FormatViolations(invalid), faults...)
+		faults = append(verify.FormatViolations(invalid), faults...)
 		if upgrade.Obstacles(doc) == nil {
 			faults = append(faults, "The CIB uses the syntax of an older schema. Run 'pcs cluster cib-upgrade' to convert it.")
 		}
@@ -282,13 +257,13 @@ func push(ctx context.Context, c *console.Call, name string, data []byte, scope 
 		scope = root.Tag
 	}
 	if scope != "" {
-		return pushCIB(ctx, c, func(doc *cib.Document) report.List { return cibpush.Section(doc, root, scope) })
+		return pushCIB(ctx, c, command.PushCIB{Section: root, Scope: scope})
 	}
 	whole, err := parseCIBArgument("new", name, data)
 	if err != nil {
 		return err
 	}
-	return pushCIB(ctx, c, func(doc *cib.Document) report.List { return cibpush.Whole(doc, whole, !c.Has("-f")) })
+	return pushCIB(ctx, c, command.PushCIB{New: whole})
 }
 
 func pushDiff(ctx context.Context, c *console.Call, original, pushed *cib.Document) error {
@@ -296,27 +271,19 @@ func pushDiff(ctx context.Context, c *console.Call, original, pushed *cib.Docume
 		c.Done("The new CIB is the same as the original CIB, nothing to push.")
 		return nil
 	}
-	return pushCIB(ctx, c, func(doc *cib.Document) report.List {
-		_, out := cibpush.Diff(doc, original, pushed)
-		return out
-	})
+	return pushCIB(ctx, c, command.PushCIB{New: pushed, Original: original})
 }
 
-// pushCIB applies edit to the CIB. On success, it prints a confirmation, followed by any configuration errors in the
+// pushCIB runs a request. On success, it prints a confirmation, followed by any configuration errors in the
 // resulting CIB.
-func pushCIB(ctx context.Context, c *console.Call, edit func(*cib.Document) report.List) error {
+func pushCIB(ctx context.Context, c *console.Call, request command.PushCIB) error {
 	wait, err := c.WaitSeconds()
 	if err != nil {
 		return err
 	}
 	var faults []string
-	err = c.EditCIBAndWait(ctx, wait, func(doc *cib.Document) report.List {
-		before := doc.Bytes()
-		out := append(edit(doc), console.CheckSchema(before, doc, "unable to push cib")...)
-		faults = verify.CIB(doc)
-		return out
-	})
-	if err != nil {
+	request.Wait, request.Verified = command.WaitFor(wait), func(found []string) { faults = found }
+	if err := c.Execute(ctx, request); err != nil {
 		return err
 	}
 	c.Done("CIB updated")

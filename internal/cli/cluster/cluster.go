@@ -1,8 +1,8 @@
 package cluster
 
 import (
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 )

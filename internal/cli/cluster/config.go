@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/conf/ignored"
 )
@@ -98,11 +98,11 @@ func tokenAdvice(j api.Jitter, nodes int) string {
 
 func clusterConfigUpdate(ctx context.Context, c *console.Call) error {
 	var u conf.Update
-	err := subcommand.Form{
-		{Name: "transport", Read: subcommand.Map(&u.Transport)},
-		{Name: "compression", Read: subcommand.Map(&u.Compression)},
-		{Name: "crypto", Read: subcommand.Map(&u.Crypto)},
-		{Name: "totem", Read: subcommand.Map(&u.Totem)},
+	err := grammar.Form{
+		{Name: "transport", Read: grammar.Map(&u.Transport)},
+		{Name: "compression", Read: grammar.Map(&u.Compression)},
+		{Name: "crypto", Read: grammar.Map(&u.Crypto)},
+		{Name: "totem", Read: grammar.Map(&u.Totem)},
 	}.Read(c.Args)
 	if err != nil {
 		return err
@@ -123,7 +123,7 @@ func clusterUUIDGenerate(ctx context.Context, c *console.Call) error {
 	r := command.GenerateUUID{NodeOverrides: c.NodeOverrides()}
 	file, given := c.Value("--corosync_conf")
 	if !given {
-		return r.Run(ctx, c)
+		return c.Execute(ctx, r)
 	}
 	cluster, err := LibCorosyncConf(c)
 	if err != nil {

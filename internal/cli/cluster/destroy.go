@@ -19,7 +19,7 @@ func clusterDestroy(ctx context.Context, c *console.Call) error {
 	if !c.Has("--all") {
 		return destroyLocal(ctx, c)
 	}
-	return command.DestroyCluster{Force: c.Has("--force")}.Run(ctx, c)
+	return c.Execute(ctx, command.DestroyCluster{Force: c.Has("--force")})
 }
 
 // MayDestroy reports whether the cluster may be destroyed. At a terminal it prompts for confirmation, unless --yes or

@@ -9,11 +9,11 @@ import (
 	"os"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/charset"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"

@@ -7,11 +7,12 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 )
@@ -122,7 +123,7 @@ func parseHosts(args []string) (hosts map[string]auth.Host, order []string, err 
 	}
 	hosts = map[string]auth.Host{}
 	for _, name := range order {
-		options, err := subcommand.ParsePairs(groups[name])
+		options, err := grammar.ParsePairs(groups[name])
 		if err != nil {
 			return nil, nil, err
 		}

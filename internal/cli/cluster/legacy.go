@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 )

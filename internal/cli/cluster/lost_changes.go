@@ -8,8 +8,7 @@ import (
 	"os"
 	"time"
 
-	"gpcs/internal/admin/cibpush"
-	"gpcs/internal/base/report"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -138,20 +137,7 @@ func lostApply(ctx context.Context, c *console.Call, list []lostchanges.Changes)
 				l.Name, l.CIBFile, l.Name)
 		}
 	}
-	var applyErr error
-	err := c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		next := doc
-		for _, l := range list {
-			if next, applyErr = l.Apply(next); applyErr != nil {
-				return report.List{report.Stop("LOST_CHANGES", fmt.Sprintf(
-					"lost changes '%s' conflict with the current configuration, so nothing was changed: %v\n"+
-						"Run 'pcs cluster lost-changes show %s' to see them. Repeat the changes that you still need, then clear the entry",
-					l.Name, applyErr, l.Name))}
-			}
-		}
-		return cibpush.Section(doc, next.Root(), "configuration")
-	})
-	if err != nil {
+	if err := c.Execute(ctx, command.ApplyLostChanges{Entries: list}); err != nil {
 		return err
 	}
 	if c.Plan != nil {

@@ -6,22 +6,18 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/node"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 )
 
 func newClusterNode() *subcommand.Command {
-	cmd := subcommand.Group(subcommand.Spec{Use: "node", Summary: "Add, remove and rename cluster nodes."},
-		newClusterNodeAdd(), newClusterNodeAddOutside(), newClusterNodeDelete(), newClusterNodeClear(),
+	return subcommand.Group(subcommand.Spec{Use: "node", Summary: "Add, remove and rename cluster nodes."},
+		newClusterNodeAdd(), newClusterNodeAddOutside(), newClusterNodeRenameCorosync(),
 	)
-	subcommand.Add(cmd, remoteNodeCommands()...)
-	return cmd
 }
 
 var addNodeOptions = opt.List{
@@ -48,47 +44,12 @@ func newClusterNodeAdd() *subcommand.Command {
 	})
 }
 
-func newClusterNodeDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "delete <node name> [<node name>]...",
-		Synonym: "remove",
-		Summary: "Remove nodes from the cluster.",
-		Details: "The resources on those nodes move to other nodes, and the cluster configuration is deleted from those nodes.",
-		Options: opt.List{
-			opt.Force.WithHelp("Remove the nodes even if the cluster loses quorum, or unmanaged resources keep running on them."),
-			opt.SkipOffline, opt.RequestTimeout,
-		},
-		Examples:   []string{"node3"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanEffects | subcommand.PlanNodes,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.AtLeast(1, clusterNodeRemove),
-	})
-}
-
-func newClusterNodeClear() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "clear <node name>",
-		Summary:    "Delete the cluster's remaining records of a removed node.",
-		Options:    opt.List{opt.Force.WithHelp("Continue even if the node is still in the configuration.")},
-		Examples:   []string{"node3"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.Exactly(1, clusterNodeClear),
-	})
-}
-
-func clusterNodeClear(ctx context.Context, c *console.Call) error {
-	return command.ClearNode{Node: c.Args[0], AllowMember: c.Has("--force")}.Run(ctx, c)
-}
-
 func clusterNodeAdd(ctx context.Context, c *console.Call) error {
 	node, err := parseAddedNode(c, c.Args)
 	if err != nil {
 		return err
 	}
-	return command.AddNode{Node: node, NodeOverrides: c.NodeOverrides()}.Run(ctx, c)
+	return c.Execute(ctx, command.AddNode{Node: node, NodeOverrides: c.NodeOverrides()})
 }
 
 // parseAddedNode parses the arguments and options of "pcs cluster node add".
@@ -116,14 +77,6 @@ func parseAddedNode(c *console.Call, args []string) (node rollout.NewNode, err e
 	return node, err
 }
 
-func clusterNodeRemove(ctx context.Context, c *console.Call) error {
-	return command.RemoveNodes{Nodes: c.Args, NodeOverrides: c.NodeOverrides()}.Run(ctx, c)
-}
-
-func nodeRenameCIB(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return node.Rename(doc, c.Args[0], c.Args[1]) })
-}
-
 // nodeRenameCorosync implements "pcs cluster node rename-corosync". It changes only corosync.conf; references in the
 // CIB are changed by "rename-cib".
 func nodeRenameCorosync(ctx context.Context, c *console.Call, cluster *conf.Corosync) error {
@@ -133,7 +86,8 @@ func nodeRenameCorosync(ctx context.Context, c *console.Call, cluster *conf.Coro
 	}
 	old, name := c.Args[0], c.Args[1]
 	if _, ok := known.Hosts[name]; !ok {
-		return console.Fail("host '%s' is not known, so nothing was changed. Run 'pcs host auth %s' first, so that the node can be reached under its new name", name, name)
+		return console.Fail("host '%s' is not known, so nothing was changed. Run 'pcs host auth %s' first, so that the node "+
+			"can be reached under its new name", name, name)
 	}
 	if err := c.Conclude(cluster.RenameNode(old, name)); err != nil {
 		return err
@@ -143,4 +97,18 @@ func nodeRenameCorosync(ctx context.Context, c *console.Call, cluster *conf.Coro
 	}
 	c.Report(report.NewInfo("COROSYNC_NODE_RENAMED", fmt.Sprintf("Run 'pcs cluster node rename-cib %s %s' when the cluster is started again", old, name)))
 	return nil
+}
+
+func newClusterNodeRenameCorosync() *subcommand.Command {
+	return subcommand.New(subcommand.Spec{
+		Use:        "rename-corosync <old name> <new name> [--skip-offline]",
+		Summary:    "Rename a node in corosync.conf on all nodes.",
+		Details:    "The cluster must be stopped on all nodes.",
+		Options:    opt.List{opt.RequestTimeout, opt.SkipOffline},
+		Examples:   []string{"node3 node4"},
+		Permission: subcommand.Full,
+		Plan:       subcommand.PlanNodes,
+		Delegate:   subcommand.ToDaemon,
+		Run:        subcommand.Exactly(2, subcommand.With(LibCorosyncConf, nodeRenameCorosync)),
+	})
 }

@@ -6,13 +6,13 @@ import (
 	"os"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/charset"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 )
@@ -125,7 +125,8 @@ func pcsdCertkey(_ context.Context, c *console.Call) error {
 }
 
 func pcsdSyncCertificates(context.Context, *console.Call) error {
-	return console.Fail("certificates are not synchronized, because each node has its own pinned certificate and the web UI does not need a shared one; nothing was changed")
+	return console.Fail("certificates are not synchronized, because each node has its own pinned certificate and the web " +
+		"UI does not need a shared one; nothing was changed")
 }
 
 func pcsdAcceptToken(_ context.Context, c *console.Call) error {

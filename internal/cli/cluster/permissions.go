@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"text/tabwriter"
 
-	"gpcs/internal/admin/command"
-	"gpcs/internal/auth"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -23,25 +21,6 @@ func newPermissions() *subcommand.Command {
 			Permission: subcommand.Grant,
 			Run:        subcommand.WithoutArgs(permissionsList),
 		}),
-		subcommand.New(subcommand.Spec{
-			Use:     "set user|group <name> (read|write|grant|full)...",
-			Summary: "Replace the pcsd permissions of a user or group on all nodes.",
-			Details: "'write' includes 'read'. 'grant' allows changing permissions and ACLs. 'full' includes the other three. " +
-				"Only a user who has 'full' can grant or revoke it.",
-			Examples:   []string{"user anna read write", "group operators read"},
-			Permission: subcommand.Grant,
-			Plan:       subcommand.PlanNodes,
-			Run:        subcommand.AtLeast(3, permissionsSet),
-		}),
-		subcommand.New(subcommand.Spec{
-			Use:        "remove user|group <name>",
-			Summary:    "Remove the pcsd permissions of a user or group on all nodes.",
-			Details:    "A user still has the permissions that are granted to the user's groups.",
-			Examples:   []string{"user anna"},
-			Permission: subcommand.Grant,
-			Plan:       subcommand.PlanNodes,
-			Run:        subcommand.Exactly(2, permissionsSet),
-		}),
 	)
 }
 
@@ -57,8 +36,4 @@ func permissionsList(ctx context.Context, c *console.Call) error {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", holder[0], holder[1], p.Levels())
 	}
 	return w.Flush()
-}
-
-func permissionsSet(ctx context.Context, c *console.Call) error {
-	return command.SetPermission{Permission: auth.Permission{Type: c.Args[0], Name: c.Args[1], Allow: c.Args[2:]}}.Run(ctx, c)
 }

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cluster/qnetd"
 	"gpcs/internal/cluster/qnetd/certs"
@@ -215,7 +215,8 @@ func checkQdeviceUnused(ctx context.Context, c *console.Call) error {
 	if len(clusters) == 0 {
 		return nil
 	}
-	return c.Conclude(report.List{report.NewOverridable("QDEVICE_USED_BY_CLUSTERS", "Quorum device is currently being used by cluster(s): "+strings.Join(clusters, ", "),
+	return c.Conclude(report.List{report.NewOverridable("QDEVICE_USED_BY_CLUSTERS",
+		"Quorum device is currently being used by cluster(s): "+strings.Join(clusters, ", "),
 		report.Force, c.Has("--force"))})
 }
 

@@ -7,10 +7,11 @@ import (
 	"slices"
 	"strconv"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/status"
@@ -105,7 +106,7 @@ func QuorumStatus(ctx context.Context, c *console.Call) error {
 }
 
 func quorumUpdate(ctx context.Context, c *console.Call) error {
-	options, err := subcommand.ParseMap(c.Args)
+	options, err := grammar.ParseMap(c.Args)
 	if err != nil {
 		return err
 	}

@@ -7,9 +7,10 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cluster/qdevice"
 	"gpcs/internal/conf"
@@ -56,7 +57,7 @@ func newQuorumDeviceAdd() *subcommand.Command {
 		Details: "Model 'net' requires host (a qnetd server authenticated with 'pcs host auth') and algorithm (ffsplit or " +
 			"lms). It also accepts connect_timeout, force_ip_version, keep_active_partition_tie_breaker, " +
 			"port, tie_breaker and tls.",
-		Options:    opt.List{forceOptions, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
+		Options:    opt.List{opt.ForceValidation, opt.CorosyncConf, opt.RequestTimeout, opt.SkipOffline},
 		Examples:   []string{"model net host=qnetd1 algorithm=ffsplit"},
 		Permission: subcommand.Root,
 		Plan:       subcommand.PlanNodes,
@@ -119,8 +120,8 @@ func newQuorumDeviceUpdate() *subcommand.Command {
 // parseDeviceArgs parses the arguments of "pcs quorum device add" and "pcs quorum device update". given lists the kinds
 // of options that were present: "model", "heuristics" and "generic".
 func parseDeviceArgs(c *console.Call) (d conf.DeviceChange, given []string, err error) {
-	err = subcommand.Form{
-		{Read: func(all *subcommand.Clause) error {
+	err = grammar.Form{
+		{Read: func(all *grammar.Clause) error {
 			for _, k := range []string{"model", "heuristics"} {
 				switch parsed := all.After(k); {
 				case parsed == nil:
@@ -139,10 +140,10 @@ func parseDeviceArgs(c *console.Call) (d conf.DeviceChange, given []string, err 
 				}
 				d.Model, model.Args = model.Args[0], model.Args[1:]
 			}
-			return subcommand.Map(&d.Options)(all)
+			return grammar.Map(&d.Options)(all)
 		}},
-		{Name: "model", Once: true, Read: subcommand.Map(&d.ModelOpts)},
-		{Name: "heuristics", Once: true, Read: subcommand.Map(&d.Heuristics)},
+		{Name: "model", Once: true, Read: grammar.Map(&d.ModelOpts)},
+		{Name: "heuristics", Once: true, Read: grammar.Map(&d.Heuristics)},
 	}.Read(c.Args)
 	if err != nil {
 		return d, nil, err
@@ -170,7 +171,7 @@ func quorumDeviceAdd(ctx context.Context, c *console.Call) error {
 func changeDevice(ctx context.Context, c *console.Call, change command.Change, apply func(*conf.Corosync) error) error {
 	name, given := c.Value("--corosync_conf")
 	if !given {
-		return change.Run(ctx, c)
+		return c.Execute(ctx, change)
 	}
 	cluster, err := LibCorosyncConf(c)
 	if err != nil {

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -69,7 +69,7 @@ func clusterReboot(ctx context.Context, c *console.Call) error {
 	if c.Plan == nil {
 		r.Review = func(plans []reboot.NodePlan) error { return reviewReboot(ctx, c, plans, runs) }
 	}
-	switch err := r.Run(ctx, c); {
+	switch err := c.Execute(ctx, r); {
 	case err != nil || c.Plan != nil:
 		return err
 	case !runs:

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
 )

@@ -7,10 +7,12 @@ import (
 	"io/fs"
 	"os"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 )
@@ -89,11 +91,11 @@ func parseStartup(c *console.Call) (rollout.Startup, error) {
 // parseSetup parses the arguments of "pcs cluster setup".
 func parseSetup(args []string) (conf.Setup, error) {
 	s := conf.Setup{Name: args[0]}
-	err := subcommand.Form{
-		{Read: func(all *subcommand.Clause) error { return parseNodes(&s, all.Args) }},
-		{Name: "totem", Once: true, Read: subcommand.Map(&s.Totem)},
-		{Name: "quorum", Once: true, Read: subcommand.Map(&s.Quorum)},
-		{Name: "transport", Once: true, Read: func(t *subcommand.Clause) error { return parseTransport(&s, t.Args) }},
+	err := grammar.Form{
+		{Read: func(all *grammar.Clause) error { return parseNodes(&s, all.Args) }},
+		{Name: "totem", Once: true, Read: grammar.Map(&s.Totem)},
+		{Name: "quorum", Once: true, Read: grammar.Map(&s.Quorum)},
+		{Name: "transport", Once: true, Read: func(t *grammar.Clause) error { return parseTransport(&s, t.Args) }},
 	}.Read(args[1:])
 	return s, err
 }
@@ -121,7 +123,7 @@ func parseNodes(s *conf.Setup, args []string) error {
 func parseNode(name string, args []string) (conf.NewNode, error) {
 	n := conf.NewNode{Name: name}
 	for _, w := range args {
-		o, err := subcommand.ParsePairs([]string{w})
+		o, err := grammar.ParsePairs([]string{w})
 		if err != nil {
 			return n, err
 		}
@@ -138,13 +140,13 @@ func parseTransport(s *conf.Setup, args []string) error {
 		return console.Fail("Transport type not defined")
 	}
 	s.Transport = args[0]
-	return subcommand.Form{
-		{Read: subcommand.Map(&s.TransportOp)},
-		{Name: "compression", Read: subcommand.Map(&s.Compression)},
-		{Name: "crypto", Read: subcommand.Map(&s.Crypto)},
-		{Name: "link", Read: func(l *subcommand.Clause) error {
+	return grammar.Form{
+		{Read: grammar.Map(&s.TransportOp)},
+		{Name: "compression", Read: grammar.Map(&s.Compression)},
+		{Name: "crypto", Read: grammar.Map(&s.Crypto)},
+		{Name: "link", Read: func(l *grammar.Clause) error {
 			for _, args := range l.Occurrences {
-				link, err := subcommand.ParseMap(args)
+				link, err := grammar.ParseMap(args)
 				if err != nil {
 					return err
 				}
@@ -158,7 +160,7 @@ func parseTransport(s *conf.Setup, args []string) error {
 // writeSetup validates s and writes the new configuration to the file of --corosync_conf, without contacting any node.
 func writeSetup(ctx context.Context, c *console.Call, s conf.Setup) error {
 	if _, err := os.Stat(c.Root.KnownHosts()); errors.Is(err, fs.ErrNotExist) {
-		warnNoKnownHosts(c)
+		command.WarnNoKnownHosts(c)
 	}
 	known, _ := c.KnownHosts() // a user who cannot read known-hosts can specify the addresses
 	offlineEnv := rollout.Env{Known: known, Report: c.Report}

@@ -36,7 +36,8 @@ func clusterStart(ctx context.Context, c *console.Call) error {
 	if len(nodes) == 0 {
 		return startLocal(ctx, c, wait)
 	}
-	return command.StartCluster{NodeSelection: command.NodeSelection{Nodes: nodes}, Wait: command.WaitFor(wait)}.Run(ctx, c)
+	return c.Execute(ctx, command.StartCluster{NodeSelection: command.NodeSelection{Nodes: nodes},
+		Wait: command.WaitFor(wait)})
 }
 
 // startWait returns the --wait timeout of a command that starts nodes. A negative value disables waiting.
@@ -82,7 +83,8 @@ func autostartHandler(action string) subcommand.Handler {
 		if len(nodes) == 0 {
 			return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: action}, "unable to "+action+" cluster")
 		}
-		return command.SetClusterAutostart{NodeSelection: command.NodeSelection{Nodes: nodes}, Enabled: action == "enable"}.Run(ctx, c)
+		return c.Execute(ctx, command.SetClusterAutostart{NodeSelection: command.NodeSelection{Nodes: nodes},
+			Enabled: action == "enable"})
 	})
 }
 

@@ -15,7 +15,8 @@ func clusterStop(ctx context.Context, c *console.Call, nodes []string) error {
 	if len(nodes) == 0 {
 		return stopLocal(ctx, c)
 	}
-	return command.StopCluster{NodeSelection: command.NodeSelection{Nodes: nodes}, AllowQuorumLoss: c.Has("--force")}.Run(ctx, c)
+	return c.Execute(ctx, command.StopCluster{NodeSelection: command.NodeSelection{Nodes: nodes},
+		AllowQuorumLoss: c.Has("--force")})
 }
 
 // stopComponent stops "pacemaker" or "corosync" on this node. It prints the resources that the shutdown is waiting for.

@@ -11,11 +11,11 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
@@ -46,7 +47,7 @@ func newClusterUIDGID() *subcommand.Command {
 
 // parseUIDGID parses "uid=... gid=...". It also returns the path of the file in which pcs stores this pair.
 func parseUIDGID(c *console.Call) (uid, gid, file string, err error) {
-	options, err := subcommand.ParseMap(c.Args)
+	options, err := grammar.ParseMap(c.Args)
 	if err != nil {
 		return "", "", "", err
 	}

@@ -29,6 +29,9 @@ type Env struct {
 	Invocation string
 	// Time overrides the current time. If it is zero, the system clock is used.
 	Time time.Time
+	// Intercept, if not nil, receives the request that a command line results in, and the request is not run. Tests use
+	// it to check the parsers.
+	Intercept func(command.Change) error
 }
 
 // WithCommandLine returns a copy of e whose HistoryLine is set from program and argv. If HistoryLine is already set, it

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"os"
-	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/verify"
 	"gpcs/internal/admin/warning"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/base/report"
@@ -92,28 +92,8 @@ func (c *Call) withValidation(edit func(*cib.Document) report.List) func(*cib.Do
 		if err := cib.CheckChange(original, doc); err != nil {
 			return append(out, report.Stop("CIB_PUSH_ERROR", "Unable to update cib\n"+err.Error()+"\n"+c.edits.summary()))
 		}
-		return append(out, CheckSchema(original.Bytes(), doc, "Unable to update cib")...)
+		return append(out, verify.CheckSchema(original.Bytes(), doc, "Unable to update cib")...)
 	}
-}
-
-// CheckSchema returns an error report that starts with heading if doc violates its schema. It returns nil if before,
-// the previous CIB, was already invalid. before may be nil.
-func CheckSchema(before []byte, doc *cib.Document, heading string) report.List {
-	violations := doc.Violations()
-	if violations == nil || before != nil && cib.Validate(before) != nil {
-		return nil
-	}
-	return report.List{report.Stop("CIB_PUSH_ERROR", heading+"\n"+strings.Join(FormatViolations(violations), "\n")+
-		"\nCall failed: Update does not conform to the configured schema\n")}
-}
-
-// FormatViolations returns one error line for each schema violation.
-func FormatViolations(violations []cib.Violation) []string {
-	var out []string
-	for _, f := range violations {
-		out = append(out, "error: "+f.String())
-	}
-	return out
 }
 
 // ReadCIBFile reads a CIB file, which may be compressed. If the file does not exist, it returns an empty CIB.

@@ -59,3 +59,29 @@ func (c *Call) Refresh(ctx context.Context, request api.RefreshRequest) error {
 func (c *Call) NodeOverrides() command.NodeOverrides {
 	return command.NodeOverrides{Force: c.Has("--force"), SkipOffline: c.Has("--skip-offline")}
 }
+
+// Input returns the command line in the form that the parsers of package command read.
+func (c *Call) Input() *command.Input { return &command.Input{Invocation: c, Args: c.Args} }
+
+// Execute runs a request. It is the only way in which a pcs command changes the CIB.
+func (c *Call) Execute(ctx context.Context, request command.Change) error {
+	if c.Intercept != nil {
+		return c.Intercept(request)
+	}
+	return request.Run(ctx, c)
+}
+
+// RollsBack implements command.Invocation.
+func (c *Call) RollsBack() bool { return c.ConfirmWithin > 0 }
+
+// UseFenceDevice implements command.Env.
+func (c *Call) UseFenceDevice(ctx context.Context, request api.FenceDeviceRequest) error {
+	daemon, err := c.Cluster()
+	if err != nil {
+		return err
+	}
+	if _, err := daemon.UseFenceDevice(ctx, request); err != nil {
+		return Fail("%s", ErrorReason(err))
+	}
+	return nil
+}

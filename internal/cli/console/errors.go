@@ -3,10 +3,10 @@ package console
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/base/report"
 )
 
@@ -16,26 +16,22 @@ type ExitError struct{ Code int }
 func (e ExitError) Error() string { return fmt.Sprintf("exit status %d", e.Code) }
 
 // ErrUsage makes cli.Main print the command's usage to standard error.
-var ErrUsage = errors.New("usage")
+var ErrUsage = grammar.ErrUsage
 
 // UsageError is like ErrUsage, with a message and a hint that are printed before the usage.
-type UsageError struct{ Message, Hint string }
+type UsageError = grammar.UsageError
 
-func (e UsageError) Error() string { return e.Message }
+// MessageError is an error whose text is printed after "Error: ".
+type MessageError = grammar.MessageError
+
+// Fail returns an error whose text is printed after "Error: ".
+func Fail(format string, args ...any) error { return grammar.Fail(format, args...) }
 
 // UnknownCommand is the error for an argument that should name a subcommand but does not. The usage is printed first,
 // as in pcs, followed by this error.
 type UnknownCommand string
 
 func (w UnknownCommand) Error() string { return fmt.Sprintf("unknown command '%s'", string(w)) }
-
-// MessageError is an error whose text is printed after "Error: ".
-type MessageError string
-
-func (e MessageError) Error() string { return string(e) }
-
-// Fail returns an error whose text is printed after "Error: ".
-func Fail(format string, args ...any) error { return MessageError(fmt.Sprintf(format, args...)) }
 
 // ErrorReports wraps err in a report list that stops the command. An edit uses it for an error in the arguments that
 // must be reported only after the CIB has been read.
@@ -63,14 +59,4 @@ func SystemReason(err error) string {
 		return p.Err.Error()
 	}
 	return err.Error()
-}
-
-// Print writes the message and the hint, which precede the usage.
-func (e UsageError) Print(w io.Writer) {
-	if e.Message != "" {
-		fmt.Fprintf(w, "Error: %s\n", e.Message)
-	}
-	if e.Hint != "" {
-		fmt.Fprintf(w, "Hint: %s\n", e.Hint)
-	}
 }

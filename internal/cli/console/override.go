@@ -12,19 +12,6 @@ import (
 	"gpcs/internal/cib/override"
 )
 
-// ForOption returns the value of --for, or zero if the option is not given.
-func (c *Call) ForOption() (time.Duration, error) {
-	text, given := c.Value("--for")
-	if !given {
-		return 0, nil
-	}
-	duration, err := override.ParseDuration(text)
-	if err != nil {
-		return 0, Fail("%s", err)
-	}
-	return duration, nil
-}
-
 // expiriesToSend returns the expiry times (--for) that an edit sets or cancels. It fails if the cluster might ignore
 // one of them.
 func (c *Call) expiriesToSend(ctx context.Context, old, edited *cib.Document) ([]override.Expiry, error) {

@@ -1,7 +1,7 @@
 package constraint
 
 import (
-	"gpcs/internal/cli/opt"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -22,7 +22,7 @@ func New() *subcommand.Command {
 			Default:    true,
 			Run:        subcommand.WithoutArgs(show),
 		}),
-		newLocation(), newOrder(), newColocation(), newTicket(), newConstraintDelete(), newConstraintRef(),
+		newLocation(), newOrder(), newColocation(), newTicket(), newConstraintRef(),
 		newConstraintRule(),
 		subcommand.New(subcommand.Spec{
 			Use:        "list",
@@ -41,20 +41,6 @@ func New() *subcommand.Command {
 			Run:        show,
 		}),
 	)
-}
-
-func newConstraintDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "delete <constraint id>...",
-		Synonym:    "remove",
-		Summary:    "Delete constraints or location rules by ID.",
-		Details:    "'pcs constraint config --full' shows the IDs.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{"location-web-node1-INFINITY"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(1, deleteConstraints),
-	})
 }
 
 func newConstraintRef() *subcommand.Command {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/constraint"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -45,9 +47,11 @@ func oldOrder(_ *console.CommandLine, rest []string) []string {
 	if then < 0 {
 		return nil
 	}
-	_, second := cutAction(append(rest[then+1:], ""))
-	at := len(rest) - len(second) + 2
-	if at >= len(rest) || !scorePattern().MatchString(rest[at]) {
+	at := then + 2
+	if then+1 < len(rest) && slices.Contains(constraint.OrderActions, rest[then+1]) {
+		at++
+	}
+	if at >= len(rest) || !grammar.IsScore(rest[at]) {
 		return nil
 	}
 	return append([]string{"constraint", "order"}, slices.Delete(rest, at, at+1)...)
@@ -62,7 +66,7 @@ func oldTicket(_ *console.CommandLine, rest []string) []string {
 	return append([]string{"constraint", "ticket", "add"}, rest...)
 }
 
-// oldColocation translates the role names Master and Slave in a colocation constraint. If "with" is missing, insertWith
+// oldColocation translates the role names Master and Slave in a colocation constraint. If "with" is missing, the parser
 // translates them instead.
 func oldColocation(_ *console.CommandLine, rest []string) []string {
 	if !slices.Contains(rest, "with") {
@@ -73,7 +77,7 @@ func oldColocation(_ *console.CommandLine, rest []string) []string {
 		role := cib.CurrentRoleName(arg)
 		// A role precedes its resource, so it is either the first argument or follows "with".
 		if role != arg && i+1 < len(rest) && (i == 0 || rest[i-1] == "with") && rest[i+1] != "with" &&
-			!strings.Contains(rest[i+1], "=") && !scorePattern().MatchString(rest[i+1]) {
+			!strings.Contains(rest[i+1], "=") && !grammar.IsScore(rest[i+1]) {
 			rest[i], old = role, true
 		}
 	}

@@ -7,9 +7,7 @@ import (
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -42,8 +40,6 @@ func newLocation() *subcommand.Command {
 			Default:    true,
 			Run:        locationConfig(show),
 		}),
-		newLocationAdd(),
-		newLocationDelete(),
 		subcommand.New(subcommand.Spec{
 			Use:        "show",
 			ReplacedBy: "constraint location config",
@@ -54,31 +50,6 @@ func newLocation() *subcommand.Command {
 		}),
 	)
 	return cmd
-}
-
-func newLocationAdd() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "add <id> <resource> <node> [score=<score>] [resource-discovery=<option>]",
-		Summary:    "Create a location constraint with a given ID.",
-		Options:    createOptions,
-		Examples:   []string{"web-on-node1 web node1 score=100"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(4, addLocation),
-	})
-}
-
-func newLocationDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "delete <id>...",
-		Synonym:    "remove",
-		Summary:    "Delete location constraints by ID.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{"web-on-node1"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        deleteLocation,
-	})
 }
 
 func locationOrShow(show subcommand.Handler) subcommand.Handler {
@@ -92,84 +63,13 @@ func locationOrShow(show subcommand.Handler) subcommand.Handler {
 		if err := subcommand.CheckOptions(c, createOptions.Names()); err != nil {
 			return err
 		}
-		resource, what := c.Args[0], c.Args[1]
-		c.Args = c.Args[2:]
-		switch {
-		case what == "rule":
-			return locationRule(ctx, c, resource)
-		case what != "prefers" && what != "avoids":
-			return console.ErrUsage
-		}
-		return preferNodes(ctx, c, resource, what == "avoids")
-	}
-}
-
-func preferNodes(ctx context.Context, c *console.Call, resource string, avoid bool) error {
-	target, err := command.ParseLocationTarget(resource)
-	if err != nil {
-		return err
-	}
-	var nodes []constraint.NodeScore
-	for _, arg := range c.Args {
-		node, score, given := strings.Cut(arg, "=")
-		nodes = append(nodes, constraint.NodeScore{Node: node, Score: score, Given: given})
-	}
-	return command.PreferNodes{Target: target, Nodes: nodes, Avoid: avoid, Force: c.Has("--force")}.Run(ctx, c)
-}
-
-func addLocation(ctx context.Context, c *console.Call) error {
-	target, err := command.ParseLocationTarget(c.Args[1])
-	if err != nil {
-		return err
-	}
-	l := locationArgs{constraint.NewLocation{ID: c.Args[0], Target: target, Node: c.Args[2], Score: "INFINITY"}}
-	args := c.Args[3:]
-	if !strings.Contains(args[0], "=") {
-		c.Report(report.NewDeprecation("DEPRECATED_ARGUMENT", standaloneScoreWarning))
-		l.Score, args = args[0], args[1:]
-	}
-	for _, w := range args {
-		if err := l.addOption(w, c.Has("--force")); err != nil {
+		request, err := command.ParseLocation(c.Input())
+		if err != nil {
 			return err
 		}
+		c.Args = c.Args[2:] // --if-not-exists must not treat the resource as an element that the command creates
+		return c.Execute(ctx, request)
 	}
-	return command.AddLocation{Location: l.NewLocation, Force: c.Has("--force")}.Run(ctx, c)
-}
-
-// locationArgs accumulates the parsed arguments of a new location constraint.
-type locationArgs struct{ constraint.NewLocation }
-
-// addOption parses one name=value option. If force is true, it accepts unknown names and values.
-func (l *locationArgs) addOption(arg string, force bool) error {
-	name, value, err := subcommand.SplitPair(arg)
-	switch {
-	case err != nil:
-		return err
-	case value == "":
-		return console.Fail("value of '%s' option is empty", name)
-	case name == "score":
-		l.Score = value
-		return nil
-	case force:
-	case name != "resource-discovery":
-		return console.Fail("bad option '%s', use --force to override", name)
-	case value != "always" && value != "exclusive" && value != "never":
-		return console.Fail("invalid resource-discovery value '%s', allowed values are: 'always', 'exclusive', 'never', use --force to override", value)
-	}
-	l.Options = l.Options.With(name, value)
-	return nil
-}
-
-func deleteLocation(ctx context.Context, c *console.Call) error {
-	c.Report(report.NewDeprecation("COMMAND_REPLACED",
-		"This command is deprecated and will be removed. Please use 'pcs constraint delete' or 'pcs constraint remove' instead."))
-	if len(c.Args) == 0 {
-		return console.ErrUsage
-	}
-	if err := subcommand.UniqueArgs(c.Args); err != nil {
-		return err
-	}
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return constraint.DeleteLocations(doc, c.Args) })
 }
 
 // locationConfig returns the handler of "pcs constraint location config". Without arguments the handler calls show.

@@ -1,6 +1,6 @@
 package constraint
 
-import "gpcs/internal/cli/opt"
+import "gpcs/internal/admin/command/opt"
 
 // Options that several commands share.
 var (
@@ -9,7 +9,6 @@ var (
 		opt.Full.WithHelp("Show the IDs of constraints and rules."),
 		opt.File, opt.OutputFormat,
 	}
-	forceCreate         = opt.Force.WithHelp("Allow duplicate constraints, unknown options, and resources inside a clone or bundle.")
-	createOptions       = opt.List{forceCreate, opt.File, opt.IfNotExists}
-	showOrCreateOptions = append(opt.List{forceCreate, opt.IfNotExists}, showOptions...)
+	createOptions       = opt.List{opt.ForceConstraint, opt.File, opt.IfNotExists}
+	showOrCreateOptions = append(opt.List{opt.ForceConstraint, opt.IfNotExists}, showOptions...)
 )

@@ -2,15 +2,13 @@ package constraint
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -38,8 +36,6 @@ func newOrder() *subcommand.Command {
 			Default:    true,
 			Run:        subcommand.WithoutArgs(show),
 		}),
-		newSetCommand("Create an order constraint from resource sets.", "disk1 disk2 sequential=false set db",
-			command.OrderSet),
 		newOrderDelete(),
 		subcommand.New(subcommand.Spec{
 			Use:        "show",
@@ -75,75 +71,11 @@ func orderOrShow(show subcommand.Handler) subcommand.Handler {
 		if err := subcommand.CheckOptions(c, createOptions.Names()); err != nil {
 			return err
 		}
-		r, syntaxErr := parseOrder(c.Args)
-		r.Force = c.Has("--force")
-		switch {
-		case syntaxErr == nil:
-			return r.Run(ctx, c)
-		case r.Then == "":
-			return syntaxErr
-		}
-		doc, err := c.ReadCIB(ctx) // pcs reports unsuitable resources before invalid options
+		request, err := command.ParseOrder(ctx, c.Input())
 		if err != nil {
 			return err
 		}
-		if out := constraint.Orderable(doc, r.First, r.Then, r.Force); out.Failed() {
-			return c.Conclude(out)
-		}
-		return syntaxErr
-	}
-}
-
-// parseOrder parses "[action] a then [action] b [name=value]...". If only the options are invalid, it returns the
-// resources together with the error.
-func parseOrder(args []string) (r command.AddOrder, err error) {
-	if len(args) < 3 {
-		return r, console.ErrUsage
-	}
-	if r.FirstAction, args = cutAction(args); len(args) < 3 || args[1] != "then" {
-		return r, console.ErrUsage
-	}
-	r.First = args[0]
-	if r.ThenAction, args = cutAction(args[2:]); len(args) == 0 {
-		return r, console.ErrUsage
-	}
-	if slices.Contains(args[1:], "then") {
-		return r, tooManyResourcesError("then", "order")
-	}
-	r.Then = args[0]
-	r.Options, err = subcommand.ParseNonEmptyPairs(expandSymmetry(args[1:]))
-	return r, err
-}
-
-// cutAction splits off the optional action that precedes a resource. The default action is "start".
-func cutAction(args []string) (action string, rest []string) {
-	if slices.Contains(constraint.OrderActions, args[0]) {
-		return args[0], args[1:]
-	}
-	return "start", args
-}
-
-// expandSymmetry returns a copy of args in which the bare keywords "symmetrical" and "nonsymmetrical" are replaced with
-// name=value options.
-func expandSymmetry(args []string) []string {
-	args = slices.Clone(args)
-	for i, w := range args {
-		switch w {
-		case "symmetrical":
-			args[i] = "symmetrical=true"
-		case "nonsymmetrical":
-			args[i] = "symmetrical=false"
-		}
-	}
-	return args
-}
-
-// tooManyResourcesError returns the usage error for a constraint that repeats keyword to name a third resource.
-func tooManyResourcesError(keyword, kind string) error {
-	return console.UsageError{
-		Message: fmt.Sprintf("Multiple '%s's cannot be specified.", keyword),
-		Hint: fmt.Sprintf("Use the 'pcs constraint %s set' command if you want to create a constraint for more than two resources.",
-			kind),
+		return c.Execute(ctx, request)
 	}
 }
 

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
 )

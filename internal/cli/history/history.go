@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
 	"gpcs/internal/history/store"

@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/history"
 	"gpcs/internal/status/explain"
@@ -67,8 +67,7 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 	if cmd.ActsOutsideCIB {
 		c.Report(report.NewWarning("", "Only the command's changes to the CIB are reverted. Its actions on the nodes are not undone"))
 	}
-	var steps []func(*cib.Document) error
-	remaining := &h
+	revert := command.RevertChanges{History: &h}
 	for _, change := range cmd.Changes {
 		before, after, err := s.CIBsAround(change)
 		if err != nil {
@@ -76,29 +75,14 @@ func Undo(ctx context.Context, c *console.Call, request command.Undo) error {
 		}
 		c.PrintLines(change.ReversedDifferences())
 		c.Undoes = append(c.Undoes, change.ID)
-		h := remaining
-		steps = append(steps, func(doc *cib.Document) error { return h.Reverse(doc, before, after, change) })
-		remaining = h.Without(change.ID)
-	}
-	reverse := func(doc *cib.Document) error {
-		for _, step := range steps {
-			if err := step(doc); err != nil {
-				return err
-			}
-		}
-		return nil
+		revert.Changes = append(revert.Changes, command.RecordedChange{Record: change, Before: before, After: after})
 	}
 	if c.Plan == nil {
-		if yes, err := confirmUndo(ctx, c, reverse, request.Confirmed); err != nil || !yes {
+		if yes, err := confirmUndo(ctx, c, revert.Apply, request.Confirmed); err != nil || !yes {
 			return err
 		}
 	}
-	if err := c.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if err := reverse(doc); err != nil {
-			return report.List{report.Stop("UNDO_NOT_POSSIBLE", err.Error())}
-		}
-		return nil
-	}); err != nil {
+	if err := c.Execute(ctx, revert); err != nil {
 		return err
 	}
 	c.Done("Undone. To restore the change, run 'pcs undo' again")

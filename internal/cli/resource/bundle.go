@@ -7,13 +7,14 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/bundle"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -22,7 +23,7 @@ func bundleCommand(spec subcommand.Spec, create, reset bool) *subcommand.Command
 	spec.Options = append(spec.Options, opt.File, opt.Force.WithHelp("Allow options that fail validation."), opt.Wait)
 	spec.Permission, spec.Plan = subcommand.Write, subcommand.PlanCIB
 	spec.FormAt = 1
-	spec.Form = func(*console.Call) subcommand.Form {
+	spec.Form = func(*console.Call) grammar.Form {
 		return bundleForm(new(bundle.Parts), create, create || reset)
 	}
 	spec.Run = subcommand.AtLeast(1, func(ctx context.Context, c *console.Call) error { return editBundle(ctx, c, create, reset) })
@@ -72,25 +73,14 @@ func editBundle(ctx context.Context, c *console.Call, create, reset bool) error 
 	if err := bundleForm(&parts, create, create || reset).Read(c.Args[1:]); err != nil {
 		return err
 	}
-	edit := bundle.Update
-	switch {
-	case create:
-		edit = bundle.Create
-	case reset:
-		edit = bundle.Reset
-	}
 	if create && !c.Has("-f") {
 		warnIfEngineMissing(c, parts.Type)
 	}
-	wait, err := c.ResourceWait()
+	wait, err := c.Input().ResourceWaitOption()
 	if err != nil {
 		return err
 	}
-	var expect *bool
-	if running := parts.Starts(); create || reset {
-		expect = &running
-	}
-	return c.EditCIBAndExpect(ctx, wait, c.Args[0], expect, func(doc *cib.Document) report.List { return edit(doc, c.Args[0], parts) })
+	return c.Execute(ctx, command.EditBundle{ID: c.Args[0], Parts: parts, Create: create, Reset: reset, Wait: wait})
 }
 
 // warnIfEngineMissing prints a warning if the container engine, or its resource agent, is not installed on this node.
@@ -107,31 +97,32 @@ func warnIfEngineMissing(c *console.Call, engine string) {
 		missing = "agent " + agent.String()
 	}
 	if missing != "" {
-		c.Report(report.NewWarning("BUNDLE_ENGINE_MISSING", missing+" is not installed on this node. The bundle's containers can run only on nodes where it is installed"))
+		c.Report(report.NewWarning("BUNDLE_ENGINE_MISSING",
+			missing+" is not installed on this node. The bundle's containers can run only on nodes where it is installed"))
 	}
 }
 
 // bundleForm returns the syntax of the arguments that follow a bundle ID. Parsing stores the values in parts.
-func bundleForm(parts *bundle.Parts, create, onlyNew bool) subcommand.Form {
-	return subcommand.Form{
+func bundleForm(parts *bundle.Parts, create, onlyNew bool) grammar.Form {
+	return grammar.Form{
 		{Read: checkBundleKeywords},
-		{Name: "container", Takes: "container options...", Read: func(s *subcommand.Clause) (err error) {
+		{Name: "container", Takes: "container options...", Read: func(s *grammar.Clause) (err error) {
 			args := s.Args
 			if create && !strings.Contains(args[0], "=") {
 				parts.Type, args = args[0], args[1:]
 			}
-			parts.Container, err = subcommand.ParsePairs(args)
+			parts.Container, err = grammar.ParsePairs(args)
 			return err
 		}},
-		{Name: "network", Takes: "network options...", Read: subcommand.Pairs(&parts.Network)},
+		{Name: "network", Takes: "network options...", Read: grammar.Pairs(&parts.Network)},
 		{Name: "port-map", Takes: "port options...", Read: mapParser("port-map", onlyNew, &parts.Ports, &parts.RemovePorts)},
 		{Name: "storage-map", Takes: "storage options...", Read: mapParser("storage-map", onlyNew, &parts.Storage, &parts.RemoveStorage)},
-		{Name: "meta", Takes: "meta options...", Read: subcommand.Pairs(&parts.Meta)},
+		{Name: "meta", Takes: "meta options...", Read: grammar.Pairs(&parts.Meta)},
 	}
 }
 
 // checkBundleKeywords rejects arguments before the first keyword, and keywords without arguments.
-func checkBundleKeywords(all *subcommand.Clause) error {
+func checkBundleKeywords(all *grammar.Clause) error {
 	if len(all.Args) > 0 {
 		return console.ErrUsage
 	}
@@ -153,8 +144,8 @@ func checkBundleKeywords(all *subcommand.Clause) error {
 
 // mapParser returns the parser of the keyword "port-map" or "storage-map". If onlyNew is true, the arguments are the
 // options of a new map. Otherwise, they are "add" followed by options, or "remove" or "delete" followed by IDs.
-func mapParser(kind string, onlyNew bool, add *[]edit.Pairs, remove *[]string) func(*subcommand.Clause) error {
-	return func(s *subcommand.Clause) error {
+func mapParser(kind string, onlyNew bool, add *[]edit.Pairs, remove *[]string) func(*grammar.Clause) error {
+	return func(s *grammar.Clause) error {
 		for _, args := range s.Occurrences {
 			if !onlyNew {
 				subcommandName := args[0]
@@ -168,7 +159,7 @@ func mapParser(kind string, onlyNew bool, add *[]edit.Pairs, remove *[]string) f
 					return console.Fail("When using '%s' you must specify either 'add' and options or either of 'delete' or 'remove' and id(s)", kind)
 				}
 			}
-			pairs, err := subcommand.ParsePairs(args)
+			pairs, err := grammar.ParsePairs(args)
 			if err != nil {
 				return err
 			}

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/agent/catalog"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
 )

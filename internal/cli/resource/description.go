@@ -3,11 +3,10 @@ package resource
 import (
 	"context"
 
-	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -41,7 +40,7 @@ func Description(ctx context.Context, c *console.Call) error {
 		c.Print(text)
 		return nil
 	case 2:
-		return c.EditCIB(ctx, func(doc *cib.Document) report.List { return edit.SetDescription(doc, c.Args[0], c.Args[1]) })
+		return c.Execute(ctx, command.SetDescription{ID: c.Args[0], Text: c.Args[1]})
 	}
 	return console.ErrUsage
 }

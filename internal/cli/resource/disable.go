@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
 )
@@ -45,7 +45,7 @@ func disable(ctx context.Context, c *console.Call) error {
 
 // stop disables resources, or only shows the effect if --simulate is given.
 func stop(ctx context.Context, c *console.Call, safe bool) error {
-	duration, err := c.ForOption()
+	duration, err := c.Input().ForOption()
 	if err != nil {
 		return err
 	}
@@ -56,10 +56,13 @@ func stop(ctx context.Context, c *console.Call, safe bool) error {
 	if len(c.Args) > 0 && c.Has("--simulate") {
 		return simulateDisable(ctx, c, r)
 	}
-	if r.Wait, err = StateArguments(ctx, c, false, "disable"); err != nil {
+	if err := command.CheckStateArgs(ctx, c.Input(), false, "disable"); err != nil {
 		return err
 	}
-	return r.Run(ctx, c)
+	if r.Wait, err = c.Input().ResourceWaitOption(); err != nil {
+		return err
+	}
+	return c.Execute(ctx, r)
 }
 
 func simulateDisable(ctx context.Context, c *console.Call, r command.DisableResources) error {

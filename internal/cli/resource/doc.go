@@ -1,5 +1,5 @@
-// Package resource implements the command groups "pcs resource" and "pcs tag". It parses the command line, changes the
-// CIB through packages command and admin, and waits for the result if requested.
+// Package resource implements the command groups "pcs resource" and "pcs tag": the subcommands that print, and those
+// that do more than run a request. The other subcommands are created from their descriptors in package command.
 //
 // Most files are named after a subcommand. legacy.go translates the syntax of older pcs versions.
 package resource

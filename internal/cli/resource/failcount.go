@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status"
 )
@@ -28,7 +29,7 @@ func NewFailcount() *subcommand.Command {
 }
 
 func showFailcounts(ctx context.Context, c *console.Call) error {
-	id, options, err := subcommand.ResourceAndOptions(c.Args, "node", "operation", "interval")
+	id, options, err := grammar.ResourceAndOptions(c.Args, "node", "operation", "interval")
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,9 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -30,7 +31,7 @@ func newFailure() *subcommand.Command {
 }
 
 func showFailures(ctx context.Context, c *console.Call) error {
-	id, options, err := subcommand.ResourceAndOptions(c.Args, "node")
+	id, options, err := grammar.ResourceAndOptions(c.Args, "node")
 	if err != nil {
 		return err
 	}

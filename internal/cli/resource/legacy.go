@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -66,7 +67,7 @@ func oldMaster(_ *console.CommandLine, rest []string) []string {
 // oldCreate translates --master and the keyword "master" of "resource create" to "promotable". It also updates the role
 // names in operations.
 func oldCreate(w *console.CommandLine, rest []string) []string {
-	form := new(createArgs).form(&console.Call{CommandLine: w})
+	form := command.CreateForm((&console.Call{CommandLine: w}).Input())
 	at := indexOfMaster(form, rest)
 	old := true
 	switch {
@@ -89,7 +90,7 @@ func oldCreate(w *console.CommandLine, rest []string) []string {
 
 // indexOfMaster returns the index of the keyword "master" in rest, or -1. Directly after a keyword that takes an ID,
 // "master" is that ID and not a keyword.
-func indexOfMaster(form subcommand.Form, rest []string) int {
+func indexOfMaster(form grammar.Form, rest []string) int {
 	if len(rest) < 3 {
 		return -1
 	}
@@ -103,7 +104,7 @@ func indexOfMaster(form subcommand.Form, rest []string) int {
 
 // oldUpdate translates the role names Master and Slave in the operations of "resource update".
 func oldUpdate(_ *console.CommandLine, rest []string) []string {
-	if !renameOpRoles(updateForm(nil, new(command.UpdateResource)), rest, 1) {
+	if !renameOpRoles(command.UpdateForm(), rest, 1) {
 		return nil
 	}
 	return append([]string{"resource", "update"}, rest...)
@@ -111,7 +112,7 @@ func oldUpdate(_ *console.CommandLine, rest []string) []string {
 
 // renameOpRoles updates the role names in args[from:] and reports whether it changed any. It changes only operation
 // options, because elsewhere role=... can be an agent parameter.
-func renameOpRoles(form subcommand.Form, args []string, from int) bool {
+func renameOpRoles(form grammar.Form, args []string, from int) bool {
 	old := false
 	args = args[min(from, len(args)):]
 	for i, keyword := range form.Follows(args) {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

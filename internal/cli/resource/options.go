@@ -1,6 +1,6 @@
 package resource
 
-import "gpcs/internal/cli/opt"
+import "gpcs/internal/admin/command/opt"
 
 // Options that several commands share.
 var (

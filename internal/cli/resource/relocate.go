@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
 	"gpcs/internal/engine/sched"
@@ -21,19 +21,7 @@ func newRelocate() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{
 		Use:     "relocate",
 		Summary: "Move resources to their preferred nodes, ignoring stickiness.",
-	}, newRelocateClear(), newRelocateDryRun(), newRelocateRun(), newRelocateShow())
-}
-
-func newRelocateClear() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "clear",
-		Summary:    "Remove the constraints that an interrupted 'relocate run' left behind.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{""},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.WithoutArgs(relocateClear),
-	})
+	}, newRelocateDryRun(), newRelocateRun(), newRelocateShow())
 }
 
 func newRelocateDryRun() *subcommand.Command {
@@ -137,8 +125,6 @@ func transitionTargets(result *sched.Result, wanted func(id string) bool) []reso
 	return list
 }
 
-const waitingToMove = "\nWaiting for resources to move...\n"
-
 func relocateDryRun(ctx context.Context, c *console.Call) error {
 	targets, err := preferredNodes(ctx, c)
 	if err != nil || len(targets) == 0 {
@@ -150,37 +136,17 @@ func relocateDryRun(ctx context.Context, c *console.Call) error {
 	}
 	doc = doc.Copy()
 	c.Report(resource.Relocate(doc, targets)...)
-	c.Done(waitingToMove)
+	c.Done(command.WaitingToMove)
 	c.Report(resource.ClearRelocation(doc)...)
 	return nil
 }
 
-// relocateRun implements "pcs resource relocate run". It removes its temporary constraints even if waiting fails.
 func relocateRun(ctx context.Context, c *console.Call) error {
 	targets, err := preferredNodes(ctx, c)
 	if err != nil || len(targets) == 0 {
 		return err
 	}
-	var waitErr error
-	err = c.Temporarily(ctx, func(doc *cib.Document) report.List { return resource.Relocate(doc, targets) }, resource.ClearRelocation,
-		command.ClearRelocation{}, func() {
-			c.Done(waitingToMove)
-			idle, err := c.WaitIdle(ctx, console.DefaultWaitTimeout)
-			if waitErr = err; err == nil && !idle {
-				waitErr = console.Fail("waiting timeout%s", command.PendingActions(ctx, c))
-			}
-			if waitErr == nil {
-				waitErr = command.CheckRelocated(ctx, c, targets)
-			}
-		})
-	if err != nil {
-		return err
-	}
-	return waitErr
-}
-
-func relocateClear(ctx context.Context, c *console.Call) error {
-	return command.ClearRelocation{}.Run(ctx, c)
+	return c.Execute(ctx, command.Relocate{Targets: targets})
 }
 
 // relocateShow prints the current status and the changes that the cluster would make without stickiness.

@@ -8,22 +8,16 @@ import (
 // New returns the command group "pcs resource".
 func New() *subcommand.Command {
 	commands := append(debugCommands(),
-		newCreate(),
-		newConfig(), newRelations(),
+		newConfig(),
 		newStatus(),
 		NewFailcount(), newFailure(),
-		NewCleanup(),
-		NewRefresh(),
-		newDelete(),
-		newUpdate(), NewMeta(false), NewDescription("resource", "db"), newRestart(), newOp(),
-		newEnable(), newDisable(), newSafeDisable(), newManage(), newUnmanage(),
-		newGroup(), newUngroup(),
-		newMove(), newMoveWithConstraint(), newBan(), newClear(),
+		NewDescription("resource", "db"), newOp(),
+		newDisable(), newSafeDisable(),
+		newGroup(),
 		newRelocate(),
-		newStandards(), newProviders(), newAgents(), newList(), newDescribe(), newAgentInfo(),
+		newList(), newDescribe(), newAgentInfo(),
 		NewDefaults(defaults.Resources), newUtilization(),
 		newBundle(),
-		newClone(), newPromotable(), newUnclone(),
 	)
 	return subcommand.Group(subcommand.Spec{Use: "resource", Summary: "Manage cluster resources."}, commands...)
 }

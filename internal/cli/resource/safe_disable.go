@@ -3,8 +3,8 @@ package resource
 import (
 	"context"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 

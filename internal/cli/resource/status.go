@@ -1,7 +1,7 @@
 package resource
 
 import (
-	"gpcs/internal/cli/opt"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 )

@@ -4,12 +4,13 @@ import (
 	"context"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -30,8 +31,8 @@ func utilization(ctx context.Context, c *console.Call) error {
 	var syntaxErr error
 	if len(c.Args) > 1 {
 		var values edit.Pairs
-		if values, syntaxErr = subcommand.ParsePairs(c.Args[1:]); syntaxErr == nil {
-			return command.SetResourceUtilization{ID: c.Args[0], Values: values}.Run(ctx, c)
+		if values, syntaxErr = grammar.ParsePairs(c.Args[1:]); syntaxErr == nil {
+			return c.Execute(ctx, command.SetResourceUtilization{ID: c.Args[0], Values: values})
 		}
 	}
 	if len(c.Args) > 0 {

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status"
 )
 
@@ -67,7 +67,7 @@ func parseStatusArgs(c *console.Call) (string, map[string]string, error) {
 	if len(args) == 2 && strings.Contains(args[0], "=") && !strings.Contains(args[1], "=") {
 		args[0], args[1] = args[1], args[0]
 	}
-	id, options, err := subcommand.ResourceAndOptions(args, "node")
+	id, options, err := grammar.ResourceAndOptions(args, "node")
 	if node, given := options["node"]; given && node == "" {
 		err = console.Fail("missing value of 'node' option")
 	}

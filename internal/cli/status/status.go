@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/conf/ignored"

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/listing"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/admin/stonith"
@@ -11,7 +12,6 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status"
 )

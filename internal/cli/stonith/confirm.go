@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -34,7 +34,7 @@ func confirm(ctx context.Context, c *console.Call) error {
 	if err != nil || !confirmed {
 		return err
 	}
-	if err := (command.ConfirmFencing{Node: node}).Run(ctx, c); err != nil {
+	if err := c.Execute(ctx, command.ConfirmFencing{Node: node}); err != nil {
 		return err
 	}
 	fmt.Fprintf(c.Stdout, "Node: %s confirmed fenced\n", node)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
@@ -13,7 +12,7 @@ import (
 
 func newHistory() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "history", Summary: "Show and clear the fencing history."},
-		newHistoryShow(), newHistoryCleanup(), newHistoryUpdate(),
+		newHistoryShow(), newHistoryUpdate(),
 	)
 }
 
@@ -25,16 +24,6 @@ func newHistoryShow() *subcommand.Command {
 		Permission: subcommand.Read,
 		Default:    true,
 		Run:        subcommand.With(optionalNode, historyShow),
-	})
-}
-
-func newHistoryCleanup() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "cleanup [<node>]",
-		Summary:    "Clear the fencing history of one node, or of all nodes.",
-		Examples:   []string{"node2"},
-		Permission: subcommand.Full,
-		Run:        subcommand.With(optionalNode, historyCleanup),
 	})
 }
 
@@ -66,10 +55,6 @@ func historyShow(ctx context.Context, c *console.Call, node string) error {
 	}
 	fmt.Fprintln(c.Stdout, strings.Join(tools.HistoryLines(doc, node), "\n"))
 	return nil
-}
-
-func historyCleanup(ctx context.Context, c *console.Call, node string) error {
-	return command.CleanFenceHistory{Node: node}.Run(ctx, c)
 }
 
 // historyUpdate implements "pcs stonith history update". It only checks that the CIB is readable, because all nodes

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/fence"
 	"gpcs/internal/fence/ledger"

@@ -3,9 +3,9 @@ package stonith
 import (
 	"context"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/agent/metadata"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/resource"
 	"gpcs/internal/cli/subcommand"
 )

@@ -8,6 +8,6 @@ import (
 
 func newOp() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "op", Summary: "Manage the operations of fence devices."},
-		append(resource.OpCommands(true), resource.NewDefaults(defaults.Operations))...,
+		resource.NewDefaults(defaults.Operations),
 	)
 }

@@ -9,11 +9,12 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
@@ -38,7 +39,7 @@ func newStonithSBD() *subcommand.Command {
 		Use:     "sbd",
 		Summary: "Manage SBD, which fences a node through its own watchdog.",
 	},
-		newSBDEnable(), newSBDDisable(), newSBDDevice(), newSBDStatus(), newSBDConfig(),
+		newSBDEnable(), newSBDDevice(), newSBDStatus(), newSBDConfig(),
 		subcommand.Group(subcommand.Spec{Use: "watchdog", Summary: "List and test watchdog devices."},
 			newSBDWatchdogList(), newSBDWatchdogTest(),
 			watchdogs,
@@ -62,22 +63,6 @@ func newSBDEnable() *subcommand.Command {
 		Permission: subcommand.Root,
 		Plan:       subcommand.PlanNodes,
 		Run:        sbdEnable,
-	})
-}
-
-func newSBDDisable() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "disable",
-		Summary: "Disable SBD on all nodes.",
-		Details: "The change takes effect when the cluster restarts.",
-		Options: opt.List{
-			opt.Force.Ignored(),
-			opt.RequestTimeout, opt.SkipOffline,
-		},
-		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.WithoutArgs(sbdDisable),
 	})
 }
 
@@ -181,7 +166,7 @@ func parseSBD(c *console.Call) (conf.SBD, error) {
 			plain = append(plain, w)
 		}
 	}
-	options, err := subcommand.ParseMap(plain)
+	options, err := grammar.ParseMap(plain)
 	if err != nil {
 		return s, err
 	}
@@ -276,11 +261,8 @@ func sbdEnable(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	return command.EnableSBD{SBD: s, NoWatchdogValidation: c.Has("--no-watchdog-validation"), NodeOverrides: c.NodeOverrides()}.Run(ctx, c)
-}
-
-func sbdDisable(ctx context.Context, c *console.Call) error {
-	return command.DisableSBD{NodeOverrides: c.NodeOverrides()}.Run(ctx, c)
+	return c.Execute(ctx, command.EnableSBD{SBD: s, NoWatchdogValidation: c.Has("--no-watchdog-validation"),
+		NodeOverrides: c.NodeOverrides()})
 }
 
 // sbdConfig implements "pcs stonith sbd config". The options are the same on all nodes, so it prints those of the first

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/cluster"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/cli/tools"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence"
@@ -33,7 +33,7 @@ func parseSetup(c *console.Call) (devices []string, t sbd.Timeouts, err error) {
 			plain = append(plain, w)
 		}
 	}
-	pairs, err := subcommand.ParsePairs(plain)
+	pairs, err := grammar.ParsePairs(plain)
 	if err != nil {
 		return nil, t, err
 	}

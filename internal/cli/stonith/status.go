@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 	clistatus "gpcs/internal/cli/status"
 	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/status"

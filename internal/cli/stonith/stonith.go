@@ -9,15 +9,12 @@ import (
 // New returns the command group "pcs stonith".
 func New() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "stonith", Summary: "Manage fence devices and fencing."},
-		newCreate(), newConfig(), newDelete(), newUpdate(), newEnable(), newDisable(), newList(),
+		newConfig(), newList(),
 		newDescribe(), newAgentInfo(), newOp(),
 		resource.NewDefaults(defaults.Resources),
-		resource.NewMeta(true),
 		resource.NewDescription("stonith", "fence-node1"),
-		newLevel(), newStonithSBD(), newUpdateScsiDevices(), newStatus(), newFence(), newConfirm(),
+		newLevel(), newStonithSBD(), newStatus(), newConfirm(),
 		newHistory(), newLedger(),
 		resource.NewFailcount(),
-		resource.NewCleanup(),
-		resource.NewRefresh(),
 	)
 }

@@ -1,4 +1,3 @@
-// Package subcommand builds the pcs command tree. Each command is declared once, as a
-// Spec, with its options, help, permission and dry-run support. A Form
-// describes and parses the arguments of a command: name=value pairs and keywords.
+// Package subcommand builds the pcs command tree. A Spec gives the options, help, permission and dry-run support of a
+// command. AddDeclared derives the Specs of the commands that package command declares.
 package subcommand

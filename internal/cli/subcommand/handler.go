@@ -2,13 +2,12 @@ package subcommand
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
-	"gpcs/internal/base/report"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 )
 
 // Handler runs one command. c.Args holds the arguments after the command's name.
@@ -31,16 +30,7 @@ func CheckOptions(c *console.Call, options []string) error {
 	if len(bad) == 0 {
 		return nil
 	}
-	return console.MessageError(NotSupported(bad))
-}
-
-// NotSupported returns the pcs error message for options that a command does not accept.
-func NotSupported(options []string) string {
-	are := "are"
-	if len(options) == 1 {
-		are = "is"
-	}
-	return fmt.Sprintf("Specified %s %s %s not supported in this command", console.PluralWord("option", len(options)), report.Quote(options), are)
+	return console.MessageError(grammar.NotSupported(bad))
 }
 
 // WithoutArgs wraps h so that any argument is a usage error.

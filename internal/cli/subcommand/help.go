@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/wrap"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 )
 
 // helpWidth is the column at which help text is wrapped, unless the terminal is narrower.

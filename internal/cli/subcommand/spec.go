@@ -8,11 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/getopt"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/opt"
 )
 
 // Command is a node of the command tree. Create one with New or Group.
@@ -57,7 +59,7 @@ type Spec struct {
 	Prose bool
 
 	// Form returns the keywords that may follow the first FormAt arguments, for completion.
-	Form   func(*console.Call) Form
+	Form   func(*console.Call) grammar.Form
 	FormAt int
 
 	Run Handler
@@ -78,31 +80,19 @@ const (
 	Root = auth.Super
 )
 
-// PlanMode is the set of ways in which "pcs plan" can preview a command. The zero value means that the command cannot
-// be previewed.
-type PlanMode int
+// PlanMode is the set of ways in which "pcs plan" can preview a command.
+type PlanMode = command.PlanMode
 
+// Delegation specifies whether gpcsd runs a command as root on behalf of a user.
+type Delegation = command.Delegation
+
+// The values of Spec.Plan and Spec.Delegate. Package command describes them.
 const (
-	// PlanCIB runs the command on a copy of the CIB, because the command only
-	// reads or edits the CIB. "pcs apply" accepts only these commands.
-	PlanCIB PlanMode = 1 << iota
-	// PlanEffects simulates the command's effects on the cluster, using a copy of the CIB.
-	PlanEffects
-	// PlanNodes lists the steps that the command would run on each node. If PlanEffects is also set, PlanNodes applies
-	// only while the cluster is stopped.
-	PlanNodes
-)
-
-// Delegation specifies whether gpcsd runs a command as root on behalf of a user who cannot read the tokens for other
-// nodes. The zero value means that gpcsd refuses to run the command.
-type Delegation int
-
-const (
-	// ToDaemon lets gpcsd run the command for a caller who has Spec.Permission.
-	ToDaemon Delegation = iota + 1
-	// ToNamedNodes is like ToDaemon, but for a command whose arguments are node
-	// names. If there are any, those nodes check the permission instead of this one.
-	ToNamedNodes
+	PlanCIB      = command.PlanCIB
+	PlanEffects  = command.PlanEffects
+	PlanNodes    = command.PlanNodes
+	ToDaemon     = command.ToDaemon
+	ToNamedNodes = command.ToNamedNodes
 )
 
 // LocalPermission returns the permission that gpcsd requires before it runs the command with these arguments.

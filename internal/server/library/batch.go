@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 )
@@ -15,8 +17,12 @@ import (
 // MaxBatchBytes is the maximum size of the steps of a batch as JSON. It bounds the batch's entry in the history.
 const MaxBatchBytes = 256 << 10
 
-func batchCommands() []Command {
-	return notInV1(auth.Write, []Command{{Name: "batch", Params: "steps", decode: decodeBatch}})
+// batchCommand returns the command "batch". Its steps are other commands, so package command cannot decode it.
+func batchCommand() Command {
+	c := newCommand(command.API{Name: "batch", Need: auth.Write,
+		Params: []param.Param{param.Custom("steps", api.ParamJSON, nil)}})
+	c.decode = decodeBatch
+	return c
 }
 
 // stepRequest is one item of the parameter "steps".
@@ -26,17 +32,17 @@ type stepRequest struct {
 	Force   []string                   `json:"force"`
 }
 
-func decodeBatch(p *params) command.Request {
+func decodeBatch(p *decoder) command.Request {
 	var batch command.Batch
 	steps, err := p.stepRequests()
 	if err != nil {
-		p.fail(err)
+		p.Fail(err)
 		return batch
 	}
 	for i, step := range steps {
 		change, err := p.decodeStep(step)
 		if err != nil {
-			p.fail(fmt.Errorf("%s%w", command.StepLabel(i, step.Command), err))
+			p.Fail(fmt.Errorf("%s%w", command.StepLabel(i, step.Command), err))
 			break
 		}
 		batch.Steps = append(batch.Steps, command.BatchStep{Name: step.Command, Change: change})
@@ -45,20 +51,20 @@ func decodeBatch(p *params) command.Request {
 }
 
 // stepRequests returns the parameter "steps", after checking its form and its size.
-func (p *params) stepRequests() ([]stepRequest, error) {
-	data, err := json.Marshal(p.items("steps"))
+func (p *decoder) stepRequests() ([]stepRequest, error) {
+	data, err := json.Marshal(p.Items("steps"))
 	if err != nil {
 		return nil, err
 	}
 	var steps []stepRequest
-	decoder := json.NewDecoder(strings.NewReader(string(data)))
-	decoder.DisallowUnknownFields()
+	strict := json.NewDecoder(strings.NewReader(string(data)))
+	strict.DisallowUnknownFields()
 	switch {
-	case p.force || p.skipOffline:
+	case p.Force || p.SkipOffline:
 		return nil, errors.New(`a batch cannot be forced as a whole. Set "force" in the steps that need it`)
 	case len(data) > MaxBatchBytes:
 		return nil, fmt.Errorf("the batch size is %d bytes, and the limit is %d. Split the batch", len(data), MaxBatchBytes)
-	case decoder.Decode(&steps) != nil:
+	case strict.Decode(&steps) != nil:
 		return nil, errors.New(`wrong value type for field "steps" - should be a list of objects with "command", "params" and optionally "force"`)
 	case len(steps) == 0:
 		return nil, errors.New(`field "steps" is empty`)
@@ -69,16 +75,16 @@ func (p *params) stepRequests() ([]stepRequest, error) {
 }
 
 // decodeStep decodes a step of the batch that p belongs to, and records its command in p.steps.
-func (p *params) decodeStep(step stepRequest) (command.Change, error) {
+func (p *decoder) decodeStep(step stepRequest) (command.Change, error) {
 	errNotAnEdit := errors.New("the command is not a plain edit of the configuration, so it cannot be part of a batch. Run it on its own")
-	c, known := p.findCommand(step.Command)
+	c, known := p.find(step.Command)
 	switch {
 	case !known:
 		return nil, errors.New("unknown command")
 	case c.decode == nil || c.Name == "batch":
 		return nil, errNotAnEdit
 	}
-	inner, err := readParams(c.Params, step.Params)
+	inner, err := param.Parse(c.parameters, step.Params)
 	if err != nil {
 		return nil, err
 	}
@@ -86,17 +92,17 @@ func (p *params) decodeStep(step stepRequest) (command.Change, error) {
 		if report.OverrideFlag(option) != report.Force {
 			return nil, fmt.Errorf("invalid force option %q: use --force", option)
 		}
-		inner.force = true
+		inner.Force = true
 	}
-	inner.mayRunAgents = p.mayRunAgents
-	request := c.decode(inner)
+	inner.MayRunAgents = p.MayRunAgents
+	request := c.decode(&decoder{Values: inner})
 	change, ok := request.(command.Change)
 	if !ok || !command.IsConfigEdit(request) {
 		return nil, errNotAnEdit
 	}
 	p.steps = append(p.steps, c)
-	p.validationDenied = p.validationDenied || inner.validationDenied
-	return change, inner.err
+	p.ValidationDenied = p.ValidationDenied || inner.ValidationDenied
+	return change, inner.Err
 }
 
 // authorizeSteps checks that the caller may run each of a batch's commands on its own. It returns the request with the

@@ -1,52 +1,91 @@
 package library
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"sync"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/auth"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/rollout"
+	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 )
 
 // Command is a named command of the APIs.
 type Command struct {
-	Name   string     // the name in API v2, such as "acl.create_role"
-	PathV1 string     // the path in API v1; empty if API v1 does not have the command
-	OnlyV1 bool       // API v2 and the native API do not have the command
-	Need   auth.Level // the pcsd permission that running the command requires
-	// NeedsWholeCIB is true if the command is refused to callers to whom CIB ACLs apply.
-	NeedsWholeCIB bool
-	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. Planning then requires the
-	// permission in Need.
-	PlanContactsHosts bool
-	// Params are the parameter names, separated by spaces. An optional parameter ends in "?".
+	// API holds the command's names and permission. Its Params only describe the parameters.
+	command.API
+	// Params lists the parameter names, separated by spaces. An optional parameter ends in "?".
 	Params string
 
+	parameters []api.CommandParameter
 	// Exactly one of the following is set.
-	decode  func(*params) command.Request // returns the request for a worker
-	direct  directFunc
-	rollout planFunc
-
-	// precheck, if set, returns a query that must succeed in a worker before rollout runs. Only a worker can read the CIB
-	// as the caller.
-	precheck func(*params) command.Query
+	decode func(*decoder) command.Request // returns the request for a worker
+	local  func() localCall
 }
 
-// directFunc runs a command that uses only local files, and returns its result. A result of the type report.List
-// is sent as reports instead.
-type directFunc func(context.Context, paths.Root, *params) (any, error)
+// localCall is one call of a command that runs in gpcsd instead of a worker. Its functions read the variables to which
+// params are bound.
+type localCall struct {
+	params []param.Param
+	// direct runs a command that uses only local files, and returns its result. A result of the type report.List is
+	// sent as reports instead.
+	direct func(context.Context, paths.Root) (any, error)
+	// rollout, which is set instead of direct, creates the plan of a command that involves several nodes.
+	rollout   func(context.Context, *rollout.Env) (*rollout.Plan, error)
+	overrides *command.NodeOverrides // for rollout
+	// precheck, if set, returns a query that must succeed in a worker before rollout runs. Only a worker can read the
+	// CIB as the caller.
+	precheck func() command.Query
+}
 
-// Commands returns all commands. The caller must not modify the slice.
+// decoder holds the parameters of a call, and what is learned while they are decoded.
+type decoder struct {
+	*param.Values
+	// find is set to Find, which the command table cannot reference without an initialization cycle.
+	find  func(name string) (Command, bool)
+	steps []Command // the commands of a batch
+	local localCall // set if the command runs in gpcsd
+}
+
+func newCommand(declared command.API) Command {
+	c := Command{API: declared, parameters: param.Describe(declared.Params)}
+	var names []string
+	for _, p := range c.parameters {
+		if p.Optional {
+			p.Name += "?"
+		}
+		names = append(names, p.Name)
+	}
+	c.Params = strings.Join(names, " ")
+	return c
+}
+
+// localCommand returns a command that runs in gpcsd. It is in API v1, by default at the path derived from its name.
+func localCommand(declared command.API, newCall func() localCall) Command {
+	declared.PathV1, declared.Params = cmp.Or(declared.PathV1, command.PathV1(declared.Name)), newCall().params
+	c := newCommand(declared)
+	c.local = newCall
+	return c
+}
+
+// Commands returns all commands, sorted by name. The caller must not modify the slice.
 func Commands() []Command { return allCommands() }
 
 var allCommands = sync.OnceValue(func() []Command {
-	return slices.Concat(aclCommands(), agentCommands(), alertCommands(), batchCommands(), boothCommands(), clusterCommands(), clusterServiceCommands(),
-		corosyncCommands(), doctorCommands(), resourceOptionCommands(), operationsCommands(),
-		constraintCommands(), pairConstraintCommands(), fenceDeviceCommands(), fencingCommands(), hostCommands(), nodeCommands(), qdeviceCommands(),
-		queryCommands(), resourceCreationCommands(), resourceStateCommands(), resourceEditCommands(), rebootCommands(), scsiCommands(), tagCommands())
+	all := slices.Concat(agentCommands(), clusterCommands(), qdeviceCommands(), scsiCommands(), []Command{batchCommand()})
+	for _, declared := range command.Commands() {
+		for i, endpoint := range declared.API {
+			c := newCommand(endpoint)
+			c.decode = func(d *decoder) command.Request { return declared.Decode(i, d.Values) }
+			all = append(all, c)
+		}
+	}
+	slices.SortFunc(all, func(a, b Command) int { return strings.Compare(a.Name, b.Name) })
+	return all
 })
 
 // Find returns the command that has the given name in API v2.
@@ -64,31 +103,4 @@ func find(matches func(Command) bool) (Command, bool) {
 		return Commands()[i], true
 	}
 	return Command{}, false
-}
-
-// PathV1 returns the path that API v1 derives from the name of a command.
-func PathV1(name string) string { return strings.NewReplacer(".", "-", "_", "-").Replace(name) + "/v1" }
-
-// notInV1 fills in need as the default permission of commands that do not exist in API v1.
-func notInV1(need auth.Level, commands []Command) []Command {
-	for i := range commands {
-		if commands[i].Need == "" {
-			commands[i].Need = need
-		}
-	}
-	return commands
-}
-
-// inV1 fills in the defaults of commands that exist in API v1: the permission need, and the path derived from the name.
-func inV1(need auth.Level, commands []Command) []Command {
-	for i := range commands {
-		if commands[i].PathV1 == "" {
-			commands[i].PathV1 = PathV1(commands[i].Name)
-		}
-	}
-	return notInV1(need, commands)
-}
-
-func constant(r command.Request) func(*params) command.Request {
-	return func(*params) command.Request { return r }
 }

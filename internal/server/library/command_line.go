@@ -1,9 +1,8 @@
 package library
 
 import (
-	"encoding/json"
-
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
 )
 
 // CommandLine returns the pcs command line of a call, quoted for a shell and with its secrets masked. It runs nothing.
@@ -13,17 +12,11 @@ func CommandLine(c Command, call Call) (line string, ok bool) {
 	if c.decode == nil {
 		return "", false
 	}
-	p := &params{values: map[string]any{}, force: call.Force, skipOffline: call.SkipOffline, findCommand: Find,
-		mayRunAgents: func() bool { return true }}
-	for name, raw := range call.Params {
-		var value any
-		if json.Unmarshal(raw, &value) == nil {
-			p.values[name] = value
-		}
-	}
-	described, ok := c.decode(p).(command.Described)
+	values, _ := param.Parse(c.parameters, call.Params) // the values that are valid are enough
+	values.Force, values.SkipOffline, values.MayRunAgents = call.Force, call.SkipOffline, func() bool { return true }
+	printed, ok := command.LineOf(c.decode(&decoder{Values: values, find: Find}))
 	if !ok {
 		return "", false
 	}
-	return described.CommandLine().String(), true
+	return printed.String(), true
 }

@@ -3,13 +3,12 @@ package library
 import (
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"gpcs/internal/api"
 )
 
-func TestDescribe_DerivesParametersFromDecoders(t *testing.T) {
+func TestDescribe_DerivesParametersFromDescriptors(t *testing.T) {
 	commands := Describe().Commands
 	for _, c := range []struct {
 		command string
@@ -36,20 +35,21 @@ func TestDescribe_DerivesParametersFromDecoders(t *testing.T) {
 	}
 }
 
-func TestParameterHelps_MatchCommands(t *testing.T) {
+func TestDescribe_NamesOnlyExistingOptionTables(t *testing.T) {
 	catalog := Describe()
-	for key, help := range parameterHelps {
-		prefix, name, scoped := strings.Cut(key, " ")
-		if !scoped {
-			prefix, name = "", key
+	for name, c := range catalog.Commands {
+		for _, p := range c.Parameters {
+			if p.Options != "" && catalog.Options[p.Options] == nil {
+				t.Errorf("%s: %s refers to the unknown option table %q", name, p.Name, p.Options)
+			}
 		}
-		if !slices.ContainsFunc(Commands(), func(c Command) bool {
-			return strings.HasPrefix(c.Name, prefix) && slices.Contains(strings.Fields(strings.ReplaceAll(c.Params, "?", "")), name)
-		}) {
-			t.Errorf("no command has the parameter %q", key)
-		}
-		if help.options != "" && catalog.Options[help.options] == nil {
-			t.Errorf("%q refers to the unknown option table %q", key, help.options)
+	}
+}
+
+func TestCommands_HaveUniqueNames(t *testing.T) {
+	for i, c := range Commands()[1:] {
+		if c.Name == Commands()[i].Name {
+			t.Errorf("%s is declared twice", c.Name)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/edit"
@@ -57,7 +58,7 @@ func (f *Form) matching(prefix, suffix string) edit.Pairs {
 		if !hasPrefix || !hasSuffix || name == "" {
 			continue
 		}
-		if !validName(name) {
+		if !param.ValidName(name) {
 			f.reject(key, "invalid")
 		}
 		pairs = append(pairs, edit.Pair{Name: name, Value: f.values.Get(key)})
@@ -69,7 +70,7 @@ func (f *Form) matching(prefix, suffix string) edit.Pairs {
 // "value".
 func (f *Form) assignment(parameter string) edit.Pairs {
 	name := f.required(parameter)
-	if !validName(name) {
+	if !param.ValidName(name) {
 		f.reject(parameter, "invalid")
 	}
 	return edit.Pairs{{Name: name, Value: f.get("value")}}
@@ -171,10 +172,11 @@ func (f *Form) AddConstraint() command.Request {
 		return command.PreferNodes{Target: f.locationTarget(), Nodes: []constraint.NodeScore{node}, Force: force}
 	case "col":
 		return command.AddColocation{Force: force, Colocation: constraint.NewColocation{
-			Resource: resource, With: f.required("target_res_id"), Score: "INFINITY", Options: optionalPair("score", f.score())}}
+			Resource: resource, With: f.required("target_res_id"), Score: "INFINITY",
+			Options: command.OptionalPair("score", f.score())}}
 	case "ord":
 		r := command.AddOrder{First: resource, FirstAction: f.get("res_action"), Then: f.required("target_res_id"),
-			ThenAction: f.get("target_action"), Options: optionalPair("score", f.get("score")), Force: force}
+			ThenAction: f.get("target_action"), Options: command.OptionalPair("score", f.get("score")), Force: force}
 		if f.get("order") == "before" { // the target resource is ordered first
 			r.First, r.FirstAction, r.Then, r.ThenAction = r.Then, r.ThenAction, r.First, r.FirstAction
 		}
@@ -186,7 +188,7 @@ func (f *Form) AddConstraint() command.Request {
 
 // AddRuleConstraint decodes add_constraint_rule_remote.
 func (f *Form) AddRuleConstraint() command.Request {
-	return command.AddLocationRule{Target: f.locationTarget(), Options: optionalPair("score", f.score()),
+	return command.AddLocationRule{Target: f.locationTarget(), Options: command.OptionalPair("score", f.score()),
 		Expression: f.required("rule"), Force: f.Flag("force")}
 }
 

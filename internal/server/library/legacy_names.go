@@ -7,20 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"gpcs/internal/cib"
-	"gpcs/internal/cib/edit"
 )
-
-// modernizeRole replaces the value Master or Slave of the option "role" with Promoted or Unpromoted, in place.
-func modernizeRole(options edit.Pairs) edit.Pairs {
-	for i := range options {
-		if options[i].Name == "role" {
-			options[i].Value = cib.CurrentRoleName(options[i].Value)
-		}
-	}
-	return options
-}
 
 // creatingPrefixes are the name prefixes of commands whose IDs may refer to a resource that does not exist yet.
 var creatingPrefixes = []string{"resource.create", "resource.clone", "resource.group_", "stonith."}

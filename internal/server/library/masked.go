@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/cib/redact"
 )
 
@@ -18,7 +19,7 @@ func (call Call) checkNotMasked() error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(call.Params)) {
 		var value any
-		_ = json.Unmarshal(call.Params[name], &value) // readParams reports invalid JSON
+		_ = json.Unmarshal(call.Params[name], &value) // param.Parse reports invalid JSON
 		if field := maskedField(name, value); field != "" {
 			return fmt.Errorf("the value of %q contains %s, which stands for a hidden password. Enter the whole value, "+
 				"or omit it to keep the current one", field, redact.Mark)
@@ -51,4 +52,29 @@ func maskedField(name string, value any) string {
 		}
 	}
 	return ""
+}
+
+// MaskParams masks the secrets in a decoded JSON value, in place, and returns the value. name is the key under which
+// the value is stored.
+func MaskParams(name string, value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for key, item := range v {
+			if name == "secrets" { // the keys of this object are arbitrary variable names
+				v[key] = redact.Mark
+			} else {
+				v[key] = MaskParams(key, item)
+			}
+		}
+	case []any:
+		for i, item := range v {
+			v[i] = MaskParams(name, item)
+		}
+	default:
+		text, _ := param.AsText(v)
+		if masked := redact.Value(name, text); text != "" && masked != text {
+			return masked
+		}
+	}
+	return value
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/base/report"
 )
 
@@ -20,12 +21,6 @@ const (
 	CodeBusy          = "TOO_MANY_COMMANDS"
 	// codeGeneric is the code of a report that has no specific code.
 	codeGeneric = "COMMAND_SAID"
-)
-
-// The values of force_flags and force_code.
-const (
-	flagForce       = "FORCE"
-	flagSkipOffline = "SKIP_OFFLINE_NODES"
 )
 
 // Outcome is the result of a command.
@@ -66,7 +61,9 @@ type Message struct {
 
 var (
 	levels     = map[report.Severity]string{report.Info: "INFO", report.Deprecation: "DEPRECATION", report.Warning: "WARNING", report.Error: "ERROR"}
-	forceFlags = map[report.OverrideFlag]string{report.Force: flagForce, report.SkipOffline: flagSkipOffline}
+	forceFlags = map[report.OverrideFlag]string{
+		report.Force: command.FlagForce, report.SkipOffline: command.FlagSkipOffline,
+	}
 )
 
 func convertReports(reports report.List) []Report {

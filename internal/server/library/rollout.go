@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
+	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -16,12 +19,9 @@ import (
 	"gpcs/internal/conf"
 )
 
-// planFunc creates the plan of a command that involves several nodes.
-type planFunc func(context.Context, *rollout.Env, *params) (*rollout.Plan, error)
-
 // runRollout runs a command that involves several nodes, and passes each report to call.Progress as it arrives.
 // The command runs in gpcsd: it mostly waits for other nodes, and must be able to roll back when it is cancelled.
-func (r *Runner) runRollout(ctx context.Context, user auth.User, c Command, p *params, call Call) Outcome {
+func (r *Runner) runRollout(ctx context.Context, user auth.User, c localCall, call Call) Outcome {
 	known, err := auth.LoadKnownHosts(r.root.KnownHosts())
 	if err != nil {
 		r.log.Error("failed to read known-hosts", "err", err)
@@ -39,10 +39,7 @@ func (r *Runner) runRollout(ctx context.Context, user auth.User, c Command, p *p
 		}
 	}
 	if c.precheck != nil {
-		job := command.Job{Request: c.precheck(p), RequestTimeout: call.RequestTimeout}
-		if p.err != nil {
-			return invalidPayload(p.err)
-		}
+		job := command.Job{Request: c.precheck(), RequestTimeout: call.RequestTimeout}
 		result, err := r.runWorker(ctx, user, job)
 		if err != nil {
 			return exception()
@@ -52,12 +49,9 @@ func (r *Runner) runRollout(ctx context.Context, user auth.User, c Command, p *p
 			return outcome
 		}
 	}
-	allow := p.nodeOverrides()
+	allow := c.overrides
 	env := &rollout.Env{Root: r.root, Peers: peers, Known: known, Report: emit, Force: allow.Force, SkipOffline: allow.SkipOffline}
-	work, err := c.rollout(ctx, env, p)
-	if p.err != nil {
-		return invalidPayload(p.err)
-	}
+	work, err := c.rollout(ctx, env)
 	if err == nil {
 		err = work.Run(ctx)
 	}
@@ -71,57 +65,6 @@ func (r *Runner) runRollout(ctx context.Context, user auth.User, c Command, p *p
 	return outcome
 }
 
-func setup(ctx context.Context, e *rollout.Env, p *params) (*rollout.Plan, error) {
-	s := rollout.Setup{KeepKeys: p.isTrue("no_keys_sync"), Startup: p.startup(), Setup: conf.Setup{Name: p.id("cluster_name"),
-		Transport: p.text("transport_type"), TransportOp: p.stringMap("transport_options"), Compression: p.stringMap("compression_options"),
-		Crypto: p.stringMap("crypto_options"), Totem: p.stringMap("totem_options"), Quorum: p.stringMap("quorum_options")}}
-	for _, n := range p.nodes() {
-		s.Nodes = append(s.Nodes, n.NewNode)
-	}
-	for _, item := range p.items("link_list") {
-		link, _ := item.(map[string]any)
-		s.Links = append(s.Links, pairMap(p.pairsOf("link_list", link)))
-	}
-	if !p.isTrue("no_cluster_uuid") {
-		var err error
-		if s.UUID, err = conf.NewUUID(rand.Reader); err != nil {
-			return nil, err
-		}
-	}
-	if p.err != nil {
-		return nil, p.err
-	}
-	return e.Setup(ctx, s)
-}
-
-func addNodes(ctx context.Context, e *rollout.Env, p *params) (*rollout.Plan, error) {
-	nodes, startup, untested := p.nodes(), p.startup(), p.isTrue("no_watchdog_validation")
-	if len(nodes) != 1 {
-		p.wrongType("nodes", "list of one node: nodes are added one at a time")
-	}
-	if p.err != nil {
-		return nil, p.err
-	}
-	nodes[0].Startup, nodes[0].SBD.SkipWatchdogCheck = startup, untested
-	base, cluster, err := readLocalConf(e)
-	if err != nil {
-		return nil, err
-	}
-	return e.AddNode(ctx, base, cluster, nodes[0])
-}
-
-func removeNodes(ctx context.Context, e *rollout.Env, p *params) (*rollout.Plan, error) {
-	names := p.list("node_list")
-	if p.err != nil {
-		return nil, p.err
-	}
-	base, cluster, err := readLocalConf(e)
-	if err != nil {
-		return nil, err
-	}
-	return e.RemoveNodes(ctx, base, cluster, names)
-}
-
 // readLocalConf returns the contents of this node's corosync.conf, both raw and parsed.
 func readLocalConf(e *rollout.Env) ([]byte, *conf.Corosync, error) {
 	data, err := os.ReadFile(e.Root.CorosyncConf())
@@ -132,43 +75,116 @@ func readLocalConf(e *rollout.Env) ([]byte, *conf.Corosync, error) {
 	return data, cluster, err
 }
 
-// startup returns the options for enabling and starting new nodes. The parameter "wait" is a number of seconds, or true
-// or null for rollout.DefaultWait.
-func (p *params) startup() rollout.Startup {
-	s := rollout.Startup{Enable: p.isTrue("enable"), Start: p.isTrue("start"), Wait: -1}
-	switch v, given := p.values["wait"]; v := v.(type) {
-	case nil:
-		if given {
-			s.Wait = rollout.DefaultWait
-		}
-	case bool:
-		if v {
-			s.Wait = rollout.DefaultWait
-		}
-	case float64:
-		s.Wait = value.Seconds(v)
-	case string: // "pcs cluster node add-outside" of pcs passes the text of --wait
-		s.Wait = p.seconds("wait")
-	default:
-		p.wrongType("wait", "bool or int")
+// clusterCommands returns the commands of API v1 and v2 that create a cluster or change its members.
+func clusterCommands() []Command {
+	return []Command{
+		localCommand(command.API{Name: "cluster.setup", Need: auth.Super}, setup),
+		localCommand(command.API{Name: "cluster.add_nodes", Need: auth.Full}, addNodes),
+		localCommand(command.API{Name: "cluster.remove_nodes", Need: auth.Full}, removeNodes),
 	}
-	return s
 }
 
-// nodes returns the parameter "nodes": the new nodes with their addresses and SBD settings.
-func (p *params) nodes() []rollout.NewNode {
-	var list []rollout.NewNode
-	for _, item := range p.items("nodes") {
-		object, _ := item.(map[string]any)
-		nested := &params{values: object}
-		node := rollout.NewNode{NewNode: conf.NewNode{Name: nested.id("name"), Addrs: nested.list("addrs")}, SBD: rollout.NewNodeSBD{Devices: nested.list("devices")}}
-		if w := nested.text("watchdog"); w != "" {
-			node.SBD.Watchdog = &w
+func setup() localCall {
+	var s rollout.Setup
+	var noUUID bool
+	call := localCall{overrides: new(command.NodeOverrides)}
+	call.params = slices.Concat([]param.Param{
+		param.ID("cluster_name", &s.Name),
+		param.Custom("nodes", api.ParamJSON, func(p *param.Values, name string) {
+			for _, n := range command.ReadNewNodes(p, name) {
+				s.Nodes = append(s.Nodes, n.NewNode)
+			}
+		}),
+		param.Text("transport_type", &s.Transport).Optional(), param.Map("transport_options", &s.TransportOp).Optional(),
+		param.Custom("link_list", api.ParamJSON, func(p *param.Values, name string) {
+			for _, item := range p.Items(name) {
+				link, _ := item.(map[string]any)
+				s.Links = append(s.Links, param.MapOf(p.PairsOf(name, link)))
+			}
+		}).Optional(),
+		param.Map("compression_options", &s.Compression).Optional(), param.Map("crypto_options", &s.Crypto).Optional(),
+		param.Map("totem_options", &s.Totem).Optional(), param.Map("quorum_options", &s.Quorum).Optional(),
+	}, startupParams(&s.Startup), []param.Param{
+		param.Bool("no_keys_sync", &s.KeepKeys).Optional(), param.Bool("no_cluster_uuid", &noUUID).Optional(),
+		command.ForceFlagsParam(call.overrides).Untyped(),
+	})
+	call.rollout = func(ctx context.Context, e *rollout.Env) (_ *rollout.Plan, err error) {
+		if !noUUID {
+			if s.UUID, err = conf.NewUUID(rand.Reader); err != nil {
+				return nil, err
+			}
 		}
-		if nested.err != nil {
-			p.wrongType("nodes", "list of nodes with names")
-		}
-		list = append(list, node)
+		return e.Setup(ctx, s)
 	}
-	return list
+	return call
+}
+
+func addNodes() localCall {
+	var node rollout.NewNode
+	call := localCall{overrides: new(command.NodeOverrides)}
+	call.params = slices.Concat([]param.Param{
+		param.Custom("nodes", api.ParamJSON, func(p *param.Values, name string) {
+			if nodes := command.ReadNewNodes(p, name); len(nodes) == 1 {
+				node = nodes[0]
+			} else {
+				p.WrongType(name, "list of one node: nodes are added one at a time")
+			}
+		}),
+	}, startupParams(&node.Startup), []param.Param{
+		param.Bool("no_watchdog_validation", &node.SBD.SkipWatchdogCheck).Optional(),
+		command.ForceFlagsParam(call.overrides).Untyped(),
+	})
+	call.rollout = func(ctx context.Context, e *rollout.Env) (*rollout.Plan, error) {
+		base, cluster, err := readLocalConf(e)
+		if err != nil {
+			return nil, err
+		}
+		return e.AddNode(ctx, base, cluster, node)
+	}
+	return call
+}
+
+func removeNodes() localCall {
+	var names []string
+	overrides := new(command.NodeOverrides)
+	return localCall{
+		params: []param.Param{
+			param.List("node_list", &names).Label("Nodes").Refers("node"), command.ForceFlagsParam(overrides).Untyped(),
+		},
+		overrides: overrides,
+		precheck:  func() command.Query { return command.CheckNodeRemoval{Nodes: names, Force: overrides.Force} },
+		rollout: func(ctx context.Context, e *rollout.Env) (*rollout.Plan, error) {
+			base, cluster, err := readLocalConf(e)
+			if err != nil {
+				return nil, err
+			}
+			return e.RemoveNodes(ctx, base, cluster, names)
+		},
+	}
+}
+
+// startupParams returns the parameters for enabling and starting new nodes. "wait" is a number of seconds, or true or
+// null for rollout.DefaultWait.
+func startupParams(s *rollout.Startup) []param.Param {
+	readWait := func(p *param.Values, name string) {
+		s.Wait = -1
+		switch v, given := p.Raw(name); v := v.(type) {
+		case nil:
+			if given {
+				s.Wait = rollout.DefaultWait
+			}
+		case bool:
+			if v {
+				s.Wait = rollout.DefaultWait
+			}
+		case float64:
+			s.Wait = value.Seconds(v)
+		case string: // "pcs cluster node add-outside" of pcs passes the text of --wait
+			s.Wait = p.Seconds(name)
+		default:
+			p.WrongType(name, "bool or int")
+		}
+	}
+	return []param.Param{param.Custom("wait", api.ParamJSON, readWait).Optional().Help(command.WaitHelp),
+		param.Bool("start", &s.Start).Optional(), param.Bool("enable", &s.Enable).Optional()}
 }

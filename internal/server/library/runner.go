@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
@@ -77,7 +78,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 	if err != nil {
 		return invalidPayload(err)
 	}
-	if p.validationDenied {
+	if p.ValidationDenied {
 		return failure(report.NewError(CodeNotAuthorized, "Access control lists apply to user "+caller.User.Name+
 			", so the agent cannot be run with this user's parameters. Omit enable_agent_self_validation"))
 	}
@@ -89,14 +90,14 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 		return failure(report.NewError(CodeBusy, err.Error()))
 	}
 	defer release()
-	if c.direct == nil || c.Need != auth.Read {
+	if p.local.direct == nil || c.Need != auth.Read {
 		r.log.Info("library command", "command", c.Name, "user", caller.User.Name)
 	}
-	if c.direct != nil {
-		return r.runDirectly(ctx, c, p)
+	if p.local.direct != nil {
+		return r.runDirectly(ctx, c.Name, p.local)
 	}
-	if c.rollout != nil {
-		return r.runRollout(ctx, caller.User, c, p, call)
+	if p.local.rollout != nil {
+		return r.runRollout(ctx, caller.User, p.local, call)
 	}
 	job := command.Job{Request: request, Version: call.Version, Reason: call.Reason, RequestTimeout: call.RequestTimeout, ConfirmWithin: call.ConfirmWithin}
 	result, err := r.runWorker(ctx, caller.User, job)
@@ -128,7 +129,7 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 	if err != nil {
 		return nil, &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}
-	if _, ok := request.(command.Described); !ok {
+	if _, ok := command.LineOf(request); !ok {
 		return nil, unplannable
 	}
 	result, err := r.Execute(ctx, caller, command.Job{Request: request, Preview: true})
@@ -145,7 +146,7 @@ func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Cal
 // Execute runs a job in a worker. The route must have checked the caller's permission.
 // If too many jobs are in progress, the error is an *api.Error with the code api.CodeBusy.
 func (r *Runner) Execute(ctx context.Context, caller Caller, job command.Job) (command.Result, error) {
-	_, changes := job.Request.(command.Described)
+	_, changes := command.LineOf(job.Request)
 	release, err := r.poolFor(caller, job.Request, changes && !job.Preview).acquire(ctx)
 	if err != nil {
 		return command.Result{}, &api.Error{Code: api.CodeBusy, Message: err.Error()}
@@ -159,29 +160,32 @@ func needsWholeCIB(caller Caller) string {
 }
 
 // decode checks the parameters of a call. It returns a request if the command runs in a worker.
-func decode(c Command, call Call, mayRunAgents func() bool) (*params, command.Request, error) {
-	p, err := readParams(c.Params, call.Params)
+func decode(c Command, call Call, mayRunAgents func() bool) (*decoder, command.Request, error) {
+	values, err := param.Parse(c.parameters, call.Params)
 	if err != nil {
 		return nil, nil, err
 	}
 	if err := call.checkNotMasked(); err != nil {
 		return nil, nil, err
 	}
-	p.force, p.skipOffline, p.mayRunAgents = call.Force, call.SkipOffline, mayRunAgents
-	p.findCommand = Find
+	values.Force, values.SkipOffline, values.MayRunAgents = call.Force, call.SkipOffline, mayRunAgents
+	p := &decoder{Values: values, find: Find}
 	var request command.Request
 	if c.decode != nil {
 		request = c.decode(p)
+	} else {
+		p.local = c.local()
+		p.Read(p.local.params)
 	}
 	if call.ConfirmWithin != 0 && !command.CanRollBack(request) {
-		p.fail(fmt.Errorf("the cluster cannot roll back '%s'. Omit confirm_within", c.Name))
+		p.Fail(fmt.Errorf("the cluster cannot roll back '%s'. Omit confirm_within", c.Name))
 	}
-	return p, request, p.err
+	return p, request, p.Err
 }
 
 func (r *Runner) poolFor(caller Caller, request command.Request, change bool) pool {
 	switch {
-	case change && isRecovery(request):
+	case change && command.IsRecovery(request):
 		return r.recovery
 	case change:
 		return r.changes
@@ -189,14 +193,6 @@ func (r *Runner) poolFor(caller Caller, request command.Request, change bool) po
 		return r.writerQueries
 	}
 	return r.readerQueries
-}
-
-func isRecovery(request command.Request) bool {
-	switch request.(type) {
-	case command.FenceNode, command.ConfirmFencing, command.StopCluster:
-		return true
-	}
-	return false
 }
 
 func (r *Runner) runWorker(ctx context.Context, user auth.User, job command.Job) (result command.Result, err error) {
@@ -214,16 +210,14 @@ func (r *Runner) runWorker(ctx context.Context, user auth.User, job command.Job)
 	return result, nil
 }
 
-func (r *Runner) runDirectly(ctx context.Context, c Command, p *params) Outcome {
-	result, err := c.direct(ctx, r.root, p)
+func (r *Runner) runDirectly(ctx context.Context, name string, local localCall) Outcome {
+	result, err := local.direct(ctx, r.root)
 	var coded *command.Error
 	switch {
-	case p.err != nil:
-		return invalidPayload(p.err)
 	case errors.As(err, &coded):
 		return failure(coded.Report)
 	case err != nil:
-		r.log.Error("library command failed", "command", c.Name, "err", err)
+		r.log.Error("library command failed", "command", name, "err", err)
 		return exception()
 	}
 	if reports, ok := result.(report.List); ok {

@@ -60,12 +60,12 @@ func requestFor(t *testing.T, c Command, call Call) command.Request {
 
 // describe returns the command line of a change, or the type and the fields of a query.
 func describe(request command.Request) string {
-	described, ok := request.(command.Described)
+	described, ok := command.LineOf(request)
 	if !ok {
 		return fmt.Sprintf("%s%v", reflect.TypeOf(request).Name(), request)
 	}
 	var args []string
-	for _, arg := range described.CommandLine().Argv() {
+	for _, arg := range described.Argv() {
 		if strings.Contains(arg, " ") {
 			arg = fmt.Sprintf("%q", arg)
 		}

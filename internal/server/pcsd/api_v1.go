@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/auth"
 	"gpcs/internal/server/core"
 	"gpcs/internal/server/library"
@@ -30,7 +31,7 @@ func (s *Server) legacyV1(name string) func(Call) Response {
 			return Response{JSON: ErrorV1("input_error", BadJSON)}
 		}
 		_ = json.Unmarshal([]byte(data), &params) // JSON that is not an object means no parameters
-		command, _ := library.FindV1(library.PathV1(name))
+		command, _ := library.FindV1(command.PathV1(name))
 		resp, authorized := s.RunV1(c.Context(), c.User, command, params)
 		if !authorized {
 			return Response{Status: 403, Text: "Permission denied"}

@@ -1,0 +1,129 @@
+package command
+
+import (
+	"context"
+	"slices"
+
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/constraint"
+	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/edit"
+)
+
+// AddOrder creates an order constraint between two resources. An empty action means "start".
+type AddOrder struct {
+	First, FirstAction string
+	Then, ThenAction   string
+	Options            edit.Pairs
+	Force              bool
+}
+
+// Run implements Change.
+func (r AddOrder) Run(ctx context.Context, env Env) error {
+	actions := edit.Pairs{
+		{Name: "first-action", Value: choose(r.FirstAction == "", "start", r.FirstAction)},
+		{Name: "then-action", Value: choose(r.ThenAction == "", "start", r.ThenAction)},
+	}
+	invalid := edit.CheckValues(actions, report.Never, false,
+		edit.OneOf("first-action", constraint.OrderActions...), edit.OneOf("then-action", constraint.OrderActions...))
+	if err := env.Conclude(invalid); err != nil {
+		return err
+	}
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		return constraint.AddOrder(doc, r.First, r.Then, slices.Concat(r.Options, actions), r.Force)
+	})
+}
+
+var _ = declare(configEdit, func(r *AddOrder) Descriptor {
+	var kind, id string
+	var asymmetrical bool
+	action := func(name string, field *string) param.Param {
+		return param.Text(name, field).Optional().Choices(constraint.OrderActions...).Default("start")
+	}
+	return Descriptor{
+		Print: r.print,
+		API: []API{endpoint("constraint.order.create", auth.Write,
+			param.ID("first_resource_id", &r.First).Label("First resource").Refers("resource"),
+			param.ID("then_resource_id", &r.Then).Label("Then resource").Refers("resource"),
+			action("first_action", &r.FirstAction), action("then_action", &r.ThenAction),
+			param.Text("kind", &kind).Optional().Choices(constraint.OrderKinds...).Default("Mandatory").
+				Help("Optional applies only if both actions are scheduled. Serialize only prevents them from running concurrently."),
+			param.Negated("symmetrical", &asymmetrical).Optional().Help("Also orders the opposite actions (stop, demote), in reverse."),
+			asConstraintID(param.Text("constraint_id", &id)), param.Pairs("options", &r.Options).Optional(),
+			param.Force(&r.Force),
+			param.Implicit(func(*param.Values) {
+				r.Options = slices.Concat(OptionalPair("kind", kind), OptionalPair("id", id), r.Options)
+				if asymmetrical {
+					r.Options = r.Options.With("symmetrical", "false")
+				}
+			}))},
+	}
+})
+
+// ParseOrder parses "[<action>] <resource id> then [<action>] <resource id> [<options>]".
+func ParseOrder(ctx context.Context, in *Input) (AddOrder, error) {
+	r, syntaxErr := parseOrderArgs(in.Args)
+	r.Force = in.Has("--force")
+	if syntaxErr == nil || r.Then == "" {
+		return r, syntaxErr
+	}
+	doc, err := in.ReadCIB(ctx) // pcs reports unsuitable resources before invalid options
+	if err != nil {
+		return r, err
+	}
+	if out := constraint.Orderable(doc, r.First, r.Then, r.Force); out.Failed() {
+		return r, in.Conclude(out)
+	}
+	return r, syntaxErr
+}
+
+// parseOrderArgs parses "[action] a then [action] b [name=value]...". If only the options are invalid, it returns the
+// resources together with the error.
+func parseOrderArgs(args []string) (r AddOrder, err error) {
+	if len(args) < 3 {
+		return r, grammar.ErrUsage
+	}
+	if r.FirstAction, args = cutAction(args); len(args) < 3 || args[1] != "then" {
+		return r, grammar.ErrUsage
+	}
+	r.First = args[0]
+	if r.ThenAction, args = cutAction(args[2:]); len(args) == 0 {
+		return r, grammar.ErrUsage
+	}
+	if slices.Contains(args[1:], "then") {
+		return r, tooManyResourcesError("then", "order")
+	}
+	r.Then = args[0]
+	r.Options, err = grammar.ParseNonEmptyPairs(expandSymmetry(args[1:]))
+	return r, err
+}
+
+// cutAction splits off the optional action that precedes a resource. The default action is "start".
+func cutAction(args []string) (action string, rest []string) {
+	if slices.Contains(constraint.OrderActions, args[0]) {
+		return args[0], args[1:]
+	}
+	return "start", args
+}
+
+// expandSymmetry returns a copy of args in which the bare keywords "symmetrical" and "nonsymmetrical" are replaced with
+// name=value options.
+func expandSymmetry(args []string) []string {
+	args = slices.Clone(args)
+	for i, w := range args {
+		switch w {
+		case "symmetrical":
+			args[i] = "symmetrical=true"
+		case "nonsymmetrical":
+			args[i] = "symmetrical=false"
+		}
+	}
+	return args
+}
+
+func (r *AddOrder) print() Line {
+	return pcs("constraint", "order", r.FirstAction, r.First, "then", r.ThenAction, r.Then).pairs("", r.Options).flag("--force", r.Force)
+}

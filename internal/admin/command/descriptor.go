@@ -1,0 +1,140 @@
+package command
+
+import (
+	"strings"
+
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/auth"
+)
+
+// Descriptor declares a command: its syntax and help in the CLI, and its names and parameters in the APIs. Syntax and
+// API are bound to the fields of one request. The CLI's parser, the command line in the history, the API's decoder and
+// the forms of the web UI are all derived from the descriptor.
+type Descriptor struct {
+	// Name is the command without "pcs", such as "tag create". Aliases are further places in the command tree.
+	Name    string
+	Aliases []string
+	// Synonym is a second form of the last word of Name. Printed command lines use it if PrintSynonym is true.
+	Synonym      string
+	PrintSynonym bool
+	// Usage is the syntax after the name, as help shows it.
+	Usage string
+	// Summary is one sentence. Details explains the arguments and the consequences.
+	//
+	// If Summary is set, the CLI creates the subcommand from this descriptor. Otherwise package cli has its own front
+	// end, because the subcommand does more than run the request: for example, it also lists values or prompts.
+	Summary, Details string
+	// Examples holds, in shell syntax, what follows the name in each example.
+	Examples []string
+	// Permission is required of CLI users other than root.
+	Permission auth.Level
+	Plan       PlanMode
+	Delegate   Delegation
+
+	// Fixed holds the field values that distinguish this command from the others of the same request type.
+	Fixed []Setting
+	// Syntax lists the arguments in order, followed by the options in the order in which help shows them.
+	Syntax Syntax
+	// WrongCount is the error message for a wrong number of arguments. The default is to print the usage.
+	WrongCount string
+	// Form returns the keywords that may follow the first FormAt arguments, for completion.
+	Form   func(*Input) grammar.Form
+	FormAt int
+	// Print returns the command line of a request that Name and Syntax cannot express.
+	Print func() Line
+
+	API []API
+}
+
+// Setting is a value that a field has in all requests of a command.
+type Setting struct {
+	apply func()
+	holds func() bool
+}
+
+// fixed returns the Fixed list of a command in whose requests field has the given value.
+func fixed[T comparable](field *T, value T, more ...Setting) []Setting {
+	return append(more, Setting{func() { *field = value }, func() bool { return *field == value }})
+}
+
+// API declares a command of the APIs.
+type API struct {
+	Name   string     // the name in API v2 and the native API, such as "acl.create_role"
+	PathV1 string     // the path in API v1; empty if API v1 does not have the command
+	OnlyV1 bool       // API v2 and the native API do not have the command
+	Need   auth.Level // the pcsd permission that running the command requires
+	// NeedsWholeCIB is true if the command is refused to callers to whom CIB ACLs apply.
+	NeedsWholeCIB bool
+	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. Planning then requires the
+	// permission in Need.
+	PlanContactsHosts bool
+	// Params lists the parameters in the order in which forms show them.
+	Params []param.Param
+	// Request, if not nil, returns the request to run instead of the one to which the descriptor is bound.
+	Request func() Request
+}
+
+// endpoint returns a command of API v2 and the native API.
+func endpoint(name string, need auth.Level, params ...param.Param) API {
+	return API{Name: name, Need: need, Params: params}
+}
+
+// PathV1 returns the path that API v1 derives from the name of a command.
+func PathV1(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '.' || r == '_' {
+			return '-'
+		}
+		return r
+	}, name) + "/v1"
+}
+
+// inV1 adds the command to API v1.
+func (a API) inV1() API {
+	a.PathV1 = PathV1(a.Name)
+	return a
+}
+
+// onlyInV1 moves the command to API v1.
+func (a API) onlyInV1() API {
+	a.OnlyV1 = true
+	return a.inV1()
+}
+
+func (a API) needsWholeCIB() API {
+	a.NeedsWholeCIB = true
+	return a
+}
+
+func (a API) contactsHosts() API {
+	a.PlanContactsHosts = true
+	return a
+}
+
+// PlanMode is the set of ways in which "pcs plan" can preview a command. The zero value means that the command cannot
+// be previewed.
+type PlanMode int
+
+const (
+	// PlanCIB runs the command on a copy of the CIB, because the command only
+	// reads or edits the CIB. "pcs apply" accepts only these commands.
+	PlanCIB PlanMode = 1 << iota
+	// PlanEffects simulates the command's effects on the cluster, using a copy of the CIB.
+	PlanEffects
+	// PlanNodes lists the steps that the command would run on each node. If PlanEffects is also set, PlanNodes applies
+	// only while the cluster is stopped.
+	PlanNodes
+)
+
+// Delegation specifies whether gpcsd runs a command as root on behalf of a user who cannot read the tokens for other
+// nodes. The zero value means that gpcsd refuses to run the command.
+type Delegation int
+
+const (
+	// ToDaemon lets gpcsd run the command for a caller who has the required permission.
+	ToDaemon Delegation = iota + 1
+	// ToNamedNodes is like ToDaemon, but for a command whose arguments are node
+	// names. If there are any, those nodes check the permission instead of this one.
+	ToNamedNodes
+)

@@ -1,0 +1,89 @@
+package command
+
+import (
+	"strconv"
+	"time"
+
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/value"
+)
+
+// Invocation is the environment of a command that was given on a command line.
+type Invocation interface {
+	Env
+	// Has reports whether an option, such as "--force", was given. Value also returns its value.
+	Has(option string) bool
+	Value(option string) (string, bool)
+	// RollsBack reports whether the change will be rolled back unless the user confirms it.
+	RollsBack() bool
+}
+
+// Input is a command line that is being parsed.
+type Input struct {
+	Invocation
+	// Args holds the arguments that have not been parsed yet.
+	Args []string
+}
+
+// next removes the next argument from in.Args and returns it. It returns "" if there is none.
+func (in *Input) next() (arg string) {
+	if len(in.Args) > 0 {
+		arg, in.Args = in.Args[0], in.Args[1:]
+	}
+	return arg
+}
+
+// deprecated warns about a deprecated syntax.
+func (in *Input) deprecated(code, text string) { in.Report(report.NewDeprecation(code, text)) }
+
+// WaitSeconds returns the timeout given with --wait. The result is negative if the option is absent. It is 0, meaning
+// DefaultWaitTimeout, if the option has no value.
+func (in *Input) WaitSeconds() (time.Duration, error) {
+	v, given := in.Value("--wait")
+	if !given {
+		return -1, nil
+	}
+	if _, file := in.Value("-f"); file {
+		return -1, grammar.Fail("Cannot use '-f' together with '--wait'")
+	}
+	if v == "" {
+		return 0, nil
+	}
+	n, err := strconv.Atoi(v)
+	if err != nil || n < 0 {
+		return -1, grammar.Fail("'%s' is not a valid number of seconds to wait", v)
+	}
+	return value.Seconds(n), nil
+}
+
+// ResourceWait is like WaitSeconds, but also prints pcs's deprecation warning for --wait in resource commands.
+func (in *Input) ResourceWait() (time.Duration, error) {
+	if in.Has("--wait") {
+		in.Report(report.NewDeprecation("DEPRECATED_OPTION",
+			"Using '--wait' is deprecated. Instead, use the 'pcs status wait' command to wait "+
+				"for the cluster to settle into stable state. Use the 'pcs status query resource' commands to verify that the "+
+				"resource is in the expected state after the wait."))
+	}
+	return in.WaitSeconds()
+}
+
+// ResourceWaitOption is like ResourceWait, but returns the timeout as a Wait.
+func (in *Input) ResourceWaitOption() (Wait, error) {
+	timeout, err := in.ResourceWait()
+	return WaitFor(timeout), err
+}
+
+// ForOption returns the value of --for, or zero if the option is not given.
+func (in *Input) ForOption() (time.Duration, error) {
+	text, given := in.Value("--for")
+	if !given {
+		return 0, nil
+	}
+	duration, err := override.ParseDuration(text)
+	if err != nil {
+		return 0, grammar.Fail("%s", err)
+	}
+	return duration, nil
+}

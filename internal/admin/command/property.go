@@ -1,0 +1,127 @@
+package command
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/property"
+	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/value"
+	"gpcs/internal/fence"
+	"gpcs/internal/fence/watchdog"
+)
+
+// SetProperties sets cluster properties. An empty value removes a property.
+type SetProperties struct {
+	Values edit.Pairs
+	Force  bool
+	// For, if not zero, is the time after which maintenance mode ends. Values must then be only maintenance-mode=true.
+	For time.Duration
+}
+
+// Run implements Change. It also checks the self-fencing timeouts if the request changes one of them.
+func (r SetProperties) Run(ctx context.Context, env Env) error {
+	options := propertyOptions(env, r.Force)
+	set := func(doc *cib.Document) report.List {
+		reports := property.Set(doc, r.Values, options)
+		if reports.Failed() {
+			return reports
+		}
+		return append(reports, checkFencingTimeouts(env, doc, r.Values)...)
+	}
+	mode, _ := r.Values.Get("maintenance-mode")
+	if !value.True(mode) || len(r.Values) > 1 {
+		if err := refuseDuration(r.For, "with maintenance-mode=true and no other property"); err != nil {
+			return err
+		}
+	}
+	if value.True(mode) {
+		set = expiring(env, r.For, set, func(*cib.Document) []override.OverrideTarget {
+			return []override.OverrideTarget{{Kind: override.ClusterMaintenance}}
+		})
+	}
+	return env.EditCIB(ctx, set)
+}
+
+func propertyOptions(env Env, force bool) property.Options {
+	// A running cluster accepts the property names of Pacemaker 2, so they cause no warning there.
+	options := property.Options{Force: force, Quiet: !env.Offline()}
+	if s, err := watchdog.Load(env.RootDir()); err == nil && s.Enabled {
+		options.WatchdogS, options.SharedDisks = int64(s.Timeout/time.Second), len(s.Disks) > 0
+	}
+	return options
+}
+
+// checkFencingTimeouts compares the fencing timeouts in doc with this node's timeouts. It does nothing unless changed
+// contains one of those properties.
+func checkFencingTimeouts(env Env, doc *cib.Document, changed edit.Pairs) report.List {
+	var timeouts fence.Timeouts
+	if slices.ContainsFunc([]string{edit.WatchdogTimeoutProperty, edit.LegacyWatchdogTimeoutProperty, "fencing-timeout", "stonith-timeout"}, changed.Has) {
+		timeouts = watchdog.WithLocalCorosync(env.RootDir(), watchdog.LocalTimeouts(env.RootDir()))
+		// A changed SBD configuration applies only after a restart.
+		timeouts.Watchdog = max(timeouts.Watchdog, fence.LongestWatchdogTimeout(doc))
+	}
+	return timeouts.WithCIB(doc, env.Clock().Unix()).Check()
+}
+
+var _ = declareVariants(configEdit, func(r *SetProperties) []Descriptor {
+	var overrides NodeOverrides
+	enableACLs := func(value string) Syntax {
+		return Syntax{check(func(context.Context, *Input) error {
+			r.Values = edit.Pairs{{Name: "enable-acl", Value: value}}
+			return nil
+		}), accepts(opt.File)}
+	}
+	return []Descriptor{{
+		Name:       "property set",
+		Usage:      "<property>=[<value>]... [--force] [--for <duration>]",
+		Summary:    "Set cluster properties.",
+		Details:    "An empty value removes a property.",
+		Examples:   []string{"maintenance-mode=true", "maintenance-mode=true --for 2h"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{pairArgs(1, &r.Values), force("Allow unknown properties and invalid values.", &r.Force),
+			accepts(opt.File),
+			forOption(opt.For.WithHelp("With maintenance-mode=true, end maintenance mode after this time, such as 30min or 2h."),
+				&r.For)},
+		API: []API{endpoint("cluster_property.set_properties", auth.Write,
+			param.RequiredPairs("cluster_properties", &r.Values).Options("properties"), ForceFlagsParam(&overrides),
+			forParam(&r.For), param.Implicit(func(*param.Values) { r.Force = overrides.Force })).inV1()},
+	}, {
+		Name:       "property unset",
+		Usage:      "<property>... [--force]",
+		Summary:    "Remove cluster properties, so that their defaults apply.",
+		Examples:   []string{"maintenance-mode"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{irregular(1, r.parseUnset, nil), force("Do not fail if a property is not set.", &r.Force),
+			accepts(opt.File)},
+	}, {
+		Name:       "acl enable",
+		Summary:    "Enforce the ACLs.",
+		Details:    "Users other than root and hacluster can then access only what their roles allow.",
+		Examples:   []string{""},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: enableACLs("true"),
+	}, {
+		Name:       "acl disable",
+		Summary:    "Stop enforcing the ACLs.",
+		Details:    "The roles stay in the configuration.",
+		Examples:   []string{""},
+		Permission: auth.Grant, Plan: PlanCIB,
+		Syntax: enableACLs("false"),
+	}}
+})
+
+func (r *SetProperties) parseUnset(_ context.Context, in *Input) error {
+	for _, name := range in.Args {
+		r.Values = r.Values.With(name, "")
+	}
+	return grammar.UniqueArgs(in.Args)
+}

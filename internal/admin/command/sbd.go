@@ -1,0 +1,143 @@
+package command
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/rollout"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
+	"gpcs/internal/conf"
+)
+
+// EnableSBD configures SBD on all nodes.
+type EnableSBD struct {
+	SBD                  conf.SBD
+	NoWatchdogValidation bool
+	NodeOverrides
+}
+
+// Run implements Change.
+func (r EnableSBD) Run(ctx context.Context, env Env) error {
+	if _, err := env.ClusterNodes(); err != nil {
+		return err
+	}
+	base, cluster, err := ReadCorosyncConf(env)
+	if err != nil {
+		return err
+	}
+	return r.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
+		p, err := e.EnableSBD(ctx, base, cluster, r.SBD, r.NoWatchdogValidation)
+		if err == nil {
+			warnAboutWatchdogFencing(ctx, env, "After the cluster has been restarted, set the property again")
+		}
+		return p, err
+	})
+}
+
+// AffectsResources implements NodeChange.
+func (EnableSBD) AffectsResources() bool { return false }
+
+var _ = declare(plain, func(r *EnableSBD) Descriptor {
+	s := &r.SBD
+	return Descriptor{
+		Print: r.print,
+		API: []API{endpoint("sbd.enable_sbd", auth.Write,
+			param.Text("default_watchdog", &s.Watchdog).Label("Watchdog").Default("/dev/watchdog"),
+			param.Map("watchdog_dict", &s.Watchdogs).Label("Watchdogs of single nodes"),
+			param.Custom("sbd_options", api.ParamPairs, r.readOptions).Label("Options").Options("sbd"),
+			param.List("default_device_list", &s.Devices).Optional().Label("Shared disks").
+				Help("Up to three disks that are initialized for SBD, separated by spaces. Leave it empty to use only watchdogs."),
+			param.Custom("node_device_dict", api.ParamJSON, r.readNodeDevices).Optional(),
+			param.Override("allow_unknown_opts", &s.AllowUnknownOptions), ignoreOfflineParam(&r.NodeOverrides),
+			param.Bool("no_watchdog_validation", &r.NoWatchdogValidation).Optional(),
+			param.Override("allow_invalid_option_values", &s.AllowInvalidValues)).inV1()},
+	}
+})
+
+// ignoreOfflineParam returns the parameter ignore_offline_nodes. It also binds the options of the native API.
+func ignoreOfflineParam(field *NodeOverrides) param.Param {
+	return param.Custom("ignore_offline_nodes", api.ParamBoolean, func(p *param.Values, name string) {
+		*field = NodeOverrides{Force: p.Force, SkipOffline: p.Bool(name) || p.SkipOffline}
+	}).Optional()
+}
+
+func (r *EnableSBD) readOptions(p *param.Values, name string) {
+	r.SBD.Options = map[string]string{}
+	for _, option := range p.Pairs(name) {
+		r.SBD.Options[strings.ToUpper(option.Name)] = option.Value
+	}
+}
+
+func (r *EnableSBD) readNodeDevices(p *param.Values, name string) {
+	r.SBD.NodeDevs = map[string][]string{}
+	object := p.Object(name, "dict of lists")
+	nested := param.NewValues(object)
+	for node := range object {
+		if devices := nested.List(node); len(devices) > 0 {
+			r.SBD.NodeDevs[node] = devices
+		}
+	}
+	if nested.Err != nil {
+		p.WrongType(name, "dict of lists")
+	}
+}
+
+func (r *EnableSBD) print() Line {
+	s := r.SBD
+	l := pcs("stonith", "sbd", "enable").pair("watchdog", s.Watchdog)
+	for _, node := range slices.Sorted(maps.Keys(s.Watchdogs)) {
+		l = l.pair("watchdog", s.Watchdogs[node]+"@"+node)
+	}
+	for _, device := range s.Devices {
+		l = l.pair("device", device)
+	}
+	for _, node := range slices.Sorted(maps.Keys(s.NodeDevs)) {
+		for _, device := range s.NodeDevs[node] {
+			l = l.pair("device", device+"@"+node)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.Options)) {
+		l = l.arg(name + "=" + s.Options[name])
+	}
+	return l.flag("--force", r.Force || s.AllowUnknownOptions || s.AllowInvalidValues).flag("--skip-offline", r.SkipOffline).
+		flag("--no-watchdog-validation", r.NoWatchdogValidation)
+}
+
+// DisableSBD disables SBD on all nodes.
+type DisableSBD struct{ NodeOverrides }
+
+// Run implements Change.
+func (r DisableSBD) Run(ctx context.Context, env Env) error {
+	nodes, err := env.ClusterNodes()
+	if err != nil {
+		return err
+	}
+	return r.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
+		p, err := e.DisableSBD(ctx, nodes)
+		if err == nil {
+			warnAboutWatchdogFencing(ctx, env, "Create a fence device to replace the watchdog")
+		}
+		return p, err
+	})
+}
+
+// AffectsResources implements NodeChange.
+func (DisableSBD) AffectsResources() bool { return false }
+
+var _ = declare(plain, func(r *DisableSBD) Descriptor {
+	return Descriptor{
+		Name:       "stonith sbd disable",
+		Summary:    "Disable SBD on all nodes.",
+		Details:    "The change takes effect when the cluster restarts.",
+		Examples:   []string{""},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: Syntax{flag(opt.Force.Ignored(), &r.Force), accepts(opt.RequestTimeout),
+			flag(opt.SkipOffline, &r.SkipOffline)},
+		API: []API{endpoint("sbd.disable_sbd", auth.Write, ignoreOfflineParam(&r.NodeOverrides)).inV1()},
+	}
+})

@@ -1,0 +1,139 @@
+package command
+
+import (
+	"context"
+	"fmt"
+
+	"gpcs/internal/admin/cibpush"
+	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/verify"
+	"gpcs/internal/auth"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/upgrade"
+	"gpcs/internal/cluster/lostchanges"
+	"gpcs/internal/history"
+)
+
+// The requests in this file change the CIB as a whole. Most hold parsed XML, so a Job cannot carry them.
+
+// UpgradeCIB converts the CIB to the newest schema.
+type UpgradeCIB struct{}
+
+// Run implements Change.
+func (UpgradeCIB) Run(ctx context.Context, env Env) error {
+	err := env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		if upgrade.Obstacles(doc) != nil {
+			return verify.CheckSchema(nil, doc, "unable to upgrade cluster:")
+		}
+		return upgrade.UpgradeSchema(doc)
+	})
+	if err == nil {
+		env.Report(report.NewInfo("", "Cluster CIB has been upgraded to latest version"))
+	}
+	return err
+}
+
+var _ = declare(plain, func(*UpgradeCIB) Descriptor {
+	return Descriptor{
+		Name:       "cluster cib-upgrade",
+		Summary:    "Upgrade the CIB to the newest schema.",
+		Examples:   []string{""},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{accepts(opt.File)},
+	}
+})
+
+// PushCIB replaces the CIB or one of its sections, or applies the difference between two CIBs.
+type PushCIB struct {
+	// Section, if not nil, contains the section that Scope names, which replaces that section of the CIB.
+	Section *cib.Element
+	Scope   string
+	// Otherwise, New replaces the CIB. If Original is not nil, only the differences between them are applied.
+	New, Original *cib.Document
+	Wait          Wait
+	// Verified receives the errors in the resulting configuration. It is called again if the edit is repeated.
+	Verified func(errors []string)
+}
+
+// Run implements Change.
+func (r PushCIB) Run(ctx context.Context, env Env) error {
+	return r.Wait.afterEdit(ctx, env, nil, func(doc *cib.Document) (out report.List) {
+		before := doc.Bytes()
+		switch {
+		case r.Section != nil:
+			out = cibpush.Section(doc, r.Section, r.Scope)
+		case r.Original != nil:
+			_, out = cibpush.Diff(doc, r.Original, r.New)
+		default:
+			out = cibpush.Whole(doc, r.New, !env.Offline())
+		}
+		out = append(out, verify.CheckSchema(before, doc, "unable to push cib")...)
+		r.Verified(verify.CIB(doc))
+		return out
+	})
+}
+
+// RestoreCheckpoint replaces the configuration with that of an earlier CIB. It keeps the status section.
+type RestoreCheckpoint struct{ Checkpoint *cib.Document }
+
+// Run implements Change.
+func (r RestoreCheckpoint) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		return cibpush.Section(doc, r.Checkpoint.Root(), "configuration")
+	})
+}
+
+// ApplyLostChanges applies changes that were discarded after a network partition: all of them, or none.
+type ApplyLostChanges struct{ Entries []lostchanges.Changes }
+
+// Run implements Change.
+func (r ApplyLostChanges) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		next := doc
+		for _, entry := range r.Entries {
+			var err error
+			if next, err = entry.Apply(next); err != nil {
+				return report.List{report.Stop("LOST_CHANGES", fmt.Sprintf(
+					"lost changes '%s' conflict with the current configuration, so nothing was changed: %v\n"+
+						"Run 'pcs cluster lost-changes show %[1]s' to see them. Repeat the changes that you still need, "+
+						"then clear the entry", entry.Name, err))}
+			}
+		}
+		return cibpush.Section(doc, next.Root(), "configuration")
+	})
+}
+
+// RevertChanges reverts recorded changes, in order. It is the edit of Undo.
+type RevertChanges struct {
+	History *history.History
+	Changes []RecordedChange
+}
+
+// RecordedChange is a change in the history, with the CIBs before and after it.
+type RecordedChange struct {
+	Record        *history.Record
+	Before, After *cib.Document
+}
+
+// Apply reverts the changes in doc and does not store it.
+func (r RevertChanges) Apply(doc *cib.Document) error {
+	remaining := r.History
+	for _, change := range r.Changes {
+		if err := remaining.Reverse(doc, change.Before, change.After, change.Record); err != nil {
+			return err
+		}
+		remaining = remaining.Without(change.Record.ID)
+	}
+	return nil
+}
+
+// Run implements Change.
+func (r RevertChanges) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List {
+		if err := r.Apply(doc); err != nil {
+			return report.List{report.Stop("UNDO_NOT_POSSIBLE", err.Error())}
+		}
+		return nil
+	})
+}

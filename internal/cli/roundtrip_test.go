@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"os"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"gpcs/internal/admin/command"
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/auth"
+	"gpcs/internal/base/paths"
+	"gpcs/internal/cli/console"
+)
+
+// requestOf returns the request that a command line results in, without running it. If there is none, it returns nil
+// and the command's output.
+func requestOf(t *testing.T, argv []string) (request command.Change, output string) {
+	var out bytes.Buffer
+	Main(t.Context(), console.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Root: paths.Root(t.TempDir()),
+		Intercept: func(r command.Change) error {
+			request = r
+			return console.ExitError{}
+		}}, argv)
+	return request, out.String()
+}
+
+// offlineRequestOf is like requestOf. If the parser needs a CIB, it tries again with an empty file.
+func offlineRequestOf(t *testing.T, argv []string) (command.Change, string) {
+	request, output := requestOf(t, argv)
+	if strings.Contains(output, "unable to get cib") {
+		return requestOf(t, append([]string{"-f", t.TempDir() + "/cib.xml"}, argv...))
+	}
+	return request, output
+}
+
+func TestDescriptors_ParserInvertsPrinter(t *testing.T) {
+	for _, d := range command.Commands() {
+		for _, example := range d.Examples {
+			argv := shellCommands("pcs " + d.Name + " " + example)[0][1:]
+			if d.Permission == auth.Read || d.Permission == auth.None {
+				continue // a query has no command line
+			}
+			parsed, output := offlineRequestOf(t, argv)
+			line, ok := command.LineOf(parsed)
+			if !ok {
+				t.Errorf("%q results in %+v, want a request with a command line\n%s", argv, parsed, output)
+				continue
+			}
+			if again, output := offlineRequestOf(t, line.Argv()); !reflect.DeepEqual(again, parsed) {
+				t.Errorf("%q is printed as %s, which is parsed as %+v, want %+v\n%s", argv, line, again, parsed, output)
+			}
+		}
+	}
+}
+
+// notReparsed matches the command lines that do not result in the same request by themselves.
+var notReparsed = regexp.MustCompile(`^pcs (` + strings.Join([]string{
+	`config apply|undo|apply --confirm|host auth`, // the front end reads a file or the history, or prompts
+	`doctor --fix`,                  // runs the checks first
+	`cluster start --all`,           // the front end reads the nodes from corosync.conf
+	`resource disable .*--wait`,     // the parser needs a running cluster
+	`resource create .* start meta`, // unlike the API, pcs requires an option for each operation
+	`stonith create .*--group`,      // refused by the parser, and by the API only when it runs
+}, "|") + `)`)
+
+// Every line of requests.txt is a call of an API command. The command line that the history shows for it must result in
+// a request with the same command line. This also covers the commands that have their own front end in this package.
+func TestAPICommandLines_AreParsedBack(t *testing.T) {
+	data, err := os.ReadFile("../server/library/testdata/requests.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	declared := command.Commands()
+	for row := range strings.Lines(string(data)) {
+		call, _, _ := strings.Cut(row, " => ")
+		name, params, _ := strings.Cut(call, " ")
+		if name == "batch" { // package library decodes it, and it has no command line of its own
+			continue
+		}
+		line, isChange := command.LineOf(decodeCall(t, declared, name, params))
+		if !isChange || notReparsed.MatchString(line.String()) {
+			continue
+		}
+		parsed, output := offlineRequestOf(t, line.Argv())
+		again, _ := command.LineOf(parsed)
+		got := again.Argv()
+		if _, isOrder := parsed.(command.AddOrder); isOrder && !slices.Contains(line.Argv(), "start") {
+			got = slices.DeleteFunc(got, func(arg string) bool { return arg == "start" }) // the default action
+		}
+		if !slices.Equal(got, line.Argv()) {
+			t.Errorf("%s: %s is parsed as %s\n%.300s", call, line, again, output)
+		}
+	}
+}
+
+func decodeCall(t *testing.T, declared []command.Command, name, params string) command.Request {
+	t.Helper()
+	var raw map[string]json.RawMessage
+	if err := json.Unmarshal([]byte(params), &raw); err != nil {
+		t.Fatalf("%s %s: %v", name, params, err)
+	}
+	for _, c := range declared {
+		if i := slices.IndexFunc(c.API, func(a command.API) bool { return a.Name == name }); i >= 0 {
+			values, _ := param.Parse(param.Describe(c.API[i].Params), raw) // package library tests for errors
+			values.MayRunAgents = func() bool { return true }
+			return c.Decode(i, values)
+		}
+	}
+	t.Fatalf("no descriptor declares %s", name)
+	return nil
+}
