@@ -460,7 +460,7 @@ var wantCommandAccess = map[string]string{
 		constraint.colocation.create constraint.colocation.create_with_set constraint.order.create constraint.order.create_with_set
 		cib_options.resource_defaults_create resource_defaults_update resource_defaults_remove operation_defaults_create
 		operation_defaults_update operation_defaults_remove resource.add_operation update_operation stonith.add_operation update_operation
-		constraint.location.create constraint.location.create_with_rule constraint.delete
+		constraint.location.create constraint.location.create_with_rule constraint.delete constraint.order.remove_resources
 		constraint.ticket.create constraint.ticket.create_with_set constraint.ticket.remove
 		fencing_topology.add_level remove_all_levels remove_levels_by_params verify sbd.enable_sbd disable_sbd
 		node.maintenance_unmaintenance_all maintenance_unmaintenance_list standby_unstandby_all standby_unstandby_list attribute utilization

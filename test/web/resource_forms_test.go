@@ -182,6 +182,7 @@ func TestConstraints_AllKinds(t *testing.T) {
 		{"edit sets", screen, "^Edit serial$|kind=Optional|plan", "pcs constraint order", `Set Constraint:\s+kind=Optional.*'a', 'b'\s+sequential=0.*'c'`},
 		{"remove sets", screen, "^Remove serial$", list, `!serial`},
 		{"remove from resource", "#/resource/b?tab=constraints", "^Remove ping$", list, `!pingd`},
+		{"clear ordering", screen, "^Clear ordering|resource_id_list=a|plan", "pcs constraint order", `!'a'`},
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/auth"
@@ -127,3 +128,27 @@ func expandSymmetry(args []string) []string {
 func (r *AddOrder) print() Line {
 	return pcs("constraint", "order", r.FirstAction, r.First, "then", r.ThenAction, r.Then).pairs("", r.Options).flag("--force", r.Force)
 }
+
+// DeleteOrders deletes the order constraints that name any of the resources. As in pcs, it also removes the resources
+// from the resource sets of all constraints.
+type DeleteOrders struct{ Resources []string }
+
+// Run implements Change.
+func (r DeleteOrders) Run(ctx context.Context, env Env) error {
+	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return constraint.DeleteOrders(doc, r.Resources) })
+}
+
+var _ = declare(configEdit, func(r *DeleteOrders) Descriptor {
+	return Descriptor{
+		Name:       "constraint order delete",
+		Synonym:    "remove",
+		Usage:      "<resource id>...",
+		Summary:    "Remove resources from all order constraints.",
+		Examples:   []string{"web"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{args(1, &r.Resources), accepts(opt.File)},
+		API: []API{endpoint("constraint.order.remove_resources", auth.Write,
+			param.IDs("resource_id_list", &r.Resources).Label("Resources").Refers("resource").
+				Help("The resources are also removed from the resource sets of all other constraints."))},
+	}
+})

@@ -4,10 +4,6 @@ import (
 	"context"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/opt"
-	"gpcs/internal/admin/constraint"
-	"gpcs/internal/base/report"
-	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
@@ -36,7 +32,6 @@ func newOrder() *subcommand.Command {
 			Default:    true,
 			Run:        subcommand.WithoutArgs(show),
 		}),
-		newOrderDelete(),
 		subcommand.New(subcommand.Spec{
 			Use:        "show",
 			ReplacedBy: "constraint order config",
@@ -47,19 +42,6 @@ func newOrder() *subcommand.Command {
 		}),
 	)
 	return cmd
-}
-
-func newOrderDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "delete <resource id>...",
-		Synonym:    "remove",
-		Summary:    "Remove resources from all order constraints.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{"web"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(1, deleteOrders),
-	})
 }
 
 // orderOrShow returns a handler that creates an order constraint, or calls show if there are no arguments.
@@ -77,8 +59,4 @@ func orderOrShow(show subcommand.Handler) subcommand.Handler {
 		}
 		return c.Execute(ctx, request)
 	}
-}
-
-func deleteOrders(ctx context.Context, c *console.Call) error {
-	return c.EditCIB(ctx, func(doc *cib.Document) report.List { return constraint.DeleteOrders(doc, c.Args) })
 }

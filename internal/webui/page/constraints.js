@@ -7,6 +7,7 @@ import { configWithBatch } from "./batch.js";
 import { previewCommand } from "./plan.js";
 import { pageHeader } from "./components.js";
 import { addConstraintButton, constraintButtons } from "./constraint-forms.js";
+import { formButton } from "./form.js";
 import { showTags } from "./tags.js";
 import { resourceLink } from "./resource-forms.js";
 
@@ -40,7 +41,12 @@ export async function show(root, { id: selectedID }) {
   );
   setChildren(
     root,
-    pageHeader("Constraints", null, addConstraintButton()),
+    pageHeader(
+      "Constraints",
+      null,
+      addConstraintButton(),
+      formButton("Clear ordering ...", "constraint.order.remove_resources"),
+    ),
     note,
     diagram,
     legend,
