@@ -3,6 +3,7 @@ package cli
 import (
 	"bytes"
 	"context"
+	"os"
 	"reflect"
 	"strings"
 	"testing"
@@ -49,6 +50,9 @@ func TestSandbox_CommandLineErrors(t *testing.T) {
 		var out, errs bytes.Buffer
 		argv := append([]string{"sandbox"}, strings.Fields(args)...)
 		status := Main(context.Background(), console.Env{Stdout: &out, Stderr: &errs}, argv)
+		if os.Geteuid() != 0 && strings.HasSuffix(errs.String(), "permission denied\n") {
+			continue // once root has created a sandbox on this machine, only root can tell which sandboxes exist
+		}
 		if diff := cmp.Diff(want, errs.String()); status != 1 || diff != "" {
 			t.Errorf("sandbox %q: status %d, want 1; stderr (-want +got):\n%s", args, status, diff)
 		}

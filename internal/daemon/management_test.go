@@ -16,6 +16,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib/cibacl"
 	"gpcs/internal/server"
+	"gpcs/test/testnode"
 )
 
 // dial opens a TLS connection to the node's TCP port.
@@ -30,6 +31,7 @@ func (n *testNode) dial(protocol string) (*tls.Conn, error) {
 
 func TestManagementAPI_StopAffectsOnlyHTTPS(t *testing.T) {
 	n := newNode(t, true)
+	must(t, testnode.WriteAccounts(n.root))
 	must(t, n.Do(t.Context(), api.ClusterCommand{Do: "start"}))
 	open, err := n.dial("http/1.1")
 	must(t, err)
@@ -55,6 +57,7 @@ func TestManagementAPI_StopAffectsOnlyHTTPS(t *testing.T) {
 
 func TestManagementAPI_StartLoadsCertificate(t *testing.T) {
 	n := newNode(t, false)
+	must(t, testnode.WriteAccounts(n.root))
 	must(t, systemd.StopAPI(t.Context(), n.root))
 	must(t, os.Remove(n.root.CertificateKey()))
 	if err := systemd.StartAPI(t.Context(), n.root); err == nil || systemd.APIStarted(n.root) {

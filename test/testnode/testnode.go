@@ -3,6 +3,7 @@
 package testnode
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -60,22 +61,28 @@ type Node struct {
 	ended         chan error
 }
 
-// Prepare writes the account files; the password of hacluster is "Secret.123".
+// Prepare creates the node's accounts, certificate and empty CIB.
 func (n *Node) Prepare() error {
-	me := fmt.Sprintf("me:x:%d:1::/:/bin/sh\n", os.Getuid())
 	n.doc = cib.New("pacemaker-3.9", "3.19.0")
 	n.state = api.State{Node: n.Name, NodeID: 1, Build: version.Current()}
+	return errors.Join(WriteAccounts(n.Root), os.MkdirAll(filepath.Dir(n.Root.Socket()), 0o755), n.NewCertificate())
+}
+
+// WriteAccounts creates the users hacluster, whose password is "Secret.123", and "me", who is in the group haclient. If
+// the test does not run as root, hacluster gets the test's user ID. The local socket then grants the test the same
+// permissions as it would grant root.
+func WriteAccounts(root paths.Root) error {
 	for name, content := range map[string]string{
-		"passwd": "hacluster:x:189:189::/:/bin/false\n" + me,
+		"passwd": fmt.Sprintf("hacluster:x:%d:189::/:/bin/false\nme:x:1000:1::/:/bin/sh\n", cmp.Or(os.Getuid(), 189)),
 		"group":  "haclient:x:189:me\n",
 		"shadow": "hacluster:$2b$04$abcdefghijklmnopqrstuugwE7.NekbUcus59gKRGpyrQTuc0QTZS:20000::::::\n",
 	} {
-		file := n.Root.Join("/etc/" + name)
+		file := root.Join("/etc/" + name)
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(content), 0o600)); err != nil {
 			return err
 		}
 	}
-	return errors.Join(os.MkdirAll(filepath.Dir(n.Root.Socket()), 0o755), n.NewCertificate())
+	return nil
 }
 
 // NewCertificate writes an ECDSA certificate, which is faster to generate than the daemon's RSA certificate.

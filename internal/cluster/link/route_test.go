@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
@@ -119,10 +120,13 @@ func (p *pair) blockTCP() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
-	for _, conn := range p.tcpConns { // errors are ignored, because some connections are already closed
-		_ = control(conn, func(fd int) error {
+	for _, conn := range p.tcpConns {
+		err := control(conn, func(fd int) error {
 			return unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &dropAll)
 		})
+		if errors.Is(err, unix.EPERM) { // other errors mean that the connection is already closed
+			p.t.Skip("NOT RUN: this kernel lets only root attach a filter to a TCP socket")
+		}
 	}
 }
 
