@@ -54,7 +54,10 @@ clean: ## Remove bin/ and dist/
 
 ##@ Test
 
-test: ## Run the unit tests and the fast tier of whole-node and web UI tests (root)
+unit: ## Run most unit tests, without root and without installing anything
+	@scripts/test unit
+
+test: ## Run the unit tests and the fast tier of whole-node and web UI tests (root for all of them)
 	@scripts/test fast
 
 test-slow: ## Run the slow tier of whole-node and web UI tests (root)

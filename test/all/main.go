@@ -1,5 +1,8 @@
 // Command all runs go test with the given arguments and then lists the skipped tests with their reasons, which go test
 // prints only in verbose mode. The exit status is 1 if a test failed.
+//
+// If GPCS_TEST_SKIPPED names a file, the list is appended to that file instead. "all -summarize FILE" prints such a
+// file in a few lines.
 package main
 
 import (
@@ -25,22 +28,41 @@ type reporter struct {
 	skipped []string
 }
 
+// skipPrefix starts each line about tests that did not run.
+const skipPrefix = "NOT RUN: "
+
 func main() {
+	if len(os.Args) == 3 && os.Args[1] == "-summarize" {
+		list, err := os.ReadFile(os.Args[2])
+		exitOnError("read the list of skipped tests", err)
+		summarize(os.Stdout, string(list))
+		return
+	}
+	skipList := os.Stdout
+	if name := os.Getenv("GPCS_TEST_SKIPPED"); name != "" {
+		var err error
+		skipList, err = os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+		exitOnError("open the list of skipped tests", err)
+	}
 	cmd := exec.Command("go", append([]string{"test", "-json"}, os.Args[1:]...)...)
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
 	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "Error: run go test:", err)
-		os.Exit(1)
-	}
+	exitOnError("run go test", err)
 	r := &reporter{out: os.Stdout, output: map[[2]string][]string{}}
 	r.readEvents(events)
 	err = cmd.Wait()
-	r.printSkipped()
+	r.printSkipped(skipList)
 	if err != nil {
+		os.Exit(1)
+	}
+}
+
+func exitOnError(operation string, err error) {
+	if err != nil {
+		fmt.Fprintf(os.Stderr, "Error: %s: %v\n", operation, err)
 		os.Exit(1)
 	}
 }
@@ -111,7 +133,7 @@ func (r *reporter) printFailure(lines []string) {
 // without its source position. It returns "" if there is none.
 func skipReason(lines []string) string {
 	for _, line := range lines {
-		if _, reason, found := strings.Cut(line, "NOT RUN: "); found {
+		if _, reason, found := strings.Cut(line, skipPrefix); found {
 			return strings.TrimSpace(reason)
 		}
 	}
@@ -128,8 +150,8 @@ func skipReason(lines []string) string {
 	return ""
 }
 
-func (r *reporter) printSkipped() {
+func (r *reporter) printSkipped(out io.Writer) {
 	for _, line := range r.skipped {
-		fmt.Fprintln(r.out, "NOT RUN:", line)
+		fmt.Fprintln(out, skipPrefix+line)
 	}
 }
