@@ -153,3 +153,13 @@ func TestCreate_ShortAgentNameAndIPMIVersion(t *testing.T) {
 	s.navigate("#/create?kind=fence&agent=stonith:fence_ipmilan")
 	s.awaitText(`pcs stonith create fence fence_ipmilan lanplus=true`)
 }
+
+// The API omits a value that is empty.
+func TestValueList_ShowsEmptyValue(t *testing.T) {
+	tier.Slow(t)
+	s := adminSession(t, "node1")
+	got := evaluate[string](s, `import("./components.js").then((m) => m.valueList([{ name: "fake" }]).textContent)`)
+	if got != "fake" {
+		t.Errorf("text of an option without a value = %q, want only its name", got)
+	}
+}
