@@ -17,9 +17,9 @@ const (
 	Promoted  CellState = "promoted"
 	Starting  CellState = "starting"
 	Stopping  CellState = "stopping"
-	Failed    CellState = "failed"  // failed on the node, or cannot run there because of a failure
-	Lost      CellState = "lost"    // was active when the node was lost, and may still be running
-	CanRun    CellState = "allowed"   // not active on the node, but allowed to run there
+	Failed    CellState = "failed"      // failed on the node, or cannot run there because of a failure
+	Lost      CellState = "lost"        // was active when the node was lost, and may still be running
+	CanRun    CellState = "allowed"     // not active on the node, but allowed to run there
 	CannotRun CellState = "not-allowed" // not allowed to run on the node
 )
 
