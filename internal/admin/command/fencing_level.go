@@ -161,7 +161,7 @@ type DeleteLevels struct {
 	// that name.
 	TargetMayBeDevice bool
 	// OrDevices, if not nil, is the single argument of the deprecated form of "pcs stonith level clear". The levels
-	// with this comma-separated list of devices are deleted in addition to those of Filter.Target.
+	// with this comma-separated list of devices are deleted in addition to the levels for Filter.Target.
 	OrDevices *string `json:",omitempty"`
 }
 

@@ -22,8 +22,8 @@ type RemoveRemoteNode struct {
 	NodeOverrides
 }
 
-// Run implements Change. It first stops the connection resources, which
-// moves all resources off the nodes. It deletes the connection resources only after every step that can be rolled back.
+// Run implements Change. It first stops the connection resources, which moves all resources off the nodes. It deletes
+// the connection resources only after every step that can be rolled back.
 func (r RemoveRemoteNode) Run(ctx context.Context, env Env) error {
 	remove := func(doc *cib.Document) report.List {
 		return node.RemoveRemote(doc, r.Node, node.Removal{Force: r.Force, Offline: env.Offline()})
@@ -90,9 +90,8 @@ type RemoveGuestNode struct {
 	NodeOverrides
 }
 
-// Run implements Change. It moves the resources off the guest and removes the
-// guest node from the CIB before it stops pacemaker_remote. Otherwise, the cluster would see a lost connection and
-// restart the virtual machine or container.
+// Run implements Change. It moves the resources off the guest and removes the guest node from the CIB before it stops
+// pacemaker_remote. Otherwise, the cluster would see a lost connection and restart the virtual machine or container.
 func (r RemoveGuestNode) Run(ctx context.Context, env Env) error {
 	remove := func(doc *cib.Document) report.List {
 		return node.RemoveGuest(doc, r.Node, node.Removal{Force: r.Force, Offline: env.Offline()})
@@ -115,9 +114,8 @@ func (r RemoveGuestNode) Run(ctx context.Context, env Env) error {
 			}
 			return WaitApplied(ctx, env, r.Wait.Timeout)
 		}, func(ctx context.Context) {
-			reportRollbackFailure(env, env.EditCIB(ctx, func(doc *cib.Document) report.List {
-				return node.RestoreGuests(doc, o.leaving)
-			}),
+			restore := func(doc *cib.Document) report.List { return node.RestoreGuests(doc, o.leaving) }
+			reportRollbackFailure(env, env.EditCIB(ctx, restore),
 				"To restore the guest node, run 'pcs cluster node add-guest'")
 		}),
 	}}

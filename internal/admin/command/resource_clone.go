@@ -75,7 +75,7 @@ func cloneOptionsParam(clone *resource.Clone) param.Param {
 	return param.Pairs("clone_meta_options", &clone.Meta).Label("Clone options").Options("clone")
 }
 
-// parse also reads --wait, because pcs reports its errors before those of the arguments.
+// parse also reads --wait, because pcs reports an invalid --wait before invalid arguments.
 func (r *CloneResource) parse(ctx context.Context, in *Input) (err error) {
 	bare := false // true if meta attributes are given without the keyword "meta"
 	syntaxErr := cloneForm(&r.Clone, &bare).Read(in.Args)

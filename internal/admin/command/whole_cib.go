@@ -74,7 +74,7 @@ func (r PushCIB) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// RestoreCheckpoint replaces the configuration with that of an earlier CIB. It keeps the status section.
+// RestoreCheckpoint replaces the configuration with an earlier one. It keeps the status section.
 type RestoreCheckpoint struct{ Checkpoint *cib.Document }
 
 // Run implements Change.

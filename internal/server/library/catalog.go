@@ -42,7 +42,7 @@ type localCall struct {
 	precheck func() command.Query
 }
 
-// decoder holds the parameters of a call, and what is learned while they are decoded.
+// decoder holds the parameters of a call, and the results of decoding them other than the request.
 type decoder struct {
 	*param.Values
 	// find is set to Find, which the command table cannot reference without an initialization cycle.

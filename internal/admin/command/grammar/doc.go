@@ -1,3 +1,3 @@
 // Package grammar parses the building blocks of pcs command lines: name=value pairs, and keywords that introduce their
-// own arguments. Its error messages are those of pcs.
+// own arguments. Its error messages match pcs.
 package grammar

@@ -12,7 +12,7 @@ import (
 )
 
 // Values holds the decoded JSON parameters of a call. Its methods keep the first error in Err, so that a request can be
-// filled without a check after each field. The error messages are those of pcsd.
+// filled without a check after each field. The error messages match pcsd.
 type Values struct {
 	values map[string]any
 	Err    error
