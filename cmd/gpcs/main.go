@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/agent/ocf"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/cib/rule"
 	"gpcs/internal/cli"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools"
@@ -26,6 +27,7 @@ func main() {
 		os.Exit(status)
 	}
 	launch.WithoutLauncher()
+	rule.SetZone(time.Local)
 	ctx, stop := signalContext(os.Args[1:])
 	defer stop()
 	if typ, ok := ocf.TypeFromPath(os.Args[0]); ok {

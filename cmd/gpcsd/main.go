@@ -22,6 +22,7 @@ import (
 	"gpcs/internal/base/logging"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/version"
+	"gpcs/internal/cib/rule"
 	gpcsd "gpcs/internal/daemon"
 	"gpcs/internal/fence/sbd/volume"
 	"gpcs/internal/fence/selffence"
@@ -43,6 +44,7 @@ func main() {
 		return
 	}
 	volume.UseHelpers()
+	rule.SetZone(time.Local)
 	readSettings(paths.FromEnv())
 	var o options
 	o.define(flag.CommandLine)

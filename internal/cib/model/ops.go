@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"strconv"
-	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/ophistory"
@@ -143,7 +142,7 @@ func (c *Cluster) startDelay(v *option.Values, interval int64) {
 	if !ok || interval == 0 {
 		return
 	}
-	origin, ok := value.Date(s, time.Unix(c.Now, 0).UTC())
+	origin, ok := value.Date(s, rule.LocalTime(c.Now))
 	if !ok {
 		return
 	}

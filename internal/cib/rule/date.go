@@ -9,7 +9,7 @@ import (
 )
 
 func (env *Env) dateHolds(e *cib.Element) bool {
-	from, until := env.period(e, time.Unix(env.Now, 0).UTC())
+	from, until := env.period(e, LocalTime(env.Now))
 	start, hasStart := from.Unix(), !from.IsZero()
 	end, hasEnd := until.Unix(), !until.IsZero()
 	switch strings.ToLower(e.SelectAttrValue("operation", "in_range")) {
@@ -39,7 +39,7 @@ func (env *Env) dateHolds(e *cib.Element) bool {
 		}
 	case "date_spec":
 		spec := e.SelectElement("date_spec")
-		return spec != nil && inSpec(env.deref(spec), time.Unix(env.Now, 0).UTC())
+		return spec != nil && inSpec(env.deref(spec), LocalTime(env.Now))
 	}
 	return false
 }

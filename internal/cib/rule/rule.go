@@ -10,7 +10,7 @@ import (
 // Env is the context in which a rule is evaluated. If it has no node, resource or operation, expressions about them are
 // false.
 type Env struct {
-	Now       int64                                      // Unix time; dates are interpreted in UTC
+	Now       int64                                      // Unix time; see SetZone
 	Attribute func(name string) (string, bool)           // looks up a node attribute, including built-in ones such as #uname
 	Reference func(source, name string) (string, bool)   // looks up a "param" or "meta" value; if false, the literal is used
 	Resource  *Resource                                  // for rsc_expression

@@ -1,0 +1,49 @@
+package e2e
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"testing"
+	"time"
+)
+
+// fixedZoneFile returns a tzfile(5) of version 1 with one offset and no transitions.
+func fixedZoneFile(offset time.Duration) []byte {
+	file := append([]byte("TZif"), make([]byte, 32)...)
+	for _, field := range []int32{1, 4, int32(offset / time.Second)} { // types, characters, offset
+		file = binary.BigEndian.AppendUint32(file, uint32(field))
+	}
+	return append(file, "\x00\x00LOC\x00"...)
+}
+
+// As in Pacemaker, the daemon and the tools evaluate rules in the time zone of the host.
+func TestRules_UseLocalTime(t *testing.T) {
+	fastTier(t)
+	c := newNodes(t, 2)
+	utc := time.Now().UTC().Hour()
+	local := 12
+	if utc > 8 && utc < 16 {
+		local = 20
+	}
+	zone := base64.StdEncoding.EncodeToString(fixedZoneFile(time.Duration(local-utc) * time.Hour))
+	for _, node := range c.Nodes() {
+		old := daemonPID(t, c, node)
+		sh(t, c, node, "rm -f /etc/localtime && echo "+zone+" | base64 -d > /etc/localtime && kill "+old)
+		eventually(t, func() error {
+			if _, err := c.State(node); err != nil || sh(t, c, node, "pgrep -xo gpcsd || true") == old {
+				return fmt.Errorf("gpcsd of %s has not restarted: %v", node, err)
+			}
+			return nil
+		})
+	}
+	if err := c.Setup(); err != nil {
+		t.Fatal(err)
+	}
+	must(t, c, "node1", "pcs", "property", "set", "stonith-enabled=false", "symmetric-cluster=false")
+	must(t, c, "node1", "pcs", "resource", "create", "job", "ocf:pacemaker:Dummy")
+	must(t, c, "node1", "pcs", "constraint", "location", "job", "rule", "id=now",
+		fmt.Sprintf("date-spec hours=%d-%d and #uname eq node2", local-1, local+1))
+	awaitStartedOn(t, c, "job", "node2")
+	sh(t, c, "node1", "crm_simulate --live-check --run | grep 'job.*Started node2' && ! crm_simulate --live-check --run | grep 'Stop  *job'")
+}
