@@ -4,7 +4,6 @@ import "gpcs/internal/admin/command/opt"
 
 // Options that several commands share.
 var (
-	briefEffects   = opt.Brief.WithHelp("List only the affected resources, without the full simulation.")
-	simulateOnly   = opt.Simulate.WithHelp("Show the effects without changing anything.")
-	strictResource = opt.Strict.WithHelp("Apply only to the named resource, not to its whole group or clone.")
+	briefEffects = opt.Brief.WithHelp("List only the affected resources, without the full simulation.")
+	simulateOnly = opt.Simulate.WithHelp("Show the effects without changing anything.")
 )
