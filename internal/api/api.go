@@ -188,7 +188,9 @@ type Link struct {
 
 // ClusterCommand is a request to change the state of this node's cluster services.
 type ClusterCommand struct {
-	Do string `json:"do"` // "start", "stop", "enable", "disable", "kill", "destroy", "reload" (corosync.conf), "forget" (nodes), "expected-votes", "unblock", KillNode
+	// Do is "start", "stop", "enable", "disable", "kill", "destroy", "reload" (corosync.conf), "forget" (nodes),
+	// "expected-votes", "unblock" or KillNode.
+	Do string `json:"do"`
 	// Component limits a stop to one component. "pacemaker" stops the resources while the node stays a member.
 	// Both "corosync" and "" also leave the cluster. pcs stops "pacemaker" on all nodes before it stops "corosync",
 	// so that the cluster keeps quorum while resources stop. Qdevice selects only this node's quorum device client, and

@@ -23,7 +23,8 @@ func (s session) tabTo(name string) {
 	want, passed := regexp.MustCompile(name), []string{}
 	for range 150 {
 		s.must(s.Key(kb.Tab))
-		focus, err := query(s.Tab, chromedp.Evaluate[string](`(() => { const e = document.activeElement; return (e.labels?.[0]?.innerText || e.getAttribute("aria-label") || e.innerText || "").trim() })()`))
+		focus, err := query(s.Tab, chromedp.Evaluate[string](`(() => { const e = document.activeElement; return `+
+			`(e.labels?.[0]?.innerText || e.getAttribute("aria-label") || e.innerText || "").trim() })()`))
 		if s.must(err); want.MatchString(focus) {
 			return
 		}
@@ -153,6 +154,7 @@ func TestAccessibility_AccessibleNames(t *testing.T) {
 	}
 	want, err := os.ReadFile(file)
 	if s.must(err); report.String() != string(want) {
-		t.Errorf("accessible names differ from %s. To update it, run 'go test ./test/web -run AccessibleNames -update':\n%s", file, cmp.Diff(strings.Split(string(want), "\n"), strings.Split(report.String(), "\n")))
+		t.Errorf("accessible names differ from %s. To update it, run 'go test ./test/web -run AccessibleNames -update':\n%s", file,
+			cmp.Diff(strings.Split(string(want), "\n"), strings.Split(report.String(), "\n")))
 	}
 }

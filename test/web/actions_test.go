@@ -89,7 +89,8 @@ func TestPlan_Force(t *testing.T) {
 	tier.Slow(t)
 	runFormCases(t, []formCase{
 		{"invalid property value", "#/settings", "^Edit batch-limit$|batch-limit=many|plan|^Override and preview$", "pcs property config", `batch-limit=many`},
-		{"duplicate constraint", "#/constraints", `^Add constraint|^Colocation \.|resource_id=web_server|with_resource_id=virtual_ip|score=5|plan|^Override and preview$`,
+		{"duplicate constraint", "#/constraints",
+			`^Add constraint|^Colocation \.|resource_id=web_server|with_resource_id=virtual_ip|score=5|plan|^Override and preview$`,
 			"pcs constraint colocation", `score=5`},
 	})
 }

@@ -106,7 +106,8 @@ func TestBatch_AppliesDependentEditsAsOneChange(t *testing.T) {
 	s.find("button", "^Roll back now$")
 	s.checkAudit("confirmation banner")
 	sh(t, "node1", "pcs apply --confirm")
-	awaitNodeOutput(t, fixture.Cluster, "node1", "pcs history --since 1h", `create virtual_ip-2 .* && pcs resource create worker .* && pcs constraint colocation add service`)
+	awaitNodeOutput(t, fixture.Cluster, "node1", "pcs history --since 1h",
+		`create virtual_ip-2 .* && pcs resource create worker .* && pcs constraint colocation add service`)
 	awaitNodeOutput(t, fixture.Cluster, "node1", "pcs resource status", `worker.*Started`)
 	if got := sh(t, "node1", queryConfiguration); strings.Contains(got, `name="standby"`) {
 		t.Errorf("the removed edit was applied:\n%s", got)

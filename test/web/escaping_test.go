@@ -37,7 +37,8 @@ func TestEscaping_UserTextStaysText(t *testing.T) {
 		sh(t, node, "cat >"+dir+"hostile <<'XEND'\n"+text+"XEND\nprintf %s "+shellQuote(hostile)+" >"+dir+".hostile; chmod 755 "+dir+"hostile")
 	}
 	defer func() {
-		sh(t, "node1", `pcs tag remove hostile-tag; pcs resource delete hostile; pcs resource delete quiet; pcs node attribute node1 place=; pcs property unset note; pcs stonith delete fence-hostile; pcs acl role delete careless`)
+		sh(t, "node1", `pcs tag remove hostile-tag; pcs resource delete hostile; pcs resource delete quiet; pcs node `+
+			`attribute node1 place=; pcs property unset note; pcs stonith delete fence-hostile; pcs acl role delete careless`)
 		awaitSettled(t)
 	}()
 	q := shellQuote(hostile)
@@ -55,8 +56,10 @@ pcs tag create hostile-tag hostile quiet`)
 	s := adminSession(t, "node1")
 	odd := url.PathEscape(hostile)
 	shown := 0
-	for _, hash := range []string{"#/", "#/resource/hostile", "#/resource/quiet", "#/resource/quiet-clone", "#/resource/fence-hostile", "#/node/node1", "#/constraints", "#/events", "#/changes",
-		"#/fencing", "#/create", "#/create?agent=ocf:heartbeat:hostile", "#/resource/" + odd, "#/node/" + odd, "#/events/" + odd, "#/events?user=" + odd, "#/constraints/" + odd, "#/changes/" + odd, "#/create?group=" + odd, "#/" + odd} {
+	for _, hash := range []string{"#/", "#/resource/hostile", "#/resource/quiet", "#/resource/quiet-clone",
+		"#/resource/fence-hostile", "#/node/node1", "#/constraints", "#/events", "#/changes",
+		"#/fencing", "#/create", "#/create?agent=ocf:heartbeat:hostile", "#/resource/" + odd, "#/node/" + odd, "#/events/" + odd,
+		"#/events?user=" + odd, "#/constraints/" + odd, "#/changes/" + odd, "#/create?group=" + odd, "#/" + odd} {
 		s.navigate(hash)
 		s.must(s.AwaitStable())
 		foreign, err := query(s.Tab, chromedp.Evaluate[int](`document.querySelectorAll("img, script:not([src]), iframe, object").length`))

@@ -30,8 +30,9 @@ func (t *Tab) Throttle(l Network) error {
 	if l.Bits > 0 {
 		bytes = float64(l.Bits) / 8
 	}
-	_, err := chromedp.Call(t.ctx, network.EmulateNetworkConditionsByRule, network.EmulateNetworkConditionsByRuleParams{MatchedNetworkConditions: []*network.Conditions{
-		{Latency: float64(l.Latency.Milliseconds()), DownloadThroughput: bytes, UploadThroughput: bytes}}})
+	_, err := chromedp.Call(t.ctx, network.EmulateNetworkConditionsByRule,
+		network.EmulateNetworkConditionsByRuleParams{MatchedNetworkConditions: []*network.Conditions{
+			{Latency: float64(l.Latency.Milliseconds()), DownloadThroughput: bytes, UploadThroughput: bytes}}})
 	return err
 }
 

@@ -74,7 +74,8 @@ pcs acl user create clerk clerks
 pcs resource update treasure op monitor timeout=33s
 pcs property set enable-acl=true`)
 	defer func() {
-		sh(t, "node1", "pcs property set enable-acl=false; pcs resource delete treasure; pcs acl user delete clerk; pcs acl role delete clerks; pcs property unset enable-acl")
+		sh(t, "node1", "pcs property set enable-acl=false; pcs resource delete treasure; pcs acl user delete clerk; pcs acl "+
+			"role delete clerks; pcs property unset enable-acl")
 		awaitSettled(t)
 		if after := sh(t, "node1", "cibadmin -Q -o configuration"); after != before {
 			t.Logf("left behind:\n%s", after)

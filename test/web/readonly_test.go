@@ -14,11 +14,13 @@ func TestPermissions_ReadOnlyUser(t *testing.T) {
 	s := newSession(t)
 	s.must(s.Login("node1", "eve", "pw"))
 	s.must(s.Emulate(Displays[0])) // narrow windows hide the navigation
-	for hash, heading := range map[string]string{"#/resource/web_server": "web_server", "#/node/node1": "node1", "#/constraints": "Constraints", "#/changes": "Configuration changes", "#/fencing": "Fencing"} {
+	for hash, heading := range map[string]string{"#/resource/web_server": "web_server", "#/node/node1": "node1",
+		"#/constraints": "Constraints", "#/changes": "Configuration changes", "#/fencing": "Fencing"} {
 		s.navigate(hash)
 		s.find("heading", heading)
 		s.must(s.AwaitStable())
-		for _, b := range s.findAll("button", "(?i)^(standby|leave|enter|maintenance|fence|stop|start|enable|disable|restart|move|clean|edit|undo|remove|unmanage|see the plan)") {
+		for _, b := range s.findAll("button",
+			"(?i)^(standby|leave|enter|maintenance|fence|stop|start|enable|disable|restart|move|clean|edit|undo|remove|unmanage|see the plan)") {
 			t.Errorf("%s shows an action to a read-only user: %v", hash, b)
 		}
 	}

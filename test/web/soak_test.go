@@ -140,7 +140,8 @@ func (s status) compareMatrix(page map[string]map[string]string) error {
 
 // normalize replaces times and event IDs with placeholders.
 func normalize(text string) string {
-	for pattern, with := range map[string]string{`\d\d:\d\d:\d\d`: "TIME", `\d+ (s|min) ago`: "AGO", `\bc\d+\b`: "cN", `\bv\d+\b`: "vN", `\bt[0-9a-f]{4}\.[0-9.]+`: "tN"} {
+	for pattern, with := range map[string]string{`\d\d:\d\d:\d\d`: "TIME", `\d+ (s|min) ago`: "AGO", `\bc\d+\b`: "cN",
+		`\bv\d+\b`: "vN", `\bt[0-9a-f]{4}\.[0-9.]+`: "tN"} {
 		text = regexp.MustCompile(pattern).ReplaceAllString(text, with)
 	}
 	return text

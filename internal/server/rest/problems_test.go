@@ -15,11 +15,15 @@ func TestWarningProblem(t *testing.T) {
 		subject, warning, summary, severity, fault string
 	}{
 		{"", "", "the disk is full", "the disk is full", "warning", ""},
-		{status.WarnNoFenceDevice, "", "No stonith devices and stonith-enabled is not false", "Fencing is enabled, but there is no fence device", "warning", explain.FaultNoFenceDevice},
-		{status.WarnUnfenced, "n2", "Node 'n2' could not be fenced (timed out): its resources are not recovered.\nFix it", "Node 'n2' could not be fenced", "critical", "unfenced n2"},
-		{status.WarnFenceDevice, "bmc", "Fence device 'bmc' does not work on any node, so it cannot fence its targets.\nFix it", "Fence device 'bmc' does not work on any node", "warning", found[0].Fault},
+		{status.WarnNoFenceDevice, "", "No stonith devices and stonith-enabled is not false",
+			"Fencing is enabled, but there is no fence device", "warning", explain.FaultNoFenceDevice},
+		{status.WarnUnfenced, "n2", "Node 'n2' could not be fenced (timed out): its resources are not recovered.\nFix it",
+			"Node 'n2' could not be fenced", "critical", "unfenced n2"},
+		{status.WarnFenceDevice, "bmc", "Fence device 'bmc' does not work on any node, so it cannot fence its targets.\nFix it",
+			"Fence device 'bmc' does not work on any node", "warning", found[0].Fault},
 	} {
-		if p := warningProblem(status.Warning{Code: c.code, Subject: c.subject, Text: c.warning}, found); p.Summary != c.summary || p.Severity != c.severity || p.Fault != c.fault {
+		if p := warningProblem(status.Warning{Code: c.code, Subject: c.subject, Text: c.warning}, found); p.Summary != c.summary ||
+			p.Severity != c.severity || p.Fault != c.fault {
 			t.Errorf("warningProblem(%q) = %+v, want summary %q, severity %s and fault %q", c.warning, p, c.summary, c.severity, c.fault)
 		}
 	}

@@ -104,7 +104,8 @@ func TestHandler(t *testing.T) {
 		}
 		gzipRequest.Header.Set("If-None-Match", w.Header().Get("ETag"))
 	}
-	if first.Code != http.StatusOK || !strings.Contains(first.Body.String(), "<!doctype html>") || !strings.Contains(first.Header().Get("Content-Security-Policy"), "default-src 'none'") {
+	if first.Code != http.StatusOK || !strings.Contains(first.Body.String(), "<!doctype html>") ||
+		!strings.Contains(first.Header().Get("Content-Security-Policy"), "default-src 'none'") {
 		t.Errorf("GET /gpcs/ = %d %v %s, want index.html with a content security policy", first.Code, first.Header(), first.Body)
 	}
 	if again := get("/gpcs/", first.Header().Get("ETag")); again.Code != http.StatusNotModified {
