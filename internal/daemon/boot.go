@@ -96,7 +96,7 @@ func (d *Daemon) stopRecorded() error {
 		return err
 	}
 	log := componentLog(d.log, logging.Execd)
-	runner, err := runner.New(runner.Options{Root: d.opts.Root, Node: name, Log: log, NoCgroups: d.noCgroups})
+	runner, err := runner.New(runner.Options{Root: d.opts.Root, Node: name, Log: log, NoCgroups: d.opts.NoCgroups})
 	if err != nil {
 		return err
 	}

@@ -55,6 +55,8 @@ type Options struct {
 	// SettingsChanged reports whether a restart would give the daemon different settings or a different executable. It
 	// may be nil.
 	SettingsChanged func() bool
+	// NoCgroups leaves the agents in the daemon's own cgroup. Tests set it, because they must not create cgroups.
+	NoCgroups bool
 	// Ready is called once the daemon is serving requests, in order to notify the service manager. It may be nil.
 	Ready func()
 }
@@ -82,8 +84,7 @@ type Daemon struct {
 	management   *management.API   // set by Run
 	variables    map[string]string // see nodesettings.ProcessVariables
 
-	ctx       context.Context // set by Run; the parent context of every instance
-	noCgroups bool            // set by tests, which must not create cgroups
+	ctx context.Context // set by Run; the parent context of every instance
 
 	// commands is held while cluster services are started or stopped.
 	commands    sync.Mutex

@@ -64,9 +64,8 @@ func newNode(t *testing.T, inCluster bool, before ...func(paths.Root)) *testNode
 	}
 	ready, ended := make(chan struct{}), make(chan error, 1)
 	n.Daemon, err = New(Options{Root: n.root, Log: slog.New(slog.DiscardHandler), Host: "alone", Address: "127.0.0.1", History: history.DefaultLimit,
-		Port: freePort(t, "tcp"), Ready: func() { close(ready) }})
+		Port: freePort(t, "tcp"), NoCgroups: true, Ready: func() { close(ready) }})
 	must(t, err)
-	n.noCgroups = true
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() { ended <- n.Run(ctx) }()
 	t.Cleanup(func() {

@@ -100,7 +100,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	}
 	i.addFencingService()
 	i.addRouter()
-	if err = i.addExecutor(in.cib.Doc, d.noCgroups); err != nil {
+	if err = i.addExecutor(in.cib.Doc, d.opts.NoCgroups); err != nil {
 		return nil, err
 	}
 	events := queue.New[any]()
