@@ -71,6 +71,9 @@ test-full: ## Install all optional programs and the real stack, then run every t
 	GPCS_STACK_ROOT='$(STACK_ROOT)' scripts/test full -releases $(RELEASES)
 	$(MAKE) lab
 
+cover: ## Check the statement coverage of the CLI's cluster, history and tools directories
+	@scripts/cover
+
 race: ## Run the race detector on the packages that start goroutines
 	@scripts/test race
 
