@@ -8,7 +8,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/history"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/crmnode"
 )
 
 // idLists maps the placeholder of an ID to the function that lists such IDs.
@@ -60,7 +60,7 @@ func idsIn(section string, tags ...string) func(*cib.Document) []string {
 }
 
 func nodeNames(doc *cib.Document) (names []string) {
-	for _, n := range tools.NodesByKind(doc, "") {
+	for _, n := range crmnode.NodesByKind(doc, "") {
 		names = append(names, n.Name)
 	}
 	return names

@@ -19,14 +19,14 @@ var rawXMLAllowed = []string{
 
 	// These files edit or copy parts of a CIB.
 	"admin/", "engine/attr/own.go", "engine/simulate/", "status/explain/events.go", "remote/remoted/plan.go",
-	"cli/tools/cibadmin_edit.go", "cli/tools/crm_ticket_edit.go",
+	"cli/tools/crmcib/cibadmin_edit.go", "cli/tools/crmticket/crm_ticket_edit.go",
 
 	// These files print raw XML, or convert it attribute by attribute.
-	"cli/tools/crm_resource_show.go", "cli/tools/crm_ticket.go", "server/pcswebui/viewmodel/operation.go",
+	"cli/tools/crmresource/crm_resource_show.go", "cli/tools/crmticket/crm_ticket.go", "server/pcswebui/viewmodel/operation.go",
 	"status/xml_history.go",
 
 	// These files compare, search or reverse arbitrary XML.
-	"cli/tools/crm_diff.go", "cluster/lostchanges/", "conf/ignored/", "engine/controller/membership.go", "history/",
+	"cli/tools/crmcib/crm_diff.go", "cluster/lostchanges/", "conf/ignored/", "engine/controller/membership.go", "history/",
 	"status/remedy/settings.go",
 
 	// This file has the accessors for the fencing records, which package fence defines.

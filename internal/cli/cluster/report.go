@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/crmreport"
 )
 
 func newClusterReport() *subcommand.Command {
@@ -40,7 +40,7 @@ func clusterReport(ctx context.Context, c *console.Call) error {
 	if c.Has("--to") && !c.Has("--from") {
 		return console.Fail("--to cannot be used without --from")
 	}
-	from, to, err := tools.ReportTimes(c, c.Clock())
+	from, to, err := crmreport.ReportTimes(c, c.Clock())
 	if err != nil {
 		return err
 	}
@@ -55,11 +55,11 @@ func clusterReport(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	files, err := tools.CollectReport(ctx, c, append(nodes, remoteHosts(ctx, c)...), from, to)
+	files, err := crmreport.CollectReport(ctx, c, append(nodes, remoteHosts(ctx, c)...), from, to)
 	if err != nil {
 		return err
 	}
-	if err := tools.PackReport(ctx, c, name, files); err != nil {
+	if err := crmreport.PackReport(ctx, c, name, files); err != nil {
 		return err
 	}
 	c.Report(report.NewInfo("REPORT_WRITTEN", "Collected results are available in "+name))

@@ -12,13 +12,13 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/crmresource"
 )
 
 // debugCommands returns the debug-* subcommands, which run an agent action on this node and bypass the cluster.
 func debugCommands() []*subcommand.Command {
 	var commands []*subcommand.Command
-	for _, d := range tools.DebugActions {
+	for _, d := range crmresource.DebugActions {
 		commands = append(commands, subcommand.New(subcommand.Spec{
 			Use:     d.New + " <resource id> [--full]",
 			Summary: "Run the agent's " + d.What + " action on this node and show its output.",

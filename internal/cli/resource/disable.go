@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/crmsimulate"
 )
 
 func newDisable() *subcommand.Command {
@@ -88,7 +88,7 @@ func simulateDisable(ctx context.Context, c *console.Call, r command.DisableReso
 // Simulator returns a function that returns the output of "crm_simulate --simulate" for a CIB.
 func Simulator(c *console.Call) func(*cib.Document) (string, error) {
 	return func(doc *cib.Document) (string, error) {
-		s := tools.NewSimulation(c, doc, "simulate")
+		s := crmsimulate.NewSimulation(c, doc, "simulate")
 		err := s.Run()
 		return s.Text.String(), err
 	}

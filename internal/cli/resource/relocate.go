@@ -13,7 +13,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/crmsimulate"
 	"gpcs/internal/engine/sched"
 )
 
@@ -83,7 +83,7 @@ func preferredNodes(ctx context.Context, c *console.Call) ([]resource.BestNode, 
 	if err != nil {
 		return nil, err
 	}
-	s := tools.NewSimulation(c, doc)
+	s := crmsimulate.NewSimulation(c, doc)
 	result, err := sched.Schedule(doc, sched.Options{Now: s.Now.Unix()})
 	if err != nil {
 		return nil, console.Fail("unable to simulate changes in CIB: %v", err)
@@ -155,7 +155,7 @@ func relocateShow(ctx context.Context, c *console.Call) error {
 	if err != nil {
 		return err
 	}
-	s := tools.NewSimulation(c, doc, "run")
+	s := crmsimulate.NewSimulation(c, doc, "run")
 	if err := s.Run(); err != nil {
 		return console.Fail("unable to simulate changes in CIB: %v", err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"gpcs/internal/base/version"
 	"gpcs/internal/cli/console"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/tool"
 	"gpcs/internal/status"
 )
 
@@ -14,7 +14,7 @@ func showXML(ctx context.Context, c *console.Call) error {
 	const request = "/usr/sbin/crm_mon --one-shot --inactive --output-as xml"
 	s, err := c.ReadStatus(ctx, console.ErrMonStopped)
 	if err == c.AdaptHint(console.ErrMonStopped) {
-		fmt.Fprint(c.Stdout, status.Result{Version: version.Output, Request: request, Code: tools.ExitDisconnected,
+		fmt.Fprint(c.Stdout, status.Result{Version: version.Output, Request: request, Code: tool.ExitDisconnected,
 			Message: "Not connected", Errors: console.NotConnected}.XML())
 		return console.ExitError{Code: 1}
 	}

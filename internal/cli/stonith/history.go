@@ -7,7 +7,7 @@ import (
 
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
-	"gpcs/internal/cli/tools"
+	"gpcs/internal/cli/tools/fencing"
 )
 
 func newHistory() *subcommand.Command {
@@ -53,7 +53,7 @@ func historyShow(ctx context.Context, c *console.Call, node string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(c.Stdout, strings.Join(tools.HistoryLines(doc, node), "\n"))
+	fmt.Fprintln(c.Stdout, strings.Join(fencing.HistoryLines(doc, node), "\n"))
 	return nil
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/tools/tool"
 )
 
 // toolOutput runs a tool with a command line that ends in --help, so that the tool only parses it.
@@ -23,16 +24,16 @@ func toolOutput(t *testing.T, name string, args ...string) (string, int) {
 func TestTools_AreDocumented(t *testing.T) {
 	option := regexp.MustCompile(`(?m)^  -.*\n(.*)\n`)
 	sentence := regexp.MustCompile(`^ *[A-Z].*\.$`)
-	for name, tool := range Tools() {
-		if !sentence.MatchString(tool.Summary) || tool.Example == "" {
-			t.Errorf("%s has summary %q and example %q, want a sentence and an example", name, tool.Summary, tool.Example)
+	for name, program := range Tools() {
+		if !sentence.MatchString(program.Summary) || program.Example == "" {
+			t.Errorf("%s has summary %q and example %q, want a sentence and an example", name, program.Summary, program.Example)
 		}
 		if name == "sbd" || strings.HasPrefix(name, "pacemaker-") {
 			continue // these tools have no option table
 		}
-		help, status := toolOutput(t, name, strings.Fields(tool.Example)...)
-		if status != exitOK || !strings.HasPrefix(help, "Usage: "+name+" ") || !strings.Contains(help, tool.Summary) {
-			t.Errorf("%s %s --help = status %d, %q; want the tool's help", name, tool.Example, status, help)
+		help, status := toolOutput(t, name, strings.Fields(program.Example)...)
+		if status != tool.ExitOK || !strings.HasPrefix(help, "Usage: "+name+" ") || !strings.Contains(help, program.Summary) {
+			t.Errorf("%s %s --help = status %d, %q; want the tool's help", name, program.Example, status, help)
 		}
 		for _, match := range option.FindAllStringSubmatch(help, -1) {
 			if !sentence.MatchString(match[1]) {
