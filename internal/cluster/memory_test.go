@@ -60,7 +60,8 @@ func TestMemory_NewerCopyApplies(t *testing.T) {
 	root := paths.Root(t.TempDir())
 	for _, dirs := range [][2]string{{root.StateDir(), root.RunDir()}, {root.RunDir(), root.StateDir()}} {
 		m := &memory{root: root}
-		if err := errors.Join(writeVotes(dirs[0], older), m.writeBallots(dirs[0], node.Remember{Ballots: 100}), writeVotes(dirs[1], newer), m.writeBallots(dirs[1], node.Remember{Ballots: 200})); err != nil {
+		if err := errors.Join(writeVotes(dirs[0], older), m.writeBallots(dirs[0], node.Remember{Ballots: 100}),
+			writeVotes(dirs[1], newer), m.writeBallots(dirs[1], node.Remember{Ballots: 200})); err != nil {
 			t.Fatal(err)
 		}
 		m, floor, err := loadMemory(root, 0, time.Minute)
@@ -74,14 +75,16 @@ func TestMemory_NewerCopyApplies(t *testing.T) {
 // inputs.
 func FuzzMemory(f *testing.F) {
 	f.Add([]byte(`{"incarnation":18446744073709551615,"ballots":18446744073709551615}`), []byte(`{"expected":-1,"last":[1,1]}`), []byte("\xff\xff\xff\xff"))
-	f.Add([]byte(`{"incarnation":7,"ballots":100}`), []byte(`{"expected":2,"tracked":9,"last":[1],"round":3,"before":{"round":2,"booted":true}}`), []byte{3, 0, 0, 0})
+	f.Add([]byte(`{"incarnation":7,"ballots":100}`),
+		[]byte(`{"expected":2,"tracked":9,"last":[1],"round":3,"before":{"round":2,"booted":true}}`), []byte{3, 0, 0, 0})
 	f.Add([]byte(`{"ballot":{"counter":3,"node":1},"agreed":{"Epoch":4},"recent":[{"id":"a"}],"unshared":[{"diff":"<diff/>"}]}`), []byte("["), []byte(nil))
 	f.Fuzz(func(t *testing.T, data, votes, tracked []byte) {
 		var m memory
 		_ = m.decode(data)
 		ballots, incarnation := m.Ballots, m.Incarnation
 		if floor := m.begin(1, time.Unix(1, 0)); floor < ballots || m.Ballots <= floor || m.Incarnation <= incarnation {
-			t.Errorf("begin() changed ballots from %d to %d with floor %d, and the incarnation from %d to %d, want both to rise", ballots, m.Ballots, floor, incarnation, m.Incarnation)
+			t.Errorf("begin() changed ballots from %d to %d with floor %d, and the incarnation from %d to %d, want "+
+				"both to rise", ballots, m.Ballots, floor, incarnation, m.Incarnation)
 		}
 		for _, boot := range []bool{true, false} {
 			var now []byte

@@ -19,7 +19,8 @@ func hello(reach ...membership.Peer) node.Message {
 func FuzzDecode(f *testing.F) {
 	var e encoder
 	for _, m := range []node.Message{hello(), hello(membership.Peer{ID: 7, Incarnation: 1}),
-		hello(membership.Peer{ID: 7, Incarnation: 1}, membership.Peer{ID: 4294967295, Incarnation: 18446744073709551615}), {View: &membership.Message{Kind: membership.Bye}}} {
+		hello(membership.Peer{ID: 7, Incarnation: 1}, membership.Peer{ID: 4294967295,
+			Incarnation: 18446744073709551615}), {View: &membership.Message{Kind: membership.Bye}}} {
 		f.Add(e.encode(m))
 	}
 	for _, text := range []string{`{}`, ``, `{"view":{"kind":"hello","reach":[{"id":1,"incarnation":2}],"dc":1}}`,

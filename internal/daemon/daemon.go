@@ -120,7 +120,8 @@ func New(opts Options) (*Daemon, error) {
 func (d *Daemon) unitState() (s systemd.State) {
 	_ = d.withCommandLock(func() error {
 		if i := d.current(); i != nil {
-			s = systemd.State{Corosync: true, Pacemaker: !i.resources.evacuator.Evacuated(), Qdevice: i.config.active.cfg.Device != nil && !i.config.active.cfg.DeviceStopped}
+			s = systemd.State{Corosync: true, Pacemaker: !i.resources.evacuator.Evacuated(),
+				Qdevice: i.config.active.cfg.Device != nil && !i.config.active.cfg.DeviceStopped}
 		}
 		return nil
 	})

@@ -106,8 +106,8 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	events := queue.New[any]()
 	i.cluster, err = i.newCluster(d, in, events)
 	if errors.Is(err, cluster.ErrLineage) {
-		err = fmt.Errorf("%w; remove %s and start again. The configuration of the other nodes then takes precedence over this node's",
-			err, in.disk.LineageFile())
+		err = fmt.Errorf("%w; remove %s and start again. "+
+			"The configuration of the other nodes then takes precedence over this node's", err, in.disk.LineageFile())
 	}
 	if err != nil {
 		i.resources.runner.Close()
@@ -119,12 +119,14 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	if err = i.fencing.watchdog.Start(d.ctx); err != nil {
 		i.cluster.Close()
 		i.resources.runner.Close()
-		return nil, fmt.Errorf("%w; SBD is enabled and the other nodes rely on it. Fix the problem, or run 'pcs stonith sbd disable'", err)
+		return nil, fmt.Errorf("%w; SBD is enabled and the other nodes rely on it. "+
+			"Fix the problem, or run 'pcs stonith sbd disable'", err)
 	}
 	// The watchdog is armed, so nothing may fail from here on.
-	i.resources.record = &recordKeeper{nodeID: i.node.inCIB().ID, cluster: i.cluster, views: &i.views, executor: i.resources.executor,
-		startState: nodesettings.NewStartState(nodesettings.StartStateOptions{Node: i.node.inCIB(), State: in.settings.StartState,
-			Resumed: resumed, Cluster: i.cluster, Executor: i.resources.executor})}
+	startState := nodesettings.NewStartState(nodesettings.StartStateOptions{Node: i.node.inCIB(),
+		State: in.settings.StartState, Resumed: resumed, Cluster: i.cluster, Executor: i.resources.executor})
+	i.resources.record = &recordKeeper{nodeID: i.node.inCIB().ID, cluster: i.cluster, views: &i.views,
+		executor: i.resources.executor, startState: startState}
 	i.addServices(d, events)
 	i.addControl(resumed, in.settings.ActionLimit)
 	// Set this now, because the lease inherited from the previous daemon may already have expired.

@@ -63,7 +63,8 @@ func (d *Daemon) killSelf(i *instance, k killRequest) error {
 		if d.current() != i {
 			return nil
 		}
-		why := fmt.Sprintf("Cluster services on %s stopped at %s because a client on %s killed the node (%s)", i.node.name, time.Now().Format(time.DateTime), k.By, k.Reason)
+		why := fmt.Sprintf("Cluster services on %s stopped at %s because a client on %s killed the node (%s)",
+			i.node.name, time.Now().Format(time.DateTime), k.By, k.Reason)
 		i.log.Error(why)
 		i.resources.executor.Withdraw()
 		err := d.killServices()

@@ -53,7 +53,8 @@ func TestRemoteNode_AppliesStartState(t *testing.T) {
 			must(t, err)
 			return doc
 		}}
-		host := remoted.New(remoted.Options{Log: slog.New(slog.DiscardHandler), Runner: &agents, Secure: psktls.ByKey(n.root.PacemakerAuthkey()).Server, StartState: state})
+		host := remoted.New(remoted.Options{Log: slog.New(slog.DiscardHandler), Runner: &agents,
+			Secure: psktls.ByKey(n.root.PacemakerAuthkey()).Server, StartState: state})
 		ctx, end := context.WithCancel(context.Background())
 		var running sync.WaitGroup
 		running.Go(func() { _ = host.Run(ctx, l) })

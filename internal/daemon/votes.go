@@ -62,7 +62,8 @@ func (d *Daemon) switchDevice(do string) error {
 	configured := i != nil && i.config.active.cfg.Device != nil
 	switch {
 	case do == "start" && i != nil && !configured:
-		return &api.Error{Code: api.CodeInvalid, Message: cmp.Or(i.config.active.cfg.DeviceError, "corosync.conf has no quorum device; add one with 'pcs quorum device add'")}
+		return &api.Error{Code: api.CodeInvalid, Message: cmp.Or(i.config.active.cfg.DeviceError,
+			"corosync.conf has no quorum device; add one with 'pcs quorum device add'")}
 	case do == "start":
 		return d.setDeviceStopped(false)
 	case do == "stop":

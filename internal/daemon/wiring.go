@@ -111,8 +111,9 @@ func (i *instance) addSelfFencing(d *Daemon) {
 
 // addWarnings creates the component that exchanges warnings with the other nodes.
 func (i *instance) addWarnings(host *management.Warnings) {
-	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log, NodeID: i.node.id, Cluster: i.cluster,
-		View: i.views.of, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings, Timeouts: i.fencing.watchdog.TimeoutWarnings})
+	i.reporting.warnings = warnings.New(warnings.Options{Root: i.node.root, Log: i.log, NodeID: i.node.id,
+		Cluster: i.cluster, View: i.views.of, Host: host.List, Devices: i.fencing.watchdog.DeviceWarnings,
+		Timeouts: i.fencing.watchdog.TimeoutWarnings})
 }
 
 // addServices creates the components that build on the cluster and the executor. It also takes over the daemon's
@@ -123,25 +124,27 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any]) {
 	changeAttribute := attributeChanger(i.cluster, n.name)
 	i.attributes.service = attrd.New(ctx, attrd.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
 		Cluster: i.cluster, View: i.views.of})
-	i.attributes.promotion = promotion.New(promotion.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
-		Cluster: i.cluster, Change: changeAttribute,
+	i.attributes.promotion = promotion.New(promotion.Options{Root: n.root, Log: i.log, NodeID: n.inCIB().ID,
+		NodeName: n.name, Cluster: i.cluster, Change: changeAttribute,
 		MembershipID: func() string { return i.views.of(i.cluster.CachedState()).MembershipID() }})
-	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name, Cluster: i.cluster,
-		Scores: i.attributes.promotion, Change: changeAttribute, Active: r.guard.activeManaged, Resubmit: r.executor.Resubmit, Group: group})
+	r.evacuator = evacuation.New(ctx, evacuation.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
+		Cluster: i.cluster, Scores: i.attributes.promotion, Change: changeAttribute, Active: r.guard.activeManaged,
+		Resubmit: r.executor.Resubmit, Group: group})
 	r.guard.cluster, r.guard.executor, r.guard.evacuator = i.cluster, r.executor, r.evacuator
 	r.refresher = refresh.New(refresh.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster})
 	r.virtualIPs = virtualip.New(virtualip.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Runner: r.runner,
 		Monitor: r.executor.RunMonitorsNow, Evacuated: r.evacuator.Evacuated, Refresh: r.refresher.Refresh})
-	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name, Cluster: i.cluster,
-		Fencer: i.fencing.service, Devices: i.fencing.service.Devices})
+	i.fencing.requests = request.New(ctx, request.Options{Log: n.logAs(logging.Fenced), NodeName: n.name,
+		Cluster: i.cluster, Fencer: i.fencing.service, Devices: i.fencing.service.Devices})
 	i.reporting.recorder = recorder.New(ctx, recorder.Options{Root: n.root, Log: i.log, NodeID: n.id, NodeName: n.name,
 		UUID: n.uuid, Limit: d.opts.History, Cluster: i.cluster, Inbox: events, Group: group})
 	i.reporting.alerts = dispatch.New(ctx, dispatch.Options{Root: n.root, Log: n.logAs(logging.Execd), NodeName: n.name,
 		Cluster: i.cluster, Cause: i.reporting.recorder.Cause})
 	i.remote.proxy = proxyserver.New(proxyserver.Options{NodeName: n.name, Cluster: i.cluster, Router: i.remote.router,
 		Attributes: i.attributes.service, Group: group})
-	i.ipcServer = ipcserver.New(ctx, ipcserver.Options{Root: n.root, Log: n.logAs(logging.Corosync), NodeID: n.id, NodeName: n.name,
-		Config: i.config.file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn, Inherited: d.ipcSessions})
+	i.ipcServer = ipcserver.New(ctx, ipcserver.Options{Root: n.root, Log: n.logAs(logging.Corosync), NodeID: n.id,
+		NodeName: n.name, Config: i.config.file, Cluster: i.cluster, Execute: d.executeForClient, Warn: i.warn,
+		Inherited: d.ipcSessions})
 	d.ipcSessions = nil
 	i.reboots = rebootd.New(ctx, rebootd.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Host: d.rebootHost,
 		WaitIdle: func(ctx context.Context) error { return i.control.dc.WaitIdle(ctx) },
@@ -165,24 +168,26 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 	c.driver = driver.New(driver.Options{Log: n.logAs(logging.Controld), NodeID: n.id, Cluster: i.cluster,
 		Fencer: i.fencing.service, Recorder: i.reporting.recorder, Inputs: c.inputs,
 		Accept: func(from uint32, command ophistory.Command) bool { return c.receiver.Accept(from, command) },
-		Controller: controller.Config{UUID: n.uuid, Version: version.DC, FeatureSet: version.Features, ClusterName: n.clusterName,
-			HaveWatchdog: i.fencing.watchdog.Enabled(), Processors: runtime.NumCPU(), Resumed: resumed,
-			LastRecord: fence.LastHash(i.fencing.service.Records()), EarlierWatchdogs: i.fencing.service.Watchdogs()}})
+		Controller: controller.Config{UUID: n.uuid, Version: version.DC, FeatureSet: version.Features,
+			ClusterName: n.clusterName, HaveWatchdog: i.fencing.watchdog.Enabled(), Processors: runtime.NumCPU(),
+			Resumed: resumed, LastRecord: fence.LastHash(i.fencing.service.Records()),
+			EarlierWatchdogs: i.fencing.service.Watchdogs()}})
 	i.fencing.node.driver = c.driver
-	c.dc = driver.NewLink(ctx, driver.LinkOptions{Log: i.log, NodeID: n.id, Cluster: i.cluster, Driver: c.driver, Group: group})
+	c.dc = driver.NewLink(ctx, driver.LinkOptions{Log: i.log, NodeID: n.id, Cluster: i.cluster, Driver: c.driver,
+		Group: group})
 	c.capacity = driver.NewCapacityReporter(i.cluster, c.dc, actionLimit)
 
 	accepted := &operations.Accepted{}
 	outputs := failureoutput.New(failureoutput.Options{Log: i.log, Node: n.inCIB(), UUID: n.uuid, Cluster: i.cluster,
 		Journal: r.runner, Metadata: r.metadata})
-	c.results = operations.NewResultWriter(operations.ResultOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid, Cluster: i.cluster,
-		DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState, Outputs: outputs, Group: group,
-		Overloaded: runner.Overloaded, Alert: i.reporting.alerts.OperationCompleted,
+	c.results = operations.NewResultWriter(operations.ResultOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
+		Cluster: i.cluster, DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState,
+		Outputs: outputs, Group: group, Overloaded: runner.Overloaded, Alert: i.reporting.alerts.OperationCompleted,
 		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted})
-	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid, Cluster: i.cluster,
-		Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results})
-	c.receiver = operations.NewReceiver(ctx, operations.ReceiverOptions{Log: i.log, Cluster: i.cluster, Accepted: accepted,
-		Starter: c.starter, Results: c.results, Release: r.evacuator.Release, Group: group})
+	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
+		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results})
+	c.receiver = operations.NewReceiver(ctx, operations.ReceiverOptions{Log: i.log, Cluster: i.cluster,
+		Accepted: accepted, Starter: c.starter, Results: c.results, Release: r.evacuator.Release, Group: group})
 }
 
 // newViewWatcher creates the component that acts on membership changes.

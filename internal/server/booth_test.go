@@ -29,8 +29,10 @@ func TestBooth_SavesAndReturnsFiles(t *testing.T) {
 	n.want("POST", "/remote/booth_get_config", url.Values{"name": {"other"}}, 400, "Config doesn't exist")
 
 	const files = `[{"name":"other.conf","data":"site = 10.0.0.1\n","is_authfile":false},{"name":"booth.key","data":"bmV3","is_authfile":true},{"name":"x/y.conf","data":""}]`
-	n.want("POST", "/remote/booth_save_files", data(files), 200, `{"existing":["booth.key"],"failed":{"x/y.conf":"Invalid input data format"},"saved":["other.conf"]}`)
-	n.want("POST", "/remote/booth_save_files", data(files, "rewrite_existing"), 200, `{"existing":["other.conf","booth.key"],"failed":{"x/y.conf":"Invalid input data format"},"saved":[]}`)
+	n.want("POST", "/remote/booth_save_files", data(files), 200,
+		`{"existing":["booth.key"],"failed":{"x/y.conf":"Invalid input data format"},"saved":["other.conf"]}`)
+	n.want("POST", "/remote/booth_save_files", data(files, "rewrite_existing"), 200,
+		`{"existing":["other.conf","booth.key"],"failed":{"x/y.conf":"Invalid input data format"},"saved":[]}`)
 	for name, want := range map[string]string{"other.conf": "site = 10.0.0.1\n", "booth.key": "new"} {
 		file := filepath.Join(n.root.BoothDir(), name)
 		if text, err := os.ReadFile(file); err != nil || string(text) != want {

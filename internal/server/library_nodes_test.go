@@ -140,7 +140,8 @@ func TestAPIv2_SetsUpClusterAndChangesNodes(t *testing.T) {
 	if k := run("cluster.remove_nodes", `{"node_list":["node9"]}`); k.Finish != "FAIL" || !k.has("NODE_NOT_FOUND") || len(members()) != 3 {
 		t.Errorf("remove_nodes with an unknown node = %+v, want NODE_NOT_FOUND and no change", k)
 	}
-	if k := run("cluster.remove_nodes", `{"node_list":["node3"],"force_flags":["FORCE"]}`); k.Finish != "SUCCESS" || !slices.Equal(members(), []string{"node1", "node2"}) {
+	if k := run("cluster.remove_nodes", `{"node_list":["node3"],"force_flags":["FORCE"]}`); k.Finish != "SUCCESS" ||
+		!slices.Equal(members(), []string{"node1", "node2"}) {
 		t.Errorf("after remove_nodes: members %v, task %+v, want success with node1 and node2", members(), k)
 	}
 }

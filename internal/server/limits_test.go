@@ -78,7 +78,8 @@ func TestLimits_MatchDocumentation(t *testing.T) {
 		"| 64 KiB | status 431": core.HeaderLimit == 64<<10, "67,108,864": cib.MaxSize == 67108864, "131,072 bytes": cib.MaxString == 131072,
 		"16 changes; 8 additional commands":                             library.MaxChanges == 16 && library.MaxRecovery == 8,
 		"8 plans and queries from users with write permission; 4 plans": library.MaxWriterQueries == 8 && library.MaxReaderQueries == 4,
-		"| 256 | status 503":                                            library.MaxTasks == 256, "| 8 per login session or token user, 32 in total": rest.MaxStreamsPerSession == 8 && rest.MaxStreams == 32,
+		"| 256 | status 503":                                            library.MaxTasks == 256,
+		"| 8 per login session or token user, 32 in total":              rest.MaxStreamsPerSession == 8 && rest.MaxStreams == 32,
 	} {
 		if !figure || !strings.Contains(string(page), what) {
 			t.Errorf("docs/limits.md and the code differ: %s", what)

@@ -100,7 +100,8 @@ func TestPcsWebUI_ManageCommands(t *testing.T) {
 		t.Errorf("known hosts on node2 = %+v, %v, want a token for node2", known, err)
 	}
 	n.want("POST", "/manage/send-known-hosts-to-node", url.Values{"target_node": {"node9"}}, 400, "This node has no token for 'node9'. Run 'pcs host auth node9'")
-	if code, body := n.request("POST", "/manage/api/v1/cluster-setup", url.Values{"target_node": {"node1"}, "setup_data": {`{"nodes":[]}`}}, n.token); code != 200 ||
+	if code, body := n.request("POST", "/manage/api/v1/cluster-setup", url.Values{"target_node": {"node1"},
+		"setup_data": {`{"nodes":[]}`}}, n.token); code != 200 ||
 		!strings.HasPrefix(body, `{"status":"error","status_msg":null,"report_list":[{`) {
 		t.Errorf("cluster-setup without nodes = %d %s, want 200 and an error report", code, body)
 	}
@@ -112,7 +113,8 @@ func TestPcsWebUI_ManageCommands(t *testing.T) {
 	n.want("POST", "/manage/remember-cluster", url.Values{"cluster_name": {"c"}, "nodes[]": {"node1"}}, 200, "")
 	n.want("GET", "/manage/can-add-cluster-or-nodes?cluster=new&node_names[]=node1", nil, 400,
 		"This node is already in cluster 'c', and the web UI manages only that cluster. Use the web UI on a node that is not in a cluster")
-	n.want("POST", "/manage/removecluster", formOf("clusterid-c", "true"), 400, "The cluster cannot be removed from the list, because the web UI always shows its own node's cluster")
+	n.want("POST", "/manage/removecluster", formOf("clusterid-c", "true"), 400,
+		"The cluster cannot be removed from the list, because the web UI always shows its own node's cluster")
 
 	n.token = n.login("amy") // has the write permission, but not full
 	for _, path := range []string{"auth_gui_against_nodes", "send-known-hosts-to-node", "api/v1/cluster-setup", "remember-cluster"} {

@@ -18,7 +18,9 @@ import (
 // hacluster.
 func (n *node) joinCluster() {
 	n.t.Helper()
-	write(n.t, n.root.CorosyncConf(), "totem {\ncluster_name: c\n}\nnodelist {\nnode {\nname: node1\nring0_addr: a\nnodeid: 1\n}\nnode {\nname: node2\nring0_addr: b\nnodeid: 2\n}\n}\n")
+	write(n.t, n.root.CorosyncConf(),
+		"totem {\ncluster_name: c\n}\nnodelist {\nnode {\nname: node1\nring0_addr: a\nnodeid: 1\n}\nnode {\nname: "+
+			"node2\nring0_addr: b\nnodeid: 2\n}\n}\n")
 	doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9"><configuration><crm_config><cluster_property_set id="o">
 <nvpair id="n" name="no-quorum-policy" value="stop"/></cluster_property_set></crm_config><nodes><node id="1" uname="node1"/></nodes>
 <resources><primitive id="db" class="ocf" provider="heartbeat" type="pgsql"/></resources><constraints/></configuration><status/></cib>`))
@@ -63,7 +65,8 @@ func TestPcsWebUI_ClusterStatus(t *testing.T) {
 		!strings.Contains(body, `"no-quorum-policy":{"name":"no-quorum-policy"`) {
 		t.Errorf("property definitions = %d %.200s, want 200 and no-quorum-policy", code, body)
 	}
-	if code, body := n.raw("POST", "/managec/c/api/v1/resource-disable", strings.NewReader(`{"resource_or_tag_ids":["db"]}`), "application/json", n.token); code != 200 ||
+	if code, body := n.raw("POST", "/managec/c/api/v1/resource-disable",
+		strings.NewReader(`{"resource_or_tag_ids":["db"]}`), "application/json", n.token); code != 200 ||
 		!strings.HasPrefix(body, `{"status":"success"`) || n.program.lastLine() != "-- resource disable db" {
 		t.Errorf("resource-disable = %d %s and ran %v, want db to be disabled", code, body, n.program.last())
 	}
@@ -95,7 +98,8 @@ func TestPcsWebUI_Forms(t *testing.T) {
 		{"set_node_utilization", "node=node1&name=cpu&value=2", "-- node utilization node1 cpu=2"},
 		{"set_resource_utilization", "resource_id=db&name=cpu&value=2", "-- resource utilization db cpu=2"},
 		{"add_constraint_remote", "c_type=loc&res_id=regexp%25d.*&node_id=node1&score=-INFINITY", "-- constraint location regexp%d.* prefers node1=-INFINITY"},
-		{"add_constraint_remote", "c_type=col&res_id=db&target_res_id=ip&score=&colocation_type=&force=true", "--force -- constraint colocation add db with ip score=INFINITY"},
+		{"add_constraint_remote", "c_type=col&res_id=db&target_res_id=ip&score=&colocation_type=&force=true",
+			"--force -- constraint colocation add db with ip score=INFINITY"},
 		{"add_constraint_remote", "c_type=ord&res_id=db&res_action=promote&target_res_id=ip&target_action=start&score=&order=after", "-- constraint order promote db then start ip"},
 		{"add_constraint_remote", "c_type=ord&res_id=db&target_res_id=ip&score=5&order=before", "-- constraint order ip then db score=5"},
 		{"add_constraint_rule_remote", "c_type=loc&res_id=db&rule=%23uname+eq+node1&score=5", "-- constraint location db rule score=5 #uname eq node1"},
@@ -125,7 +129,8 @@ func TestPcsWebUI_Forms(t *testing.T) {
 	}
 	for _, name := range []string{"update_resource", "remove_resource", "resource_cleanup", "add_constraint_remote", "resource_change_group"} {
 		n.program.runs = nil
-		if code, body := n.request("POST", "/managec/c/"+name, url.Values{}, n.token); code != 400 || !strings.HasSuffix(body, "' is missing") || len(n.program.runs) > 0 {
+		if code, body := n.request("POST", "/managec/c/"+name, url.Values{}, n.token); code != 400 ||
+			!strings.HasSuffix(body, "' is missing") || len(n.program.runs) > 0 {
 			t.Errorf("%s without parameters = %d %s and ran %v, want 400 and nothing run", name, code, body, n.program.runs)
 		}
 	}
@@ -152,7 +157,8 @@ func TestPcsWebUI_FilesAndLogin(t *testing.T) {
 	write(t, n.root.Join("/usr/share/pcsd/public/ui/index.html"), "the page")
 	write(t, n.root.Join("/usr/share/pcsd/public/ui/static/js/main.js"), "its script")
 	write(t, n.root.Join("/usr/share/pcsd/public/secret"), "beside it")
-	for path, want := range map[string]string{"/ui/": "the page", "/ui/cluster/c/resources": "the page", "/ui/static/js/main.js": "its script", "/ui/static": "the page"} {
+	for path, want := range map[string]string{"/ui/": "the page", "/ui/cluster/c/resources": "the page",
+		"/ui/static/js/main.js": "its script", "/ui/static": "the page"} {
 		if code, body := b.fetch("GET", path, ""); code != 200 || body != want {
 			t.Errorf("GET %s = %d %q, want 200 %q", path, code, body, want)
 		}
@@ -207,10 +213,12 @@ func TestPcsWebUI_Agents(t *testing.T) {
 		return resp
 	}
 	const bare = `{"actions":[],"default_actions":[],"longdesc":null,"name":"%s","parameters":[],"provider":%s,"shortdesc":null,"standard":"%s","type":"%s"}`
-	if got := post("resource-agent-list-agents", `{"describe":false,"search":"own"}`); !strings.Contains(got, `"data":[`+fmt.Sprintf(bare, "ocf:own:fake", `"own"`, "ocf", "fake")+`]`) {
+	if got := post("resource-agent-list-agents", `{"describe":false,"search":"own"}`); !strings.Contains(got,
+		`"data":[`+fmt.Sprintf(bare, "ocf:own:fake", `"own"`, "ocf", "fake")+`]`) {
 		t.Errorf("resource agents = %s, want ocf:own:fake without metadata", got)
 	}
-	if got := post("stonith-agent-list-agents", `{"describe":false}`); !strings.Contains(got, fmt.Sprintf(bare, "stonith:fence_fake", "null", "stonith", "fence_fake")) {
+	if got := post("stonith-agent-list-agents", `{"describe":false}`); !strings.Contains(got,
+		fmt.Sprintf(bare, "stonith:fence_fake", "null", "stonith", "fence_fake")) {
 		t.Errorf("fence agents = %s, want fence_fake without metadata", got)
 	}
 	for command, name := range map[string]string{"resource-agent-describe-agent": "ocf:own:fake", "stonith-agent-describe-agent": "fence_fake"} {

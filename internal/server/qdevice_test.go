@@ -70,7 +70,8 @@ func TestQdevice_ImportsNodeCertificate(t *testing.T) {
 	if node.Initialized() {
 		t.Error("the certificate store still exists after destroy")
 	}
-	if imported := n.v2("qdevice.client_net_import_certificate", fmt.Sprintf(`{"certificate":%q}`, text(file))); imported.Finish != library.Success || !node.Ready() {
+	if imported := n.v2("qdevice.client_net_import_certificate", fmt.Sprintf(`{"certificate":%q}`,
+		text(file))); imported.Finish != library.Success || !node.Ready() {
 		t.Errorf("import through API v2 = %+v, want success and a ready node", imported)
 	}
 	for command, want := range map[string]string{"enable": "corosync is not enabled, skipping", "start": "corosync is not running, skipping",

@@ -18,7 +18,8 @@ import (
 func TestQnetd_SignsClusterCertificates(t *testing.T) {
 	n := start(t, nil)
 	token := n.login("hacluster")
-	if code, text := n.request("GET", "/remote/qdevice_net_get_ca_certificate", nil, token); code != 400 || !strings.Contains(text, "pcs qdevice setup model net") {
+	if code, text := n.request("GET", "/remote/qdevice_net_get_ca_certificate", nil, token); code != 400 ||
+		!strings.Contains(text, "pcs qdevice setup model net") {
 		t.Errorf("CA request before qnetd is set up = %d %s, want 400 and the setup command", code, text)
 	}
 	if err := certs.Store(n.root.QnetdStore()).Create(time.Now()); err != nil {
@@ -50,7 +51,8 @@ func TestQnetd_SignsClusterCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := cert.Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil || cert.Subject.CommonName != "hacl" {
+	if _, err := cert.Verify(x509.VerifyOptions{Roots: pool,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil || cert.Subject.CommonName != "hacl" {
 		t.Errorf("certificate for %v: Verify = %v, want a valid certificate for hacl", cert.Subject, err)
 	}
 	for want, form := range map[string]url.Values{

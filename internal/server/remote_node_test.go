@@ -102,7 +102,8 @@ func TestConfigRestore_RefusedOnRunningRemoteNode(t *testing.T) {
 	n := start(t, nil)
 	n.token = n.login("hacluster")
 	n.remote.service.Running = true
-	if code, text := n.request("POST", "/remote/config_restore", formOf("tarball", "x"), n.token); code != 400 || !strings.Contains(text, "Cluster is currently running") {
+	if code, text := n.request("POST", "/remote/config_restore", formOf("tarball", "x"), n.token); code != 400 ||
+		!strings.Contains(text, "Cluster is currently running") {
 		t.Errorf("config_restore = %d %s, want 400 because the cluster is running", code, text)
 	}
 }

@@ -24,7 +24,8 @@ func TestPlan_PreviewsCommand(t *testing.T) {
 	const request = `{"command":"resource.disable","params":{"resource_or_tag_ids":["web"]},"force":["--force"]}`
 	code, text := n.postJSON(api.PathPlan, request, n.token)
 	var plan api.Plan
-	if err := json.Unmarshal([]byte(text), &plan); err != nil || code != http.StatusOK || plan.Version != "0.5" || plan.Diff[0] != "+ x" || len(plan.Warnings) != 1 {
+	if err := json.Unmarshal([]byte(text), &plan); err != nil || code != http.StatusOK || plan.Version != "0.5" ||
+		plan.Diff[0] != "+ x" || len(plan.Warnings) != 1 {
 		t.Errorf("plan = %d %s, want 200 and the worker's plan", code, text)
 	}
 	if run := n.program.last(); !n.program.lastJob().Preview || n.program.lastLine() != "-- resource disable web" || run.User.Name != "hacluster" {
@@ -68,7 +69,8 @@ func TestDo_RunsCommand(t *testing.T) {
 	n.program.runs = nil
 	n.cluster.doc = n.cluster.doc.Copy()
 	n.cluster.doc.SetVersion(cib.Version{Epoch: 6})
-	if code, text := n.postJSON(api.PathDo, request, n.token); code != http.StatusConflict || !strings.Contains(text, "expected version 0.5, found 0.6") || len(n.program.runs) > 0 {
+	if code, text := n.postJSON(api.PathDo, request, n.token); code != http.StatusConflict ||
+		!strings.Contains(text, "expected version 0.5, found 0.6") || len(n.program.runs) > 0 {
 		t.Errorf("do with an outdated version = %d %s, want 409 and nothing run", code, text)
 	}
 }
@@ -96,7 +98,8 @@ func TestDo_ChecksPermissionsAndACLs(t *testing.T) {
 		t.Errorf("undo by an ACL-restricted user = %s, want a failure", text)
 	}
 	code, text := n.postJSON(api.PathWhatIf, `{"lost":"n1"}`, tokens["read"])
-	if code != 200 || strings.Contains(text, "hidden") || !strings.Contains(text, "ip would move from n1 to n2") && !strings.Contains(text, "ip would start on n2") {
+	if code != 200 || strings.Contains(text, "hidden") || !strings.Contains(text, "ip would move from n1 to n2") &&
+		!strings.Contains(text, "ip would start on n2") {
 		t.Errorf("whatif by an ACL-restricted user = %d %s, want a plan for ip without hidden", code, text)
 	}
 	if code, text := n.postJSON(api.PathWhatIf, `{"lost":"n9"}`, n.token); code != http.StatusNotFound {

@@ -40,11 +40,13 @@ func TestGetConfig_DescribesConfiguration(t *testing.T) {
 	resource := func(id string) api.ConfigResource {
 		return c.Resources[slices.IndexFunc(c.Resources, func(r api.ConfigResource) bool { return r.ID == id })]
 	}
-	if web := resource("web"); c.Version != "1.5" || web.Agent != "ocf:heartbeat:apache" || web.Parent != "c" || web.Operations[0].Options[0] != (api.ConfigValue{Name: "interval", Value: "10s"}) ||
+	if web := resource("web"); c.Version != "1.5" || web.Agent != "ocf:heartbeat:apache" || web.Parent != "c" ||
+		web.Operations[0].Options[0] != (api.ConfigValue{Name: "interval", Value: "10s"}) ||
 		web.Utilization[0].Value != "2" || resource("c").Kind != "clone" || resource("c").Meta[0].Value != "2" {
 		t.Errorf("config = %+v, want version 1.5 and clone c of web with its template resolved", c)
 	}
-	if bmc := resource("bmc"); !bmc.Fences || !slices.Equal(bmc.Targets, []string{"n1"}) || !slices.Contains(bmc.Parameters, api.ConfigValue{Name: "password", Secret: true}) {
+	if bmc := resource("bmc"); !bmc.Fences || !slices.Equal(bmc.Targets, []string{"n1"}) ||
+		!slices.Contains(bmc.Parameters, api.ConfigValue{Name: "password", Secret: true}) {
 		t.Errorf("bmc = %+v, want a fence device for n1 with a secret password", bmc)
 	}
 	if c.Nodes[0].Attributes[0].Name != "rack" || c.Levels[0].Devices[0] != "bmc" || len(c.Tags["mine"]) != 2 || c.Properties[0].Name != "stonith-enabled" {
@@ -79,14 +81,17 @@ func TestGetConfig_AppliesACLs(t *testing.T) {
 func TestGetAgents_ListsAndDescribes(t *testing.T) {
 	n := startSampleNode(t, false)
 	path := n.root.Join("/usr/lib/ocf/resource.d/own/fake")
-	write(t, path, strings.Replace(fakeAgent, "</parameters>", `<parameter name="db_password"><content type="string" default="changeme"/></parameter></parameters>`, 1))
+	write(t, path, strings.Replace(fakeAgent, "</parameters>",
+		`<parameter name="db_password"><content type="string" default="changeme"/></parameter></parameters>`, 1))
 	if err := os.Chmod(path, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if names := getJSON[[]string](n, api.PathAgents, n.token); !slices.Contains(names, "ocf:own:fake") || slices.ContainsFunc(names, func(s string) bool { return strings.HasPrefix(s, "stonith:") }) {
+	if names := getJSON[[]string](n, api.PathAgents, n.token); !slices.Contains(names, "ocf:own:fake") ||
+		slices.ContainsFunc(names, func(s string) bool { return strings.HasPrefix(s, "stonith:") }) {
 		t.Errorf("resource agents = %q, want ocf:own:fake and no fence agents", names)
 	}
-	if names := getJSON[[]string](n, api.PathAgents+"?stonith=1", n.token); slices.ContainsFunc(names, func(s string) bool { return !strings.HasPrefix(s, "stonith:") }) {
+	if names := getJSON[[]string](n, api.PathAgents+"?stonith=1", n.token); slices.ContainsFunc(names,
+		func(s string) bool { return !strings.HasPrefix(s, "stonith:") }) {
 		t.Errorf("fence agents = %q, want only stonith agents", names)
 	}
 	a := getJSON[api.Agent](n, "/api/gpcs/v1/agents/ocf%3Aown%3Afake", n.token)

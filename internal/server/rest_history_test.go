@@ -50,7 +50,8 @@ func TestHistory_QueriesAndDetails(t *testing.T) {
 	n := startSampleNode(t, false)
 	n.recordHistory()
 	changes := getJSON[api.HistoryResponse](n, api.PathHistory+"?since=1h&user=&kind=change", n.token)
-	if len(changes.Groups) != 2 || changes.Groups[0].Command != "pcs resource update ip nic=eth1" || changes.Groups[0].User != "amy" || changes.Groups[0].Reason != "because" ||
+	if len(changes.Groups) != 2 || changes.Groups[0].Command != "pcs resource update ip nic=eth1" ||
+		changes.Groups[0].User != "amy" || changes.Groups[0].Reason != "because" ||
 		!changes.Groups[0].Undoable || strings.Join(changes.Groups[0].Resources, " ") != "ip" || len(changes.Groups[0].Events) == 0 {
 		t.Errorf("history = %+v, want two changes, the first being amy's undoable update of ip", changes)
 	}
@@ -60,7 +61,8 @@ func TestHistory_QueriesAndDetails(t *testing.T) {
 	if cut := getJSON[api.HistoryResponse](n, api.PathHistory+"?limit=1", n.token); len(cut.Groups) != 1 || len(cut.Gaps) != len(changes.Gaps)+1 {
 		t.Errorf("limit=1 returned %d groups and %d gaps, want 1 and %d", len(cut.Groups), len(cut.Gaps), len(changes.Gaps)+1)
 	}
-	if last := getJSON[api.HistoryResponse](n, api.PathHistory+"?last=1&kind=change", n.token); len(last.Groups) != 1 || last.Groups[0].ID != changes.Groups[1].ID {
+	if last := getJSON[api.HistoryResponse](n, api.PathHistory+"?last=1&kind=change", n.token); len(last.Groups) != 1 ||
+		last.Groups[0].ID != changes.Groups[1].ID {
 		t.Errorf("last=1 returned %+v, want only the newest change", last)
 	}
 	m := getJSON[api.EventDetail](n, "/api/gpcs/v1/history/c4?config=1", n.token)
@@ -72,7 +74,8 @@ func TestHistory_QueriesAndDetails(t *testing.T) {
 		t.Errorf("blame of ip = %+v, want at least one option", list)
 	}
 	why := getJSON[api.Why](n, "/api/gpcs/v1/why/w%65b", n.token)
-	if why.Chain.Resource != "web" || why.Chain.State != "is stopped" || len(why.Chain.Causes) != 2 || why.Chain.Causes[0].Undo != "correct the cause, then run: pcs resource cleanup web" || len(why.Lines) < 3 {
+	if why.Chain.Resource != "web" || why.Chain.State != "is stopped" || len(why.Chain.Causes) != 2 ||
+		why.Chain.Causes[0].Undo != "correct the cause, then run: pcs resource cleanup web" || len(why.Lines) < 3 {
 		t.Errorf("why web = %+v, want a stopped resource with two causes", why)
 	}
 	if then := getJSON[api.Why](n, "/api/gpcs/v1/why/web?at=c4", n.token); then.Chain.State != "is stopped" {
@@ -124,7 +127,8 @@ func TestHistory_HidesSecretsAndDeniedResources(t *testing.T) {
 	n := startSampleNode(t, true)
 	n.recordHistory()
 	amy := n.login("amy")
-	for _, path := range []string{api.PathHistory, api.PathHistory + "?resource=hidden", "/api/gpcs/v1/history/c4?config=1", "/api/gpcs/v1/history/c5?config=1", "/api/gpcs/v1/history/t1.1.2",
+	for _, path := range []string{api.PathHistory, api.PathHistory + "?resource=hidden",
+		"/api/gpcs/v1/history/c4?config=1", "/api/gpcs/v1/history/c5?config=1", "/api/gpcs/v1/history/t1.1.2",
 		api.PathBlame, api.PathBlame + "?id=hidden", "/api/gpcs/v1/why/ip?at=c5", "/api/gpcs/v1/why/hidden?at=c4"} {
 		if _, text := n.request("GET", path, nil, n.token); strings.Contains(text, "hunter2") || !strings.Contains(text, "{") {
 			t.Errorf("GET %s by hacluster = %s, want JSON without the password", path, text)

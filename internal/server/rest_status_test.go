@@ -86,7 +86,8 @@ func TestGetStatus_GridAndProblems(t *testing.T) {
 	for _, p := range g.Problems {
 		texts += p.Text + " => " + strings.Join(p.Fix, "; ") + "\n"
 	}
-	if !strings.Contains(texts, "web is stopped: on n1, its start failed") || !strings.Contains(texts, "then run: pcs resource cleanup web") || !strings.Contains(texts, "the disk is full") {
+	if !strings.Contains(texts, "web is stopped: on n1, its start failed") ||
+		!strings.Contains(texts, "then run: pcs resource cleanup web") || !strings.Contains(texts, "the disk is full") {
 		t.Errorf("problems lack the failure of web, its fix or the warning:\n%s", texts)
 	}
 	view, err := status.New(n.cluster.doc, time.Now())

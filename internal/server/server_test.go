@@ -248,7 +248,8 @@ func TestServe_RejectsTLS12(t *testing.T) {
 
 func TestRemoveClusterFiles_KeepsKnownHosts(t *testing.T) {
 	root := paths.Root(t.TempDir())
-	for _, f := range []string{root.CorosyncConf(), root.CorosyncConf() + ".bak", root.CorosyncAuthkey(), root.CIB(), root.CIB() + ".sig", filepath.Join(root.CIBDir(), "cib-1.raw")} {
+	for _, f := range []string{root.CorosyncConf(), root.CorosyncConf() + ".bak", root.CorosyncAuthkey(), root.CIB(),
+		root.CIB() + ".sig", filepath.Join(root.CIBDir(), "cib-1.raw")} {
 		write(t, f, "x")
 	}
 	write(t, root.KnownHosts(), "kept")

@@ -92,7 +92,8 @@ func TestSession_LimitedToWebUIRoutesAndOrigin(t *testing.T) {
 			continue // the request is not cross-origin, and non-browser clients may log in
 		}
 		other := n.browser()
-		if code, body := other.fetch("POST", api.PathSession, `{"user":"amy","password":"Secret.123"}`, headers...); code != http.StatusUnauthorized || other.cookie != nil {
+		if code, body := other.fetch("POST", api.PathSession, `{"user":"amy","password":"Secret.123"}`,
+			headers...); code != http.StatusUnauthorized || other.cookie != nil {
 			t.Errorf("login from %s = %d %s, want 401 and no cookie", origin, code, body)
 		}
 	}
@@ -227,9 +228,13 @@ func TestSession_HidesSecretsAndDeniedResources(t *testing.T) {
 		await(t, frames, "retry")
 		at := time.Now().UnixMilli()
 		events.Add(
-			history.Record{ID: "t1.1.1", At: at, Kind: history.Action, Node: "n1", Text: "hidden started", Result: &history.Result{Resource: "hidden", Operation: "start", OK: true}},
-			history.Record{ID: "t1.2", At: at, Kind: history.Transition, Text: "start hidden", Decision: &history.Decision{Trigger: "hidden failed", Moves: []history.Move{{Resource: "hidden", Change: "start"}}}},
-			history.Record{ID: "c7.aaaa", At: at, Kind: history.Change, Text: "hidden changed", Edit: &history.Edit{User: "joe", Command: "pcs resource disable hidden"}},
+			history.Record{ID: "t1.1.1", At: at, Kind: history.Action, Node: "n1", Text: "hidden started",
+				Result: &history.Result{Resource: "hidden", Operation: "start", OK: true}},
+			history.Record{ID: "t1.2", At: at, Kind: history.Transition, Text: "start hidden",
+				Decision: &history.Decision{Trigger: "hidden failed",
+					Moves: []history.Move{{Resource: "hidden", Change: "start"}}}},
+			history.Record{ID: "c7.aaaa", At: at, Kind: history.Change, Text: "hidden changed",
+				Edit: &history.Edit{User: "joe", Command: "pcs resource disable hidden"}},
 			lostNode(9))
 		received := strings.Join(await(t, frames, "id: v9.1"), "\n")
 		if user == "hacluster" != strings.Contains(received, "hidden") || !strings.Contains(received, "c7.aaaa") {
@@ -285,11 +290,13 @@ func TestResponses_EscapeHostileText(t *testing.T) {
 			t.Errorf("injected event: %q", frame)
 		}
 	}
-	for _, path := range []string{api.PathSession, api.PathState, api.PathStatus, "/api/gpcs/v1/why/" + url.PathEscape(hostile), api.PathHistory + "?since=" + url.QueryEscape(hostile)} {
+	for _, path := range []string{api.PathSession, api.PathState, api.PathStatus,
+		"/api/gpcs/v1/why/" + url.PathEscape(hostile), api.PathHistory + "?since=" + url.QueryEscape(hostile)} {
 		resp := b.request("GET", path, "")
 		text, err := io.ReadAll(resp.Body)
 		resp.Body.Close()
-		if err != nil || !json.Valid(text) || strings.ContainsAny(string(text), "<\x1b\u2028") || !strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json") {
+		if err != nil || !json.Valid(text) || strings.ContainsAny(string(text), "<\x1b\u2028") ||
+			!strings.HasPrefix(resp.Header.Get("Content-Type"), "application/json") {
 			t.Errorf("GET %s = %s %q, %v, want JSON with markup and control characters escaped", path, resp.Header.Get("Content-Type"), text, err)
 		}
 	}

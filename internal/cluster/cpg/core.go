@@ -127,7 +127,8 @@ func (c *Core) Enter(v *membership.View) []Effect {
 }
 
 func (c *Core) report() []Effect {
-	r := &Report{From: c.self, Begun: c.begunBallot, Last: c.lastApplied, Retained: slices.Clone(c.retained), Groups: c.groupList(), LastByNode: maps.Clone(c.lastByNode)}
+	r := &Report{From: c.self, Begun: c.begunBallot, Last: c.lastApplied, Retained: slices.Clone(c.retained),
+		Groups: c.groupList(), LastByNode: maps.Clone(c.lastByNode)}
 	if c.ready != nil {
 		r.Ready = c.ready.View.Ballot
 	}

@@ -22,7 +22,8 @@ type Saved struct {
 
 // Save returns the state for Resume. The core must not be used afterwards.
 func (c *Core) Save() Saved {
-	return Saved{Began: c.begunView, Last: c.lastApplied, Retained: c.retained, Groups: c.groupList(), LastByNode: c.lastByNode, Ready: c.ready, Unordered: c.unordered, N: c.lastN}
+	return Saved{Began: c.begunView, Last: c.lastApplied, Retained: c.retained, Groups: c.groupList(),
+		LastByNode: c.lastByNode, Ready: c.ready, Unordered: c.unordered, N: c.lastN}
 }
 
 // Resume returns a core that continues from saved state, as a new incarnation of the same node.

@@ -312,7 +312,8 @@ func (w *world) run(steps int) error {
 	}
 	for _, n := range w.nodes {
 		if !n.core.Open() || n.core.Busy() {
-			return fmt.Errorf("node %d does not become idle: progress %d, reported %d, %d unordered entries", n.id, n.core.progress(), n.core.reportedProgress, len(n.core.unordered))
+			return fmt.Errorf("node %d does not become idle: progress %d, reported %d, %d unordered entries", n.id,
+				n.core.progress(), n.core.reportedProgress, len(n.core.unordered))
 		}
 		if is, first := n.currentRun().state(), w.nodes[0].currentRun().state(); is != first {
 			return fmt.Errorf("at the end node %d has the members %s, and node 1 %s", n.id, is, first)
@@ -376,7 +377,8 @@ func (w *world) compare() error {
 					return fmt.Errorf("in view %v, %v delivered %q but %v delivered %q", p.view, a.peer, p.delivered, b.peer, q.delivered)
 				}
 				if x+1 < len(a.views) && y+1 < len(b.views) && a.views[x+1].view == b.views[y+1].view && len(p.delivered) != len(q.delivered) {
-					return fmt.Errorf("%v and %v moved on together from view %v but delivered %d and %d entries in it", a.peer, b.peer, p.view, len(p.delivered), len(q.delivered))
+					return fmt.Errorf("%v and %v moved on together from view %v but delivered %d and %d entries in it",
+						a.peer, b.peer, p.view, len(p.delivered), len(q.delivered))
 				}
 			}
 		}

@@ -114,7 +114,8 @@ func readDevice(d *conf.Device, name string) (*cluster.Device, []string, error) 
 		return nil, nil, fmt.Errorf("model '%s' is not supported, only 'net' is; to use a qnetd server, run %s", d.Model, recreate)
 	}
 	var problems []string
-	general, netw, checks := deviceOptions{d.Options, "", &problems}, deviceOptions{d.ModelOpts, "", &problems}, deviceOptions{d.Heuristic, "heuristics ", &problems}
+	general, netw, checks := deviceOptions{d.Options, "", &problems}, deviceOptions{d.ModelOpts, "", &problems},
+		deviceOptions{d.Heuristic, "heuristics ", &problems}
 	algorithm, known := algorithms[d.ModelOpts["algorithm"]]
 	switch {
 	case !known:

@@ -115,7 +115,8 @@ func TestDeviceConfig_ReportsInvalidValues(t *testing.T) {
       exec_a: ping gateway
     }
   }`)
-	for _, want := range []string{"timeout is 'soon', expected", "port is '70000', expected 1 to 65535", "tls is 'maybe', expected off or on or required (using on)",
+	for _, want := range []string{"timeout is 'soon', expected", "port is '70000', expected 1 to 65535",
+		"tls is 'maybe', expected off or on or required (using on)",
 		"tie_breaker is 'first'", "connect_timeout is '5', expected 1000 to 120000 ms (using 8000)", "exec_a: command"} {
 		if cfg.Device == nil || !strings.Contains(cfg.DeviceError, want) {
 			t.Errorf("warning does not contain %q: %s", want, cfg.DeviceError)

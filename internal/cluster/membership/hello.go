@@ -93,7 +93,8 @@ func (c *Core) announceArrival(p *peer) {
 		return
 	}
 	c.broadcastHelloThrottled(c.bootstrapPause())
-	if c.bootstrapPause() > 0 && (c.ownPosition() < bootstrapCandidates || c.positionOf(p) < bootstrapCandidates) || c.bootstrapPause() == 0 && c.hellos.pending() {
+	if c.bootstrapPause() > 0 && (c.ownPosition() < bootstrapCandidates || c.positionOf(p) < bootstrapCandidates) ||
+		c.bootstrapPause() == 0 && c.hellos.pending() {
 		c.send(p.Peer, c.hello(), false)
 	}
 }

@@ -41,7 +41,8 @@ type envelope struct {
 }
 
 func newTestCluster(t *testing.T, d *datadriven.TestData) *testCluster {
-	s := &testCluster{t: t, cores: map[uint32]*Core{}, self: map[uint32]Peer{}, stamp: map[uint32]Stamp{}, features: map[uint32]Features{}, cut: map[[2]uint32]bool{},
+	s := &testCluster{t: t, cores: map[uint32]*Core{}, self: map[uint32]Peer{}, stamp: map[uint32]Stamp{},
+		features: map[uint32]Features{}, cut: map[[2]uint32]bool{},
 		savedMemory: map[uint32]quorum.Memory{}, dropKind: map[uint32]Kind{}}
 	n := 3
 	d.MaybeScanArgs(t, "nodes", &n)

@@ -23,7 +23,8 @@ func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
 		{name: "unreserved ballot", counter: 101, write: true, held: true},
 		{name: "view whose memory need not be persisted", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, write: true},
 		{name: "view that decides ties", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, level: membership.ToleranceLevel, write: true},
-		{name: "such a view with release 0.2", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, write: true, held: true, heldIfHung: true},
+		{name: "such a view with release 0.2", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}},
+			cfg: ties, write: true, held: true, heldIfHung: true},
 	} {
 		j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
 		_, write := j.request(tc.counter, &membership.View{Level: tc.level}, tc.entered, tc.cfg, 0)

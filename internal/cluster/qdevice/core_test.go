@@ -78,7 +78,8 @@ func describeMessage(m *wire.Message) string {
 	for _, o := range []struct {
 		key  wire.Key
 		name string
-	}{{wire.ListTypeKey, "list"}, {wire.Heartbeat, "interval"}, {wire.Silence, "silence"}, {wire.KeepActivePartition, "keep"}, {wire.HeuristicsKey, "heuristics"}, {wire.Quorate, "quorate"}} {
+	}{{wire.ListTypeKey, "list"}, {wire.Heartbeat, "interval"}, {wire.Silence, "silence"}, {wire.KeepActivePartition,
+		"keep"}, {wire.HeuristicsKey, "heuristics"}, {wire.Quorate, "quorate"}} {
 		if _, ok := m.Get(o.key); ok {
 			text += fmt.Sprintf(" %s=%d", o.name, m.Number(o.key))
 		}
@@ -192,7 +193,8 @@ func TestCore_MessageOrder(t *testing.T) {
 	}
 	st.sendVoteInfo(1, wire.ACK, 5, 1)
 	st.want("given the vote", "15:1")
-	if want := (membership.Device{Votes: true, Ring: membership.Ballot{Counter: 5, Node: 1}, Decides: true}); st.vote.For == 0 || (membership.Device{Votes: true, Ring: st.vote.Ring, Decides: true}) != want {
+	if want := (membership.Device{Votes: true, Ring: membership.Ballot{Counter: 5, Node: 1},
+		Decides: true}); st.vote.For == 0 || (membership.Device{Votes: true, Ring: st.vote.Ring, Decides: true}) != want {
 		t.Errorf("vote after ACK = %+v, want a valid vote for ring 5", st.vote)
 	}
 	st.tick(400 * ms1)
@@ -320,7 +322,9 @@ func TestCore_Warnings(t *testing.T) {
 		happens func(*fixture)
 		want    string
 	}{
-		"refused":  {func(st *fixture) { st.do(st.core.Dialed(st.now, st.conn, errors.New("connection refused"))) }, "quorum device arbiter:5403: connection refused; the cluster has quorum without the quorum device. Check that the qnetd server is running (pcs qdevice status net) and that this node can reach its port"},
+		"refused": {func(st *fixture) { st.do(st.core.Dialed(st.now, st.conn, errors.New("connection refused"))) },
+			"quorum device arbiter:5403: connection refused; the cluster has quorum without the quorum device. Check " +
+				"that the qnetd server is running (pcs qdevice status net) and that this node can reach its port"},
 		"no reply": {func(st *fixture) { st.tick(8 * s) }, "no response within 8s"},
 		"server without TLS": {func(st *fixture) {
 			st.core.cfg.TLS = wire.TLSRequired

@@ -50,7 +50,8 @@ func (c *Core) currentProblem(now time.Duration) problem {
 	switch {
 	case c.left:
 	case c.cfg.Algorithm == wire.Test:
-		return problem{cause: "algorithm 'test' would grant the vote to every partition", remedy: "Choose another algorithm: pcs quorum device update model algorithm=ffsplit"}
+		return problem{cause: "algorithm 'test' would grant the vote to every partition",
+			remedy: "Choose another algorithm: pcs quorum device update model algorithm=ffsplit"}
 	case c.lastFailure.cause != "":
 		return c.lastFailure
 	case c.phase != established || c.verdict == wire.ACK:

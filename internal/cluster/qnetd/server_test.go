@@ -197,7 +197,8 @@ func TestServer_VotesOverTLS(t *testing.T) {
 		t.Errorf("votes of the full cluster = %s, want ACKACK", got)
 	}
 	text, err := a.server.command(`list verbose cluster "hacl" `)
-	for _, want := range []string{"Cluster \"hacl\":\n    Algorithm:\t\tFifty-Fifty split\n    Tie-breaker:\tNode with lowest node ID\n    Node ID 1:\n        Client address:\t\t127.0.0.1:",
+	for _, want := range []string{"Cluster \"hacl\":\n    Algorithm:\t\tFifty-Fifty split\n    Tie-breaker:\tNode " +
+		"with lowest node ID\n    Node ID 1:\n        Client address:\t\t127.0.0.1:",
 		"\n        HB interval:\t\t8000ms\n        Configured node list:\t1, 2\n        Ring ID:\t\t1.7\n        Membership node list:\t1, 2\n" +
 			"        Heuristics:\t\tUndefined (membership: Undefined, regular: Undefined)\n        TLS active:\t\tYes (client certificate verified)\n" +
 			"        Vote:\t\t\tACK (ACK)\n    Node ID 2:\n"} {

@@ -33,7 +33,8 @@ type model struct {
 }
 
 func newModel(cfg Config, nodes int) *model {
-	m := &model{cfg: cfg, part: map[uint32]int{}, memory: map[uint32]Memory{}, voting: -1, quorate: map[uint32]bool{}, last: map[uint32][]uint32{}, late: map[uint32]string{}}
+	m := &model{cfg: cfg, part: map[uint32]int{}, memory: map[uint32]Memory{}, voting: -1, quorate: map[uint32]bool{},
+		last: map[uint32][]uint32{}, late: map[uint32]string{}}
 	for id := uint32(1); id <= uint32(nodes); id++ {
 		m.part[id] = 0
 	}

@@ -82,7 +82,8 @@ func (d *dcState) inFlightBytes(to uint32) (bytes int, hasSnapshot bool) {
 }
 
 func newDCState(v *membership.View) *dcState {
-	d := &dcState{progress: map[uint32]progress{}, lastProgressTick: map[uint32]int{}, inFlight: map[uint32][]largeMessage{}, storeErrors: map[uint32]string{}, safeSeq: -1, announcedSeq: -1}
+	d := &dcState{progress: map[uint32]progress{}, lastProgressTick: map[uint32]int{},
+		inFlight: map[uint32][]largeMessage{}, storeErrors: map[uint32]string{}, safeSeq: -1, announcedSeq: -1}
 	d.unreserved = slices.Clone(v.Unreserved)
 	for _, id := range v.IDs() {
 		d.progress[id] = progress{-1, -1}

@@ -228,7 +228,8 @@ func TestScripts(t *testing.T) {
 func TestCore_LargeChangeIsSentOnce(t *testing.T) {
 	s := &testCluster{t: t, cores: map[uint32]*Core{}, stores: map[uint32]Store{}, cfg: quorum.Config{Votes: map[uint32]int{1: 1, 2: 1, 3: 1}}}
 	for id := range s.cfg.Votes {
-		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10, Name: func(uint32) string { return "" }}, cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
+		s.cores[id] = New(Config{Self: id, Quorum: s.cfg, Retry: 10, Name: func(uint32) string { return "" }},
+			cib.New("pacemaker-3.9", "3.16.2"), membership.Lineage{})
 	}
 	s.install(&datadriven.TestData{CmdArgs: []datadriven.CmdArg{{Key: "1"}, {Key: "2"}, {Key: "3"}}})
 	s.deliver(nil)

@@ -212,7 +212,8 @@ func TestDC_AcceptsOldAndNewFencingOptions(t *testing.T) {
 		{"none", nil, "n3 reboot 60000"},
 		{"older", []string{"stonith-enabled=true", "stonith-action=off", "stonith-timeout=90s"}, "n3 off 90000"},
 		{"present", []string{"fencing-enabled=true", "fencing-action=off", "fencing-timeout=90s"}, "n3 off 90000"},
-		{"both", []string{"stonith-enabled=false", "fencing-enabled=true", "fencing-action=off", "stonith-action=reboot", "fencing-timeout=90s", "stonith-timeout=30s"},
+		{"both", []string{"stonith-enabled=false", "fencing-enabled=true", "fencing-action=off",
+			"stonith-action=reboot", "fencing-timeout=90s", "stonith-timeout=30s"},
 			"n3 off 90000"},
 		{"legacy value", []string{"stonith-action=poweroff"}, "n3 off 60000"},
 		{"older off", []string{"stonith-enabled=false"}, ""},
@@ -286,7 +287,8 @@ func TestDC_FencesMemberAfterFailure(t *testing.T) {
 		d.setView(3, 1, 2, 3)
 		if c.fails == "r_stop_0" {
 			d.wantTargets("before", "")
-			d.change(cib.Op{Kind: cib.Modify, XML: `<resources><primitive id="r"><meta_attributes id="m"><nvpair id="mt" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`})
+			d.change(cib.Op{Kind: cib.Modify,
+				XML: `<resources><primitive id="r"><meta_attributes id="m"><nvpair id="mt" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`})
 		}
 		where := ""
 		for _, s := range d.ran {

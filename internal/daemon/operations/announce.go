@@ -45,8 +45,10 @@ func (s *Starter) Run(ctx context.Context) error {
 			skipped = append(skipped, a.begin(ctx, fmt.Sprintf("%s-begin-%d", s.opts.UUID, sent), batch)...)
 		}
 		for _, o := range skipped { // if the DC is unchanged, it schedules these again
-			s.opts.Log.Warn("skipping operation from an earlier view", "op", o.Key(), "node", cmp.Or(o.Node, s.opts.Node.Name))
-			s.opts.Results.put(ophistory.Result{Op: o.Op, Outcome: ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled}})
+			s.opts.Log.Warn("skipping operation from an earlier view",
+				"op", o.Key(), "node", cmp.Or(o.Node, s.opts.Node.Name))
+			s.opts.Results.put(ophistory.Result{Op: o.Op,
+				Outcome: ophistory.Outcome{RC: ophistory.RCUnknown, Status: cib.ExecCancelled}})
 		}
 	}
 }
@@ -68,7 +70,8 @@ func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (s
 	for n, o := range batch {
 		ops[n] = o.Op
 	}
-	err := a.submit(ctx, txn.Request{ID: id, View: batch[0].view.String(), Ops: ophistory.PendingChanges(before, a.node, ops, time.Now().Unix())})
+	err := a.submit(ctx, txn.Request{ID: id, View: batch[0].view.String(),
+		Ops: ophistory.PendingChanges(before, a.node, ops, time.Now().Unix())})
 	for n, o := range batch {
 		if err == nil && a.isCurrent(o) {
 			a.run(o.Op)
@@ -76,7 +79,8 @@ func (a announcer) begin(ctx context.Context, id string, batch []announcedOp) (s
 		}
 		// Withdraw the announcement, or the DC would wait for the operation. An earlier attempt may have been applied
 		// even if the last one failed.
-		_ = a.submit(ctx, txn.Request{ID: fmt.Sprintf("%s-%d", id, n), Ops: []cib.Op{ophistory.UndoPending(before, a.node, o.Op)}})
+		_ = a.submit(ctx, txn.Request{ID: fmt.Sprintf("%s-%d", id, n),
+			Ops: []cib.Op{ophistory.UndoPending(before, a.node, o.Op)}})
 		skipped = append(skipped, o)
 	}
 	return skipped

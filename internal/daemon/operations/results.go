@@ -61,7 +61,8 @@ type ResultWriter struct {
 
 // NewResultWriter returns a ResultWriter that queues results until Run starts.
 func NewResultWriter(opts ResultOptions) *ResultWriter {
-	return &ResultWriter{opts: opts, results: queue.New[ophistory.Result](), batcher: resultBatcher{overloaded: opts.Overloaded}}
+	return &ResultWriter{opts: opts, results: queue.New[ophistory.Result](),
+		batcher: resultBatcher{overloaded: opts.Overloaded}}
 }
 
 // expect records that the operation of c begins, so that earlier results can wait for its result.

@@ -55,7 +55,8 @@ func TestHandler_AbortsCPUProfile(t *testing.T) {
 			}
 			result <- code
 		}()
-		wait.Until(t, "a second request is refused", func() bool { return get(t.Context(), h, "heap").Code == http.StatusConflict })
+		wait.Until(t, "a second request is refused",
+			func() bool { return get(t.Context(), h, "heap").Code == http.StatusConflict })
 		if cause == "the server stops" {
 			stop()
 		} else {

@@ -39,7 +39,9 @@ func TestServer_ReportsLastOpenViewAndExecutesCommands(t *testing.T) {
 	live := &fakeCluster{}
 	s := New(t.Context(), Options{Log: slog.New(slog.DiscardHandler), Config: file, Execute: execute, Cluster: live})
 	state := func(counter uint64, open bool) cluster.State {
-		return cluster.State{Status: node.Status{Self: membership.Peer{ID: 1}, View: &membership.View{Ballot: membership.Ballot{Counter: counter}, DC: 1, Members: []membership.Peer{{ID: 1}}}, Open: open},
+		return cluster.State{Status: node.Status{Self: membership.Peer{ID: 1},
+			View: &membership.View{Ballot: membership.Ballot{Counter: counter}, DC: 1,
+				Members: []membership.Peer{{ID: 1}}}, Open: open},
 			Members: []cluster.Member{{ID: 1, Name: "node1", Online: true}}}
 	}
 	early := &session{server: s, conn: &ipc.Conn{}, service: service.Open("quorum")}

@@ -50,7 +50,8 @@ func (s *cfgSession) Respond(request []byte, now *Facts) Reply {
 	case 6:
 		return replyWith(withNumber(12, now.State.NodeID))
 	case 7:
-		return Reply{Response: newResponse(14, responseHeader), Command: &api.ClusterCommand{Do: "reload"}, ErrorResponse: errorResponse(14, codeFailed, responseHeader)}
+		return Reply{Response: newResponse(14, responseHeader), Command: &api.ClusterCommand{Do: "reload"},
+			ErrorResponse: errorResponse(14, codeFailed, responseHeader)}
 	case 8: // reopen log files: nothing to do, because gpcsd logs to the journal
 		return replyWith(newResponse(15, responseHeader))
 	case 9:

@@ -104,7 +104,8 @@ func TestCPG_FragmentsLongMessages(t *testing.T) {
 		t.Fatalf("fragment produced %d events, want 1", len(events))
 	}
 	wantBytes(t, "fragment event", events[0], `11 0*7 cd 0*7 01 0*7 04 0*7 "test" 0*124 0a 0*7 05 0*7 01 0*7 18 0*7 01 0*7 "hello"`)
-	s.Events(cpg.Changed{Group: "test", Members: []cpg.Process{{Node: 1, PID: 24}, {Node: 2, PID: 9}}, Added: []cpg.Process{{Node: 2, PID: 9}}, Reason: cpg.Joined}, facts(t, 5, 1))
+	s.Events(cpg.Changed{Group: "test", Members: []cpg.Process{{Node: 1, PID: 24}, {Node: 2, PID: 9}},
+		Added: []cpg.Process{{Node: 2, PID: 9}}, Reason: cpg.Joined}, facts(t, 5, 1))
 	answer, events = n.request(s, part+`03 0*7 "world"`)
 	wantBytes(t, "last fragment after a membership change", answer, `12 0*7 18 0*7 10 0*7`)
 	if len(events) > 0 {

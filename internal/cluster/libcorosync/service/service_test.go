@@ -242,7 +242,8 @@ func TestVotequorum_ReportsVotes(t *testing.T) {
 
 func TestCfg_ReportsLinkStatus(t *testing.T) {
 	m := message(sendRequest(Open("cfg"), facts(t, 5, 1, 2), 9, map[int]uint64{16: 2, 24: 1}).Response)
-	if len(m) != 4200 || m[32] != 1 || m[40] != 1 || m[41] != 1 || !strings.HasPrefix(string(m[48:]), "10.0.0.1\x00") || !strings.HasPrefix(string(m[304:]), "10.0.0.2\x00") {
+	if len(m) != 4200 || m[32] != 1 || m[40] != 1 || m[41] != 1 || !strings.HasPrefix(string(m[48:]), "10.0.0.1\x00") ||
+		!strings.HasPrefix(string(m[304:]), "10.0.0.2\x00") {
 		t.Errorf("link status has %d bytes and starts with %q, want 4200 bytes and a connected link with both addresses", len(m), m[:320])
 	}
 }

@@ -54,7 +54,8 @@ func TestStore_CertificatesMatchCorosyncQnetd(t *testing.T) {
 		t.Fatal(err)
 	}
 	cluster, err := x509.ParseCertificate(der)
-	if err != nil || cluster.Subject.String() != "CN=hacl" || verifyIssuer([]*x509.Certificate{cluster}, ca) != nil || cluster.SerialNumber.Cmp(server.SerialNumber) == 0 {
+	if err != nil || cluster.Subject.String() != "CN=hacl" || verifyIssuer([]*x509.Certificate{cluster}, ca) != nil ||
+		cluster.SerialNumber.Cmp(server.SerialNumber) == 0 {
 		t.Errorf("unexpected cluster certificate: subject %v, error %v", cluster.Subject, err)
 	}
 	for _, name := range []string{caKey, serverKey} {

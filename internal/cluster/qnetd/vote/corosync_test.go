@@ -120,7 +120,8 @@ func (n *corosync) receive(l *connection, m *wire.Message) {
 	}
 	switch m.Type {
 	case wire.PreinitReply:
-		n.send(wire.New(wire.Init, 2).U32(wire.NodeID, n.id).U16(wire.AlgorithmUsed, uint16(wire.FFSplit)).U32(wire.Heartbeat, uint32(n.w.heartbeat().Milliseconds())).
+		n.send(wire.New(wire.Init, 2).U32(wire.NodeID, n.id).U16(wire.AlgorithmUsed,
+			uint16(wire.FFSplit)).U32(wire.Heartbeat, uint32(n.w.heartbeat().Milliseconds())).
 			TieBreaker(wire.TieBreaker{Mode: wire.Lowest}).Ring(n.ring))
 	case wire.InitReply:
 		if m.Number(wire.ErrorCode) != 0 {
@@ -176,7 +177,8 @@ func TestCore_AtMostOnePartitionHasQuorum(t *testing.T) {
 }
 
 func runScenario(t *testing.T, seed uint64) bool {
-	w := &world{Rand: rand.New(rand.NewPCG(seed, 0)), timeout: 2 * time.Second, maxDelay: 800 * time.Millisecond, partitioned: map[[2]int]bool{}, conns: map[Conn]*connection{}}
+	w := &world{Rand: rand.New(rand.NewPCG(seed, 0)), timeout: 2 * time.Second, maxDelay: 800 * time.Millisecond,
+		partitioned: map[[2]int]bool{}, conns: map[Conn]*connection{}}
 	if seed%2 == 0 {
 		w.timeout *= 5
 	}

@@ -102,7 +102,8 @@ func (c *Cluster) choose() []uint32 {
 func (c *Cluster) startupWaitEnd(configured, winner []uint32) (until time.Duration) {
 	outside := func(id uint32) bool { return !slices.Contains(winner, id) }
 	allSeen := !slices.ContainsFunc(configured, func(id uint32) bool { return outside(id) && !slices.Contains(c.seen, id) })
-	if c.skipStartupWait || c.Algorithm == wire.FFSplit && 2*len(winner) != len(configured) || allSeen || c.previousHolders != nil && !slices.ContainsFunc(c.previousHolders, outside) {
+	if c.skipStartupWait || c.Algorithm == wire.FFSplit && 2*len(winner) != len(configured) || allSeen ||
+		c.previousHolders != nil && !slices.ContainsFunc(c.previousHolders, outside) {
 		return 0
 	}
 	for _, client := range c.Clients {

@@ -82,7 +82,8 @@ func TestCore_WaitAfterCorosyncQdeviceDisconnects(t *testing.T) {
 }
 
 func TestCore_ValidatesSilence(t *testing.T) {
-	for ms, want := range map[uint32]wire.Type{0: wire.ServerError, 99: wire.ServerError, 100: wire.SetOptionReply, 240_000: wire.SetOptionReply, 240_001: wire.ServerError} {
+	for ms, want := range map[uint32]wire.Type{0: wire.ServerError, 99: wire.ServerError, 100: wire.SetOptionReply,
+		240_000: wire.SetOptionReply, 240_001: wire.ServerError} {
 		c := twoNodeCluster(t)
 		out, err := c.server.Receive(c.now, 1, Peer{}, wire.New(wire.SetOption, 3).U32(wire.Silence, ms))
 		if err != nil || out[0].Message.Type != want {

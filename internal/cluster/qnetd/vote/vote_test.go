@@ -121,21 +121,24 @@ func TestCore_ChoosesPartition(t *testing.T) {
 		lost        []uint32 // nodes that also lose the server
 		want        []uint32
 	}{
-		"two nodes":                        {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{1}},
-		"highest wins":                     {tie: highest, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{2}},
-		"named node wins with its half":    {tie: third, nodes: []uint32{1, 2, 3, 4}, left: []uint32{1, 2}, right: []uint32{3, 4}, want: []uint32{3, 4}},
-		"heuristics before tie breaker":    {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, l: wire.Fail, r: wire.Pass, want: []uint32{2}},
-		"undefined before failed":          {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, l: wire.Fail, want: []uint32{2}},
-		"more nodes win":                   {nodes: []uint32{1, 2, 3, 4}, left: []uint32{1}, right: []uint32{2, 3, 4}, want: []uint32{2, 3, 4}},
-		"odd: the larger part":             {nodes: []uint32{1, 2, 3}, left: []uint32{1}, right: []uint32{2, 3}, want: []uint32{2, 3}},
-		"connected partition wins":         {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, lost: []uint32{1}, want: []uint32{2}},
-		"more connected nodes win":         {nodes: []uint32{1, 2, 3, 4}, left: []uint32{1, 2}, right: []uint32{3, 4}, lost: []uint32{1}, want: []uint32{3, 4}},
-		"only a minority is connected":     {nodes: []uint32{1, 2, 3, 4}, left: []uint32{1}, right: []uint32{2, 3, 4}, lost: []uint32{2, 3, 4}},
-		"lms: two nodes":                   {algorithm: lms, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{1}},
-		"lms: last one":                    {algorithm: lms, nodes: []uint32{1, 2, 3}, left: []uint32{3}, right: []uint32{1, 2}, lost: []uint32{1, 2}, want: []uint32{3}},
-		"lms: heuristics":                  {algorithm: lms, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, r: wire.Pass, want: []uint32{2}},
-		"lms: partition of the named node": {algorithm: lms, tie: third, nodes: []uint32{1, 2, 3, 4}, left: []uint32{1, 2}, right: []uint32{3, 4}, want: []uint32{3, 4}},
-		"2nodelms":                         {algorithm: wire.TwoNodeLMS, tie: highest, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{2}},
+		"two nodes":                     {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{1}},
+		"highest wins":                  {tie: highest, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{2}},
+		"named node wins with its half": {tie: third, nodes: []uint32{1, 2, 3, 4}, left: []uint32{1, 2}, right: []uint32{3, 4}, want: []uint32{3, 4}},
+		"heuristics before tie breaker": {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, l: wire.Fail, r: wire.Pass, want: []uint32{2}},
+		"undefined before failed":       {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, l: wire.Fail, want: []uint32{2}},
+		"more nodes win":                {nodes: []uint32{1, 2, 3, 4}, left: []uint32{1}, right: []uint32{2, 3, 4}, want: []uint32{2, 3, 4}},
+		"odd: the larger part":          {nodes: []uint32{1, 2, 3}, left: []uint32{1}, right: []uint32{2, 3}, want: []uint32{2, 3}},
+		"connected partition wins":      {nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, lost: []uint32{1}, want: []uint32{2}},
+		"more connected nodes win":      {nodes: []uint32{1, 2, 3, 4}, left: []uint32{1, 2}, right: []uint32{3, 4}, lost: []uint32{1}, want: []uint32{3, 4}},
+		"only a minority is connected":  {nodes: []uint32{1, 2, 3, 4}, left: []uint32{1}, right: []uint32{2, 3, 4}, lost: []uint32{2, 3, 4}},
+		"lms: two nodes":                {algorithm: lms, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, want: []uint32{1}},
+		"lms: last one": {algorithm: lms, nodes: []uint32{1, 2, 3}, left: []uint32{3},
+			right: []uint32{1, 2}, lost: []uint32{1, 2}, want: []uint32{3}},
+		"lms: heuristics": {algorithm: lms, nodes: []uint32{1, 2}, left: []uint32{1}, right: []uint32{2}, r: wire.Pass, want: []uint32{2}},
+		"lms: partition of the named node": {algorithm: lms, tie: third, nodes: []uint32{1, 2, 3, 4},
+			left: []uint32{1, 2}, right: []uint32{3, 4}, want: []uint32{3, 4}},
+		"2nodelms": {algorithm: wire.TwoNodeLMS, tie: highest, nodes: []uint32{1, 2},
+			left: []uint32{1}, right: []uint32{2}, want: []uint32{2}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t, wire.FFSplit)
@@ -457,7 +460,8 @@ func TestCore_EvictsClientsWithoutTLS(t *testing.T) {
 	if clients, clusters := a.Count(); clients != 1 || clusters != 1 {
 		t.Errorf("Count() = %d, %d, want 1, 1", clients, clusters)
 	}
-	if out, err := a.Receive(time.Hour, 1, Peer{}, wire.New(wire.EchoRequest, 3)); err != nil || wire.Code(out[0].Message.Number(wire.ErrorCode)) != wire.InitNeeded {
+	if out, err := a.Receive(time.Hour, 1, Peer{}, wire.New(wire.EchoRequest, 3)); err != nil ||
+		wire.Code(out[0].Message.Number(wire.ErrorCode)) != wire.InitNeeded {
 		t.Errorf("reply to the evicted client = %v, %v, want InitNeeded", out, err)
 	}
 	a.Remove(time.Hour, 1)
