@@ -23,7 +23,7 @@ const sessionCookie = "__Host-gpcs"
 
 // backgroundPaths are the paths that an open web UI requests without user activity. Requests for them do not reset the
 // session's idle timeout.
-var backgroundPaths = []string{api.PathEvents, api.PathStatus, api.PathConfig, api.PathHistory}
+var backgroundPaths = []string{api.PathEvents, api.PathStatus, api.PathConfig, api.PathHistory, api.PathCommandLines}
 
 // isCrossOrigin reports whether the browser's headers show that the request comes from another origin.
 func isCrossOrigin(r *http.Request) bool {
