@@ -25,7 +25,7 @@ func TestOptionNamesExist(t *testing.T) {
 			continue
 		}
 		ast.Inspect(file.syntax, func(n ast.Node) bool {
-			if name, ok := optionName(n); ok {
+			if name, ok := optionName(n); ok && !readsCommandParameter(file, n) {
 				checked++
 				if !known[name] {
 					t.Errorf("%s reads the option %q, which package cib/option does not define", file.name, name)
@@ -37,6 +37,13 @@ func TestOptionNamesExist(t *testing.T) {
 	if checked == 0 {
 		t.Error("found no call of an option getter")
 	}
+}
+
+// readsCommandParameter reports whether a call that optionName accepted is a method of param.Values, which package
+// admin/command always names p.
+func readsCommandParameter(file sourceFile, call ast.Node) bool {
+	receiver, _ := call.(*ast.CallExpr).Fun.(*ast.SelectorExpr).X.(*ast.Ident)
+	return file.pkg == "admin/command" && receiver != nil && receiver.Name == "p"
 }
 
 // optionName returns the argument of n if n calls an option getter with a string literal.
