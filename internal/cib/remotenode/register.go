@@ -20,6 +20,20 @@ func RegisterOps(doc *cib.Document, node string) []cib.Op {
 	return []cib.Op{{Kind: cib.Modify, XML: string(cib.Print(nodes))}}
 }
 
+// KeepOps returns the operations that restore the entries of remote nodes which a change from before to after has
+// removed, although their connections are still configured. A pushed or restored configuration often lacks them.
+// Without its entry, an unreachable node would count as never connected, and its resources would start elsewhere.
+func KeepOps(before, after *cib.Document) (ops []cib.Op) {
+	for _, use := range Find(after) {
+		if use.Kind == Link && slices.ContainsFunc(cib.Nodes(before), func(e *cib.Element) bool {
+			return cib.ID(e) == use.Resource && cib.IsRemoteEntry(e)
+		}) {
+			ops = append(ops, RegisterOps(after, use.Resource)...)
+		}
+	}
+	return ops
+}
+
 func nodeEntry(node string) *cib.Element {
 	return cib.NewElement("node", "id", node, "type", "remote", "uname", node)
 }

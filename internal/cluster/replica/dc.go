@@ -9,6 +9,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/override"
+	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 )
@@ -133,7 +134,7 @@ func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time)
 	}
 	next, err := c.doc, error(txn.ErrViewChanged)
 	if change.View == "" || change.View == c.view.Ballot.String() {
-		next, err = override.Apply(c.doc, change.Stamped(now), now)
+		next, err = applyChange(c.doc, change.Stamped(now), now)
 	}
 	if err == nil && configChanged(c.doc, next) {
 		err = c.checkStorable()
@@ -409,4 +410,19 @@ func (c *Core) sendSnapshot(id uint32) {
 	c.dc.lastProgressTick[id] = c.nowTick
 	c.dc.recordSent(id, largeMessage{c.seq, len(data), true})
 	c.send(id, Message{Kind: Snapshot, Ballot: c.view.Ballot, Seq: c.seq, Document: data, Unraised: c.awaitsReservation})
+}
+
+// applyChange returns the CIB after a request. It keeps the entries of configured remote nodes in the same step, so that
+// no version without them is ever stored.
+func applyChange(doc *cib.Document, r txn.Request, now time.Time) (*cib.Document, error) {
+	next, err := override.Apply(doc, r, now)
+	if err != nil || !configChanged(doc, next) {
+		return next, err
+	}
+	keep := remotenode.KeepOps(doc, next)
+	if keep == nil {
+		return next, nil
+	}
+	r.Ops = slices.Concat(r.Ops, keep)
+	return override.Apply(doc, r, now)
 }
