@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -45,5 +46,13 @@ func TestRules_UseLocalTime(t *testing.T) {
 	must(t, c, "node1", "pcs", "constraint", "location", "job", "rule", "id=now",
 		fmt.Sprintf("date-spec hours=%d-%d and #uname eq node2", local-1, local+1))
 	awaitStartedOn(t, c, "job", "node2")
-	sh(t, c, "node1", "crm_simulate --live-check --run | grep 'job.*Started node2' && ! crm_simulate --live-check --run | grep 'Stop  *job'")
+	for at, stops := range map[string]bool{
+		"": false,
+		fmt.Sprintf("--set-datetime '2030-01-01 %d:00:00'", local):   false,
+		fmt.Sprintf("--set-datetime '2030-01-01 %d:00:00'", local+2): true,
+	} {
+		if out := sh(t, c, "node1", "crm_simulate --live-check --run "+at); strings.Contains(out, "* Stop ") != stops {
+			t.Errorf("crm_simulate %s printed\n%s\nwant a stop = %t", at, out, stops)
+		}
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/rule"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/tools/tool"
@@ -180,7 +181,7 @@ func NewSimulation(c *console.Call, doc *cib.Document, options ...string) *simul
 func (s *simulation) setTime() error {
 	s.Now = s.Clock()
 	if text, ok := s.Option("set-datetime"); ok {
-		at, ok := value.Date(text, s.Now.UTC())
+		at, ok := value.Date(text, rule.LocalTime(s.Now.Unix()))
 		if !ok {
 			return console.Fail("'%s' is not a valid date/time", text)
 		}
