@@ -6,16 +6,17 @@ import (
 )
 
 // CommandLine returns the pcs command line of a call, quoted for a shell and with its secrets masked. It runs nothing.
-// Missing and invalid parameters are omitted, so that it can describe a form that is only partly filled in. ok is
-// false if the command has no command line.
+// Missing parameters are omitted, so that it can describe a form that is only partly filled in. ok is false if the
+// command has no command line, or if a complete call has an invalid value. Without that value, the line could affect
+// more than the call does.
 func CommandLine(c Command, call Call) (line string, ok bool) {
 	if c.decode == nil {
 		return "", false
 	}
-	values, _ := param.Parse(c.parameters, call.Params) // the values that are valid are enough
+	values, incomplete := param.Parse(c.parameters, call.Params)
 	values.Force, values.SkipOffline, values.MayRunAgents = call.Force, call.SkipOffline, func() bool { return true }
 	printed, ok := command.LineOf(c.decode(&decoder{Values: values, find: Find}))
-	if !ok {
+	if !ok || incomplete == nil && values.Err != nil {
 		return "", false
 	}
 	return printed.String(), true

@@ -8,6 +8,7 @@ func TestCommandLine_DescribesIncompleteCalls(t *testing.T) {
 		{"resource.create", `{"resource_agent_name":"Dummy","instance_attributes":{"a":"b c","password":"secret"}}`,
 			"pcs resource create Dummy 'a=b c' password=******"},
 		{"tag.create", `{"tag_id":[]}`, "pcs tag create"},
+		{"cluster.stop", `{"nodes":5}`, ""},
 		{"resource.relations", `{"resource_id":"db"}`, ""},
 		{"resource_agent.get_agents_list", `{}`, ""},
 	} {
