@@ -28,7 +28,8 @@ func TestAlertSamples(t *testing.T) {
 		{"file", output, node, nil, "10:00:00.5: Node 'node1' is now 'lost'\n"},
 		{"file", output, failed, nil, "10:00:00.5: Resource operation 'monitor (10000)' for 'web' on 'node1': not running\n"},
 		{"file", output, []string{"kind=fencing", "desc=Operation off of node2 by node1 for x: OK"}, []string{"debug_exec_order=true"}, "0007.  10:00:00.5 ("},
-		{"file", output, []string{"kind=attribute", "attribute_name=pingd", "attribute_value=5"}, nil, "10:00:00.5: Attribute 'pingd' on node 'node1' was updated to '5'\n"},
+		{"file", output, []string{"kind=attribute", "attribute_name=pingd", "attribute_value=5"}, nil,
+			"10:00:00.5: Attribute 'pingd' on node 'node1' was updated to '5'\n"},
 		{"file", "", node, nil, ""},
 		{"smtp", "admin@example.com", failed, []string{"email_sender=ha@example.com"}, `-t -r ha@example.com
 From: ha@example.com

@@ -15,7 +15,8 @@ import (
 // file, the line and the cause.
 func TestFiles_AcceptEditorVariants(t *testing.T) {
 	const tokens = "[\n    {\n        \"creation_date\": \"2026-11-23 12:00:00 +0000\",\n        \"token\": \"abc\",\n        \"username\": \"amy\"\n    }\n]"
-	const settings = "{\n  \"format_version\": 2,\n  \"permissions\": {\n    \"local_cluster\": [\n      {\"type\": \"user\", \"name\": \"joe\", \"allow\": [\"full\"]}\n    ]\n  }\n}\n"
+	const settings = "{\n  \"format_version\": 2,\n  \"permissions\": {\n    \"local_cluster\": [\n      {\"type\": " +
+		"\"user\", \"name\": \"joe\", \"allow\": [\"full\"]}\n    ]\n  }\n}\n"
 	for what, c := range map[string]struct {
 		text, want string
 		read       func(t *testing.T, text string) (string, error)

@@ -40,7 +40,8 @@ func TestEdit_RejectsUnstorableValues(t *testing.T) {
 		{"pcs", "resource", "defaults", "update", "x=VALUE"},
 		{"pcs", "alert", "create", "path=/bin/true", "id=a", "description=VALUE"},
 		{"crm_attribute", "--type", "crm_config", "--name", "x", "--update", "VALUE"},
-		{"cibadmin", "--modify", "--xml-text", `<crm_config><cluster_property_set id="s"><nvpair id="p" name="x" value="VALUE"/></cluster_property_set></crm_config>`},
+		{"cibadmin", "--modify", "--xml-text",
+			`<crm_config><cluster_property_set id="s"><nvpair id="p" name="x" value="VALUE"/></cluster_property_set></crm_config>`},
 	}
 	for value, want := range map[string]string{"gr\xfcn": "UTF-8", "a\x01b": "control character", "a\x1b[A": "control character",
 		strings.Repeat("x", cib.MaxString): "131072"} {

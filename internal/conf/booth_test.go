@@ -81,7 +81,8 @@ ticket=after
 		got = append(got, r.String())
 	}
 	const start = "Warning: boothd will not start with ticket "
-	if diff := cmp.Diff([]string{start + "'short': timeout * (retries + 1) is 55 s, but must be less than the renewal interval of 30 s (renewal-freq, or half of expire)",
+	if diff := cmp.Diff([]string{start +
+		"'short': timeout * (retries + 1) is 55 s, but must be less than the renewal interval of 30 s (renewal-freq, or half of expire)",
 		start + "'often': timeout * (retries + 1) is 55 s, but must be less than the renewal interval of 55 s (renewal-freq, or half of expire)",
 		start + "'few': retries must be a number from 3 to 100",
 		start + "'words': expire must be a whole number of seconds, not '600 # ten minutes'"}, got); diff != "" {

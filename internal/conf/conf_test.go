@@ -275,7 +275,8 @@ func TestNewKeyAndUUID(t *testing.T) {
 
 func TestShow(t *testing.T) {
 	c := parse(t, twoNodes)
-	want := "pcs cluster setup my_cluster \\\n  node1 addr=node1 \\\n  node2 addr=node2 \\\n  transport \\\n  knet \\\n    crypto \\\n      cipher=aes256 \\\n      hash=sha256\n"
+	want := "pcs cluster setup my_cluster \\\n  node1 addr=node1 \\\n  node2 addr=node2 \\\n  transport \\\n  knet \\\n    " +
+		"crypto \\\n      cipher=aes256 \\\n      hash=sha256\n"
 	if diff := cmp.Diff(want, c.Command(func(word string) string { return word })); diff != "" {
 		t.Error(diff)
 	}

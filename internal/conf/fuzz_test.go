@@ -4,7 +4,8 @@ import "testing"
 
 // FuzzCorosync checks that no input causes a panic, and that a parsed file round-trips through printing and parsing.
 func FuzzCorosync(f *testing.F) {
-	f.Add([]byte("totem {\n version: 2\n cluster_name: c\n interface {\n  linknumber: 1\n  mcastport: 5500\n }\n}\nnodelist {\n node {\n  ring1_addr: a\n  nodeid: 1\n }\n}\n"))
+	f.Add([]byte("totem {\n version: 2\n cluster_name: c\n interface {\n  linknumber: 1\n  mcastport: 5500\n " +
+		"}\n}\nnodelist {\n node {\n  ring1_addr: a\n  nodeid: 1\n }\n}\n"))
 	f.Add([]byte("quorum {\n device {\n  model: net\n  net {\n  }\n }\n}\n"))
 	f.Add([]byte("totem {\n interface {\n  linknumber: -1\n }\n}\nnodelist {\n node {\n  nodeid: 99999999999999999999\n quorum_votes: -3\n }\n}\n"))
 	f.Fuzz(func(t *testing.T, data []byte) {

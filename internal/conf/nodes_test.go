@@ -116,11 +116,15 @@ func TestUpdateLink(t *testing.T) {
 		t.Errorf("node = %+v, want address 10.7.0.2 on link 2", n)
 	}
 	for want, l := range map[string]LinkChange{
-		"Error: Cannot set options for non-existent link '1', existing links: '0', '2'":                            {Number: "1"},
-		"Error: If link option 'ping_interval' is specified, link option 'ping_timeout' must be specified as well": {Number: "2", Options: map[string]string{"ping_interval": "7"}},
-		"Error: Node address '10.0.0.1' is already used by existing nodes; please, use other address":              {Number: "2", Addrs: map[string]string{"n1": "10.0.0.1"}},
-		"Error: Using both IPv4 and IPv6 on one link is not allowed; please, use either IPv4 or IPv6":              {Number: "2", Addrs: map[string]string{"n1": "fd00::1"}},
-		"Error: Node 'x' does not appear to exist in configuration":                                                {Number: "2", Addrs: map[string]string{"x": "10.7.0.9"}},
+		"Error: Cannot set options for non-existent link '1', existing links: '0', '2'": {Number: "1"},
+		"Error: If link option 'ping_interval' is specified, link option 'ping_timeout' must be specified as well": {Number: "2",
+			Options: map[string]string{"ping_interval": "7"}},
+		"Error: Node address '10.0.0.1' is already used by existing nodes; please, use other address": {Number: "2",
+			Addrs: map[string]string{"n1": "10.0.0.1"}},
+		"Error: Using both IPv4 and IPv6 on one link is not allowed; please, use either IPv4 or IPv6": {Number: "2",
+			Addrs: map[string]string{"n1": "fd00::1"}},
+		"Error: Node 'x' does not appear to exist in configuration": {Number: "2",
+			Addrs: map[string]string{"x": "10.7.0.9"}},
 		"": {Number: "2", Addrs: map[string]string{"n1": "10.7.0.1"}, Options: map[string]string{"mcastport": ""}},
 	} {
 		if got := texts(c.ValidateUpdateLink(l, fakeResolver, false)); got != want {

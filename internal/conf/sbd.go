@@ -94,7 +94,8 @@ func (s SBD) checkDevices(node string) report.List {
 	}
 	for i, d := range devices {
 		if slices.Contains(devices[:i], d) {
-			out = append(out, report.NewWarning("SBD_DEVICE_REPEATED", fmt.Sprintf("Device '%s' is listed more than once for node '%s'; the duplicate is ignored", d, node)))
+			out = append(out, report.NewWarning("SBD_DEVICE_REPEATED",
+				fmt.Sprintf("Device '%s' is listed more than once for node '%s'; the duplicate is ignored", d, node)))
 		}
 		if !path.IsAbs(d) {
 			out = append(out, report.NewError("SBD_DEVICE_PATH_NOT_ABSOLUTE",

@@ -41,7 +41,8 @@ func TestWithoutEffect_ReportsIgnoredSettings(t *testing.T) {
 		"SBD_DEVICE=/dev/sdb": false, "SBD_DELAY_START=yes": false, "SBD_PACEMAKER=no": true, "SBD_PACEMAKER=yes": false,
 		"SBD_PACEMAKER=no\nSBD_DEVICE=/dev/sdb": false, "SBD_TIMEOUT_ACTION=flush,off": false, "SBD_WATCHDOG_TIMEOUT=9": false,
 		`SBD_OPTS="-n node1"`: false, `SBD_OPTS="-W -n node1"`: false, `SBD_OPTS="-v -n node1"`: true, `SBD_OPTS=-Q`: true, `SBD_OPTS=x`: true,
-		"SBD_STARTMODE=cleen": true, "SBD_DELAY_START=soon": true, "SBD_DELAY_START=45": false, "SBD_TIMEOUT_ACTION=halt": true, "SBD_PACEMAKER=maybe": true, "SBD_STARTMODE=clean": true, "SBD_STARTMODE=always": false,
+		"SBD_STARTMODE=cleen": true, "SBD_DELAY_START=soon": true, "SBD_DELAY_START=45": false, "SBD_TIMEOUT_ACTION=halt": true,
+		"SBD_PACEMAKER=maybe": true, "SBD_STARTMODE=clean": true, "SBD_STARTMODE=always": false,
 		"SBD_STARTMODE=clean\nSBD_DEVICE=/dev/sdb": false, "SBD_MOVE_TO_ROOT_CGROUP=auto": false, "SBD_MOVE_TO_ROOT_CGROUP=yes": true,
 		"SBD_SYNC_RESOURCE_STARTUP=yes": false, "SBD_SYNC_RESOURCE_STARTUP=no": true, "SBD_WATCHDOG=yes": true, "SBD_TYPO=1": true, "LANG=C": false,
 	} {

@@ -20,7 +20,8 @@ import (
 func TestDaemon_AdoptsStopAfterRestart(t *testing.T) {
 	n, stopping, _, allow := newBusyNode(t)
 	_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
-		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`}}})
+		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/>` +
+			`</meta_attributes></primitive></resources>`}}})
 	must(t, err)
 	stopping()
 	n.mustDo("kill")

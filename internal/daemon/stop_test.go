@@ -207,7 +207,8 @@ func TestIdle_SurvivesRestartButNotStop(t *testing.T) {
 		return result
 	}
 	_, err := n.Submit(n.context(), txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
-		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive></resources>`}}})
+		XML: `<resources><primitive id="slow"><meta_attributes id="m"><nvpair id="r" name="target-role" value="Stopped"/>` +
+			`</meta_attributes></primitive></resources>`}}})
 	must(t, err)
 	stopping()
 

@@ -22,7 +22,8 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 	onlyIfAutomatic := d.metadataUnknown
 	d = p.deviceOn(m, d)
 	p.seq++
-	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target, NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
+	r := Run{Seq: p.seq, Node: m, Job: Job{Device: d, Action: p.req.Action, Target: p.req.Target,
+		NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
 	r.OnlyIfAutomatic = onlyIfAutomatic
 	p.chooseAction(&r)
 	if r.NeedsHostCheck && !p.fullTimeout && d.hasDefaultHostCheckTimeout() {

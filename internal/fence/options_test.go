@@ -50,7 +50,8 @@ func TestDevice_DelayFromCIB(t *testing.T) {
 }
 
 func TestDevice_ActionOptions(t *testing.T) {
-	d := DevicesOf(parseConfig(t, "device d pcmk_off_action=poweroff pcmk_off_timeout=90s pcmk_off_retries=4 pcmk_action_limit=-1 pcmk_monitor_timeout=1m"), 0).On("")[0]
+	d := DevicesOf(parseConfig(t, "device d pcmk_off_action=poweroff pcmk_off_timeout=90s pcmk_off_retries=4 "+
+		"pcmk_action_limit=-1 pcmk_monitor_timeout=1m"), 0).On("")[0]
 	if d.Action(Off) != "poweroff" || d.Action(On) != On {
 		t.Errorf("Action(off), Action(on) = %s, %s, want poweroff, on", d.Action(Off), d.Action(On))
 	}

@@ -161,7 +161,8 @@ type Plan struct {
 
 // NewPlan returns a plan for req, based on the given CIB. Call Begin to start it.
 func NewPlan(doc *cib.Document, req Request) *Plan {
-	p := &Plan{req: req, doc: doc, devices: devicesFor(doc, req), tried: map[string]bool{}, slow: map[string]bool{}, staysOff: map[string]bool{}, verified: true, cause: NoDevice}
+	p := &Plan{req: req, doc: doc, devices: devicesFor(doc, req), tried: map[string]bool{}, slow: map[string]bool{},
+		staysOff: map[string]bool{}, verified: true, cause: NoDevice}
 	if at := slices.IndexFunc(req.Members, func(m Member) bool { return m.Name == req.Target }); at >= 0 {
 		p.target = req.Members[at]
 	}

@@ -293,7 +293,8 @@ func TestWasFabricFenced(t *testing.T) {
 	for i, c := range []struct {
 		action, state, device string
 		want                  bool
-	}{{Reboot, Success, "power", false}, {Reboot, Success, "power,san", true}, {On, Success, "san", true}, {Reboot, Failed, "power", true}, {Off, Success, "power", false}} {
+	}{{Reboot, Success, "power", false}, {Reboot, Success, "power,san", true}, {On, Success, "san", true},
+		{Reboot, Failed, "power", true}, {Off, Success, "power", false}} {
 		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: c.action, State: c.state, Device: c.device, CompletedMS: int64(i)}
 		next, err := txn.Apply(doc, txn.Request{Ops: Append(doc, Chain(r, ""))}, "")
 		if err != nil {

@@ -65,7 +65,8 @@ func TestByWatchdogs(t *testing.T) {
 			name, v, _ := strings.Cut(o, "=")
 			pairs += `<nvpair id="` + name + `" name="` + name + `" value="` + v + `"/>`
 		}
-		doc, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="s">` + pairs + `</cluster_property_set></crm_config></configuration></cib>`))
+		doc, err := cib.Parse([]byte(`<cib><configuration><crm_config><cluster_property_set id="s">` + pairs +
+			`</cluster_property_set></crm_config></configuration></cib>`))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,8 @@ import (
 func TestSince(t *testing.T) {
 	state := func(attrs string) string { return `<node_state id="2" uname="n2" ` + attrs + `/>` }
 	record := func(action, result string, at int) string {
-		return fmt.Sprintf(`<fence_history id="fence-history"><fence_event id="a" target="n2" action="%s" state="%s" completed="%d000"/></fence_history>`, action, result, at)
+		return fmt.Sprintf(`<fence_history id="fence-history"><fence_event id="a" target="n2" action="%s" state="%s" `+
+			`completed="%d000"/></fence_history>`, action, result, at)
 	}
 	for name, c := range map[string]struct {
 		status string

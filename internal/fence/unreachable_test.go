@@ -16,7 +16,8 @@ func TestUnreachable(t *testing.T) {
 	}
 	doc = mustApply(t, doc, []cib.Op{
 		{Kind: cib.Modify, XML: `<resources><primitive id="good" class="stonith" type="fence_x"/>` +
-			`<primitive id="begun" class="stonith" type="fence_x"/><primitive id="bad" class="stonith" type="fence_x"/><primitive id="new" class="stonith" type="fence_x"/></resources>`},
+			`<primitive id="begun" class="stonith" type="fence_x"/><primitive id="bad" class="stonith" type="fence_x"/>` +
+			`<primitive id="new" class="stonith" type="fence_x"/></resources>`},
 		{Kind: cib.Modify, XML: `<status>` + state("1", op("good", "start", "1")+op("bad", "start", "1")+op("new", "monitor", "7")+
 			`<lrm_resource id="begun"><lrm_rsc_op id="begun-op" operation="start" rc-code="193" op-status="-1" call-id="-1"/></lrm_resource>`) +
 			state("2", op("good", "start", "0")+op("bad", "start", "1")) + `</status>`},

@@ -17,16 +17,20 @@ func BenchmarkStatusChange(b *testing.B) {
 		fmt.Fprintf(&status, `<node_state id="%d" uname="node%d"><lrm id="%d"><lrm_resources>`, n, n, n)
 		for r := range 500 {
 			fmt.Fprintf(&status, `<lrm_resource id="r%d" class="ocf" provider="heartbeat" type="Dummy"><lrm_rsc_op id="r%d_last_0" operation_key="r%d_monitor_0" `+
-				`operation="monitor" transition-key="%d:3:7:5b1e0000-0000-0000-0000-000000000000" call-id="%d" rc-code="7" op-status="0" interval="0" last-rc-change="1795420800"/></lrm_resource>`, r, r, r, r, r)
+				`operation="monitor" transition-key="%d:3:7:5b1e0000-0000-0000-0000-000000000000" call-id="%d" rc-code="7" `+
+				`op-status="0" interval="0" last-rc-change="1795420800"/></lrm_resource>`, r, r, r, r, r)
 		}
 		status.WriteString(`</lrm_resources></lrm></node_state>`)
 	}
-	before, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration/><status>` + status.String() + `</status></cib>`))
+	before, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">` +
+		`<configuration/><status>` + status.String() + `</status></cib>`))
 	if err != nil {
 		b.Fatal(err)
 	}
-	after, err := txn.Apply(before, txn.Request{Ops: []cib.Op{modify(`<status><node_state id="17"><lrm id="17"><lrm_resources><lrm_resource id="r321"><lrm_rsc_op id="r321_last_0" ` +
-		`operation="start" rc-code="0" transition-key="9:4:0:5b1e0000-0000-0000-0000-000000000000"/></lrm_resource></lrm_resources></lrm></node_state></status>`)}}, "")
+	after, err := txn.Apply(before, txn.Request{Ops: []cib.Op{modify(`<status><node_state id="17"><lrm id="17">` +
+		`<lrm_resources><lrm_resource id="r321"><lrm_rsc_op id="r321_last_0" ` +
+		`operation="start" rc-code="0" transition-key="9:4:0:5b1e0000-0000-0000-0000-000000000000"/></lrm_resource>` +
+		`</lrm_resources></lrm></node_state></status>`)}}, "")
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -49,7 +53,8 @@ func BenchmarkChange(b *testing.B) {
 	for n := range 6000 {
 		fmt.Fprintf(&large, `<nvpair id="nodes-1-large-%d" name="large-%d" value="%0100d"/>`, n, n, n)
 	}
-	before, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><nodes><node id="1"><instance_attributes id="nodes-1">` +
+	before, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">` +
+		`<configuration><nodes><node id="1"><instance_attributes id="nodes-1">` +
 		large.String() + `</instance_attributes></node></nodes></configuration><status/></cib>`))
 	if err != nil {
 		b.Fatal(err)
@@ -57,7 +62,8 @@ func BenchmarkChange(b *testing.B) {
 	var r Recorder
 	for i := 0; b.Loop(); i++ {
 		b.StopTimer()
-		after, err := txn.Apply(before, txn.Request{Ops: []cib.Op{modify(fmt.Sprintf(`<nodes><node id="1"><instance_attributes id="nodes-1"><nvpair id="x" name="x" value="%d"/></instance_attributes></node></nodes>`, i))}}, "")
+		after, err := txn.Apply(before, txn.Request{Ops: []cib.Op{modify(fmt.Sprintf(`<nodes><node id="1">`+
+			`<instance_attributes id="nodes-1"><nvpair id="x" name="x" value="%d"/></instance_attributes></node></nodes>`, i))}}, "")
 		if err != nil {
 			b.Fatal(err)
 		}

@@ -34,13 +34,15 @@ func (h *History) conflictError(change *Record, found reversal) error {
 			if r.User != "" {
 				by = " by " + r.User
 			}
-			return fmt.Errorf("%s%s%s %s\nUndo %s first%s", text, h.changeName(r), by, r.describeConflict(c), h.changeName(r), h.restoreHint(change, ", or restore the configuration from before both changes: "))
+			return fmt.Errorf("%s%s%s %s\nUndo %s first%s", text, h.changeName(r), by, r.describeConflict(c), h.changeName(r),
+				h.restoreHint(change, ", or restore the configuration from before both changes: "))
 		}
 	}
 	if undone {
 		return AlreadyUndoneError(name + " was already undone")
 	}
-	return errors.New(text + describeElement(conflicts[0].path) + " has been modified since then" + h.restoreHint(change, "\nTo restore the configuration from before both changes: "))
+	return errors.New(text + describeElement(conflicts[0].path) + " has been modified since then" +
+		h.restoreHint(change, "\nTo restore the configuration from before both changes: "))
 }
 
 // restoreHint returns intro followed by the commands that restore the whole configuration from before a change. It
@@ -210,7 +212,8 @@ func describeElement(path string) string {
 }
 
 // elementNames maps XML tags to the names that are used in conflict messages.
-var elementNames = map[string]string{"rsc_order": "order", "rsc_colocation": "colocation", "rsc_location": "location", "rsc_ticket": "ticket", "primitive": "resource",
+var elementNames = map[string]string{"rsc_order": "order", "rsc_colocation": "colocation", "rsc_location": "location",
+	"rsc_ticket": "ticket", "primitive": "resource",
 	"nvpair": "option", "op": "operation", "fencing-level": "fencing level", "acl_role": "role", "acl_target": "user", "acl_group": "user group"}
 
 // brief summarizes a change in a few words, such as "created db".

@@ -59,7 +59,8 @@ func (r *Record) differences(oldMark, newMark string) (list []string) {
 }
 
 // displayNames maps XML tags to the names that users know from pcs.
-var displayNames = map[string]string{"primitive": "resource", "rsc_location": "location", "rsc_colocation": "colocation", "rsc_order": "order", "rsc_ticket": "ticket",
+var displayNames = map[string]string{"primitive": "resource", "rsc_location": "location", "rsc_colocation": "colocation",
+	"rsc_order": "order", "rsc_ticket": "ticket",
 	"fencing-level": "fencing level", "acl_role": "role", "acl_target": "user", "acl_group": "group", "acl_permission": "permission"}
 
 // optionPrefixes maps the tags of option sets to the prefix that is printed before each of their options.

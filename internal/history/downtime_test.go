@@ -25,7 +25,8 @@ func TestEstimateDowntime(t *testing.T) {
 	check(downtime.PlannedMove)
 
 	move := func(at, took string) {
-		c := p.at(at).edit("root", "pcs resource move virtual_ip", "", modify(`<constraints><rsc_location id="l`+at+`" rsc="virtual_ip" node="node3" score="INFINITY"/></constraints>`))
+		c := p.at(at).edit("root", "pcs resource move virtual_ip", "",
+			modify(`<constraints><rsc_location id="l`+at+`" rsc="virtual_ip" node="node3" score="INFINITY"/></constraints>`))
 		p.decide("", []string{c}, "Move virtual_ip node2 node3")
 		p.result(2, "virtual_ip", "stop", 0, 100, 0)
 		p.at(took).result(3, "virtual_ip", "start", 0, 100, 0)
@@ -33,10 +34,12 @@ func TestEstimateDowntime(t *testing.T) {
 	move("09:00:00", "09:00:00.400")
 	check(downtime.PlannedMove, "virtual_ip would be down for 0.5 s, based on the last planned move or restart.")
 
-	c := p.at("09:10:00").edit("root", "pcs resource disable virtual_ip", "", modify(`<constraints><rsc_location id="off" rsc="virtual_ip" node="node3" score="-INFINITY"/></constraints>`))
+	c := p.at("09:10:00").edit("root", "pcs resource disable virtual_ip", "",
+		modify(`<constraints><rsc_location id="off" rsc="virtual_ip" node="node3" score="-INFINITY"/></constraints>`))
 	p.decide("", []string{c}, "Stop virtual_ip node3")
 	p.result(3, "virtual_ip", "stop", 0, 100, 0)
-	c = p.at("11:00:00").edit("root", "pcs resource enable virtual_ip", "", modify(`<constraints><rsc_location id="on" rsc="virtual_ip" node="node2" score="INFINITY"/></constraints>`))
+	c = p.at("11:00:00").edit("root", "pcs resource enable virtual_ip", "",
+		modify(`<constraints><rsc_location id="on" rsc="virtual_ip" node="node2" score="INFINITY"/></constraints>`))
 	p.decide("", []string{c}, "Start virtual_ip node2")
 	p.at("11:00:01").result(2, "virtual_ip", "start", 0, 100, 0)
 	check(downtime.PlannedMove, "virtual_ip would be down for 0.5 s, based on the last planned move or restart.")
@@ -45,7 +48,8 @@ func TestEstimateDowntime(t *testing.T) {
 	check(downtime.PlannedMove, "virtual_ip would be down for 0.5 s to 2.1 s, based on the last 2 planned moves or restarts.")
 
 	// A move whose first start fails says nothing about the next move.
-	c = p.at("13:00:00").edit("root", "pcs resource ban virtual_ip", "", modify(`<constraints><rsc_location id="ban" rsc="virtual_ip" node="node3" score="-INFINITY"/></constraints>`))
+	c = p.at("13:00:00").edit("root", "pcs resource ban virtual_ip", "",
+		modify(`<constraints><rsc_location id="ban" rsc="virtual_ip" node="node3" score="-INFINITY"/></constraints>`))
 	p.decide("", []string{c}, "Move virtual_ip node3 node2")
 	p.result(3, "virtual_ip", "stop", 0, 100, 0)
 	p.decide("", []string{p.at("13:00:20").result(2, "virtual_ip", "start", 0, 20000, 1)}, "Recover virtual_ip node2 node3")

@@ -12,7 +12,8 @@ func TestEventGroup_Failover(t *testing.T) {
 	p.at("09:00:01.300").decide("", []string{v}, "Move db node3 node2")
 	p.at("09:00:01.820").result(2, "db", "start", 0, 500, 0)
 
-	c := p.at("09:10:00").edit("root", "pcs resource move db", "", modify(`<constraints><rsc_location id="l" rsc="db" node="node1" score="INFINITY"/></constraints>`))
+	c := p.at("09:10:00").edit("root", "pcs resource move db", "",
+		modify(`<constraints><rsc_location id="l" rsc="db" node="node1" score="INFINITY"/></constraints>`))
 	p.decide("", []string{c}, "Move db node2 node1") // a planned move is not a failover
 	p.result(2, "db", "stop", 0, 100, 0)
 	p.at("09:10:01").result(1, "db", "start", 0, 100, 0)

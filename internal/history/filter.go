@@ -121,7 +121,8 @@ func (h *History) ChainErrors() (problems []string) {
 			continue
 		}
 		if !first && !reached[r.Before] {
-			problems = append(problems, fmt.Sprintf("%s of %s was applied to a configuration that does not match any earlier recorded change", h.changeName(r), time.UnixMilli(r.At).UTC().Format(time.DateTime+" UTC")))
+			problems = append(problems, fmt.Sprintf("%s of %s was applied to a configuration that does not match any earlier "+
+				"recorded change", h.changeName(r), time.UnixMilli(r.At).UTC().Format(time.DateTime+" UTC")))
 		}
 		reached[r.Before], reached[r.After], first = true, true, false
 	}

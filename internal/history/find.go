@@ -64,7 +64,8 @@ func (h *History) Find(id string) (*Record, error) {
 		switch r := &h.Records[i]; {
 		case r.ID == id:
 			return r, nil
-		case Short(r.ID) == id, r.FailureID() == id && id != "", len(id) >= 4 && r.Kind != Change && strings.HasPrefix(r.ID, id) && (r.Kind == Fencing || r.Kind == Command):
+		case Short(r.ID) == id, r.FailureID() == id && id != "",
+			len(id) >= 4 && r.Kind != Change && strings.HasPrefix(r.ID, id) && (r.Kind == Fencing || r.Kind == Command):
 			found = append(found, r)
 		}
 	}

@@ -59,7 +59,8 @@ func TestEventGroups_Golden(t *testing.T) {
 
 func TestSince(t *testing.T) {
 	p := morning(t)
-	p.at("08:50:00").decide("", []string{p.edit("root", "pcs resource create new", "", modify(`<resources><primitive id="new" class="ocf" type="Dummy"/></resources>`))})
+	p.at("08:50:00").decide("", []string{p.edit("root", "pcs resource create new", "",
+		modify(`<resources><primitive id="new" class="ocf" type="Dummy"/></resources>`))})
 	p.result(2, "new", "start", 0, 10, 0)
 	h, now := p.history(), time.UnixMilli(p.now).UTC()
 	for _, c := range []struct{ resource, node, want string }{
@@ -168,10 +169,12 @@ func TestEventGroups_Scenarios(t *testing.T) {
 		}},
 		{"stopped and started by a user", func(t *testing.T) *fakeCluster {
 			p := start(t, "web")
-			p.decide("", []string{p.edit("ann", "pcs resource disable web", "", modify(`<resources><primitive id="web" description="1"/></resources>`))}, "Stop web node1")
+			p.decide("", []string{p.edit("ann", "pcs resource disable web", "",
+				modify(`<resources><primitive id="web" description="1"/></resources>`))}, "Stop web node1")
 			p.result(1, "web", "stop", 0, 100, 0)
 			p.at("09:20:00")
-			p.decide("", []string{p.edit("ann", "pcs resource enable web", "", modify(`<resources><primitive id="web" description="2"/></resources>`))}, "Start web  node1")
+			p.decide("", []string{p.edit("ann", "pcs resource enable web", "",
+				modify(`<resources><primitive id="web" description="2"/></resources>`))}, "Start web  node1")
 			p.now += 400
 			p.result(1, "web", "start", 0, 100, 0)
 			return p
@@ -179,7 +182,8 @@ func TestEventGroups_Scenarios(t *testing.T) {
 		{"fencing fails once, and then succeeds", func(t *testing.T) *fakeCluster {
 			p := start(t, "db")
 			lost(p)
-			f := fence.Record{ID: "f1", Target: "node1", Action: fence.Reboot, State: fence.Failed, Client: "pacemaker-controld", Device: "bmc1", Delegate: "node2", Reason: "no route to host"}
+			f := fence.Record{ID: "f1", Target: "node1", Action: fence.Reboot, State: fence.Failed, Client: "pacemaker-controld",
+				Device: "bmc1", Delegate: "node2", Reason: "no route to host"}
 			p.fenced(f)
 			p.now += 5000
 			f.ID, f.State, f.Reason, f.Device = "f2", fence.Success, "", "pdu1,pdu2"

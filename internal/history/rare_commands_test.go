@@ -37,8 +37,9 @@ const fullConfiguration = `<configuration><crm_config><cluster_property_set id="
 func (e *editor) rareCommands() map[string]func(*cib.Document) report.List {
 	return map[string]func(*cib.Document) report.List{
 		"bundle create": func(d *cib.Document) report.List {
-			return bundle.Create(d, e.one("k", "l"), bundle.Parts{Type: "podman", Container: edit.Pairs{{Name: "image", Value: "x"}, {Name: "replicas", Value: e.one("1", "2")}},
-				Ports: []edit.Pairs{{{Name: "port", Value: e.one("80", "81")}}}, Meta: e.pairs("priority"), Force: true})
+			return bundle.Create(d, e.one("k", "l"),
+				bundle.Parts{Type: "podman", Container: edit.Pairs{{Name: "image", Value: "x"}, {Name: "replicas", Value: e.one("1", "2")}},
+					Ports: []edit.Pairs{{{Name: "port", Value: e.one("80", "81")}}}, Meta: e.pairs("priority"), Force: true})
 		},
 		"bundle update": func(d *cib.Document) report.List {
 			return bundle.Update(d, e.one("k", "l"), bundle.Parts{Container: e.pairs("replicas"),

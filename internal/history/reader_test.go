@@ -41,7 +41,9 @@ func TestVisibleTo_HidesResources(t *testing.T) {
 		{"action of a hidden resource", Record{Kind: Action, Text: "start db on n1", Result: &Result{Resource: "db"}}, ""},
 		{"decisions", Record{Kind: Transition, Text: "stop db on n1, start web on n1", Decision: &Decision{Trigger: "attribute fail-count-db",
 			Moves: []Move{{Resource: "db", Change: "stop", From: "n1"}, {Resource: "web", Change: "start", To: "n1", Why: "db stop"}}}}, "start web on n1"},
-		{"decisions about a hidden resource", Record{Kind: Transition, Text: "stop db on n1", Decision: &Decision{Moves: []Move{{Resource: "db", Change: "stop", From: "n1"}}}}, ""},
+		{"decisions about a hidden resource",
+			Record{Kind: Transition, Text: "stop db on n1",
+				Decision: &Decision{Moves: []Move{{Resource: "db", Change: "stop", From: "n1"}}}}, ""},
 		{"fencing", Record{Kind: Fencing, Text: "x", Fence: &Fence{Target: "n1", Act: "off", State: "success", Device: "bmc"}}, "n1 was fenced (off)"},
 	} {
 		got, ok := c.r.VisibleTo(sees)

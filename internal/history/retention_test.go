@@ -21,7 +21,8 @@ func TestFilesToDrop(t *testing.T) {
 		want  string
 	}{
 		{Limit{1000, 400}, "[]"}, {Limit{130, 400}, "[docs4.0 docs4.1]"}, {Limit{119, 400}, "[docs4.0 docs4.1 list4 docs3.0]"},
-		{Limit{1000, 3}, "[docs4.0 docs4.1 list4]"}, {Limit{0, 400}, "[docs4.0 docs4.1 list4 docs3.0 docs3.1 list3 docs2.0 docs2.1 list2 docs1.0 docs1.1 list1 docs0.0 docs0.1 list0]"},
+		{Limit{1000, 3}, "[docs4.0 docs4.1 list4]"},
+		{Limit{0, 400}, "[docs4.0 docs4.1 list4 docs3.0 docs3.1 list3 docs2.0 docs2.1 list2 docs1.0 docs1.1 list1 docs0.0 docs0.1 list0]"},
 	} {
 		got := []string{}
 		for _, k := range FilesToDrop(files, c.limit, now) {

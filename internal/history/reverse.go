@@ -182,7 +182,8 @@ func (r *reversal) children(path string, current, from, to *cib.Element) {
 		switch {
 		case created != nil && existing != nil:
 			r.element(path+k.step(), existing, created, old)
-			if !same(created, old) && len(existing.Child) == 0 && len(old.Child) > 0 && slices.Contains(containerTags, k.tag) && !slices.Contains(requiredContainers, k.tag) {
+			if !same(created, old) && len(existing.Child) == 0 && len(old.Child) > 0 && slices.Contains(containerTags, k.tag) &&
+				!slices.Contains(requiredContainers, k.tag) {
 				current.RemoveChild(existing) // pcs commands do not leave empty containers either
 			}
 		case created != nil && !same(created, old) && slices.Contains(containerTags, k.tag):

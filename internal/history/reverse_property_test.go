@@ -70,7 +70,8 @@ func (e *editor) commands() map[string]func(*cib.Document) report.List {
 	return map[string]func(*cib.Document) report.List{
 		"create": func(d *cib.Document) report.List {
 			r := resource.New{ID: e.resource(), Agent: dummy(agentName), Allow: resource.ForceCreate(true),
-				Attributes: e.pairs("state", "fake", "password"), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: e.one("10s", "20s")}}}}
+				Attributes: e.pairs("state", "fake", "password"),
+				Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: e.one("10s", "20s")}}}}
 			switch e.one("plain", "clone", "group") {
 			case "clone":
 				r.Clone = &resource.Clone{}
@@ -81,7 +82,8 @@ func (e *editor) commands() map[string]func(*cib.Document) report.List {
 		},
 		"update": func(d *cib.Document) report.List {
 			return resource.Update(d, e.resource(), resource.Change{Attributes: e.pairs("state", "fake", "more", "password"), Meta: e.pairs("priority", "is-managed"),
-				Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "timeout", Value: e.one("", "30s", "40s")}, {Name: "interval", Value: e.one("10s", "20s")}}}, Force: true}, dummy)
+				Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "timeout", Value: e.one("", "30s", "40s")},
+					{Name: "interval", Value: e.one("10s", "20s")}}}, Force: true}, dummy)
 		},
 		"meta": func(d *cib.Document) report.List {
 			return resource.UpdateMeta(d, e.any(), e.pairs("priority", "target-role", "own"), dummy, true)
@@ -139,7 +141,8 @@ func (e *editor) commands() map[string]func(*cib.Document) report.List {
 		},
 		"no alert": func(d *cib.Document) report.List { return alert.Delete(d, []string{"alert"}) },
 		"prefer": func(d *cib.Document) report.List {
-			return constraint.PreferNodes(d, constraint.Target{Name: e.any()}, []constraint.NodeScore{{Node: e.node(), Score: e.one("10", "INFINITY"), Given: true}}, e.one("", "x") == "", true)
+			return constraint.PreferNodes(d, constraint.Target{Name: e.any()},
+				[]constraint.NodeScore{{Node: e.node(), Score: e.one("10", "INFINITY"), Given: true}}, e.one("", "x") == "", true)
 		},
 		"colocation": func(d *cib.Document) report.List {
 			return constraint.AddColocation(d, constraint.NewColocation{Resource: e.any(), With: e.any(), Score: e.one("5", "INFINITY")}, true)
@@ -153,7 +156,8 @@ func (e *editor) commands() map[string]func(*cib.Document) report.List {
 			return resource.AddMoveConstraint(d, resource.MoveConstraint{Resource: e.any(), Node: e.node(), Ban: e.one("", "x") == ""})
 		},
 		"level": func(d *cib.Document) report.List {
-			return stonith.AddLevel(d, stonith.Level{Index: e.one("1", "2"), Target: &stonith.LevelTarget{Kind: "node", Value: e.node()}, Devices: e.some("a", "b")}, stonith.LevelOverrides{UnknownNode: true, UnknownDevice: true})
+			return stonith.AddLevel(d, stonith.Level{Index: e.one("1", "2"), Target: &stonith.LevelTarget{Kind: "node", Value: e.node()},
+				Devices: e.some("a", "b")}, stonith.LevelOverrides{UnknownNode: true, UnknownDevice: true})
 		},
 	}
 }

@@ -18,12 +18,14 @@ import (
 func TestReverse_NamesConflictingChange(t *testing.T) {
 	create := func(id string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return resource.Create(d, resource.New{ID: id, Agent: dummy(agentName), Allow: resource.ForceCreate(true), Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "10s"}}}})
+			return resource.Create(d, resource.New{ID: id, Agent: dummy(agentName), Allow: resource.ForceCreate(true),
+				Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "10s"}}}})
 		}
 	}
 	timeout := func(value string) func(*cib.Document) report.List {
 		return func(d *cib.Document) report.List {
-			return resource.Update(d, "a", resource.Change{Operations: []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "timeout", Value: value}}}, Force: true}, dummy)
+			return resource.Update(d, "a", resource.Change{Operations: []edit.Pairs{{{Name: "name", Value: "monitor"},
+				{Name: "timeout", Value: value}}}, Force: true}, dummy)
 		}
 	}
 	order := func(d *cib.Document) report.List { return constraint.AddOrder(d, "db", "a", nil, true) }

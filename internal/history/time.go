@@ -60,7 +60,8 @@ type unit struct {
 }
 
 // units lists the duration units by the prefixes of their names. "mo" (months) is listed only to reject it.
-var units = []unit{{"ms", time.Millisecond}, {"mo", 0}, {"s", time.Second}, {"m", time.Minute}, {"h", time.Hour}, {"d", 24 * time.Hour}, {"w", 7 * 24 * time.Hour}}
+var units = []unit{{"ms", time.Millisecond}, {"mo", 0}, {"s", time.Second}, {"m", time.Minute}, {"h", time.Hour},
+	{"d", 24 * time.Hour}, {"w", 7 * 24 * time.Hour}}
 
 var durationPattern = lazyregexp.Of(`^([0-9]+(?:\.[0-9]+)?) ?([a-z]+) ?`)
 

@@ -31,7 +31,8 @@ func TestStateDisk(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(s.StatePath("node1"), "filler"), make([]byte, 2<<20), 0o600); err == nil {
 		t.Error("writing 2 MiB to a 1 MiB disk succeeded")
 	}
-	if got := shell(t, s, "node1", "dd if=/dev/zero of=/var/lib/gpcs/more bs=64k count=1 2>&1 || true"); !strings.Contains(got, unix.ENOSPC.Error()) && !strings.Contains(got, "No space") {
+	if got := shell(t, s, "node1", "dd if=/dev/zero of=/var/lib/gpcs/more bs=64k count=1 2>&1 || true"); !strings.Contains(got,
+		unix.ENOSPC.Error()) && !strings.Contains(got, "No space") {
 		t.Errorf("write to the full disk printed %q, want ENOSPC", got)
 	}
 	if err := Down(o.Name); err != nil {

@@ -28,7 +28,8 @@ func TestBooth_SavesAndReturnsFiles(t *testing.T) {
 	n.want("POST", "/remote/booth_get_config", url.Values{"name": {"a/b"}}, 400, "Invalid name of booth configuration")
 	n.want("POST", "/remote/booth_get_config", url.Values{"name": {"other"}}, 400, "Config doesn't exist")
 
-	const files = `[{"name":"other.conf","data":"site = 10.0.0.1\n","is_authfile":false},{"name":"booth.key","data":"bmV3","is_authfile":true},{"name":"x/y.conf","data":""}]`
+	const files = `[{"name":"other.conf","data":"site = ` +
+		`10.0.0.1\n","is_authfile":false},{"name":"booth.key","data":"bmV3","is_authfile":true},{"name":"x/y.conf","data":""}]`
 	n.want("POST", "/remote/booth_save_files", data(files), 200,
 		`{"existing":["booth.key"],"failed":{"x/y.conf":"Invalid input data format"},"saved":["other.conf"]}`)
 	n.want("POST", "/remote/booth_save_files", data(files, "rewrite_existing"), 200,

@@ -254,7 +254,8 @@ func TestRemote_PermissionsAndSettings(t *testing.T) {
 	n.token = n.login("hacluster")
 	send := func(version int, want string) {
 		t.Helper()
-		file := fmt.Sprintf(`{"format_version":2,"data_version":%d,"clusters":[{"name":"c"}],"permissions":{"local_cluster":[{"type":"user","name":"amy","allow":["write"]}]}}`, version)
+		file := fmt.Sprintf(`{"format_version":2,"data_version":%d,"clusters":[{"name":"c"}],"permissions":{"local_cluster":[{"type":"user","name":"amy","allow":["write"]}]}}`,
+			version)
 		body, err := json.Marshal(map[string]any{"cluster_name": "c", "force": false,
 			"configs": map[string]any{"pcs_settings.conf": map[string]string{"type": "file", "text": file}}})
 		if err != nil {

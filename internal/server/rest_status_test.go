@@ -76,7 +76,8 @@ func TestGetStatus_GridAndProblems(t *testing.T) {
 		t.Errorf("version = %s, state = %+v, want 0.5.3 on n1", g.Version, g.State)
 	}
 	for _, want := range []struct{ resource, node, state, why string }{
-		{"ip", "n1", "started", ""}, {"ip", "n2", "allowed", ""}, {"web", "n1", "failed", "port in use"}, {"web", "n2", "not-allowed", "constraint 'loc-web' bans it"},
+		{"ip", "n1", "started", ""}, {"ip", "n2", "allowed", ""}, {"web", "n1", "failed", "port in use"},
+		{"web", "n2", "not-allowed", "constraint 'loc-web' bans it"},
 	} {
 		if c := g.Grid[want.resource][want.node]; c.State != want.state || !strings.Contains(c.Why, want.why) {
 			t.Errorf("%s on %s = %+v, want %s with the reason %q", want.resource, want.node, c, want.state, want.why)

@@ -127,7 +127,8 @@ func TestRemote_ExchangesKnownHosts(t *testing.T) {
 	n.token = n.login("hacluster")
 	n.want("POST", "/remote/get_configs", formOf("cluster_name", "c"), 200, `{"status":"not_in_cluster"}`)
 	n.want("POST", "/remote/known_hosts_change", formOf("data_json",
-		`{"known_hosts_add": {"n2": {"token": "t", "dest_list": [{"addr": "n2", "port": 2224}], "gpcs_certificate_sha256": "ab"}}, "known_hosts_remove": {}}`), 200, "")
+		`{"known_hosts_add": {"n2": {"token": "t", "dest_list": [{"addr": "n2", "port": 2224}], "gpcs_certificate_sha256": `+
+			`"ab"}}, "known_hosts_remove": {}}`), 200, "")
 	conf := conf.Setup{Name: "c", Nodes: []conf.NewNode{{Name: "n2", Addrs: []string{"n2"}}}}.Create()
 	write(t, n.root.CorosyncConf(), string(conf.Bytes()))
 	n.want("POST", "/remote/get_configs", formOf("cluster_name", "other"), 200, `{"status":"wrong_cluster_name"}`)
@@ -136,7 +137,8 @@ func TestRemote_ExchangesKnownHosts(t *testing.T) {
 	set := func(version, token string) url.Values {
 		text := `{"format_version":1,"data_version":` + version + `,"known_hosts":{"n2":{"token":"` + token + `","dest_list":[]}}}`
 		quoted, _ := json.Marshal(text)
-		return formOf("configs", `{"cluster_name":"c","force":false,"configs":{"known-hosts":{"type":"file","text":`+string(quoted)+`},"bogus":{"type":"file","text":""}}}`)
+		return formOf("configs", `{"cluster_name":"c","force":false,"configs":{"known-hosts":{"type":"file","text":`+string(quoted)+
+			`},"bogus":{"type":"file","text":""}}}`)
 	}
 	n.want("POST", "/remote/set_configs", set("1", "x"), 200, `{"result":{"bogus":"not_supported","known-hosts":"rejected"},"status":"ok"}`)
 	n.want("POST", "/remote/set_configs", set("2", "t"), 200, `{"result":{"bogus":"not_supported","known-hosts":"accepted"},"status":"ok"}`)

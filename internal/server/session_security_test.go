@@ -249,8 +249,9 @@ func TestRoutes_SecurityHeaders(t *testing.T) {
 	n := start(t, nil)
 	write(t, n.root.Join("/usr/share/pcsd/public/ui/index.html"), "<!doctype html>")
 	b := n.browser().login("amy")
-	const pcsd, ours = "frame-ancestors 'self'; default-src 'self'", "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
-		"form-action 'self'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+	const pcsd, ours = "frame-ancestors 'self'; default-src 'self'",
+		"default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
+			"form-action 'self'; base-uri 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 	for _, c := range []struct{ path, kind, policy, frame, cache string }{
 		{"/gpcs/", "text/html; charset=utf-8", ours, "DENY", "no-cache"},
 		{"/gpcs/main.js", "text/javascript; charset=utf-8", ours, "DENY", "no-cache"},

@@ -15,7 +15,8 @@ import (
 // RemoteWarnings returns warnings about remote nodes, guest nodes and bundles that cannot be used until an
 // administrator intervenes.
 func (v *View) RemoteWarnings(doc *cib.Document) []string {
-	return slices.Concat(v.unfenceableRemoteWarnings(doc), v.failedConnectionWarnings(doc), v.slowConnectionWarnings(doc), v.strandedResourceWarnings(), v.missingRuntimeWarnings(doc), v.unreachableBundleWarnings())
+	return slices.Concat(v.unfenceableRemoteWarnings(doc), v.failedConnectionWarnings(doc), v.slowConnectionWarnings(doc),
+		v.strandedResourceWarnings(), v.missingRuntimeWarnings(doc), v.unreachableBundleWarnings())
 }
 
 // unfenceableRemoteWarnings warns about remote nodes that no fence device can fence. If such a node fails, its
@@ -101,7 +102,8 @@ func (v *View) slowConnectionWarnings(doc *cib.Document) []string {
 		}
 		if pendingSeconds := v.Now.Unix() - since; since > 0 && pendingSeconds >= slowConnectSeconds && v.lastReason(n.Name) == "" {
 			found = append(found, fmt.Sprintf("%s '%s' is not accepting connections; the cluster has been trying to connect for %d s.\n"+
-				"Check that 'gpcsd remote' or pacemaker-remoted is running there and that port 3121 is open", map[NodeKind]string{Remote: "Remote node", Guest: "Guest"}[n.Kind], n.Name, pendingSeconds))
+				"Check that 'gpcsd remote' or pacemaker-remoted is running there and that port 3121 is open",
+				map[NodeKind]string{Remote: "Remote node", Guest: "Guest"}[n.Kind], n.Name, pendingSeconds))
 		}
 	}
 	return found
@@ -119,7 +121,8 @@ func (v *View) strandedResourceWarnings() []string {
 		for _, r := range n.Running {
 			ids = appendUnique(ids, r.ID)
 		}
-		found = append(found, fmt.Sprintf("Remote node '%s' is unreachable and may still be running %s. Fencing is disabled, so its resources are not started elsewhere.\n"+
+		found = append(found, fmt.Sprintf("Remote node '%s' is unreachable and may still be running %s. Fencing is disabled, "+
+			"so its resources are not started elsewhere.\n"+
 			"If you are sure that the node is powered off, run 'pcs stonith confirm %s'", n.Name, quoted(ids), n.Name))
 	}
 	return found

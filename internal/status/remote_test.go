@@ -16,12 +16,14 @@ func TestRemoteWarnings(t *testing.T) {
 		name, from, to string
 		want           []string
 	}{
-		{"unchanged", "", "", []string{"No fence device can fence remote nodes 'remote2', 'remote3':", "Remote node 'remote2' is not connected, and all nodes have stopped trying"}},
+		{"unchanged", "", "", []string{"No fence device can fence remote nodes 'remote2', 'remote3':",
+			"Remote node 'remote2' is not connected, and all nodes have stopped trying"}},
 		{"a device for all", `value="node1 node2 remote1"`, `value="node1 node2 remote1 remote2 remote3"`, []string{"Remote node 'remote2' is not connected"}},
 		{"no fencing", `name="have-watchdog" value="false"`, `name="stonith-enabled" value="false"`, []string{"Remote node 'remote2' is not connected"}},
 		{"one node still tries", `name="fail-count-remote2#start_0" value="INFINITY"`, `name="x" value="1"`, []string{"No fence device"}},
-		{"slow connection attempt", `<lrm_rsc_op id="remote1_last_0"`, `<lrm_rsc_op id="remote1_last_1" operation="start" operation_key="remote1_start_0" call-id="99" rc-code="193" op-status="-1" ` +
-			fmt.Sprintf(`interval="0" last-rc-change="%d"/><lrm_rsc_op id="remote1_last_0"`, testNow.Unix()-9),
+		{"slow connection attempt", `<lrm_rsc_op id="remote1_last_0"`,
+			`<lrm_rsc_op id="remote1_last_1" operation="start" operation_key="remote1_start_0" call-id="99" rc-code="193" op-status="-1" ` +
+				fmt.Sprintf(`interval="0" last-rc-change="%d"/><lrm_rsc_op id="remote1_last_0"`, testNow.Unix()-9),
 			[]string{"No fence device", "Remote node 'remote2'", "Remote node 'remote1' is not accepting connections; the cluster has been trying to connect for 9 s."}},
 		{"no container runtime", `<lrm_rsc_op id="twin-podman-0_last_0"`, `<lrm_rsc_op id="twin-podman-0_last_failure_0" operation="monitor" ` +
 			`transition-key="1:1:7:a" transition-magic="0:5;1:1:7:a" call-id="1" rc-code="5" op-status="0" interval="0"/><lrm_rsc_op id="twin-podman-0_last_0"`,
@@ -62,11 +64,15 @@ func TestRemoteWarnings_UnreachableWithoutFencing(t *testing.T) {
 		"start": "", "stop": "Remote node 'far' is unreachable and may still be running 'web'. Fencing is disabled, so its resources are not started elsewhere.\n" +
 			"If you are sure that the node is powered off, run 'pcs stonith confirm far'",
 	} {
-		doc, err := cib.Parse([]byte(`<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/>` +
-			`</cluster_property_set></crm_config><nodes><node id="1" uname="n1"/></nodes><resources><primitive id="far" class="ocf" provider="pacemaker" type="remote"/>` +
+		doc, err := cib.Parse([]byte(`<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set ` +
+			`id="o"><nvpair id="o1" name="stonith-enabled" value="false"/>` +
+			`</cluster_property_set></crm_config><nodes><node id="1" uname="n1"/></nodes><resources><primitive id="far" ` +
+			`class="ocf" provider="pacemaker" type="remote"/>` +
 			`<primitive id="web" class="ocf" provider="pacemaker" type="Dummy"/></resources></configuration><status>` +
-			`<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>` + active("far", "remote", connection) +
-			`</lrm_resources></lrm></node_state><node_state remote_node="true" id="far" uname="far" in_ccm="false" node_fenced="0" incarnation="1"><lrm id="far"><lrm_resources>` +
+			`<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="1"><lrm_resources>` +
+			active("far", "remote", connection) +
+			`</lrm_resources></lrm></node_state><node_state remote_node="true" id="far" uname="far" in_ccm="false" ` +
+			`node_fenced="0" incarnation="1"><lrm id="far"><lrm_resources>` +
 			active("web", "Dummy", "start") + `</lrm_resources></lrm></node_state></status></cib>`))
 		if err != nil {
 			t.Fatal(err)

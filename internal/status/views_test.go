@@ -127,17 +127,22 @@ func TestFailcountsText(t *testing.T) {
 
 func TestWarnings(t *testing.T) {
 	bare := parse(t, `<cib><configuration/></cib>`)
-	if got := Warnings(bare, true, false); len(got) != 1 || got[0] != (Warning{Code: WarnNoFenceDevice, Text: "No stonith devices and stonith-enabled is not false"}) {
+	if got := Warnings(bare, true, false); len(got) != 1 ||
+		got[0] != (Warning{Code: WarnNoFenceDevice, Text: "No stonith devices and stonith-enabled is not false"}) {
 		t.Errorf("without fence devices: Warnings = %q, want pcs's warning", got)
 	}
-	byTemplate := parse(t, `<cib><configuration><resources><template id="t" class="stonith" type="fence_x"/><primitive id="f" template="t"/></resources></configuration></cib>`)
+	byTemplate := parse(t, `<cib><configuration><resources><template id="t" class="stonith" type="fence_x"/><primitive `+
+		`id="f" template="t"/></resources></configuration></cib>`)
 	for _, silent := range [][]Warning{Warnings(bare, false, false), Warnings(bare, true, true), Warnings(byTemplate, true, false)} {
 		if len(silent) != 0 {
 			t.Errorf("Warnings = %q, want none", silent)
 		}
 	}
-	locks := parse(t, `<cib><configuration><resources><clone id="c"><primitive id="dlm" class="ocf" provider="pacemaker" type="controld"/></clone></resources></configuration></cib>`)
-	if got := Warnings(locks, false, false); len(got) != 1 || !strings.HasPrefix(got[0].Text, "Fencing is disabled, but the lock manager 'dlm' requires it: ") || len(Warnings(locks, true, true)) != 0 {
+	locks := parse(t, `<cib><configuration><resources><clone id="c"><primitive id="dlm" class="ocf" provider="pacemaker" `+
+		`type="controld"/></clone></resources></configuration></cib>`)
+	if got := Warnings(locks, false, false); len(got) != 1 ||
+		!strings.HasPrefix(got[0].Text, "Fencing is disabled, but the lock manager 'dlm' requires it: ") ||
+		len(Warnings(locks, true, true)) != 0 {
 		t.Errorf("lock manager without fencing: Warnings = %q, want one warning, and none with fencing", got)
 	}
 	doc := parse(t, `<cib><configuration><resources>

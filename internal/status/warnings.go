@@ -57,7 +57,8 @@ func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
 		found = append(found, Warning{Code: WarnNoFenceDevice, Text: "No stonith devices and stonith-enabled is not false"})
 	}
 	if locks := option.LockManagers(doc); !stonith && len(locks) > 0 {
-		found = append(found, Warning{Text: fmt.Sprintf("Fencing is disabled, but the lock manager '%s' requires it: if a node is lost, everything that uses its locks will hang.\n"+
+		found = append(found, Warning{Text: fmt.Sprintf("Fencing is disabled, but the lock manager '%s' requires it: if a "+
+			"node is lost, everything that uses its locks will hang.\n"+
 			"Create fence devices if there are none, then run '%s'", cib.ID(locks[0]), remedy.CommandLine(enableFencing(doc)))})
 	}
 	withAction := devicesWith(devices, func(p option.Values) bool { return p.Get("action") != "" })

@@ -36,7 +36,8 @@ func forRecordedCIBs(t *testing.T, check func(*testing.T, *cib.Document)) {
 }
 
 // offeredCommand matches a fix that ends with commands that change the cluster.
-var offeredCommand = regexp.MustCompile(`(?:^|run: )(pcs (?:constraint|property set|node un|cluster start|(?:resource|stonith) (?:update|meta|clear|manage|enable|cleanup|defaults)).*)$`)
+var offeredCommand = regexp.MustCompile(`(?:^|run: )(pcs (?:constraint|property set|node un|cluster ` +
+	`start|(?:resource|stonith) (?:update|meta|clear|manage|enable|cleanup|defaults)).*)$`)
 
 // effects has, for each command, the only lines of the configuration that it may remove and add. See flatten.
 var effects = []struct{ command, removed, added string }{

@@ -69,7 +69,8 @@ var shapes = []shape{
 	{name: "utilization", nodes: 2, pinned: true, script: `bmc 1 2; pcs property set placement-strategy=balanced; for n in n1 n2; do pcs node utilization $n cpu=2; done
 		for r in a b; do dummy $r; pcs resource utilization $r cpu=2; done`},
 	{name: "resource sets", nodes: 2, script: `bmc 1 2; dummy a; dummy b; dummy c; pcs constraint order set a b c; pcs constraint colocation set a b c`},
-	{name: "disabled dependency", nodes: 2, script: `bmc 1 2; dummy a --disabled; dummy b; follows b a; dummy c --group g; dummy d --group g; pcs resource disable c`},
+	{name: "disabled dependency", nodes: 2,
+		script: `bmc 1 2; dummy a --disabled; dummy b; follows b a; dummy c --group g; dummy d --group g; pcs resource disable c`},
 	{name: "active site", nodes: 2, ticket: "site", script: `bmc 1 2; dummy db; vip ip 10; follows ip db; pcs constraint ticket add site db loss-policy=fence`},
 	{name: "passive site", nodes: 2, script: `bmc 1 2; dummy db; vip ip 10; follows ip db; pcs constraint ticket add site db loss-policy=stop`},
 	{name: "passive site with replicas", nodes: 2, script: `bmc 1 2; stateful db promotable; vip ip 10; pcs constraint colocation add ip with Promoted db-clone
@@ -80,7 +81,8 @@ var shapes = []shape{
 	{name: "more replicas than nodes", nodes: 2, script: `bmc 1 2; pcs resource bundle create b container podman image=web:1 replicas=3`},
 	{name: "remote node", nodes: 2, script: `bmc 1 2 9; pcs resource create n9 ocf:pacemaker:remote reconnect_interval=60s op monitor interval=60s
 		dummy app; pcs constraint location app rule score=-INFINITY '#uname ne n9'`},
-	{name: "guest node", nodes: 2, script: `bmc 1 2; dummy vm meta remote-node=guest; dummy app; pcs constraint location app rule score=-INFINITY '#uname ne guest'`},
+	{name: "guest node", nodes: 2, script: `bmc 1 2; dummy vm meta remote-node=guest; dummy app; pcs constraint location ` +
+		`app rule score=-INFINITY '#uname ne guest'`},
 	{name: "fencing levels", nodes: 2, script: `bmc 1 2; dummy app; pcs stonith create pdu fence_apc_snmp ip=198.51.100.20 'pcmk_host_map=n1:1;n2:2'
 		for n in n1 n2; do pcs stonith level add 1 $n fence-$n; pcs stonith level add 2 $n pdu; done`},
 	{name: "SBD with a disk", nodes: 2, script: `pcs stonith create sbd fence_sbd devices=/dev/disk/by-id/sbd pcmk_delay_max=5; dummy app`},

@@ -86,7 +86,8 @@ func exclusive() error {
 				}
 				cuts, held = append(cuts, i.Taken.Sub(i.Cut)), i.HeldTwice
 				if held {
-					fmt.Printf("  %s partitioned: virtual IP released after %d ms, up on %s after %d ms\n", i.Victim, ms(i.Dropped.Sub(i.Cut)), i.Successor, ms(i.Taken.Sub(i.Cut)))
+					fmt.Printf("  %s partitioned: virtual IP released after %d ms, up on %s after %d ms\n", i.Victim, ms(i.Dropped.Sub(i.Cut)),
+						i.Successor, ms(i.Taken.Sub(i.Cut)))
 				}
 			} else {
 				k, err := c.KillActive(waitTimeout)

@@ -35,7 +35,8 @@ func libraries() error {
 			}
 			fmt.Printf("  %d clients connected to each node\n", libraryClients)
 			for _, node := range c.Nodes() {
-				if _, err := c.Sh(node, fmt.Sprintf("%s hold %d >/tmp/held 2>&1 </dev/null & echo $! >/tmp/holder; until [ -s /tmp/held ]; do sleep 0.1; done; grep -q connected /tmp/held", self, libraryClients)); err != nil {
+				if _, err := c.Sh(node, fmt.Sprintf("%s hold %d >/tmp/held 2>&1 </dev/null & echo $! >/tmp/holder; until [ -s "+
+					"/tmp/held ]; do sleep 0.1; done; grep -q connected /tmp/held", self, libraryClients)); err != nil {
 					return fmt.Errorf("connect clients on %s: %w", node, err)
 				}
 			}

@@ -88,7 +88,8 @@ func idleRemoteCost(c *failover.Cluster, count int) error {
 		return err
 	}
 	for _, node := range c.Nodes() {
-		held, err := c.Sh(node, `grep VmRSS /proc/$(pgrep -xo gpcsd)/status | tr -s '\t ' ' '; ss -Htn state established '( dport >= :4000 and dport < :5000 )' | wc -l`)
+		held, err := c.Sh(node, `grep VmRSS /proc/$(pgrep -xo gpcsd)/status | tr -s '\t ' ' '; ss -Htn state established '( `+
+			`dport >= :4000 and dport < :5000 )' | wc -l`)
 		if err != nil {
 			return err
 		}
@@ -124,8 +125,10 @@ func startRemoteDaemons(c *failover.Cluster, count int) (xml string, end func(),
 	for n := range count {
 		root := filepath.Join(dir, fmt.Sprint(n))
 		// The script creates the root directory and then execs the daemon, so killing the command kills the daemon.
-		cmd := c.Command(sandbox.Client, "sh", "-c", fmt.Sprintf("mkdir -p %[1]s/etc/pacemaker %[1]s/run %[1]s/var/lib %[1]s/var/log && echo %[2]s | base64 -d >%[1]s/etc/pacemaker/authkey "+
-			"&& cp /etc/passwd /etc/group %[1]s/etc/ && GPCS_ROOT=%[1]s exec %[3]s remote --port %[4]d >%[1]s/log 2>&1", root, key, program, remoteBasePort+n))
+		cmd := c.Command(sandbox.Client, "sh", "-c",
+			fmt.Sprintf("mkdir -p %[1]s/etc/pacemaker %[1]s/run %[1]s/var/lib %[1]s/var/log && echo %[2]s | base64 -d "+
+				">%[1]s/etc/pacemaker/authkey "+
+				"&& cp /etc/passwd /etc/group %[1]s/etc/ && GPCS_ROOT=%[1]s exec %[3]s remote --port %[4]d >%[1]s/log 2>&1", root, key, program, remoteBasePort+n))
 		if err := c.Start(sandbox.Client, cmd); err != nil {
 			end()
 			return "", nil, err

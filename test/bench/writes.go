@@ -36,7 +36,8 @@ func writes(c *failover.Cluster) error {
 		commandRate(c, 1), commandRate(c, parallelClients)); err != nil {
 		return err
 	}
-	fmt.Printf("  = Pacemaker's cibadmin: %.1f changes per second with 1 client, %.1f with 8 clients (times 20: %.0f)\n", pacemakerSerialRate, pacemakerParallelRate, 20*pacemakerParallelRate)
+	fmt.Printf("  = Pacemaker's cibadmin: %.1f changes per second with 1 client, %.1f with 8 clients (times 20: %.0f)\n",
+		pacemakerSerialRate, pacemakerParallelRate, 20*pacemakerParallelRate)
 	return largeCIB(c)
 }
 

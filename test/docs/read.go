@@ -192,7 +192,8 @@ func (r *reader) newPage(n int, args []string) error {
 
 // commands lists the program names that identify a line as a command.
 var commands = []string{"pcs", "gpcs", "gpcsd", "systemctl", "journalctl", "apt", "apt-get", "dnf", "make", "crm_mon", "crm_resource", "crm_attribute",
-	"cibadmin", "crm_simulate", "stonith_admin", "attrd_updater", "corosync-cfgtool", "corosync-quorumtool", "crm_ticket", "curl", "sudo", "passwd", "firewall-cmd"}
+	"cibadmin", "crm_simulate", "stonith_admin", "attrd_updater", "corosync-cfgtool", "corosync-quorumtool", "crm_ticket", "curl",
+	"sudo", "passwd", "firewall-cmd"}
 
 // command returns the name of the program that a line runs, or "" if the line is not a command.
 func command(line string) string {

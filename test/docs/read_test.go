@@ -47,7 +47,8 @@ func TestRead(t *testing.T) {
 		return Read(dir, "x.md")
 	}
 	pages, err := write("# x\n<!-- page: nodes=2 start=members bmc -->\ntext\n```sh\npcs status\n```\n<!-- expect: Online -->\n" +
-		"<!-- do: kill node2 -->\n<!-- on: node1 fails -->\n```sh\nfalse\n```\n```text\npcs is shown\n```\n<!-- page: nodes=1 -->\n<!-- on: lab node1 -->\n```sh\na\nb\n```\n")
+		"<!-- do: kill node2 -->\n<!-- on: node1 fails -->\n```sh\nfalse\n```\n```text\npcs is shown\n```\n<!-- page: nodes=1 " +
+		"-->\n<!-- on: lab node1 -->\n```sh\na\nb\n```\n")
 	if err != nil || len(pages) != 2 || len(pages[0].Blocks) != 2 || pages[0].Nodes != 2 || pages[0].Start != "members" {
 		t.Fatalf("Read() = %+v, %v, want two pages, the first with two blocks on two members", pages, err)
 	}

@@ -140,7 +140,8 @@ func TestBooth_VirtualIPFollowsTicket(t *testing.T) {
 		s.await("node1", "for f in /proc/sys/net/ipv6/conf/*/disable_ipv6; do echo 1 >$f; done; booth list", "leader: 192.168.1.202")
 		s.await("node1", "crm_ticket -l", "web\trevoked")
 	})
-	site := sh(t, s.Cluster, "node2", "ip monitor address >/run/addresses & kill -9 $(pidof gpcsd); sleep 1; until crm_ticket -t web -G granted 2>/dev/null; do sleep 0.1; done")
+	site := sh(t, s.Cluster, "node2", "ip monitor address >/run/addresses & kill -9 $(pidof gpcsd); sleep 1; until "+
+		"crm_ticket -t web -G granted 2>/dev/null; do sleep 0.1; done")
 	if site != "true" {
 		t.Errorf("after the daemon was killed, granted = %s, want true", site)
 	}

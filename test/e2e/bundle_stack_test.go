@@ -74,7 +74,9 @@ func TestBundle_RunsPacemakerImage(t *testing.T) {
 	sh(t, c, "node1", `pcs resource bundle create db container podman image=localhost/pacemaker:1 replicas=2 promoted-max=1 network ip-range-start=192.168.1.50 host-netmask=24 &&
 pcs resource create store ocf:pacemaker:Stateful bundle db`)
 	first := awaitReplicas(t, c, "node1", "db", "Promoted", "Unpromoted")
-	if got := sh(t, c, first, "podman ps --format '{{.Command}}'; podman inspect --format '{{.Mounts}}' $(podman ps -q)"); !strings.HasPrefix(got, "/usr/sbin/pacema") || strings.Contains(got, "gpcs") {
+	if got := sh(t, c, first,
+		"podman ps --format '{{.Command}}'; podman inspect --format '{{.Mounts}}' $(podman ps -q)"); !strings.HasPrefix(got,
+		"/usr/sbin/pacema") || strings.Contains(got, "gpcs") {
 		t.Errorf("the container differs from one that Pacemaker creates: %s", got)
 	}
 	killContainer(t, c, first, "db", "")

@@ -83,10 +83,12 @@ func TestTools_AgentAndMonitoringCalls(t *testing.T) {
 		}
 	}
 	// The Performance Co-Pilot cluster agent reads these attributes by position.
-	if out := sh(t, c, "node1", `cibadmin --query --local | sed -n '1s/="[^"]*"//gp'`); !strings.HasPrefix(out, "<cib crm_feature_set validate-with epoch num_updates admin_epoch cib-last-written ") {
+	if out := sh(t, c, "node1", `cibadmin --query --local | sed -n '1s/="[^"]*"//gp'`); !strings.HasPrefix(out,
+		"<cib crm_feature_set validate-with epoch num_updates admin_epoch cib-last-written ") {
 		t.Errorf("the attributes of the cib element are in the wrong order: %s", out)
 	}
-	if out := sh(t, c, "node1", "corosync-quorumtool -li; corosync-quorumtool -lH"); !strings.Contains(out, "192.168.1.11") || !strings.Contains(out, "0x00000002          1 node2") {
+	if out := sh(t, c, "node1", "corosync-quorumtool -li; corosync-quorumtool -lH"); !strings.Contains(out, "192.168.1.11") ||
+		!strings.Contains(out, "0x00000002          1 node2") {
 		t.Errorf("members by address and in hexadecimal:\n%s", out)
 	}
 }

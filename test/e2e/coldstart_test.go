@@ -24,7 +24,8 @@ func TestColdStart_WaitsForAll(t *testing.T) {
 		t.Fatal(err)
 	}
 	status := must(t, c, "node1", "pcs", "status")
-	for _, part := range []string{"partition WITHOUT quorum", "Online: [ node1 ]", "OFFLINE: [ node2 ]", "virtual_ip\t(ocf:heartbeat:IPaddr2):\t Stopped", "web_server\t(ocf:heartbeat:nginx):\t Stopped"} {
+	for _, part := range []string{"partition WITHOUT quorum", "Online: [ node1 ]", "OFFLINE: [ node2 ]",
+		"virtual_ip\t(ocf:heartbeat:IPaddr2):\t Stopped", "web_server\t(ocf:heartbeat:nginx):\t Stopped"} {
 		if !strings.Contains(status, part) {
 			t.Errorf("the status of the waiting node lacks %q:\n%s", part, status)
 		}

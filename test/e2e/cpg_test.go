@@ -102,7 +102,8 @@ func TestCPG_OrderSurvivesFaults(t *testing.T) {
 	for _, n := range names {
 		must(t, c, n, "mount", "--rbind", "/dev", filepath.Join(root, "dev"))
 		install(t, c, n, filepath.Join(root, "root/cpg_client.py"), cpgClient)
-		sh(t, c, n, "mount --bind /tmp "+root+"/tmp; chroot "+root+" python3 /root/cpg_client.py >/tmp/received 2>&1 </dev/null & until grep -q members /tmp/received; do sleep 0.1; done")
+		sh(t, c, n, "mount --bind /tmp "+root+"/tmp; chroot "+root+
+			" python3 /root/cpg_client.py >/tmp/received 2>&1 </dev/null & until grep -q members /tmp/received; do sleep 0.1; done")
 	}
 	for _, call := range []string{"corosync-cpgtool", "corosync-cpgtool -n", "corosync-cpgtool -d ,", "corosync-cpgtool -e"} {
 		if ours, theirs := sh(t, c, "node2", call), sh(t, c, "node2", "chroot "+root+" "+call); ours != theirs || !strings.Contains(ours, "talks") {

@@ -121,7 +121,8 @@ func TestDLM_LockspaceMembership(t *testing.T) {
 	newPowerSwitch(t, l.Cluster).createDevices(t)
 	must(t, l.Cluster, "node1", "pcs", "property", "set", "stonith-enabled=true", "no-quorum-policy=freeze")
 	// This is the usual configuration, without the 30 s that dlm_controld waits for nodes to join before it fences.
-	sh(t, l.Cluster, "node1", "pcs resource create dlm ocf:pacemaker:controld args='-s 0 -j 0' op monitor interval=30s on-fail=fence clone interleave=true ordered=true")
+	sh(t, l.Cluster, "node1", "pcs resource create dlm ocf:pacemaker:controld args='-s 0 -j 0' op monitor interval=30s "+
+		"on-fail=fence clone interleave=true ordered=true")
 	if err := l.AwaitSettled(stepTimeout); err != nil {
 		t.Fatal(err)
 	}

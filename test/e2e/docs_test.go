@@ -191,7 +191,8 @@ func (p *pageRun) cloneCommand(t *testing.T, b *docs.Block) (*exec.Cmd, error) {
 		return nil, err
 	}
 	tools := t.TempDir()
-	asRoot := fmt.Sprintf("#!/bin/sh\nprogram=$1; shift\n[ \"$1\" = sandbox ] && { shift; set -- sandbox --name %s \"$@\"; }\nexec \"$program\" \"$@\"\n", p.sandbox(t))
+	asRoot := fmt.Sprintf("#!/bin/sh\nprogram=$1; shift\n[ \"$1\" = sandbox ] && { shift; set -- sandbox --name %s \"$@\"; "+
+		"}\nexec \"$program\" \"$@\"\n", p.sandbox(t))
 	if err := writeScript(filepath.Join(tools, "sudo"), asRoot); err != nil {
 		return nil, err
 	}

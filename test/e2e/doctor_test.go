@@ -208,7 +208,8 @@ func TestDoctor_AcceptsOneFinding(t *testing.T) {
 		})
 	}
 	unmanaged("a", "b")
-	sh(t, c, "node1", "! pcs doctor --accept maintenance:a && ! pcs doctor --accept maintenance:c --reason typo && ! pcs doctor --accept file-differs --reason all")
+	sh(t, c, "node1", "! pcs doctor --accept maintenance:a && ! pcs doctor --accept maintenance:c --reason typo && ! pcs "+
+		"doctor --accept file-differs --reason all")
 	sh(t, c, "node1", "pcs doctor --accept maintenance:a --reason 'being upgraded' && pcs cluster verify")
 	unmanaged("b")
 	if out := sh(t, c, "node1", "pcs doctor --ignore maintenance:b"); !strings.Contains(out, "[maintenance:a] The cluster does not recover a (being upgraded)") {

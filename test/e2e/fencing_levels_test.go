@@ -52,7 +52,8 @@ func TestFencing_FallsBackToSecondLevel(t *testing.T) {
 	if out := must(t, c, survivor, "pcs", "stonith", "ledger", "--verify"); !strings.Contains(out, "off verified by status; device pdu-a,pdu-b") {
 		t.Errorf("the ledger lacks the two PDUs:\n%s", out)
 	}
-	if out := must(t, c, survivor, "crm_mon", "-1", "--output-as=xml"); !strings.Contains(out, `<fence_event action="reboot" target="`+victim+`" client="pacemaker-controld"`) {
+	if out := must(t, c, survivor, "crm_mon", "-1", "--output-as=xml"); !strings.Contains(out,
+		`<fence_event action="reboot" target="`+victim+`" client="pacemaker-controld"`) {
 		t.Errorf("crm_mon's XML has no history:\n%s", out)
 	}
 }

@@ -28,7 +28,8 @@ func TestFIPS_MixedCluster(t *testing.T) {
 	must(t, c, "node3", "pcs", "resource", "create", "app", "ocf:pacemaker:Dummy")
 	must(t, c, "node2", "pcs", "status", "wait", "30")
 	for _, node := range c.Nodes() {
-		if out := sh(t, c, node, "crm_mon -1; corosync-cfgtool -n"); !strings.Contains(out, "Online: [ node1 node2 node3 ]") || strings.Count(out, " connected") != 2 {
+		if out := sh(t, c, node, "crm_mon -1; corosync-cfgtool -n"); !strings.Contains(out, "Online: [ node1 node2 node3 ]") ||
+			strings.Count(out, " connected") != 2 {
 			t.Errorf("%s does not see all nodes online and connected:\n%s", node, out)
 		}
 	}

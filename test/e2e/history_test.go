@@ -131,7 +131,8 @@ func TestHistory_BadDiskBlocksNothing(t *testing.T) {
 		}
 	}
 	begin := time.Now()
-	if r, err := c.Do(survivor, "pcs", "history"); err != nil || r.Code != 1 || !strings.Contains(r.Stderr, "the disk is not responding") || time.Since(begin) > stepTimeout {
+	if r, err := c.Do(survivor, "pcs", "history"); err != nil || r.Code != 1 ||
+		!strings.Contains(r.Stderr, "the disk is not responding") || time.Since(begin) > stepTimeout {
 		t.Errorf("pcs history on a dead disk, after %v: %+v, %v", time.Since(begin), r, err)
 	}
 	if output := must(t, c, survivor, "pcs", "why", "web_server"); !strings.Contains(output, "cannot determine when this state began") {
@@ -306,7 +307,8 @@ func TestHistory_Follow(t *testing.T) {
 	slowTier(t)
 	c := newCluster(t, 3)
 	const dir = "/tmp" // on the node
-	pids := sh(t, c, "node1", "cd "+dir+"; pcs history --follow >text 2>&1 & echo $!; cd "+dir+"; pcs history --follow --kind view --output-format=json >json 2>&1 & echo $!")
+	pids := sh(t, c, "node1", "cd "+dir+"; pcs history --follow >text 2>&1 & echo $!; cd "+dir+
+		"; pcs history --follow --kind view --output-format=json >json 2>&1 & echo $!")
 	defer func() { sh(t, c, "node1", "kill "+strings.Join(strings.Fields(pids), " ")) }()
 	must(t, c, "node2", "pcs", "resource", "create", "a", "ocf:heartbeat:Dummy")
 	if _, err := c.Cut("node3"); err != nil {

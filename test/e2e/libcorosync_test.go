@@ -21,7 +21,8 @@ func TestLibcorosync_DebianToolsMatch(t *testing.T) {
 		t.Helper()
 		for _, call := range calls {
 			ours, theirs := runOn(t, c, "node1", "sh", "-c", call), runOn(t, c, "node1", "chroot", root, "sh", "-c", call)
-			if want := date.ReplaceAllString(ours.Stdout, ""); ours.Code != theirs.Code || strings.TrimSpace(want) != strings.TrimSpace(date.ReplaceAllString(theirs.Stdout, "")) {
+			if want := date.ReplaceAllString(ours.Stdout, ""); ours.Code != theirs.Code ||
+				strings.TrimSpace(want) != strings.TrimSpace(date.ReplaceAllString(theirs.Stdout, "")) {
 				t.Errorf("%s: status %d, and Debian's program %d\n%s\nand\n%s%s", call, ours.Code, theirs.Code, want, theirs.Stdout, theirs.Stderr)
 			}
 		}
@@ -52,7 +53,8 @@ func TestLibcorosync_KillAndShutdown(t *testing.T) {
 	c := newCluster(t, 3)
 	must(t, c, "node1", "mount", "--rbind", "/dev", filepath.Join(root, "dev"))
 	for _, tool := range []string{"corosync-cfgtool", "chroot " + root + " corosync-cfgtool"} {
-		if r := runOn(t, c, "node1", "sh", "-c", tool+" -k 9"); r.Code != 1 || r.Stdout != "Killing node 9\n" || r.Stderr != "Could not kill node (error = CS_ERR_NOT_EXIST)\n" {
+		if r := runOn(t, c, "node1", "sh", "-c", tool+" -k 9"); r.Code != 1 || r.Stdout != "Killing node 9\n" ||
+			r.Stderr != "Could not kill node (error = CS_ERR_NOT_EXIST)\n" {
 			t.Errorf("%s with an unknown node ID: %+v", tool, r)
 		}
 		if got := sh(t, c, "node1", tool+" -k 2"); got != "Killing node 2" {

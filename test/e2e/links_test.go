@@ -37,14 +37,16 @@ func TestLinks_FailAndRecover(t *testing.T) {
 			}
 		}
 
-		sh(t, c, node, "nft add table ip links; nft 'add chain ip links in { type filter hook input priority 0; }'; nft add rule ip links in ip daddr 10.9.0.0/24 drop")
+		sh(t, c, node, "nft add table ip links; nft 'add chain ip links in { type filter hook input priority 0; }'; nft add "+
+			"rule ip links in ip daddr 10.9.0.0/24 drop")
 		eventually(t, func() error { return checkLinksUsed(c, node, 0) })
 		eventually(t, func() error { return checkLinks(c, node, 4, 2) })
 		changeCIB(t, c, other, fmt.Sprintf("%dmin", 20+i))
 		if out := must(t, c, node, "corosync-cfgtool", "-s"); strings.Count(out, "\tconnected\n") != 2 || strings.Count(out, "\tdisconnected\n") != 2 {
 			t.Errorf("%s: want link 1 disconnected in -s:\n%s", mode, out)
 		}
-		if out := must(t, c, node, "corosync-cfgtool", "-n"); strings.Count(out, " enabled connected mtu: 1397\n") != 2 || strings.Count(out, " enabled mtu: 1397\n") != 2 {
+		if out := must(t, c, node, "corosync-cfgtool", "-n"); strings.Count(out, " enabled connected mtu: 1397\n") != 2 ||
+			strings.Count(out, " enabled mtu: 1397\n") != 2 {
 			t.Errorf("%s: want link 1 disconnected in -n:\n%s", mode, out)
 		}
 		if out := must(t, c, node, "pcs", "status", "--full"); !strings.Contains(out, "(10.9.0.2) is down") {

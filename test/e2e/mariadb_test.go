@@ -130,6 +130,7 @@ pcs resource create vip ocf:heartbeat:IPaddr2 ip=`+failover.VIP+`
 pcs constraint colocation add vip with Promoted db-clone
 pcs constraint order promote db-clone then start vip`)
 	return &database{Cluster: c, acknowledged: map[string]bool{}, client: func(host, statement string) []string {
-		return []string{"mariadb", "--host=" + host, "--user=repl", "--password=repl", "--connect-timeout=1", "--skip-column-names", "--batch", "--execute=" + statement}
+		return []string{"mariadb", "--host=" + host, "--user=repl", "--password=repl", "--connect-timeout=1", "--skip-column-names",
+			"--batch", "--execute=" + statement}
 	}}
 }

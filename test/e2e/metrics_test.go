@@ -36,7 +36,8 @@ func runExporter(t *testing.T, c *failover.Cluster, node string, port int, subsy
 	if _, err := os.Stat(program); err != nil {
 		t.Skipf("NOT RUN: %v; on Debian 'scripts/setup ha_cluster_exporter' installs it", err)
 	}
-	sh(t, c, node, fmt.Sprintf("(setsid %s --web.listen-address=127.0.0.1:%d %s >/tmp/exporter-%d.log 2>&1 </dev/null &)", program, port, strings.Join(options, " "), port))
+	sh(t, c, node, fmt.Sprintf("(setsid %s --web.listen-address=127.0.0.1:%d %s >/tmp/exporter-%d.log 2>&1 </dev/null &)", program,
+		port, strings.Join(options, " "), port))
 	var found map[string]string
 	eventually(t, func() error {
 		r := runOn(t, c, node, "curl", "-sS", "--fail", fmt.Sprintf("http://127.0.0.1:%d/metrics", port))

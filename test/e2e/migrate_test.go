@@ -56,12 +56,14 @@ func TestMigrate_WithRemoteNodes(t *testing.T) {
 	must(t, d.Cluster, "node1", "sh", "-c", useNodePodman, "sh", root)
 	d.run("crm_attribute", "-n", "stonith-enabled", "-v", "false")
 	d.run("cibadmin", "--modify", "--allow-create", "-X", "<configuration>"+strings.ReplaceAll(remoteResources+stackBundle, "</resources><resources>", "")+
-		`<constraints><rsc_location id="l" rsc="app" node="r1" score="1000"/><rsc_location id="m" rsc="web" node="r1" score="-INFINITY" resource-discovery="never"/></constraints></configuration>`)
+		`<constraints><rsc_location id="l" rsc="app" node="r1" score="1000"/><rsc_location id="m" rsc="web" node="r1" `+
+		`score="-INFINITY" resource-discovery="never"/></constraints></configuration>`)
 	wants := []string{"RemoteOnline: [ r1 ]", "GuestOnline: [ web-0 web-1 ]", "Started r1", "Promoted node1", "Unpromoted node1"}
 	d.await("start", wants...)
 	running := func() string {
 		return sh(t, d.Cluster, "node2", "stat -c '%i %z' "+root+"/run/Dummy-app.state") + "\n" +
-			sh(t, d.Cluster, "node1", "podman ps -q | sort; for c in web-podman-0 web-podman-1; do podman exec $c find /run /var -name '*tateful*' -exec stat -c '%n %i %z' {} +; done")
+			sh(t, d.Cluster, "node1", "podman ps -q | sort; for c in web-podman-0 web-podman-1; do podman exec $c find /run /var "+
+				"-name '*tateful*' -exec stat -c '%n %i %z' {} +; done")
 	}
 	before := running()
 	if strings.Count(before, "Stateful") != 2 {

@@ -113,7 +113,8 @@ func newPostgreSQLNodes(t *testing.T, bin string) *database {
 	t.Helper()
 	c := newCluster(t, 3)
 	for _, node := range c.Nodes() {
-		sh(t, c, node, "mkdir -p /srv/pg /run/postgresql /var/lib/pgsql/tmp && chown postgres /srv/pg /run/postgresql /var/lib/pgsql /var/lib/pgsql/tmp && chmod 700 /srv/pg")
+		sh(t, c, node, "mkdir -p /srv/pg /run/postgresql /var/lib/pgsql/tmp && chown postgres /srv/pg /run/postgresql "+
+			"/var/lib/pgsql /var/lib/pgsql/tmp && chmod 700 /srv/pg")
 	}
 	must(t, c, "node1", "sh", "-ec", postgresqlData, bin)
 	data := must(t, c, "node1", "tar", "c", "-C", "/srv", "pg")
@@ -125,6 +126,7 @@ func newPostgreSQLNodes(t *testing.T, bin string) *database {
 		}
 	}
 	return &database{Cluster: c, acknowledged: map[string]bool{}, client: func(host, statement string) []string {
-		return []string{"env", "PGCONNECT_TIMEOUT=1", "timeout", "3", "psql", "--host=" + host, "--user=postgres", "--dbname=postgres", "--no-align", "--tuples-only", "--command=" + statement}
+		return []string{"env", "PGCONNECT_TIMEOUT=1", "timeout", "3", "psql", "--host=" + host, "--user=postgres", "--dbname=postgres",
+			"--no-align", "--tuples-only", "--command=" + statement}
 	}}
 }

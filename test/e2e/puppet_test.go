@@ -40,7 +40,8 @@ func TestPuppet_ProviderCalls(t *testing.T) {
 	c := newCluster(t, 2)
 	sh(t, c, "node1", puppetCalls)
 	status := must(t, c, "node1", "pcs", "status", "resources")
-	for _, want := range []string{"Clone Set: ms_db [db] (promotable)", "Clone Set: everywhere [all]:\n    * Started: [ node1 node2 ]", "m1\t(ocf:pacemaker:Dummy):\t Started node2"} {
+	for _, want := range []string{"Clone Set: ms_db [db] (promotable)",
+		"Clone Set: everywhere [all]:\n    * Started: [ node1 node2 ]", "m1\t(ocf:pacemaker:Dummy):\t Started node2"} {
 		if !strings.Contains(status, want) {
 			t.Errorf("there is no %q in\n%s", want, status)
 		}
@@ -49,7 +50,8 @@ func TestPuppet_ProviderCalls(t *testing.T) {
 		t.Errorf("admin_epoch++ did not increment the value: %s", out)
 	}
 	constraints := must(t, c, "node1", "pcs", "constraint")
-	for _, want := range []string{"resource 'vip' with Promoted resource 'ms_db'", "promote resource 'ms_db' then start resource 'vip'", "'m1' prefers node 'node2' with score 50"} {
+	for _, want := range []string{"resource 'vip' with Promoted resource 'ms_db'",
+		"promote resource 'ms_db' then start resource 'vip'", "'m1' prefers node 'node2' with score 50"} {
 		if !strings.Contains(constraints, want) {
 			t.Errorf("there is no %q in\n%s", want, constraints)
 		}

@@ -16,7 +16,8 @@ func (c *corosyncCluster) configureDevice(algorithm, heuristics string) {
 		votes = `        votes: 1\n`
 	}
 	for _, node := range []string{"node1", "node2"} {
-		sh(c.t, c.Cluster, node, fmt.Sprintf(`cd %s/etc/corosync && sed -i '/^ *heuristics {/,/^ *}/d; /^ *votes:/d; s/algorithm: .*/algorithm: %s/; s/^    device {/&\n%s%s/' corosync.conf && sed -i '/^ *$/d' corosync.conf`,
+		sh(c.t, c.Cluster, node, fmt.Sprintf(`cd %s/etc/corosync && sed -i '/^ *heuristics {/,/^ *}/d; /^ *votes:/d; `+
+			`s/algorithm: .*/algorithm: %s/; s/^    device {/&\n%s%s/' corosync.conf && sed -i '/^ *$/d' corosync.conf`,
 			c.root, algorithm, votes, heuristics))
 	}
 	c.shInRoot("node1", "corosync-cfgtool -R")

@@ -185,7 +185,8 @@ func TestQnetd_ServesCorosyncCluster(t *testing.T) {
 
 	c.startQnetd()
 	c.awaitJoined("started again")
-	if text := sh(t, c.Cluster, "node3", "pcs qdevice status net hacl"); !strings.Contains(text, "Connected clients:\t\t2\n") || !strings.Contains(text, `Cluster "hacl":`) {
+	if text := sh(t, c.Cluster, "node3", "pcs qdevice status net hacl"); !strings.Contains(text, "Connected clients:\t\t2\n") ||
+		!strings.Contains(text, `Cluster "hacl":`) {
 		t.Errorf("qdevice status lacks the cluster or its two clients: %s", text)
 	}
 	if r := runOn(t, c.Cluster, "node3", "pcs", "qdevice", "stop", "net"); r.Code == 0 || !strings.Contains(r.Stderr, "used by cluster(s): 'hacl'") {

@@ -58,7 +58,8 @@ func TestRemoteNode_ManualFencing(t *testing.T) {
 	fastTier(t)
 	f := newRemoteCluster(t, 1)
 	remote, by := f.remote[0], f.members()[0]
-	if r, err := f.Do(by, "pcs", "stonith", "confirm", remote, "--yes"); err != nil || r.Code == 0 || !strings.Contains(r.Stderr, "is currently connected to the cluster") {
+	if r, err := f.Do(by, "pcs", "stonith", "confirm", remote, "--yes"); err != nil || r.Code == 0 ||
+		!strings.Contains(r.Stderr, "is currently connected to the cluster") {
 		t.Errorf("confirmation was not refused for a connected node: %+v, %v", r, err)
 	}
 	f.power.clear()

@@ -47,7 +47,8 @@ func TestRemoteNode_AddAndRemove(t *testing.T) {
 	sh(t, c, "node1", "pcs resource create web ocf:heartbeat:nginx configfile=/etc/nginx/nginx.conf op monitor timeout=20s interval=10s && "+
 		"pcs constraint location web prefers node4=100 && pcs node attribute node4 rack=7")
 	awaitStartedOn(t, c, "web", "node4")
-	if status := sh(t, c, "node4", "pcs status"); !strings.Contains(status, "RemoteOnline: [ node4 ]") || !strings.Contains(status, "pacemaker_remote: active/enabled") {
+	if status := sh(t, c, "node4", "pcs status"); !strings.Contains(status, "RemoteOnline: [ node4 ]") ||
+		!strings.Contains(status, "pacemaker_remote: active/enabled") {
 		t.Errorf("the remote node sees\n%s", status)
 	}
 	sh(t, c, "node1", "pcs constraint location web prefers node2=50")

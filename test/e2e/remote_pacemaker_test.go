@@ -145,7 +145,8 @@ func (d *pacemakerCluster) checkTools() {
 		"crm_resource -r app -p fake -v x && crm_resource -r app -g fake && crm_resource -r app -d fake >/dev/null": "Set 'app' option: id=app-instance_attributes-fake set=app-instance_attributes name=fake value=x\nx",
 		"crmadmin -D": "Designated Controller is: node1", "crm_failcount -r app -D >/dev/null && crm_failcount -r app -G -q": "0",
 		"attrd_updater -n lsn -U 17 -p && attrd_updater -n lsn -Q": `name="lsn" host="r1" value="17"`,
-		`cibadmin -C -o resources -X '<primitive id="d2" class="ocf" provider="pacemaker" type="Dummy"/>' && cibadmin -D -X '<primitive id="d2"/>' && crm_resource -l`: "r1\napp"} {
+		`cibadmin -C -o resources -X '<primitive id="d2" class="ocf" provider="pacemaker" type="Dummy"/>' && cibadmin -D -X ` +
+			`'<primitive id="d2"/>' && crm_resource -l`: "r1\napp"} {
 		if got := sh(d.t, d.Cluster, "node2", line); got != want {
 			d.t.Errorf("%s: %q, want %q", line, got, want)
 		}

@@ -27,7 +27,8 @@ func TestRemoteNode_ToolsReachCluster(t *testing.T) {
 	if got := sh(t, f.Cluster, member, "attrd_updater -n lsn -Q -N "+remote); !strings.Contains(got, `value="17"`) {
 		t.Errorf("a member returns %s, want the value 17", got)
 	}
-	sh(t, f.Cluster, member, "pcs resource create db ocf:pacemaker:Stateful promotable promoted-max=1 clone-max=1 && pcs constraint location db-clone prefers "+remote)
+	sh(t, f.Cluster, member, "pcs resource create db ocf:pacemaker:Stateful promotable promoted-max=1 clone-max=1 && pcs "+
+		"constraint location db-clone prefers "+remote)
 	eventually(t, func() error {
 		if status := sh(t, f.Cluster, member, "pcs status resources"); !strings.Contains(status, "Promoted: [ "+remote+" ]") {
 			return fmt.Errorf("not promoted on the remote node:\n%s", status)

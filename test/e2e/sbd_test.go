@@ -128,8 +128,9 @@ func TestSBD_InteroperatesWithDebian(t *testing.T) {
 
 	// Debian's agent calls the gpcs sbd program.
 	for _, node := range c.Nodes() {
-		install(t, c, node, "/usr/sbin/fence_sbd", "#!/bin/sh\nmountpoint -q "+root+"/usr/sbin/sbd || mount --bind $(readlink -f /usr/sbin/sbd) "+root+"/usr/sbin/sbd\n"+
-			"set -- "+root+" fence_sbd \"$@\"\n"+debianSBD+"\n")
+		install(t, c, node, "/usr/sbin/fence_sbd",
+			"#!/bin/sh\nmountpoint -q "+root+"/usr/sbin/sbd || mount --bind $(readlink -f /usr/sbin/sbd) "+root+"/usr/sbin/sbd\n"+
+				"set -- "+root+" fence_sbd \"$@\"\n"+debianSBD+"\n")
 	}
 	victim := activeNode(t, c)
 	survivor := peerOf(victim)
@@ -273,7 +274,8 @@ func loseDisk(t *testing.T, c *failover.Cluster, loops map[string]string, try in
 	if at < 0 || !off.Before(events[at].At) {
 		t.Errorf("try %d, disk lost %v after the cut: %s was off after %v, too late: %+v", try, after, victim, off.Sub(begun), events)
 	} else {
-		t.Logf("try %d, disk lost %v after the cut: %s was off %v before %s had the virtual IP", try, after, victim, events[at].At.Sub(off).Round(time.Millisecond), survivor)
+		t.Logf("try %d, disk lost %v after the cut: %s was off %v before %s had the virtual IP", try, after, victim,
+			events[at].At.Sub(off).Round(time.Millisecond), survivor)
 	}
 	limitDisk(t, loops[victim], 0)
 	if err := c.Boot(victim); err != nil {

@@ -364,7 +364,8 @@ func plantSecrets(t *testing.T, c *failover.Cluster) []string {
 		must(t, c, "node1", argv...)
 	}
 	must(t, c, "node1", "cibadmin", "--modify", "--scope", "resources", "--xml-text",
-		`<primitive id="probe"><instance_attributes id="probe-i"><nvpair id="probe-i-p" name="passwd" value="planted&amp;in params"/></instance_attributes></primitive>`)
+		`<primitive id="probe"><instance_attributes id="probe-i"><nvpair id="probe-i-p" name="passwd" value="planted&amp;in `+
+			`params"/></instance_attributes></primitive>`)
 	secrets := []string{"planted-in-alert", "planted-in-attribute", "planted&in params", "planted&amp;in params", "planted-on-disk"}
 	for _, node := range c.Nodes() {
 		sh(t, c, node, "mkdir -p /var/lib/pacemaker/lrm/secrets/probe && printf planted-on-disk >/var/lib/pacemaker/lrm/secrets/probe/passwd")

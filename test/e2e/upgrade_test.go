@@ -45,7 +45,8 @@ func TestUpgrade_Rolling(t *testing.T) {
 		replaceProgram(t, c, n, newer)
 		restartDaemon(t, c, n)
 		must(t, c, other, "pcs", "cluster", "start", n, "--wait=60")
-		if output := must(t, c, other, "pcs", "status", "--full"); strings.Count(output, ": "+nextVersion) != i+1 || strings.Count(output, ": "+version.Version) != 2-i {
+		if output := must(t, c, other, "pcs", "status", "--full"); strings.Count(output, ": "+nextVersion) != i+1 ||
+			strings.Count(output, ": "+version.Version) != 2-i {
 			t.Errorf("after %s was upgraded the status does not show each node's version:\n%s", n, output)
 		}
 		work(cluster.FeatureLevel + i/2)

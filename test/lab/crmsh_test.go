@@ -36,11 +36,13 @@ func TestCRMShell(t *testing.T) {
 	for _, n := range l.names {
 		l.on(n, "install -d -m 700 /root/.ssh; cd /root/.ssh; echo '"+private+"' >id_rsa; echo '"+public+"' | tee id_rsa.pub >authorized_keys; chmod 600 *; "+
 			"printf 'StrictHostKeyChecking no\\nLogLevel ERROR\\n' >config")
-		l.on(n, "systemctl stop corosync pacemaker; dpkg --force-depends -P sbd >/dev/null 2>&1; apt-get install -y -o Dpkg::Use-Pty=0 /root/gpcs.deb; echo hacluster:hacluster | chpasswd; systemctl restart pcsd")
+		l.on(n, "systemctl stop corosync pacemaker; dpkg --force-depends -P sbd >/dev/null 2>&1; apt-get install -y -o "+
+			"Dpkg::Use-Pty=0 /root/gpcs.deb; echo hacluster:hacluster | chpasswd; systemctl restart pcsd")
 		// crmsh creates an SSH key for hacluster, but Debian has no writable directory for it.
 		l.on(n, "install -d -o hacluster -g haclient -m 700 /var/lib/pacemaker/.ssh; usermod -s /bin/bash hacluster")
 	}
-	l.on("node1", "pcs host auth node1 node2 -u hacluster -p hacluster && pcs cluster setup --start --enable --wait --force my_cluster node1 node2 && pcs property set stonith-enabled=false")
+	l.on("node1", "pcs host auth node1 node2 -u hacluster -p hacluster && pcs cluster setup --start --enable --wait "+
+		"--force my_cluster node1 node2 && pcs property set stonith-enabled=false")
 	for _, n := range l.names {
 		l.on(n, "pgrep -x corosync && pgrep -x pacemakerd") // monitoring checks look for these process names
 	}

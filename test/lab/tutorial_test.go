@@ -26,7 +26,8 @@ func TestTutorial(t *testing.T) {
 	l.reboot(active)
 	l.awaitWeb(l.names...)
 	l.wantUnits(active, "is-active", "active active active")
-	l.wantShutdownOrder(active, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop", "Stopped pacemaker.service", "Stopped corosync.service",
+	l.wantShutdownOrder(active, "Stopping pacemaker.service", "rsc=web_server op=stop", "rsc=virtual_ip op=stop",
+		"Stopped pacemaker.service", "Stopped corosync.service",
 		"Stopped pcsd.service", "Stopped gpcsd.service", "Stopping networking.service")
 }
 

@@ -153,7 +153,8 @@ func parseChoice(fields []string) (part, []string) {
 }
 
 // strayOptions are added at random to calls that may not support them.
-var strayOptions = []string{"--force", "--force", "--force", "--all", "--full", "--wait", "--name=n", "--nodesc", "--simulate", "--safe", "--output-format=json",
+var strayOptions = []string{"--force", "--force", "--force", "--all", "--full", "--wait", "--name=n", "--nodesc", "--simulate",
+	"--safe", "--output-format=json",
 	"--skip-offline", "--before=A", "--after=B", "--group=G", "--disabled", "--promoted"}
 
 // perturb alters one call in four by deleting, duplicating, swapping or adding an argument.

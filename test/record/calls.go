@@ -227,5 +227,7 @@ func (r *recorder) decide(name, input string, args []string, tier int) (parity.O
 	got := parity.Output{Summary: text.errs + text.out, Scores: scores.out, Graph: volatileGraphAttrs.ReplaceAllString(scores.files["exp.xml"], "")}
 	order := strings.Split(strings.TrimSuffix(got.Scores, "\n"), "\n")
 	slices.Sort(order)
-	return got, r.storeDecision(name, args, tier, map[string]string{"input.xml": input, "summary.txt": got.Summary, "scores.txt": strings.Join(order, "\n") + "\n", "exp.xml": got.Graph})
+	return got, r.storeDecision(name, args, tier,
+		map[string]string{"input.xml": input, "summary.txt": got.Summary, "scores.txt": strings.Join(order, "\n") + "\n",
+			"exp.xml": got.Graph})
 }

@@ -41,7 +41,8 @@ import (
 func main() {
 	outDir := flag.String("out", "", "output directory for the recordings")
 	pattern := flag.String("rerecord", "", "repeat the existing recordings whose names match this regular expression")
-	prefix := flag.String("prefix", "", "command prefix for each program, such as 'chroot /srv/debian'; the programs must have access to this host's "+os.TempDir())
+	prefix := flag.String("prefix", "",
+		"command prefix for each program, such as 'chroot /srv/debian'; the programs must have access to this host's "+os.TempDir())
 	flag.Parse()
 	if err := run(*outDir, *pattern, strings.Fields(*prefix), flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "Error:", err)
@@ -151,7 +152,8 @@ func (r *recorder) runIn(files map[string]string, env map[string]string, argv ..
 	if err := cmd.Run(); err != nil && !errors.As(err, &exit) {
 		return result{}, err
 	}
-	a := result{rc: cmd.ProcessState.ExitCode(), out: strings.ReplaceAll(out.String(), dir, "{W}"), errs: strings.ReplaceAll(errs.String(), dir, "{W}"), files: map[string]string{}}
+	a := result{rc: cmd.ProcessState.ExitCode(), out: strings.ReplaceAll(out.String(), dir, "{W}"),
+		errs: strings.ReplaceAll(errs.String(), dir, "{W}"), files: map[string]string{}}
 	if a.rc == 127 || a.rc == 126 {
 		return a, fmt.Errorf("cannot run %s: %s", argv[0], a.errs)
 	}

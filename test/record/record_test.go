@@ -16,7 +16,8 @@ import (
 var programs = map[string]string{
 	"pcs":          "#!/bin/sh\n" + `echo "$3 $4"; printf '\nUsage: pcs tag...\nmore\n' >&2; echo '<!-- changed -->' >>"$2"; exit 3` + "\n",
 	"crm_resource": "#!/bin/sh\n" + `[ "$1" = --show-metadata ] && exec echo "<resource-agent name='$2'/>"; echo "$# words"; wc -l <"$CIB_file"` + "\n",
-	"crm_simulate": "#!/bin/sh\n" + `case $* in *-G*) echo "<transition_graph batch-limit=\"1\" id=\"$(grep -c cib "$2")\"/>" >"$4"; printf 'b\na\n';; *) echo summary;; esac` + "\n",
+	"crm_simulate": "#!/bin/sh\n" + `case $* in *-G*) echo "<transition_graph batch-limit=\"1\" id=\"$(grep -c cib ` +
+		`"$2")\"/>" >"$4"; printf 'b\na\n';; *) echo summary;; esac` + "\n",
 }
 
 // The loaders that the comparison tests use must be able to read new recordings.
@@ -44,7 +45,8 @@ func TestRecord_OutputIsReadableByLoaders(t *testing.T) {
 		t.Fatalf("PCSCalls() = %+v, %v; want one call", pcs, err)
 	}
 	got := pcs[0]
-	if want := []string{"-f", "{W}/cib.xml", "two words", "ocf:heartbeat:IPaddr2"}; !reflect.DeepEqual(got.Argv, want) || blobs[got.Files["cib.xml"]] != "<cib/>\n" {
+	if want := []string{"-f", "{W}/cib.xml", "two words", "ocf:heartbeat:IPaddr2"}; !reflect.DeepEqual(got.Argv, want) ||
+		blobs[got.Files["cib.xml"]] != "<cib/>\n" {
 		t.Errorf("recorded call = %+v, want arguments %q and the original cib.xml", got, want)
 	}
 	if e := got.Expect; e.RC != 3 || e.Out != "two words ocf:heartbeat:IPaddr2\n" || e.Err != "\nUsage: pcs tag...\n" || got.Check.Stderr.Mode != "start" ||

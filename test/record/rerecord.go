@@ -53,7 +53,8 @@ func (r *recorder) rerecordPCS(names *regexp.Regexp, compare compareFunc) error 
 	for _, c := range calls {
 		name := "pcs " + c.Command
 		args := strings.Join(c.Argv, " ")
-		selfContained := strings.Contains(args, "{W}") && len(c.Settings)+len(c.Dirs)+len(c.Random) == 0 && c.Env["PCS_AUTO_COMPLETE"] == "" && !strings.Contains(strings.ToLower(args), "mock")
+		selfContained := strings.Contains(args, "{W}") && len(c.Settings)+len(c.Dirs)+len(c.Random) == 0 &&
+			c.Env["PCS_AUTO_COMPLETE"] == "" && !strings.Contains(strings.ToLower(args), "mock")
 		if !selfContained || !names.MatchString(name) { // a call without a file depends on the host
 			continue
 		}

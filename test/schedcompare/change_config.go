@@ -34,14 +34,16 @@ func changeClone(r *rand.Rand, in *input) string {
 		}
 	}
 	return pickMeta(r, in, []string{"clone", "master"},
-		"clone-max", "1", "clone-max", "2", "clone-max", "3", "clone-max", "0", "clone-max", "10", "clone-node-max", "2", "clone-node-max", "3", "interleave", "true", "interleave", "false",
+		"clone-max", "1", "clone-max", "2", "clone-max", "3", "clone-max", "0", "clone-max", "10", "clone-node-max", "2",
+		"clone-node-max", "3", "interleave", "true", "interleave", "false",
 		"ordered", "true", "ordered", "false", "notify", "true", "notify", "false", "globally-unique", "true", "globally-unique", "false",
 		"clone-min", "1", "clone-min", "2", "promotable", "true", "promotable", "false", "promoted-max", "2", "promoted-max", "0", "promoted-node-max", "2",
 		"master-max", "2", "master-max", "1", "master-node-max", "0")
 }
 
 func changeTarget(r *rand.Rand, in *input) string {
-	return pickMeta(r, in, anyResource, "target-role", "Stopped", "target-role", "Started", "target-role", "Slave", "target-role", "Master", "target-role", "Stopped")
+	return pickMeta(r, in, anyResource, "target-role", "Stopped", "target-role", "Started", "target-role", "Slave", "target-role",
+		"Master", "target-role", "Stopped")
 }
 
 func changeManaged(r *rand.Rand, in *input) string {
@@ -84,7 +86,8 @@ func changeOption(r *rand.Rand, in *input) string {
 		"start-failure-is-fatal", "false", "enable-startup-probes", "false", "stonith-action", "off", "shutdown-lock", "true", "shutdown-lock-limit", "10min",
 		"node-health-strategy", "migrate-on-red", "node-health-strategy", "progressive", "node-health-strategy", "only-green", "node-health-strategy", "custom",
 		"priority-fencing-delay", "30s", "have-watchdog", "true", "stonith-watchdog-timeout", "10s", "node-pending-timeout", "10s", "cluster-delay", "90s",
-		"batch-limit", "5", "migration-limit", "1", "remove-after-stop", "true", "default-action-timeout", "50s", "is-managed-default", "false", "default-resource-stickiness", "10",
+		"batch-limit", "5", "migration-limit", "1", "remove-after-stop", "true", "default-action-timeout", "50s", "is-managed-default",
+		"false", "default-resource-stickiness", "10",
 	}
 	i := 2 * r.IntN(len(all)/2)
 	setOption(in.doc, all[i], all[i+1])
@@ -276,6 +279,7 @@ func changeTopology(r *rand.Rand, in *input) string {
 	if len(devices) == 0 || n == nil || c == nil {
 		return ""
 	}
-	_, what := addTo(ensureChild(c, "fencing-topology"), "fencing-level", "id", "xlevel", "target", n.SelectAttrValue("uname", ""), "index", "1", "devices", pick(r, devices...))
+	_, what := addTo(ensureChild(c, "fencing-topology"), "fencing-level", "id", "xlevel", "target", n.SelectAttrValue("uname", ""),
+		"index", "1", "devices", pick(r, devices...))
 	return what
 }

@@ -35,7 +35,8 @@ func changeConstraint(r *rand.Rand, _ *input, e *cib.Element) string {
 		return "no " + id(e)
 	case target != e:
 		p = pick(r, []string{"sequential", "false"}, []string{"sequential", "true"}, []string{"require-all", "false"}, []string{"require-all", "true"},
-			[]string{"role", "Master"}, []string{"role", "Slave"}, []string{"action", "promote"}, []string{"action", "stop"}, []string{"score", "-INFINITY"}, []string{"score", "100"})
+			[]string{"role", "Master"}, []string{"role", "Slave"}, []string{"action", "promote"}, []string{"action", "stop"},
+			[]string{"score", "-INFINITY"}, []string{"score", "100"})
 	case e.Tag == "rsc_order":
 		e.RemoveAttr("score")
 		p = pick(r, []string{"kind", "Mandatory"}, []string{"kind", "Optional"}, []string{"kind", "Serialize"}, []string{"symmetrical", "false"},
@@ -209,7 +210,8 @@ func expression(r *rand.Rand, in *input, name string) *cib.Element {
 		default:
 			d.CreateAttr("operation", "date_spec")
 			k := pick(r, "years", "months", "hours", "weekdays", "monthdays")
-			v := map[string][]string{"years": {"2005-2040", "2014", "2030-"}, "months": {"1-6", "1-12"}, "hours": {"0-23", "9-16"}, "weekdays": {"1-5", "6-7"}, "monthdays": {"1-31", "5"}}[k]
+			v := map[string][]string{"years": {"2005-2040", "2014", "2030-"}, "months": {"1-6", "1-12"}, "hours": {"0-23", "9-16"},
+				"weekdays": {"1-5", "6-7"}, "monthdays": {"1-31", "5"}}[k]
 			d.AddChild(cib.NewElement("date_spec", "id", name+"-s", k, pick(r, v...)))
 		}
 		return d
@@ -245,7 +247,8 @@ func addTicket(r *rand.Rand, in *input) string {
 		what += " Master"
 	}
 	if status := in.doc.SelectElement("status"); status != nil && r.IntN(3) != 0 {
-		_, more := addTo(ensureChild(status, "tickets"), "ticket_state", "id", "ticketX", "granted", pick(r, "true", "false"), "standby", pick(r, "true", "false", "false"))
+		_, more := addTo(ensureChild(status, "tickets"), "ticket_state", "id", "ticketX", "granted", pick(r, "true", "false"),
+			"standby", pick(r, "true", "false", "false"))
 		what += " " + more
 	}
 	return what

@@ -28,7 +28,8 @@ func transient(e *cib.Element) *cib.Element {
 
 func changeTransient(r *rand.Rand, in *input, e *cib.Element) string {
 	p := pick(r, []string{"shutdown", "1404500000"}, []string{"terminate", "true"}, []string{"#health-z", "red"}, []string{"pingd", "100"},
-		[]string{"standby", "true"}, []string{"master-", "10"}, []string{"master-", "-5"}, []string{"master-", "1000"}, []string{"probe_complete", "true"}, []string{"site", "b"})
+		[]string{"standby", "true"}, []string{"master-", "10"}, []string{"master-", "-5"}, []string{"master-", "1000"},
+		[]string{"probe_complete", "true"}, []string{"site", "b"})
 	name, value := p[0], p[1]
 	if name == "master-" {
 		rsc := pick(r, in.doc.FindElements("configuration/resources/*//primitive")...)
@@ -90,7 +91,8 @@ func addHistoryEntry(h *cib.Element, suffix, task, interval, rc, status, expecte
 }
 
 func addResult(r *rand.Rand, _ *input, h *cib.Element) string {
-	p := pick(r, []string{"monitor", "10000"}, []string{"monitor", "0"}, []string{"start", "0"}, []string{"stop", "0"}, []string{"promote", "0"}, []string{"demote", "0"})
+	p := pick(r, []string{"monitor", "10000"}, []string{"monitor", "0"}, []string{"start", "0"}, []string{"stop", "0"},
+		[]string{"promote", "0"}, []string{"demote", "0"})
 	rc := pick(r, "1", "7", "0", "5", "8", "9")
 	status := "0"
 	if rc == "1" && r.IntN(3) == 0 {
@@ -101,7 +103,8 @@ func addResult(r *rand.Rand, _ *input, h *cib.Element) string {
 }
 
 func addPending(r *rand.Rand, in *input, h *cib.Element) string {
-	p := pick(r, []string{"monitor", "10000"}, []string{"monitor", "0"}, []string{"start", "0"}, []string{"stop", "0"}, []string{"promote", "0"}, []string{"demote", "0"},
+	p := pick(r, []string{"monitor", "10000"}, []string{"monitor", "0"}, []string{"start", "0"}, []string{"stop", "0"},
+		[]string{"promote", "0"}, []string{"demote", "0"},
 		[]string{"migrate_to", "0"}, []string{"migrate_from", "0"})
 	suffix := "_last_0"
 	if p[0] == "monitor" && p[1] != "0" || strings.HasPrefix(p[0], "migrate") {

@@ -181,7 +181,8 @@ func normalize(text string) string {
 			continue
 		}
 		l = strings.NewReplacer("(maintenance", "(unmanaged", ", maintenance", ", unmanaged",
-			" (not installed)", "", " (invalid parameter)", "", " (Not installed)", "", " (Invalid parameter)", "", "termination was requested", "fencing was requested").Replace(l)
+			" (not installed)", "", " (invalid parameter)", "", " (Not installed)", "", " (Invalid parameter)", "",
+			"termination was requested", "fencing was requested").Replace(l)
 		l = flags.ReplaceAllStringFunc(l, func(list string) string {
 			each := strings.Split(list[1:len(list)-1], ", ")
 			slices.Sort(each)

@@ -200,7 +200,8 @@ func describe(s simulator.Stats) string {
 		text += fmt.Sprintf("\nworkloads: %d promotions, %d live migrations", s.Promotions, s.Migrations)
 	}
 	if s.Fenced > 0 {
-		text += fmt.Sprintf("\nfencing: %d recoveries based on a proof, %d two-node races with a survivor, %d false successes reported by devices, %d manual confirmations",
+		text += fmt.Sprintf("\nfencing: %d recoveries based on a proof, %d two-node races with a survivor, %d false successes "+
+			"reported by devices, %d manual confirmations",
 			s.Proofs, s.Races, s.Lies, s.Confirmed)
 	}
 	if s.MaxTakeoverTime > 0 {

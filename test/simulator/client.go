@@ -150,7 +150,8 @@ func (k *call) request() txn.Request {
 		r.Ops = []cib.Op{k.markerOp()}
 	default:
 		r.Ops = []cib.Op{{Kind: cib.Modify, XML: fmt.Sprintf(
-			`<crm_config><cluster_property_set id="sim"><nvpair id="sim-%s" name="%s" value="%s"/></cluster_property_set></crm_config>`, k.key, k.key, k.value)}, k.markerOp()}
+			`<crm_config><cluster_property_set id="sim"><nvpair id="sim-%s" name="%s" value="%s"/></cluster_property_set></crm_config>`,
+			k.key, k.key, k.value)}, k.markerOp()}
 	}
 	if k.kind == kindCAS {
 		r.Base = &cib.Base{Version: cib.Version{Epoch: k.base}}

@@ -51,7 +51,8 @@ const lastManStandingTicks = 30
 func newDaemon(h *host) *daemon {
 	w := h.w
 	d := &daemon{process: process{h: h, began: w.now}, self: membership.Peer{ID: h.id, Incarnation: h.incarnation},
-		calls: map[string]*call{}, conf: h.conf, peers: make([]*peer, len(w.hosts)), sendSeq: make([]uint64, len(w.hosts)), windows: map[membership.Peer]*link.ReplayWindow{}}
+		calls: map[string]*call{}, conf: h.conf, peers: make([]*peer, len(w.hosts)), sendSeq: make([]uint64, len(w.hosts)),
+		windows: map[membership.Peer]*link.ReplayWindow{}}
 	d.ticking, d.beating, d.checking = func() { d.inLoop(d.tick) }, d.beat, d.check
 	floor := max(h.ballots, h.runBallots, h.lineage.Ballot.Counter)
 	h.ballots = floor + node.BallotReserve
@@ -78,7 +79,8 @@ func newDaemon(h *host) *daemon {
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
 		Heartbeats: heartbeats{d}, Features: w.features(), Timing: w.timing(d.conf), LongestGrant: longestGrant,
 		BallotDeferred: h.ballotDeferred, Fallback: h.fallback, InheritedLease: h.leaseExpiry - w.now,
-		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(), Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
+		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(),
+		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
 	}

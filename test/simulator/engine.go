@@ -69,7 +69,8 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e := &engine{d: d, uuid: fmt.Sprintf("%s-%d", d.h.name, d.self.Incarnation)}
 	e.fencing = newFencing(e)
 	e.ctl = controller.New(controller.Config{UUID: e.uuid, Version: version.DC, FeatureSet: version.Features,
-		ClusterName: clusterName, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list), HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.schedule})
+		ClusterName: clusterName, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list),
+		HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.schedule})
 	e.executor = &executor{process: &d.process, core: lrm.New(ophistory.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router

@@ -346,7 +346,8 @@ func (w *world) newDisk(h *host) {
 			continue
 		}
 		others = append(others, other.id)
-		if other.storedStamp() != newest.storedStamp() || other.stalled || other.d == nil || other.d.saving || other.diskFull || other.d.core.View() == nil || !other.d.core.Open() ||
+		if other.storedStamp() != newest.storedStamp() || other.stalled || other.d == nil || other.d.saving || other.diskFull ||
+			other.d.core.View() == nil || !other.d.core.Open() ||
 			!other.d.core.View().Quorum.Quorate || len(other.d.core.View().Members) < len(w.conf.nodes)-1 {
 			return
 		}

@@ -175,7 +175,8 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		if !target.isRemote() {
 			targetIncarnation = viewNode(f.e.currentView(), target).Incarnation
 		}
-		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On && e.Job.Action != fence.Status && !asked && targetIncarnation == 0 &&
+		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On &&
+			e.Job.Action != fence.Status && !asked && targetIncarnation == 0 &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
@@ -184,7 +185,8 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		}
 		return inForce
 	}, func(r fence.Reply) {
-		if target := w.hostNamed(e.Job.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis { // turning off one of two power feeds does not prove that the machine is off
+		// turning off one of two power feeds does not prove that the machine is off
+		if target := w.hostNamed(e.Job.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis {
 			w.fences.verifiedOff[target.name] = verifiedOff{d, w.now, target.boots}
 		}
 		f.step(func(c *fencer.Core, now time.Time) []fencer.Effect { return c.DeviceFinished(now, e.ID, r) })

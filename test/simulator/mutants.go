@@ -104,7 +104,8 @@ func Mutants() []Mutation {
 
 // Options returns the options for a history that runs with this mutation.
 func (m Mutation) Options(seed uint64) Options {
-	return Options{Seed: seed, Engine: m.Engine, Fencing: m.Fencing, Stress: m.Stress, Remote: m.Remote, QuorumDevice: m.QuorumDevice, Disks: m.Disks, Stressor: m.Stressor, Mutant: m.Rule}
+	return Options{Seed: seed, Engine: m.Engine, Fencing: m.Fencing, Stress: m.Stress, Remote: m.Remote,
+		QuorumDevice: m.QuorumDevice, Disks: m.Disks, Stressor: m.Stressor, Mutant: m.Rule}
 }
 
 // schedule runs the scheduler and applies the mutants that concern stressors.

@@ -39,13 +39,15 @@ func newPlan(w *world) *plan {
 		w.fences = newFenceState(w, out.machines())
 	}
 	if w.opt.Fencing || w.opt.QuorumDevice { // a minimal configuration, so that many seeds can be run
-		return &plan{unprobed: w.hasUnprobed() && out == nil, fences: fences, virtualIPs: []string{"vip"}, isVirtualIP: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
+		return &plan{unprobed: w.hasUnprobed() && out == nil, fences: fences, virtualIPs: []string{"vip"},
+			isVirtualIP: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
 	}
 	var b *stressors
 	if w.opt.Stress {
 		b = newStressors(w.opt, len(w.conf.nodes))
 	}
-	return &plan{unprobed: w.hasUnprobed() && out == nil && b == nil, stressors: b, remotes: out, fences: fences, virtualIPs: []string{"vip", "ip"}, isVirtualIP: map[string]bool{"vip": true, "ip": true},
+	return &plan{unprobed: w.hasUnprobed() && out == nil && b == nil, stressors: b, remotes: out, fences: fences,
+		virtualIPs: []string{"vip", "ip"}, isVirtualIP: map[string]bool{"vip": true, "ip": true},
 		single: []string{"vip", "db", "ip", "app"}, clones: []string{"ping"}}
 }
 

@@ -80,7 +80,8 @@ func (f *fenceState) checkFencingNeeded(dc *daemon, target string) {
 	}
 	w.after(beat, func() {
 		h := w.hostNamed(target)
-		if h.power || h.boots != known.boots || known.by.h.d != known.by || f.requestedAt[target] > known.at || f.lastFault > known.at || f.networkFaultUntil > w.now {
+		if h.power || h.boots != known.boots || known.by.h.d != known.by || f.requestedAt[target] > known.at ||
+			f.lastFault > known.at || f.networkFaultUntil > w.now {
 			return
 		}
 		if dc.h.d == dc && dc.core.Open() && dc.core.View().Has(known.by.h.id) && dc.engine.fencing.core.Fencing(target) {

@@ -60,7 +60,8 @@ func (o *remoteSetup) addMachine(rnd *rand.Rand, name, address string) {
 // addGuest adds a guest node and a resource that can run only there.
 func (o *remoteSetup) addGuest() {
 	o.list = append(o.list, remoteSpec{name: "g1", address: "g1", launcher: "vm"})
-	o.resources = append(o.resources, primitiveWithTimeout("vm", "VirtualDomain", 10*time.Second, meta("vm", "remote-node", "g1", "remote-connect-timeout", "20s")),
+	o.resources = append(o.resources, primitiveWithTimeout("vm", "VirtualDomain", 10*time.Second,
+		meta("vm", "remote-node", "g1", "remote-connect-timeout", "20s")),
 		primitive("tenant", "Dummy"))
 	o.constraints = append(o.constraints, `<rsc_location id="tenant-in-g1" rsc="tenant"><rule id="tenant-in-g1-r" score="-INFINITY">`+
 		`<expression id="tenant-in-g1-e" attribute="#uname" operation="ne" value="g1"/></rule></rsc_location>`)

@@ -323,7 +323,8 @@ type sbdDelivery struct {
 }
 
 func (s *sbdSetup) deliver(by *daemon, r fence.Job, stillValid func() bool, done func(fence.Reply)) {
-	l := &sbdDelivery{s: s, by: by, to: s.w.hostNamed(r.Target), job: r, stillValid: stillValid, done: done, deadline: s.w.now + time.Duration(r.TimeoutMS)*time.Millisecond}
+	l := &sbdDelivery{s: s, by: by, to: s.w.hostNamed(r.Target), job: r, stillValid: stillValid, done: done,
+		deadline: s.w.now + time.Duration(r.TimeoutMS)*time.Millisecond}
 	l.message = map[string]sbd.Message{fence.Reboot: sbd.Reset, fence.Off: sbd.Off, fence.On: sbd.Clear}[r.Action]
 	by.after(l.deadline-s.w.now, timer, func() { l.reply(fence.Reply{Reason: "agent fence_sbd timed out"}) })
 	l.try()

@@ -66,7 +66,8 @@ var stressorKinds = []stressorKind{
 		return &stressor{
 			resources: []string{
 				`<primitive id="far" class="ocf" provider="pacemaker" type="remote">` + parameters("far", "server", "192.0.2.9") +
-					`<operations><op id="far-start" name="start" interval="0s" timeout="20s"/><op id="far-monitor" name="monitor" interval="30s" timeout="20s"/></operations></primitive>`,
+					`<operations><op id="far-start" name="start" interval="0s" timeout="20s"/><op id="far-monitor" name="monitor" ` +
+					`interval="30s" timeout="20s"/></operations></primitive>`,
 				primitiveWithTimeout("on-far", "Dummy", 20*time.Second),
 			},
 			constraints: []string{`<rsc_location id="prefers-far" rsc="on-far" node="far" score="500"/>`},
@@ -194,7 +195,8 @@ var stressorKinds = []stressorKind{
 	{"a group with a member that is disabled or unmanaged", func(rnd *rand.Rand, _ int) *stressor {
 		why := [][]string{{"target-role", "Stopped"}, {"is-managed", "false"}}[rnd.IntN(2)]
 		return &stressor{
-			resources: []string{`<group id="row">` + primitiveWithTimeout("head", "Dummy", 20*time.Second) + primitiveWithTimeout("off", "Dummy", 20*time.Second, meta("off", why...)) +
+			resources: []string{`<group id="row">` + primitiveWithTimeout("head", "Dummy", 20*time.Second) +
+				primitiveWithTimeout("off", "Dummy", 20*time.Second, meta("off", why...)) +
 				primitiveWithTimeout("tail", "Dummy", 20*time.Second) + `</group>`},
 			wantActive:  map[string]int{"head": 1, "off": 0, "tail": 0},
 			independent: []string{"head"},
@@ -220,7 +222,8 @@ var stressorKinds = []stressorKind{
 	// No node has enough capacity for the first of the three resources.
 	{"a resource that exceeds every node's capacity", func(*rand.Rand, int) *stressor {
 		needs := func(id string, memory int) string {
-			return primitiveWithTimeout(id, "Dummy", 20*time.Second, fmt.Sprintf(`<utilization id="%s-u"><nvpair id="%s-memory" name="memory" value="%d"/></utilization>`, id, id, memory))
+			return primitiveWithTimeout(id, "Dummy", 20*time.Second,
+				fmt.Sprintf(`<utilization id="%s-u"><nvpair id="%s-memory" name="memory" value="%d"/></utilization>`, id, id, memory))
 		}
 		return &stressor{
 			resources: []string{needs("giant", 9), needs("small", 1), needs("middle", 3)},

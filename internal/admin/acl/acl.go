@@ -85,7 +85,8 @@ func permissionLine(p *cib.Element) string {
 func checkPermissions(doc *cib.Document, permissions []Permission) report.List {
 	var out report.List
 	for _, p := range permissions {
-		out = append(out, edit.CheckValues(edit.Pairs{{Name: "permission", Value: p.Kind}}, report.Never, false, edit.OneOf("permission", "deny", "read", "write"))...)
+		out = append(out, edit.CheckValues(edit.Pairs{{Name: "permission", Value: p.Kind}}, report.Never, false,
+			edit.OneOf("permission", "deny", "read", "write"))...)
 		out = append(out, edit.CheckValues(edit.Pairs{{Name: "scope type", Value: p.Scope}}, report.Never, false, edit.OneOf("scope type", "id", "xpath"))...)
 		if p.Scope == "id" && !edit.IDExists(doc, p.Value) {
 			out = append(out, report.NewError("ID_NOT_FOUND", fmt.Sprintf("id '%s' does not exist", p.Value)).With(report.Payload{"id": p.Value}))

@@ -49,14 +49,16 @@ func (c Constraints) Commands() (commands, warnings []string) {
 	for _, s := range c.OrderSet {
 		a := s.Attributes
 		add(setCommand("order", s.Sets, edit.Pairs{{Name: "id", Value: a.ID}}, a.pairs()),
-			firstNonEmpty(optionObstacle("constraint", a.ID, append(givenBool("require-all", a.RequireAll), edit.OptionalPair("score", a.Score)...)), setsObstacle(s.Sets)))
+			firstNonEmpty(optionObstacle("constraint", a.ID,
+				append(givenBool("require-all", a.RequireAll), edit.OptionalPair("score", a.Score)...)), setsObstacle(s.Sets)))
 	}
 	for _, t := range c.Ticket {
 		add(t.command(), "")
 	}
 	for _, s := range c.TicketSet {
 		a := s.Attributes
-		add(setCommand("ticket", s.Sets, edit.Pairs{{Name: "id", Value: a.ID}, {Name: "ticket", Value: a.Ticket}}, edit.OptionalPair("loss-policy", a.LossPolicy)), setsObstacle(s.Sets))
+		add(setCommand("ticket", s.Sets, edit.Pairs{{Name: "id", Value: a.ID}, {Name: "ticket", Value: a.Ticket}},
+			edit.OptionalPair("loss-policy", a.LossPolicy)), setsObstacle(s.Sets))
 	}
 	return commands, warnings
 }

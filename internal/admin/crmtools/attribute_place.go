@@ -235,7 +235,8 @@ func isRemote(doc *cib.Document, id string) bool {
 	if state := cib.NodeState(doc, id); state != nil && state.SelectAttrValue("remote_node", "") == "true" {
 		return true
 	}
-	defined, err := doc.XPath("//primitive[@class='ocf' and @provider='pacemaker' and @type='remote']/@id | //primitive/meta_attributes/nvpair[@name='remote-node']/@value")
+	defined, err := doc.XPath("//primitive[@class='ocf' and @provider='pacemaker' and @type='remote']/@id | " +
+		"//primitive/meta_attributes/nvpair[@name='remote-node']/@value")
 	return err == nil && slices.ContainsFunc(defined, func(e *cib.Element) bool {
 		return e.Tag == "primitive" && cib.ID(e) == id || e.SelectAttrValue("value", "") == id
 	})

@@ -30,7 +30,8 @@ func TestDaemonMetadata(t *testing.T) {
 		}
 	}
 	text := string(cib.Print(DaemonMetadata("pacemaker-schedulerd", "2.1.5")))
-	for _, want := range []string{`<content type="time" default="60s"/>`, `<option value="freeze"/>`, "*** Replaced with fencing-enabled ***", "Allowed values: stop, freeze"} {
+	for _, want := range []string{`<content type="time" default="60s"/>`, `<option value="freeze"/>`,
+		"*** Replaced with fencing-enabled ***", "Allowed values: stop, freeze"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("scheduler metadata does not contain %s", want)
 		}

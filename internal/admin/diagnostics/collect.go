@@ -58,7 +58,8 @@ func Node(ctx context.Context, o Options) Files {
 	secrets := loadSecrets(o.Root)
 	c.addCIB(&secrets)
 	maps.Copy(c.files.Text, o.Extra)
-	for _, name := range []string{"/etc/corosync/corosync.conf", "/etc/default/gpcsd", "/etc/sysconfig/gpcsd", "/etc/default/pcsd", "/etc/sysconfig/pcsd", "/etc/default/pacemaker",
+	for _, name := range []string{"/etc/corosync/corosync.conf", "/etc/default/gpcsd", "/etc/sysconfig/gpcsd", "/etc/default/pcsd",
+		"/etc/sysconfig/pcsd", "/etc/default/pacemaker",
 		"/etc/sysconfig/pacemaker", "/etc/default/sbd", "/etc/sysconfig/sbd", "/etc/hosts", "/etc/os-release", "/var/lib/pcsd/pcs_settings.conf",
 		"/var/lib/gpcs/fencing-ledger", "/var/lib/gpcs/cluster.json"} {
 		c.addFile(name)

@@ -12,10 +12,12 @@ import (
 
 // secretFiles are glob patterns for files whose whole content is a secret.
 var secretFiles = []string{"/etc/corosync/authkey", "/etc/pacemaker/authkey", "/etc/booth/*.key", "/var/lib/pacemaker/lrm/secrets/*/*",
-	"/etc/corosync/qdevice/net/nssdb/pwdfile.txt", "/etc/corosync/qdevice/net/nssdb/*.key", "/etc/corosync/qnetd/nssdb/*.key", "/var/lib/pcsd/pcsd.key", "/var/lib/pcsd/cfgsync_ctl"}
+	"/etc/corosync/qdevice/net/nssdb/pwdfile.txt", "/etc/corosync/qdevice/net/nssdb/*.key", "/etc/corosync/qnetd/nssdb/*.key",
+	"/var/lib/pcsd/pcsd.key", "/var/lib/pcsd/cfgsync_ctl"}
 
 // tokenFiles are JSON files that contain tokens.
-var tokenFiles = []string{"/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf", "/var/lib/pcsd/tokens", "/var/lib/pcsd/pcs_settings.conf", "/root/.pcs/tokens", "/root/.pcs/known-hosts"}
+var tokenFiles = []string{"/var/lib/pcsd/known-hosts", "/var/lib/pcsd/pcs_users.conf", "/var/lib/pcsd/tokens",
+	"/var/lib/pcsd/pcs_settings.conf", "/root/.pcs/tokens", "/root/.pcs/known-hosts"}
 
 // loadSecrets reads the keys, tokens and password hashes of this node, so that they can be masked. It skips files that
 // cannot be read.

@@ -44,7 +44,8 @@ func Cancel(doc *cib.Document, targets []override.OverrideTarget) report.List {
 		if expires {
 			out = append(out, report.NewWarning("OVERRIDE_EXPIRY_CANCELLED", fmt.Sprintf("The %s no longer expires", override.Describe(t))))
 		}
-		if expires || doc.Find("status") == nil || slices.ContainsFunc(override.RequestedExpiries(doc), func(x override.Expiry) bool { return x.OverrideTarget == t }) {
+		if expires || doc.Find("status") == nil ||
+			slices.ContainsFunc(override.RequestedExpiries(doc), func(x override.Expiry) bool { return x.OverrideTarget == t }) {
 			override.RequestExpiry(doc, override.Expiry{OverrideTarget: t})
 		}
 	}

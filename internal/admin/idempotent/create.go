@@ -126,7 +126,8 @@ func (w tokenSet) sameAttributes(e, wanted *cib.Element) bool {
 func (w tokenSet) missing(e, wanted *cib.Element) (parts []*cib.Element) {
 	children, next := e.ChildElements(), 0
 	for _, c := range wanted.ChildElements() {
-		if c.Tag == "nvpair" && slices.Contains(stateAttributes, c.SelectAttrValue("name", "")) || slices.Contains(containerElements, c.Tag) && len(c.ChildElements()) == 0 {
+		if c.Tag == "nvpair" && slices.Contains(stateAttributes, c.SelectAttrValue("name", "")) ||
+			slices.Contains(containerElements, c.Tag) && len(c.ChildElements()) == 0 {
 			continue
 		}
 		i := 0

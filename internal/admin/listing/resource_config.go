@@ -262,7 +262,8 @@ func readBundle(e *cib.Element, now time.Time) (Bundle, report.List) {
 func readContainer(c *cib.Element) *ContainerInfo {
 	info := &ContainerInfo{
 		Image: c.SelectAttrValue("image", ""), Replicas: optionalInt(c, "replicas"), ReplicasPerHost: optionalInt(c, "replicas-per-host"),
-		PromotedMax: optionalInt(c, "promoted-max"), RunCommand: edit.Optional(c, "run-command"), Network: edit.Optional(c, "network"), Options: edit.Optional(c, "options"),
+		PromotedMax: optionalInt(c, "promoted-max"), RunCommand: edit.Optional(c, "run-command"), Network: edit.Optional(c, "network"),
+		Options: edit.Optional(c, "options"),
 	}
 	if info.PromotedMax == nil {
 		info.PromotedMax = optionalInt(c, "masters")

@@ -134,7 +134,8 @@ func (m *Result) checkCIB(f FileFact, node *NodeFacts) *cib.Document {
 	}
 	doc, err := cib.Parse(f.Text)
 	if err != nil {
-		m.add(Lost, "CIB_DAMAGED", f.Name, "cannot be read: "+err.Error(), "restore the newest valid cib-N.raw in the same directory, or copy cib.xml from another node")
+		m.add(Lost, "CIB_DAMAGED", f.Name, "cannot be read: "+err.Error(),
+			"restore the newest valid cib-N.raw in the same directory, or copy cib.xml from another node")
 		return nil
 	}
 	if f.Digest != "" && f.Digest != cib.FileDigest(doc.Root()) {
@@ -169,7 +170,8 @@ func (m *Result) checkSchema(f FileFact) {
 	}
 	faults := cib.Validate(f.Text)
 	for _, fault := range faults[:min(len(faults), 3)] {
-		m.add(Differs, "SCHEMA_FAULT", f.Name, "does not conform to "+m.Schema+": "+fault.String(), "fix the error; gpcs loads the CIB, but rejects changes that leave it invalid")
+		m.add(Differs, "SCHEMA_FAULT", f.Name, "does not conform to "+m.Schema+": "+fault.String(),
+			"fix the error; gpcs loads the CIB, but rejects changes that leave it invalid")
 	}
 	doc, err := cib.Parse(f.Text)
 	if err != nil || len(faults) > 0 {

@@ -71,7 +71,8 @@ func TestCheck_ValidClusterIsCarriedOver(t *testing.T) {
 	}
 	valid.Digest = cib.FileDigest(doc.Root())
 	m := Check(Facts{Corosync: &FileFact{Text: []byte(validCorosync)}, CIB: valid, Node: validNode()})
-	if !m.Complete || codes(m, Differs) != "" || codes(m, Carried) != "CIB KEY KNOWN_HOSTS NODES PORTS TOLERANCE UNITS" || m.Version != "3.4.5" || m.Node != "a" || m.Cluster != "c" {
+	if !m.Complete || codes(m, Differs) != "" || codes(m, Carried) != "CIB KEY KNOWN_HOSTS NODES PORTS TOLERANCE UNITS" ||
+		m.Version != "3.4.5" || m.Node != "a" || m.Cluster != "c" {
 		t.Errorf("want a complete migration without differences, got:\n%s", m.Text())
 	}
 	if !strings.HasSuffix(m.Text(), "\nEverything is carried over.\n") {
@@ -96,12 +97,14 @@ func TestCheck_ConfigurationFindings(t *testing.T) {
 		facts         Facts
 		lost, differs string
 	}{
-		"no cluster":      {Facts{Corosync: &FileFact{Absent: true}}, "NO_CLUSTER", ""},
-		"damaged":         {Facts{Corosync: &FileFact{Text: []byte("totem {")}}, "COROSYNC_DAMAGED", ""},
-		"no nodelist":     {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "KEY_NOT_USED NO_NODELIST", "TRANSPORT"},
-		"no name":         {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "KEY_NOT_USED", "NODE_NAMELESS"},
-		"no id":           {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "KEY_NOT_USED NODE_INCOMPLETE", ""},
-		"options":         {Facts{Corosync: &FileFact{Text: []byte(validCorosync + "totem {\njoin: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "KEY_NOT_USED", "COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
+		"no cluster":  {Facts{Corosync: &FileFact{Absent: true}}, "NO_CLUSTER", ""},
+		"damaged":     {Facts{Corosync: &FileFact{Text: []byte("totem {")}}, "COROSYNC_DAMAGED", ""},
+		"no nodelist": {Facts{Corosync: &FileFact{Text: []byte("totem {\ntransport: udp\n}\n")}}, "KEY_NOT_USED NO_NODELIST", "TRANSPORT"},
+		"no name":     {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nnodeid: 1\n}\n}\n")}}, "KEY_NOT_USED", "NODE_NAMELESS"},
+		"no id":       {Facts{Corosync: &FileFact{Text: []byte("nodelist {\nnode {\nring0_addr: x\nname: x\n}\n}\n")}}, "KEY_NOT_USED NODE_INCOMPLETE", ""},
+		"options": {Facts{Corosync: &FileFact{Text: []byte(validCorosync +
+			"totem {\njoin: 1\nknet_mtu: 2\n}\nlogging {\ndebug: on\n}\n")}}, "KEY_NOT_USED",
+			"COROSYNC_OPTION COROSYNC_OPTION COROSYNC_OPTION"},
 		"device":          {withDevice("model: net\nnet {\nhost: q\nalgorithm: lms\n}"), "", ""},
 		"no qnetd host":   {withDevice("model: net"), "QDEVICE", ""},
 		"other device":    {withDevice("model: disk"), "QDEVICE", ""},
@@ -111,14 +114,17 @@ func TestCheck_ConfigurationFindings(t *testing.T) {
 		"changed by hand": {Facts{CIB: &FileFact{Text: cibOf("", maintenance).Text, Digest: "0"}}, "CIB_DIGEST", ""},
 		"no maintenance":  {Facts{CIB: cibOf("")}, "", "NO_MAINTENANCE"},
 		"no probes":       {Facts{CIB: cibOf("", maintenance, "enable-startup-probes=false")}, "NO_PROBES", ""},
-		"bundle":          {Facts{CIB: cibOf(`<bundle id="b"><podman image="i"/><primitive id="r" class="ocf" provider="heartbeat" type="Dummy"/></bundle>`, maintenance)}, "", "REMOTE_NODES_AWAY"},
+		"bundle": {Facts{CIB: cibOf(`<bundle id="b"><podman image="i"/><primitive id="r" class="ocf" `+
+			`provider="heartbeat" type="Dummy"/></bundle>`, maintenance)}, "", "REMOTE_NODES_AWAY"},
 		"rkt":             {Facts{CIB: cibOf(`<bundle id="b"><rkt image="i"/></bundle>`, maintenance)}, "BUNDLE_RKT", ""},
 		"containers only": {Facts{CIB: cibOf(`<bundle id="b"><podman image="i"/></bundle>`, maintenance)}, "", ""},
 		"remote":          {Facts{CIB: primitive("ocf:pacemaker:remote", "")}, "", "REMOTE_NODES_AWAY"},
-		"guest":           {Facts{CIB: primitive("ocf:heartbeat:VirtualDomain", `<meta_attributes id="m"><nvpair id="y" name="remote-node" value="g"/></meta_attributes>`)}, "", "REMOTE_NODES_AWAY"},
-		"dlm":             {Facts{CIB: primitive("ocf:pacemaker:controld", "")}, "", "LOCK_MANAGER"},
+		"guest": {Facts{CIB: primitive("ocf:heartbeat:VirtualDomain",
+			`<meta_attributes id="m"><nvpair id="y" name="remote-node" value="g"/></meta_attributes>`)}, "", "REMOTE_NODES_AWAY"},
+		"dlm": {Facts{CIB: primitive("ocf:pacemaker:controld", "")}, "", "LOCK_MANAGER"},
 		"dlm, stopped": {Facts{CIB: cibOf(`<clone id="c"><meta_attributes id="m"><nvpair id="y" name="target-role" value="Stopped"/></meta_attributes>`+
-			`<group id="g"><primitive id="d" class="ocf" provider="pacemaker" type="controld"/><primitive id="l" class="ocf" provider="heartbeat" type="lvmlockd"/></group></clone>`, maintenance)}, "", ""},
+			`<group id="g"><primitive id="d" class="ocf" provider="pacemaker" type="controld"/><primitive id="l" class="ocf" `+
+			`provider="heartbeat" type="lvmlockd"/></group></clone>`, maintenance)}, "", ""},
 		"o2cb":         {Facts{CIB: primitive("ocf:pacemaker:o2cb", "")}, "O2CB", ""},
 		"gfs2":         {Facts{CIB: primitive("ocf:heartbeat:Filesystem", param("fstype", "gfs2"))}, "", "LOCK_MANAGER"},
 		"ext4":         {Facts{CIB: primitive("ocf:heartbeat:Filesystem", param("fstype", "ext4"))}, "", ""},

@@ -15,7 +15,8 @@ import (
 // invalid.
 func (m *Result) checkCorosync(f FileFact) *conf.Corosync {
 	if f.Absent {
-		m.add(Lost, "NO_CLUSTER", f.Name, "does not exist, so this node is not part of a cluster", "create a cluster with 'pcs cluster setup', before or after installing gpcs")
+		m.add(Lost, "NO_CLUSTER", f.Name, "does not exist, so this node is not part of a cluster",
+			"create a cluster with 'pcs cluster setup', before or after installing gpcs")
 		return nil
 	}
 	c, err := conf.ParseCorosync(f.Text)
@@ -36,7 +37,8 @@ func (m *Result) checkCorosync(f FileFact) *conf.Corosync {
 		nodes = append(nodes, label)
 	}
 	if len(nodes) == 0 {
-		m.add(Lost, "NO_NODELIST", f.Name, "has no nodelist; discovering nodes by multicast is not supported", "add a nodelist with the name, nodeid and ring0_addr of each node")
+		m.add(Lost, "NO_NODELIST", f.Name, "has no nodelist; discovering nodes by multicast is not supported",
+			"add a nodelist with the name, nodeid and ring0_addr of each node")
 	} else {
 		m.add(Carried, "NODES", f.Name, "cluster "+m.Cluster+" with "+strings.Join(nodes, ", "), "")
 	}
@@ -88,7 +90,9 @@ func (m *Result) checkCorosyncOptions(c *conf.Corosync) {
 	case d.ModelOpts["host"] == "":
 		m.add(Lost, "QDEVICE", "quorum.device.net", "does not name a host, so the device is not used", "pcs quorum device remove")
 	case d.ModelOpts["algorithm"] == "test":
-		m.add(Lost, "QDEVICE", "quorum.device.net.algorithm: test", "would give the vote to both partitions of a split cluster, so the device is not used", "pcs quorum device update model algorithm=ffsplit")
+		m.add(Lost, "QDEVICE", "quorum.device.net.algorithm: test",
+			"would give the vote to both partitions of a split cluster, so the device is not used",
+			"pcs quorum device update model algorithm=ffsplit")
 	default:
 		m.add(Carried, "QDEVICE", "quorum.device", d.ModelOpts["host"]+" remains the qnetd server", "")
 	}
@@ -148,9 +152,12 @@ func (m *Result) checkNode(n NodeFacts, cluster *conf.Corosync) {
 	}
 	switch {
 	case n.CorosyncKey < 0:
-		m.add(Lost, "NO_KEY", "/etc/corosync/authkey", "does not exist; a node cannot join a gpcs cluster without the cluster key", "run 'pcs cluster authkey corosync', or run corosync-keygen and copy the key to all nodes")
+		m.add(Lost, "NO_KEY", "/etc/corosync/authkey", "does not exist; a node cannot join a gpcs cluster without the cluster key",
+			"run 'pcs cluster authkey corosync', or run corosync-keygen and copy the key to all nodes")
 	case n.CorosyncKey < conf.MinKey || n.CorosyncKey > conf.MaxKey:
-		m.add(Lost, "KEY_SIZE", "/etc/corosync/authkey", fmt.Sprintf("is %d bytes long, but must be %d to %d bytes", n.CorosyncKey, conf.MinKey, conf.MaxKey), "pcs cluster authkey corosync")
+		m.add(Lost, "KEY_SIZE", "/etc/corosync/authkey",
+			fmt.Sprintf("is %d bytes long, but must be %d to %d bytes", n.CorosyncKey, conf.MinKey, conf.MaxKey),
+			"pcs cluster authkey corosync")
 	default:
 		m.add(Carried, "KEY", "/etc/corosync/authkey", "remains the cluster key", "")
 	}
@@ -164,7 +171,8 @@ func (m *Result) checkNode(n NodeFacts, cluster *conf.Corosync) {
 	m.checkUnits(n)
 	m.checkSBD(n)
 	if n.Booth {
-		m.add(Differs, "BOOTH", "/etc/booth", "is kept and is managed with 'pcs booth'. The boothd daemon is in a separate package, which you must keep or reinstall", "")
+		m.add(Differs, "BOOTH", "/etc/booth",
+			"is kept and is managed with 'pcs booth'. The boothd daemon is in a separate package, which you must keep or reinstall", "")
 	}
 	files := map[string][]string{}
 	for _, s := range n.Environment {
@@ -188,7 +196,8 @@ func (m *Result) checkPcsd(n NodeFacts) {
 		m.add(Differs, "CERTIFICATE", "/var/lib/pcsd/pcsd.crt", n.Certificate, "")
 	}
 	if !n.Account {
-		m.add(Lost, "NO_ACCOUNT", "user hacluster", "does not exist, so 'pcs host auth' has no account to log in with", "install the gpcs package and set a password for hacluster")
+		m.add(Lost, "NO_ACCOUNT", "user hacluster", "does not exist, so 'pcs host auth' has no account to log in with",
+			"install the gpcs package and set a password for hacluster")
 	}
 }
 
@@ -198,7 +207,8 @@ var (
 	stackUnits = []string{"corosync.service", "corosync-qdevice.service", "pacemaker.service", "pcsd.service"}
 	otherUnits = map[string]string{
 		"pacemaker_remote.service": "conflicts with gpcs, because a host cannot be both a cluster node and a remote node",
-		"dlm.service":              "exits when corosync stops, and a node that holds locks must then be rebooted. Run the lock manager as an ocf:pacemaker:controld resource instead",
+		"dlm.service": "exits when corosync stops, and a node that holds locks must then be rebooted. Run the " +
+			"lock manager as an ocf:pacemaker:controld resource instead",
 	}
 )
 

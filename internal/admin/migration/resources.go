@@ -42,7 +42,9 @@ func (m *Result) checkLocks(users []*cib.Element) {
 	case stopped:
 		m.add(Carried, "LOCK_MANAGER", subject, "is stopped, as required for replacing the packages. Afterwards, run: pcs resource enable "+names, "")
 	default:
-		m.add(Differs, "LOCK_MANAGER", subject, "cannot run while the packages are replaced. Its daemon exits when corosync stops, and a node that holds locks must then be rebooted",
+		m.add(Differs, "LOCK_MANAGER", subject,
+			"cannot run while the packages are replaced. Its daemon exits when corosync stops, and a node that holds locks must "+
+				"then be rebooted",
 			"before setting maintenance-mode, run: pcs resource disable --wait "+names+"; once gpcs is running on all nodes, run: pcs resource enable "+names)
 	}
 }
@@ -58,7 +60,8 @@ func (m *Result) checkRemoteNodes(doc *cib.Document, node *NodeFacts) {
 		return
 	}
 	m.add(Carried, "REMOTE_NODES", "remote nodes, guests and bundles "+report.Quote(names), "need no changes and keep their current pacemaker_remote", "")
-	m.add(Differs, "REMOTE_NODES_AWAY", "remote nodes, guests and bundles", "are not connected while maintenance-mode is set. Their resources keep running, but are shown as stopped",
+	m.add(Differs, "REMOTE_NODES_AWAY", "remote nodes, guests and bundles",
+		"are not connected while maintenance-mode is set. Their resources keep running, but are shown as stopped",
 		"make sure that pacemaker_remote is running on each of them before you turn maintenance-mode off. "+
 			"A remote node that cannot be connected is then fenced, even if its connection resource is only unmanaged or banned")
 	if node != nil && !node.RemoteKey {

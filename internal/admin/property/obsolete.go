@@ -23,7 +23,8 @@ func convertObsoleteProperties(doc *cib.Document, set *cib.Element, values edit.
 			newName = upgrade.Properties4[p.Name]
 		}
 		if newValue := upgrade.Values4[[2]string{p.Name, p.Value}]; newValue != "" {
-			out = append(out, report.NewDeprecation("DEPRECATED_OPTION", fmt.Sprintf("value '%s' of cluster property '%s' has been replaced by '%s'", p.Value, p.Name, newValue)))
+			out = append(out, report.NewDeprecation("DEPRECATED_OPTION",
+				fmt.Sprintf("value '%s' of cluster property '%s' has been replaced by '%s'", p.Value, p.Name, newValue)))
 			p.Value = newValue
 		}
 		moved, moves := upgrade.MovedProperties[p.Name]

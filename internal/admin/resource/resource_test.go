@@ -79,7 +79,8 @@ func xmlOf(doc *cib.Document, section string) string { return string(cib.Print(d
 func TestCreateResource(t *testing.T) {
 	doc := emptyDoc()
 	out := Create(doc, New{
-		ID: "w", Agent: testAgent(t), Attributes: edit.Pairs{{Name: "port", Value: "80"}, {Name: "dir", Value: "/srv"}}, Meta: edit.Pairs{{Name: "priority", Value: "1"}},
+		ID: "w", Agent: testAgent(t), Attributes: edit.Pairs{{Name: "port", Value: "80"}, {Name: "dir", Value: "/srv"}},
+		Meta:       edit.Pairs{{Name: "priority", Value: "1"}},
 		Operations: []edit.Pairs{{{Name: "name", Value: "stop"}, {Name: "timeout", Value: "5"}, {Name: CheckLevelOption, Value: "1"}}}, Disabled: true,
 	})
 	if want := "Warning: changing a monitor operation interval from 10s to 11 to make the operation unique"; formatReports(out) != want {
@@ -139,7 +140,8 @@ func TestCreateResource_RejectsInvalidInput(t *testing.T) {
 		},
 			"Error: '-1' is not a valid interval value, use time interval (e.g. 1, 2s, 3m, 4h, ...)", ""},
 		"same interval": {func(r *New) {
-			r.Operations = []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "60"}}, {{Name: "name", Value: "monitor"}, {Name: "interval", Value: "1m"}}}
+			r.Operations = []edit.Pairs{{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "60"}},
+				{{Name: "name", Value: "monitor"}, {Name: "interval", Value: "1m"}}}
 		}, "Error: multiple specification of the same operation with the same interval:\nmonitor with intervals 60, 1m", ""},
 		"unknown operation": {func(r *New) {
 			r.Operations = append(r.Operations, edit.Pairs{{Name: "name", Value: "dance"}, {Name: "interval", Value: "3"}})
@@ -205,7 +207,8 @@ Removing references:
 	if d := cmp.Diff(want, formatReports(out)); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
-	want = "<constraints>\n  <rsc_order id=\"o\">\n    <resource_set id=\"s1\">\n      <resource_ref id=\"x\"/>\n    </resource_set>\n  </rsc_order>\n</constraints>\n"
+	want = "<constraints>\n  <rsc_order id=\"o\">\n    <resource_set id=\"s1\">\n      <resource_ref id=\"x\"/>\n    " +
+		"</resource_set>\n  </rsc_order>\n</constraints>\n"
 	if d := cmp.Diff(want, xmlOf(doc, "constraints")); d != "" {
 		t.Errorf("(-want +got):\n%s", d)
 	}
@@ -354,7 +357,8 @@ func TestFindDebugTarget(t *testing.T) {
 		`<op id="o" name="start" interval="0" timeout="90s"/></operations></primitive></group></clone>`, "")
 	target, out := FindDebugTarget(doc, "w", "debug-start", "start", time.Unix(1000, 0))
 	must(t, out)
-	other := newTestCIB(t, `<template id="t" class="ocf" provider="acme" type="web"><instance_attributes id="i"><nvpair id="n" name="port" value="80"/></instance_attributes>`+
+	other := newTestCIB(t, `<template id="t" class="ocf" provider="acme" type="web"><instance_attributes id="i"><nvpair `+
+		`id="n" name="port" value="80"/></instance_attributes>`+
 		`</template><group id="g"><instance_attributes id="j"><nvpair id="m" name="port" value="81"/><nvpair id="o" name="host" value="h"/></instance_attributes>`+
 		`<primitive id="w" template="t"/></group>`, "")
 	byTemplate, out := FindDebugTarget(other, "w", "debug-start", "start", time.Unix(1000, 0))

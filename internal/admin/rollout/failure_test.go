@@ -179,7 +179,9 @@ var operations = []struct {
 			_, err := l.nodes[0].Submit(ctx, txn.Request{Ops: []cib.Op{{Kind: cib.Delete, Path: "//primitive"}}})
 			return err
 		}, nil).Uninterruptible("pcs resource delete node3")
-		return l.env.RemoveRemoteNodes(ctx, rollout.LeavingRemoteNodes{Names: []string{"node3"}, Then: []rollout.Step{remove, l.env.ForgetNodes([]string{"node3"}, l.cluster.NodeNames())}})
+		return l.env.RemoveRemoteNodes(ctx,
+			rollout.LeavingRemoteNodes{Names: []string{"node3"},
+				Then: []rollout.Step{remove, l.env.ForgetNodes([]string{"node3"}, l.cluster.NodeNames())}})
 	}},
 	{"booth", 3, func(_ context.Context, l *lab) (*rollout.Plan, error) {
 		for _, n := range l.nodes {
@@ -232,10 +234,12 @@ var qnetdStore = sync.OnceValue(func() fstest.MapFS {
 // addRemote returns a plan that adds node3 as a remote node.
 func addRemote(ctx context.Context, l *lab) (*rollout.Plan, error) {
 	members := l.cluster.NodeNames()
-	return l.env.AddRemoteNode(ctx, rollout.NewRemoteNode{Name: "node3", Members: members, AddToCIB: rollout.NewStep("add it", members, func(ctx context.Context) error {
-		_, err := l.nodes[0].Submit(ctx, txn.Request{Ops: []cib.Op{{Kind: cib.Modify, XML: `<resources><primitive id="node3" class="ocf" provider="pacemaker" type="remote"/></resources>`}}})
-		return err
-	}, nil)})
+	return l.env.AddRemoteNode(ctx, rollout.NewRemoteNode{Name: "node3", Members: members,
+		AddToCIB: rollout.NewStep("add it", members, func(ctx context.Context) error {
+			_, err := l.nodes[0].Submit(ctx, txn.Request{Ops: []cib.Op{{Kind: cib.Modify,
+				XML: `<resources><primitive id="node3" class="ocf" provider="pacemaker" type="remote"/></resources>`}}})
+			return err
+		}, nil)})
 }
 
 // faults lists the failures that are injected when a node receives a command.

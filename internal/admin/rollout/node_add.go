@@ -72,7 +72,8 @@ func (e *Env) AddNode(ctx context.Context, base []byte, cluster *conf.Corosync, 
 		next.SetQuorumOptions(map[string]string{"auto_tie_breaker": "1"})
 	}
 	c := &confChange{Env: e, base: base, next: next, targets: append(slices.Clone(a.members), a.targets...)}
-	p.Steps = append(p.Steps, Step{Description: "store corosync.conf", Nodes: namesOf(c.targets), do: c.do, undo: func(ctx context.Context) { a.undoConfChange(ctx, c) }})
+	p.Steps = append(p.Steps, Step{Description: "store corosync.conf", Nodes: namesOf(c.targets), do: c.do,
+		undo: func(ctx context.Context) { a.undoConfChange(ctx, c) }})
 	p.Then = []Step{e.withNetworkCheck(e.reloadStep(a.members, &a.members), next.NodeNames(), node.Name)}
 	if booth := e.boothFiles(); len(booth) > 0 {
 		p.Then = append(p.Then, Step{Description: "store the booth configuration", Nodes: a.names, manualCommand: "pcs booth sync",

@@ -50,8 +50,9 @@ func (e *Env) RemoveNodes(ctx context.Context, base []byte, cluster *conf.Corosy
 		{Description: "stop cluster services, remove all cluster configuration", Nodes: r.leaving, do: r.destroy},
 		{Description: "store corosync.conf", Nodes: stay, uninterruptible: true, do: r.store},
 		e.reloadStep(r.staying, &r.staying),
-		{Description: "delete the removed nodes from the CIB", Nodes: stay, uninterruptible: true, manualCommand: "pcs cluster node clear " + strings.Join(r.leaving, " "),
-			do: func(ctx context.Context) error { return e.Conclude(r.removeFromCIB(ctx)) }},
+		{Description: "delete the removed nodes from the CIB", Nodes: stay, uninterruptible: true,
+			manualCommand: "pcs cluster node clear " + strings.Join(r.leaving, " "),
+			do:            func(ctx context.Context) error { return e.Conclude(r.removeFromCIB(ctx)) }},
 	}}, nil
 }
 

@@ -103,7 +103,8 @@ func (e *Env) RemoveDevice(ctx context.Context, base []byte, next *conf.Corosync
 	g := e.deviceGroup(next)
 	p.Then = append(p.Then, g.step("stop corosync-qdevice", func(ctx context.Context) error {
 		return errors.Join(g.qdevice(ctx, "disable"), g.qdevice(ctx, "stop"))
-	}, nil).Uninterruptible("pcs cluster reload corosync"), g.step("remove the qdevice certificate", g.removeCertificate, nil).Uninterruptible("pcs qdevice net-client destroy"))
+	}, nil).Uninterruptible("pcs cluster reload corosync"),
+		g.step("remove the qdevice certificate", g.removeCertificate, nil).Uninterruptible("pcs qdevice net-client destroy"))
 	return p, nil
 }
 

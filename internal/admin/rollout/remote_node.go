@@ -243,7 +243,8 @@ func (e *Env) sendMissingKeys(ctx context.Context, members []*client.Target, key
 // reportFailedRollback tells the user how to finish a rollback manually. It does nothing if err is nil.
 func (h *remoteHosts) reportFailedRollback(err error, manualCommand string) {
 	if err != nil {
-		h.Report(report.NewError("", fmt.Sprintf("The changes on %s were not fully rolled back. When the host is reachable, %s", report.Quote(h.names), manualCommand)))
+		h.Report(report.NewError("", fmt.Sprintf("The changes on %s were not fully rolled back. When the host is reachable, %s",
+			report.Quote(h.names), manualCommand)))
 	}
 }
 

@@ -74,7 +74,8 @@ func TestAddRemoteNode_RejectsUnsuitableHosts(t *testing.T) {
 			c.prepare(l)
 			before := l.files()
 			l.env.Force = true
-			if _, err := addRemote(t.Context(), l); err == nil || !slices.ContainsFunc(l.reports, func(r report.Report) bool { return strings.Contains(r.Text, c.want) }) {
+			if _, err := addRemote(t.Context(), l); err == nil ||
+				!slices.ContainsFunc(l.reports, func(r report.Report) bool { return strings.Contains(r.Text, c.want) }) {
 				t.Errorf("addRemote() = %v with reports %v, want an error and %q", err, l.reports, c.want)
 			}
 			if after := l.files(); after["node3"] != before["node3"] {

@@ -119,6 +119,7 @@ func runJob(ctx context.Context, begin func(context.Context, string, string, cha
 		}
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("timed out waiting for systemd to %s %s; the job is still running. See 'systemctl status pacemaker_remote' on this host", command, remoteUnit)
+		return fmt.Errorf("timed out waiting for systemd to %s %s; the job is still running. See 'systemctl status "+
+			"pacemaker_remote' on this host", command, remoteUnit)
 	}
 }

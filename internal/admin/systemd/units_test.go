@@ -142,7 +142,8 @@ func TestKeeper_SyncUnits(t *testing.T) {
 
 // corosync-qdevice has its own unit, which requires corosync.service.
 func TestKeeper_OrdersQdeviceUnit(t *testing.T) {
-	s := &fakeSystemd{state: map[string]string{"corosync.service": "inactive", "pacemaker.service": "inactive", "corosync-qdevice.service": "inactive"}, result: "done"}
+	s := &fakeSystemd{state: map[string]string{"corosync.service": "inactive", "pacemaker.service": "inactive",
+		"corosync-qdevice.service": "inactive"}, result: "done"}
 	for _, want := range []State{{true, true, true}, {true, true, false}, {true, true, true}, {}} {
 		if !newTestKeeper(s, want).syncUnits(t.Context()) {
 			t.Errorf("syncUnits() for %+v = false, want true", want)
@@ -199,7 +200,8 @@ func TestKeeper_Enable(t *testing.T) {
 	if known, err := k.Enable(t.Context(), false); !known || err != nil {
 		t.Errorf("Enable(false) = %v, %v, want true, nil", known, err)
 	}
-	want := []string{"enable corosync.service pacemaker.service", "daemon-reload", "disable corosync.service pacemaker.service corosync-qdevice.service", "daemon-reload"}
+	want := []string{"enable corosync.service pacemaker.service", "daemon-reload",
+		"disable corosync.service pacemaker.service corosync-qdevice.service", "daemon-reload"}
 	if diff := cmp.Diff(want, s.calls); diff != "" {
 		t.Error(diff)
 	}

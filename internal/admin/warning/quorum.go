@@ -24,7 +24,8 @@ func splitBrainWarnings(doc *cib.Document, target ChangeTarget) []configWarning 
 	case members < 2:
 	case twoNode && ignoresQuorum && (!resource.FencingEnabled(doc) || verify.FencingMissing(doc)):
 		return []configWarning{{code: code, remedy: remedy.Advise("Set up fencing. A quorum device helps only if quorum is not ignored"),
-			problem: "With no-quorum-policy=ignore and no fencing, both nodes will run all resources if they lose contact with each other, which can corrupt shared data"}}
+			problem: "With no-quorum-policy=ignore and no fencing, both nodes will run all resources if they lose contact with " +
+				"each other, which can corrupt shared data"}}
 	case !target.Live || resource.FencingEnabled(doc):
 	case twoNode:
 		return []configWarning{{code: code, remedy: remedy.Advise("Set up fencing, or add a quorum device"),

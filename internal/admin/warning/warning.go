@@ -192,7 +192,8 @@ func primitiveWarnings(r *cib.Element) (out []configWarning) {
 	}
 	for _, op := range ops.SelectElements("op") {
 		if v := op.SelectAttrValue("interval", ""); v != "" && !isTime(v) {
-			add("NOT_A_TIME", "Resource '%s': interval=%s of operation %s is not a valid duration, so the operation will not be repeated", id, v, op.SelectAttrValue("name", ""))
+			add("NOT_A_TIME", "Resource '%s': interval=%s of operation %s is not a valid duration, so the operation will not be repeated",
+				id, v, op.SelectAttrValue("name", ""))
 		}
 	}
 	return out

@@ -49,10 +49,12 @@ func TestChangeWarnings(t *testing.T) {
 		"cycle in a set": {head + resources + constraints + `<rsc_order id="s"><resource_set id="s1"><resource_ref id="a"/><resource_ref id="b"/>` +
 			`</resource_set><resource_set id="s2"><resource_ref id="a"/></resource_set></rsc_order>` + tail, []string{"ORDER_CIRCLE"}},
 		"ignore, fenced": {head + property("no-quorum-policy", "ignore") + resources + `<primitive id="f" class="stonith" type="x"/>` + constraints + tail, nil},
-		"ignore":         {head + property("no-quorum-policy", "ignore", "stonith-enabled", "false") + resources + constraints + tail, []string{"NO_QUORUM_NO_FENCING"}},
-		"two nodes":      {head + property("stonith-enabled", "false") + resources + constraints + tail, []string{"NO_QUORUM_NO_FENCING"}},
-		"locks, fenced":  {head + resources + locks + constraints + tail, nil},
-		"locks":          {head + property("stonith-enabled", "false") + resources + locks + constraints + tail, []string{"LOCKS_NEED_FENCING", "NO_QUORUM_NO_FENCING"}},
+		"ignore": {head + property("no-quorum-policy", "ignore", "stonith-enabled", "false") + resources + constraints + tail,
+			[]string{"NO_QUORUM_NO_FENCING"}},
+		"two nodes":     {head + property("stonith-enabled", "false") + resources + constraints + tail, []string{"NO_QUORUM_NO_FENCING"}},
+		"locks, fenced": {head + resources + locks + constraints + tail, nil},
+		"locks": {head + property("stonith-enabled", "false") + resources + locks + constraints + tail,
+			[]string{"LOCKS_NEED_FENCING", "NO_QUORUM_NO_FENCING"}},
 	} {
 		before, err := cib.Parse([]byte(head + resources + constraints + tail))
 		if err != nil {

@@ -208,7 +208,8 @@ func TestMetadata_FallsBackToBuiltinIPMI(t *testing.T) {
 
 func TestMetadata_InitScriptsAndUnits(t *testing.T) {
 	f := newFinder(t, map[string]string{
-		"etc/init.d/old":                        "#!/bin/sh\n### BEGIN INIT INFO\n# Short-Description: an old one\n# Description: starts\n#  and stops\n### END INIT INFO\n",
+		"etc/init.d/old": "#!/bin/sh\n### BEGIN INIT INFO\n# Short-Description: an old one\n# " +
+			"Description: starts\n#  and stops\n### END INIT INFO\n",
 		"usr/lib/systemd/system/getty@.service": "[Unit]\nDescription=a terminal\n",
 	})
 	ctx := context.Background()

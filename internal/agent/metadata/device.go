@@ -8,22 +8,27 @@ var deviceParameters = []Parameter{
 		LongDesc:  "The agent parameter that receives the name of the node to fence, if it is not plug or port. Use 'none' if the device does not need the name."},
 	{Name: "pcmk_host_map", Type: "string",
 		ShortDesc: "Mapping of node names to device ports",
-		LongDesc:  "Maps node names to ports if the device does not know the nodes by name. For example, node1:1;node2:2,3 uses port 1 for node1 and ports 2 and 3 for node2."},
+		LongDesc: "Maps node names to ports if the device does not know the nodes by name. For example, node1:1;node2:2,3 " +
+			"uses port 1 for node1 and ports 2 and 3 for node2."},
 	{Name: "pcmk_host_list", Type: "string",
 		ShortDesc: "Nodes that the device can fence",
 		LongDesc:  "The nodes that this device can fence, for example node1,node2,node3. Optional unless pcmk_host_check is static-list."},
 	{Name: "pcmk_host_check", Type: "string", Default: "dynamic-list", HasDefault: true,
 		ShortDesc: "How to determine which nodes the device can fence",
-		LongDesc:  "One of dynamic-list (run the agent's 'list' action), static-list (use pcmk_host_list), status (run the agent's 'status' action) or none (assume that the device can fence every node)."},
+		LongDesc: "One of dynamic-list (run the agent's 'list' action), static-list (use pcmk_host_list), status (run the " +
+			"agent's 'status' action) or none (assume that the device can fence every node)."},
 	{Name: "pcmk_delay_max", Type: "time", Default: "0s", HasDefault: true,
 		ShortDesc: "Maximum random delay before fencing",
-		LongDesc:  "Wait for a random time before fencing, so that two nodes do not fence each other simultaneously. The total delay, including pcmk_delay_base, does not exceed this value."},
+		LongDesc: "Wait for a random time before fencing, so that two nodes do not fence each other simultaneously. The " +
+			"total delay, including pcmk_delay_base, does not exceed this value."},
 	{Name: "pcmk_delay_base", Type: "string", Default: "0s", HasDefault: true,
 		ShortDesc: "Delay before fencing",
-		LongDesc:  "Wait this long before fencing, so that two nodes do not fence each other simultaneously. Specify one duration for all targets, or a map such as node1:1s;node2:5."},
+		LongDesc: "Wait this long before fencing, so that two nodes do not fence each other simultaneously. Specify one " +
+			"duration for all targets, or a map such as node1:1s;node2:5."},
 	{Name: "pcmk_action_limit", Type: "integer", Default: "1", HasDefault: true,
 		ShortDesc: "Maximum number of concurrent actions",
-		LongDesc:  "The maximum number of actions that may run on this device at the same time; -1 means no limit. Applies only if the cluster property concurrent-fencing is true."},
+		LongDesc: "The maximum number of actions that may run on this device at the same time; -1 means no limit. Applies " +
+			"only if the cluster property concurrent-fencing is true."},
 	{Name: "pcmk_reboot_action", Type: "string", Default: "reboot", HasDefault: true, Advanced: true,
 		ShortDesc: "Action to run instead of 'reboot'",
 		LongDesc:  "The agent action to run when the cluster requests 'reboot'. Set this if the device uses a different name for the action."},

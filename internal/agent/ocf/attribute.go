@@ -27,7 +27,9 @@ func describeAttribute(c *Call) meta {
 			{name: "name", group: "name", kind: "string", value: withDefault("opa-" + c.instance()),
 				short: "Attribute name", long: "Name of the node attribute."},
 			{name: "active_value", kind: "string", value: withDefault("1"),
-				short: "Attribute value when active", long: "Value of the attribute while the resource is started. An empty value is indistinguishable from a failure to read the attribute."},
+				short: "Attribute value when active",
+				long: "Value of the attribute while the resource is started. An empty value is indistinguishable from a failure to " +
+					"read the attribute."},
 			{name: "inactive_value", kind: "string", value: withDefault("0"),
 				short: "Attribute value when inactive", long: "Value of the attribute while the resource is stopped."},
 		},

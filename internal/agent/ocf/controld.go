@@ -104,7 +104,8 @@ func controldMonitor(ctx context.Context, c *Call) int {
 		return notRunning
 	}
 	if out, _ := c.Exec(ctx, "dlm_tool", "status", "-v"); strings.Contains(out, "stateful_merge_wait=1") {
-		c.exitReason("the lock manager is blocked because partitions merged while both had lock state (stateful merge). The nodes of one partition have to be restarted")
+		c.exitReason("the lock manager is blocked because partitions merged while both had lock state (stateful merge). The " +
+			"nodes of one partition have to be restarted")
 		return errGeneric
 	}
 	return success

@@ -36,7 +36,8 @@ func TestHealth_ColorFollowsCPUUsage(t *testing.T) {
 func TestHealthSMART(t *testing.T) {
 	const info, health, all = "smartctl -i /dev/sda", "smartctl -H /dev/sda", "smartctl -A /dev/sda"
 	celsius := func(n int) commandResult {
-		return commandResult{text: fmt.Sprintf("ID# ATTRIBUTE_NAME FLAG VALUE WORST THRESH TYPE UPDATED WHEN_FAILED RAW_VALUE\n194 Temperature_Celsius 0x0022 64 55 0 Old_age Always - %d (Min/Max 1/2)\n", n)}
+		return commandResult{text: fmt.Sprintf("ID# ATTRIBUTE_NAME FLAG VALUE WORST THRESH TYPE UPDATED WHEN_FAILED "+
+			"RAW_VALUE\n194 Temperature_Celsius 0x0022 64 55 0 Old_age Always - %d (Min/Max 1/2)\n", n)}
 	}
 	b := newHarness(t).set("smartctl=smartctl")
 	b.run("HealthSMART", "start", success) // start succeeds regardless of the drives' state

@@ -20,16 +20,19 @@ func ifspeed() agent {
 
 func describeIfspeed(*Call) meta {
 	return meta{short: "Network interface speed monitor",
-		long: "Stores the speed of an interface in a node attribute at each monitor, for use in location rules. The speed of a bridge is the sum of its forwarding upstream ports. " +
+		long: "Stores the speed of an interface in a node attribute at each monitor, for use in location rules. The speed of " +
+			"a bridge is the sum of its forwarding upstream ports. " +
 			"A load-balancing bond has 80% of the sum of its ports, any other bond has the speed of its active port, and a VLAN has the speed of its parent interface.",
 		params: []param{
 			{name: "name", group: "name", kind: "string", value: withDefault("ifspeed"), short: "Attribute name", long: "Name of the node attribute."},
-			{name: "iface", group: "iface", kind: "string", value: withDefault(""), short: "Interface", long: "The interface to monitor. Either iface or ip must be set."},
+			{name: "iface", group: "iface", kind: "string", value: withDefault(""), short: "Interface",
+				long: "The interface to monitor. Either iface or ip must be set."},
 			{name: "ip", group: "ip", kind: "string", value: withDefault(""), short: "Address of the interface",
 				long: "IPv4 or IPv6 address used to find the interface if iface is not set."},
 			{name: "bridge_ports", group: "iface", kind: "string", value: withDefault("detect"), short: "Bridge ports",
 				long: "Space-separated list of the ports to include if the interface is a bridge. The value detect selects the ports that lead to the root bridge."},
-			{name: "weight_base", kind: "integer", value: withDefault("1000"), short: "Attribute value per Gbit/s", long: "The attribute value that represents a speed of 1 Gbit/s."},
+			{name: "weight_base", kind: "integer", value: withDefault("1000"), short: "Attribute value per Gbit/s",
+				long: "The attribute value that represents a speed of 1 Gbit/s."},
 			dampenParam("dampen", "integer", "5"),
 			{name: "debug", kind: "string", value: withDefault("false"), short: "Verbose logging", long: "Whether to log each attribute update."},
 		},

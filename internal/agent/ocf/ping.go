@@ -19,7 +19,8 @@ func ping() agent {
 
 func describePing(c *Call) meta {
 	return meta{short: "node connectivity",
-		long: "Counts the reachable hosts at each monitor and stores the result in a node attribute, for use in location rules. Uses fping if it is installed, and ping otherwise.",
+		long: "Counts the reachable hosts at each monitor and stores the result in a node attribute, for use in location " +
+			"rules. Uses fping if it is installed, and ping otherwise.",
 		params: []param{
 			{name: "pidfile", group: "pidfile", kind: "string", value: withDefault(c.runDir() + "/ping-" + c.instance()),
 				short: "State file", long: "File that marks the resource as started."},

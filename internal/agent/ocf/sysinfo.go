@@ -25,7 +25,8 @@ func sysInfo() agent {
 
 func describeSysInfo(c *Call) meta {
 	return meta{short: "SysInfo resource agent",
-		long: "Updates these node attributes at each monitor: arch, os, cpu_info, cpu_speed (bogomips), cpu_cores, cpu_load, ram_total, ram_free and free_swap (MiB), " +
+		long: "Updates these node attributes at each monitor: arch, os, cpu_info, cpu_speed (bogomips), cpu_cores, cpu_load, " +
+			"ram_total, ram_free and free_swap (MiB), " +
 			"root_free and DISK_free for each entry in disks (in disk_unit), and #health_disk for use with node-health-strategy.",
 		params: []param{
 			{name: "pidfile", group: "pidfile", kind: "string", value: withDefault(c.runDir() + "/SysInfo-" + c.instance()),
@@ -33,12 +34,14 @@ func describeSysInfo(c *Call) meta {
 			{name: "delay", kind: "string", value: withDefault("0s"), short: "Dampening interval",
 				long: "How long to wait for further changes before writing an attribute to the CIB."},
 			{name: "disks", reloadable: true, kind: "string", short: "File systems to monitor",
-				long: "Space-separated list of devices or paths whose free space is stored in an attribute, such as dev_sda1_free for /dev/sda1. The root file system is always monitored, as root_free."},
+				long: "Space-separated list of devices or paths whose free space is stored in an attribute, such as dev_sda1_free " +
+					"for /dev/sda1. The root file system is always monitored, as root_free."},
 			{name: "disk_unit", reloadable: true, kind: "select", value: withDefault("G"), short: "Unit of free space",
 				long:    "B, K, M, G, T or P, in upper or lower case.",
 				options: []string{"B", "b", "K", "k", "M", "m", "G", "g", "T", "t", "P", "p"}},
 			{name: "min_disk_free", reloadable: true, kind: "string", value: withDefault(""), short: "Minimum free space",
-				long: "The node attribute #health_disk is red if the free space of any file system is at or below this value, and green otherwise. A number without a unit is in disk_unit."},
+				long: "The node attribute #health_disk is red if the free space of any file system is at or below this value, and " +
+					"green otherwise. A number without a unit is in disk_unit."},
 		},
 		actions: []op{
 			{name: "start", timeout: "20s"}, {name: "stop", timeout: "20s"}, {name: "monitor", timeout: "20s", interval: "60s"},

@@ -10,7 +10,8 @@ const AgentPath = ToolDir + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:
 // Tools returns the names of the Pacemaker, Corosync and SBD tools that gpcs implements.
 func Tools() []string {
 	return []string{
-		"attrd_updater", "cibadmin", "cibsecret", "corosync", "corosync-cfgtool", "corosync-cmapctl", "corosync-cpgtool", "corosync-keygen", "corosync-qdevice-net-certutil",
+		"attrd_updater", "cibadmin", "cibsecret", "corosync", "corosync-cfgtool", "corosync-cmapctl", "corosync-cpgtool",
+		"corosync-keygen", "corosync-qdevice-net-certutil",
 		"corosync-qdevice-tool", "corosync-qnetd-certutil", "corosync-qnetd-tool", "corosync-quorumtool", "crm_attribute",
 		"crm_diff", "crm_error", "crm_failcount", "crm_master", "crm_mon", "crm_node", "crm_report", "crm_resource", "crm_rule",
 		"crm_shadow", "crm_simulate", "crm_standby", "crm_ticket", "crm_verify", "crmadmin", "iso8601", "pacemakerd",

@@ -22,7 +22,8 @@ func fuzzCore() (core *Core, from membership.Peer) {
 	all := []membership.Peer{{ID: 1, Incarnation: 1}, from, {ID: 3, Incarnation: 1}}
 	for _, p := range all[1:] {
 		core.StepView(membership.Reach{Peer: p, Up: true}, time.Time{})
-		core.Receive(p, Message{View: &membership.Message{Kind: membership.Hello, Reach: all, DC: 2, WasInView: true, Size: 2, Ballot: membership.Ballot{Counter: 1, Node: 2}}}, time.Time{})
+		core.Receive(p, Message{View: &membership.Message{Kind: membership.Hello, Reach: all, DC: 2, WasInView: true, Size: 2,
+			Ballot: membership.Ballot{Counter: 1, Node: 2}}}, time.Time{})
 	}
 	b := membership.Ballot{Counter: 5, Node: 2}
 	core.Receive(from, Message{View: &membership.Message{Kind: membership.Prepare, Ballot: b}}, time.Time{})

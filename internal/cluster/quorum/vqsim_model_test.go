@@ -122,7 +122,8 @@ func (m *model) exception(ids []uint32, o Outcome, merged Memory) string {
 		return whyFresh
 	case b != nil && o.Expected%2 == 1 && !o.Quorate && o.Total == o.Expected/2:
 		return whyOdd
-	case b != nil && o.Expected%2 == 0 && !o.Quorate && o.Total == o.Expected/2 && slices.ContainsFunc(ids, func(id uint32) bool { return !slices.Equal(m.last[id], merged.Last) }):
+	case b != nil && o.Expected%2 == 0 && !o.Quorate && o.Total == o.Expected/2 &&
+		slices.ContainsFunc(ids, func(id uint32) bool { return !slices.Equal(m.last[id], merged.Last) }):
 		return whyTie
 	case m.cfg.Downscale && m.cfg.lastManStanding() && o.Quorate && merged.Expected < m.cfg.allVotes():
 		return whyFloor

@@ -305,7 +305,8 @@ func TestDC_FencesMemberAfterFailure(t *testing.T) {
 
 // A node that joins is unfenced exactly once, before it starts any resource.
 func TestDC_UnfencesJoiningNodeOnce(t *testing.T) {
-	d := startDC(t, 2, dummyResource+`<primitive id="u" class="stonith" type="fence_scsi"><meta_attributes id="um"><nvpair id="up" name="provides" value="unfencing"/>`+
+	d := startDC(t, 2, dummyResource+`<primitive id="u" class="stonith" type="fence_scsi"><meta_attributes id="um"><nvpair `+
+		`id="up" name="provides" value="unfencing"/>`+
 		`</meta_attributes></primitive>`)
 	d.setView(2, 1, 2)
 	d.wantTargets("both nodes", "n1 n2")

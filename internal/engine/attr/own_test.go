@@ -18,7 +18,8 @@ func TestOwn_RestoresAttributesAfterDaemonRestart(t *testing.T) {
 		}
 		return doc
 	}
-	const score = `<transient_attributes id="3"><instance_attributes id="status-3"><nvpair id="s" name="master-db" value="100"/></instance_attributes></transient_attributes>`
+	const score = `<transient_attributes id="3"><instance_attributes id="status-3"><nvpair id="s" name="master-db" ` +
+		`value="100"/></instance_attributes></transient_attributes>`
 	var before Own
 	before.Document(document(score), "3", "8")
 	after := RestoreOwn(before.Sets())

@@ -255,7 +255,8 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 			c.decider.abortWithCause("remote node " + f.request.Target + " was fenced")
 		}
 	case c.outlivedProof(now, f, p):
-		c.log(c.transitionNum, fmt.Sprintf("%s rejoined after its fencing began, so resources that started on it after the rejoin may still be running", f.request.Target))
+		c.log(c.transitionNum, fmt.Sprintf("%s rejoined after its fencing began, so resources that started on it after the "+
+			"rejoin may still be running", f.request.Target))
 		f.step.confirm(false)
 		f.step = step{}
 		c.decider.decideAgain()
@@ -276,7 +277,8 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 func (c *fenceCoordinator) outlivedProof(now time.Time, f *fencing, p fence.Proven) bool {
 	last := c.lastMembershipID(f.targetID)
 	incarnation, _, _ := strings.Cut(last, "-")
-	if last == f.lastMembershipID && !c.rejoinedAndLostAgain(f) || last != f.lastMembershipID && p.TargetIncarnation != 0 && incarnation == strconv.FormatUint(p.TargetIncarnation, 10) {
+	if last == f.lastMembershipID && !c.rejoinedAndLostAgain(f) ||
+		last != f.lastMembershipID && p.TargetIncarnation != 0 && incarnation == strconv.FormatUint(p.TargetIncarnation, 10) {
 		return false
 	}
 	for _, d := range fence.DevicesOf(c.doc, now.Unix()).On("") {

@@ -21,7 +21,8 @@ func (c *fenceCoordinator) handleGuestRequest(now time.Time, req FenceRequest, r
 	case r.Host == "" || c.view.named(r.Router).ID == 0:
 		return refuse(req, "guest node '%s' is not running, so there is nothing to fence", r.Name)
 	case req.Confirm || req.Action != fence.Reboot:
-		return refuse(req, "guest node '%s' can be powered off only by stopping resource '%s'. Run 'pcs resource disable %s'", r.Name, r.ConfiguredHost, r.ConfiguredHost)
+		return refuse(req, "guest node '%s' can be powered off only by stopping resource '%s'. Run 'pcs resource disable %s'", r.Name,
+			r.ConfiguredHost, r.ConfiguredHost)
 	case r.Unmanaged:
 		return refuse(req, "guest node '%s' cannot be fenced: that requires restarting resource '%s', which is currently unmanaged", r.Name, r.Host)
 	case req.Repeated:

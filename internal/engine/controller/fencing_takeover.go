@@ -156,8 +156,10 @@ func (c *fenceCoordinator) applyEarlyResults(now time.Time) {
 // the fenced one.
 func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
 	c.answerAwaited(now, r)
-	if _, submitting := c.proofSubmits[r.Target]; !submitting && r.Proven.TargetIncarnation != 0 && remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation {
-		c.applyExternalProof(now, &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}, r.Proven)
+	if _, submitting := c.proofSubmits[r.Target]; !submitting && r.Proven.TargetIncarnation != 0 &&
+		remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation {
+		c.applyExternalProof(now, &fencing{targetID: r.Target,
+			request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}, r.Proven)
 		return
 	}
 	for _, n := range c.view.Nodes {

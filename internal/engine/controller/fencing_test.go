@@ -380,7 +380,9 @@ func TestFencing_MembersAreFencedWithoutQuorum(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			b := newTestBed(t)
 			if c.ignores {
-				b.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="o"><nvpair id="p" name="no-quorum-policy" value="ignore"/></cluster_property_set></crm_config>`})
+				b.change(cib.Op{Kind: cib.Modify,
+					XML: `<crm_config><cluster_property_set id="o"><nvpair id="p" name="no-quorum-policy" value="ignore"/>` +
+						`</cluster_property_set></crm_config>`})
 			}
 			b.do(b.c.View(b.now, view(1, node(1), node(2), node(3), node(4))))
 			b.graphs = []*graph.Graph{fenceThenStart()}

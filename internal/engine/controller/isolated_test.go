@@ -30,8 +30,10 @@ func TestDropsWhenIsolated(t *testing.T) {
 			}
 			return `<` + kind + ` id="s-` + kind + text[:2] + `"><nvpair id="n-` + kind + text[:2] + `" name="` + text + `"/></` + kind + `>`
 		}
-		doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config>` + pair("cluster_property_set", c.property) +
-			`</crm_config><nodes><node id="1" uname="n1">` + pair("instance_attributes", c.node) + `</node><node id="2" uname="n2"/></nodes><resources><group id="g">` + pair("meta_attributes", c.resource) +
+		doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">` +
+			`<configuration><crm_config>` + pair("cluster_property_set", c.property) +
+			`</crm_config><nodes><node id="1" uname="n1">` + pair("instance_attributes", c.node) +
+			`</node><node id="2" uname="n2"/></nodes><resources><group id="g">` + pair("meta_attributes", c.resource) +
 			`<primitive id="a" class="ocf" provider="heartbeat" type="IPaddr2"/><primitive id="b" class="ocf" provider="heartbeat" type="IPaddr2"/></group>` +
 			`<primitive id="c" class="ocf" provider="heartbeat" type="IPaddr2"/></resources><constraints/></configuration><status/></cib>`))
 		if err != nil {

@@ -189,8 +189,10 @@ func TestController_PromotesAfterRemoteInstanceIsReconnected(t *testing.T) {
 		s.view()
 		s.pass(time.Minute)
 		for _, id := range []string{"2", "3"} {
-			s.change(cib.Op{Kind: cib.Modify, XML: `<status><node_state id="` + id + `"><transient_attributes id="` + id + `"><instance_attributes id="status-` + id + `">` +
-				`<nvpair id="score` + id + `" name="master-db" value="` + map[string]string{"2": "9", "3": "5"}[id] + `"/></instance_attributes></transient_attributes></node_state></status>`})
+			s.change(cib.Op{Kind: cib.Modify,
+				XML: `<status><node_state id="` + id + `"><transient_attributes id="` + id + `"><instance_attributes id="status-` + id + `">` +
+					`<nvpair id="score` + id + `" name="master-db" value="` + map[string]string{"2": "9", "3": "5"}[id] +
+					`"/></instance_attributes></transient_attributes></node_state></status>`})
 			s.pass(time.Second)
 		}
 		s.drainLog()

@@ -31,7 +31,8 @@ func options(doc *cib.Document, now int64) clusterOptions {
 	set := option.Read(doc, now)
 	o := clusterOptions{Values: set, fencing: set.Flag("fencing-enabled"), policy: set.Choice("no-quorum-policy"),
 		fenceTimeoutMS: set.Milliseconds("fencing-timeout"), maxAttempts: set.Score("fencing-max-attempts"),
-		delay: set.Duration("cluster-delay"), recheck: set.Duration("cluster-recheck-interval"), nodeActions: max(0, set.Score("node-action-limit")), loadThreshold: set.Score("load-threshold")}
+		delay: set.Duration("cluster-delay"), recheck: set.Duration("cluster-recheck-interval"),
+		nodeActions: max(0, set.Score("node-action-limit")), loadThreshold: set.Score("load-threshold")}
 	var defaults option.Values
 	if o.fenceTimeoutMS == 0 { // a zero timeout could never succeed
 		o.fenceTimeoutMS = defaults.Milliseconds("fencing-timeout")

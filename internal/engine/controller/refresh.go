@@ -61,7 +61,8 @@ func Forget(doc *cib.Document, now int64, r Refresh) ([]Forgotten, []cib.Op, err
 				if r.Node == "" {
 					continue
 				}
-				return nil, nil, fmt.Errorf("no member is connected to node '%s', and '%s' may run there, so its history cannot be cleared until the node is reconnected or fenced. "+
+				return nil, nil, fmt.Errorf("no member is connected to node '%s', and '%s' may run there, so its history cannot be "+
+					"cleared until the node is reconnected or fenced. "+
 					"Run 'pcs why %[1]s'", node, name)
 			}
 			gone = append(gone, Forgotten{Resource: name, Node: node})

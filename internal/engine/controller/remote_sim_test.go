@@ -136,7 +136,8 @@ func TestRemote_RecordsMaintenance(t *testing.T) {
 // on another node before the outcome is known.
 func TestRemote_StartInFlightIsNotDuplicated(t *testing.T) {
 	begin := func(t *testing.T) *simCluster {
-		s := newSimCluster(t, 3, fenceDevice+primitive("far", "remote")+primitive("web", "Dummy"), prefers("f", "n3", 50)+prefers("far", "n2", 50)+prefers("web", "far", 100))
+		s := newSimCluster(t, 3, fenceDevice+primitive("far", "remote")+primitive("web", "Dummy"),
+			prefers("f", "n3", 50)+prefers("far", "n2", 50)+prefers("web", "far", 100))
 		s.up["far"], s.slow["web_start_0"] = true, true
 		s.view()
 		s.pass(time.Second)
@@ -225,12 +226,15 @@ func TestRequestFencing_RemoteAndGuestNodes(t *testing.T) {
 		{"a remote node", withRemoteNode, nil, "far", "reboot", false, "",
 			"fence far, n2 far_stop_0, n1 web_start_0, n1 web_monitor_10000, n2 far_start_0"},
 		{"confirming a connected node", withRemoteNode, nil, "far", "off", true, "node far is currently connected to the cluster, so it is not off", ""},
-		{"confirming after failed fencing", withRemoteNode, func(s *simCluster) { s.broken = true; s.killHost("far") }, "far", "off", true, "", "fence far, n2 far_stop_0, n1 web_start_0"},
+		{"confirming after failed fencing", withRemoteNode, func(s *simCluster) { s.broken = true; s.killHost("far") }, "far", "off",
+			true, "", "fence far, n2 far_stop_0, n1 web_start_0"},
 		{"a guest node", withGuestNode, nil, "inner", "reboot", false, "", "n2 inner_stop_0, n2 vm_stop_0, vm takes [web] with it, n2 vm_start_0"},
 		{"powering off a guest node", withGuestNode, nil, "inner", "off", false,
 			"guest node 'inner' can be powered off only by stopping resource 'vm'. Run 'pcs resource disable vm'", ""},
-		{"a container", withBundle, nil, "box-0", "reboot", false, "", "n1 box-0_stop_0, n1 box-podman-0_stop_0, box-podman-0 takes [app] with it, n1 box-podman-0_start_0"},
-		{"powering off a container", withBundle, nil, "box-0", "off", false, "guest node 'box-0' can be powered off only by stopping resource 'box'. Run 'pcs resource disable box'", ""},
+		{"a container", withBundle, nil, "box-0", "reboot", false, "",
+			"n1 box-0_stop_0, n1 box-podman-0_stop_0, box-podman-0 takes [app] with it, n1 box-podman-0_start_0"},
+		{"powering off a container", withBundle, nil, "box-0", "off", false,
+			"guest node 'box-0' can be powered off only by stopping resource 'box'. Run 'pcs resource disable box'", ""},
 		{"an unknown node", withRemoteNode, nil, "nobody", "off", true, "there is no node 'nobody'", ""},
 	} {
 		s := c.begin(t)
@@ -284,7 +288,8 @@ func TestRemote_ProofSurvivesDCChange(t *testing.T) {
 		}
 		s.newDC("v")
 		s.up["far"] = true
-		s.do(s.c.Fenced(s.now, controller.FencingResult{Target: "far", Action: fence.Reboot, Proven: fence.Proven{Proof: "off", Devices: []string{"f"}, TargetIncarnation: struck}}))
+		s.do(s.c.Fenced(s.now, controller.FencingResult{Target: "far", Action: fence.Reboot,
+			Proven: fence.Proven{Proof: "off", Devices: []string{"f"}, TargetIncarnation: struck}}))
 		s.view()
 		if fenced := !strings.Contains(s.drainLog(), "fence far"); fenced == again {
 			t.Errorf("reconnected = %t: treated as fenced = %t, want the opposite", again, fenced)
@@ -329,7 +334,8 @@ func (s *simCluster) makeReachable(host string) {
 // A failed connection attempt must not cause fencing, which would power the host on. This applies to a host that was
 // shut down, and to one that was fenced and has not returned.
 func TestRemote_PoweredOffHostIsNotFencedAgain(t *testing.T) {
-	for name, goes := range map[string]func(*simCluster){"shut down": func(s *simCluster) { s.shutDown("far") }, "fenced": func(s *simCluster) { s.killHost("far") }} {
+	for name, goes := range map[string]func(*simCluster){"shut down": func(s *simCluster) { s.shutDown("far") },
+		"fenced": func(s *simCluster) { s.killHost("far") }} {
 		s := withRemoteNode(t)
 		s.leaves = map[string]bool{"far": true}
 		goes(s)
@@ -439,7 +445,8 @@ func TestForget_RejectsUnreachableRemoteNode(t *testing.T) {
 		}
 		s.fencingStalls, s.slow["vm_stop_0"], s.up[node] = true, true, false
 		s.breakConnection(node)
-		if gone, ops, err := controller.Forget(s.doc, s.now.Unix(), controller.Refresh{Node: node}); err == nil || !strings.Contains(err.Error(), "'web' may run there") || len(ops) > 0 {
+		if gone, ops, err := controller.Forget(s.doc, s.now.Unix(), controller.Refresh{Node: node}); err == nil ||
+			!strings.Contains(err.Error(), "'web' may run there") || len(ops) > 0 {
 			t.Errorf("%s is unreachable: Forget() = %v, %v, want an error that names web", node, gone, err)
 		}
 	}

@@ -84,7 +84,8 @@ func prefers(rsc, node string, score int) string {
 func newSimCluster(t *testing.T, members int, resources, constraints string, options ...string) *simCluster {
 	t.Helper()
 	s := &simCluster{t: t, now: time.Unix(1_790_000_000, 0), online: map[uint32]bool{}, up: map[string]bool{}, routers: map[string]uint32{},
-		runs: map[string]map[string]bool{}, monitors: map[string]ophistory.Op{}, guests: map[string]string{}, slow: map[string]bool{}, fails: map[string]bool{}, answers: map[string]string{}}
+		runs: map[string]map[string]bool{}, monitors: map[string]ophistory.Op{}, guests: map[string]string{}, slow: map[string]bool{},
+		fails: map[string]bool{}, answers: map[string]string{}}
 	var set, list strings.Builder
 	for i, o := range options {
 		name, value, _ := strings.Cut(o, "=")

@@ -41,7 +41,8 @@ func TestController_UnrelatedEventsDoNotWaitForSlowStart(t *testing.T) {
 		{"one is created", db, add(primitive("new", "Dummy") + primitive("newer", "Dummy")), 0, "new n2"},
 		{"a group is created", db, add(`<group id="h">` + primitive("new", "Dummy") + primitive("newer", "Dummy") + `</group>`), 0, "newer n2"},
 		{"a clone is created", db, add(`<clone id="c">` + primitive("new", "Dummy") + `</clone>`), 0, "new n1 n2 n3"},
-		{"one is disabled", db, add(`<primitive id="web"><meta_attributes id="web-m"><nvpair id="r" name="target-role" value="Stopped"/></meta_attributes></primitive>`), 0, "web "},
+		{"one is disabled", db, add(`<primitive id="web"><meta_attributes id="web-m"><nvpair id="r" name="target-role" ` +
+			`value="Stopped"/></meta_attributes></primitive>`), 0, "web "},
 		{"a node is lost", db, dies, 1250 * time.Millisecond, "far n2"},
 		{"a node shuts down", db, func(s *simCluster) {
 			s.change(cib.Op{Kind: cib.Modify, XML: `<status><node_state id="3"><transient_attributes id="3"><instance_attributes id="status-3">` +

@@ -19,7 +19,8 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		text := `<status><node_state id="3"><lrm id="3"><lrm_resources>`
 		for _, result := range lines {
 			w := strings.Fields(result)
-			text += fmt.Sprintf(`<lrm_resource id="%s"><lrm_rsc_op id="%s_last_0" operation="%s" rc-code="%s" op-status="%s"/></lrm_resource>`, w[0], w[0], w[1], w[2], w[3])
+			text += fmt.Sprintf(`<lrm_resource id="%s"><lrm_rsc_op id="%s_last_0" operation="%s" rc-code="%s" op-status="%s"/>`+
+				`</lrm_resource>`, w[0], w[0], w[1], w[2], w[3])
 		}
 		return text + `</lrm_resources></lrm></node_state></status>`
 	}
@@ -61,7 +62,8 @@ func TestController_UnaffectedResourcesStartBeforeFencing(t *testing.T) {
 		b.change(cib.Op{Kind: cib.Modify, XML: ops("db start 0 0", "app monitor 7 0", "vip stop 0 0", "nfs monitor 7 0", "web monitor 7 0")})
 		b.do(b.c.View(b.now, view(2, node(1), node(2), lost(3))))
 		c.view(b)
-		g := buildGraph("stonith 3", "db_start_0 1 1", "app_start_0 1 1", "vip_start_0 1 1", "fs_start_0 1 1", "nfs_start_0 1 1", "web_start_0 1 1", "later_start_0 1 1")
+		g := buildGraph("stonith 3", "db_start_0 1 1", "app_start_0 1 1", "vip_start_0 1 1", "fs_start_0 1 1", "nfs_start_0 1 1",
+			"web_start_0 1 1", "later_start_0 1 1")
 		g.Synapses[0].Actions[0].Kind, g.Synapses[0].Actions[0].Operation = graph.Cluster, "stonith"
 		b.c.cfg.Processors = 9
 		b.graphs = []*graph.Graph{g}

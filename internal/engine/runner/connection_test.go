@@ -25,7 +25,8 @@ func TestWithdraw_ClosesRemoteConnections(t *testing.T) {
 	}
 	t.Cleanup(r.Close)
 	run := func(action string, epoch int64) ophistory.Outcome {
-		return r.Run(t.Context(), Request{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"}, Action: action, Timeout: time.Minute, Epoch: epoch})
+		return r.Run(t.Context(), Request{Rsc: graph.Resource{ID: "r1", Class: "ocf", Provider: "pacemaker", Type: "remote"},
+			Action: action, Timeout: time.Minute, Epoch: epoch})
 	}
 	before := r.Epoch()
 	run(ophistory.Start, before)

@@ -71,7 +71,8 @@ func (r *Runner) lastLogLine(ctx context.Context, req Request) string {
 		return ""
 	}
 	name := cmp.Or(req.params()["name"], strings.ReplaceAll(req.Rsc.ID, ":", "-"))
-	out := r.run(ctx, command{rsc: req.Rsc.ID, action: "logs", path: engine, args: []string{"logs", "--tail", "1", name}, env: r.ocfEnv(req), timeout: logsTimeout})
+	out := r.run(ctx, command{rsc: req.Rsc.ID, action: "logs", path: engine, args: []string{"logs", "--tail", "1", name},
+		env: r.ocfEnv(req), timeout: logsTimeout})
 	return strings.TrimSpace(out.Stdout + out.Stderr)
 }
 
@@ -85,7 +86,8 @@ func (r *Runner) withDaemonMounts(req Request) Request {
 	if !slices.Contains(command, paths.DaemonProgram) {
 		return req
 	}
-	for _, m := range [][2]string{{paths.DaemonProgram, paths.DaemonProgram}, {paths.ToolProgram, paths.ToolProgram}, {paths.Root("").OCFRoot(), paths.HostAgents}} {
+	for _, m := range [][2]string{{paths.DaemonProgram, paths.DaemonProgram}, {paths.ToolProgram, paths.ToolProgram},
+		{paths.Root("").OCFRoot(), paths.HostAgents}} {
 		mapped := regexp.MustCompile(":" + regexp.QuoteMeta(m[1]) + `(:|\s|$)`).MatchString(options)
 		if source, err := filepath.EvalSymlinks(r.opts.Root.Join(m[0])); err == nil && !mapped {
 			options += " -v " + source + ":" + m[1] + ":ro"

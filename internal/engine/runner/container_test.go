@@ -32,9 +32,12 @@ func start(engine, options, command string) Request {
 }
 
 func TestContainer_MountsGpcsd(t *testing.T) {
-	const crun = "Dec 23 21:57:05 ERROR: Error: crun: executable file `/usr/sbin/pacemaker-remoted` not found in $PATH: No such file or directory: OCI runtime attempted to invoke a command that was not found "
-	const runc = `docker: Error response from daemon: failed to create task: exec: \"/usr/sbin/pacemaker-remoted\": stat /usr/sbin/pacemaker-remoted: no such file or directory: unknown.`
-	const mounts = " -v ROOT/usr/sbin/gpcsd:/usr/sbin/gpcsd:ro -v ROOT/usr/sbin/gpcs:/usr/sbin/gpcs:ro -v ROOT/usr/lib/ocf:/usr/libexec/gpcs/ocf:ro -e PCMK_remote_pid1=full"
+	const crun = "Dec 23 21:57:05 ERROR: Error: crun: executable file `/usr/sbin/pacemaker-remoted` not found in $PATH: No " +
+		"such file or directory: OCI runtime attempted to invoke a command that was not found "
+	const runc = `docker: Error response from daemon: failed to create task: exec: \"/usr/sbin/pacemaker-remoted\": stat ` +
+		`/usr/sbin/pacemaker-remoted: no such file or directory: unknown.`
+	const mounts = " -v ROOT/usr/sbin/gpcsd:/usr/sbin/gpcsd:ro -v ROOT/usr/sbin/gpcs:/usr/sbin/gpcs:ro -v " +
+		"ROOT/usr/lib/ocf:/usr/libexec/gpcs/ocf:ro -e PCMK_remote_pid1=full"
 	for name, c := range map[string]struct {
 		engine, program, error string
 		options, command       string
@@ -42,9 +45,13 @@ func TestContainer_MountsGpcsd(t *testing.T) {
 	}{
 		"named":      {"podman", "/usr/sbin/gpcsd", "", " -h a", "/usr/sbin/gpcsd remote", []string{" -h a" + mounts + " | /usr/sbin/gpcsd remote"}},
 		"by a shell": {"podman", "exec", "", "", "exec /usr/sbin/gpcsd remote", []string{mounts + " | exec /usr/sbin/gpcsd remote"}},
-		"mapped by the user": {"podman", "/usr/sbin/gpcsd", "", " -v /opt/gpcsd:/usr/sbin/gpcsd:ro -v /opt/gpcs:/usr/sbin/gpcs -v /opt/ocf:/usr/libexec/gpcs/ocf -e PCMK_remote_pid1=vars", "/usr/sbin/gpcsd remote",
-			[]string{" -v /opt/gpcsd:/usr/sbin/gpcsd:ro -v /opt/gpcs:/usr/sbin/gpcs -v /opt/ocf:/usr/libexec/gpcs/ocf -e PCMK_remote_pid1=vars | /usr/sbin/gpcsd remote"}},
-		"the image has its own": {"podman", "/usr/sbin/pacemaker-remoted", "", " -h a", "/usr/sbin/pacemaker-remoted", []string{" -h a | /usr/sbin/pacemaker-remoted"}},
+		"mapped by the user": {"podman", "/usr/sbin/gpcsd", "",
+			" -v /opt/gpcsd:/usr/sbin/gpcsd:ro -v /opt/gpcs:/usr/sbin/gpcs -v /opt/ocf:/usr/libexec/gpcs/ocf -e PCMK_remote_pid1=vars",
+			"/usr/sbin/gpcsd remote",
+			[]string{" -v /opt/gpcsd:/usr/sbin/gpcsd:ro -v /opt/gpcs:/usr/sbin/gpcs -v /opt/ocf:/usr/libexec/gpcs/ocf -e " +
+				"PCMK_remote_pid1=vars | /usr/sbin/gpcsd remote"}},
+		"the image has its own": {"podman", "/usr/sbin/pacemaker-remoted", "", " -h a", "/usr/sbin/pacemaker-remoted",
+			[]string{" -h a | /usr/sbin/pacemaker-remoted"}},
 		"the image has none": {"podman", "/usr/sbin/gpcsd", crun, " -h a", "/usr/sbin/pacemaker-remoted",
 			[]string{" -h a | /usr/sbin/pacemaker-remoted", " -h a" + mounts + " | /usr/sbin/gpcsd remote"}},
 		"the docker image has none": {"docker", "/usr/sbin/gpcsd", runc, " -h a", "/usr/sbin/pacemaker-remoted",

@@ -117,7 +117,8 @@ func TestMetadataCache_SlowAgentDelaysOnlyItsOwnResults(t *testing.T) {
 }
 
 func TestReloadFacts(t *testing.T) {
-	params := []metadata.Parameter{{Name: "state", UniqueGroup: metadata.ImplicitGroupPrefix + "state"}, {Name: "fake", Reloadable: true}, {Name: "passwd", Private: true}}
+	params := []metadata.Parameter{{Name: "state", UniqueGroup: metadata.ImplicitGroupPrefix + "state"},
+		{Name: "fake", Reloadable: true}, {Name: "passwd", Private: true}}
 	old := &metadata.Agent{OCFVersion: "1.0", Parameters: params, Actions: []metadata.Action{{Name: "start"}, {Name: "reload"}}}
 	modern := &metadata.Agent{OCFVersion: "1.1", Parameters: params, Actions: []metadata.Action{{Name: "reload"}, {Name: "reload-agent"}}}
 	none := &metadata.Agent{OCFVersion: "1.1", Parameters: params, Actions: []metadata.Action{{Name: "reload"}}}

@@ -91,7 +91,8 @@ func noInterfaceError(cfg builtin.Address) error {
 		return networkErrorf(errNoRoute, "the netmask /%d of %s is wider than the network %s on %s. Set cidr_netmask=%d",
 			cfg.Prefix, cfg.IP, route.Dst, link.Attrs().Name, length)
 	}
-	return networkErrorf(errNoRoute, "no interface of this node is in the network of %s. Set the nic parameter, or give an interface an address in that network", cfg.IP)
+	return networkErrorf(errNoRoute, "no interface of this node is in the network of %s. Set the nic parameter, or give an "+
+		"interface an address in that network", cfg.IP)
 }
 
 // coveringRoute returns the longest route that covers the address, and its interface. The lowest metric breaks a tie.

@@ -27,7 +27,8 @@ func randomCluster(t *rapid.T) string {
 		fmt.Fprintf(&states, `<node_state id="%d" uname="n%d" in_ccm="true" crmd="online" join="member" expected="member"/>`, i, i)
 	}
 	primitive := func(id string) string {
-		return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="%s-m" name="monitor" interval="10s"/></operations></primitive>`, id, id)
+		return fmt.Sprintf(`<primitive id="%s" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="%s-m" `+
+			`name="monitor" interval="10s"/></operations></primitive>`, id, id)
 	}
 	var names []string
 	for i := range rapid.IntRange(1, 5).Draw(t, "resources") {
@@ -60,8 +61,10 @@ func randomCluster(t *rapid.T) string {
 			fmt.Fprintf(&cons, `<rsc_location id="l%d" rsc="%s" node="n%d" score="%s"/>`, i, then, 1+i%n, score)
 		}
 	}
-	return `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes>` +
-		nodes.String() + `</nodes><resources>` + rsc.String() + `</resources><constraints>` + cons.String() + `</constraints></configuration><status>` + states.String() + `</status></cib>`
+	return `<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" ` +
+		`name="stonith-enabled" value="false"/></cluster_property_set></crm_config><nodes>` +
+		nodes.String() + `</nodes><resources>` + rsc.String() + `</resources><constraints>` + cons.String() +
+		`</constraints></configuration><status>` + states.String() + `</status></cib>`
 }
 
 // runUntilStable schedules and simulates transitions until there is nothing left to do. It checks that every transition

@@ -76,7 +76,8 @@ type Transition struct {
 // in flight.
 func New(g *graph.Graph, number int, uuid string, load *Load) *Transition {
 	t := &Transition{number: number, uuid: uuid, load: load, actions: map[int]*graph.Action{}, states: map[int]state{},
-		synapses: g.Synapses, missing: make([]int, len(g.Synapses)), dependents: map[int][]int{}, synapseOf: map[int]*graph.Synapse{}, throttled: map[limitKey][]int{}}
+		synapses: g.Synapses, missing: make([]int, len(g.Synapses)), dependents: map[int][]int{}, synapseOf: map[int]*graph.Synapse{},
+		throttled: map[limitKey][]int{}}
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			t.actions[a.ID], t.synapseOf[a.ID] = a, s

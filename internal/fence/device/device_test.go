@@ -245,7 +245,8 @@ func TestQueryCanFence(t *testing.T) {
 		if c.off {
 			remove(t, dir, "on")
 		}
-		if got, _, err := r.newHandle(job(params).Device, c.target, forFencing).queryCanFence(context.Background(), c.target); got != c.want || err != nil != c.wantErr {
+		if got, _, err := r.newHandle(job(params).Device, c.target, forFencing).queryCanFence(context.Background(),
+			c.target); got != c.want || err != nil != c.wantErr {
 			t.Errorf("%s: host check = %t, %v, want %t and error = %t", c.name, got, err, c.want, c.wantErr)
 		}
 	}

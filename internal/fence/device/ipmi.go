@@ -39,7 +39,8 @@ func parseIPMI(d fence.Device, target string) (bmcSettings, bool) {
 		return bmcSettings{}, false
 	}
 	for name := range d.Params {
-		if !builtin.IPMISupports(name) && name != "timeout" && !strings.HasPrefix(name, "pcmk_") && !strings.HasPrefix(name, "CRM_meta_") && name != "crm_feature_set" {
+		if !builtin.IPMISupports(name) && name != "timeout" && !strings.HasPrefix(name, "pcmk_") &&
+			!strings.HasPrefix(name, "CRM_meta_") && name != "crm_feature_set" {
 			return bmcSettings{}, false
 		}
 	}

@@ -17,7 +17,8 @@ func BenchmarkChange(b *testing.B) {
 	w := Open(paths.Root(b.TempDir()), history.DefaultLimit)
 	var resources strings.Builder
 	for i := range 20 {
-		fmt.Fprintf(&resources, `<primitive id="r%d" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="r%d-m" interval="10s" name="monitor"/></operations></primitive>`, i, i)
+		fmt.Fprintf(&resources, `<primitive id="r%d" class="ocf" provider="heartbeat" type="Dummy"><operations><op id="r%d-m" `+
+			`interval="10s" name="monitor"/></operations></primitive>`, i, i)
 	}
 	doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration><crm_config/><nodes/><resources>` +
 		resources.String() + `</resources><constraints/></configuration><status/></cib>`))

@@ -23,7 +23,8 @@ func describeEffect(e Effect) string {
 		return fmt.Sprintf("dial %d %s:%d until %s", e.ID, e.Address, e.Port, e.Until.Sub(begin))
 	case Send:
 		data := wire.Data(e.Message)
-		return strings.Join(strings.Fields(fmt.Sprintf("send %d %s %s %s", e.ID, strings.TrimPrefix(strings.TrimPrefix(wire.Attr(e.Message, wire.Op), "lrmd_rsc_"), "lrmd_get_"),
+		return strings.Join(strings.Fields(fmt.Sprintf("send %d %s %s %s", e.ID,
+			strings.TrimPrefix(strings.TrimPrefix(wire.Attr(e.Message, wire.Op), "lrmd_rsc_"), "lrmd_get_"),
 			wire.Attr(data, wire.ResourceID), wire.Attr(data, wire.Action))), " ")
 	case HangUp:
 		return fmt.Sprintf("hang up %d", e.ID)
@@ -78,7 +79,8 @@ func (k *fixture) manage(operation string, attrs ...string) []Effect {
 
 // reply delivers a reply to the last request on a connection.
 func (k *fixture) reply(dial, rc int, attrs ...string) []Effect {
-	return k.core.Received(k.now, dial, cib.NewElement("r", append([]string{wire.Kind, "reply", wire.Number, fmt.Sprint(k.count), wire.RC, fmt.Sprint(rc)}, attrs...)...))
+	return k.core.Received(k.now, dial,
+		cib.NewElement("r", append([]string{wire.Kind, "reply", wire.Number, fmt.Sprint(k.count), wire.RC, fmt.Sprint(rc)}, attrs...)...))
 }
 
 // up starts the connection and completes the registration. dial is the expected Dial.ID.
@@ -132,7 +134,8 @@ func TestStart_RetriesUntilTimeout(t *testing.T) {
 	k.now = begin.Add(57 * time.Second)
 	k.expect(k.core.Tick(k.now), "dial 4 r1:3121 until 1m0s")
 	k.now = begin.Add(59 * time.Second)
-	k.expect(k.core.Dialed(k.now, 4, ErrClosed), "managed 1: 1 Timed Out 0 no connection to r1 port 3121: connection refused; start pacemaker_remote on the remote node")
+	k.expect(k.core.Dialed(k.now, 4, ErrClosed),
+		"managed 1: 1 Timed Out 0 no connection to r1 port 3121: connection refused; start pacemaker_remote on the remote node")
 }
 
 // The daemon in a container listens shortly after the container starts, so the first retries come quickly.
@@ -161,9 +164,13 @@ func TestStart_DoesNotRetryPermanentErrors(t *testing.T) {
 		err   error // error of the first dial
 		want  string
 	}{
-		{"no key", nil, ErrNoKey, "managed 1: 2 Error 0 no connection to r1 port 3121: this node has no key for remote nodes; copy /etc/pacemaker/authkey from another node of the cluster"},
-		{"another key", nil, ErrKey, "managed 1: 2 Error 0 no connection to r1 port 3121: the remote node rejected the key; install the same /etc/pacemaker/authkey on both nodes"},
-		{"another certificate", nil, ErrCertificate, "managed 1: 2 Error 0 no connection to r1 port 3121: no certificate is accepted by both sides; check PCMK_ca_file, PCMK_cert_file and PCMK_key_file on both nodes"},
+		{"no key", nil, ErrNoKey, "managed 1: 2 Error 0 no connection to r1 port 3121: this node has no key for remote nodes; " +
+			"copy /etc/pacemaker/authkey from another node of the cluster"},
+		{"another key", nil, ErrKey, "managed 1: 2 Error 0 no connection to r1 port 3121: the remote node rejected the key; " +
+			"install the same /etc/pacemaker/authkey on both nodes"},
+		{"another certificate", nil, ErrCertificate,
+			"managed 1: 2 Error 0 no connection to r1 port 3121: no certificate is accepted by both sides; check PCMK_ca_file, " +
+				"PCMK_cert_file and PCMK_key_file on both nodes"},
 		{"invalid port", []string{"port", "ssh"}, nil, `managed 1: 6 Error 0 invalid port "ssh": expected a number from 1 to 65535`},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -96,7 +96,8 @@ func (s *storm) manage(node, action string) {
 func (s *storm) event() {
 	switch s.IntN(12) {
 	case 0, 1:
-		s.manage(s.node(), pick(s, ophistory.Start, ophistory.Start, ophistory.Stop, ophistory.Monitor, ophistory.MigrateTo, ophistory.MigrateFrom, ophistory.Reload, "x"))
+		s.manage(s.node(), pick(s, ophistory.Start, ophistory.Start, ophistory.Stop, ophistory.Monitor, ophistory.MigrateTo,
+			ophistory.MigrateFrom, ophistory.Reload, "x"))
 	case 2, 3:
 		o := ophistory.Op{Node: s.node(), Rsc: graph.Resource{ID: pick(s, "a", "b"), Class: "ocf", Type: pick(s, "x", "y")},
 			Operation: pick(s, ophistory.Start, ophistory.Stop, ophistory.Monitor, ophistory.Delete, ophistory.Cancel), TransitionKey: fmt.Sprint("key", len(s.results))}

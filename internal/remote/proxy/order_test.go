@@ -18,20 +18,28 @@ import (
 
 // sampleRequests are valid and invalid client requests. Each may be sent to any daemon.
 var sampleRequests = []string{
-	``, `<m crm_task="node-info" reference="R"/>`, `<m crm_task="ping"/>`, `<m crm_task="lrm_delete"><crm_xml><rsc_op on_node="r1"><primitive id="app"/></rsc_op></crm_xml></m>`,
-	`<m crm_task="probe_again"/>`, `<m task="update" attr_name="a" attr_value="1"/>`, `<m task="update" attr_name="a"/>`, `<m task="update"/>`, `<m task="query"/>`,
-	`<m task="update" attr_regex="(" attr_value="1"/>`, `<m task="update" attr_regex="." attr_value="2" attr_dampening="1s"/>`, `<m task="update" attr_name="p" attr_value="1" attr_is_private="1"/>`,
-	`<m task="clear-failure"/>`, `<m cib_op="register"/>`, `<m cib_op="cib_query"/>`, `<m cib_op="cib_query" cib_section="((" cib_callopt="2"/>`, `<m cib_op="cib_query" cib_section="dance"/>`,
-	`<m cib_op="cib_modify"/>`, `<m cib_op="cib_delete" cib_section="//node" cib_callopt="6"/>`, `<m cib_op="cib_erase"/>`, `<m cib_op="cib_bump" cib_callopt="512"/>`, `<m cib_op="cib_upgrade"/>`,
-	`<m cib_op="cib_replace" cib_section="resources"><cib_calldata><resources/></cib_calldata></m>`, `<m cib_op="cib_apply_diff"><cib_calldata><diff/></cib_calldata></m>`,
+	``, `<m crm_task="node-info" reference="R"/>`, `<m crm_task="ping"/>`,
+	`<m crm_task="lrm_delete"><crm_xml><rsc_op on_node="r1"><primitive id="app"/></rsc_op></crm_xml></m>`,
+	`<m crm_task="probe_again"/>`, `<m task="update" attr_name="a" attr_value="1"/>`, `<m task="update" attr_name="a"/>`,
+	`<m task="update"/>`, `<m task="query"/>`,
+	`<m task="update" attr_regex="(" attr_value="1"/>`, `<m task="update" attr_regex="." attr_value="2" attr_dampening="1s"/>`,
+	`<m task="update" attr_name="p" attr_value="1" attr_is_private="1"/>`,
+	`<m task="clear-failure"/>`, `<m cib_op="register"/>`, `<m cib_op="cib_query"/>`,
+	`<m cib_op="cib_query" cib_section="((" cib_callopt="2"/>`, `<m cib_op="cib_query" cib_section="dance"/>`,
+	`<m cib_op="cib_modify"/>`, `<m cib_op="cib_delete" cib_section="//node" cib_callopt="6"/>`, `<m cib_op="cib_erase"/>`,
+	`<m cib_op="cib_bump" cib_callopt="512"/>`, `<m cib_op="cib_upgrade"/>`,
+	`<m cib_op="cib_replace" cib_section="resources"><cib_calldata><resources/></cib_calldata></m>`,
+	`<m cib_op="cib_apply_diff"><cib_calldata><diff/></cib_calldata></m>`,
 	`<m cib_op="cib_create" cib_section="nodes"><cib_calldata><node id="7" uname="n7"/></cib_calldata></m>`, `<m cib_op="cib_commit_transact"/>`,
 	`<m cib_op="cib_commit_transact"><cib_calldata><cib_transaction><m cib_op="cib_bump"/><m cib_op="cib_dance"/></cib_transaction></cib_calldata></m>`,
 	`<m cib_op="cib_notify" cib_notify_type="cib_diff_notify" cib_notify_activate="1"/>`, `<m st_op="st_fence_history"/>`, `<m st_op="st_fence"/>`,
 }
 
 var (
-	attributes = strings.Fields("cib_op cib_section cib_callopt id uname task attr_name attr_value attr_host attr_regex attr_dampening attr_clear_operation crm_task crm_sys_to st_op")
-	values     = strings.Fields("cib_modify cib_apply_diff cib_erase update clear-failure node-info lrm_delete ping dc //* /cib ( status cib nodes node1 r1 2 6 66 514 -1 value++ a'b\"c 1s")
+	attributes = strings.Fields("cib_op cib_section cib_callopt id uname task attr_name attr_value attr_host attr_regex " +
+		"attr_dampening attr_clear_operation crm_task crm_sys_to st_op")
+	values = strings.Fields("cib_modify cib_apply_diff cib_erase update clear-failure node-info lrm_delete ping dc //* " +
+		"/cib ( status cib nodes node1 r1 2 6 66 514 -1 value++ a'b\"c 1s")
 )
 
 // For any requests, and any order in which the cluster applies or rejects changes, a client that waits gets exactly one
@@ -150,7 +158,8 @@ func TestProxy_ShutdownRequest(t *testing.T) {
 // With ACLs enabled, a remote node has the permissions that are granted to its node name.
 func TestProxy_ACLsUseNodeName(t *testing.T) {
 	const on = `<crm_config><cluster_property_set id="o"><nvpair id="o-a" name="enable-acl" value="true"/></cluster_property_set></crm_config>`
-	const acls = `</constraints><acls><acl_target id="%s"><role id="all"/></acl_target><acl_role id="all"><acl_permission id="p" kind="write" xpath="/cib"/></acl_role></acls>`
+	const acls = `</constraints><acls><acl_target id="%s"><role id="all"/></acl_target><acl_role id="all"><acl_permission ` +
+		`id="p" kind="write" xpath="/cib"/></acl_role></acls>`
 	for who, rc := range map[string]string{"r1": "0", "pacemaker-remote": "-13"} {
 		b := newFixture(t, strings.NewReplacer("<crm_config/>", on, "<constraints/>", "<constraints>"+fmt.Sprintf(acls, who)).Replace(twoNodes))
 		for _, msg := range []string{`<m cib_op="cib_query" cib_section="nodes"/>`, `<m cib_op="cib_delete" cib_section="//primitive[@id='app']" cib_callopt="2"/>`} {

@@ -118,7 +118,8 @@ func TestProxy_RespondsLikePacemaker(t *testing.T) {
 		{"attrd_updater -U", "attrd", waits, `<m task="update" attr_name="a" attr_value="5"/>`, set},
 		{"attrd_updater -U -N", "attrd", waits, `<m task="update" attr_name="a" attr_value="6" attr_host="node1"/>`, set},
 		{"attrd_updater -Q", "attrd", waits, `<m task="query" attr_name="a"/>`,
-			`response <message t="attrd" subt="query" attr_version="4" attr_name="a"><node attr_host="node1" attr_value="6"/><node attr_host="r1" attr_value="5"/></message>`},
+			`response <message t="attrd" subt="query" attr_version="4" attr_name="a"><node attr_host="node1" attr_value="6"/>` +
+				`<node attr_host="r1" attr_value="5"/></message>`},
 		{"attrd_updater -Q -N r1", "attrd", waits, `<m task="query" attr_name="a" attr_host="r1"/>`,
 			`response <message t="attrd" subt="query" attr_version="4" attr_name="a"><node attr_host="r1" attr_value="5"/></message>`},
 		{"attrd_updater -D -N localhost", "attrd", waits, `<m task="update" attr_name="a" attr_host="localhost"/>`, set},
@@ -131,21 +132,32 @@ func TestProxy_RespondsLikePacemaker(t *testing.T) {
 		{"cibadmin -Q -A", "cib_ro", alone, `<m cib_op="cib_query" cib_section="//node" cib_callid="2" cib_callopt="2"/>`,
 			"event " + found("0", `><cib_calldata><node id="1" uname="node1"/></cib_calldata></cib-reply>`)},
 		{"cibadmin -Q -A -e", "cib_ro", alone, `<m cib_op="cib_query" cib_section="//node" cib_callid="2" cib_callopt="66"/>`,
-			"event " + found("0", `><cib_calldata><xpath-query><xpath-query-path id="/cib/configuration/nodes/node[@id='1']"/></xpath-query></cib_calldata></cib-reply>`)},
+			"event " + found("0", `><cib_calldata><xpath-query><xpath-query-path id="/cib/configuration/nodes/node[@id='1']"/>`+
+				`</xpath-query></cib_calldata></cib-reply>`)},
 		{"crm_attribute -G of none", "cib_rw", waits, `<m cib_op="cib_query" cib_section="//nvpair[@name='none']" cib_callid="2" cib_callopt="4354"/>`,
 			"response " + found("-6", "/>")},
 		{"crm_attribute -v", "cib_rw", waits, `<m cib_op="cib_modify" cib_section="nodes" cib_callid="2" cib_callopt="4096"><cib_calldata>
 			<nodes><node type="remote" id="r1" uname="r1"><instance_attributes id="nodes-r1"><nvpair id="nodes-r1-x" name="x" value="1"/></instance_attributes></node></nodes></cib_calldata></m>`,
 			"response " + found("0", "/>")},
 		{"cibadmin -Q -n, several", "cib_rw", waits, `<m cib_op="cib_query" cib_section="//node" cib_callid="2" cib_callopt="34"/>`,
-			"response " + found("0", `><cib_calldata><xpath-query><node id="1" uname="node1"/><node type="remote" id="r1" uname="r1"/></xpath-query></cib_calldata></cib-reply>`)},
-		{"crm_attribute -D", "cib_rw", waits, `<m cib_op="cib_delete" cib_section="nodes" cib_callid="2" cib_callopt="4096"><cib_calldata><nvpair id="nodes-r1-x" name="x"/></cib_calldata></m>`,
+			"response " + found("0", `><cib_calldata><xpath-query><node id="1" uname="node1"/><node type="remote" id="r1" `+
+				`uname="r1"/></xpath-query></cib_calldata></cib-reply>`)},
+		{"crm_attribute -D", "cib_rw", waits,
+			`<m cib_op="cib_delete" cib_section="nodes" cib_callid="2" cib_callopt="4096"><cib_calldata><nvpair id="nodes-r1-x" ` +
+				`name="x"/></cib_calldata></m>`,
 			"response " + found("0", "/>")},
-		{"cibadmin -C of an existing element", "cib_rw", alone, `<m cib_op="cib_create" cib_section="resources" cib_callid="2" cib_callopt="0"><cib_calldata><primitive id="app"/></cib_calldata></m>`,
-			"event " + found("-17", `><cib_calldata><failed><failed_update id="app" object-type="primitive" operation="cib_create" reason="File exists"><primitive id="app"/></failed_update></failed></cib_calldata></cib-reply>`)},
-		{"cibadmin -M of a missing element", "cib_rw", alone, `<m cib_op="cib_modify" cib_section="resources" cib_callid="2" cib_callopt="0"><cib_calldata><primitive id="d3"/></cib_calldata></m>`,
+		{"cibadmin -C of an existing element", "cib_rw", alone,
+			`<m cib_op="cib_create" cib_section="resources" cib_callid="2" cib_callopt="0"><cib_calldata><primitive id="app"/>` +
+				`</cib_calldata></m>`,
+			"event " + found("-17", `><cib_calldata><failed><failed_update id="app" object-type="primitive" `+
+				`operation="cib_create" reason="File exists"><primitive id="app"/></failed_update></failed></cib_calldata></cib-reply>`)},
+		{"cibadmin -M of a missing element", "cib_rw", alone,
+			`<m cib_op="cib_modify" cib_section="resources" cib_callid="2" cib_callopt="0"><cib_calldata><primitive id="d3"/>` +
+				`</cib_calldata></m>`,
 			"event " + found("-6", "/>")},
-		{"cibadmin -M against the schema", "cib_rw", alone, `<m cib_op="cib_modify" cib_section="resources" cib_callid="2" cib_callopt="0"><cib_calldata><primitive id="app" bad="1"/></cib_calldata></m>`,
+		{"cibadmin -M against the schema", "cib_rw", alone,
+			`<m cib_op="cib_modify" cib_section="resources" cib_callid="2" cib_callopt="0"><cib_calldata><primitive id="app" ` +
+				`bad="1"/></cib_calldata></m>`,
 			"event " + found("-203", "/>")},
 		{"cibadmin -R with an old CIB", "cib_rw", alone, `<m cib_op="cib_replace" cib_callid="2" cib_callopt="0"><cib_calldata><cib epoch="1"/></cib_calldata></m>`,
 			"event " + found("-205", "/>")},
@@ -154,7 +166,8 @@ func TestProxy_RespondsLikePacemaker(t *testing.T) {
 		{"crm_mon", "stonith-ng", waits, `<m st_op="register" st_clientname="crm_mon"/>`, `response <message st_op="register" st_clientid="s"/>`},
 		{"crm_mon", "stonith-ng", waits, `<m st_op="st_notify" st_notify_activate="st_notify_history"/>`, `response <ack status="0"/>`},
 		{"crm_mon", "stonith-ng", waits, `<m st_op="st_fence_history" st_callid="2" st_callopt="4096"/>`,
-			`response <st-reply t="stonith-ng" op-status="0" rc-code="0" st_rc="0" st_op="st_fence_history" st_callid="2" st_clientid="s" st_clientname="" st_callopt="4096"/>`},
+			`response <st-reply t="stonith-ng" op-status="0" rc-code="0" st_rc="0" st_op="st_fence_history" st_callid="2" ` +
+				`st_clientid="s" st_clientname="" st_callopt="4096"/>`},
 		{"stonith_admin -F", "stonith-ng", waits, `<m st_op="st_fence" st_callid="2" st_callopt="0"/>`,
 			`response <st-reply t="stonith-ng" op-status="3" rc-code="1" st_rc="-95" st_op="st_fence" st_callid="2" st_clientid="s" st_clientname="" st_callopt="0"/>`},
 		{"an unknown daemon", "dance", waits, `<m/>`, "response <nack/>\ndestroy"},

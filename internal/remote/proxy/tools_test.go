@@ -238,8 +238,10 @@ var toolCases = []toolCase{
 
 	{"crm_resource -W -r app", 0, "resource app is running on: r1\n", false},
 	{"crm_resource -r app -p foo -v bar && crm_resource -r app -g foo && crm_resource -r app -d foo", 0,
-		"Set 'app' option: id=app-instance_attributes-foo set=app-instance_attributes name=foo value=bar\nbar\nDeleted 'app' option: id=app-instance_attributes-foo name=foo\n", false},
-	{"crm_resource -r app --meta -p is-managed -v true", 0, "Set 'app' option: id=app-meta_attributes-is-managed set=app-meta_attributes name=is-managed value=true\n", false},
+		"Set 'app' option: id=app-instance_attributes-foo set=app-instance_attributes name=foo value=bar\nbar\nDeleted 'app' " +
+			"option: id=app-instance_attributes-foo name=foo\n", false},
+	{"crm_resource -r app --meta -p is-managed -v true", 0,
+		"Set 'app' option: id=app-meta_attributes-is-managed set=app-meta_attributes name=is-managed value=true\n", false},
 	{"crm_failcount -r app -G", 0, "scope=status  name=fail-count-app value=3\n", false},
 	{"crm_failcount -r app -D && crm_failcount -r app -G", 0, "Cleaned up app on r1\n", true},
 	{"crm_failcount -r app -G", 0, "scope=status  name=fail-count-app value=0\n", false},

@@ -77,7 +77,8 @@ func (a *authority) sign(serial int64) (cert, key string) {
 	a.t.Helper()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	// A certificate with only the serverAuth usage must also be accepted from a client.
-	template := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, SerialNumber: big.NewInt(serial), NotAfter: time.Now().Add(time.Hour), IsCA: a.cert == nil,
+	template := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, SerialNumber: big.NewInt(serial),
+		NotAfter: time.Now().Add(time.Hour), IsCA: a.cert == nil,
 		BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign | x509.KeyUsageDigitalSignature}
 	parent, signer := a.cert, a.key
 	if parent == nil {
@@ -134,7 +135,8 @@ func TestByCertificates(t *testing.T) {
 		by     *authority
 		serial int64
 		ok     bool
-	}{{"valid certificate", a, 3, true}, {"revoked certificate", a, 4, false}, {"certificate from another CA", otherCA, 5, false}, {"no certificate", nil, 0, false}} {
+	}{{"valid certificate", a, 3, true}, {"revoked certificate", a, 4, false}, {"certificate from another CA", otherCA, 5, false},
+		{"no certificate", nil, 0, false}} {
 		config := &tls.Config{InsecureSkipVerify: true}
 		if c.by != nil {
 			own, err := tls.LoadX509KeyPair(c.by.sign(c.serial))

@@ -32,21 +32,25 @@ func TestPlanChange(t *testing.T) {
 		request txn.Request
 		want    string // "" if the change is rejected
 	}{
-		"transient attribute": {status(`<transient_attributes id="r1"><instance_attributes id="s"><nvpair id="x" name="a" value="5"/></instance_attributes></transient_attributes>`),
+		"transient attribute": {status(`<transient_attributes id="r1"><instance_attributes id="s"><nvpair id="x" name="a" ` +
+			`value="5"/></instance_attributes></transient_attributes>`),
 			`task="update" attr_name="a" attr_host="r1" attr_is_remote="1" attr_is_private="0" attr_value="5"`},
 		"dampened attribute": {txn.Request{Dampen: &txn.Dampen{Attribute: "a", Node: "1", Value: &five, Milliseconds: 1500}},
 			`attr_host="node1" attr_is_remote="0" attr_is_private="0" attr_value="5" attr_dampening="1500ms"`},
 		"deleted attribute":         {remove("//nvpair[@name='a']"), `attr_name="a" attr_host="r1" attr_is_remote="1" attr_is_private="0"/>`},
 		"deleted missing attribute": {remove("//nvpair[@name='b']"), "nothing"},
 		"permanent attribute": {modify(`<configuration><nodes><node id="r1" uname="r1" type="remote"><instance_attributes id="n"/></node></nodes></configuration>`),
-			`cib_op="cib_modify" cib_callid="2" cib_callopt="4096" cib_section="configuration"><cib_calldata><configuration><nodes><node id="r1" uname="r1" type="remote">`},
-		"deleted element": {remove("//node[@id='1']"), `cib_op="cib_delete" cib_callid="2" cib_callopt="4098" cib_section="/cib/configuration/nodes/node[@id=&apos;1&apos;]"`},
+			`cib_op="cib_modify" cib_callid="2" cib_callopt="4096" cib_section="configuration"><cib_calldata><configuration>` +
+				`<nodes><node id="r1" uname="r1" type="remote">`},
+		"deleted element": {remove("//node[@id='1']"),
+			`cib_op="cib_delete" cib_callid="2" cib_callopt="4098" cib_section="/cib/configuration/nodes/node[@id=&apos;1&apos;]"`},
 		"an unknown node": {txn.Request{Dampen: &txn.Dampen{Attribute: "a", Node: "7"}}, ""},
 		"the history":     {status(`<lrm id="r1"/>`), ""},
 		"a node's state":  {remove("//node_state[@id='r1']"), ""},
 		"no difference":   {txn.Request{Ops: []cib.Op{{Kind: cib.Patch, XML: "<diff/>"}}}, "nothing"},
 		"replaced section": {txn.Request{Ops: []cib.Op{{Kind: cib.Replace, XML: "<resources><primitive id='d'/></resources>"}}},
-			`cib_op="cib_apply_diff" cib_callid="2" cib_callopt="4096"><cib_calldata><diff format="2"><version><source admin_epoch="0" epoch="5" num_updates="3"/><target admin_epoch="0" epoch="6" num_updates="0"/>`},
+			`cib_op="cib_apply_diff" cib_callid="2" cib_callopt="4096"><cib_calldata><diff format="2"><version><source ` +
+				`admin_epoch="0" epoch="5" num_updates="3"/><target admin_epoch="0" epoch="6" num_updates="0"/>`},
 		"created existing element": {txn.Request{Ops: []cib.Op{{Kind: cib.Create, Path: "//nodes", XML: "<node id='1'/>"}}}, ""},
 	} {
 		p, err := planChange(doc, c.request)

@@ -19,7 +19,8 @@ func (c *Cluster) Refresh(ctx context.Context, r api.RefreshRequest) error {
 	if err != nil {
 		return err
 	}
-	forgotten, _, err := controller.Forget(doc, time.Now().Unix(), controller.Refresh{Resource: r.Resource, Node: r.Node, Operation: r.Operation, Interval: r.Interval, Failed: r.Failed})
+	forgotten, _, err := controller.Forget(doc, time.Now().Unix(),
+		controller.Refresh{Resource: r.Resource, Node: r.Node, Operation: r.Operation, Interval: r.Interval, Failed: r.Failed})
 	if err != nil {
 		return &api.Error{Code: api.CodeInvalid, Message: err.Error()}
 	}

@@ -154,7 +154,8 @@ func summarize(m *cib.Element) string {
 	}
 	parts := []string{strings.TrimPrefix(wire.Attr(m, wire.Op), "lrmd_rsc_"), wire.Attr(m, wire.ResourceID)}
 	if wire.Attr(m, wire.Op) == wire.Exec && wire.Attr(m, wire.Kind) == "notify" {
-		parts = append(parts, wire.Attr(m, wire.Action), wire.Attr(m, wire.Interval), "rc="+wire.Attr(m, "lrmd_exec_rc"), "status="+wire.Attr(m, "lrmd_exec_op_status"))
+		parts = append(parts, wire.Attr(m, wire.Action), wire.Attr(m, wire.Interval), "rc="+wire.Attr(m, "lrmd_exec_rc"),
+			"status="+wire.Attr(m, "lrmd_exec_op_status"))
 	}
 	return strings.TrimSpace(strings.Join(parts, " "))
 }
@@ -331,12 +332,14 @@ func TestHost_ResourcesOutliveConnection(t *testing.T) {
 }
 
 func TestReadAlert(t *testing.T) {
-	e, err := cib.ParseElement([]byte(`<lrmd_alert lrmd_alert_id="mail" lrmd_alert_path="/usr/bin/mail" lrmd_timeout="1500"><attributes CRM_alert_node="n1" CRM_alert_rc="0"/></lrmd_alert>`))
+	e, err := cib.ParseElement([]byte(`<lrmd_alert lrmd_alert_id="mail" lrmd_alert_path="/usr/bin/mail" ` +
+		`lrmd_timeout="1500"><attributes CRM_alert_node="n1" CRM_alert_rc="0"/></lrmd_alert>`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	target, env := readAlert(e)
-	if target.Alert != "mail" || target.Path != "/usr/bin/mail" || target.Timeout != 1500*time.Millisecond || strings.Join(env, " ") != "CRM_alert_node=n1 CRM_alert_rc=0" {
+	if target.Alert != "mail" || target.Path != "/usr/bin/mail" || target.Timeout != 1500*time.Millisecond ||
+		strings.Join(env, " ") != "CRM_alert_node=n1 CRM_alert_rc=0" {
 		t.Errorf("readAlert() = %+v, %q, want the values of the request", target, env)
 	}
 }

@@ -30,7 +30,8 @@ func (f *fakeSelfFence) RenewLease(confirm func() bool, _ time.Duration) {
 }
 
 func (n *node) announceWatchdog(timeout string) {
-	m, err := cib.ParseElement(fmt.Appendf(nil, `<lrmd_command lrmd_op="lrmd_check"><lrmd_calldata><lrmd_op lrmd_watchdog=%q/></lrmd_calldata></lrmd_command>`, timeout))
+	m, err := cib.ParseElement(fmt.Appendf(nil,
+		`<lrmd_command lrmd_op="lrmd_check"><lrmd_calldata><lrmd_op lrmd_watchdog=%q/></lrmd_calldata></lrmd_command>`, timeout))
 	if err == nil {
 		err = wire.Write(n.conn, 1, m)
 	}

@@ -55,7 +55,8 @@ func (b *fixture) manage(action string) string { return b.act("r1", "127.0.0.1",
 
 // act runs an action of the connection to the given remote node and address, and summarizes the outcome.
 func (b *fixture) act(node, address, action string) string {
-	out := b.Manage(b.t.Context(), runner.Request{Rsc: graph.Resource{ID: node, Class: "ocf", Provider: "pacemaker", Type: "remote"}, Action: action, Timeout: limit,
+	out := b.Manage(b.t.Context(), runner.Request{Rsc: graph.Resource{ID: node, Class: "ocf", Provider: "pacemaker", Type: "remote"},
+		Action: action, Timeout: limit,
 		Attrs: []value.Attr{{Name: "server", Value: address}, {Name: "port", Value: strconv.Itoa(b.port)}}})
 	return strings.TrimSpace(fmt.Sprintf("%d %s %v %s", out.RC, out.Status, out.ConnectionChange, out.Reason))
 }
@@ -168,7 +169,8 @@ func TestRouter_WrongOrMissingKey(t *testing.T) {
 	b := newFixture(t, "k")
 	b.serve("k\n")
 	start := time.Now()
-	b.expect("2 Error 0 no connection to 127.0.0.1 port "+strconv.Itoa(b.port)+": the remote node rejected the key; install the same /etc/pacemaker/authkey on both nodes", ophistory.Start)
+	b.expect("2 Error 0 no connection to 127.0.0.1 port "+strconv.Itoa(b.port)+
+		": the remote node rejected the key; install the same /etc/pacemaker/authkey on both nodes", ophistory.Start)
 	b.opts.Secure = psktls.ByKey(filepath.Join(t.TempDir(), "authkey")).Client
 	if got := b.manage(ophistory.Start); !strings.HasPrefix(got, "2 Error") || !strings.Contains(got, "copy /etc/pacemaker/authkey from another node") {
 		t.Errorf("start without a key = %s, want an error with advice to copy the key", got)

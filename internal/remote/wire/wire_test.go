@@ -89,7 +89,8 @@ func TestRead_RepairsUnescapedValues(t *testing.T) {
 		`é&`: `é&`, `é"`: `é"`, `é" b`: `é" b`, `é<b c="d`: `é<b c="d`, `&quot;é&&amp;&lt;`: `"é&&<`, "Ger\xe4t\x01 \"x\"": `Gert "x"`, `é"/>`: `é"/>`,
 		`é&#0;&#x41;&#99999999999;`: `é&#0;A&#99999999999;`,
 	} {
-		text := `<n lrmd_op="x" out="` + input + `" z="1"><attributes CRM_meta_timeout="20000" x="` + input + `"><param name="0day" value="z"/></attributes></n>` + "\x00"
+		text := `<n lrmd_op="x" out="` + input + `" z="1"><attributes CRM_meta_timeout="20000" x="` + input +
+			`"><param name="0day" value="z"/></attributes></n>` + "\x00"
 		h := header(binary.LittleEndian, uint32(40+len(text)), 40, 0, uint32(len(text)))
 		e, err := Read(io.MultiReader(bytes.NewReader(h), strings.NewReader(text)))
 		if err != nil || Attr(e, "out") != want || Attr(e, "z") != "1" || ReadAttrs(e)[1].Value != want {
@@ -99,7 +100,8 @@ func TestRead_RepairsUnescapedValues(t *testing.T) {
 }
 
 func TestAttrs_PreservesAnyName(t *testing.T) {
-	want := []value.Attr{{Name: "a.b-c_1", Value: "1"}, {Name: "7up", Value: "2"}, {Name: "two words", Value: "3"}, {Name: "x:y", Value: "4"}, {Name: "é", Value: "5"}, {Name: "", Value: "6"}}
+	want := []value.Attr{{Name: "a.b-c_1", Value: "1"}, {Name: "7up", Value: "2"}, {Name: "two words", Value: "3"},
+		{Name: "x:y", Value: "4"}, {Name: "é", Value: "5"}, {Name: "", Value: "6"}}
 	e, err := cib.ParseElement(cib.Line(OpElement(ophistory.Op{Attrs: want})))
 	if err != nil || !slices.Equal(ReadAttrs(e), want) {
 		t.Errorf("parsed element = %v, %v, want all parameter names preserved", e, err)

@@ -46,7 +46,8 @@ func fileTypes(root paths.Root) map[string]fileType {
 
 // The file types that can be written and removed, as pcsd's error messages list them.
 const (
-	putTypes    = `["booth_authfile", "booth_config", "pcmk_remote_authkey", "corosync_authkey", "corosync_conf", "pcs_settings_conf", "pcs_disaster_recovery_conf"]`
+	putTypes = `["booth_authfile", "booth_config", "pcmk_remote_authkey", "corosync_authkey", "corosync_conf", ` +
+		`"pcs_settings_conf", "pcs_disaster_recovery_conf"]`
 	removeTypes = `["pcmk_remote_authkey", "pcsd_settings", "pcs_disaster_recovery_conf"]`
 )
 

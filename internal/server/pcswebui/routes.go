@@ -52,7 +52,8 @@ func (s *Server) Routes() []core.Route {
 		table[i].Session = true
 	}
 	return append(table,
-		core.Route{Methods: core.MethodGet, Pattern: "/ui", Need: core.Public, Handle: core.IgnoringUser(http.RedirectHandler(webUIPath, http.StatusFound).ServeHTTP)},
+		core.Route{Methods: core.MethodGet, Pattern: "/ui", Need: core.Public,
+			Handle: core.IgnoringUser(http.RedirectHandler(webUIPath, http.StatusFound).ServeHTTP)},
 		core.Route{Methods: core.MethodGet, Pattern: webUIPath + "*", Need: core.Public, Handle: core.IgnoringUser(s.webUIFiles)},
 		core.Route{Methods: core.MethodPost, Pattern: webUIPath + "login", Need: core.Public, Handle: core.IgnoringUser(s.webUILogin)},
 		core.Route{Methods: core.MethodGet, Pattern: webUIPath + "logout", Need: core.Public, Handle: core.IgnoringUser(s.webUILogout)})

@@ -57,7 +57,8 @@ func (s setup) cluster(t *testing.T) Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	corosync := conf.Setup{Name: "test", Nodes: []conf.NewNode{{Name: "a", Addrs: []string{"a"}}, {Name: "b", Addrs: []string{"b"}}, {Name: "c", Addrs: []string{"c"}}}}
+	corosync := conf.Setup{Name: "test",
+		Nodes: []conf.NewNode{{Name: "a", Addrs: []string{"a"}}, {Name: "b", Addrs: []string{"b"}}, {Name: "c", Addrs: []string{"c"}}}}
 	return Cluster{CIB: doc, Corosync: corosync.Create(), Now: testNow}
 }
 

@@ -153,7 +153,8 @@ func checkFenceLevels(in Cluster, c *model.Cluster, devices []fence.Device) []Fi
 }
 
 // outletAgents lists the name prefixes of the agents for switched power outlets.
-var outletAgents = []string{"fence_apc", "fence_eaton", "fence_emerson", "fence_eps", "fence_ipdu", "fence_netio", "fence_raritan", "fence_tripplite", "fence_wti"}
+var outletAgents = []string{"fence_apc", "fence_eaton", "fence_emerson", "fence_eps", "fence_ipdu", "fence_netio",
+	"fence_raritan", "fence_tripplite", "fence_wti"}
 
 // checkFencingHistory finds the nodes whose latest fencing has failed.
 func checkFencingHistory(in Cluster) []Finding {

@@ -61,7 +61,8 @@ func monitorSteps(r *model.Resource, ops []model.ConfiguredOp) (steps []remedy.S
 	timeout := edit.Pair{Name: "timeout", Value: "120s"}
 	steps = append(steps, remedy.AddOperation(id, false, "monitor", edit.Pair{Name: "interval", Value: "30s"}, timeout))
 	if r.Promotable {
-		steps = append(steps, remedy.AddOperation(id, false, "monitor", edit.Pair{Name: "interval", Value: "29s"}, timeout, edit.Pair{Name: "role", Value: "Promoted"}))
+		steps = append(steps, remedy.AddOperation(id, false, "monitor", edit.Pair{Name: "interval", Value: "29s"}, timeout,
+			edit.Pair{Name: "role", Value: "Promoted"}))
 	}
 	return steps
 }

@@ -88,10 +88,12 @@ func actionMismatches(c *model.Cluster, r *model.Resource, agent *metadata.Agent
 	}
 	actions := agent.ActionNames()
 	if r.Promotable && r.Parent == r.Top() && !slices.Contains(actions, "promote") {
-		list = append(list, api.Mismatch{Certain: true, Detail: "the clone is promotable, but the agent has no promote action", Advice: "use a clone that is not promotable"})
+		list = append(list, api.Mismatch{Certain: true, Detail: "the clone is promotable, but the agent has no promote action",
+			Advice: "use a clone that is not promotable"})
 	}
 	if r.AllowMigrate && !slices.Contains(actions, "migrate_to") {
-		list = append(list, api.Mismatch{Detail: "allow-migrate is true, but the agent has no migrate_to action", Advice: "set the meta attribute allow-migrate to false"})
+		list = append(list, api.Mismatch{Detail: "allow-migrate is true, but the agent has no migrate_to action",
+			Advice: "set the meta attribute allow-migrate to false"})
 	}
 	ops := []model.ConfiguredOp{{Name: "start"}, {Name: "stop"}}
 	if r.Promotable {

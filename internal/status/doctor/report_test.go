@@ -18,7 +18,8 @@ func TestMerge_PutsCausesBeforeEffects(t *testing.T) {
 		finding(Warning, NoFailoverTarget, "db"), finding(Error, ResourceStopped, "web"), finding(Warning, BanForgotten, "db"),
 		finding(Error, NoQuorum, ""), finding(Warning, BanForgotten, "web"), finding(Error, UDPBlocked, ""), finding(Note, CheckIncomplete, ""),
 	})
-	want := "error udp-blocked; warning ban-forgotten; error no-quorum; error resource-stopped; warning ban-forgotten; warning no-failover-target; note check-incomplete"
+	want := "error udp-blocked; warning ban-forgotten; error no-quorum; error resource-stopped; warning ban-forgotten; " +
+		"warning no-failover-target; note check-incomplete"
 	if got != want {
 		t.Errorf("order = %s\nwant    %s", got, want)
 	}

@@ -110,7 +110,8 @@ func checkPromotable(c *model.Cluster, def cib.Constraint) []Finding {
 	check := func(id string, needsPromotion bool) {
 		if r := c.Named(id); needsPromotion && r != nil && !r.Promotable && !isBundled(r) {
 			found = append(found, newFinding(Warning, CloneMisconfigured, "%s is not promotable, but a constraint refers to its promotion", id).forResource(id).
-				about(def.ID).withEvidence("the constraint is %s", def.ID).withFix("create the constraint again without the role or action for %s, or name the promotable clone that was meant", id))
+				about(def.ID).withEvidence("the constraint is %s",
+				def.ID).withFix("create the constraint again without the role or action for %s, or name the promotable clone that was meant", id))
 		}
 	}
 	check(def.Resource, isPromotedRole(def.Role) || isPromotedRole(def.ResourceRole))

@@ -70,7 +70,8 @@ func TestCheckSettings_CommonMistakes(t *testing.T) {
 		want string
 	}{
 		{"DRBD stack", setup{resources: drbd + fs, constraints: onPromoted + afterPromote}, ""},
-		{"after start", setup{resources: drbd + fs, constraints: onPromoted + order("k", "fs", "Mandatory")}, "warning dependency-missing: fs can start before k is promoted"},
+		{"after start", setup{resources: drbd + fs, constraints: onPromoted + order("k", "fs", "Mandatory")},
+			"warning dependency-missing: fs can start before k is promoted"},
 		{"only ordered", setup{resources: drbd + fs, constraints: afterPromote}, "warning colocation-role: fs"},
 		{"loose address of a primary", setup{resources: replicas("Stateful") + vip}, "note colocation-role: vip"},
 		{"address that is only ordered", setup{resources: vip + web, constraints: order("vip", "web", "Mandatory")}, "vip can run on a node without web"},
@@ -84,7 +85,8 @@ func TestCheckSettings_CommonMistakes(t *testing.T) {
 		{"unstable device name", setup{resources: withParams("fs", "Filesystem", "device=/dev/sdb1")}, "order of discovery"},
 		{"one device twice", setup{resources: fs + withParams("fs2", "Filesystem", "device=/dev/drbd0", "fstype=xfs")}, "Two nodes can mount"},
 		{"not promotable", setup{resources: cloneOf("k", withMeta("db")) + fs, constraints: onPromoted}, "k is not promotable"},
-		{"GFS2 before DLM", setup{resources: cloneOf("k", groupOf("g", withParams("fs", "Filesystem", "fstype=gfs2")+withParams("dlm", "controld")))}, "provides its locks"},
+		{"GFS2 before DLM", setup{resources: cloneOf("k",
+			groupOf("g", withParams("fs", "Filesystem", "fstype=gfs2")+withParams("dlm", "controld")))}, "provides its locks"},
 
 		{"no interleave", setup{resources: clones(), constraints: order("k1", "k2", "Mandatory")}, "All instances of k2 restart"},
 		{"interleave", setup{resources: clones("interleave=true"), constraints: order("k1", "k2", "Mandatory")}, ""},

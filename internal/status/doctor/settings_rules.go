@@ -39,7 +39,8 @@ func checkRules(in Cluster, l layout) []Finding {
 				name, op, text := x.Attribute, x.Operation, x.Value
 				_, notNumber := strconv.ParseFloat(text, 64)
 				switch similar := spelling.Closest(name, known); {
-				case name == "#uname" && x.IsLiteral && (op == "eq" || op == "ne") && !slices.ContainsFunc(nodes, func(n string) bool { return strings.EqualFold(n, text) }):
+				case name == "#uname" && x.IsLiteral && (op == "eq" || op == "ne") &&
+					!slices.ContainsFunc(nodes, func(n string) bool { return strings.EqualFold(n, text) }):
 					found = append(found, report(Warning).withEvidence("the cluster has no node %s", text).withFix("correct the node name in the rule"))
 				case x.Type == "string" && notNumber == nil && slices.Contains([]string{"lt", "lte", "gt", "gte"}, op):
 					found = append(found, report(Warning).withEvidence("it compares %s with %s as a string, so 10 is less than 9", name, text).

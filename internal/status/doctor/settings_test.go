@@ -46,7 +46,8 @@ func TestCheckSettings(t *testing.T) {
 	web := withParams("web", "nginx", "configfile=/srv/data/nginx.conf")
 	onPromoted := `<rsc_colocation id="p" rsc="vip" with-rsc="db-clone" with-rsc-role="Promoted" score="INFINITY"/>`
 	set := func(tag, attributes string) string {
-		return fmt.Sprintf(`<%s id="%[1]s" %s><resource_set id="%[1]s-set"><resource_ref id="fs"/><resource_ref id="x"/><resource_ref id="web"/></resource_set></%[1]s>`, tag, attributes)
+		return fmt.Sprintf(`<%s id="%[1]s" %s><resource_set id="%[1]s-set"><resource_ref id="fs"/><resource_ref id="x"/>`+
+			`<resource_ref id="web"/></resource_set></%[1]s>`, tag, attributes)
 	}
 	for _, test := range []struct {
 		name string
@@ -86,7 +87,8 @@ func TestCheckSettings(t *testing.T) {
 		{"one address twice", setup{resources: vip + withParams("vip2", "IPaddr2", "ip=192.0.2.9")}, "warning virtual-ip-conflict"},
 		{"node's address", setup{resources: withParams("vip", "IPaddr2", "ip=192.0.2.3")}, "error virtual-ip-conflict c"},
 		{"address with any instance", setup{resources: vip + promotableDB, constraints: colocation("vip", "db-clone", "INFINITY")}, "warning colocation-role"},
-		{"group with any instance", setup{resources: groupOf("g", vip) + promotableDB, constraints: colocation("g", "db-clone", "INFINITY")}, "warning colocation-role"},
+		{"group with any instance", setup{resources: groupOf("g", vip) + promotableDB,
+			constraints: colocation("g", "db-clone", "INFINITY")}, "warning colocation-role"},
 		{"address with the promoted role", setup{resources: vip + promotableDB, constraints: colocation("vip", "db-clone", "INFINITY") + onPromoted}, ""},
 		{"address with a plain clone", setup{resources: vip + `<clone id="k">` + withMeta("k1") + `</clone>`, constraints: colocation("vip", "k", "INFINITY")}, ""},
 		{"promoted role is not monitored", setup{resources: `<clone id="k">` + pairs("meta_attributes", "k", "promotable=true") + withMeta("k1") + `</clone>`},

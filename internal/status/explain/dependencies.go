@@ -134,7 +134,8 @@ func (e *explainer) colocationCause(r *model.Resource, n *model.Node) *Cause {
 		}
 	}
 	if prev := e.memberBefore(r); prev != nil && !e.assignedTo(prev, n) {
-		cause := &Cause{Kind: Container, Subject: r.Parent.ConfiguredID(), Text: fmt.Sprintf("%s precedes it in group %s and is not running there", prev.ID, r.Parent.ID)}
+		cause := &Cause{Kind: Container, Subject: r.Parent.ConfiguredID(),
+			Text: fmt.Sprintf("%s precedes it in group %s and is not running there", prev.ID, r.Parent.ID)}
 		if !active(prev) {
 			cause.From = e.chainOf(prev.ID)
 		}
@@ -224,14 +225,16 @@ func (e *explainer) assignedTo(r *model.Resource, n *model.Node) bool {
 func (e *explainer) dependentCause(r *model.Resource, n *model.Node) *Cause {
 	for k := r; k != nil; k = k.Parent {
 		for _, f := range e.result.Followers(k) {
-			if f.Score <= -model.Infinity && f.PrimaryRole != model.RolePromoted && f.Dependent.Top() != r.Top() && (onNode(f.Dependent, n) || e.assignedTo(f.Dependent, n)) {
+			if f.Score <= -model.Infinity && f.PrimaryRole != model.RolePromoted && f.Dependent.Top() != r.Top() &&
+				(onNode(f.Dependent, n) || e.assignedTo(f.Dependent, n)) {
 				return &Cause{Kind: Colocation, Subject: f.ID,
 					Text: byConstraint(f.ID, fmt.Sprintf("forbids it to share a node with %s, which is there", f.Dependent.ID))}
 			}
 		}
 	}
 	with := e.followers(r, model.Infinity)
-	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.fatalCause, e.failCountCause, e.hardErrorCause, e.banned, e.insufficientCapacity, e.avoided} {
+	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.fatalCause, e.failCountCause, e.hardErrorCause, e.banned,
+		e.insufficientCapacity, e.avoided} {
 		for _, k := range with {
 			if cause := find(k, n); cause != nil {
 				cause.Text = fmt.Sprintf("%s is colocated with it but cannot run there: %s", k.ID, cause.Text)

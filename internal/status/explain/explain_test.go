@@ -22,17 +22,22 @@ var now = time.Unix(1700000000, 0).UTC()
 const (
 	primitives = `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/><primitive id="web" class="ocf" provider="heartbeat" type="apache"/>`
 	together   = `<rsc_colocation id="web-with-ip" rsc="web" with-rsc="ip" score="INFINITY"/><rsc_order id="ip-then-web" first="ip" then="web"/>`
-	disabledIP = `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><meta_attributes id="ip-m"><nvpair id="ip-t" name="target-role" value="Stopped"/></meta_attributes></primitive>` +
+	disabledIP = `<primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><meta_attributes id="ip-m"><nvpair ` +
+		`id="ip-t" name="target-role" value="Stopped"/></meta_attributes></primitive>` +
 		`<primitive id="web" class="ocf" provider="heartbeat" type="apache"/>`
 	clone = `<clone id="web-clone"><primitive id="web" class="ocf" provider="heartbeat" type="apache"/></clone>`
-	group = `<group id="g"><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/><primitive id="web" class="ocf" provider="heartbeat" type="apache"/></group>`
-	ban   = `<rsc_location id="cli-ban-ip-on-n2" rsc="ip" node="n2" score="-INFINITY"/>`
+	group = `<group id="g"><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/><primitive id="web" ` +
+		`class="ocf" provider="heartbeat" type="apache"/></group>`
+	ban = `<rsc_location id="cli-ban-ip-on-n2" rsc="ip" node="n2" score="-INFINITY"/>`
 
 	failedOnN1 = `<transient_attributes id="1"><instance_attributes id="s1"><nvpair id="f1" name="fail-count-ip#start_0" value="INFINITY"/>` +
 		`<nvpair id="f2" name="last-failure-ip#start_0" value="1699999000"/></instance_attributes></transient_attributes>` +
 		`<lrm id="1"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2">` +
-		`<lrm_rsc_op id="ip_last_0" operation_key="ip_stop_0" operation="stop" transition-key="3:1:0:a" transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" op-status="0" interval="0"/>` +
-		`<lrm_rsc_op id="ip_last_failure_0" operation_key="ip_start_0" operation="start" transition-key="2:1:0:a" transition-magic="0:5;2:1:0:a" call-id="8" rc-code="5" op-status="0" interval="0" last-rc-change="1699999000" exit-reason="ip is not installed"/>` +
+		`<lrm_rsc_op id="ip_last_0" operation_key="ip_stop_0" operation="stop" transition-key="3:1:0:a" ` +
+		`transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" op-status="0" interval="0"/>` +
+		`<lrm_rsc_op id="ip_last_failure_0" operation_key="ip_start_0" operation="start" transition-key="2:1:0:a" ` +
+		`transition-magic="0:5;2:1:0:a" call-id="8" rc-code="5" op-status="0" interval="0" last-rc-change="1699999000" ` +
+		`exit-reason="ip is not installed"/>` +
 		`</lrm_resource></lrm_resources></lrm>`
 )
 
@@ -40,20 +45,26 @@ const (
 	promotable = `<clone id="web-clone"><meta_attributes id="m"><nvpair id="m1" name="promotable" value="true"/></meta_attributes>` +
 		`<primitive id="web" class="ocf" provider="heartbeat" type="redis"/></clone>`
 	ranOnN1 = `<lrm id="1"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2">` +
-		`<lrm_rsc_op id="ip_last_0" operation_key="ip_start_0" operation="start" transition-key="3:1:0:a" transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" op-status="0" interval="0"/>` +
+		`<lrm_rsc_op id="ip_last_0" operation_key="ip_start_0" operation="start" transition-key="3:1:0:a" ` +
+		`transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" op-status="0" interval="0"/>` +
 		`</lrm_resource></lrm_resources></lrm>`
 	stopFailed = `<lrm id="1"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2">` +
-		`<lrm_rsc_op id="ip_last_failure_0" operation_key="ip_stop_0" operation="stop" transition-key="3:1:0:a" transition-magic="0:1;3:1:0:a" call-id="9" rc-code="1" op-status="0" interval="0" last-rc-change="1699999000"/>` +
+		`<lrm_rsc_op id="ip_last_failure_0" operation_key="ip_stop_0" operation="stop" transition-key="3:1:0:a" ` +
+		`transition-magic="0:1;3:1:0:a" call-id="9" rc-code="1" op-status="0" interval="0" last-rc-change="1699999000"/>` +
 		`</lrm_resource></lrm_resources></lrm>`
 )
 
 const (
-	onRemote = `<primitive id="far" class="ocf" provider="pacemaker" type="remote"><instance_attributes id="far-i"><nvpair id="far-r" name="reconnect_interval" value="300s"/>` +
+	onRemote = `<primitive id="far" class="ocf" provider="pacemaker" type="remote"><instance_attributes id="far-i"><nvpair ` +
+		`id="far-r" name="reconnect_interval" value="300s"/>` +
 		`</instance_attributes></primitive><primitive id="web" class="ocf" provider="heartbeat" type="apache"/>`
-	onGuest = `<primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain"><meta_attributes id="vm-m"><nvpair id="vm-n" name="remote-node" value="far"/>` +
+	onGuest = `<primitive id="vm" class="ocf" provider="heartbeat" type="VirtualDomain"><meta_attributes id="vm-m"><nvpair ` +
+		`id="vm-n" name="remote-node" value="far"/>` +
 		`<nvpair id="vm-t" name="target-role" value="Stopped"/></meta_attributes></primitive><primitive id="web" class="ocf" provider="heartbeat" type="apache"/>`
-	onlyFar = `<rsc_location id="far-only" rsc="web"><rule id="far-rule" score="-INFINITY"><expression id="far-x" attribute="#uname" operation="ne" value="far"/></rule></rsc_location>`
-	bundle  = `<bundle id="sql"><podman image="sql:1" replicas="2"/><network ip-range-start="10.0.0.50"/><primitive id="pg" class="ocf" provider="heartbeat" type="pgsql"/></bundle>`
+	onlyFar = `<rsc_location id="far-only" rsc="web"><rule id="far-rule" score="-INFINITY"><expression id="far-x" ` +
+		`attribute="#uname" operation="ne" value="far"/></rule></rsc_location>`
+	bundle = `<bundle id="sql"><podman image="sql:1" replicas="2"/><network ip-range-start="10.0.0.50"/><primitive ` +
+		`id="pg" class="ocf" provider="heartbeat" type="pgsql"/></bundle>`
 )
 
 // failedHere returns the status of a resource that failed on n1 two minutes ago and was then stopped.
@@ -62,14 +73,18 @@ func failedHere(id, provider, agent, op, interval, count, reason string) string 
 	return `<transient_attributes id="1"><instance_attributes id="s1"><nvpair id="f1" name="fail-count-` + id + `#` + key + `" value="` + count + `"/>` +
 		`<nvpair id="f2" name="last-failure-` + id + `#` + key + `" value="1699999880"/></instance_attributes></transient_attributes>` +
 		`<lrm id="1"><lrm_resources><lrm_resource id="` + id + `" class="ocf" provider="` + provider + `" type="` + agent + `">` +
-		`<lrm_rsc_op id="` + id + `_last_0" operation_key="` + id + `_stop_0" operation="stop" transition-key="3:1:0:a" transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" op-status="0" interval="0"/>` +
-		`<lrm_rsc_op id="` + id + `_last_failure_0" operation_key="` + id + `_` + key + `" operation="` + op + `" transition-key="2:1:0:a" transition-magic="4:1;2:1:0:a" call-id="8" rc-code="1" ` +
+		`<lrm_rsc_op id="` + id + `_last_0" operation_key="` + id +
+		`_stop_0" operation="stop" transition-key="3:1:0:a" transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" ` +
+		`op-status="0" interval="0"/>` +
+		`<lrm_rsc_op id="` + id + `_last_failure_0" operation_key="` + id + `_` + key + `" operation="` + op +
+		`" transition-key="2:1:0:a" transition-magic="4:1;2:1:0:a" call-id="8" rc-code="1" ` +
 		`op-status="4" interval="` + interval + `" last-rc-change="1699999880" exit-reason="` + reason + `"/></lrm_resource></lrm_resources></lrm>`
 }
 
 // probed returns an operation history with the result of a probe of ip on n1.
 func probed(rc, status, reason string) string {
-	return `<lrm id="1"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><lrm_rsc_op id="ip_last_0" operation_key="ip_monitor_0" ` +
+	return `<lrm id="1"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><lrm_rsc_op ` +
+		`id="ip_last_0" operation_key="ip_monitor_0" ` +
 		`operation="monitor" transition-key="3:1:7:a" transition-magic="` + status + `:` + rc + `;3:1:7:a" call-id="9" rc-code="` + rc + `" op-status="` + status +
 		`" interval="0" exit-reason="` + reason + `"/></lrm_resource></lrm_resources></lrm>`
 }
@@ -111,7 +126,8 @@ func cluster(t *testing.T, resources, constraints, options, onN1, standby string
 		return `<node_state id="` + id + `" uname="n` + id + `" in_ccm="true" crmd="online" join="member" expected="member">` + inner + `</node_state>`
 	}
 	doc, err := cib.Parse([]byte(`<cib have-quorum="1" dc-uuid="1"><configuration><crm_config><cluster_property_set id="o">` +
-		`<nvpair id="o1" name="stonith-enabled" value="false"/>` + options + `</cluster_property_set></crm_config><nodes>` + node("1") + node("2") + `</nodes><resources>` +
+		`<nvpair id="o1" name="stonith-enabled" value="false"/>` + options + `</cluster_property_set></crm_config><nodes>` + node("1") +
+		node("2") + `</nodes><resources>` +
 		resources + `</resources><constraints>` + constraints + `</constraints></configuration><status>` + state("1", onN1) + state("2", "") + `</status></cib>`))
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +228,8 @@ func TestWhy(t *testing.T) {
 		{name: "running", ask: "web", resources: primitives, constraints: together, settle: true},
 		{name: "failed-and-banned", ask: "web", resources: primitives, constraints: together + ban, onN1: failedOnN1},
 		{name: "disabled", ask: "web", resources: disabledIP, constraints: together},
-		{name: "disabled-by-reference", ask: "web", resources: strings.Replace(disabledIP, `type="apache"/>`, `type="apache"><meta_attributes id-ref="ip-m"/></primitive>`, 1)},
+		{name: "disabled-by-reference", ask: "web",
+			resources: strings.Replace(disabledIP, `type="apache"/>`, `type="apache"><meta_attributes id-ref="ip-m"/></primitive>`, 1)},
 		{name: "opt-in", ask: "ip", resources: primitives, options: `<nvpair id="o2" name="symmetric-cluster" value="false"/>`},
 		{name: "group", ask: "g", resources: group, constraints: ban, onN1: failedOnN1},
 		{name: "clone", ask: "web-clone", resources: clone, standby: "n2", settle: true},

@@ -32,8 +32,9 @@ func failedCluster(t *testing.T, resources, rc, output string) *cib.Document {
 func TestWhy_FailuresAndNodes(t *testing.T) {
 	const (
 		output = `<gpcs_output id="x" for="8:1699999000" text="line 3: unknown directive&#10;password=hunter22 &#x9b;2J"/>`
-		stops  = `<primitive id="web" class="ocf" provider="heartbeat" type="apache"><operations><op id="op" name="start" interval="0" on-fail="stop"/></operations></primitive>`
-		fatal  = "* on n1, its start failed at 2023-11-14 21:56:40: not configured; this result bans it from all nodes"
+		stops  = `<primitive id="web" class="ocf" provider="heartbeat" type="apache"><operations><op id="op" name="start" ` +
+			`interval="0" on-fail="stop"/></operations></primitive>`
+		fatal = "* on n1, its start failed at 2023-11-14 21:56:40: not configured; this result bans it from all nodes"
 	)
 	for _, c := range []struct{ name, resources, rc, output, id, want, unwanted string }{
 		{"output", primitives, "1", output, "web", "    | line 3: unknown directive\n    | password=****** ", "\u009b"},
@@ -48,7 +49,8 @@ func TestWhy_FailuresAndNodes(t *testing.T) {
 		{"on-fail=stop", stops, "1", "", "web", "on-fail setting keeps it stopped on all nodes", "score"},
 		{"node with a failure", primitives, "1", output, "n1", "* web: its start failed", "ip: its"},
 		{"other node", primitives, "6", output, "N2", "* web: on n1, its start failed", "line 3"},
-		{"standby node", primitives, "1", "", "n3", "n3 is online and runs no resources\n  * the node is in standby\n    to change that: pcs node unstandby n3", "web"},
+		{"standby node", primitives, "1", "", "n3",
+			"n3 is online and runs no resources\n  * the node is in standby\n    to change that: pcs node unstandby n3", "web"},
 	} {
 		chain, err := explain.WhyWith(failedCluster(t, c.resources, c.rc, c.output), withTrials, c.id, now)
 		if err != nil {

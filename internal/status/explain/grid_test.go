@@ -14,7 +14,9 @@ import (
 // started returns the operation history of a running resource.
 func started(id string) string {
 	return `<lrm_resource id="` + id + `" class="ocf" provider="heartbeat" type="IPaddr2">` +
-		`<lrm_rsc_op id="` + id + `_last_0" operation_key="` + id + `_start_0" operation="start" transition-key="3:1:0:a" transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" op-status="0" interval="0"/>` +
+		`<lrm_rsc_op id="` + id + `_last_0" operation_key="` + id +
+		`_start_0" operation="start" transition-key="3:1:0:a" transition-magic="0:0;3:1:0:a" call-id="9" rc-code="0" ` +
+		`op-status="0" interval="0"/>` +
 		`</lrm_resource>`
 }
 
@@ -35,10 +37,13 @@ func BenchmarkInspect(b *testing.B) {
 		states.WriteString("</lrm_resources></lrm></node_state>")
 	}
 	for i := range 200 {
-		fmt.Fprintf(&resources, `<primitive id="r%d" class="ocf" provider="heartbeat" type="IPaddr2"><operations><op id="r%[1]d-s" name="start" interval="0s"/></operations></primitive>`, i)
+		fmt.Fprintf(&resources, `<primitive id="r%d" class="ocf" provider="heartbeat" type="IPaddr2"><operations><op `+
+			`id="r%[1]d-s" name="start" interval="0s"/></operations></primitive>`, i)
 	}
-	doc, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/>` +
-		`</cluster_property_set></crm_config><nodes>` + nodes.String() + `</nodes><resources>` + resources.String() + `</resources><constraints/></configuration><status>` +
+	doc, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o"><nvpair ` +
+		`id="o1" name="stonith-enabled" value="false"/>` +
+		`</cluster_property_set></crm_config><nodes>` + nodes.String() + `</nodes><resources>` + resources.String() +
+		`</resources><constraints/></configuration><status>` +
 		states.String() + `</status></cib>`))
 	if err != nil {
 		b.Fatal(err)
@@ -67,7 +72,8 @@ func TestInspect(t *testing.T) {
 		{name: "group", resources: group, settle: true},
 		{name: "group-failed", resources: group, constraints: ban, onN1: failedOnN1},
 		{name: "group-member-failed", resources: group, constraints: ban,
-			onN1: strings.Replace(failedHere("web", "heartbeat", "apache", "start", "0", "INFINITY", "port in use"), "<lrm_resources>", "<lrm_resources>"+started("ip"), 1)},
+			onN1: strings.Replace(failedHere("web", "heartbeat", "apache", "start", "0", "INFINITY", "port in use"), "<lrm_resources>",
+				"<lrm_resources>"+started("ip"), 1)},
 		{name: "clone", resources: clone, standby: "n2", settle: true},
 		{name: "promoted", resources: promotable, settle: true},
 		{name: "stop-failed", resources: primitives, onN1: stopFailed},
@@ -106,12 +112,17 @@ func TestInspect(t *testing.T) {
 func TestInspect_FailureShownOnlyOnFailedNode(t *testing.T) {
 	op := func(node, task, rc string) string {
 		return `<node_state id="` + node + `" uname="n` + node + `" in_ccm="true" crmd="online" join="member" expected="member"><lrm id="` + node +
-			`"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><lrm_rsc_op id="ip_last" operation_key="ip_` + task + `_0" operation="` + task +
-			`" transition-key="3:1:0:a" transition-magic="0:` + rc + `;3:1:0:a" call-id="9" rc-code="` + rc + `" op-status="0" interval="0" last-rc-change="1699999000"/></lrm_resource></lrm_resources></lrm></node_state>`
+			`"><lrm_resources><lrm_resource id="ip" class="ocf" provider="heartbeat" type="IPaddr2"><lrm_rsc_op id="ip_last" ` +
+			`operation_key="ip_` + task + `_0" operation="` + task +
+			`" transition-key="3:1:0:a" transition-magic="0:` + rc + `;3:1:0:a" call-id="9" rc-code="` + rc +
+			`" op-status="0" interval="0" last-rc-change="1699999000"/></lrm_resource></lrm_resources></lrm></node_state>`
 	}
-	doc, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="o1" name="stonith-enabled" value="false"/>` +
-		`</cluster_property_set></crm_config><nodes><node id="1" uname="n1"/><node id="2" uname="n2"><instance_attributes id="m"><nvpair id="m1" name="maintenance" value="true"/>` +
-		`</instance_attributes></node></nodes><resources><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/></resources><constraints/></configuration><status>` +
+	doc, err := cib.Parse([]byte(`<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o"><nvpair ` +
+		`id="o1" name="stonith-enabled" value="false"/>` +
+		`</cluster_property_set></crm_config><nodes><node id="1" uname="n1"/><node id="2" uname="n2"><instance_attributes ` +
+		`id="m"><nvpair id="m1" name="maintenance" value="true"/>` +
+		`</instance_attributes></node></nodes><resources><primitive id="ip" class="ocf" provider="heartbeat" type="IPaddr2"/>` +
+		`</resources><constraints/></configuration><status>` +
 		op("1", "start", "0") + op("2", "asyncmon", "1") + `</status></cib>`))
 	if err != nil {
 		t.Fatal(err)

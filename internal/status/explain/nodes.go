@@ -28,14 +28,16 @@ func (e *explainer) whyNotOn(r *model.Resource, n *model.Node) *Cause {
 	if r.Managed && e.result.Assigned(r) == n && !e.blocked(r) {
 		return nil
 	}
-	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.fatalCause, e.failCountCause, e.hardErrorCause, e.banned, e.replicaLimitCause, e.optedOut, e.colocationCause, e.unhealthy, e.insufficientCapacity, e.avoided} {
+	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.fatalCause, e.failCountCause, e.hardErrorCause, e.banned,
+		e.replicaLimitCause, e.optedOut, e.colocationCause, e.unhealthy, e.insufficientCapacity, e.avoided} {
 		if cause := find(r, n); cause != nil {
 			cause.Where = n.Name
 			return cause
 		}
 	}
 	if score, in := e.result.Score(r, n); in && score < 0 {
-		for _, find := range []func(*model.Resource, *model.Node) *Cause{e.dependentCause, e.antiColocationCause, func(r *model.Resource, _ *model.Node) *Cause { return e.cloneLimitCause(r) }} {
+		for _, find := range []func(*model.Resource, *model.Node) *Cause{e.dependentCause, e.antiColocationCause,
+			func(r *model.Resource, _ *model.Node) *Cause { return e.cloneLimitCause(r) }} {
 			if cause := find(r, n); cause != nil {
 				cause.Where = n.Name
 				return cause
@@ -134,7 +136,8 @@ func (e *explainer) fencingStatus(n *model.Node) (text string, undo remedy.Remed
 		}
 	}
 	if last.State == fence.Failed {
-		return fmt.Sprintf("%s, but the last attempt failed at %s: %s", text, e.formatTime(last.CompletedMS/1000), last.Reason), confirmFencing("fix the fence device", n.Name)
+		return fmt.Sprintf("%s, but the last attempt failed at %s: %s", text, e.formatTime(last.CompletedMS/1000), last.Reason),
+			confirmFencing("fix the fence device", n.Name)
 	}
 	var devices []string
 	configured := fence.DevicesOf(e.doc, e.c.Now)
@@ -221,7 +224,8 @@ func (e *explainer) cloneLimitCause(r *model.Resource) *Cause {
 	}
 	switch {
 	case run >= clone.CloneMax:
-		return &Cause{Kind: InstanceLimit, Subject: clone.ID, Text: fmt.Sprintf("%s already has the maximum number of instances (clone-max=%d)", clone.ID, clone.CloneMax)}
+		return &Cause{Kind: InstanceLimit, Subject: clone.ID,
+			Text: fmt.Sprintf("%s already has the maximum number of instances (clone-max=%d)", clone.ID, clone.CloneMax)}
 	case run > 0:
 		return &Cause{Kind: InstanceLimit, Subject: clone.ID,
 			Text: fmt.Sprintf("%d of its %d instances (clone-max) are running; the maximum per node is %d (clone-node-max)", run, clone.CloneMax, clone.CloneNodeMax)}

@@ -123,7 +123,8 @@ func (e *explainer) nodeProblems() []Problem {
 		if n.Kind != model.Member || !n.Unclean && n.Online && !n.StandbyOnFail {
 			continue
 		}
-		if n.Unclean && slices.ContainsFunc(fence.History(e.doc), func(r fence.Record) bool { return strings.EqualFold(r.Target, n.Name) && r.State == fence.Failed }) {
+		if n.Unclean && slices.ContainsFunc(fence.History(e.doc),
+			func(r fence.Record) bool { return strings.EqualFold(r.Target, n.Name) && r.State == fence.Failed }) {
 			continue // package status reports the failed fencing in more detail
 		}
 		cause := e.unavailable(n)

@@ -43,7 +43,8 @@ func (e *explainer) retryFailure(r *model.Resource, f *model.FailedOp) remedy.Re
 	case h.Probe() && e.c.FastestMonitor(failed) != nil: // a probe uses the timeout of that monitor
 		longer = remedy.ChangeOperation(failed.ConfiguredID(), failed.IsFenceDevice, e.c.FastestMonitor(failed), "timeout", timeout)
 	case h.Task != "monitor":
-		longer = remedy.AddOperation(failed.ConfiguredID(), failed.IsFenceDevice, h.Task, edit.Pair{Name: "interval", Value: "0s"}, edit.Pair{Name: "timeout", Value: timeout})
+		longer = remedy.AddOperation(failed.ConfiguredID(), failed.IsFenceDevice, h.Task, edit.Pair{Name: "interval", Value: "0s"},
+			edit.Pair{Name: "timeout", Value: timeout})
 	default:
 		return retry
 	}

@@ -162,7 +162,8 @@ func (e *explainer) connectionFailure(r *model.Resource) []Cause {
 		return nil
 	}
 	cause := Cause{Kind: Failure, Subject: r.ConfiguredID(), Text: e.describeFailure(f), Undo: remedy.Run(cleanup(r))}
-	if next := time.Unix(f.Entry.LastChange, 0).Add(time.Duration(r.ReconnectMS) * time.Millisecond); next.After(e.now) && len(e.plans([]*model.Resource{r})) == 0 {
+	if next := time.Unix(f.Entry.LastChange, 0).Add(time.Duration(r.ReconnectMS) * time.Millisecond); next.After(e.now) &&
+		len(e.plans([]*model.Resource{r})) == 0 {
 		cause.Text += "; the next attempt is at " + next.In(e.now.Location()).Format("15:04:05") + " (reconnect_interval)"
 	}
 	return []Cause{cause}

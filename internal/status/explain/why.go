@@ -152,7 +152,8 @@ func activeNodes(list []*model.Resource) (nodes []string) {
 }
 
 // pendingStates maps a pending operation to the phrase that describes it.
-var pendingStates = map[string]string{"start": "is starting on ", "stop": "is stopping on ", "promote": "is being promoted on ", "demote": "is being demoted on "}
+var pendingStates = map[string]string{"start": "is starting on ", "stop": "is stopping on ", "promote": "is being promoted on ",
+	"demote": "is being demoted on "}
 
 func describeState(list []*model.Resource) string {
 	where := map[model.Role][]string{}

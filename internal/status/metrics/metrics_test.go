@@ -41,7 +41,8 @@ func facts(t *testing.T, cibFile string) Facts {
 				{ID: 2, Name: "node2", Online: true, Votes: 1}, {ID: 3, Name: "node3", Votes: 1}}},
 			Quorum:    api.Quorum{Expected: 3, HighestExpected: 3, Total: 2, Needed: 2},
 			Addresses: []string{"192.168.1.10", "192.168.3.10"},
-			Links:     []api.Link{{Number: 0, Peer: 2, Up: true, Address: "192.168.1.11", RTTus: 150, PacketsReceived: 900, PacketsLost: 3}, {Number: 1, Peer: 2, Address: "192.168.3.11"}},
+			Links: []api.Link{{Number: 0, Peer: 2, Up: true, Address: "192.168.1.11", RTTus: 150, PacketsReceived: 900,
+				PacketsLost: 3}, {Number: 1, Peer: 2, Address: "192.168.3.11"}},
 			Fencing: []api.FenceTest{{Device: "f", Node: "node1", GoodMS: 1795442200123, TriedMS: 1795442200123},
 				{Device: "f", Node: "node2", TriedMS: 1795442200123, Error: "no route"}},
 			Warnings: []string{"one"}},
@@ -139,7 +140,8 @@ func TestFamilies_MatchExporterAndDocumentation(t *testing.T) {
 // While cluster services are stopped, the metrics report that state.
 func TestFamilies_StoppedCluster(t *testing.T) {
 	text := string(Print(Families(Facts{State: api.State{Node: "n"}, Clock: time.Now})))
-	for _, want := range []string{"gpcs_cluster_running 0\n", `ha_cluster_scrape_success{collector="pacemaker"} 0`, `ha_cluster_scrape_success{collector="corosync"} 0`} {
+	for _, want := range []string{"gpcs_cluster_running 0\n", `ha_cluster_scrape_success{collector="pacemaker"} 0`,
+		`ha_cluster_scrape_success{collector="corosync"} 0`} {
 		if !strings.Contains(text, want) {
 			t.Errorf("missing %s in\n%s", want, text)
 		}

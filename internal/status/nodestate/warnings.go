@@ -87,7 +87,8 @@ func remotePrerequisiteWarnings(root paths.Root, doc *cib.Document) []string {
 
 // hasCustomRemoteAuth reports whether the daemon is configured to use certificates or a key in a non-default location.
 func hasCustomRemoteAuth(root paths.Root) bool {
-	return slices.ContainsFunc([]string{"/etc/default/pacemaker", "/etc/sysconfig/pacemaker", "/etc/default/gpcsd", "/etc/sysconfig/gpcsd"}, func(file string) bool {
+	return slices.ContainsFunc([]string{"/etc/default/pacemaker", "/etc/sysconfig/pacemaker", "/etc/default/gpcsd",
+		"/etc/sysconfig/gpcsd"}, func(file string) bool {
 		data, _ := os.ReadFile(root.Join(file))
 		return bytes.Contains(data, []byte("PCMK_ca_file")) || bytes.Contains(data, []byte("PCMK_authkey_location"))
 	})

@@ -71,13 +71,15 @@ func TestRemotePrerequisiteWarnings(t *testing.T) {
 
 // A node that is blocked by wait_for_all warns about it and names the missing nodes.
 func TestWaitForAllWarnings_NamesMissingNodes(t *testing.T) {
-	state := api.State{View: api.View{Members: []api.Member{{ID: 1, Name: "n1", Online: true}, {ID: 2, Name: "n2", Online: true}, {ID: 3, Name: "n3", Seen: true}}}}
+	state := api.State{View: api.View{Members: []api.Member{{ID: 1, Name: "n1", Online: true}, {ID: 2, Name: "n2", Online: true},
+		{ID: 3, Name: "n3", Seen: true}}}}
 	if got := waitForAllWarnings(state); got != nil {
 		t.Errorf("without wait_for_all: warnings = %q, want none", got)
 	}
 	state.Quorum.WaitsForAll = true
-	want := []status.Warning{{Code: status.WarnWaitForAll, Text: "No resources are started until all nodes have been seen once since the cluster started (wait_for_all); missing: 'n3'.\n" +
-		"Start the missing nodes. If they are running, run 'pcs doctor' to find out why they cannot join"}}
+	want := []status.Warning{{Code: status.WarnWaitForAll,
+		Text: "No resources are started until all nodes have been seen once since the cluster started (wait_for_all); missing: 'n3'.\n" +
+			"Start the missing nodes. If they are running, run 'pcs doctor' to find out why they cannot join"}}
 	if got := waitForAllWarnings(state); !slices.Equal(got, want) {
 		t.Errorf("warnings = %q, want %q", got, want)
 	}

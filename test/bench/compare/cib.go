@@ -62,7 +62,8 @@ func fenceDevice(node, address, fencing string) string {
 
 // primitive returns the XML of a resource with a monitor. agent holds the XML attributes that name the agent.
 func primitive(id, agent, interval string, parameters ...string) string {
-	return fmt.Sprintf(`<primitive id="%[1]s" %[2]s>%[3]s<operations><op id="%[1]s-monitor" name="monitor" interval="%[4]s" timeout="20s"/></operations></primitive>`,
+	return fmt.Sprintf(`<primitive id="%[1]s" %[2]s>%[3]s<operations><op id="%[1]s-monitor" name="monitor" `+
+		`interval="%[4]s" timeout="20s"/></operations></primitive>`,
 		id, agent, nvset("instance_attributes", id+"-parameters", parameters...), interval)
 }
 

@@ -96,7 +96,8 @@ func (s snapshot) nodeState(node string) string {
 		if id == "vm" && node == "node1" {
 			extra = s.history
 		}
-		histories += fmt.Sprintf(`<lrm_resource id="%s" %s><lrm_rsc_op id="%[1]s_last_0" operation="%[3]s" call-id="9" rc-code="0" op-status="0" interval="0" transition-key="1:1:0:u"/>%s</lrm_resource>`,
+		histories += fmt.Sprintf(`<lrm_resource id="%s" %s><lrm_rsc_op id="%[1]s_last_0" operation="%[3]s" call-id="9" `+
+			`rc-code="0" op-status="0" interval="0" transition-key="1:1:0:u"/>%s</lrm_resource>`,
 			id, agent, operation, extra)
 	}
 	return fmt.Sprintf(`<node_state id="%[1]s" uname="%[1]s" in_ccm="true" crmd="online" join="member" expected="member"><transient_attributes>

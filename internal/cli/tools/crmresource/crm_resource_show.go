@@ -155,7 +155,8 @@ func (r *resourceTool) constraints(context.Context) int {
 	if err != nil {
 		return r.End(tool.ExitError, "%v", err)
 	}
-	c := crmtools.Constraints{Cluster: cluster, Colocations: sched.ReadColocations(cluster), Resource: cluster.Find(r.id), All: r.HasOption("stack") || r.HasOption("recursive")}
+	c := crmtools.Constraints{Cluster: cluster, Colocations: sched.ReadColocations(cluster), Resource: cluster.Find(r.id),
+		All: r.HasOption("stack") || r.HasOption("recursive")}
 	if !r.HasOption("force") {
 		c.Resource = c.Resource.Top() // show the constraints of the enclosing group or clone
 	}

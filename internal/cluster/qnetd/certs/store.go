@@ -59,7 +59,8 @@ func (s Store) Create(now time.Time) error {
 	if err := os.MkdirAll(string(s), 0o750); err != nil {
 		return err
 	}
-	ca, caPrivate, err := issue(&x509.Certificate{Subject: pkix.Name{CommonName: caName}, IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true}, nil, nil, now)
+	ca, caPrivate, err := issue(&x509.Certificate{Subject: pkix.Name{CommonName: caName}, IsCA: true, BasicConstraintsValid: true,
+		MaxPathLenZero: true}, nil, nil, now)
 	if err != nil {
 		return err
 	}

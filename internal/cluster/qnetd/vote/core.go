@@ -172,7 +172,8 @@ func (a *Core) join(now time.Duration, c *Client, algorithm wire.Algorithm, tie 
 		return wire.InvalidHeartbeat
 	case cluster == nil:
 		before := a.PreviousHolders[c.Cluster]
-		cluster = &Cluster{Name: c.Cluster, Algorithm: algorithm, TieBreaker: tie, forceKeepActive: a.KeepActive, skipStartupWait: a.SkipStartupWait, previousHolders: before, holders: before}
+		cluster = &Cluster{Name: c.Cluster, Algorithm: algorithm, TieBreaker: tie, forceKeepActive: a.KeepActive,
+			skipStartupWait: a.SkipStartupWait, previousHolders: before, holders: before}
 		a.clusters[c.Cluster] = cluster
 	case cluster.TieBreaker != tie:
 		return wire.OtherTieBreaker

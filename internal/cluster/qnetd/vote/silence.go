@@ -52,7 +52,8 @@ func (c *Client) resume(now time.Duration, old *Client) bool {
 	}
 	fresh, cluster := *c, old.cluster
 	*c = *old
-	c.Peer, c.conn, c.Heartbeat, c.Silence, c.MaxSilence, c.lastReceivedAt, c.disconnected = fresh.Peer, fresh.conn, fresh.Heartbeat, fresh.Silence, fresh.MaxSilence, now, false
+	c.Peer, c.conn, c.Heartbeat, c.Silence, c.MaxSilence, c.lastReceivedAt, c.disconnected = fresh.Peer, fresh.conn, fresh.Heartbeat,
+		fresh.Silence, fresh.MaxSilence, now, false
 	cluster.Clients = slices.DeleteFunc(cluster.Clients, func(o *Client) bool { return o == old })
 	old.cluster = nil // further messages on the old connection are refused
 	return true

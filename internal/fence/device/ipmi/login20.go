@@ -182,7 +182,8 @@ func (c *Client) authenticate(ctx context.Context, s *session20, timeout time.Du
 
 // exchangeRAKP sends a RAKP message and passes the response to unpack. The message is not repeated, because a BMC may
 // choose a new random number for each copy.
-func (c *Client) exchangeRAKP(ctx context.Context, s *session20, kind types.PayloadType, message []byte, unpack func([]byte) error, timeout time.Duration) error {
+func (c *Client) exchangeRAKP(ctx context.Context, s *session20, kind types.PayloadType, message []byte,
+	unpack func([]byte) error, timeout time.Duration) error {
 	if err := c.sendSetup(ctx, kind, message); err != nil {
 		return err
 	}

@@ -46,7 +46,8 @@ var shapes = map[string]string{
 	"location":    `id:s rsc?:s rsc-pattern?:s node?:s score?:s score-attribute?:s role?:s resource-discovery?:s rule_string?:s`,
 	"colocation": `id:s rsc?:s with-rsc?:s score?:s score-attribute?:s rsc-role?:s with-rsc-role?:s node-attribute?:s influence?:s
 		rsc-instance?:s with-rsc-instance?:s sets?:[set]`,
-	"order":     `id:s first?:s then?:s first-action?:s then-action?:s score?:s kind?:s symmetrical?:s require-all?:s first-instance?:s then-instance?:s sets?:[set]`,
+	"order": `id:s first?:s then?:s first-action?:s then-action?:s score?:s kind?:s symmetrical?:s require-all?:s ` +
+		`first-instance?:s then-instance?:s sets?:[set]`,
 	"ticket":    `id:s ticket:s rsc?:s rsc-role?:s loss-policy?:s sets?:[set]`,
 	"set":       `id:s sequential?:s require-all?:s ordering?:s action?:s role?:s score?:s kind?:s resources:[s]`,
 	"acls":      `role:{role} user:{[s]} target:{[s]} group:{[s]}`,

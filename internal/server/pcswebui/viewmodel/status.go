@@ -142,7 +142,8 @@ func (s *Status) addIssues(f Facts, view *status.View) {
 		}
 	}
 	if len(f.UnauthorizedNodes) > 0 {
-		s.Warnings = append(s.Warnings, Issue{Message: "This node has no token for: " + strings.Join(f.UnauthorizedNodes, ", "), Type: "nodes_not_authorized", Nodes: f.UnauthorizedNodes})
+		s.Warnings = append(s.Warnings, Issue{Message: "This node has no token for: " + strings.Join(f.UnauthorizedNodes, ", "),
+			Type: "nodes_not_authorized", Nodes: f.UnauthorizedNodes})
 	}
 }
 
