@@ -67,10 +67,13 @@ func shutdownLock(doc *cib.Document, n Node, r Result) string {
 func remoteNodeChanges(doc *cib.Document, r Result) []cib.Op {
 	switch r.ConnectionChange {
 	case Joined, Rejoined:
-		if r.RemoteProgress.isRecorded(doc, r.Op.Rsc.ID) {
-			return remotenode.Resumed(r.Op.Rsc.ID)
+		var ops []cib.Op
+		if node := r.Op.Rsc.ID; r.RemoteProgress.isRecorded(doc, node) {
+			ops = remotenode.Resumed(node)
+		} else {
+			incarnation := remotenode.NextIncarnation(doc, node, r.RunAt)
+			ops = remotenode.Joined(node, r.ConnectionChange == Rejoined, incarnation, r.RemoteProgress.Daemon)
 		}
-		ops := remotenode.Joined(r.Op.Rsc.ID, r.ConnectionChange == Rejoined, remotenode.NextIncarnation(doc, r.Op.Rsc.ID, r.RunAt), r.RemoteProgress.Daemon)
 		if r.Op.Attr("CRM_meta_container") == "" {
 			ops = append(ops, remotenode.RegisterOps(doc, r.Op.Rsc.ID)...)
 		}
