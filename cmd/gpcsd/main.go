@@ -44,6 +44,8 @@ func main() {
 		return
 	}
 	volume.UseHelpers()
+	// Go reads the zone file on first use. That must not happen while the cluster's loop evaluates a rule.
+	_, _ = time.Now().Zone()
 	rule.SetZone(time.Local)
 	readSettings(paths.FromEnv())
 	var o options
