@@ -18,7 +18,7 @@ import (
 	"gpcs/internal/daemon/nodesettings"
 )
 
-// startInput is what cluster services read from this node's files when they start.
+// startInput holds the data that cluster services read from this node's files when they start.
 type startInput struct {
 	node     localNode
 	config   loadedConfig

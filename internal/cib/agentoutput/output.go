@@ -35,8 +35,7 @@ func SetOp(node, rsc string, entry *cib.Element, lines []string) cib.Op {
 	return cib.Op{Kind: cib.Modify, Path: path, XML: string(cib.Print(e))}
 }
 
-// Count returns the number of failure outputs stored in a node_state, excluding those of the resource
-// with the ID skip.
+// Count returns the number of failure outputs stored in a node_state, ignoring the resource with the ID skip.
 func Count(state *cib.Element, skip string) (count int) {
 	for _, history := range cib.Histories(state) {
 		for _, entry := range cib.Operations(history) {

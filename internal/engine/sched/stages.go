@@ -6,8 +6,8 @@ import (
 )
 
 // A scheduler run has five stages. Each stage has its own type, which holds the state that only that stage needs, and
-// each takes the result of the previous stage. A stage can call its own methods and those of actionSet and workspace,
-// but not those of another stage.
+// each takes the result of the previous stage. A stage can call only the methods of its own type, of actionSet and of
+// workspace.
 
 // constraintBuilder turns the configuration and the history into node scores, colocations and orderings.
 type constraintBuilder struct {
