@@ -12,17 +12,16 @@ import (
 
 	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/param"
-	"gpcs/internal/auth"
 	"gpcs/internal/base/paths"
 	"gpcs/internal/cli/console"
 )
 
 // requestOf returns the request that a command line results in, without running it. If there is none, it returns nil
 // and the command's output.
-func requestOf(t *testing.T, argv []string) (request command.Change, output string) {
+func requestOf(t *testing.T, argv []string) (request command.Request, output string) {
 	var out bytes.Buffer
 	Main(t.Context(), console.Env{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Root: paths.Root(t.TempDir()),
-		Intercept: func(r command.Change) error {
+		Intercept: func(r command.Request) error {
 			request = r
 			return console.ExitError{}
 		}}, argv)
@@ -30,7 +29,7 @@ func requestOf(t *testing.T, argv []string) (request command.Change, output stri
 }
 
 // offlineRequestOf is like requestOf. If the parser needs a CIB, it tries again with an empty file.
-func offlineRequestOf(t *testing.T, argv []string) (command.Change, string) {
+func offlineRequestOf(t *testing.T, argv []string) (command.Request, string) {
 	request, output := requestOf(t, argv)
 	if strings.Contains(output, "unable to get cib") {
 		return requestOf(t, append([]string{"-f", t.TempDir() + "/cib.xml"}, argv...))
@@ -42,11 +41,11 @@ func TestDescriptors_ParserInvertsPrinter(t *testing.T) {
 	for _, d := range command.Commands() {
 		for _, example := range d.Examples {
 			argv := shellCommands("pcs " + d.Name + " " + example)[0][1:]
-			if d.Permission == auth.Read || d.Permission == auth.None {
-				continue // a query has no command line
-			}
 			parsed, output := offlineRequestOf(t, argv)
 			line, ok := command.LineOf(parsed)
+			if _, isChange := parsed.(command.Change); parsed != nil && !ok && !isChange {
+				continue // a query or a listing has no command line
+			}
 			if !ok {
 				t.Errorf("%q results in %+v, want a request with a command line\n%s", argv, parsed, output)
 				continue

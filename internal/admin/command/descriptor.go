@@ -22,8 +22,8 @@ type Descriptor struct {
 	Usage string
 	// Summary is one sentence. Details explains the arguments and the consequences.
 	//
-	// If Summary is set, the CLI creates the subcommand from this descriptor. Otherwise package cli has its own front
-	// end, because the subcommand does more than run the request: for example, it also lists values or prompts.
+	// If Summary is set, the CLI creates the subcommand from this descriptor. The subcommand parses its arguments and
+	// runs the request. If it must also prompt or print, package cli registers a front end for the request type.
 	Summary, Details string
 	// Examples holds, in shell syntax, what follows the name in each example.
 	Examples []string
@@ -31,6 +31,21 @@ type Descriptor struct {
 	Permission auth.Level
 	Plan       PlanMode
 	Delegate   Delegation
+
+	// Default makes this the subcommand that its group runs if none is named.
+	Default bool
+	// Hidden omits the command from help and completion.
+	Hidden bool
+	// ReplacedBy names the successor of a deprecated command, without "pcs". It takes the place of Summary.
+	ReplacedBy string
+	// NotInPcs omits the command from completion if the program is invoked as pcs.
+	NotInPcs bool
+	// Prose is true if the text output is for people and does not imitate pcs. On a terminal, long lines are broken.
+	Prose bool
+	// WrapsCommand is true if the arguments are another command, which checks the options.
+	WrapsCommand bool
+	// DeniedStatus is the exit status if gpcsd refuses to run the command for the caller. The default is 1.
+	DeniedStatus int
 
 	// Fixed holds the field values that distinguish this command from the others of the same request type.
 	Fixed []Setting

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -25,6 +26,15 @@ type Input struct {
 	Invocation
 	// Args holds the arguments that have not been parsed yet.
 	Args []string
+
+	other Request // set by resultIn
+}
+
+// resultIn ends the parsing with a request of another type than the descriptor's, and returns nil. It is for commands
+// that have several meanings, such as one that lists values if it is given none to set.
+func (in *Input) resultIn(request Request) error {
+	in.other = request
+	return nil
 }
 
 // next removes the next argument from in.Args and returns it. It returns "" if there is none.
@@ -33,6 +43,11 @@ func (in *Input) next() (arg string) {
 		arg, in.Args = in.Args[0], in.Args[1:]
 	}
 	return arg
+}
+
+// given returns those of the named options that were given.
+func (in *Input) given(options ...string) []string {
+	return slices.DeleteFunc(slices.Clone(options), func(name string) bool { return !in.Has(name) })
 }
 
 // deprecated warns about a deprecated syntax.

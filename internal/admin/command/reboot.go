@@ -7,11 +7,14 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
+	"gpcs/internal/cib/value"
 )
 
 // RebootAccess queries and controls rolling reboots through the local daemon.
@@ -90,7 +93,24 @@ func planReboot(ctx context.Context, env Env, request api.RebootRequest) (plans 
 var _ = declare(plain, func(r *RollingReboot) Descriptor {
 	timeout := param.Seconds("timeout", &r.Timeout).Optional()
 	return Descriptor{
-		Print: r.print,
+		Name:    "cluster reboot",
+		Usage:   "(--rolling [<node>...] | --resume | --abort | --status) [--step-timeout <time>] [--yes] [--follow]",
+		Summary: "Reboot all nodes or the named nodes, one at a time.",
+		Details: "Each node is drained, rebooted and returned to service before the next one begins. The command " +
+			"shows its plan, asks for confirmation and prints the progress. The rolling reboot continues if the " +
+			"command is interrupted, and halts at the first failure.",
+		Examples: []string{"--rolling", "--rolling node2 node3 --step-timeout 30min --yes", "--status --follow",
+			"--abort"},
+		Permission: auth.Full, Plan: PlanEffects, NotInPcs: true,
+		Syntax: Syntax{irregular(0, r.parse, r.print), accepts(
+			opt.Rolling.WithHelp("Start a rolling reboot. The order is chosen so that few resources move."),
+			opt.Resume.WithHelp("Continue a halted rolling reboot."),
+			opt.Abort.WithHelp("End the rolling reboot, and clear the standby mode that it has set."),
+			opt.Status.WithHelp("Show the progress. The exit status is 1 if the rolling reboot is halted or aborted."),
+			opt.Follow.WithHelp("With --status, print the progress until the rolling reboot ends."),
+			opt.StepTimeout.WithHelp(
+				"Halt if a step, such as the reboot of a node, exceeds this timeout. The default is 15min."),
+			opt.Yes)},
 		API: []API{
 			endpoint("cluster.reboot_start", auth.Full,
 				set(&r.Do, api.RebootStart), param.List("nodes", &r.Nodes).Optional(), timeout).needsWholeCIB(),
@@ -100,9 +120,43 @@ var _ = declare(plain, func(r *RollingReboot) Descriptor {
 	}
 })
 
-func (r *RollingReboot) print() Line {
-	line := pcs("cluster", "reboot").arg(r.Nodes...).flag(choose(r.Do == api.RebootStart, "--rolling", "--"+r.Do), true)
-	return line.option("--step-timeout", choose(r.Timeout > 0, strconv.Itoa(int(r.Timeout/time.Second))+"s", ""))
+// ShowReboot shows the progress of the latest rolling reboot.
+type ShowReboot struct {
+	Follow bool // print the progress until the rolling reboot ends
+}
+
+func (r *RollingReboot) parse(_ context.Context, in *Input) error {
+	modes := in.given("--rolling", "--resume", "--abort", "--status")
+	if len(modes) != 1 {
+		return grammar.Fail("specify exactly one of --rolling, --resume, --abort and --status")
+	}
+	actions := map[string]string{"--rolling": api.RebootStart, "--resume": api.RebootResume, "--abort": api.RebootAbort}
+	r.Do, r.Nodes = actions[modes[0]], in.Args
+	text, hasTimeout := in.Value("--step-timeout")
+	switch {
+	case len(r.Nodes) > 0 && r.Do != api.RebootStart:
+		return grammar.Fail("node arguments require --rolling")
+	case in.Has("--follow") && r.Do != "":
+		return grammar.Fail("--follow requires --status")
+	case hasTimeout && r.Do != api.RebootStart && r.Do != api.RebootResume:
+		return grammar.Fail("--step-timeout requires --rolling or --resume")
+	case r.Do == "":
+		return in.resultIn(ShowReboot{Follow: in.Has("--follow")})
+	case !hasTimeout:
+		return nil
+	}
+	ms, ok := value.Milliseconds(text)
+	if !ok || ms < reboot.MinTimeout.Milliseconds() || ms > reboot.MaxTimeout.Milliseconds() {
+		return grammar.Fail("'%s' is not a valid --step-timeout value, use a duration from 10s to 24h, such as 30min",
+			text)
+	}
+	r.Timeout = time.Duration(ms) * time.Millisecond
+	return nil
+}
+
+func (r *RollingReboot) print(l Line) Line {
+	return l.arg(r.Nodes...).flag(choose(r.Do == api.RebootStart, "--rolling", "--"+r.Do), true).
+		option("--step-timeout", choose(r.Timeout > 0, strconv.Itoa(int(r.Timeout/time.Second))+"s", ""))
 }
 
 // A batch edits only the CIB, so its draft has no access to rolling reboots.

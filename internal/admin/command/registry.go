@@ -127,6 +127,9 @@ func (c Command) Parse(ctx context.Context, in *Input) (Request, error) {
 	if err := d.parse(ctx, in); err != nil {
 		return nil, err
 	}
+	if in.other != nil {
+		return in.other, nil
+	}
 	return request(), nil
 }
 

@@ -4,7 +4,8 @@ import (
 	"context"
 )
 
-// Request is a value of a request type. Most are a Change or a Query. A Job can carry every declared type.
+// Request is a value of a request type. Most are a Change or a Query. The others only hold the parsed arguments of a
+// command that prompts or prints, and a front end in package cli runs them. A Job can carry every declared type.
 type Request any
 
 // Change is a request that changes the cluster.

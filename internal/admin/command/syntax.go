@@ -53,7 +53,7 @@ func (d Descriptor) parse(ctx context.Context, in *Input) error {
 			if term.parse == nil || term.late != late {
 				continue
 			}
-			if err := term.parse(ctx, in); err != nil {
+			if err := term.parse(ctx, in); err != nil || in.other != nil {
 				return err
 			}
 		}
@@ -195,7 +195,7 @@ func forOption(option opt.Option, field *time.Duration) Term {
 // be sorted.
 func removedOptions(names ...string) Term {
 	return check(func(_ context.Context, in *Input) error {
-		given := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !in.Has(name) })
+		given := in.given(names...)
 		if len(given) == 0 {
 			return nil
 		}

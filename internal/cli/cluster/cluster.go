@@ -16,7 +16,7 @@ func New() *subcommand.Command {
 	)
 	subcommand.Add(cmd, newClusterNode(), newClusterLink(), newClusterUIDGID(), newClusterReport(), newLostChanges(),
 		newClusterAuthkey(),
-		newClusterRename(), newClusterReboot())
+		newClusterRename())
 	subcommand.Add(cmd, clusterCIBCommands()...)
 	subcommand.Add(cmd, legacyClusterCommands()...)
 	return cmd

@@ -3,69 +3,21 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/cib/rebootjob"
-	"gpcs/internal/cib/value"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
 
-func newClusterReboot() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "reboot (--rolling [<node>...] | --resume | --abort | --status) [--step-timeout <time>] [--yes] [--follow]",
-		Summary: "Reboot all nodes or the named nodes, one at a time.",
-		Details: "Each node is drained, rebooted and returned to service before the next one begins. The command shows its " +
-			"plan, asks for confirmation and prints the progress. The rolling reboot continues if the command is interrupted, and " +
-			"halts at the first failure.",
-		Options: opt.List{
-			opt.Rolling.WithHelp("Start a rolling reboot. The order is chosen so that few resources move."),
-			opt.Resume.WithHelp("Continue a halted rolling reboot."),
-			opt.Abort.WithHelp("End the rolling reboot, and clear the standby mode that it has set."),
-			opt.Status.WithHelp("Show the progress. The exit status is 1 if the rolling reboot is halted or aborted."),
-			opt.Follow.WithHelp("With --status, print the progress until the rolling reboot ends."),
-			opt.StepTimeout.WithHelp("Halt if a step, such as the reboot of a node, exceeds this timeout. The default is 15min."),
-			opt.Yes,
-		},
-		Examples:   []string{"--rolling", "--rolling node2 node3 --step-timeout 30min --yes", "--status --follow", "--abort"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanEffects,
-		NotInPcs:   true,
-		Run:        clusterReboot,
-	})
-}
+var _ = subcommand.FrontEnd(clusterReboot)
 
-func clusterReboot(ctx context.Context, c *console.Call) error {
-	actions := map[string]string{"--rolling": api.RebootStart, "--resume": api.RebootResume, "--abort": api.RebootAbort}
-	modes := slices.DeleteFunc([]string{"--rolling", "--resume", "--abort", "--status"}, func(o string) bool { return !c.Has(o) })
-	if len(modes) != 1 {
-		return console.Fail("specify exactly one of --rolling, --resume, --abort and --status")
-	}
-	r := command.RollingReboot{Do: actions[modes[0]], Nodes: c.Args}
-	runs := r.Do == api.RebootStart || r.Do == api.RebootResume
-	switch {
-	case len(c.Args) > 0 && r.Do != api.RebootStart:
-		return console.Fail("node arguments require --rolling")
-	case c.Has("--follow") && r.Do != "":
-		return console.Fail("--follow requires --status")
-	case c.Has("--step-timeout") && !runs:
-		return console.Fail("--step-timeout requires --rolling or --resume")
-	case r.Do == "":
-		return rebootStatus(ctx, c)
-	}
-	if text, given := c.Value("--step-timeout"); given {
-		ms, ok := value.Milliseconds(text)
-		if !ok || ms < reboot.MinTimeout.Milliseconds() || ms > reboot.MaxTimeout.Milliseconds() {
-			return console.Fail("'%s' is not a valid --step-timeout value, use a duration from 10s to 24h, such as 30min", text)
-		}
-		r.Timeout = time.Duration(ms) * time.Millisecond
-	}
+func clusterReboot(ctx context.Context, c *console.Call, r command.RollingReboot) error {
+	runs := r.Do != api.RebootAbort
 	if c.Plan == nil {
 		r.Review = func(plans []reboot.NodePlan) error { return reviewReboot(ctx, c, plans, runs) }
 	}
@@ -121,7 +73,9 @@ func readRebootJob(ctx context.Context, c *console.Call) (*rebootjob.Job, error)
 	return job, nil
 }
 
-func rebootStatus(ctx context.Context, c *console.Call) error {
+var _ = subcommand.FrontEnd(showReboot)
+
+func showReboot(ctx context.Context, c *console.Call, r command.ShowReboot) error {
 	job, err := readRebootJob(ctx, c)
 	switch {
 	case err != nil:
@@ -131,7 +85,7 @@ func rebootStatus(ctx context.Context, c *console.Call) error {
 		return nil
 	}
 	fmt.Fprintf(c.Stdout, "Rolling reboot by %s, started at %s: %s\n", printable.Line(job.User), job.Started.Format(time.DateTime), job.State)
-	if c.Has("--follow") && job.State == rebootjob.Running {
+	if r.Follow && job.State == rebootjob.Running {
 		return followReboot(ctx, c)
 	}
 	for _, n := range job.Nodes {

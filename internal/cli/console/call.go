@@ -31,7 +31,7 @@ type Env struct {
 	Time time.Time
 	// Intercept, if not nil, receives the request that a command line results in, and the request is not run. Tests use
 	// it to check the parsers.
-	Intercept func(command.Change) error
+	Intercept func(command.Request) error
 }
 
 // WithCommandLine returns a copy of e whose HistoryLine is set from program and argv. If HistoryLine is already set, it

@@ -2,6 +2,7 @@ package subcommand
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -13,16 +14,16 @@ import (
 // AddDeclared adds a subcommand for each descriptor in package command that has a summary. It panics if root lacks the
 // group that a descriptor names.
 func AddDeclared(root *Command) {
-	groups := map[string]*Command{}
+	groups := map[string]*Command{"": root}
 	declared := command.Commands()
 	for i := range declared {
 		d := &declared[i]
-		if d.Summary == "" {
+		if d.Summary == "" && d.ReplacedBy == "" {
 			continue
 		}
 		for _, path := range append([]string{d.Name}, d.Aliases...) {
 			split := strings.LastIndexByte(path, ' ')
-			group, name := path[:split], path[split+1:]
+			group, name := path[:max(split, 0)], path[split+1:]
 			if groups[group] == nil {
 				groups[group] = findGroup(root, group)
 			}
@@ -43,31 +44,33 @@ func findGroup(cmd *Command, path string) *Command {
 }
 
 func specOf(d *command.Command, name string) Spec {
-	spec := Spec{Use: strings.TrimSpace(name + " " + d.Usage), Synonym: d.Synonym, Summary: d.Summary, Details: d.Details,
-		Options: d.Syntax.Options(), Examples: d.Examples, Permission: d.Permission, Plan: d.Plan, Delegate: d.Delegate,
-		FormAt: d.FormAt, Run: handlerOf(d)}
+	spec := Spec{
+		Use: strings.TrimSpace(name + " " + d.Usage), Synonym: d.Synonym, Summary: d.Summary, Details: d.Details,
+		Options: d.Syntax.Options(), Examples: d.Examples,
+		Permission: d.Permission, Plan: d.Plan, Delegate: d.Delegate, DeniedStatus: d.DeniedStatus,
+		Default: d.Default, Hidden: d.Hidden, ReplacedBy: d.ReplacedBy, NotInPcs: d.NotInPcs,
+		WrapsCommand: d.WrapsCommand, Prose: d.Prose, FormAt: d.FormAt, Run: handlerOf(d),
+	}
 	if d.Form != nil {
 		spec.Form = func(c *console.Call) grammar.Form { return d.Form(c.Input()) }
 	}
 	return spec
 }
 
-// handlerOf returns a handler that parses the arguments with a command's descriptor and runs the request. If the
-// request is a query whose result is a list of lines, the handler prints them.
+// handlerOf returns a handler that parses the arguments with a command's descriptor and runs the request.
 func handlerOf(d *command.Command) Handler {
 	return func(ctx context.Context, c *console.Call) error {
 		request, err := d.Parse(ctx, c.Input())
 		if err != nil {
 			return err
 		}
-		query, isQuery := request.(command.Query)
-		if !isQuery {
-			return c.Execute(ctx, request.(command.Change))
+		run := runnerOf(request)
+		switch {
+		case run == nil:
+			return fmt.Errorf("request type %T has no front end", request)
+		case c.Intercept != nil:
+			return c.Intercept(request)
 		}
-		result, err := query.Query(ctx, c)
-		if lines, ok := result.([]string); ok && err == nil {
-			c.PrintLines(lines)
-		}
-		return err
+		return run(ctx, c, request)
 	}
 }

@@ -135,12 +135,6 @@ func New(spec Spec, subcommands ...*Command) *Command {
 // arguments, it runs its Default subcommand or spec.Run, or else prints its usage.
 func Group(spec Spec, subcommands ...*Command) *Command {
 	spec.isGroup = true
-	for _, sub := range subcommands {
-		if d := SpecOf(sub); d.Default {
-			spec.Options, spec.Run = d.Options, d.Run
-			spec.Permission, spec.Plan, spec.Delegate = d.Permission, d.Plan, d.Delegate
-		}
-	}
 	return New(spec, subcommands...)
 }
 
@@ -148,6 +142,10 @@ func Group(spec Spec, subcommands ...*Command) *Command {
 func Add(cmd *Command, subcommands ...*Command) {
 	for _, sub := range subcommands {
 		cmd.AddCommand(sub)
+		if group, d := SpecOf(cmd), SpecOf(sub); group.isGroup && d.Default {
+			group.Options, group.Run = d.Options, d.Run
+			group.Permission, group.Plan, group.Delegate = d.Permission, d.Plan, d.Delegate
+		}
 		if spec := *SpecOf(sub); spec.Synonym != "" {
 			spec.Use, spec.Synonym = spec.Synonym+strings.TrimPrefix(spec.Use, sub.Name()), sub.Name()
 			cmd.AddCommand(New(spec))
