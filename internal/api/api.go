@@ -93,6 +93,8 @@ type State struct {
 	Watchdog string   `json:"watchdog,omitempty"` // the watchdog device used for self-fencing, if any
 	// Fencing holds the results of the fence device tests of all online members.
 	Fencing []FenceTest `json:"fencing,omitempty"`
+	// ToleratedFailures covers this node and the remote nodes that it is or was connected to.
+	ToleratedFailures []ToleratedFailures `json:"tolerated_failures,omitempty"`
 	// Private holds the node attributes that are never written to the CIB, by node ID and attribute name.
 	Private map[string]map[string]string `json:"private,omitempty"`
 }
@@ -100,6 +102,14 @@ type State struct {
 // IsMember reports whether the node takes part in the cluster membership. Unlike Running, it stays true after
 // "pcs cluster stop --pacemaker".
 func (s State) IsMember() bool { return s.Running || s.View.Counter > 0 }
+
+// ToleratedFailures counts the monitor failures of a resource on a node that were below their failure-threshold, since
+// cluster services started.
+type ToleratedFailures struct {
+	Resource string `json:"resource"`
+	Node     string `json:"node"`
+	Count    int    `json:"count"`
+}
 
 // FenceTest holds the results of testing one fence device from one node.
 type FenceTest struct {

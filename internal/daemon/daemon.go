@@ -319,6 +319,7 @@ func (d *Daemon) State() api.State {
 			}
 		}
 		s.Fencing = fenceTests(i.fencing.service)
+		s.ToleratedFailures = i.reporting.recorder.ToleratedFailures()
 		s.Warnings = append(s.Warnings, i.reporting.warnings.List()...)
 		if u := unconfirmed.Read(i.cluster.Document()); u != nil {
 			s.Warnings = append(s.Warnings, unconfirmedWarning(u, i.reporting.recorder.RollbackHold(u)))

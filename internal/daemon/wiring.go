@@ -58,10 +58,11 @@ func (i *instance) addFencingService() {
 func (i *instance) addRouter() {
 	secure := psktls.FromEnvironment(os.Getenv, i.node.root.PacemakerAuthkey())
 	i.remote.router = router.New(router.Options{Log: i.node.logAs(logging.Controld), Secure: secure.Client,
-		Results:  func(r ophistory.Result) { i.control.results.Add(r) },
-		Broken:   func(resource string) { i.resources.executor.RunMonitorsNow(resource) },
-		Released: func(stop ophistory.Op) { i.resources.executor.Do(stop) },
-		Proxied:  func(node string, m *cib.Element) { i.remote.proxy.HandleMessage(node, m) }})
+		Results:   func(r ophistory.Result) { i.control.results.Add(r) },
+		Tolerated: func(r ophistory.Result) { i.reporting.recorder.FailureTolerated(r) },
+		Broken:    func(resource string) { i.resources.executor.RunMonitorsNow(resource) },
+		Released:  func(stop ophistory.Op) { i.resources.executor.Do(stop) },
+		Proxied:   func(node string, m *cib.Element) { i.remote.proxy.HandleMessage(node, m) }})
 }
 
 // addExecutor creates the executor and its agent runner. doc is the saved CIB, or nil. If addExecutor succeeds, the
@@ -82,6 +83,7 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	r.executor = executor.New(executor.Options{Runner: r.runner, Log: log, Store: executor.NewStore(n.root),
 		MayActivate: r.guard.mayActivate, LastCallID: ophistory.LastCallID(doc, n.inCIB().ID),
 		DisconnectRemotes: i.remote.router.HangUpManaged,
+		Tolerated:         func(r ophistory.Result) { i.reporting.recorder.FailureTolerated(r) },
 		Results:           func(r ophistory.Result) { i.control.results.Add(r) }})
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 //	t5b1e.17.9      action 9 of that transition; a recurring monitor also has the time of its result appended
 //	k8d01...        the command with that request ID
 //	s3c9a07f1       the silence that a member observed at some time
+//	m5d20c4e8       the tolerated failure of a monitor at some time
 //	a UUID          the fencing with that ID in the ledger
 //
 // Users and Record.Cause may omit the part after the dot in a change or view ID. See History.Find.

@@ -14,10 +14,11 @@ const (
 	Fencing    Kind = "fencing"    // a node was fenced or left cleanly
 	Command    Kind = "command"    // a user command that acts outside the CIB configuration
 	Silence    Kind = "silence"    // members were silent for less than the tolerance
+	Tolerated  Kind = "tolerated"  // a monitor failed, but fewer times in a row than its failure-threshold
 )
 
 // Kinds lists all kinds of records.
-var Kinds = []Kind{Change, View, Transition, Action, Fencing, Command, Silence}
+var Kinds = []Kind{Change, View, Transition, Action, Fencing, Command, Silence, Tolerated}
 
 // Record is one event. Its JSON form is stored in files and returned by the API, so fields may be added but never
 // renamed. Text is human-readable and its wording may change.
@@ -40,7 +41,7 @@ type Record struct {
 	*Edit     `json:",omitempty"` // for Change and Command
 	*Members  `json:",omitempty"` // for View
 	*Decision `json:",omitempty"` // for Transition
-	*Result   `json:",omitempty"` // for Action
+	*Result   `json:",omitempty"` // for Action and Tolerated
 	*Fence    `json:",omitempty"` // for Fencing
 
 	*SilenceDetails `json:",omitempty"` // for Silence
@@ -155,6 +156,8 @@ type Result struct {
 	Why       string `json:"exit-reason,omitempty"`
 	Queued    int64  `json:"queued,omitempty"` // ms
 	ExecMS    int64  `json:"took,omitempty"`   // ms
+	// Failures is the number of failures that a record of kind Tolerated sums up. The other fields describe the last.
+	Failures int `json:"failures,omitempty"`
 }
 
 // Fence describes a fencing action. See fence.Record.
@@ -197,7 +200,7 @@ func (r *Record) ensureDetails() {
 	case Transition:
 		r.Decision = filled(r.Decision)
 		r.classifyLegacyTrigger()
-	case Action:
+	case Action, Tolerated:
 		r.Result = filled(r.Result)
 	case Fencing:
 		r.Fence = filled(r.Fence)

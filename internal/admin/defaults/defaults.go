@@ -111,10 +111,12 @@ func overridden() report.Report {
 
 // checkDefaults warns about meta attributes in resource defaults that have no effect. It can only check them if
 // forResources is true, which means that the set's rule selects resources by agent. Otherwise it warns that the
-// attributes were not validated.
+// attributes were not validated. In operation defaults, it rejects an invalid failure-threshold.
 func checkDefaults(of Section, meta edit.Pairs, forResources bool) report.List {
 	switch {
-	case of != Resources || len(meta) == 0:
+	case of != Resources:
+		return resource.CheckFailureThreshold(meta)
+	case len(meta) == 0:
 		return nil
 	case forResources:
 		return resource.UnknownMeta("Resource / stonith", resource.MetaWithEffect(true), meta)

@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/admin/nvset"
 	"gpcs/internal/admin/resource"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rule/syntax"
 )
 
@@ -187,6 +188,13 @@ func (op OperationInfo) pairs() edit.Pairs {
 		for _, nv := range set.Pairs {
 			if nv.Name == resource.CheckLevelOption {
 				pairs = append(pairs, edit.Pair{Name: nv.Name, Value: nv.Value})
+			}
+		}
+	}
+	for _, set := range op.Meta {
+		for _, nv := range set.Pairs {
+			if nv.Name == option.FailureThreshold && set.Rule == nil {
+				pairs = pairs.With(nv.Name, nv.Value)
 			}
 		}
 	}

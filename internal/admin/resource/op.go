@@ -18,7 +18,9 @@ import (
 // CheckLevelOption is the only operation option that is stored as an instance attribute.
 const CheckLevelOption = "OCF_CHECK_LEVEL"
 
-var operationOptions = option.Names(option.OperationOptions())
+// operationOptions lists the options that pcs accepts, and names in its error messages.
+var operationOptions = slices.DeleteFunc(option.Names(option.OperationOptions()),
+	func(name string) bool { return name == option.FailureThreshold })
 
 var roles, onFail = option.Roles, option.OnFailActions
 
@@ -41,7 +43,8 @@ func normalOperation(op edit.Pairs) edit.Pairs {
 // checkOperation validates the options of one operation, including its name. If allowed is nil, any name is accepted.
 func checkOperation(op edit.Pairs, allowed []string, force bool) report.List {
 	normal := normalOperation(op)
-	out := edit.CheckNames("resource operation", op, operationOptions, report.Never, false)
+	out := edit.CheckNames("resource operation", op.Without(option.FailureThreshold), operationOptions, report.Never, false)
+	out = append(out, checkMonitorThreshold(op)...)
 	if name, ok := op.Get("name"); !ok {
 		out = append(out, edit.MissingOptions("resource operation", []string{"name"}, report.Never, false))
 	} else if allowed != nil && !edit.OneOf("", allowed...).Ok(name) {
@@ -194,7 +197,7 @@ func addOperation(b *edit.IDs, doc *cib.Document, operations *cib.Element, rscID
 	e := cib.NewElement("op")
 	for _, p := range op {
 		switch p.Name {
-		case CheckLevelOption:
+		case CheckLevelOption, option.FailureThreshold:
 		case "role":
 			e.CreateAttr("role", upgrade.RoleFor(doc, p.Value))
 		default:
@@ -212,5 +215,6 @@ func addOperation(b *edit.IDs, doc *cib.Document, operations *cib.Element, rscID
 	if level, given := op.Get(CheckLevelOption); given {
 		b.NewNvset(e, "instance_attributes", edit.Pairs{{Name: CheckLevelOption, Value: level}})
 	}
+	addFailureThreshold(b, e, op)
 	return nil
 }

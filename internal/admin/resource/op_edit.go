@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rule/syntax"
 	"gpcs/internal/cib/upgrade"
 )
@@ -45,7 +46,7 @@ func AddOperation(doc *cib.Document, id string, op edit.Pairs, agents Agents, st
 }
 
 // ReplaceOperation replaces the operation opID of a primitive with op. It fails if the attribute sets of the old
-// operation contain anything other than OCF_CHECK_LEVEL, because op cannot express them.
+// operation contain anything other than OCF_CHECK_LEVEL and failure-threshold, because op cannot express them.
 func ReplaceOperation(doc *cib.Document, id, opID string, op edit.Pairs, agents Agents, stonith, force bool) report.List {
 	e, out := onlyPrimitive(doc, id, stonith, "update")
 	if out.Failed() {
@@ -55,8 +56,11 @@ func ReplaceOperation(doc *cib.Document, id, opID string, op edit.Pairs, agents 
 	if !cib.IsTag(old, "op") || old.Parent() != e.SelectElement("operations") {
 		return report.Fatalf("Resource '%s' does not have an operation with the ID '%s'", id, opID)
 	}
+	isOther := func(nv *cib.Element) bool {
+		return cib.Name(nv) != CheckLevelOption && cib.Name(nv) != option.FailureThreshold
+	}
 	for _, set := range old.ChildElements() {
-		if slices.ContainsFunc(set.ChildElements(), func(nv *cib.Element) bool { return cib.Name(nv) != CheckLevelOption }) {
+		if slices.ContainsFunc(set.ChildElements(), isOther) {
 			return report.Fatalf("Operation '%s' has attributes or rules that would be lost. Change it with 'pcs cluster edit'.", opID)
 		}
 	}
@@ -135,12 +139,14 @@ func operationElement(b *edit.IDs, doc *cib.Document, rscID string, op edit.Pair
 			set := cib.NewElement("instance_attributes", "id", b.Unique("params-"+id))
 			set.AddChild(cib.NewElement("nvpair", "name", p.Name, "value", p.Value, "id", b.Unique(id+"-"+p.Name+"-"+p.Value)))
 			e.AddChild(set)
+		case option.FailureThreshold:
 		case "role":
 			e.CreateAttr("role", upgrade.RoleFor(doc, p.Value))
 		default:
 			e.CreateAttr(p.Name, p.Value)
 		}
 	}
+	addFailureThreshold(b, e, op)
 	return e, nil
 }
 

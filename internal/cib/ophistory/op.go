@@ -136,6 +136,9 @@ type Result struct {
 	QueueMS  int64 // time spent in the queue after becoming due
 	RunAt    int64 // Unix time at which the operation ran
 	RCChange int64 // Unix time at which the return code last changed
+	// Tolerated is set only in a monitor failure that is withheld from the cluster. It is the number of consecutive
+	// failures so far, which is below FailureThreshold.
+	Tolerated, FailureThreshold int `json:"-"`
 	// Record, if set, is the node's operation record, and all other fields are zero. The record is sent in a Result
 	// so that it reaches the CIB after the results that it includes and before all later ones.
 	Record *NodeRecord `json:"-"`

@@ -49,6 +49,8 @@ func OperationOptions() []Property {
 		{Name: "start-delay", Type: "duration", Summary: "Delay before the operation runs for the first time"},
 		{Name: "interval-origin", Type: "string", Summary: "Date and time to which the interval is aligned"},
 		{Name: "record-pending", Type: "boolean", Default: "true", Summary: "Whether the status shows the operation while it is in progress"},
+		{Name: FailureThreshold, Type: "integer", Default: "1",
+			Summary: "Number of consecutive failures after which a recurring monitor is considered to have failed"},
 		{Name: "OCF_CHECK_LEVEL", Type: "integer", Summary: "Depth of the agent's check: 0, 10 or 20"},
 		{Name: "description", Type: "string", Summary: "A comment"},
 		{Name: "id", Type: "string", Summary: "ID of the operation"},
@@ -58,6 +60,6 @@ func OperationOptions() []Property {
 // OperationDefaults returns the operation options for which a cluster-wide default is useful.
 func OperationDefaults() []Property {
 	return slices.DeleteFunc(OperationOptions(), func(p Property) bool {
-		return !slices.Contains([]string{"timeout", "on-fail", "enabled", "record-pending"}, p.Name)
+		return !slices.Contains([]string{"timeout", "on-fail", "enabled", "record-pending", FailureThreshold}, p.Name)
 	})
 }

@@ -27,6 +27,8 @@ type Options struct {
 	// Results is called with each result that must be reported to the cluster; see lrm.Report. It is called with the
 	// executor's lock held, so it must not wait for the cluster or call the executor.
 	Results func(ophistory.Result)
+	// Tolerated is called like Results with each monitor failure that is withheld from the cluster. It may be nil.
+	Tolerated func(ophistory.Result)
 	// LastCallID is the highest call ID in this node's history (see ophistory.LastCallID). New call IDs are higher.
 	LastCallID int
 	// Drain is how long Run waits for running actions on shutdown. Actions that take longer keep running, and the next
@@ -126,6 +128,10 @@ func (e *Executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 		case lrm.Report:
 			if e.ctx.Err() == nil {
 				e.opts.Results(f.Result)
+			}
+		case lrm.Tolerated:
+			if e.opts.Tolerated != nil {
+				e.opts.Tolerated(f.Result)
 			}
 		case lrm.Wake:
 			if e.timer != nil {

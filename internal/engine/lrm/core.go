@@ -48,6 +48,7 @@ type Core struct {
 	updating bool
 	nodeID   string
 	cleanups cleanupTracker
+	doc      *cib.Document // the latest CIB, or nil; a remote node never has one
 }
 
 // delayedJob is a job that will be queued at a later time.

@@ -36,12 +36,17 @@ type Ran struct{ Result ophistory.Result }
 // recurring operation, only the first result and later changes are reported.
 type Report struct{ Result ophistory.Result }
 
+// Tolerated is a monitor failure that is not reported to the cluster; see FailureCounter. The caller must add it to the
+// history.
+type Tolerated struct{ Result ophistory.Result }
+
 // Wake requests a call of Tick at the given time. It replaces any earlier Wake.
 type Wake struct{ At time.Time }
 
-func (Run) effect()    {}
-func (Save) effect()   {}
-func (Abort) effect()  {}
-func (Ran) effect()    {}
-func (Report) effect() {}
-func (Wake) effect()   {}
+func (Run) effect()       {}
+func (Save) effect()      {}
+func (Abort) effect()     {}
+func (Ran) effect()       {}
+func (Report) effect()    {}
+func (Tolerated) effect() {}
+func (Wake) effect()      {}

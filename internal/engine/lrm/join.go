@@ -22,6 +22,7 @@ const probeSpacing = 50 * time.Millisecond
 // the record as a Result with Record set. The caller must call Submitted when the cluster has applied that result.
 // Later CIBs show which failures an administrator has cleaned up.
 func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string) []Effect {
+	c.doc = doc
 	state := cib.NodeState(doc, nodeID)
 	if c.closed || state == nil || !cib.ControllerOnline(state) || cib.Incarnation(state) != membershipID {
 		return nil

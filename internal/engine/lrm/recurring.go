@@ -24,6 +24,7 @@ type recurring struct {
 	// outdated is set if RunMonitorsNow is called during a run, because that run may have missed the state change.
 	// finishRecurringRun clears it.
 	outdated bool
+	failures FailureCounter
 }
 
 func (t *recurring) is(operation string, intervalMS int64) bool {
@@ -58,10 +59,14 @@ func (c *Core) reportExpected(now Now, t *recurring) {
 
 // finishRecurringRun handles the result of one run and schedules the next run. It reports whether the result must be
 // sent to the cluster, which is true for the first result and for each change; see also Op.ReportsEveryRun. If suppress
-// is true, the result is not sent.
+// is true, or the result is a tolerated failure, it is not sent.
 func (c *Core) finishRecurringRun(now Now, r *resource, t *recurring, res *ophistory.Result, suppress bool) bool {
 	if t.cancelled && !r.lostBeforeStop(res.Outcome) || res.Status == cib.ExecCancelled {
 		return false
+	}
+	if !suppress && t.failures.Tolerate(c.doc, res, now.Unix()) {
+		suppress = true
+		c.out = append(c.out, Tolerated{*res})
 	}
 	changed := !suppress && (!t.reported || t.failureCleared || t.last.RC != res.RC || t.last.Status != res.Status)
 	if changed {

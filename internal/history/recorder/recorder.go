@@ -94,6 +94,8 @@ type Recorder struct {
 	lastCommand  history.Record
 	silences     history.Silences
 	silenceTimer *time.Timer // queues silenceDue; may be nil
+
+	tolerated toleratedState // see the type for its locking
 }
 
 // New returns a recorder. ctx must end when cluster services stop.
@@ -205,6 +207,11 @@ func (r *Recorder) process(item any) {
 		r.recordSilences()
 	case silenceDue:
 		r.recordSilences()
+	case toleratedFailure:
+		r.tolerated.limiter.Observe(item.node, item.result, item.at)
+		r.recordTolerated()
+	case toleratedDue:
+		r.recordTolerated()
 	case transition:
 		r.recordTransition(item)
 	case refusedLogin:

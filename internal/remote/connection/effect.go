@@ -38,6 +38,9 @@ type Managed struct {
 // cluster.
 type Report struct{ Result ophistory.Result }
 
+// Tolerated carries a monitor failure that is withheld from the cluster. The caller must add it to the history.
+type Tolerated struct{ Result ophistory.Result }
+
 // Broken reports that a connection was lost. The caller must run the monitors of the connection resource immediately.
 type Broken struct{ Resource string }
 
@@ -54,12 +57,13 @@ type Proxied struct {
 // Wake requests a call of Core.Tick at a time. It replaces any earlier Wake.
 type Wake struct{ At time.Time }
 
-func (Dial) effect()     {}
-func (Send) effect()     {}
-func (HangUp) effect()   {}
-func (Managed) effect()  {}
-func (Report) effect()   {}
-func (Broken) effect()   {}
-func (Released) effect() {}
-func (Proxied) effect()  {}
-func (Wake) effect()     {}
+func (Dial) effect()      {}
+func (Send) effect()      {}
+func (HangUp) effect()    {}
+func (Managed) effect()   {}
+func (Report) effect()    {}
+func (Tolerated) effect() {}
+func (Broken) effect()    {}
+func (Released) effect()  {}
+func (Proxied) effect()   {}
+func (Wake) effect()      {}

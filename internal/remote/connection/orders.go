@@ -36,6 +36,9 @@ type order struct {
 	lastChange int64
 	// resent is true once the order has been sent again after wire.NoResource. That happens at most once.
 	resent bool
+	// failures and last are used only if needsEveryResult is true. last is the latest outcome that was not tolerated.
+	failures lrm.FailureCounter
+	last     *ophistory.Outcome
 
 	// adopted is true for a recurring operation that another router started. See Core.adopt.
 	adopted bool
@@ -103,11 +106,15 @@ func (c *Core) send(now time.Time, l *link, r *resource, o *order) {
 	if op.TimeoutMS <= 0 {
 		op.TimeoutMS = option.DefaultTimeout.Milliseconds()
 	}
+	options := wire.ChangesOnly
+	if needsEveryResult(op) {
+		options = 0
+	}
 	c.request(now, l, wire.Exec, wire.OpElement(op), func(now time.Time, m *cib.Element) {
 		if m != nil {
 			c.handleExecReply(now, l, o, int(wire.Int(m, wire.RC)))
 		}
-	}, wire.Timeout, fmt.Sprint(op.TimeoutMS), wire.CallOpt, fmt.Sprint(wire.ChangesOnly))
+	}, wire.Timeout, fmt.Sprint(op.TimeoutMS), wire.CallOpt, fmt.Sprint(options))
 }
 
 // is reports whether o matches the recurring operation with the given name and interval.
@@ -230,6 +237,9 @@ func (c *Core) handleResult(now time.Time, l *link, received ophistory.Result) {
 	}
 	// After a takeover, the new router reports the results of recurring operations.
 	if o.reported && (l.takenOver || received.Status == cib.ExecCancelled) || o.adopted && !o.learn(r, received) {
+		return
+	}
+	if c.withhold(now, o, received) {
 		return
 	}
 	o.reported = o.op.IntervalMS > 0

@@ -22,6 +22,8 @@ type Options struct {
 	Secure func(net.Conn) (net.Conn, error)
 	// Results receives the results of operations on remote nodes. It must not block.
 	Results func(ophistory.Result)
+	// Tolerated receives the monitor failures that are withheld from the cluster. It must not block.
+	Tolerated func(ophistory.Result)
 	// Broken receives the resource ID of a lost connection. It must run the resource's monitors immediately.
 	Broken func(resource string)
 	// Released receives the stop operation for a connection that ended in maintenance. It must pass it to the executor.
@@ -126,6 +128,8 @@ func (r *Router) do(e connection.Effect) {
 		}
 	case connection.Report:
 		r.callbacks = append(r.callbacks, func() { r.opts.Results(e.Result) })
+	case connection.Tolerated:
+		r.callbacks = append(r.callbacks, func() { r.opts.Tolerated(e.Result) })
 	case connection.Broken:
 		r.callbacks = append(r.callbacks, func() { r.opts.Broken(e.Resource) })
 	case connection.Released:

@@ -187,8 +187,9 @@ func (b *Backend) Secrets(ctx context.Context, doc *cib.Document) *redact.Secret
 	return secrets
 }
 
-// VisibleState returns state without the private attributes, and without the fence tests and warnings that mention a
-// hidden resource. A resource is hidden if it is in doc but not in visible, the part of doc that the user may read.
+// VisibleState returns state without the private attributes, and without the fence tests, tolerated failures and
+// warnings that mention a hidden resource. A resource is hidden if it is in doc but not in visible, the part of doc
+// that the user may read.
 func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	state.Private = nil
 	var ids []string
@@ -201,6 +202,8 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 		return slices.ContainsFunc(ids, func(id string) bool { return strings.Contains(text, id) })
 	}
 	state.Fencing = slices.DeleteFunc(slices.Clone(state.Fencing), func(t api.FenceTest) bool { return hidden(t.Device) })
+	state.ToleratedFailures = slices.DeleteFunc(slices.Clone(state.ToleratedFailures),
+		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
 	return state
 }

@@ -115,7 +115,7 @@ func (o optionOwner) check() []Finding {
 			if expected := known.Expected(p.Value); expected != "" {
 				found = append(found, o.ignored(p.Name).withEvidence("the value '%s' is invalid", p.Value).withFix("set %s to %s", p.Name, expected))
 			}
-		} else if slices.Contains([]string{"interval", "on-fail", "timeout"}, p.Name) {
+		} else if slices.Contains([]string{"interval", "on-fail", "timeout", option.FailureThreshold}, p.Name) {
 			found = append(found, o.ignored(p.Name).withEvidence("%s is an option of operations", p.Name).withFix("set it on an operation, or as an operation default"))
 		} else if _, isProperty := option.Lookup(clusterOptions, p.Name); isProperty {
 			found = append(found, o.ignored(p.Name).withEvidence("%s is a cluster property", p.Name).withFix("remove it, and set the property if you still need it"))

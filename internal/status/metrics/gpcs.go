@@ -39,6 +39,11 @@ func gpcsFamilies(f Facts) []*Family {
 		list = append(list, gauge("gpcs_arbiter_connected", "Whether this node is connected to the qnetd server of the quorum device").
 			flag(d.State == string(qdevice.Connected), "host", d.Config.Host))
 	}
+	tolerated := counter("gpcs_monitor_failures_tolerated_total", "Monitor failures that were below their failure-threshold")
+	for _, t := range s.ToleratedFailures {
+		tolerated.add(float64(t.Count), "resource", t.Resource, "node", t.Node)
+	}
+	list = append(list, tolerated)
 	return append(append(list, links(s)...), fencing(s, f.Doc)...)
 }
 

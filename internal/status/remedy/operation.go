@@ -6,6 +6,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	ciboption "gpcs/internal/cib/option"
 )
 
 // UpdateOperation changes or adds an operation of a resource. The command replaces the whole operation, so Options
@@ -31,6 +32,9 @@ func ChangeOperation(resource string, isFenceDevice bool, op *cib.Element, optio
 		if set.Tag == "instance_attributes" { // OCF_CHECK_LEVEL
 			options = append(options, edit.NvsetPairs(set)...)
 		}
+	}
+	if threshold, isSet := edit.NvsetValue(op, cib.MetaAttributes, ciboption.FailureThreshold); isSet {
+		options = options.With(ciboption.FailureThreshold, threshold)
 	}
 	options = options.With(option, value)
 	name, _ := options.Get("name")

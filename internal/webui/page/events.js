@@ -19,6 +19,7 @@ const kindLabels = {
   fencing: "fencing",
   command: "command",
   silence: "short outage",
+  tolerated: "tolerated failure",
 };
 const periods = {
   "1h": "Last hour",
