@@ -36,12 +36,15 @@ func (e *Env) QnetdServer(host string) (*client.Target, report.List) {
 // the server. Own is the cluster's client certificate and key in PKCS#12 format.
 type QdeviceCertificate struct{ CA, Own []byte }
 
+// newCertificateRequest is a variable so that tests can reuse a key.
+var newCertificateRequest = certs.NewRequest
+
 // RequestCertificate obtains a client certificate for a cluster from its qnetd server.
 func (e *Env) RequestCertificate(ctx context.Context, server *client.Target, cluster string) (c QdeviceCertificate, err error) {
 	if c.CA, err = e.QnetdCA(ctx, server); err != nil {
 		return c, err
 	}
-	request, key, err := certs.NewRequest(cluster)
+	request, key, err := newCertificateRequest(cluster)
 	if err != nil {
 		return c, err
 	}
