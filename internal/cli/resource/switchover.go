@@ -1,0 +1,30 @@
+package resource
+
+import (
+	"context"
+	"fmt"
+
+	"gpcs/internal/admin/command"
+	"gpcs/internal/base/report"
+	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/subcommand"
+)
+
+var _ = subcommand.FrontEnd(switchOver)
+
+// switchOver runs a switchover. With --output-format=json, it also prints the result to standard output.
+func switchOver(ctx context.Context, c *console.Call, r command.SwitchOver) error {
+	switch format, given := c.Value("--output-format"); {
+	case !given || format == "text":
+	case format != "json":
+		return console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'", format)
+	default:
+		c.OnReport = func(message report.Report) {
+			fmt.Fprintln(c.Stderr, message.String())
+			if message.Code == command.CodeSwitchoverResult {
+				c.Print(message.PayloadJSON)
+			}
+		}
+	}
+	return c.Execute(ctx, r)
+}

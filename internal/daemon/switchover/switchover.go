@@ -1,0 +1,83 @@
+// Package switchover removes the temporary constraints of a switchover whose command was killed or lost its node.
+// Package admin/switchover decides when that is safe.
+package switchover
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"gpcs/internal/admin/switchover"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/txn"
+	"gpcs/internal/cluster"
+)
+
+// Cluster is the part of cluster.Cluster that Run uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Document() *cib.Document
+	WatchDocument() (<-chan *cib.Document, func())
+	Submit(context.Context, txn.Request) (cib.Version, error)
+}
+
+const (
+	// checkInterval is the minimum time between two checks. It is longer than the command's interval, so that a
+	// running command usually removes its own constraints.
+	checkInterval = time.Second
+	// idleInterval is the maximum time between two checks, because a rule can expire while the CIB stays the same.
+	idleInterval = 10 * time.Second
+)
+
+// Run ends switchovers until ctx is done. Every member runs it, but only the DC of a partition with quorum acts.
+func Run(ctx context.Context, node string, log *slog.Logger, c Cluster) error {
+	docs, stop := c.WatchDocument()
+	defer stop()
+	for {
+		var idle <-chan time.Time
+		if len(switchover.Resources(c.Document())) > 0 {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-time.After(checkInterval):
+			}
+			endSwitchovers(ctx, node, log, c)
+			idle = time.After(idleInterval)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-docs:
+		case <-idle:
+		}
+	}
+}
+
+// endSwitchovers removes the constraints of each switchover that has ended.
+func endSwitchovers(ctx context.Context, node string, log *slog.Logger, c Cluster) {
+	state := c.CachedState()
+	if !state.Quorate() || !state.IsDC() {
+		return
+	}
+	for _, id := range switchover.Resources(c.Document()) {
+		doc := c.Document()
+		edited := doc.Copy()
+		phase, err := switchover.Assess(edited, id, time.Now())
+		if err == nil && !phase.Ended() {
+			continue
+		}
+		if err == nil {
+			switchover.End(edited, id)
+			_, err = c.Submit(ctx, txn.Request{Client: "gpcs", Origin: node, View: state.View.Ballot.String(),
+				Command: "end of the switchover of " + id, Undoes: []string{}, Automatic: true, Base: doc.Base(),
+				Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, edited)))}}})
+		}
+		switch {
+		case err == nil:
+			log.Info("removed the constraints of a switchover", "rsc", id, "complete", phase == switchover.Complete)
+		case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict) && !errors.Is(err, txn.ErrViewChanged):
+			log.Warn("failed to end a switchover; retrying", "rsc", id, "err", err)
+		}
+	}
+}
