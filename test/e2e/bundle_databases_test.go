@@ -17,8 +17,8 @@ import (
 // recoveryTimeout is the maximum time until all database servers are back after a fault.
 const recoveryTimeout = 4 * time.Minute
 
-// Redis and Galera keep their acknowledged writes through a crash, a standby and a power loss, in a bundle as in a
-// clone. With -artifacts, the scheduler inputs and the logs are saved.
+// Redis and Galera keep their acknowledged writes through a switchover, a crash, a standby and a power loss, in a bundle
+// as in a clone. With -artifacts, the scheduler inputs and the logs are saved.
 func TestBundle_DatabasesKeepAcknowledgedWrites(t *testing.T) {
 	tier.Full(t) // runs alone, because three database servers need all the CPU time
 	for _, server := range []databaseServer{redisServer, galeraServer} {
@@ -36,7 +36,8 @@ func runDatabaseFaults(t *testing.T, server databaseServer, bundled bool) {
 		name   string
 		abrupt bool
 		inject func(node string)
-	}{{"crash", true, d.crash}, {"standby", false, d.standby}, {"power loss", true, d.cutPower}} {
+	}{{"switchover", false, d.switchOver}, {"crash", true, d.crash}, {"standby", false, d.standby},
+		{"power loss", true, d.cutPower}} {
 		victim, err := d.Owner()
 		if err != nil {
 			t.Fatal(err)
@@ -114,6 +115,17 @@ func (d *replicatedDatabase) importImage() {
 	}
 	for _, node := range d.Nodes() {
 		must(d.t, d.Cluster, node, "podman", "import", "-q", "/usr/lib/gpcs/"+filepath.Base(archive), "localhost/db:1")
+	}
+}
+
+// switchOver moves the clients to another node. If all instances are promoted, only the virtual IP moves.
+func (d *replicatedDatabase) switchOver(node string) {
+	id := "db"
+	if d.server.promoted > 1 {
+		id = "vip"
+	}
+	if result, _ := switchOver(d.t, d.Cluster, id); result.From != node {
+		d.t.Errorf("switchover = %+v, want one from %s", result, node)
 	}
 }
 

@@ -3,6 +3,10 @@ package e2e
 import (
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
 
 	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
@@ -50,4 +54,27 @@ func (d *database) checkRows(node string) error {
 		}
 	}
 	return nil
+}
+
+// switchOver runs a switchover of db-clone while more writes every writeInterval. It checks that no acknowledged write
+// is lost, and returns the result and the messages of the command.
+func (d *database) switchOver(t *testing.T, more func() error, node ...string) (switchoverResult, string) {
+	t.Helper()
+	sh(t, d.Cluster, "node1", "pcs status wait 60")
+	var writing sync.WaitGroup
+	var done atomic.Bool
+	stop := func() { done.Store(true); writing.Wait() }
+	defer stop()
+	writing.Go(func() {
+		for ; !done.Load(); time.Sleep(writeInterval) {
+			_ = more() // writes fail during the outage
+		}
+	})
+	result, messages := switchOver(t, d.Cluster, "db-clone", node...)
+	stop()
+	eventually(t, more)
+	if err := d.checkRows(failover.VIP); err != nil {
+		t.Fatalf("after the switchover to %s: %v", result.Node, err)
+	}
+	return result, messages
 }

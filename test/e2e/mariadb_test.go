@@ -14,8 +14,8 @@ import (
 // The MariaDB instances coordinate through their agent. Each publishes its GTID before a promotion, the promoted one
 // publishes its name during it, and the others start replicating on the post-promote notification.
 //
-// While a client writes, gpcsd on the promoted node is killed, which must move nothing. Then that node loses power.
-// Every acknowledged write must survive and finally reach every node.
+// A client writes during a switchover. Then gpcsd on the promoted node is killed, which must move nothing.
+// Finally that node loses power. Every acknowledged write must survive and reach every node.
 func TestMariaDB_KeepsAcknowledgedWrites(t *testing.T) {
 	tier.Slow(t) // runs alone, because three database servers need all the CPU time
 	d := newMariaDB(t)
@@ -39,6 +39,11 @@ func TestMariaDB_KeepsAcknowledgedWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	if result, _ := d.switchOver(t, more); !result.OldPrimaryRunning {
+		t.Errorf("switchover = %+v, want the old primary running", result)
+	}
+	eventually(t, everywhere)
+	expectDemotions(t, d.Cluster, 1)
 	name, err := d.query(failover.VIP, "select @@hostname")
 	if err != nil {
 		t.Fatal(err)

@@ -22,16 +22,21 @@ su postgres -c "$0/pg_ctl --pgdata=/srv/pg --wait --mode=fast stop" >/dev/null`
 // private attributes and permanent promotion scores to choose the primary.
 func TestPostgreSQL_AutomaticFailoverAgent(t *testing.T) {
 	tier.Slow(t) // runs alone, because three database servers need all the CPU time
-	root, agent := stackRoot(t), "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
+	root, agent := "", "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
+	if _, err := os.Stat(agent); err != nil {
+		root = stackRoot(t)
+	}
 	if _, err := os.Stat(filepath.Join(root, agent)); err != nil {
 		t.Skipf("NOT RUN: %s has no resource-agents-paf: %v", stackEnv, err)
 	}
 	bin := postgresqlPrograms(t)
 	d := newPostgreSQLNodes(t, bin)
 	for _, node := range d.Nodes() {
-		sh(t, d.Cluster, node, `cp `+root+agent+` /usr/lib/ocf/resource.d/heartbeat/
-cp `+root+`/usr/lib/ocf/lib/heartbeat/OCF_*.pm /usr/lib/ocf/lib/heartbeat/
-cat >>/srv/pg/postgresql.conf <<END
+		if root != "" {
+			sh(t, d.Cluster, node, `cp `+root+agent+` /usr/lib/ocf/resource.d/heartbeat/
+cp `+root+`/usr/lib/ocf/lib/heartbeat/OCF_*.pm /usr/lib/ocf/lib/heartbeat/`)
+		}
+		sh(t, d.Cluster, node, `cat >>/srv/pg/postgresql.conf <<END
 recovery_target_timeline = 'latest'
 primary_conninfo = 'host=`+failover.VIP+` user=postgres application_name=`+node+`'
 END`)
@@ -56,9 +61,11 @@ pcs constraint order demote db-clone then stop vip symmetrical=false`)
 	d.awaitStandbys(t, "node1")
 
 	// In a planned switchover, the old primary becomes a standby without manual steps.
-	must(t, d.Cluster, "node1", "pcs", "resource", "move", "db-clone", "node2", "--promoted", "--wait=60")
-	eventually(t, more)
+	if result, _ := d.switchOver(t, more, "node2"); !result.OldPrimaryRunning {
+		t.Errorf("switchover = %+v, want the old primary running", result)
+	}
 	d.awaitStandbys(t, "node2")
+	expectDemotions(t, d.Cluster, 1)
 
 	if _, err := d.Kill("node2"); err != nil {
 		t.Fatal(err)

@@ -27,14 +27,7 @@ func TestPostgreSQL_KeepsAcknowledgedWrites(t *testing.T) {
 	}
 	eventually(t, more)
 	first := host()
-	eventually(t, func() error {
-		for _, node := range d.Nodes() {
-			if sh(t, d.Cluster, node, "crm_attribute --node "+node+" --name db-data-status --query --quiet || true") == "STREAMING|SYNC" {
-				return nil
-			}
-		}
-		return errors.New("the primary has no synchronous standby")
-	})
+	d.awaitSynchronousStandby(t)
 	for range 10 {
 		if err := more(); err != nil {
 			t.Fatal(err)
@@ -59,12 +52,52 @@ func TestPostgreSQL_KeepsAcknowledgedWrites(t *testing.T) {
 		return nil
 	})
 	sh(t, d.Cluster, first, "pcs status wait 60")
-	sh(t, d.Cluster, first, `set -e
+	d.rejoinOldPrimary(t, first)
+
+	// Only the synchronous standby may take over. The old primary keeps its lock file.
+	second, synchronous := host(), d.awaitSynchronousStandby(t)
+	sh(t, d.Cluster, second, "pcs status wait 60")
+	for _, node := range d.Nodes() {
+		if node == second || node == synchronous {
+			continue
+		}
+		if r := runOn(t, d.Cluster, node, "pcs", "resource", "switchover", "db-clone", node); !strings.Contains(r.Stderr, "is -INFINITY there") {
+			t.Fatalf("switchover to the asynchronous standby: status %d, want a refusal:\n%s", r.Code, r.Stderr)
+		}
+	}
+	result, messages := d.switchOver(t, more)
+	if result.Node != synchronous || result.OldPrimaryRunning || !strings.Contains(messages, "My data may be inconsistent") {
+		t.Errorf("switchover = %+v, want %s promoted and the reason why %s is down:\n%s", result, synchronous, second, messages)
+	}
+	d.rejoinOldPrimary(t, second)
+	if got := host(); got != synchronous {
+		t.Errorf("the primary is %s after %s has rejoined, want %s", got, second, synchronous)
+	}
+}
+
+// awaitSynchronousStandby returns the standby that the agent permits to be promoted.
+func (d *database) awaitSynchronousStandby(t *testing.T) (node string) {
+	t.Helper()
+	eventually(t, func() error {
+		for _, node = range d.Nodes() {
+			if sh(t, d.Cluster, node, "crm_attribute --lifetime reboot --name master-db --query --quiet || true") == "100" {
+				return nil
+			}
+		}
+		return errors.New("the primary has no synchronous standby")
+	})
+	return node
+}
+
+// rejoinOldPrimary replaces the data of a former primary, and waits until it has all rows.
+func (d *database) rejoinOldPrimary(t *testing.T, node string) {
+	t.Helper()
+	sh(t, d.Cluster, node, `set -e
 find /srv/pg -mindepth 1 -delete
 su postgres -c "pg_basebackup --host=`+failover.VIP+` --checkpoint=fast --pgdata=/srv/pg"
 rm /var/lib/pgsql/tmp/PGSQL.lock
-pcs resource cleanup db`)
-	eventually(t, func() error { return d.checkRows(first) })
+pcs resource cleanup db-clone node=`+node)
+	eventually(t, func() error { return d.checkRows(node) })
 }
 
 const postgresqlData = `su postgres -c "$0/initdb --auth=trust --pgdata=/srv/pg" >/dev/null

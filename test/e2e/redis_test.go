@@ -92,4 +92,23 @@ func TestRedis_FollowsPromotedNode(t *testing.T) {
 	if got := redisCLI(t, c, first, "get entry"); got != "1" {
 		t.Errorf("the entry is %q on %s, which is back", got, first)
 	}
+
+	// The agent computes a score only at a start, and gives 1000 to the last primary. The first switchover is between
+	// equal scores. The second one has to restart the old primary.
+	for i, to := range []string{first, second} {
+		if i == 1 {
+			sh(t, c, first, "pcs resource restart redis-clone")
+			eventuallyPrints(t, c, first, "crm_attribute --lifetime reboot --name master-redis --query --quiet", "1000")
+			eventuallyPrints(t, c, second, "crm_attribute --lifetime reboot --name master-redis --query", "value=1")
+		}
+		sh(t, c, first, "pcs status wait 60")
+		result, messages := switchOver(t, c, "redis-clone", to)
+		if restarted := strings.Contains(messages, "restarts"); restarted != (i == 1) || !result.OldPrimaryRunning {
+			t.Errorf("switchover %d = %+v, restarted = %t", i+1, result, restarted)
+		}
+		eventually(t, redisFollows(t, c, result.From, to))
+		if got := redisCLI(t, c, sandbox.Client, "get entry"); got != "1" {
+			t.Errorf("the entry is %q after the switchover to %s", got, to)
+		}
+	}
 }
