@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/daemon/operations"
+	"gpcs/internal/daemon/switchover"
 	"gpcs/internal/daemon/tuning"
 	"gpcs/internal/engine/alert/dispatch"
 	"gpcs/internal/engine/attr/attrd"
@@ -124,6 +125,7 @@ func (i *instance) components(d *Daemon) []component {
 		{"attribute dampening", i.attributes.service.RunDampening},
 		{"attribute restore", i.attributes.service.RunRestore},
 		{"promotion score restore", i.attributes.promotion.Restore},
+		{"switchover cleanup", func(ctx context.Context) error { return switchover.Run(ctx, i.node.name, i.log, i.cluster) }},
 		{"ticket writer", func(ctx context.Context) error { return tickets.Save(ctx, i.node.root, i.log, i.cluster) }},
 
 		// Reporting.

@@ -11,7 +11,7 @@ var purePackages = []string{
 	"admin/acl", "admin/alert", "admin/booth", "admin/bundle", "admin/cibpush", "admin/constraint", "admin/crmtools",
 	"admin/defaults", "admin/expiry", "admin/fix", "admin/idempotent", "admin/listing", "admin/migration",
 	"admin/node", "admin/nvset", "admin/property", "admin/reboot", "admin/resource", "admin/shell", "admin/stonith",
-	"admin/tag", "admin/verify", "admin/warning",
+	"admin/switchover", "admin/tag", "admin/verify", "admin/warning",
 	"agent/agentjson", "agent/builtin", "agent/metadata",
 	"base/charset", "base/getopt", "base/printable", "base/report", "base/slab", "base/wrap",
 	"cib", "cib/digest", "cib/edit", "cib/graph", "cib/model", "cib/ophistory", "cib/option", "cib/override", "cib/redact",
