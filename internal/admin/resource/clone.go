@@ -77,6 +77,9 @@ func CloneResource(doc *cib.Document, id string, c Clone, agents Agents, force b
 	case !ids.Reserve(c.ID):
 		return append(out, report.Fatalf("id '%s' already exists", c.ID)...)
 	}
+	if out = append(out, CheckHealthMeta(userMeta)...); out.Failed() {
+		return out
+	}
 	if edit.AnyValue(userMeta) {
 		out = append(out, MetaNotChecked("clone"))
 	}

@@ -2,11 +2,15 @@ package resource
 
 import (
 	"fmt"
+	"slices"
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/option"
 )
+
+// gpcsMeta lists the meta attributes that Pacemaker does not have.
+var gpcsMeta = []string{option.KillLeftovers, option.HealthPort, option.HealthDrainTime}
 
 // checkMeta warns of meta attributes that have no effect on a primitive. A bundle has no clone element, so the
 // primitive in a bundle takes the clone option "notify".
@@ -25,7 +29,7 @@ func checkMeta(meta edit.Pairs, stonith, bundled bool) report.List {
 func MetaWithEffect(stonith bool) []string {
 	var names []string
 	for _, p := range option.MetaAttributes() {
-		if p.Name != option.KillLeftovers { // the warning lists the same names as that of pcs
+		if !slices.Contains(gpcsMeta, p.Name) { // the warning lists the same names as that of pcs
 			names = append(names, p.Name)
 		}
 	}
@@ -37,8 +41,8 @@ func MetaWithEffect(stonith bool) []string {
 
 // UnknownMeta warns about meta attributes that are neither in allowed nor specific to gpcs.
 func UnknownMeta(kind string, allowed []string, meta edit.Pairs) report.List {
-	ok := map[string]bool{option.KillLeftovers: true}
-	for _, a := range allowed {
+	ok := map[string]bool{}
+	for _, a := range slices.Concat(allowed, gpcsMeta) {
 		ok[a] = true
 	}
 	var bad []string

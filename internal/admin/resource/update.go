@@ -42,7 +42,10 @@ func updateClone(doc *cib.Document, e *cib.Element, change Change, agents Agents
 		meta = meta.With(p.Name, p.Value)
 	}
 	inner := innerResource(e)
-	var out report.List
+	out := CheckHealthMeta(meta)
+	if out.Failed() {
+		return out
+	}
 	if inner != nil {
 		if out = CheckMembersCloneable(meta, inner, agents, change.Force).MarkFatal(); out.Failed() {
 			return out
@@ -58,7 +61,10 @@ func updateClone(doc *cib.Document, e *cib.Element, change Change, agents Agents
 }
 
 func updatePrimitive(doc *cib.Document, e *cib.Element, change Change, agents Agents) report.List {
-	var out report.List
+	out := CheckHealthMeta(change.Meta)
+	if out.Failed() {
+		return out
+	}
 	if len(change.Attributes) > 0 {
 		out = append(out, updateAttributes(doc, e, change, agents)...)
 		if out.Failed() {

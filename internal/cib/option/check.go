@@ -19,6 +19,9 @@ func Lookup(table []Property, name string) (Property, bool) {
 // Expected describes the valid values of the option if the cluster cannot parse text, and would therefore use the
 // default. It returns "" if text is valid, or if the option's type accepts any text.
 func (p Property) Expected(text string) string {
+	if expected := ExpectedHealthValue(p.Name, text); expected != "" {
+		return expected
+	}
 	isOneOf := func(values ...string) bool {
 		return slices.ContainsFunc(values, func(v string) bool { return strings.EqualFold(v, text) })
 	}
