@@ -90,6 +90,9 @@ type Controller struct {
 	// reconnection limits how long promotions wait for remote nodes.
 	reconnection reconnectionWait
 
+	// drains holds the health endpoints that fail ahead of a planned stop.
+	drains drainTracker
+
 	confirmation viewConfirmation
 	// migrations holds the live migrations whose outcome on the target is unknown. It survives a change of the DC.
 	migrations map[migration]migrationState
@@ -236,6 +239,7 @@ func (c *Controller) resetDCState() {
 	c.pending, c.inFlight, c.timedOut, c.cleanedUp = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
 	c.lostNodes, c.reasons = map[string]lostNode{}, nil
 	c.deferredScores = map[string]Cause{}
+	c.drains = drainTracker{}
 	c.fencing.reset()
 }
 
@@ -248,6 +252,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.recheckAt = now.Add(c.options(now).recheck)
 		c.abortWithCause("the recheck timer expired")
 	}
+	c.drains.now = now
 	c.applyDeferredScores()
 	reprobes := c.reprobeTargets(now)
 	if c.restartDelay {
@@ -265,6 +270,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 	if c.tr == nil && len(c.pending) == 0 {
 		c.decide(now)
 	}
+	c.sendDrains()
 	c.requestWake(now)
 	return c.flushEffects()
 }
@@ -308,6 +314,9 @@ func (c *Controller) requestWake(now time.Time) {
 		if c.tr != nil && c.tr.Throttled() {
 			earlier(f.began.Add(longRunningAfter))
 		}
+	}
+	for _, d := range c.drains.active {
+		earlier(d.until)
 	}
 	for _, l := range c.leases {
 		earlier(l.end())

@@ -29,6 +29,7 @@ func (c *Controller) decide(now time.Time) {
 		tr.WithholdFunc((*graph.Action).NeedsCIBUpdate)
 	}
 	g, err := c.nextGraph(now)
+	drainGates := c.planDrains(now, g)
 	if err != nil {
 		c.log(0, "scheduler failed to process the configuration: "+err.Error())
 		return
@@ -50,6 +51,7 @@ func (c *Controller) decide(now time.Time) {
 	c.adopt(now, r.adopted)
 	c.tr.WithholdFunc(func(a *graph.Action) bool { return announced.replaced[a] || r.withholds(a) && !announced.added[a] })
 	c.deferAnnouncements(announced)
+	c.deferForDrains(drainGates)
 	c.promoteAfterReconnection(now, g)
 	c.stayForNotifications(g, r)
 	c.withholdUntilRecorded(g)
@@ -147,7 +149,7 @@ func (c *Controller) finishTransition(outcome transition.Outcome) {
 		Stuck: outcome == transition.Stuck})
 	switch outcome {
 	case transition.Complete:
-		c.postponedUntil = time.Time{}
+		c.postponedUntil, c.drains.active = time.Time{}, nil
 		c.log(c.transitionNum, "transition complete")
 	case transition.Held:
 		c.log(c.transitionNum, "transition complete, except for withheld actions")
@@ -159,6 +161,7 @@ func (c *Controller) finishTransition(outcome transition.Outcome) {
 			c.draining = append(c.draining, tr)
 		}
 	case transition.Stuck:
+		c.drains.active = nil
 		c.log(c.transitionNum, "transition cannot continue because its orderings form a loop. Remove one of the conflicting constraints")
 	}
 }

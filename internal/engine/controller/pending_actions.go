@@ -50,6 +50,7 @@ func (c *Controller) actionDone(key string, ok bool) {
 	if f := c.inFlight[key]; f != nil {
 		delete(c.inFlight, key)
 		f.confirm(ok)
+		c.drains.actionDone(f.act)
 		if f.tr == nil {
 			c.load.Count(f.act, -1)
 		}

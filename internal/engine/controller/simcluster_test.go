@@ -198,6 +198,8 @@ func (s *simCluster) do(effects []controller.Effect) {
 			s.do(s.c.Submitted(s.now, e.Seq, nil))
 		case controller.Execute:
 			s.run(e)
+		case controller.Drain:
+			s.logDrain(e)
 		case controller.Fence:
 			s.fence(e)
 		case controller.FenceAnswer:

@@ -269,6 +269,7 @@ func (c *Controller) compare(doc *cib.Document, now snapshot) {
 	if now.config != c.snapshot.config {
 		c.fencing.forgetFailures() // a fence device may have been fixed
 		c.addReason(reason{Cause: Cause{Epoch: now.config.Epoch}})
+		c.drains.requested = true
 		if c.onlyRegistersRemoteNodes(doc, now) {
 			c.dirty = true
 		} else {
@@ -295,6 +296,7 @@ func (c *Controller) compare(doc *cib.Document, now snapshot) {
 			}
 		}
 		if was.state != n.state && !c.deferScoreChange(id, was, n) {
+			c.drains.noteAttributes(id, was.state, n.state)
 			cause := c.stateChange(id, n.state)
 			c.addReason(reason{Cause: cause})
 			c.abortTransition(cause.Text)

@@ -1,0 +1,137 @@
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/engine/health"
+)
+
+// Before a planned stop or demotion, the DC tells the node to fail its health endpoint, and then waits for the
+// resource's health-drain-time. No action has been sent at that point, so the wait counts against no timeout, the
+// monitors keep running, and any event can still cancel the stop. drain_plan.go decides which stops are planned.
+
+// Drain tells the caller to send a node the complete list of its drains. The next view repeats a lost order.
+type Drain struct {
+	Node  uint32
+	Order health.DrainOrder
+}
+
+func (Drain) effect() {}
+
+// drainKey identifies a drain. It stays the same in all transitions of one move.
+type drainKey struct {
+	node uint32
+	health.Drain
+}
+
+// drain is the state of one health endpoint that the current graph stops or demotes on one node.
+type drain struct {
+	duration time.Duration
+	// remaining holds the actionIdentity of the stops or demotions that have not finished.
+	remaining map[string]bool
+	// until is the end of the wait. It is zero until the first action that waits for the drain is ready. The node
+	// returns 503 from then on.
+	until time.Time
+	// urgent is true if the stop is part of a recovery, so that nothing waits. It is never cleared, because a later
+	// graph may no longer show the failure.
+	urgent bool
+}
+
+// drainTracker holds the drains of a DC. Its zero value has none.
+type drainTracker struct {
+	// active holds the drains of the latest graph. A drain is removed when its actions have finished.
+	active map[drainKey]*drain
+	sent   map[uint32]health.DrainOrder // the latest order to each node, unless it was empty
+	now    time.Time                    // the time of the current event, for the conditions of deferred actions
+
+	// requested is true if an administrator has changed something since the last scheduler run. attributesChanged holds
+	// the IDs of the nodes on which another transient attribute has changed since then; see noteAttributes.
+	requested         bool
+	attributesChanged map[string]bool
+}
+
+// deferForDrains makes the actions of the current transition wait for their drains.
+func (c *Controller) deferForDrains(gates map[int][]drainKey) {
+	tr := c.tr
+	for id, keys := range gates {
+		tr.Defer(id, func() bool {
+			if tr.Aborted() != "" { // only an action with the priority INFINITY gets here
+				tr.Withhold(id)
+				return true
+			}
+			isDue := true
+			for _, key := range keys {
+				isDue = c.startDrain(key) && isDue
+			}
+			return isDue
+		})
+	}
+}
+
+// startDrain starts a drain if necessary, and reports whether its wait is over.
+func (c *Controller) startDrain(key drainKey) bool {
+	d := c.drains.active[key]
+	if d == nil {
+		return true
+	}
+	if d.until.IsZero() {
+		d.until = c.drains.now.Add(d.duration)
+		c.log(c.transitionNum, fmt.Sprintf("draining %s on %s for %v", key.Resource, c.view.node(idText(key.node)).Name,
+			d.duration))
+	}
+	return !c.drains.now.Before(d.until)
+}
+
+// actionDone ends the drains whose last action has finished. From then on, the node's own state decides.
+func (t *drainTracker) actionDone(a *graph.Action) {
+	if len(t.active) == 0 {
+		return
+	}
+	identity := actionIdentity(a)
+	maps.DeleteFunc(t.active, func(_ drainKey, d *drain) bool {
+		delete(d.remaining, identity)
+		return len(d.remaining) == 0
+	})
+}
+
+// sendDrains emits an order for each member whose drains have changed, or were sent in an earlier view.
+func (c *Controller) sendDrains() {
+	t := &c.drains
+	if len(t.active) == 0 && len(t.sent) == 0 {
+		return
+	}
+	byNode := map[uint32][]health.Drain{}
+	for key, d := range t.active {
+		if !d.until.IsZero() {
+			byNode[key.node] = append(byNode[key.node], key.Drain)
+		}
+	}
+	before := t.sent
+	t.sent = map[uint32]health.DrainOrder{}
+	for _, n := range c.view.Nodes {
+		order := health.DrainOrder{View: c.view.Number, Drains: byNode[n.ID]}
+		slices.SortFunc(order.Drains, compareDrains)
+		was := before[n.ID]
+		if n.Online && (!slices.Equal(was.Drains, order.Drains) || len(order.Drains) > 0 && was.View != order.View) {
+			c.out = append(c.out, Drain{Node: n.ID, Order: order})
+		}
+		if n.Online && len(order.Drains) > 0 {
+			t.sent[n.ID] = order
+		}
+	}
+}
+
+func compareDrains(a, b health.Drain) int {
+	if a.Resource != b.Resource || a.PromotedOnly == b.PromotedOnly {
+		return cmp.Compare(a.Resource, b.Resource)
+	}
+	if a.PromotedOnly {
+		return -1
+	}
+	return 1
+}

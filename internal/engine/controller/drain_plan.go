@@ -1,0 +1,251 @@
+package controller
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/engine/health"
+)
+
+// noteAttributes records which kinds of transient attributes have changed on a node. Attributes such as pingd and
+// #health-disk are the evidence of a failure that leaves no failed operation.
+func (t *drainTracker) noteAttributes(nodeID, before, after string) {
+	was, is := attributesOf(before), attributesOf(after)
+	all := maps.Clone(was)
+	maps.Copy(all, is)
+	for name := range all {
+		switch {
+		case was[name] == is[name], strings.HasPrefix(name, "master-"):
+		case name == "shutdown", name == "standby":
+			t.requested = true
+		case t.attributesChanged == nil:
+			t.attributesChanged = map[string]bool{nodeID: true}
+		default:
+			t.attributesChanged[nodeID] = true
+		}
+	}
+}
+
+// planDrains replaces the drains with those of a new graph, which is nil if the scheduler has failed. A drain that the
+// graph still needs keeps its progress. planDrains returns the drains for which each action must wait, by action ID.
+func (c *Controller) planDrains(now time.Time, g *graph.Graph) (gates map[int][]drainKey) {
+	before := c.drains
+	c.drains = drainTracker{sent: before.sent, now: now}
+	if g == nil || !slices.ContainsFunc(g.Synapses, func(s *graph.Synapse) bool { return deactivates(s.Actions[0]) }) ||
+		!health.Mentions(c.doc, option.HealthDrainTime) {
+		return nil
+	}
+	cluster, err := model.UnpackForExecution(c.doc, now.Unix())
+	if err != nil {
+		return nil // the scheduler has read the same CIB
+	}
+	p := newDrainPlan(g, cluster, relationsOf(c.doc))
+	isRecovering := len(fencingActions(g)) > 0 || c.stopsForQuorum(now)
+	c.drains.active, gates = map[drainKey]*drain{}, map[int][]drainKey{}
+	for _, set := range c.findDrains(now, p) {
+		gated := p.gatedActions(set)
+		delayed := p.withSuccessors(gated)
+		urgent, isNew := isRecovering || p.recovers(set.root, delayed), true
+		for key := range set.drains {
+			if old := before.active[key]; old != nil {
+				set.drains[key].until, urgent, isNew = old.until, urgent || old.urgent, false
+			}
+		}
+		urgent = urgent || isNew && !before.requested && slices.ContainsFunc(delayed, func(a *graph.Action) bool {
+			return deactivates(a) && before.attributesChanged[a.NodeID]
+		})
+		for _, key := range set.keys {
+			c.drains.active[key], set.drains[key].urgent = set.drains[key], urgent
+		}
+		if urgent {
+			continue
+		}
+		for _, a := range gated {
+			gates[a.ID] = append(gates[a.ID], set.keys...)
+		}
+	}
+	return gates
+}
+
+// stopsForQuorum reports whether no-quorum-policy makes this partition give up its resources.
+func (c *Controller) stopsForQuorum(now time.Time) bool {
+	policy := c.options(now).policy
+	return !c.view.Quorate && policy != "ignore" && policy != "freeze"
+}
+
+// deactivates reports whether an action ends a role of its resource on its node.
+func deactivates(a *graph.Action) bool {
+	return a.Kind == graph.RscOp &&
+		(a.Operation == ophistory.Stop || a.Operation == ophistory.Demote || a.Operation == ophistory.MigrateTo)
+}
+
+// disrupts reports whether an action deactivates a resource or prepares that. An agent may already refuse clients when
+// it is notified of a demotion.
+func disrupts(a *graph.Action) bool {
+	return deactivates(a) || a.Operation == ophistory.Cancel ||
+		isNotification(a) && (eventOf(a) == "pre-stop" || eventOf(a) == "pre-demote")
+}
+
+// drainSet holds the drains of one set of related resources. They run at the same time, so a move waits only once.
+type drainSet struct {
+	root    string
+	keys    []drainKey // in a deterministic order
+	drains  map[drainKey]*drain
+	actions []*graph.Action // the stops and demotions of the endpoints
+}
+
+// findDrains returns the drains that a graph needs.
+func (c *Controller) findDrains(now time.Time, p drainPlan) (sets []*drainSet) {
+	limit := ShutdownEscalation(c.doc, now) / 2 // a node that is shutting down must have time left for the stops
+	byRoot := map[string]*drainSet{}
+	for _, e := range health.Endpoints(p.cluster) {
+		if e.DrainTime <= 0 {
+			continue
+		}
+		for _, part := range e.Parts() {
+			for _, a := range p.deactivations[part] {
+				root := p.related.root(e.Resource)
+				if byRoot[root] == nil {
+					byRoot[root] = &drainSet{root: root, drains: map[drainKey]*drain{}}
+					sets = append(sets, byRoot[root])
+				}
+				announced := health.Drain{Resource: e.Resource, PromotedOnly: a.Operation == ophistory.Demote}
+				byRoot[root].add(drainKey{c.view.executingNode(a).ID, announced}, a, min(e.DrainTime, limit))
+			}
+		}
+	}
+	return sets
+}
+
+func (s *drainSet) add(key drainKey, a *graph.Action, duration time.Duration) {
+	if s.drains[key] == nil {
+		s.drains[key] = &drain{duration: duration, remaining: map[string]bool{}}
+		s.keys = append(s.keys, key)
+	}
+	s.drains[key].remaining[actionIdentity(a)] = true
+	s.actions = append(s.actions, a)
+}
+
+// drainPlan indexes a graph, together with the state for which the scheduler has created it.
+type drainPlan struct {
+	cluster       *model.Cluster
+	related       relations
+	before, after precedence                 // the edges of after are reversed
+	byRoot        map[string][]*graph.Action // the resource operations of each set of related resources
+	deactivations map[health.Part][]*graph.Action
+	instances     map[string][]*model.Resource // by primitive
+	lacksTicket   map[string]bool              // by the root of a set
+}
+
+func newDrainPlan(g *graph.Graph, cluster *model.Cluster, related relations) drainPlan {
+	p := drainPlan{cluster: cluster, related: related, before: precedenceOf(g), byRoot: map[string][]*graph.Action{},
+		deactivations: map[health.Part][]*graph.Action{}, instances: map[string][]*model.Resource{},
+		lacksTicket: map[string]bool{}}
+	p.after = precedence{inputs: map[int][]int{}, actions: p.before.actions}
+	for _, s := range g.Synapses {
+		a := s.Actions[0]
+		for _, input := range s.Inputs {
+			p.after.inputs[input] = append(p.after.inputs[input], a.ID)
+		}
+		if a.Kind == graph.RscOp {
+			p.byRoot[related.root(a.Rsc.ID)] = append(p.byRoot[related.root(a.Rsc.ID)], a)
+		}
+		if deactivates(a) {
+			part := health.PartOf(ophistory.FromAction(a, ""))
+			p.deactivations[part] = append(p.deactivations[part], a)
+		}
+	}
+	for _, r := range cluster.All {
+		p.instances[primitiveOf(r.ID)] = append(p.instances[primitiveOf(r.ID)], r)
+	}
+	for _, tc := range cluster.TicketConstraints() {
+		if tc.Lacking() {
+			p.lacksTicket[related.root(tc.Resource.ID)] = true
+		}
+	}
+	return p
+}
+
+// gatedActions returns the actions that wait for the drains of a set: the disruptive actions of the related resources,
+// and those that precede a stop of an endpoint.
+func (p drainPlan) gatedActions(set *drainSet) []*graph.Action {
+	actions := p.before.closure(set.actions, p.byRoot[set.root])
+	return slices.DeleteFunc(actions, func(a *graph.Action) bool { return !disrupts(a) })
+}
+
+// withSuccessors returns the given actions and all actions that wait for them.
+func (p drainPlan) withSuccessors(actions []*graph.Action) []*graph.Action {
+	return p.after.closure(actions, nil)
+}
+
+// closure returns the actions in start, their direct and indirect predecessors, and the actions in more, each once.
+func (p precedence) closure(start, more []*graph.Action) (found []*graph.Action) {
+	seen := map[int]bool{}
+	add := func(a *graph.Action) {
+		if a != nil && !seen[a.ID] {
+			seen[a.ID], found = true, append(found, a)
+		}
+	}
+	for _, a := range start {
+		add(a)
+	}
+	for i := 0; i < len(found); i++ {
+		for _, input := range p.inputs[found[i].ID] {
+			add(p.actions[input])
+		}
+	}
+	for _, a := range more {
+		add(a)
+	}
+	return found
+}
+
+// recovers reports whether a set of related resources has lost a ticket, or whether one of its actions, or one that its
+// drain would delay, repairs a failure or ends an outage.
+func (p drainPlan) recovers(root string, delayed []*graph.Action) bool {
+	actions := slices.Concat(p.byRoot[root], delayed)
+	return p.lacksTicket[root] || slices.ContainsFunc(actions, func(a *graph.Action) bool {
+		return a.Kind == graph.RscOp && (p.handlesFailure(a) || p.endsOutage(a))
+	})
+}
+
+// handlesFailure reports whether an action stops or demotes a resource because of a failure on its node, or because the
+// resource is active or promoted on too many nodes.
+func (p drainPlan) handlesFailure(a *graph.Action) bool {
+	if !deactivates(a) {
+		return false
+	}
+	n := p.cluster.NodeByID(a.NodeID)
+	if n == nil || n.StandbyOnFail {
+		return true
+	}
+	instances := p.instances[primitiveOf(a.Rsc.ID)]
+	return slices.ContainsFunc(instances, func(r *model.Resource) bool {
+		return r.Failed && (len(r.RunningOn) == 0 || slices.Contains(r.RunningOn, n)) || len(r.RunningOn) > 1 ||
+			r.Role == model.RolePromoted && countPromoted(instances) > r.Top().PromotedMax
+	})
+}
+
+// endsOutage reports whether an action starts a resource that is active nowhere, or promotes one that is promoted
+// nowhere. That is how the recovery from the loss of a node looks once the node has been fenced.
+func (p drainPlan) endsOutage(a *graph.Action) bool {
+	instances := p.instances[primitiveOf(a.Rsc.ID)]
+	isActive := func(r *model.Resource) bool { return len(r.RunningOn) > 0 }
+	return a.Operation == ophistory.Start && !slices.ContainsFunc(instances, isActive) ||
+		a.Operation == ophistory.Promote && countPromoted(instances) == 0
+}
+
+func countPromoted(instances []*model.Resource) (count int) {
+	for _, r := range instances {
+		if r.Role == model.RolePromoted {
+			count++
+		}
+	}
+	return count
+}
