@@ -26,14 +26,16 @@ var (
 	API = Limits{Unauthenticated: Quota{256, 512}, Root: Quota{1024, 1024}, User: Quota{128, 512}, Superuser: Quota{1024, 1024}}
 	// Metrics limits the metrics endpoint on port 9664.
 	Metrics = Limits{Unauthenticated: Quota{32, 64}}
+	// Health limits the health endpoints for load balancers. All their ports share one listener.
+	Health = Limits{Unauthenticated: Quota{64, 256}}
 	// Remote limits Pacemaker Remote connections on port 3121.
 	Remote = Limits{Unauthenticated: Quota{256, 512}}
 	// QuorumDevice limits the qnetd server on port 5403.
 	QuorumDevice = Limits{Unauthenticated: Quota{512, 1024}}
 )
 
-// descriptorShare limits each listener to 1/descriptorShare of the process's file descriptors. gpcsd has at most three
-// listeners, so half of the descriptors remain for agents, peers and files.
+// descriptorShare limits each listener to 1/descriptorShare of the process's file descriptors. gpcsd has at most four
+// listeners, so a third of the descriptors remain for agents, peers and files.
 const descriptorShare = 6
 
 // capacity returns the largest number of connections that the limits permit.

@@ -19,6 +19,8 @@ import (
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/health"
+	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/sched"
 )
@@ -56,6 +58,8 @@ type Options struct {
 	Inputs     *peinput.Writer
 	// Accept starts a command on this node, and reports whether the node has accepted it. It must not block.
 	Accept func(from uint32, c ophistory.Command) bool
+	// SetDrains applies a drain order for this node. It must not block.
+	SetDrains func(health.DrainOrder)
 }
 
 // Driver drives the controller. A single goroutine passes events to the controller in order. The resulting effects are
@@ -144,6 +148,12 @@ func (d *Driver) applyEffect(ctx context.Context, effect controller.Effect, time
 	case controller.Query:
 		// If the node is lost, the DC stops waiting for its actions at the next view change.
 		_ = d.opts.Cluster.SendJSON(ctx, effect.Node, KindQuery, effect.Keys)
+	case controller.Drain:
+		if effect.Node == d.opts.NodeID {
+			d.opts.SetDrains(effect.Order)
+		} else if err := d.opts.Cluster.SendJSON(ctx, effect.Node, healthd.KindDrain, effect.Order); err != nil {
+			d.opts.Log.Warn("failed to send drain order", "node", effect.Node, "err", err)
+		}
 	case controller.Execute:
 		if err := d.execute(ctx, effect); err != nil {
 			d.wg.Go(func() {

@@ -38,6 +38,8 @@ type StarterOptions struct {
 	Router   Router
 	Metadata Metadata
 	Results  *ResultWriter
+	// Begin, if not nil, is called before each operation is queued. It must not block.
+	Begin func(ophistory.Op)
 }
 
 // Starter starts accepted operations on this node and on the remote nodes that it is connected to. It is safe for
@@ -64,6 +66,9 @@ func (s *Starter) start(view membership.Ballot, op ophistory.Op) {
 
 // runOperation passes an operation to the local executor, or to the connection of its remote node.
 func (s *Starter) runOperation(op ophistory.Op) {
+	if s.opts.Begin != nil {
+		s.opts.Begin(op)
+	}
 	if op.Node != "" {
 		s.opts.Router.Do(op)
 		return

@@ -54,6 +54,7 @@ type Exchange struct {
 	mu     sync.Mutex // guards the following
 	added  []string
 	alerts []string
+	health []string
 	byPeer map[uint32][]string
 }
 
@@ -71,10 +72,15 @@ func (e *Exchange) Add(text string) {
 }
 
 // SetAlerts replaces the warnings about this node's alert agents.
-func (e *Exchange) SetAlerts(list []string) {
+func (e *Exchange) SetAlerts(list []string) { e.replace(&e.alerts, list) }
+
+// SetHealth replaces the warnings about this node's health endpoints.
+func (e *Exchange) SetHealth(list []string) { e.replace(&e.health, list) }
+
+func (e *Exchange) replace(warnings *[]string, list []string) {
 	e.mu.Lock()
-	changed := !slices.Equal(e.alerts, list)
-	e.alerts = list
+	changed := !slices.Equal(*warnings, list)
+	*warnings = list
 	e.mu.Unlock()
 	if changed {
 		e.Refresh()
@@ -128,7 +134,8 @@ func (e *Exchange) Run(ctx context.Context) error {
 func (e *Exchange) collect(membershipWarnings []string) []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Concat(membershipWarnings, e.added, e.alerts, e.opts.Host(), e.opts.Devices(), LostChanges(e.opts.Root))
+	return slices.Concat(membershipWarnings, e.added, e.alerts, e.health, e.opts.Host(), e.opts.Devices(),
+		LostChanges(e.opts.Root))
 }
 
 // LostChanges returns a warning if this node has saved configuration changes that were lost when its CIB was replaced
@@ -159,7 +166,7 @@ func (e *Exchange) List() []string {
 	members, timeouts := e.opts.Cluster.CachedState().Members, e.opts.Timeouts()
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	list := slices.Concat(e.added, e.alerts, e.opts.Devices(), timeouts)
+	list := slices.Concat(e.added, e.alerts, e.health, e.opts.Devices(), timeouts)
 	for _, m := range members {
 		for _, text := range e.byPeer[m.ID] {
 			if m.Online && m.ID != e.opts.NodeID {

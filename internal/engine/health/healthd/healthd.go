@@ -1,0 +1,228 @@
+// Package healthd serves a node's health endpoints for load balancers. Package health makes the decisions.
+package healthd
+
+import (
+	"context"
+	"encoding/json"
+	"log/slog"
+	"sync"
+	"time"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cluster"
+	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/health"
+	"gpcs/internal/engine/lrm"
+)
+
+// KindDrain is the type of the message from the DC that carries a health.DrainOrder.
+const KindDrain = "drain"
+
+// retryInterval is the time between two attempts to open a port.
+const retryInterval = time.Second
+
+// joinPollInterval is how often a node without a confirmed lease checks whether it has joined.
+const joinPollInterval = 100 * time.Millisecond
+
+// Cluster is the part of cluster.Cluster that a Service uses.
+type Cluster interface {
+	CachedState() cluster.State
+	Watch() (<-chan cluster.State, func())
+	Document() *cib.Document
+	WatchDocument() (<-chan *cib.Document, func())
+	HoldsLease() bool
+}
+
+// Options configures a Service.
+type Options struct {
+	Log      *slog.Logger
+	NodeID   string
+	NodeName string
+	Cluster  Cluster
+	// View converts a cluster state to the controller's view.
+	View func(cluster.State) controller.View
+	// Record is the operation record that an earlier daemon saved.
+	Record []lrm.Entry
+	// Resumed is true if that daemon exited while cluster services were running.
+	Resumed bool
+	// WaitIdle waits until the DC has nothing left to do.
+	WaitIdle func(context.Context) error
+	// SetWarnings replaces the warnings about ports that cannot be opened. It must not block.
+	SetWarnings func([]string)
+}
+
+// Service follows this node's operations, and responds to load balancers. Its methods are safe for concurrent use, and
+// only Run and Confirm block.
+type Service struct {
+	opts       Options
+	configured chan struct{} // wakes Confirm when the endpoints may have changed
+
+	mu         sync.Mutex // guards the following fields; never held during I/O
+	state      health.State
+	endpoints  map[string]health.Endpoint // by resource ID
+	needsLease bool
+}
+
+// New returns a Service. The caller must run Run and Confirm.
+func New(opts Options) *Service {
+	s := &Service{opts: opts, configured: make(chan struct{}, 1)}
+	s.state.Restore(opts.Record)
+	if opts.Resumed && opts.Cluster.HoldsLease() { // the lease has outlasted the restart, so no node has taken over
+		s.state.Confirm(termOf(opts.Cluster.CachedState()))
+	}
+	return s
+}
+
+func termOf(state cluster.State) int { return state.Isolations + 1 }
+
+// Begin records an operation that is about to be queued on this node or on one of its remote nodes.
+func (s *Service) Begin(op ophistory.Op) {
+	term := termOf(s.opts.Cluster.CachedState())
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.state.Begin(op, term)
+}
+
+// Finish records the result of an operation. Call it before the result is sent to the cluster.
+func (s *Service) Finish(r ophistory.Result) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.state.Finish(r)
+}
+
+// SetDrains applies an order from the DC.
+func (s *Service) SetDrains(order health.DrainOrder) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.state.SetDrains(order)
+}
+
+// HandleDrain handles a KindDrain message.
+func (s *Service) HandleDrain(from uint32, payload []byte) {
+	var order health.DrainOrder
+	if err := json.Unmarshal(payload, &order); err != nil {
+		s.opts.Log.Error("invalid drain order from the DC", "node", from, "err", err)
+		return
+	}
+	s.SetDrains(order)
+}
+
+// serves reports whether a resource has an endpoint on the port, and has the role on this node. It compares the lease
+// with the clock at each call, so that a node that resumes after a pause does not depend on any event.
+func (s *Service) serves(port int, resource string, role model.Role) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e, found := s.endpoints[resource]
+	if !found || e.Port != port {
+		return false
+	}
+	m := health.Membership{NeedsLease: s.needsLease, HoldsLease: s.opts.Cluster.HoldsLease()}
+	state := s.opts.Cluster.CachedState()
+	m.Term, m.HoldsLease = termOf(state), m.HoldsLease && !state.Isolated
+	if state.View != nil {
+		m.View = state.View.Ballot.Counter
+	}
+	return s.state.Serves(e, role, m)
+}
+
+// Run opens and closes the ports as the configuration changes, and serves requests until ctx ends.
+func (s *Service) Run(ctx context.Context) error {
+	docs, stop := s.opts.Cluster.WatchDocument()
+	defer stop()
+	listener := newPortSet(s.opts.Log)
+	defer s.serveHTTP(listener)()
+	var known *cib.Version
+	var wanted map[int]string
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-retry:
+		case doc := <-docs:
+			if doc == nil {
+				continue
+			}
+			v := doc.Version()
+			if known != nil && v.AdminEpoch == known.AdminEpoch && v.Epoch == known.Epoch {
+				continue
+			}
+			known, wanted = &v, s.configure(doc)
+		}
+		warnings := listener.update(wanted)
+		s.opts.SetWarnings(warnings)
+		if retry = nil; len(warnings) > 0 {
+			retry = time.After(retryInterval)
+		}
+	}
+}
+
+// configure reads the endpoints from a CIB. It returns the ports to open, each with the ID of its first resource.
+func (s *Service) configure(doc *cib.Document) map[int]string {
+	endpoints, ports := map[string]health.Endpoint{}, map[int]string{}
+	if health.Mentions(doc, option.HealthPort) {
+		c, err := model.UnpackConfiguration(doc, time.Now().Unix())
+		if err != nil {
+			s.opts.Log.Error("failed to read the health endpoints from the configuration", "err", err)
+			c = &model.Cluster{}
+		}
+		for _, e := range health.Endpoints(c) {
+			if endpoints[e.Resource] = e; ports[e.Port] == "" {
+				ports[e.Port] = e.Resource
+			}
+		}
+	}
+	needsLease := len(endpoints) > 0 && controller.DropsWhenIsolated(doc, s.opts.NodeName)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.endpoints, s.needsLease = endpoints, needsLease
+	select {
+	case s.configured <- struct{}{}:
+	default:
+	}
+	return ports
+}
+
+// Confirm waits for the cluster to become idle after this node has acquired a lease; see health.State.Confirm. It runs
+// until ctx ends, and contacts the DC only if a resource has an endpoint.
+func (s *Service) Confirm(ctx context.Context) error {
+	states, stop := s.opts.Cluster.Watch()
+	defer stop()
+	for {
+		var recheck <-chan time.Time
+		state := s.opts.Cluster.CachedState()
+		switch term := termOf(state); {
+		case !s.awaitsConfirmation(term):
+		case !s.hasJoined(state):
+			recheck = time.After(joinPollInterval)
+		case s.opts.WaitIdle(ctx) == nil:
+			s.mu.Lock()
+			s.state.Confirm(term)
+			s.mu.Unlock()
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-states:
+		case <-s.configured:
+		case <-recheck:
+		}
+	}
+}
+
+func (s *Service) awaitsConfirmation(term int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.endpoints) > 0 && !s.state.Confirmed(term)
+}
+
+// hasJoined reports whether this node holds a lease and the DC has recorded its membership. Before that, an idle DC may
+// not know about this node's resources.
+func (s *Service) hasJoined(state cluster.State) bool {
+	recorded := cib.NodeState(s.opts.Cluster.Document(), s.opts.NodeID)
+	return state.Quorate() && s.opts.Cluster.HoldsLease() && recorded != nil &&
+		cib.Incarnation(recorded) == s.opts.View(state).MembershipID()
+}
