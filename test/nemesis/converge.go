@@ -178,6 +178,9 @@ func (r *run) checkResources() error {
 	if len(holders) != 1 || len(writers) != 1 {
 		return fmt.Errorf("the virtual IP is on %v, the writer on %v", holders, writers)
 	}
+	if err := r.checkHealth(writers); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	conn, err := r.cluster.Client.Dial(ctx, "tcp", net.JoinHostPort(failover.VIP, "2224"))

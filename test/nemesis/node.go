@@ -43,7 +43,9 @@ type node struct {
 
 	current atomic.Pointer[boot] // nil while the node is off
 	holdsIP atomic.Bool
-	keepOff atomic.Bool // set during a power fault, so that watch does not boot the node
+	// isHealthy is true while the health endpoint reports the writer as promoted.
+	isHealthy atomic.Bool
+	keepOff   atomic.Bool // set during a power fault, so that watch does not boot the node
 }
 
 // boot holds the handles for accessing a node between one power-on and the next power-off.
@@ -151,6 +153,9 @@ func (n *node) follow(ctx context.Context, b *boot) {
 			n.recorder.Add(hold)
 		}
 	}
+	healthCtx, stopHealth := context.WithCancel(ctx)
+	var health sync.WaitGroup
+	health.Go(func() { n.watchHealth(healthCtx, b) })
 	previous := n.recorder.Now()
 	for ip := net.ParseIP(failover.VIP); ctx.Err() == nil; time.Sleep(sampleInterval) {
 		before := n.recorder.Now()
@@ -183,6 +188,8 @@ func (n *node) follow(ctx context.Context, b *boot) {
 		}
 	}
 	endHold()
+	stopHealth()
+	health.Wait()
 	n.current.Store(nil)
 	b.daemon.Close()
 	b.addresses.Close()

@@ -229,5 +229,6 @@ var resourceCommands = []string{
 	"pcs resource create virtual_ip ocf:heartbeat:IPaddr2 ip=" + failover.VIP + " cidr_netmask=24 --no-default-ops" +
 		" op monitor interval=10s",
 	"pcs resource create writer ocf:nemesis:writer file=" + sharedDir + "/" + writesFile + " --no-default-ops" +
-		" op monitor interval=10s role=Promoted monitor interval=11s role=Unpromoted promotable",
+		" op monitor interval=10s role=Promoted monitor interval=11s role=Unpromoted promotable" +
+		" meta health-port=" + healthPort + " health-drain-time=500ms",
 }

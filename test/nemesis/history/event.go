@@ -26,6 +26,7 @@ const (
 	Read       = "read"     // a client read all keys
 	Hold       = "hold"     // Node held the virtual IP at least from Begun to Ended
 	Tenure     = "tenure"   // a promoted instance on Node wrote to the shared file from Begun to Ended
+	Healthy    = "healthy"  // the health endpoint on Node reported the writer as promoted from Begun to Ended
 	DaemonDown = "down"     // the daemon on Node was paused or dead
 	PowerOff   = "off"      // Node lost power, was fenced or reset itself
 	PowerOn    = "on"       // Node booted
@@ -224,7 +225,7 @@ func Summary(events []Event) string {
 	fmt.Fprintf(&b, "changes: %d acknowledged (%d without a known majority, of which %d additions were moved to "+
 		"lost-changes), %d refused, %d unknown; %d reads\n",
 		changes[Acked], changes[Inquorate], discarded, changes[Refused], changes[Unknown], kinds[Read])
-	for _, kind := range []string{Hold, Tenure} {
+	for _, kind := range activities {
 		fmt.Fprintf(&b, "%s: %d activations, %d overlaps, longest outage %.1f s\n",
 			resourceNames[kind], kinds[kind], len(findOverlaps(events, kind)), longestOutage(events, kind).Seconds())
 	}

@@ -6,8 +6,11 @@ import (
 	"time"
 )
 
+// activities lists the kinds of events that must not overlap.
+var activities = []string{Hold, Tenure, Healthy}
+
 // resourceNames names the resource that each kind of activity event describes.
-var resourceNames = map[string]string{Hold: "virtual IP", Tenure: "promoted writer"}
+var resourceNames = map[string]string{Hold: "virtual IP", Tenure: "promoted writer", Healthy: "status 200"}
 
 // stopAllowance is how long two writers may overlap without fencing while both daemons run. It covers the time to
 // detect the fault and to complete a demote that takes up to one second.
@@ -25,7 +28,7 @@ type overlap struct {
 	first, second string // the nodes, in the order in which they became active
 }
 
-// findOverlaps returns the overlaps among the events of one kind, Hold or Tenure.
+// findOverlaps returns the overlaps among the events of one kind of activity.
 func findOverlaps(events []Event, kind string) []overlap {
 	active := sortedByBegin(filter(events, func(e Event) bool { return e.Kind == kind }))
 	var found []overlap
@@ -46,7 +49,8 @@ func findOverlaps(events []Event, kind string) []overlap {
 // checkOverlaps reports the overlaps that violate the guarantees. With fencing, every overlap is a violation.
 //
 // Without fencing, any resource may overlap while the daemon of one of the two nodes is not running. Apart from that,
-// the virtual IP must not overlap. The writer may overlap after a failure, until its stop has completed.
+// the virtual IP must not overlap. The writer and its health endpoint may overlap after a failure, until
+// the stop has completed.
 func checkOverlaps(events []Event) []string {
 	fencing := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Setup && e.Fencing })
 	allowance := stopAllowance
@@ -54,14 +58,14 @@ func checkOverlaps(events []Event) []string {
 		allowance += deviceConnectTimeout
 	}
 	var found []string
-	for _, kind := range []string{Hold, Tenure} {
+	for _, kind := range activities {
 		for _, o := range findOverlaps(events, kind) {
 			excluded := []interval{o.interval}
 			if !fencing {
 				excluded = subtract(excluded, filter(events, func(e Event) bool {
 					return e.Kind == DaemonDown && (e.Node == o.first || e.Node == o.second)
 				}))
-				if kind == Tenure && followsFailure(events, o.from) && totalLength(excluded) <= allowance {
+				if kind != Hold && followsFailure(events, o.from) && totalLength(excluded) <= allowance {
 					continue
 				}
 			}
@@ -89,7 +93,7 @@ func followsFailure(events []Event, at time.Duration) bool {
 	return failed
 }
 
-// longestOutage returns the longest time between two activities of one kind, Hold or Tenure.
+// longestOutage returns the longest time between two activities of one kind.
 func longestOutage(events []Event, kind string) time.Duration {
 	var longest, activeUntil time.Duration
 	for i, e := range sortedByBegin(filter(events, func(e Event) bool { return e.Kind == kind })) {

@@ -41,6 +41,8 @@ func TestCheck_Overlaps(t *testing.T) {
 		{"fencing, writer stopped late", handover(Tenure, 10*s+time.Millisecond, fencing, cut), twoWriters},
 		{"fencing, IP on a paused node", handover(Hold, 20*s, fencing, cut, paused), twoIPs},
 		{"fencing, writer on a paused node", handover(Tenure, 20*s, fencing, cut, paused), twoWriters},
+		{"fencing, endpoint fails in time", handover(Healthy, 10*s, fencing, cut), ""},
+		{"fencing, endpoint fails late", handover(Healthy, 11*s, fencing, cut, paused), "both had the status 200"},
 		{"no fencing, IP released late", handover(Hold, 10*s+time.Millisecond, cut), twoIPs},
 		{"no fencing, IP on a paused node", handover(Hold, 30*s, cut, paused), ""},
 		{"no fencing, IP kept after a pause", handover(Hold, 31*s, cut, paused), twoIPs + ", 30.000 s to 31.000 s"},
