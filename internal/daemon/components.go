@@ -17,6 +17,7 @@ import (
 	"gpcs/internal/engine/executor"
 	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/fencer/service"
+	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/refresh"
 	"gpcs/internal/engine/runner"
@@ -48,6 +49,7 @@ type resourceComponents struct {
 	record     *recordKeeper
 	refresher  *refresh.Service
 	virtualIPs *virtualip.Supervisor
+	health     *healthd.Service
 	evacuator  *evacuation.Evacuator
 	guard      *departureGuard
 }
@@ -103,6 +105,8 @@ func (i *instance) components(d *Daemon) []component {
 		{"capacity reporter", i.control.capacity.Run},
 		{"virtual IP watcher", i.resources.virtualIPs.Watch},
 		{"virtual IP recovery", i.resources.virtualIPs.ClearLinkFailures},
+		{"health endpoints", i.resources.health.Run},
+		{"health endpoint confirmation", i.resources.health.Confirm},
 
 		// Fencing.
 		{"fencing", i.fencing.service.Run},

@@ -128,6 +128,7 @@ func newInstance(d *Daemon, resumed bool) (_ *instance, err error) {
 	i.resources.record = &recordKeeper{nodeID: i.node.inCIB().ID, cluster: i.cluster, views: &i.views,
 		executor: i.resources.executor, startState: startState}
 	i.addServices(d, events)
+	i.addHealth(resumed)
 	i.addControl(resumed, in.settings.ActionLimit)
 	// Set this now, because the lease inherited from the previous daemon may already have expired.
 	i.resources.runner.SetUnmanaged(controller.UnmanagedResources(i.cluster.Document()))

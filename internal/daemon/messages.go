@@ -5,6 +5,7 @@ import (
 	"gpcs/internal/cluster/libcorosync/ipcserver"
 	"gpcs/internal/daemon/driver"
 	"gpcs/internal/engine/attr/attrd"
+	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/history/recorder"
 	"gpcs/internal/status/warnings"
 )
@@ -28,6 +29,7 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		kindReload: func(uint32, []byte) { d.reloadInBackground() },
 		kindKill:   func(_ uint32, payload []byte) { d.handleKill(i, payload) },
 
+		healthd.KindDrain:         i.resources.health.HandleDrain,
 		warnings.Kind:             i.reporting.warnings.HandleMessage,
 		attrd.KindDampen:          i.attributes.service.HandleDampen,
 		attrd.KindPrivate:         i.attributes.service.HandlePrivate,

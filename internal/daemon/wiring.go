@@ -30,6 +30,7 @@ import (
 	"gpcs/internal/engine/fencer"
 	"gpcs/internal/engine/fencer/request"
 	"gpcs/internal/engine/fencer/service"
+	"gpcs/internal/engine/health/healthd"
 	"gpcs/internal/engine/peinput"
 	"gpcs/internal/engine/refresh"
 	"gpcs/internal/engine/runner"
@@ -58,7 +59,7 @@ func (i *instance) addFencingService() {
 func (i *instance) addRouter() {
 	secure := psktls.FromEnvironment(os.Getenv, i.node.root.PacemakerAuthkey())
 	i.remote.router = router.New(router.Options{Log: i.node.logAs(logging.Controld), Secure: secure.Client,
-		Results:   func(r ophistory.Result) { i.control.results.Add(r) },
+		Results:   i.reportResult,
 		Tolerated: func(r ophistory.Result) { i.reporting.recorder.FailureTolerated(r) },
 		Broken:    func(resource string) { i.resources.executor.RunMonitorsNow(resource) },
 		Released:  func(stop ophistory.Op) { i.resources.executor.Do(stop) },
@@ -84,7 +85,7 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 		MayActivate: r.guard.mayActivate, LastCallID: ophistory.LastCallID(doc, n.inCIB().ID),
 		DisconnectRemotes: i.remote.router.HangUpManaged,
 		Tolerated:         func(r ophistory.Result) { i.reporting.recorder.FailureTolerated(r) },
-		Results:           func(r ophistory.Result) { i.control.results.Add(r) }})
+		Results:           i.reportResult})
 	return nil
 }
 
@@ -153,6 +154,22 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any]) {
 		Depart:   func(job *rebootjob.Job) { d.work.Go(func() { d.rebootFor(i, job) }) }})
 }
 
+// addHealth creates the health endpoints. The parameter resumed is described in controller.Config.
+func (i *instance) addHealth(resumed bool) {
+	n := i.node
+	record, _ := executor.NewStore(n.root).Load() // the executor has logged the error
+	i.resources.health = healthd.New(healthd.Options{Log: i.log, NodeID: n.inCIB().ID, NodeName: n.name,
+		Cluster: i.cluster, View: i.views.of, Record: record, Resumed: resumed,
+		WaitIdle:    func(ctx context.Context) error { return i.control.dc.WaitIdle(ctx) },
+		SetWarnings: i.reporting.warnings.SetHealth})
+}
+
+// reportResult passes on the result of an operation. The health endpoints get it before the cluster can react to it.
+func (i *instance) reportResult(r ophistory.Result) {
+	i.resources.health.Finish(r)
+	i.control.results.Add(r)
+}
+
 // attributeChanger returns a function that sets or removes an attribute of this node.
 func attributeChanger(c *cluster.Cluster, nodeName string) func(context.Context, cib.Op) error {
 	return func(ctx context.Context, op cib.Op) error {
@@ -168,7 +185,7 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 	owner := cibOwner(n.root)
 	c.inputs = peinput.NewWriter(n.root, owner.UID, owner.GID, n.logAs(logging.Schedulerd))
 	c.driver = driver.New(driver.Options{Log: n.logAs(logging.Controld), NodeID: n.id, Cluster: i.cluster,
-		Fencer: i.fencing.service, Recorder: i.reporting.recorder, Inputs: c.inputs,
+		Fencer: i.fencing.service, Recorder: i.reporting.recorder, Inputs: c.inputs, SetDrains: r.health.SetDrains,
 		Accept: func(from uint32, command ophistory.Command) bool { return c.receiver.Accept(from, command) },
 		Controller: controller.Config{UUID: n.uuid, Version: version.DC, FeatureSet: version.Features,
 			ClusterName: n.clusterName, HaveWatchdog: i.fencing.watchdog.Enabled(), Processors: runtime.NumCPU(),
@@ -187,7 +204,8 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 		Outputs: outputs, Group: group, Overloaded: runner.Overloaded, Alert: i.reporting.alerts.OperationCompleted,
 		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
-		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results})
+		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,
+		Begin: r.health.Begin})
 	c.receiver = operations.NewReceiver(ctx, operations.ReceiverOptions{Log: i.log, Cluster: i.cluster,
 		Accepted: accepted, Starter: c.starter, Results: c.results, Release: r.evacuator.Release, Group: group})
 }

@@ -22,7 +22,7 @@ var purePackages = []string{
 	"conf", "conf/ignored",
 	"server/pcswebui/viewmodel",
 	"engine/alert", "engine/attr", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm",
-	"engine/sched", "engine/simulate", "engine/transition",
+	"engine/health", "engine/sched", "engine/simulate", "engine/transition",
 	"fence", "fence/sbd",
 	"remote/connection", "remote/orders", "remote/proxy", "remote/wire",
 	"status", "status/dashboard", "status/doctor", "history/downtime", "status/explain", "history", "status/metrics", "status/remedy",

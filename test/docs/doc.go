@@ -18,6 +18,7 @@
 //   - disk: the nodes share /dev/disk/by-id/DISK.
 //   - podman: each node has the busybox image.
 //   - booth: each node has Debian's booth.
+//   - haproxy: each node has HAProxy.
 //
 // With "on: lab all", the block runs on every node. With "on: lab dnf", it runs only in the tests that use dnf.
 //

@@ -181,7 +181,7 @@ func (r *reader) newPage(n int, args []string) error {
 			}
 		case "start":
 			r.page.Start = value
-		case "bmc", "watchdog", "disk", "podman", "booth":
+		case "bmc", "watchdog", "disk", "podman", "booth", "haproxy":
 			r.page.Extras = append(r.page.Extras, name)
 		default:
 			return fmt.Errorf("unknown page option %q", word)

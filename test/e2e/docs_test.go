@@ -73,6 +73,9 @@ func runPage(t *testing.T, root string, page *docs.Page) {
 	if containers {
 		needPodman(t)
 	}
+	if slices.Contains(page.Extras, "haproxy") {
+		needHAProxy(t)
+	}
 	booth := ""
 	if slices.Contains(page.Extras, "booth") {
 		booth = boothRoot(t)

@@ -7,7 +7,7 @@ const KillLeftovers = "kill-leftover-processes"
 
 // MetaAttributes returns the meta attributes of primitives that Pacemaker 3.0 supports, followed by those of gpcs.
 func MetaAttributes() []Property {
-	return []Property{
+	return append([]Property{
 		{Name: "priority", Type: "score", Default: "0", Summary: "Priority of the resource",
 			Description: "If not all resources can run, those with a lower priority are stopped first."},
 		{Name: "critical", Type: "boolean", Default: "true", Summary: "Default for the influence option of colocation constraints",
@@ -53,7 +53,7 @@ func MetaAttributes() []Property {
 		{Name: KillLeftovers, Type: "boolean", Default: "true", Summary: "Whether leftover processes are killed before a start",
 			Description: "If true, processes that the resource's agent started earlier on a node are killed before the resource " +
 				"starts there again. Pacemaker ignores this attribute and never kills them."},
-	}
+	}, HealthMetaAttributes()...)
 }
 
 // Managed reports whether the cluster starts and stops a primitive. It ignores the cluster-wide maintenance mode and
