@@ -186,8 +186,8 @@ func reportPhase(env Env, plan *switchover.Plan, phase switchover.Phase) {
 }
 
 func unfinishedSwitchover(plan *switchover.Plan, reason string) error {
-	return Errorf(codeSwitchoverUnfinished, nil, "%s\nThe switchover of '%s' continues, and the cluster removes its temporary "+
-		"constraints. See 'pcs status'", reason, plan.Resource)
+	return Errorf(codeSwitchoverUnfinished, nil, "%s\nThe switchover of '%s' continues, "+
+		"and the cluster removes its temporary constraints. See 'pcs status'", reason, plan.Resource)
 }
 
 // concludeSwitchover reports where the resource is, the outage, and the state of the old primary.
@@ -201,15 +201,17 @@ func concludeSwitchover(ctx context.Context, env Env, plan *switchover.Plan, beg
 		return err
 	}
 	role := choose(plan.Promoted, "promoted", "running")
-	payload := report.Payload{"resource_id": plan.Resource, "succeeded": o.Succeeded, "from_node": plan.From, "node": o.Primary}
+	payload := report.Payload{"resource_id": plan.Resource, "succeeded": o.Succeeded,
+		"from_node": plan.From, "node": o.Primary}
 	result := report.NewInfo(CodeSwitchoverResult, fmt.Sprintf("'%s' is %s on %s", plan.Resource, role, o.Primary))
 	if !o.Succeeded {
-		result = report.Stop(CodeSwitchoverResult, fmt.Sprintf("the switchover failed, and its temporary constraints are removed. "+
-			"%s. See 'pcs history'%s", choose(o.Primary != "", result.Text, "'"+plan.Resource+"' is not "+role+" on any node"), o.Failures()))
+		state := choose(o.Primary != "", result.Text, "'"+plan.Resource+"' is not "+role+" on any node")
+		result = report.Stop(CodeSwitchoverResult, fmt.Sprintf(
+			"the switchover failed, and its temporary constraints are removed. %s. See 'pcs history'%s", state, o.Failures()))
 	} else if outage, measured := measureOutage(ctx, env, o, began); measured {
 		payload["outage_ms"] = outage.Length.Milliseconds()
-		result.Text += fmt.Sprintf("\nOutage: %.2f s from the beginning of the %s to the end of the %s. Clients may need longer to reconnect.",
-			outage.Length.Seconds(), outage.First, outage.Last)
+		result.Text += fmt.Sprintf("\nOutage: %.2f s from the beginning of the %s to the end of the %s. "+
+			"Clients may need longer to reconnect.", outage.Length.Seconds(), outage.First, outage.Last)
 	} else {
 		result.Text += "\nThe outage was not measured, because this node's history is unreadable or lacks the operations."
 	}

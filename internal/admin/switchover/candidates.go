@@ -114,12 +114,13 @@ func (s *service) electionObstacle(node string) string {
 	})
 	switch {
 	case len(s.instances) < max(2, s.clone.CloneMax):
-		return fmt.Sprintf("the %s agent elects a new primary only if all other instances run, but %d of %d instances are running",
-			m.Type, len(s.instances), s.clone.CloneMax)
+		return fmt.Sprintf("the %s agent elects a new primary only if all other instances run, "+
+			"but %d of %d instances are running", m.Type, len(s.instances), s.clone.CloneMax)
 	case !monitorsUnpromoted:
 		return fmt.Sprintf("the %s agent elects a new primary during a monitor, but the unpromoted instances have none", m.Type)
 	case node != "" && len(s.instances) > 2:
-		return fmt.Sprintf("the %s agent elects the instance with the newest data, so the node cannot be chosen. Omit the node", m.Type)
+		return fmt.Sprintf("the %s agent elects the instance with the newest data, so the node cannot be chosen. "+
+			"Omit the node", m.Type)
 	}
 	return ""
 }

@@ -256,6 +256,24 @@ func TestAssess(t *testing.T) {
 	}
 }
 
+// The old primary's data must not be discarded while no other server has taken over.
+func TestOutcome_RejoinAdvice(t *testing.T) {
+	for events, want := range map[string]string{"settle": "pg_basebackup", "n1=-INFINITY n2= settle": "Keep its data"} {
+		doc := newCluster(t, database("heartbeat:pgsql"), "", "n1=1000 n2=100")
+		p, err := Prepare(doc, "c", "", now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := p.Begin(doc); err != nil {
+			t.Fatal(err)
+		}
+		apply(t, doc, events)
+		if o, err := p.Outcome(doc, now); err != nil || !strings.Contains(o.RejoinAdvice(), want) {
+			t.Errorf("after %q: Outcome() = %+v, %v, want advice with %q", events, o, err, want)
+		}
+	}
+}
+
 func TestOutcome_OutageIncludesFollowers(t *testing.T) {
 	doc := newCluster(t, database(stateful)+vip, vipFollows, "n1=10 n2=5")
 	p, err := Prepare(doc, "c", "", now)

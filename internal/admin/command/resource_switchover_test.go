@@ -1,0 +1,72 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/internal/admin/switchover"
+	"gpcs/internal/api"
+	"gpcs/internal/base/paths"
+)
+
+// reactingCluster is a simulatedCluster that runs its actions after each edit. Its promotion scores never change.
+type reactingCluster struct {
+	*simulatedCluster
+	level int
+	root  paths.Root
+}
+
+func (c reactingCluster) RootDir() paths.Root                             { return c.root }
+func (c reactingCluster) DryRunOnFile() bool                              { return false }
+func (c reactingCluster) RequireWholeConfiguration(context.Context) error { return nil }
+
+func (c reactingCluster) LocalState(context.Context) (api.State, error) {
+	return api.State{View: api.View{Level: c.level}}, nil
+}
+
+func (c reactingCluster) EditCIB(ctx context.Context, edit Edit) error {
+	if err := c.simulatedCluster.EditCIB(ctx, edit); err != nil {
+		return err
+	}
+	_, err := c.WaitIdle(ctx, 0)
+	return err
+}
+
+func TestSwitchOver_ReportsItsOutcome(t *testing.T) {
+	promotable := `<clone id="c">` + metaXML("c", "promotable=true") + dummy("db") + `</clone>`
+	group := `<group id="c">` + metaXML("c", "resource-stickiness=100") + dummy("a") + dummy("b") + `</group>`
+	for name, c := range map[string]struct {
+		resources              string
+		olderNode, interrupted bool
+		want                   string
+		fails, keepsConstraint bool
+	}{
+		"group without a history": {resources: group, want: "'c' is running on n2\nThe outage was not measured"},
+		"older node":              {resources: group, olderNode: true, want: "Complete the upgrade first\n0 writes.", fails: true},
+		"agent keeps its scores":  {resources: promotable, want: "there is a second outage", fails: true, keepsConstraint: true},
+		"interrupted": {resources: promotable, interrupted: true, want: "interrupted\nThe switchover of 'c' continues",
+			fails: true, keepsConstraint: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cluster := reactingCluster{newSimulatedCluster(t, c.resources, ""), switchoverLevel, paths.Root(t.TempDir())}
+			if c.olderNode {
+				cluster.level--
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			if c.interrupted {
+				cancel()
+			}
+			err := SwitchOver{Resource: "c", Timeout: time.Nanosecond}.Run(ctx, cluster)
+			if output := fmt.Sprint(cluster.output.String(), err); (err != nil) != c.fails || !strings.Contains(output, c.want) {
+				t.Errorf("Run() printed:\n%s\nwant %q, with failure = %t", output, c.want, c.fails)
+			}
+			if ids := switchover.ConstraintIDs(cluster.doc, "c"); len(ids) > 0 != c.keepsConstraint {
+				t.Errorf("constraints after Run() = %q, want some = %t", ids, c.keepsConstraint)
+			}
+		})
+	}
+}
