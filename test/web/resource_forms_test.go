@@ -151,10 +151,10 @@ func TestResource_Switchover(t *testing.T) {
 	if from == to {
 		to = "node3"
 	}
-	const check = "pcs constraint --full | grep -c cli-; pcs status resources"
+	const check = "pcs constraint --full | grep -c switchover; pcs status resources"
 	runFormCases(t, []formCase{
 		{"over", "#/resource/db-clone", "^Switch over to " + to, check, `^0\n.*Promoted: \[ ` + to},
-		{"back", "#/resource/db-clone", "^Switch over to " + from, check, `^0\n.*Promoted: \[ ` + from},
+		{"back", "#/resource/db-clone", `^Switch over \.\.\.|node=` + from + "|plan", check, `^0\n.*Promoted: \[ ` + from},
 	})
 	awaitSettled(t)
 }

@@ -39,7 +39,7 @@ export function actionButtons(definition, r, config) {
         fields: [{ name: "with_monitor", value: true, description: "Enables the monitors that are disabled." }],
       }),
     isActive && commandButton("Restart", "resource.restart", { resource_id: id }),
-    definition.promotable && switchoverButton(id),
+    switchoverButtons(id),
     isActive &&
       definition.kind !== "clone" &&
       moveTargets(id).length > 0 &&
@@ -76,6 +76,10 @@ const rareActions = (definition, r, config) => {
         fields: [{ name: "node", required: true }, "lifetime", definition.promotable && "master"],
       }),
       "Keep it off a node until the ban is cleared or expires.",
+    ],
+    [
+      definition.kind === "group" && !definition.parent && switchoverForm(id),
+      "Move it to another node, and measure the outage.",
     ],
     [
       (!r || r.managed) &&
@@ -161,11 +165,11 @@ function structureActions({ id, kind, parent }, config) {
 }
 
 /**
- * switchoverButton returns the button that promotes another instance, or null if there is none. The move's constraint
- * is temporary. With one candidate, the button opens the plan directly.
+ * switchoverButtons returns the actions that promote another instance, or null if there is none. Up to two candidates
+ * get a button that opens the plan directly.
  * @param {string} id
  */
-function switchoverButton(id) {
+function switchoverButtons(id) {
   const cells = Object.entries(live.snapshot.grid[id] ?? {}),
     candidates = cells.filter(([, cell]) => cell.state === "unpromoted").map(([node]) => node);
   if (candidates.length === 0 || !cells.some(([, cell]) => cell.state === "promoted")) return null;
@@ -173,19 +177,20 @@ function switchoverButton(id) {
   const promote = (node) =>
     commandButton(
       `Switch over to ${node}`,
-      "resource.move_autoclean",
-      { resource_id: id, node, master: true },
+      "resource.switchover",
+      { resource_id: id, node },
       { title: `Switch ${id} over to ${node}` },
     );
-  return candidates.length <= 2
-    ? candidates.map(promote)
-    : openButton("Switch over ...", () =>
-        actionMenu(
-          `Switch ${id} over`,
-          candidates.map((node) => [promote(node)]),
-        ),
-      );
+  return [candidates.length <= 2 && candidates.map(promote), candidates.length > 1 && switchoverForm(id)];
 }
+
+/** @param {string} id */
+const switchoverForm = (id) =>
+  formButton("Switch over ...", "resource.switchover", {
+    title: `Switch ${id} over`,
+    fixed: { resource_id: id },
+    fields: ["node"],
+  });
 
 /**
  * moveDialog lists the nodes, each with a Move button or the reason why the resource cannot run there.
