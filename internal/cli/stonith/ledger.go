@@ -59,7 +59,7 @@ func showLedger(ctx context.Context, c *console.Call) error {
 	case bad > 0:
 		return console.Fail("fencing ledger verification failed: %d lines of %s cannot be read%s", bad, ledger.File(c.Root), ledgerHint)
 	}
-	fmt.Fprintf(c.Stdout, "%d records, the chain is whole\n", len(list))
+	fmt.Fprintf(c.Stdout, "%d %s, the chain is whole\n", len(list), console.PluralWord("record", len(list)))
 	return nil
 }
 

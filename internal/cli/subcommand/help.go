@@ -15,12 +15,15 @@ import (
 const helpWidth = 80
 
 // PrintForms writes the syntax and the summary of a command and of its subcommands.
-func PrintForms(w io.Writer, cmd *Command) {
+func PrintForms(w io.Writer, cmd *Command) { printForms(w, cmd, "") }
+
+// printForms is like PrintForms, but writes prefix before the command's own syntax.
+func printForms(w io.Writer, cmd *Command, prefix string) {
 	spec := SpecOf(cmd)
 	if spec.isGroup {
 		printWrapped(w, 0, spec.Summary+" "+spec.Details)
 	} else {
-		printSyntax(w, "    "+spec.Use)
+		printSyntax(w, "    "+prefix+spec.Use)
 		printWrapped(w, 8, spec.Summary)
 		printWrapped(w, 8, spec.Details)
 	}
@@ -36,8 +39,10 @@ func PrintForms(w io.Writer, cmd *Command) {
 }
 
 // PrintHelp writes the complete help of one command.
-func PrintHelp(w io.Writer, cmd *Command) {
-	PrintForms(w, cmd)
+func PrintHelp(w io.Writer, cmd *Command) { printHelp(w, cmd, "") }
+
+func printHelp(w io.Writer, cmd *Command, prefix string) {
+	printForms(w, cmd, prefix)
 	if options := DocumentedOptions(cmd); len(options) > 0 {
 		fmt.Fprint(w, "\nOptions:\n")
 		for _, o := range options {

@@ -10,12 +10,23 @@ import (
 // Help prints the help of the subcommand of c.Cmd that is named by args.
 func Help(c *console.Call, args []string) error {
 	cmd, rest := Resolve(c.Cmd, args)
+	body := func(w io.Writer, cmd *Command) { printHelp(w, cmd, omittedGroups(cmd)) }
 	if isTopLevel(cmd) && len(rest) > 0 {
-		printUsageAs(c.Stdout, cmd, UsageLine(cmd), PrintHelp)
+		printUsageAs(c.Stdout, cmd, UsageLine(cmd), body)
 	} else {
-		printBranch(c.Stdout, cmd, PrintHelp)
+		printBranch(c.Stdout, cmd, body)
 	}
 	return nil
+}
+
+// omittedGroups returns the groups above cmd that its line in usageForms does not name, each followed by a space. For
+// "pcs quorum device add", the usage line is "pcs quorum <command>" as in pcs, and the result is "device ".
+func omittedGroups(cmd *Command) string {
+	path := strings.Fields(cmd.CommandPath())
+	if len(path) < 4 || usageForms[path[1]] == "" {
+		return ""
+	}
+	return strings.Join(path[2:len(path)-1], " ") + " "
 }
 
 // printBranch writes the usage of a command that was named without a subcommand.

@@ -28,8 +28,23 @@ const cibsecretOptions = `
 no-cib|C  Use only the secret files. Do not read or change the CIB.
 `
 
-// cibsecretArgCounts maps each command to its number of arguments, including the command itself.
-var cibsecretArgCounts = map[string]int{"set": 4, "get": 3, "check": 3, "stash": 3, "unstash": 3, "delete": 3, "sync": 1}
+var cibsecretCommands = []tool.Command{
+	{Syntax: "set RESOURCE PARAMETER VALUE", Help: "Store the value as a secret on all nodes."},
+	{Syntax: "get RESOURCE PARAMETER", Help: "Print the value of a secret."},
+	{Syntax: "check RESOURCE PARAMETER", Help: "Check that this node has an intact copy of a secret."},
+	{Syntax: "stash RESOURCE PARAMETER", Help: "Move the value from the CIB to a secret on all nodes."},
+	{Syntax: "unstash RESOURCE PARAMETER", Help: "Move the value of a secret back to the CIB."},
+	{Syntax: "delete RESOURCE PARAMETER", Help: "Delete a secret from all nodes, and its placeholder from the CIB."},
+	{Syntax: "sync", Help: "Copy this node's secrets to all nodes."},
+}
+
+// isCibsecretCommand reports whether operands are a command with the right number of arguments.
+func isCibsecretCommand(operands []string) bool {
+	return slices.ContainsFunc(cibsecretCommands, func(c tool.Command) bool {
+		words := strings.Fields(c.Syntax)
+		return len(words) == len(operands) && words[0] == operands[0]
+	})
+}
 
 // secretTool is one invocation of cibsecret(8), which stores parameter values in files on each node. The CIB holds only
 // a placeholder for such a value.
@@ -39,7 +54,7 @@ type secretTool struct {
 }
 
 func cibsecret(ctx context.Context, t *tool.Buffered) int {
-	if len(t.Operands) == 0 || cibsecretArgCounts[t.Operands[0]] != len(t.Operands) {
+	if !isCibsecretCommand(t.Operands) {
 		return t.End(tool.ExitUsage, "usage: cibsecret [-C] set RESOURCE PARAMETER VALUE | get|check|stash|unstash|delete RESOURCE PARAMETER | sync")
 	}
 	t.HistoryLine = strings.Join(append([]string{t.ToolName}, t.Operands[:min(3, len(t.Operands))]...), " ") // keep the secret value out of the history

@@ -14,9 +14,10 @@ func Tools() map[string]tool.Tool {
 			Main:    tool.WithXMLOutput(cibadminOptions, cibadmin),
 		},
 		"cibsecret": {
-			Summary: "Keep secret resource parameters out of the CIB.",
-			Example: "stash fence-node1 password",
-			Main:    tool.WithXMLOutput(cibsecretOptions, cibsecret),
+			Summary:  "Keep secret resource parameters out of the CIB.",
+			Commands: cibsecretCommands,
+			Example:  "stash fence-node1 password",
+			Main:     tool.WithXMLOutput(cibsecretOptions, cibsecret),
 		},
 		"crm_diff": {
 			Summary: "Compare two CIBs, or apply a patch.",

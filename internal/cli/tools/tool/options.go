@@ -65,7 +65,14 @@ func optionsOf(table string) []toolOption {
 
 // help prints the help of a tool. The manual pages are generated from this output.
 func (t *Invocation) help(options []toolOption) {
-	fmt.Fprintf(t.Stdout, "Usage: %s [OPTION]...\n%s\n\nOptions:\n", t.ToolName, t.tool.Summary)
+	operands, commands := "", ""
+	if len(t.tool.Commands) > 0 {
+		operands, commands = " COMMAND", "\nCommands:\n"
+	}
+	for _, c := range t.tool.Commands {
+		commands += fmt.Sprintf("  %s\n      %s\n", c.Syntax, c.Help)
+	}
+	fmt.Fprintf(t.Stdout, "Usage: %s [OPTION]...%s\n%s\n%s\nOptions:\n", t.ToolName, operands, t.tool.Summary, commands)
 	var shown []getopt.Option
 	for _, o := range options {
 		// An earlier option takes precedence over a later one with the same name.

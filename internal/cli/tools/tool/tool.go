@@ -18,9 +18,16 @@ type Main func(ctx context.Context, t *Invocation) int
 
 // Tool declares a Pacemaker or Corosync tool. Its options are in a table next to its implementation.
 type Tool struct {
-	Summary string
-	Example string // the arguments of a typical call
-	Main    Main
+	Summary  string
+	Commands []Command // the subcommands, if the tool has any
+	Example  string    // the arguments of a typical call
+	Main     Main
+}
+
+// Command is a subcommand of a tool.
+type Command struct {
+	Syntax string // the name and the arguments, such as "get RESOURCE PARAMETER"
+	Help   string
 }
 
 // WithXMLOutput returns a tool that parses the options with Start and then calls run.
