@@ -35,8 +35,7 @@ func newConfig() *subcommand.Command {
 			Default:    true,
 			Run:        subcommand.WithoutArgs(subcommand.WithCIB(configShow)),
 		}),
-		newConfigCheckpoint(), newConfigBackup(), newConfigRestore(),
-		newConfigExport(), newConfigDiff(), newConfigApply(), newConfigSchema(),
+		newConfigCheckpoint(), newConfigBackup(), newConfigRestore(), newConfigSchema(),
 	)
 }
 

@@ -36,7 +36,7 @@ func newConfigCheckpoint() *subcommand.Command {
 		Examples: []string{""},
 	},
 		list,
-		newConfigCheckpointView(), newConfigCheckpointDiff(), newConfigCheckpointRestore(),
+		newConfigCheckpointView(), newConfigCheckpointDiff(),
 	)
 }
 
@@ -60,18 +60,6 @@ func newConfigCheckpointDiff() *subcommand.Command {
 		Permission: subcommand.Root,
 		Plan:       subcommand.PlanCIB,
 		Run:        subcommand.Exactly(2, checkpointDiff),
-	})
-}
-
-func newConfigCheckpointRestore() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "restore <checkpoint_number>",
-		Summary:    "Replace the current configuration with a checkpoint.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{"12"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.Exactly(1, checkpointRestore),
 	})
 }
 
@@ -176,12 +164,11 @@ func diffLines(a, b []string) []string {
 	return out
 }
 
-// checkpointRestore implements "config checkpoint restore". It replaces the configuration section and keeps the status
-// section.
-func checkpointRestore(ctx context.Context, c *console.Call) error {
-	old, err := checkpoint(c, c.Args[0])
-	if err != nil {
+var _ = subcommand.FrontEnd(checkpointRestore)
+
+func checkpointRestore(ctx context.Context, c *console.Call, r command.RestoreCheckpoint) (err error) {
+	if r.Checkpoint, err = checkpoint(c, r.Number); err != nil {
 		return console.Fail("unable to read the checkpoint: %s", console.PathReason(err))
 	}
-	return c.Execute(ctx, command.RestoreCheckpoint{Checkpoint: old})
+	return c.Execute(ctx, r)
 }

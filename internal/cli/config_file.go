@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/configfile"
 	"gpcs/internal/base/bounded"
 	"gpcs/internal/cib"
@@ -21,24 +20,14 @@ import (
 // exitDrift is the exit status of "pcs config diff" if there are differences. Errors have status 1.
 const exitDrift = 2
 
-func newConfigExport() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "export",
-		Summary:    "Print the configuration as YAML for 'pcs config diff' and 'pcs config apply'.",
-		Details:    "Secrets are replaced by references to environment variables. corosync.conf is not included.",
-		Options:    opt.List{opt.File},
-		Examples:   []string{""},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		NotInPcs:   true,
-		Run: subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error {
-			text, err := command.ExportConfig{}.Query(ctx, c)
-			if err == nil {
-				_, err = fmt.Fprint(c.Stdout, text)
-			}
-			return err
-		}),
-	})
+var _ = subcommand.FrontEnd(configExport)
+
+func configExport(ctx context.Context, c *console.Call, r command.ExportConfig) error {
+	text, err := r.Query(ctx, c)
+	if err == nil {
+		_, err = fmt.Fprint(c.Stdout, text)
+	}
+	return err
 }
 
 func newConfigSchema() *subcommand.Command {
@@ -55,31 +44,17 @@ func newConfigSchema() *subcommand.Command {
 	})
 }
 
-func newConfigDiff() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "diff <file>",
-		Summary: "Show how the configuration differs from a YAML file.",
-		Details: "Lines with + are only in the file, and lines with - are only in the cluster. The exit status is 0 " +
-			"without differences, 2 with differences, and 1 after an error. The file name - means standard input.",
-		Options:    opt.List{opt.File, opt.TextOrJSON},
-		Examples:   []string{"cluster.yaml"},
-		Permission: subcommand.Root,
-		Prose:      true,
-		NotInPcs:   true,
-		Run:        subcommand.Exactly(1, configDiff),
-	})
-}
+var _ = subcommand.FrontEnd(configDiff)
 
-func configDiff(ctx context.Context, c *console.Call) error {
+func configDiff(ctx context.Context, c *console.Call, r command.DiffConfig) (err error) {
 	format, _ := c.Value("--output-format")
 	if c.Has("--output-format") && format != "text" && format != "json" {
 		return console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'", format)
 	}
-	file, err := readConfigFile(c)
-	if err != nil {
+	if r.File, err = readConfigFile(c, r.File.Name); err != nil {
 		return err
 	}
-	result, err := command.DiffConfig{File: file}.Query(ctx, c)
+	result, err := r.Query(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -101,45 +76,24 @@ func printDifferences(c *console.Call, differences []configfile.Difference) {
 	}
 }
 
-func newConfigApply() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "apply <file> [--prune] [--yes]",
-		Summary: "Change the configuration to match a YAML file.",
-		Details: "The command shows the differences and the resulting cluster actions, asks for confirmation, and makes one " +
-			"change that 'pcs undo' reverts. The file name - means standard input.",
-		Options: opt.List{
-			opt.File, opt.Yes, opt.Prune.WithHelp("Delete everything that the file does not list."),
-			opt.Force.WithHelp("Accept unknown agents, parameters and properties and other inconsistencies, and delete active resources."),
-			opt.ConfirmWithin.WithHelp("Roll the change back unless 'pcs apply --confirm' is run within this time."),
-		},
-		Examples:   []string{"cluster.yaml", "cluster.yaml --prune --yes --confirm-within 5min"},
-		Permission: subcommand.Root,
-		Prose:      true,
-		Plan:       subcommand.PlanCIB,
-		NotInPcs:   true,
-		Run:        subcommand.Exactly(1, configApply),
-	})
-}
+var _ = subcommand.FrontEnd(configApply)
 
-func configApply(ctx context.Context, c *console.Call) error {
+func configApply(ctx context.Context, c *console.Call, r command.ApplyConfig) (err error) {
 	if c.Has("--confirm-within") && c.Plan == nil {
-		var err error
-		if c.ConfirmWithin, err = confirmTimeout(c); err != nil {
+		if c.ConfirmWithin, err = c.Input().ConfirmTimeout(); err != nil {
 			return err
 		}
 		defer printRollbackTime(c)
 	}
-	file, err := readConfigFile(c)
-	if err != nil {
+	if r.File, err = readConfigFile(c, r.File.Name); err != nil {
 		return err
 	}
-	request := command.ApplyConfig{File: file, Prune: c.Has("--prune"), Force: c.Has("--force")}
 	if c.Plan == nil {
-		request.Review = func(before, after *cib.Document, differences []configfile.Difference) (bool, error) {
+		r.Review = func(before, after *cib.Document, differences []configfile.Difference) (bool, error) {
 			return reviewConfig(ctx, c, before, after, differences)
 		}
 	}
-	return c.Execute(ctx, request)
+	return c.Execute(ctx, r)
 }
 
 // reviewConfig prints a configuration change and the resulting cluster actions, and reports whether to proceed.
@@ -175,9 +129,8 @@ func reviewConfig(ctx context.Context, c *console.Call, before, after *cib.Docum
 	return proceed, err
 }
 
-// readConfigFile reads the file that the command's argument names. Paths of secrets are relative to its directory.
-func readConfigFile(c *console.Call) (command.ConfigFile, error) {
-	name := c.Args[0]
+// readConfigFile reads a file, or standard input if name is "-". Paths of secrets are relative to its directory.
+func readConfigFile(c *console.Call, name string) (command.ConfigFile, error) {
 	file := command.ConfigFile{Name: name, Variables: map[string]string{}, ReadFile: func(path string) ([]byte, error) {
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(filepath.Dir(name), path)

@@ -8,7 +8,6 @@ import (
 
 	"gpcs/internal/admin/checkup"
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/api"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/printable"
@@ -23,48 +22,29 @@ import (
 const (
 	exitWarnings = 1
 	exitErrors   = 2
-	exitUnknown  = 3
+	exitUnknown  = command.DoctorExitUnknown
 )
 
-func newDoctor() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "doctor [--fix] [--skip-agents] [--ignore <findings>] [--accept <findings> --reason <text>] [--unaccept <findings>] [--output-format text|json]",
-		Summary: "Check the nodes, the network and the configuration, and show how to fix each problem.",
-		Details: "The command also works if the cluster is stopped or split. The exit status is 0 without problems, " +
-			"1 with warnings, 2 with errors, and 3 if the cluster could not be checked. A finding is named by its code, or by its " +
-			"code and a resource or node, as in file-differs:web.",
-		Options: opt.List{opt.Fix, opt.SkipAgents, opt.Ignore, opt.Accept, opt.Unaccept,
-			opt.Reason.WithHelp("Record why the findings are accepted."), opt.TextOrJSON},
-		Examples: []string{"", "--fix", "--ignore file-differs,node-standby --output-format json",
-			"--accept no-failover-target:backup --reason 'runs only on node1'"},
-		Permission:   subcommand.Full,
-		Prose:        true,
-		Delegate:     subcommand.ToDaemon,
-		NotInPcs:     true,
-		DeniedStatus: exitUnknown,
-		Run: subcommand.WithoutArgs(func(ctx context.Context, c *console.Call) error {
-			if c.Has("--accept") || c.Has("--unaccept") {
-				return acceptFindings(ctx, c)
-			}
-			status, err := runDoctor(ctx, c)
-			if err != nil {
-				fmt.Fprintf(c.Stderr, "Error: %v\n", err)
-				status = exitUnknown
-			}
-			if status != 0 {
-				return console.ExitError{Code: status}
-			}
-			return nil
-		}),
-	})
+var _ = subcommand.FrontEnd(checkAndRepair)
+
+func checkAndRepair(ctx context.Context, c *console.Call, r command.CheckAndRepair) error {
+	status, err := runDoctor(ctx, c, r)
+	if err != nil {
+		fmt.Fprintf(c.Stderr, "Error: %v\n", err)
+		status = exitUnknown
+	}
+	if status != 0 {
+		return console.ExitError{Code: status}
+	}
+	return nil
 }
 
-func runDoctor(ctx context.Context, c *console.Call) (status int, err error) {
+func runDoctor(ctx context.Context, c *console.Call, r command.CheckAndRepair) (status int, err error) {
 	format, _ := c.Value("--output-format")
 	if c.Has("--output-format") && format != "text" && format != "json" {
 		return 0, console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'", format)
 	}
-	ignored, err := command.ParseFindings(listOption(c, "--ignore"))
+	ignored, err := r.Ignored()
 	if err != nil {
 		return 0, err
 	}
@@ -72,13 +52,13 @@ func runDoctor(ctx context.Context, c *console.Call) (status int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	e.SkipAgents = c.Has("--skip-agents")
+	e.SkipAgents = r.SkipAgents
 	examine := func() (doctor.Report, error) {
 		result, err := e.Run(ctx)
 		return result.Without(ignored), err
 	}
 	result, err := examine()
-	if err == nil && c.Has("--fix") && applyRepairs(ctx, c, e, result.Findings) {
+	if err == nil && r.Fix && applyRepairs(ctx, c, e, result.Findings) {
 		result, err = examine()
 	}
 	if err != nil {
@@ -105,27 +85,17 @@ func exitStatus(result doctor.Report) int {
 	return 0
 }
 
-// listOption returns the comma-separated values of an option.
-func listOption(c *console.Call, name string) []string {
-	text, _ := c.Value(name)
-	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' })
-}
+var _ = subcommand.FrontEnd(acceptFindings)
 
-func acceptFindings(ctx context.Context, c *console.Call) error {
-	if c.Has("--fix") || c.Has("--skip-agents") || c.Has("--ignore") || c.Has("--output-format") || c.Has("--accept") && c.Has("--unaccept") {
-		return console.Fail("--accept and --unaccept cannot be combined with each other, or with the options of the checks")
-	}
-	reason, _ := c.Value("--reason")
-	request, done := command.AcceptFindings{Findings: listOption(c, "--accept"), Reason: reason}, "Accepted"
-	if c.Has("--unaccept") {
-		request, done = command.AcceptFindings{Findings: listOption(c, "--unaccept"), Remove: true}, "No longer accepted"
-	} else if strings.TrimSpace(reason) == "" {
-		return console.Fail("--accept needs a reason. Add it with --reason")
-	}
-	if err := c.Execute(ctx, request); err != nil {
+func acceptFindings(ctx context.Context, c *console.Call, r command.AcceptFindings) error {
+	if err := c.Execute(ctx, r); err != nil {
 		return err
 	}
-	c.Done(done + ": " + strings.Join(request.Findings, ", "))
+	done := "Accepted"
+	if r.Remove {
+		done = "No longer accepted"
+	}
+	c.Done(done + ": " + strings.Join(r.Findings, ", "))
 	return nil
 }
 

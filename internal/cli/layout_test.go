@@ -15,7 +15,7 @@ func TestLayout_EachSubcommandHasItsOwnFile(t *testing.T) {
 	packages := map[string][]string{"resource": {"resource"}, "stonith": {"stonith", "resource"}, "constraint": {"constraint"}, "status": {"status", "cluster"}}
 	declared := map[string]bool{}
 	for _, d := range command.Commands() {
-		if group, _, _ := strings.Cut(d.Name, " "); d.Summary != "" {
+		if group, _, _ := strings.Cut(d.Name, " "); d.Name != "" {
 			declared[d.Name], declared[group+" "+d.Synonym] = true, true
 		}
 	}

@@ -28,11 +28,11 @@ func requestOf(t *testing.T, argv []string) (request command.Request, output str
 	return request, out.String()
 }
 
-// offlineRequestOf is like requestOf. If the parser needs a CIB, it tries again with an empty file.
+// offlineRequestOf is like requestOf. If the parser needs a CIB, it tries again in a plan on an empty file.
 func offlineRequestOf(t *testing.T, argv []string) (command.Request, string) {
 	request, output := requestOf(t, argv)
 	if strings.Contains(output, "unable to get cib") {
-		return requestOf(t, append([]string{"-f", t.TempDir() + "/cib.xml"}, argv...))
+		return requestOf(t, append([]string{"-f", t.TempDir() + "/cib.xml", "plan", "--"}, argv...))
 	}
 	return request, output
 }
@@ -57,31 +57,26 @@ func TestDescriptors_ParserInvertsPrinter(t *testing.T) {
 	}
 }
 
-// notReparsed matches the command lines that do not result in the same request by themselves.
+// notReparsed matches the command lines of API calls that have no equivalent in pcs.
 var notReparsed = regexp.MustCompile(`^pcs (` + strings.Join([]string{
-	`config apply|undo|apply --confirm|host auth`, // the front end reads a file or the history, or prompts
-	`doctor --fix`,                  // runs the checks first
-	`cluster start --all`,           // the front end reads the nodes from corosync.conf
-	`resource disable .*--wait`,     // the parser needs a running cluster
 	`resource create .* start meta`, // unlike the API, pcs requires an option for each operation
 	`stonith create .*--group`,      // refused by the parser, and by the API only when it runs
 }, "|") + `)`)
 
 // Every line of requests.txt is a call of an API command. The command line that the history shows for it must result in
-// a request with the same command line. This also covers the commands that have their own front end in this package.
+// a request with the same command line.
 func TestAPICommandLines_AreParsedBack(t *testing.T) {
 	data, err := os.ReadFile("../server/library/testdata/requests.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	declared := command.Commands()
 	for row := range strings.Lines(string(data)) {
 		call, _, _ := strings.Cut(row, " => ")
 		name, params, _ := strings.Cut(call, " ")
-		if name == "batch" { // package library decodes it, and it has no command line of its own
+		if name == "batch" { // it has no command line of its own
 			continue
 		}
-		line, isChange := command.LineOf(decodeCall(t, declared, name, params))
+		line, isChange := command.LineOf(decodeCall(t, name, params))
 		if !isChange || notReparsed.MatchString(line.String()) {
 			continue
 		}
@@ -97,17 +92,17 @@ func TestAPICommandLines_AreParsedBack(t *testing.T) {
 	}
 }
 
-func decodeCall(t *testing.T, declared []command.Command, name, params string) command.Request {
+func decodeCall(t *testing.T, name, params string) command.Request {
 	t.Helper()
 	var raw map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(params), &raw); err != nil {
 		t.Fatalf("%s %s: %v", name, params, err)
 	}
-	for _, c := range declared {
-		if i := slices.IndexFunc(c.API, func(a command.API) bool { return a.Name == name }); i >= 0 {
-			values, _ := param.Parse(param.Describe(c.API[i].Params), raw) // package library tests for errors
+	for _, e := range command.Endpoints() {
+		if e.Name == name {
+			values, _ := param.Parse(e.Parameters, raw) // package library tests for errors
 			values.MayRunAgents = func() bool { return true }
-			return c.Decode(i, values)
+			return e.Decode(values)
 		}
 	}
 	t.Fatalf("no descriptor declares %s", name)

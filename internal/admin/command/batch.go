@@ -8,6 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/admin/command/param"
+	"gpcs/internal/api"
+	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 )
@@ -89,6 +92,7 @@ func (r Batch) runStep(ctx context.Context, d *draft, change Change) report.List
 var _ = declare(reversible, func(r *Batch) Descriptor {
 	return Descriptor{
 		Print: r.print,
+		API:   []API{endpoint("batch", auth.Write, param.Custom("steps", api.ParamJSON, r.readSteps))},
 	}
 })
 

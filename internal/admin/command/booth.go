@@ -133,7 +133,7 @@ var _ = declareVariants(plain, func(r *SetTicketStandby) []Descriptor {
 
 // CreateBoothSite creates the resources that run a booth site in this cluster.
 type CreateBoothSite struct {
-	// Site describes the site. Run sets its agents.
+	// Site describes the site. The front end sets its instance and configuration file, and Run sets its agents.
 	Site  booth.NewSite
 	Force bool // allow agents that are not installed
 }
@@ -153,3 +153,15 @@ func (r CreateBoothSite) Run(ctx context.Context, env Env) error {
 	}
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return booth.Create(doc, r.Site) })
 }
+
+var _ = declare(plain, func(r *CreateBoothSite) Descriptor {
+	return Descriptor{
+		Name:       "booth create",
+		Usage:      "ip <address>",
+		Summary:    "Create the resources that run booth on a virtual IP in this cluster.",
+		Examples:   []string{"ip 192.0.2.10"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{literalArg("ip"), arg(&r.Site.IP),
+			force("Continue even if a resource agent is not installed.", &r.Force), accepts(opt.File, opt.BoothName)},
+	}
+})

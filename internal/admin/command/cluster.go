@@ -7,17 +7,14 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"time"
 
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
-	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/conf"
-	"gpcs/internal/status/explain"
 )
 
 // NodeOverrides holds the --force and --skip-offline flags of an operation on several nodes.
@@ -28,9 +25,14 @@ type NodeOverrides struct {
 
 func (o NodeOverrides) rollOut(ctx context.Context, env Env, plan func(*rollout.Env) (*rollout.Plan, error)) error {
 	return env.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) {
-		e.Force, e.SkipOffline = o.Force, o.SkipOffline
-		return plan(e)
+		return plan(o.applyTo(e))
 	})
+}
+
+// applyTo sets the overrides in e, and returns e.
+func (o NodeOverrides) applyTo(e *rollout.Env) *rollout.Env {
+	e.Force, e.SkipOffline = o.Force, o.SkipOffline
+	return e
 }
 
 // ReadCorosyncConf returns the raw and the parsed content of corosync.conf.
@@ -50,173 +52,6 @@ func ReadCorosyncConf(env Env) ([]byte, *conf.Corosync, error) {
 	}
 	return data, parsed, nil
 }
-
-// NodeSelection selects cluster members.
-type NodeSelection struct {
-	Nodes []string
-	All   bool // all members instead of Nodes
-}
-
-// names returns the selected nodes without duplicates.
-func (s NodeSelection) names(env Env) ([]string, error) {
-	if s.All {
-		return env.ClusterNodes()
-	}
-	var names []string
-	for _, n := range s.Nodes {
-		if !slices.Contains(names, n) {
-			names = append(names, n)
-		}
-	}
-	return names, nil
-}
-
-// syntax returns the terms for "[--all | <node>...]", followed by more.
-func (s *NodeSelection) syntax(more ...Term) Syntax {
-	return append(Syntax{args(0, &s.Nodes), flag(opt.All, &s.All)}, more...)
-}
-
-// param returns the parameter "nodes". An empty list selects all nodes.
-func (s *NodeSelection) param() param.Param {
-	return param.Custom("nodes", api.ParamList, func(p *param.Values, name string) {
-		s.Nodes = p.List(name)
-		s.All = len(s.Nodes) == 0
-	})
-}
-
-// checkMembers returns all members of the cluster, or an error if one of nodes is not a member.
-func checkMembers(env Env, nodes []string) ([]string, error) {
-	members, err := env.ClusterNodes()
-	if err != nil {
-		return nil, err
-	}
-	unknown := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return slices.Contains(members, n) })
-	if len(unknown) > 0 {
-		return nil, Errorf("NODE_NOT_FOUND", report.Payload{"node": unknown[0]},
-			"nodes %s do not appear to exist in configuration", edit.QuoteSorted(unknown))
-	}
-	return members, nil
-}
-
-// StartCluster starts cluster services on nodes.
-type StartCluster struct {
-	NodeSelection
-	// Wait controls whether Run waits for the nodes to join. Its Timeout has no default.
-	Wait Wait
-}
-
-// Run implements Change.
-func (r StartCluster) Run(ctx context.Context, env Env) error {
-	nodes, err := r.names(env)
-	if err != nil {
-		return err
-	}
-	if env.DryRun() {
-		if _, err := checkMembers(env, nodes); err != nil {
-			return err
-		}
-		env.Assume(PreviewTally(ctx, env).Start(nodes))
-	}
-	timeout := time.Duration(-1)
-	if r.Wait.Enabled {
-		timeout = r.Wait.Timeout
-	}
-	return env.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) {
-		p := e.Start(nodes, timeout)
-		p.Starts = nodes
-		return p, nil
-	})
-}
-
-// AffectsResources implements NodeChange.
-func (StartCluster) AffectsResources() bool { return true }
-
-var _ = declare(plain, func(r *StartCluster) Descriptor {
-	return Descriptor{
-		Name:   "cluster start",
-		Syntax: r.syntax(waitOption(&r.Wait)),
-		API:    []API{endpoint("cluster.start", auth.Write, r.param())},
-	}
-})
-
-// StopCluster stops cluster services on nodes.
-type StopCluster struct {
-	NodeSelection
-	AllowQuorumLoss bool
-}
-
-// Run implements Change.
-func (r StopCluster) Run(ctx context.Context, env Env) error {
-	nodes, err := r.names(env)
-	if err != nil {
-		return err
-	}
-	members, err := checkMembers(env, nodes)
-	if err != nil {
-		return err
-	}
-	WarnIfNodeInMaintenance(ctx, env, nodes)
-	if len(nodes) >= len(members) {
-		env.Assume(explain.NodesStop(nodes))
-	} else if env.DryRun() {
-		if err := AssumeStop(ctx, env, nodes); err != nil {
-			return err
-		}
-	}
-	return NodeOverrides{Force: r.AllowQuorumLoss}.rollOut(ctx, env, func(e *rollout.Env) (*rollout.Plan, error) {
-		p, err := e.Stop(ctx, members, nodes, func(ctx context.Context) {
-			if r.AllowQuorumLoss && len(nodes) < len(members) {
-				AwaitHandover(ctx, env, nodes)
-			}
-		})
-		if err == nil {
-			p.Stops = nodes
-		}
-		return p, err
-	})
-}
-
-// AffectsResources implements NodeChange.
-func (StopCluster) AffectsResources() bool { return true }
-
-var _ = declare(recovery, func(r *StopCluster) Descriptor {
-	return Descriptor{
-		Name:   "cluster stop",
-		Syntax: r.syntax(flag(opt.Force, &r.AllowQuorumLoss)),
-		API:    []API{endpoint("cluster.stop", auth.Write, r.param(), param.Force(&r.AllowQuorumLoss))},
-	}
-})
-
-// SetClusterAutostart sets whether nodes start cluster services at boot.
-type SetClusterAutostart struct {
-	NodeSelection
-	Enabled bool
-}
-
-// Run implements Change.
-func (r SetClusterAutostart) Run(ctx context.Context, env Env) error {
-	nodes, err := r.names(env)
-	if err != nil {
-		return err
-	}
-	return env.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.SetAutostart(nodes, r.Enabled), nil })
-}
-
-// AffectsResources implements NodeChange.
-func (SetClusterAutostart) AffectsResources() bool { return false }
-
-var _ = declareVariants(plain, func(r *SetClusterAutostart) []Descriptor {
-	return []Descriptor{{
-		Name:   "cluster enable",
-		Fixed:  fixed(&r.Enabled, true),
-		Syntax: r.syntax(),
-		API:    []API{endpoint("cluster.enable", auth.Write, r.param())},
-	}, {
-		Name:   "cluster disable",
-		Syntax: r.syntax(),
-		API:    []API{endpoint("cluster.disable", auth.Write, r.param())},
-	}}
-})
 
 // DestroyCluster stops cluster services on all nodes and removes the cluster configuration from them.
 type DestroyCluster struct{ Force bool }
@@ -243,10 +78,26 @@ func (r DestroyCluster) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (DestroyCluster) AffectsResources() bool { return false }
 
+// DestroyLocalNode stops cluster services on this node and removes the cluster configuration from it.
+type DestroyLocalNode struct{}
+
 var _ = declare(plain, func(r *DestroyCluster) Descriptor {
+	onlyThisNode := func(_ context.Context, in *Input) error {
+		if in.Has("--all") {
+			return nil
+		}
+		return in.resultIn(DestroyLocalNode{})
+	}
 	return Descriptor{
-		Name:   "cluster destroy",
-		Syntax: Syntax{flag(opt.All, new(true)), flag(opt.Force, &r.Force)},
+		Name:       "cluster destroy",
+		Usage:      "[--all] [--yes]",
+		Summary:    "Stop cluster services on this node and permanently delete its cluster configuration.",
+		Details:    "This cannot be undone. Run 'pcs cluster stop' first.",
+		Examples:   []string{"--all --yes"},
+		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
+		Syntax: Syntax{check(onlyThisNode),
+			printedFlag(opt.All.WithHelp("Destroy the cluster on all nodes, including remote and guest nodes.")),
+			flag(opt.ForceAsYes, &r.Force), accepts(opt.RequestTimeout, opt.Yes)},
 	}
 })
 
@@ -332,9 +183,15 @@ func (r GenerateUUID) Apply(env Env, cluster *conf.Corosync) error {
 func (GenerateUUID) AffectsResources() bool { return false }
 
 var _ = declare(plain, func(r *GenerateUUID) Descriptor {
+	skipOffline := Term{print: flag(opt.SkipOffline, &r.SkipOffline).print} // only the API can skip nodes
 	return Descriptor{
-		Name:   "cluster config uuid generate",
-		Syntax: Syntax{flag(opt.Force, &r.Force), flag(opt.SkipOffline, &r.SkipOffline)},
-		API:    []API{endpoint("cluster.generate_cluster_uuid", auth.Super, ForceFlagsParam(&r.NodeOverrides)).inV1()},
+		Name:       "cluster config uuid generate",
+		Usage:      "[--corosync_conf <path>] [--force]",
+		Summary:    "Generate a cluster UUID and send it to all nodes.",
+		Examples:   []string{""},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: Syntax{accepts(opt.CorosyncConf), force("Replace an existing UUID.", &r.Force),
+			accepts(opt.RequestTimeout), skipOffline},
+		API: []API{endpoint("cluster.generate_cluster_uuid", auth.Super, forceFlagsParam(&r.NodeOverrides)).inV1()},
 	}
 })

@@ -45,9 +45,15 @@ func (ExportConfig) Query(ctx context.Context, env Env) (any, error) {
 }
 
 var _ = declare(plain, func(*ExportConfig) Descriptor {
-	return Descriptor{API: []API{
-		endpoint("config.export", auth.Write),
-	}}
+	return Descriptor{
+		Name:       "config export",
+		Summary:    "Print the configuration as YAML for 'pcs config diff' and 'pcs config apply'.",
+		Details:    "Secrets are replaced by references to environment variables. corosync.conf is not included.",
+		Examples:   []string{""},
+		Permission: auth.Read, Plan: PlanCIB, NotInPcs: true,
+		Syntax: Syntax{accepts(opt.File)},
+		API:    []API{endpoint("config.export", auth.Write)},
+	}
 })
 
 // ConfigFile is a YAML file in the format of ExportConfig.
@@ -139,7 +145,15 @@ func (r DiffConfig) Query(ctx context.Context, env Env) (any, error) {
 
 var _ = declare(plain, func(r *DiffConfig) Descriptor {
 	return Descriptor{
-		API: []API{endpoint("config.diff", auth.Write, r.File.params()...).needsWholeCIB()},
+		Name:    "config diff",
+		Usage:   "<file>",
+		Summary: "Show how the configuration differs from a YAML file.",
+		Details: "Lines with + are only in the file, and lines with - are only in the cluster. The exit status is 0 " +
+			"without differences, 2 with differences, and 1 after an error. The file name - means standard input.",
+		Examples:   []string{"cluster.yaml"},
+		Permission: auth.Super, NotInPcs: true, Prose: true,
+		Syntax: Syntax{arg(&r.File.Name), accepts(opt.File, opt.TextOrJSON)},
+		API:    []API{endpoint("config.diff", auth.Write, r.File.params()...).needsWholeCIB()},
 	}
 })
 
@@ -155,8 +169,19 @@ type ApplyConfig struct {
 
 var _ = declare(reversible, func(r *ApplyConfig) Descriptor {
 	return Descriptor{
-		Name:   "config apply",
-		Syntax: Syntax{arg(&r.File.Name), flag(opt.Prune, &r.Prune), flag(opt.Force, &r.Force), flag(opt.Yes, new(true))},
+		Name:    "config apply",
+		Usage:   "<file> [--prune] [--yes]",
+		Summary: "Change the configuration to match a YAML file.",
+		Details: "The command shows the differences and the resulting cluster actions, asks for confirmation, and " +
+			"makes one change that 'pcs undo' reverts. The file name - means standard input.",
+		Examples:   []string{"cluster.yaml", "cluster.yaml --prune --yes --confirm-within 5min"},
+		Permission: auth.Super, Plan: PlanCIB, NotInPcs: true, Prose: true,
+		Syntax: Syntax{arg(&r.File.Name), accepts(opt.File), printedFlag(opt.Yes),
+			flag(opt.Prune.WithHelp("Delete everything that the file does not list."), &r.Prune),
+			force("Accept unknown agents, parameters and properties and other inconsistencies, and delete active "+
+				"resources.", &r.Force),
+			accepts(opt.ConfirmWithin.WithHelp(
+				"Roll the change back unless 'pcs apply --confirm' is run within this time."))},
 		API: []API{endpoint("config.apply", auth.Write,
 			r.File.params(param.Bool("prune", &r.Prune).Optional(), param.Force(&r.Force))...).needsWholeCIB()},
 	}

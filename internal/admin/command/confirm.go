@@ -3,13 +3,16 @@ package command
 import (
 	"context"
 	"slices"
+	"time"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/unconfirmed"
+	"gpcs/internal/cib/value"
 )
 
 // ConfirmChange confirms a pending change, which cancels its automatic rollback.
@@ -19,13 +22,61 @@ type ConfirmChange struct {
 	Change string
 }
 
+// ApplyWithRollback runs the command that forms the arguments of "pcs apply". The cluster rolls its change back unless
+// it is confirmed within Timeout.
+type ApplyWithRollback struct{ Timeout time.Duration }
+
 var _ = declare(plain, func(r *ConfirmChange) Descriptor {
 	return Descriptor{
-		Name:   "apply",
-		Syntax: Syntax{flag(opt.Confirm, new(true))},
-		API:    []API{endpoint("history.confirm", auth.Write, param.Text("change", &r.Change).Optional())},
+		Name:    "apply",
+		Usage:   "--confirm-within <time> -- <command that changes the configuration> | --confirm",
+		Summary: "Make a change that is rolled back unless you confirm it in time.",
+		Details: "The cluster rolls the change back even if this node becomes unreachable. " +
+			"The command must modify only the CIB.",
+		Examples:   []string{"--confirm-within 5min -- node standby node1", "--confirm"},
+		Permission: auth.Write, NotInPcs: true, WrapsCommand: true,
+		Syntax: Syntax{irregular(0, parseApply, nil),
+			accepts(opt.ConfirmWithin.WithHelp("Roll the change back after this time, from 5s to 168h.")),
+			printedFlag(opt.Confirm.WithHelp("Keep the change that is waiting for confirmation.")),
+			accepts(opt.Reason)},
+		API: []API{endpoint("history.confirm", auth.Write, param.Text("change", &r.Change).Optional())},
 	}
 })
+
+// parseApply accepts "--confirm" on its own. "--confirm-within" with a command results in an ApplyWithRollback.
+func parseApply(_ context.Context, in *Input) error {
+	hasTimeout, hasCommand := in.Has("--confirm-within"), len(in.Args) > 0
+	switch {
+	case in.Offline():
+		return errRollbackInFile
+	case in.Has("--confirm") && !hasTimeout && !hasCommand:
+		return nil
+	case in.Has("--confirm") || !hasTimeout || !hasCommand:
+		return grammar.ErrUsage
+	}
+	timeout, err := in.ConfirmTimeout()
+	if err != nil {
+		return err
+	}
+	return in.resultIn(ApplyWithRollback{Timeout: timeout})
+}
+
+var errRollbackInFile = grammar.Fail("-f cannot be used, because only a live cluster can roll a change back")
+
+// ConfirmTimeout returns the value of --confirm-within.
+func (in *Input) ConfirmTimeout() (time.Duration, error) {
+	if in.Offline() {
+		return 0, errRollbackInFile
+	}
+	text, _ := in.Value("--confirm-within")
+	ms, ok := value.Milliseconds(text)
+	timeout := time.Duration(ms) * time.Millisecond
+	if !ok || ms > MaxConfirmTimeout.Milliseconds() || timeout < MinConfirmTimeout {
+		return 0, grammar.Fail("'%s' is not a valid --confirm-within value, use a duration from 5s to 7 days (168h), "+
+			"such as 5min", text)
+	}
+	return timeout, nil
+}
 
 // Run implements Change.
 func (r ConfirmChange) Run(ctx context.Context, env Env) error {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -21,8 +22,9 @@ func (r DeleteConstraints) Run(ctx context.Context, env Env) error {
 	return env.EditCIB(ctx, func(doc *cib.Document) report.List { return constraint.DeleteConstraints(doc, r.IDs) })
 }
 
-var _ = declare(configEdit, func(r *DeleteConstraints) Descriptor {
-	return Descriptor{
+var _ = declareVariants(configEdit, func(r *DeleteConstraints) []Descriptor {
+	syntax := Syntax{uniqueArgs(1, &r.IDs), accepts(opt.File)}
+	return []Descriptor{{
 		Name:       "constraint delete",
 		Synonym:    "remove",
 		Usage:      "<constraint id>...",
@@ -30,10 +32,16 @@ var _ = declare(configEdit, func(r *DeleteConstraints) Descriptor {
 		Details:    "'pcs constraint config --full' shows the IDs.",
 		Examples:   []string{"location-web-node1-INFINITY"},
 		Permission: auth.Write, Plan: PlanCIB,
-		Syntax: Syntax{uniqueArgs(1, &r.IDs), accepts(opt.File)},
+		Syntax: syntax,
 		API: []API{endpoint("constraint.delete", auth.Write,
 			param.OneID("constraint_id", &r.IDs).Label("Constraint").Refers("constraint"))},
-	}
+	}, {
+		Name:       "constraint rule delete",
+		Synonym:    "remove",
+		ReplacedBy: "constraint delete",
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: syntax,
+	}}
 })
 
 // The following are shared by several kinds of constraints.
@@ -55,4 +63,30 @@ func tooManyResourcesError(keyword, kind string) error {
 		Hint: fmt.Sprintf("Use the 'pcs constraint %s set' command if you want to create a constraint for more than two resources.",
 			kind),
 	}
+}
+
+// ShowConstraints lists the constraints of one kind, such as "location". An empty Kind selects all constraints.
+type ShowConstraints struct{ Kind string }
+
+// ShowConstraintsOptions are the options of the commands that list constraints.
+var ShowConstraintsOptions = opt.List{
+	opt.All.WithHelp("Show expired constraints too."),
+	opt.Full.WithHelp("Show the IDs of constraints and rules."),
+	opt.File, opt.OutputFormat,
+}
+
+// showOrCreate returns the syntax of a command that lists the constraints of a kind if it has no arguments. Otherwise
+// the command needs at least least arguments, and the term create parses them.
+func showOrCreate(kind string, least int, force *bool, create Term) Syntax {
+	chooseMode := func(_ context.Context, in *Input) error {
+		switch n := len(in.Args); {
+		case n == 0:
+			return cmp.Or(in.rejectOptions("--force", "--if-not-exists"), in.resultIn(ShowConstraints{Kind: kind}))
+		case n < least:
+			return grammar.ErrUsage
+		}
+		return in.rejectOptions("--all", "--full", "--output-format")
+	}
+	return Syntax{check(chooseMode), flag(opt.ForceConstraint, force), create,
+		accepts(opt.IfNotExists), accepts(ShowConstraintsOptions...)}
 }

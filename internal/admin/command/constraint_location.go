@@ -44,36 +44,13 @@ func asLocationScore(p param.Param) param.Param {
 		Help(scoreHelp + "A positive score prefers the node, and a negative score avoids it. -INFINITY bans the resource.")
 }
 
-// ParseLocation parses "<resource> prefers|avoids|rule ...". in must have at least three arguments.
-func ParseLocation(in *Input) (Change, error) {
-	text, keyword := in.next(), in.next()
-	if keyword != "rule" && keyword != "prefers" && keyword != "avoids" {
-		return nil, grammar.ErrUsage
-	}
-	target, err := ParseLocationTarget(text)
-	if err != nil {
-		return nil, err
-	}
-	if keyword == "rule" {
-		r := AddLocationRule{Target: target, Force: in.Has("--force")}
-		r.Options, r.Expression, err = ParseRule(in, in.Args)
-		return r, err
-	}
-	r := PreferNodes{Target: target, Avoid: keyword == "avoids", Force: in.Has("--force")}
-	for _, arg := range in.Args {
-		node, score, given := strings.Cut(arg, "=")
-		r.Nodes = append(r.Nodes, constraint.NodeScore{Node: node, Score: score, Given: given})
-	}
-	return r, nil
-}
-
 // ruleOptions is the set of option names that can precede a rule expression.
 var ruleOptions = map[string]bool{
 	"id": true, "role": true, "score": true, "score-attribute": true, "resource-discovery": true, "constraint-id": true,
 }
 
-// ParseRule parses the options of a rule and the expression that follows them.
-func ParseRule(in *Input, args []string) (options edit.Pairs, expression string, err error) {
+// parseRule parses the options of a rule and the expression that follows them.
+func parseRule(in *Input, args []string) (options edit.Pairs, expression string, err error) {
 	at := slices.IndexFunc(args, func(w string) bool {
 		name, _, isOption := strings.Cut(w, "=")
 		return !isOption || !ruleOptions[name]
@@ -91,8 +68,9 @@ func ParseRule(in *Input, args []string) (options edit.Pairs, expression string,
 	return options, strings.Join(args[at:], " "), nil
 }
 
-func locationLine(target constraint.Target) Line {
-	return pcs("constraint", "location", choose(target.Pattern, "regexp%", "")+target.Name)
+// formatLocationTarget is the inverse of ParseLocationTarget.
+func formatLocationTarget(target constraint.Target) string {
+	return choose(target.Pattern, "regexp%", "") + target.Name
 }
 
 // editLocation applies an edit that creates location constraints, after it has checked that the nodes exist.
@@ -131,12 +109,48 @@ func (r PreferNodes) Run(ctx context.Context, env Env) error {
 
 var _ = declare(configEdit, func(r *PreferNodes) Descriptor {
 	return Descriptor{
-		Print: r.print,
+		Name:    "constraint location",
+		Usage:   "<resource> prefers|avoids|rule ...",
+		Summary: "Manage location constraints, which decide on which nodes a resource runs.",
+		Details: "'prefers' and 'avoids' take <node>[=<score>]..., with a default score of INFINITY. 'rule' takes " +
+			"options and an expression. Use regexp%<pattern> to match several resources. Without arguments, " +
+			"show the location constraints.",
+		Examples: []string{
+			"web prefers node1=100",
+			"web avoids node3",
+			"web rule score=-INFINITY 'not_defined pingd or pingd lt 1'",
+		},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: showOrCreate("location", 3, &r.Force, irregular(0, r.parse, r.print)),
 	}
 })
 
-func (r *PreferNodes) print() Line {
-	l := locationLine(r.Target).arg(choose(r.Avoid, "avoids", "prefers")).flag("--force", r.Force)
+// parse parses "<resource> prefers|avoids|rule ...". The keyword "rule" results in an AddLocationRule.
+func (r *PreferNodes) parse(_ context.Context, in *Input) (err error) {
+	target, keyword := in.next(), in.next()
+	if keyword != "rule" && keyword != "prefers" && keyword != "avoids" {
+		return grammar.ErrUsage
+	}
+	if r.Target, err = ParseLocationTarget(target); err != nil {
+		return err
+	}
+	if keyword == "rule" {
+		rule := AddLocationRule{Target: r.Target, Force: r.Force}
+		if rule.Options, rule.Expression, err = parseRule(in, in.Args); err != nil {
+			return err
+		}
+		return in.resultIn(rule)
+	}
+	r.Avoid = keyword == "avoids"
+	for _, arg := range in.Args {
+		node, score, given := strings.Cut(arg, "=")
+		r.Nodes = append(r.Nodes, constraint.NodeScore{Node: node, Score: score, Given: given})
+	}
+	return nil
+}
+
+func (r *PreferNodes) print(l Line) Line {
+	l = l.arg(formatLocationTarget(r.Target), choose(r.Avoid, "avoids", "prefers"))
 	for _, n := range r.Nodes {
 		l = l.arg(n.Node + choose(n.Given, "="+n.Score, ""))
 	}
@@ -233,8 +247,7 @@ func (r *AddLocation) parseOption(arg string, force bool) error {
 
 func (r *AddLocation) print(line Line) Line {
 	l := r.Location
-	return line.arg(choose(l.Target.Pattern, "regexp%", "")+l.Target.Name, l.Node).pair("score", l.Score).pairs("",
-		l.Options)
+	return line.arg(formatLocationTarget(l.Target), l.Node).pair("score", l.Score).pairs("", l.Options)
 }
 
 // AddLocationRule creates a location constraint with a rule.
@@ -271,7 +284,8 @@ var _ = declare(configEdit, func(r *AddLocationRule) Descriptor {
 })
 
 func (r *AddLocationRule) print() Line {
-	return locationLine(r.Target).arg("rule").pairs("", r.Options).arg(r.Expression).flag("--force", r.Force)
+	return pcs("constraint", "location", formatLocationTarget(r.Target), "rule").pairs("", r.Options).
+		arg(r.Expression).flag("--force", r.Force)
 }
 
 // scoreAttribute replaces score=NAME with score-attribute=NAME if the expression contains "defined NAME".
@@ -299,6 +313,23 @@ func (r AddRule) Run(ctx context.Context, env Env) error {
 		return constraint.AddRule(doc, r.Constraint, scoreAttribute(r.Options, r.Expression), r.Expression, r.Force)
 	})
 }
+
+var _ = declare(configEdit, func(r *AddRule) Descriptor {
+	rule := irregular(1,
+		func(_ context.Context, in *Input) (err error) {
+			r.Options, r.Expression, err = parseRule(in, in.Args)
+			return err
+		},
+		func(l Line) Line { return l.pairs("", r.Options).arg(r.Expression) })
+	return Descriptor{
+		Name: "constraint rule add",
+		Usage: "<constraint id> [id=<rule id>] [role=<role>] [score=<score> | score-attribute=<attribute>] " +
+			"<expression>",
+		Summary:    "Add a rule to a location constraint.",
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.Constraint), rule, force("Allow a duplicate constraint.", &r.Force), accepts(opt.File)},
+	}
+})
 
 // DeleteLocations deletes location constraints.
 type DeleteLocations struct{ IDs []string }

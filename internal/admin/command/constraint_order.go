@@ -45,7 +45,14 @@ var _ = declare(configEdit, func(r *AddOrder) Descriptor {
 		return param.Text(name, field).Optional().Choices(constraint.OrderActions...).Default("start")
 	}
 	return Descriptor{
-		Print: r.print,
+		Name:    "constraint order",
+		Usage:   "[<action>] <resource id> then [<action>] <resource id> [<options>]",
+		Summary: "Manage order constraints, which make one action wait for another.",
+		Details: "An action is start (the default), stop, promote or demote. The options include kind, " +
+			"symmetrical and id. Without arguments, show the order constraints.",
+		Examples:   []string{"vip then web", "promote db-clone then start web kind=Optional"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: showOrCreate("order", 1, &r.Force, irregular(0, r.parse, r.print)),
 		API: []API{endpoint("constraint.order.create", auth.Write,
 			param.ID("first_resource_id", &r.First).Label("First resource").Refers("resource"),
 			param.ID("then_resource_id", &r.Then).Label("Then resource").Refers("resource"),
@@ -64,42 +71,40 @@ var _ = declare(configEdit, func(r *AddOrder) Descriptor {
 	}
 })
 
-// ParseOrder parses "[<action>] <resource id> then [<action>] <resource id> [<options>]".
-func ParseOrder(ctx context.Context, in *Input) (AddOrder, error) {
-	r, syntaxErr := parseOrderArgs(in.Args)
-	r.Force = in.Has("--force")
+func (r *AddOrder) parse(ctx context.Context, in *Input) error {
+	syntaxErr := r.parseArgs(in.Args)
 	if syntaxErr == nil || r.Then == "" {
-		return r, syntaxErr
+		return syntaxErr
 	}
 	doc, err := in.ReadCIB(ctx) // pcs reports unsuitable resources before invalid options
 	if err != nil {
-		return r, err
+		return err
 	}
 	if out := constraint.Orderable(doc, r.First, r.Then, r.Force); out.Failed() {
-		return r, in.Conclude(out)
+		return in.Conclude(out)
 	}
-	return r, syntaxErr
+	return syntaxErr
 }
 
-// parseOrderArgs parses "[action] a then [action] b [name=value]...". If only the options are invalid, it returns the
-// resources together with the error.
-func parseOrderArgs(args []string) (r AddOrder, err error) {
+// parseArgs parses "[action] a then [action] b [name=value]...". If only the options are invalid, it sets the
+// resources before it fails.
+func (r *AddOrder) parseArgs(args []string) (err error) {
 	if len(args) < 3 {
-		return r, grammar.ErrUsage
+		return grammar.ErrUsage
 	}
 	if r.FirstAction, args = cutAction(args); len(args) < 3 || args[1] != "then" {
-		return r, grammar.ErrUsage
+		return grammar.ErrUsage
 	}
 	r.First = args[0]
 	if r.ThenAction, args = cutAction(args[2:]); len(args) == 0 {
-		return r, grammar.ErrUsage
+		return grammar.ErrUsage
 	}
 	if slices.Contains(args[1:], "then") {
-		return r, tooManyResourcesError("then", "order")
+		return tooManyResourcesError("then", "order")
 	}
 	r.Then = args[0]
 	r.Options, err = grammar.ParseNonEmptyPairs(expandSymmetry(args[1:]))
-	return r, err
+	return err
 }
 
 // cutAction splits off the optional action that precedes a resource. The default action is "start".
@@ -125,8 +130,8 @@ func expandSymmetry(args []string) []string {
 	return args
 }
 
-func (r *AddOrder) print() Line {
-	return pcs("constraint", "order", r.FirstAction, r.First, "then", r.ThenAction, r.Then).pairs("", r.Options).flag("--force", r.Force)
+func (r *AddOrder) print(l Line) Line {
+	return l.arg(r.FirstAction, r.First, "then", r.ThenAction, r.Then).pairs("", r.Options)
 }
 
 // DeleteOrders deletes the order constraints that name any of the resources. As in pcs, it also removes the resources

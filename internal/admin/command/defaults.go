@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -25,7 +26,7 @@ type defaultsKind struct {
 }
 
 // forEachDefaults calls describe for resource defaults and for operation defaults. It completes the descriptors with
-// the section, the permission, and the command groups "pcs resource" and "pcs stonith".
+// the section, the default permission, and the command groups "pcs resource" and "pcs stonith".
 func forEachDefaults(of *defaults.Section, describe func(defaultsKind) []Descriptor) (list []Descriptor) {
 	for _, k := range []defaultsKind{
 		{defaults.Resources, "defaults", "cib_options.resource_defaults_", "meta", "resource-stickiness=100",
@@ -36,7 +37,7 @@ func forEachDefaults(of *defaults.Section, describe func(defaultsKind) []Descrip
 		for _, d := range describe(k) {
 			name := " " + k.group + " " + d.Name
 			d.Name, d.Aliases, d.Fixed = "resource"+name, []string{"stonith" + name}, fixed(of, k.section, d.Fixed...)
-			d.Permission, d.Plan = auth.Write, PlanCIB
+			d.Permission, d.Plan = cmp.Or(d.Permission, auth.Write), PlanCIB
 			list = append(list, d)
 		}
 	}
@@ -62,8 +63,15 @@ func (r ReadDefaults) Query(ctx context.Context, env Env) (any, error) {
 var _ = declareVariants(plain, func(r *ReadDefaults) []Descriptor {
 	return forEachDefaults(&r.Of, func(k defaultsKind) []Descriptor {
 		return []Descriptor{{
-			Name: "config",
-			API:  []API{endpoint(k.api+"config", auth.Read)},
+			Name:       "config",
+			Usage:      "[--all] [--full] [--no-expire-check] [--output-format text|cmd|json]",
+			Summary:    "Show the sets of default values.",
+			Examples:   []string{"--full"},
+			Permission: auth.Read, Default: true,
+			Syntax: Syntax{accepts(opt.All.WithHelp("Include sets whose rules have expired."),
+				opt.Full.WithHelp("Include IDs."),
+				opt.NoExpireCheck.WithHelp("Do not evaluate rules, and show all sets."), opt.File, opt.OutputFormat)},
+			API: []API{endpoint(k.api+"config", auth.Read)},
 		}}
 	})
 })

@@ -13,6 +13,9 @@ import (
 // the forms of the web UI are all derived from the descriptor.
 type Descriptor struct {
 	// Name is the command without "pcs", such as "tag create". Aliases are further places in the command tree.
+	//
+	// If Name is set, the CLI creates the subcommand from this descriptor. The subcommand parses its arguments and runs
+	// the request. If it must also prompt or print, package cli registers a front end for the request type.
 	Name    string
 	Aliases []string
 	// Synonym is a second form of the last word of Name. Printed command lines use it if PrintSynonym is true.
@@ -21,9 +24,6 @@ type Descriptor struct {
 	// Usage is the syntax after the name, as help shows it.
 	Usage string
 	// Summary is one sentence. Details explains the arguments and the consequences.
-	//
-	// If Summary is set, the CLI creates the subcommand from this descriptor. The subcommand parses its arguments and
-	// runs the request. If it must also prompt or print, package cli registers a front end for the request type.
 	Summary, Details string
 	// Examples holds, in shell syntax, what follows the name in each example.
 	Examples []string
@@ -56,7 +56,7 @@ type Descriptor struct {
 	// Form returns the keywords that may follow the first FormAt arguments, for completion.
 	Form   func(*Input) grammar.Form
 	FormAt int
-	// Print returns the command line of a request that Name and Syntax cannot express.
+	// Print returns the command line of a request type that has no Name of its own, or that Syntax cannot express.
 	Print func() Line
 
 	API []API
@@ -84,6 +84,9 @@ type API struct {
 	// PlanContactsHosts is true if a plan resolves or contacts hosts that the caller names. Planning then requires the
 	// permission in Need.
 	PlanContactsHosts bool
+	// InDaemon is true if gpcsd runs the request itself instead of sending it to a worker. The request is then a
+	// DaemonCall or a DaemonRollout, and the command cannot be planned.
+	InDaemon bool
 	// Params lists the parameters in the order in which forms show them.
 	Params []param.Param
 	// Request, if not nil, returns the request to run instead of the one to which the descriptor is bound.
@@ -114,6 +117,12 @@ func (a API) inV1() API {
 // onlyInV1 moves the command to API v1.
 func (a API) onlyInV1() API {
 	a.OnlyV1 = true
+	return a.inV1()
+}
+
+// inDaemon makes gpcsd run the command itself. All such commands come from pcsd, so it also adds the command to API v1.
+func (a API) inDaemon() API {
+	a.InDaemon = true
 	return a.inV1()
 }
 

@@ -57,7 +57,7 @@ var _ = declare(plain, func(r *RunDoctor) Descriptor {
 })
 
 func (r *RunDoctor) readHosts(p *param.Values, name string) {
-	for _, n := range ReadNewNodes(p, name) {
+	for _, n := range readNewNodes(p, name) {
 		repeated := slices.ContainsFunc(r.NewHosts, func(other conf.NewNode) bool { return other.Name == n.Name })
 		if repeated || len(r.NewHosts) == api.MaxPlannedNodes || len(n.Addrs) > conf.MaxLinks {
 			p.WrongType(name, fmt.Sprintf("list of up to %d different nodes, each with up to %d addresses",
@@ -68,6 +68,40 @@ func (r *RunDoctor) readHosts(p *param.Values, name string) {
 	}
 }
 
+// CheckAndRepair runs the checks of RunDoctor, and prints the findings.
+type CheckAndRepair struct {
+	SkipAgents bool
+	Fix        bool   // apply the repairs, and then run the checks again
+	Ignore     string // comma-separated findings to omit
+}
+
+// DoctorExitUnknown is the exit status of "pcs doctor" if the cluster could not be checked.
+const DoctorExitUnknown = 3
+
+var _ = declare(plain, func(r *CheckAndRepair) Descriptor {
+	return Descriptor{
+		Name: "doctor",
+		Usage: "[--fix] [--skip-agents] [--ignore <findings>] [--accept <findings> --reason <text>] " +
+			"[--unaccept <findings>] [--output-format text|json]",
+		Summary: "Check the nodes, the network and the configuration, and show how to fix each problem.",
+		Details: "The command also works if the cluster is stopped or split. The exit status is 0 without problems, " +
+			"1 with warnings, 2 with errors, and 3 if the cluster could not be checked. A finding is named by its " +
+			"code, or by its code and a resource or node, as in file-differs:web.",
+		Examples: []string{"", "--fix", "--ignore file-differs,node-standby --output-format json",
+			"--accept no-failover-target:backup --reason 'runs only on node1'"},
+		Permission: auth.Full, Delegate: ToDaemon, DeniedStatus: DoctorExitUnknown, NotInPcs: true, Prose: true,
+		Syntax: Syntax{check(parseAcceptance),
+			flag(opt.Fix, &r.Fix), flag(opt.SkipAgents, &r.SkipAgents), valueOption(opt.Ignore, &r.Ignore),
+			accepts(opt.Accept, opt.Unaccept, opt.Reason.WithHelp("Record why the findings are accepted."),
+				opt.TextOrJSON)},
+	}
+})
+
+// Ignored returns the findings in r.Ignore.
+func (r CheckAndRepair) Ignored() ([]doctor.Acceptance, error) {
+	return ParseFindings(splitList(r.Ignore))
+}
+
 // RepairNodes runs the repair for one "pcs doctor" finding on the affected nodes.
 type RepairNodes struct {
 	Nodes  []string
@@ -76,8 +110,8 @@ type RepairNodes struct {
 
 var _ = declare(plain, func(r *RepairNodes) Descriptor {
 	return Descriptor{
-		Name:   "doctor",
-		Syntax: Syntax{flag(opt.Fix, new(true))}, // approximate: "pcs doctor --fix" repairs all findings
+		// The line is approximate, because that command repairs all findings.
+		Print: func() Line { return pcs("doctor").flag("--fix", true) },
 		API: []API{endpoint("doctor.repair", auth.Full,
 			param.ID("repair", &r.Repair.Do), param.Text("unit", &r.Repair.Unit).Optional(),
 			param.Text("zone", &r.Repair.Zone).Optional(), nodeNamesParam(&r.Nodes)).needsWholeCIB()},

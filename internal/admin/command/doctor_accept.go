@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/checkup"
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -61,6 +62,31 @@ var _ = declare(plain, func(r *AcceptFindings) Descriptor {
 		},
 	}
 })
+
+// parseAcceptance results in an AcceptFindings if "pcs doctor" has the option --accept or --unaccept.
+func parseAcceptance(_ context.Context, in *Input) error {
+	modes := in.given("--accept", "--unaccept")
+	if len(modes) == 0 {
+		return nil
+	}
+	if len(modes) > 1 || len(in.given("--fix", "--skip-agents", "--ignore", "--output-format")) > 0 {
+		return grammar.Fail(
+			"--accept and --unaccept cannot be combined with each other, or with the options of the checks")
+	}
+	findings, _ := in.Value(modes[0])
+	r := AcceptFindings{Findings: splitList(findings), Remove: modes[0] == "--unaccept"}
+	if !r.Remove {
+		if r.Reason, _ = in.Value("--reason"); strings.TrimSpace(r.Reason) == "" {
+			return grammar.Fail("--accept needs a reason. Add it with --reason")
+		}
+	}
+	return in.resultIn(r)
+}
+
+// splitList returns the items of a comma-separated list.
+func splitList(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' })
+}
 
 func (r *AcceptFindings) print() Line {
 	return pcs("doctor").option(choose(r.Remove, "--unaccept", "--accept"), strings.Join(r.Findings, ",")).option("--reason", r.Reason)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
@@ -21,11 +23,25 @@ type ListFailures struct {
 func (r ListFailures) Query(ctx context.Context, env Env) (any, error) { return r.Read(ctx, env) }
 
 var _ = declare(plain, func(r *ListFailures) Descriptor {
-	return Descriptor{API: []API{
-		endpoint("resource.get_failures", auth.Read,
-			asResource(param.Text("resource_id", &r.ID)).Optional(), optionalNodeParam(&r.Node)),
-	}}
+	return Descriptor{
+		Name:    "resource failure show",
+		Usage:   "[<resource id>] [node=<node>] [--output-format text|json]",
+		Summary: "Show the last failure of each resource on each node, with its output.",
+		Details: "The output consists of the last lines that the agent or systemd unit printed or logged, with " +
+			"secrets masked. 'cleanup' and 'refresh' remove it together with the failure.",
+		Examples:   []string{"", "web node=node1"},
+		Permission: auth.Read, Plan: PlanCIB, Default: true, NotInPcs: true, Prose: true,
+		Syntax: Syntax{irregular(0, r.parse, nil), accepts(opt.File, opt.TextOrJSON)},
+		API: []API{endpoint("resource.get_failures", auth.Read,
+			asResource(param.Text("resource_id", &r.ID)).Optional(), optionalNodeParam(&r.Node))},
+	}
 })
+
+func (r *ListFailures) parse(_ context.Context, in *Input) error {
+	id, options, err := grammar.ResourceAndOptions(in.Args, "node")
+	r.ID, r.Node = id, options["node"]
+	return err
+}
 
 // Read returns the failures, oldest first.
 func (r ListFailures) Read(ctx context.Context, env Env) ([]status.Failure, error) {

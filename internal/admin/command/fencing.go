@@ -58,9 +58,15 @@ func (r ConfirmFencing) Run(ctx context.Context, env Env) error {
 
 var _ = declare(recovery, func(r *ConfirmFencing) Descriptor {
 	return Descriptor{
-		Name:   "stonith confirm",
-		Syntax: Syntax{arg(&r.Node), flag(opt.Yes, new(true))},
-		API:    []API{endpoint("stonith.confirm", auth.Full, nodeParam(&r.Node))},
+		Name:       "stonith confirm",
+		Usage:      "<node> [--yes]",
+		Summary:    "Tell the cluster that a node is powered off.",
+		Details:    "Warning: the cluster does not verify this. If the node is still running, data can be corrupted.",
+		Examples:   []string{"node2"},
+		Permission: auth.Full, Plan: PlanEffects,
+		Syntax:     Syntax{arg(&r.Node), accepts(opt.ForceAsYes), printedFlag(opt.Yes)},
+		WrongCount: "must specify one (and only one) node to confirm fenced",
+		API:        []API{endpoint("stonith.confirm", auth.Full, nodeParam(&r.Node))},
 	}
 })
 

@@ -1,49 +1,148 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"net/netip"
 	"strconv"
 	"strings"
 
+	"gpcs/internal/admin/command/grammar"
+	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/conf"
 )
 
-// AuthenticateHost obtains a token from a host and stores it in known-hosts on all nodes of this node's cluster.
-type AuthenticateHost struct {
-	Host           string
-	Address        string // "ADDRESS" or "ADDRESS:PORT"; optional
+// AuthenticateHosts obtains tokens from hosts and stores them in known-hosts on all nodes of this node's cluster.
+type AuthenticateHosts struct {
+	Hosts          []Host
 	User, Password string
 }
 
+// Host is a host to log in to.
+type Host struct {
+	Name    string
+	Address *string // "ADDRESS" or "ADDRESS:PORT"; nil selects Name
+}
+
+// NewHost returns a host. An empty address selects the default.
+func NewHost(name, address string) Host {
+	if address == "" {
+		return Host{Name: name}
+	}
+	return Host{name, &address}
+}
+
+func (h Host) destination() (auth.Dest, error) {
+	if h.Address == nil {
+		return parseHostAddress(h.Name)
+	}
+	return parseHostAddress(*h.Address)
+}
+
+// Login returns the hosts' destinations and the credentials.
+func (r AuthenticateHosts) Login() (rollout.Login, error) {
+	login := rollout.Login{Hosts: map[string]auth.Host{}, User: r.User, Password: r.Password}
+	for _, h := range r.Hosts {
+		dest, err := h.destination()
+		if err != nil {
+			return login, err
+		}
+		login.Hosts[h.Name], login.Order = auth.Host{Dests: []auth.Dest{dest}}, append(login.Order, h.Name)
+	}
+	return login, nil
+}
+
 // Run implements Change.
-func (r AuthenticateHost) Run(ctx context.Context, env Env) error {
-	dest, err := ParseHostAddress(cmp.Or(r.Address, r.Host))
+func (r AuthenticateHosts) Run(ctx context.Context, env Env) error {
+	login, err := r.Login()
 	if err != nil {
 		return err
 	}
-	login := rollout.Login{Hosts: map[string]auth.Host{r.Host: {Dests: []auth.Dest{dest}}}, Order: []string{r.Host},
-		User: r.User, Password: r.Password}
 	return env.RunRollout(ctx, func(e *rollout.Env) (*rollout.Plan, error) { return e.PlanLogIn(LocalCluster(env), login), nil })
 }
 
 // AffectsResources implements NodeChange.
-func (AuthenticateHost) AffectsResources() bool { return false }
+func (AuthenticateHosts) AffectsResources() bool { return false }
 
-var _ = declare(plain, func(r *AuthenticateHost) Descriptor {
+var _ = declare(plain, func(r *AuthenticateHosts) Descriptor {
+	var name, address string
 	return Descriptor{
-		// The command line omits the credentials, for which the CLI prompts.
-		Print: func() Line { return pcs("host", "auth", r.Host).pair("addr", r.Address) },
-		API: []API{endpoint("host.auth", auth.Full, hostNameParam(&r.Host),
-			param.Text("address", &r.Address).Optional().Help("ADDRESS or ADDRESS:PORT. The default is the host name."),
-			param.ID("password", &r.Password).Label("Password of hacluster"), set(&r.User, auth.Superuser))},
+		Name:    "host auth",
+		Usage:   "(<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
+		Summary: "Log in to hosts and store their tokens.",
+		Details: "The address defaults to the host name. The command pins each host's TLS certificate. " +
+			"Later connections accept only that certificate or a renewal of it.",
+		Examples:   []string{"node1 node2 -u hacluster", "node3 addr=192.0.2.13:2224"},
+		Permission: auth.Full, Delegate: ToDaemon,
+		// The front end reads the credentials or prompts for them, so they are never printed.
+		Syntax: Syntax{irregular(1, r.parse, r.print),
+			accepts(opt.Username, opt.Password, opt.RequestTimeout, opt.Token)},
+		WrongCount: "No host specified",
+		API: []API{endpoint("host.auth", auth.Full, hostNameParam(&name),
+			param.Text("address", &address).Optional().Help("ADDRESS or ADDRESS:PORT. The default is the host name."),
+			param.ID("password", &r.Password).Label("Password of hacluster"), set(&r.User, auth.Superuser),
+			param.Implicit(func(*param.Values) { r.Hosts = []Host{NewHost(name, address)} }))},
 	}
 })
+
+func (r *AuthenticateHosts) parse(_ context.Context, in *Input) error {
+	groups, order, err := groupArgsByName(in.Args, "host name")
+	if err != nil {
+		return err
+	}
+	for _, name := range order {
+		options, err := grammar.ParsePairs(groups[name])
+		if err != nil {
+			return err
+		}
+		host := Host{Name: name}
+		for _, o := range options {
+			if o.Name != "addr" {
+				return grammar.Fail("Unknown options %s for host '%s'", o.Name, name)
+			}
+			host.Address = &o.Value
+		}
+		if _, err := host.destination(); err != nil {
+			return err
+		}
+		r.Hosts = append(r.Hosts, host)
+	}
+	return nil
+}
+
+func (r *AuthenticateHosts) print(l Line) Line {
+	for _, h := range r.Hosts {
+		if l = l.arg(h.Name); h.Address != nil {
+			l = l.arg("addr=" + *h.Address)
+		}
+	}
+	return l
+}
+
+// groupArgsByName splits "NAME k=v k=v NAME ..." into the options of each name. label describes the names in error
+// messages.
+func groupArgsByName(args []string, label string) (groups map[string][]string, order []string, err error) {
+	groups = map[string][]string{}
+	for _, w := range args {
+		if strings.Contains(w, "=") {
+			if len(order) == 0 {
+				return nil, nil, grammar.Fail("Invalid character '=' in %s '%s'", label, w)
+			}
+			last := order[len(order)-1]
+			groups[last] = append(groups[last], w)
+			continue
+		}
+		if _, duplicate := groups[w]; duplicate {
+			return nil, nil, grammar.Fail("%s '%s' defined multiple times", strings.ToUpper(label[:1])+label[1:], w)
+		}
+		groups[w] = []string{}
+		order = append(order, w)
+	}
+	return groups, order, nil
+}
 
 func hostNameParam(field *string) param.Param {
 	return param.ID("host_name", field).Help("The name by which the cluster knows the host.")
@@ -62,8 +161,8 @@ func LocalCluster(env Env) *conf.Corosync {
 	return cluster
 }
 
-// ParseHostAddress parses ADDRESS[:PORT]. An IPv6 address with a port must be in brackets.
-func ParseHostAddress(s string) (auth.Dest, error) {
+// parseHostAddress parses ADDRESS[:PORT]. An IPv6 address with a port must be in brackets.
+func parseHostAddress(s string) (auth.Dest, error) {
 	if ip, err := netip.ParseAddr(s); err == nil {
 		return auth.Dest{Addr: ip.String(), Port: auth.DefaultPort}, nil
 	}

@@ -50,6 +50,14 @@ func (in *Input) given(options ...string) []string {
 	return slices.DeleteFunc(slices.Clone(options), func(name string) bool { return !in.Has(name) })
 }
 
+// rejectOptions fails if one of the options was given. They must be sorted.
+func (in *Input) rejectOptions(options ...string) error {
+	if given := in.given(options...); len(given) > 0 {
+		return grammar.MessageError(grammar.NotSupported(given))
+	}
+	return nil
+}
+
 // deprecated warns about a deprecated syntax.
 func (in *Input) deprecated(code, text string) { in.Report(report.NewDeprecation(code, text)) }
 
@@ -101,4 +109,17 @@ func (in *Input) ForOption() (time.Duration, error) {
 		return 0, grammar.Fail("%s", err)
 	}
 	return duration, nil
+}
+
+// OutputFormat returns the validated value of --output-format. The default is "text".
+func (in *Input) OutputFormat() (string, error) {
+	format, given := in.Value("--output-format")
+	switch {
+	case !given:
+		return "text", nil
+	case format == "text" || format == "cmd" || format == "json":
+		return format, nil
+	}
+	return "", grammar.Fail("Unknown value '%s' for '--output-format' option. "+
+		"Supported values are: 'cmd', 'json', 'text'", format)
 }

@@ -2,7 +2,12 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/node"
@@ -33,23 +38,56 @@ func (r AddNode) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (AddNode) AffectsResources() bool { return false }
 
+// PlanRollout implements DaemonRollout.
+func (r AddNode) PlanRollout(ctx context.Context, e *rollout.Env) (*rollout.Plan, error) {
+	base, cluster, err := readLocalConf(e)
+	if err != nil {
+		return nil, err
+	}
+	return r.applyTo(e).AddNode(ctx, base, cluster, r.Node)
+}
+
+const addNodeUsage = "<node name> [addr=<node address>]... [watchdog=<watchdog path>] " +
+	"[device=<SBD device path>]... [--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]"
+
 var _ = declare(plain, func(r *AddNode) Descriptor {
 	n := &r.Node
+	skipWatchdogCheck := param.Bool("no_watchdog_validation", &n.SBD.SkipWatchdogCheck).Optional()
 	return Descriptor{
-		Print: r.print,
-		API: []API{endpoint("cluster.node_add", auth.Full, hostNameParam(&n.Name),
-			param.List("addresses", &n.Addrs).Optional().Label("Link addresses").
-				Help("One address for each link, separated by spaces. The default is the login address."),
-			param.Custom("watchdog", api.ParamString, func(p *param.Values, _ string) { n.SBD.Watchdog = readWatchdog(p) }).
-				Optional().Help("Used only if SBD is enabled. The default is /dev/watchdog."),
-			param.List("sbd_devices", &n.SBD.Devices).Optional().Label("SBD devices").
-				Help("Used only if SBD uses shared disks. Separate the paths with spaces."),
-			param.Bool("start", &n.Start).Optional().Label("Start cluster services on the node"),
-			param.Bool("enable", &n.Enable).Optional().Label("Start cluster services at boot"),
-			param.Bool("no_watchdog_validation", &n.SBD.SkipWatchdogCheck).Optional(),
-			set(&n.Wait, -1), nodeOverridesParam(&r.NodeOverrides)).contactsHosts()},
+		Name:    "cluster node add",
+		Usage:   addNodeUsage,
+		Summary: "Add a node to the cluster.",
+		Details: "The new configuration is applied to all nodes or to none. The address defaults to the one given " +
+			"to 'pcs host auth'.",
+		Examples:   []string{"node3 addr=192.0.2.13 --start --enable"},
+		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
+		Syntax: r.syntax(),
+		API: []API{
+			endpoint("cluster.node_add", auth.Full, hostNameParam(&n.Name),
+				param.List("addresses", &n.Addrs).Optional().Label("Link addresses").
+					Help("One address for each link, separated by spaces. The default is the login address."),
+				param.Custom("watchdog", api.ParamString,
+					func(p *param.Values, _ string) { n.SBD.Watchdog = readWatchdog(p) }).
+					Optional().Help("Used only if SBD is enabled. The default is /dev/watchdog."),
+				param.List("sbd_devices", &n.SBD.Devices).Optional().Label("SBD devices").
+					Help("Used only if SBD uses shared disks. Separate the paths with spaces."),
+				param.Bool("start", &n.Start).Optional().Label("Start cluster services on the node"),
+				param.Bool("enable", &n.Enable).Optional().Label("Start cluster services at boot"),
+				skipWatchdogCheck, set(&n.Wait, -1), nodeOverridesParam(&r.NodeOverrides)).contactsHosts(),
+			endpoint("cluster.add_nodes", auth.Full, slices.Concat(
+				[]param.Param{param.Custom("nodes", api.ParamJSON, r.readNode)}, startupParams(&n.Startup),
+				[]param.Param{skipWatchdogCheck, forceFlagsParam(&r.NodeOverrides).Untyped()})...).inDaemon(),
+		},
 	}
 })
+
+func (r *AddNode) readNode(p *param.Values, name string) {
+	if nodes := readNewNodes(p, name); len(nodes) == 1 {
+		r.Node = nodes[0]
+	} else {
+		p.WrongType(name, "list of one node: nodes are added one at a time")
+	}
+}
 
 // readWatchdog returns the parameter "watchdog", or nil if it is empty.
 func readWatchdog(p *param.Values) *string {
@@ -59,8 +97,8 @@ func readWatchdog(p *param.Values) *string {
 	return nil
 }
 
-// ReadNewNodes returns a parameter that lists new nodes with their addresses and SBD settings.
-func ReadNewNodes(p *param.Values, name string) []rollout.NewNode {
+// readNewNodes returns a parameter that lists new nodes with their addresses and SBD settings.
+func readNewNodes(p *param.Values, name string) []rollout.NewNode {
 	var list []rollout.NewNode
 	for _, item := range p.Items(name) {
 		nested := param.NewValues(item)
@@ -75,20 +113,67 @@ func ReadNewNodes(p *param.Values, name string) []rollout.NewNode {
 	return list
 }
 
-func (r *AddNode) print() Line {
-	line := pcs("cluster", "node", "add", r.Node.Name)
-	for _, address := range r.Node.Addrs {
-		line = line.pair("addr", address)
+func (r *AddNode) syntax() Syntax {
+	n := &r.Node
+	return Syntax{irregular(1, r.parse, r.print),
+		force("Add the node even if it already has a cluster configuration, or its address cannot be resolved.",
+			&r.Force),
+		flag(opt.Start.WithHelp("Start cluster services on the new node."), &n.Start),
+		flag(opt.Enable.WithHelp("Start cluster services at boot on the new node."), &n.Enable),
+		flag(opt.SkipOffline, &r.SkipOffline), startupWaitOption(&n.Startup),
+		flag(opt.NoWatchdogValidation, &n.SBD.SkipWatchdogCheck), accepts(opt.RequestTimeout)}
+}
+
+func (r *AddNode) parse(_ context.Context, in *Input) (err error) {
+	name := in.next()
+	if strings.Contains(name, "=") {
+		return grammar.Fail("Invalid character '=' in node name '%s'", name)
 	}
+	var rest []string
+	for _, arg := range in.Args {
+		switch option, value, _ := strings.Cut(arg, "="); option {
+		case "watchdog":
+			r.Node.SBD.Watchdog = &value
+		case "device":
+			r.Node.SBD.Devices = append(r.Node.SBD.Devices, value)
+		default:
+			rest = append(rest, arg)
+		}
+	}
+	r.Node.NewNode, err = parseNode(name, rest)
+	return err
+}
+
+func (r *AddNode) print(l Line) Line {
+	l = l.node(r.Node.NewNode)
 	if watchdog := r.Node.SBD.Watchdog; watchdog != nil {
-		line = line.pair("watchdog", *watchdog)
+		l = l.pair("watchdog", *watchdog)
 	}
 	for _, device := range r.Node.SBD.Devices {
-		line = line.pair("device", device)
+		l = l.pair("device", device)
 	}
-	return line.flag("--start", r.Node.Start).flag("--enable", r.Node.Enable).wait(Wait{Timeout: r.Node.Wait}).
-		flag("--no-watchdog-validation", r.Node.SBD.SkipWatchdogCheck).flag("--force", r.Force).flag("--skip-offline", r.SkipOffline)
+	return l
 }
+
+// AddNodeFromOutside tells a cluster member to add a node to its cluster.
+type AddNodeFromOutside struct {
+	Member string
+	Add    AddNode
+}
+
+var _ = declare(plain, func(r *AddNodeFromOutside) Descriptor {
+	return Descriptor{
+		Name:    "cluster node add-outside",
+		Usage:   "<cluster node> " + addNodeUsage,
+		Summary: "Tell a cluster node to add a node to its cluster.",
+		Details: "Run this command on a host outside the cluster, such as the new node. This host must be " +
+			"authenticated to the cluster node, and the cluster node to the new node; see 'pcs host auth'.",
+		Examples:   []string{"node1 node3 --start --enable"},
+		Permission: auth.Super,
+		Hidden:     true, // as in pcs
+		Syntax:     append(Syntax{arg(&r.Member)}, r.Add.syntax()...),
+	}
+})
 
 // RemoveNodes stops nodes, deletes their cluster configuration and removes them from the cluster.
 type RemoveNodes struct {
@@ -112,6 +197,28 @@ func (r RemoveNodes) Run(ctx context.Context, env Env) error {
 // AffectsResources implements NodeChange.
 func (RemoveNodes) AffectsResources() bool { return true }
 
+// Precheck implements Prechecked.
+func (r RemoveNodes) Precheck() Query { return CheckNodeRemoval{Nodes: r.Nodes, Force: r.Force} }
+
+// PlanRollout implements DaemonRollout.
+func (r RemoveNodes) PlanRollout(ctx context.Context, e *rollout.Env) (*rollout.Plan, error) {
+	base, cluster, err := readLocalConf(e)
+	if err != nil {
+		return nil, err
+	}
+	return r.applyTo(e).RemoveNodes(ctx, base, cluster, r.Nodes)
+}
+
+// readLocalConf returns the contents of this node's corosync.conf, both raw and parsed.
+func readLocalConf(e *rollout.Env) ([]byte, *conf.Corosync, error) {
+	data, err := os.ReadFile(e.Root.CorosyncConf())
+	if err != nil {
+		return nil, nil, fmt.Errorf("read Corosync configuration: %w", err)
+	}
+	cluster, err := conf.ParseCorosync(data)
+	return data, cluster, err
+}
+
 var _ = declare(plain, func(r *RemoveNodes) Descriptor {
 	return Descriptor{
 		Name:    "cluster node delete",
@@ -124,8 +231,11 @@ var _ = declare(plain, func(r *RemoveNodes) Descriptor {
 		Syntax: Syntax{args(1, &r.Nodes),
 			force("Remove the nodes even if the cluster loses quorum, or unmanaged resources keep running on them.", &r.Force),
 			flag(opt.SkipOffline, &r.SkipOffline), accepts(opt.RequestTimeout)},
-		API: []API{endpoint("cluster.node_remove", auth.Full, nodeNamesParam(&r.Nodes),
-			nodeOverridesParam(&r.NodeOverrides))},
+		API: []API{
+			endpoint("cluster.node_remove", auth.Full, nodeNamesParam(&r.Nodes), nodeOverridesParam(&r.NodeOverrides)),
+			endpoint("cluster.remove_nodes", auth.Full, param.List("node_list", &r.Nodes).Label("Nodes").Refers("node"),
+				forceFlagsParam(&r.NodeOverrides).Untyped()).inDaemon(),
+		},
 	}
 })
 

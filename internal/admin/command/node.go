@@ -155,8 +155,15 @@ func (r SetNodeAttributes) Run(ctx context.Context, env Env) error {
 
 var _ = declare(configEdit, func(r *SetNodeAttributes) Descriptor {
 	return Descriptor{
-		Name:   "node attribute",
-		Syntax: Syntax{arg(&r.Node), pairArgs(1, &r.Values), flag(opt.Force, &r.AllowMissing)},
+		Name:       "node attribute",
+		Usage:      nodeValuesUsage,
+		Summary:    "Show or set node attributes.",
+		Details:    "An empty value removes an attribute.",
+		Examples:   []string{"node1 rack=2", "--name rack"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{listNodeValues(false), optionalArg(&r.Node), pairArgs(0, &r.Values),
+			force("Do not fail if an attribute to remove does not exist.", &r.AllowMissing),
+			accepts(attributeFilter, opt.File, opt.OutputFormat)},
 		API: []API{endpoint("node.attribute", auth.Write,
 			nodeParam(&r.Node), param.RequiredPairs("attributes", &r.Values), param.Force(&r.AllowMissing))},
 	}
@@ -176,9 +183,61 @@ func (r SetNodeUtilization) Run(ctx context.Context, env Env) error {
 }
 
 var _ = declare(configEdit, func(r *SetNodeUtilization) Descriptor {
+	values := pairArgs(0, &r.Values)
+	values.parse = r.parseValues
 	return Descriptor{
-		Name:   "node utilization",
-		Syntax: Syntax{arg(&r.Node), pairArgs(1, &r.Values)},
-		API:    []API{endpoint("node.utilization", auth.Write, nodeParam(&r.Node), utilizationParam(&r.Values))},
+		Name:       "node utilization",
+		Usage:      nodeValuesUsage,
+		Summary:    "Show or set the capacity that nodes provide to resources.",
+		Details:    "Values are integers. An empty value removes an attribute.",
+		Examples:   []string{"node1 cpu=8 memory=16384"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{listNodeValues(true), optionalArg(&r.Node), values,
+			accepts(attributeFilter, opt.File, opt.Force.Ignored(), opt.OutputFormat)},
+		API: []API{endpoint("node.utilization", auth.Write, nodeParam(&r.Node), utilizationParam(&r.Values))},
 	}
 })
+
+func (r *SetNodeUtilization) parseValues(ctx context.Context, in *Input) (syntaxErr error) {
+	if r.Values, syntaxErr = grammar.ParsePairs(in.Args); syntaxErr == nil {
+		return nil
+	}
+	doc, err := in.ReadCIB(ctx)
+	if err != nil {
+		return err
+	}
+	in.Report(node.UtilizationWarning(doc)...) // pcs prints this warning before the syntax error
+	return syntaxErr
+}
+
+// ShowNodeValues lists the attributes or the utilization of nodes.
+type ShowNodeValues struct {
+	Utilization bool
+	Node, Name  string // filters; empty for all nodes or all attributes
+	Format      string // see Input.OutputFormat
+}
+
+const nodeValuesUsage = "[[<node>] [--name <name>] | <node> <name>=<value>...]"
+
+var attributeFilter = opt.Name.WithHelp("Show only this attribute.")
+
+// listNodeValues returns a term that results in a ShowNodeValues if the command line has no values to set.
+func listNodeValues(utilization bool) Term {
+	return check(func(_ context.Context, in *Input) error {
+		format, err := in.OutputFormat()
+		name, hasName := in.Value("--name")
+		switch hasValues := len(in.Args) > 1; {
+		case err != nil:
+			return err
+		case hasValues && (hasName || in.Has("--output-format")):
+			return grammar.ErrUsage
+		case hasValues:
+			return nil
+		}
+		show := ShowNodeValues{Utilization: utilization, Node: in.next(), Name: name, Format: format}
+		if format != "text" && (hasName || show.Node != "") {
+			return grammar.Fail("filtering is not supported with --output-format=cmd|json")
+		}
+		return in.resultIn(show)
+	})
+}

@@ -20,8 +20,8 @@ const (
 	FlagSkipOffline = "SKIP_OFFLINE_NODES"
 )
 
-// WaitHelp is the help text of the parameter "wait".
-const WaitHelp = "Wait up to this many seconds for the cluster to apply the change."
+// waitHelp is the help text of the parameter "wait".
+const waitHelp = "Wait up to this many seconds for the cluster to apply the change."
 
 func resourceParam(field *string) param.Param { return asResource(param.ID("resource_id", field)) }
 
@@ -60,7 +60,7 @@ func waitParam(field *Wait) param.Param {
 		default:
 			*field = Wait{Enabled: true, Timeout: p.Seconds(name)}
 		}
-	}).Optional().Help(WaitHelp)
+	}).Optional().Help(waitHelp)
 }
 
 // forParam returns the parameter "for", which is a duration such as "2h".
@@ -79,8 +79,8 @@ func nodeOverridesParam(field *NodeOverrides) param.Param {
 	return param.Implicit(func(p *param.Values) { *field = NodeOverrides{p.Force, p.SkipOffline} })
 }
 
-// ForceFlagsParam returns the parameter force_flags. The options of the native API imply its flags.
-func ForceFlagsParam(field *NodeOverrides) param.Param {
+// forceFlagsParam returns the parameter force_flags. The options of the native API imply its flags.
+func forceFlagsParam(field *NodeOverrides) param.Param {
 	return param.Custom("force_flags", api.ParamList, func(p *param.Values, name string) {
 		flags := p.List(name)
 		field.Force = p.Force || slices.Contains(flags, FlagForce)

@@ -92,7 +92,7 @@ var _ = declareVariants(configEdit, func(r *SetProperties) []Descriptor {
 			forOption(opt.For.WithHelp("With maintenance-mode=true, end maintenance mode after this time, such as 30min or 2h."),
 				&r.For)},
 		API: []API{endpoint("cluster_property.set_properties", auth.Write,
-			param.RequiredPairs("cluster_properties", &r.Values).Options("properties"), ForceFlagsParam(&overrides),
+			param.RequiredPairs("cluster_properties", &r.Values).Options("properties"), forceFlagsParam(&overrides),
 			forParam(&r.For), param.Implicit(func(*param.Values) { r.Force = overrides.Force })).inV1()},
 	}, {
 		Name:       "property unset",

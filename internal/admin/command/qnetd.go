@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
@@ -22,11 +23,21 @@ func (r CheckQnetdCertificate) Query(ctx context.Context, env Env) (any, error) 
 }
 
 var _ = declare(plain, func(r *CheckQnetdCertificate) Descriptor {
-	return Descriptor{API: []API{
-		endpoint("quorum.device_net_certificate_check_local", auth.Read,
-			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster)),
-	}}
+	return qnetdCommand(&r.Host, &r.Cluster, Descriptor{
+		Name:    "quorum device check_local_qnetd_certs",
+		Summary: "Check whether this node has the cluster's certificate for a qnetd server.",
+		API: []API{endpoint("quorum.device_net_certificate_check_local", auth.Read,
+			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster))},
+	})
 })
+
+// qnetdCommand completes the descriptor of a hidden command whose arguments are a qnetd server and a cluster name.
+func qnetdCommand(host, cluster *string, d Descriptor) Descriptor {
+	d.Usage, d.Permission, d.Hidden = "<qnetd host> <cluster name>", auth.Super, true
+	d.WrongCount = "Expected arguments: <qnetd_host> <cluster_name>"
+	d.Syntax = Syntax{rejectEmptyArgs(grammar.MessageError(d.WrongCount)), arg(host), arg(cluster)}
+	return d
+}
 
 // Present reports whether the certificate exists.
 func (r CheckQnetdCertificate) Present(ctx context.Context, env Env) (bool, error) {
@@ -39,7 +50,7 @@ func (r CheckQnetdCertificate) Present(ctx context.Context, env Env) (bool, erro
 		return false, err
 	}
 	present, err := certs.Node(env.RootDir().QdeviceStore()).Matches(ca, r.Cluster)
-	return present, CertificateError("QDEVICE_CERTIFICATE_READ_ERROR", "Unable to read quorum device certificate", err)
+	return present, certificateError("QDEVICE_CERTIFICATE_READ_ERROR", "Unable to read quorum device certificate", err)
 }
 
 // SetUpQnetdCertificate obtains a certificate for a cluster from a qnetd server and stores it on this node.
@@ -58,16 +69,19 @@ func (r SetUpQnetdCertificate) Query(ctx context.Context, env Env) (any, error) 
 	}
 	store := certs.Node(env.RootDir().QdeviceStore())
 	if err := store.Init(certificate.CA); err != nil {
-		return nil, CertificateError("QDEVICE_INITIALIZATION_ERROR", "Unable to initialize quorum device 'net'", err)
+		return nil, certificateError("QDEVICE_INITIALIZATION_ERROR", "Unable to initialize quorum device 'net'", err)
 	}
-	return nil, CertificateError("QDEVICE_CERTIFICATE_IMPORT_ERROR", "Unable to import quorum device certificate", store.Import(certificate.Own))
+	return nil, certificateError("QDEVICE_CERTIFICATE_IMPORT_ERROR", "Unable to import quorum device certificate",
+		store.Import(certificate.Own))
 }
 
 var _ = declare(plain, func(r *SetUpQnetdCertificate) Descriptor {
-	return Descriptor{API: []API{
-		endpoint("quorum.device_net_certificate_setup_local", auth.Write,
-			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster)),
-	}}
+	return qnetdCommand(&r.Host, &r.Cluster, Descriptor{
+		Name:    "quorum device setup_local_qnetd_certs",
+		Summary: "Get a certificate from a qnetd server for this node only.",
+		API: []API{endpoint("quorum.device_net_certificate_setup_local", auth.Write,
+			param.ID("qnetd_host", &r.Host), param.ID("cluster_name", &r.Cluster))},
+	})
 })
 
 func qnetdServer(env Env, host string) (*rollout.Env, *client.Target, error) {
@@ -79,8 +93,8 @@ func qnetdServer(env Env, host string) (*rollout.Env, *client.Target, error) {
 	return e, server, e.Conclude(unknown)
 }
 
-// CertificateError wraps err in an Error, and returns nil if err is nil.
-func CertificateError(code, problem string, err error) error {
+// certificateError wraps err in an Error, and returns nil if err is nil.
+func certificateError(code, problem string, err error) error {
 	if err == nil {
 		return nil
 	}

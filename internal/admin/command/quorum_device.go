@@ -2,7 +2,9 @@ package command
 
 import (
 	"context"
+	"strings"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
@@ -46,7 +48,15 @@ func (AddQuorumDevice) AffectsResources() bool { return false }
 var _ = declare(plain, func(r *AddQuorumDevice) Descriptor {
 	d := &r.Device
 	return Descriptor{
-		Print: r.print,
+		Name:    "quorum device add",
+		Usage:   "[<generic options>] model <device model> [<model options>] [heuristics <heuristics options>]",
+		Summary: "Add a quorum device to the cluster.",
+		Details: "Model 'net' requires host (a qnetd server authenticated with 'pcs host auth') and algorithm " +
+			"(ffsplit or lms). It also accepts connect_timeout, force_ip_version, " +
+			"keep_active_partition_tie_breaker, port, tie_breaker and tls.",
+		Examples:   []string{"model net host=qnetd1 algorithm=ffsplit"},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: append(Syntax{deviceArgs(d, true)}, r.deviceOptions(opt.ForceValidation.Help)...),
 		API: []API{endpoint("quorum.add_device", auth.Full,
 			qnetdOptionsParam(d), deviceTimeoutsParam(d), heuristicsParam(d), set(&d.Model, "net"),
 			nodeOverridesParam(&r.NodeOverrides)).contactsHosts()},
@@ -66,10 +76,45 @@ func heuristicsParam(d *conf.DeviceChange) param.Param {
 		Help("Each option whose name starts with exec_ is a command. The server prefers a partition whose commands succeed.")
 }
 
-func (r *AddQuorumDevice) print() Line {
-	d := r.Device
-	return pcs("quorum", "device", "add").values("", d.Options).arg("model", d.Model).values("", d.ModelOpts).
-		values("heuristics", d.Heuristics).overrides(r.NodeOverrides)
+// deviceOptions returns the terms for the options of the commands that change the quorum device.
+func (o *NodeOverrides) deviceOptions(forceHelp string) Syntax {
+	return Syntax{force(forceHelp, &o.Force), accepts(opt.CorosyncConf, opt.RequestTimeout),
+		flag(opt.SkipOffline, &o.SkipOffline)}
+}
+
+// deviceArgs returns the term for the settings of a quorum device. If isNew is true, they must name the model.
+func deviceArgs(d *conf.DeviceChange, isNew bool) Term {
+	return irregular(1,
+		func(_ context.Context, in *Input) error { return parseDevice(d, isNew, in.Args) },
+		func(l Line) Line {
+			model := Line{}.arg(d.Model).values("", d.ModelOpts)
+			return l.values("", d.Options).section("model", model.args...).values("heuristics", d.Heuristics)
+		})
+}
+
+func parseDevice(d *conf.DeviceChange, isNew bool, args []string) error {
+	err := grammar.Form{
+		{Read: func(all *grammar.Clause) error {
+			for _, keyword := range []string{"model", "heuristics"} {
+				if clause := all.After(keyword); clause != nil && len(clause.Args) == 0 {
+					return grammar.Fail("No %s options specified", keyword)
+				}
+			}
+			if model := all.After("model"); isNew {
+				if model == nil || strings.Contains(model.Args[0], "=") {
+					return grammar.ErrUsage
+				}
+				d.Model, model.Args = model.Args[0], model.Args[1:]
+			}
+			return grammar.Map(&d.Options)(all)
+		}},
+		{Name: "model", Once: true, Read: grammar.Map(&d.ModelOpts)},
+		{Name: "heuristics", Once: true, Read: grammar.Map(&d.Heuristics)},
+	}.Read(args)
+	if _, hasModel := d.Options["model"]; hasModel && err == nil {
+		return grammar.Fail("Model cannot be specified in generic options")
+	}
+	return err
 }
 
 // UpdateQuorumDevice sets options of the quorum device. An empty value removes the option.
@@ -106,18 +151,19 @@ func (UpdateQuorumDevice) AffectsResources() bool { return false }
 var _ = declare(plain, func(r *UpdateQuorumDevice) Descriptor {
 	d := &r.Device
 	return Descriptor{
-		Print: r.print,
+		Name:       "quorum device update",
+		Usage:      "[<generic options>] [model <model options>] [heuristics <heuristics options>]",
+		Summary:    "Change options of the quorum device.",
+		Details:    "An empty value removes an option.",
+		Examples:   []string{"model algorithm=lms"},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: append(Syntax{deviceArgs(d, false)},
+			r.deviceOptions("Allow options that fail validation, or with which the cluster loses quorum.")...),
 		API: []API{endpoint("quorum.update_device", auth.Full,
 			qnetdOptionsParam(d).Optional(), deviceTimeoutsParam(d), heuristicsParam(d),
 			requireChange(&d.ModelOpts, &d.Options, &d.Heuristics), nodeOverridesParam(&r.NodeOverrides)).contactsHosts()},
 	}
 })
-
-func (r *UpdateQuorumDevice) print() Line {
-	d := r.Device
-	return pcs("quorum", "device", "update").values("", d.Options).values("model", d.ModelOpts).
-		values("heuristics", d.Heuristics).overrides(r.NodeOverrides)
-}
 
 // RemoveQuorumDevice removes the quorum device.
 type RemoveQuorumDevice struct{ NodeOverrides }
@@ -141,8 +187,12 @@ func (RemoveQuorumDevice) AffectsResources() bool { return false }
 
 var _ = declare(plain, func(r *RemoveQuorumDevice) Descriptor {
 	return Descriptor{
-		Name:   "quorum device delete",
-		Syntax: Syntax{flag(opt.Force, &r.Force), flag(opt.SkipOffline, &r.SkipOffline)},
+		Name:       "quorum device delete",
+		Synonym:    "remove",
+		Summary:    "Remove the quorum device from the cluster.",
+		Examples:   []string{""},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: r.deviceOptions("Remove the device even if the cluster loses quorum."),
 		API:    []API{endpoint("quorum.remove_device", auth.Full, nodeOverridesParam(&r.NodeOverrides))},
 	}
 })

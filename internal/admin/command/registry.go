@@ -4,8 +4,6 @@ import (
 	"context"
 	"reflect"
 	"slices"
-
-	"gpcs/internal/admin/command/param"
 )
 
 // traits are properties of a request type.
@@ -21,6 +19,8 @@ const (
 	reversible
 	// recovery marks a request that can unblock a cluster, so it must not queue behind requests that wait for it.
 	recovery
+	// readOnly marks a request that is not a Query, but changes nothing either.
+	readOnly
 )
 
 // declaration is the entry of a request type in the registry.
@@ -75,7 +75,7 @@ func IsRecovery(request Request) bool { return declarationOf(request).traits&rec
 // for a request that changes nothing, which is therefore neither recorded in the history nor previewed.
 func LineOf(request Request) (line Line, ok bool) {
 	declared := declarationOf(request)
-	if _, isQuery := request.(Query); isQuery || declared.describe == nil {
+	if _, isQuery := request.(Query); isQuery || declared.traits&readOnly != 0 || declared.describe == nil {
 		return Line{}, false
 	}
 	pointer := reflect.New(declared.request)
@@ -131,14 +131,4 @@ func (c Command) Parse(ctx context.Context, in *Input) (Request, error) {
 		return in.other, nil
 	}
 	return request(), nil
-}
-
-// Decode returns the request for a call of c.API[index]. The request is valid only if values.Err is nil afterwards.
-func (c Command) Decode(index int, values *param.Values) Request {
-	d, request := c.bind()
-	values.Read(d.API[index].Params)
-	if other := d.API[index].Request; other != nil {
-		return other()
-	}
-	return request()
 }

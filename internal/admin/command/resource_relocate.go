@@ -14,7 +14,23 @@ import (
 )
 
 // Relocate moves resources to the given nodes with temporary constraints. It removes them even if waiting fails.
-type Relocate struct{ Targets []resource.BestNode }
+type Relocate struct {
+	// IDs selects the resources for which the front end computes Targets. It is empty for all resources.
+	IDs     []string
+	Targets []resource.BestNode
+}
+
+var _ = declare(plain, func(r *Relocate) Descriptor {
+	return Descriptor{
+		Name:       "resource relocate run",
+		Usage:      "[<resource id>]...",
+		Summary:    "Move the named resources, or all resources, to their preferred nodes.",
+		Details:    "The command creates temporary constraints and removes them after the resources have moved.",
+		Examples:   []string{"web"},
+		Permission: auth.Write, Plan: PlanEffects,
+		Syntax: Syntax{args(0, &r.IDs)},
+	}
+})
 
 // WaitingToMove is the message that Relocate reports before it waits for the cluster.
 const WaitingToMove = "\nWaiting for resources to move...\n"

@@ -66,13 +66,13 @@ func stateArgs(ids *[]string, stonith *bool, subcommand string) Term {
 	term := args(0, ids)
 	term.parse = func(ctx context.Context, in *Input) error {
 		*ids = in.Args
-		return CheckStateArgs(ctx, in, *stonith, subcommand)
+		return checkStateArgs(ctx, in, *stonith, subcommand)
 	}
 	return term
 }
 
-// CheckStateArgs checks the arguments of the subcommand "enable" or "disable".
-func CheckStateArgs(ctx context.Context, in *Input, stonith bool, subcommand string) error {
+// checkStateArgs checks the arguments of the subcommand "enable" or "disable".
+func checkStateArgs(ctx context.Context, in *Input, stonith bool, subcommand string) error {
 	switch {
 	case len(in.Args) == 0:
 		return grammar.Fail("You must specify %sresource(s) to %s", choose(stonith, "stonith ", ""), subcommand)
@@ -170,6 +170,8 @@ func (r DisableResources) checkSafe(ctx context.Context, env Env) error {
 }
 
 var _ = declareVariants(configEdit, func(r *DisableResources) []Descriptor {
+	brief := opt.Brief.WithHelp("List only the affected resources, without the full simulation.")
+	simulate := opt.Simulate.WithHelp("Show the effects without changing anything.")
 	return []Descriptor{{
 		Name:       "stonith disable",
 		Usage:      "<stonith id>... [--for <duration>] [--wait[=n]]",
@@ -182,20 +184,74 @@ var _ = declareVariants(configEdit, func(r *DisableResources) []Descriptor {
 		API: []API{endpoint("stonith.disable", auth.Write, asFenceDevices(param.IDs("stonith_ids", &r.IDs)),
 			waitParam(&r.Wait), forParam(&r.For), param.Force(&r.AllowNoFencing))},
 	}, {
-		Name:   "resource safe-disable",
-		Fixed:  fixed(&r.Safe, true),
-		Syntax: Syntax{args(1, &r.IDs), flag(opt.NoStrict, &r.AllowMoves), forOption(opt.For, &r.For), waitOption(&r.Wait)},
+		Name: "resource safe-disable",
+		Usage: "<resource id | tag id>... [--brief] [--no-strict] [--simulate [--brief]] " +
+			"[--for <duration>] [--wait[=n]] [--force]",
+		Summary:    "Stop resources and keep them stopped, unless other resources would be affected.",
+		Examples:   []string{"db"},
+		Permission: auth.Write, Plan: PlanEffects,
+		Fixed: fixed(&r.Safe, true),
+		Syntax: Syntax{irregular(0, r.parseSafeDisable, r.print),
+			accepts(opt.Force.WithHelp("Stop the resources even if others are affected."),
+				brief, opt.For, opt.NoStrict, simulate),
+			waitOption(&r.Wait)},
 		API: []API{endpoint("resource.disable_safe", auth.Write, resourcesOrTagsParam(&r.IDs),
 			param.Custom("strict", api.ParamBoolean, func(p *param.Values, name string) {
 				r.Safe, r.AllowMoves = !p.Force, !p.Bool(name)
 			}), waitParam(&r.Wait), forParam(&r.For)).inV1()},
 	}, {
-		Name:   "resource disable",
-		Syntax: Syntax{args(1, &r.IDs), forOption(opt.For, &r.For), waitOption(&r.Wait)},
+		Name: "resource disable",
+		Usage: "<resource id | tag id>... [--safe [--brief] [--no-strict]] [--simulate [--brief]] " +
+			"[--for <duration>] [--wait[=n]]",
+		Summary:    "Stop resources and keep them stopped.",
+		Examples:   []string{"web --wait=60", "db --safe", "web --for 30min"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{irregular(0, r.parseDisable, r.print),
+			accepts(opt.NoStrict.WithHelp("Like --safe, but allow other resources to move."),
+				opt.Safe.WithHelp("Fail without a change if any other resource would be affected."),
+				opt.File, opt.For, brief, simulate),
+			waitOption(&r.Wait)},
 		API: []API{endpoint("resource.disable", auth.Write,
 			resourcesOrTagsParam(&r.IDs), waitParam(&r.Wait), forParam(&r.For)).inV1()},
 	}}
 })
+
+// SimulateDisable shows the effects of a request, and changes nothing.
+type SimulateDisable struct{ Disable DisableResources }
+
+func (r *DisableResources) parseDisable(ctx context.Context, in *Input) error {
+	if len(in.Args) > 0 && in.Offline() {
+		if in.Has("--simulate") {
+			return grammar.Fail("Only one of '--simulate', '-f' can be used")
+		}
+		if given := in.given("--safe", "--no-strict", "--brief"); len(given) > 0 {
+			return grammar.Fail("'%s' cannot be used with '-f'", given[0])
+		}
+	}
+	r.Safe = in.Has("--safe") || in.Has("--no-strict")
+	return r.parse(ctx, in)
+}
+
+func (r *DisableResources) parseSafeDisable(ctx context.Context, in *Input) error {
+	r.Safe = !in.Has("--force")
+	return r.parse(ctx, in)
+}
+
+// parse parses what "resource disable" and "resource safe-disable" have in common.
+func (r *DisableResources) parse(ctx context.Context, in *Input) (err error) {
+	r.IDs, r.AllowMoves = in.Args, in.Has("--no-strict")
+	if r.For, err = in.ForOption(); err != nil {
+		return err
+	}
+	if len(r.IDs) > 0 && in.Has("--simulate") {
+		return in.resultIn(SimulateDisable{*r})
+	}
+	return checkStateArgs(ctx, in, false, "disable")
+}
+
+func (r *DisableResources) print(l Line) Line {
+	return l.arg(r.IDs...).flag("--no-strict", r.Safe && r.AllowMoves).expiresAfter(r.For)
+}
 
 // ManageResources sets whether the cluster may start and stop resources.
 type ManageResources struct {

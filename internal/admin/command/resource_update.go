@@ -174,8 +174,43 @@ func (r SetResourceUtilization) Run(ctx context.Context, env Env) error {
 
 var _ = declare(configEdit, func(r *SetResourceUtilization) Descriptor {
 	return Descriptor{
-		Name:   "resource utilization",
-		Syntax: Syntax{arg(&r.ID), pairArgs(1, &r.Values)},
+		Name:       "resource utilization",
+		Usage:      "[<resource id> [<name>=<value> ...]]",
+		Summary:    "Show or set the node capacity that a resource needs.",
+		Details:    "Values are integers. An empty value removes an attribute.",
+		Examples:   []string{"db cpu=2 memory=4096"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{irregular(0, r.parse, r.print), accepts(opt.File)},
 		API:    []API{endpoint("resource.utilization", auth.Write, resourceParam(&r.ID), utilizationParam(&r.Values))},
 	}
 })
+
+// ShowResourceUtilization lists the utilization of a resource, or of all resources if ID is empty.
+type ShowResourceUtilization struct{ ID string }
+
+func (r *SetResourceUtilization) parse(ctx context.Context, in *Input) (syntaxErr error) {
+	if len(in.Args) == 0 {
+		return in.resultIn(ShowResourceUtilization{})
+	}
+	r.ID = in.next()
+	if r.Values, syntaxErr = grammar.ParsePairs(in.Args); len(r.Values) > 0 {
+		return nil
+	}
+	if err := CheckKind(ctx, in, []string{r.ID}, false, ""); err != nil {
+		return err
+	}
+	if syntaxErr == nil {
+		return in.resultIn(ShowResourceUtilization{ID: r.ID})
+	}
+	doc, err := in.ReadCIB(ctx) // pcs reports the warning and an unknown resource before the syntax error
+	if err != nil {
+		return err
+	}
+	in.Report(node.UtilizationWarning(doc)...)
+	if out := resource.SetUtilization(doc, r.ID, nil); out.Failed() {
+		return in.Conclude(out)
+	}
+	return syntaxErr
+}
+
+func (r *SetResourceUtilization) print(l Line) Line { return l.arg(r.ID).pairs("", r.Values) }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
 	"gpcs/internal/admin/rollout"
@@ -45,7 +46,19 @@ func (EnableSBD) AffectsResources() bool { return false }
 var _ = declare(plain, func(r *EnableSBD) Descriptor {
 	s := &r.SBD
 	return Descriptor{
-		Print: r.print,
+		Name: "stonith sbd enable",
+		Usage: "[watchdog=<path>[@<node>]]... [device=<path>[@<node>]]... [<SBD_OPTION>=<value>]... " +
+			"[--no-watchdog-validation]",
+		Summary: "Enable SBD on all nodes.",
+		Details: "Append @<node> to a watchdog or device to use it on that node only. The change takes effect " +
+			"when the cluster restarts.",
+		Examples:   []string{"watchdog=/dev/watchdog SBD_WATCHDOG_TIMEOUT=10"},
+		Permission: auth.Super, Plan: PlanNodes,
+		Syntax: Syntax{irregular(0, r.parse, r.print),
+			force("Allow options and devices that fail validation.",
+				&r.Force, &s.AllowUnknownOptions, &s.AllowInvalidValues),
+			flag(opt.NoWatchdogValidation, &r.NoWatchdogValidation), accepts(opt.RequestTimeout),
+			flag(opt.SkipOffline, &r.SkipOffline)},
 		API: []API{endpoint("sbd.enable_sbd", auth.Write,
 			param.Text("default_watchdog", &s.Watchdog).Label("Watchdog").Default("/dev/watchdog"),
 			param.Map("watchdog_dict", &s.Watchdogs).Label("Watchdogs of single nodes"),
@@ -87,9 +100,55 @@ func (r *EnableSBD) readNodeDevices(p *param.Values, name string) {
 	}
 }
 
-func (r *EnableSBD) print() Line {
+func (r *EnableSBD) parse(_ context.Context, in *Input) error {
+	s := &r.SBD
+	s.Watchdogs, s.NodeDevs = map[string]string{}, map[string][]string{}
+	var optionArgs []string
+	for _, w := range in.Args {
+		name, value, hasValue := strings.Cut(w, "=")
+		value, node, ofNode := cutLast(value, "@")
+		switch {
+		case !hasValue:
+			optionArgs = append(optionArgs, w)
+		case name == "device" && ofNode:
+			s.NodeDevs[node] = append(s.NodeDevs[node], value)
+		case name == "device":
+			s.Devices = append(s.Devices, value)
+		case name == "watchdog" && ofNode:
+			if _, duplicate := s.Watchdogs[node]; duplicate {
+				return grammar.Fail("Multiple watchdog definitions for node '%s'", node)
+			}
+			s.Watchdogs[node] = value
+		case name == "watchdog" && s.Watchdog != "":
+			return grammar.Fail("Multiple watchdog definitions.")
+		case name == "watchdog":
+			s.Watchdog = value
+		default:
+			optionArgs = append(optionArgs, w)
+		}
+	}
+	options, err := grammar.ParseMap(optionArgs)
+	if err != nil {
+		return err
+	}
+	s.Options = map[string]string{}
+	for name, value := range options {
+		s.Options[strings.ToUpper(name)] = value
+	}
+	return nil
+}
+
+// cutLast is like strings.Cut, but cuts at the last occurrence of sep.
+func cutLast(s, sep string) (before, after string, found bool) {
+	if i := strings.LastIndex(s, sep); i >= 0 {
+		return s[:i], s[i+len(sep):], true
+	}
+	return s, "", false
+}
+
+func (r *EnableSBD) print(l Line) Line {
 	s := r.SBD
-	l := pcs("stonith", "sbd", "enable").pair("watchdog", s.Watchdog)
+	l = l.pair("watchdog", s.Watchdog)
 	for _, node := range slices.Sorted(maps.Keys(s.Watchdogs)) {
 		l = l.pair("watchdog", s.Watchdogs[node]+"@"+node)
 	}
@@ -101,11 +160,7 @@ func (r *EnableSBD) print() Line {
 			l = l.pair("device", device+"@"+node)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Options)) {
-		l = l.arg(name + "=" + s.Options[name])
-	}
-	return l.flag("--force", r.Force || s.AllowUnknownOptions || s.AllowInvalidValues).flag("--skip-offline", r.SkipOffline).
-		flag("--no-watchdog-validation", r.NoWatchdogValidation)
+	return l.values("", s.Options)
 }
 
 // DisableSBD disables SBD on all nodes.

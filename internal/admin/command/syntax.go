@@ -90,6 +90,18 @@ func optionalArg(field *string) Term {
 	return term
 }
 
+// literalArg returns the term for an argument that must be the given word.
+func literalArg(word string) Term {
+	return Term{least: 1, most: 1,
+		parse: func(_ context.Context, in *Input) error {
+			if in.next() != word {
+				return grammar.ErrUsage
+			}
+			return nil
+		},
+		print: func(l Line) Line { return l.arg(word) }}
+}
+
 // irregular returns the term for all remaining arguments, of which there must be at least least. print must be the
 // inverse of parse. It is nil for a command that is never printed.
 func irregular(least int, parse func(context.Context, *Input) error, print func(Line) Line) Term {
@@ -137,8 +149,18 @@ func requireArgs(least int) Term {
 	})
 }
 
-// accepts returns the term for options that no single field holds. Either the Env applies them, as it does with -f, or
-// an irregular term reads them.
+// rejectEmptyArgs returns a term that fails with err if one of the remaining arguments is an empty string.
+func rejectEmptyArgs(err error) Term {
+	return check(func(_ context.Context, in *Input) error {
+		if slices.Contains(in.Args, "") {
+			return err
+		}
+		return nil
+	})
+}
+
+// accepts returns the term for options that no single field holds. The Env applies them, as it does with -f, or an
+// irregular term reads them, or they control the prompts and the output of a front end.
 func accepts(options ...opt.Option) Term { return Term{options: options} }
 
 // flag returns the term for an option without a value. The option sets all of the fields, and is printed if any of
@@ -154,6 +176,12 @@ func flag(option opt.Option, fields ...*bool) Term {
 		print: func(l Line) Line {
 			return l.flag(option.Name(), slices.ContainsFunc(fields, func(field *bool) bool { return *field }))
 		}}
+}
+
+// printedFlag returns the term for an option that no field holds, and that every printed command line has. An example
+// is --yes, because an API call does not prompt.
+func printedFlag(option opt.Option) Term {
+	return Term{options: opt.List{option}, print: func(l Line) Line { return l.flag(option.Name(), true) }}
 }
 
 // force returns the term for --force, with its help text.

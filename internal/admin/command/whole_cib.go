@@ -3,8 +3,10 @@ package command
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"gpcs/internal/admin/cibpush"
+	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/verify"
 	"gpcs/internal/auth"
@@ -74,8 +76,86 @@ func (r PushCIB) Run(ctx context.Context, env Env) error {
 	})
 }
 
+// PushCIBFile names the files of "pcs cluster cib-push". The front end reads them and runs a PushCIB.
+type PushCIBFile struct {
+	File     string
+	Original string // if not empty, only the differences from this file are applied
+	Scope    string // the section to replace; empty for the whole CIB
+}
+
+var _ = declare(plain, func(r *PushCIBFile) Descriptor {
+	return Descriptor{
+		Name:    "cluster cib-push",
+		Usage:   "<filename> [--wait[=<n>]] [diff-against=<filename_original> | scope=<scope> | --config]",
+		Summary: "Replace the CIB with the contents of a file.",
+		Details: "With diff-against, apply only the differences from the original file, and keep other changes " +
+			"made since then.",
+		Examples:   []string{"new.xml --config", "new.xml diff-against=original.xml"},
+		Permission: auth.Write, Plan: PlanCIB,
+		Syntax: Syntax{irregular(0, r.parse, r.print).atMost(2), accepts(opt.ConfigScope, opt.Wait, opt.File)},
+	}
+})
+
+func (r *PushCIBFile) parse(_ context.Context, in *Input) (err error) {
+	scopeArg := ""
+	for _, arg := range in.Args {
+		switch option, value, isOption := strings.Cut(arg, "="); {
+		case !isOption:
+			r.File = arg
+		case option == "diff-against":
+			r.Original = value
+		case option == "scope":
+			scopeArg = arg
+		default:
+			return grammar.ErrUsage
+		}
+	}
+	switch r.Scope, err = in.Scope(scopeArg); {
+	case err != nil:
+		return err
+	case r.Scope != "" && r.Original != "":
+		return grammar.Fail("Cannot use both scope and diff-against")
+	case r.File == "":
+		return grammar.ErrUsage
+	}
+	return nil
+}
+
+func (r *PushCIBFile) print(l Line) Line {
+	return l.arg(r.File).pair("diff-against", r.Original).pair("scope", r.Scope)
+}
+
+// Scope returns the CIB section that a "scope=..." argument or --config selects, or "" for the whole CIB. It is an
+// error to give both.
+func (in *Input) Scope(arg string) (scope string, err error) {
+	scope, given := strings.CutPrefix(arg, "scope=")
+	switch {
+	case given && in.Has("--config"):
+		return "", grammar.Fail("Cannot use both scope and --config")
+	case given:
+		return scope, in.Conclude(cibpush.CheckScope(scope))
+	case in.Has("--config"):
+		return "configuration", nil
+	}
+	return "", nil
+}
+
 // RestoreCheckpoint replaces the configuration with an earlier one. It keeps the status section.
-type RestoreCheckpoint struct{ Checkpoint *cib.Document }
+type RestoreCheckpoint struct {
+	Number     string        // the checkpoint that the front end reads
+	Checkpoint *cib.Document `json:"-"`
+}
+
+var _ = declare(plain, func(r *RestoreCheckpoint) Descriptor {
+	return Descriptor{
+		Name:       "config checkpoint restore",
+		Usage:      "<checkpoint_number>",
+		Summary:    "Replace the current configuration with a checkpoint.",
+		Examples:   []string{"12"},
+		Permission: auth.Super, Plan: PlanCIB,
+		Syntax: Syntax{arg(&r.Number), accepts(opt.File)},
+	}
+})
 
 // Run implements Change.
 func (r RestoreCheckpoint) Run(ctx context.Context, env Env) error {
@@ -85,7 +165,22 @@ func (r RestoreCheckpoint) Run(ctx context.Context, env Env) error {
 }
 
 // ApplyLostChanges applies changes that were discarded after a network partition: all of them, or none.
-type ApplyLostChanges struct{ Entries []lostchanges.Changes }
+type ApplyLostChanges struct {
+	Names   []string              // the entries that the front end reads; empty for all entries
+	Entries []lostchanges.Changes `json:"-"`
+}
+
+var _ = declare(plain, func(r *ApplyLostChanges) Descriptor {
+	return Descriptor{
+		Name:       "cluster lost-changes apply",
+		Usage:      "[<name>]...",
+		Summary:    "Apply the named entries, or all entries, to the running cluster.",
+		Details:    "Either all changes are applied or none. The entries are deleted afterwards.",
+		Examples:   []string{""},
+		Permission: auth.Super, Plan: PlanEffects,
+		Syntax: Syntax{args(0, &r.Names)},
+	}
+})
 
 // Run implements Change.
 func (r ApplyLostChanges) Run(ctx context.Context, env Env) error {

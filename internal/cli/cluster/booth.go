@@ -36,7 +36,7 @@ func NewBooth() *subcommand.Command {
 		Use:     "booth",
 		Summary: "Manage booth, the ticket manager for multi-site clusters.",
 	},
-		newBoothSetup(), newBoothDestroy(), newBoothTicket(), newBoothConfig(), newBoothCreate(),
+		newBoothSetup(), newBoothDestroy(), newBoothTicket(), newBoothConfig(),
 		newBoothEnableAuthfile(), newBoothCleanEnableAuthfile(), newBoothDelete(), newBoothRestart(),
 		newBoothStatus(), newBoothPull(), newBoothSync(),
 		service("enable", "Start the booth daemon at boot on this node. Use this on arbitrators."),
@@ -80,21 +80,6 @@ func newBoothConfig() *subcommand.Command {
 		Examples:   []string{"", "node2"},
 		Permission: subcommand.Root,
 		Run:        subcommand.AtMost(1, subcommand.With(selectBooth, boothConfig)),
-	})
-}
-
-func newBoothCreate() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "create ip <address>",
-		Summary: "Create the resources that run booth on a virtual IP in this cluster.",
-		Options: opt.List{
-			opt.Force.WithHelp("Continue even if a resource agent is not installed."),
-			opt.File, opt.BoothName,
-		},
-		Examples:   []string{"ip 192.0.2.10"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        boothCreate,
 	})
 }
 

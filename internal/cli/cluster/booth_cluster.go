@@ -11,6 +11,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/subcommand"
 )
 
 // boothProgram is the booth client, which the booth package installs.
@@ -38,10 +39,9 @@ func checkBoothUnused(ctx context.Context, c *console.Call, b boothFiles, doc *c
 	return out
 }
 
-func boothCreate(ctx context.Context, c *console.Call) error {
-	if len(c.Args) != 2 || c.Args[0] != "ip" {
-		return console.ErrUsage
-	}
+var _ = subcommand.FrontEnd(boothCreate)
+
+func boothCreate(ctx context.Context, c *console.Call, r command.CreateBoothSite) error {
 	b, err := selectBooth(c)
 	if err != nil {
 		return err
@@ -59,8 +59,8 @@ func boothCreate(ctx context.Context, c *console.Call) error {
 		return err
 	}
 	c.Advise(config.TimingWarnings()...)
-	site := booth.NewSite{Instance: b.instance, Config: b.confOnNode, IP: c.Args[1]}
-	return c.Execute(ctx, command.CreateBoothSite{Site: site, Force: c.Has("--force")})
+	r.Site.Instance, r.Site.Config = b.instance, b.confOnNode
+	return c.Execute(ctx, r)
 }
 
 func boothDelete(ctx context.Context, c *console.Call) error {

@@ -31,7 +31,6 @@ import (
 func clusterCIBCommands() []*subcommand.Command {
 	return []*subcommand.Command{
 		newClusterCIB(),
-		newClusterCIBPush(),
 		newClusterEdit(),
 		newClusterVerify(),
 	}
@@ -42,24 +41,10 @@ func newClusterCIB() *subcommand.Command {
 		Use:        "cib [filename] [scope=<scope> | --config]",
 		Summary:    "Print the CIB as XML, or save it to a file.",
 		Details:    "The scope selects one section, such as resources or constraints.",
-		Options:    opt.List{configScope, opt.File},
+		Options:    opt.List{opt.ConfigScope, opt.File},
 		Examples:   []string{"", "backup.xml --config"},
 		Permission: subcommand.Read,
 		Run:        clusterCIB,
-	})
-}
-
-func newClusterCIBPush() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "cib-push <filename> [--wait[=<n>]] [diff-against=<filename_original> | scope=<scope> | --config]",
-		Summary: "Replace the CIB with the contents of a file.",
-		Details: "With diff-against, apply only the differences from the original file, and keep other changes " +
-			"made since then.",
-		Options:    opt.List{configScope, opt.Wait, opt.File},
-		Examples:   []string{"new.xml --config", "new.xml diff-against=original.xml"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtMost(2, cibPush),
 	})
 }
 
@@ -67,7 +52,7 @@ func newClusterEdit() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "edit [scope=<scope> | --config] [--wait[=<n>]]",
 		Summary:    "Edit the CIB in $EDITOR, then apply the result.",
-		Options:    opt.List{configScope, opt.Wait, opt.File},
+		Options:    opt.List{opt.ConfigScope, opt.Wait, opt.File},
 		Examples:   []string{"scope=resources"},
 		Permission: subcommand.Write,
 		Run:        clusterEdit,
@@ -84,21 +69,6 @@ func newClusterVerify() *subcommand.Command {
 		Plan:       subcommand.PlanCIB,
 		Run:        subcommand.WithoutArgs(clusterVerify),
 	})
-}
-
-// parseScope returns the CIB section that a "scope=..." argument or --config selects, or "" for the whole CIB. It is an
-// error to give both.
-func parseScope(c *console.Call, arg string) (scope string, err error) {
-	scope, given := strings.CutPrefix(arg, "scope=")
-	switch {
-	case given && c.Has("--config"):
-		return "", console.Fail("Cannot use both scope and --config")
-	case given:
-		return scope, c.Conclude(cibpush.CheckScope(scope))
-	case c.Has("--config"):
-		return "configuration", nil
-	}
-	return "", nil
 }
 
 func clusterCIB(ctx context.Context, c *console.Call) error {
@@ -129,7 +99,7 @@ func clusterCIB(ctx context.Context, c *console.Call) error {
 
 // readScope returns the XML of the CIB, or of the section that arg ("scope=...") or --config selects.
 func readScope(ctx context.Context, c *console.Call, arg string) (text []byte, scope string, err error) {
-	if scope, err = parseScope(c, arg); err != nil {
+	if scope, err = c.Input().Scope(arg); err != nil {
 		return nil, "", err
 	}
 	doc, err := c.ReadCIB(ctx)
@@ -175,45 +145,24 @@ func clusterVerify(ctx context.Context, c *console.Call) error {
 	return c.Conclude(report.List{report.NewError("INVALID_CIB_CONTENT", "invalid cib:\n"+strings.Join(faults, "\n")+"\n")})
 }
 
-func cibPush(ctx context.Context, c *console.Call) error {
-	var name, original, scopeArg string
-	for _, arg := range c.Args {
-		option, value, isOption := strings.Cut(arg, "=")
-		switch {
-		case !isOption:
-			name = arg
-		case option == "diff-against":
-			original = value
-		case option == "scope":
-			scopeArg = arg
-		default:
-			return console.ErrUsage
-		}
-	}
-	scope, err := parseScope(c, scopeArg)
-	switch {
-	case err != nil:
-		return err
-	case scope != "" && original != "":
-		return console.Fail("Cannot use both scope and diff-against")
-	case name == "":
-		return console.ErrUsage
-	}
-	data, err := readCIBArgument("new", name)
+var _ = subcommand.FrontEnd(cibPush)
+
+func cibPush(ctx context.Context, c *console.Call, r command.PushCIBFile) error {
+	data, err := readCIBArgument("new", r.File)
 	if err != nil {
 		return err
 	}
-	if original == "" {
-		return push(ctx, c, name, data, scope)
+	if r.Original == "" {
+		return push(ctx, c, r.File, data, r.Scope)
 	}
-	pushed, err := parseCIBArgument("new", name, data)
+	pushed, err := parseCIBArgument("new", r.File, data)
 	if err != nil {
 		return err
 	}
-	if data, err = readCIBArgument("original", original); err != nil {
+	if data, err = readCIBArgument("original", r.Original); err != nil {
 		return err
 	}
-	base, err := parseCIBArgument("original", original, data)
+	base, err := parseCIBArgument("original", r.Original, data)
 	if err != nil {
 		return err
 	}

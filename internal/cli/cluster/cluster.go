@@ -10,9 +10,8 @@ import (
 // New returns the command group "pcs cluster".
 func New() *subcommand.Command {
 	cmd := subcommand.Group(subcommand.Spec{Use: "cluster", Summary: "Create, start, stop and configure the cluster."},
-		newClusterSetup(), newClusterConfig(), newClusterStart(), newClusterStop(), newClusterKill(),
-		newClusterEnable(), newClusterDisable(), newClusterAuth(), newClusterStatus(), newClusterSync(),
-		newClusterCorosync(), newClusterReload(), newClusterDestroy(),
+		newClusterConfig(), newClusterKill(), newClusterAuth(), newClusterStatus(), newClusterSync(),
+		newClusterCorosync(), newClusterReload(),
 	)
 	subcommand.Add(cmd, newClusterNode(), newClusterLink(), newClusterUIDGID(), newClusterReport(), newLostChanges(),
 		newClusterAuthkey(),
@@ -55,56 +54,7 @@ func newClusterConfigUpdate() *subcommand.Command {
 }
 
 func newClusterConfigUUID() *subcommand.Command {
-	return subcommand.Group(subcommand.Spec{Use: "uuid", Summary: "Manage the cluster UUID."}, newClusterConfigUUIDGenerate())
-}
-
-func newClusterConfigUUIDGenerate() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "generate [--corosync_conf <path>] [--force]",
-		Summary:    "Generate a cluster UUID and send it to all nodes.",
-		Options:    opt.List{opt.CorosyncConf, opt.Force.WithHelp("Replace an existing UUID."), opt.RequestTimeout},
-		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        subcommand.WithoutArgs(clusterUUIDGenerate),
-	})
-}
-
-func newClusterStart() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "start [--all | <node>... ] [--wait[=<n>]] [--request-timeout=<seconds>]",
-		Summary: "Start cluster services on this node or on the named nodes.",
-		Options: opt.List{
-			opt.All.WithHelp("Start all cluster nodes."),
-			waitForStart, opt.RequestTimeout, opt.CorosyncConf,
-		},
-		Examples:   []string{"--all --wait=60", "node2"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanEffects | subcommand.PlanNodes,
-		Delegate:   subcommand.ToNamedNodes,
-		Run:        clusterStart,
-	})
-}
-
-func newClusterStop() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "stop [--all | <node>... ] [--request-timeout=<seconds>]",
-		Summary: "Stop cluster services on this node or on the named nodes.",
-		Details: "The resources on those nodes are stopped or moved to other nodes first.",
-		Options: opt.List{
-			opt.Wait.WithHelp("Has no effect, because the command always waits."),
-			opt.Pacemaker.WithHelp("Stop only the resource manager on this node."),
-			opt.Corosync.WithHelp("Stop the membership layer on this node. Its resources are stopped or moved first."),
-			opt.All.WithHelp("Stop all cluster nodes."),
-			opt.Force.WithHelp("Stop even if the remaining nodes lose quorum."),
-			opt.RequestTimeout,
-		},
-		Examples:   []string{"node2", "--all"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanEffects | subcommand.PlanNodes,
-		Delegate:   subcommand.ToNamedNodes,
-		Run:        subcommand.With(selectedNodes, clusterStop),
-	})
+	return subcommand.Group(subcommand.Spec{Use: "uuid", Summary: "Manage the cluster UUID."})
 }
 
 func newClusterKill() *subcommand.Command {
@@ -116,32 +66,6 @@ func newClusterKill() *subcommand.Command {
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanEffects,
 		Run:        subcommand.WithoutArgs(clusterKill),
-	})
-}
-
-func newClusterEnable() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "enable [--all | <node>... ]",
-		Summary:    "Start cluster services at boot on this node or on the named nodes.",
-		Options:    opt.List{opt.All.WithHelp("Apply to all cluster nodes."), opt.RequestTimeout},
-		Examples:   []string{"--all"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToNamedNodes,
-		Run:        autostartHandler("enable"),
-	})
-}
-
-func newClusterDisable() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "disable [--all | <node>... ]",
-		Summary:    "Do not start cluster services at boot on this node or on the named nodes.",
-		Options:    opt.List{opt.All.WithHelp("Apply to all cluster nodes."), opt.RequestTimeout},
-		Examples:   []string{"node2"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToNamedNodes,
-		Run:        autostartHandler("disable"),
 	})
 }
 
@@ -219,23 +143,6 @@ func newClusterReloadCorosync() *subcommand.Command {
 		Permission: subcommand.Write,
 		Plan:       subcommand.PlanNodes,
 		Run:        subcommand.WithoutArgs(clusterReload),
-	})
-}
-
-func newClusterDestroy() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "destroy [--all] [--yes]",
-		Summary: "Stop cluster services on this node and permanently delete its cluster configuration.",
-		Details: "This cannot be undone. Run 'pcs cluster stop' first.",
-		Options: opt.List{
-			opt.All.WithHelp("Destroy the cluster on all nodes, including remote and guest nodes."),
-			forceAsYes, opt.RequestTimeout, opt.Yes,
-		},
-		Examples:   []string{"--all --yes"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.WithoutArgs(clusterDestroy),
 	})
 }
 

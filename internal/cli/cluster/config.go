@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/subcommand"
 	"gpcs/internal/conf"
 	"gpcs/internal/conf/ignored"
 )
@@ -36,6 +37,23 @@ func StoreCorosyncConf(ctx context.Context, c *console.Call, cluster *conf.Coros
 	return c.RunRollout(ctx, func(nodes *rollout.Env) (*rollout.Plan, error) {
 		return nodes.CorosyncConf(ctx, c.Base, cluster, needsStop)
 	})
+}
+
+// changeCorosyncConf runs change on the cluster nodes. With --corosync_conf, it calls apply to edit that file instead.
+func changeCorosyncConf(ctx context.Context, c *console.Call, change command.Change,
+	apply func(*conf.Corosync) error) error {
+	name, given := c.Value("--corosync_conf")
+	if !given {
+		return c.Execute(ctx, change)
+	}
+	cluster, err := LibCorosyncConf(c)
+	if err != nil {
+		return err
+	}
+	if err := apply(cluster); err != nil {
+		return err
+	}
+	return writeCorosyncConf(c, name, cluster)
 }
 
 // writeCorosyncConf writes the configuration to the named file, given with --corosync_conf. It fails in a dry
@@ -119,20 +137,10 @@ func clusterConfigUpdate(ctx context.Context, c *console.Call) error {
 	return StoreCorosyncConf(ctx, c, cluster, stopped)
 }
 
-func clusterUUIDGenerate(ctx context.Context, c *console.Call) error {
-	r := command.GenerateUUID{NodeOverrides: c.NodeOverrides()}
-	file, given := c.Value("--corosync_conf")
-	if !given {
-		return c.Execute(ctx, r)
-	}
-	cluster, err := LibCorosyncConf(c)
-	if err != nil {
-		return err
-	}
-	if err := r.Apply(c, cluster); err != nil {
-		return err
-	}
-	return writeCorosyncConf(c, file, cluster)
+var _ = subcommand.FrontEnd(generateUUID)
+
+func generateUUID(ctx context.Context, c *console.Call, r command.GenerateUUID) error {
+	return changeCorosyncConf(ctx, c, r, func(cluster *conf.Corosync) error { return r.Apply(c, cluster) })
 }
 
 func clusterSync(ctx context.Context, c *console.Call, nodes []string) error {

@@ -8,18 +8,18 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/subcommand"
 )
 
 const destroyWarning = "This would kill all cluster processes and then PERMANENTLY remove cluster state and configuration"
 
-func clusterDestroy(ctx context.Context, c *console.Call) error {
+var _ = subcommand.FrontEnd(clusterDestroy)
+
+func clusterDestroy(ctx context.Context, c *console.Call, r command.DestroyCluster) error {
 	if yes, err := MayDestroy(ctx, c); err != nil || !yes {
 		return err
 	}
-	if !c.Has("--all") {
-		return destroyLocal(ctx, c)
-	}
-	return c.Execute(ctx, command.DestroyCluster{Force: c.Has("--force")})
+	return c.Execute(ctx, r)
 }
 
 // MayDestroy reports whether the cluster may be destroyed. At a terminal it prompts for confirmation, unless --yes or
@@ -36,7 +36,12 @@ func MayDestroy(ctx context.Context, c *console.Call) (bool, error) {
 	return yes, err
 }
 
-func destroyLocal(ctx context.Context, c *console.Call) error {
+var _ = subcommand.FrontEnd(destroyLocal)
+
+func destroyLocal(ctx context.Context, c *console.Call, _ command.DestroyLocalNode) error {
+	if yes, err := MayDestroy(ctx, c); err != nil || !yes {
+		return err
+	}
 	c.Done("Shutting down pacemaker/corosync services...")
 	if err := c.RunOnLocalNode(ctx, api.ClusterCommand{Do: "destroy"}, "unable to destroy cluster"); err != nil {
 		return err

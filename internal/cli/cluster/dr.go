@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/charset"
@@ -121,7 +122,8 @@ func drDestroy(ctx context.Context, c *console.Call, sites rollout.Sites) error 
 
 func drStatus(ctx context.Context, c *console.Call, sites rollout.Sites) error {
 	fmt.Fprintf(c.Stdout, "--- Local cluster - %s site ---\n", capitalize(sites.Local.Role))
-	if err := status.FullStatus(ctx, c); err != nil {
+	show := command.ShowStatus{Full: c.Has("--full"), HideInactive: c.Has("--hide-inactive")}
+	if err := status.Show(ctx, c, show); err != nil {
 		return err
 	}
 	missing := false

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
@@ -20,17 +19,6 @@ import (
 // NewHost returns the command group "pcs host".
 func NewHost() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "host", Summary: "Manage the hosts that this node can send commands to."},
-		subcommand.New(subcommand.Spec{
-			Use:     "auth (<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
-			Summary: "Log in to hosts and store their tokens.",
-			Details: "The address defaults to the host name. The command pins each host's TLS certificate. " +
-				"Later connections accept only that certificate or a renewal of it.",
-			Options:    opt.List{opt.Username, opt.Password, opt.RequestTimeout, opt.Token},
-			Examples:   []string{"node1 node2 -u hacluster", "node3 addr=192.0.2.13:2224"},
-			Permission: subcommand.Full,
-			Delegate:   subcommand.ToDaemon,
-			Run:        hostAuth,
-		}),
 		subcommand.New(subcommand.Spec{
 			Use:        "deauth [<host name>]...",
 			Summary:    "Delete the stored tokens of the named hosts, or of all hosts.",
@@ -62,11 +50,10 @@ func clusterSharingTokens(c *console.Call) *conf.Corosync {
 	return command.LocalCluster(c)
 }
 
-func hostAuth(ctx context.Context, c *console.Call) error {
-	if len(c.Args) == 0 {
-		return console.Fail("No host specified")
-	}
-	hosts, order, err := parseHosts(c.Args)
+var _ = subcommand.FrontEnd(hostAuth)
+
+func hostAuth(ctx context.Context, c *console.Call, r command.AuthenticateHosts) error {
+	login, err := r.Login()
 	if err != nil {
 		return err
 	}
@@ -75,17 +62,17 @@ func hostAuth(ctx context.Context, c *console.Call) error {
 		if err != nil {
 			return err
 		}
-		for name, h := range hosts {
+		for name, h := range login.Hosts {
 			h.Token = token
-			hosts[name] = h
+			login.Hosts[name] = h
 		}
-		return changeHosts(ctx, c, hosts, nil)
+		return changeHosts(ctx, c, login.Hosts, nil)
 	}
 	user, password, err := c.Credentials(ctx)
 	if err != nil {
 		return err
 	}
-	return authenticate(ctx, c, hosts, order, user, password)
+	return authenticate(ctx, c, login.Hosts, login.Order, user, password)
 }
 
 // authenticate logs in to hosts and saves their tokens on this node and on the other nodes of its cluster.
@@ -113,56 +100,6 @@ func readToken(file string) (string, error) {
 		return "", console.Fail("Maximal token size of 256 bytes exceeded")
 	}
 	return base64.StdEncoding.EncodeToString(data), nil
-}
-
-// parseHosts parses "NAME [addr=ADDRESS[:PORT]] ...". order has the host names in command-line order.
-func parseHosts(args []string) (hosts map[string]auth.Host, order []string, err error) {
-	groups, order, err := groupArgsByName(args, "host name")
-	if err != nil {
-		return nil, nil, err
-	}
-	hosts = map[string]auth.Host{}
-	for _, name := range order {
-		options, err := grammar.ParsePairs(groups[name])
-		if err != nil {
-			return nil, nil, err
-		}
-		address := name
-		for _, o := range options {
-			if o.Name != "addr" {
-				return nil, nil, console.Fail("Unknown options %s for host '%s'", o.Name, name)
-			}
-			address = o.Value
-		}
-		dest, err := command.ParseHostAddress(address)
-		if err != nil {
-			return nil, nil, err
-		}
-		hosts[name] = auth.Host{Dests: []auth.Dest{dest}}
-	}
-	return hosts, order, nil
-}
-
-// groupArgsByName splits "NAME k=v k=v NAME ..." into the options of each name. label describes the names in error
-// messages.
-func groupArgsByName(args []string, label string) (groups map[string][]string, order []string, err error) {
-	groups = map[string][]string{}
-	for _, w := range args {
-		if strings.Contains(w, "=") {
-			if len(order) == 0 {
-				return nil, nil, console.Fail("Invalid character '=' in %s '%s'", label, w)
-			}
-			last := order[len(order)-1]
-			groups[last] = append(groups[last], w)
-			continue
-		}
-		if _, duplicate := groups[w]; duplicate {
-			return nil, nil, console.Fail("%s '%s' defined multiple times", strings.ToUpper(label[:1])+label[1:], w)
-		}
-		groups[w] = []string{}
-		order = append(order, w)
-	}
-	return groups, order, nil
 }
 
 func hostDeauth(ctx context.Context, c *console.Call) error {

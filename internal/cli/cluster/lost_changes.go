@@ -23,8 +23,7 @@ func newLostChanges() *subcommand.Command {
 		Summary:  "Manage this node's CIB changes that were discarded after a network partition.",
 		NotInPcs: true,
 	},
-		newClusterLostChangesList(), newClusterLostChangesShow(), newClusterLostChangesApply(),
-		newClusterLostChangesClear(),
+		newClusterLostChangesList(), newClusterLostChangesShow(), newClusterLostChangesClear(),
 	)
 }
 
@@ -50,18 +49,6 @@ func newClusterLostChangesShow() *subcommand.Command {
 	})
 }
 
-func newClusterLostChangesApply() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "apply [<name>]...",
-		Summary:    "Apply the named entries, or all entries, to the running cluster.",
-		Details:    "Either all changes are applied or none. The entries are deleted afterwards.",
-		Examples:   []string{""},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanEffects,
-		Run:        subcommand.With(lostChanges, lostApply),
-	})
-}
-
 func newClusterLostChangesClear() *subcommand.Command {
 	return subcommand.New(subcommand.Spec{
 		Use:        "clear [<name>]...",
@@ -73,8 +60,10 @@ func newClusterLostChangesClear() *subcommand.Command {
 }
 
 // lostChanges loads the entries named on the command line, or all entries if none is named.
-func lostChanges(c *console.Call) ([]lostchanges.Changes, error) {
-	names := c.Args
+func lostChanges(c *console.Call) ([]lostchanges.Changes, error) { return loadLostChanges(c, c.Args) }
+
+// loadLostChanges loads the named entries, or all entries if names is empty.
+func loadLostChanges(c *console.Call, names []string) ([]lostchanges.Changes, error) {
 	if len(names) == 0 {
 		var err error
 		if names, err = lostchanges.Names(c.Root); err != nil {
@@ -126,7 +115,13 @@ func lostShow(_ context.Context, c *console.Call, list []lostchanges.Changes) er
 	return nil
 }
 
-func lostApply(ctx context.Context, c *console.Call, list []lostchanges.Changes) error {
+var _ = subcommand.FrontEnd(lostApply)
+
+func lostApply(ctx context.Context, c *console.Call, r command.ApplyLostChanges) error {
+	list, err := loadLostChanges(c, r.Names)
+	if err != nil {
+		return err
+	}
 	if len(list) == 0 {
 		return console.Fail("there are no lost changes on this node")
 	}
@@ -137,7 +132,8 @@ func lostApply(ctx context.Context, c *console.Call, list []lostchanges.Changes)
 				l.Name, l.CIBFile, l.Name)
 		}
 	}
-	if err := c.Execute(ctx, command.ApplyLostChanges{Entries: list}); err != nil {
+	r.Entries = list
+	if err := c.Execute(ctx, r); err != nil {
 		return err
 	}
 	if c.Plan != nil {

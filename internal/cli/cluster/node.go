@@ -3,11 +3,8 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"strings"
 
-	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
-	"gpcs/internal/admin/rollout"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
@@ -16,65 +13,8 @@ import (
 
 func newClusterNode() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "node", Summary: "Add, remove and rename cluster nodes."},
-		newClusterNodeAdd(), newClusterNodeAddOutside(), newClusterNodeRenameCorosync(),
+		newClusterNodeRenameCorosync(),
 	)
-}
-
-var addNodeOptions = opt.List{
-	opt.Force.WithHelp("Add the node even if it already has a cluster configuration, or its address cannot " +
-		"be resolved."),
-	opt.Start.WithHelp("Start cluster services on the new node."),
-	opt.Enable.WithHelp("Start cluster services at boot on the new node."),
-	opt.SkipOffline, waitForStart, opt.NoWatchdogValidation, opt.RequestTimeout,
-}
-
-func newClusterNodeAdd() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "add <node name> [addr=<node address>]... [watchdog=<watchdog path>] [device=<SBD device " +
-			"path>]... [--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]",
-		Summary: "Add a node to the cluster.",
-		Details: "The new configuration is applied to all nodes or to none. The address defaults to the one given " +
-			"to 'pcs host auth'.",
-		Options:    addNodeOptions,
-		Examples:   []string{"node3 addr=192.0.2.13 --start --enable"},
-		Permission: subcommand.Full,
-		Plan:       subcommand.PlanNodes,
-		Delegate:   subcommand.ToDaemon,
-		Run:        subcommand.AtLeast(1, clusterNodeAdd),
-	})
-}
-
-func clusterNodeAdd(ctx context.Context, c *console.Call) error {
-	node, err := parseAddedNode(c, c.Args)
-	if err != nil {
-		return err
-	}
-	return c.Execute(ctx, command.AddNode{Node: node, NodeOverrides: c.NodeOverrides()})
-}
-
-// parseAddedNode parses the arguments and options of "pcs cluster node add".
-func parseAddedNode(c *console.Call, args []string) (node rollout.NewNode, err error) {
-	name := args[0]
-	if strings.Contains(name, "=") {
-		return node, console.Fail("Invalid character '=' in node name '%s'", name)
-	}
-	var rest []string
-	for _, w := range args[1:] {
-		switch option, value, _ := strings.Cut(w, "="); option {
-		case "watchdog":
-			node.SBD.Watchdog = &value
-		case "device":
-			node.SBD.Devices = append(node.SBD.Devices, value)
-		default:
-			rest = append(rest, w)
-		}
-	}
-	if node.NewNode, err = parseNode(name, rest); err != nil {
-		return node, err
-	}
-	node.SBD.SkipWatchdogCheck = c.Has("--no-watchdog-validation")
-	node.Startup, err = parseStartup(c)
-	return node, err
 }
 
 // nodeRenameCorosync implements "pcs cluster node rename-corosync". It changes only corosync.conf; references in the

@@ -7,49 +7,32 @@ import (
 	"net/url"
 	"time"
 
-	"gpcs/internal/admin/rollout"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api/client"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cli/console"
 	"gpcs/internal/cli/subcommand"
 )
 
-func newClusterNodeAddOutside() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "add-outside <cluster node> <node name> [addr=<node address>]... [watchdog=<watchdog path>] " +
-			"[device=<SBD device path>]... [--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]",
-		Summary: "Tell a cluster node to add a node to its cluster.",
-		Details: "Run this command on a host outside the cluster, such as the new node. This host must be " +
-			"authenticated to the cluster node, and the cluster node to the new node; see 'pcs host auth'.",
-		Options:    addNodeOptions,
-		Examples:   []string{"node1 node3 --start --enable"},
-		Permission: subcommand.Root,
-		Hidden:     true, // as in pcs
-		Run:        subcommand.AtLeast(2, clusterNodeAddOutside),
-	})
-}
-
 // addNodeTimeout is the default time that the cluster node has to add the node, not counting --wait.
 const addNodeTimeout = 5 * time.Minute
 
-func clusterNodeAddOutside(ctx context.Context, c *console.Call) error {
-	node, err := parseAddedNode(c, c.Args[1:])
-	if err != nil {
-		return err
-	}
+var _ = subcommand.FrontEnd(addNodeFromOutside)
+
+func addNodeFromOutside(ctx context.Context, c *console.Call, r command.AddNodeFromOutside) error {
 	nodes, err := c.Rollout()
 	if err != nil {
 		return err
 	}
-	members, reports := nodes.Members(c.Args[:1], false)
+	members, reports := nodes.Members([]string{r.Member}, false)
 	if reports.Failed() {
 		return c.Conclude(reports)
 	}
-	request, err := json.Marshal(addNodeParams(c, node))
+	request, err := json.Marshal(addNodeParams(r.Add))
 	if err != nil {
 		return err
 	}
-	timeout := addNodeTimeout + max(node.Wait, 0)
+	timeout := addNodeTimeout + max(r.Add.Node.Wait, 0)
 	if c.Has("--request-timeout") {
 		timeout = 0 // the client applies the option
 	}
@@ -68,7 +51,8 @@ func clusterNodeAddOutside(ctx context.Context, c *console.Call) error {
 }
 
 // addNodeParams returns the parameters of /remote/cluster_add_nodes.
-func addNodeParams(c *console.Call, node rollout.NewNode) map[string]any {
+func addNodeParams(r command.AddNode) map[string]any {
+	node := r.Node
 	entry := map[string]any{"name": node.Name}
 	if len(node.Addrs) > 0 {
 		entry["addrs"] = node.Addrs
@@ -80,10 +64,10 @@ func addNodeParams(c *console.Call, node rollout.NewNode) map[string]any {
 		entry["watchdog"] = *node.SBD.Watchdog
 	}
 	flags := []string{}
-	if c.Has("--force") {
+	if r.Force {
 		flags = append(flags, "FORCE")
 	}
-	if c.Has("--skip-offline") {
+	if r.SkipOffline {
 		flags = append(flags, "SKIP_OFFLINE_NODES")
 	}
 	var wait any = false

@@ -70,7 +70,7 @@ func newQuorumUnblock() *subcommand.Command {
 		Summary: "Stop waiting for the missing nodes, so that this partition gains quorum.",
 		Details: "Warning: data can be corrupted unless the missing nodes are powered off or disconnected from shared " +
 			"storage.",
-		Options:    opt.List{forceAsYes, opt.Yes},
+		Options:    opt.List{opt.ForceAsYes, opt.Yes},
 		Examples:   []string{""},
 		Permission: subcommand.Full,
 		Plan:       subcommand.PlanEffects,

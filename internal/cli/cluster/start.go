@@ -12,41 +12,26 @@ import (
 	"gpcs/internal/cli/subcommand"
 )
 
-// selectedNodes returns the nodes that the arguments "[--all | NODE...]" select. An empty result means that the command
-// applies to this node and needs no other node.
-func selectedNodes(c *console.Call) ([]string, error) {
-	if !c.Has("--all") {
-		return c.Args, nil
+// resolveAll replaces All in a selection with the names of the cluster's nodes. If s.Nodes is empty afterwards, the
+// command applies to this node and needs no other node.
+func resolveAll(c *console.Call, s *command.NodeSelection) (err error) {
+	if s.All {
+		s.Nodes, err = c.ClusterNodes()
+		s.All = false
 	}
-	if len(c.Args) > 0 {
-		return nil, console.Fail("Cannot specify both --all and a list of nodes.")
-	}
-	return c.ClusterNodes()
+	return err
 }
 
-func clusterStart(ctx context.Context, c *console.Call) error {
-	wait, err := startWait(c)
-	if err != nil {
-		return err
-	}
-	nodes, err := selectedNodes(c)
-	if err != nil {
-		return err
-	}
-	if len(nodes) == 0 {
-		return startLocal(ctx, c, wait)
-	}
-	return c.Execute(ctx, command.StartCluster{NodeSelection: command.NodeSelection{Nodes: nodes},
-		Wait: command.WaitFor(wait)})
-}
+var _ = subcommand.FrontEnd(clusterStart)
 
-// startWait returns the --wait timeout of a command that starts nodes. A negative value disables waiting.
-func startWait(c *console.Call) (time.Duration, error) {
-	wait, err := c.WaitSeconds()
-	if v, given := c.Value("--wait"); given && v == "" && err == nil {
-		wait = rollout.DefaultWait
+func clusterStart(ctx context.Context, c *console.Call, r command.StartCluster) error {
+	if err := resolveAll(c, &r.NodeSelection); err != nil {
+		return err
 	}
-	return wait, err
+	if len(r.Nodes) == 0 {
+		return startLocal(ctx, c, r.Timeout())
+	}
+	return c.Execute(ctx, r)
 }
 
 func startLocal(ctx context.Context, c *console.Call, wait time.Duration) error {
@@ -77,15 +62,20 @@ func startLocal(ctx context.Context, c *console.Call, wait time.Duration) error 
 	return nil
 }
 
-// autostartHandler returns the handler of "pcs cluster enable" or "pcs cluster disable". action is the subcommand.
-func autostartHandler(action string) subcommand.Handler {
-	return subcommand.With(selectedNodes, func(ctx context.Context, c *console.Call, nodes []string) error {
-		if len(nodes) == 0 {
-			return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: action}, "unable to "+action+" cluster")
-		}
-		return c.Execute(ctx, command.SetClusterAutostart{NodeSelection: command.NodeSelection{Nodes: nodes},
-			Enabled: action == "enable"})
-	})
+var _ = subcommand.FrontEnd(setAutostart)
+
+func setAutostart(ctx context.Context, c *console.Call, r command.SetClusterAutostart) error {
+	if err := resolveAll(c, &r.NodeSelection); err != nil {
+		return err
+	}
+	if len(r.Nodes) > 0 {
+		return c.Execute(ctx, r)
+	}
+	action := "disable"
+	if r.Enabled {
+		action = "enable"
+	}
+	return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: action}, "unable to "+action+" cluster")
 }
 
 func clusterKill(ctx context.Context, c *console.Call) error {

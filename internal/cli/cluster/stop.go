@@ -9,14 +9,19 @@ import (
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api"
 	"gpcs/internal/cli/console"
+	"gpcs/internal/cli/subcommand"
 )
 
-func clusterStop(ctx context.Context, c *console.Call, nodes []string) error {
-	if len(nodes) == 0 {
-		return stopLocal(ctx, c)
+var _ = subcommand.FrontEnd(clusterStop)
+
+func clusterStop(ctx context.Context, c *console.Call, r command.StopCluster) error {
+	if err := resolveAll(c, &r.NodeSelection); err != nil {
+		return err
 	}
-	return c.Execute(ctx, command.StopCluster{NodeSelection: command.NodeSelection{Nodes: nodes},
-		AllowQuorumLoss: c.Has("--force")})
+	if len(r.Nodes) == 0 {
+		return stopLocal(ctx, c, r.AllowQuorumLoss)
+	}
+	return c.Execute(ctx, r)
 }
 
 // stopComponent stops "pacemaker" or "corosync" on this node. It prints the resources that the shutdown is waiting for.
@@ -29,13 +34,13 @@ func stopComponent(ctx context.Context, c *console.Call, component string) error
 	return c.RunOnLocalNode(ctx, api.ClusterCommand{Do: "stop", Component: component}, "unable to stop "+component)
 }
 
-// stopLocal stops cluster services on this node. Without --force, it fails if the cluster would lose quorum.
-func stopLocal(ctx context.Context, c *console.Call) error {
+// stopLocal stops cluster services on this node. Unless force is true, it fails if the cluster would lose quorum.
+func stopLocal(ctx context.Context, c *console.Call, force bool) error {
 	if c.OnRemoteNode() {
 		return console.Fail("this host is a remote node, not a cluster member. Run 'pcs node standby' to move its resources away, or " +
 			"'systemctl stop pacemaker_remote' to disconnect it")
 	}
-	if !c.Has("--force") {
+	if !force {
 		state, err := c.LocalState(ctx)
 		if err == nil && state.Running && state.View.Quorate && rollout.LosesQuorum(state, []string{state.Node}) {
 			return console.Fail("Stopping the node will cause a loss of the quorum, use --force to override")
@@ -56,7 +61,7 @@ func stopLocal(ctx context.Context, c *console.Call) error {
 		if err := stopComponent(ctx, c, component); err != nil {
 			return err
 		}
-		if both && component == "pacemaker" && c.Has("--force") {
+		if both && component == "pacemaker" && force {
 			if state, err := c.LocalState(ctx); err == nil {
 				command.AwaitHandover(ctx, c, []string{state.Node})
 			}

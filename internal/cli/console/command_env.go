@@ -55,19 +55,11 @@ func (c *Call) Refresh(ctx context.Context, request api.RefreshRequest) error {
 	return nil
 }
 
-// NodeOverrides returns the values of the --force and --skip-offline flags.
-func (c *Call) NodeOverrides() command.NodeOverrides {
-	return command.NodeOverrides{Force: c.Has("--force"), SkipOffline: c.Has("--skip-offline")}
-}
-
 // Input returns the command line in the form that the parsers of package command read.
 func (c *Call) Input() *command.Input { return &command.Input{Invocation: c, Args: c.Args} }
 
 // Execute runs a request. It is the only way in which a pcs command changes the CIB.
 func (c *Call) Execute(ctx context.Context, request command.Change) error {
-	if c.Intercept != nil {
-		return c.Intercept(request)
-	}
 	return request.Run(ctx, c)
 }
 

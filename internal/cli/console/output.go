@@ -21,17 +21,8 @@ func (c *Call) PrintLines(lines []string) {
 	}
 }
 
-// OutputFormat returns the validated value of --output-format. The default is "text".
-func (c *Call) OutputFormat() (string, error) {
-	format, given := c.Value("--output-format")
-	switch {
-	case !given:
-		return "text", nil
-	case format == "text" || format == "cmd" || format == "json":
-		return format, nil
-	}
-	return "", Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'cmd', 'json', 'text'", format)
-}
+// OutputFormat returns the validated value of --output-format. See command.Input.
+func (c *Call) OutputFormat() (string, error) { return c.Input().OutputFormat() }
 
 // PluralWord returns word if n is 1, and otherwise word with an "s" appended.
 func PluralWord(word string, n int) string {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/constraint"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib/edit"
@@ -46,11 +47,6 @@ func showConstraints(kind string) subcommand.Handler {
 	}
 }
 
-// showOnly rejects the options that apply only to creating a constraint, and then runs show. It is for commands that
-// list constraints when called without arguments, and create a constraint otherwise.
-func showOnly(ctx context.Context, c *console.Call, show subcommand.Handler) error {
-	if err := subcommand.CheckOptions(c, showOptions.Names()); err != nil {
-		return err
-	}
-	return show(ctx, c)
-}
+var _ = subcommand.FrontEnd(func(ctx context.Context, c *console.Call, r command.ShowConstraints) error {
+	return showConstraints(r.Kind)(ctx, c)
+})

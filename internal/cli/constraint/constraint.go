@@ -1,6 +1,7 @@
 package constraint
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/cli/subcommand"
 )
@@ -15,7 +16,7 @@ func New() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "config",
 			Summary:    "Show all constraints.",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Examples:   []string{"--full"},
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
@@ -27,7 +28,7 @@ func New() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "list",
 			ReplacedBy: "constraint config",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
 			Run:        show,
@@ -35,7 +36,7 @@ func New() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "show",
 			ReplacedBy: "constraint config",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
 			Run:        show,
@@ -60,29 +61,5 @@ func newConstraintRule() *subcommand.Command {
 		Use:     "rule",
 		Summary: "Deprecated. Use 'pcs constraint location <resource> rule' and 'pcs constraint delete'.",
 		Hidden:  true,
-	}, newConstraintRuleAdd(), newConstraintRuleDelete())
-}
-
-func newConstraintRuleAdd() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "add <constraint id> [id=<rule id>] [role=<role>] [score=<score> | score-attribute=<attribute>] " +
-			"<expression>",
-		Summary:    "Add a rule to a location constraint.",
-		Options:    opt.List{opt.Force.WithHelp("Allow a duplicate constraint."), opt.File},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(2, addRule),
-	})
-}
-
-func newConstraintRuleDelete() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "delete",
-		Synonym:    "remove",
-		ReplacedBy: "constraint delete",
-		Options:    opt.List{opt.File},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        subcommand.AtLeast(1, deleteConstraints),
 	})
 }

@@ -13,27 +13,11 @@ import (
 
 func newLocation() *subcommand.Command {
 	show := showConstraints("location")
-	cmd := subcommand.New(subcommand.Spec{
-		Use:     "location <resource> prefers|avoids|rule ...",
-		Summary: "Manage location constraints, which decide on which nodes a resource runs.",
-		Details: "'prefers' and 'avoids' take <node>[=<score>]..., with a default score of INFINITY. 'rule' takes " +
-			"options and an expression. Use regexp%<pattern> to match several resources. Without arguments, " +
-			"show the location constraints.",
-		Options: showOrCreateOptions,
-		Examples: []string{
-			"web prefers node1=100",
-			"web avoids node3",
-			"web rule score=-INFINITY 'not_defined pingd or pingd lt 1'",
-		},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanCIB,
-		Run:        locationOrShow(show),
-	})
-	subcommand.Add(cmd,
+	return subcommand.Declared("location",
 		subcommand.New(subcommand.Spec{
 			Use:        "config [resources [<resource>...] | nodes [<node>...]]",
 			Summary:    "Show location constraints, optionally grouped by resource or by node.",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Examples:   []string{"", "nodes node1"},
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
@@ -43,33 +27,22 @@ func newLocation() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "show",
 			ReplacedBy: "constraint location config",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
 			Run:        locationConfig(show),
 		}),
 	)
-	return cmd
 }
 
-func locationOrShow(show subcommand.Handler) subcommand.Handler {
-	return func(ctx context.Context, c *console.Call) error {
-		if len(c.Args) == 0 {
-			return showOnly(ctx, c, show)
-		}
-		if len(c.Args) < 3 {
-			return console.ErrUsage
-		}
-		if err := subcommand.CheckOptions(c, createOptions.Names()); err != nil {
-			return err
-		}
-		request, err := command.ParseLocation(c.Input())
-		if err != nil {
-			return err
-		}
-		c.Args = c.Args[2:] // --if-not-exists must not treat the resource as an element that the command creates
-		return c.Execute(ctx, request)
-	}
+var (
+	_ = subcommand.FrontEnd(createLocation[command.PreferNodes])
+	_ = subcommand.FrontEnd(createLocation[command.AddLocationRule])
+)
+
+func createLocation[R command.Change](ctx context.Context, c *console.Call, r R) error {
+	c.Args = c.Args[2:] // --if-not-exists must not treat the resource as an element that the command creates
+	return c.Execute(ctx, r)
 }
 
 // locationConfig returns the handler of "pcs constraint location config". Without arguments the handler calls show.

@@ -1,6 +1,7 @@
 package constraint
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cli/subcommand"
 )
 
@@ -13,7 +14,7 @@ func newTicket() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "config",
 			Summary:    "Show ticket constraints.",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Examples:   []string{"--full"},
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
@@ -23,7 +24,7 @@ func newTicket() *subcommand.Command {
 		subcommand.New(subcommand.Spec{
 			Use:        "show",
 			ReplacedBy: "constraint ticket config",
-			Options:    showOptions,
+			Options:    command.ShowConstraintsOptions,
 			Permission: subcommand.Read,
 			Plan:       subcommand.PlanCIB,
 			Run:        show,

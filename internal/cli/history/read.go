@@ -14,7 +14,7 @@ import (
 
 // Commands returns the top-level commands that this package implements.
 func Commands() []*subcommand.Command {
-	return []*subcommand.Command{newHistory(), newBlame(), newUndo(), newAt()}
+	return []*subcommand.Command{newHistory(), newBlame(), newAt()}
 }
 
 // openArchive opens this node's history store for reading. It returns an error for the user if permission is denied.

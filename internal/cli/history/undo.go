@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/base/printable"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
@@ -16,31 +15,7 @@ import (
 	"gpcs/internal/status/explain"
 )
 
-func newUndo() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "undo [<change>] [--yes]",
-		Summary: "Revert a configuration change.",
-		Details: "All changes of one command are reverted together. The default is the most recent user command. " +
-			"If later changes depend on the change, they are listed " +
-			"and must be reverted first. Changes to corosync.conf, passwords and fencing cannot be reverted.",
-		Options:    opt.List{opt.Yes},
-		Examples:   []string{"", "c41 --yes"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanCIB,
-		NotInPcs:   true,
-		Run:        subcommand.AtMost(1, undo),
-	})
-}
-
-func undo(ctx context.Context, c *console.Call) error {
-	r := command.Undo{Confirmed: c.Has("--yes")}
-	if len(c.Args) == 1 {
-		if r.Change = c.Args[0]; r.Change == "" {
-			return console.ErrUsage
-		}
-	}
-	return Undo(ctx, c, r)
-}
+var _ = subcommand.FrontEnd(Undo)
 
 // Undo reverts a change. Unless the request is confirmed, it shows the effect and prompts first.
 func Undo(ctx context.Context, c *console.Call, request command.Undo) error {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gpcs/internal/admin/command/opt"
+	"gpcs/internal/admin/command"
 	"gpcs/internal/admin/defaults"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cli/console"
@@ -18,28 +18,14 @@ func NewDefaults(of defaults.Section) *subcommand.Command {
 	if of == defaults.Operations {
 		subject = "operations"
 	}
-	config := func(ctx context.Context, c *console.Call) error { return showDefaults(ctx, c, of) }
 	return subcommand.Group(subcommand.Spec{Use: "defaults", Summary: "Manage the default values for " + subject + "."},
-		subcommand.New(subcommand.Spec{
-			Use:     "config [--all] [--full] [--no-expire-check] [--output-format text|cmd|json]",
-			Summary: "Show the sets of default values.",
-			Options: opt.List{
-				opt.All.WithHelp("Include sets whose rules have expired."),
-				opt.Full.WithHelp("Include IDs."),
-				opt.NoExpireCheck.WithHelp("Do not evaluate rules, and show all sets."),
-				opt.File, opt.OutputFormat,
-			},
-			Examples:   []string{"--full"},
-			Permission: subcommand.Read,
-			Plan:       subcommand.PlanCIB,
-			Default:    true,
-			Run:        subcommand.WithoutArgs(config),
-		}),
 		subcommand.Group(subcommand.Spec{Use: "set", Summary: "Manage sets of default values."}),
 	)
 }
 
-func showDefaults(ctx context.Context, c *console.Call, of defaults.Section) error {
+var _ = subcommand.FrontEnd(showDefaults)
+
+func showDefaults(ctx context.Context, c *console.Call, r command.ReadDefaults) error {
 	format, err := c.OutputFormat()
 	if err != nil {
 		return err
@@ -52,7 +38,7 @@ func showDefaults(ctx context.Context, c *console.Call, of defaults.Section) err
 		return err
 	}
 	skipRules := c.Has("--no-expire-check")
-	defaults := defaults.Read(doc, of, c.Has("--all") || skipRules, c.Clock())
+	defaults := defaults.Read(doc, r.Of, c.Has("--all") || skipRules, c.Clock())
 	if skipRules {
 		defaults = defaults.WithoutEffects()
 	}
@@ -60,7 +46,7 @@ func showDefaults(ctx context.Context, c *console.Call, of defaults.Section) err
 	case "json":
 		fmt.Fprintln(c.Stdout, edit.JSONLine(defaults))
 	case "cmd":
-		commands, warnings := defaults.Commands(of)
+		commands, warnings := defaults.Commands(r.Of)
 		c.Report(warnings...)
 		c.PrintLines([]string{strings.Join(commands, ";\n")})
 	default:

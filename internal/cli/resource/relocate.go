@@ -21,7 +21,7 @@ func newRelocate() *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{
 		Use:     "relocate",
 		Summary: "Move resources to their preferred nodes, ignoring stickiness.",
-	}, newRelocateDryRun(), newRelocateRun(), newRelocateShow())
+	}, newRelocateDryRun(), newRelocateShow())
 }
 
 func newRelocateDryRun() *subcommand.Command {
@@ -33,18 +33,6 @@ func newRelocateDryRun() *subcommand.Command {
 		Permission: subcommand.Read,
 		Plan:       subcommand.PlanCIB,
 		Run:        relocateDryRun,
-	})
-}
-
-func newRelocateRun() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:        "run [<resource id>]...",
-		Summary:    "Move the named resources, or all resources, to their preferred nodes.",
-		Details:    "The command creates temporary constraints and removes them after the resources have moved.",
-		Examples:   []string{"web"},
-		Permission: subcommand.Write,
-		Plan:       subcommand.PlanEffects,
-		Run:        relocateRun,
 	})
 }
 
@@ -73,13 +61,13 @@ func cibWithoutStickiness(ctx context.Context, c *console.Call, ids []string) (d
 	return doc, touched, nil
 }
 
-// preferredNodes runs the scheduler without stickiness, and returns the nodes to which the selected resources would
-// move.
-func preferredNodes(ctx context.Context, c *console.Call) ([]resource.BestNode, error) {
-	if err := command.CheckKind(ctx, c, c.Args, false, ""); err != nil {
+// preferredNodes runs the scheduler without stickiness, and returns the nodes to which the given resources would
+// move. An empty list selects all resources.
+func preferredNodes(ctx context.Context, c *console.Call, ids []string) ([]resource.BestNode, error) {
+	if err := command.CheckKind(ctx, c, ids, false, ""); err != nil {
 		return nil, err
 	}
-	doc, touched, err := cibWithoutStickiness(ctx, c, c.Args)
+	doc, touched, err := cibWithoutStickiness(ctx, c, ids)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +76,7 @@ func preferredNodes(ctx context.Context, c *console.Call) ([]resource.BestNode, 
 	if err != nil {
 		return nil, console.Fail("unable to simulate changes in CIB: %v", err)
 	}
-	return transitionTargets(result, func(id string) bool { return len(c.Args) == 0 || slices.Contains(touched, id) }), nil
+	return transitionTargets(result, func(id string) bool { return len(ids) == 0 || slices.Contains(touched, id) }), nil
 }
 
 // transitionTargets returns the node on which the transition starts or promotes each instance of the wanted resources.
@@ -126,7 +114,7 @@ func transitionTargets(result *sched.Result, wanted func(id string) bool) []reso
 }
 
 func relocateDryRun(ctx context.Context, c *console.Call) error {
-	targets, err := preferredNodes(ctx, c)
+	targets, err := preferredNodes(ctx, c, c.Args)
 	if err != nil || len(targets) == 0 {
 		return err
 	}
@@ -141,12 +129,13 @@ func relocateDryRun(ctx context.Context, c *console.Call) error {
 	return nil
 }
 
-func relocateRun(ctx context.Context, c *console.Call) error {
-	targets, err := preferredNodes(ctx, c)
-	if err != nil || len(targets) == 0 {
+var _ = subcommand.FrontEnd(relocateRun)
+
+func relocateRun(ctx context.Context, c *console.Call, r command.Relocate) (err error) {
+	if r.Targets, err = preferredNodes(ctx, c, r.IDs); err != nil || len(r.Targets) == 0 {
 		return err
 	}
-	return c.Execute(ctx, command.Relocate{Targets: targets})
+	return c.Execute(ctx, r)
 }
 
 // relocateShow prints the current status and the changes that the cluster would make without stickiness.

@@ -11,12 +11,11 @@ func New() *subcommand.Command {
 		newConfig(),
 		newStatus(),
 		NewFailcount(), newFailure(),
-		NewDescription("resource", "db"), newOp(),
-		newDisable(), newSafeDisable(),
+		newOp(),
 		newGroup(),
 		newRelocate(),
 		newList(), newDescribe(), newAgentInfo(),
-		NewDefaults(defaults.Resources), newUtilization(),
+		NewDefaults(defaults.Resources),
 		newBundle(),
 	)
 	return subcommand.Group(subcommand.Spec{Use: "resource", Summary: "Manage cluster resources."}, commands...)

@@ -23,7 +23,7 @@ type SharedHandlers struct{ Quorum, Booth, Qdevice subcommand.Handler }
 // New returns the "status" command group.
 func New(shared SharedHandlers) *subcommand.Command {
 	return subcommand.Group(subcommand.Spec{Use: "status", Summary: "Show the state of the cluster."},
-		newStatusStatus(), newStatusResources(), newStatusCluster(), newStatusCorosync(),
+		newStatusResources(), newStatusCluster(), newStatusCorosync(),
 		subcommand.New(subcommand.Spec{
 			Use:        "quorum",
 			Summary:    "Show the current votes and quorum.",
@@ -51,23 +51,6 @@ func New(shared SharedHandlers) *subcommand.Command {
 		}),
 		newStatusXml(), newStatusWait(), newStatusQuery(),
 	)
-}
-
-func newStatusStatus() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use:     "status [--full] [--hide-inactive]",
-		Summary: "Show the state of the cluster, its nodes and its resources.",
-		Options: opt.List{
-			opt.Full.WithHelp("Add details such as node attributes, fail counts and fencing history."),
-			opt.HideInactive, opt.File, opt.CorosyncConf, opt.RequestTimeout, opt.TextOrJSON,
-		},
-		Examples:   []string{"--full"},
-		Permission: subcommand.Read,
-		Plan:       subcommand.PlanCIB,
-		Delegate:   subcommand.ToDaemon,
-		Default:    true,
-		Run:        subcommand.WithoutArgs(FullStatus),
-	})
 }
 
 func newStatusResources() *subcommand.Command {
@@ -187,13 +170,7 @@ func showOptions(r command.ShowStatus) status.Show {
 	return show
 }
 
-// FullStatus implements "status" without a subcommand.
-func FullStatus(ctx context.Context, c *console.Call) error {
-	if err := bothOrNone(c, "-f", "--corosync_conf"); err != nil {
-		return err
-	}
-	return Show(ctx, c, command.ShowStatus{Full: c.Has("--full"), HideInactive: c.Has("--hide-inactive")})
-}
+var _ = subcommand.FrontEnd(Show)
 
 // Show prints the status of the cluster.
 func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
@@ -259,16 +236,4 @@ func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
 	}
 	_, err = fmt.Fprint(c.Stdout, b.String())
 	return err
-}
-
-// bothOrNone returns an error if exactly one of the options a and b is given. Combining a file with data from the live
-// cluster would show a state that never existed.
-func bothOrNone(c *console.Call, a, b string) error {
-	if c.Has(a) == c.Has(b) {
-		return nil
-	}
-	if c.Has(b) {
-		a, b = b, a
-	}
-	return console.Fail("When '%s' is specified, '%s' must be specified as well", a, b)
 }

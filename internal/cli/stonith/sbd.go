@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
-	"gpcs/internal/admin/command"
-	"gpcs/internal/admin/command/grammar"
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/api/client"
@@ -39,31 +36,13 @@ func newStonithSBD() *subcommand.Command {
 		Use:     "sbd",
 		Summary: "Manage SBD, which fences a node through its own watchdog.",
 	},
-		newSBDEnable(), newSBDDevice(), newSBDStatus(), newSBDConfig(),
+		newSBDDevice(), newSBDStatus(), newSBDConfig(),
 		subcommand.Group(subcommand.Spec{Use: "watchdog", Summary: "List and test watchdog devices."},
 			newSBDWatchdogList(), newSBDWatchdogTest(),
 			watchdogs,
 		),
 		local,
 	)
-}
-
-func newSBDEnable() *subcommand.Command {
-	return subcommand.New(subcommand.Spec{
-		Use: "enable [watchdog=<path>[@<node>]]... [device=<path>[@<node>]]... [<SBD_OPTION>=<value>]... " +
-			"[--no-watchdog-validation]",
-		Summary: "Enable SBD on all nodes.",
-		Details: "Append @<node> to a watchdog or device to use it on that node only. The change takes effect " +
-			"when the cluster restarts.",
-		Options: opt.List{
-			opt.Force.WithHelp("Allow options and devices that fail validation."),
-			opt.NoWatchdogValidation, opt.RequestTimeout, opt.SkipOffline,
-		},
-		Examples:   []string{"watchdog=/dev/watchdog SBD_WATCHDOG_TIMEOUT=10"},
-		Permission: subcommand.Root,
-		Plan:       subcommand.PlanNodes,
-		Run:        sbdEnable,
-	})
 }
 
 func newSBDDevice() *subcommand.Command {
@@ -76,7 +55,7 @@ func newSBDDeviceSetup() *subcommand.Command {
 			"[allocate-timeout=<integer>] [loop-timeout=<integer>] [msgwait-timeout=<integer>] [--yes]",
 		Summary:    "Initialize disks for SBD.",
 		Details:    "Warning: this overwrites the data on the disks. The timeouts are in seconds.",
-		Options:    opt.List{opt.Force.WithHelp("Deprecated. Use --yes."), opt.Yes},
+		Options:    opt.List{opt.ForceAsYes, opt.Yes},
 		Examples:   []string{"device=/dev/disk/by-id/scsi-sbd1"},
 		Permission: subcommand.Root,
 		Run:        sbdDeviceSetup,
@@ -132,57 +111,11 @@ func newSBDWatchdogTest() *subcommand.Command {
 		Use:        "test [<watchdog-path>] [--yes]",
 		Summary:    "Test a watchdog device.",
 		Details:    "Warning: if the watchdog works, this node resets immediately without a shutdown.",
-		Options:    opt.List{opt.Force.WithHelp("Deprecated. Use --yes."), opt.Yes},
+		Options:    opt.List{opt.ForceAsYes, opt.Yes},
 		Examples:   []string{"/dev/watchdog"},
 		Permission: subcommand.Root,
 		Run:        subcommand.AtMost(1, sbdWatchdogTest),
 	})
-}
-
-// parseSBD parses the arguments of "pcs stonith sbd enable".
-func parseSBD(c *console.Call) (conf.SBD, error) {
-	s := conf.SBD{Watchdogs: map[string]string{}, NodeDevs: map[string][]string{}}
-	var plain []string
-	for _, w := range c.Args {
-		name, value, hasValue := strings.Cut(w, "=")
-		value, node, ofNode := cutLast(value, "@")
-		switch {
-		case !hasValue:
-			plain = append(plain, w)
-		case name == "device" && ofNode:
-			s.NodeDevs[node] = append(s.NodeDevs[node], value)
-		case name == "device":
-			s.Devices = append(s.Devices, value)
-		case name == "watchdog" && ofNode:
-			if _, duplicate := s.Watchdogs[node]; duplicate {
-				return s, console.Fail("Multiple watchdog definitions for node '%s'", node)
-			}
-			s.Watchdogs[node] = value
-		case name == "watchdog" && s.Watchdog != "":
-			return s, console.Fail("Multiple watchdog definitions.")
-		case name == "watchdog":
-			s.Watchdog = value
-		default:
-			plain = append(plain, w)
-		}
-	}
-	options, err := grammar.ParseMap(plain)
-	if err != nil {
-		return s, err
-	}
-	s.Options = map[string]string{}
-	for name, value := range options {
-		s.Options[strings.ToUpper(name)] = value
-	}
-	return s, nil
-}
-
-// cutLast is like strings.Cut, but cuts at the last occurrence of sep.
-func cutLast(s, sep string) (before, after string, found bool) {
-	if i := strings.LastIndex(s, sep); i >= 0 {
-		return s[:i], s[i+len(sep):], true
-	}
-	return s, "", false
 }
 
 // sbdTargets returns the cluster nodes that are in known-hosts, and warns about the others. It fails if no node is
@@ -254,15 +187,6 @@ func sbdLocalConfig(_ context.Context, c *console.Call) error {
 	}
 	fmt.Fprintln(c.Stdout, string(text))
 	return nil
-}
-
-func sbdEnable(ctx context.Context, c *console.Call) error {
-	s, err := parseSBD(c)
-	if err != nil {
-		return err
-	}
-	return c.Execute(ctx, command.EnableSBD{SBD: s, NoWatchdogValidation: c.Has("--no-watchdog-validation"),
-		NodeOverrides: c.NodeOverrides()})
 }
 
 // sbdConfig implements "pcs stonith sbd config". The options are the same on all nodes, so it prints those of the first

@@ -12,8 +12,7 @@ func New() *subcommand.Command {
 		newConfig(), newList(),
 		newDescribe(), newAgentInfo(), newOp(),
 		resource.NewDefaults(defaults.Resources),
-		resource.NewDescription("stonith", "fence-node1"),
-		newLevel(), newStonithSBD(), newStatus(), newConfirm(),
+		newLevel(), newStonithSBD(), newStatus(),
 		newHistory(), newLedger(),
 		resource.NewFailcount(),
 	)

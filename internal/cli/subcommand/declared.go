@@ -11,14 +11,20 @@ import (
 	"gpcs/internal/cli/console"
 )
 
-// AddDeclared adds a subcommand for each descriptor in package command that has a summary. It panics if root lacks the
+// AddDeclared adds a subcommand for each descriptor in package command that has a name. It panics if root lacks the
 // group that a descriptor names.
 func AddDeclared(root *Command) {
 	groups := map[string]*Command{"": root}
+	incomplete := map[string]*Command{}
+	Walk(root, func(cmd *Command) {
+		if SpecOf(cmd).awaitsDescriptor {
+			incomplete[strings.TrimPrefix(cmd.CommandPath(), root.Name()+" ")] = cmd
+		}
+	})
 	declared := command.Commands()
 	for i := range declared {
 		d := &declared[i]
-		if d.Summary == "" && d.ReplacedBy == "" {
+		if d.Name == "" {
 			continue
 		}
 		for _, path := range append([]string{d.Name}, d.Aliases...) {
@@ -27,9 +33,19 @@ func AddDeclared(root *Command) {
 			if groups[group] == nil {
 				groups[group] = findGroup(root, group)
 			}
-			Add(groups[group], New(specOf(d, name)))
+			if parent := incomplete[path]; parent != nil {
+				*SpecOf(parent) = specOf(d, name)
+				parent.Use = SpecOf(parent).Use
+			} else {
+				Add(groups[group], New(specOf(d, name)))
+			}
 		}
 	}
+}
+
+// Declared creates a command that has subcommands and also a descriptor. AddDeclared completes it.
+func Declared(name string, subcommands ...*Command) *Command {
+	return New(Spec{Use: name, awaitsDescriptor: true}, subcommands...)
 }
 
 func findGroup(cmd *Command, path string) *Command {

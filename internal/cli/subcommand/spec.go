@@ -64,7 +64,8 @@ type Spec struct {
 
 	Run Handler
 
-	isGroup bool // the first argument must be a subcommand
+	isGroup          bool // the first argument must be a subcommand
+	awaitsDescriptor bool // see Declared
 }
 
 // The values of Spec.Permission.

@@ -23,7 +23,7 @@ func TestBatch_RefusesBeforeRunning(t *testing.T) {
 	}{
 		{writer, "", `"steps" is empty`},
 		{writer, strings.Repeat(disableStep+",", command.MaxBatchSteps) + disableStep, "101 steps, and the limit is 100"},
-		{writer, `{"command":"` + strings.Repeat("x", MaxBatchBytes) + `"}`, "the limit is 262144"},
+		{writer, `{"command":"` + strings.Repeat("x", command.MaxBatchBytes) + `"}`, "the limit is 262144"},
 		{writer, `{"command":"resource.disable","reason":"x"}`, "wrong value type"},
 		{writer, second(`{"command":"resource.explode"}`), "Step 2 (resource.explode): unknown command"},
 		{writer, second(`{"command":"resource.disable"}`), "Step 2 (resource.disable): missing value"},

@@ -10,12 +10,9 @@ import (
 // command has no command line, or if a complete call has an invalid value. Without that value, the line could affect
 // more than the call does.
 func CommandLine(c Command, call Call) (line string, ok bool) {
-	if c.decode == nil {
-		return "", false
-	}
-	values, incomplete := param.Parse(c.parameters, call.Params)
+	values, incomplete := param.Parse(c.Parameters, call.Params)
 	values.Force, values.SkipOffline, values.MayRunAgents = call.Force, call.SkipOffline, func() bool { return true }
-	printed, ok := command.LineOf(c.decode(&decoder{Values: values, find: Find}))
+	printed, ok := command.LineOf(c.Decode(values))
 	if !ok || incomplete == nil && values.Err != nil {
 		return "", false
 	}

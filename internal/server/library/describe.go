@@ -33,6 +33,6 @@ func describeOption(o option.Property) api.AgentParameter {
 }
 
 func (c Command) describe() api.CommandDescriptor {
-	_, plannable := CommandLine(c, Call{})
-	return api.CommandDescriptor{Permission: string(c.Need), Plannable: plannable, Parameters: c.parameters}
+	_, hasLine := CommandLine(c, Call{})
+	return api.CommandDescriptor{Permission: string(c.Need), Plannable: hasLine && !c.InDaemon, Parameters: c.Parameters}
 }

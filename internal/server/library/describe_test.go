@@ -30,8 +30,9 @@ func TestDescribe_DerivesParametersFromDescriptors(t *testing.T) {
 			t.Errorf("%s: parameter = %+v, want %+v", c.command, got, c.want)
 		}
 	}
-	if !commands["resource.ban"].Plannable || commands["resource.relations"].Plannable {
-		t.Error("want resource.ban to be plannable, and resource.relations not to be")
+	if !commands["resource.ban"].Plannable || commands["resource.relations"].Plannable ||
+		commands["cluster.setup"].Plannable {
+		t.Error("want resource.ban to be plannable, and resource.relations and cluster.setup not to be")
 	}
 }
 

@@ -82,7 +82,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 		return failure(report.NewError(CodeNotAuthorized, "Access control lists apply to user "+caller.User.Name+
 			", so the agent cannot be run with this user's parameters. Omit enable_agent_self_validation"))
 	}
-	if request, err = authorizeSteps(ctx, caller, p.steps, request); err != nil {
+	if request, err = authorizeSteps(ctx, caller, request); err != nil {
 		return failure(report.NewError(CodeNotAuthorized, err.Error()))
 	}
 	release, err := r.poolFor(caller, request, c.Need != auth.Read).acquire(ctx)
@@ -90,14 +90,15 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 		return failure(report.NewError(CodeBusy, err.Error()))
 	}
 	defer release()
-	if p.local.direct == nil || c.Need != auth.Read {
+	direct, isDirect := request.(command.DaemonCall)
+	if !isDirect || c.Need != auth.Read {
 		r.log.Info("library command", "command", c.Name, "user", caller.User.Name)
 	}
-	if p.local.direct != nil {
-		return r.runDirectly(ctx, c.Name, p.local)
+	if isDirect {
+		return r.runDirectly(ctx, c.Name, direct)
 	}
-	if p.local.rollout != nil {
-		return r.runRollout(ctx, caller.User, p.local, call)
+	if c.InDaemon {
+		return r.runRollout(ctx, caller.User, request.(command.DaemonRollout), call)
 	}
 	job := command.Job{Request: request, Version: call.Version, Reason: call.Reason, RequestTimeout: call.RequestTimeout, ConfirmWithin: call.ConfirmWithin}
 	result, err := r.runWorker(ctx, caller.User, job)
@@ -114,7 +115,7 @@ func (r *Runner) Run(ctx context.Context, caller Caller, c Command, call Call) O
 // c.PlanContactsHosts is set. A refusal is an *api.Error.
 func (r *Runner) Preview(ctx context.Context, caller Caller, c Command, call Call) (*api.Plan, error) {
 	unplannable := &api.Error{Code: api.CodeInvalid, Message: fmt.Sprintf("'%s' cannot be planned", c.Name)}
-	if c.decode == nil {
+	if c.InDaemon {
 		return nil, unplannable
 	}
 	if c.NeedsWholeCIB && caller.Restricted(ctx) {
@@ -159,9 +160,9 @@ func needsWholeCIB(caller Caller) string {
 	return "CIB ACLs apply to user " + caller.User.Name + ", and they cannot restrict this command. Run it as root or hacluster"
 }
 
-// decode checks the parameters of a call. It returns a request if the command runs in a worker.
-func decode(c Command, call Call, mayRunAgents func() bool) (*decoder, command.Request, error) {
-	values, err := param.Parse(c.parameters, call.Params)
+// decode checks the parameters of a call. It returns their values and the request.
+func decode(c Command, call Call, mayRunAgents func() bool) (*param.Values, command.Request, error) {
+	values, err := param.Parse(c.Parameters, call.Params)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -169,18 +170,11 @@ func decode(c Command, call Call, mayRunAgents func() bool) (*decoder, command.R
 		return nil, nil, err
 	}
 	values.Force, values.SkipOffline, values.MayRunAgents = call.Force, call.SkipOffline, mayRunAgents
-	p := &decoder{Values: values, find: Find}
-	var request command.Request
-	if c.decode != nil {
-		request = c.decode(p)
-	} else {
-		p.local = c.local()
-		p.Read(p.local.params)
-	}
+	request := c.Decode(values)
 	if call.ConfirmWithin != 0 && !command.CanRollBack(request) {
-		p.Fail(fmt.Errorf("the cluster cannot roll back '%s'. Omit confirm_within", c.Name))
+		values.Fail(fmt.Errorf("the cluster cannot roll back '%s'. Omit confirm_within", c.Name))
 	}
-	return p, request, p.Err
+	return values, request, values.Err
 }
 
 func (r *Runner) poolFor(caller Caller, request command.Request, change bool) pool {
@@ -210,8 +204,8 @@ func (r *Runner) runWorker(ctx context.Context, user auth.User, job command.Job)
 	return result, nil
 }
 
-func (r *Runner) runDirectly(ctx context.Context, name string, local localCall) Outcome {
-	result, err := local.direct(ctx, r.root)
+func (r *Runner) runDirectly(ctx context.Context, name string, request command.DaemonCall) Outcome {
+	result, err := request.Call(ctx, r.root)
 	var coded *command.Error
 	switch {
 	case errors.As(err, &coded):

@@ -97,7 +97,7 @@ func TestRun_DecodesEveryCommand(t *testing.T) {
 		}
 	}
 	for _, c := range Commands() {
-		if c.decode != nil && !tested[c.Name] {
+		if !c.InDaemon && !tested[c.Name] {
 			t.Errorf("testdata/requests.txt has no line for %s", c.Name)
 		}
 	}
@@ -127,7 +127,7 @@ func TestRun_AcceptsLegacyRolesAndCloneNames(t *testing.T) {
 
 func TestRun_RejectsWrongTypes(t *testing.T) {
 	for _, c := range Commands() {
-		if c.decode == nil || c.Params == "" || c.Need == auth.Read {
+		if c.InDaemon || c.Params == "" || c.Need == auth.Read {
 			continue
 		}
 		for _, value := range []string{`[[]]`, `{"a":[]}`, `{"a=b":"c"}`, `[{"name":[]}]`} {

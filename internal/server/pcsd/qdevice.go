@@ -1,10 +1,10 @@
 package pcsd
 
 import (
+	"gpcs/internal/admin/command"
 	"gpcs/internal/api"
 	"gpcs/internal/cluster/qnetd/certs"
 	"gpcs/internal/server/core"
-	"gpcs/internal/server/library"
 )
 
 // This file has the endpoints that "pcs quorum device" calls on each node of a cluster that uses a quorum device.
@@ -21,7 +21,7 @@ func (s *Server) qdeviceService(state api.State) api.Service {
 }
 
 func (s *Server) qdeviceInit(c Call) Response {
-	ca, err := library.DecodeBase64(c.Form.Get("ca_certificate"))
+	ca, err := command.DecodeBase64(c.Form.Get("ca_certificate"))
 	if err == nil {
 		err = certs.Node(s.Root.QdeviceStore()).Init(ca)
 	}
@@ -33,7 +33,7 @@ func (s *Server) qdeviceInit(c Call) Response {
 }
 
 func (s *Server) qdeviceImport(c Call) Response {
-	file, err := library.DecodeBase64(c.Form.Get("certificate"))
+	file, err := command.DecodeBase64(c.Form.Get("certificate"))
 	if err == nil {
 		err = certs.Node(s.Root.QdeviceStore()).Import(file)
 	}

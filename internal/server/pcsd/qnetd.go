@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"gpcs/internal/admin/command"
 	"gpcs/internal/cluster/qnetd/certs"
-	"gpcs/internal/server/library"
 )
 
 // This file has the two endpoints that "pcs quorum device add" calls on the qnetd host. Certificates and certificate
@@ -22,7 +22,7 @@ func (s *Server) qnetdCA(Call) Response {
 
 func (s *Server) qnetdSign(c Call) Response {
 	cluster := c.Form.Get("cluster_name")
-	request, err := library.DecodeBase64(c.Form.Get("certificate_request"))
+	request, err := command.DecodeBase64(c.Form.Get("certificate_request"))
 	switch {
 	case len(request) == 0 && err == nil:
 		return Failure("no certificate request")

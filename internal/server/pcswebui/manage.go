@@ -73,7 +73,10 @@ func (s *Server) authNodes(c pcsd.Call, request struct {
 	refused, messages := map[string]int{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(request.Nodes)) {
 		login := request.Nodes[name]
-		job := command.Job{Request: command.AuthenticateHost{Host: name, Address: login.address(name), User: auth.Superuser, Password: login.Password}}
+		hosts := []command.Host{command.NewHost(name, login.address(name))}
+		job := command.Job{
+			Request: command.AuthenticateHosts{Hosts: hosts, User: auth.Superuser, Password: login.Password},
+		}
 		result, err := s.Library.Execute(c.Context(), s.LibraryCaller(c.User), job)
 		if err != nil {
 			result.Reports = report.List{report.NewError("", err.Error())}

@@ -147,6 +147,8 @@ var (
 	Yes                  = flag("yes").WithHelp("Do not prompt for confirmation.")
 
 	BoothName       = Name.WithHelp("Use this booth instance instead of 'booth'.")
+	ConfigScope     = Config.WithHelp("Same as scope=configuration: omit the status section.")
+	ForceAsYes      = Force.WithHelp("Deprecated. Use --yes.")
 	ForceValidation = Force.WithHelp("Allow options that fail validation.")
 	ForceConstraint = Force.WithHelp(
 		"Allow duplicate constraints, unknown options, and resources inside a clone or bundle.")
