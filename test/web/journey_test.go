@@ -95,6 +95,7 @@ func (j journey) createCluster() {
 	j.checkAudit("setup: checks")
 	j.press("button", "^Next$")
 	j.find("button", "^Create the cluster$")
+	j.awaitText("pcs cluster setup my_cluster node1 node2 --enable --start --wait")
 	j.checkAudit("setup: review")
 	j.press("button", "^Create the cluster$")
 	j.expect("pcs status", `Online: \[ node1 node2 \]`)

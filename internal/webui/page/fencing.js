@@ -4,11 +4,32 @@ import { find, h, must, relativeTime, setChildren, syncChildren, timestamp } fro
 import { reloadOnEvents, live, hasPermission, fetchHistory } from "./live.js";
 import { syncHistory } from "./events.js";
 import { fenceDialog, readinessItems, readinessLabels } from "./fence.js";
+import { commandLine } from "./command-lines.js";
 import { renderIfChanged } from "./components.js";
 import { commandButton } from "./plan.js";
 import { levelsCard } from "./fence-levels.js";
 
 export const title = () => "Fencing";
+
+/**
+ * fenceButton returns a button that opens the fencing dialog for a node.
+ * @param {string} node
+ */
+function fenceButton(node) {
+  const button = h(
+    "button",
+    {
+      type: "button",
+      class: "danger",
+      "data-action": true,
+      disabled: live.disconnected,
+      onclick: () => fenceDialog(node),
+    },
+    "Fence ...",
+  );
+  commandLine("stonith.fence", { node }).then((line) => (button.title = line));
+  return button;
+}
 
 /** @param {HTMLElement} root */
 export async function show(root) {
@@ -75,19 +96,7 @@ export async function show(root) {
           h("a", { href: "#/node/" + encodeURIComponent(node) }, node),
           h("span", { class: "state" }),
           h("ul", { class: "small" }),
-          hasPermission("full") &&
-            h(
-              "button",
-              {
-                type: "button",
-                class: "danger",
-                "data-action": true,
-                title: `pcs stonith fence ${node}`,
-                disabled: live.disconnected,
-                onclick: () => fenceDialog(node),
-              },
-              "Fence ...",
-            ),
+          hasPermission("full") && fenceButton(node),
         ),
       (item, readiness) => {
         const state = find(item, ".state");

@@ -3,6 +3,7 @@
 import { find, h, setChildren } from "./dom.js";
 import { MessagesError, messagesOf, post } from "./api.js";
 import { live, hasPermission, refresh } from "./live.js";
+import { commandLine } from "./command-lines.js";
 import { pageHeader } from "./components.js";
 import { commandBlock } from "./dialog.js";
 import { callout } from "./effects.js";
@@ -253,16 +254,18 @@ function reviewStep(cluster) {
   const enable = h("input", { type: "checkbox", name: "enable", checked: true, onchange: () => drawCommand() }),
     command = h("div"),
     progress = h("p", { role: "status", class: "muted" });
-  const nodeArguments = cluster.nodes
-    .map(({ name, address }) => (address ? `${name} addr=${address}` : name))
-    .join(" ");
-  const drawCommand = () =>
-    setChildren(
-      command,
-      commandBlock(
-        `pcs cluster setup ${cluster.name} ${nodeArguments} --start --wait${enable.checked ? " --enable" : ""}`,
-      ),
-    );
+  const params = () => ({
+    cluster_name: cluster.name,
+    nodes: nodeParams(cluster.nodes),
+    start: true,
+    wait: true,
+    enable: enable.checked,
+  });
+  const drawCommand = async () => {
+    const enabled = enable.checked,
+      line = await commandLine("cluster.setup", params());
+    if (enabled === enable.checked) setChildren(command, line !== "" && commandBlock(line));
+  };
   drawCommand();
   return {
     heading: `Create ${cluster.name}`,
@@ -279,14 +282,7 @@ function reviewStep(cluster) {
     action: "Create the cluster",
     async submit() {
       progress.textContent = "Creating and starting the cluster ...";
-      const params = {
-        cluster_name: cluster.name,
-        nodes: nodeParams(cluster.nodes),
-        start: true,
-        wait: true,
-        enable: enable.checked,
-      };
-      cluster.output = await run("cluster.setup", params).finally(() => (progress.textContent = ""));
+      cluster.output = await run("cluster.setup", params()).finally(() => (progress.textContent = ""));
       await refresh().catch(() => {}); // the header reports a lost connection
     },
   };
