@@ -48,7 +48,8 @@ func (r *Record) completeness() int {
 	}
 	weight <<= 16
 	// A member with an older release stores a record without these fields.
-	if r.Edit != nil && r.Invocation != "" || r.Result != nil && r.Via != "" || r.SilenceDetails != nil && r.Outages > 0 ||
+	if r.Edit != nil && r.Invocation != "" || r.Result != nil && (r.Via != "" || r.Failures > 0) ||
+		r.SilenceDetails != nil && r.Outages > 0 ||
 		r.Decision != nil && slices.ContainsFunc(r.Moves, func(m Move) bool { return m.PlannedIn != "" }) {
 		weight++
 	}
