@@ -187,11 +187,11 @@ func TestDoctor_NamesTheCauseOfEachMistake(t *testing.T) {
 	sh(t, c, "node1", "pcs constraint location virtual_ip prefers node1=100 && pcs status wait") // the mistakes on node3 must not stop the site
 	view := viewCounter(t, c, "node1")
 	mistakes := runningClusterMistakes()
-	commitMistakes(t, c, mistakes[:len(mistakes)-1], doctor.Failback)
+	commitMistakes(t, c, mistakes[:len(mistakes)-1], doctor.Failback, doctor.FenceUntested)
 	if got := viewCounter(t, c, "node1"); got != view {
 		t.Errorf("view counter = %d, want %d as before the probes", got, view)
 	}
-	commitMistakes(t, c, mistakes[len(mistakes)-1:], doctor.Failback)
+	commitMistakes(t, c, mistakes[len(mistakes)-1:], doctor.Failback, doctor.FenceUntested)
 	wantOutput("pcs cluster link add node1=192.168.1.201 node2=192.168.1.202 node3=192.168.1.203", "does not have its address on link 1")
 }
 

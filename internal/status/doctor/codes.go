@@ -145,6 +145,8 @@ const (
 	// FenceUnreliable (warning, note): A device can report success too early, lacks unfencing, depends on the cluster,
 	// or needs fencing levels.
 	FenceUnreliable Code = "fence-unreliable"
+	// FenceUntested (note): The cluster has no record of a successful fencing with a device.
+	FenceUntested Code = "fence-untested"
 	// FenceRace (warning, note): Two nodes have equal fencing delays or none, or a node that starts alone does not
 	// wait for its peer.
 	FenceRace Code = "fence-race"
@@ -181,7 +183,7 @@ const (
 	RuleIneffective Code = "rule-ineffective"
 	// BanForgotten (warning): A constraint from a move or a ban has no expiry.
 	BanForgotten Code = "ban-forgotten"
-	// NodeStandby (warning): A node is in standby.
+	// NodeStandby (warning): A node is in standby, on request or after repeated fencing.
 	NodeStandby Code = "node-standby"
 	// Maintenance (warning): The cluster, a node or a resource is in maintenance mode or unmanaged.
 	Maintenance Code = "maintenance"
@@ -210,7 +212,7 @@ const (
 var Codes = []Code{
 	AddressNotLocal, AgentMismatch, AgentMissing, BanForgotten, BootDisabled, CertificateExpiring, CheckIncomplete,
 	ClockSkew, CloneMisconfigured, ClusterSplit, ColocationConflict, ColocationRole, CorosyncConfDiffers,
-	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceRace, FenceUnreliable, FenceWrongMachine,
+	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
 	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean, NodeUnfenceable,

@@ -1,0 +1,40 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib/model"
+	"gpcs/internal/fence"
+)
+
+// checkUnusedDevices returns a note about the fence devices that no recorded fencing has used. A device that passes its
+// status test can still lack the permission to power off, or control the wrong machine.
+func checkUnusedDevices(in Cluster, c *model.Cluster) []Finding {
+	if !c.Config.Fencing || len(in.Corosync.NodeNames()) < 2 {
+		return nil
+	}
+	records := fence.Records(in.CIB)
+	var unused []string
+	for _, d := range fence.DevicesOf(in.CIB, in.Now.Unix()).On("") {
+		usedDevice := func(r fence.Record) bool {
+			return r.IsCompletedFencing() && slices.Contains(strings.Split(r.Device, ","), d.ID)
+		}
+		if d.Agent != "fence_watchdog" && !slices.ContainsFunc(records, usedDevice) {
+			unused = append(unused, d.ID)
+		}
+	}
+	if len(unused) == 0 {
+		return nil
+	}
+	f := newFinding(Note, FenceUntested, "There is no record that a node was fenced with %s", joinNames(unused)).
+		withEvidence("the cluster's fencing records show no successful reboot or power-off with these devices")
+	if fence.MayLackOlder(records) {
+		since := time.UnixMilli(records[0].CompletedMS).In(in.Now.Location()).Format(time.DateTime)
+		f = newFinding(Note, FenceUntested, "No node was fenced with %s since %s", joinNames(unused), since).
+			withEvidence("only the latest %d records were checked; 'pcs stonith ledger' lists older ones", len(records))
+	}
+	f.resources = unused
+	return []Finding{f.withFix("when an outage is acceptable, test each device with 'pcs stonith fence NODE', which reboots the node")}
+}
