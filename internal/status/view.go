@@ -85,6 +85,8 @@ type Node struct {
 	Attributes    []Attribute // attributes to display, sorted by name
 	Host          *Node       // for a guest node: the node on which its container runs
 	Container     string      // for a guest node: the ID of its container
+
+	StandbyAfterFencings int // as in model.Node
 }
 
 // Attribute is a node attribute. Expected is set only for the attribute of a ping resource, and is its value when all

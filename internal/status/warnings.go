@@ -28,6 +28,8 @@ const (
 	WarnUnfenced      WarningCode = "unfenced"        // Subject names a node that could not be fenced
 	WarnWaitForAll    WarningCode = "wait-for-all"    // wait_for_all withholds quorum
 	WarnLink          WarningCode = "link"            // Subject names a node to which a link does not work
+
+	WarnFencingStandby WarningCode = "fencing-standby" // Subject names a node in standby after repeated fencing
 )
 
 // PlainWarnings returns a warning without a code for each text.

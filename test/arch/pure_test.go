@@ -15,7 +15,7 @@ var purePackages = []string{
 	"agent/agentjson", "agent/builtin", "agent/metadata",
 	"base/charset", "base/getopt", "base/printable", "base/report", "base/slab", "base/wrap",
 	"cib", "cib/digest", "cib/edit", "cib/graph", "cib/model", "cib/ophistory", "cib/option", "cib/override", "cib/redact",
-	"cib/cibacl", "cib/agentoutput", "cib/rebootjob", "cib/txn", "cib/unconfirmed",
+	"cib/cibacl", "cib/agentoutput", "cib/fencingstandby", "cib/rebootjob", "cib/txn", "cib/unconfirmed",
 	"cib/remotenode", "cib/rule", "cib/rule/syntax", "cib/upgrade", "cib/value",
 	"cluster/cpg", "cluster/lease", "cluster/libcorosync/service", "cluster/membership", "cluster/node",
 	"cluster/qdevice", "cluster/qnetd/vote", "cluster/qnetd/wire", "cluster/quorum", "cluster/replica",

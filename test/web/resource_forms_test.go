@@ -105,6 +105,8 @@ func TestResource_ConfigurationForms(t *testing.T) {
 	runFormCases(t, []formCase{
 		{"add operation", config, "^Add operation|interval=77s|_new_name=OCF_CHECK_LEVEL|^Add$|OCF_CHECK_LEVEL=10|plan", show, `interval=77s.*OCF_CHECK_LEVEL=10`},
 		{"change second monitor", config, "^Change monitor 77s|interval=78s|on-fail=stop|plan", show, `interval=10s.*interval=78s on-fail=stop.*OCF_CHECK_LEVEL=10`},
+		{"add failure threshold", config, "^Change monitor 78s|_new_name=failure-threshold|^Add$|failure-threshold=3|plan", show, `78s.*failure-threshold=3`},
+		{"keep failure threshold", config, "^Change monitor 78s|timeout=41s|plan", show, `78s timeout=41s.*failure-threshold=3`},
 		{"remove operation", config, "^Remove monitor 78s", show, `!78s`},
 		{"set meta", config, "^Change meta|priority=7|_new_name=critical|^Add$|critical=false|plan", show, `critical=false.*priority=7`},
 		{"remove meta", config, "^Change meta|priority=|plan", show, `!priority`},

@@ -29,7 +29,7 @@ type SetNodeMode struct {
 
 // Run implements Change.
 func (r SetNodeMode) Run(ctx context.Context, env Env) error {
-	set := func(doc *cib.Document) report.List { return node.SetMode(doc, r.Mode, r.On, r.Nodes, r.All) }
+	set := func(doc *cib.Document) report.List { return node.SetModeForUser(doc, r.Mode, r.On, r.Nodes, r.All) }
 	if r.On {
 		set = expiring(env, r.For, set, r.overrides)
 	} else if err := refuseDuration(r.For, "to turn "+r.Mode+" on"); err != nil {

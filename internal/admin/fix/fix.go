@@ -56,7 +56,7 @@ func stepReports(doc *cib.Document, step remedy.Step, now time.Time) report.List
 		}
 		return resource.Manage(doc, []string{s.Resource}, false)
 	case remedy.EndNodeMode:
-		return node.SetMode(doc, s.Mode, false, []string{s.Node}, false)
+		return node.SetModeForUser(doc, s.Mode, false, []string{s.Node}, false)
 	case remedy.StartNodes:
 		explain.NodesStart(s.Nodes)(doc, now)
 	case remedy.Cleanup:

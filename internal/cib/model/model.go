@@ -73,6 +73,9 @@ type Node struct {
 	InBundle          bool // bundle node: runs inside a bundle's container
 	hidden            bool // bundle node whose connection resource has not been created yet
 	BundleOnly        bool // only the bundle's own primitive may run on the node
+	// StandbyAfterFencings is the number of fencings for which the node is in standby. It is 0 if the node is not in
+	// standby, or has another reason for it. See package cib/fencingstandby.
+	StandbyAfterFencings int
 }
 
 // NodeStatus holds the flags that determine whether a node can run resources. The scheduler modifies a copy.

@@ -68,6 +68,7 @@ func unpack(doc *cib.Document, now int64, mode unpackMode) (*Cluster, error) {
 		return c, nil
 	}
 	u.unpackStatus()
+	u.applyFencingStandby()
 	if mode.forExecution {
 		u.excludeDisconnectedNodes()
 	}

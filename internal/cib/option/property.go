@@ -22,12 +22,12 @@ var (
 )
 
 // Properties returns the cluster properties in the order in which Pacemaker lists them. The names, types and defaults
-// are those of Pacemaker 3.0. The last property exists only in gpcs.
+// are those of Pacemaker 3.0. The properties that exist only in gpcs come last.
 func Properties() []Property {
 	return slices.Concat(controlProperties(), fencingProperties(), schedulingProperties(), []Property{
 		{Name: CorosyncTimeouts, Type: "boolean", Default: "false", Advanced: true, Description: "Whether the defaults of totem.token " +
 			"and totem.consensus are those of Corosync even if fencing is disabled. A migration from Pacemaker without fencing sets this property."},
-	})
+	}, fencingStandbyProperties())
 }
 
 // definitions holds the cluster properties and meta attributes by name. No name is used for both.

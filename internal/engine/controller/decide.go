@@ -150,6 +150,7 @@ func (c *Controller) finishTransition(outcome transition.Outcome) {
 	switch outcome {
 	case transition.Complete:
 		c.postponedUntil, c.drains.active = time.Time{}, nil
+		c.dirty = c.dirty || c.reconsidersFencingStandby(tr)
 		c.log(c.transitionNum, "transition complete")
 	case transition.Held:
 		c.log(c.transitionNum, "transition complete, except for withheld actions")

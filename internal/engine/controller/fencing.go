@@ -235,7 +235,7 @@ func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven
 	f.proven = true
 	delete(c.failures, f.request.Target)
 	c.log(c.transitionNum, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.request.Action, f.request.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
-	r := c.newRecord(now, f)
+	r := c.withInheritedRequester(now, c.newRecord(now, f))
 	r.State, r.Delegate, r.Device, r.Proof = fence.Success, p.Delegate, strings.Join(p.Devices, ","), p.Proof
 	ops := append(c.addRecord(r), fence.ClearPending(c.doc, r)...)
 	switch {

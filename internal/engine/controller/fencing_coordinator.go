@@ -42,6 +42,7 @@ type fenceCoordinator struct {
 	awaited       []awaitedRequest          // resent requests that wait for the result of an earlier DC's order
 	guests        map[string][]FenceRequest // requests to fence a guest node, by its name
 	proofSubmits  map[string]int            // seq of the Submit that stores a node's proof, by node ID
+	inherited     map[string]fence.Record   // administrators' requests to an earlier DC, by membershipKey
 	lastHash      string                    // hash of the last fencing record
 }
 
@@ -56,7 +57,7 @@ func (c *fenceCoordinator) reset() {
 	}
 	c.fencings, c.postponed, c.submitWaiters = map[int]*fencing{}, map[step]*graph.Action{}, map[int][]FenceRequest{}
 	c.guests, c.proofSubmits, c.lastHash = map[string][]FenceRequest{}, map[string]int{}, ""
-	c.queued, c.awaited = nil, nil
+	c.queued, c.awaited, c.inherited = nil, nil, map[string]fence.Record{}
 }
 
 // viewChanged updates the fencing operations in progress after a view change in which this node is the DC.

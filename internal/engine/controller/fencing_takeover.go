@@ -51,6 +51,7 @@ func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 			c.switchOn(now, id, cib.NodeName(state), cib.SwitchOnDevices(state))
 		}
 	}
+	c.inheritRequests(now)
 	for _, r := range fence.Pending(c.doc) {
 		if c.fencingOf(r.Target) == nil {
 			ops = append(ops, fence.ClearPending(c.doc, r)...)

@@ -28,13 +28,14 @@ func (a configAttempt) retryAt() time.Time {
 	return a.at.Add(configRetry)
 }
 
-// configChanges returns the operations that add the DC's own options and the configured nodes to the CIB. It returns nil
-// if mayAttempt rejects them.
+// configChanges returns the operations that add the DC's own options, the configured nodes and their standby after
+// repeated fencing to the CIB. It returns nil if mayAttempt rejects them.
 func (c *Controller) configChanges(now time.Time) []cib.Op {
 	ops := bootstrapOptions(c.cfg, c.doc)
 	for _, n := range c.view.Nodes {
 		ops = append(ops, nodeEntry(c.doc, n)...)
 	}
+	ops = append(ops, fencingStandbyChanges(c.doc, c.view, option.Read(c.doc, now.Unix()))...)
 	if ops = append(ops, c.newNodeChanges()...); len(ops) == 0 {
 		c.config = configAttempt{}
 	} else if !c.mayAttempt(now, ops) {

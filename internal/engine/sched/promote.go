@@ -115,6 +115,9 @@ func (p *placer) setPromotionPriority(k, clone *resource) {
 		if score, ok := promotionScore(k, n); ok {
 			k.Priority = score
 		}
+		if p.expectPromotable && hasYetToStart(k, n) {
+			k.Priority = max(k.Priority, 0)
+		}
 	case model.RoleUnpromoted, model.RoleStopped:
 		k.Priority = -model.Infinity
 	}

@@ -12,8 +12,8 @@ type Options struct {
 	// differs only in private parameters is then treated as unchanged.
 	Sanitized bool
 	// PacemakerCompat disables the rules in which gpcs intentionally differs from Pacemaker, so that the result equals
-	// Pacemaker's. The rules are described in connected.go, order_minimal.go and order_probes.go. A gpcs cluster never
-	// executes such a graph, so this option must not be used to predict what the cluster will do.
+	// Pacemaker's. The rules are described in connected.go, fencing_standby.go, order_minimal.go and order_probes.go.
+	// A gpcs cluster never executes such a graph, so this option must not be used to predict what the cluster will do.
 	PacemakerCompat bool
 	// ShowScores adds node scores and promotion scores to Result.Scores.
 	ShowScores bool
@@ -39,7 +39,7 @@ func unpack(doc *cib.Document, opts Options) (*model.Cluster, error) {
 }
 
 func schedule(c *model.Cluster, opts Options) *Result {
-	ws := newWorkspace(c, opts)
+	ws := newVariantWorkspace(c, opts, variant{released: neededNodes(c, opts)})
 	constraints := buildConstraints(ws)
 	placement := placeResources(constraints)
 	actions := buildActions(placement)

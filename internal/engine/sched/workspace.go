@@ -17,6 +17,8 @@ type workspace struct {
 	opts      Options
 	recheckBy int64 // Unix time at which the scheduler must run again; 0 if none
 	scores    []ScoreLine
+
+	expectPromotable bool // see variant
 }
 
 // node is the working state for a node.

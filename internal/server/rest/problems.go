@@ -17,6 +17,9 @@ func problems(found []explain.Problem, warnings []status.Warning, state api.Stat
 			Summary: p.Summary, Severity: string(p.Severity), Fault: p.Fault})
 	}
 	for _, w := range warnings {
+		if w.Code == status.WarnFencingStandby {
+			continue // found has the same problem, with an action
+		}
 		if p := warningProblem(w, found); p.Severity == string(explain.Critical) {
 			out = slices.Insert(out, 0, p) // it blocks the recovery of all resources
 		} else if w.Code != status.WarnLink {

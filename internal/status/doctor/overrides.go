@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
@@ -55,6 +56,12 @@ func checkNodeModes(in Cluster, c *model.Cluster) []Finding {
 		if value.True(n.Attributes.Get("standby")) && !byReboot { // the model sets Standby only for a node that has a status
 			found = append(found, newFinding(Warning, NodeStandby, "%s cannot run resources", n.Name).onNodes(n.Name).
 				withEvidence("the node is in standby").withRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "standby"})))
+		}
+		if n.StandbyAfterFencings > 0 {
+			found = append(found, newFinding(Warning, NodeStandby, "%s runs resources only if no other node can", n.Name).onNodes(n.Name).
+				withEvidence("the node is in standby because %s", fencingstandby.Reason(n.StandbyAfterFencings)).
+				withRemedy(remedy.After("fix the cause of the fencing, then run", remedy.EndNodeMode{Node: n.Name, Mode: "standby"}).
+					Or(remedy.Advise("fix the cause of the fencing, then take the node out of standby"))))
 		}
 		if value.True(n.Attributes.Get("maintenance")) {
 			found = append(found, newFinding(Warning, Maintenance, "The cluster does not recover the resources on %s", n.Name).onNodes(n.Name).

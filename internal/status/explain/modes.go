@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
 )
 
@@ -23,7 +24,7 @@ func (e *explainer) clusterModeProblems() []Problem {
 	return out
 }
 
-// nodeModeProblems returns a problem for each online node that an administrator has put in maintenance mode or standby.
+// nodeModeProblems returns a problem for each online node that is in maintenance mode or standby, except for on-fail.
 func (e *explainer) nodeModeProblems() []Problem {
 	var out []Problem
 	for _, n := range e.c.Nodes {
@@ -34,7 +35,11 @@ func (e *explainer) nodeModeProblems() []Problem {
 			out = append(out, Problem{Node: n.Name, Text: n.Name + " is in maintenance mode, so its resources are not recovered",
 				Kind: ModeProblem, Fix: e.endNodeMode(n, "maintenance"), Summary: n.Name + " is in maintenance mode"})
 		}
-		if n.Standby && !n.StandbyOnFail {
+		if n.StandbyAfterFencings > 0 {
+			summary := n.Name + " is in standby because " + fencingstandby.Reason(n.StandbyAfterFencings)
+			out = append(out, Problem{Node: n.Name, Text: summary + ". It will run resources only if no other node can",
+				Kind: ModeProblem, Fix: e.endNodeMode(n, "standby"), Summary: summary})
+		} else if n.Standby && !n.StandbyOnFail {
 			out = append(out, Problem{Node: n.Name, Text: n.Name + " is in standby and cannot run resources",
 				Kind: ModeProblem, Fix: e.endNodeMode(n, "standby"), Summary: n.Name + " is in standby", Severity: Info})
 		}

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/value"
 	"gpcs/internal/fence"
@@ -86,6 +87,8 @@ func (e *explainer) unavailable(n *model.Node) *Cause {
 		return at(NodeStopped, "the node is still joining", remedy.Remedy{})
 	case n.Standby && n.StandbyOnFail:
 		return at(NodeFailed, "the node is in standby because an operation with on-fail=standby failed", e.cleanupNode(n))
+	case n.StandbyAfterFencings > 0:
+		return at(NodeMode, "the node is in standby because "+fencingstandby.Reason(n.StandbyAfterFencings), e.endNodeMode(n, "standby"))
 	case n.Standby:
 		return at(NodeMode, "the node is in standby", e.endNodeMode(n, "standby"))
 	case n.Maintenance && n.Connection != nil && !value.True(n.Attributes.Get("maintenance")): // inherited from the connection

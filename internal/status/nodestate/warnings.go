@@ -25,7 +25,7 @@ import (
 func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []status.Warning {
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
 		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(),
-		view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
+		view.FencingStandbyWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
 		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
 	}

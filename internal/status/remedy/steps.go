@@ -6,6 +6,7 @@ import (
 
 	"gpcs/internal/api"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/fencingstandby"
 )
 
 // Step is one pcs command. There is deliberately no step that grants a ticket or confirms a fencing.
@@ -204,7 +205,8 @@ type EndNodeMode struct{ Node, Mode string }
 func (s EndNodeMode) Args() []string { return []string{"node", "un" + s.Mode, s.Node} }
 
 func (s EndNodeMode) promises(c change) bool {
-	return c.kind == "node" && strings.EqualFold(c.object, s.Node) && c.name == s.Mode
+	return c.kind == "node" && strings.EqualFold(c.object, s.Node) &&
+		(c.name == s.Mode || s.Mode == "standby" && c.name == fencingstandby.Attribute)
 }
 
 func (s EndNodeMode) action() api.Action {

@@ -1,0 +1,17 @@
+package option
+
+// The cluster properties that put a node in standby after repeated fencing. See package cib/fencingstandby.
+const (
+	FencingStandbyThreshold = "fencing-standby-threshold"
+	FencingStandbyPeriod    = "fencing-standby-period"
+)
+
+func fencingStandbyProperties() []Property {
+	return []Property{
+		{Name: FencingStandbyThreshold, Type: "nonnegative_integer", Default: "0",
+			Description: "How many times the cluster must fence a node within fencing-standby-period for the node to " +
+				"rejoin in standby; 0 means never. The standby ends if a resource can run nowhere else."},
+		{Name: FencingStandbyPeriod, Type: "duration", Default: "1h",
+			Description: "The period in which fencings count towards fencing-standby-threshold"},
+	}
+}

@@ -1,0 +1,102 @@
+package sched
+
+import (
+	"slices"
+
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
+)
+
+// This file keeps the standby after repeated fencing from causing an outage. See package cib/fencingstandby. The
+// scheduler compares trial runs with and without that standby, so the rule covers every reason for which a resource
+// cannot run on the other nodes, whenever that reason arises.
+
+// variant holds the assumptions under which the scheduler runs.
+type variant struct {
+	// released lists the nodes whose standby after repeated fencing is ignored.
+	released []*model.Node
+	// expectPromotable makes an instance promotable if it has yet to start. Agents set a promotion score only for a
+	// running instance.
+	expectPromotable bool
+}
+
+// service is something that must run at least once: a primitive, any instance of it, or its promoted role.
+type service struct {
+	name     string
+	promoted bool
+}
+
+// neededNodes returns the nodes in standby after repeated fencing without which a service would not run. Pacemaker does
+// not know that standby, so with PacemakerCompat it returns all of them.
+func neededNodes(c *model.Cluster, opts Options) []*model.Node {
+	var needed []*model.Node
+	for _, n := range c.Nodes {
+		if n.StandbyAfterFencings > 0 && n.Online {
+			needed = append(needed, n)
+		}
+	}
+	if len(needed) == 0 || opts.PacemakerCompat {
+		return needed
+	}
+	possible := servicesWith(c, opts, needed)
+	suffices := func(released []*model.Node) bool {
+		running := servicesWith(c, opts, released)
+		for s := range possible {
+			if !running[s] {
+				return false
+			}
+		}
+		return true
+	}
+	if suffices(nil) {
+		return nil
+	}
+	for i := len(needed) - 1; i >= 0 && len(needed) > 1; i-- {
+		if fewer := slices.Delete(slices.Clone(needed), i, i+1); suffices(fewer) {
+			needed = fewer
+		}
+	}
+	return needed
+}
+
+// servicesWith returns the services that would run if the given nodes were released. Fence devices are omitted, because
+// they can be used while they are stopped.
+func servicesWith(c *model.Cluster, opts Options, released []*model.Node) map[service]bool {
+	ws := newVariantWorkspace(c, Options{Now: opts.Now, Sanitized: opts.Sanitized}, variant{released, true})
+	orderActions(buildActions(placeResources(buildConstraints(ws))))
+	services := map[service]bool{}
+	for _, r := range ws.All {
+		if r.Kind != model.Primitive || r.IsFenceDevice || r.assignedTo == nil || r.NextRole <= model.RoleStopped {
+			continue
+		}
+		if start := r.find(r.key(ophistory.Start), "", r.assignedTo); start != nil && !start.is(runnable) {
+			continue
+		}
+		name := model.BaseName(r.ID)
+		if r.Parent != nil && r.Parent.Kind == model.Bundle { // the resources of each replica have their own IDs
+			name = r.Parent.ID + " " + r.Type
+		}
+		services[service{name, false}] = true
+		if r.NextRole == model.RolePromoted {
+			services[service{name, true}] = true
+		}
+	}
+	return services
+}
+
+func newVariantWorkspace(c *model.Cluster, opts Options, v variant) *workspace {
+	ws := newWorkspace(c, opts)
+	ws.expectPromotable = v.expectPromotable
+	for _, n := range v.released {
+		ws.node(n).Standby = false
+	}
+	return ws
+}
+
+// hasYetToStart reports whether a part of the instance k is not running on n, or has to be recovered.
+func hasYetToStart(k *resource, n *node) (found bool) {
+	k.eachLeaf(func(r *resource) {
+		found = found || r.StartPending || r.Failed || !slices.Contains(r.RunningOn, n)
+	})
+	return found
+}
