@@ -195,7 +195,8 @@ func supervise(ctx context.Context, c command, done <-chan ophistory.Outcome, on
 		case <-tick.C:
 			onTick()
 			tick.Reset(time.Second)
-		case now := <-timer.C:
+		case <-timer.C:
+			now := time.Now() // the channel delivers the time at which the timer was due
 			if late := now.Sub(deadline); late > maxTimerDelay {
 				deadline = now.Add(late)
 				timer.Reset(late)
