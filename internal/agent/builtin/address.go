@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Has reports whether gpcsd has an in-process implementation of the given resource agent.
+// Has reports whether gpcsd replaces the given resource agent with the built-in IPaddr2.
 func Has(class, provider, typ string) bool {
 	return class == "ocf" && provider == "heartbeat" && typ == "IPaddr2"
 }

@@ -1,5 +1,7 @@
 package builtin
 
+import "gpcs/internal/cib/option"
+
 // IPaddr2Metadata is the metadata of the built-in ocf:heartbeat:IPaddr2: the
 // parameters, defaults and actions of the agent in resource-agents 4.16, and
 // check_link_status of later releases. It is used if that agent is not installed.
@@ -34,6 +36,9 @@ require the agent from the resource-agents package.
 func Metadata(class, provider, typ string) string {
 	if Has(class, provider, typ) {
 		return IPaddr2Metadata
+	}
+	if option.IsCheckAgent(class, provider, typ) {
+		return CheckMetadata
 	}
 	if _, known := IPMIAgent(typ); known && class == "stonith" {
 		return ipmiMetadata(typ)

@@ -13,11 +13,13 @@ import (
 	"gpcs/internal/agent/ocf"
 	"gpcs/internal/base/launch"
 	"gpcs/internal/base/paths"
+	"gpcs/internal/cib/option"
 )
 
 // builtinAgents returns the agents that ship with gpcs. They are available even if no agent package is installed.
 func builtinAgents() []metadata.Name {
-	names := []metadata.Name{{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"}}
+	names := []metadata.Name{{Standard: "ocf", Provider: "heartbeat", Type: "IPaddr2"},
+		{Standard: "ocf", Provider: option.CheckProvider, Type: option.CheckType}}
 	for _, typ := range paths.OCFAgents() {
 		names = append(names, metadata.Name{Standard: "ocf", Provider: paths.OCFProvider, Type: typ})
 	}
@@ -102,10 +104,11 @@ func (f Finder) command(name metadata.Name, env []string, args ...string) (*laun
 	return cmd, nil
 }
 
-// validateAddress implements the validate-all action of IPaddr2 for hosts on which that agent is not installed. ok is
-// false for all other agents and actions.
-func validateAddress(name metadata.Name, action string, env []string) (o Outcome, ok bool) {
-	if action != "validate-all" || !builtin.Has(name.Standard, name.Provider, name.Type) {
+// validateInProcess implements the validate-all action of checks, and of IPaddr2 for hosts on which that agent is not
+// installed. ok is false for all other agents and actions.
+func validateInProcess(name metadata.Name, action string, env []string) (o Outcome, ok bool) {
+	isCheck := option.IsCheckAgent(name.Standard, name.Provider, name.Type)
+	if action != "validate-all" || !isCheck && !builtin.Has(name.Standard, name.Provider, name.Type) {
 		return o, false
 	}
 	params := map[string]string{}
@@ -113,6 +116,12 @@ func validateAddress(name metadata.Name, action string, env []string) (o Outcome
 		if param, value, _ := strings.Cut(kv, "="); strings.HasPrefix(param, "OCF_RESKEY_") {
 			params[strings.TrimPrefix(param, "OCF_RESKEY_")] = value
 		}
+	}
+	if isCheck {
+		if _, err := builtin.ParseCheck(params); err != nil {
+			return Outcome{Code: 6, Output: err.Error()}, true
+		}
+		return o, true
 	}
 	_, err := builtin.ParseAddress(params)
 	switch {

@@ -42,7 +42,7 @@ func (f Finder) Run(ctx context.Context, name metadata.Name, action string, env 
 	defer cancel()
 	cmd, err := f.command(name, env, action)
 	if err != nil {
-		if outcome, isBuiltin := validateAddress(name, action, env); isBuiltin {
+		if outcome, isBuiltin := validateInProcess(name, action, env); isBuiltin {
 			return outcome, nil
 		}
 		return Outcome{}, err

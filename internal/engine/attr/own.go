@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 )
 
 // Own remembers this node's transient attributes. The DC erases the attributes of a node that it loses. A node that was
@@ -51,7 +52,9 @@ func missing(before, sets *cib.Element, node string) *cib.Element {
 	for _, set := range before.SelectElements("instance_attributes") {
 		kept := cib.NewElement("instance_attributes", "id", cib.ID(set))
 		for _, pair := range cib.Pairs(set) {
-			if name := cib.Name(pair); !present[name] && !strings.HasPrefix(name, "#") {
+			// A saved verdict may be outdated, and a running check publishes its verdict again by itself.
+			name := cib.Name(pair)
+			if !present[name] && !strings.HasPrefix(name, "#") && !strings.HasPrefix(name, option.CheckAttributePrefix) {
 				kept.AddChild(pair.Copy())
 			}
 		}

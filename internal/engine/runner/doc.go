@@ -1,5 +1,6 @@
 // Package runner runs a single agent action on this node and returns its outcome. It supports OCF 1.1 agents, LSB init
-// scripts, systemd units (over D-Bus), the "service" class, fence devices and the built-in ocf:heartbeat:IPaddr2.
+// scripts, systemd units (over D-Bus), the "service" class, fence devices, and the built-in ocf:heartbeat:IPaddr2 and
+// ocf:gpcs:check.
 //
 // The package sets up the agent's environment, enforces timeouts and captures output. Each resource has its own cgroup,
 // which contains every process that its agent starts and is emptied before a start. Queueing and recurring operations

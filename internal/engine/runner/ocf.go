@@ -15,10 +15,14 @@ import (
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
 )
 
 // runOCF runs an OCF agent, or its built-in replacement.
 func (r *Runner) runOCF(ctx context.Context, req Request) ophistory.Outcome {
+	if option.IsCheckAgent(req.Rsc.Class, req.Rsc.Provider, req.Rsc.Type) {
+		return r.runCheckAction(ctx, req)
+	}
 	if r.hasBuiltin(req.Rsc) {
 		return r.runAddress(ctx, req)
 	}

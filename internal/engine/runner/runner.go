@@ -36,6 +36,9 @@ type Options struct {
 	Connections func(context.Context, Request) ophistory.Outcome
 	// DisconnectRemotes closes all connections to remote nodes and returns their resource IDs. Withdraw calls it.
 	DisconnectRemotes func() []string
+	// Publish sets a transient attribute of this node, or removes it if value is empty. A check calls it after every
+	// run, so it must do nothing if the attribute has the value. If it is nil, checks cannot start.
+	Publish func(ctx context.Context, name, value string, dampen time.Duration) error
 	// NoBuiltin disables the built-in IPaddr2, so that the installed agent always runs.
 	NoBuiltin bool
 	// Waiting is called with the number of running agents that are idle, whenever that number changes. It must not
@@ -76,6 +79,7 @@ type Runner struct {
 	cgroups   *cgroups // nil if cgroups are unavailable or disabled
 	addresses *addresses
 	ipaddr2   installedIPaddr2
+	checks    checkLoops
 	devices   *device.Runner
 	overrides *overrides
 	idle      idleCounter
@@ -115,9 +119,10 @@ func New(opts Options) (*Runner, error) {
 	return r, nil
 }
 
-// Close stops address announcements and metadata queries, and flushes pending systemd overrides. It does not stop
-// any resource or running action.
+// Close stops checks, address announcements and metadata queries, and flushes pending systemd overrides. It does not
+// stop any resource or running action.
 func (r *Runner) Close() {
+	r.checks.close()
 	r.addresses.announce.close()
 	r.overrides.close()
 	if r.metadata != nil {

@@ -51,10 +51,11 @@ type Options struct {
 
 // Service manages node attributes for one run of cluster services.
 type Service struct {
-	ctx      context.Context // ends when cluster services stop
-	opts     Options
-	dampened *queue.Queue[txn.Request] // consumed by RunDampening
-	updates  updateQueue               // consumed by RunUpdates
+	ctx       context.Context // ends when cluster services stop
+	opts      Options
+	dampened  *queue.Queue[txn.Request] // consumed by RunDampening
+	updates   updateQueue               // consumed by RunUpdates
+	published sync.Map                  // maps an attribute name to the value of the last call of Publish
 
 	// mu guards the following fields. It is held while sending, so that peers receive changes in order.
 	mu      sync.Mutex

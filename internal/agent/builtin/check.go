@@ -1,0 +1,173 @@
+package builtin
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"gpcs/internal/cib/value"
+)
+
+// Check holds the parsed parameters of an ocf:gpcs:check resource. Exactly one of URL, TCP and Command is set.
+type Check struct {
+	URL, TCP, Command         string
+	VerifyTLS                 bool
+	Interval, Timeout, Dampen time.Duration
+	Rise, Fall                int
+}
+
+// Defaults of a check's parameters, which the metadata shows too.
+const (
+	defaultCheckInterval = "1s"
+	defaultCheckTimeout  = "1s"
+	defaultCheckDampen   = "50ms"
+	defaultCheckRise     = "2"
+	defaultCheckFall     = "3"
+)
+
+// Bounds of a check's parameters.
+const (
+	minCheckDuration = 100 * time.Millisecond
+	maxCheckDuration = time.Hour
+	maxCheckCount    = 1000
+)
+
+// ParseCheck parses the parameters of a check. The error never quotes a URL or a command, which may contain a password.
+func ParseCheck(params map[string]string) (Check, error) {
+	c := Check{URL: params["url"], TCP: params["tcp"], Command: strings.TrimSpace(params["command"])}
+	problems := []error{c.validateTarget()}
+	duration := func(name, byDefault string, minimum time.Duration) time.Duration {
+		text := cmp.Or(params[name], byDefault)
+		d, err := time.ParseDuration(text)
+		if err != nil {
+			d, err = time.ParseDuration(text + "s") // a number without a unit means seconds
+		}
+		if err != nil || d < minimum || d > maxCheckDuration {
+			problems = append(problems,
+				fmt.Errorf("invalid %s %q: expected a duration from %v to 1h", name, text, minimum))
+		}
+		return d
+	}
+	count := func(name, byDefault string) int {
+		text := cmp.Or(params[name], byDefault)
+		n, err := strconv.Atoi(text)
+		if err != nil || n < 1 || n > maxCheckCount {
+			problems = append(problems,
+				fmt.Errorf("invalid %s %q: expected a number from 1 to %d", name, text, maxCheckCount))
+		}
+		return n
+	}
+	c.Interval = duration("interval", defaultCheckInterval, minCheckDuration)
+	c.Timeout = duration("timeout", defaultCheckTimeout, minCheckDuration)
+	c.Dampen = duration("dampen", defaultCheckDampen, 0)
+	c.Rise, c.Fall = count("rise", defaultCheckRise), count("fall", defaultCheckFall)
+	var isBool bool
+	if c.VerifyTLS, isBool = value.Bool(cmp.Or(params["tls_verify"], "true")); !isBool {
+		problems = append(problems, fmt.Errorf("invalid tls_verify %q: expected true or false", params["tls_verify"]))
+	}
+	return c, cmp.Or(problems...)
+}
+
+func (c Check) validateTarget() error {
+	switch {
+	case c.URL != "" && c.TCP == "" && c.Command == "":
+		u, err := url.Parse(c.URL)
+		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
+			u.Port() != "" && !isPort(u.Port()) {
+			return errors.New("invalid url: expected an HTTP or HTTPS URL, such as http://127.0.0.1:8080/health")
+		}
+	case c.TCP != "" && c.URL == "" && c.Command == "":
+		u, err := url.Parse("//" + c.TCP)
+		if err != nil || u.Host != c.TCP || u.Hostname() == "" || !isPort(u.Port()) ||
+			strings.Contains(u.Hostname(), ":") && c.TCP[0] != '[' {
+			return errors.New("invalid tcp: expected a host and a port, such as 127.0.0.1:5432 or [::1]:5432")
+		}
+	case c.Command != "" && c.URL == "" && c.TCP == "":
+	default:
+		return errors.New("a check needs exactly one of the parameters url, tcp and command")
+	}
+	return nil
+}
+
+func isPort(text string) bool {
+	port, err := strconv.ParseUint(text, 10, 16)
+	return err == nil && port > 0
+}
+
+// CheckMetadata is the metadata of ocf:gpcs:check.
+const CheckMetadata = `<?xml version="1.0"?>
+<resource-agent name="check" version="1.0">
+  <version>1.1</version>
+  <longdesc lang="en">
+Runs an HTTP, TCP or command check at short intervals, and sets the node
+attribute gpcs-check-ID to 1 while the check passes and to 0 while it fails.
+A failed check is not a failure of this resource. Run it as a clone on cluster
+nodes. 'pcs resource follow' creates a check and makes a resource follow it.
+  </longdesc>
+  <shortdesc lang="en">Checks a service and sets a node attribute</shortdesc>
+  <parameters>
+    <parameter name="url">
+      <longdesc lang="en">The HTTP or HTTPS URL to GET. A status from 200 to 399 is a success. The check follows no
+redirects, uses no proxy, and reads at most 64 KiB of the body. A user and password in the URL are sent with basic
+authentication. Set exactly one of url, tcp and command.</longdesc>
+      <shortdesc lang="en">URL to request</shortdesc>
+      <content type="string"/>
+    </parameter>
+    <parameter name="tcp">
+      <longdesc lang="en">The host and port that must accept a TCP connection, such as 127.0.0.1:5432.</longdesc>
+      <shortdesc lang="en">Host and port to connect to</shortdesc>
+      <content type="string"/>
+    </parameter>
+    <parameter name="command">
+      <longdesc lang="en">The command line that /bin/sh runs as root. Exit status 0 is a success. The process list
+shows the command line, so keep passwords in a file.</longdesc>
+      <shortdesc lang="en">Command to run</shortdesc>
+      <content type="string"/>
+    </parameter>
+    <parameter name="interval">
+      <longdesc lang="en">The time between two runs, with a minimum of 100ms. Runs never overlap.</longdesc>
+      <shortdesc lang="en">Time between runs</shortdesc>
+      <content type="string" default="` + defaultCheckInterval + `"/>
+    </parameter>
+    <parameter name="timeout">
+      <longdesc lang="en">The time after which a run fails, with a minimum of 100ms. A command is then killed with its
+process group.</longdesc>
+      <shortdesc lang="en">Timeout of a run</shortdesc>
+      <content type="string" default="` + defaultCheckTimeout + `"/>
+    </parameter>
+    <parameter name="rise">
+      <longdesc lang="en">The number of consecutive successful runs after which the check passes.</longdesc>
+      <shortdesc lang="en">Successes needed to pass</shortdesc>
+      <content type="integer" default="` + defaultCheckRise + `"/>
+    </parameter>
+    <parameter name="fall">
+      <longdesc lang="en">The number of consecutive failed runs after which the check fails.</longdesc>
+      <shortdesc lang="en">Failures needed to fail</shortdesc>
+      <content type="integer" default="` + defaultCheckFall + `"/>
+    </parameter>
+    <parameter name="dampen">
+      <longdesc lang="en">How long the cluster waits for the new verdicts of other nodes before it acts on one.
+A longer time delays a failover, but avoids a move if the service fails or recovers on all nodes within it.</longdesc>
+      <shortdesc lang="en">Dampening interval</shortdesc>
+      <content type="string" default="` + defaultCheckDampen + `"/>
+    </parameter>
+    <parameter name="tls_verify">
+      <longdesc lang="en">Whether the certificate of an HTTPS server must match the URL's host and be signed by one of
+the node's certificate authorities.</longdesc>
+      <shortdesc lang="en">Verify the server's certificate</shortdesc>
+      <content type="boolean" default="true"/>
+    </parameter>
+  </parameters>
+  <actions>
+    <action name="start" timeout="20s"/>
+    <action name="stop" timeout="20s"/>
+    <action name="monitor" timeout="20s" interval="60s"/>
+    <action name="meta-data" timeout="5s"/>
+    <action name="validate-all" timeout="20s"/>
+  </actions>
+</resource-agent>
+`
