@@ -12,6 +12,7 @@ import (
 
 	"gpcs/internal/base/lazyregexp"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 )
 
@@ -116,6 +117,7 @@ func (c *Controller) stateChange(id, state string) Cause {
 // attributeCause returns the cause for a node attribute that now has the given value.
 func attributeCause(node, attribute, value, change string) Cause {
 	cause := Cause{Text: fmt.Sprintf("attribute %s of node %s %s", attribute, node, change)}
+	check, isCheck := strings.CutPrefix(attribute, option.CheckAttributePrefix)
 	switch {
 	case attribute == "shutdown" && value != "" && value != "0":
 		cause.Kind, cause.Node = CauseShutdown, node
@@ -125,6 +127,10 @@ func attributeCause(node, attribute, value, change string) Cause {
 		cause.Kind, cause.Node = CauseNodeState, node
 	case strings.HasPrefix(attribute, "master-"):
 		cause.Kind = CausePromotionScore
+	case isCheck && value == option.CheckFailed:
+		cause.Text = fmt.Sprintf("check %s failed on %s", check, node)
+	case isCheck && value == option.CheckPassed:
+		cause.Text = fmt.Sprintf("check %s passed on %s", check, node)
 	}
 	return cause
 }

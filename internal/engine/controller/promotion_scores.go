@@ -13,24 +13,29 @@ import (
 // deferScoreChange reports whether the only change in a node's state is the promotion score of an instance that is
 // starting or stopping there. If so, it saves the change for applyDeferredScores.
 func (c *Controller) deferScoreChange(nodeID string, was, is *nodeSnapshot) bool {
-	if was.element == nil || stateAttributes(was.element) != stateAttributes(is.element) {
-		return false
-	}
-	before, after := attributesOf(was.state), attributesOf(is.state)
-	changed := maps.Clone(before)
-	maps.Copy(changed, after)
-	maps.DeleteFunc(changed, func(name, _ string) bool { return before[name] == after[name] })
-	names := slices.Collect(maps.Keys(changed))
-	if len(names) != 1 {
-		return false
-	}
-	instance, isScore := strings.CutPrefix(names[0], "master-")
+	instance, isScore := strings.CutPrefix(onlyChangedAttribute(was, is), "master-")
 	primitive := primitiveOf(instance)
 	if !isScore || !slices.Contains(c.nodesStartingOrStopping(primitive), nodeID) {
 		return false
 	}
 	c.deferredScores[primitive] = c.stateChange(nodeID, is.state)
 	return true
+}
+
+// onlyChangedAttribute returns the name of a node attribute if only that attribute differs between two states of a
+// node. Otherwise it returns "".
+func onlyChangedAttribute(was, is *nodeSnapshot) string {
+	if was.element == nil || stateAttributes(was.element) != stateAttributes(is.element) {
+		return ""
+	}
+	before, after := attributesOf(was.state), attributesOf(is.state)
+	changed := maps.Clone(before)
+	maps.Copy(changed, after)
+	maps.DeleteFunc(changed, func(name, _ string) bool { return before[name] == after[name] })
+	if names := slices.Collect(maps.Keys(changed)); len(names) == 1 {
+		return names[0]
+	}
+	return ""
 }
 
 // applyDeferredScores requests a scheduler run if a primitive has deferred score changes and none of its instances is

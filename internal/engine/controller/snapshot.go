@@ -295,7 +295,7 @@ func (c *Controller) compare(doc *cib.Document, now snapshot) {
 				c.dirty = true
 			}
 		}
-		if was.state != n.state && !c.deferScoreChange(id, was, n) {
+		if was.state != n.state && !c.deferScoreChange(id, was, n) && !onlyLostVerdict(was, n) {
 			c.drains.noteAttributes(id, was.state, n.state)
 			cause := c.stateChange(id, n.state)
 			c.addReason(reason{Cause: cause})

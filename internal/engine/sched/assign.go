@@ -153,6 +153,7 @@ func (p *placer) choose(r *resource, prefer *node, stopIfFail bool) {
 	if free := p.limitUtilization(r); prefer == nil {
 		prefer = free
 	}
+	prefer = cmp.Or(p.followChecks(r), prefer)
 	best := p.bestNode(r)
 	if best == nil {
 		p.place(r, nil, false, stopIfFail)

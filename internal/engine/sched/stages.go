@@ -50,6 +50,7 @@ type placer struct {
 	mergeSteps      int               // colocations followed by the current merge
 	spare           []model.NodeTable // free list for borrowCopy
 	uniqueNodeNames bool              // see distinctNodes
+	checks          []string          // see configuredChecks
 }
 
 // placed is a cluster in which each resource has its assignedTo and NextRole.
@@ -60,6 +61,7 @@ type placed struct {
 
 func placeResources(in constrained) placed {
 	p := &placer{actionSet: in.actionSet, tickets: in.tickets, uniqueNodeNames: distinctNodes(in.Cluster)}
+	p.checks = configuredChecks(p.workspace)
 	p.showCapacity("Original")
 	p.assignAll()
 	return placed{in.actionSet, in.addressChecks}

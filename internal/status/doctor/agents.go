@@ -83,7 +83,8 @@ var (
 
 // mayProvideFiles reports whether a dependent of r may need files, devices or a service that exist only while r runs.
 func mayProvideFiles(r *model.Resource) bool {
-	return !r.IsFenceDevice && !isHeartbeat(r, networkAgents...) && !(r.Class == "ocf" && slices.Contains(inertAgents, r.Type))
+	return !r.IsFenceDevice && !r.IsCheck() && !isHeartbeat(r, networkAgents...) &&
+		!(r.Class == "ocf" && slices.Contains(inertAgents, r.Type))
 }
 
 func isAddress(r *model.Resource) bool { return isHeartbeat(r, "IPaddr", "IPaddr2", "IPv6addr") }
@@ -105,7 +106,7 @@ var supportAgents = []string{
 
 // isService reports whether r is an application, as opposed to an address, storage or a helper.
 func isService(r *model.Resource) bool {
-	return !isStorage(r) && !isHeartbeat(r, networkAgents...) &&
+	return !isStorage(r) && !r.IsCheck() && !isHeartbeat(r, networkAgents...) &&
 		!(r.Class == "ocf" && slices.ContainsFunc(supportAgents, func(prefix string) bool { return strings.HasPrefix(r.Type, prefix) }))
 }
 

@@ -74,7 +74,7 @@ func TestsOf(c *model.Cluster, node string) []ResourceTest {
 		if !state.active[id] {
 			t.addAbsent(c, n, state, reachable(r, deps.after, deps.with), storage.providersOf(r, t.Params))
 		}
-		if r.Class == "ocf" && !isIntrusive(r) && !builtin.Has(r.Class, r.Provider, r.Type) {
+		if r.Class == "ocf" && !isIntrusive(r) && !r.IsCheck() && !builtin.Has(r.Class, r.Provider, r.Type) {
 			// DRBD's agent deletes the promotion score if its validation fails, which must not hit a running instance.
 			t.Validate = !(r.Promotable && state.active[id]) && !t.AwaitsFiles && !(t.AwaitsAddress && isHeartbeat(r, networkAgents...))
 			// The monitors of cloned agents set promotion scores and other node attributes.

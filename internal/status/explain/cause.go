@@ -38,7 +38,7 @@ const (
 	Failure       CauseKind = "failure" // an operation of Subject failed, or its agent is unusable
 	NodeFailed    CauseKind = "node-failed"
 	NodeUnhealthy CauseKind = "node-unhealthy"
-	CheckFailed   CauseKind = "check-failed" // the constraint Subject bans a node on which a connectivity check fails
+	CheckFailed   CauseKind = "check-failed" // Subject is a check that fails, or the constraint that tests its attribute
 	NoQuorum      CauseKind = "no-quorum"
 	NoFenceDevice CauseKind = "no-fence-device"
 	OrderCycle    CauseKind = "order-cycle"        // Subject is a constraint in the cycle
@@ -56,6 +56,7 @@ const (
 	Capacity       CauseKind = "capacity"
 	Stickiness     CauseKind = "stickiness"      // Subject is the resource that is sticky
 	PromotionScore CauseKind = "promotion-score" // Subject is the resource
+	CheckUnknown   CauseKind = "check-unknown"   // Subject is a check that has no verdict
 	Tie            CauseKind = "tie"             // several nodes have the same score
 	Score          CauseKind = "score"           // the scores decide, for a reason that is not known
 )

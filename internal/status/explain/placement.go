@@ -50,6 +50,7 @@ func (e *explainer) whyHere(r *model.Resource) []Cause {
 		return []Cause{*cause}
 	}
 	if e.result.Assigned(r) == here {
+		out = append(out, e.staysDespiteCheck(r, here)...)
 		out = append(out, e.preferenceCauses(r, here)...)
 		if r.Number < 0 && !r.IsRemoteConnection && bundleOf(r) == nil && r.Managed {
 			out = append(out, e.alternativeNodes(r, here, out == nil)...)
