@@ -112,6 +112,8 @@ func TestResource_ConfigurationForms(t *testing.T) {
 		{"remove meta", config, "^Change meta|priority=|plan", show, `!priority`},
 		{"utilization", config, "^Change utilization|cpu=2|plan", show, `cpu=2`},
 		{"edit", config, "^Change parameters|state=/run/a.state|failure-timeout=5min|plan", show, `state=/run/a.state.*failure-timeout=5min`},
+		{"follow check", main, "^More|^Follow a check|check_id=probe|command=true|plan", "pcs resource config a probe", `follow-check=probe.*command=true`},
+		{"delete check", "#/resource/probe-clone", "^More|^Delete$", "pcs resource config", `!probe`},
 		{"unmanage", main, "^More|^Unmanage|with_monitor=true|plan", show, `is-managed=false.*enabled=0`},
 		{"manage", main, "^Manage|plan", show, `!is-managed=false|enabled=0`},
 		{"ban", main, "^More|^Ban|node=node2|lifetime=PT1H|plan", "pcs constraint --full", `cli-ban-a-on-node2.*date lt`},

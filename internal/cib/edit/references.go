@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 )
 
 // Removal computes the consequences of deleting elements. It also deletes their members, the parents that would become
@@ -63,6 +64,24 @@ func (r *Removal) add(e *cib.Element) {
 	}
 	if node := NodeOf(e); node != "" {
 		r.addForNode(node)
+	}
+	if cib.IsTag(e, "primitive") && cib.AgentName(e) == option.CheckAgent {
+		r.addForCheck(cib.ID(e))
+	}
+}
+
+// addForCheck marks the meta attributes that make resources follow a deleted check, and the sets that become empty.
+func (r *Removal) addForCheck(id string) {
+	for _, e := range cib.Resources(r.doc) {
+		for _, pair := range cib.OwnPairs(e, cib.MetaAttributes) {
+			switch {
+			case cib.Name(pair) != option.FollowCheck || cib.PairValue(pair) != id:
+			case len(pair.Parent().ChildElements()) == 1:
+				r.add(pair.Parent())
+			default:
+				r.add(pair)
+			}
+		}
 	}
 }
 

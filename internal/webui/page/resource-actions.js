@@ -82,6 +82,18 @@ const rareActions = (definition, r, config) => {
       "Move it to another node, and measure the outage.",
     ],
     [
+      ["primitive", "group"].includes(definition.kind) &&
+        formButton("Follow a check ...", "resource.follow", {
+          title: `Make ${id} follow a check`,
+          fixed: { resource_id: id },
+          fields: [
+            "check_id",
+            { name: "instance_attributes", show: ["url", "tcp", "command", "interval", "timeout", "rise", "fall"] },
+          ],
+        }),
+      "Run it on a node on which an HTTP, TCP or command check passes.",
+    ],
+    [
       (!r || r.managed) &&
         formButton("Unmanage ...", "resource.unmanage", {
           title: `Unmanage ${id}`,
