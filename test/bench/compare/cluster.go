@@ -58,15 +58,23 @@ type cluster struct {
 	*failover.Cluster
 	setup
 	product stack
+	// checkInterval is the interval of the check that the virtual IP follows, or 0 if there is no check.
+	checkInterval time.Duration
 }
 
 // withCluster creates a cluster, calls measure once it has settled, and removes it. bin contains the gpcs programs; the
 // other stacks ignore it.
-func (b *benchmark) withCluster(s setup, bin string, measure func(*cluster) error) (err error) {
+func (b *benchmark) withCluster(s setup, bin string, measure func(*cluster) error) error {
+	return b.withCheckedCluster(s, 0, bin, measure)
+}
+
+// withCheckedCluster is like withCluster, but the virtual IP follows a check with the given interval, unless that is 0.
+func (b *benchmark) withCheckedCluster(s setup, interval time.Duration, bin string,
+	measure func(*cluster) error) (err error) {
 	options := sandbox.Options{
 		Name: b.sandboxes.newName(), Nodes: b.nodes, Root: b.root, BMC: s.fencing != unfenced, Executable: filepath.Join(b.bin, "gpcs"),
 	}
-	c := &cluster{Cluster: &failover.Cluster{}, setup: s, product: stacks[s.stack]}
+	c := &cluster{Cluster: &failover.Cluster{}, setup: s, product: stacks[s.stack], checkInterval: interval}
 	if c.product == (gpcs{}) {
 		options.BinDir, options.Command = bin, []string{"gpcsd"}
 	}
@@ -77,7 +85,7 @@ func (b *benchmark) withCluster(s setup, bin string, measure func(*cluster) erro
 		return errors.Join(err, sandbox.Down(options.Name))
 	}
 	defer func() { err = errors.Join(err, c.Down()) }()
-	if err := c.onAllNodes(prepareNode); err != nil {
+	if err := c.onAllNodes(prepareNode + " && " + installCheck); err != nil {
 		return err
 	}
 	if err := c.product.create(c); err != nil {

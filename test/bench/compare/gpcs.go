@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/sandbox"
+	"gpcs/test/failover"
 )
 
 // gpcs implements stack for gpcs, built from this source tree or from an earlier release.
@@ -19,7 +20,21 @@ func (g gpcs) create(c *cluster) error {
 	if err := c.AwaitOnline(timeout, c.Nodes()...); err != nil {
 		return err
 	}
+	if c.checkInterval > 0 {
+		return g.followCheck(c)
+	}
 	return g.configure(c)
+}
+
+// followCheck starts nginx on all nodes, and creates a virtual IP that follows the check.
+func (gpcs) followCheck(c *cluster) error {
+	if err := c.onAllNodes("nginx >/dev/null 2>&1"); err != nil {
+		return err
+	}
+	return c.run(c.Nodes()[0], fmt.Sprintf("pcs property set stonith-enabled=false && "+
+		"pcs resource create virtual_ip ocf:heartbeat:IPaddr2 ip=%s cidr_netmask=24 && "+
+		"pcs resource follow virtual_ip site command=%s interval=%v fall=%d rise=%d",
+		failover.VIP, checkScript, c.checkInterval, checkFall, checkRise))
 }
 
 func (gpcs) join(c *cluster, node string) error { return c.run(node, "pcs cluster start") }

@@ -12,8 +12,9 @@ type keepalived struct{}
 
 const keepalivedConf = `global_defs {
     vrrp_version 3
+    script_user root
 }
-vrrp_instance site {
+%svrrp_instance site {
     state BACKUP
     nopreempt
     interface eth0
@@ -23,6 +24,17 @@ vrrp_instance site {
     virtual_ipaddress {
         %s/24
     }
+%s}
+`
+
+// keepalivedScript has no weight, so a master whose script fails gives up the address at once. That is keepalived's
+// fastest mode. A backup then waits for (256 - priority) / 256 of the advertisement interval.
+const keepalivedScript = `vrrp_script site {
+    script %q
+    interval %g
+    timeout 1
+    fall %d
+    rise %d
 }
 `
 
@@ -36,9 +48,14 @@ func (k keepalived) create(c *cluster) error {
 }
 
 // join writes the configuration and starts nginx and keepalived. A backup takes over after three advertisement
-// intervals plus (256 - priority) / 256 of an which is about one second with an interval of 0.3 s.
+// intervals plus (256 - priority) / 256 of an interval.
 func (k keepalived) join(c *cluster, node string) error {
-	conf := fmt.Sprintf(keepalivedConf, 200-slices.Index(c.Nodes(), node), failover.VIP)
+	var script, track string
+	if c.checkInterval > 0 {
+		script = fmt.Sprintf(keepalivedScript, checkScript, c.checkInterval.Seconds(), checkFall, checkRise)
+		track = "    track_script {\n        site\n    }\n"
+	}
+	conf := fmt.Sprintf(keepalivedConf, script, 200-slices.Index(c.Nodes(), node), failover.VIP, track)
 	if err := c.run(node, "echo '"+conf+"' >/etc/keepalived/keepalived.conf && nginx >/dev/null 2>&1"); err != nil {
 		return err
 	}

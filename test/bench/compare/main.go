@@ -9,12 +9,13 @@
 // selects cells by name; without one, all cells are measured. The names are:
 //
 //	failover/STACK/TOKEN/FENCING/FAULT
+//	check/STACK/INTERVAL
 //	idle/STACK/FENCING
 //	commands/STACK
 //	starts/STACK
 //
 // STACK is gpcs, pacemaker, keepalived or release. TOKEN is default or long. FENCING is unfenced, agent or builtin.
-// FAULT is power, partition or move.
+// FAULT is power, partition or move. INTERVAL is 1s or 200ms.
 //
 // A cell that fails is marked in the table, and the other cells are still measured. The exit status is then 1.
 package main
@@ -94,6 +95,7 @@ func (b *benchmark) run() error {
 		b.measureIdle(fencing)
 	}
 	b.measureFailovers()
+	b.measureChecks()
 	b.measureWorkloads()
 	if b.results.empty() {
 		return errors.New("no cell matches the patterns; 'go doc ./test/bench/compare' lists the names")
