@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"runtime"
+	"time"
 
 	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/agent/catalog"
@@ -73,6 +74,9 @@ func (i *instance) addExecutor(doc *cib.Document, noCgroups bool) (err error) {
 	r.runner, err = runner.New(runner.Options{Root: n.root, Node: n.name, Log: log, NoCgroups: noCgroups,
 		Devices: i.fencing.service.Devices, DisconnectRemotes: i.remote.router.HangUp,
 		Waiting: func(agents int) { i.control.capacity.SetWaitingAgents(agents) },
+		Publish: func(ctx context.Context, name, value string, dampen time.Duration) error {
+			return i.attributes.service.Publish(ctx, name, value, dampen)
+		},
 		Connections: func(ctx context.Context, req runner.Request) ophistory.Outcome {
 			return i.remote.proxy.ManageConnection(ctx, req)
 		}})

@@ -53,6 +53,9 @@ func MetaAttributes() []Property {
 		{Name: KillLeftovers, Type: "boolean", Default: "true", Summary: "Whether leftover processes are killed before a start",
 			Description: "If true, processes that the resource's agent started earlier on a node are killed before the resource " +
 				"starts there again. Pacemaker ignores this attribute and never kills them."},
+		{Name: FollowCheck, Type: "string", Summary: "ID of the check that the resource follows",
+			Description: "The resource runs on a node on which this ocf:gpcs:check resource passes, if there is one. " +
+				"Clones, bundles and Pacemaker ignore this attribute."},
 	}, HealthMetaAttributes()...)
 }
 

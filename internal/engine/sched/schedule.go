@@ -12,8 +12,9 @@ type Options struct {
 	// differs only in private parameters is then treated as unchanged.
 	Sanitized bool
 	// PacemakerCompat disables the rules in which gpcs intentionally differs from Pacemaker, so that the result equals
-	// Pacemaker's. The rules are described in connected.go, fencing_standby.go, order_minimal.go and order_probes.go.
-	// A gpcs cluster never executes such a graph, so this option must not be used to predict what the cluster will do.
+	// Pacemaker's. The rules are described in checks.go, connected.go, fencing_standby.go, order_minimal.go and
+	// order_probes.go. A gpcs cluster never executes such a graph, so this option must not be used to predict what the
+	// cluster will do.
 	PacemakerCompat bool
 	// ShowScores adds node scores and promotion scores to Result.Scores.
 	ShowScores bool

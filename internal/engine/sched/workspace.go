@@ -63,7 +63,9 @@ type resource struct {
 	mergingOnto          bool // a score merge is visiting the resource; breaks colocation cycles
 	choosingRoles        bool // promotable clone whose promotion order is being or has been computed
 	assignedTo           *node
-	assignedScore        int // score with which assignedTo was chosen
+	assignedScore        int      // score with which assignedTo was chosen
+	checks               []string // IDs of the checks that the placement follows; see followChecks
+	checkBans            []*node  // nodes that the verdicts of these checks rule out
 
 	// The resource's actions and related state.
 	actions         []*action // newest last

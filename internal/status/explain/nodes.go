@@ -29,8 +29,9 @@ func (e *explainer) whyNotOn(r *model.Resource, n *model.Node) *Cause {
 	if r.Managed && e.result.Assigned(r) == n && !e.blocked(r) {
 		return nil
 	}
-	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.fatalCause, e.failCountCause, e.hardErrorCause, e.banned,
-		e.replicaLimitCause, e.optedOut, e.colocationCause, e.unhealthy, e.insufficientCapacity, e.avoided} {
+	for _, find := range []func(*model.Resource, *model.Node) *Cause{e.checkCause, e.fatalCause, e.failCountCause,
+		e.hardErrorCause, e.banned, e.replicaLimitCause, e.optedOut, e.colocationCause, e.unhealthy,
+		e.insufficientCapacity, e.avoided} {
 		if cause := find(r, n); cause != nil {
 			cause.Where = n.Name
 			return cause
