@@ -19,6 +19,9 @@
 //   - podman: each node has the busybox image.
 //   - booth: each node has Debian's booth.
 //   - haproxy: each node has HAProxy.
+//   - database: the nodes form a cluster with fencing. Only TestRecipe_KeepsAcknowledgedWrites runs the page.
+//
+// With "on: node1 node2", the block runs on each of these nodes in turn, and "expect" applies to the last one.
 //
 // With "on: lab all", the block runs on every node. With "on: lab dnf", it runs only in the tests that use dnf.
 //

@@ -83,6 +83,8 @@ type reader struct {
 	block *Block // the open block, or nil
 	last  *Block // the most recently closed sh block
 	next  Block  // the directives for the next block
+
+	moreNodes []string // the nodes on which the next block runs after the first one
 }
 
 func (r *reader) line(n int, line string) error {
@@ -108,6 +110,8 @@ func (r *reader) line(n int, line string) error {
 }
 
 func (r *reader) addBlock(b *Block) error {
+	moreNodes := r.moreNodes
+	r.moreNodes = nil
 	if b.Lang != "sh" {
 		for line := range strings.Lines(b.Text) {
 			if word := command(line); word != "" && b.Lang != "text" && b.Lang != "yaml" {
@@ -123,6 +127,11 @@ func (r *reader) addBlock(b *Block) error {
 		return fmt.Errorf("there is no %s: <!-- page: --> or <!-- on: --> is missing", b.Place)
 	}
 	r.page.Blocks, r.last = append(r.page.Blocks, b), b
+	for _, node := range moreNodes {
+		repeated := *b
+		repeated.Place, repeated.Before = node, nil
+		r.page.Blocks, r.last = append(r.page.Blocks, &repeated), &repeated
+	}
 	return nil
 }
 
@@ -143,6 +152,9 @@ func (r *reader) comment(n int, line string) error {
 		}
 		if len(args) > 0 {
 			r.next.Place = args[0]
+		}
+		if strings.HasPrefix(r.next.Place, "node") {
+			r.moreNodes = args[1:]
 		}
 		if len(args) == 2 && args[0] == "lab" {
 			r.next.LabNode = args[1]
@@ -181,7 +193,7 @@ func (r *reader) newPage(n int, args []string) error {
 			}
 		case "start":
 			r.page.Start = value
-		case "bmc", "watchdog", "disk", "podman", "booth", "haproxy":
+		case "bmc", "watchdog", "disk", "podman", "booth", "haproxy", "database":
 			r.page.Extras = append(r.page.Extras, name)
 		default:
 			return fmt.Errorf("unknown page option %q", word)
