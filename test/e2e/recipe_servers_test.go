@@ -1,0 +1,78 @@
+package e2e
+
+import (
+	"fmt"
+
+	"gpcs/test/failover"
+)
+
+// recipe describes how to use the database that a page of the manual sets up.
+type recipe struct {
+	files  []string // the agent and the programs that the page needs
+	atBoot string   // shell commands that do the work of systemd-tmpfiles, which sandbox nodes lack
+	schema string   // shell commands that create the client's account and table on the primary
+	ready  string   // shell commands that succeed on a node whose instance could take over
+
+	// stallReplica is optional. Its shell commands run on the primary before a power loss, and make a replica miss
+	// the last writes.
+	stallReplica string
+
+	client databaseServer
+	// durable is a second client that waits for replication. It is nil if the server does that for every client.
+	durable *databaseServer
+}
+
+// recipes is indexed by the file of the page.
+var recipes = map[string]recipe{
+	"docs/postgresql.md": {
+		files:  []string{"/usr/lib/ocf/resource.d/heartbeat/pgsqlms", "/etc/postgresql/15/main"},
+		atBoot: "install -d -o postgres -g postgres /run/postgresql",
+		schema: `su - postgres -c psql <<END
+create user app password 'app';
+create table numbers (n bigint primary key);
+grant all on numbers to app;
+END`,
+		ready: `test "$(crm_attribute --promotion=db --lifetime=forever --query --quiet)" -gt 1`,
+		// The cluster first tries to promote this standby, so the agent has to refuse.
+		stallReplica: `set -e
+standby=$(su - postgres -c "psql -Atc 'select client_addr from pg_stat_replication order by application_name limit 1'")
+ip rule add to $standby ipproto tcp sport 5432 blackhole`,
+		client: databaseServer{agent: "pgsqlms", promoted: 1,
+			write: func(n int) []string {
+				return postgresqlClient(failover.VIP, fmt.Sprintf("insert into numbers values (%d)", n))
+			},
+			read: func(host string) []string { return postgresqlClient(host, "select n from numbers") },
+		},
+	},
+	"docs/galera.md": {
+		files: append([]string{"/usr/lib/ocf/resource.d/heartbeat/galera"}, galeraServer.files...),
+		schema: `mariadb -e "create user app identified by 'app'; grant all on app.* to app;
+create database app; create table app.numbers (n bigint primary key)"`,
+		ready:  "curl --fail --silent http://127.0.0.1:8008/db/promoted",
+		client: galeraServer,
+	},
+	"docs/redis.md": {
+		files: append([]string{"/usr/lib/ocf/resource.d/heartbeat/redis"}, redisServer.files...),
+		ready: "REDISCLI_AUTH=PASSWORD redis-cli role | grep -qxE 'master|connected'",
+		client: databaseServer{agent: "redis", promoted: 1,
+			write: func(n int) []string { return redisClient(failover.VIP, "sadd", "numbers", fmt.Sprint(n)) },
+			read:  func(host string) []string { return redisClient(host, "smembers", "numbers") },
+		},
+		durable: &databaseServer{
+			write: func(n int) []string {
+				const script = `n=$1; shift; test "$(printf 'sadd durable %s\nwait 2 1000\n' $n | "$@" | xargs)" = "1 2"`
+				return append([]string{"sh", "-c", script, "sh", fmt.Sprint(n)}, redisClient(failover.VIP)...)
+			},
+			read: func(host string) []string { return redisClient(host, "smembers", "durable") },
+		},
+	},
+}
+
+func postgresqlClient(host, statement string) []string {
+	return []string{"/usr/lib/postgresql/15/bin/psql", "--no-align", "--tuples-only", "--command=" + statement,
+		"postgresql://app:app@" + host + "/postgres"}
+}
+
+func redisClient(host string, command ...string) []string {
+	return append([]string{"env", "REDISCLI_AUTH=PASSWORD", "redis-cli", "-e", "-h", host}, command...)
+}

@@ -1,0 +1,218 @@
+package e2e
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gpcs/test/docs"
+	"gpcs/test/failover"
+	"gpcs/test/tier"
+)
+
+var (
+	recipeSwitchovers = flag.Int("switchovers", 1, "number of switchovers for each database recipe")
+	recipePowerLosses = flag.Int("power-losses", 1, "number of power losses for each database recipe")
+)
+
+func isDatabaseRecipe(page *docs.Page) bool { return slices.Contains(page.Extras, "database") }
+
+// The cluster that a database recipe builds loses no acknowledged write in switchovers and power losses. No event
+// causes a second outage, even when the failed node rejoins, and the configuration stays the same.
+//
+// The blocks before a page's switchover set up the database. Those after it run on the node that lost power.
+func TestRecipe_KeepsAcknowledgedWrites(t *testing.T) {
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
+	root := repository(t)
+	files, err := docs.Files(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		pages, err := docs.Read(root, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, page := range pages {
+			if isDatabaseRecipe(page) {
+				t.Run(strings.TrimSuffix(path.Base(file), ".md"), func(t *testing.T) { runRecipe(t, page) })
+			}
+		}
+	}
+}
+
+func runRecipe(t *testing.T, page *docs.Page) {
+	switchover := slices.IndexFunc(page.Blocks, func(b *docs.Block) bool {
+		return strings.Contains(b.Text, "pcs resource switchover")
+	})
+	if switchover < 0 {
+		t.Fatalf("%s has no switchover", page.File)
+	}
+	r := newRecipeRun(t, page)
+	for _, b := range page.Blocks[:switchover] {
+		r.runBlock(*b, b.Place)
+	}
+	r.startClients()
+	before := r.configuration()
+	for i := range *recipeSwitchovers {
+		r.observe(fmt.Sprint("switchover ", i+1), 0, func(string) { r.runBlock(*page.Blocks[switchover], "node1") })
+	}
+	for i := range *recipePowerLosses {
+		r.observe(fmt.Sprint("power loss ", i+1), 1, func(primary string) {
+			r.powerCycle(primary)
+			for _, b := range page.Blocks[switchover+1:] {
+				r.runBlock(*b, primary)
+			}
+		})
+	}
+	if after := r.configuration(); after != before {
+		t.Errorf("the configuration is:\n%s\nwant it unchanged:\n%s", after, before)
+	}
+}
+
+// recipeRun is the cluster of a database recipe, with its clients.
+type recipeRun struct {
+	*replicatedDatabase
+	recipe recipe
+	writer *writer
+	// durableWriter made the writes that must survive. It is the same as writer if replication is synchronous.
+	durableWriter *writer
+	// observed is the index of the last acknowledged write that observe has seen.
+	observed int
+}
+
+// newRecipeRun creates a cluster that meets the prerequisites of a page.
+func newRecipeRun(t *testing.T, page *docs.Page) *recipeRun {
+	recipe, ok := recipes[page.File]
+	if !ok {
+		t.Fatalf("recipes has no entry for %s", page.File)
+	}
+	for _, file := range recipe.files {
+		if _, err := os.Stat(file); err != nil {
+			t.Skipf("NOT RUN: %v; install the Debian packages that %s lists", err, page.File)
+		}
+	}
+	c := newNodesWith(t, page.Nodes, failover.UpWithBMC)
+	if err := c.Setup(); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.FenceByBMC("", ""); err != nil {
+		t.Fatal(err)
+	}
+	// A sandbox node reboots so quickly that it could take its role back, which would leave the failover untested.
+	sh(t, c, "node1", "pcs property set stonith-action=off")
+	for _, node := range c.Nodes() {
+		sh(t, c, node, recipe.atBoot)
+	}
+	d := &replicatedDatabase{Cluster: c, t: t, server: recipe.client}
+	t.Cleanup(d.saveArtifacts)
+	return &recipeRun{replicatedDatabase: d, recipe: recipe}
+}
+
+func (r *recipeRun) runBlock(b docs.Block, node string) {
+	b.Place = node
+	if err := (&pageRun{c: r.Cluster}).block(r.t, &b); err != nil {
+		r.t.Fatalf("%s on %s: %v", b.At(), node, err)
+	}
+}
+
+func (r *recipeRun) startClients() {
+	sh(r.t, r.Cluster, r.awaitReady(), r.recipe.schema)
+	r.writer = startWriter(r.t, r.Cluster, r.recipe.client)
+	r.durableWriter = r.writer
+	if r.recipe.durable != nil {
+		r.server.read = r.recipe.durable.read
+		r.durableWriter = startWriter(r.t, r.Cluster, *r.recipe.durable)
+	}
+	r.awaitHealthy(r.durableWriter, 0)
+	r.observed = len(r.writer.acknowledged()) - 1
+}
+
+// awaitReady waits until every instance could take over, and returns the node that has the virtual IP.
+func (r *recipeRun) awaitReady() (primary string) {
+	r.await(func() (err error) {
+		for _, node := range r.Nodes() {
+			if _, err := r.Sh(node, r.recipe.ready); err != nil {
+				return err
+			}
+		}
+		if err := r.checkRoles(); err != nil {
+			return err
+		}
+		primary, err = r.Owner()
+		return err
+	})
+	return primary
+}
+
+// observe runs an event and checks its effects until all nodes have all acknowledged writes. An outage is a sequence of
+// failed writes. A switchover may be so short that it only delays a write.
+func (r *recipeRun) observe(name string, minOutages int, event func(primary string)) {
+	from := r.awaitReady()
+	began := time.Now()
+	event(from)
+	to := r.awaitReady()
+	r.awaitHealthy(r.durableWriter, 0)
+
+	writes := r.writer.acknowledged()[r.observed:]
+	r.observed += len(writes) - 1
+	var outages []string
+	for i, write := range writes[1:] {
+		if last := writes[i]; write.number != last.number+1 {
+			outages = append(outages, fmt.Sprintf("%.1f s from %.1f s", write.at.Sub(last.at).Seconds(),
+				last.at.Sub(began).Seconds()))
+		}
+	}
+	r.t.Logf("%s: %s to %s, outages %q, longest gap %.1f s, all %d durable writes on all nodes after %.0f s",
+		name, from, to, outages, r.writer.longestGap(began).Seconds(), len(r.durableWriter.acknowledged()),
+		time.Since(began).Seconds())
+	if to == from {
+		r.t.Errorf("%s: the virtual IP is on %s again, want it on another node", name, from)
+	}
+	if len(outages) < minOutages || len(outages) > 1 {
+		r.t.Errorf("%s: the outages are %q, want one", name, outages)
+	}
+}
+
+// powerCycle cuts a node's power, and boots the node when another one accepts writes.
+func (r *recipeRun) powerCycle(node string) {
+	if r.recipe.stallReplica != "" {
+		sh(r.t, r.Cluster, node, r.recipe.stallReplica)
+		r.awaitWrites(20)
+	}
+	if _, err := r.Kill(node); err != nil {
+		r.t.Fatal(err)
+	}
+	r.awaitWrites(2) // the first one may have been acknowledged before the power loss
+	if err := r.Boot(node); err != nil {
+		r.t.Fatal(err)
+	}
+	r.await(func() error { _, err := r.State(node); return err })
+	sh(r.t, r.Cluster, node, r.recipe.atBoot)
+}
+
+// awaitWrites waits until n more writes are acknowledged.
+func (r *recipeRun) awaitWrites(n int) {
+	want := len(r.writer.acknowledged()) + n
+	r.await(func() error {
+		if len(r.writer.acknowledged()) < want {
+			return fmt.Errorf("the client cannot write: %w", r.writer.lastError())
+		}
+		return nil
+	})
+}
+
+// agentState matches the values that agents keep in the configuration: the promotion scores of pgsqlms, and the name of
+// the last Redis primary.
+var agentState = regexp.MustCompile(`<nvpair [^>]*name="(master-db|db_REPL_INFO)"[^>]*>`)
+
+// configuration returns the CIB's configuration without the agents' state.
+func (r *recipeRun) configuration() string {
+	return agentState.ReplaceAllString(sh(r.t, r.Cluster, "node1", "cibadmin --query --scope configuration"), "")
+}
