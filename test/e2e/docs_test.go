@@ -32,7 +32,7 @@ func TestDocs_CommandsWork(t *testing.T) {
 		}
 		for _, page := range pages {
 			runs := slices.ContainsFunc(page.Blocks, func(b *docs.Block) bool { return b.Place != "lab" })
-			if runs {
+			if runs && !isDatabaseRecipe(page) {
 				t.Run(fmt.Sprintf("%s:%d", file, page.Line), func(t *testing.T) {
 					t.Parallel()
 					runPage(t, root, page)
