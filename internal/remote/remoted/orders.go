@@ -61,6 +61,9 @@ func (h *Host) register(c *client, m *cib.Element) {
 		attrs = append(attrs, wire.StartState, h.opts.StartState)
 	}
 	c.send(wire.Reply(m, 0, attrs...))
+	if c.provider && h.opts.SelfFence != nil {
+		requestWatchdogCheck(c)
+	}
 }
 
 // readAlert returns the agent and the environment of an alert request.

@@ -2,6 +2,7 @@ package remoted
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"strings"
@@ -31,6 +32,14 @@ type SelfFence interface {
 // leaseLength returns the length of a lease. Together with the watchdog timeout, it must be
 // less than fence.MinWatchdogWait.
 func (h *Host) leaseLength() time.Duration { return h.opts.SelfFence.Timeout() / 2 }
+
+// requestWatchdogCheck makes a Pacemaker cluster announce its stonith-watchdog-timeout. Pacemaker does that only when
+// the host opens an IPC session, which sbd does on a host with pacemaker-remoted. The caller must hold Host.mu.
+func requestWatchdogCheck(c *client) {
+	id := rand.Text()
+	c.send(wire.ToCluster(wire.Connect, id, wire.ProxyServer, "crmd"))
+	c.send(wire.ToCluster(wire.Destroy, id))
+}
 
 // checkWatchdog handles lrmd_check, by which a Pacemaker cluster announces its
 // stonith-watchdog-timeout. If this node cannot guarantee a reset within that timeout, checkWatchdog disconnects the

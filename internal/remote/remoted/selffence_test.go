@@ -2,6 +2,7 @@ package remoted
 
 import (
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -65,6 +66,22 @@ func TestHost_RefusesClusterThatItsWatchdogCannotServe(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Pacemaker announces its timeout only after the host has opened a session. Without the announcement, a partitioned
+// host would keep running while the cluster assumes that it has reset.
+func TestHost_WithSBDOpensSessionOnEachConnection(t *testing.T) {
+	withSelfFence(t, &fakeSelfFence{}, func(b *fixture) {
+		for range 2 {
+			n := b.connect()
+			for _, want := range []string{wire.Connect, wire.Destroy} {
+				if got := n.next(); !strings.Contains(got, want) {
+					t.Errorf("the cluster received %q, want the proxy message %q", got, want)
+				}
+			}
+			n.conn.Close()
+		}
+	})
 }
 
 // answerAsCluster responds to every request with the node information and the CIB.
