@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/jobrecord"
 	"gpcs/internal/cib/value"
 )
 
@@ -85,7 +86,7 @@ func (j *Job) Current() *Node {
 
 // Read returns a copy of the record of the latest rolling reboot, or nil if there is none. d may be nil.
 func Read(d *cib.Document) *Job {
-	e := element(d)
+	e := jobrecord.Find(d, Tag)
 	if e == nil {
 		return nil
 	}
@@ -105,21 +106,13 @@ func Read(d *cib.Document) *Job {
 	return j
 }
 
-func element(d *cib.Document) *cib.Element {
-	if d == nil {
-		return nil
-	}
-	if status := d.Find("status"); status != nil {
-		return status.SelectElement(Tag)
-	}
-	return nil
-}
-
 // Write replaces the record of the rolling reboot. A nil j removes it.
-func Write(d *cib.Document, j *Job) {
+func Write(d *cib.Document, j *Job) { jobrecord.Replace(d, Tag, j.element()) }
+
+// element returns the XML form of j, or nil if j is nil.
+func (j *Job) element() *cib.Element {
 	if j == nil {
-		setElement(d, nil)
-		return
+		return nil
 	}
 	seconds := func(n int64) string { return strconv.FormatInt(n, 10) }
 	e := cib.NewElement(Tag, "id", Tag, "job", j.ID, "state", string(j.State), "user", j.User, "error", j.Error,
@@ -130,33 +123,8 @@ func Write(d *cib.Document, j *Job) {
 		e.AddChild(cib.NewElement("reboot_step", "id", Tag+"-"+strconv.Itoa(i+1), "node", n.Name, "phase", string(n.Phase),
 			"boot-id", n.BootID, "own-standby", strconv.FormatBool(n.OwnStandby)))
 	}
-	setElement(d, e)
+	return e
 }
 
-func setElement(d *cib.Document, e *cib.Element) {
-	status := d.Section("status")
-	for _, old := range status.SelectElements(Tag) {
-		status.RemoveChild(old)
-	}
-	if e != nil {
-		status.AddChild(e)
-	}
-}
-
-// Guard stores j in d, which a request has derived from old. If j is nil, it discards all changes that the request has
-// made to the record. The record makes hosts reboot, so write access to the CIB must not be enough to change it.
-func Guard(d, old *cib.Document, j *Job) {
-	previous := element(old)
-	switch {
-	case j != nil:
-		Write(d, j)
-		// A new epoch saves the record to disk, and makes a concurrent step fail its check of Request.Base.
-		v := old.Version()
-		d.SetVersion(cib.Version{AdminEpoch: v.AdminEpoch, Epoch: v.Epoch + 1})
-	case cib.SameTree(element(d), previous):
-	case previous == nil:
-		setElement(d, nil)
-	default:
-		setElement(d, previous.Copy())
-	}
-}
+// Guard stores j in d, as described at jobrecord.Guard. j may be nil.
+func Guard(d, old *cib.Document, j *Job) { jobrecord.Guard(d, old, Tag, j.element()) }
