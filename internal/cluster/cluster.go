@@ -15,6 +15,7 @@ import (
 
 	"gpcs/internal/base/queue"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/store"
 	"gpcs/internal/cluster/gossip"
@@ -149,9 +150,10 @@ func (c *Cluster) meshOptions() link.Options {
 // clearStatus removes the status and the DC, which date from before this daemon started. It keeps expiries and the record
 // of an unconfirmed change, because they belong to the configuration. It also keeps an unfinished rolling reboot, but halts
 // it: the CIB file may be old or come from a backup. If the node joins a running cluster, it gets that cluster's reboot
-// record.
+// record. A drill is treated similarly.
 func clearStatus(doc *cib.Document) {
 	cib.ClearDC(doc)
+	drilljob.Interrupt(doc)
 	status, job := doc.Section("status"), rebootjob.Read(doc)
 	for _, e := range status.ChildElements() {
 		if !store.SurvivesRestart(e.Tag) || e.Tag == rebootjob.Tag {

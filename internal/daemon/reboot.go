@@ -7,7 +7,12 @@ import (
 
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
+	"gpcs/internal/cib/drilljob"
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/rebootjob"
+	"gpcs/internal/engine/fencer/request"
+	"gpcs/internal/engine/fencer/service"
+	"gpcs/internal/engine/runner"
 )
 
 // RebootHosts returns the host information of each member that is needed to plan a rolling reboot.
@@ -27,6 +32,36 @@ func (d *Daemon) ControlReboot(ctx context.Context, r api.RebootRequest) error {
 	}
 	return i.reboots.Control(ctx, r)
 }
+
+// ControlDrill plans, starts or aborts a drill, and returns its report.
+func (d *Daemon) ControlDrill(ctx context.Context, r api.DrillRequest) (*drilljob.Report, error) {
+	i, err := d.running()
+	if err != nil {
+		return nil, err
+	}
+	return i.reboots.ControlDrill(ctx, r)
+}
+
+// drillFaults implements rebootd.Faults.
+type drillFaults struct {
+	runner   *runner.Runner
+	requests *request.Handler
+	fencing  *service.Service
+}
+
+func (i *instance) drillFaults() drillFaults {
+	return drillFaults{i.resources.runner, i.fencing.requests, i.fencing.service}
+}
+
+func (f drillFaults) CheckKill(r graph.Resource) error { return f.runner.CheckKill(r) }
+
+func (f drillFaults) Kill(ctx context.Context, r graph.Resource) error { return f.runner.Kill(ctx, r) }
+
+func (f drillFaults) Fence(ctx context.Context, r api.FenceRequest) error {
+	return f.requests.Fence(ctx, r)
+}
+
+func (f drillFaults) FenceTests() []api.FenceTest { return fenceTests(f.fencing) }
 
 // rebootFor leaves the cluster cleanly and reboots the host. If that fails, the node returns to the cluster.
 func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {

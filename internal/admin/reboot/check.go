@@ -12,18 +12,26 @@ import (
 	"gpcs/internal/cib/unconfirmed"
 )
 
-// checkCluster returns an error if the state of the cluster prevents the job from continuing.
-func (s *snapshot) checkCluster(job *rebootjob.Job) error {
+// CheckSettings returns an error if the cluster lacks quorum, or is in a mode in which no job may move resources.
+func (s *Snapshot) CheckSettings() error {
 	switch {
 	case !s.State.View.Quorate:
 		return errors.New("the cluster has no quorum. See 'pcs quorum status'")
-	case s.model.Config.Maintenance:
+	case s.Model.Config.Maintenance:
 		return errors.New("the cluster is in maintenance mode, so resources cannot move. Run 'pcs property set maintenance-mode=false'")
 	case unconfirmed.Read(s.Doc) != nil:
 		return fmt.Errorf("%s is not confirmed yet. Run 'pcs apply --confirm' first", unconfirmed.Read(s.Doc))
 	}
-	for _, n := range s.model.Nodes {
-		if n.Kind == model.Member && n.Unclean && !s.isMember(n.Name) {
+	return nil
+}
+
+// checkCluster returns an error if the state of the cluster prevents the job from continuing.
+func (s *Snapshot) checkCluster(job *rebootjob.Job) error {
+	if err := s.CheckSettings(); err != nil {
+		return err
+	}
+	for _, n := range s.Model.Nodes {
+		if n.Kind == model.Member && n.Unclean && !s.IsMember(n.Name) {
 			return fmt.Errorf("node %s did not leave the cluster cleanly. See 'pcs why %s'", n.Name, n.Name)
 		}
 	}
@@ -33,14 +41,14 @@ func (s *snapshot) checkCluster(job *rebootjob.Job) error {
 	current := job.Current()
 	for _, name := range job.Members {
 		isCurrent := current != nil && current.Name == name
-		switch n := s.model.Node(name); {
+		switch n := s.Model.Node(name); {
 		case isCurrent && current.Phase == rebootjob.PhaseRebooting:
 		case isCurrent && current.Phase == rebootjob.PhaseRecovering: // the node's shutdown request may still be in the CIB
 		case n != nil && n.ShuttingDown:
 			return fmt.Errorf("node %s is leaving the cluster. Wait until it has left", name)
 		}
 	}
-	for _, token := range s.failures() {
+	for _, token := range s.Failures() {
 		if !slices.Contains(job.Failures, token) {
 			return errors.New(describeFailure(token))
 		}
@@ -51,7 +59,7 @@ func (s *snapshot) checkCluster(job *rebootjob.Job) error {
 // absentMember returns a node that has left the cluster unexpectedly during the job, or "".
 func (c Cluster) absentMember(job *rebootjob.Job) string {
 	for _, name := range job.Members {
-		if !c.isMember(name) && rebootingNode(job, name) == nil {
+		if !c.IsMember(name) && rebootingNode(job, name) == nil {
 			return name
 		}
 	}
@@ -84,15 +92,23 @@ func (l *QuorumLoss) Observe(c Cluster) *Step {
 }
 
 // checkNode returns the reason why a node cannot be drained and taken out of the cluster, or nil. hosts may be nil.
-func (s *snapshot) checkNode(name string, hosts []api.RebootHost) error {
-	n := s.model.Node(name)
+func (s *Snapshot) checkNode(name string, hosts []api.RebootHost) error {
+	n := s.Model.Node(name)
 	switch {
-	case n == nil || !s.isMember(name):
+	case n == nil || !s.IsMember(name):
 		return offlineError(name)
-	case n.Maintenance:
-		return fmt.Errorf("node %s is in maintenance mode, so its resources cannot move. Run 'pcs node unmaintenance %s'", name, name)
-	case !s.keepsQuorum(name, hosts):
+	case !n.Maintenance && !s.KeepsQuorum(name, hosts):
 		return fmt.Errorf("the cluster would lose quorum while %s reboots. See 'pcs quorum status'", name)
+	}
+	return CheckManaged(n)
+}
+
+// CheckManaged returns an error if the cluster could not stop all resources on a node.
+func CheckManaged(n *model.Node) error {
+	name := n.Name
+	if n.Maintenance {
+		return fmt.Errorf("node %s is in maintenance mode, so its resources cannot move. "+
+			"Run 'pcs node unmaintenance %[1]s'", name)
 	}
 	for _, r := range n.Active {
 		if !r.Managed || r.Blocked {
@@ -150,7 +166,7 @@ func CheckDeparture(c Cluster, hosts []api.RebootHost, jobID, name string) error
 	case c.hasExpired(job):
 		return staleError(job)
 	}
-	s, err := c.unpack()
+	s, err := c.Unpack()
 	if err != nil {
 		return err
 	}

@@ -24,22 +24,23 @@ type Cluster struct {
 	Idle  bool // the DC has no pending or running action for Doc
 }
 
-// snapshot is a Cluster with its unpacked CIB.
-type snapshot struct {
+// Snapshot is a Cluster with its unpacked CIB.
+type Snapshot struct {
 	Cluster
-	model *model.Cluster
+	Model *model.Cluster
 }
 
-func (c Cluster) unpack() (*snapshot, error) {
+// Unpack returns c with its unpacked CIB.
+func (c Cluster) Unpack() (*Snapshot, error) {
 	m, err := model.Unpack(c.Doc.Copy(), c.Now.Unix())
 	if err != nil {
 		return nil, fmt.Errorf("read the CIB: %w", err)
 	}
-	return &snapshot{c, m}, nil
+	return &Snapshot{c, m}, nil
 }
 
-// members returns the names of the nodes in the membership.
-func (c Cluster) members() (names []string) {
+// Members returns the names of the nodes in the membership.
+func (c Cluster) Members() (names []string) {
 	for _, m := range c.State.View.Members {
 		if m.Online {
 			names = append(names, m.Name)
@@ -48,13 +49,14 @@ func (c Cluster) members() (names []string) {
 	return names
 }
 
-func (c Cluster) isMember(node string) bool { return slices.Contains(c.members(), node) }
+// IsMember reports whether a node is in the membership.
+func (c Cluster) IsMember(node string) bool { return slices.Contains(c.Members(), node) }
 
-// keepsQuorum reports whether the cluster stays quorate if node leaves. The quorum device's vote is counted only if the
+// KeepsQuorum reports whether the cluster stays quorate if node leaves. The quorum device's vote is counted only if the
 // local node and all remaining hosts receive that vote. hosts may be nil.
-func (c Cluster) keepsQuorum(node string, hosts []api.RebootHost) bool {
+func (c Cluster) KeepsQuorum(node string, hosts []api.RebootHost) bool {
 	t := nodestate.Tally(c.State)
-	others := slices.DeleteFunc(c.members(), func(name string) bool { return name == node })
+	others := slices.DeleteFunc(c.Members(), func(name string) bool { return name == node })
 	if t == nil || len(others) == 0 {
 		return false
 	}
@@ -69,8 +71,8 @@ func (c Cluster) keepsQuorum(node string, hosts []api.RebootHost) bool {
 }
 
 // activeOn returns the IDs of the resources that are active on a node.
-func (s *snapshot) activeOn(node string) (ids []string) {
-	if n := s.model.Node(node); n != nil {
+func (s *Snapshot) activeOn(node string) (ids []string) {
+	if n := s.Model.Node(node); n != nil {
 		for _, r := range n.Active {
 			ids = append(ids, r.ConfiguredID())
 		}
@@ -78,9 +80,9 @@ func (s *snapshot) activeOn(node string) (ids []string) {
 	return ids
 }
 
-// failures returns a string token that identifies the last failure of each operation on each node. A new failure
+// Failures returns a string token that identifies the last failure of each operation on each node. A new failure
 // produces a different token.
-func (s *snapshot) failures() (tokens []string) {
+func (s *Snapshot) Failures() (tokens []string) {
 	for _, state := range cib.NodeStates(s.Doc) {
 		for _, pair := range cib.Transient(state) {
 			if operation, ok := strings.CutPrefix(cib.Name(pair), "last-failure-"); ok {
@@ -92,15 +94,28 @@ func (s *snapshot) failures() (tokens []string) {
 	return tokens
 }
 
-// describeFailure returns the message for a token that the failures method returned.
-func describeFailure(token string) string {
-	node, operation, _ := strings.Cut(token, "/")
-	resource, _, _ := strings.Cut(operation, "#")
-	return fmt.Sprintf("resource %s failed on %s. See 'pcs why %s'", resource, node, resource)
+// Failure is a failed operation of a resource on a node.
+type Failure struct{ Node, Resource, Operation string }
+
+// ParseFailure parses a token that Snapshot.Failures returned.
+func ParseFailure(token string) Failure {
+	node, rest, _ := strings.Cut(token, "/")
+	resource, rest, _ := strings.Cut(rest, "#")
+	operation, _, _ := strings.Cut(rest, "#")
+	if i := strings.LastIndexByte(operation, '_'); i >= 0 {
+		operation = operation[:i] // remove the interval
+	}
+	return Failure{node, resource, operation}
 }
 
-// promotedSuffix is appended to the name of a service to name its promoted role.
-const promotedSuffix = "/promoted"
+// describeFailure returns the message for a token that Snapshot.Failures returned.
+func describeFailure(token string) string {
+	f := ParseFailure(token)
+	return fmt.Sprintf("resource %s failed on %s. See 'pcs why %[1]s'", f.Resource, f.Node)
+}
+
+// PromotedSuffix is appended to the name of a service to name its promoted role.
+const PromotedSuffix = "/promoted"
 
 // services counts running instances by service. A service is a primitive, the promoted role of a primitive, or the
 // implicit resources of a bundle.
@@ -109,6 +124,16 @@ type services map[string]int
 // runningServices returns the services on a node, or in the whole cluster if node is empty.
 func runningServices(c *model.Cluster, node string) services {
 	running := services{}
+	VisitServices(c, func(service string, _ *model.Resource, on string) {
+		if node == "" || on == node {
+			running[service]++
+		}
+	})
+	return running
+}
+
+// VisitServices calls visit for each instance of a service that runs on an online node and has not failed.
+func VisitServices(c *model.Cluster, visit func(service string, r *model.Resource, node string)) {
 	for _, r := range c.All {
 		if r.Kind != model.Primitive || r.Removed || r.StartPending || r.Failed && !r.FailureIgnored {
 			continue
@@ -118,16 +143,15 @@ func runningServices(c *model.Cluster, node string) services {
 			name = top.ID
 		}
 		for _, n := range r.RunningOn {
-			if !n.Online || node != "" && n.Name != node {
+			if !n.Online {
 				continue
 			}
-			running[name]++
+			visit(name, r, n.Name)
 			if r.Role == model.RolePromoted {
-				running[name+promotedSuffix]++
+				visit(name+PromotedSuffix, r, n.Name)
 			}
 		}
 	}
-	return running
 }
 
 // lostIn returns the services that are running in s but are no longer running in after, sorted by name.
@@ -137,8 +161,8 @@ func (s services) lostIn(after services) []string {
 
 // missing returns the services in job.Expected that have too few instances. While the node is drained, one instance is
 // enough, and accepted outages are left out. A service that has been disabled or deleted is never missing.
-func (s *snapshot) missing(job *rebootjob.Job, drained bool) (names []string) {
-	running := runningServices(s.model, "")
+func (s *Snapshot) missing(job *rebootjob.Job, drained bool) (names []string) {
+	running := runningServices(s.Model, "")
 	for _, entry := range job.Expected {
 		name, count, _ := strings.Cut(entry, "=")
 		want, _ := strconv.Atoi(count)
@@ -152,9 +176,9 @@ func (s *snapshot) missing(job *rebootjob.Job, drained bool) (names []string) {
 	return names
 }
 
-func (s *snapshot) isEnabled(service string) bool {
-	id := strings.TrimSuffix(service, promotedSuffix)
-	return slices.ContainsFunc(s.model.All, func(r *model.Resource) bool {
+func (s *Snapshot) isEnabled(service string) bool {
+	id := strings.TrimSuffix(service, PromotedSuffix)
+	return slices.ContainsFunc(s.Model.All, func(r *model.Resource) bool {
 		return r.ConfiguredID() == id && !r.Removed && r.TargetRole != model.RoleStopped
 	})
 }
@@ -166,5 +190,5 @@ func DescribeServices(names []string) string {
 	if len(names) > limit {
 		text += fmt.Sprintf(" and %d more", len(names)-limit)
 	}
-	return strings.ReplaceAll(text, promotedSuffix, " (promoted role)")
+	return strings.ReplaceAll(text, PromotedSuffix, " (promoted role)")
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
 )
 
@@ -32,6 +33,8 @@ func Control(c Cluster, hosts []api.RebootHost, r api.RebootRequest, id string) 
 		return nil, errors.New("the timeout must be from 10 seconds to 24 hours")
 	case r.Do == api.RebootStart && job.Unfinished():
 		return nil, fmt.Errorf("a rolling reboot by %s is already %s. See 'pcs cluster reboot --status'", job.User, job.State)
+	case r.Do == api.RebootStart && drilljob.IsRunningIn(c.Doc):
+		return nil, errors.New("a drill is in progress. See 'pcs cluster drill --status'")
 	case r.Do == api.RebootStart:
 		return start(c, hosts, r, &rebootjob.Job{ID: id, Started: c.Now, Timeout: cmp.Or(timeout, DefaultTimeout)})
 	case !job.Unfinished():
@@ -74,7 +77,7 @@ func start(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootjo
 
 func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootjob.Job) (*Step, error) {
 	if n := job.Current(); n != nil {
-		if !c.isMember(n.Name) {
+		if !c.IsMember(n.Name) {
 			return nil, fmt.Errorf("node %s is offline. Start it, or run 'pcs cluster reboot --abort'", n.Name)
 		}
 		host, err := findHost(hosts, n.Name)
@@ -100,12 +103,12 @@ func resume(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootj
 // activate sets a job to running, with the current state of the cluster as its baseline. It fails unless all pending
 // nodes can be rebooted.
 func activate(c Cluster, hosts []api.RebootHost, r api.RebootRequest, job *rebootjob.Job) error {
-	s, err := c.unpack()
+	s, err := c.Unpack()
 	if err != nil {
 		return err
 	}
 	job.State, job.Error, job.User = rebootjob.Running, "", r.User
-	job.Members, job.Failures, job.Outages = c.members(), s.failures(), slices.Compact(slices.Sorted(slices.Values(r.Outages)))
+	job.Members, job.Failures, job.Outages = c.Members(), s.Failures(), slices.Compact(slices.Sorted(slices.Values(r.Outages)))
 	if err := s.checkCluster(job); err != nil {
 		return err
 	}
@@ -126,7 +129,7 @@ func abort(c Cluster, job *rebootjob.Job, user string) *Step {
 	edited := c.Doc.Copy()
 	for i, n := range job.Nodes {
 		if n.OwnStandby {
-			unsetStandby(edited, n.Name)
+			UnsetStandby(edited, n.Name)
 			job.Nodes[i].OwnStandby = false
 		}
 	}

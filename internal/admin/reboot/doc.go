@@ -9,4 +9,6 @@
 //	recovering -> done        [Next], once the standby is removed and the resources run again
 //
 // Only the first node that is not done can leave the "pending" phase, so only one node is ever in progress.
+//
+// Package drill builds its job on the same cluster view, checks and steps.
 package reboot

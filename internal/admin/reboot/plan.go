@@ -125,7 +125,7 @@ func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err e
 	plan.Node = n.Name
 	if reboots {
 		before := runningServices(s.model, "")
-		if plan.Drain, err = s.apply(func(doc *cib.Document) { n.OwnStandby = setStandby(doc, n.Name) || n.OwnStandby }); err != nil {
+		if plan.Drain, err = s.apply(func(doc *cib.Document) { n.OwnStandby = SetStandby(doc, n.Name) || n.OwnStandby }); err != nil {
 			return plan, err
 		}
 		plan.Outages = before.lostIn(runningServices(s.model, ""))
@@ -135,7 +135,7 @@ func (s *simulation) visit(n rebootjob.Node, reboots bool) (plan NodePlan, err e
 			if reboots {
 				explain.Cleanup("", n.Name, false)(doc, s.now) // a node rejoins without fail counts
 			}
-			unsetStandby(doc, n.Name)
+			UnsetStandby(doc, n.Name)
 		})
 	}
 	return plan, err

@@ -16,6 +16,7 @@ import (
 
 // Step is one update of a job's record in the CIB.
 type Step struct {
+	Kind string // "rolling reboot" or "drill"
 	Text string // describes the step for the history
 	// Request stores the step. It fails with cib.ErrConflict if the job or the configuration has changed meanwhile.
 	Request txn.Request
@@ -33,14 +34,21 @@ func (s *Step) Job() *rebootjob.Job {
 // changed.
 func (c Cluster) step(job *rebootjob.Job, edited *cib.Document, format string, args ...any) *Step {
 	job.Updated = c.Now
-	text := fmt.Sprintf(format, args...)
-	r := txn.Request{Client: "pcs", User: job.User, Command: "rolling reboot: " + text, Invocation: job.ID, Base: c.Doc.Base(), Reboot: job}
+	step := c.NewStep("rolling reboot", fmt.Sprintf(format, args...), edited)
+	step.Request.User, step.Request.Invocation, step.Request.Reboot = job.User, job.ID, job
+	return step
+}
+
+// NewStep returns a step of a job of the given kind, to which the caller must add the job's record. edited, if not nil,
+// is a changed copy of the CIB.
+func (c Cluster) NewStep(kind, text string, edited *cib.Document) *Step {
+	r := txn.Request{Client: "pcs", Command: kind + ": " + text, Base: c.Doc.Base()}
 	if edited != nil {
 		if diff := cib.Diff(c.Doc, edited); !cib.DiffEmpty(diff) {
 			r.Ops = []cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(diff))}}
 		}
 	}
-	return &Step{Text: text, Request: r}
+	return &Step{Kind: kind, Text: text, Request: r}
 }
 
 // Halt returns the step that halts the job, or nil if no job is running. It does not take any node out of standby.
@@ -71,7 +79,7 @@ func Next(c Cluster) *Step {
 	if job == nil || job.State != rebootjob.Running || !c.State.View.Quorate {
 		return nil
 	}
-	s, err := c.unpack()
+	s, err := c.Unpack()
 	if err == nil {
 		err = s.checkCluster(job)
 	}
@@ -95,7 +103,7 @@ const awaitedIdle = "the cluster to become idle"
 
 // advance returns one of: the next step, a description of what the job is waiting for, or an error that halts the job.
 // It modifies job.
-func (s *snapshot) advance(job *rebootjob.Job) (step *Step, awaited string, err error) {
+func (s *Snapshot) advance(job *rebootjob.Job) (step *Step, awaited string, err error) {
 	n := job.Current()
 	switch {
 	case n == nil:
@@ -105,7 +113,7 @@ func (s *snapshot) advance(job *rebootjob.Job) (step *Step, awaited string, err 
 		return s.beginDrain(job, n)
 	case n.Phase == rebootjob.PhaseDraining:
 		return s.finishDrain(job, n)
-	case n.Phase == rebootjob.PhaseRebooting && s.isMember(n.Name):
+	case n.Phase == rebootjob.PhaseRebooting && s.IsMember(n.Name):
 		return nil, n.Name + " to reboot", nil
 	case n.Phase == rebootjob.PhaseRebooting:
 		return nil, n.Name + " to come back", nil
@@ -116,23 +124,23 @@ func (s *snapshot) advance(job *rebootjob.Job) (step *Step, awaited string, err 
 	return nil, "", fmt.Errorf("node %s is in the unknown phase %q", n.Name, n.Phase)
 }
 
-func (s *snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, string, error) {
+func (s *Snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, string, error) {
 	if err := s.checkNode(n.Name, nil); err != nil || !s.Idle {
 		return nil, awaitedIdle, err
 	}
 	edited := s.Doc.Copy()
-	n.OwnStandby = setStandby(edited, n.Name) || n.OwnStandby
+	n.OwnStandby = SetStandby(edited, n.Name) || n.OwnStandby
 	forecast, err := explain.Settle(edited.Copy(), s.Now.Unix())
 	if err != nil {
 		return nil, "", fmt.Errorf("simulate the drain of %s: %w", n.Name, err)
 	}
-	before, after := runningServices(s.model, ""), runningServices(forecast.End, "")
+	before, after := runningServices(s.Model, ""), runningServices(forecast.End, "")
 	// A replica on the previous node may not be ready for promotion yet, so an unplanned outage only delays the job.
 	unplanned := slices.DeleteFunc(before.lostIn(after), func(name string) bool { return slices.Contains(job.Outages, name) })
 	if len(unplanned) > 0 {
 		return nil, fmt.Sprintf("a node other than %s that can run %s", n.Name, DescribeServices(unplanned)), nil
 	}
-	local := runningServices(s.model, n.Name)
+	local := runningServices(s.Model, n.Name)
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		known := slices.ContainsFunc(job.Expected, func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
 		if !known && (local[name] > 0 || after[name] < before[name]) {
@@ -143,7 +151,7 @@ func (s *snapshot) beginDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, str
 	return s.step(job, edited, "drain %s", n.Name), "", nil
 }
 
-func (s *snapshot) finishDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, string, error) {
+func (s *Snapshot) finishDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, string, error) {
 	if err := s.checkNode(n.Name, nil); err != nil {
 		return nil, "", err
 	}
@@ -163,8 +171,8 @@ func (s *snapshot) finishDrain(job *rebootjob.Job, n *rebootjob.Node) (*Step, st
 	return s.step(job, nil, "reboot %s", n.Name), "", nil
 }
 
-func (s *snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string) {
-	if node := s.model.Node(n.Name); node == nil || !node.Online || node.Pending || node.ShuttingDown {
+func (s *Snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string) {
+	if node := s.Model.Node(n.Name); node == nil || !node.Online || node.Pending || node.ShuttingDown {
 		return nil, n.Name + " to come online"
 	}
 	if !s.Idle {
@@ -172,7 +180,7 @@ func (s *snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string
 	}
 	if n.OwnStandby {
 		edited := s.Doc.Copy()
-		unsetStandby(edited, n.Name)
+		UnsetStandby(edited, n.Name)
 		n.OwnStandby = false
 		return s.step(job, edited, "return %s to service", n.Name), ""
 	}
@@ -184,13 +192,13 @@ func (s *snapshot) recover(job *rebootjob.Job, n *rebootjob.Node) (*Step, string
 	return s.step(job, nil, "%s is done", n.Name), ""
 }
 
-// setStandby puts a node in standby. It returns false if the node is in standby already.
-func setStandby(doc *cib.Document, name string) bool {
+// SetStandby puts a node in standby. It returns false if the node is in standby already.
+func SetStandby(doc *cib.Document, name string) bool {
 	return !node.InStandby(doc, name) && !node.SetAttributes(doc, name, edit.Pairs{{Name: "standby", Value: rebootjob.Standby}}, false).Failed()
 }
 
-// unsetStandby reverts setStandby, unless the attribute has been changed since.
-func unsetStandby(doc *cib.Document, name string) {
+// UnsetStandby reverts SetStandby, unless the attribute has been changed since.
+func UnsetStandby(doc *cib.Document, name string) {
 	if node.StandbyValue(doc, name) == rebootjob.Standby {
 		node.SetMode(doc, "standby", false, []string{name}, false)
 	}

@@ -136,7 +136,7 @@ func (w *world) runUntil(last string) {
 				w.leave(h.Node)
 				w.boot(h.Node)
 			}
-			if step == nil && w.isMember(h.Node) {
+			if step == nil && w.IsMember(h.Node) {
 				step = Rejoin(w.Cluster, h.Node, w.hosts[i].BootID)
 			}
 		}

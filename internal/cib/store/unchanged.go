@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/override"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
@@ -18,7 +19,8 @@ import (
 // SurvivesRestart reports whether a child of the status section is kept when the daemon starts. The rest of the status
 // is not saved when it changes, so no reader may rely on it being current.
 func SurvivesRestart(tag string) bool {
-	return tag == unconfirmed.Tag || tag == override.Tag || tag == rebootjob.Tag || tag == cib.NewNodesTag
+	return tag == unconfirmed.Tag || tag == override.Tag || tag == rebootjob.Tag || tag == drilljob.Tag ||
+		tag == cib.NewNodesTag
 }
 
 // volatileAttributes are the attributes of the root element that change with the status.

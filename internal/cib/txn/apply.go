@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
 )
@@ -27,15 +28,18 @@ func Apply(doc *cib.Document, r Request, now string) (*cib.Document, error) {
 		}
 		unconfirmed.Guard(next, doc, r.As != nil)
 		rebootjob.Guard(next, doc, r.Reboot)
+		drilljob.Guard(next, doc, r.Drill)
 		return nil
 	}
 	return cib.ApplyBatch(doc, cib.Batch{
 		Ops: r.Ops, Origin: r.Origin, Client: r.Client, User: r.User,
-		Guard: guard, FullCopy: r.As != nil || r.Reboot != nil || slices.ContainsFunc(r.Ops, namesProtectedRecord),
+		Guard:    guard,
+		FullCopy: r.As != nil || r.Reboot != nil || r.Drill != nil || slices.ContainsFunc(r.Ops, namesProtectedRecord),
 	}, now)
 }
 
 // namesProtectedRecord reports whether op may write a record that the guards have to reset.
 func namesProtectedRecord(op cib.Op) bool {
-	return strings.Contains(op.XML, rebootjob.Tag) || strings.Contains(op.XML, unconfirmed.Tag)
+	return strings.Contains(op.XML, rebootjob.Tag) || strings.Contains(op.XML, drilljob.Tag) ||
+		strings.Contains(op.XML, unconfirmed.Tag)
 }

@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
 )
 
@@ -47,6 +48,8 @@ type Request struct {
 	// Reboot, if set, replaces the record of the rolling reboot. Only gpcsd may set it. The API refuses a client
 	// request that has it set.
 	Reboot *rebootjob.Job `json:"reboot,omitempty"`
+	// Drill is like Reboot, for the record of a drill.
+	Drill *drilljob.Job `json:"drill,omitempty"`
 }
 
 // Stamped returns a copy of r in which the nvpair that each Op.Stamp names has now as its value. It leaves an operation

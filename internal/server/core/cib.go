@@ -93,6 +93,10 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Reques
 		return cib.Version{}, &api.Error{Code: api.CodeDenied,
 			Message: "only gpcsd may change the record of a rolling reboot. Use 'pcs cluster reboot'"}
 	}
+	if request.Drill != nil {
+		return cib.Version{}, &api.Error{Code: api.CodeDenied,
+			Message: "only gpcsd may change the record of a drill. Use 'pcs cluster drill'"}
+	}
 	if request.Automatic {
 		return cib.Version{}, &api.Error{Code: api.CodeDenied, Message: "only gpcsd may mark a change as automatic. Omit that field"}
 	}

@@ -5,28 +5,32 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 
 	"gpcs/internal/admin/systemd"
-	"gpcs/internal/base/atomicfile"
 	"gpcs/internal/base/paths"
 )
 
-// Host holds this host's state for rolling reboots. It outlives cluster services, which are stopped when the host
+// Host holds this host's state for rolling reboots and drills. It outlives cluster services, which are stopped when the host
 // departs (leaves the cluster to reboot).
 type Host struct {
 	root    paths.Root
 	enabled func() bool
 
-	mu      sync.Mutex // guards the following fields and the permit file
+	rebootPermits, drillPermits permits
+
+	mu      sync.Mutex // guards the following fields
 	job     string     // ID of the job whose permit was used last
 	failure error      // why the departure for that job failed; nil while it is in progress
 }
 
 // NewHost returns the host whose files are under root. enabled reports whether cluster services start at boot.
-func NewHost(root paths.Root, enabled func() bool) *Host { return &Host{root: root, enabled: enabled} }
+func NewHost(root paths.Root, enabled func() bool) *Host {
+	return &Host{root: root, enabled: enabled,
+		rebootPermits: permits{file: filepath.Join(root.RunDir(), "reboot-permit")},
+		drillPermits:  permits{file: filepath.Join(root.RunDir(), "drill-permit")}}
+}
 
 func (h *Host) bootID() (string, error) {
 	data, err := os.ReadFile(h.root.Join(paths.BootID))
@@ -48,29 +52,6 @@ func (h *Host) check() error {
 	return systemd.CheckReboot(h.root)
 }
 
-func (h *Host) permitFile() string { return filepath.Join(h.root.RunDir(), "reboot-permit") }
-
-// maxPermits limits the number of job IDs in the permit file.
-const maxPermits = 64
-
-// permits returns the IDs of the jobs that may reboot this host. An unreadable file permits nothing.
-func (h *Host) permits() []string {
-	data, _ := os.ReadFile(h.permitFile())
-	return strings.Fields(string(data))
-}
-
-// storePermit adds a permit. It keeps earlier permits, because any of several concurrent start requests may win.
-func (h *Host) storePermit(job string) error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	jobs := append(h.permits(), job)
-	jobs = jobs[max(0, len(jobs)-maxPermits):]
-	if err := atomicfile.Write(h.permitFile(), []byte(strings.Join(jobs, "\n")), 0o600); err != nil {
-		return fmt.Errorf("store the reboot permit: %w", err)
-	}
-	return nil
-}
-
 // usePermit removes all permits and returns true if one of them is for the job. It returns true only once for each job.
 // Later calls return the error of the departure, or nil while the departure is in progress.
 func (h *Host) usePermit(job string) (bool, error) {
@@ -79,11 +60,11 @@ func (h *Host) usePermit(job string) (bool, error) {
 	if job != "" && job == h.job {
 		return false, h.failure
 	}
-	if !slices.Contains(h.permits(), job) {
+	switch permitted, err := h.rebootPermits.use(job); {
+	case err != nil:
+		return false, err
+	case !permitted:
 		return false, errors.New("it has no permit for this rolling reboot, or gpcsd was restarted during an earlier attempt")
-	}
-	if err := os.Remove(h.permitFile()); err != nil {
-		return false, fmt.Errorf("remove the reboot permit: %w", err)
 	}
 	h.job, h.failure = job, nil
 	return true, nil

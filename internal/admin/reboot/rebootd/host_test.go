@@ -23,7 +23,7 @@ func TestHost_PermitIsUsedOnce(t *testing.T) {
 	}
 	expect(host, "", false, true)
 	expect(host, "job", false, true)
-	if err := errors.Join(host.storePermit("job"), host.storePermit("concurrent")); err != nil {
+	if err := errors.Join(host.rebootPermits.add("job"), host.rebootPermits.add("concurrent")); err != nil {
 		t.Fatal(err)
 	}
 	expect(host, "forged", false, true)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"gpcs/internal/admin/drill"
 	"gpcs/internal/api"
 )
 
@@ -22,11 +23,14 @@ type hostQuery struct {
 	ID        string   `json:"id"`
 	Job       string   `json:"job,omitempty"`
 	Permitted []string `json:"permitted,omitempty"`
+	// Drill, if set, requests a drill.Host instead. Release 0.2.0 ignores it.
+	Drill *drillQuery `json:"drill,omitempty"`
 }
 
 type hostResponse struct {
-	ID   string         `json:"id"`
-	Host api.RebootHost `json:"host"`
+	ID    string         `json:"id"`
+	Host  api.RebootHost `json:"host"`
+	Drill *drill.Host    `json:"drill,omitempty"`
 }
 
 // queryTimeout is how long to wait for all members to respond to a hostQuery.
@@ -36,13 +40,23 @@ const queryTimeout = 10 * time.Second
 func (s *Service) Hosts(ctx context.Context) []api.RebootHost { return s.queryHosts(ctx, hostQuery{}) }
 
 func (s *Service) queryHosts(ctx context.Context, query hostQuery) []api.RebootHost {
-	hosts, state := []api.RebootHost{}, s.opts.Cluster.State()
+	hosts := []api.RebootHost{}
+	for _, response := range s.query(ctx, query) {
+		hosts = append(hosts, response.Host)
+	}
+	slices.SortFunc(hosts, func(a, b api.RebootHost) int { return strings.Compare(a.Node, b.Node) })
+	return hosts
+}
+
+// query sends a query to all members and returns the responses that arrive in time.
+func (s *Service) query(ctx context.Context, query hostQuery) (received []hostResponse) {
+	state := s.opts.Cluster.State()
 	if state.View == nil {
-		return hosts
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	responses, sent := make(chan api.RebootHost, len(state.Members)), 0
+	responses, sent := make(chan hostResponse, len(state.Members)), 0
 	query.ID = rand.Text()
 	s.queries.Store(query.ID, responses)
 	defer s.queries.Delete(query.ID)
@@ -51,15 +65,14 @@ func (s *Service) queryHosts(ctx context.Context, query hostQuery) []api.RebootH
 			sent++
 		}
 	}
-	for len(hosts) < sent && ctx.Err() == nil {
+	for len(received) < sent && ctx.Err() == nil {
 		select {
-		case host := <-responses:
-			hosts = append(hosts, host)
+		case response := <-responses:
+			received = append(received, response)
 		case <-ctx.Done():
 		}
 	}
-	slices.SortFunc(hosts, func(a, b api.RebootHost) int { return strings.Compare(a.Node, b.Node) })
-	return hosts
+	return received
 }
 
 // HandleQuery handles a KindQuery message. It does not block.
@@ -70,19 +83,30 @@ func (s *Service) HandleQuery(from uint32, payload []byte) {
 		return
 	}
 	go func() {
-		host := api.RebootHost{Node: s.opts.NodeName, DeviceVote: s.opts.Cluster.State().Quorum.Device}
-		var err error
-		if host.BootID, err = s.opts.Host.bootID(); err == nil {
-			err = s.opts.Host.check()
+		response := hostResponse{ID: query.ID}
+		if query.Drill != nil {
+			response.Drill = s.describeDrillHost(*query.Drill)
+		} else {
+			response.Host = s.describeRebootHost(query)
 		}
-		if err == nil && slices.Contains(query.Permitted, host.Node) {
-			err = s.opts.Host.storePermit(query.Job)
-		}
-		if err != nil {
-			host.Problem = err.Error()
-		}
-		_ = s.opts.Cluster.SendJSON(s.ctx, from, KindHost, hostResponse{query.ID, host}) // the requester reports a missing response
+		_ = s.opts.Cluster.SendJSON(s.ctx, from, KindHost, response) // the requester reports a missing response
 	}()
+}
+
+// describeRebootHost returns this node's response to a query.
+func (s *Service) describeRebootHost(query hostQuery) api.RebootHost {
+	host := api.RebootHost{Node: s.opts.NodeName, DeviceVote: s.opts.Cluster.State().Quorum.Device}
+	var err error
+	if host.BootID, err = s.opts.Host.bootID(); err == nil {
+		err = s.opts.Host.check()
+	}
+	if err == nil && slices.Contains(query.Permitted, host.Node) {
+		err = s.opts.Host.rebootPermits.add(query.Job)
+	}
+	if err != nil {
+		host.Problem = err.Error()
+	}
+	return host
 }
 
 // HandleHost handles a KindHost message. It does not block.
@@ -94,7 +118,7 @@ func (s *Service) HandleHost(from uint32, payload []byte) {
 	}
 	if responses, waiting := s.queries.Load(response.ID); waiting {
 		select {
-		case responses.(chan api.RebootHost) <- response.Host:
+		case responses.(chan hostResponse) <- response:
 		default:
 		}
 	}

@@ -1,9 +1,9 @@
-// Package rebootd runs rolling reboots in gpcsd. Package reboot makes the decisions.
+// Package rebootd runs rolling reboots and drills in gpcsd. Packages reboot and drill make the decisions.
 //
 // A host reboots only if two conditions hold. The record in the CIB must name the host's current boot ID, and the host
 // must hold a permit for the job. A permit is a file in /run that the host writes when a user with the full permission
 // starts or resumes the job, and removes before it leaves the cluster. A record from any other source, such as a DC of an
-// earlier release that does not protect it, therefore reboots nothing.
+// earlier release that does not protect it, therefore reboots nothing. A drill needs a permit in the same way.
 package rebootd
 
 import (
@@ -18,6 +18,7 @@ import (
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/api"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster"
@@ -39,6 +40,9 @@ type Options struct {
 	NodeName string
 	Cluster  Cluster
 	Host     *Host
+	// ClusterName and Faults are used by drills.
+	ClusterName string
+	Faults      Faults
 	// WaitIdle returns nil once the cluster has no pending or running action.
 	WaitIdle func(context.Context) error
 	// Depart begins leaving the cluster and rebooting this node. It must not block. The departure must pass
@@ -46,13 +50,14 @@ type Options struct {
 	Depart func(job *rebootjob.Job)
 }
 
-// Service coordinates a rolling reboot while this node is the DC, and reboots this node when its turn comes.
+// Service coordinates a job while this node is the DC, and acts on this node when its turn comes.
 type Service struct {
 	ctx     context.Context
 	opts    Options
 	queries sync.Map // maps the ID of a host query to the channel that receives the responses
 	// quorumLoss is used only by Run.
 	quorumLoss reboot.QuorumLoss
+	drill      drillState
 }
 
 // New returns a service for cluster services that run until ctx ends.
@@ -69,18 +74,23 @@ const (
 func (s *Service) Run(ctx context.Context) error {
 	docs, unwatch := s.opts.Cluster.WatchDocument()
 	defer unwatch()
-	for ctx.Err() == nil {
-		if job := rebootjob.Read(s.opts.Cluster.Document()); job == nil || job.State != rebootjob.Running {
+	for first := true; ctx.Err() == nil; first = false {
+		doc := s.opts.Cluster.Document()
+		drilling := drilljob.IsRunningIn(doc)
+		if !drilling && (first || s.drill.active != "") {
+			s.endDrill(ctx)
+		}
+		switch job := rebootjob.Read(doc); {
+		case drilling:
+			s.advanceDrill(ctx)
+		case job != nil && job.State == rebootjob.Running:
+			s.advanceReboot(ctx)
+		default:
 			select {
 			case <-ctx.Done():
 			case <-docs:
 			}
 			continue
-		}
-		if step := s.nextStep(ctx); step != nil {
-			if err := s.submit(ctx, step); err != nil && ctx.Err() == nil {
-				s.opts.Log.Info("failed to save rolling reboot step; retrying", "step", step.Text, "err", err)
-			}
 		}
 		select {
 		case <-ctx.Done():
@@ -97,8 +107,8 @@ func (s *Service) observe(doc *cib.Document) (reboot.Cluster, cluster.State) {
 	return c, state
 }
 
-// nextStep returns the step that this node must store, or nil. It starts this node's departure if that is due.
-func (s *Service) nextStep(ctx context.Context) *reboot.Step {
+// advanceReboot stores the next step of a rolling reboot, and starts this node's departure if that is due.
+func (s *Service) advanceReboot(ctx context.Context) {
 	doc, idle := s.opts.Cluster.Document(), false
 	if s.opts.Cluster.State().IsDC() {
 		doc, idle = s.settledDocument(ctx)
@@ -106,7 +116,7 @@ func (s *Service) nextStep(ctx context.Context) *reboot.Step {
 	c, state := s.observe(doc)
 	step := s.quorumLoss.Observe(c)
 	if c.Idle = idle; !state.Open || !state.Quorate() {
-		return nil
+		return
 	}
 	if step == nil {
 		step = s.ownStep(c)
@@ -114,11 +124,22 @@ func (s *Service) nextStep(ctx context.Context) *reboot.Step {
 	if step == nil && state.IsDC() {
 		step = reboot.Next(c)
 	}
-	if step != nil {
-		step.Request.View = state.View.Ballot.String() // the decision depends on the membership
-		step.Request.Automatic = true
+	s.submitAutomatic(ctx, step, state)
+}
+
+// submitAutomatic stores a step that was decided in the given state, and reports whether that succeeded. step may be
+// nil.
+func (s *Service) submitAutomatic(ctx context.Context, step *reboot.Step, state cluster.State) bool {
+	if step == nil {
+		return false
 	}
-	return step
+	step.Request.View = state.View.Ballot.String() // the decision depends on the membership
+	step.Request.Automatic = true
+	err := s.submit(ctx, step)
+	if err != nil && ctx.Err() == nil {
+		s.opts.Log.Info("failed to save "+step.Kind+" step; retrying", "step", step.Text, "err", err)
+	}
+	return err == nil
 }
 
 // settledDocument returns the current CIB, and whether the cluster is idle at that CIB version.
@@ -155,7 +176,7 @@ func (s *Service) submit(ctx context.Context, step *reboot.Step) error {
 	defer cancel()
 	_, err := s.opts.Cluster.Submit(ctx, step.Request)
 	if err == nil {
-		s.opts.Log.Info("rolling reboot", "step", step.Text, "user", step.Request.User)
+		s.opts.Log.Info(step.Kind, "step", step.Text, "user", step.Request.User)
 	}
 	return err
 }
@@ -178,9 +199,13 @@ func (s *Service) CheckDeparture(ctx context.Context, jobID string) error {
 const maxAttempts = 5
 
 // Control starts, resumes or aborts a job. The caller must have checked the user's permission.
-func (s *Service) Control(ctx context.Context, r api.RebootRequest) (err error) {
+func (s *Service) Control(ctx context.Context, r api.RebootRequest) error {
+	return retryConflicts(func() error { return s.tryControl(ctx, r) })
+}
+
+func retryConflicts(try func() error) (err error) {
 	for range maxAttempts {
-		if err = s.tryControl(ctx, r); !errors.Is(err, cib.ErrConflict) {
+		if err = try(); !errors.Is(err, cib.ErrConflict) {
 			break
 		}
 	}
