@@ -1,0 +1,27 @@
+package web
+
+import (
+	"strings"
+	"testing"
+
+	"gpcs/internal/api"
+	"gpcs/test/tier"
+)
+
+func TestDrill_FormProgressAndReport(t *testing.T) {
+	tier.Full(t)
+	c, s := startSpareHost(t)
+	_, err := c.Sh("node1", "pcs property set stonith-enabled=false && pcs resource create app ocf:pacemaker:Dummy && "+
+		"pcs status wait 60")
+	s.must(err)
+	s.navigate("#/settings/drill")
+	s.press("button", `^Start a drill \.\.\.$`)
+	s.submitSettingsForm("scenarios=standby")
+	s.awaitText("put node1 in standby; expect app on node2")
+	s.apply()
+	s.awaitText(`Last drill\s+Passed(?s).*standby on\s+node2`)
+	s.checkAudit("drill result")
+	if r := s.fetch("GET", api.PathDrillReport, ""); !strings.Contains(r.Text, "The drill passed") {
+		t.Errorf("GET %s = %d %s, want the report", api.PathDrillReport, r.Status, r.Text)
+	}
+}
