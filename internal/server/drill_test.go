@@ -6,11 +6,17 @@ import (
 	"testing"
 
 	"gpcs/internal/api"
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/drilljob"
 )
 
 func (recordingCluster) ControlDrill(context.Context, api.DrillRequest) (*drilljob.Report, error) {
 	return &drilljob.Report{State: drilljob.Running, Steps: []drilljob.Step{}}, nil
+}
+
+func addDrillRecord(doc *cib.Document) {
+	doc.Section("status").AddChild(cib.NewElement(drilljob.Tag, "id", drilljob.Tag, "state", "passed", "record",
+		`{"state":"passed","steps":[{"node":"n1","scenario":"cut","phase":"passed","outages":[{"duration_ms":9}]}]}`))
 }
 
 func TestDrill_NeedsTheFullPermission(t *testing.T) {

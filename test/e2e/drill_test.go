@@ -49,10 +49,12 @@ func newFencedDrillCluster(t *testing.T) *failover.Cluster {
 // startDrill starts a drill without following it.
 func startDrill(t *testing.T, c *failover.Cluster, node, arguments string) {
 	t.Helper()
-	sh(t, c, node, "rm -f /root/drill.log; setsid pcs cluster drill --yes "+arguments+" >/root/drill.log 2>&1 </dev/null &")
+	sh(t, c, node, "rm -f /root/drill.log; "+
+		"setsid pcs cluster drill --yes "+arguments+" >/root/drill.log 2>&1 </dev/null &")
 	var log string
 	eventually(t, func() (err error) {
-		if log, err = c.Sh(node, "cat /root/drill.log"); !regexp.MustCompile("in the background|Error").MatchString(log) {
+		log, err = c.Sh(node, "cat /root/drill.log")
+		if !regexp.MustCompile("in the background|Error").MatchString(log) {
 			return fmt.Errorf("the drill has not started: %s %v", log, err)
 		}
 		return nil
@@ -139,7 +141,8 @@ func clientOutages(requests []failover.Request) (outages []drilljob.Outage) {
 	for i := 1; i < len(good); i++ {
 		from, to := good[i-1].End, good[i].End
 		if slices.ContainsFunc(bad, func(r failover.Request) bool { return r.At.After(from) && r.At.Before(to) }) {
-			outages = append(outages, drilljob.Outage{StartMS: from.UnixMilli(), DurationMS: to.Sub(from).Milliseconds()})
+			outages = append(outages,
+				drilljob.Outage{StartMS: from.UnixMilli(), DurationMS: to.Sub(from).Milliseconds()})
 		}
 	}
 	return outages
@@ -232,12 +235,14 @@ var plantedFaults = []plantedFault{
 	{name: "wrong BMC address", arguments: "ACTIVE --scenarios fence", on: "ACTIVE",
 		plant:  "pcs stonith update fence-ACTIVE ip=NEXT_BMC && pcs status wait 60",
 		repair: "pcs stonith update fence-ACTIVE ip=ACTIVE_BMC",
-		want:   "the node was not reset|node NEXT (is not online|has rebooted|was fenced)"},
-	{name: "BMC unreachable in a partition", arguments: "ACTIVE --scenarios cut --step-timeout 3min", on: "node1 node2 node3",
+		want:   "the node was not reset|the fence device of ACTIVE does not control NEXT"},
+	{name: "BMC unreachable in a partition", arguments: "ACTIVE --scenarios cut --step-timeout 3min",
+		on:     "node1 node2 node3",
 		plant:  "nft 'table ip fw { chain output { type filter hook output priority 0; ip daddr ACTIVE_BMC drop; }; }'",
 		repair: "nft delete table ip fw || true",
 		want:   "fencing of ACTIVE failed"},
-	{name: "monitor misses a crash", arguments: "ACTIVE --scenarios kill --resource site --step-timeout 20s", on: "ACTIVE",
+	{name: "monitor misses a crash", arguments: "ACTIVE --scenarios kill --resource site --step-timeout 20s",
+		on: "ACTIVE",
 		plant: "pcs resource disable web_server --wait 2>&1 && pcs resource create site ocf:heartbeat:careless " +
 			"op monitor interval=1s && pcs constraint colocation add site with virtual_ip && " +
 			"pcs resource move site ACTIVE 2>&1; pcs status wait 60",
@@ -263,7 +268,8 @@ func (f plantedFault) check(t *testing.T, c *failover.Cluster) {
 	plan := sh(t, c, active, "pcs plan -- cluster drill "+active+" 2>&1")
 	next := regexp.MustCompile(`expect .* on (node\d)`).FindStringSubmatch(plan)[1]
 	bmc := func(node string) string { return sandbox.BMCAddress(slices.Index(c.Nodes(), node) + 1) }
-	fill := strings.NewReplacer("ACTIVE_BMC", bmc(active), "NEXT_BMC", bmc(next), "ACTIVE", active, "NEXT", next).Replace
+	fill := strings.NewReplacer("ACTIVE_BMC", bmc(active), "NEXT_BMC", bmc(next),
+		"ACTIVE", active, "NEXT", next).Replace
 	run := func(line string) {
 		for node := range strings.FieldsSeq(fill(f.on)) {
 			sh(t, c, node, fill(line))

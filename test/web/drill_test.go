@@ -11,8 +11,7 @@ import (
 func TestDrill_FormProgressAndReport(t *testing.T) {
 	tier.Full(t)
 	c, s := startSpareHost(t)
-	_, err := c.Sh("node1", "pcs property set stonith-enabled=false && pcs resource create app ocf:pacemaker:Dummy && "+
-		"pcs status wait 60")
+	_, err := c.Sh("node1", "pcs resource create app ocf:pacemaker:Dummy && pcs status wait 60")
 	s.must(err)
 	s.navigate("#/settings/drill")
 	s.press("button", `^Start a drill \.\.\.$`)

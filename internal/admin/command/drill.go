@@ -80,7 +80,7 @@ func (r Drill) Run(ctx context.Context, env Env) error {
 var _ = declare(plain, func(r *Drill) Descriptor {
 	const probeHelp = "Measure outages from another node with tcp://HOST:PORT, an http:// URL or icmp://HOST. " +
 		"By default, the virtual IP is pinged if there is exactly one."
-	const rejoinHelp = "Allow fencing nodes that do not rejoin by themselves. The drill waits until you bring them back."
+	const rejoinHelp = "Allow fencing nodes that do not rejoin by themselves. You must then bring them back."
 	return Descriptor{
 		Name: "cluster drill",
 		Usage: "([<node>...] [--scenarios <list>] [--resource <resource id>] [--probe <url>] [--manual-rejoin] " +
@@ -95,10 +95,11 @@ var _ = declare(plain, func(r *Drill) Descriptor {
 			"--status --follow --report drill.html", "--abort"},
 		Permission: auth.Full, Plan: PlanEffects, NotInPcs: true,
 		Syntax: Syntax{irregular(0, r.parse, r.print), accepts(
-			opt.Scenarios.WithHelp("Inject these faults, separated by commas: standby (the default), kill, fence, cut."),
+			opt.Scenarios.WithHelp("The faults, separated by commas: standby (the default), kill, fence, cut."),
 			opt.Resource.WithHelp("Kill the processes of this resource in the kill scenario."),
 			opt.Probe.WithHelp(probeHelp), opt.ManualRejoin.WithHelp(rejoinHelp),
-			opt.StepTimeout.WithHelp("Stop if a wait, such as for a fenced node, exceeds this time. The default is 15min."),
+			opt.StepTimeout.WithHelp(
+				"Stop if a wait, such as for a fenced node, exceeds this time. The default is 15min."),
 			opt.Status.WithHelp("Show the latest drill. The exit status is 1 if it failed or was aborted."),
 			opt.Follow.WithHelp("With --status, print the progress until the drill ends."),
 			opt.Abort.WithHelp("Inject no further fault. Repeat it to stop waiting for the current step."),
@@ -107,7 +108,8 @@ var _ = declare(plain, func(r *Drill) Descriptor {
 			endpoint("cluster.drill_start", auth.Full,
 				param.List("scenarios", &r.Scenarios).Optional().Label("Scenarios").
 					Choices("standby", "kill", "fence", "cut").Help("The default is standby."),
-				param.List("nodes", &r.Nodes).Optional().Label("Nodes").Refers("node").Help("The default is all nodes."),
+				param.List("nodes", &r.Nodes).Optional().Label("Nodes").Refers("node").
+					Help("The default is all nodes."),
 				param.Text("resource", &r.Resource).Optional().Label("Resource to kill").Refers("resource"),
 				param.Text("probe", &r.Probe).Optional().Label("Probe").Help(probeHelp),
 				param.Bool("manual_rejoin", &r.ManualRejoin).Optional().Label("Manual rejoin").Help(rejoinHelp),

@@ -30,6 +30,14 @@ func (r *run) mayBeFenced(node string) bool {
 	return r.isInjected() && r.step.Scenario.Fences() && r.step.Node == node
 }
 
+// adviceOnLoss returns what to do about the unexpected loss of a node.
+func (r *run) adviceOnLoss(node string) string {
+	if r.isInjected() && r.step.Scenario.Fences() {
+		return fmt.Sprintf("Check that the fence device of %s does not control %s instead", r.step.Node, node)
+	}
+	return fmt.Sprintf("See 'pcs why %s'", node)
+}
+
 func (r *run) checkMembers() error {
 	for _, m := range r.State.View.Members {
 		n, host := r.Model.Node(m.Name), r.host(m.Name)
@@ -42,12 +50,12 @@ func (r *run) checkMembers() error {
 					"Check its fence device. See 'pcs stonith ledger'", m.Name)
 			}
 		case !m.Online || n == nil || !n.Online || n.ShuttingDown:
-			return fmt.Errorf("node %s is not online. See 'pcs why %[1]s'", m.Name)
+			return fmt.Errorf("node %s is not online. %s", m.Name, r.adviceOnLoss(m.Name))
 		case r.job.BootIDs == nil:
 		case !known:
 			return fmt.Errorf("node %s was added to the cluster", m.Name)
 		case host != nil && !sameBoot:
-			return fmt.Errorf("node %s has rebooted. See 'pcs history'", m.Name)
+			return fmt.Errorf("node %s has rebooted. %s", m.Name, r.adviceOnLoss(m.Name))
 		}
 	}
 	return nil
@@ -73,7 +81,7 @@ func (r *run) checkFencings() error {
 		case f.State != fence.Success:
 			return fmt.Errorf("fencing of %s failed: %s. See 'pcs stonith history'", f.Target, sentence(f.Reason))
 		case !r.mayBeFenced(f.Target):
-			return fmt.Errorf("node %s was fenced. See 'pcs why %[1]s'", f.Target)
+			return fmt.Errorf("node %s was fenced. %s", f.Target, r.adviceOnLoss(f.Target))
 		}
 	}
 	return nil

@@ -151,6 +151,27 @@ func TestNext_ClearsOnlyItsOwnFailure(t *testing.T) {
 	}
 }
 
+func TestNext_MovesOnlyAServiceThatStaysUnreachable(t *testing.T) {
+	for _, recovers := range []bool{true, false} {
+		w := newWorld(t)
+		probe := &Measurement{Up: true}
+		w.Hosts[1].Probe, w.Hosts[2].Probe = probe, probe
+		w.must(w.control(api.DrillRequest{Do: api.DrillStart, Nodes: []string{"n1"}, Probe: "tcp://web:80"}))
+		w.runUntil(drilljob.PhaseInjected)
+		probe.Up = false
+		w.runUntil(drilljob.PhaseRecovered)
+		w.Now = w.Now.Add(2 * probeTimeout)
+		w.runUntil(drilljob.PhaseRestoring)
+		w.Now = w.Now.Add(2 * rescueDelay) // the cluster was busy
+		w.run()
+		w.Now, probe.Up = w.Now.Add(2*rescueDelay), recovers
+		w.run()
+		if moved := w.job().Standby != ""; moved == recovers {
+			t.Errorf("the probe recovers: %t, but the updates are %q", recovers, w.log)
+		}
+	}
+}
+
 func TestNext_WaitsForFencedNode(t *testing.T) {
 	w := newWorld(t)
 	w.must(w.start("fence", "cut"))

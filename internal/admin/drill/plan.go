@@ -41,7 +41,7 @@ func (r *run) plan(request api.DrillRequest, tolerance time.Duration) error {
 	return nil
 }
 
-func (r *run) note(format string, args ...any) {
+func (r *run) addNote(format string, args ...any) {
 	r.job.Notes = append(r.job.Notes, fmt.Sprintf(format, args...))
 }
 
@@ -79,7 +79,7 @@ func (r *run) requestedSteps(request api.DrillRequest) (steps []drilljob.Step, e
 		switch why := r.whyStaysAway(node); {
 		case !fences || why == "":
 		case request.ManualRejoin:
-			r.note("After each fencing, you must bring %s back within %s, because %s.", node, r.timeout(), why)
+			r.addNote("After each fencing, you must bring %s back within %s, because %s.", node, r.timeout(), why)
 		default:
 			problems = append(problems, fmt.Sprintf("node %s would not rejoin after fencing, because %s. "+
 				"Change that, or use --manual-rejoin and bring the node back yourself", node, why))
@@ -155,18 +155,19 @@ func (r *run) virtualIPProbe() string {
 
 func (r *run) noteScenarios(tolerance time.Duration) {
 	if r.hasScenario(drilljob.Cut) {
-		r.note("A cut blocks the node's cluster links, except for SSH on port 22, for a maximum of %s. That is longer "+
-			"than the tolerance of %s, so the cluster fences the node. Clients reach it until then.",
+		r.addNote("A cut blocks the node's cluster links, except for SSH on port 22, for a maximum of %s. "+
+			"That is longer than the tolerance of %s, so the cluster fences the node. "+
+			"Clients reach it until then.",
 			cutDuration(tolerance), tolerance.Round(100*time.Millisecond))
 	}
 	if r.hasScenario(drilljob.Cut) || r.hasScenario(drilljob.Fence) {
-		r.note("A fenced node is not shut down. Data that it has not written to disk or replicated is lost.")
+		r.addNote("A fenced node is not shut down. Data that it has not written to disk or replicated is lost.")
 	}
 	switch {
 	case r.job.Probe == "":
-		r.note("Outages are not measured. Use --probe to measure them.")
+		r.addNote("Outages are not measured. Use --probe to measure them.")
 	case r.onlyPings():
-		r.note("A ping measures the outage of the address, not of the service behind it. " +
+		r.addNote("A ping measures the outage of the address, not of the service behind it. " +
 			"Use --probe with a TCP or HTTP target to measure the service.")
 	}
 }
@@ -186,7 +187,7 @@ func (r *run) noteCoverage() {
 			return slices.Contains(used[service], node)
 		})
 		if len(untested) > 0 {
-			r.note("The plan never runs %s on %s. To test that, move the resources there and repeat the drill.",
+			r.addNote("The plan never runs %s on %s. To test that, move the resources there and repeat the drill.",
 				reboot.DescribeServices(untested), node)
 		}
 	}

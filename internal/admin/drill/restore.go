@@ -15,7 +15,7 @@ import (
 	"gpcs/internal/status/explain"
 )
 
-// rescueDelay is how long the probe may fail after a surprise before the drill moves the services.
+// rescueDelay is how long a service may be unavailable in an idle cluster after a surprise before the drill acts.
 const rescueDelay = 5 * time.Second
 
 // beginRestoring reverts the drill's standby.
@@ -138,7 +138,10 @@ func (r *run) nextRepair() (update *reboot.Step, awaited string) {
 		node := r.job.Standby
 		r.endStandby()
 		return r.store("take %s out of standby", node), ""
-	case !serving && !r.job.Rescued && (r.stopped() != "" || r.waited() > rescueDelay):
+	case !serving && !r.job.Rescued && !r.job.Settled:
+		r.job.Settled = true
+		return r.store("the cluster is idle; wait for the services"), ""
+	case !serving && !r.job.Rescued && r.waited() > rescueDelay:
 		return r.rescue(), ""
 	case r.stopped() != "":
 		return nil, r.stopped() + " to run again"

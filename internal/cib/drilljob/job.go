@@ -36,6 +36,8 @@ type Job struct {
 	NewSet  bool   `json:"new_set,omitempty"`
 	// Cleared is true once the drill has cleared failures. It does not clear the failure of a killed resource twice.
 	Cleared bool `json:"cleared,omitempty"`
+	// Settled is true once the cluster has been idle after a surprise, with a service unavailable.
+	Settled bool `json:"settled,omitempty"`
 	// Rescued is true once the drill has made its only attempt to bring back a service after a surprise.
 	Rescued bool `json:"rescued,omitempty"`
 }

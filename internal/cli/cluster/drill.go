@@ -38,8 +38,8 @@ func newDrillOutput(c *console.Call) (drillOutput, error) {
 	case format == "json":
 		out.json, out.progress = true, c.Stderr
 	case given && format != "text":
-		return out, console.Fail("Unknown value '%s' for '--output-format' option. Supported values are: 'json', 'text'",
-			format)
+		return out, console.Fail("Unknown value '%s' for '--output-format' option. "+
+			"Supported values are: 'json', 'text'", format)
 	}
 	file, given := c.Value("--report")
 	if out.file = file; !given {

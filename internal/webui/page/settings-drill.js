@@ -26,6 +26,8 @@ const phases = {
   skipped: ["Skipped"],
 };
 
+const fields = ["scenarios", "nodes", "resource", "probe", "timeout", "manual_rejoin"];
+
 /** @param {[label: string, tone?: string]} content */
 const badge = ([label, tone]) => h("span", { class: "badge", "data-tone": tone }, label);
 
@@ -73,6 +75,7 @@ const drillView = (drill) => [
 export function show(root) {
   const progress = h("section", { class: "card stack" }),
     status = h("p", { class: "visually-hidden", role: "status" });
+  const startButton = formButton("Start a drill ...", "cluster.drill_start", { permission: "full", fields });
   const start = h(
     "section",
     { class: "card stack" },
@@ -84,7 +87,7 @@ export function show(root) {
         "It interrupts services. You see its plan before it starts.",
     ),
     hasPermission("full")
-      ? h("div", { class: "row" }, formButton("Start a drill ...", "cluster.drill_start", { permission: "full" }))
+      ? h("div", { class: "row" }, startButton)
       : h("p", {}, "Starting a drill requires the full permission."),
   );
   const draw = () => {

@@ -108,7 +108,8 @@ func (s *Service) pollDrillHosts(ctx context.Context, job *drilljob.Job) []drill
 	defer cancel()
 	hosts := s.drillHosts(ctx, drillQuery{Job: job.ID})
 	holders := len(slices.DeleteFunc(slices.Clone(hosts), func(h drill.Host) bool { return !h.HasPermit }))
-	if step := job.Current(); step != nil && step.Phase == drilljob.PhasePending && 0 < holders && holders < len(hosts) {
+	step := job.Current()
+	if step != nil && step.Phase == drilljob.PhasePending && 0 < holders && holders < len(hosts) {
 		return s.drillHosts(ctx, drillQuery{Job: job.ID, Grant: true})
 	}
 	return hosts
