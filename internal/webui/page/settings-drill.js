@@ -2,7 +2,7 @@
 
 import { h, setChildren, timestamp } from "./dom.js";
 import { live, hasPermission } from "./live.js";
-import { renderIfChanged, screenURL } from "./components.js";
+import { renderIfChanged } from "./components.js";
 import { formButton } from "./form.js";
 import { commandButton } from "./plan.js";
 
@@ -46,7 +46,7 @@ const stepView = (step) =>
   h(
     "li",
     { class: "row spread" },
-    h("span", {}, `${step.scenario} on `, h("a", { href: screenURL("node", step.node) }, step.node)),
+    h("span", {}, `${step.scenario} on ${step.node}`),
     h("span", { class: "row" }, h("span", { class: "muted" }, describeOutages(step)), badge(phases[step.phase])),
   );
 
