@@ -2,6 +2,8 @@ package api
 
 import (
 	"encoding/json"
+
+	"gpcs/internal/cib/drilljob"
 )
 
 // Paths of the endpoints that the web UI uses. Other clients may use them too. "{...}" marks a path parameter.
@@ -60,6 +62,8 @@ type StatusResponse struct {
 	Dashboard *Dashboard `json:"dashboard,omitempty"`
 	// RollingReboot is the latest rolling reboot. It is omitted if there is none.
 	RollingReboot *RollingReboot `json:"rolling_reboot,omitempty"`
+	// Drill is the report of the latest drill. It is omitted if there is none.
+	Drill *drilljob.Report `json:"drill,omitempty"`
 }
 
 // Cell is the state of one resource on one node.

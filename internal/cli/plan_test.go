@@ -58,7 +58,8 @@ func TestPlan_MatchesCommand(t *testing.T) {
 }
 
 // wholeNodePlans maps the commands that need the history or the hosts of a real cluster to their test in test/e2e.
-var wholeNodePlans = map[string]string{"undo": "plan_test.go", "cluster reboot": "reboot_test.go"}
+var wholeNodePlans = map[string]string{"undo": "plan_test.go", "cluster reboot": "reboot_test.go",
+	"cluster drill": "drill_test.go"}
 
 func TestPlan_EveryCommandIsTested(t *testing.T) {
 	root, tested := newRoot(), map[*subcommand.Command]bool{}

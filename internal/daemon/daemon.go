@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"gpcs/internal/admin/backup"
+	"gpcs/internal/admin/drill"
 	"gpcs/internal/admin/reboot"
 	"gpcs/internal/admin/reboot/rebootd"
 	"gpcs/internal/admin/systemd"
@@ -22,6 +23,7 @@ import (
 	"gpcs/internal/base/paths"
 	"gpcs/internal/base/selinux"
 	"gpcs/internal/base/version"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/cluster/libcorosync/ipcserver"
@@ -326,6 +328,9 @@ func (d *Daemon) State() api.State {
 		}
 		if text := reboot.Warning(rebootjob.Read(i.cluster.Document())); text != "" {
 			s.Warnings = append(s.Warnings, text)
+		}
+		if doc := i.cluster.Document(); drilljob.IsRunningIn(doc) {
+			s.Warnings = append(s.Warnings, drill.Warning(drilljob.Read(doc)))
 		}
 		s.Private = i.attributes.service.Private()
 		s.Watchdog = i.fencing.watchdog.Device()

@@ -154,6 +154,7 @@ func (i *instance) addServices(d *Daemon, events *queue.Queue[any]) {
 		Inherited: d.ipcSessions})
 	d.ipcSessions = nil
 	i.reboots = rebootd.New(ctx, rebootd.Options{Log: i.log, NodeName: n.name, Cluster: i.cluster, Host: d.rebootHost,
+		ClusterName: n.clusterName, Faults: i.drillFaults(),
 		WaitIdle: func(ctx context.Context) error { return i.control.dc.WaitIdle(ctx) },
 		Depart:   func(job *rebootjob.Job) { d.work.Go(func() { d.rebootFor(i, job) }) }})
 }

@@ -88,6 +88,7 @@ func TestOpenAPI_SchemasMatchWireTypes(t *testing.T) {
 		"ChangeResult": api.ChangeResult{}, "ClusterCommand": api.ClusterCommand{}, "RefreshRequest": api.RefreshRequest{},
 		"NodeFacts": api.NodeFacts{}, "ProbeRequest": api.ProbeRequest{}, "ProbeResult": api.ProbeResult{}, "Repair": api.Repair{},
 		"Readiness": api.Readiness{}, "RebootRequest": api.RebootRequest{}, "RebootHost": api.RebootHost{},
+		"DrillRequest":       api.DrillRequest{},
 		"FenceDeviceRequest": api.FenceDeviceRequest{}, "FenceDeviceResult": api.FenceDeviceResult{},
 		"FenceRequest": api.FenceRequest{}, "Idle": api.Idle{}, "Status": api.StatusResponse{}, "Config": api.Config{},
 		"CommandRequest": api.CommandRequest{}, "CommandResult": api.CommandResult{}, "WhatIf": api.WhatIf{}, "Plan": api.Plan{}, "Why": api.Why{},
@@ -165,6 +166,8 @@ var openAPIExamples = map[string]struct{ path, body string }{
 	"recordCommand":     {body: `{"command":"pcs cluster stop","invocation":"1","stops":["n2"]}`},
 	"flushHistory":      {body: `{}`},
 	"controlReboot":     {body: `{"do":"abort"}`},
+	"controlDrill":      {body: `{"do":"abort"}`},
+	"planDrill":         {body: `{"do":"start"}`},
 	"fenceNode":         {body: `{"do":"reboot","node":"n2"}`},
 	"useFenceDevice":    {body: `{"do":"list","device":"web"}`},
 	"probeNetwork":      {body: `{"nodes":["n1"],"round":1}`},
@@ -203,6 +206,7 @@ func TestOpenAPI_ResponsesMatch(t *testing.T) {
 	if err := os.Chmod(n.root.Join("/usr/bin/firewall-cmd"), 0o755); err != nil {
 		t.Fatal(err)
 	}
+	addDrillRecord(n.cluster.doc)
 	doc := n.loadOpenAPI()
 	for _, schema := range doc.Components.Schemas { // unlike a client, this test rejects unknown properties
 		schema.Value.AdditionalProperties.Has = new(false)

@@ -79,7 +79,8 @@ func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 func (s *Server) routeTable() []core.Route {
 	compatible := pcsd.New(s.backend, s.RemoteNode)
 	ui := pcswebui.New(compatible)
-	table := slices.Concat(s.rest.Routes(), s.rest.DoctorRoutes(), s.rest.RebootRoutes(), compatible.Routes(), ui.RemoteRoutes())
+	table := slices.Concat(s.rest.Routes(), s.rest.DoctorRoutes(), s.rest.RebootRoutes(), s.rest.DrillRoutes(),
+		compatible.Routes(), ui.RemoteRoutes())
 	if !s.DisableWebUI {
 		table = slices.Concat(table, s.rest.WebUIRoutes(), ui.Routes())
 	}

@@ -57,7 +57,8 @@ func TestSession_LimitedToWebUIRoutesAndOrigin(t *testing.T) {
 		open := (strings.HasPrefix(path, "/api/gpcs/v1/") || strings.HasPrefix(path, "/manage/") ||
 			strings.HasPrefix(path, "/managec/") || path == "/imported-cluster-list") &&
 			path != api.PathCIB && path != api.PathChange && path != api.PathCheck && !strings.HasPrefix(path, api.PathTokens) &&
-			!strings.HasPrefix(path, "/api/gpcs/v1/doctor/") && !strings.HasPrefix(path, api.PathReboot)
+			!strings.HasPrefix(path, "/api/gpcs/v1/doctor/") && !strings.HasPrefix(path, api.PathReboot) &&
+			path != api.PathDrill && path != api.PathDrillPlan
 		for _, method := range []string{"GET", "POST"} {
 			if _, all := publicRoutes[method+" "+route]; all {
 				continue

@@ -27,6 +27,7 @@ type Env interface {
 	CIBAccess
 	NodeAccess
 	RebootAccess
+	DrillAccess
 
 	Clock() time.Time
 	// Agents returns the agents that are installed on this node.

@@ -72,7 +72,8 @@ func isReadOnly(r request) bool {
 	if command, remote := strings.CutPrefix(r.path, "/remote/"); remote {
 		return slices.Contains(readOnlyCommands, command)
 	}
-	return r.method == http.MethodGet || r.path == api.PathFlush // a flush only waits for the history to be written
+	// A flush only waits for the history to be written.
+	return r.method == http.MethodGet || r.path == api.PathFlush || r.path == api.PathDrillPlan
 }
 
 // Close closes the idle connections of all targets.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/rebootjob"
@@ -69,7 +70,7 @@ func snapshotOf(doc *cib.Document, last snapshot) snapshot {
 	for _, state := range status.ChildElements() {
 		switch state.Tag {
 		case "node_state":
-		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, cib.NewNodesTag: // irrelevant to scheduling
+		case fence.HistoryTag, unconfirmed.Tag, rebootjob.Tag, drilljob.Tag, cib.NewNodesTag: // irrelevant to scheduling
 			continue
 		default:
 			s.otherStatus += string(cib.Print(state))

@@ -15,6 +15,7 @@ import (
 	"gpcs/internal/auth"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/redact"
@@ -142,6 +143,7 @@ func (s *Server) buildStatus(doc *cib.Document, state api.State, user auth.User,
 	}
 	g.Version, g.Status = doc.Version().String(), status.Bytes()
 	g.RollingReboot = api.RollingRebootOf(rebootjob.Read(visible))
+	g.Drill = drilljob.ReportOf(visible)
 	fencing := dashboard.Fencing(visible, overview.Status, nodestate.FenceTests(g.State, visible, now))
 	if visible != doc && fencing.State != dashboard.Fencing(doc, overview.Status, nodestate.FenceTests(state, doc, now)).State {
 		fencing = api.FencingReadiness{State: "unknown", Nodes: []api.NodeReadiness{}} // do not judge by a part of the configuration

@@ -20,6 +20,7 @@ const pages = {
   permissions: "Permissions",
   file: "Configuration file",
   reboot: "Rolling reboot",
+  drill: "Drill",
 };
 
 /** @param {RouteParams} params */

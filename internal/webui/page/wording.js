@@ -18,6 +18,7 @@ const places = {
   "cluster node remove": "the Nodes page",
   "cluster node remove-remote": "the Nodes page",
   "cluster reboot": "Settings › Rolling reboot",
+  "cluster drill": "Settings › Drill",
   "cluster start": (node) => (node ? `“Start cluster services” on the page of ${node}` : "“Start cluster services”"),
   "cluster stop": "“Stop cluster services”",
   "config diff": "“Compare with the cluster”",
