@@ -10,10 +10,13 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/daemon/evacuation"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/executor"
+	"gpcs/internal/engine/health"
 	"gpcs/internal/server"
 )
 
@@ -146,9 +149,16 @@ func (d *Daemon) destroy(ctx context.Context) error {
 	})
 }
 
-// cancelWhenStalled calls cancel once the CIB has shown no pending action for destroyStallTimeout.
+// cancelWhenStalled calls cancel once the CIB has shown no pending action for destroyStallTimeout, in addition to the
+// time for which the health endpoints may drain.
 func cancelWhenStalled(ctx context.Context, cancel func(), document func() *cib.Document) {
-	for lastBusy := time.Now(); time.Since(lastBusy) < destroyStallTimeout; {
+	timeout := destroyStallTimeout
+	if doc := document(); doc != nil && health.Mentions(doc, option.HealthDrainTime) {
+		if c, err := model.UnpackConfiguration(doc, time.Now().Unix()); err == nil { // otherwise nothing drains
+			timeout += health.LongestDrain(c)
+		}
+	}
+	for lastBusy := time.Now(); time.Since(lastBusy) < timeout; {
 		select {
 		case <-ctx.Done():
 			return

@@ -48,7 +48,7 @@ func (c *Controller) planDrains(now time.Time, g *graph.Graph) (gates map[int][]
 	p := newDrainPlan(g, cluster, relationsOf(c.doc))
 	isRecovering := len(fencingActions(g)) > 0 || c.stopsForQuorum(now)
 	c.drains.active, gates = map[drainKey]*drain{}, map[int][]drainKey{}
-	for _, set := range c.findDrains(now, p) {
+	for _, set := range c.findDrains(p) {
 		gated := p.gatedActions(set)
 		delayed := p.withSuccessors(gated)
 		urgent, isNew := isRecovering || p.recovers(set.root, delayed), true
@@ -101,8 +101,7 @@ type drainSet struct {
 }
 
 // findDrains returns the drains that a graph needs.
-func (c *Controller) findDrains(now time.Time, p drainPlan) (sets []*drainSet) {
-	limit := ShutdownEscalation(c.doc, now) / 2 // a node that is shutting down must have time left for the stops
+func (c *Controller) findDrains(p drainPlan) (sets []*drainSet) {
 	byRoot := map[string]*drainSet{}
 	for _, e := range health.Endpoints(p.cluster) {
 		if e.DrainTime <= 0 {
@@ -116,7 +115,7 @@ func (c *Controller) findDrains(now time.Time, p drainPlan) (sets []*drainSet) {
 					sets = append(sets, byRoot[root])
 				}
 				announced := health.Drain{Resource: e.Resource, PromotedOnly: a.Operation == ophistory.Demote}
-				byRoot[root].add(drainKey{c.view.executingNode(a).ID, announced}, a, min(e.DrainTime, limit))
+				byRoot[root].add(drainKey{c.view.executingNode(a).ID, announced}, a, e.DrainTime)
 			}
 		}
 	}

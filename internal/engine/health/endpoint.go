@@ -32,8 +32,9 @@ type Instance struct {
 
 // Endpoint is a resource whose state the nodes publish.
 type Endpoint struct {
-	Resource   string
-	Port       int
+	Resource string
+	Port     int
+	// DrainTime is at most half of shutdown-escalation, so that a node that shuts down has time left for the stops.
 	DrainTime  time.Duration
 	Promotable bool
 	// Managed is false if the cluster manages none of the resource's primitives, so that no other node takes over.
@@ -61,7 +62,9 @@ func Endpoints(c *model.Cluster) (endpoints []Endpoint) {
 	var add func(r *model.Resource, bundle *model.Resource)
 	add = func(r, bundle *model.Resource) {
 		if port, ok := option.ParseHealthPort(r.Meta.Get(option.HealthPort)); ok && !r.Removed && !r.IsFenceDevice {
-			endpoints = append(endpoints, newEndpoint(r, bundle, port))
+			e := newEndpoint(r, bundle, port)
+			e.DrainTime = min(e.DrainTime, c.Config.Duration("shutdown-escalation")/2)
+			endpoints = append(endpoints, e)
 		}
 		switch {
 		case r.Kind == model.Group:
@@ -78,6 +81,15 @@ func Endpoints(c *model.Cluster) (endpoints []Endpoint) {
 		add(r, nil)
 	}
 	return endpoints
+}
+
+// LongestDrain returns the longest time for which a drain can delay a planned stop or demotion. No action is in flight
+// during a drain, so a timeout for progress must allow for it.
+func LongestDrain(c *model.Cluster) (longest time.Duration) {
+	for _, e := range Endpoints(c) {
+		longest = max(longest, e.DrainTime)
+	}
+	return longest
 }
 
 // newEndpoint returns the endpoint of r. bundle is the bundle that contains r, or nil.
