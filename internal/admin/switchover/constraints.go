@@ -26,6 +26,9 @@ func Resources(doc *cib.Document) (ids []string) {
 	return ids
 }
 
+// IsConstraint reports whether an element is the temporary constraint of a switchover.
+func IsConstraint(e *cib.Element) bool { return e.Tag == "rsc_location" && resourceOf(e) != "" }
+
 // resourceOf returns the resource of a temporary constraint, or "" for any other constraint.
 func resourceOf(constraint *cib.Element) string {
 	id := cib.ID(constraint)
@@ -99,12 +102,21 @@ func (s *service) targetConstraint(doc *cib.Document, node string) *cib.Element 
 	}
 	for _, m := range s.scoredMembers(target) {
 		if target.scoreNode(m) != target.node {
-			c = newConstraint(targetPrefix, s.top.ID, "-INFINITY", "ne", node)
-			break
+			return s.exclusiveConstraint(doc, node)
 		}
 		c.require("expression", "attribute", scoreAttribute(m), "operation", "gte", "type", "number",
 			"value", strconv.Itoa(s.minimumScore(m)))
 	}
+	c.rule.CreateAttr("role", upgrade.RoleFor(doc, "Promoted"))
+	return c.element
+}
+
+// exclusiveConstraint is like targetConstraint, but bans the resource or its promoted role from all other nodes.
+func (s *service) exclusiveConstraint(doc *cib.Document, node string) *cib.Element {
+	if s.clone == nil {
+		return newConstraint(targetPrefix, s.top.ID, "-INFINITY", "ne", node).element
+	}
+	c := newConstraint(targetPrefix, s.top.ID, "-INFINITY", "ne", s.on(node).node.Name)
 	c.rule.CreateAttr("role", upgrade.RoleFor(doc, "Promoted"))
 	return c.element
 }

@@ -5,12 +5,13 @@
 // DC (package daemon/switchover) call it, so a switchover ends in the same way if the command is killed.
 //
 // The usual constraint prefers the target. Its rule holds only while the agent's promotion score permits a promotion
-// there and no promotion has failed there. It therefore never overrides the agent, and never bans a node. Two cases
+// there and no promotion has failed there. It therefore never overrides the agent, and never bans a node. Three cases
 // need a ban, which Assess ends as soon as the switchover cannot succeed:
 //
 //   - Some agents change their scores only if the old primary stops. See agentTraits.
 //   - A rule cannot read the score of a bundle's instance if the agent stores it on the container's host. The promoted
 //     role is then banned from the other instances.
+//   - No preference outweighs a stickiness of INFINITY. The resource or its role is then banned from the other nodes.
 //
 // The package does no I/O.
 package switchover

@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/engine/health"
 	"gpcs/internal/status/explain"
 )
 
@@ -155,9 +156,16 @@ func (s *service) planFor(doc *cib.Document, node string, now time.Time) (*Plan,
 		p.To, p.constraints = p.assumedTo, append(p.constraints, s.targetConstraint(doc, node))
 	}
 	if p.stopsSource {
-		p.constraints = append(p.constraints, s.sourceConstraint(now.Add(p.AgentTimeout)))
+		deadline := now.Add(health.LongestDrain(s.cluster) + p.AgentTimeout)
+		p.constraints = append(p.constraints, s.sourceConstraint(deadline))
 	}
-	return p, p.simulate(doc, now)
+	err := p.simulate(doc, now)
+	if err != nil && !s.elects() && s.hasInfiniteStickiness() {
+		if p.constraints[0] = s.exclusiveConstraint(doc, node); p.simulate(doc, now) == nil {
+			return p, nil
+		}
+	}
+	return p, err
 }
 
 // Begin adds the temporary constraints to doc.
@@ -211,5 +219,19 @@ func (p *Plan) Warnings() (texts []string) {
 				"That instance will fail, and needs manual steps to rejoin.", m.Type, p.From))
 		}
 	}
+	if drainTime := p.drainTime(); drainTime > 0 {
+		texts = append(texts, fmt.Sprintf("The health endpoint on %s drains for %v first. A load balancer has no node "+
+			"for new requests during that time, which the reported outage does not include.", p.From, drainTime))
+	}
 	return slices.Compact(texts)
+}
+
+// drainTime returns the longest drain time of the resource's own health endpoints.
+func (p *Plan) drainTime() (longest time.Duration) {
+	for _, e := range health.Endpoints(p.before.cluster) {
+		if p.before.contains(p.before.cluster.Find(e.Resource)) {
+			longest = max(longest, e.DrainTime)
+		}
+	}
+	return longest
 }

@@ -124,6 +124,18 @@ func (s *service) on(node string) *instance {
 	return nil
 }
 
+// hasInfiniteStickiness reports whether the stickiness of the primitives on the primary's host adds up to INFINITY. A
+// preference for the target may then only cause a tie, in which nothing moves.
+func (s *service) hasInfiniteStickiness() bool {
+	total, host := 0, s.primary().host
+	for _, r := range s.cluster.All {
+		if r.Kind == model.Primitive && slices.Contains(r.RunningOn, host) {
+			total = model.AddScores(total, max(0, r.Stickiness))
+		}
+	}
+	return total >= model.Infinity
+}
+
 // takeoverTask returns the operation that makes an instance the primary.
 func (s *service) takeoverTask() string {
 	if s.clone != nil {

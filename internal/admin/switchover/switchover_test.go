@@ -51,6 +51,7 @@ const (
 
 var (
 	vip        = primitive("vip", dummy, meta("vip", "resource-stickiness", "5000"))
+	fixedVIP   = primitive("vip", dummy, meta("vip", "resource-stickiness", "INFINITY"))
 	hostScores = meta("db", "container-attribute-target", "host")
 )
 
@@ -151,8 +152,13 @@ func TestPrepare(t *testing.T) {
 		"bundle with scores on the hosts": {resources: bundle(hostScores) + vip, constraints: vipFollows, events: "n1=10 n2=5 n3=6",
 			node: "n2", want: "n1>n2"},
 
-		"group":        {resources: group("100"), constraints: location("c", "n1", "50", "") + location("c", "n3", "10", ""), want: "n1>n3"},
-		"group member": {resources: group("100"), id: "b", node: "n2", want: "n1>n2"},
+		"group":                          {resources: group("100"), constraints: location("c", "n1", "50", "") + location("c", "n3", "10", ""), want: "n1>n3"},
+		"group member":                   {resources: group("100"), id: "b", node: "n2", want: "n1>n2"},
+		"group with infinite stickiness": {resources: group("INFINITY"), node: "n3", want: "n1>n3"},
+		"follower with infinite stickiness": {resources: database(stateful) + fixedVIP, constraints: vipFollows,
+			events: "n1=10 n2=5", want: "n1>n2"},
+		"infinite stickiness and a ban": {resources: group("INFINITY"), constraints: location("c", "n2", "-INFINITY", ""),
+			node: "n2", wantError: "location constraint 'c-n2'"},
 		"group without stickiness": {resources: group("0"), constraints: location("c", "n1", "50", ""),
 			wantError: "location constraint 'c-n1'. Raise its resource-stickiness"},
 	} {
@@ -229,7 +235,10 @@ func TestAssess(t *testing.T) {
 		"bundle loses its score on the host": {resources: bundle(hostScores), before: "n1=10 n2=5", events: "n2= settle",
 			want: Abandoned},
 
-		"group":                {resources: group("100"), events: "settle", want: Complete, wantPrimary: "n2"},
+		"group":               {resources: group("100"), events: "settle", want: Complete, wantPrimary: "n2"},
+		"infinite stickiness": {resources: group("INFINITY"), events: "settle", want: Complete, wantPrimary: "n2"},
+		"banned group fails": {resources: group("INFINITY"), events: "n2/fail-count-a#start_0=INFINITY settle",
+			want: Abandoned},
 		"group fails to start": {resources: group("100"), events: "n2/fail-count-b#start_0=1 settle", want: Abandoned, wantPrimary: "n1"},
 	} {
 		t.Run(name, func(t *testing.T) {
