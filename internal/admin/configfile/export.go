@@ -93,9 +93,12 @@ func export(doc *cib.Document, secrets *redact.Secrets) *exporter {
 }
 
 // omitUnneeded removes the parts that are not exported from config, which must be a copy. These are empty attribute
-// sets, and the properties that the cluster maintains unless they affect placement.
+// sets, temporary state, and the properties that the cluster maintains unless they affect placement.
 func (x *exporter) omitUnneeded(config *cib.Element) {
 	walk(config, func(e *cib.Element) {
+		if isTemporary(e) {
+			e.Parent().RemoveChild(e)
+		}
 		if e.Parent() == nil || !isMaintainedPair(e) {
 			return
 		}

@@ -54,6 +54,7 @@ func (f *File) mergeUnchecked(doc *cib.Document, prune bool) *merger {
 		lines: map[*cib.Element]int{}, unset: map[string]bool{}}
 	m.detachMoved(doc.Configuration())
 	m.mergeChildren(doc.Configuration(), f.config, false)
+	endOrphanedSwitchovers(doc)
 	return m
 }
 
@@ -232,9 +233,10 @@ func insert(parent, child *cib.Element, following []*cib.Element) {
 // removeUnlisted deletes an element that the file does not list. If the element itself must be kept, it deletes the
 // element's removable children instead.
 func removeUnlisted(e *cib.Element) {
-	hasMaintained := e.Tag == cib.PropertySet && slices.ContainsFunc(e.ChildElements(), isMaintainedPair)
+	hasMaintained := e.Tag == cib.PropertySet && slices.ContainsFunc(e.ChildElements(), isMaintainedPair) ||
+		slices.ContainsFunc(e.ChildElements(), isTemporary)
 	switch {
-	case e.Tag == unconfirmed.Tag || isMaintainedPair(e):
+	case e.Tag == unconfirmed.Tag || isMaintainedPair(e) || isTemporary(e):
 	case hasMaintained || cib.IsTag(e, "crm_config", "nodes", "resources", "constraints", "node"):
 		for _, child := range e.ChildElements() {
 			removeUnlisted(child)

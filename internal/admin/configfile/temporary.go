@@ -1,0 +1,27 @@
+package configfile
+
+import (
+	"gpcs/internal/admin/switchover"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/fencingstandby"
+)
+
+// isTemporary reports whether e is state that the cluster stores in the configuration and removes by itself. It is
+// neither exported nor pruned. A file that contained it would repeat a switchover or a standby whenever it is applied.
+func isTemporary(e *cib.Element) bool {
+	if e.Tag != "nvpair" {
+		return switchover.IsConstraint(e)
+	}
+	set := e.Parent()
+	return cib.Name(e) == fencingstandby.Attribute && cib.IsTag(set, cib.InstanceAttributes) &&
+		cib.IsTag(set.Parent(), "node")
+}
+
+// endOrphanedSwitchovers removes the constraints of the switchovers whose resource has been pruned.
+func endOrphanedSwitchovers(doc *cib.Document) {
+	for _, id := range switchover.Resources(doc) {
+		if cib.ByID(doc, id) == nil {
+			switchover.End(doc, id)
+		}
+	}
+}
