@@ -46,6 +46,7 @@ func checkRules(in Cluster, l layout) []Finding {
 					found = append(found, report(Warning).withEvidence("it compares %s with %s as a string, so 10 is less than 9", name, text).
 						withFix("use the type integer or number in the rule"))
 				case slices.Contains(known, name) || strings.Contains(name, "%") || in.State == nil: // a stopped cluster has no transient attributes
+				case strings.HasPrefix(name, "fail-count-"): // exists only after a failure; a switchover tests it
 				case len(similar) > 0:
 					found = append(found, report(Note).withEvidence("no node has the attribute %s, but %s exists", name, similar[0]).
 						withFix("if the name is misspelled, correct it in the rule"))
