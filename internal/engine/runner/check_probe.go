@@ -116,11 +116,15 @@ const checkCommandAction = "run"
 func checkCommandID(rsc string) string { return rsc + "@check" }
 
 // runCheckCommand runs the command of a check like an agent. It does not start the command while an earlier one is
-// running, which may have outlived its daemon or SIGKILL.
+// running, which may have outlived its daemon or SIGKILL. It first kills the processes that earlier runs left behind.
+// Programs such as su and timeout leave the command's process group, so they would pile up while a service hangs.
 func (r *Runner) runCheckCommand(ctx context.Context, rsc string, cfg builtin.Check) error {
 	id := checkCommandID(rsc)
 	if _, proceed := r.awaitOrphan(ctx, Request{Rsc: graph.Resource{ID: id}}); !proceed {
 		return errors.New("the previous command cannot be killed")
+	}
+	if _, err := r.cgroups.killAll(id); err != nil {
+		return fmt.Errorf("kill the processes of the previous command: %w", err)
 	}
 	// The end of the context would leave the command running, so it aborts the command instead.
 	out := r.run(context.WithoutCancel(ctx), command{rsc: id, action: checkCommandAction, path: "/bin/sh",

@@ -149,6 +149,24 @@ func TestCheckProbe_TimeoutKillsProcessGroup(t *testing.T) {
 	}
 }
 
+func TestCheckProbe_KillsLeftoversOfPreviousRun(t *testing.T) {
+	t.Parallel()
+	n := newNode(t)
+	if n.cgroups == nil {
+		t.Skip("NOT RUN: killing leftover processes requires a writable cgroup2 hierarchy (run as root)")
+	}
+	t.Cleanup(func() { _ = n.cleanUpCheckCommands("c") })
+	probe := n.newProbe("c", builtin.Check{Command: "setsid sleep 600 &", Timeout: time.Minute})
+	for range 3 {
+		if err := probe(context.Background()); err != nil {
+			t.Fatalf("probe = %v, want a success", err)
+		}
+	}
+	if left := n.cgroups.processes(checkCommandID("c")); len(left) != 1 {
+		t.Errorf("processes after three runs = %v, want only the child of the last run", left)
+	}
+}
+
 func TestSupervise_StallExtendsTimeout(t *testing.T) {
 	t.Parallel()
 	done := make(chan ophistory.Outcome, 1)
