@@ -35,6 +35,10 @@ func (p *placer) followChecks(r *resource) *node {
 	if r.checks = p.addChecks(nil, r, map[*resource]bool{}); r.checks == nil {
 		return nil
 	}
+	if decidesPromotion(r, map[*resource]bool{}) {
+		r.checks = nil
+		return nil
+	}
 	verdict := func(n *node) model.Verdict { v, _ := n.Node.WorstVerdict(r.checks); return v }
 	var usable []*node
 	best := model.VerdictFailed
@@ -75,6 +79,21 @@ func (p *placer) addChecks(list []string, r *resource, seen map[*resource]bool) 
 		}
 	}
 	return list
+}
+
+// decidesPromotion reports whether mandatory colocations make a promoted role depend on the node of r. A check must not
+// move such a resource, because the primary would be demoted even if no replica is fit to replace it.
+func decidesPromotion(r *resource, seen map[*resource]bool) bool {
+	if r.Kind == model.Group && len(r.Children) > 0 {
+		r = r.Children[0]
+	}
+	if seen[r] {
+		return false
+	}
+	seen[r] = true
+	return slices.ContainsFunc(withThis(r), func(c *colocation) bool {
+		return c.mandatory() && (c.depRole == model.RolePromoted || decidesPromotion(c.dependent, seen))
+	})
 }
 
 // FollowedChecks returns the IDs of the checks that affected the placement of the primitive r.
