@@ -39,7 +39,8 @@ func (r FollowCheck) Run(ctx context.Context, env Env) error {
 	})
 }
 
-// colocationWarnings names the mandatory colocations that tie a resource to one node of another resource.
+// colocationWarnings names the mandatory colocations that tie a resource to one node of another resource, or that
+// tie a promoted role to it.
 func colocationWarnings(doc *cib.Document, id string, now time.Time) (out report.List) {
 	c, err := model.Unpack(doc, now.Unix())
 	if err != nil || c.Find(id) == nil {
@@ -47,6 +48,13 @@ func colocationWarnings(doc *cib.Document, id string, now time.Time) (out report
 	}
 	colocations, top := sched.ReadColocations(c), c.Find(id).Top()
 	for _, r := range append([]*model.Resource{top}, top.Children...) {
+		for _, c := range colocations.Followers(r) {
+			if c.DependentRole == model.RolePromoted && max(c.Score, -c.Score) >= model.Infinity {
+				out = append(out, report.NewWarning("CHECK_FOLLOWER_COLOCATED", fmt.Sprintf(
+					"The check cannot move '%s', because constraint '%s' makes the promoted role of '%s' depend on it",
+					id, c.ID, c.Dependent.ID)))
+			}
+		}
 		for _, with := range colocations.With(r) {
 			text := ""
 			switch {
