@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -56,6 +57,11 @@ func (r *run) checkMembers() error {
 			return fmt.Errorf("node %s was added to the cluster", m.Name)
 		case host != nil && !sameBoot:
 			return fmt.Errorf("node %s has rebooted. %s", m.Name, r.adviceOnLoss(m.Name))
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.job.BootIDs)) {
+		if !slices.ContainsFunc(r.State.View.Members, func(m api.Member) bool { return m.Name == name }) {
+			return fmt.Errorf("node %s was removed from the cluster", name)
 		}
 	}
 	return nil

@@ -108,6 +108,7 @@ func TestNext_Surprises(t *testing.T) {
 	}{
 		{"standby", drilljob.PhasePending, wait, "held up for too long"},
 		{"standby", drilljob.PhasePending, func(w *world) { w.Hosts[1].HasPermit = false; wait(w) }, "n2 to confirm"},
+		{"standby", drilljob.PhasePending, func(w *world) { w.State.View.Members = w.State.View.Members[:2] }, "n3 was removed"},
 		{"fence", drilljob.PhaseArmed, func(w *world) { w.Now = w.Now.Add(time.Minute) }, "n1 to inject the fault"},
 		{"standby", drilljob.PhaseInjected, func(w *world) { w.failOperation("n2", "start_0") }, "start of web failed on n2"},
 		{"standby", drilljob.PhaseInjected, func(w *world) { w.Hosts[2].BootID = "new" }, "n3 has rebooted"},
