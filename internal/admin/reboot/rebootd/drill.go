@@ -28,6 +28,8 @@ type drillState struct {
 	probe   atomic.Pointer[probe]        // set and cleared only by Run; nil unless this node is the observer
 	failure atomic.Pointer[faultFailure] // the last fault that this node could not inject
 	active  string                       // ID of the job that Run has last seen running; used only by Run
+	// downtime is used only by Run, while this node is the DC.
+	downtime drill.Downtime
 }
 
 // drillQuery is the part of a hostQuery that requests a drill.Host.
@@ -93,9 +95,14 @@ func (s *Service) advanceDrill(ctx context.Context) {
 	hosts := s.pollDrillHosts(ctx, drilljob.Read(doc))
 	c, current := s.observeDrill(doc)
 	c.Idle, c.Hosts, c.State.Fencing = idle, hosts, s.opts.Faults.FenceTests()
-	if current.Open && current.View.Ballot == state.View.Ballot {
-		s.submitAutomatic(ctx, drill.Next(c), state)
+	if !current.Open || current.View.Ballot != state.View.Ballot {
+		return
 	}
+	update := drill.Next(c)
+	if update == nil {
+		update = s.drill.downtime.Observe(c)
+	}
+	s.submitAutomatic(ctx, update, state)
 }
 
 // pollDrillHosts queries all members. A node uses up its permit when it injects a fault. Before a step, the permit is
