@@ -61,6 +61,10 @@ func Set(doc *cib.Document, values edit.Pairs, o Options) report.List {
 		doc.Section("crm_config").AddChild(set)
 	}
 	for _, p := range values {
+		// 'pcs property config' shows the first set, but another set can take precedence.
+		if effective := edit.UnconditionalSetWith(set.Parent(), cib.PropertySet, p.Name); effective != nil && p.Value != "" {
+			b.SetNvpair(effective, p)
+		}
 		if p.Value != "" && edit.FindNvpair(set, p.Name) == nil {
 			set.AddChild(cib.NewElement("nvpair", "id", b.ChildID(set, p.Name[:min(len(p.Name), propertyIDLength)]), "name", p.Name))
 		}

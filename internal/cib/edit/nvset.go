@@ -142,16 +142,16 @@ func (b *IDs) Unset(parent *cib.Element, tag, name string) bool {
 	return found
 }
 
-// UnconditionalSetWith returns the last attribute set of parent that has the given tag, contains name and has no rule.
-// The last such set takes precedence. It returns nil if there is none.
-func UnconditionalSetWith(parent *cib.Element, tag, name string) *cib.Element {
-	sets := parent.SelectElements(tag)
-	for _, set := range slices.Backward(sets) {
-		if set.SelectElement("rule") == nil && FindNvpair(set, name) != nil {
-			return set
+// UnconditionalSetWith returns the attribute set of parent that takes precedence among those that have the given tag,
+// contain name and have no rule. That is the last set with the highest rank. It returns nil if there is none.
+func UnconditionalSetWith(parent *cib.Element, tag, name string) (best *cib.Element) {
+	for _, set := range parent.SelectElements(tag) {
+		if set.SelectElement("rule") == nil && FindNvpair(set, name) != nil &&
+			(best == nil || cib.SetRank(set) >= cib.SetRank(best)) {
+			best = set
 		}
 	}
-	return nil
+	return best
 }
 
 // UnconditionalSet returns the first attribute set of parent with the given tag for which option.IsPlainSet is true. If
