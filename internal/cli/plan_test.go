@@ -57,9 +57,9 @@ func TestPlan_MatchesCommand(t *testing.T) {
 	testscript.Run(t, params)
 }
 
-// wholeNodePlans maps the commands that need the history or the hosts of a real cluster to their test in test/e2e.
+// wholeNodePlans maps the commands that need the history, hosts or agents of a real cluster to their test in test/e2e.
 var wholeNodePlans = map[string]string{"undo": "plan_test.go", "cluster reboot": "reboot_test.go",
-	"cluster drill": "drill_test.go"}
+	"cluster drill": "drill_test.go", "resource switchover": "switchover_test.go"}
 
 func TestPlan_EveryCommandIsTested(t *testing.T) {
 	root, tested := newRoot(), map[*subcommand.Command]bool{}
