@@ -51,7 +51,7 @@ overrides:
     depends: [adduser, libc6, libpam0g]
     # pacemaker-common has the sample alert agents that guides copy, the SNMP MIB, and the schemas that crmsh reads.
     recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common]
-    suggests: [booth, booth-pacemaker, libnss3-tools]
+    suggests: [booth, booth-pacemaker, libnss3-tools, nftables]
     scripts:
       preinstall: packaging/deb/preinst
       postinstall: packaging/deb/postinst
@@ -61,7 +61,7 @@ overrides:
     depends: [shadow-utils, systemd]
     recommends: [resource-agents, fence-agents-all, iproute, bzip2, pam]
     # rpm also orders by weak dependencies, so in one transaction the policy is installed before %post adds the module.
-    suggests: [booth, nss-tools, selinux-policy-targeted, policycoreutils]
+    suggests: [booth, nftables, nss-tools, selinux-policy-targeted, policycoreutils]
     scripts:
       preinstall: dist/rpm-pre # packaging/rpm/pre with packaging/transitional/guard
       postinstall: packaging/rpm/post

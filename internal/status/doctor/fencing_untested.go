@@ -36,5 +36,6 @@ func checkUnusedDevices(in Cluster, c *model.Cluster) []Finding {
 			withEvidence("only the latest %d records were checked; 'pcs stonith ledger' lists older ones", len(records))
 	}
 	f.resources = unused
-	return []Finding{f.withFix("when an outage is acceptable, test each device with 'pcs stonith fence NODE', which reboots the node")}
+	return []Finding{f.withFix("when an outage is acceptable, test each device with 'pcs stonith fence NODE' " +
+		"or 'pcs cluster drill --scenarios fence'. Both reboot nodes")}
 }
