@@ -62,10 +62,6 @@ func (l Line) values(keyword string, values map[string]string) Line {
 	return l.section(keyword, args...)
 }
 
-func (l Line) overrides(o NodeOverrides) Line {
-	return l.flag("--force", o.Force).flag("--skip-offline", o.SkipOffline)
-}
-
 func (l Line) operations(operations []edit.Pairs) Line {
 	if len(operations) > 0 {
 		l = l.arg("op")
