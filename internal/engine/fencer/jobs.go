@@ -146,7 +146,7 @@ func (c *Core) runDueJobs(now time.Time) {
 			run.DelayMS, run.TimeoutMS, run.TargetID = 0, j.remainingMS(now), c.named(run.Target).ID
 			c.out = append(c.out, RunDevice{j.ID, run, j.Goal == fence.Reboot})
 		case j.targetReturned:
-			c.reply(now, j, fence.Reply{Reason: "the node rejoined before stonith-watchdog-timeout had passed; if it boots that fast, set SBD_DELAY_START=yes"})
+			c.reply(now, j, fence.Reply{Reason: "the node rejoined before stonith-watchdog-timeout had passed; if it boots that fast, raise SBD_DELAY_START"})
 		case c.named(j.Job.Target).Online:
 			c.reply(now, j, fence.Reply{Reason: "the node is still a member, so it has not reset itself"})
 		default:
@@ -195,7 +195,7 @@ func (c *Core) abortIfLostAgain(now time.Time, j *job) {
 }
 
 const lostAgainReason = "the node rejoined and was lost again before msgwait-timeout had passed; " +
-	"if it boots that fast, set SBD_DELAY_START=yes"
+	"if it boots that fast, raise SBD_DELAY_START"
 
 // DeviceFinished handles the outcome of a RunDevice effect.
 func (c *Core) DeviceFinished(now time.Time, id string, r fence.Reply) []Effect {
