@@ -86,7 +86,7 @@ var _ = declare(configEdit, func(r *FollowCheck) Descriptor {
 			"vip web-check url=http://127.0.0.1/health interval=500ms fall=3 rise=2",
 			"vip6 web-check",
 		},
-		Permission: auth.Write, Plan: PlanCIB,
+		Permission: auth.Write, Plan: PlanCIB, NotInPcs: true,
 		Syntax: Syntax{arg(&r.ID), arg(&r.Check), pairArgs(0, &r.Attributes), accepts(opt.File)},
 		API: []API{endpoint("resource.follow", auth.Write, resourceParam(&r.ID),
 			param.ID("check_id", &r.Check).Label("Check").Help("An existing check, or the name of a new one."),
