@@ -75,7 +75,7 @@ func TestLimits_MatchDocumentation(t *testing.T) {
 	}
 	for what, figure := range map[string]bool{
 		"4 MiB (4,194,304 bytes)": core.BodyLimit == 4194304, "128 MiB, as JSON": core.ChangeLimit == 128<<20, "| 16 KiB | status 400": core.LoginLimit == 16<<10,
-		"| 64 KiB | status 431": core.HeaderLimit == 64<<10, "67,108,864": cib.MaxSize == 67108864, "131,072 bytes": cib.MaxString == 131072,
+		"| 64 KiB | status 431": core.HeaderLimit == 64<<10, "67,108,864": cib.MaxSize == 67108864, "Just under 128 KiB": cib.MaxString == 128<<10,
 		"16 changes; 8 additional commands":                             library.MaxChanges == 16 && library.MaxRecovery == 8,
 		"8 plans and queries from users with write permission; 4 plans": library.MaxWriterQueries == 8 && library.MaxReaderQueries == 4,
 		"| 256 | status 503":                                            library.MaxTasks == 256,
