@@ -17,7 +17,7 @@ import (
 // A client writes during a switchover. Then gpcsd on the promoted node is killed, which must move nothing.
 // Finally that node loses power. Every acknowledged write must survive and reach every node.
 func TestMariaDB_KeepsAcknowledgedWrites(t *testing.T) {
-	tier.Slow(t) // runs alone, because three database servers need all the CPU time
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
 	d := newMariaDB(t)
 	written := 0
 	more := func() error {

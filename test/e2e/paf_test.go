@@ -21,7 +21,7 @@ su postgres -c "$0/pg_ctl --pgdata=/srv/pg --wait --mode=fast stop" >/dev/null`
 // PostgreSQL Automatic Failover (the pgsqlms agent) compares the nodes' log positions during notifications. It uses
 // private attributes and permanent promotion scores to choose the primary.
 func TestPostgreSQL_AutomaticFailoverAgent(t *testing.T) {
-	tier.Slow(t) // runs alone, because three database servers need all the CPU time
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
 	root, agent := "", "/usr/lib/ocf/resource.d/heartbeat/pgsqlms"
 	if _, err := os.Stat(agent); err != nil {
 		root = stackRoot(t)

@@ -15,7 +15,7 @@ import (
 // its standbys, and updates that list on notifications. Every acknowledged write must survive the loss of the primary,
 // and must reach that node when it returns as a standby.
 func TestPostgreSQL_KeepsAcknowledgedWrites(t *testing.T) {
-	tier.Slow(t) // runs alone, because three database servers need all the CPU time
+	tier.Full(t) // runs alone, because three database servers need all the CPU time
 	d := newPostgreSQL(t)
 	written := 0
 	more := func() error {
