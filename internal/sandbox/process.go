@@ -32,20 +32,25 @@ type process struct {
 func findProcesses(dir string) []process {
 	var found []process
 	for _, pid := range allPids() {
-		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-		if err != nil {
-			continue
-		}
-		args := bytes.Split(bytes.TrimSuffix(line, []byte{0}), []byte{0})
-		if len(args) != 5 || string(args[1]) != argSandbox || string(args[3]) != dir {
-			continue
-		}
-		kind := string(args[2])
-		if (kind == argHub || kind == argInit || kind == argBMC) && ownedByRoot(pid) {
-			found = append(found, process{pid, string(args[4])})
+		if node, ok := nodeOf(dir, pid); ok {
+			found = append(found, process{pid, node})
 		}
 	}
 	return found
+}
+
+// nodeOf returns the node of a process, if it is the hub, the BMC process or an init of the sandbox in dir.
+func nodeOf(dir string, pid int) (node string, ok bool) {
+	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	if err != nil {
+		return "", false
+	}
+	args := bytes.Split(bytes.TrimSuffix(line, []byte{0}), []byte{0})
+	if len(args) != 5 || string(args[1]) != argSandbox || string(args[3]) != dir {
+		return "", false
+	}
+	kind := string(args[2])
+	return string(args[4]), (kind == argHub || kind == argInit || kind == argBMC) && ownedByRoot(pid)
 }
 
 // ownedByRoot reports whether a process belongs to root. The check prevents other users from posing as a node, because
@@ -59,8 +64,14 @@ func running(dir string) bool { return len(findProcesses(dir)) > 0 }
 
 // leader returns the ID of the process that keeps a node's namespaces alive.
 func (s *Sandbox) leader(node string) (int, error) {
+	if last, known := s.leaders.Load(node); known {
+		if name, ok := nodeOf(s.dir, last.(int)); ok && name == node {
+			return last.(int), nil
+		}
+	}
 	for _, p := range findProcesses(s.dir) {
 		if p.node == node {
+			s.leaders.Store(node, p.pid)
 			return p.pid, nil
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"golang.org/x/sys/unix"
 
@@ -67,6 +68,7 @@ type Sandbox struct {
 	conf config
 
 	children map[int]*exec.Cmd // processes that this Sandbox started, by PID
+	leaders  sync.Map          // the last result of leader for each node; checking it is cheaper than searching /proc
 }
 
 // config holds the options that are needed to boot a node after Up. It is stored in sandbox.json.
