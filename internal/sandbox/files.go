@@ -56,6 +56,11 @@ func provision(b childConfig) error {
 	if err != nil {
 		return err
 	}
+	for name, text := range b.Files[b.Node] {
+		if err := replaceFile(name, text, 0o600); err != nil {
+			return err
+		}
+	}
 	return replaceFile(provisionedMarker, b.Dir+"\n", 0o644)
 }
 

@@ -47,6 +47,9 @@ type Options struct {
 	// SharedDir is a directory of the host that all nodes can read and write at SharedMount.
 	SharedDir string `json:"shared_dir,omitempty"`
 
+	// Files holds additional files for the first boot, by node and path. Only root can read them.
+	Files map[string]map[string]string `json:"files,omitempty"`
+
 	// BinDir is the host directory that provides gpcs and gpcsd to the nodes. A rebuilt binary takes effect the next
 	// time that it is started.
 	BinDir string `json:"bin_dir"`

@@ -209,6 +209,27 @@ func TestKill_KeepsDiskAndClearsRun(t *testing.T) {
 	}
 }
 
+func TestUp_WritesFilesOnlyAtFirstBoot(t *testing.T) {
+	o := options("", 2)
+	o.Files = map[string]map[string]string{"node1": {"/var/lib/pcsd/key": "first"}}
+	s := upWith(t, o)
+	if got := shell(t, s, "node1", "cd /var/lib/pcsd; stat -c %a key; cat key; echo changed >key"); got != "600\nfirst" {
+		t.Errorf("mode and content on node1 = %q, want 600 and first", got)
+	}
+	if got := shell(t, s, "node2", "ls /var/lib/pcsd"); got != "" {
+		t.Errorf("files on node2 = %q, want none", got)
+	}
+	if _, err := s.Kill("node1"); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Boot("node1"); err != nil {
+		t.Fatal(err)
+	}
+	if got := shell(t, s, "node1", "cat /var/lib/pcsd/key"); got != "changed" {
+		t.Errorf("content after a power cycle = %q, want changed", got)
+	}
+}
+
 // With OwnClocks, the monotonic and boot clocks get a new offset at each boot.
 func TestBoot_SetsOwnClocks(t *testing.T) {
 	if _, err := exec.LookPath("unshare"); err != nil {

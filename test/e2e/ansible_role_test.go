@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 
@@ -144,7 +145,7 @@ tar -c etc | base64 -w0`)
 // device. Finally the cluster is destroyed.
 func TestAnsible_HAClusterRole(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 3, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 3, Watchdog: true})
 	c.QnetdNode = "node3"
 	p := &playbook{Cluster: c, t: t}
 	expect := func(what, got, want string) {

@@ -181,7 +181,7 @@ pcs constraint ticket add all promoted db-clone loss-policy=demote`)
 // the node on again, because no other node can.
 func TestTicket_LossFencesOnlyNode(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 1, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 1, BMC: true})
 	if err := c.Setup(); err != nil {
 		t.Fatal(err)
 	}

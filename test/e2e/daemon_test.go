@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 	"gpcs/test/tier"
 )
@@ -130,7 +131,7 @@ func TestDaemon_MemoryUse(t *testing.T) {
 // A password appears in no log, state file or debug output, and only root can read the token and key files.
 func TestSecrets_PasswordIsNotLogged(t *testing.T) {
 	fastTier(t)
-	c := newNodes(t, 2)
+	c := newPristineNodes(t, sandbox.Options{Nodes: 2})
 	const secret = "Xy7-marked-secret"
 	for _, node := range c.Nodes() {
 		sh(t, c, node, "echo hacluster:"+secret+" | chpasswd")

@@ -81,9 +81,8 @@ func runPage(t *testing.T, root string, page *docs.Page) {
 		booth = boothRoot(t)
 	}
 	if page.Nodes > 0 {
-		run.c = newNodesWith(t, page.Nodes, func(name, bin string, n int) (*failover.Cluster, error) {
-			return failover.UpWith(bin, sandbox.Options{Name: name, Nodes: n, BMC: slices.Contains(page.Extras, "bmc"),
-				Watchdog: slices.Contains(page.Extras, "watchdog")})
+		run.c = newNodesWith(t, sandbox.Options{
+			Nodes: page.Nodes, BMC: slices.Contains(page.Extras, "bmc"), Watchdog: slices.Contains(page.Extras, "watchdog"),
 		})
 		if err := startPage(run.c, page.Start); err != nil {
 			t.Fatal(err)

@@ -133,7 +133,7 @@ func commitMistakes(t *testing.T, c *failover.Cluster, mistakes []mistake, basel
 
 func TestDoctor_AsksFenceDevicesAndAgents(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 2, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, BMC: true})
 	const agent = `#!/bin/sh
 while IFS== read -r name value; do [ "$name" = action ] && action=$value; done
 case ${2:-$action} in
@@ -157,7 +157,7 @@ esac`
 
 func TestDoctor_NamesTheCauseOfEachMistake(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 3, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 3, BMC: true})
 	wantOutput := func(line, want string) {
 		t.Helper()
 		if out := sh(t, c, "node1", line+" 2>&1"); strings.Contains(out, "Fix:") != (want != "") || !strings.Contains(out, want) {
@@ -197,7 +197,7 @@ func TestDoctor_NamesTheCauseOfEachMistake(t *testing.T) {
 
 func TestDoctor_AcceptsOneFinding(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 1, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 1, BMC: true})
 	sh(t, c, "node1", "pcs host auth node1 -u hacluster -p "+sandbox.Password+" && pcs cluster setup one node1 --enable --start --wait")
 	sh(t, c, "node1", "pcs property set stonith-enabled=false && for r in a b; do pcs resource create $r ocf:pacemaker:Dummy meta is-managed=false; done")
 	unmanaged := func(want ...string) {

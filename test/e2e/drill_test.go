@@ -35,7 +35,7 @@ func newFencedDrillCluster(t *testing.T) *failover.Cluster {
 	if _, err := exec.LookPath("nft"); err != nil {
 		t.Skipf("NOT RUN: %v; install nftables", err)
 	}
-	c := newNodesWith(t, 3, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 3, BMC: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}

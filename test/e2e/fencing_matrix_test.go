@@ -6,14 +6,13 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
 )
 
 // If a node cannot reach the BMC that it needs to fence its peer, the fencing matrix shows the problem, and pcs status
 // warns before any node is lost.
 func TestFencing_MatrixShowsUnreachableBMC(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 2, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, BMC: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}

@@ -109,7 +109,7 @@ func TestFencing_SplitBrainHasOneSurvivor(t *testing.T) {
 // A split brain of two nodes has one survivor when each node has a BMC and the built-in fence_ipmilan is used.
 func TestFencing_SplitBrainWithBMCs(t *testing.T) {
 	fastTier(t)
-	c := newNodesWith(t, 2, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, BMC: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}

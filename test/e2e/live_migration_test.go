@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"gpcs/internal/sandbox"
-	"gpcs/test/failover"
 )
 
 // migratingAgent imitates a virtual machine, which is active on a node if the shared directory has the file
@@ -42,9 +41,7 @@ esac
 func TestLiveMigration_PartitionedDCLeavesOneInstance(t *testing.T) {
 	slowTier(t)
 	shared := t.TempDir()
-	c := newNodesWith(t, 3, func(name, bin string, nodes int) (*failover.Cluster, error) {
-		return failover.UpWith(bin, sandbox.Options{Name: name, Nodes: nodes, BMC: true, SharedDir: shared})
-	})
+	c := newNodesWith(t, sandbox.Options{Nodes: 3, BMC: true, SharedDir: shared})
 	for _, node := range c.Nodes() {
 		install(t, c, node, "/usr/lib/ocf/resource.d/heartbeat/migrating", migratingAgent)
 	}

@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -77,10 +78,18 @@ func sandboxName() string { return fmt.Sprintf("e2e-%d-%d", os.Getpid(), sandbox
 // daemons' logs are printed.
 func newNodes(t *testing.T, n int) *failover.Cluster {
 	t.Helper()
-	return newNodesWith(t, n, failover.Up)
+	return newNodesWith(t, sandbox.Options{Nodes: n})
 }
 
-func newNodesWith(t *testing.T, n int, up func(name, bin string, nodes int) (*failover.Cluster, error)) *failover.Cluster {
+// newNodesWith is like newNodes, but accepts sandbox options. BinDir defaults to the programs under test.
+func newNodesWith(t *testing.T, o sandbox.Options) *failover.Cluster {
+	t.Helper()
+	needWholeNodes(t)
+	o.Files = certificateFiles(t, o.Nodes)
+	return newPristineNodes(t, o)
+}
+
+func needWholeNodes(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		t.Skip("NOT RUN: whole-node tests need root (namespaces, mounts)")
@@ -90,7 +99,14 @@ func newNodesWith(t *testing.T, n int, up func(name, bin string, nodes int) (*fa
 			t.Skipf("NOT RUN: %v; scripts/setup installs it", err)
 		}
 	}
-	c, err := up(sandboxName(), binDir, n)
+}
+
+// newPristineNodes is like newNodesWith, but each daemon generates its own certificate, as on a new host.
+func newPristineNodes(t *testing.T, o sandbox.Options) *failover.Cluster {
+	t.Helper()
+	needWholeNodes(t)
+	o.Name = sandboxName()
+	c, err := failover.UpWith(cmp.Or(o.BinDir, binDir), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 
@@ -130,7 +131,7 @@ cibadmin -Q >/tmp/cib.xml
 func TestMetrics_ExporterOnBusyCluster(t *testing.T) {
 	slowTier(t)
 	root := stackRoot(t)
-	c := newNodesWith(t, 2, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
 	if err := c.Setup(); err != nil {
 		t.Fatal(err)
 	}

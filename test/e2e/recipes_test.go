@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/dbclient"
 	"gpcs/test/docs"
-	"gpcs/test/failover"
 	"gpcs/test/tier"
 )
 
@@ -98,7 +98,7 @@ func newRecipeRun(t *testing.T, page *docs.Page) *recipeRun {
 			t.Skipf("NOT RUN: %v; install the Debian packages that %s lists", err, page.File)
 		}
 	}
-	c := newNodesWith(t, page.Nodes, failover.UpWithBMC)
+	c := newNodesWith(t, sandbox.Options{Nodes: page.Nodes, BMC: true})
 	if err := c.Setup(); err != nil {
 		t.Fatal(err)
 	}

@@ -43,9 +43,7 @@ func TestStoredByARelease_Format1(t *testing.T) {
 // storedNodes returns nodes that have booted with the files that a release stored.
 func storedNodes(t *testing.T, programs, format string, count int) *failover.Cluster {
 	t.Helper()
-	c := newNodesWith(t, count, func(name, _ string, n int) (*failover.Cluster, error) {
-		return failover.UpWithBMC(name, programs, n)
-	})
+	c := newNodesWith(t, sandbox.Options{Nodes: count, BMC: true, BinDir: programs})
 	for _, n := range c.Nodes() {
 		archive, err := os.Open(format + "nodes.tar.gz")
 		if err != nil {

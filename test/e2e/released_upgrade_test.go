@@ -90,9 +90,7 @@ func upgradeStoredNodeByNode(t *testing.T, old, format string) {
 
 // upgradeWithWatchdogs upgrades three nodes whose only means of fencing is their watchdogs.
 func upgradeWithWatchdogs(t *testing.T, old string) {
-	c := newNodesWith(t, 3, func(name, _ string, n int) (*failover.Cluster, error) {
-		return failover.UpWithWatchdog(name, old, n)
-	})
+	c := newPristineNodes(t, sandbox.Options{Nodes: 3, Watchdog: true, BinDir: old})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +102,7 @@ func upgradeWithWatchdogs(t *testing.T, old string) {
 // upgradeWithoutNames upgrades two nodes whose nodelist has no names. A third node with the old release then joins for the
 // first time, and /etc/hosts does not have its name.
 func upgradeWithoutNames(t *testing.T, old string) {
-	c := newNodesWith(t, 3, func(name, _ string, n int) (*failover.Cluster, error) { return failover.Up(name, old, n) })
+	c := newPristineNodes(t, sandbox.Options{Nodes: 3, BinDir: old})
 	if err := c.Setup(); err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +135,7 @@ func upgradeWithoutNames(t *testing.T, old string) {
 
 // upgradeLargeCluster upgrades 16 nodes with the token timeout that cloud providers recommend.
 func upgradeLargeCluster(t *testing.T, old string) {
-	c := newNodesWith(t, 16, func(name, _ string, n int) (*failover.Cluster, error) { return failover.Up(name, old, n) })
+	c := newPristineNodes(t, sandbox.Options{Nodes: 16, BinDir: old})
 	all := strings.Join(c.Nodes(), " ")
 	sh(t, c, "node1", "pcs host auth "+all+" -u hacluster -p "+sandbox.Password)
 	sh(t, c, "node1", "pcs cluster setup large "+all+" totem token=30000 --enable --start --wait=80")

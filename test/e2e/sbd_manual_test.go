@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
-	"gpcs/test/failover"
+	"gpcs/internal/sandbox"
 )
 
 // An administrator fences the DC, which reboots and rejoins within msgwait.
 func TestSBD_ManualFencingOfDCSucceedsAfterEarlyRejoin(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 2, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}

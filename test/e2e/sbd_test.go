@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/sandbox"
 	"gpcs/test/failover"
 )
 
@@ -83,7 +84,7 @@ func TestSBD_InteroperatesWithDebian(t *testing.T) {
 			t.Skipf("NOT RUN: %s has no %s: %v", stackEnv, program, err)
 		}
 	}
-	c := newNodesWith(t, 2, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +161,7 @@ func TestSBD_InteroperatesWithDebian(t *testing.T) {
 // the two losses do not matter.
 func TestSBD_NodeLosesDiskAndPeer(t *testing.T) {
 	fastTier(t)
-	c := newNodesWith(t, 2, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}
@@ -299,7 +300,7 @@ func diskLossRounds(t *testing.T) int {
 // second one, or the preferred node would lose the race.
 func TestSBD_PartitionDuringEarlierFencing(t *testing.T) {
 	slowTier(t)
-	c := newNodesWith(t, 2, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 2, Watchdog: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}

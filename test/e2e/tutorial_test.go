@@ -50,7 +50,7 @@ func TestTutorial_MatchesTranscript(t *testing.T) {
 	fastTier(t)
 	steps := readTranscript(t, "tutorial-2-after-destroy.txt")
 	views := readTranscript(t, "tutorial-3-views.txt")
-	c := newNodes(t, 2)
+	c := newPristineNodes(t, sandbox.Options{Nodes: 2})
 	must(t, c, "node1", "pcs", "host", "auth", "node1", "node2", "-u", "hacluster", "-p", sandbox.Password)
 	for _, want := range steps {
 		if want.Argv[0] != "pcs" || strings.Contains(want.line(), "destroy") {

@@ -16,7 +16,7 @@ import (
 // itself. The other nodes wait for the watchdog timeout.
 func TestWatchdog_SelfFencing(t *testing.T) {
 	fastTier(t)
-	c := newNodesWith(t, 3, failover.UpWithWatchdog)
+	c := newNodesWith(t, sandbox.Options{Nodes: 3, Watchdog: true})
 	if err := c.Tutorial(); err != nil {
 		t.Fatal(err)
 	}
