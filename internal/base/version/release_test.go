@@ -21,7 +21,7 @@ func TestBuild(t *testing.T) {
 // scripts/build, which 'make build' and packaging use, embeds the version and the commit in the executables.
 func TestBuildScript_EmbedsVersionAndCommit(t *testing.T) {
 	dir := t.TempDir()
-	if output, err := exec.Command("../../../scripts/build", dir, "7.8.9").CombinedOutput(); err != nil {
+	if output, err := exec.Command("../../../scripts/build", dir, "7.8.9", "-s -w").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)
 	}
 	output, err := exec.Command(dir+"/gpcs", "version").Output()

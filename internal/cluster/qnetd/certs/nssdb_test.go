@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"testing"
 	"time"
 )
@@ -17,25 +16,31 @@ func needNSSTools(t *testing.T) {
 	}
 }
 
-// wantExport checks that pk12util exports the certificate in the PEM file, its key, and the CA that issued it.
-func wantExport(t *testing.T, s Store, nickname, certFile string) {
+// wantInDatabase checks that the database has the certificate in the PEM file, its key, and the CA that issued it.
+func wantInDatabase(t *testing.T, s Store, nickname, certFile string) {
 	t.Helper()
 	if modules, err := os.ReadFile(s.file(modulesFile)); !bytes.Contains(modules, []byte(string(s)+"'")) {
 		t.Errorf("%s = %q, %v, want it to name %s", modulesFile, modules, err, s)
 	}
-	got, err := export(t.Context(), string(s), nickname)
-	if err != nil {
-		t.Fatalf("export(%q): %v", nickname, err)
+	certutil := func(args ...string) []byte {
+		t.Helper()
+		out, err := exec.Command(databaseTool, append(args, "-d", string(s), "-f", s.file(passwordFile))...).CombinedOutput()
+		if err != nil {
+			t.Fatalf("certutil %q: %v\n%s", args, err, out)
+		}
+		return out
 	}
-	if want, _ := Node(s).read(certFile); !got.cert.Equal(want) {
-		t.Errorf("export(%q) = certificate for %s, want the one in %s", nickname, got.cert.Subject, certFile)
+	for name, file := range map[string]string{nickname: certFile, caNickname: caFile} {
+		if want, err := Node(s).read(file); err != nil || !bytes.Equal(certutil("-L", "-r", "-n", name), want.Raw) {
+			t.Errorf("%q is not the certificate in %s (%v)", name, file, err)
+		}
 	}
-	if ca, _ := Node(s).CA(); !slices.ContainsFunc(append(got.others, got.cert), ca.Equal) {
-		t.Errorf("export(%q) lacks the CA", nickname)
+	if keys := certutil("-K"); !bytes.Contains(keys, []byte(nickname)) {
+		t.Errorf("certutil -K = %s, want the key of %q", keys, nickname)
 	}
-	list, err := exec.Command(databaseTool, "-L", "-d", string(s)).CombinedOutput()
-	if err != nil || bytes.Count(list, []byte(nickname)) != 1 || bytes.Count(list, []byte(caNickname)) != 1 || !bytes.Contains(list, []byte(" CT")) {
-		t.Errorf("certutil -L = %s, %v; want %q and a trusted CA, once each", list, err, nickname)
+	list := certutil("-L")
+	if bytes.Count(list, []byte(nickname)) != 1 || bytes.Count(list, []byte(caNickname)) != 1 || !bytes.Contains(list, []byte(" CT")) {
+		t.Errorf("certutil -L = %s, want %q and a trusted CA, once each", list, nickname)
 	}
 }
 
@@ -47,7 +52,14 @@ func TestNode_ImportReplacesNSSDatabase(t *testing.T) {
 		if err := n.Import(newBag(t, s, ca, cluster)); err != nil {
 			t.Fatal(err)
 		}
-		wantExport(t, Store(n), clusterNickname, nodeFile)
+		wantInDatabase(t, Store(n), clusterNickname, nodeFile)
+	}
+	got, err := export(t.Context(), string(n), clusterNickname)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want, _ := n.read(nodeFile); !got.cert.Equal(want) || len(got.others) != 1 {
+		t.Errorf("export() = %s and %d other certificates, want the one in %s and the CA", got.cert.Subject, len(got.others), nodeFile)
 	}
 }
 
@@ -72,7 +84,7 @@ func TestNode_EnsureNSSDatabaseAddsMissingDatabase(t *testing.T) {
 			if err := n.EnsureNSSDatabase(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			wantExport(t, Store(n), clusterNickname, nodeFile)
+			wantInDatabase(t, Store(n), clusterNickname, nodeFile)
 		})
 	}
 }
@@ -106,6 +118,6 @@ func TestStore_EnsureCreatesNSSDatabase(t *testing.T) {
 	if err := s.Ensure(t.Context(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	wantExport(t, s, caNickname, caFile)
-	wantExport(t, s, serverNickname, serverFile)
+	wantInDatabase(t, s, caNickname, caFile)
+	wantInDatabase(t, s, serverNickname, serverFile)
 }
