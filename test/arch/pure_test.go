@@ -1,34 +1,18 @@
 package arch
 
 import (
+	_ "embed"
 	"go/ast"
 	"slices"
+	"strings"
 	"testing"
 )
 
-// purePackages are deterministic: they do no I/O, read no clock and start no goroutine.
-var purePackages = []string{
-	"admin/acl", "admin/alert", "admin/booth", "admin/bundle", "admin/cibpush", "admin/constraint", "admin/crmtools",
-	"admin/defaults", "admin/expiry", "admin/fix", "admin/idempotent", "admin/listing", "admin/migration",
-	"admin/drill",
-	"admin/node", "admin/nvset", "admin/property", "admin/reboot", "admin/resource", "admin/shell", "admin/stonith",
-	"admin/switchover", "admin/tag", "admin/verify", "admin/warning",
-	"agent/agentjson", "agent/builtin", "agent/metadata",
-	"base/charset", "base/getopt", "base/printable", "base/report", "base/slab", "base/wrap",
-	"cib", "cib/digest", "cib/edit", "cib/graph", "cib/model", "cib/ophistory", "cib/option", "cib/override", "cib/redact",
-	"cib/cibacl", "cib/agentoutput", "cib/fencingstandby", "cib/rebootjob", "cib/txn", "cib/unconfirmed",
-	"cib/drilljob", "cib/jobrecord",
-	"cib/remotenode", "cib/rule", "cib/rule/syntax", "cib/upgrade", "cib/value",
-	"cluster/cpg", "cluster/lease", "cluster/libcorosync/service", "cluster/membership", "cluster/node",
-	"cluster/qdevice", "cluster/qnetd/vote", "cluster/qnetd/wire", "cluster/quorum", "cluster/replica",
-	"conf", "conf/ignored",
-	"server/pcswebui/viewmodel",
-	"engine/alert", "engine/attr", "engine/controller", "engine/coordinator", "engine/fencer", "engine/lrm",
-	"engine/health", "engine/sched", "engine/simulate", "engine/transition",
-	"fence", "fence/sbd",
-	"remote/connection", "remote/orders", "remote/proxy", "remote/wire",
-	"status", "status/dashboard", "status/doctor", "history/downtime", "status/explain", "history", "status/metrics", "status/remedy",
-}
+//go:embed pure.txt
+var pureList string
+
+// purePackages are deterministic: they do no I/O, read no clock and start no goroutine. scripts/test reads the same list.
+var purePackages = strings.Fields(pureList)
 
 // impureImports are the standard packages that a pure package must not import.
 var impureImports = []string{
