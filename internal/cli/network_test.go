@@ -39,6 +39,7 @@ func TestMain(m *testing.M) {
 //	outdate NAME           make the node act like an old gpcs that does not report its version
 //	quorum NAME ONLINE...  make the node see these members online, out of three
 //	asked NAME dc|own      check whether the last CIB request was for the DC's copy or the node's own
+//	unreadable NAME        make the node's cluster run, and fail to return the CIB
 //	rival NAME N           make the next N CIB changes on the node conflict with a concurrent change
 func TestNetwork(t *testing.T) { testscript.Run(t, networkParams(t, "testdata/network")) }
 
@@ -65,6 +66,9 @@ func networkParams(t *testing.T, dir string) testscript.Params {
 				if own := nodesOf(ts)[args[0]].LastReadWasLocal(); own != (args[1] == "own") {
 					ts.Fatalf("last request was for the node's own CIB = %v, want %v", own, !own)
 				}
+			},
+			"unreadable": func(ts *testscript.TestScript, _ bool, args []string) {
+				nodesOf(ts)[args[0]].FailReads(errors.New("the DC does not respond"))
 			},
 			"rival": func(ts *testscript.TestScript, _ bool, args []string) {
 				count, err := strconv.Atoi(args[1])

@@ -14,6 +14,13 @@ func (n *Node) Load(doc *cib.Document, react func(*cib.Document) error) error {
 	return react(doc)
 }
 
+// FailReads marks the cluster as running, and makes all reads of the CIB fail with err.
+func (n *Node) FailReads(err error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.readError, n.state.Running = err, true
+}
+
 // CIB returns a copy of the CIB.
 func (n *Node) CIB() *cib.Document {
 	n.mu.Lock()

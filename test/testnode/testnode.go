@@ -54,6 +54,7 @@ type Node struct {
 	conflicts     int  // number of upcoming CIB submissions that will race with a concurrent change
 	remote        api.Service
 	react         func(*cib.Document) error // applied to the CIB after each change; may be nil
+	readError     error                     // see FailReads
 	tookRequest   bool                      // see TookRequest
 
 	deviceStopped bool // the quorum device client is stopped
@@ -245,6 +246,9 @@ func (n *Node) Document(_ context.Context, local bool) (*cib.Document, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lastReadLocal = local
+	if n.readError != nil {
+		return nil, n.readError
+	}
 	return n.doc.Copy(), nil
 }
 

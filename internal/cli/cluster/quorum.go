@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -139,7 +138,7 @@ func quorumExpectedVotes(ctx context.Context, c *console.Call) error {
 func quorumUnblock(ctx context.Context, c *console.Call) error {
 	state, err := c.LocalState(ctx)
 	switch {
-	case errors.Is(err, console.ErrNoDaemon) || (err == nil && !state.Running):
+	case console.Stopped(state, err):
 		return console.Fail("unable to check quorum status")
 	case err != nil:
 		return err

@@ -58,6 +58,11 @@ type StatusSource struct {
 	Now   time.Time
 }
 
+// Stopped reports whether the result of LocalState means that cluster services are not running on this node.
+func Stopped(state api.State, err error) bool {
+	return errors.Is(err, ErrNoDaemon) || (err == nil && !state.Running)
+}
+
 // ReadStatus reads the CIB that the command works on and, for a live cluster, this node's state. If the cluster is
 // stopped on this node, it returns the error stopped.
 func (c *Call) ReadStatus(ctx context.Context, stopped error) (*StatusSource, error) {
@@ -66,7 +71,7 @@ func (c *Call) ReadStatus(ctx context.Context, stopped error) (*StatusSource, er
 		return &StatusSource{Doc: doc, Now: c.Clock()}, err
 	}
 	state, err := c.LocalState(ctx)
-	if errors.Is(err, ErrNoDaemon) || (err == nil && !state.Running) {
+	if Stopped(state, err) {
 		return nil, c.AdaptHint(stopped)
 	}
 	if err != nil {
@@ -111,7 +116,7 @@ func (c *Call) Votes(ctx context.Context, stopped error) (status.Votes, error) {
 		return status.Votes{}, stopped
 	}
 	state, err := c.LocalState(ctx)
-	if errors.Is(err, ErrNoDaemon) || (err == nil && !state.Running) {
+	if Stopped(state, err) {
 		return status.Votes{}, c.AdaptHint(stopped)
 	}
 	if err != nil {

@@ -30,7 +30,7 @@ func newLedger() *subcommand.Command {
 const ledgerHint = "\nFencing does not depend on the ledger. Compare with 'pcs stonith ledger' on the other nodes."
 
 // showLedger implements "pcs stonith ledger". It merges this node's ledger file with the records in the CIB. If the CIB
-// cannot be read, for example because the cluster is stopped, it warns and shows only the file.
+// cannot be read, it warns and shows only the file. An empty file is sufficient only if the cluster is stopped.
 func showLedger(ctx context.Context, c *console.Call) error {
 	own, bad, err := ledger.Load(c.Root)
 	if err != nil {
@@ -38,9 +38,12 @@ func showLedger(ctx context.Context, c *console.Call) error {
 	}
 	var shared []fence.Record
 	doc, err := c.ReadCIB(ctx)
-	if err == nil {
+	switch {
+	case err == nil:
 		shared = fence.Records(doc)
-	} else {
+	case len(own) == 0 && !console.Stopped(c.LocalState(ctx)):
+		return err
+	default:
 		c.Report(report.NewWarning("", "only this node's ledger was read: "+err.Error()))
 	}
 	list := fence.Merge(own, shared)
@@ -60,7 +63,7 @@ func showLedger(ctx context.Context, c *console.Call) error {
 	case bad > 0:
 		return console.Fail("fencing ledger verification failed: %d lines of %s cannot be read%s", bad, ledger.File(c.Root), ledgerHint)
 	}
-	fmt.Fprintf(c.Stdout, "%d %s, the chain is whole\n", len(list), console.PluralWord("record", len(list)))
+	fmt.Fprintf(c.Stdout, "%d records, the chain is whole\n", len(list)) // scripts match "records" for any count
 	return nil
 }
 

@@ -102,7 +102,7 @@ var ErrStopped = errors.New("the cluster is stopped on this node")
 func (t *Invocation) RunningState(ctx context.Context) (api.State, error) {
 	state, err := t.LocalState(ctx)
 	t.logf(logSteps, "queried gpcsd: cluster running=%t, error=%v", state.Running, err)
-	if errors.Is(err, console.ErrNoDaemon) || (err == nil && !state.Running) {
+	if console.Stopped(state, err) {
 		return state, ErrStopped
 	}
 	return state, err
