@@ -54,13 +54,13 @@ clean: ## Remove bin/ and dist/
 
 ##@ Test
 
-unit: ## Run most unit tests, without root and without installing anything
+unit: ## Run the fast tier of the unit tests, without root and without installing anything
 	@scripts/test unit
 
-test: ## Run the unit tests and the fast tier of whole-node and web UI tests (root for all of them)
+test: ## Run the fast tier of unit, whole-node and web UI tests (root for all of them)
 	@scripts/test fast
 
-test-slow: ## Run the slow tier of whole-node and web UI tests (root)
+test-slow: ## Run the slow tier of the same tests (root)
 	@scripts/test slow
 
 # An existing GPCS_STACK_ROOT is used as it is. Otherwise the root is created in STACK_ROOT.
@@ -160,7 +160,7 @@ nemesis: build ## Inject faults into sandbox clusters for MINUTES and check the 
 STEPS ?= 500
 check-plan: setup ## Compare 'pcs plan' with the result of STEPS random commands and node losses (root)
 	$(GO) test -count=1 -v -timeout 1h -run '^TestPlan_PredictsRandomSteps$$' ./test/e2e \
-		-args -tier all -seed $(SEED) -plan-steps $(STEPS) -plan-keep '$(KEEP)'
+		-args -seed $(SEED) -plan-steps $(STEPS) -plan-keep '$(KEEP)'
 
 # A failing input is saved in its package's testdata directory.
 FUZZTIME ?= 1m

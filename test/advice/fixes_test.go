@@ -13,11 +13,13 @@ import (
 	"gpcs/internal/status/doctor"
 	"gpcs/test/parity"
 	"gpcs/test/recordings"
+	"gpcs/test/tier"
 )
 
 // forRecordedCIBs runs a parallel subtest for each recorded input of the scheduler.
 func forRecordedCIBs(t *testing.T, check func(*testing.T, *cib.Document)) {
 	t.Helper()
+	tier.Slow(t)
 	cases, err := parity.Load()
 	if errors.Is(err, recordings.ErrMissing) {
 		t.Skipf("NOT RUN: %v", err)

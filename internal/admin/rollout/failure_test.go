@@ -31,6 +31,7 @@ import (
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/test/testnode"
+	"gpcs/test/tier"
 )
 
 // lab is a set of test nodes that are authenticated to each other. Operations run on the first node.
@@ -285,6 +286,7 @@ var hint = regexp.MustCompile(`[Rr]un (on '\w+' |the command again|'pcs )`)
 // For every fault at every step, each node must either be rolled back, or the reports must describe its state and the
 // command that fixes it.
 func TestPlan_RollsBackOrReportsEveryFailure(t *testing.T) {
+	tier.Slow(t)
 	names := []string{"node1", "node2", "node3"}
 	for _, w := range operations {
 		begin := func(t *testing.T) (l *lab, plan *rollout.Plan, before map[string]string) {

@@ -90,11 +90,7 @@ func TestStore_AdoptRequiresPk12util(t *testing.T) {
 
 // The test creates a database with the NSS tools in the same way as corosync-qnetd-certutil.
 func TestStore_AdoptsNSSDatabase(t *testing.T) {
-	for _, program := range []string{"certutil", "pk12util", "openssl"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("NOT RUN: %v", err)
-		}
-	}
+	needNSSTools(t)
 	s := Store(t.TempDir())
 	script := `set -e; cd "$1"; : >pwdfile.txt; echo abcdefghijklmnopqrstuvwxyz >noise
 certutil -N -d . -f pwdfile.txt

@@ -111,11 +111,7 @@ func TestNode_ImportAndRequest(t *testing.T) {
 
 // The NSS tools can read the files that gpcs writes, and gpcs can import a corosync-qdevice database.
 func TestNode_AdoptsCorosyncQdeviceDatabase(t *testing.T) {
-	for _, program := range []string{"certutil", "pk12util"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("NOT RUN: %v", err)
-		}
-	}
+	needNSSTools(t)
 	s, ca := newStore(t)
 	n := Node(t.TempDir())
 	script := `set -e; cd "$1"; : >pwdfile.txt; certutil -N -d . -f pwdfile.txt

@@ -7,12 +7,18 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"gpcs/test/tier"
 )
 
+// needNSSTools marks a test that runs the NSS tools. They are optional, and take seconds to export a key.
 func needNSSTools(t *testing.T) {
 	t.Helper()
-	if _, err := exec.LookPath(databaseTool); err != nil {
-		t.Skipf("NOT RUN: %v", err)
+	tier.Slow(t)
+	for _, program := range []string{databaseTool, exporter} {
+		if _, err := exec.LookPath(program); err != nil {
+			t.Skipf("NOT RUN: %v", err)
+		}
 	}
 }
 
