@@ -13,6 +13,9 @@ export GO
 SEED ?= 1
 export SEED
 
+# Each target selects its own tests. A tier from the caller's environment would skip some of them silently.
+unexport GPCS_TEST_TIER
+
 # The commits of the earlier releases with which gpcs must stay compatible, oldest first.
 RELEASES ?= 5a88f8d,cd97f134,b16bfb6d
 VERSION ?= $(shell sed -n 's/^var Version = "\(.*\)"/\1/p' internal/base/version/release.go)

@@ -3,6 +3,6 @@
 // message otherwise.
 //
 // Every test starts with fastTier or slowTier, and runs in parallel with others. A test that starts with tier.Full
-// runs only in "make test-full". GPCS_TEST_TIER selects a tier, and the -seed flag selects the random faults. With -v,
+// runs only in "make test-full". The -tier flag selects a tier, and the -seed flag selects the random faults. With -v,
 // each test logs the CPU time that its nodes used.
 package e2e

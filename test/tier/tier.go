@@ -1,14 +1,16 @@
-// Package tier divides slow tests into the tiers of "make test" and "make test-slow". The environment variable
-// GPCS_TEST_TIER selects fast, slow or all, which is the default.
+// Package tier divides slow tests into the tiers of "make test" and "make test-slow". Importing it defines the -tier
+// flag. The flag defaults to the environment variable GPCS_TEST_TIER, which also works for a run that includes packages
+// without tiers.
 package tier
 
 import (
 	"cmp"
+	"flag"
 	"os"
 	"testing"
 )
 
-const env = "GPCS_TEST_TIER"
+var selected = flag.String("tier", cmp.Or(os.Getenv("GPCS_TEST_TIER"), "all"), "tests to run: fast, slow or all")
 
 // Fast skips the test unless the fast tier is selected. The fast tier covers the core of every area.
 func Fast(t testing.TB) { require(t, "fast") }
@@ -20,11 +22,11 @@ func Slow(t testing.TB) { require(t, "slow") }
 func Full(t testing.TB) { require(t, "all") }
 
 func require(t testing.TB, name string) {
-	switch selected := cmp.Or(os.Getenv(env), "all"); selected {
+	switch *selected {
 	case "all", name:
 	case "fast", "slow":
 		t.SkipNow() // without a message, so that test/all does not list each test of the other tier
 	default:
-		t.Fatalf("%s is %q, want fast, slow or all", env, selected)
+		t.Fatalf("unknown tier %q: set -tier or GPCS_TEST_TIER to fast, slow or all", *selected)
 	}
 }
