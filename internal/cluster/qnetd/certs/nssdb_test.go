@@ -64,7 +64,9 @@ func TestNode_ImportReplacesNSSDatabase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want, _ := n.read(nodeFile); !got.cert.Equal(want) || len(got.others) != 1 {
+	want, _ := n.read(nodeFile)
+	issuer, _ := n.CA()
+	if !got.cert.Equal(want) || len(got.others) != 1 || !got.others[0].Equal(issuer) {
 		t.Errorf("export() = %s and %d other certificates, want the one in %s and the CA", got.cert.Subject, len(got.others), nodeFile)
 	}
 }
