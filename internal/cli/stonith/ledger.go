@@ -30,7 +30,7 @@ func newLedger() *subcommand.Command {
 const ledgerHint = "\nFencing does not depend on the ledger. Compare with 'pcs stonith ledger' on the other nodes."
 
 // showLedger implements "pcs stonith ledger". It merges this node's ledger file with the records in the CIB. If the CIB
-// cannot be read, it warns and shows only the file. An empty file is sufficient only if the cluster is stopped.
+// cannot be read, it warns and shows only the file. It fails if the file is also empty, unless the cluster is stopped.
 func showLedger(ctx context.Context, c *console.Call) error {
 	own, bad, err := ledger.Load(c.Root)
 	if err != nil {
