@@ -48,12 +48,12 @@ contents:
 
 overrides:
   deb:
-    depends: [adduser, libc6, libpam0g]
+    depends: [adduser, debconf, libc6, libpam0g]
     # pacemaker-common has the sample alert agents that guides copy, the SNMP MIB, and the schemas that crmsh reads.
     recommends: [resource-agents, fence-agents, iproute2, bzip2, pacemaker-common]
     suggests: [booth, booth-pacemaker, libnss3-tools, nftables]
     scripts:
-      preinstall: packaging/deb/preinst
+      preinstall: dist/deb-preinst # packaging/build inserts the guards into the scripts in dist
       postinstall: packaging/deb/postinst
       preremove: packaging/deb/prerm
       postremove: packaging/deb/postrm
@@ -63,7 +63,7 @@ overrides:
     # rpm also orders by weak dependencies, so in one transaction the policy is installed before %post adds the module.
     suggests: [booth, nftables, nss-tools, selinux-policy-targeted, policycoreutils]
     scripts:
-      preinstall: dist/rpm-pre # packaging/rpm/pre with packaging/transitional/guard
+      preinstall: dist/rpm-pre
       postinstall: packaging/rpm/post
       preremove: packaging/rpm/preun
       postremove: packaging/rpm/postun

@@ -16,7 +16,7 @@ import (
 const exitMissingPrerequisite = 3
 
 func TestPackages(t *testing.T) {
-	for _, check := range []string{"verify-selinux", "verify-rpm"} {
+	for _, check := range []string{"verify-selinux", "verify-rpm", "verify-deb"} {
 		t.Run(check, func(t *testing.T) {
 			out, err := exec.Command("./" + check).CombinedOutput()
 			var exit *exec.ExitError
