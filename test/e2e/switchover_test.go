@@ -59,7 +59,8 @@ func expectDemotions(t *testing.T, c *failover.Cluster, want int) {
 }
 
 // lateScoresAgent is a promotable agent that updates its score only in monitors, as pgsqlms does. Files in /run control
-// it: "stale" suspends the updates, "hang" blocks a promotion, and "fail" makes a promotion fail.
+// it: "stale" suspends the updates, "hang" blocks a promotion, "fail" makes a promotion fail, and "hang-stop" blocks a
+// stop.
 const lateScoresAgent = `mkdir -p /usr/lib/ocf/resource.d/test && cd /usr/lib/ocf/resource.d/test && cat >Late <<'END' && chmod +x Late
 #!/bin/sh
 score() { [ -e /run/stale ] || crm_attribute --promotion --update $1; }
@@ -67,7 +68,10 @@ case $1 in
 meta-data) echo '<resource-agent name="Late"><version>1.1</version><parameters/><actions><action name="monitor" timeout="20s"/>
 	<action name="promote" timeout="60s"/><action name="demote" timeout="60s"/></actions></resource-agent>' ;;
 start|demote) echo unpromoted >/run/role ;;
-stop) rm -f /run/role ;;
+stop)
+	touch /run/stopping
+	while [ -e /run/hang-stop ]; do sleep 0.1; done
+	rm -f /run/role ;;
 promote)
 	touch /run/promoting
 	while [ -e /run/hang ]; do sleep 0.1; done
@@ -110,10 +114,19 @@ pcs constraint colocation add clients with Promoted db-clone`)
 	sh(t, c, "node1", "pcs constraint delete first")
 
 	plan := sh(t, c, "node1", "pcs plan -- resource switchover db-clone node2")
-	if t.Log(plan); !strings.Contains(plan, "node2") || strings.Contains(plan, "Then:") {
-		t.Errorf("plan:\n%s\nwant one stage that involves node2", plan)
+	if t.Log(plan); !strings.Contains(plan, "node2") || !strings.Contains(plan, "Then:") {
+		t.Errorf("plan:\n%s\nwant a move to node2, and then the restart of the old primary", plan)
 	}
-	switchOver(t, c, "db-clone", "node2")
+	t.Log("the agent is unknown, so the promotion waits for the stop, even in a new transition")
+	sh(t, c, "node1", "touch /run/hang-stop; pcs resource switchover db-clone node2 >/run/out 2>&1 &")
+	eventuallyPrints(t, c, "node1", "ls /run", "stopping")
+	sh(t, c, "node1", "pcs resource create marker ocf:pacemaker:Dummy && pcs constraint location marker avoids node1")
+	eventuallyPrints(t, c, "node1", "crm_resource --locate --resource marker", "is running on")
+	if strings.Contains(sh(t, c, "node2", "ls /run"), "promoting") {
+		t.Error("node2 was promoted before the old primary had stopped")
+	}
+	sh(t, c, "node1", "rm /run/hang-stop")
+	eventuallyPrints(t, c, "node1", "cat /run/out", "The instance on node1 is running unpromoted")
 	awaitScores("node2")
 	expectDemotions(t, c, 1)
 

@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -32,9 +31,6 @@ const (
 	codeSwitchoverRefused    = "RESOURCE_SWITCHOVER_REFUSED"
 	codeSwitchoverProgress   = "RESOURCE_SWITCHOVER_PROGRESS"
 	codeSwitchoverUnfinished = "RESOURCE_SWITCHOVER_UNFINISHED"
-
-	// switchoverLevel is the first feature level at which every DC ends an unattended switchover.
-	switchoverLevel = 6
 
 	switchoverPollInterval = 200 * time.Millisecond
 	// switchoverRetryTimeout is how long the command tolerates errors, as during the election of a DC.
@@ -89,15 +85,6 @@ func (r SwitchOver) prepare(ctx context.Context, env Env) (*switchover.Plan, *ci
 	}
 	if err := env.RequireWholeConfiguration(ctx); err != nil {
 		return nil, nil, err
-	}
-	if !env.DryRunOnFile() {
-		state, err := env.LocalState(ctx)
-		if err != nil {
-			return nil, nil, err
-		}
-		if state.View.Level < switchoverLevel {
-			return nil, nil, r.refusal(env, errors.New("a node runs an older gpcs release. Complete the upgrade first"))
-		}
 	}
 	plan, err := switchover.Prepare(doc, r.Resource, r.Node, env.Clock())
 	if err != nil {
@@ -155,17 +142,14 @@ func followSwitchover(ctx context.Context, env Env, plan *switchover.Plan, deadl
 	}
 }
 
-// advanceSwitchover removes the temporary constraints if the switchover has ended. Otherwise it returns their IDs.
+// advanceSwitchover removes the temporary constraints that are no longer needed, and returns the IDs of the others.
 func advanceSwitchover(ctx context.Context, env Env, id string) (phase switchover.Phase, constraints []string, err error) {
 	var assessErr error
 	err = env.EditCIB(ctx, func(doc *cib.Document) report.List {
-		if constraints = switchover.ConstraintIDs(doc, id); len(constraints) == 0 {
-			return nil
+		if len(switchover.ConstraintIDs(doc, id)) > 0 {
+			phase, assessErr = switchover.Advance(doc, id, env.Clock())
 		}
-		if phase, assessErr = switchover.Assess(doc, id, env.Clock()); phase.Ended() {
-			switchover.End(doc, id)
-			constraints = nil
-		}
+		constraints = switchover.ConstraintIDs(doc, id)
 		return nil
 	})
 	return phase, constraints, cmp.Or(err, assessErr)
@@ -173,9 +157,10 @@ func advanceSwitchover(ctx context.Context, env Env, id string) (phase switchove
 
 func reportPhase(env Env, plan *switchover.Plan, phase switchover.Phase) {
 	text := map[switchover.Phase]string{
-		switchover.Leaving: choose(plan.Promoted, "Demoting on ", "Stopping on ") + plan.From,
-		switchover.Vacant:  choose(plan.Promoted, "Promoting on ", "Moving to ") + plan.To,
-		switchover.Holding: "Moved. Waiting until it stays without the temporary constraint",
+		switchover.Leaving:   choose(plan.Promoted, "Demoting on ", "Stopping on ") + plan.From,
+		switchover.Vacant:    choose(plan.Promoted, "Promoting on ", "Moving to ") + plan.To,
+		switchover.Rejoining: "Moved. Waiting for the instance on " + plan.From,
+		switchover.Holding:   "Moved. Waiting until it stays without the temporary constraint",
 	}[phase]
 	if phase == switchover.Vacant && plan.To == "" {
 		text = "Waiting for the agent to elect a node"
@@ -273,7 +258,8 @@ var _ = declare(plain, func(r *SwitchOver) Descriptor {
 		Usage:   "<resource id> [node] [--wait=n] [--output-format text|json]",
 		Summary: "Move the promoted role, or a group, to another node with a single outage.",
 		Details: "Without a node, the instance with the highest promotion score takes over. The command is refused if the " +
-			"agent does not permit the promotion, or if the resource would move back. If the command is interrupted, the " +
+			"agent does not permit the promotion, or if the resource would move back. Unless the agent is known to end the " +
+			"writes with a demotion, the old primary stops first. If the command is interrupted, the " +
 			"cluster completes the switchover and removes its temporary constraints.",
 		Examples:   []string{"db-clone", "db-clone node2 --output-format json"},
 		Permission: auth.Write, Plan: PlanEffects, NotInPcs: true, Prose: true,

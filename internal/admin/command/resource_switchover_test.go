@@ -8,24 +8,18 @@ import (
 	"time"
 
 	"gpcs/internal/admin/switchover"
-	"gpcs/internal/api"
 	"gpcs/internal/base/paths"
 )
 
 // reactingCluster is a simulatedCluster that runs its actions after each edit. Its promotion scores never change.
 type reactingCluster struct {
 	*simulatedCluster
-	level int
-	root  paths.Root
+	root paths.Root
 }
 
 func (c reactingCluster) RootDir() paths.Root                             { return c.root }
 func (c reactingCluster) DryRunOnFile() bool                              { return false }
 func (c reactingCluster) RequireWholeConfiguration(context.Context) error { return nil }
-
-func (c reactingCluster) LocalState(context.Context) (api.State, error) {
-	return api.State{View: api.View{Level: c.level}}, nil
-}
 
 func (c reactingCluster) EditCIB(ctx context.Context, edit Edit) error {
 	if err := c.simulatedCluster.EditCIB(ctx, edit); err != nil {
@@ -36,25 +30,22 @@ func (c reactingCluster) EditCIB(ctx context.Context, edit Edit) error {
 }
 
 func TestSwitchOver_ReportsItsOutcome(t *testing.T) {
-	promotable := `<clone id="c">` + metaXML("c", "promotable=true") + dummy("db") + `</clone>`
+	promotable := `<clone id="c">` + metaXML("c", "promotable=true") +
+		`<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>`
 	group := `<group id="c">` + metaXML("c", "resource-stickiness=100") + dummy("a") + dummy("b") + `</group>`
 	for name, c := range map[string]struct {
 		resources              string
-		olderNode, interrupted bool
+		interrupted            bool
 		want                   string
 		fails, keepsConstraint bool
 	}{
 		"group without a history": {resources: group, want: "'c' is running on n2\nThe outage was not measured"},
-		"older node":              {resources: group, olderNode: true, want: "Complete the upgrade first\n0 writes.", fails: true},
 		"agent keeps its scores":  {resources: promotable, want: "there is a second outage", fails: true, keepsConstraint: true},
 		"interrupted": {resources: promotable, interrupted: true, want: "interrupted\nThe switchover of 'c' continues",
 			fails: true, keepsConstraint: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cluster := reactingCluster{newSimulatedCluster(t, c.resources, ""), switchoverLevel, paths.Root(t.TempDir())}
-			if c.olderNode {
-				cluster.level--
-			}
+			cluster := reactingCluster{newSimulatedCluster(t, c.resources, ""), paths.Root(t.TempDir())}
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			if c.interrupted {

@@ -15,6 +15,7 @@ type Phase int
 const (
 	Leaving   Phase = iota + 1 // the old primary still has its role
 	Vacant                     // there is no primary
+	Rejoining                  // the target is the primary, and the old primary has yet to start again
 	Holding                    // the new primary would lose its role without the temporary constraints
 	Complete                   // the new primary keeps its role without the temporary constraints
 	Abandoned                  // the temporary constraints no longer lead to a new primary
@@ -22,6 +23,18 @@ const (
 
 // Ended reports whether the temporary constraints must be removed.
 func (p Phase) Ended() bool { return p == Complete || p == Abandoned }
+
+// Advance returns the phase of a switchover, and removes the constraints from doc that are no longer needed.
+func Advance(doc *cib.Document, id string, now time.Time) (Phase, error) {
+	phase, err := Assess(doc, id, now)
+	switch {
+	case phase.Ended():
+		End(doc, id)
+	case phase == Rejoining:
+		releaseSource(doc, id) // the target keeps its constraint until the agent has scored the restarted instance
+	}
+	return phase, err
+}
 
 // Assess returns the phase of the switchover whose constraints are in doc. It does not change doc.
 func Assess(doc *cib.Document, id string, now time.Time) (Phase, error) {
@@ -40,23 +53,39 @@ func Assess(doc *cib.Document, id string, now time.Time) (Phase, error) {
 		return 0, err
 	}
 	source, target := namedNode(doc, id, sourcePrefix), namedNode(doc, id, targetPrefix)
+	preferred := constrained // the forecast without the ban, which keeps the old primary's dependents down for a while
+	if source != "" && target != "" {
+		unbanned := doc.Copy()
+		releaseSource(unbanned, id)
+		if preferred, err = settle(unbanned, id, now); err != nil {
+			return 0, err
+		}
+	}
 	primary := current.primary()
 	arrived := primary != nil && primary == current.on(target)
 	if target == "" {
 		arrived = primary != nil && primary.host.Name != source
 	}
 	switch {
-	case target != "" && (!targetReachable(constrained, target) || keepsOthersDown(constrained, released)),
+	case target != "" && (!targetReachable(constrained, target) || keepsOthersDown(preferred, released)),
 		target == "" && !arrived && !electionPossible(current, constrained, released, source):
 		return Abandoned, nil
 	case primary == nil, arrived && primary.busy():
 		return Vacant, nil
 	case !arrived:
 		return Leaving, nil
+	case target != "" && (source != "" || awaitsStart(current, constrained) && !current.isOverdue(doc, now)):
+		return Rejoining, nil
 	case released.primaryHost() != current.primaryHost():
 		return Holding, nil
 	}
 	return Complete, nil
+}
+
+// awaitsStart reports whether an instance is starting, or will start according to the forecast.
+func awaitsStart(current, forecast *service) bool {
+	return len(forecast.instances) > len(current.instances) ||
+		slices.ContainsFunc(current.instances, func(i instance) bool { return i.busy() })
 }
 
 // targetReachable reports whether the target becomes or stays the primary in the forecast with the constraints.

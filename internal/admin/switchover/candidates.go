@@ -24,7 +24,7 @@ func (s *service) candidates(doc *cib.Document, now time.Time) (nodes []string) 
 		}
 	} else {
 		banned, preferred := doc.Copy(), ""
-		banned.Section("constraints").AddChild(s.sourceConstraint(now.Add(time.Minute)))
+		banned.Section("constraints").AddChild(s.sourceConstraint(time.Time{}))
 		if moved, err := settle(banned, s.top.ID, now); err == nil && moved.primary() != nil {
 			preferred = moved.primaryHost()
 			nodes = append(nodes, preferred)
@@ -101,6 +101,12 @@ func (s *service) scoreObstacle(target *instance) string {
 		case score < s.minimumScore(m):
 			return fmt.Sprintf("the promotion score of '%s' is %s there, and the minimum is %d. "+
 				"Check that the instance replicates and is up to date", m.ConfiguredID(), model.ScoreText(score), s.minimumScore(m))
+		case traitsOf(m).readerAttribute:
+			name := cmp.Or(s.cluster.Params(m, target.node).Get("reader_attribute"), "readable")
+			if target.node.Attributes.Get(name) != "1" && target.host.Attributes.Get(name) != "1" {
+				return fmt.Sprintf("the %s agent has not set the node attribute %s to 1 there, so the replica is broken or "+
+					"lags behind. Check its replication", m.Type, name)
+			}
 		}
 	}
 	return ""

@@ -58,6 +58,15 @@ func End(doc *cib.Document, id string) {
 	}
 }
 
+// releaseSource removes the constraint that stops the old primary.
+func releaseSource(doc *cib.Document, id string) {
+	for _, e := range constraintsOf(doc, id) {
+		if strings.HasPrefix(cib.ID(e), sourcePrefix) {
+			e.Parent().RemoveChild(e)
+		}
+	}
+}
+
 // namedNode returns the node in the temporary constraint with the given prefix, or "" if there is no such constraint.
 func namedNode(doc *cib.Document, id, prefix string) string {
 	for _, e := range constraintsOf(doc, id) {
@@ -121,9 +130,11 @@ func (s *service) exclusiveConstraint(doc *cib.Document, node string) *cib.Eleme
 	return c.element
 }
 
-// sourceConstraint returns the constraint that stops the old primary until a deadline.
+// sourceConstraint returns the constraint that stops the old primary. It expires at the deadline, unless that is zero.
 func (s *service) sourceConstraint(deadline time.Time) *cib.Element {
 	c := newConstraint(sourcePrefix, s.top.ID, "-INFINITY", "eq", s.primaryHost())
-	c.require("date_expression", "operation", "lt", "end", deadline.UTC().Format("2006-01-02 15:04:05Z"))
+	if !deadline.IsZero() {
+		c.require("date_expression", "operation", "lt", "end", deadline.UTC().Format("2006-01-02 15:04:05Z"))
+	}
 	return c.element
 }

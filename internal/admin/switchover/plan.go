@@ -145,14 +145,18 @@ func (s *service) planFor(doc *cib.Document, node string, now time.Time) (*Plan,
 		before: s, assumedTo: node, replaced: constraintsOf(doc, s.top.ID)}
 	if p.Promoted {
 		p.assumedTo = target.host.Name
-		p.stopsSource = s.elects() || source.totalScore() > target.totalScore() &&
+		p.stopsSource = s.elects() || source.has(isUntested) || source.totalScore() > target.totalScore() &&
 			source.has(func(m *model.Resource) bool { return traitsOf(m).keepsScores })
 	}
 	if !s.elects() {
 		p.To, p.constraints = p.assumedTo, append(p.constraints, s.targetConstraint(doc, node))
 	}
 	if p.stopsSource {
-		deadline := now.Add(health.LongestDrain(s.cluster) + p.AgentTimeout)
+		// Only an election has a deadline. With a target, the ban must outlast a demotion and a stop of any length.
+		var deadline time.Time
+		if s.elects() {
+			deadline = now.Add(health.LongestDrain(s.cluster) + p.AgentTimeout)
+		}
 		p.constraints = append(p.constraints, s.sourceConstraint(deadline))
 	}
 	err := p.simulate(doc, now)
@@ -206,6 +210,14 @@ func (p *Plan) Warnings() (texts []string) {
 	for _, m := range p.before.primary().members {
 		switch traits := traitsOf(m); {
 		case !p.Promoted:
+		case traits.readerAttribute:
+			texts = append(texts, fmt.Sprintf("The instance on %s stops before the promotion, and then restarts. The %s agent "+
+				"tolerates a lag of max_slave_lag seconds. Commits are lost if %s does not catch up within the timeout of "+
+				"the notify operation.", p.From, m.Type, p.To))
+		case !traits.tested:
+			texts = append(texts, fmt.Sprintf("The instance on %s stops before the promotion, and then restarts, because a "+
+				"demotion by the %s agent may not end the writes. Its promotion score does not prove that %s has all data.",
+				p.From, m.Type, p.To))
 		case traits.elects:
 			texts = append(texts, fmt.Sprintf("The %s agent elects the new primary at the next monitors of the other instances, "+
 				"and the outage lasts until then. The instance on %s restarts.", m.Type, p.From))

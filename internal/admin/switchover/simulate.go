@@ -45,7 +45,7 @@ func (p *Plan) simulate(doc *cib.Document, now time.Time) error {
 	if ids := fewerInstances(undisturbed.cluster, released.cluster); len(ids) > 0 {
 		return fmt.Errorf("%s %s would be left stopped or unpromoted", report.Plural(len(ids), "resource"), report.Quote(ids))
 	}
-	return p.checkOtherRoles(released.cluster)
+	return p.checkOtherRoles(moved.cluster, released.cluster)
 }
 
 func (p *Plan) movesAgainError(moved, released *service) error {
@@ -118,8 +118,8 @@ func fewerInstances(before, after *model.Cluster) []string {
 }
 
 // checkOtherRoles fails if the switchover would move the promoted role of another resource without the checks that a
-// switchover of that resource makes.
-func (p *Plan) checkOtherRoles(after *model.Cluster) error {
+// switchover of that resource makes. constrained is the state with the temporary constraints, and after that without.
+func (p *Plan) checkOtherRoles(constrained, after *model.Cluster) error {
 	for _, r := range p.before.cluster.Resources {
 		was, _ := readService(p.before.cluster, r.ID)
 		is, _ := readService(after, r.ID)
@@ -132,6 +132,11 @@ func (p *Plan) checkOtherRoles(after *model.Cluster) error {
 		}
 		if !p.Promoted {
 			return fmt.Errorf("the promoted role of '%s' would move too. Switch over '%[1]s' instead", r.ID)
+		}
+		during, _ := readService(constrained, r.ID)
+		if was.primary().has(isUntested) && during != nil && during.on(was.primaryHost()) != nil {
+			return fmt.Errorf("the promoted role of '%s' would move too, and its demotion may not end the writes. "+
+				"To stop it first, put %s in standby instead", r.ID, was.primaryHost())
 		}
 		if reason := was.obstacle(host); reason != "" {
 			return fmt.Errorf("the promoted role of '%s' would move to %s, but %s", r.ID, host, reason)

@@ -45,6 +45,7 @@ func location(id, node, score, extra string) string {
 
 const (
 	stateful   = "pacemaker:Stateful"
+	hana       = "suse:SAPHanaController"
 	dummy      = "heartbeat:Dummy"
 	vipFollows = `<rsc_colocation id="with" rsc="vip" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`
 )
@@ -74,7 +75,7 @@ dc-uuid="1"><configuration><crm_config><cluster_property_set id="o"><nvpair id="
 	return doc
 }
 
-// apply runs events: "settle", "NODE=SCORE" for the promotion score of db, "NODE/ATTRIBUTE=VALUE", or "lose:NODE".
+// apply runs events: "settle", "advance", "NODE=SCORE" for the promotion score of db, "NODE/ATTRIBUTE=VALUE", or "lose:NODE".
 // An empty value deletes the attribute.
 func apply(t *testing.T, doc *cib.Document, events string) {
 	t.Helper()
@@ -87,6 +88,10 @@ func apply(t *testing.T, doc *cib.Document, events string) {
 		switch lost, isLoss := strings.CutPrefix(event, "lose:"); {
 		case isLoss:
 			explain.NodesOff([]string{lost})(doc, now)
+		case event == "advance":
+			if _, err := Advance(doc, "c", now); err != nil {
+				t.Fatal(err)
+			}
 		case isAttribute:
 			explain.NodeAttribute(node, name, value)(doc, now)
 			for _, pair := range cib.Transient(cib.NodeStateByName(doc, node)) {
@@ -146,6 +151,19 @@ func TestPrepare(t *testing.T) {
 		"mariadb":                 {resources: database("heartbeat:mariadb") + vip, constraints: vipFollows, events: "n1=100", want: "n1> restart"},
 		"mariadb with a node":     {resources: database("heartbeat:mariadb"), events: "n1=100", node: "n2", wantError: "Omit the node"},
 		"mariadb lacks a replica": {resources: database("heartbeat:mariadb"), events: "n1=100 lose:n3", wantError: "2 of 3 instances"},
+
+		"untested agent": {resources: database(hana), events: "n1=150 n2=100", want: "n1>n2 restart"},
+		"untested agent in a group": {resources: promotable(`<group id="g">` + primitive("db", stateful, "") + primitive("log", hana, "") + `</group>`),
+			events: "n1=10 n2=5", want: "n1>n2 restart"},
+		"untested agent follows": {resources: database(stateful) + `<clone id="d">` + meta("d", "promotable", "true") + primitive("log", hana, "") + `</clone>`,
+			constraints: `<rsc_colocation id="with" rsc="d" rsc-role="Promoted" with-rsc="c" with-rsc-role="Promoted" score="INFINITY"/>`,
+			events:      "n1=1000 n2=5 n1/master-log=1 n2/master-log=1", wantError: "its demotion may not end the writes"},
+		"mysql": {resources: database("heartbeat:mysql"), events: "n1=3601 n2=1 n2/readable=0 n3=1 n3/readable=1", want: "n1>n3 restart"},
+		"mysql replica is broken": {resources: database("heartbeat:mysql"), events: "n1=3601 n2=1 n2/readable=0", node: "n2",
+			wantError: "the replica is broken or lags behind"},
+		"mysql with its own attribute": {resources: promotable(primitive("db", "heartbeat:mysql",
+			`<instance_attributes id="p"><nvpair id="p1" name="reader_attribute" value="ok"/></instance_attributes>`)),
+			events: "n1=3601 n2=1 n2/readable=1 n3=1 n3/ok=1", want: "n1>n3 restart"},
 
 		"promotable group": {resources: pair, events: "n1=10 n1/master-log=10 n2=50 n3=5 n3/master-log=5 n1=90", want: "n1>n3"},
 		"bundle":           {resources: bundle(""), events: "c-0=10 c-1=5 c-2=6", want: "n1>n3"},
@@ -219,10 +237,22 @@ func TestAssess(t *testing.T) {
 			want: Abandoned, wantPrimary: "n1"},
 		"DRBD": {resources: database("linbit:drbd"), before: "n1=10000 settle n2=10000", events: "settle", want: Complete, wantPrimary: "n2"},
 
-		"redis keeps its score": {resources: redis, before: "n1=1000 n2=1", events: "settle", want: Holding, wantPrimary: "n2"},
-		"redis has stopped":     {resources: redis, before: "n1=1000 n2=1", events: "settle n1=", want: Complete, wantPrimary: "n2"},
+		"redis keeps its score": {resources: redis, before: "n1=1000 n2=1", events: "settle", want: Rejoining, wantPrimary: "n2"},
+		"redis has restarted":   {resources: redis, before: "n1=1000 n2=1", events: "settle n1= advance settle", want: Complete, wantPrimary: "n2"},
 		"redis loses the target": {resources: redis, before: "n1=1000 n2=1 n3=1", events: "lose:n2 settle",
 			want: Abandoned, wantPrimary: "n3"},
+
+		"untested agent has stopped": {resources: database(hana), before: "n1=150 n2=100", events: "settle n1=5", want: Rejoining, wantPrimary: "n2"},
+		"untested agent has yet to start": {resources: database(hana), before: "n1=150 n2=100", events: "settle n1=5 advance",
+			want: Rejoining, wantPrimary: "n2"},
+		"untested agent reclaims its score": {resources: database(hana), before: "n1=150 n2=100", events: "settle n1=5 advance settle n1=150",
+			want: Holding, wantPrimary: "n2"},
+		"untested agent cannot restart": {resources: database(hana), before: "n1=150 n2=100",
+			events: "settle n1=5 advance n1/fail-count-db#start_0=INFINITY", want: Complete, wantPrimary: "n2"},
+		"untested agent is slow": {resources: database(hana), before: "n1=150 n2=100", later: time.Hour, want: Leaving, wantPrimary: "n1"},
+		"dependent of the old primary's instance": {resources: database(hana) + vip, before: "n1=150 n2=100",
+			constraints: `<rsc_colocation id="with" rsc="vip" with-rsc="c" score="INFINITY" influence="false"/>` +
+				location("vip", "n2", "-INFINITY", "") + location("vip", "n3", "-INFINITY", ""), want: Leaving, wantPrimary: "n1"},
 
 		"election is pending":     {resources: mariadb, before: "n1=100", events: "settle n1=", want: Vacant},
 		"election is over":        {resources: mariadb, before: "n1=100", events: "settle n1= n3=100 settle", want: Complete, wantPrimary: "n3"},

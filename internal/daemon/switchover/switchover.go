@@ -57,7 +57,7 @@ func Run(ctx context.Context, node string, log *slog.Logger, c Cluster, setWarni
 	}
 }
 
-// endSwitchovers removes the constraints of each switchover that has ended. It returns a warning for each switchover
+// endSwitchovers removes the constraints that are no longer needed. It returns a warning for each switchover
 // that still needs its constraints after the agent's timeout.
 func endSwitchovers(ctx context.Context, node string, log *slog.Logger, c Cluster) (warnings []string) {
 	state := c.CachedState()
@@ -67,24 +67,23 @@ func endSwitchovers(ctx context.Context, node string, log *slog.Logger, c Cluste
 	for _, id := range switchover.Resources(c.Document()) {
 		doc := c.Document()
 		edited := doc.Copy()
-		phase, err := switchover.Assess(edited, id, time.Now())
+		phase, err := switchover.Advance(edited, id, time.Now())
 		if phase == switchover.Holding {
 			if hold, err := switchover.DescribeHold(edited, id, time.Now()); err == nil && hold.Overdue {
 				warnings = append(warnings, hold.Text)
 			}
 		}
-		if err == nil && !phase.Ended() {
+		if err == nil && len(switchover.ConstraintIDs(edited, id)) == len(switchover.ConstraintIDs(doc, id)) {
 			continue
 		}
 		if err == nil {
-			switchover.End(edited, id)
 			_, err = c.Submit(ctx, txn.Request{Client: "gpcs", Origin: node, View: state.View.Ballot.String(),
 				Command: "end of the switchover of " + id, Undoes: []string{}, Automatic: true, Base: doc.Base(),
 				Ops: []cib.Op{{Kind: cib.Patch, XML: string(cib.PrintPatch(cib.Diff(doc, edited)))}}})
 		}
 		switch {
 		case err == nil:
-			log.Info("removed the constraints of a switchover", "rsc", id, "complete", phase == switchover.Complete)
+			log.Info("removed constraints of a switchover", "rsc", id, "ended", phase.Ended(), "complete", phase == switchover.Complete)
 		case ctx.Err() == nil && !errors.Is(err, cib.ErrConflict) && !errors.Is(err, txn.ErrViewChanged):
 			log.Warn("failed to end a switchover; retrying", "rsc", id, "err", err)
 		}
