@@ -1,6 +1,7 @@
 // Twin runs the same random operator commands and faults on a Pacemaker cluster and on a gpcs cluster, and reports
 // every difference that test/twin/rules.md does not list. With -timed, it checks that gpcs stops, demotes and fences
-// nothing that Pacemaker leaves alone. It needs root. See test/twin/README.md.
+// nothing that Pacemaker leaves alone. With -fencing, it compares recoveries with slow and failing fence devices.
+// It needs root. See test/twin/README.md.
 package main
 
 import (
@@ -34,7 +35,8 @@ type options struct {
 	attempts           int
 	cacheDir, binDir   string
 	cachedOnly, isList bool
-	timed, realOnly    bool
+	timed, fencing     bool
+	realOnly           bool
 }
 
 func main() {
@@ -57,6 +59,7 @@ func main() {
 	flag.BoolVar(&o.cachedOnly, "cached", false, "compare existing recordings only, and start no cluster")
 	flag.BoolVar(&o.realOnly, "record", false, "record the sequences on the real stack for later runs, and compare nothing")
 	flag.BoolVar(&o.timed, "timed", false, "run timed sequences, in which gpcs must not stop or fence more than Pacemaker")
+	flag.BoolVar(&o.fencing, "fencing", false, "run fencing sequences, in which gpcs must recover as safely and as fast as Pacemaker")
 	flag.BoolVar(&o.isList, "list", false, "print the sequences and exit")
 	flag.Parse()
 	if err := run(o); err != nil {
@@ -88,7 +91,10 @@ func (o options) sequences() []sequence.Sequence {
 		}
 	}
 	generate := sequence.Generate
-	if o.timed {
+	switch {
+	case o.fencing:
+		generate = sequence.GenerateFencing
+	case o.timed:
 		generate = sequence.GenerateTimed
 	}
 	var sequences []sequence.Sequence
@@ -113,8 +119,11 @@ func run(o options) error {
 	if o.realOnly {
 		return t.recordAll(ctx, sequences)
 	}
-	if o.timed {
-		return t.testTimed(ctx, sequences)
+	switch {
+	case o.fencing:
+		return t.testTimed(ctx, sequences, fencingJudge{})
+	case o.timed:
+		return t.testTimed(ctx, sequences, disruptionJudge{})
 	}
 	return t.testAll(ctx, sequences)
 }

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"slices"
@@ -18,10 +20,19 @@ import (
 	"gpcs/test/twin/sequence"
 )
 
-// testTimed tests timed sequences and prints the results. Each stack runs a sequence only once: repeating it until
+// judge checks the steps of one family of timed sequences, and keeps statistics about them.
+type judge interface {
+	// check describes the failures of a step, or returns the empty string. isComparable is false if the clusters are in
+	// different states afterwards.
+	check(step sequence.Step, real, gpcs compare.Observation) (failures string, isComparable bool, err error)
+	// printTable prints the statistics, with tabs between the columns.
+	printTable(w io.Writer)
+}
+
+// testTimed tests timed sequences and prints the results. A run that has finished is never repeated: repeating it until
 // Pacemaker happens to act would excuse gpcs.
-func (t *tester) testTimed(ctx context.Context, sequences []sequence.Sequence) error {
-	sum := timedSummary{kinds: map[sequence.Kind]*stepCounts{}}
+func (t *tester) testTimed(ctx context.Context, sequences []sequence.Sequence, j judge) error {
+	sum := timedSummary{judge: j}
 	var workers errgroup.Group
 	workers.SetLimit(max(1, t.parallel/2))
 	for _, seq := range sequences {
@@ -44,7 +55,83 @@ func (t *tester) recordBoth(ctx context.Context, seq sequence.Sequence) (real, g
 	stacks.Go(func() (err error) { real, err = t.recording(ctx, t.real, seq, 1); return err })
 	stacks.Go(func() (err error) { gpcs, err = t.recording(ctx, t.gpcs, seq, 1); return err })
 	err = stacks.Wait()
+	// A run in which Pacemaker itself gets stuck cannot judge gpcs.
+	for n := 2; seq.IsFencingSequence() && err == nil && real.Error != "" && n <= t.attempts; n++ {
+		fmt.Printf("     %v: the real stack did not finish and runs again; see %s\n", seq, real.path)
+		real, err = t.recording(ctx, t.real, seq, n)
+	}
 	return real, gpcs, err
+}
+
+// timedSummary prints the results of timed sequences as they arrive, and counts them. It is safe for concurrent use.
+type timedSummary struct {
+	mu     sync.Mutex
+	total  int
+	failed []uint64
+	judge  judge
+}
+
+func (s *timedSummary) add(seq sequence.Sequence, real, gpcs recording, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.total++
+	var failures string
+	if err != nil {
+		failures = fmt.Sprintf("  %v\n", err)
+	} else if failures = s.compareSteps(seq, real, gpcs); failures != "" {
+		failures += fmt.Sprintf("  %s\n  %s\n", real.path, gpcs.path)
+	}
+	if failures == "" {
+		fmt.Printf("ok   %v\n", seq)
+		return
+	}
+	s.failed = append(s.failed, seq.Seed)
+	fmt.Printf("FAIL %v\n%s", seq, failures)
+}
+
+// compareSteps checks the steps of a sequence, and describes those that fail. It stops at a step that does not finish,
+// or that leaves the clusters in different states.
+func (s *timedSummary) compareSteps(seq sequence.Sequence, real, gpcs recording) (failures string) {
+	for i, step := range seq.Steps {
+		heading := fmt.Sprintf("  step %d: %.160v\n", i, step)
+		if i == len(real.Steps) {
+			return failures + heading + fmt.Sprintf("    did not finish on the real stack: %s\n", real.Error)
+		}
+		observed, finished := gpcs.Unfinished, i < len(gpcs.Steps)
+		if finished {
+			observed = &gpcs.Steps[i]
+		}
+		found, isComparable, err := s.judge.check(step, real.Steps[i], *observed)
+		if err != nil {
+			return failures + heading + fmt.Sprintf("    %v\n", err)
+		}
+		if found != "" || !finished {
+			failures += heading + describeStart(*observed) + found
+		}
+		if !finished {
+			return failures + fmt.Sprintf("    did not finish on gpcs: %s\n", gpcs.Error)
+		}
+		if !isComparable {
+			break
+		}
+	}
+	return failures
+}
+
+func describeStart(gpcs compare.Observation) string {
+	text := "    on gpcs, it began at " + gpcs.Began.UTC().Format("15:04:05.000 MST")
+	if gpcs.Lasted != 0 {
+		text += fmt.Sprint(" and lasted ", gpcs.Lasted.Round(time.Millisecond))
+	}
+	return text + "\n"
+}
+
+// print prints the totals. It returns an error unless there are sequences and all have passed.
+func (s *timedSummary) print() error {
+	fmt.Printf("\n%d sequences, %d fail. ", s.total, len(s.failed))
+	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	s.judge.printTable(table)
+	return errors.Join(table.Flush(), checkPassed(s.total, s.failed))
 }
 
 // stepCounts counts the compared steps of one kind, and those in which something happened.
@@ -67,77 +154,26 @@ func (c *stepCounts) add(step sequence.Step, real, gpcs compare.Observation, res
 	}
 }
 
-// timedSummary prints the results of timed sequences as they arrive, and counts them. It is safe for concurrent use.
-type timedSummary struct {
-	mu     sync.Mutex
-	total  int
-	failed []uint64
-	kinds  map[sequence.Kind]*stepCounts
-}
+// disruptionJudge is the judge of the sequences of sequence.GenerateTimed.
+type disruptionJudge map[sequence.Kind]*stepCounts
 
-func (s *timedSummary) add(seq sequence.Sequence, real, gpcs recording, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.total++
-	var failures string
+func (j disruptionJudge) check(step sequence.Step, real, gpcs compare.Observation) (string, bool, error) {
+	result, err := compare.Timed(real, gpcs)
 	if err != nil {
-		failures = fmt.Sprintf("  %v\n", err)
-	} else if failures = s.compareSteps(seq, real, gpcs); failures != "" {
-		failures += fmt.Sprintf("  %s\n  %s\n", real.path, gpcs.path)
+		return "", false, err
 	}
-	if failures == "" {
-		fmt.Printf("ok   %v\n", seq)
-		return
+	if step.Kind != sequence.Command { // the setup steps are not counted
+		j[step.Kind] = cmp.Or(j[step.Kind], &stepCounts{})
+		j[step.Kind].add(step, real, gpcs, result)
 	}
-	s.failed = append(s.failed, seq.Seed)
-	fmt.Printf("FAIL %v\n%s", seq, failures)
-}
-
-// compareSteps counts the steps of a sequence, and describes those that fail. It stops at a step that does not finish,
-// or that leaves the clusters in different states.
-func (s *timedSummary) compareSteps(seq sequence.Sequence, real, gpcs recording) (failures string) {
-	for i, step := range seq.Steps {
-		heading := fmt.Sprintf("  step %d: %.100v\n", i, step)
-		if i == len(real.Steps) {
-			return failures + heading + fmt.Sprintf("    did not finish on the real stack: %s\n", real.Error)
-		}
-		observed, finished := gpcs.Unfinished, i < len(gpcs.Steps)
-		if finished {
-			observed = &gpcs.Steps[i]
-		}
-		result, err := compare.Timed(real.Steps[i], *observed)
-		if err != nil {
-			return failures + heading + fmt.Sprintf("    %v\n", err)
-		}
-		if i >= sequence.SetupSteps {
-			if s.kinds[step.Kind] == nil {
-				s.kinds[step.Kind] = &stepCounts{}
-			}
-			s.kinds[step.Kind].add(step, real.Steps[i], *observed, result)
-		}
-		if !result.Passed() || !finished {
-			failures += heading + describeTimedStep(result, *observed)
-		}
-		if !finished {
-			return failures + fmt.Sprintf("    did not finish on gpcs: %s\n", gpcs.Error)
-		}
-		if len(result.Placement) > 0 {
-			break
-		}
+	if result.Passed() {
+		return "", true, nil
 	}
-	return failures
-}
-
-func describeTimedStep(result compare.TimedStep, gpcs compare.Observation) string {
-	text := "    on gpcs, it began at " + gpcs.Began.UTC().Format("15:04:05.000 MST")
-	if gpcs.Lasted != 0 {
-		text += fmt.Sprint(" and lasted ", gpcs.Lasted.Round(time.Millisecond))
-	}
-	text += fmt.Sprintf("\n    real:      %s\n    only gpcs: %s\n", joinOrDash(result.Real), joinOrDash(result.Needless))
+	text := fmt.Sprintf("    real:      %s\n    only gpcs: %s\n", joinOrDash(result.Real), joinOrDash(result.Needless))
 	for _, d := range result.Placement {
 		text += fmt.Sprintf("    %v\n", d)
 	}
-	return text
+	return text, len(result.Placement) == 0, nil
 }
 
 func joinOrDash(list []string) string {
@@ -147,15 +183,12 @@ func joinOrDash(list []string) string {
 	return strings.Join(list, ", ")
 }
 
-// print prints the totals. It returns an error unless there are sequences and all have passed.
-func (s *timedSummary) print() error {
-	fmt.Printf("\n%d sequences, %d fail. A stack acts in a step if it stops, demotes or fences.\n", s.total, len(s.failed))
-	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "kind\tsteps\twith slow disks\treal acts\treal fences\tgpcs acts\tgpcs fences\tgpcs does more")
-	for _, kind := range slices.Sorted(maps.Keys(s.kinds)) {
-		c := s.kinds[kind]
-		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n",
+func (j disruptionJudge) printTable(w io.Writer) {
+	fmt.Fprintln(w, "A stack acts in a step if it stops, demotes or fences.")
+	fmt.Fprintln(w, "kind\tsteps\twith slow disks\treal acts\treal fences\tgpcs acts\tgpcs fences\tgpcs does more")
+	for _, kind := range slices.Sorted(maps.Keys(j)) {
+		c := j[kind]
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\n",
 			kind, c.steps, c.slowDisks, c.realActed, c.realFenced, c.gpcsActed, c.gpcsFenced, c.needless)
 	}
-	return errors.Join(table.Flush(), checkPassed(s.total, s.failed))
 }

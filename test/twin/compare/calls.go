@@ -38,6 +38,9 @@ func (c call) activates() bool {
 	return c.status == "0" && (c.action == "start" || c.action == "migrate_from" || c.action == "reload-agent")
 }
 
+// interrupts reports whether the call is a stop or a demotion, whether or not it succeeded.
+func (c call) interrupts() bool { return c.action == "stop" || c.action == "demote" }
+
 // parameters returns the instance attributes of the call, without its timeout.
 func (c call) parameters() string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(c.detail), func(d string) bool { return strings.HasPrefix(d, "timeout=") }), " ")

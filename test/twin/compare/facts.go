@@ -23,7 +23,7 @@ type Observation struct {
 	Calls  string   `json:"calls"`
 	Fenced []string `json:"fenced"`
 
-	// The remaining fields are set only in timed sequences.
+	// The following fields are set only in timed sequences, which include the fencing sequences.
 
 	// Began is the time at which the step began, for finding it in the logs.
 	Began time.Time `json:"began,omitzero"`
@@ -33,6 +33,13 @@ type Observation struct {
 	DelayedSyncs int `json:"delayed_syncs,omitempty"`
 	// Recovery is the observation of restarting fenced nodes and restoring lost promotion scores, or nil.
 	Recovery *Observation `json:"recovery,omitempty"`
+
+	// The remaining fields are set only in fencing sequences.
+
+	// Initial is the value of Active when the step began.
+	Initial map[string]string `json:"initial,omitempty"`
+	// Timeline has the records of all agents and of the power switch, in the format that parseTimeline reads.
+	Timeline string `json:"timeline,omitempty"`
 }
 
 // followedBy merges the observations of two consecutive steps into one.

@@ -29,16 +29,22 @@ func Timed(real, gpcs Observation) (TimedStep, error) {
 	if err := s.addDisruptions(real.recovery(), gpcs.recovery()); err != nil {
 		return s, fmt.Errorf("recovery: %w", err)
 	}
+	s.Placement = placementDifferences(real, gpcs)
+	return s, nil
+}
+
+// placementDifferences returns the resources whose state differs after the recovery.
+func placementDifferences(real, gpcs Observation) (found []Difference) {
 	realState, gpcsState := real.finalState(), gpcs.finalState()
 	all := map[string]string{}
 	maps.Copy(all, realState)
 	maps.Copy(all, gpcsState)
 	for _, instance := range slices.Sorted(maps.Keys(all)) {
 		if realState[instance] != gpcsState[instance] {
-			s.Placement = append(s.Placement, Difference{Key{Placement, instance}, realState[instance], gpcsState[instance]})
+			found = append(found, Difference{Key{Placement, instance}, realState[instance], gpcsState[instance]})
 		}
 	}
-	return s, nil
+	return found
 }
 
 func (s *TimedStep) addDisruptions(real, gpcs Observation) error {
@@ -51,14 +57,20 @@ func (s *TimedStep) addDisruptions(real, gpcs Observation) error {
 		return fmt.Errorf("gpcs: %w", err)
 	}
 	s.Real, s.Gpcs = append(s.Real, allowed...), append(s.Gpcs, caused...)
+	s.Needless = append(s.Needless, surplus(caused, allowed)...)
+	return nil
+}
+
+// surplus returns the elements of caused that allowed does not have, or has less often. It overwrites allowed.
+func surplus(caused, allowed []string) (found []string) {
 	for _, disruption := range caused {
 		if i := slices.Index(allowed, disruption); i >= 0 {
 			allowed = slices.Delete(allowed, i, i+1)
 		} else {
-			s.Needless = append(s.Needless, disruption)
+			found = append(found, disruption)
 		}
 	}
-	return nil
+	return found
 }
 
 // disruptions returns the fencings, stops and demotions, whether or not they succeeded.
@@ -69,7 +81,7 @@ func (o Observation) disruptions() ([]string, error) {
 	}
 	calls, err := parseCalls(o.Calls)
 	for _, c := range calls {
-		if c.action == "stop" || c.action == "demote" {
+		if c.interrupts() {
 			found = append(found, c.action+" "+c.instance())
 		}
 	}

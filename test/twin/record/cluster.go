@@ -38,10 +38,14 @@ type cluster struct {
 	// members are the current cluster nodes. stoppedMember is the one that a step of a timed sequence has stopped.
 	members       []string
 	stoppedMember string
+	// hasRejoined is set by rejoinOnce.
+	hasRejoined bool
 
 	fencePipe *os.File
 	fencer    sync.WaitGroup
-	callsRead int // bytes of the call log that belong to earlier steps
+
+	// callsRead and timelineRead are the bytes of the call log and of the timeline that belong to earlier steps.
+	callsRead, timelineRead int
 
 	// mu protects the fields below, which the fencing goroutine changes.
 	mu       sync.Mutex
@@ -51,7 +55,7 @@ type cluster struct {
 }
 
 func newCluster(stack Stack, seq sequence.Sequence) (*cluster, error) {
-	if seq.Timed {
+	if seq.Timed && !seq.IsFencingSequence() {
 		if err := slowsync.Install(); err != nil {
 			return nil, err
 		}
@@ -103,6 +107,9 @@ func (c *cluster) start(ctx context.Context) error {
 	for _, node := range c.seq.Hosts() {
 		nodes.Go(func() error {
 			if err := c.runScript(ctx, node, "install", c.role(node)); err != nil || c.role(node) == "spare" {
+				return err
+			}
+			if err := c.awaitPlannedDC(ctx, node); err != nil {
 				return err
 			}
 			return c.startServices(ctx, node)
@@ -173,7 +180,8 @@ func (c *cluster) powerOff(node string) error {
 		return err
 	}
 	c.states[node] = off
-	return errors.Join(c.clearState(node), os.WriteFile(c.path("off", node), nil, 0o644))
+	// The record must precede the file, which tells the fence agent that the node is off.
+	return errors.Join(c.clearState(node), c.addToTimeline(node, "power off"), os.WriteFile(c.path("off", node), nil, 0o644))
 }
 
 // clearState marks the resources on a node and on its guest nodes as stopped.

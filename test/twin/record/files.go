@@ -45,8 +45,12 @@ func fillSharedDir(dir string, seq sequence.Sequence) error {
 	for _, node := range slices.Concat(seq.Hosts(), seq.GuestNodes()) {
 		err = errors.Join(err, os.MkdirAll(filepath.Join(dir, "state", node), 0o755))
 	}
-	return errors.Join(err, os.Mkdir(filepath.Join(dir, "fail"), 0o755), os.Mkdir(filepath.Join(dir, "off"), 0o755),
-		os.WriteFile(filepath.Join(dir, "calls"), nil, 0o644))
+	for _, name := range []string{"fail", "off", "devices"} {
+		err = errors.Join(err, os.Mkdir(filepath.Join(dir, name), 0o755))
+	}
+	timeline := filepath.Join(dir, "timeline") // alert agents do not run as root
+	return errors.Join(err, os.WriteFile(filepath.Join(dir, "calls"), nil, 0o644),
+		os.WriteFile(timeline, nil, 0o644), os.Chmod(timeline, 0o666))
 }
 
 // certificate returns the TLS certificate and the key that all gpcs nodes use. On a busy host, generating an RSA

@@ -41,6 +41,10 @@ func (c *cluster) readAgents(o *compare.Observation) error {
 	o.Fenced, c.fenced = c.fenced, nil
 	c.mu.Unlock()
 	o.Active, err = c.activeResources()
+	if err == nil && c.seq.IsFencingSequence() {
+		o.Timeline, err = c.unreadTimeline()
+		c.timelineRead += len(o.Timeline)
+	}
 	return err
 }
 

@@ -20,8 +20,12 @@ import (
 func (c *cluster) runTimedStep(ctx context.Context, step sequence.Step) (o compare.Observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
+	apply := c.applyTimed
+	if c.seq.IsFencingSequence() && step.Kind != sequence.Command {
+		apply = c.applyFencing
+	}
 	o.Began = time.Now()
-	if err = c.applyTimed(ctx, step, &o); err == nil {
+	if err = apply(ctx, step, &o); err == nil {
 		err = c.observe(ctx, &o)
 	}
 	if errors.Is(err, errNoNodeRunning) { // all nodes were fenced

@@ -5,6 +5,7 @@ package sequence
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -44,6 +45,13 @@ const (
 	RemoveNode Kind = "remove-node" // remove Node from the cluster
 )
 
+// The kinds of steps that only fencing sequences have. These sequences also have PowerOff, Partition and Pause.
+const (
+	Hang       Kind = "hang"        // stop all processes of Node until it is fenced
+	FailedStop Kind = "failed-stop" // fail the monitor and then the stop of Resource, which runs on Node
+	Request    Kind = "request"     // run Argv, which requests the fencing of Node, on another node
+)
+
 // Fault is the way in which a resource fails.
 type Fault string
 
@@ -79,6 +87,11 @@ type Step struct {
 	Token time.Duration `json:"token,omitempty"`
 	// Members are the cluster nodes after AddNode or RemoveNode. The first one runs the command.
 	Members []string `json:"members,omitempty"`
+
+	// Devices maps fence devices to their behaviour during a step of a fencing sequence. Other devices work at once.
+	Devices map[string]Behaviour `json:"devices,omitempty"`
+	// Rejoin is true if Node boots and starts its cluster services while the fence agent that powered it on is running.
+	Rejoin bool `json:"rejoin,omitempty"`
 }
 
 // String returns the step as one line.
@@ -107,6 +120,12 @@ func (s Step) timedString() string {
 	if s.SyncDelay != 0 {
 		line += fmt.Sprint(", fsync ", s.SyncDelay)
 	}
+	if s.Rejoin {
+		line += ", rejoins"
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.Devices)) {
+		line += fmt.Sprintf("; %s %v", id, s.Devices[id])
+	}
 	return line
 }
 
@@ -125,8 +144,10 @@ type Sequence struct {
 
 	// Token is the initial totem.token, or 0 for the default.
 	Token time.Duration `json:"token,omitempty"`
-	// Timed is true for the sequences of GenerateTimed.
+	// Timed is true for the sequences of GenerateTimed and GenerateFencing.
 	Timed bool `json:"timed,omitempty"`
+	// Levels has the fence devices of a fencing sequence, by level. If it has only one device, the CIB has no topology.
+	Levels [][]Device `json:"levels,omitempty"`
 
 	// Steps begins with SetupSteps commands that load the initial configuration.
 	Steps []Step `json:"steps"`
@@ -140,6 +161,9 @@ type Guest struct {
 
 // SetupSteps is the number of steps that precede the random ones.
 const SetupSteps = 2
+
+// IsFencingSequence reports whether s is a result of GenerateFencing.
+func (s Sequence) IsFencingSequence() bool { return len(s.Levels) > 0 }
 
 // Nodes returns the cluster nodes, followed by the spares and the remote node.
 func (s Sequence) Nodes() []string {
@@ -182,6 +206,8 @@ func (s Sequence) String() string {
 		text += ", fencing"
 	}
 	switch {
+	case s.IsFencingSequence():
+		text += " with " + describeLevels(s.Levels)
 	case s.Timed && s.Token == 0:
 		text += ", default token"
 	case s.Timed:
