@@ -39,13 +39,10 @@ func (c *Cluster) ruleMatches(e *cib.Element, env *ruleEnv) bool {
 	}
 	if env.rsc != nil {
 		ruleContext.Reference = func(source, name string) (string, bool) {
-			switch source {
-			case "param":
-				return c.Params(env.rsc, env.node).Get(name), true
-			case "meta":
-				return env.rsc.Meta.Get(name), true
+			if source == "param" {
+				return c.Params(env.rsc, env.node).Lookup(name)
 			}
-			return "", false
+			return env.rsc.Meta.Lookup(name)
 		}
 	}
 	return rule.Holds(e, &ruleContext)

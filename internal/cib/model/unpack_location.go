@@ -111,16 +111,33 @@ func (l *locationReader) readRule(e *cib.Element, r *Resource, mode Discovery, m
 		if !l.ruleMatches(e, &ruleEnv{node: n, rsc: r, match: match}) {
 			continue
 		}
-		score := ParseScore(cib.Value(e, "score"))
-		if attr != "" {
-			if v, ok := l.NodeAttribute(n, attr); ok {
-				score = ParseScore(v)
-			} else {
-				score = -Infinity
-			}
+		if attr == "" {
+			to.Nodes = append(to.Nodes, NodeScore{n, ParseScore(cib.Value(e, "score"))})
+		} else if score, ok := l.attributeScore(r, n, attr); ok {
+			to.Nodes = append(to.Nodes, NodeScore{n, score})
 		}
-		to.Nodes = append(to.Nodes, NodeScore{n, score})
 	}
+}
+
+// attributeScore returns the score that a node attribute gives r on n. ok is false if the attribute is missing or is not
+// a score. As in Pacemaker 3.0, the rule then does not apply to n.
+func (c *Cluster) attributeScore(r *Resource, n *Node, name string) (score int, ok bool) {
+	if conn := n.Connection; r.UsesHostAttributes() && conn != nil && conn.ContainedBy != nil {
+		if n = conn.ContainedBy.host(); n == nil {
+			return 0, false
+		}
+	}
+	text, _ := c.NodeAttribute(n, name)
+	_, red, yellow, green := c.Config.health()
+	switch strings.ToLower(text) {
+	case "red":
+		return red, true
+	case "yellow":
+		return yellow, true
+	case "green":
+		return green, true
+	}
+	return value.Score(text)
 }
 
 // HoldsUntil returns the Unix time at which the rule e stops being satisfied for r on n. It checks every full hour of

@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
@@ -44,23 +45,40 @@ func (env *Env) dateHolds(e *cib.Element) bool {
 	return false
 }
 
-// period returns the bounds of a date_expression. A missing or invalid bound is the zero time.
+// period returns the bounds of a date_expression. A missing bound is the zero time. If a bound or the duration is invalid,
+// both are, so that the expression is false, as in Pacemaker 3.0.
 func (env *Env) period(e *cib.Element, now time.Time) (start, end time.Time) {
-	start, hasStart := value.Date(e.SelectAttrValue("start", ""), now)
-	end, hasEnd := value.Date(e.SelectAttrValue("end", ""), now)
-	if d := e.SelectElement("duration"); d != nil && hasStart && !hasEnd {
-		end = duration(env.deref(d)).After(start)
+	valid := true
+	bound := func(name string) (t time.Time) {
+		if a := e.SelectAttr(name); a != nil {
+			var ok bool
+			t, ok = value.Date(a.Value, now)
+			valid = valid && ok
+		}
+		return t
+	}
+	start, end = bound("start"), bound("end")
+	if d := e.SelectElement("duration"); d != nil && valid && !start.IsZero() && end.IsZero() {
+		var length value.Duration
+		length, valid = duration(env.deref(d))
+		end = length.After(start)
+	}
+	if !valid {
+		return time.Time{}, time.Time{}
 	}
 	return start, end
 }
 
-func duration(e *cib.Element) value.Duration {
+func duration(e *cib.Element) (d value.Duration, valid bool) {
+	valid = true
 	n := func(name string) int {
-		v, _ := value.Int(e.SelectAttrValue(name, "0"))
+		v, ok := value.Int(e.SelectAttrValue(name, "0"))
+		valid = valid && ok
 		return int(v)
 	}
-	return value.Duration{Years: n("years"), Months: n("months"), Days: n("days") + 7*n("weeks"),
+	d = value.Duration{Years: n("years"), Months: n("months"), Days: n("days") + 7*n("weeks"),
 		Seconds: 3600*n("hours") + 60*n("minutes") + n("seconds")}
+	return d, valid
 }
 
 // specPart is a component of a time that a date_spec can restrict, with its current value.
@@ -82,29 +100,28 @@ func specParts(t time.Time) [10]specPart {
 // inSpec reports whether t is within all ranges of a date_spec.
 func inSpec(spec *cib.Element, t time.Time) bool {
 	for _, p := range specParts(t) {
-		if r := spec.SelectAttrValue(p.name, ""); r != "" && rangeSide(r, p.now) != 0 {
+		if a := spec.SelectAttr(p.name); a != nil && rangeSide(a.Value, p.now) != 0 {
 			return false
 		}
 	}
 	return true
 }
 
-// rangeSide returns -1, 0 or 1 if n is below, within or above a range such as "5", "5-9" or "5-". A non-numeric bound
-// leaves that end of the range open. A single non-numeric value matches nothing.
+// rangeSide returns -1, 0 or 1 if n is below, within or above a range such as "5", "5-9", "5-" or "-9". Every number is
+// above an invalid range.
 func rangeSide(text string, n int) int {
 	low, high, isRange := strings.Cut(text, "-")
-	lo, hasLow := value.Int(low)
-	hi, hasHigh := value.Int(high)
 	if !isRange {
-		hi, hasHigh = lo, hasLow
-		if !hasLow {
-			return 1
-		}
+		high = low
 	}
+	lo, lowErr := strconv.Atoi(strings.TrimLeft(low, " \t"))
+	hi, highErr := strconv.Atoi(strings.TrimLeft(high, " \t"))
 	switch {
-	case hasLow && n < int(lo):
+	case low+high == "", low != "" && lowErr != nil, high != "" && highErr != nil:
+		return 1
+	case low != "" && n < lo:
 		return -1
-	case hasHigh && n > int(hi):
+	case high != "" && n > hi:
 		return 1
 	}
 	return 0

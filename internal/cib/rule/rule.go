@@ -12,7 +12,7 @@ import (
 type Env struct {
 	Now       int64                                      // Unix time; see SetZone
 	Attribute func(name string) (string, bool)           // looks up a node attribute, including built-in ones such as #uname
-	Reference func(source, name string) (string, bool)   // looks up a "param" or "meta" value; if false, the literal is used
+	Reference func(source, name string) (string, bool)   // looks up a "param" or "meta" value; if nil, the literal is used
 	Resource  *Resource                                  // for rsc_expression
 	Operation *Operation                                 // for op_expression
 	Match     []string                                   // submatches of rsc-pattern, for %0 to %9
@@ -96,20 +96,19 @@ func (env *Env) attributeHolds(e *cib.Element) bool {
 	}
 	op := strings.ToLower(e.SelectAttrValue("operation", ""))
 	have, ok := env.Attribute(Expand(e.SelectAttrValue("attribute", ""), env.Match))
-	switch op {
-	case "defined":
-		return ok
-	case "not_defined":
-		return !ok
+	want, hasWant := e.SelectAttrValue("value", ""), e.SelectAttr("value") != nil
+	// As in Pacemaker 3.0, an expression is false if its value is missing, or makes no sense for its operation.
+	switch {
+	case op == "defined" || op == "not_defined":
+		return !hasWant && ok == (op == "defined")
+	case !hasWant:
+		return false
 	}
-	want := e.SelectAttrValue("value", "")
-	if source := e.SelectAttrValue("value-source", "literal"); source != "literal" && env.Reference != nil {
-		if v, known := env.Reference(source, want); known {
-			want = v
-		}
+	if source := e.SelectAttrValue("value-source", "literal"); (source == "param" || source == "meta") && env.Reference != nil {
+		want, hasWant = env.Reference(source, want)
 	}
-	if !ok {
-		return op == "ne"
+	if !ok || !hasWant {
+		return op == "eq" && ok == hasWant || op == "ne" && ok != hasWant
 	}
 	return satisfies(op, compareValues(have, want, e.SelectAttrValue("type", ""), op))
 }

@@ -56,6 +56,24 @@ func TestHolds(t *testing.T) {
 		`<date_expression operation="date_spec"><date_spec hours="13-"/></date_expression>`:                         false,
 		`<rule boolean-op="or"><expression attribute="none" operation="defined"/></rule>`:                           false,
 		``: true,
+
+		// Each result was checked with Pacemaker 3.0.0.
+		`<expression attribute="site" operation="ne"/>`:                                                               false,
+		`<expression attribute="none" operation="ne"/>`:                                                               false,
+		`<expression attribute="site" operation="gt"/>`:                                                               false,
+		`<expression attribute="site" operation="ne" value=""/>`:                                                      true,
+		`<expression attribute="site" operation="defined" value="1"/>`:                                                false,
+		`<expression attribute="site" operation="gt" value="unset" value-source="param"/>`:                            false,
+		`<expression attribute="site" operation="ne" value="unset" value-source="param"/>`:                            true,
+		`<expression attribute="none" operation="eq" value="unset" value-source="meta"/>`:                             true,
+		`<date_expression operation="in_range" start="2020-01-01" end="never"/>`:                                      false,
+		`<date_expression operation="in_range" start="" end="2999-01-01"/>`:                                           false,
+		`<date_expression operation="gt" start="2020-01-01 25:00:00"/>`:                                               false,
+		`<date_expression operation="in_range" start="2020-01-01"><duration years="900" days="x"/></date_expression>`: false,
+		`<date_expression operation="date_spec"><date_spec years="2000-x"/></date_expression>`:                        false,
+		`<date_expression operation="date_spec"><date_spec years="2000 - 3000"/></date_expression>`:                   false,
+		`<date_expression operation="date_spec"><date_spec years=""/></date_expression>`:                              false,
+		`<date_expression operation="date_spec"><date_spec years="-3000"/></date_expression>`:                         true,
 	} {
 		if got := Holds(parse(t, "<rule>"+expression+"</rule>"), env); got != want {
 			t.Errorf("Holds(%s) = %v, want %v", expression, got, want)
