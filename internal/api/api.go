@@ -118,6 +118,8 @@ type FenceTest struct {
 	GoodMS  int64  `json:"last_good"`       // time of the last success in Unix ms; 0 if never
 	TriedMS int64  `json:"last_tried"`      // time of the last test in Unix ms
 	Error   string `json:"error,omitempty"` // error of the last test, with secrets masked; empty on success
+	// ReportsOff lists the running members that the device reports as off.
+	ReportsOff []string `json:"reports_off,omitempty"`
 }
 
 // View is the agreed membership that is installed on the node.
@@ -145,6 +147,8 @@ type Member struct {
 	// SilentMS is the time since this daemon sent the last heartbeat that the member acknowledged. It is 0 for older
 	// releases, which omit the field.
 	SilentMS int64 `json:"silent_ms,omitempty"`
+	// Corosync is true if this node receives the packets of Corosync from the node.
+	Corosync bool `json:"runs_corosync,omitempty"`
 }
 
 // Quorum holds the vote counts and flags that votequorum would report.
@@ -164,12 +168,25 @@ type Quorum struct {
 
 // Timing holds the timeouts that decide when a silent node is lost.
 type Timing struct {
-	// TokenMS and ConsensusMS are what this node's corosync.conf gives, with the defaults for the cluster's fencing setting.
+	// TokenMS and ConsensusMS are what this node's corosync.conf gives, with the defaults that Reason selects.
 	TokenMS     int64 `json:"token_ms"`
 	ConsensusMS int64 `json:"consensus_ms"`
 	// ToleranceMS is how long a silent member stays a member: the smallest sum of both timeouts among the members.
 	ToleranceMS int64 `json:"tolerance_ms"`
+	// Reason is one of the Timing constants. With TimingData, Resource is one of the resources that may have data.
+	Reason   string `json:"reason,omitempty"`
+	Resource string `json:"resource,omitempty"`
+	TokenSet bool   `json:"token_set,omitempty"` // corosync.conf sets totem.token, so only the default of consensus applies
 }
+
+// The values of Timing.Reason. The first three select Corosync's default timeouts, and the others the short ones.
+const (
+	TimingFencing       = "fencing"
+	TimingData          = "data"
+	TimingPropertyTrue  = "property-true" // corosync-timeouts
+	TimingPropertyFalse = "property-false"
+	TimingNoData        = "no-data"
+)
 
 // Jitter summarizes the heartbeat delays that the nodes have measured.
 type Jitter struct {

@@ -47,26 +47,6 @@ func onlyHistoryList(state *Element) *Element {
 	return state
 }
 
-// WithoutCommonChildren returns shallow copies of two elements that lack the child elements which are identical and at
-// the same position in both. The copies share their children with a and b, and must not be modified.
-func WithoutCommonChildren(a, b *Element) (restA, restB *Element) {
-	restA, restB = &Element{Space: a.Space, Tag: a.Tag, Attr: a.Attr}, &Element{Space: b.Space, Tag: b.Tag, Attr: b.Attr}
-	for i := range max(len(a.Child), len(b.Child)) {
-		if i < len(a.Child) && i < len(b.Child) {
-			if _, isElement := a.Child[i].(*Element); isElement && sameToken(a.Child[i], b.Child[i]) {
-				continue
-			}
-		}
-		if i < len(a.Child) {
-			restA.Child = append(restA.Child, a.Child[i])
-		}
-		if i < len(b.Child) {
-			restB.Child = append(restB.Child, b.Child[i])
-		}
-	}
-	return restA, restB
-}
-
 // AddedRemoteNodes returns the IDs of the remote nodes that were appended to the nodes section without any attributes.
 // It returns nil if the configuration has changed in any other way.
 func AddedRemoteNodes(before, after *Document) (ids []string) {

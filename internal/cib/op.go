@@ -26,7 +26,7 @@ type Op struct {
 	Path string `json:"path,omitempty"`
 	XML  string `json:"xml,omitempty"`
 	// Stamp, if set, is the ID of an nvpair in XML whose value is a Unix time. The DC replaces that value with its own
-	// time; see txn.Request.Stamped. A DC of release 0.1.0 keeps the sender's value.
+	// time; see txn.Request.Stamped.
 	Stamp string `json:"stamp,omitempty"`
 }
 

@@ -6,6 +6,7 @@ import (
 	"crypto/fips140"
 	"errors"
 	"net"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -118,7 +119,7 @@ func New(opt Options) (*Cluster, error) {
 	c.core = node.New(node.Config{
 		Self: c.self, Nodes: opt.Config.ids(), Quorum: opt.Config.quorum(), Memory: mem.quorum(), Floor: floor, Recent: meta.Recent,
 		Timing: opt.Config.timing(), LongestGrant: mem.LongestGrant, Window: opt.Config.windowTicks(), Name: c.name, Unshared: meta.Unshared,
-		Features: opt.Features, ConfigID: opt.Config.id(), FileID: opt.Config.fileID(), Heartbeats: c.mesh,
+		Features: opt.Features, FileID: opt.Config.fileID(), Heartbeats: c.mesh,
 		BallotDeferred: meta.BallotDeferred, Fallback: meta.Fallback, InheritedLease: c.inheritLease(),
 	}, doc, meta.Lineage)
 	c.roster = gossip.New(gossip.Options{
@@ -133,9 +134,8 @@ func New(opt Options) (*Cluster, error) {
 func (c *Cluster) meshOptions() link.Options {
 	return link.Options{
 		Change: c.opt.Config.linkConfig(c.opt.Key), Self: c.self, Cluster: c.opt.Config.Name, Dial: c.opt.Dial, Log: c.opt.Log, FIPS: fips140.Enabled(),
-		// Release 0.2 did not store the length of its grants, which was its token timeout.
 		Tolerance: c.config.Fenced.Tolerance(), InheritedGrant: cmp.Or(c.memory.LongestGrant, c.config.Token),
-		StoreLease: c.storeLease,
+		StoreLease: c.storeLease, CorosyncGroups: c.config.CorosyncGroups,
 		Deliver: func(e link.Event) {
 			if app, ok := e.(link.App); ok {
 				c.apps.Put(app)
@@ -239,6 +239,7 @@ func (c *Cluster) Leave(ctx context.Context) error {
 		c.applyEffects(c.core.StepView(membership.Leave{}, time.Now()))
 		c.leaveDevice()
 		c.memory.leave()
+		_ = os.Remove(c.corosyncNodesFile())
 		return nil
 	})
 	if errors.Is(err, ErrStopped) {

@@ -62,7 +62,7 @@ func (c *Cluster) checkReconfigurable(cfg Config) error {
 func (c *Cluster) applyVotes() {
 	c.device.trialEnd = 0
 	change := membership.Configure{Nodes: c.config.ids(), Quorum: c.config.quorum(), Window: c.config.windowTicks(),
-		ConfigID: c.config.id(), FileID: c.config.fileID()}
+		FileID: c.config.fileID()}
 	c.applyEffects(c.core.Configure(change, c.config.timing(), time.Now()))
 }
 

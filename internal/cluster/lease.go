@@ -48,6 +48,9 @@ func (c *Cluster) noteLoopRan(extraSleep time.Duration) {
 // HoldsLease reports whether this node's membership lease is valid now. It never blocks.
 func (c *Cluster) HoldsLease() bool { return leasefile.Now() < c.leaseFile.Expiry() }
 
+// AgreedTolerance returns the tolerance that every member is known to have in effect. It never blocks.
+func (c *Cluster) AgreedTolerance() time.Duration { return c.mesh.AgreedTolerance() }
+
 // LastGranted returns the time since this node sent the newest heartbeat for which another member granted it a lease. The
 // result is false if there is none.
 func (c *Cluster) LastGranted() (time.Duration, bool) { return c.mesh.LastGranted() }

@@ -16,6 +16,7 @@ func (c *Cluster) loop(ctx context.Context) error {
 	defer clock.timer.Stop()
 	defer c.openDevice(ctx)()
 	c.noteLoopRan(0) // the node can join and hang before its first tick
+	c.inheritFreeze()
 	for {
 		select {
 		case <-ctx.Done():
@@ -88,6 +89,7 @@ func (c *Cluster) handle(item any) {
 			c.opt.Log.Warn("node is unreachable", "node", c.name(e.Peer.ID))
 		}
 		c.applyEffects(c.core.StepView(membership.Reach{Peer: e.Peer}, time.Now()))
+		c.publish() // the remaining members may now need each other's votes
 	case link.Resumed:
 		c.onResumed(e)
 	case link.Stalled:
@@ -96,6 +98,8 @@ func (c *Cluster) handle(item any) {
 		c.leased = e.Held
 		c.applyEffects(c.core.StepView(membership.Lease{Held: e.Held}, time.Now()))
 		c.publish()
+	case link.Corosync:
+		c.applyEffects(c.core.HearCorosync(e.ID, time.Now()))
 	case link.Frame:
 		c.receive(e)
 	}
@@ -128,12 +132,10 @@ func (c *Cluster) applyEffects(effects []node.Effect) {
 		case membership.Opened:
 			c.opt.Log.Info("this node is the DC", "view", e.View.String())
 			c.publish()
-		case membership.Closed:
+		case membership.Closed, membership.Isolated, membership.IncompatibleChanged, node.DefaultsChanged:
 			c.publish()
-		case membership.Isolated:
-			c.publish()
-		case membership.IncompatibleChanged:
-			c.publish()
+		case node.FreezeChanged:
+			c.onFreezeChanged(e)
 		case membership.ConfigMismatch:
 			if len(c.configMismatches()) > 0 {
 				c.opt.OnConfigMismatch()

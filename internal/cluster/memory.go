@@ -23,7 +23,7 @@ import (
 type memory struct {
 	Incarnation uint64 `json:"incarnation"`
 	Ballots     uint64 `json:"ballots"` // upper bound of the ballot counters that this node has used
-	// LongestGrant is node.Remember.LongestGrant. It is 0 in the files of release 0.2.
+	// LongestGrant is node.Remember.LongestGrant. It is 0 in the files of stored formats before 4.
 	LongestGrant time.Duration `json:"longest_grant_ns,omitempty"`
 
 	root paths.Root

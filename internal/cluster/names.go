@@ -30,7 +30,7 @@ func (s statedNames) resolve(nodes []Node, v *membership.View, doc *cib.Document
 	for _, e := range cib.Nodes(doc) {
 		entries[cib.ID(e)] = cib.NodeName(e)
 	}
-	// A node writes its name to its node_state with each result. Release 0.2 states its name in no other way.
+	// A node writes its name to its node_state with each result.
 	written := func(n Node) string {
 		if state := cib.NodeState(doc, fmt.Sprint(n.ID)); state != nil {
 			return cib.NodeName(state)
@@ -41,8 +41,6 @@ func (s statedNames) resolve(nodes []Node, v *membership.View, doc *cib.Document
 		switch name := s[n.key()]; {
 		case v != nil && !v.Has(n.ID) && !slices.Contains(cib.ClusterNodeNames(doc), name):
 			return "" // the node may have stated another name since
-		case name == "" && v.Has(n.ID):
-			return written(n)
 		case name != "" && claims[strings.ToLower(name)] > 1:
 			duplicates = append(duplicates, strings.ToLower(name))
 			return ""

@@ -26,8 +26,6 @@ func TestStatedNames_Resolve(t *testing.T) {
 		{"renamed in another partition", "", statedNames{"ip1": "a", "ip2": "old"}, []uint32{1}, both, "", "a b 3 []"},
 		{"a member has the ID of an absent node", "", statedNames{"ip1": "b"}, []uint32{1}, both, "", "b 2 3 []"},
 		{"renumbered while absent", "", statedNames{"ip1": "a", "ip3": "b"}, []uint32{1}, both, "", "a 2 b []"},
-		{"release 0.2 without results", "", statedNames{"ip1": "a"}, []uint32{1, 2, 3}, both, "", "a b 3 []"},
-		{"release 0.2 with results", "", statedNames{"ip1": "a"}, []uint32{1, 2}, both, `<node_state id="2" uname="own"/>`, "a own 3 []"},
 		{"lost node without an entry", "", statedNames{"ip1": "a"}, []uint32{1}, "", `<node_state id="2" uname="b"/>`, "a b 3 []"},
 		{"cloned host", "", statedNames{"ip1": "B", "ip2": "b"}, []uint32{1, 2}, `<node id="2" uname="b"/>`,
 			`<node_state id="1" uname="B"/>`, "1 b 3 [b]"},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -31,11 +32,17 @@ type Node struct {
 // nodes, so the encoding must stay the same across releases.
 type Config struct {
 	Name string // totem.cluster_name
-	// Token is totem.token with its coefficient, or one second if it is not set. It is the tolerance of release 0.2.
+	// Token is totem.token with its coefficient, or one second if it is not set.
 	Token time.Duration
-	// Fenced and Unfenced are the timeouts with and without fencing. A zero value means Token without a consensus
-	// timeout. Config.id omits both.
+	// Fenced and Unfenced are the timeouts with the defaults of Corosync and with the short defaults; see node.Timing. A
+	// zero value means Token without a consensus timeout.
 	Fenced, Unfenced conf.Timing `json:"-"`
+	// TokenSet is true if corosync.conf sets totem.token.
+	TokenSet bool `json:"-"`
+	// ListenTime and CorosyncGroups describe the traffic of a node that runs Corosync; see conf.Corosync.ListenTime and
+	// MulticastGroups.
+	ListenTime     time.Duration `json:"-"`
+	CorosyncGroups []netip.Addr  `json:"-"`
 	// Ports holds totem.interface.mcastport by link number. A missing or zero entry means 5405 plus the link number.
 	Ports      []int
 	Nodes      []Node
@@ -55,11 +62,10 @@ type Config struct {
 	// Device holds the settings of the quorum device client. If it is nil, this node does not request the device's
 	// vote.
 	Device *Device `json:",omitempty"`
-	// IPVersion is totem.ip_version. Config.id omits it, so that the hash matches that of releases that ignore the
-	// option.
+	// IPVersion is totem.ip_version. Config.fileID omits it.
 	IPVersion string `json:"-"`
 	// Version is totem.config_version. DeviceError describes what is wrong with the quorum device settings, if
-	// anything. Config.id omits both.
+	// anything. Config.fileID omits both.
 	Version     uint64 `json:"-"`
 	DeviceError string `json:"-"`
 	// DeviceStopped is true if the administrator has stopped the quorum device client on this node.
@@ -120,8 +126,8 @@ type Options struct {
 // FeatureLevel is the feature level of this release. OldestLevel is the level of the oldest release with which it can
 // form a cluster during a rolling upgrade.
 const (
-	FeatureLevel = 6
-	OldestLevel  = 4
+	FeatureLevel = 7
+	OldestLevel  = 6
 )
 
 func (o *Options) complete() error {
@@ -152,27 +158,13 @@ func (c Config) withDefaults() Config {
 }
 
 func (c Config) timing() node.Timing {
-	t := node.Timing{Fenced: c.Fenced.Tolerance(), Unfenced: c.Unfenced.Tolerance()}
-	if c.Fenced.Token > c.Token {
-		t.UpgradeDelay = c.Fenced.Token
-	}
-	return t
+	return node.Timing{Fenced: c.Fenced.Tolerance(), Unfenced: c.Unfenced.Tolerance(), Listen: c.ListenTime}
 }
 
 // fileID returns a hash of the configuration. Nodes exchange it in hellos to detect different copies of corosync.conf.
-func (c Config) fileID() uint64 { return hashJSON([]any{c, c.Fenced, c.Unfenced}) }
-
-// id returns the hash that release 0.2 compares. It is 0 if a node has no name, because that release hashes its own guess.
-func (c Config) id() uint64 {
-	if c.hasUnnamed() {
-		return 0
-	}
-	return hashJSON(c)
-}
-
-func hashJSON(v any) uint64 {
+func (c Config) fileID() uint64 {
 	h := fnv.New64a()
-	_ = json.NewEncoder(h).Encode(v) // encoding strings, numbers and slices cannot fail
+	_ = json.NewEncoder(h).Encode([]any{c, c.Fenced, c.Unfenced}) // encoding strings, numbers and slices cannot fail
 	return h.Sum64()
 }
 

@@ -20,6 +20,7 @@ func TestConfigID(t *testing.T) {
 		func(c *Config) { c.Nodes = append(c.Nodes, Node{ID: 2, Name: "b"}) },
 		func(c *Config) { c.Nodes[0].Votes = 2 },
 		func(c *Config) { c.Nodes[0].Addresses[0] = "10.0.0.2" },
+		func(c *Config) { c.Unfenced.Consensus = time.Second },
 		func(c *Config) { c.TwoNode = true },
 		func(c *Config) { c.WaitForAll = &yes },
 		func(c *Config) { c.TieBreaker = &quorum.TieBreaker{} },
@@ -28,24 +29,20 @@ func TestConfigID(t *testing.T) {
 		c, again := base(), base()
 		change(&c)
 		change(&again)
-		if c.id() != again.id() || c.id() == 0 {
-			t.Errorf("change %d: id() = %d and then %d, want the same nonzero value", i, c.id(), again.id())
+		if c.fileID() != again.fileID() || c.fileID() == 0 {
+			t.Errorf("change %d: fileID() = %d and then %d, want the same nonzero value", i, c.fileID(), again.fileID())
 		}
-		if before, known := seen[c.id()]; known {
+		if before, known := seen[c.fileID()]; known {
 			t.Errorf("changes %d and %d have the same id", before, i)
 		}
-		seen[c.id()] = i
+		seen[c.fileID()] = i
 	}
 }
 
-// Release 0.2 hashes the names that it has guessed, so it must not get a hash to compare.
-func TestConfigID_WithoutNames(t *testing.T) {
-	c := Config{Nodes: []Node{{ID: 1, Name: "a"}, {ID: 2}}}
-	if got := c.id(); got != 0 {
-		t.Errorf("id() = %d, want 0", got)
-	}
-	other := c
-	if other.Unfenced.Consensus = time.Second; c.fileID() == other.fileID() {
-		t.Errorf("fileID() = %d with both consensus timeouts, want different values", c.fileID())
+// The nodes of a rolling upgrade compare their hashes, so the hash must be that of the previous release.
+func TestConfigID_Released(t *testing.T) {
+	c := Config{Name: "c", Nodes: []Node{{ID: 1, Name: "a", Addresses: []string{"10.0.0.1"}, Votes: 1}}}.withDefaults()
+	if got, want := c.fileID(), uint64(16335743608458427174); got != want {
+		t.Errorf("fileID() = %d, want %d", got, want)
 	}
 }

@@ -12,8 +12,8 @@ func (c *Cluster) publish() { c.state.set(c.snapshot()) }
 
 func (c *Cluster) snapshot() State {
 	s := State{Status: c.core.Status(), leased: c.leased, Suspects: c.suspicion.suspects,
-		Addresses: c.mesh.Addresses(), Links: c.mesh.Status(), ActiveLinks: c.config.ActiveLinks}
-	if s.Timing = c.config.Unfenced; c.core.UsesFencedTiming() {
+		Addresses: c.mesh.Addresses(), Links: c.mesh.Status(), ActiveLinks: c.config.ActiveLinks, TokenSet: c.config.TokenSet}
+	if s.Timing = c.config.Unfenced; s.Defaults.OfCorosync() {
 		s.Timing = c.config.Fenced
 	}
 	if s.View != nil && c.config.TieBreaker != nil {
@@ -45,7 +45,7 @@ func (c *Cluster) snapshot() State {
 		s.LocalWarnings = append(s.LocalWarnings, text)
 	}
 	slices.Sort(s.LocalWarnings)
-	s.Warnings = slices.Clone(s.LocalWarnings)
+	s.Warnings = slices.Concat(s.LocalWarnings, s.freezeWarnings())
 	for _, r := range c.core.IncompatiblePeers() {
 		s.Warnings = append(s.Warnings, incompatibilityWarning(c.core.Features(), r, c.name(r.Peer)))
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -28,7 +29,8 @@ type State struct {
 	// changing. Only Cluster.State sets it.
 	Reach map[uint32]Reach
 	// Timing holds the timeouts that this node's corosync.conf and CIB give. Status.Tolerance can be shorter.
-	Timing conf.Timing
+	Timing   conf.Timing
+	TokenSet bool // see Config
 	// Suspects lists the members that have been silent for about a second, by node id. It is empty without fencing.
 	Suspects []uint32
 	// TieWinner is the member whose partition stays quorate after an even split, or 0 if there is none.
@@ -110,6 +112,9 @@ func (s State) keyWarnings(ids []uint32) []string {
 		"On a node that has the correct key, run 'pcs cluster authkey corosync /etc/corosync/authkey'", which, verb, s.Name(s.Self.ID))}
 }
 
+var timingReasons = map[node.Cause]string{node.PropertyFalse: api.TimingPropertyFalse, node.NoData: api.TimingNoData,
+	node.Data: api.TimingData, node.PropertyTrue: api.TimingPropertyTrue, node.Fencing: api.TimingFencing}
+
 // Fill copies the state into its API representation.
 func (s State) Fill(out *api.State) {
 	out.NodeID = s.Self.ID
@@ -119,9 +124,10 @@ func (s State) Fill(out *api.State) {
 	}
 	for _, m := range s.Members {
 		out.View.Members = append(out.View.Members, api.Member{ID: m.ID, Name: m.Name, Online: m.Online, Votes: m.Votes, Address: m.Address, Seen: m.Seen,
-			ReachedBy: s.Reach[m.ID].By, UnreachedBy: s.Reach[m.ID].NotBy})
+			ReachedBy: s.Reach[m.ID].By, UnreachedBy: s.Reach[m.ID].NotBy, Corosync: slices.Contains(s.Freeze.Heard, m.ID)})
 	}
-	out.Timing = api.Timing{TokenMS: s.Timing.Token.Milliseconds(), ConsensusMS: s.Timing.Consensus.Milliseconds(), ToleranceMS: s.Tolerance.Milliseconds()}
+	out.Timing = api.Timing{TokenMS: s.Timing.Token.Milliseconds(), ConsensusMS: s.Timing.Consensus.Milliseconds(), ToleranceMS: s.Tolerance.Milliseconds(),
+		Reason: timingReasons[s.Defaults.Cause], Resource: s.Defaults.Resource, TokenSet: s.TokenSet}
 	q := s.Quorum
 	out.Quorum = api.Quorum{Expected: q.Expected, HighestExpected: q.Highest, Total: q.Total, Needed: q.Needed, Flags: q.Flags,
 		WaitsForAll: q.WaitsForAll, Device: q.Device, TieWinner: s.TieWinner, AwaitsDevice: s.View != nil && s.View.AwaitsDevice}

@@ -14,13 +14,8 @@ type suspicion struct {
 	suspects []uint32        // see State.Suspects; the slice is replaced, never modified
 }
 
-const (
-	// minSuspectSilence keeps a member whose heartbeats arrive from being suspected, for example while it rejoins the
-	// roster.
-	minSuspectSilence = 400 * time.Millisecond
-	// minSuspicionTolerance is the tolerance above which suspicion can shorten a failover.
-	minSuspicionTolerance = 1500 * time.Millisecond
-)
+// minSuspicionTolerance is the tolerance above which suspicion can shorten a failover.
+const minSuspicionTolerance = 1500 * time.Millisecond
 
 // followTolerance passes a changed tolerance to the components that depend on it.
 func (c *Cluster) followTolerance() {
@@ -32,10 +27,9 @@ func (c *Cluster) followTolerance() {
 	}
 }
 
-// suspects reports whether this node looks for suspects. Release 0.2 is not in the roster and could not act on them.
+// suspects reports whether this node looks for suspects.
 func (c *Cluster) suspects() bool {
-	v := c.core.View()
-	return v != nil && v.Level >= membership.ToleranceLevel && c.core.FencingEnabled() && c.mesh.Tolerance() > minSuspicionTolerance
+	return c.core.View() != nil && c.core.FencingEnabled() && c.mesh.Tolerance() > minSuspicionTolerance
 }
 
 // onRosterChange passes a change of the roster to the loop. The delay coalesces the burst of changes that occurs when this
@@ -63,7 +57,8 @@ func (c *Cluster) updateSuspects() bool {
 			if m == c.self || c.core.HasLeft(m.ID) || c.suspicion.seen[m.ID] {
 				continue
 			}
-			if silent, _ := c.mesh.Silence(m.ID); silent >= max(minSuspectSilence, c.mesh.Interval()*3/2) {
+			// The heartbeats of a member may arrive while it rejoins the roster.
+			if silent, _ := c.mesh.Silence(m.ID); silent >= link.SuspectSilence(c.mesh.Interval()) {
 				suspects = append(suspects, m.ID)
 			}
 		}
@@ -78,19 +73,11 @@ func (c *Cluster) updateSuspects() bool {
 
 // onResumed handles the end of a silence that was shorter than the tolerance.
 func (c *Cluster) onResumed(e link.Resumed) {
-	if !isRegularGap(c.core.View(), c.config.Token, e.Silent) {
-		c.notify(Resumed{At: time.Now(), Node: c.name(e.Peer.ID), Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
-	}
+	c.notify(Resumed{At: time.Now(), Node: c.name(e.Peer.ID), Silent: e.Silent, Tolerance: c.mesh.Tolerance()})
 	c.roster.Wake()
 	c.updateSuspects()
 }
 
-// isRegularGap reports whether a silence may be the normal time between heartbeats of release 0.2, which sends only ten
-// per token timeout. v may be nil.
-func isRegularGap(v *membership.View, token, silent time.Duration) bool {
-	return (v == nil || v.Level < membership.ToleranceLevel) && silent <= time.Second+token/5
-}
-
 // Expel declares a member lost without waiting for the tolerance, because a fence device has reported that the node is
-// off. If the report is wrong, the node rejoins.
-func (c *Cluster) Expel(p membership.Peer) { c.mesh.Expel(p) }
+// off. If the report is wrong, the node rejoins. If ifSilent is true, a member that is still heard is spared.
+func (c *Cluster) Expel(p membership.Peer, ifSilent bool) { c.mesh.Expel(p, ifSilent) }

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gpcs/internal/cluster/membership"
 )
@@ -78,17 +77,5 @@ func TestReleasedLineage(t *testing.T) {
 	}
 	if again, err := json.Marshal(kept); err != nil || string(again) != text {
 		t.Errorf("decoding and encoding %s yields\n%s, %v, want the same text", text, again, err)
-	}
-}
-
-func TestIsRegularGap(t *testing.T) {
-	for _, tc := range []struct {
-		level  int
-		silent time.Duration
-		want   bool
-	}{{5, 3 * time.Second, true}, {5, 10 * time.Second, false}, {6, 3 * time.Second, false}} {
-		if got := isRegularGap(&membership.View{Level: tc.level}, 30*time.Second, tc.silent); got != tc.want {
-			t.Errorf("isRegularGap(level %d, 30s, %v) = %t, want %t", tc.level, tc.silent, got, tc.want)
-		}
 	}
 }

@@ -16,13 +16,13 @@ type Timing struct {
 // Tolerance returns how long a silent member stays a member. As in Corosync, that is the sum of both timeouts.
 func (t Timing) Tolerance() time.Duration { return t.Token + t.Consensus }
 
-// The defaults with fencing are those of Corosync 3.1.
+// The defaults of Corosync 3.1.
 const (
 	corosyncToken       = 3000 * time.Millisecond
 	corosyncCoefficient = 650 * time.Millisecond
 )
 
-// The default token without fencing is one second, but at least unfencedTokenPerNode for each node. That keeps the
+// The short default token is one second, but at least unfencedTokenPerNode for each node. That keeps the
 // number of heartbeats that a node sends per second constant in a large cluster.
 const (
 	unfencedToken        = time.Second
@@ -69,20 +69,21 @@ func (c *Corosync) CheckTimingChange(before *Corosync) error {
 	return c.CheckTiming()
 }
 
-// Timing returns the timeouts of a cluster with or without fencing. Only the defaults depend on that.
-func (c *Corosync) Timing(fencing bool) Timing {
+// Timing returns the timeouts with the defaults of Corosync, or with the short defaults of a cluster that has neither
+// fencing nor data.
+func (c *Corosync) Timing(corosyncDefaults bool) Timing {
 	nodes := time.Duration(len(c.Nodes()))
 	var token time.Duration
 	switch {
 	case c.HasToken():
 		token, _ = c.configuredToken()
-	case fencing:
+	case corosyncDefaults:
 		token = corosyncToken + max(nodes-2, 0)*c.tokenCoefficient()
 	default:
 		token = max(unfencedToken, nodes*unfencedTokenPerNode)
 	}
 	consensus, configured := c.milliseconds("totem", "consensus")
-	if !configured && fencing {
+	if !configured && corosyncDefaults {
 		consensus = token * 12 / 10
 	}
 	return Timing{token, consensus}

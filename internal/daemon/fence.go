@@ -37,7 +37,9 @@ func (n *fencingNode) Send(ctx context.Context, m fencer.Send) error {
 
 func (n *fencingNode) Reset(from uint32) { n.watchdog.Reset(from) }
 
-func (n *fencingNode) Expel(e fencer.Expel) { n.cluster.Expel(membership.Peer(e)) }
+func (n *fencingNode) Expel(e fencer.Expel) {
+	n.cluster.Expel(membership.Peer{ID: e.ID, Incarnation: e.Incarnation}, e.IfSilent)
+}
 
 func (n *fencingNode) Report(ctx context.Context, r fencer.Report) { n.driver.Post(ctx, r.Deliver) }
 
@@ -58,7 +60,8 @@ func watchMembershipForFencing(ctx context.Context, c *cluster.Cluster, fencing 
 
 func fenceTests(fencing *service.Service) (list []api.FenceTest) {
 	for _, t := range fencing.Tests() {
-		list = append(list, api.FenceTest{Device: t.Device, Node: t.Node, GoodMS: t.GoodMS, TriedMS: t.TriedMS, Error: t.Error})
+		list = append(list, api.FenceTest{Device: t.Device, Node: t.Node, GoodMS: t.GoodMS, TriedMS: t.TriedMS, Error: t.Error,
+			ReportsOff: t.ReportsOff})
 	}
 	return list
 }

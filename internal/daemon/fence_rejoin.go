@@ -13,8 +13,8 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cluster"
 	"gpcs/internal/engine/controller"
+	"gpcs/internal/engine/coordinator"
 	"gpcs/internal/engine/executor"
-	"gpcs/internal/fence"
 	"gpcs/internal/fence/watchdog"
 )
 
@@ -29,39 +29,44 @@ type ownFencingDetector struct {
 	node     localNode
 	log      *slog.Logger
 	cluster  *cluster.Cluster
+	views    *viewCache
 	executor *executor.Executor
 	restart  func(ownFencing) // restarts cluster services in the background
 }
 
-// handle reports whether the CIB records this incarnation of the daemon as fenced, and reacts if it does.
-// This happens if a fence device reported a false success, or an administrator wrongly confirmed the fencing. Other
-// nodes may then start the resources that run here.
+// handle reports whether the CIB records this node as fenced, and reacts if it does; see coordinator.OwnFencing.
 //
-// The node releases its virtual IPs immediately and restarts cluster services, so that the cluster probes it again.
+// A node survives its fencing if it was only cut off from its storage, if a fence device reported a false success, or if
+// an administrator wrongly confirmed the fencing. Other nodes may then start the resources that run here. The node
+// releases its virtual IPs immediately and restarts cluster services, so that the cluster probes it again.
 // Depending on fencing-reaction, the node then stays in the cluster or leaves it. With panic, it brings the machine
 // down instead of restarting cluster services.
 func (f *ownFencingDetector) handle(doc *cib.Document) bool {
-	s := f.cluster.CachedState()
-	for _, m := range s.Members {
-		if m.ID != f.node.id || !controller.WasFenced(doc, f.node.inCIB().ID, m.Incarnation) {
-			continue
-		}
+	verdict := coordinator.JudgeOwnFencing(doc, f.views.of(f.cluster.CachedState()), f.executor.RecordState())
+	switch verdict {
+	case coordinator.NotFenced:
+		return false
+	case coordinator.BootedDuringFencing:
+		f.log.Info("this node was back before its fencing had ended; joining the cluster again")
+		f.restart(ownFencing{})
+		return true
+	case coordinator.CutOff:
+		f.log.Error("this node was fenced from its storage or network; stopping its resources before it rejoins the cluster")
+	case coordinator.Survived:
 		f.log.Error("this node was fenced and is still alive; releasing virtual IPs and rejoining the cluster. " +
 			"Check the fence device that reported it as off; see 'pcs stonith ledger'")
-		f.executor.Withdraw()
-		fabric := fence.WasFabricFenced(doc, f.node.name)
-		reaction := controller.FenceReaction(doc, time.Now())
-		if reaction == controller.Panic {
-			action := cmp.Or(os.Getenv("PCMK_panic_action"), "reboot")
-			f.log.Error("fencing-reaction is panic: running the panic action on this machine", "action", action)
-			if err := watchdog.OpenMachine(f.node.root).Reset(watchdog.PanicAction(action), nil); err != nil {
-				f.log.Error("failed to run the panic action; leaving the cluster instead", "err", err)
-			}
-		}
-		f.restart(ownFencing{leave: reaction != controller.Rejoin, fabric: fabric})
-		return true
 	}
-	return false
+	f.executor.Withdraw()
+	reaction := controller.FenceReaction(doc, time.Now())
+	if reaction == controller.Panic {
+		action := cmp.Or(os.Getenv("PCMK_panic_action"), "reboot")
+		f.log.Error("fencing-reaction is panic: running the panic action on this machine", "action", action)
+		if err := watchdog.OpenMachine(f.node.root).Reset(watchdog.PanicAction(action), nil); err != nil {
+			f.log.Error("failed to run the panic action; leaving the cluster instead", "err", err)
+		}
+	}
+	f.restart(ownFencing{leave: reaction != controller.Rejoin, fabric: verdict == coordinator.CutOff})
+	return true
 }
 
 // reprobeTimeout is how long a node that has rejoined waits for the cluster to probe its resources.
@@ -80,10 +85,7 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 			if f.fabric {
 				return d.rejoinAfterFabricFencing(i, f.leave)
 			}
-			if err := d.killServices(); err != nil {
-				return err
-			}
-			return d.finishRestart()
+			return d.restartServices(i, d.killServices)
 		})
 		if err == nil && f.leave && !replaced && !f.fabric {
 			d.log.Error("this node was fenced while it was alive; leaving the cluster")
@@ -100,8 +102,10 @@ func (d *Daemon) restartAfterFencing(i *instance, f ownFencing) {
 
 // rejoinAfterFabricFencing restarts cluster services on a node that was cut off from its storage or network while it was
 // alive. The node is unfenced when it joins, and other nodes may be writing to the data by then. Therefore all local
-// resources are stopped first. If that fails, or if leave is true, cluster services stay stopped.
+// resources are stopped first. Cluster services stay stopped if that fails, if leave is true, or if the node was
+// already shutting down.
 func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
+	leave = leave || i.resources.evacuator.Requested()
 	if err := d.killServices(); err != nil {
 		return err
 	}
@@ -113,6 +117,7 @@ func (d *Daemon) rejoinAfterFabricFencing(i *instance, leave bool) error {
 		return nil
 	}
 	if leave {
+		i.awaitResumedStop = func(context.Context) error { return nil } // all resources have stopped
 		return nil
 	}
 	return d.startServices()

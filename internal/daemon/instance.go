@@ -23,12 +23,16 @@ import (
 
 // instance is one run of this node's cluster services, from their start to their stop. Its methods only create,
 // connect, start and stop the components. Each component has its own state and receives its dependencies as options.
-// Only config changes after newInstance has returned.
+// Only config and awaitResumedStop change after newInstance has returned.
 type instance struct {
 	node   localNode
 	log    *slog.Logger // logs as pacemakerd
 	config loadedConfig // guarded by Daemon.commands
 	life   lifetime
+
+	// awaitResumedStop waits for the result of an evacuation that has outlasted this instance. The restart that ends the
+	// instance sets it. It is nil if the instance has ended in another way. It is guarded by Daemon.commands.
+	awaitResumedStop func(context.Context) error
 
 	cluster   *cluster.Cluster
 	views     viewCache

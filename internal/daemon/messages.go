@@ -21,7 +21,6 @@ func (i *instance) messageHandlers(d *Daemon) map[string]messageHandler {
 		driver.KindQuery:    i.control.receiver.HandleQuery,
 		driver.KindRefused:  i.control.dc.HandleRefused,
 		driver.KindEnded:    i.control.dc.HandleEnded,
-		driver.KindExited:   i.control.dc.HandleExited,
 		driver.KindIdle:     i.control.dc.HandleIdleRequest,
 		driver.KindIsIdle:   i.control.dc.HandleIdleResponse,
 		driver.KindCapacity: i.control.dc.HandleCapacity,

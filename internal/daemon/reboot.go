@@ -83,7 +83,7 @@ func (d *Daemon) rebootFor(i *instance, job *rebootjob.Job) {
 	d.log.Error("failed to reboot the host", "err", err)
 	d.rebootHost.Failed(job.ID, err)
 	if err := d.withCommandLock(func() error {
-		if !left && d.current() != i { // an administrator or fencing has stopped cluster services
+		if !left && d.current() == nil { // an administrator or fencing has stopped cluster services
 			return nil
 		}
 		return d.startServices()

@@ -94,8 +94,7 @@ func (d *Daemon) reload(broadcast bool) error {
 		return nil
 	case errors.Is(err, cluster.ErrRestart):
 		d.log.Info("restarting cluster services to apply the changed configuration", "err", err)
-		d.shutDownInstance()
-		return d.finishRestart()
+		return d.restartServices(i, func() error { d.shutDownInstance(); return nil })
 	}
 	return fmt.Errorf("apply changed configuration: %w", err)
 }
@@ -107,16 +106,6 @@ func onlineIDs(s cluster.State) (ids []uint32) {
 		}
 	}
 	return ids
-}
-
-// finishRestart starts cluster services after they were stopped for a restart.
-func (d *Daemon) finishRestart() error {
-	if err := d.startServices(); err != nil {
-		err = errors.Join(err, setMarker(d.runningFile(), false))
-		return fmt.Errorf("cluster services stopped and cannot be started again: %w. Resources were left unchanged. "+
-			"Fix the problem, then run 'pcs cluster start'", err)
-	}
-	return nil
 }
 
 // reloadInBackground reloads the configuration on behalf of another node. The reload may stop the instance that calls

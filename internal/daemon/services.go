@@ -169,6 +169,28 @@ func (d *Daemon) shutDownInstance() {
 	}
 }
 
+// restartServices ends the current instance i by calling stop, and starts cluster services again. If i was being
+// evacuated, or has been, the new instance is evacuated too: only a start command cancels a stop command. The caller
+// must hold d.commands.
+func (d *Daemon) restartServices(i *instance, stop func() error) error {
+	isStopping := i.resources.evacuator.Requested()
+	if err := stop(); err != nil {
+		return err
+	}
+	if err := d.startServices(); err != nil {
+		err = errors.Join(err, setMarker(d.runningFile(), false))
+		return fmt.Errorf("cluster services stopped and cannot be started again: %w. Resources were left unchanged. "+
+			"Fix the problem, then run 'pcs cluster start'", err)
+	}
+	if isStopping {
+		d.log.Info("resuming the shutdown after a restart of cluster services")
+		next := d.current()
+		attempt := next.resources.evacuator.Start()
+		i.awaitResumedStop = func(ctx context.Context) error { return d.awaitEvacuation(ctx, next, attempt) }
+	}
+	return nil
+}
+
 // Document returns this node's copy of the CIB if local is true, and the DC's copy otherwise.
 func (d *Daemon) Document(ctx context.Context, local bool) (*cib.Document, error) {
 	i, err := d.running()

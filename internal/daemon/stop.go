@@ -66,12 +66,14 @@ func (d *Daemon) depart() {
 }
 
 // evacuate asks the cluster to stop or move all resources of this node, and waits until it has. Other commands may run
-// in the meantime: a start cancels the evacuation, and a kill ends the wait. If ctx ends first, the evacuation
-// continues, as it does in pcs after a client timeout. A later call waits for the same evacuation.
+// in the meantime: a start cancels the evacuation, a kill ends the wait, and a restart resumes the evacuation. If ctx
+// ends first, the evacuation continues, as it does in pcs after a client timeout. A later call waits for the same
+// evacuation.
 func (d *Daemon) evacuate(ctx context.Context) error {
+	var i *instance
 	var attempt *evacuation.Attempt
 	err := d.withCommandLock(func() error {
-		if i := d.current(); i != nil {
+		if i = d.current(); i != nil {
 			attempt = i.resources.evacuator.Start()
 		}
 		return d.checkUnsupervised()
@@ -79,13 +81,26 @@ func (d *Daemon) evacuate(ctx context.Context) error {
 	if attempt == nil {
 		return err
 	}
+	return d.awaitEvacuation(ctx, i, attempt)
+}
+
+// awaitEvacuation returns the result of an attempt of i, or of the attempt that resumes it after a restart.
+func (d *Daemon) awaitEvacuation(ctx context.Context, i *instance, attempt *evacuation.Attempt) error {
 	select {
 	case <-attempt.Done():
-		return attempt.Err()
 	case <-ctx.Done():
 		return &api.Error{Code: api.CodeTimeout, Message: "resources on " + d.name + " have not stopped yet. The node is still " +
 			"stopping them; run 'pcs cluster start' to cancel the shutdown" + d.describeRemaining()}
 	}
+	if errors.Is(attempt.Err(), evacuation.ErrInterrupted) {
+		d.commands.Lock() // waits for the end of a restart
+		awaitResumed := i.awaitResumedStop
+		d.commands.Unlock()
+		if awaitResumed != nil {
+			return awaitResumed(ctx)
+		}
+	}
+	return attempt.Err()
 }
 
 // checkUnsupervised returns an error if resources may be running although cluster services have failed to restart. Only

@@ -281,3 +281,49 @@ func TestIdle_SurvivesRestartButNotStop(t *testing.T) {
 		t.Errorf("Idle() across a restart = %v, want nil", err)
 	}
 }
+
+// A stop must outlast every restart of cluster services that the daemon performs by itself.
+func TestStop_ContinuesAcrossRestart(t *testing.T) {
+	restarts := map[string]func(*testNode){
+		"fencing":        func(n *testNode) { n.restartAfterFencing(n.current(), ownFencing{}) },
+		"fabric fencing": func(n *testNode) { n.restartAfterFencing(n.current(), ownFencing{fabric: true}) },
+		"reload":         (*testNode).reloadWithRestart,
+	}
+	for name, restart := range restarts {
+		t.Run(name, func(t *testing.T) {
+			n, stopping, stopped, allow := newBusyNode(t)
+			i, result := n.current(), make(chan error, 1)
+			go func() { result <- n.do("stop") }()
+			stopping()
+			restart(n)
+			<-i.life.ctx.Done()
+			allow()
+			if err := <-result; err != nil || n.current() != nil || exists(n.runningFile()) {
+				t.Fatalf("stop = %v, running = %v; want success and stopped cluster services", err, n.current() != nil)
+			}
+			stopped()
+		})
+	}
+}
+
+// 'pcs cluster stop --all' evacuates all nodes before the first one leaves.
+func TestStop_EvacuatedNodeStaysEmptyAfterRestart(t *testing.T) {
+	n, _, _, allow := newBusyNode(t)
+	allow()
+	n.mustDo("stop pacemaker")
+	i := n.current()
+	n.restartAfterFencing(i, ownFencing{})
+	<-i.life.ctx.Done()
+	n.awaitCommand(n.context())
+	wait.Until(t, "the node to be evacuated again", func() bool { return !n.State().Running })
+	n.mustDo("stop corosync")
+}
+
+// reloadWithRestart reloads a change that cannot be applied at run time.
+func (n *testNode) reloadWithRestart() {
+	n.t.Helper()
+	data, err := os.ReadFile(n.root.CorosyncConf())
+	must(n.t, err)
+	n.write(n.root.CorosyncConf(), strings.Replace(string(data), "cluster_name: ", "cluster_name: new-", 1))
+	n.mustDo("reload")
+}

@@ -208,13 +208,13 @@ func (i *instance) addControl(resumed bool, actionLimit int) {
 		Journal: r.runner, Metadata: r.metadata})
 	c.results = operations.NewResultWriter(operations.ResultOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, DC: c.dc, Accepted: accepted, Metadata: r.metadata, StartState: r.record.startState,
-		Outputs: outputs, Group: group, Overloaded: runner.Overloaded, Alert: i.reporting.alerts.OperationCompleted,
+		Outputs: outputs, Group: group, Alert: i.reporting.alerts.OperationCompleted,
 		FlushAttributes: i.attributes.service.Flush, RecordSubmitted: r.record.submitted})
 	c.starter = operations.NewStarter(operations.StarterOptions{Log: i.log, Node: n.inCIB(), UUID: n.uuid,
 		Cluster: i.cluster, Executor: r.executor, Router: i.remote.router, Metadata: r.metadata, Results: c.results,
 		Begin: r.health.Begin})
 	c.receiver = operations.NewReceiver(ctx, operations.ReceiverOptions{Log: i.log, Cluster: i.cluster,
-		Accepted: accepted, Starter: c.starter, Results: c.results, Release: r.evacuator.Release, Group: group})
+		Accepted: accepted, Starter: c.starter, Release: r.evacuator.Release, Group: group})
 }
 
 // newViewWatcher creates the component that acts on membership changes.
@@ -228,6 +228,6 @@ func (i *instance) newViewWatcher() *viewWatcher {
 func (i *instance) newCIBWatcher(d *Daemon) *cibWatcher {
 	return &cibWatcher{cluster: i.cluster, runner: i.resources.runner, router: i.remote.router, fencing: i.fencing.service,
 		watchdog: i.fencing.watchdog, alerts: i.reporting.alerts, warnings: i.reporting.warnings, driver: i.control.driver,
-		ownFencing: &ownFencingDetector{node: i.node, log: i.log, cluster: i.cluster, executor: i.resources.executor,
-			restart: func(f ownFencing) { d.restartAfterFencing(i, f) }}}
+		ownFencing: &ownFencingDetector{node: i.node, log: i.log, cluster: i.cluster, views: &i.views,
+			executor: i.resources.executor, restart: func(f ownFencing) { d.restartAfterFencing(i, f) }}}
 }

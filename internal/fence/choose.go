@@ -7,13 +7,14 @@ import (
 
 // nextRun returns the next attempt to run device d. It returns false if all eligible members have failed with d.
 func (p *Plan) nextRun(d Device) (Run, bool) {
+	a := p.attempts()
 	m, ok := p.executor(d)
-	if !ok && len(p.slow) > 0 { // no member answered within hostCheckTimeout: retry the slow ones with the full timeout
-		for name := range p.slow {
-			delete(p.tried, name)
+	if !ok && len(a.slow) > 0 { // no member answered within hostCheckTimeout: retry the slow ones with the full timeout
+		for name := range a.slow {
+			delete(a.failed, name)
 		}
-		clear(p.slow)
-		p.fullTimeout = true
+		clear(a.slow)
+		a.fullTimeout = true
 		m, ok = p.executor(d)
 	}
 	if !ok {
@@ -26,7 +27,7 @@ func (p *Plan) nextRun(d Device) (Run, bool) {
 		NeedsHostCheck: d.CanFence(p.req.Target) == Ask && !p.poweringOn}}
 	r.OnlyIfAutomatic = onlyIfAutomatic
 	p.chooseAction(&r)
-	if r.NeedsHostCheck && !p.fullTimeout && d.hasDefaultHostCheckTimeout() {
+	if r.NeedsHostCheck && !a.fullTimeout && d.hasDefaultHostCheckTimeout() {
 		r.HostCheckTimeoutMS = hostCheckTimeout.Milliseconds()
 	}
 	if d.Agent == WatchdogAgent {
@@ -54,7 +55,7 @@ func (p *Plan) chooseAction(r *Run) {
 	case p.poweringOn:
 		r.Action, single = On, len(p.done) <= 1 && len(p.req.SwitchOn) <= 1
 	case r.Action != Reboot:
-	case !single:
+	case !single, d.Unfences && !d.usesNativeReboot(): // the agent's reboot would give the running node its access back
 		r.Action = Off
 	case !d.usesNativeReboot() && r.Node.Name != p.req.Target: // a node that powers itself off cannot power itself on
 		r.Action, r.MayReboot = Off, !d.staysOff() && d.Agent != WatchdogAgent
@@ -83,10 +84,10 @@ func (p *Plan) delay(d Device) int64 {
 		ms = p.req.DelayMS
 	}
 	p.requestDelayUsed = true
-	if p.delayedDevice != d.ID && !p.req.NoDelay {
+	if !slices.Contains(p.delayedDevices, d.ID) && !p.req.NoDelay {
 		ms += d.DelayMS(p.req.Target, p.req.Random)
+		p.delayedDevices = append(p.delayedDevices, d.ID)
 	}
-	p.delayedDevice = d.ID
 	return ms
 }
 
@@ -102,13 +103,14 @@ func (p *Plan) canFence(d Device) bool {
 // working. Next come members whose last device test succeeded, then untested members, then those whose test failed. It
 // skips members that are banned or that have already failed with d in this plan.
 func (p *Plan) executor(d Device) (Member, bool) {
+	failed := p.attempts().failed
 	if p.req.Action == On && d.Unfences {
-		return p.target, p.target != Member{} && !p.tried[p.target.Name]
+		return p.target, p.target != Member{} && !failed[p.target.Name]
 	}
 	working := Working(p.doc, d.ID)
 	best, bestScore := Member{}, 0
 	for _, m := range p.req.Members {
-		if p.tried[m.Name] || d.Banned[m.Name] {
+		if failed[m.Name] || d.Banned[m.Name] {
 			continue
 		}
 		onMember := p.deviceOn(m, d)

@@ -34,6 +34,9 @@ type Device struct {
 	// Testable is true if a device test that follows the device's monitor cannot collide with another monitor. The device
 	// must be managed, have a single monitor in the cluster, and not share its address with another device.
 	Testable bool `json:"-"`
+	// Managed and TrustPowerStatus are as in model.FenceDevice.
+	Managed          bool   `json:"-"`
+	TrustPowerStatus string `json:"-"`
 
 	// addedToLevel is true if Plan.HandleMetadata added the device to a level. The level does not need such a device if
 	// the agent reports that it does not control the target.
@@ -304,7 +307,7 @@ func (s *Devices) On(node string) []Device {
 	list := make([]Device, 0, len(s.list))
 	for _, d := range s.list {
 		seen := Device{ID: d.ID, Agent: d.Agent, Params: d.Params(node).Map(), Priority: d.Priority, Banned: map[string]bool{},
-			Unfences: d.Unfences, Testable: d.HasSoleMonitor}
+			Unfences: d.Unfences, Testable: d.HasSoleMonitor, Managed: d.Managed, TrustPowerStatus: d.TrustPowerStatus}
 		for _, name := range d.Banned {
 			seen.Banned[name] = true
 		}

@@ -16,9 +16,11 @@ type Job struct {
 	Retries        int    `json:"retries"`
 	// TargetID is the target's node ID, or 0 if it is not a cluster node. The executor sets it.
 	TargetID uint32 `json:"-"`
+	// IsReading is true for a Status job about a healthy member. It gives way to every other use of the device.
+	IsReading bool `json:"-"`
 	// MayReboot is true if the job is the Off of a reboot that uses no other device. Only the executor has the
 	// agent's metadata. Unless that shows the agent's reboot to be off followed by on, the executor runs reboot
-	// instead, and sets Reply.RanReboot. Release 0.2.0 ignores the field.
+	// instead, and sets Reply.RanReboot.
 	MayReboot bool `json:"may_reboot,omitempty"`
 	// HostCheckTimeoutMS limits the check that NeedsHostCheck requests, because another member may have a faster route
 	// to the device. If it is 0, only TimeoutMS applies.
@@ -31,7 +33,7 @@ type Job struct {
 	// disk job by that time.
 	ProofDelayMS int64 `json:"proof_delay_ms,omitempty"`
 	// OnlyIfAutomatic is true if the DC could not read the agent's metadata for an unfencing. The executor acts only if
-	// the agent's on action has automatic="1", and replies Unfit if it does not. Release 0.2.0 always acts.
+	// the agent's on action has automatic="1", and replies Unfit if it does not.
 	OnlyIfAutomatic bool `json:"only_if_automatic,omitempty"`
 }
 
@@ -72,6 +74,8 @@ type Ended struct {
 	Spared bool
 	// Aborted is true if the plan ended because of Reply.Aborted. It implies Spared. The target may have been reset.
 	Aborted bool
+	// Untouched is true if the plan was spared before any device could act.
+	Untouched bool
 	// Cause classifies the failure.
 	Cause Cause
 }
@@ -111,13 +115,17 @@ type Reply struct {
 	Unfit    bool `json:"unfit"` // the device cannot fence this target
 	// Unavailable is true if this member cannot run the action, because it lacks the agent or is not the target.
 	Unavailable bool `json:"unavailable,omitempty"`
+	// NotRun is true if the job failed for a reason of this member before the agent's action could run. Another member
+	// should try the same device.
+	NotRun bool `json:"not_run,omitempty"`
+	// Yielded is true if a Status job gave way to another use of the device, or to a back-off.
+	Yielded bool `json:"-"`
 	// NoMetadata is true if this member cannot read the metadata that Job.OnlyIfAutomatic needs.
 	NoMetadata bool `json:"no_metadata,omitempty"`
 	// RanReboot is true if the executor ran reboot instead of off; see Job.MayReboot.
 	RanReboot bool `json:"ran_reboot,omitempty"`
 	// PoweredOff is true in the reply to a Status job if the device controls the target's power and reports that it
 	// is off.
-	// Nodes below feature level 4 never set it.
 	PoweredOff bool `json:"powered_off,omitempty"`
 	// Slow is true if the host check (whether the device can fence the target) exceeded Job.HostCheckTimeoutMS.
 	Slow bool `json:"slow,omitempty"`

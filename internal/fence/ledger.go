@@ -42,7 +42,7 @@ func ParseLedger(data []byte) (list []Record, bad int) {
 			list = append(list, r)
 		}
 	}
-	sortByTime(list)
+	sortRecords(list)
 	return list, bad
 }
 
@@ -74,7 +74,7 @@ func Offer(doc *cib.Document, ledger []Record) []cib.Op {
 // precedence. Use Differ to detect such conflicts.
 func Merge(a, b []Record) []Record {
 	list := slices.Concat(a, Missing(b, a))
-	sortByTime(list)
+	sortRecords(list)
 	return list
 }
 

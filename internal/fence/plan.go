@@ -38,7 +38,7 @@ type Request struct {
 	LeaseMS int64
 	// NotBefore is the earliest time at which the target may be fenced without evidence that it is off.
 	NotBefore time.Time
-	// SeenOff lists the devices that have just reported that the target is off.
+	// SeenOff lists the devices of PowerQueries if all of them have just reported that the target is off.
 	SeenOff []string
 	// LeaseEnd is the time until which the target may hold its membership lease and feed its
 	// watchdog. The wait for self-fencing, by watchdog or by disk, does not begin before it.
@@ -97,18 +97,17 @@ type Plan struct {
 	level  int
 	device int
 
-	// tried holds the names of the members that have failed with the current device. slow is the subset whose host
-	// check exceeded hostCheckTimeout. When no other member is left, nextRun makes the slow members eligible again and
-	// sets fullTimeout, which lifts that limit. resetTries clears all three for the next device.
-	tried       map[string]bool
-	slow        map[string]bool
-	fullTimeout bool
+	// hasTopology is true if the levels are configured. Otherwise each device is a level.
+	hasTopology bool
+
+	// tries records the failures with each device. exhausted lists the levels in which all members have failed with one
+	// device. levelFailed is true if the last job failed after its agent may have run; leaveLevel clears it.
+	tries       map[slot]*attempts
+	exhausted   []int
+	levelFailed bool
 
 	// awaitedAgents are the agents whose metadata an unfencing waits for. HandleMetadata clears the field.
 	awaitedAgents []string
-	// deviceFailed is true if a job for the current device has failed for another reason than unreadable metadata.
-	// resetTries clears it.
-	deviceFailed bool
 
 	// poweringOn is true once the target of a reboot is proven to be off and only has to be powered on. It is never
 	// cleared.
@@ -117,13 +116,13 @@ type Plan struct {
 	stale bool
 	// requestDelayUsed is true once Request.DelayMS has been added to a job.
 	requestDelayUsed bool
-	// delayedDevice is the ID of the last device whose delay was applied. Retries with that device are not delayed.
-	delayedDevice string
+	// delayedDevices lists the IDs of the devices whose delay was applied. Retries with them are not delayed.
+	delayedDevices []string
 	// seq is the Seq of the most recently created Run.
 	seq   int
 	phase phase
 	// seenOff is true if all devices of the current level reported that the target is off. The level then runs without
-	// waiting for Request.NotBefore and without delays. next clears it if the level fails.
+	// waiting for Request.NotBefore and without delays. leaveLevel clears it.
 	seenOff bool
 	// sent is the number of jobs sent.
 	sent int
@@ -161,7 +160,7 @@ type Plan struct {
 
 // NewPlan returns a plan for req, based on the given CIB. Call Begin to start it.
 func NewPlan(doc *cib.Document, req Request) *Plan {
-	p := &Plan{req: req, doc: doc, devices: devicesFor(doc, req), tried: map[string]bool{}, slow: map[string]bool{},
+	p := &Plan{req: req, doc: doc, devices: devicesFor(doc, req), tries: map[slot]*attempts{},
 		staysOff: map[string]bool{}, verified: true, cause: NoDevice}
 	if at := slices.IndexFunc(req.Members, func(m Member) bool { return m.Name == req.Target }); at >= 0 {
 		p.target = req.Members[at]
@@ -195,7 +194,7 @@ func (p *Plan) chooseLevels(devices []Device) {
 			p.levels = append(p.levels, level)
 		}
 	}
-	if len(levels) > 0 {
+	if p.hasTopology = len(levels) > 0; p.hasTopology {
 		return
 	}
 	for _, d := range devices {
@@ -251,7 +250,7 @@ func (p *Plan) Begin(now time.Time) []Effect {
 		p.failures = append(p.failures, reason)
 		return p.end(false)
 	}
-	p.preferLevelSeenOff()
+	p.useSeenOff()
 	return p.next(now)
 }
 
@@ -264,10 +263,9 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 		p.running.Action = Reboot
 	}
 	run := p.running
-	p.stale = r.Stale
+	p.stale, p.levelFailed = r.Stale, false
 	if r.Unfit && p.levels[p.level][p.device].addedToLevel {
 		p.device++
-		p.resetTries()
 		return p.next(now)
 	}
 	if r.OK {
@@ -278,7 +276,6 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 			p.staysOff[run.Device.ID] = r.StaysOff || run.Device.staysOff()
 		}
 		p.device++
-		p.resetTries()
 		return p.next(now)
 	}
 	p.failures = append(p.failures, fmt.Sprintf("%s of %s with device %s on %s: %s", run.Action, run.Target, run.Device.ID, run.Node.Name, r.Reason))
@@ -286,33 +283,17 @@ func (p *Plan) HandleReply(now time.Time, seq int, r Reply) []Effect {
 	case r.Aborted:
 		p.ended = true
 		return []Effect{Ended{Spared: true, Aborted: true, Failures: p.failures}}
-	case r.Unfit:
-		p.excludeAllMembers()
-	case r.TargetReturned:
-		p.cause = ""
-		p.excludeAllMembers()
-	case r.Unavailable: // the device did not run, so the cause stays as it is
+	case r.Unfit, r.Unavailable: // the device did not run, so the cause stays as it is
 	case r.TimedOut:
 		p.cause = TimedOut
 	default:
 		p.cause = ""
 	}
-	p.tried[run.Node.Name] = true
-	p.deviceFailed = p.deviceFailed || !r.NoMetadata
-	if r.Slow && !p.fullTimeout {
-		p.slow[run.Node.Name] = true
-	}
+	p.noteFailure(run.Node.Name, r)
 	if p.spared && !p.poweringOn && len(p.done) == 0 {
-		return p.spare()
+		return p.spare(false)
 	}
 	return p.next(now)
-}
-
-// excludeAllMembers prevents further attempts with the current device.
-func (p *Plan) excludeAllMembers() {
-	for _, m := range p.req.Members {
-		p.tried[m.Name] = true
-	}
 }
 
 // Lost notifies the plan that a member has left, or has restarted and forgotten its jobs. If that member had the
@@ -322,7 +303,7 @@ func (p *Plan) Lost(now time.Time, node uint32) []Effect {
 	if p.ended || p.running.Node.ID != node {
 		return nil
 	}
-	return p.HandleReply(now, p.running.Seq, Reply{Reason: "the member that was to run the device left, rejoined or was fenced"})
+	return p.HandleReply(now, p.running.Seq, Reply{NotRun: true, Reason: "the member that was to run the device left, rejoined or was fenced"})
 }
 
 // Deadline returns the time at which the plan needs a Tick.
@@ -345,45 +326,6 @@ func (p *Plan) Tick(now time.Time) []Effect {
 	return p.HandleReply(now, p.running.Seq, Reply{Reason: "timed out waiting for the member's reply", TimedOut: true})
 }
 
-// next issues the job for the next device, moves on to the next level, or ends the plan.
-func (p *Plan) next(now time.Time) []Effect {
-	for p.level < len(p.levels) {
-		if !p.seenOff && now.Before(p.req.NotBefore) {
-			p.phase, p.deadline = awaitingSilence, p.req.NotBefore
-			return nil
-		}
-		level := p.levels[p.level]
-		if p.device == len(level) {
-			return p.completeLevel(now)
-		}
-		if p.startsAfterLease(level[p.device]) && now.Before(p.req.LeaseEnd) {
-			p.phase, p.deadline = awaitingSilence, p.req.LeaseEnd
-			return nil
-		}
-		if run, ok := p.nextRun(level[p.device]); ok {
-			return p.hold(now, run)
-		}
-		// After a reboot, the target stays off unless another device can power it on. An unfencing skips a device whose
-		// metadata no member can read, as in Pacemaker. Otherwise an unrelated broken agent would block all resources.
-		if p.poweringOn || level[p.device].metadataUnknown && !p.deviceFailed {
-			p.device++
-			p.resetTries()
-			continue
-		}
-		p.level, p.device, p.done, p.verified = p.level+1, 0, nil, true
-		p.seenOff = false
-		p.resetTries()
-	}
-	return p.end(false)
-}
-
-// resetTries clears the per-device state before the plan moves to another device.
-func (p *Plan) resetTries() {
-	clear(p.tried)
-	clear(p.slow)
-	p.fullTimeout, p.deviceFailed = false, false
-}
-
 // completeLevel is called when all devices of the current level have succeeded. It emits the proof and, for a reboot,
 // starts to power the target on.
 func (p *Plan) completeLevel(now time.Time) []Effect {
@@ -392,7 +334,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 	}
 	if p.repeatLevel { // the target is only proven off if all devices succeed after it rejoined
 		p.repeatLevel, p.device, p.done, p.verified = false, 0, nil, true
-		p.resetTries()
+		clear(p.tries)
 		return p.next(now)
 	}
 	proven := p.claim(p.done, p.running)
@@ -402,6 +344,7 @@ func (p *Plan) completeLevel(now time.Time) []Effect {
 	}
 	p.levels[p.level] = slices.DeleteFunc(slices.Clone(p.levels[p.level]), func(d Device) bool { return !slices.Contains(proven.SwitchOn, d.ID) })
 	p.poweringOn, p.device = true, 0
+	clear(p.tries)
 	return append([]Effect{proven}, p.next(now)...)
 }
 
@@ -435,8 +378,8 @@ func (p *Plan) Spare(now time.Time) []Effect {
 		return nil
 	}
 	idle := p.phase != awaitingReply && len(p.done) == 0
-	if idle || p.sent == 1 && now.Before(p.actsAt.Add(-cancelMargin)) {
-		return p.spare()
+	if delayed := p.sent == 1 && now.Before(p.actsAt.Add(-cancelMargin)); idle || delayed {
+		return p.spare(p.sent == 0 || delayed)
 	}
 	p.spared, p.repeatLevel = true, len(p.done) > 0
 	return nil
@@ -450,9 +393,9 @@ func (p *Plan) Abandoning() bool { return p.spared && !p.ended && !p.poweringOn 
 // LevelBegun reports whether a device of the current level has succeeded, and the level is not complete yet.
 func (p *Plan) LevelBegun() bool { return len(p.done) > 0 && !p.poweringOn }
 
-func (p *Plan) spare() []Effect {
+func (p *Plan) spare(untouched bool) []Effect {
 	p.ended = true
-	return []Effect{Ended{Spared: true, Failures: []string{p.req.Target + " came back before it was fenced, and is spared"}}}
+	return []Effect{Ended{Spared: true, Untouched: untouched, Failures: []string{p.req.Target + " came back before it was fenced, and is spared"}}}
 }
 
 func (p *Plan) end(ok bool) []Effect {

@@ -10,7 +10,6 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/txn"
 )
 
 // TestPlan runs the scripts in testdata. The command "plan" starts a plan for the given configuration, and the other
@@ -37,13 +36,14 @@ func TestPlan(t *testing.T) {
 				return formatEffects(plan.Begin(now), &last)
 			case "queries":
 				var effects []Effect
-				for _, q := range NewPlan(parseConfig(t, d.Input), request(t, d)).PowerQueries() {
+				doc := parseConfig(t, d.Input)
+				for _, q := range NewPlan(doc, request(t, d)).PowerQueries(readings(d, doc)) {
 					effects = append(effects, q)
 				}
 				return formatEffects(effects, &last)
 			case "answer":
 				r := Reply{OK: d.HasArg("ok"), Verified: d.HasArg("verified"), Unfit: d.HasArg("unfit"), StaysOff: d.HasArg("stays"),
-					RanReboot: d.HasArg("rebooted"), Reason: "no route"}
+					RanReboot: d.HasArg("rebooted"), NotRun: d.HasArg("not-run"), Stale: d.HasArg("outdated"), Reason: "no route"}
 				return formatEffects(plan.HandleReply(now, last.Seq, r), &last)
 			case "stale":
 				return formatEffects(plan.HandleReply(now, last.Seq-1, Reply{OK: true}), &last)
@@ -63,6 +63,21 @@ func TestPlan(t *testing.T) {
 			return ""
 		})
 	})
+}
+
+// readings returns the readings that the arguments "on", "off" and "unlisted" list by device. Those in "changed" were
+// "on" with other parameters.
+func readings(d *datadriven.TestData, doc *cib.Document) (list []PowerReading) {
+	for _, arg := range d.CmdArgs {
+		for _, id := range arg.Vals {
+			r := PowerReading{Device: id, Config: ConfigOf(DevicesOf(doc, 0).From("", Device{ID: id})), State: PowerState(arg.Key)}
+			if arg.Key == "changed" {
+				r.Config, r.State = "earlier", PowerOn
+			}
+			list = append(list, r)
+		}
+	}
+	return list
 }
 
 func request(t *testing.T, d *datadriven.TestData) Request {
@@ -113,7 +128,7 @@ func parseConfig(t *testing.T, text string) *cib.Document {
 			for _, p := range w[2:] {
 				name, value, _ := strings.Cut(p, "=")
 				nv := fmt.Sprintf(`<nvpair id="%s-%s" name="%s" value="%s"/>`, w[1], name, name, value)
-				if name == "priority" || name == "target-role" || name == "provides" {
+				if name == "priority" || name == "target-role" || name == "provides" || name == "trust-power-status" {
 					meta += nv
 				} else {
 					attrs += nv
@@ -263,6 +278,16 @@ func TestPlan_MayReboot(t *testing.T) {
 	}
 }
 
+// The reboot of an agent for a storage switch is off and on, which would reconnect a node that is still running.
+func TestPlan_NodeOnlyCutsItselfOff(t *testing.T) {
+	for config, want := range map[string]string{"device a": Reboot, "device a provides=unfencing": Off} {
+		p := NewPlan(parseConfig(t, config), Request{Target: "n1", Action: Reboot, Members: []Member{{1, "n1"}}})
+		if run := p.Begin(time.Unix(1000, 0))[0].(Run); run.Action != want || run.MayReboot {
+			t.Errorf("%q: job = %+v, want %s", config, run.Job, want)
+		}
+	}
+}
+
 func TestJobStillValid(t *testing.T) {
 	for _, c := range []struct{ wasQuorate, wasMember, quorate, isMember, want bool }{
 		{true, false, true, false, true},
@@ -283,25 +308,6 @@ func TestDevice_Plug(t *testing.T) {
 	for node, want := range map[string]string{"n1": "7", "n2": "My machine;2", "n3": "c", "n4": "n4"} {
 		if got := d.Plug(node); got != want {
 			t.Errorf("Plug(%s) = %q, want %q", node, got, want)
-		}
-	}
-}
-
-// A fabric-fenced node that is still up must release its resources before it rejoins.
-func TestWasFabricFenced(t *testing.T) {
-	doc := parseConfig(t, "device san provides=unfencing\ndevice power")
-	for i, c := range []struct {
-		action, state, device string
-		want                  bool
-	}{{Reboot, Success, "power", false}, {Reboot, Success, "power,san", true}, {On, Success, "san", true},
-		{Reboot, Failed, "power", true}, {Off, Success, "power", false}} {
-		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: c.action, State: c.state, Device: c.device, CompletedMS: int64(i)}
-		next, err := txn.Apply(doc, txn.Request{Ops: Append(doc, Chain(r, ""))}, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if doc = next; WasFabricFenced(doc, "n1") != c.want || WasFabricFenced(doc, "n2") {
-			t.Errorf("after %+v: want fabric-fenced = %t for n1 and false for n2", c, c.want)
 		}
 	}
 }

@@ -3,13 +3,29 @@ package fence
 import (
 	"maps"
 	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/value"
 )
 
 // A node that is silent may only be paused, so it stays a member for one tolerance. Meanwhile, the cluster asks the
-// power devices for the node's status. If every device of one level reports that the node is off, the wait ends, and
-// the plan that fences the node runs that level first and without delays.
+// power devices for the node's status. If they report that the node is off, the wait ends, and the first fencing level
+// runs without delays.
 //
-// The status only ends the wait early. The proof still comes from the level's normal off action.
+// The off action is not a second proof, because the agents' common library skips it if the status is "off". A device's
+// "off" therefore counts only if all of the following hold:
+//
+//   - Its agent reports "off" only for a machine without power, or an administrator vouches for that.
+//   - It has reported "on" for the node's current daemon, with its current parameters.
+//   - All devices of the first level agree. Without levels, all devices of the node agree.
+
+// agentsWithReliableOff lists the agents that, by their source, report neither a paused nor an unknown machine as off.
+var agentsWithReliableOff = []string{
+	"fence_aws", "fence_azure_arm", "fence_gce", "fence_idrac", "fence_ilo", "fence_ilo2", "fence_ilo3", "fence_ilo4", "fence_ilo5",
+	"fence_imm", "fence_ipmilan", "fence_ipmilanplus", "fence_kubevirt", "fence_openstack", "fence_pve", "fence_redfish",
+}
 
 // MayControlPower reports whether, judging by its configuration, the device can be a power switch. The member that runs
 // a query also checks the agent's metadata.
@@ -17,44 +33,90 @@ func (d Device) MayControlPower() bool {
 	return !d.Unfences && !ByDisk(d.Agent) && d.Agent != WatchdogAgent
 }
 
-// PowerQueries returns one status query for each device of the levels that consist of power devices. It does not start
-// the plan.
-func (p *Plan) PowerQueries() []Run {
-	var queries []Run
-	for _, level := range p.levels {
-		if slices.ContainsFunc(level, func(d Device) bool { return !d.MayControlPower() }) {
-			continue
+// OffMeansNoPower reports whether a status of "off" from the device is known to mean that the machine has no power.
+func (d Device) OffMeansNoPower() bool {
+	if d.TrustPowerStatus != "" || !d.MayControlPower() {
+		return value.True(d.TrustPowerStatus) && d.MayControlPower()
+	}
+	for name := range d.Params {
+		// With these parameters, "off" also describes a missing machine, or one whose network is blocked.
+		if name = strings.ReplaceAll(name, "-", "_"); name == "missing_as_off" || name == "network_fencing" {
+			return false
 		}
-		for _, d := range level {
-			m, ok := p.executor(d)
-			if !ok || slices.ContainsFunc(queries, func(q Run) bool { return q.Device.ID == d.ID }) {
-				continue
-			}
-			d = p.devices.From(m.Name, d)
-			queries = append(queries, Run{Node: m, Job: Job{Device: d, Action: Status, Target: p.req.Target,
-				NeedsHostCheck: d.CanFence(p.req.Target) == Ask, TimeoutMS: p.req.TimeoutMS, Retries: 1}})
+	}
+	return slices.Contains(agentsWithReliableOff, d.Agent) && d.Action(Status) == Status
+}
+
+// ChecksPower reports whether the cluster asks fence devices for the power status. now is in seconds since 1970.
+func ChecksPower(doc *cib.Document, now int64) bool {
+	properties := option.Read(doc, now)
+	return properties.Flag("fencing-enabled") && properties.Flag(option.FencingPowerCheck) && !properties.Flag("maintenance-mode")
+}
+
+// PowerState is what a device reports about a member.
+type PowerState string
+
+// Power states.
+const (
+	PowerOn       PowerState = "on"
+	PowerOff      PowerState = "off"
+	PowerUnknown  PowerState = "unknown"  // the query has failed since the device last reported "on"
+	PowerUnlisted PowerState = "unlisted" // the device does not control the node
+)
+
+// PowerReading is the status that a device has reported for a node while that node was a healthy member.
+type PowerReading struct {
+	Device      string     `json:"device"`
+	Config      string     `json:"config"` // ConfigOf the device on the member that asked
+	Target      string     `json:"target"`
+	Incarnation uint64     `json:"incarnation"` // the target's daemon
+	State       PowerState `json:"state"`
+}
+
+// StatusJob returns the job that asks a device for the status of target, in a single attempt.
+func StatusJob(d Device, target string, timeoutMS int64) Job {
+	return Job{Device: d, Action: Status, Target: target, NeedsHostCheck: d.CanFence(target) == Ask, TimeoutMS: timeoutMS, Retries: 1}
+}
+
+// PowerQueries returns the status queries that must all report "off" to end the target's tolerance. It returns nil if the
+// answer of any of the devices would not count. readings are those of the target's current daemon. PowerQueries does not
+// start the plan.
+func (p *Plan) PowerQueries(readings []PowerReading) []Run {
+	devices := slices.Concat(p.levels...)
+	if p.hasTopology && len(p.levels) > 0 {
+		devices = p.levels[0]
+	}
+	var queries []Run
+	for _, d := range devices {
+		if d.Agent == WatchdogAgent && !p.hasTopology {
+			continue // it is only the last resort, and not a device
+		}
+		m, ok := p.executor(d)
+		d = p.deviceOn(m, d)
+		hasRead := func(state PowerState) bool {
+			return slices.ContainsFunc(readings, func(r PowerReading) bool { return r.Device == d.ID && r.Config == ConfigOf(d) && r.State == state })
+		}
+		switch {
+		case ok && d.OffMeansNoPower() && hasRead(PowerOn):
+			queries = append(queries, Run{Node: m, Job: StatusJob(d, p.req.Target, p.req.TimeoutMS)})
+		case p.hasTopology || !hasRead(PowerUnlisted):
+			return nil
 		}
 	}
 	return queries
 }
 
-// SeenOff reports whether Request.SeenOff includes all devices of a level.
-func (p *Plan) SeenOff() bool { return p.levelSeenOff() != nil }
-
-func (p *Plan) levelSeenOff() []Device {
-	for _, level := range p.levels {
-		if len(level) > 0 && !slices.ContainsFunc(level, func(d Device) bool { return !slices.Contains(p.req.SeenOff, d.ID) }) {
-			return level
-		}
+// useSeenOff lets the first level run at once if its devices have reported that the target is off. Without a topology,
+// the devices that were not asked do not control the target, so they go last.
+func (p *Plan) useSeenOff() {
+	isSeenOff := func(level []Device) bool {
+		return !slices.ContainsFunc(level, func(d Device) bool { return !slices.Contains(p.req.SeenOff, d.ID) })
 	}
-	return nil
-}
-
-// preferLevelSeenOff puts a level first if its devices have reported that the target is off. If that level fails, the
-// plan tries all levels in their order.
-func (p *Plan) preferLevelSeenOff() {
-	if level := p.levelSeenOff(); level != nil && p.req.Action != On && !p.poweringOn {
-		p.levels, p.seenOff = slices.Insert(p.levels, 0, level), true
+	if p.req.Action == On || p.poweringOn {
+		return
+	}
+	if at := slices.IndexFunc(p.levels, isSeenOff); at == 0 || at > 0 && !p.hasTopology {
+		p.levels, p.seenOff = slices.Concat(p.levels[at:], p.levels[:at]), true
 	}
 }
 
@@ -63,4 +125,17 @@ func (d Device) withoutDelay() Device {
 	d.Params = maps.Clone(d.Params)
 	delete(d.Params, "delay")
 	return d
+}
+
+// LiveNodesReportedOff returns the healthy members that a device reports as off. The agent would succeed without fencing
+// them. That is not true of fence_xvm and fence_virt, whose actions fail for a guest on another hypervisor.
+func LiveNodesReportedOff(d Device, readings []PowerReading) (nodes []string) {
+	for _, r := range readings {
+		isOnElsewhere := slices.ContainsFunc(readings, func(o PowerReading) bool { return o.Target == r.Target && o.State == PowerOn })
+		if r.Device == d.ID && r.State == PowerOff && !(isOnElsewhere && (d.Agent == "fence_xvm" || d.Agent == "fence_virt")) {
+			nodes = append(nodes, r.Target)
+		}
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
 }

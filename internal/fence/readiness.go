@@ -87,7 +87,7 @@ func (c readinessCheck) run(topology [][]string) TargetReadiness {
 		for _, id := range level {
 			d := c.device(id)
 			worst = min(worst, d.Readiness)
-			if !c.devices.isWatchdog(id) && !slices.Contains(result.Devices, d) {
+			if !c.devices.isWatchdog(id) && !slices.ContainsFunc(result.Devices, func(o DeviceReadiness) bool { return o.ID == id }) {
 				result.Devices = append(result.Devices, d)
 			}
 		}

@@ -1,7 +1,6 @@
 package fence
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -42,6 +41,9 @@ type Record struct {
 	CompletedMS int64  `json:"completed_ms"`       // ms since 1970
 	Prev        string `json:"prev,omitempty"`
 	Hash        string `json:"hash"`
+	// Fabric is true if one of the devices provided unfencing at the time. The hash does not cover this field, so that
+	// earlier releases can verify the record.
+	Fabric bool `json:"fabric,omitempty"`
 	// Archived is true if the record is from an earlier run of the cluster or was removed by a history cleanup. It is
 	// then in the ledger, but not in the history. The hash does not cover this field.
 	Archived bool `json:"-"`
@@ -108,16 +110,13 @@ func Records(doc *cib.Document) []Record {
 				*f.value = e.SelectAttrValue(f.name, "")
 			}
 			r.Hash, r.Archived = e.SelectAttrValue("hash", ""), e.SelectAttrValue("past", "") != ""
+			r.Fabric = e.SelectAttrValue("fabric", "") != ""
 			r.CompletedMS, _ = strconv.ParseInt(e.SelectAttrValue("completed", ""), 10, 64)
 			list = append(list, r)
 		}
 	}
-	sortByTime(list)
+	sortRecords(list)
 	return list
-}
-
-func sortByTime(list []Record) {
-	slices.SortStableFunc(list, func(a, b Record) int { return cmp.Compare(a.CompletedMS, b.CompletedMS) })
 }
 
 // Chain returns r linked to the record whose hash is prev, with its own hash computed.
@@ -151,6 +150,9 @@ func add(r Record) cib.Op {
 	}
 	e.CreateAttr("completed", strconv.FormatInt(r.CompletedMS, 10))
 	e.CreateAttr("hash", r.Hash)
+	if r.Fabric {
+		e.CreateAttr("fabric", "true")
+	}
 	if r.Archived {
 		e.CreateAttr("past", "true")
 	}
@@ -175,18 +177,6 @@ func Forget(doc *cib.Document, target string) []cib.Op {
 		}
 	}
 	return ops
-}
-
-// WasFabricFenced reports whether the node's last successful fencing used a device with provides=unfencing. Such a node
-// may have stayed up, and may still run resources that have since been recovered elsewhere.
-func WasFabricFenced(doc *cib.Document, node string) bool {
-	for _, r := range slices.Backward(History(doc)) {
-		if r.Target != node || r.State != Success || r.Action == On {
-			continue
-		}
-		return slices.ContainsFunc(DevicesOf(doc, 0).On(""), func(d Device) bool { return d.Unfences && slices.Contains(strings.Split(r.Device, ","), d.ID) })
-	}
-	return false
 }
 
 // StatePending is the state of a fencing in progress. It appears in the history but not in the ledger, because nothing
@@ -230,4 +220,40 @@ func Pending(doc *cib.Document) []Record {
 			Origin: at("origin"), Client: at("client")})
 	}
 	return list
+}
+
+// An attempt is the latest automatic fencing of a cluster node, noted in the CIB when it begins. The DC that records the
+// node's return may be another one than the DC that began the fencing. An attempt is valid only while the CIB has the
+// same membership of the node.
+const attemptTag = "fence_attempt"
+
+// MarkAttempt returns the operation that notes r as the attempt on the given membership of a node. r.CompletedMS is the
+// time at which the fencing begins.
+func MarkAttempt(nodeID, membershipID string, r Record) cib.Op {
+	return modify(cib.NewElement(attemptTag, "id", "attempt-"+nodeID, "membership", membershipID, "record", r.ID, "target", r.Target,
+		"action", r.Action, "origin", r.Origin, "client", r.Client, "began", strconv.FormatInt(r.CompletedMS, 10)))
+}
+
+// ForgetAttempt returns the operation that removes the attempt with the given record ID.
+func ForgetAttempt(id string) cib.Op {
+	return cib.Op{Kind: cib.Delete, Path: "/cib/status/" + HistoryTag + "/" + attemptTag + "[@record='" + id + "']"}
+}
+
+// AttemptOn returns the record that was passed to MarkAttempt for the given membership of a node.
+func AttemptOn(doc *cib.Document, nodeID, membershipID string) (Record, bool) {
+	status := doc.Find("status")
+	if status == nil {
+		return Record{}, false
+	}
+	for history := range status.SelectElementsSeq(HistoryTag) {
+		for e := range history.SelectElementsSeq(attemptTag) {
+			at := func(name string) string { return e.SelectAttrValue(name, "") }
+			if at("id") == "attempt-"+nodeID && at("membership") == membershipID {
+				began, _ := strconv.ParseInt(at("began"), 10, 64)
+				return Record{ID: at("record"), Target: at("target"), Action: at("action"), Origin: at("origin"), Client: at("client"),
+					CompletedMS: began}, true
+			}
+		}
+	}
+	return Record{}, false
 }

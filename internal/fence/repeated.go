@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/fencingstandby"
 )
 
 // IsAutomatic reports whether the cluster or its lock manager requested the fencing, and not an administrator.
@@ -20,11 +21,20 @@ func (r Record) IsCompletedFencing() bool {
 	return r.State == Success && (r.Action == Off || r.Action == Reboot)
 }
 
-// CountRepeated returns the number of automatic fencings of a node within the period that ends with its latest fencing.
-// It returns 0 if an administrator requested that latest fencing.
-func CountRepeated(doc *cib.Document, node string, period time.Duration) (count int) {
-	list := slices.DeleteFunc(Records(doc), func(r Record) bool {
-		return !r.IsCompletedFencing() || !strings.EqualFold(r.Target, node)
+// unprovenReason is the Reason of the record of an unproven reset. It is stored in the ledger and identifies such a record,
+// so it must not change. A new field or state would break the verification or the output of earlier releases.
+const unprovenReason = "the node restarted before its fencing was proven"
+
+// isReset reports whether the record counts as a reset of its target. That is not a proof.
+func (r Record) isReset() bool {
+	return r.IsCompletedFencing() || r.State == Failed && r.Reason == unprovenReason
+}
+
+// CountRepeated returns the number of automatic resets of a node, proven or not, within the period that ends with its
+// latest reset. It returns 0 if an administrator requested that latest reset. unstored holds newer records than doc.
+func CountRepeated(doc *cib.Document, node string, period time.Duration, unstored ...Record) (count int) {
+	list := slices.DeleteFunc(append(Records(doc), unstored...), func(r Record) bool {
+		return !r.isReset() || !strings.EqualFold(r.Target, node)
 	})
 	if len(list) == 0 || !list[len(list)-1].IsAutomatic() {
 		return 0
@@ -39,3 +49,30 @@ func CountRepeated(doc *cib.Document, node string, period time.Duration) (count 
 
 // MayLackOlder reports whether older records may have been dropped from list, which is a result of Records.
 func MayLackOlder(list []Record) bool { return len(list) >= maxRecords }
+
+// UnprovenReset returns the ledger record for an attempt whose target has returned with a new daemon before a proof was
+// stored. The record stays out of the history, which has the attempt's own result. UnprovenReset returns false if that
+// result is a success, which counts as a reset already.
+func UnprovenReset(doc *cib.Document, attempt Record, now time.Time) (Record, bool) {
+	if slices.ContainsFunc(Records(doc), func(r Record) bool {
+		return r.Target == attempt.Target && r.IsCompletedFencing() && r.CompletedMS >= attempt.CompletedMS
+	}) {
+		return Record{}, false
+	}
+	r := attempt
+	r.ID, r.State, r.Reason, r.CompletedMS, r.Archived = r.ID+"-reset", Failed, unprovenReason, now.UnixMilli(), true
+	return r, true
+}
+
+// BrakedStartDelay returns how long a node with SBD waits after its boot, so that a reset that has just happened is proven
+// before the node rejoins. It returns 0 unless the node is braked. selfFencing is msgwait-timeout, or the minimum wait for
+// the node's watchdog. now is in seconds since 1970.
+//
+// One tolerance passes until the node is lost, and one until its lease has ended. The third is a margin.
+func BrakedStartDelay(doc *cib.Document, nodeID string, selfFencing, tolerance time.Duration, now int64) time.Duration {
+	isBraked := func(e *cib.Element) bool { return cib.ID(e) == nodeID && fencingstandby.Stored(e).Engaged() }
+	if !slices.ContainsFunc(cib.Nodes(doc), isBraked) {
+		return 0
+	}
+	return max(selfFencing, Timeouts{}.WithCIB(doc, now).WatchdogWait) + 3*tolerance
+}

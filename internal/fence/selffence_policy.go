@@ -133,7 +133,7 @@ func (c *SelfFenceConfig) leaseUntil(e *Evidence) time.Duration {
 	}
 	// The node may have missed a message on the disks since it was last acknowledged. It must reset within
 	// msgwait-timeout, regardless of the tolerance.
-	return min(e.LeaseExpiry, acknowledged+(c.MsgWait-c.Watchdog)*4/5)
+	return min(e.LeaseExpiry, acknowledged+c.FeedLimit())
 }
 
 // MajorityRead returns the latest time t such that a majority of the disks (see sbd.Alive) were read at t or later. The

@@ -120,15 +120,16 @@ func (t Timeouts) Check() report.List {
 }
 
 func (t Timeouts) checkDisks(warn func(string, ...any)) {
-	if effective, _ := t.Disk.Effective(); effective.Watchdog < t.Disk.Watchdog {
+	effective, _ := t.Disk.Effective()
+	if effective.Watchdog < t.Disk.Watchdog {
 		warn("The msgwait-timeout of the SBD disks (%v) is too short for their watchdog-timeout, so a node that loses both its disks and quorum "+
 			"resets itself %v sooner than configured. Stop the cluster and set both with 'pcs stonith sbd device setup'",
 			t.Disk.MsgWait, t.Disk.Watchdog-effective.Watchdog)
 	}
-	if t.Tolerance > t.Disk.MsgWait {
-		warn("The tolerance (token + consensus, %v) exceeds the msgwait-timeout of the SBD disks (%v): an outage of both the disks and the network "+
-			"resets a node that its peers would have waited for. Stop the cluster and set msgwait-timeout to at least %ds with 'pcs stonith sbd device setup'",
-			t.Tolerance, t.Disk.MsgWait, seconds(t.Tolerance*10/9))
+	if survives := effective.FeedLimit() + effective.Watchdog; t.Tolerance > survives {
+		warn("The tolerance (token + consensus, %v) is too long for the msgwait-timeout of the SBD disks (%v): an outage of both the disks and the "+
+			"network resets a node after %v, although its peers would have waited. Stop the cluster and set msgwait-timeout to at least %ds with "+
+			"'pcs stonith sbd device setup'", t.Tolerance, t.Disk.MsgWait, survives, seconds(max(effective.MsgWaitFor(t.Tolerance), 2*t.Disk.Watchdog)))
 	}
 	for _, d := range t.DiskDevices {
 		if needs := t.Disk.MsgWait * 6 / 5; d.Timeout < needs {

@@ -20,6 +20,8 @@ type Test struct {
 	GoodMS  int64  `json:"good"`   // time of the last success in ms since 1970, or 0 if none
 	TriedMS int64  `json:"tried"`  // time of the last test in ms since 1970
 	Error   string `json:"error,omitempty"`
+	// ReportsOff lists the healthy members that the device reports as off, whichever member has asked it.
+	ReportsOff []string `json:"-"`
 }
 
 // MonitorRun describes a successful start, probe or monitor of a device.
@@ -91,6 +93,16 @@ func TestsByDevice(doc *cib.Document, online []string, tests []Test, now int64) 
 // Tested reports whether any online member has tested the device.
 func (d DeviceTests) Tested() bool {
 	return slices.ContainsFunc(d.Nodes, func(n NodeTest) bool { return n.Tested && n.Online })
+}
+
+// ReportsOff returns the healthy members that the device reports as off.
+func (d DeviceTests) ReportsOff() []string {
+	for _, n := range d.Nodes {
+		if n.Tested && n.Online {
+			return n.ReportsOff
+		}
+	}
+	return nil
 }
 
 // WorksNowhere reports whether the last test failed on every online member that may run the device.

@@ -44,6 +44,12 @@ func Levels(doc *cib.Document, target string) [][]string {
 	return levels
 }
 
+// MayUse reports whether the fencing topology allows a device for target.
+func MayUse(doc *cib.Document, device, target string) bool {
+	levels := Levels(doc, target)
+	return len(levels) == 0 || slices.Contains(slices.Concat(levels...), device)
+}
+
 // levelKey returns a key that identifies the set of targets of a level.
 func levelKey(l cib.FencingLevel) string {
 	return strings.Join([]string{strings.ToLower(l.Target), l.TargetPattern, l.TargetAttribute, l.TargetValue}, "\x00")

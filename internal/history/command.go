@@ -28,7 +28,10 @@ func (r *Record) isCleanup() bool {
 // reverses.
 func (t *lineage) firstRecordOfCleanup(i int) int {
 	for j := range slices.Backward(t.list[:i]) {
-		if c := &t.list[j]; c.Undoable() && t.list[i].cancels(c) {
+		if !t.list[j].Undoable() {
+			continue
+		}
+		if _, reverses := t.list[i].remainderOf(&t.list[j]); reverses {
 			first, known := t.firstRecords[j]
 			if !known {
 				first = j
@@ -135,12 +138,14 @@ func (h *History) LastCommand() (c UserCommand, ok bool) {
 func (c UserCommand) LeavesNothing() bool {
 	var lasting []*Record
 	for _, r := range slices.Backward(c.Changes) {
-		switch i := slices.IndexFunc(lasting, r.cancels); {
-		case len(r.Parts)+r.More == 0 && r.Before == r.After: // a job has only stored its progress
-		case i >= 0:
-			lasting = slices.Delete(lasting, i, i+1)
-		default:
+		if len(r.Parts)+r.More == 0 && r.Before == r.After {
+			continue // a job has only stored its progress
+		}
+		i := slices.IndexFunc(lasting, func(earlier *Record) bool { _, reverses := r.remainderOf(earlier); return reverses })
+		if i < 0 {
 			lasting = append(lasting, r)
+		} else if lasting[i], _ = r.remainderOf(lasting[i]); lasting[i] == nil {
+			lasting = slices.Delete(lasting, i, i+1)
 		}
 	}
 	return len(c.Changes) > 0 && len(lasting) == 0

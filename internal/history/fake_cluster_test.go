@@ -127,7 +127,11 @@ func (p *fakeCluster) decide(trigger string, causes []string, moves ...string) s
 	d := TransitionInfo{UUID: dcUUID, Number: p.number, Document: p.doc.Version(), Causes: causes, Trigger: trigger}
 	for _, m := range moves {
 		w := append(strings.Fields(m), "", "")
-		d.Decisions = append(d.Decisions, sched.Decision{Change: w[0], Resource: w[1], From: w[2], To: w[3], Node: w[0] == "fence"})
+		decision := sched.Decision{Change: w[0], Resource: w[1], From: w[2], To: w[3]}
+		if w[0] == "fence" {
+			decision = sched.FenceDecision(w[1], "reboot", "")
+		}
+		d.Decisions = append(d.Decisions, decision)
 	}
 	r := p.rec.Transition(d, Attribution{At: p.now, View: ViewID(p.view.Ballot), Origin: nodeName(p.view.DC)})
 	p.list = append(p.list, r)

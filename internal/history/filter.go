@@ -97,11 +97,26 @@ func (r *Record) cancels(previous *Record) bool {
 	return !r.isUndo() && r.undoes(previous, nil, true) && !slices.Equal(r.Parts, previous.Parts)
 }
 
-// revertsSameCommand reports whether r cancels previous, and the same command made both changes.
-func (r *Record) revertsSameCommand(previous *Record) bool {
+// remainderOf reports whether r reverses all or a part of previous without being an undo. It returns previous without
+// the reversed parts, or nil if nothing remains. A switchover removes its two constraints one at a time.
+func (r *Record) remainderOf(previous *Record) (rest *Record, reverses bool) {
+	if r.cancels(previous) {
+		return nil, true
+	}
+	inverse := sortedParts(r.Parts, true)
+	reversed, remaining := *previous.Edit, *previous.Edit
+	reversed.Parts = slices.DeleteFunc(slices.Clone(previous.Parts), func(p Part) bool { return !slices.Contains(inverse, p) })
+	remaining.Parts = slices.DeleteFunc(slices.Clone(previous.Parts), func(p Part) bool { return slices.Contains(inverse, p) })
+	part, other := *previous, *previous
+	part.Edit, other.Edit = &reversed, &remaining
+	return &other, r.cancels(&part)
+}
+
+// continuesCommandOf reports whether the same command made r and previous.
+func (r *Record) continuesCommandOf(previous *Record) bool {
 	sameLine := previous.Command == r.Command && previous.User == r.User && previous.Origin == r.Origin
 	sameRun := r.Invocation != "" && r.Invocation == previous.Invocation
-	return (sameLine || sameRun || r.isCleanup()) && r.cancels(previous)
+	return sameLine || sameRun || r.isCleanup()
 }
 
 // DescribeChange describes a change for a confirmation prompt. It gives the time, the user and the command.

@@ -53,16 +53,26 @@ func (h *History) Reverted() map[string]bool {
 	}
 	var list []*Record
 	var previous *Record // the last change by a user, unless it is already reverted by its own command
+	var steps []string   // the IDs of the changes that have reversed parts of previous
 	for i := range h.Records {
 		r := &h.Records[i]
 		if r.Kind != Change || r.Edit == nil || r.Lost != "" {
 			continue
 		}
 		if r.byUser() {
-			if previous != nil && r.Command != "" && r.revertsSameCommand(previous) {
-				reverted[previous.ID], reverted[r.ID], previous = true, true, nil
+			rest, reverses := r, false
+			if previous != nil && r.Command != "" && r.continuesCommandOf(previous) {
+				rest, reverses = r.remainderOf(previous)
+			}
+			if !reverses {
+				previous, steps = r, nil
+			} else if steps = append(steps, r.ID); rest != nil {
+				previous = rest
 			} else {
-				previous = r
+				for _, id := range append(steps, previous.ID) {
+					reverted[id] = true
+				}
+				previous = nil
 			}
 		}
 		if r.isUndo() {

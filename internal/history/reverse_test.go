@@ -130,6 +130,11 @@ func TestLastCommand_LeavesNothingAfterDrillOrSwitchover(t *testing.T) {
 	drill := func(text string, op cib.Op) change { return change{"root", "pcs", "drill: " + text, "job", op} }
 	switchover := change{"root", "cibadmin", "pcs resource switchover a", "1", add}
 	cleanup := change{"", "gpcs", "end of the switchover of a", "", remove}
+	withBan := switchover
+	withBan.op = modify(`<constraints><rsc_location id="ban" rsc="a" node="node1" score="-INFINITY"/>` +
+		`<rsc_location id="stop" rsc="a" node="node2" score="-INFINITY"/></constraints>`)
+	liftBan := cleanup
+	liftBan.op = cib.Op{Kind: cib.Delete, Path: "//rsc_location[@id='stop']"}
 	for name, c := range map[string]struct {
 		changes       []change
 		want          string
@@ -138,8 +143,10 @@ func TestLastCommand_LeavesNothingAfterDrillOrSwitchover(t *testing.T) {
 		"drill": {[]change{drill("1", add), drill("2", remove), drill("3", add), drill("4", remove)}, "drill: 1", true},
 		"drill that stores its progress": {
 			[]change{drill("1", newEpoch), drill("2", add), drill("3", remove)}, "drill: 1", true},
-		"drill in progress":        {[]change{drill("1", add), drill("2", remove), drill("3", add)}, "drill: 1", false},
-		"the DC ends a switchover": {[]change{switchover, cleanup}, switchover.command, true},
+		"drill in progress":                     {[]change{drill("1", add), drill("2", remove), drill("3", add)}, "drill: 1", false},
+		"the DC ends a switchover":              {[]change{switchover, cleanup}, switchover.command, true},
+		"the DC ends a switchover in two steps": {[]change{withBan, liftBan, cleanup}, switchover.command, true},
+		"the DC has taken the first step":       {[]change{withBan, liftBan}, switchover.command, false},
 		"the DC ends a switchover after another command": {
 			[]change{switchover, {"root", "cibadmin", "pcs other", "2", other}, cleanup}, "pcs other", false},
 	} {

@@ -71,7 +71,7 @@ func (r *Record) markResumed(aborted *Record) {
 }
 
 func move(d sched.Decision) Move {
-	if d.Node {
+	if d.IsAboutNode() {
 		name, _, _ := strings.Cut(d.Resource, " ") // the name of a guest node is followed by its resource
 		return Move{Resource: name, Change: "fence", Why: d.Reason}
 	}

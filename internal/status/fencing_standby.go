@@ -2,20 +2,52 @@ package status
 
 import (
 	"fmt"
+	"slices"
 
-	"gpcs/internal/cib/fencingstandby"
+	"gpcs/internal/cib/model"
 	"gpcs/internal/status/remedy"
 )
 
-// FencingStandbyWarnings returns a warning for each node that is in standby because it was fenced repeatedly.
+// FencingStandbyWarnings returns a warning for each node that is braked because it was fenced repeatedly.
 func (v *View) FencingStandbyWarnings() (list []Warning) {
 	for _, n := range v.Nodes {
-		if n.StandbyAfterFencings > 0 {
-			list = append(list, Warning{Code: WarnFencingStandby, Subject: n.Name, Text: fmt.Sprintf(
-				"Node %s is in standby because %s. It will run resources only if no other node can.\nFix the cause, then run '%s'",
-				n.Name, fencingstandby.Reason(n.StandbyAfterFencings),
-				remedy.CommandLine(remedy.EndNodeMode{Node: n.Name, Mode: "standby"}))})
+		if n.brakeWarning != "" {
+			list = append(list, Warning{Code: WarnFencingStandby, Subject: n.Name, Text: n.brakeWarning})
 		}
 	}
 	return list
+}
+
+func brakeWarning(n *model.Node) string {
+	if !n.Brake.Engaged() {
+		return ""
+	}
+	return fmt.Sprintf("Node %s %s. %s.\nFix the cause, then run '%s'",
+		n.Name, n.Brake.State(n.Online), BrakeEffect(n), remedy.CommandLine(BrakeRelease(n)...))
+}
+
+// BrakeEffect returns the sentences that say what the brake does to n and its failed resources, without the last period.
+func BrakeEffect(n *model.Node) string {
+	text := n.Brake.Effect(n.Online)
+	for _, r := range n.PresumedStopped {
+		text += fmt.Sprintf(". The probe and the stop of %s failed there. It counts as stopped, because the cluster has not "+
+			"started it since the fencing: make sure that it does not start at boot", r.ConfiguredID())
+	}
+	for _, r := range n.BlockedByBrake {
+		text += fmt.Sprintf(". %s failed there and is blocked. To recover it by fencing, run 'pcs stonith fence %s'",
+			r.ConfiguredID(), n.Name)
+	}
+	return text
+}
+
+// BrakeRelease returns the steps that remove the brake of n. They begin with the cleanup of the failures that would get
+// the node fenced without it.
+func BrakeRelease(n *model.Node) (steps []remedy.Step) {
+	for _, r := range slices.Concat(n.PresumedStopped, n.BlockedByBrake) {
+		for r.InBundle() && r.Parent != nil { // commands do not accept the implicit resources of a bundle
+			r = r.Parent
+		}
+		steps = append(steps, remedy.Cleanup{Resource: r.ConfiguredID(), IsFenceDevice: r.IsFenceDevice})
+	}
+	return append(steps, remedy.EndNodeMode{Node: n.Name, Mode: "standby"})
 }

@@ -86,7 +86,7 @@ type Node struct {
 	Host          *Node       // for a guest node: the node on which its container runs
 	Container     string      // for a guest node: the ID of its container
 
-	StandbyAfterFencings int // as in model.Node
+	brakeWarning string // empty unless the node was fenced repeatedly
 }
 
 // Attribute is a node attribute. Expected is set only for the attribute of a ping resource, and is its value when all

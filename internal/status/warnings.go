@@ -61,7 +61,7 @@ func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
 	if locks := option.LockManagers(doc); !stonith && len(locks) > 0 {
 		found = append(found, Warning{Text: fmt.Sprintf("Fencing is disabled, but the lock manager '%s' requires it: if a "+
 			"node is lost, everything that uses its locks will hang.\n"+
-			"Create fence devices if there are none, then run '%s'", cib.ID(locks[0]), remedy.CommandLine(enableFencing(doc)))})
+			"Create fence devices if there are none, then run '%s'", cib.ID(locks[0]), remedy.CommandLine(enableFencing))})
 	}
 	withAction := devicesWith(devices, func(p option.Values) bool { return p.Get("action") != "" })
 	if len(withAction) > 0 {
@@ -81,16 +81,8 @@ func Warnings(doc *cib.Document, stonith, watchdog bool) []Warning {
 	return found
 }
 
-// enableFencing returns the step that enables fencing. It uses the former name of the property, as most guides do,
-// unless the current name is set and would take precedence.
-func enableFencing(doc *cib.Document) remedy.Step {
-	var properties option.Values
-	option.NewReader(doc).Add(&properties, doc.Find("crm_config"), cib.PropertySet, func(*cib.Element) bool { return true })
-	if _, set := properties.Lookup("fencing-enabled"); set {
-		return remedy.SetProperty{Name: "fencing-enabled", Value: "true"}
-	}
-	return remedy.SetProperty{Name: "stonith-enabled", Value: "true"}
-}
+// enableFencing is the step that enables fencing. It uses the former name of the property, as most guides do.
+var enableFencing = remedy.SetProperty{Name: "stonith-enabled", Value: "true"}
 
 // DeviceWarnings returns a warning for each fence device that is unusable. It uses the results of the members' device
 // tests, or the operation history for a device that has not been tested yet.
@@ -105,6 +97,11 @@ func (v *View) DeviceWarnings(doc *cib.Document, tests []fence.DeviceTests) []Wa
 			found = append(found, Warning{Code: WarnFenceDevice, Subject: id,
 				Text: fmt.Sprintf("Fence device '%s' does not work on any node, so it cannot fence its targets.\n"+
 					"Check 'pcs stonith status --full' and the failed actions, fix the device, then run 'pcs stonith cleanup %s'", id, id)})
+		}
+		for _, node := range d.ReportsOff() {
+			found = append(found, Warning{Code: WarnFenceDevice, Subject: id,
+				Text: fmt.Sprintf("Fence device '%s' reports that node '%s' is off, although the node is running. Fencing with it "+
+					"would succeed without stopping the node.\nCheck its address and plug with 'pcs stonith config %s'", id, node, id)})
 		}
 		for _, node := range d.OnlyTargets() {
 			found = append(found, Warning{Code: WarnFenceDevice, Subject: id,

@@ -204,7 +204,8 @@ func (s setup) fencingCommands(nodes []string) []string {
 	var lines []string
 	switch s.fencing {
 	case noFencing:
-		return []string{"pcs property set stonith-enabled=false"}
+		// The writer counts as having data, but this set-up tests the short tolerance.
+		return []string{"pcs property set stonith-enabled=false corosync-timeouts=false"}
 	case bmcFencing:
 		for i, node := range nodes {
 			lines = append(lines, fmt.Sprintf(

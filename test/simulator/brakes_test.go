@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/fencingstandby"
+	"gpcs/internal/fence"
 )
 
 // newStandbyCluster returns a settled cluster of three nodes, in which a node rejoins in standby after one fencing.
@@ -32,7 +33,7 @@ func (c scriptedCluster) await(what string, done func() bool) {
 func (c scriptedCluster) inFencingStandby(h *host) bool {
 	for _, entry := range cib.Nodes(c.quorateDC().core.Document()) {
 		if cib.ID(entry) == h.idText() {
-			return fencingstandby.Fencings(entry) > 0
+			return fencingstandby.Stored(entry).InStandby()
 		}
 	}
 	return false
@@ -90,6 +91,55 @@ func TestFencingStandby_IgnoresRequestedFencing(t *testing.T) {
 		if c.inFencingStandby(victim) {
 			t.Errorf("node %d after the DC is in standby after a requested fencing", offset)
 		}
+	}
+}
+
+// The node boots faster than its fencing can be proven, and the probe and the stop of db fail after each boot.
+func TestFencingStandby_EndsLoopOfUnprovenResets(t *testing.T) {
+	for _, opt := range []Options{{Watchdogs: true}, {Disks: true}} {
+		for w := newWorld(opt); len(w.hosts) != 3 || w.fences.off || w.fences.delay != noDelay || w.fences.sbd.delayed; w = newWorld(opt) {
+			opt.Seed++
+		}
+		for _, bootTime := range []time.Duration{0, 2 * token} {
+			for offset := range 2 { // the first target is the DC, or another node
+				t.Run(fmt.Sprintf("%s,%v,%d", opt.Kind(), bootTime, offset), func(t *testing.T) {
+					c := startScripted(t, newWorld(opt))
+					c.checkLoopEnds(c.hosts[(c.quorateDC().h.index+offset)%len(c.hosts)], bootTime)
+				})
+			}
+		}
+	}
+}
+
+func (c scriptedCluster) checkLoopEnds(victim *host, bootTime time.Duration) {
+	const threshold = 2
+	c.forbidFencing = false
+	c.modify(fmt.Sprintf(`<crm_config><cluster_property_set id="brake">`+
+		`<nvpair id="brake-n" name="fencing-standby-threshold" value="%d"/></cluster_property_set></crm_config>`, threshold))
+	c.preferForDB(victim, "1000")
+	c.settle("the preference")
+
+	before, seen := victim.boots, victim.boots
+	victim.machine.crashed = "db"
+	c.runUntil(c.now+200*token, func() bool {
+		if victim.boots != seen && victim.boots <= before+threshold {
+			seen, victim.mains = victim.boots, false
+			c.after(bootTime, func() { victim.resetPowerSwitches(); victim.applyPower() })
+		}
+		return false
+	})
+	if c.violation != nil {
+		c.t.Fatal(c.violation)
+	}
+	records := fence.Records(c.quorateDC().core.Document())
+	if got := victim.boots - before; got != threshold+1 {
+		c.t.Errorf("the node went down %d times, want %d times and once more for a proof", got, threshold)
+	}
+	if h := c.hostOf("db"); h == nil || h == victim {
+		c.t.Error("db was not recovered")
+	}
+	if err := fence.Verify(records); err != nil {
+		c.t.Error(err)
 	}
 }
 

@@ -43,8 +43,10 @@ type cause struct {
 // causeList holds the causes that concern one node.
 type causeList struct {
 	causes []*cause
-	// membership increases whenever the node boots or acquires its lease, because it can then be lost once more.
+	// membership increases whenever the node boots, acquires its lease or gains quorum, because it can then be lost once
+	// more. hasQuorum is true if the node's latest view is quorate.
 	membership int
+	hasQuorum  bool
 	// busyAt is the last time at which the cluster may still have been reacting to a cause.
 	busyAt time.Duration
 	// offByFencing is true if a device has powered the node off, and the cluster can learn that result. It is cleared
@@ -108,8 +110,22 @@ func (w *world) watchCauses() {
 		if !w.isAtRest(h) {
 			h.causes.busyAt = w.now
 		}
-		h.causes.causes = slices.DeleteFunc(h.causes.causes, func(c *cause) bool { return w.now-max(c.heldAt, h.causes.busyAt) > token })
+		h.causes.causes = slices.DeleteFunc(h.causes.causes, func(c *cause) bool {
+			isDue := c.kind == causeFencing && !c.used[fencingAction] && h.hasRecordedFailedStop()
+			return !isDue && w.now-max(c.heldAt, h.causes.busyAt) > token
+		})
 	}
+}
+
+// hasRecordedFailedStop reports whether the operation record has a failed stop. A later probe can hide it from the DC until
+// the node next submits its record.
+func (h *host) hasRecordedFailedStop() bool {
+	for _, e := range h.machine.record {
+		if e.Failure != nil && e.Failure.Op.Operation == ophistory.Stop {
+			return true
+		}
+	}
+	return false
 }
 
 // observeConditions records the causes that hold now.
@@ -212,19 +228,26 @@ func (w *world) rivals(rsc string) []*host {
 	return nil
 }
 
+func (w *world) permitsFencing(kind causeKind) bool {
+	selfFences := w.fences.sbd != nil || w.plan.workloads.noQuorumPolicy() == "fence"
+	return kind == causeSilence || kind == causePause || kind == causeOff || kind == causeFencing || kind == causeQuorum && selfFences
+}
+
+// hasFencingCause reports whether Pacemaker might fence h now.
+func (h *host) hasFencingCause() bool {
+	h.w.observeConditions()
+	return h.isRemote() || slices.ContainsFunc(h.causes.causes, func(c *cause) bool { return h.w.permitsFencing(c.kind) })
+}
+
 // checkFencingHasCause fails the history if h is fenced or resets itself without a cause.
 func (h *host) checkFencingHasCause(action string) {
 	w := h.w
 	w.observeConditions()
-	selfFences := w.fences.sbd != nil || w.plan.workloads.noQuorumPolicy() == "fence"
-	permits := func(kind causeKind) bool {
-		return kind == causeSilence || kind == causePause || kind == causeOff || kind == causeFencing || kind == causeQuorum && selfFences
-	}
-	if h.useCause(fencingAction, permits) {
+	if h.useCause(fencingAction, w.permitsFencing) {
 		return
 	}
 	// A remote node is also fenced if its connection cannot be recovered after the loss of a member.
-	if h.isRemote() && slices.ContainsFunc(w.hosts, func(m *host) bool { return m.useCause(fencingAction+h.name, permits) }) {
+	if h.isRemote() && slices.ContainsFunc(w.hosts, func(m *host) bool { return m.useCause(fencingAction+h.name, w.permitsFencing) }) {
 		return
 	}
 	w.fail("needless action: %s of %s", action, h.name)

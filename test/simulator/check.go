@@ -192,8 +192,8 @@ func (w *world) checkFinalState() {
 	w.checkNoLostChanges()
 	w.appendFinalRead()
 	w.checkStaysIdle()
-	// The model does not include the changes with which a DC adds nodes to the CIB.
-	if w.violation == nil && (w.plan == nil || !w.reconfigures) {
+	// The model does not include the changes with which a DC adds nodes to the CIB, or those of promotion scores.
+	if w.violation == nil && (w.plan == nil || !w.reconfigures && (w.plan.workloads == nil || !w.plan.workloads.scoresChanged)) {
 		w.checkLinearizable()
 	}
 }
@@ -271,6 +271,10 @@ func (w *world) appendFinalRead() {
 // resource.
 func (w *world) checkDaemonRestart() {
 	if w.plan == nil || w.violation != nil {
+		return
+	}
+	// The next DC would get the result that this one has missed. A node that was cut off has not rebooted, so it still applies.
+	if f := w.fences; f != nil && f.layout == storageFabric && f.hasDroppedReply {
 		return
 	}
 	v := w.first().d.core.View()

@@ -222,6 +222,7 @@ func (k *call) handleReply(r replica.Reply, quorate bool) {
 	}
 	k.withoutQuorum = !quorate && r.Err == nil && k.kind != kindRead && k.kind != kindStatus
 	k.bySurvivor = k.withoutQuorum && k.d.isSurvivor()
+	k.d.h.editedAlone = k.d.h.editedAlone || k.withoutQuorum && k.d.showsPeerDown()
 	if errors.Is(r.Err, cib.ErrExists) {
 		w.fail("request %s was applied twice", k.id)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
 	"gpcs/internal/cluster/quorum"
@@ -267,6 +268,21 @@ func (w *world) remove(h, by *host) {
 	h.kill()
 	h.loseDisk()
 	w.distribute(next, by)
+	if w.opt.Harmless { // in other histories, the command may have been interrupted
+		w.after(token/4, func() { w.forget(h) })
+	}
+}
+
+// forget deletes the CIB entry of a removed node, which is the last step of pcs. Startup fencing applies to such an entry.
+func (w *world) forget(h *host) {
+	if w.conf.has(h.id) {
+		return
+	}
+	if dc := w.quorateDC(); dc != nil {
+		w.administer(dc, "forget "+h.name, cib.Op{Kind: cib.Delete, Path: "/cib/configuration/nodes/node[@uname='" + h.name + "']"})
+		return
+	}
+	w.after(token/4, func() { w.forget(h) })
 }
 
 // reloadAll tells the other members to reload corosync.conf and then reloads it locally.
@@ -303,7 +319,7 @@ func (d *daemon) reload() {
 			d.addPeer(h)
 		}
 	}
-	d.applyEffects(d.core.Configure(membership.Configure{Nodes: c.nodes, Quorum: c.votes, Window: lastManStandingTicks, ConfigID: c.id()},
+	d.applyEffects(d.core.Configure(membership.Configure{Nodes: c.nodes, Quorum: c.votes, Window: lastManStandingTicks, FileID: c.id()},
 		d.h.w.timing(c), d.h.w.wall()))
 	d.qdevice.configure()
 }

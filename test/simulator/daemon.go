@@ -77,9 +77,9 @@ func newDaemon(h *host) *daemon {
 		d.judge.Lease().Inherit(h.leaseExpiry, w.now)
 	}
 	d.core = node.New(node.Config{Self: d.self, Nodes: d.conf.nodes, Quorum: d.conf.votes, Memory: h.memory, Floor: floor,
-		Heartbeats: heartbeats{d}, Features: w.features(), Timing: w.timing(d.conf), LongestGrant: longestGrant,
+		Heartbeats: heartbeats{d}, Features: membership.Features{Level: node.DataLevel}, Timing: w.timing(d.conf), LongestGrant: longestGrant,
 		BallotDeferred: h.ballotDeferred, Fallback: h.fallback, InheritedLease: h.leaseExpiry - w.now,
-		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), ConfigID: d.conf.id(),
+		Window: lastManStandingTicks, Recent: h.recent, Unshared: h.unshared, LargeCluster: w.largeCluster(), FileID: d.conf.id(),
 		Name: func(id uint32) string { return w.hosts[id-1].name }}, doc, h.lineage)
 	if w.plan != nil {
 		d.engine = newEngine(d, doc)
@@ -271,6 +271,8 @@ func (d *daemon) applyEffects(effects []node.Effect) {
 		case node.Remember:
 			d.remember(e)
 		case membership.Entered:
+			d.h.lastView = e.View
+			d.h.editedAlone = d.h.editedAlone && len(e.View.Members) == 1
 			w.logf("%s: entered %s with CIB version %s", d.h.name, e.View, d.core.Document().Version())
 			d.entered(e.View)
 		case membership.Opened:
@@ -322,6 +324,10 @@ func (d *daemon) sendMessage(e node.Send) {
 
 func (d *daemon) entered(v *membership.View) {
 	d.h.w.checkViewEntered(d.h, v)
+	if v.Quorum.Quorate && !d.h.causes.hasQuorum {
+		d.h.causes.membership++
+	}
+	d.h.causes.hasQuorum = v.Quorum.Quorate
 	for _, p := range d.peers {
 		if p != nil && !v.Has(p.host.id) && !v.AwaitsDevice {
 			p.outbox.waiting = nil

@@ -1,12 +1,9 @@
 package simulator
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
-
-	"gpcs/internal/fence"
 )
 
 // fenceState holds the simulated fence devices and the bookkeeping for the fencing invariants.
@@ -26,6 +23,8 @@ type fenceState struct {
 	// degradedUntil is when the devices will have recovered from their faults. Until then, a two-node cluster is not
 	// guaranteed a survivor.
 	degradedUntil time.Duration
+	// hasDroppedReply is true once a response has been dropped.
+	hasDroppedReply bool
 	// lastFault is when the most recent fault occurred.
 	lastFault         time.Duration
 	owners            map[string]ownership
@@ -37,12 +36,17 @@ type fenceState struct {
 	orderedInMinority map[*host]bool           // true if that node was inquorate while another partition had quorum
 	dcAtOrder         map[*host]*daemon        // the quorate DC at the time of that order, or nil
 	departed          map[*host]departedFile
+	bmcTriedAt        map[*host]time.Duration // when the fencing of each target with its BMC was last ordered
+	flights           []*flight
+	jobs              []string // the device of each job that was to take a machine down
 }
 
-// device is a fence device. It controls either the BMCs of machines or one of their two power feeds.
+// device is a fence device. It controls the BMCs of machines, one of their two power feeds, or their access to storage.
 type device struct {
-	id              string
-	feed            int // index of the power feed, or bmcFeed
+	id, agent       string
+	feed            int // index of the power feed, bmcFeed or storageFeed
+	quirk           quirk
+	vouched         bool // the administrator states that a status of "off" means no power
 	refuses         bool
 	lies            bool // reports success without powering off
 	slow            time.Duration
@@ -59,22 +63,32 @@ func (f *fenceState) device(id string) *device {
 }
 
 // reachable reports whether an agent on the node from can use the device for target. A BMC is reachable only while its
-// machine has supply power.
+// machine has supply power. As with SCSI reservations, a node without access to the storage cannot cut off another.
 func (d *device) reachable(from, target *host) bool {
-	return !d.unreachableFrom[from] && !d.refuses && (d.feed >= 0 || target.hasSupply())
+	return !d.unreachableFrom[from] && !d.refuses && (d.feed != bmcFeed || target.hasSupply()) && (!from.cutOff || from == target)
 }
 
 func (d *device) isOn(target *host) bool {
-	if d.feed >= 0 {
-		return target.feeds[d.feed]
+	switch d.feed {
+	case bmcFeed:
+		return target.chassis && target.hasSupply()
+	case storageFeed:
+		return !target.cutOff
 	}
-	return target.chassis && target.hasSupply()
+	return target.feeds[d.feed]
 }
 
-// bmcFeed is the value of device.feed for a BMC.
-const bmcFeed = -1
+// Values of device.feed for the devices that are not power switches.
+const (
+	bmcFeed     = -1
+	storageFeed = -2
+)
 
 func (f *fenceState) setPower(d *device, target *host, on bool) {
+	if d.feed == storageFeed {
+		f.setStorageAccess(target, on)
+		return
+	}
 	was := target.power
 	if d.feed >= 0 {
 		target.feeds[d.feed] = on
@@ -117,178 +131,7 @@ func (f *fenceState) inProgress(target *host) bool {
 	return f != nil && slices.ContainsFunc(f.w.hosts, func(h *host) bool { return h.d != nil && h.d.engine.fencing.core.Fencing(target.name) })
 }
 
-// runAgent calls the function do after a delay, on behalf of a fence agent on h. The agent dies and stalls with the
-// machine but outlives the daemon.
-func (f *fenceState) runAgent(h *host, after time.Duration, do func()) {
-	boots := h.boots
-	f.runningAgents++
-	var next func()
-	next = func() {
-		switch {
-		case h.stalled:
-			h.paused = append(h.paused, next)
-		default:
-			f.runningAgents--
-			if h.boots == boots {
-				do()
-			}
-		}
-	}
-	f.w.after(after, next)
-}
-
-// resumeAgents continues the fence agents and disk requests that a stall has paused. If the machine has lost power,
-// they end without effect.
-func (h *host) resumeAgents() {
-	paused := h.paused
-	h.paused = nil
-	for _, next := range paused {
-		h.w.fences.recordFault() // a delayed agent may fence a node that has rejoined
-		next()
-	}
-}
-
-// deviceRun is the execution of one fencing job on a device. It models package fence/device.
-type deviceRun struct {
-	f          *fenceState
-	by         *daemon
-	device     *device
-	job        fence.Job
-	target     *host
-	deadline   time.Duration
-	stillValid func() bool
-	done       func(fence.Reply)
-	tries      int
-}
-
-// retryPause is the delay between attempts and between status polls.
-const retryPause = 250 * time.Millisecond
-
-func (f *fenceState) runJob(by *daemon, r fence.Job, stillValid func() bool, done func(fence.Reply)) {
-	if f.w.hostNamed(r.Target) == nil {
-		done(fence.Reply{Reason: "unknown target"})
-		return
-	}
-	if target := f.w.hostNamed(r.Target); r.Action == fence.Off || r.Action == fence.Reboot {
-		f.targetIncarnation[target], f.executedBy[target] = target.incarnation, by.h
-		f.targetWasMember[target] = by.h.hasMember(target) || target.router() != nil
-		f.orderedInMinority[target] = !by.core.View().Quorum.Quorate && f.w.quorateDC() != nil
-		f.dcAtOrder[target] = f.w.quorateDC()
-	}
-	if f.sbd != nil {
-		f.sbd.deliver(by, r, stillValid, done)
-		return
-	}
-	u := &deviceRun{f: f, by: by, device: f.device(r.Device.ID), job: r, target: f.w.hostNamed(r.Target),
-		deadline: f.w.now + time.Duration(r.TimeoutMS)*time.Millisecond, stillValid: stillValid, done: done}
-	u.try()
-}
-
-// invokeAgent simulates one invocation of the fence agent. act performs the action on the device. The callback then is
-// told whether the agent reached the device before the deadline.
-func (u *deviceRun) invokeAgent(act func(), then func(ok bool)) {
-	f, w := u.f, u.f.w
-	took := w.between(20*time.Millisecond, 300*time.Millisecond) + w.between(0, u.device.slow)
-	late := w.now+took > u.deadline
-	f.runAgent(u.by.h, took, func() {
-		if u.by.h.incarnation != u.by.self.Incarnation {
-			return // the restarted daemon has killed the agent
-		}
-		reached := u.device.reachable(u.by.h, u.target)
-		if reached && (!late || w.chance(2)) {
-			if late {
-				f.recordFault() // the device executes the order after the caller has timed out
-			}
-			act()
-		}
-		if !late && u.by.h.d == u.by {
-			u.by.runOrDefer(timer, func() { then(reached) })
-		}
-	})
-	if late {
-		u.by.after(u.deadline-w.now, timer, func() { then(false) })
-	}
-}
-
-func (f *fenceState) test(by *daemon, d fence.Device, done func(error)) {
-	by.after(f.w.between(20*time.Millisecond, 300*time.Millisecond), timer, func() {
-		var err error
-		if dev := f.device(d.ID); dev.refuses || dev.unreachableFrom[by.h] || f.sbd != nil && !f.sbd.readable(by.h) {
-			err = errors.New("the device cannot be reached")
-		}
-		done(err)
-	})
-}
-
-func (u *deviceRun) try() {
-	if !u.stillValid() {
-		u.done(fence.Reply{Stale: true, Reason: fence.OutdatedReason})
-		return
-	}
-	if u.job.Action == fence.Status {
-		off := false
-		u.invokeAgent(func() { off = !u.device.isOn(u.target) }, func(ok bool) { u.done(fence.Reply{OK: ok, PoweredOff: ok && off}) })
-		return
-	}
-	u.tries++
-	boots, off := u.target.boots, !u.target.power
-	on := u.job.Action == fence.On
-	act := func() {
-		if u.device.lies && !on {
-			u.f.w.stats.Lies++
-			return
-		}
-		if u.target.boots != boots || off && u.target.power {
-			u.f.recordFault() // the machine restarted while the fencing job was delayed
-		}
-		u.f.setPower(u.device, u.target, on)
-		if u.job.Action == fence.Reboot {
-			u.f.runningAgents++
-			u.f.w.after(u.f.w.between(100*time.Millisecond, token), func() { u.f.runningAgents--; u.f.setPower(u.device, u.target, true) })
-		}
-	}
-	if u.job.Action == fence.Off { // many BMCs acknowledge the command before the power is off
-		now := act
-		act = func() {
-			if !u.device.isOn(u.target) {
-				now() // the target is already off, so no delay is needed
-				return
-			}
-			u.f.runningAgents++
-			u.f.w.after(u.f.w.between(0, 500*time.Millisecond), func() { u.f.runningAgents--; now() })
-		}
-	}
-	u.invokeAgent(act, func(ok bool) {
-		switch {
-		case ok && (u.job.Action != fence.Off || u.f.w.opt.Mutant == skipStatusCheck):
-			u.done(fence.Reply{OK: true})
-		case ok:
-			u.verify()
-		case u.tries < u.job.Retries && u.f.w.now+retryPause < u.deadline:
-			u.by.after(retryPause, timer, u.try)
-		default:
-			u.done(fence.Reply{Reason: "the device cannot be reached"})
-		}
-	})
-}
-
-// verify polls the device's status until it reports that the target is off.
-func (u *deviceRun) verify() {
-	off := false
-	u.invokeAgent(func() { off = !u.device.isOn(u.target) }, func(ok bool) {
-		switch {
-		case ok && off:
-			u.done(fence.Reply{OK: true, Verified: true})
-		case u.f.w.now+retryPause < u.deadline:
-			u.by.after(retryPause, timer, u.verify)
-		default:
-			u.done(fence.Reply{Reason: "the device reports that the machine is still on"})
-		}
-	})
-}
-
 // hasSupply reports whether the mains and at least one of the two power feeds are on.
-
 func (h *host) hasSupply() bool { return h.mains && (h.feeds[0] || h.feeds[1]) }
 
 func (h *host) shouldRun() bool { return h.hasSupply() && h.chassis }

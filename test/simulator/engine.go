@@ -70,7 +70,7 @@ func newEngine(d *daemon, doc *cib.Document) *engine {
 	e.fencing = newFencing(e)
 	e.ctl = controller.New(controller.Config{UUID: e.uuid, Version: version.DC, FeatureSet: version.Features,
 		ClusterName: clusterName, Processors: processors(d.h.w), LastRecord: fence.LastHash(d.h.ledger.list),
-		HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.schedule})
+		HaveWatchdog: d.h.w.fences != nil && d.h.w.fences.sbd != nil, Schedule: d.h.w.schedule, Resumed: d.h.leaseExpiry != 0})
 	e.executor = &executor{process: &d.process, core: lrm.New(ophistory.LastCallID(doc, fmt.Sprint(d.h.id))), aborted: map[int]bool{}, results: e.result}
 	e.router = newRouter(e)
 	e.executor.router = e.router
@@ -118,6 +118,9 @@ func (e *engine) send(f controller.Execute) {
 	if d.h.w.opt.Mutant == staleRouter && f.Act.Router != "" {
 		f.Node = d.h.w.plan.remotes.firstRouter(f.Act.NodeID, f.Node)
 	}
+	if ophistory.Activates(f.Act.Operation) {
+		d.h.w.fences.checkNotBeingFenced(d, f.Act.Key, f.Act.Node, f.Act.Attr("CRM_meta_migrate_target"))
+	}
 	c := command{view: f.View, key: f.Key, act: f.Act}
 	c.from = d.self.ID
 	if f.Node == d.self.ID {
@@ -138,6 +141,9 @@ func (e *engine) send(f controller.Execute) {
 func (e *engine) submit(r txn.Request, done func(error)) {
 	d := e.d
 	r.Origin = d.h.name
+	if l := d.h.w.plan.workloads; l != nil && r.Client == "crmd" && !r.Automatic {
+		l.scoresChanged = true
+	}
 	switch d.h.w.opt.Mutant {
 	case recoverWithoutRecord:
 		r = withoutRecords(r)
@@ -287,7 +293,7 @@ func (d *daemon) handleCommand(c command) {
 		e.step(e.ctl.Refused(w.wall(), c.key))
 		return
 	}
-	present := coordinator.AcceptingView(d.core.Status(), d.h.holdsLease(), c.from, c.act.Operation)
+	present := coordinator.AcceptingView(d.core.Status(), d.h.holdsLease(), d.judge.AgreedTolerance(), c.from, c.act)
 	if w.opt.Mutant == obeyStaleDC && d.core.View() != nil {
 		present = c.view
 	}

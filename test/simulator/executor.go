@@ -42,6 +42,7 @@ func (e *executor) step(ev func(c *lrm.Core, now lrm.Now) []lrm.Effect) {
 		case lrm.Ran:
 			h.machine.recordStop(f.Result)
 			h.noteResult(f.Result)
+			h.noteDeviceMonitor(f.Result)
 			if r := f.Result; r.Failed() && !r.Op.Probe() {
 				w.stats.Failures++
 			}

@@ -25,20 +25,22 @@ func (w *world) fenceDeviceFault(h *host) {
 		w.logf("FAULT %s for %v", what, d)
 		w.after(d, back)
 	}
-	switch w.rnd.IntN(6) {
+	switch w.rnd.IntN(7) {
+	case 6:
+		f.misleadDevices(h, d)
 	case 5:
 		if !h.power || f.inProgress(h) {
 			return
 		}
 		w.logf("FAULT %s is switched off, and its BMC stays powered", h.name)
-		h.chassis = false
+		h.chassis, h.stoppingUntil = false, w.now+w.between(0, 3*token)
 		h.applyPower()
 		w.after(d, func() { f.switchOnByHand(h) })
 	case 0:
 		dev.refuses = true
 		restore(dev.id+" refuses", func() { dev.refuses = false })
 	case 1:
-		if f.layout != nativeReboot { // nativeReboot has no status check that could detect a false success
+		if dev.verifies() { // otherwise no status check could detect a false success
 			dev.lies = true
 			restore(dev.id+" lies", func() { dev.lies = false })
 		}
@@ -51,6 +53,50 @@ func (w *world) fenceDeviceFault(h *host) {
 	default:
 		dev.unreachableFrom[h] = true
 		restore(fmt.Sprintf("%s cannot be reached from %s", dev.id, h.name), func() { delete(dev.unreachableFrom, h) })
+	}
+}
+
+// misleadDevices pauses a healthy machine while a device reports it as off: during a live migration, or while one of its
+// two power feeds is off for the duration d.
+func (f *fenceState) misleadDevices(h *host, d time.Duration) {
+	w := f.w
+	switch {
+	case !h.power || f.inProgress(h):
+		return
+	case f.layout == twoHypervisors:
+		w.logf("FAULT %s migrates to the other hypervisor", h.name)
+		h.migrateTo(1 - h.hypervisor)
+	case f.layout == feedsOnly && h.feeds[1]:
+		w.logf("FAULT a power feed of %s is off for %v", h.name, d)
+		h.feeds[0] = false
+		w.after(d, func() { f.restorePower(f.devices[0], h) })
+	}
+	w.shortPause(h)
+}
+
+// migrateTo moves the machine to a hypervisor. If it has just been expelled because a device did not know it, it may arrive in
+// time to be powered off by that device.
+func (h *host) migrateTo(hypervisor int) {
+	if hypervisor == h.hypervisor {
+		return
+	}
+	h.hypervisor, h.hasMigrated = hypervisor, true
+	if h.misreportedAt != 0 && h.w.now-h.misreportedAt < token {
+		h.addCause(causeSilence)
+	}
+}
+
+// noteExpulsion records the causes that arise if the administrator has vouched for a device that reports a migrated
+// machine as off. The target may then be expelled, but not fenced. If it has quorum alone, it may fence the node that
+// expelled it, as after any other split of two nodes.
+func (f *fenceState) noteExpulsion(by, target *host) {
+	if f.layout != twoHypervisors || !f.devices[0].vouched || !target.hasMigrated || !target.power {
+		return
+	}
+	target.addCause(causeFailure)
+	target.misreportedAt = f.w.now
+	if len(f.w.hosts) == 2 {
+		by.addCause(causeSilence)
 	}
 }
 
@@ -71,6 +117,9 @@ func (f *fenceState) heal() {
 	}
 	f.dropReplies = false
 	f.sbd.heal()
+	for _, h := range f.w.machines() {
+		h.migrateTo(0)
+	}
 	for _, d := range f.devices {
 		d.refuses, d.lies, d.slow = false, false, 0
 		clear(d.unreachableFrom)

@@ -51,7 +51,9 @@ func (w *world) checkFencingGuarantees() {
 	}
 	order := w.rnd.Perm(len(w.conf.nodes))
 	a, b := w.members()[order[0]], w.members()[order[1]]
-	switch w.rnd.IntN(4) {
+	switch w.rnd.IntN(5) {
+	case 4:
+		w.checkLevelOrder(a)
 	case 0:
 		w.checkPauseFencesNobody(a)
 	case 1:
@@ -63,10 +65,10 @@ func (w *world) checkFencingGuarantees() {
 	}
 }
 
-// checkPauseFencesNobody checks that a stall shorter than the tolerance has no consequences.
+// checkPauseFencesNobody checks that a stall shorter than the tolerance has no consequences, even if a device misreads it.
 func (w *world) checkPauseFencesNobody(h *host) {
 	w.stats.ByKind["short pause"]++
-	w.shortPause(h)
+	w.fences.misleadDevices(h, w.conf.tolerance)
 	w.runUntil(w.now+15*token+w.conf.tolerance, nil)
 	if why := w.unsettled(); why != "" {
 		w.fail("cluster did not settle after a short pause of %s: %s", h.name, why)
@@ -76,7 +78,7 @@ func (w *world) checkPauseFencesNobody(h *host) {
 // checkPoweredOffNodeFencedAtOnce checks that fencing does not wait for the tolerance if the device reports that
 // the node is off. If the action is reboot, the node must also be powered on again.
 func (w *world) checkPoweredOffNodeFencedAtOnce(h *host) {
-	if w.conf.tolerance < 3*token || w.conf.votes.TieBreaker != nil && len(w.conf.nodes) == 2 || w.fences.sbd != nil || w.fences.layout == feedsOnly {
+	if w.conf.tolerance < 3*token || w.conf.votes.TieBreaker != nil && len(w.conf.nodes) == 2 || !w.fences.reportsPowerOff(h) {
 		return
 	}
 	w.stats.ByKind["power button"]++
@@ -101,9 +103,30 @@ func (w *world) checkPoweredOffNodeFencedAtOnce(h *host) {
 	}
 }
 
+// checkLevelOrder checks the fencing of a hung node whose BMC does not work. The first level must run first, and on
+// only one member before the second level.
+func (w *world) checkLevelOrder(h *host) {
+	f := w.fences
+	if f.layout != bmcsThenFeeds {
+		return
+	}
+	w.stats.ByKind["failing first level"]++
+	w.forbidFencing = false
+	f.recordFault()
+	f.device("board-"+h.name).refuses, f.jobs = true, nil
+	h.stall(time.Hour)
+	w.runUntil(w.now+fencingAllowance+w.conf.tolerance, func() bool { return !h.power })
+	if want := []string{"board-" + h.name, "feed-a"}; len(f.jobs) < 2 || !slices.Equal(f.jobs[:2], want) {
+		w.fail("%s was fenced with the devices %q, want %q first", h.name, f.jobs, want)
+	}
+}
+
 // checkMutualFencingLeavesSurvivor checks two nodes that request each other's fencing at the same time. At least one of
 // them must be fenced, and at least one cluster node must survive.
 func (w *world) checkMutualFencingLeavesSurvivor(a, b *host) {
+	if w.fences.layout == storageFabric {
+		return
+	}
 	w.stats.ByKind["mutual fencing"]++
 	w.logf("FAULT %s and %s request each other's fencing", a.name, b.name)
 	w.forbidFencing = false

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/engine/controller"
@@ -60,11 +61,16 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 	for effects = append(effects, ev(f.core, now)...); len(effects) > 0; effects = effects[1:] {
 		switch e := effects[0].(type) {
 		case fencer.Send:
-			if !(e.IsReply() && w.fences.dropReplies) && !d.sendCommand(e.To, command{from: d.self.ID, fencing: &e}) {
+			w.fences.noteOrder(e)
+			if e.IsReply() && w.fences.dropReplies {
+				w.fences.hasDroppedReply = true
+			} else if !d.sendCommand(e.To, command{from: d.self.ID, fencing: &e}) {
 				effects = append(effects, f.core.SendFailed(now, e, errors.New("peer is lost"))...)
 			}
 		case fencer.RunDevice:
 			f.runDevice(e)
+		case fencer.AbortDevice:
+			w.fences.endFlight(e.ID)
 		case fencer.ReadMetadata:
 			effects = append(effects, f.core.MetadataRead(now, e.Seq, nil)...)
 		case fencer.Test:
@@ -74,7 +80,7 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 		case fencer.Reset:
 			d.selfFence.requestReset()
 		case fencer.Expel:
-			d.after(0, timer, func() { d.handleLinkEvents(d.judge.Expel(membership.Peer(e), w.now)) })
+			d.after(0, timer, func() { d.expel(e) })
 		case fencer.Report:
 			f.report(e)
 		case fencer.Answer:
@@ -86,6 +92,27 @@ func (f *fencerDriver) step(ev func(c *fencer.Core, now time.Time) []fencer.Effe
 			w.logf("%s: fencer: %s", d.h.name, e.Text)
 		}
 	}
+}
+
+func (d *daemon) expel(e fencer.Expel) {
+	w := d.h.w
+	events := d.judge.Expel(membership.Peer{ID: e.ID, Incarnation: e.Incarnation}, e.IfSilent, w.now)
+	if len(events) > 0 {
+		w.fences.noteExpulsion(d.h, w.hosts[e.ID-1])
+	}
+	d.handleLinkEvents(events)
+}
+
+// noteDeviceMonitor passes the successful start or monitor of a fence device to the fencer.
+func (h *host) noteDeviceMonitor(r ophistory.Result) {
+	d, op := h.d, r.Op
+	if d == nil || op.Rsc.Class != "stonith" || r.RC != ophistory.RCOK || op.Operation != ophistory.Start && op.IntervalMS == 0 {
+		return
+	}
+	run := fence.MonitorRun{Interval: time.Duration(op.IntervalMS) * time.Millisecond, Timeout: timeoutOf(op)}
+	d.after(0, timer, func() {
+		d.engine.fencing.step(func(c *fencer.Core, now time.Time) []fencer.Effect { return c.Monitored(now, op.Rsc.ID, run) })
+	})
 }
 
 func (f *fencerDriver) changed() {
@@ -107,10 +134,6 @@ func (f *fencerDriver) report(r fencer.Report) {
 			w.fences.maybeConfirmManually(f.targets[r.Seq])
 		}
 		delete(f.targets, r.Seq)
-	}
-	if p, ok := r.Event.(fence.Proven); ok && w.opt.Mutant == sbdProofCoversRestart {
-		p.Devices = nil // as if the proof had not come from an SBD disk
-		r.Event = p
 	}
 	d.after(0, timer, func() { f.e.step(r.Deliver(f.e.ctl, w.wall())) })
 }
@@ -134,6 +157,9 @@ func (f *fencerDriver) handleControllerEffect(e controller.Effect) {
 			f.e.step(f.e.ctl.Proven(w.wall(), plan.Seq, fence.Proven{Proof: "none"}))
 		}
 		w.fences.maybeCrashDuringFencing(f.e.d, f.e.d.h)
+		if plan.Request.Action == fence.On {
+			w.fences.checkNotBeingFenced(f.e.d, "unfencing", plan.Request.Target)
+		}
 		if plan.Request.Action != fence.On && len(plan.Request.SwitchOn) == 0 {
 			w.fences.checkFencingNeeded(f.e.d, plan.Request.Target)
 		}
@@ -166,6 +192,7 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 	if dc := w.quorateDC(); dc != nil && e.Job.Action != fence.Status {
 		w.fences.maybeCrashDuringFencing(dc, d.h)
 	}
+	w.fences.beginFlight(d, e)
 	targetIncarnation := uint64(0) // the target's incarnation in this node's view, or 0 if it is not a member
 	w.fences.runJob(d, e.Job, func() (inForce bool) {
 		f.step(func(c *fencer.Core, _ time.Time) []fencer.Effect { inForce = c.InForce(e.ID); return nil })
@@ -176,7 +203,7 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 			targetIncarnation = viewNode(f.e.currentView(), target).Incarnation
 		}
 		if _, asked := w.fences.requestedAt[target.name]; inForce && !f.e.currentView().Quorate && e.Job.Action != fence.On &&
-			e.Job.Action != fence.Status && !asked && targetIncarnation == 0 &&
+			!asked && targetIncarnation == 0 &&
 			w.plan.workloads.noQuorumPolicy() != "ignore" {
 			w.fail("%s fences %s without a quorum", d.h.name, target.name)
 		}
@@ -185,6 +212,7 @@ func (f *fencerDriver) runDevice(e fencer.RunDevice) {
 		}
 		return inForce
 	}, func(r fence.Reply) {
+		w.fences.endFlight(e.ID)
 		// turning off one of two power feeds does not prove that the machine is off
 		if target := w.hostNamed(e.Job.Target); r.OK && r.Verified && targetIncarnation == target.incarnation && !target.isRemote() && !target.chassis {
 			w.fences.verifiedOff[target.name] = verifiedOff{d, w.now, target.boots}
@@ -206,7 +234,7 @@ func (f *fencerDriver) unsettled() string {
 	switch {
 	case f == nil:
 		return ""
-	case f.core.Fencing("") || f.e.d.h.w.fences.runningAgents > 0:
+	case f.core.Fencing("") || f.e.d.h.w.fences.runningAgents > 0 || len(fence.Pending(f.e.d.core.Document())) > 0:
 		return "a node is being fenced"
 	case len(f.pendingRequests) > 0:
 		return "an administrator's fencing request has no response"
@@ -214,17 +242,25 @@ func (f *fencerDriver) unsettled() string {
 	return ""
 }
 
-// restartIfFenced restarts the daemon if the CIB records this incarnation as fenced, and reports whether it did.
+// restartIfFenced restarts the daemon if the CIB records this node as fenced, and reports whether it did.
 func (e *engine) restartIfFenced(doc *cib.Document) bool {
 	h := e.d.h
-	if !controller.WasFenced(doc, h.idText(), e.d.self.Incarnation) {
+	if e.fencing == nil {
 		return false
 	}
-	h.w.logf("%s: recorded as fenced but still running; restarting", h.name)
+	verdict := coordinator.JudgeOwnFencing(doc, e.currentView(), e.executor.core.RecordState())
+	if verdict == coordinator.NotFenced {
+		return false
+	}
+	h.w.logf("%s: recorded as fenced but still running (verdict %d); restarting", h.name, verdict)
 	for _, rsc := range h.w.plan.virtualIPs {
 		h.machine.setActive(rsc, false)
 	}
+	downtime := 10 * time.Millisecond
+	if verdict == coordinator.CutOff {
+		downtime += h.machine.stopRecorded()
+	}
 	delete(h.w.fences.departed, h)
-	h.w.restart(h, 10*time.Millisecond)
+	h.w.restart(h, downtime)
 	return true
 }

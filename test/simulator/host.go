@@ -17,14 +17,21 @@ type host struct {
 	index int
 	name  string
 
-	power   bool
-	mains   bool // the machine runs only if the mains, at least one feed and the chassis switch are on
-	feeds   [2]bool
-	chassis bool
-	boots   int // incremented each time the machine goes down
-	stalled bool
-	backlog []deferredEvent // events that were due during the current stall
-	paused  []func()        // fence agents and disk requests that the stall has paused
+	power         bool
+	mains         bool // the machine runs only if the mains, at least one feed and the chassis switch are on
+	feeds         [2]bool
+	chassis       bool
+	cutOff        bool // a fence device has revoked the machine's access to the storage and the service network
+	boots         int  // incremented each time the machine goes down
+	stalled       bool
+	hypervisor    int              // index of the hypervisor on which the machine runs
+	hasMigrated   bool             // true if the machine has ever changed its hypervisor
+	misreportedAt time.Duration    // when the machine was last expelled because of a false status, or 0
+	editedAlone   bool             // true if the node has accepted a change with its peer down, and has not been in a view with it since
+	lastView      *membership.View // the view that a daemon of this node has entered last, or nil
+	stoppingUntil time.Duration    // until when a cloud reports the machine as neither running nor stopped
+	backlog       []deferredEvent  // events that were due during the current stall
+	paused        []func()         // fence agents and disk requests that the stall has paused
 
 	// State on disk.
 	conf                          *configuration // nil if the host is not a cluster node
@@ -118,6 +125,9 @@ func (h *host) boot() {
 	h.stopped, h.prepared = false, false
 	if p := h.watchdog.process; p != nil && p.evidence.Ordered { // the reset is imminent, so each new daemon withdraws
 		h.addCause(causeFenced)
+	}
+	if h.diskDelay() > 0 || h.diskFull { // without its last CIB on disk, the daemon cannot rely on an earlier quorum
+		h.addCause(causeQuorum)
 	}
 	h.d = newDaemon(h)
 	h.w.logf("%s starts with CIB version %s, lineage %s", h.name, h.doc.Version(), h.lineage)

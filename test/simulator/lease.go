@@ -45,14 +45,6 @@ func (h heartbeats) Tolerance() time.Duration { return h.d.judge.Tolerance() }
 
 func (h heartbeats) LongestGrant() time.Duration { return h.d.judge.Lease().LongestGrant(h.d.h.w.now) }
 
-// features returns the nodes' feature levels. Some histories without an engine run at the level of a rolling upgrade.
-func (w *world) features() membership.Features {
-	if w.opt.Seed%17 == 11 && !w.opt.Engine {
-		return membership.Features{Level: membership.ToleranceLevel - 1}
-	}
-	return membership.Features{Level: membership.ToleranceLevel}
-}
-
 // largeCluster returns the value for node.Config.LargeCluster. For most seeds, it is so low that small clusters run the
 // code for large clusters.
 func (w *world) largeCluster() int {

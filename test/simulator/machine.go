@@ -24,6 +24,8 @@ type machine struct {
 	failedStops map[string]bool
 	// awaitsMigrateFrom is true between the arrival of the migratable resource and the next migrate_from or stop.
 	awaitsMigrateFrom bool
+	// crashed names a resource whose monitors and stops fail, also after a boot.
+	crashed string
 }
 
 type agentFault int
@@ -110,7 +112,7 @@ func (w *world) checkVirtualIPUnique(on *host, rsc string) {
 		return
 	}
 	for _, h := range w.machines() {
-		if h == on || !h.power || !h.machine.active[rsc] {
+		if h == on || !h.power || h.cutOff || on.cutOff || !h.machine.active[rsc] {
 			continue
 		}
 		switch cmp.Or(h.cannotRelease(), on.cannotRelease()) {
@@ -156,6 +158,9 @@ func (m *machine) run(op ophistory.Op) (out ophistory.Outcome, after time.Durati
 	}
 	after += m.extraDuration(op)
 	failed := ophistory.Outcome{RC: ophistory.RCError, Reason: "agent fails"}
+	if rsc == m.crashed && op.Operation != ophistory.Start {
+		return failed, after, nil
+	}
 	injected := m.faults[rsc]
 	switch op.Operation {
 	case ophistory.Start:

@@ -3,6 +3,7 @@ package simulator
 import (
 	"time"
 
+	"gpcs/internal/fence"
 	"gpcs/internal/fence/sbd"
 )
 
@@ -100,9 +101,19 @@ func (s *sbdSetup) ready(h *host) bool {
 	if h.preparing {
 		return false
 	}
+	braked := fence.BrakedStartDelay(h.doc, h.idText(), s.MsgWait, s.w.longestTolerance(), 0)
 	if len(s.disks) == 0 {
 		s.arm(h)
-		return true
+		if boots := h.boots; braked > 0 && h.leaseExpiry == 0 {
+			h.preparing = true
+			s.w.after(braked, func() {
+				if h.boots == boots {
+					h.preparing, h.prepared = false, true
+					h.boot()
+				}
+			})
+		}
+		return !h.preparing
 	}
 	const timeout = 15 * token
 	h.preparing = true
@@ -122,11 +133,11 @@ func (s *sbdSetup) ready(h *host) bool {
 			s.arm(h)
 			h.watchdog.process.evidence.Ordered = t.ordered
 		}
-		if !ok || !s.delayed {
+		if !ok || !s.delayed && braked == 0 {
 			start(ok)
 			return
 		}
-		s.w.after(s.MsgWait, func() { t.await(timeout, start) })
+		s.w.after(max(s.MsgWait, braked), func() { t.await(timeout, start) })
 	})
 	return false
 }

@@ -76,6 +76,36 @@ func TestWorkloads_InterruptedMigrationLeavesOneCopy(t *testing.T) {
 	}
 }
 
+// The target is lost before migrate_to ends, so it never gets a migrate_from. Once the source has stopped the resource,
+// no history shows the instance on the target, which runs until the target is fenced.
+func TestWorkloads_MigrationToLostTargetWaitsForItsFencing(t *testing.T) {
+	const lostBeforeEnd = 200 * time.Millisecond
+	c := newWorkloadCluster(t)
+	c.forbidFencing = false
+	c.plan.workloads.migrationTime, c.plan.workloads.migrationNetwork = token, true
+	prefer := func(h *host) string {
+		return fmt.Sprintf(`<constraints><rsc_location id="prefer" rsc="%s" node="%s" score="1000"/></constraints>`, migratable, h.name)
+	}
+	source := c.quorateDC().h
+	target := c.hosts[(source.index+1)%3]
+	c.modify(prefer(source))
+	c.wait(5 * token)
+	c.settle("the move to the DC")
+
+	parts := make([]int, len(c.hosts))
+	parts[target.index] = 1
+	c.blockPartitions(parts, 10*token)
+	c.after(10*token, func() { clear(c.net.blocked) })
+	c.wait(c.conf.tolerance - token + lostBeforeEnd)
+	c.submitChangeVia(source.d, "the preferred node changes", cib.Op{Kind: cib.Modify, XML: prefer(target)})
+	if !c.runUntil(c.now+2*token, func() bool { return target.machine.active[migratable] }) || source.d.core.View().Has(target.id) {
+		t.Fatalf("%s did not arrive on %s after that node was lost", migratable, target.name)
+	}
+	c.submitChangeVia(source.d, "the preferred node changes back", cib.Op{Kind: cib.Modify, XML: prefer(source)})
+	c.wait(10 * token)
+	c.settle("the partition")
+}
+
 // A DC that has not noticed a partition yet must not migrate a resource, because no other node would learn of it.
 func TestWorkloads_MigrationByPartitionedDCLeavesOneCopy(t *testing.T) {
 	for offset := range 2 {

@@ -77,7 +77,7 @@ func Mutants() []Mutation {
 	for _, m := range []Mutant{recoverWithoutProof, recoverWithoutRecord, skipStatusCheck, firstDeviceOnly, noWaitForAll} {
 		list = append(list, Mutation{Rule: m, Engine: true, Fencing: true})
 	}
-	for _, m := range []Mutant{ignoreSBDMessages, slowWatchdog, feedAlways, skipMsgWait, ignoreWriteErrors, oneDiskSuffices, sbdProofCoversRestart} {
+	for _, m := range []Mutant{ignoreSBDMessages, slowWatchdog, feedAlways, skipMsgWait, ignoreWriteErrors, oneDiskSuffices} {
 		list = append(list, Mutation{Rule: m, Engine: true, Disks: true})
 	}
 	for _, m := range qdeviceMutants {

@@ -39,7 +39,9 @@ func newPlan(w *world) *plan {
 		w.fences = newFenceState(w, out.machines())
 	}
 	if w.opt.Fencing || w.opt.QuorumDevice { // a minimal configuration, so that many seeds can be run
-		return &plan{unprobed: w.hasUnprobed() && out == nil, fences: fences, virtualIPs: []string{"vip"},
+		// As in Pacemaker, an unfencing restarts the resources that are known to be active, and each join causes an unfencing.
+		withUnprobed := w.hasUnprobed() && out == nil && (!fences || w.fences.layout != storageFabric)
+		return &plan{unprobed: withUnprobed, fences: fences, virtualIPs: []string{"vip"},
 			isVirtualIP: map[string]bool{"vip": true}, single: []string{"vip", "db"}}
 	}
 	var b *stressors
@@ -135,7 +137,7 @@ func (w *world) checkCommand(d *daemon, op ophistory.Op, decided uint64) {
 		return
 	}
 	for _, h := range w.hosts {
-		if h == d.h || !h.machine.active[op.Rsc.ID] || h.d == nil || h.stalled {
+		if h == d.h || !h.machine.active[op.Rsc.ID] || h.d == nil || h.stalled || h.cutOff {
 			continue
 		}
 		if has := h.d.core.View(); has != nil && has.Ballot == v.Ballot {

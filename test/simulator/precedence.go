@@ -14,9 +14,22 @@ import (
 // down. A change that such a node acknowledges must never be lost.
 func (d *daemon) isSurvivor() bool {
 	w, v := d.h.w, d.core.View()
-	if w.fences == nil || !w.conf.votes.TwoNode || v == nil || !v.Quorum.Quorate || len(v.Members) != 1 {
+	// A node that is cut off from its storage stays up, and may unfence itself and fence the survivor in turn.
+	if w.fences == nil || w.fences.layout == storageFabric || !w.conf.votes.TwoNode || v == nil || !v.Quorum.Quorate || len(v.Members) != 1 {
 		return false
 	}
+	// A peer that was back during its fencing has quorum too, although it has not been admitted.
+	if other := w.hosts[2-d.h.id].d; other != nil && other.core.View() != nil && other.core.View().Quorum.Quorate {
+		return false
+	}
+	if w.hosts[2-d.h.id].editedAlone {
+		return false // each node has fenced the other, and only one CIB can be kept
+	}
+	return d.showsPeerDown()
+}
+
+// showsPeerDown reports whether the status of this node of a pair shows the other one as fenced or shut down.
+func (d *daemon) showsPeerDown() bool {
 	peer := cib.NodeState(d.core.Document(), strconv.Itoa(int(3-d.h.id)))
 	return peer != nil && peer.SelectAttrValue("expected", "") == "down"
 }

@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gpcs/internal/cib"
@@ -29,7 +30,7 @@ func (w *world) checkExclusive(on *host, rsc string) {
 		return
 	}
 	for _, h := range w.machines() {
-		if h != on && h.power && h.machine.active[rsc] {
+		if h != on && h.power && !h.cutOff && !on.cutOff && h.machine.active[rsc] {
 			w.fail("%s starts on %s while it is active on %s, which is not off", rsc, on.name, h.name)
 		}
 	}
@@ -82,6 +83,11 @@ func (f *fenceState) checkFencingNeeded(dc *daemon, target string) {
 		h := w.hostNamed(target)
 		if h.power || h.boots != known.boots || known.by.h.d != known.by || f.requestedAt[target] > known.at ||
 			f.lastFault > known.at || f.networkFaultUntil > w.now {
+			return
+		}
+		// Another DC's result counts only for the daemon that the CIB records, and not for a boot that no DC has admitted.
+		if state := cib.NodeState(dc.core.Document(), fmt.Sprint(h.id)); state != nil &&
+			!strings.HasPrefix(cib.Incarnation(state), fmt.Sprint(h.incarnation, "-")) {
 			return
 		}
 		if dc.h.d == dc && dc.core.Open() && dc.core.View().Has(known.by.h.id) && dc.engine.fencing.core.Fencing(target) {

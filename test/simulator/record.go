@@ -43,6 +43,26 @@ func (e *executor) save(entry lrm.Entry) {
 	}
 }
 
+// stopRecorded stops all resources without a command from the DC, as a node does after it was cut off from its storage. It
+// returns the time until that is done, because no stop can succeed while an earlier agent has not exited.
+func (m *machine) stopRecorded() (wait time.Duration) {
+	h, boots := m.h, m.h.boots
+	for _, run := range m.runs {
+		wait = max(wait, run.exitsAt-h.w.now+time.Millisecond)
+	}
+	h.w.after(wait, func() {
+		if h.boots != boots || h.d != nil {
+			return
+		}
+		for _, rsc := range slices.Sorted(maps.Keys(m.record)) {
+			m.setActive(rsc, false)
+			h.w.fences.recordStopped(h, rsc)
+		}
+		clear(m.record)
+	})
+	return wait
+}
+
 // adopt waits for an agent that an earlier daemon started.
 func (e *executor) adopt(r lrm.Run) {
 	run, now := e.h.machine.runs[r.Op.Rsc.ID], e.h.w.now

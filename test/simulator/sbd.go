@@ -24,8 +24,6 @@ const (
 	ignoreWriteErrors Mutant = "ignore SBD write errors"
 	// oneDiskSuffices treats a message on one of several disks as delivered.
 	oneDiskSuffices Mutant = "treat a message on one of several disks as delivered"
-	// sbdProofCoversRestart applies an SBD proof to a daemon that started after the message.
-	sbdProofCoversRestart Mutant = "apply an SBD proof to a restarted node"
 )
 
 // sbdLayout is the layout of clusters that are fenced only by SBD.

@@ -20,11 +20,16 @@ type scenario struct {
 type layout int
 
 const (
-	sharedBMCs    layout = iota // two equivalent devices, each of which controls all BMCs
-	oneBMCEach                  // one BMC device per node
-	bmcsThenFeeds               // like oneBMCEach, with the two power feeds as a second level
-	feedsOnly                   // the two power feeds as the only level
-	nativeReboot                // BMCs that use their own reboot action, which is not verified
+	sharedBMCs          layout = iota // two equivalent devices, each of which controls all BMCs
+	oneBMCEach                        // one BMC device per node
+	bmcsThenFeeds                     // like oneBMCEach, with the two power feeds as a second level
+	feedsOnly                         // the two power feeds as the only level
+	nativeReboot                      // a cloud API whose agent has its own reboot action, which is not verified
+	bmcsThenWrongOutlet               // like oneBMCEach, with a second level that names an unused outlet
+	wrongBMC                          // like oneBMCEach, but the device of the first node names a spare machine that is off
+	partitions                        // one device that reports a paused machine as off
+	twoHypervisors                    // one device and level for each of two hypervisors, between which the machines migrate
+	storageFabric                     // one device that cuts machines off from their storage; only in histories of the kind "fencing"
 	layoutCount
 )
 
@@ -48,11 +53,15 @@ func newFenceState(w *world, remotes []string) *fenceState {
 	f := &fenceState{w: w, owners: map[string]ownership{}, requestedAt: map[string]time.Duration{}, verifiedOff: map[string]verifiedOff{},
 		departed: map[*host]departedFile{}, targetIncarnation: map[*host]uint64{}, executedBy: map[*host]*host{},
 		targetWasMember: map[*host]bool{}, orderedInMinority: map[*host]bool{},
-		dcAtOrder: map[*host]*daemon{}}
+		dcAtOrder: map[*host]*daemon{}, bmcTriedAt: map[*host]time.Duration{}}
 	for _, id := range w.conf.nodes {
 		f.hosts = append(f.hosts, hostName(id))
 	}
-	f.layout, f.delay = layout(w.rnd.IntN(int(layoutCount))), delayMode(w.rnd.IntN(int(delayModeCount)))
+	layouts := layoutCount
+	if w.opt.Kind() != "fencing" {
+		layouts = storageFabric
+	}
+	f.layout, f.delay = layout(w.rnd.IntN(int(layouts))), delayMode(w.rnd.IntN(int(delayModeCount)))
 	f.protectedNode, f.off = 1+w.rnd.Uint32N(uint32(len(f.hosts))), w.chance(4)
 	for i := range w.spareHosts {
 		f.hosts = append(f.hosts, hostName(uint32(len(w.conf.nodes)+i+1)))
@@ -64,26 +73,50 @@ func newFenceState(w *world, remotes []string) *fenceState {
 	}
 	if w.opt.Disks {
 		f.layout, f.sbd = sbdLayout, newSBD(w)
-		f.devices = []*device{{id: "sbd", feed: bmcFeed, unreachableFrom: map[*host]bool{}}}
+		f.devices = []*device{{id: "sbd", agent: "fence_sbd", feed: bmcFeed, unreachableFrom: map[*host]bool{}}}
 		return f
 	}
-	add := func(id string, feed int) {
-		f.devices = append(f.devices, &device{id: id, feed: feed, unreachableFrom: map[*host]bool{}})
+	f.addDevices()
+	w.logf("fence devices: layout %d, delay mode %d", f.layout, f.delay)
+	return f
+}
+
+// addDevices creates the devices of the layout.
+func (f *fenceState) addDevices() {
+	vouched := f.w.opt.Seed/4%2 == 0
+	add := func(d device) {
+		d.unreachableFrom = map[*host]bool{}
+		f.devices = append(f.devices, &d)
 	}
 	switch f.layout {
 	case sharedBMCs:
-		add("fence1", bmcFeed)
-		add("fence2", bmcFeed)
-	case oneBMCEach, bmcsThenFeeds, nativeReboot:
+		add(device{id: "fence1", agent: "fence_ipmilan", feed: bmcFeed})
+		add(device{id: "fence2", agent: "fence_ipmilan", feed: bmcFeed})
+	case oneBMCEach, bmcsThenFeeds, bmcsThenWrongOutlet, wrongBMC:
 		for _, host := range f.hosts {
-			add("board-"+host, bmcFeed)
+			add(device{id: "board-" + host, agent: "fence_ipmilan", feed: bmcFeed})
 		}
+	case nativeReboot:
+		for _, host := range f.hosts {
+			add(device{id: "board-" + host, agent: "fence_aws", feed: bmcFeed, quirk: failsWhileStopping})
+		}
+	case partitions:
+		add(device{id: "hmc", agent: "fence_lpar", feed: bmcFeed, quirk: pauseReadsAsOff})
+	case twoHypervisors:
+		add(device{id: "host-a", agent: "fence_xvm", feed: bmcFeed, quirk: knowsFirstHypervisor, vouched: vouched})
+		add(device{id: "host-b", agent: "fence_xvm", feed: bmcFeed, quirk: knowsSecondHypervisor, vouched: vouched})
+	case storageFabric:
+		add(device{id: "fabric", agent: "fence_scsi", feed: storageFeed})
 	}
-	if f.layout == bmcsThenFeeds || f.layout == feedsOnly {
-		add("feed-a", 0)
-		add("feed-b", 1)
+	switch f.layout {
+	case bmcsThenFeeds, feedsOnly:
+		add(device{id: "feed-a", agent: "fence_apc", feed: 0, vouched: vouched})
+		add(device{id: "feed-b", agent: "fence_apc", feed: 1, vouched: vouched})
+	case bmcsThenWrongOutlet:
+		add(device{id: "outlet", agent: "fence_apc", feed: bmcFeed, quirk: namesUnusedOutlet, vouched: vouched})
+	case wrongBMC:
+		f.devices[0].quirk = namesSpareMachine
 	}
-	return f
 }
 
 // targetName returns the name of the only node that the device controls, or "" if it controls all nodes.
@@ -94,10 +127,6 @@ func (d *device) targetName() string {
 
 func (f *fenceState) resources() []string {
 	var list []string
-	agent := "fence_sim"
-	if f.sbd != nil {
-		agent = "fence_sbd"
-	}
 	for _, d := range f.devices {
 		text := ""
 		set := func(name, value string) {
@@ -108,9 +137,6 @@ func (f *fenceState) resources() []string {
 		} else {
 			set("pcmk_host_check", "none")
 		}
-		if f.layout == nativeReboot {
-			set("pcmk_reboot_action", "reboot")
-		}
 		base := fmt.Sprintf("%ds", headStart/time.Second)
 		switch {
 		case f.delay == delayBase && d.targetName() == hostName(f.protectedNode):
@@ -120,8 +146,16 @@ func (f *fenceState) resources() []string {
 		case f.delay == delayRandom:
 			set("pcmk_delay_max", base)
 		}
-		list = append(list, fmt.Sprintf(`<primitive id="%s" class="stonith" type="%s"><instance_attributes id="%s-a">%s</instance_attributes>`+
-			`<operations><op id="%s-monitor" name="monitor" interval="10s"/></operations></primitive>`, d.id, agent, d.id, text, d.id))
+		attributes := ""
+		switch {
+		case d.feed == storageFeed:
+			attributes = meta(d.id, "provides", "unfencing")
+		case d.vouched:
+			attributes = meta(d.id, "trust-power-status", "true")
+		}
+		list = append(list, fmt.Sprintf(`<primitive id="%[1]s" class="stonith" type="%[2]s"><instance_attributes id="%[1]s-a">%[3]s`+
+			`</instance_attributes>%[4]s<operations><op id="%[1]s-monitor" name="monitor" interval="10s"/></operations></primitive>`,
+			d.id, d.agent, text, attributes))
 	}
 	return list
 }
@@ -147,6 +181,10 @@ func (f *fenceState) topology(doc *cib.Document) {
 		levels = []string{"board-%s", "feed-a,feed-b"}
 	case feedsOnly:
 		levels = []string{"feed-a,feed-b"}
+	case bmcsThenWrongOutlet:
+		levels = []string{"board-%s", "outlet"}
+	case twoHypervisors:
+		levels = []string{"host-a", "host-b"}
 	}
 	for _, host := range f.hosts {
 		for n, devices := range levels {

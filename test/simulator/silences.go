@@ -35,6 +35,10 @@ func (h *host) isDown() bool {
 	return h.stalled || h.d.loopStalled
 }
 
+// hasExited reports whether h has left the cluster and its daemon has ended. Until then, a peer may not have heard of the
+// departure.
+func (h *host) hasExited() bool { return h.stopped && h.d == nil }
+
 // isImpaired reports whether a fault currently affects the communication between two nodes.
 func (s *silences) isImpaired(a, b *host) bool {
 	w := s.w
@@ -97,7 +101,7 @@ func (s *silences) update() {
 			}
 		}
 		for _, b := range nodes[:i] {
-			if !a.stopped && !b.stopped && s.isImpaired(a, b) {
+			if !a.hasExited() && !b.hasExited() && s.isImpaired(a, b) {
 				s.extend(a, b)
 				impaired = true
 			}
@@ -126,7 +130,9 @@ func (s *silences) isToBlame(h *host, nodes []*host) bool {
 	w := s.w
 	broken := func(a *host, stillSilent bool) (n int) {
 		for _, b := range nodes {
-			if a != b && s.length(a, b) >= w.longSilence() && (!stillSilent || s.isImpaired(a, b)) {
+			// Two nodes that hear each other's heartbeats stay together until a view needs their stream.
+			isNoticed := a == h || b == h || w.streamsPass(a, b) || !w.passes(a, b) || !w.passes(b, a)
+			if a != b && isNoticed && s.length(a, b) >= w.longSilence() && (!stillSilent || s.isImpaired(a, b)) {
 				n++
 			}
 		}
@@ -159,8 +165,13 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 	if w.qnetd != nil {
 		return true // the checks of qdevice_checks.go apply instead
 	}
-	// A node that is joining cannot renew the lease of h while a silent member delays the view.
-	delayed := h.d != nil && slices.ContainsFunc(nodes, func(m *host) bool { return h.hasMember(m) && s.length(h, m) >= w.longSilence() })
+	// A node that is joining cannot renew the lease of h while a silent member delays the view. Neither can a node that has
+	// not yet installed the view that h has joined. A restarted daemon inherits the lease of the last view.
+	isRestarting := h.d != nil && h.d.core.View() == nil
+	wasMember := func(m *host) bool { return isRestarting && h.lastView != nil && h.lastView.Has(m.id) }
+	delayed := h.d != nil && slices.ContainsFunc(nodes, func(m *host) bool {
+		return (h.hasMember(m) || wasMember(m)) && s.length(h, m) >= w.longSilence()
+	})
 	var dc *host
 	if h.d != nil && h.d.core.View() != nil {
 		dc = w.hostNamed(hostName(h.d.core.View().DC))
@@ -174,8 +185,9 @@ func (s *silences) mayLackQuorum(h *host, nodes []*host) bool {
 		unreliable := slices.ContainsFunc(peer.causes.causes, func(c *cause) bool {
 			return c.kind == causeSilence || c.kind == causeOff || c.kind == causeFenced || c.kind == causeFencing
 		})
-		absent := peer.stopped || peer.isReturningTo(h) || delayed && !h.hasMember(peer)
-		if peer == h || length < w.longSilence() && !unreliable && !absent {
+		absent := peer.stopped || peer.isReturningTo(h) || delayed && !wasMember(peer) && !(h.hasMember(peer) && peer.hasMember(h))
+		cannotJoin := dc != nil && !h.hasMember(peer) && s.isImpaired(h, peer)
+		if peer == h || length < w.longSilence() && !unreliable && !absent && !cannotJoin {
 			present = append(present, peer.id)
 		}
 	}

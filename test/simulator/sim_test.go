@@ -30,7 +30,7 @@ func TestRun_EngineHistories(t *testing.T) {
 
 // This runs a few histories of events that a cluster with fencing must sit through.
 func TestRun_HarmlessHistories(t *testing.T) {
-	total := runSeeds(t, 12, Options{Harmless: true})
+	total := runSeeds(t, 32, Options{Harmless: true})
 	for _, f := range harmlessFaults {
 		if total.ByKind[f.name] == 0 {
 			t.Errorf("fault %q was never injected", f.name)

@@ -13,7 +13,7 @@ func (w *world) checkWorkloads() {
 	if w.plan == nil || w.plan.workloads == nil {
 		return
 	}
-	for _, check := range []func(){w.checkLiveMigration, w.checkMaintenanceMode, w.checkNoQuorumPolicy} {
+	for _, check := range []func(){w.checkLiveMigration, w.checkMaintenanceMode, w.checkReplacedPrimary, w.checkNoQuorumPolicy} {
 		if w.violation == nil {
 			check()
 		}

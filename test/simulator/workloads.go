@@ -2,6 +2,7 @@ package simulator
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,10 @@ type workloads struct {
 	migrationNetwork bool
 	// migrateFromFails is true if the next migrate_from fails.
 	migrateFromFails bool
+	// outdated is a former primary that cannot replicate, or nil.
+	outdated *host
+	// scoresChanged is true once an agent or the DC has submitted a change of a promotion score.
+	scoresChanged bool
 }
 
 // newWorkloadPlan returns a plan with workloads. Three in four plans have fencing. The others use only the
@@ -59,11 +64,8 @@ func (l *workloads) configure(doc *cib.Document) {
 	addTo(doc, "resources", []string{
 		`<clone id="sqls">` + meta("sqls", "promotable", "true") + strings.Replace(primitive(replicated, "Stateful"), "</operations>", ops, 1) + `</clone>`,
 		primitiveWithTimeout(migratable, "VirtualDomain", 3*time.Second, meta(migratable, "allow-migrate", "true"))})
-	// Different scores make the promoted role move back when a node returns.
 	for i, node := range doc.Section("nodes").SelectElements("node") {
-		set := cib.NewElement("instance_attributes", "id", fmt.Sprintf("scores-%d", i))
-		set.AddChild(cib.NewElement("nvpair", "id", fmt.Sprintf("scores-%d-sql", i), "name", "master-"+replicated, "value", fmt.Sprint(10*(i+1))))
-		node.AddChild(set)
+		node.AddChild(scoreOf(i))
 	}
 }
 
@@ -100,6 +102,7 @@ func (m *machine) runWorkload(op ophistory.Op) (out ophistory.Outcome, finish fu
 		}
 		if rsc == replicated {
 			w.fences.recordStopped(m.h, promotedRole)
+			m.replicate()
 		}
 	case ophistory.MigrateTo:
 		return m.migrate(w.hostNamed(op.Attr("CRM_meta_migrate_target")))
@@ -170,6 +173,9 @@ func (l *workloads) unsettled(w *world) string {
 	}
 	if n := w.countActive(replicated); n != len(w.hosts) {
 		return fmt.Sprintf("%s is active on %d of %d nodes", replicated, n, len(w.hosts))
+	}
+	if i := slices.IndexFunc(w.hosts, func(h *host) bool { return !h.hasScore(w.first().d.core.Document()) }); i >= 0 {
+		return w.hosts[i].name + " has no promotion score"
 	}
 	if len(maintenanceInEffect(w.first().d.core.Document())) > 0 {
 		return "maintenance mode is still on"

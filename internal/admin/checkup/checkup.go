@@ -141,12 +141,20 @@ func requestFacts(ctx context.Context, t *client.Target) (doctor.Node, error) {
 		n.Failure, n.Reason = doctor.NodeTooOld, "its daemon does not support 'pcs doctor'"
 	case failure.Layer == client.LayerName:
 		n.Failure = doctor.NameUnresolved
+	case failure.Layer == client.LayerToken && acceptsToken(ctx, t):
+		n.Failure, n.Reason = doctor.NodeRunsCorosync, "its daemon is pcsd, which accepts the token but lacks the API of gpcs"
 	case failure.Layer == client.LayerToken:
 		n.Failure, n.Reason = doctor.NodeNotAuthenticated, "the token is missing or was revoked"
 	case failure.Layer == client.LayerPin, failure.Layer == client.LayerPermission:
 		n.Failure = doctor.NodeNotAuthenticated
 	}
 	return n, err
+}
+
+// acceptsToken reports whether a node accepts the token on a route of pcsd. pcsd rejects it on every other route.
+func acceptsToken(ctx context.Context, t *client.Target) bool {
+	_, err := t.Remote(ctx, "check_auth", nil)
+	return err == nil
 }
 
 // loadCluster returns the live CIB from this node if it has quorum. Otherwise it prefers a peer that has quorum, because

@@ -10,6 +10,7 @@ import (
 
 	"gpcs/internal/admin/command/opt"
 	"gpcs/internal/admin/command/param"
+	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/rollout"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/report"
@@ -129,6 +130,14 @@ func (r ClearNode) Run(ctx context.Context, env Env) error {
 			return err
 		}
 	}
+	if len(node.NeedFencing(doc, []string{r.Node}, env.Clock())) > 0 {
+		text := fmt.Sprintf("node '%[1]s' may still run resources, which the cluster would start a second time. Fence it, or power "+
+			"it off and run 'pcs stonith confirm %[1]s'", r.Node)
+		unclean := report.NewOverridable("REMOVED_NODE_IS_UNCLEAN", text, report.Force, r.AllowMember).With(report.Payload{"node": r.Node})
+		if err := env.Conclude(report.List{unclean}); err != nil {
+			return err
+		}
+	}
 	return forgetNodes(ctx, env, []string{r.Node})
 }
 
@@ -142,7 +151,7 @@ var _ = declare(plain, func(r *ClearNode) Descriptor {
 		Summary:    "Delete the cluster's remaining records of a removed node.",
 		Examples:   []string{"node3"},
 		Permission: auth.Full, Plan: PlanNodes, Delegate: ToDaemon,
-		Syntax: Syntax{arg(&r.Node), force("Continue even if the node is still in the configuration.", &r.AllowMember)},
+		Syntax: Syntax{arg(&r.Node), force("Continue even if the node is still in the configuration, or has not been fenced.", &r.AllowMember)},
 		API: []API{endpoint("cluster.node_clear", auth.Write,
 			nodeNameParam(&r.Node), param.Override("allow_clear_cluster_node", &r.AllowMember)).inV1()},
 	}

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/edit"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/redact"
 	"gpcs/internal/cib/unconfirmed"
 )
@@ -55,7 +56,24 @@ func (f *File) mergeUnchecked(doc *cib.Document, prune bool) *merger {
 	m.detachMoved(doc.Configuration())
 	m.mergeChildren(doc.Configuration(), f.config, false)
 	endOrphanedSwitchovers(doc)
+	m.updateSynonyms(doc)
 	return m
+}
+
+// updateSynonyms gives the value of each property in the file to that property's other name, if only the CIB has it.
+func (m *merger) updateSynonyms(doc *cib.Document) {
+	isListed := func(e *cib.Element) bool { _, listed := m.lines[e]; return listed }
+	for _, set := range cib.PropertySets(doc) {
+		for _, pair := range cib.Pairs(set) {
+			others := option.SynonymPairs(doc, cib.Name(pair))
+			if !isListed(pair) || set.SelectElement("rule") != nil || slices.ContainsFunc(others, isListed) {
+				continue
+			}
+			for _, other := range others {
+				other.CreateAttr("value", cib.PairValue(pair))
+			}
+		}
+	}
 }
 
 type merger struct {

@@ -1,19 +1,21 @@
 package configfile
 
 import (
+	"slices"
+
 	"gpcs/internal/admin/switchover"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/fencingstandby"
 )
 
-// isTemporary reports whether e is state that the cluster stores in the configuration and removes by itself. It is
+// isTemporary reports whether e is temporary state that the cluster stores in the configuration. It is
 // neither exported nor pruned. A file that contained it would repeat a switchover or a standby whenever it is applied.
 func isTemporary(e *cib.Element) bool {
 	if e.Tag != "nvpair" {
 		return switchover.IsConstraint(e)
 	}
 	set := e.Parent()
-	return cib.Name(e) == fencingstandby.Attribute && cib.IsTag(set, cib.InstanceAttributes) &&
+	return slices.Contains(fencingstandby.Attributes(), cib.Name(e)) && cib.IsTag(set, cib.InstanceAttributes) &&
 		cib.IsTag(set.Parent(), "node")
 }
 

@@ -12,7 +12,7 @@ import (
 
 // DecisionXML returns a "Transition Summary" line in the XML format of crm_simulate.
 func DecisionXML(d sched.Decision) *cib.Element {
-	if d.Node {
+	if d.IsAboutNode() {
 		e := cib.NewElement("node_action", "task", d.Change, "node", d.Resource)
 		if d.Reason != "" {
 			e.CreateAttr("reason", d.Reason)

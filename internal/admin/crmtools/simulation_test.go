@@ -13,7 +13,7 @@ import (
 func TestDecisionXML(t *testing.T) {
 	const stopped, started, un, promoted = model.RoleStopped, model.RoleStarted, model.RoleUnpromoted, model.RolePromoted
 	for want, d := range map[string]sched.Decision{
-		`<node_action task="Fence (off)" node="n1" reason="it is lost"/>`: {Node: true, Change: "Fence (off)", Resource: "n1", Reason: "it is lost"},
+		`<node_action task="Fence (off)" node="n1" reason="it is lost"/>`: sched.FenceDecision("n1", "off", "it is lost"),
 		`<rsc_action action="start" resource="a" node="n1"/>`:             {Change: "Start", Resource: "a", To: "n1", Role: stopped, NextRole: started},
 		`<rsc_action action="stop" resource="a" node="n1" reason="no quorum" blocked="true"/>`: {Change: "Stop", Resource: "a", From: "n1",
 			Role: started, NextRole: stopped, Reason: "no quorum", Blocked: true},

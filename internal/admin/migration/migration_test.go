@@ -258,6 +258,7 @@ func TestCheck_Tolerance(t *testing.T) {
 		{"no CIB", "", &FileFact{Absent: true}, "lost after 4.4s, as in Corosync 3.1. If Pacemaker's CIB disables fencing"},
 		{"opted out", "", cibOf("", pacemaker, unfenced, "corosync-timeouts=false"), "lost after 2s instead of 4.4s"},
 		{"not written by Pacemaker", "", cibOf("", unfenced), "lost after 2s instead of 4.4s"},
+		{"resource with data", "", cibOf(`<primitive id="db" class="lsb" type="db"/>`, unfenced), "lost after 4.4s, as in Corosync 3.1\n"},
 		{"both timeouts set", "consensus: 3000", cibOf("", unfenced), "lost after 5s, as in Corosync 3.1\n"},
 	} {
 		file := &FileFact{Text: []byte(strings.Replace(validCorosync, "token: 2000", "token: 2000\n"+tc.totem, 1))}

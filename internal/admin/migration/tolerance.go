@@ -5,6 +5,7 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/stateless"
 	"gpcs/internal/conf"
 )
 
@@ -20,10 +21,16 @@ func (m *Result) checkTolerance(c *conf.Corosync, doc *cib.Document) {
 	switch properties := option.Read(doc, 0); {
 	case properties.InheritsCorosyncTimeouts():
 		m.add(Carried, "TOLERANCE", subject, text+". Fencing is disabled, so "+setsProperty, "")
-	case properties.UsesCorosyncTimeouts() || short >= corosync:
+	case properties.UsesCorosyncTimeouts() || short >= corosync || keepsTimeoutsForData(properties, doc):
 		m.add(Carried, "TOLERANCE", subject, text, "")
 	default:
 		m.add(Differs, "DEFAULT_TOKEN", subject, fmt.Sprintf("fencing is disabled, so a silent node is lost after %v instead of %v", short, corosync),
 			"to keep Corosync's timeouts, run: pcs property set "+option.CorosyncTimeouts+"=true --force")
 	}
+}
+
+// keepsTimeoutsForData reports whether a resource with data selects Corosync's timeouts.
+func keepsTimeoutsForData(properties option.Values, doc *cib.Document) bool {
+	_, set := properties.Lookup(option.CorosyncTimeouts)
+	return !set && new(stateless.Finder).WithData(doc) != ""
 }

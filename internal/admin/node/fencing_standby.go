@@ -9,7 +9,7 @@ import (
 	"gpcs/internal/cib/fencingstandby"
 )
 
-// SetModeForUser is like SetMode, but leaving standby also ends the standby after repeated fencing. Jobs that end only
+// SetModeForUser is like SetMode, but leaving standby also removes the brake after repeated fencing. Jobs that end only
 // their own standby, such as a rolling reboot, use SetMode.
 func SetModeForUser(doc *cib.Document, mode string, on bool, names []string, all bool) report.List {
 	out := SetMode(doc, mode, on, names, all)
@@ -19,7 +19,9 @@ func SetModeForUser(doc *cib.Document, mode string, on bool, names []string, all
 	ids := edit.NewIDs(doc)
 	for _, n := range doc.Section("nodes").SelectElements("node") {
 		if all || slices.Contains(names, cib.NodeName(n)) {
-			ids.Unset(n, cib.InstanceAttributes, fencingstandby.Attribute)
+			for _, name := range fencingstandby.Attributes() {
+				ids.Unset(n, cib.InstanceAttributes, name)
+			}
 		}
 	}
 	return out

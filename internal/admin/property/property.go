@@ -29,7 +29,8 @@ type Options struct {
 	SharedDisks bool
 }
 
-// Set sets cluster properties; an empty value removes one.
+// Set sets cluster properties; an empty value removes one. A property that the CIB has under its other name changes
+// there too, unless values has both names.
 func Set(doc *cib.Document, values edit.Pairs, o Options) report.List {
 	set := FirstSet(doc)
 	values, out := convertObsoleteProperties(doc, set, values, o)
@@ -50,6 +51,13 @@ func Set(doc *cib.Document, values edit.Pairs, o Options) report.List {
 			out = append(out, deprecatedProperty(p, o)...)
 		}
 	}
+	synonyms := func(name string) []*cib.Element {
+		if values.Has(option.Synonym(name)) {
+			return nil
+		}
+		return option.SynonymPairs(doc, name)
+	}
+	gone = slices.DeleteFunc(gone, func(name string) bool { return len(synonyms(name)) > 0 })
 	out = append(out, checkRemoval(set, gone, o.Force)...)
 	out = append(out, checkProperties(wanted, o)...)
 	if out.Failed() {
@@ -61,6 +69,9 @@ func Set(doc *cib.Document, values edit.Pairs, o Options) report.List {
 		doc.Section("crm_config").AddChild(set)
 	}
 	for _, p := range values {
+		for _, pair := range synonyms(p.Name) {
+			b.SetNvpair(pair.Parent(), edit.Pair{Name: cib.Name(pair), Value: p.Value})
+		}
 		// 'pcs property config' shows the first set, but another set can take precedence.
 		if effective := edit.UnconditionalSetWith(set.Parent(), cib.PropertySet, p.Name); effective != nil && p.Value != "" {
 			b.SetNvpair(effective, p)
@@ -304,6 +315,11 @@ func (s Sets) Lines(all bool, names []string) []string {
 				if p.Default != "" {
 					values[p.Name] = p.Default + " (default)"
 				}
+			}
+		}
+		for _, p := range set.Pairs {
+			if other := option.Synonym(p.Name); slices.Contains(names, other) {
+				values[other] = edit.QuoteFor(p.Value, "= ") + " (set as " + p.Name + ")"
 			}
 		}
 		for _, p := range set.Pairs {

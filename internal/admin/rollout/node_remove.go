@@ -21,6 +21,7 @@ type nodeRemoval struct {
 	targets         []*client.Target // leaving nodes that are in known-hosts
 	staying         []*client.Target // remaining nodes that are reachable
 	unauthenticated []string         // leaving nodes that are not in known-hosts
+	unreachable     []string         // leaving nodes on which the cluster could not be destroyed; set by destroy
 	change          *confChange
 	// enableTieBreaker is true if watchdog fencing needs auto_tie_breaker after the removal.
 	enableTieBreaker bool
@@ -133,6 +134,7 @@ func (r *nodeRemoval) checkQuorum(ctx context.Context) report.List {
 // destroy destroys the cluster on the leaving nodes. A node that cannot be reached is reported and removed anyway. If a
 // node is still stopping its resources, or cannot stop them, the removal fails.
 func (r *nodeRemoval) destroy(ctx context.Context) error {
+	r.unreachable = slices.Clone(r.unauthenticated)
 	if len(r.unauthenticated) > 0 {
 		r.Report(removedUnreachable(r.unauthenticated))
 	}
@@ -160,6 +162,7 @@ func (r *nodeRemoval) destroy(ctx context.Context) error {
 	if len(failed) > 0 {
 		slices.Sort(failed)
 		r.Report(removedUnreachable(failed))
+		r.unreachable = append(r.unreachable, failed...)
 	}
 	return result
 }
@@ -215,15 +218,25 @@ func (r *nodeRemoval) reportUnfinished() {
 }
 
 // removeFromCIB deletes the removed nodes from the CIB. It sends the request to all remaining nodes, because each node
-// of a stopped cluster has its own CIB file.
+// of a stopped cluster has its own CIB file. A running cluster keeps an unreachable node that may run resources.
 func (r *nodeRemoval) removeFromCIB(ctx context.Context) report.List {
 	var reports report.List
-	form := dataJSON(map[string]any{"node_list": r.leaving})
-	client.Each(ctx, r.staying, func(ctx context.Context, t *client.Target) (api.FileResult, error) {
-		var response api.FileResult
+	var unclean []string
+	request := map[string]any{"node_list": r.leaving}
+	if len(r.unreachable) > 0 {
+		request["unreachable_nodes"] = r.unreachable
+	}
+	type result struct {
+		api.FileResult
+		Unclean []string `json:"unclean_nodes"`
+	}
+	form := dataJSON(request)
+	client.Each(ctx, r.staying, func(ctx context.Context, t *client.Target) (result, error) {
+		var response result
 		err := t.RemoteJSON(ctx, "remove_nodes_from_cib", form, &response)
 		return response, err
-	}, func(t *client.Target, response api.FileResult, err error) {
+	}, func(t *client.Target, response result, err error) {
+		unclean = append(unclean, response.Unclean...)
 		switch {
 		case err != nil:
 			reports = append(reports, CallFailed(err))
@@ -236,5 +249,10 @@ func (r *nodeRemoval) removeFromCIB(ctx context.Context) report.List {
 				fmt.Sprintf("%s: Unable to remove node(s) %s from pacemaker%s", t.Name, report.Quote(r.leaving), reason)))
 		}
 	})
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(unclean))) {
+		reports = append(reports, report.NewWarning("REMOVED_NODE_IS_UNCLEAN", fmt.Sprintf("Node '%[1]s' may still run resources, "+
+			"so it stays in the CIB, and they are not recovered until it has been fenced. If the cluster cannot fence it, power it "+
+			"off and run 'pcs stonith confirm %[1]s'. Then run 'pcs cluster node clear %[1]s'", name)).With(report.Payload{"node": name}))
+	}
 	return reports
 }

@@ -69,12 +69,18 @@ func AboutChange(before, after *cib.Document, target ChangeTarget) report.List {
 			}
 			fixed, err := trial.Try(steps)
 			return err == nil && !slices.ContainsFunc(configWarnings(fixed, target), func(left configWarning) bool {
-				return left.problem == w.problem || !present[left.problem]
+				createdFirst := w.code == codeLocksNeedFencing && left.code == codeNoFenceDevice // the remedy says so
+				return left.problem == w.problem || !present[left.problem] && !createdFirst
 			})
 		}))
 	}
 	return out
 }
+
+const (
+	codeLocksNeedFencing = "LOCKS_NEED_FENCING"
+	codeNoFenceDevice    = "NO_FENCE_DEVICE"
+)
 
 // maxTriedWarnings is the number of warnings of one change that may suggest a command. Each trial copies the CIB.
 const maxTriedWarnings = 10
@@ -97,6 +103,7 @@ func configWarnings(doc *cib.Document, target ChangeTarget) []configWarning {
 	if target.Live {
 		out = append(out, reconnectWarnings(doc)...)
 	}
+	out = append(out, missingDeviceWarnings(doc, target)...)
 	out = append(out, unfencedLockWarnings(doc)...)
 	out = append(out, followCheckWarnings(doc)...)
 	for _, f := range ignored.Unusual(ignored.InCIB(doc)) {
@@ -154,7 +161,6 @@ func unfencedLockWarnings(doc *cib.Document) []configWarning {
 	}
 	const instruction = "Create fence devices, then run"
 	enable := remedy.After(instruction, remedy.SetProperty{Name: "stonith-enabled", Value: "true"}).
-		Or(remedy.After(instruction, remedy.SetProperty{Name: "fencing-enabled", Value: "true"})).
 		Or(remedy.Advise("Create fence devices, then enable fencing"))
 	var out []configWarning
 	for _, r := range option.LockManagers(doc) {
@@ -166,7 +172,7 @@ func unfencedLockWarnings(doc *cib.Document) []configWarning {
 		if builtin.OCFTrue(allowed) {
 			what = "will start, but fencing is disabled. If a node is lost, everything that needs its locks will hang"
 		}
-		out = append(out, configWarning{"LOCKS_NEED_FENCING", fmt.Sprintf("Resource '%s', the lock manager, %s", cib.ID(r), what), enable})
+		out = append(out, configWarning{codeLocksNeedFencing, fmt.Sprintf("Resource '%s', the lock manager, %s", cib.ID(r), what), enable})
 	}
 	return out
 }

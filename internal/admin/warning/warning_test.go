@@ -76,3 +76,35 @@ func TestChangeWarnings(t *testing.T) {
 		}
 	}
 }
+
+func TestChangeWarnings_FencingProperties(t *testing.T) {
+	cluster := func(pairs string) *cib.Document {
+		doc, err := cib.Parse([]byte(`<cib validate-with="pacemaker-3.9"><configuration><crm_config><cluster_property_set id="p">` + pairs +
+			`</cluster_property_set></crm_config><nodes><node id="1" uname="a"/><node id="2" uname="b"/><node id="3" uname="c"/></nodes>` +
+			`<resources/><constraints/></configuration></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return doc
+	}
+	pair := func(name, value string) string {
+		return `<nvpair id="` + name + `" name="` + name + `" value="` + value + `"/>`
+	}
+	unfenced := pair("fencing-enabled", "false")
+	for after, want := range map[string][]string{
+		pair("stonith-enabled", "true"):               {"NO_FENCE_DEVICE"},
+		pair("have-watchdog", "true"):                 nil,
+		unfenced + pair("no-quorum-policy", "freeze"): {"NO_QUORUM_NO_FENCING"},
+		unfenced + pair("no-quorum-policy", "demote"): nil,
+		unfenced + pair("stonith-enabled", "true"):    {"OPTION_HAS_NO_EFFECT"},
+		unfenced + pair("stonith-enabled", "no"):      nil,
+	} {
+		var got []string
+		for _, r := range AboutChange(cluster(unfenced), cluster(after), ChangeTarget{Live: true}) {
+			got = append(got, r.Code)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: warning codes = %v, want %v", after, got, want)
+		}
+	}
+}

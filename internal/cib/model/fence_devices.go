@@ -16,7 +16,9 @@ type FenceDevice struct {
 	Banned        []string // names of the nodes that must not use the device
 	HasRuleParams bool     // the parameters depend on rules
 	// HasSoleMonitor is true if the device is managed, is not cloned, and has exactly one recurring monitor.
-	HasSoleMonitor bool
+	HasSoleMonitor   bool
+	Managed          bool   // the cluster starts, stops and monitors the device
+	TrustPowerStatus string // the meta attribute trust-power-status, or ""
 
 	c   *Cluster
 	rsc *Resource
@@ -38,7 +40,8 @@ func (c *Cluster) FenceDevices() []FenceDevice {
 			continue
 		}
 		d := FenceDevice{ID: r.ConfiguredID(), Agent: r.Type, Priority: r.Priority, Unfences: r.Unfences(), HasRuleParams: c.ParamsVary(r), c: c, rsc: r}
-		d.HasSoleMonitor = r.Meta.Flag("is-managed") && !r.Maintenance && r.Top().Kind != Clone && c.countMonitors(r) == 1
+		d.Managed, d.TrustPowerStatus = r.Meta.Flag("is-managed") && !r.Maintenance, r.Meta.Get(option.TrustPowerStatus)
+		d.HasSoleMonitor = d.Managed && r.Top().Kind != Clone && c.countMonitors(r) == 1
 		table := c.allowedNodes(r)
 		for _, n := range c.Nodes {
 			if cell := &table[n.Index]; !cell.In || cell.Score < 0 {

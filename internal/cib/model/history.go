@@ -135,7 +135,7 @@ func (u *unpacker) unpackResourceHistory(n *Node, e *cib.Element) {
 func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 	saved := r.Role
 	r.Role = RoleUnknown
-	s := &stateReader{u: u, rsc: r, node: n}
+	s := &stateReader{u: u, rsc: r, node: n, trusted: u.trustsFencing(n, ops)}
 	for i, h := range ops {
 		s.later = ops[i+1:]
 		s.read(h)
@@ -146,6 +146,7 @@ func (u *unpacker) applyHistory(r *Resource, n *Node, ops []*cib.HistoryEntry) {
 			s.onFail = max(s.onFail, onFailRestartContainer)
 		}
 	}
+	s.applyBrake(ops)
 	u.earlyRecurring(r, n, ops)
 	u.applyFinalState(s)
 	if r.TargetRole != RoleUnknown && (r.NextRole == RoleUnknown || r.TargetRole < r.NextRole) {

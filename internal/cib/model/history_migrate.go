@@ -19,6 +19,9 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 	id := r.NameInHistory()
 	sourceNewer := u.nonMonitorAfter(id, source, h, true)
 	from := u.findMigration(id, ophistory.MigrateFrom, target, source, false)
+	if s.movesConnection() {
+		from = s.latestTakeover(source, target)
+	}
 	if from != nil && sourceNewer {
 		return
 	}
@@ -34,6 +37,7 @@ func (s *stateReader) migratedTo(h *cib.HistoryEntry) {
 	node := u.nodeByName[target]
 	onTarget := !targetNewer && node != nil && node.Online
 	switch {
+	case s.movesConnection() && s.endConnectionMove(from, onTarget && !u.unknownOn(id, target)):
 	case from != nil && from.ExecStatus != cib.ExecPending:
 		if onTarget {
 			u.setRunning(r, node, true)

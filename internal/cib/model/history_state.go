@@ -16,6 +16,7 @@ type stateReader struct {
 	later       []*cib.HistoryEntry // entries after the current one
 	lastFailure *cib.HistoryEntry
 	onFail      onFail
+	trusted     bool // see trustsFencing
 }
 
 func (s *stateReader) read(h *cib.HistoryEntry) {
@@ -53,6 +54,12 @@ func (s *stateReader) read(h *cib.HistoryEntry) {
 	case cib.ExecDone:
 		s.success(h, exit)
 		return
+	}
+	if h.Task == ophistory.MigrateFrom && s.movesConnection() {
+		s.takeoverFailed(h)
+		return
+	}
+	switch exec {
 	case cib.ExecNotInstalled:
 		action := s.u.onFailOf(s.rsc, h)
 		if action.response == onFailIgnore {
@@ -101,6 +108,10 @@ func (s *stateReader) failed(h *cib.HistoryEntry, exit int, exec cib.ExecStatus)
 
 // banEverywhere bans target from all nodes because of the failure h.
 func (s *stateReader) banEverywhere(target *Resource, h *cib.HistoryEntry) {
+	if s.trusted { // without the brake, fencing would erase this failure
+		s.u.banFrom(target, s.node)
+		return
+	}
 	s.u.banFrom(target, nil)
 	s.u.FatalOps = append(s.u.FatalOps, FatalOp{FailedOp{s.rsc, s.node, h}, target})
 }

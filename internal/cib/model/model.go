@@ -8,6 +8,7 @@ import (
 
 	"gpcs/internal/base/slab"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/rule"
 	"gpcs/internal/cib/value"
@@ -73,9 +74,13 @@ type Node struct {
 	InBundle          bool // bundle node: runs inside a bundle's container
 	hidden            bool // bundle node whose connection resource has not been created yet
 	BundleOnly        bool // only the bundle's own primitive may run on the node
-	// StandbyAfterFencings is the number of fencings for which the node is in standby. It is 0 if the node is not in
-	// standby, or has another reason for it. See package cib/fencingstandby.
-	StandbyAfterFencings int
+
+	// The remaining fields are set only for a node that was fenced repeatedly. See fencing_standby.go.
+	Brake           fencingstandby.Brake
+	StandbyByBrake  bool        // Brake is the only reason for Standby
+	spared          bool        // a failed operation does not get the node fenced
+	PresumedStopped []*Resource // resources that count as stopped although their probe and stop failed
+	BlockedByBrake  []*Resource // resources that are blocked instead of recovered by fencing
 }
 
 // NodeStatus holds the flags that determine whether a node can run resources. The scheduler modifies a copy.
@@ -162,6 +167,8 @@ type Resource struct {
 	GuestName                        string
 	DanglingMigrations               []*Node // migration sources on which the resource has not been stopped yet
 	PartialSource, PartialTarget     *Node
+	// FailedProbeOn lists the braked nodes on which the resource may be active only because its probe failed.
+	FailedProbeOn []*Node
 	// MigrationSource is the online source of a migration whose migrate_from has not succeeded, or nil.
 	MigrationSource    *Node
 	Allowed            NodeTable   // candidate nodes and their scores, before constraints are applied
@@ -255,7 +262,8 @@ type Cluster struct {
 	UncheckedFailures []FailedOp
 	Unfencing         bool
 	HasDevice         bool
-	// expiredEntries holds the expired failures of recurring operations. The scheduler reschedules these operations.
+	// expiredEntries holds the entries of recurring operations that the scheduler must reschedule: expired failures, and
+	// the monitors that the failed move of a connection has cancelled.
 	expiredEntries map[*cib.Element]bool
 	histories      map[*cib.Element][]*cib.HistoryEntry // cache for OldestFirst
 	entrySlab      slab.Of[cib.HistoryEntry]
@@ -275,7 +283,7 @@ func (c *Cluster) Node(name string) *Node { return c.nodeByName[name] }
 // NodeByID returns the node with the given ID, or nil.
 func (c *Cluster) NodeByID(id string) *Node { return c.nodeByID[id] }
 
-// Expired reports whether h is an expired failure of a recurring operation.
+// Expired reports whether h is an outdated entry of a recurring operation, which must be rescheduled.
 func (c *Cluster) Expired(h *cib.HistoryEntry) bool { return c.expiredEntries[h.XML] }
 
 // Resource returns the resource with the given ID, or nil. The ID of a clone instance includes its number.

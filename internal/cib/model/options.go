@@ -83,6 +83,9 @@ func (u *unpacker) quorumPolicy() QuorumPolicy {
 	return QuorumStop
 }
 
+// Document returns the CIB from which the model was built. The caller must not modify it.
+func (c *Cluster) Document() *cib.Document { return c.doc }
+
 // Section returns the children of a section of the configuration or status.
 func (c *Cluster) Section(name string) []*cib.Element {
 	if s := c.doc.Find(name); s != nil {

@@ -33,7 +33,10 @@ func UnpackConfiguration(doc *cib.Document, now int64) (*Cluster, error) {
 }
 
 // unpackMode records which variant of Unpack builds a model.
-type unpackMode struct{ forExecution, withoutStatus bool }
+type unpackMode struct {
+	forExecution, withoutStatus bool
+	mustFence                   []string // IDs of the braked nodes that are not spared; see unsafelySpared
+}
 
 // unpacker builds a Cluster. Only its methods change the state of the nodes and resources. The methods of Cluster are
 // queries, which fill caches and bring RecheckBy forward, but change nothing else.
@@ -68,6 +71,10 @@ func unpack(doc *cib.Document, now int64, mode unpackMode) (*Cluster, error) {
 		return c, nil
 	}
 	u.unpackStatus()
+	if ids := c.unsafelySpared(); len(ids) > 0 {
+		mode.mustFence = append(ids, mode.mustFence...)
+		return unpack(doc, now, mode)
+	}
 	u.applyFencingStandby()
 	if mode.forExecution {
 		u.excludeDisconnectedNodes()

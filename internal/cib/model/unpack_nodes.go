@@ -141,8 +141,11 @@ func (n *Node) ShutdownRequested() bool {
 func (u *unpacker) onlineWithFencing(n *Node, inCCM, crmd bool, join, expected string) bool {
 	terminate := n.Attributes.Get("terminate")
 	num, _ := value.Int(terminate)
+	// gpcs records a clean departure in "expected". A node that waits for the end of its fencing can request its shutdown
+	// although it is recorded as lost, or not at all.
+	isAdmitted := crmd || !n.recordedByGPCS() && (!u.forExecution || n.State.SelectAttr("in_ccm") != nil)
 	switch {
-	case n.ShuttingDown:
+	case n.ShuttingDown && isAdmitted:
 		return crmd
 	case n.State.SelectAttr("in_ccm") == nil:
 		u.fenceNode(n, "peer has not been seen by the cluster", false)

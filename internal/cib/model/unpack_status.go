@@ -32,6 +32,7 @@ func (u *unpacker) unpackStatus() {
 			u.unpackNodeState(e)
 		}
 	}
+	u.readBrakes()
 	for u.readHistories(states, u.historyReadable) {
 	}
 	u.readHistories(states, u.historyStillApplies)

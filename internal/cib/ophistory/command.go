@@ -11,9 +11,6 @@ type Command struct {
 	View   uint64        `json:"view"` // counter of the view in which the DC scheduled the action
 	Key    string        `json:"key"`  // transition key
 	Action *graph.Action `json:"action"`
-	// Backlog allows the node to delay submitting a successful result, provided that it notifies the DC when the agent
-	// exits. A DC of an older release never sets it.
-	Backlog bool `json:"backlog,omitempty"`
 }
 
 // Disposition says how a node must handle a Command from the DC, for example execute or refuse it.

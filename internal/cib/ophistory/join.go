@@ -16,12 +16,18 @@ const recordAwaited = "#record-awaited"
 // has submitted its queued results.
 const resultsAwaited = "#results-awaited"
 
+// KeptResourcesAttribute is the transient attribute of a node that has joined with active resources. It is set only if the cluster
+// may unfence nodes.
+const KeptResourcesAttribute = "#kept-resources"
+
 // NodeRecord holds the entries of a node's operation record that the DC could not discover with probes.
 type NodeRecord struct {
 	Life    string   // the node's membership ID, as set in the DC's request
 	Results []Result // failures and pending operations; oldest first for each resource
 	// Update is true if the record responds to AwaitResults. It then holds only pending operations.
 	Update bool
+	// KeptResources makes the function KeptResources true for the node.
+	KeptResources bool
 }
 
 // AwaitRecord returns the transient attribute by which the DC requests the operation record of a joining node.
@@ -40,6 +46,12 @@ func RecordAwaited(state *cib.Element) bool { return awaited(state, recordAwaite
 // ResultsAwaited reports whether the DC is waiting for the queued results of the node with this node_state.
 func ResultsAwaited(state *cib.Element) bool { return awaited(state, resultsAwaited) }
 
+// KeptResources reports whether the node with this node_state has joined with active resources. Another partition may have
+// cut them off from their storage.
+func KeptResources(state *cib.Element) bool {
+	return slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool { return cib.Name(pair) == KeptResourcesAttribute })
+}
+
 func awaited(state *cib.Element, name string) bool {
 	return slices.ContainsFunc(cib.Transient(state), func(pair *cib.Element) bool {
 		return cib.Value(pair, "name") == name && cib.Value(pair, "value") == cib.Value(state, "incarnation")
@@ -53,6 +65,11 @@ func (r *NodeRecord) changes(n Node, agent func(Op) Agent) (ops []cib.Op) {
 		if entries := Record(n.Name, res, agent(res.Op)); len(entries) > 0 {
 			ops = append(ops, cib.ModifyStatus(nodeState(n, res.Op, entries)))
 		}
+	}
+	if r.KeptResources {
+		state := cib.NewElement("node_state", "id", n.ID)
+		state.AddChild(cib.NewTransient(n.ID, cib.NewTransientPair(n.ID, KeptResourcesAttribute, "true")))
+		ops = append(ops, cib.ModifyStatus(state))
 	}
 	name := recordAwaited
 	if r.Update {

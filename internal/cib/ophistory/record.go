@@ -76,9 +76,22 @@ func entry(id, node string, r Result, a Agent) *cib.Element {
 		e.CreateAttr("migrate_source", r.Op.Attr("CRM_meta_migrate_source"))
 		e.CreateAttr("migrate_target", r.Op.Attr("CRM_meta_migrate_target"))
 	}
+	if r.Op.Attr("CRM_meta_"+AfterFailedProbe) != "" {
+		e.CreateAttr(AfterFailedProbe, r.Op.TransitionKey)
+	}
 	e.CreateAttr("op-digest", digest.Operation(r.Op.Attrs, r.Op.IntervalMS))
 	addReloadDigests(e, r.Op, a)
 	return e
+}
+
+// AfterFailedProbe is a meta attribute of a stop or demotion whose only reason is a failed probe. The operation's entry
+// replaces that of the probe, so it repeats the attribute. The value in the entry is the transition key, because a later
+// entry with the same ID inherits the attributes that it does not set.
+const AfterFailedProbe = "after_failed_probe"
+
+// FollowsFailedProbe reports whether the operation of h had the meta attribute AfterFailedProbe.
+func FollowsFailedProbe(h *cib.HistoryEntry) bool {
+	return h.TransitionKey != "" && cib.Value(h.XML, AfterFailedProbe) == h.TransitionKey
 }
 
 // addReloadDigests adds the attributes that the scheduler needs to choose between a reload and a restart.

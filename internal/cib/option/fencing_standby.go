@@ -10,7 +10,7 @@ func fencingStandbyProperties() []Property {
 	return []Property{
 		{Name: FencingStandbyThreshold, Type: "nonnegative_integer", Default: "0",
 			Description: "How many times the cluster must fence a node within fencing-standby-period for the node to " +
-				"rejoin in standby; 0 means never. The standby ends if a resource can run nowhere else."},
+				"rejoin in standby; 0 means never. From then on, the cluster powers the node off instead of rebooting it."},
 		{Name: FencingStandbyPeriod, Type: "duration", Default: "1h",
 			Description: "The period in which fencings count towards fencing-standby-threshold"},
 	}

@@ -25,8 +25,10 @@ var (
 // are those of Pacemaker 3.0. The properties that exist only in gpcs come last.
 func Properties() []Property {
 	return slices.Concat(controlProperties(), fencingProperties(), schedulingProperties(), []Property{
-		{Name: CorosyncTimeouts, Type: "boolean", Default: "false", Advanced: true, Description: "Whether the defaults of totem.token " +
-			"and totem.consensus are those of Corosync even if fencing is disabled. A migration from Pacemaker without fencing sets this property."},
+		{Name: CorosyncTimeouts, Type: "boolean", Advanced: true, Description: "Whether the defaults of totem.token " +
+			"and totem.consensus are those of Corosync even if fencing is disabled. If this is not set, they are while a resource may have data. " +
+			"A migration from Pacemaker without fencing sets this property."},
+		powerCheckProperty(),
 	}, fencingStandbyProperties())
 }
 

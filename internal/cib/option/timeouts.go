@@ -3,7 +3,7 @@ package option
 import "gpcs/internal/base/version"
 
 // CorosyncTimeouts is the cluster property that selects Corosync's default token and consensus timeouts even if fencing
-// is disabled.
+// is disabled. If it is not set, the resources decide; see package stateless.
 const CorosyncTimeouts = "corosync-timeouts"
 
 // WrittenByPacemaker reports whether the cluster properties v were last maintained by a Pacemaker DC.
@@ -19,7 +19,8 @@ func (v Values) InheritsCorosyncTimeouts() bool {
 	return !set && v.WrittenByPacemaker() && !v.Flag("fencing-enabled")
 }
 
-// UsesCorosyncTimeouts reports whether a cluster with the properties v has Corosync's default timeouts.
+// UsesCorosyncTimeouts reports whether a cluster with the properties v has Corosync's default timeouts
+// regardless of its resources.
 func (v Values) UsesCorosyncTimeouts() bool {
 	return v.Flag("fencing-enabled") || v.Flag(CorosyncTimeouts) || v.InheritsCorosyncTimeouts()
 }

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -37,7 +38,7 @@ type Request struct {
 	// request fails with ErrConflict.
 	Base *cib.Base `json:"base,omitempty"`
 	// View, if set, is the ballot of the membership view that the change applies to. In any other view, the request
-	// fails with ErrViewChanged.
+	// fails with ErrViewChanged. AnyViewOf returns a value that matches several views.
 	View string   `json:"view,omitempty"`
 	Ops  []cib.Op `json:"ops"`
 	// Dampen is set if the request changes a transient node attribute.
@@ -107,6 +108,15 @@ func checkBase(d *cib.Document, r Request) error {
 		return cib.ErrConflict
 	}
 	return nil
+}
+
+// AnyViewOf returns the value of Request.View that matches all views with the given DC. For a DC of release 0.3.0, which is
+// always another node, it matches no view.
+func AnyViewOf(dc uint32) string { return fmt.Sprintf("*.%d", dc) }
+
+// AppliesInView reports whether the request may be applied in the view with the given ballot and DC.
+func (r Request) AppliesInView(ballot string, dc uint32) bool {
+	return r.View == "" || r.View == ballot || r.View == AnyViewOf(dc)
 }
 
 // ErrViewChanged is returned for a request whose membership view is no longer current.

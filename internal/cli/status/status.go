@@ -223,6 +223,9 @@ func Show(ctx context.Context, c *console.Call, r command.ShowStatus) error {
 		b.WriteString(wrap.Text(status.FailureOutputText(s.Doc, s.Now.Location()), columns))
 		fmt.Fprintf(&b, "\nTickets:\n%s", view.TicketLines("  "))
 	}
+	if s.Live && !remote {
+		b.WriteString(wrap.Text(timeoutSection(s.State, r.Full), columns))
+	}
 	if s.Live && r.Full && !remote {
 		b.WriteString(wrap.Text(linkSection(s.State), columns))
 		results := QueryBuilds(ctx, c, cluster.NodeNames())

@@ -3,7 +3,6 @@ package link
 import (
 	"io"
 	"log/slog"
-	"math/rand/v2"
 	"testing"
 	"time"
 
@@ -14,7 +13,7 @@ import (
 func twoLinks(t *testing.T) (m *Mesh, remote membership.Peer) {
 	t.Helper()
 	remote = membership.Peer{ID: 2, Incarnation: 7}
-	port := 20000 + rand.IntN(12000)
+	port := unusedPort(t)
 	m, err := New(Options{
 		Self: membership.Peer{ID: 1, Incarnation: 5}, Cluster: "c", Tolerance: time.Second, Change: Change{Key: []byte("key"), Ports: []int{port, port},
 			Nodes: []Node{{ID: 1, Addresses: []string{"127.0.0.1", "127.0.1.1"}}, {ID: 2, Addresses: []string{"127.0.0.2", "127.0.1.2"}}}},

@@ -53,6 +53,3 @@ func (k keyring) ciphersFor(p membership.Peer) *ciphers {
 	}
 	return &ciphers{standard, approved}
 }
-
-// bothCiphersMarker is the last byte of a heartbeat. Release 0.2 uses the FIPS-approved cipher only if it is present.
-const bothCiphersMarker = 1

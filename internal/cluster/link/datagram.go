@@ -142,7 +142,7 @@ func (w *ReplayWindow) Accept(seq uint64) bool {
 	return true
 }
 
-// kindHeartbeat is the first byte of the body of a heartbeat. Release 0.2 also sends the kinds 2 and 3, which are ignored.
+// kindHeartbeat is the first byte of the body of a heartbeat.
 const kindHeartbeat = 1
 
 // heartbeat is the wire form of a heartbeat. It shows that the sender is alive, and whether the sender receives the
@@ -165,18 +165,16 @@ type heartbeat struct {
 }
 
 // After its first byte, a heartbeat is a sequence of 64-bit words. Words 0 to 4 are sent, hears, echo, held and acked.
-// These constants are the positions of the other words. Durations are in microseconds. Words 11 and 12 must be 0,
-// because release 0.2 interprets them. The heartbeats of that release end before wordTolerance.
+// These constants are the positions of the other words. Durations are in microseconds. Words 11 and 12 are 0.
 const (
-	wordJitter        = 5
-	wordBallotHigh    = 6
-	wordBallotLow     = 7
-	wordBallotNode    = 8
-	wordGrantFor      = 9
-	wordDeviceFor     = 10
-	wordTolerance     = 13
-	heartbeatWords    = 14
-	minHeartbeatWords = 11
+	wordJitter     = 5
+	wordBallotHigh = 6
+	wordBallotLow  = 7
+	wordBallotNode = 8
+	wordGrantFor   = 9
+	wordDeviceFor  = 10
+	wordTolerance  = 13
+	heartbeatWords = 14
 )
 
 func (h heartbeat) append(b []byte) []byte {
@@ -188,12 +186,12 @@ func (h heartbeat) append(b []byte) []byte {
 	for _, word := range words {
 		b = binary.BigEndian.AppendUint64(b, word)
 	}
-	return append(b, bothCiphersMarker)
+	return b
 }
 
 func micros(d time.Duration) uint64 { return uint64(min(max(d.Microseconds(), 0), math.MaxUint32)) }
 
-// parseHeartbeat decodes a heartbeat. It ignores the words that follow the timestamps in releases before 0.2. Such a
+// parseHeartbeat decodes a heartbeat. Of an unsupported release's heartbeat, it returns only the timestamps. Such a
 // peer becomes reachable, so that both nodes can report that they are incompatible.
 func parseHeartbeat(b []byte) (heartbeat, error) {
 	if len(b) < 1+8*4 {
@@ -205,13 +203,13 @@ func parseHeartbeat(b []byte) (heartbeat, error) {
 		words[i] = binary.BigEndian.Uint64(b[1+8*i:])
 	}
 	h := heartbeat{sent: words[0], hears: words[1], echo: words[2], held: words[3], acked: cmp.Or(words[4], words[2])}
-	if n < minHeartbeatWords || words[wordBallotHigh] > math.MaxUint32 {
+	if n < heartbeatWords || words[wordBallotHigh] > math.MaxUint32 {
 		return h, nil
 	}
 	duration := func(i int) time.Duration { return time.Duration(uint32(words[i])) * time.Microsecond }
 	ballot := membership.Ballot{Counter: words[wordBallotHigh]<<32 | words[wordBallotLow], Node: uint32(words[wordBallotNode])}
 	h.grant = lease.Grant{Ballot: ballot, For: duration(wordGrantFor), DeviceFor: duration(wordDeviceFor)}
-	h.jitter, h.tolerance = duration(wordJitter), cmp.Or(duration(wordTolerance), h.grant.For)
+	h.jitter, h.tolerance = duration(wordJitter), duration(wordTolerance)
 	return h, nil
 }
 

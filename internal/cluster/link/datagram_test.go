@@ -76,20 +76,26 @@ func TestHeartbeat_RoundTrip(t *testing.T) {
 	}
 }
 
-// Release 0.2 does not announce its tolerance, which is the length of its grants. Its heartbeat is a prefix of the current one.
-func TestHeartbeat_FormatOfRelease02(t *testing.T) {
-	old, err := hex.DecodeString("010000000000000001000000000000000200000000000000030000000000000004000000000000000500000000000f4240" +
-		"00000000000001000000000000000007000000000000000300000000001e848000000000000003e80000000000000000000000000000000001")
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := heartbeat{1, 2, 3, 4, 5, time.Second, 2 * time.Second,
+// The previous release must understand the heartbeats. An unsupported release must be heard, but grants no lease.
+func TestHeartbeat_ReleasedFormats(t *testing.T) {
+	const common = "010000000000000001000000000000000200000000000000030000000000000004000000000000000500000000000f4240" +
+		"00000000000001000000000000000007000000000000000300000000001e848000000000000003e800000000000000000000000000000000"
+	full := heartbeat{1, 2, 3, 4, 5, time.Second, 2 * time.Second,
 		lease.Grant{Ballot: membership.Ballot{Counter: 1<<40 + 7, Node: 3}, For: 2 * time.Second, DeviceFor: time.Millisecond}}
-	if got, err := parseHeartbeat(old); err != nil || got != want {
-		t.Errorf("parseHeartbeat() = %+v, %v, want %+v", got, err, want)
+	for text, want := range map[string]heartbeat{
+		common + "00000000001e848001": full,                                            // release 0.3
+		common + "01":                 {sent: 1, hears: 2, echo: 3, held: 4, acked: 5}, // release 0.2
+	} {
+		released, err := hex.DecodeString(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := parseHeartbeat(released); err != nil || got != want {
+			t.Errorf("parseHeartbeat(%s) = %+v, %v, want %+v", text, got, err, want)
+		}
 	}
-	if got := want.append(nil); !bytes.HasPrefix(got, old[:len(old)-1]) {
-		t.Errorf("append() = %x, want the prefix %x", got, old[:len(old)-1])
+	if got, want := hex.EncodeToString(full.append(nil)), common+"00000000001e8480"; got != want {
+		t.Errorf("append() = %s, want %s", got, want)
 	}
 }
 

@@ -73,6 +73,8 @@ type peerState struct {
 	hearsUs bool
 	// grants is true if the last heartbeat granted this node a lease.
 	grants bool
+	// grantLength is the length of the last grant from the peer, which was its tolerance in effect, or 0.
+	grantLength time.Duration
 	// connected is the incarnation with which a stream was last established. markDown resets it to 0, so a lost peer needs
 	// a new stream.
 	connected uint64
@@ -139,9 +141,9 @@ func (j *Detector) Reconfigured(grace, now time.Duration) {
 }
 
 // Expel declares an incarnation of a peer lost without waiting for the tolerance. It returns a Down event if that
-// incarnation was up.
-func (j *Detector) Expel(p membership.Peer, now time.Duration) []Event {
-	if s := j.peers[p.ID]; s != nil && s.up != 0 && s.up == p.Incarnation {
+// incarnation was up. If ifSilent is true, it does nothing unless the peer has been silent for SuspectSilence.
+func (j *Detector) Expel(p membership.Peer, ifSilent bool, now time.Duration) []Event {
+	if s := j.peers[p.ID]; s != nil && s.up != 0 && s.up == p.Incarnation && (!ifSilent || now-s.heard >= SuspectSilence(j.interval)) {
 		return j.markDown(s, now)
 	}
 	return nil
@@ -187,6 +189,7 @@ func (j *Detector) ReceiveHeartbeat(from membership.Peer, b Heartbeat, now time.
 	s.heard, s.sent, s.hearsUs, s.jitter, s.grants = now, b.Sent, b.Hears == j.self, b.Jitter, !b.Grant.Ballot.IsZero()
 	if s.tolerance = cmp.Or(b.Tolerance, s.tolerance); s.hearsUs { // otherwise Acked may refer to another incarnation of this node
 		s.acked = max(s.acked, min(b.Acked, now), s.firstHeard)
+		s.grantLength = cmp.Or(b.Grant.For, s.grantLength)
 		j.lease.Receive(from, b.Grant, min(b.Acked, now))
 		if b.Tolerance != 0 {
 			j.lease.Announce(from.ID, b.Tolerance, now)

@@ -48,6 +48,9 @@ func (m *Mesh) runHeartbeats(ctx context.Context) error {
 		}
 		events = append(events, m.detector.Check(now)...)
 		expiry = m.detector.lease.Expiry()
+		if m.detector.tolerance > m.Tolerance() {
+			due = 0 // a start may be waiting for the longer grants; see AgreedTolerance
+		}
 		m.publishTimingLocked()
 		if interval := m.detector.interval; now >= due || due > now+2*interval {
 			due = now + m.UntilBeat(interval)
@@ -146,12 +149,15 @@ func (m *Mesh) readAllLocked(buf []byte) (events []Event) {
 			if conn == nil {
 				break
 			}
-			n, ago, local, err := conn.receive(buf)
+			n, ago, on, err := conn.receive(buf)
 			if errors.Is(err, syscall.EAGAIN) || errors.Is(err, net.ErrClosed) {
 				break
 			}
 			if err == nil { // ignore other errors, such as an ICMP error for an earlier send
-				m.arrivedOn = local
+				m.arrivedOn = on.own
+				if p := m.corosyncSender(buf[:n], on.lastSource(), on.port, false); p != nil {
+					events = append(events, Corosync{p.ID})
+				}
 				events = append(events, m.handleDatagramLocked(link, buf[:n], arrivalTime(ago, m.lastRead, m.now()))...)
 			}
 		}
@@ -222,6 +228,7 @@ func (m *Mesh) handleHeartbeat(p *peer, h header, body []byte, now time.Duration
 		return nil
 	}
 	p.usesApproved = h.approved
+	p.spokeGpcs.Store(true)
 	path := &p.paths[h.link]
 	if path.heard == 0 || now-path.heard >= m.linkTimeout() {
 		path.since = now

@@ -95,9 +95,9 @@ func (m *Mesh) IsGranting(id uint32) bool {
 }
 
 // Expel declares an incarnation of a peer lost; see Detector.Expel.
-func (m *Mesh) Expel(p membership.Peer) {
+func (m *Mesh) Expel(p membership.Peer, ifSilent bool) {
 	m.mu.Lock()
-	events := m.detector.Expel(p, m.now())
+	events := m.detector.Expel(p, ifSilent, m.now())
 	m.mu.Unlock()
 	m.deliver(events)
 }

@@ -35,9 +35,11 @@ type Options struct {
 	// Tolerance and InheritedGrant are described in DetectorConfig.
 	Tolerance, InheritedGrant time.Duration
 	FIPS                      bool // this host is in FIPS mode
-	Dial                      DialFunc
-	Lookup                    LookupFunc // nil means the system resolver
-	Log                       *slog.Logger
+	// CorosyncGroups is the result of conf.Corosync.MulticastGroups.
+	CorosyncGroups []netip.Addr
+	Dial           DialFunc
+	Lookup         LookupFunc // nil means the system resolver
+	Log            *slog.Logger
 	// Deliver is called with every event, in order for each peer. It must not block.
 	Deliver func(Event)
 	// StoreLease is called by the heartbeat thread after each check of the lease. The function remaining returns the
@@ -73,8 +75,8 @@ type Mesh struct {
 	alarm          *alarm // wakes the heartbeat thread
 
 	published atomic.Pointer[published]
-	// tolerance and interval are copies of the detector's values.
-	tolerance, interval atomic.Int64
+	// tolerance, agreedTolerance and interval are copies of the detector's values.
+	tolerance, agreedTolerance, interval atomic.Int64
 	// leaseTerms is the argument of the last call of SetLeaseTerms, or nil.
 	leaseTerms atomic.Pointer[membership.LeaseTerms]
 	// loopDeadline is the deadline that LoopRan has set. It is 0 once the detector has it.
@@ -124,7 +126,7 @@ type RosterHooks struct {
 }
 
 // peer holds the transport state for another node. It is guarded by Mesh.mu, except for the ID, the name, the
-// channels, app and left.
+// channels, app and the atomic values.
 type peer struct {
 	Node
 	addrs []netip.AddrPort // by link; invalid until the name is resolved
@@ -145,6 +147,9 @@ type peer struct {
 
 	// left is the last incarnation that has announced its departure; see MarkLeft.
 	left atomic.Uint64
+	// spokeGpcs is true once a heartbeat has arrived. corosyncAt is the time of the last Corosync event, or 0.
+	spokeGpcs  atomic.Bool
+	corosyncAt atomic.Int64
 
 	lastStreamID  streamID // ID of the current stream, or of the last one if there is none
 	streamEndedAt time.Duration

@@ -104,7 +104,7 @@ func (m *Mesh) handleProbeLocked(p *peer, link int, body []byte, now time.Durati
 	probe, round := p.proberOf(link), binary.BigEndian.Uint32(body[1:])
 	defer func() { p.paths[link].pieces.split.Store(probe.misses > 0 || probe.peerVerdict) }()
 	if body[0] == kindProbe {
-		probe.received = round // not the maximum: release 0.2 restarts its rounds when it hears a new incarnation
+		probe.received = round
 		return
 	}
 	probe.peerMTU, probe.peerVerdict = int(binary.BigEndian.Uint16(body[5:])), body[7] != 0

@@ -23,11 +23,15 @@ func (m *Mesh) publishLocked() { m.published.Store(&published{len(m.opt.Nodes), 
 // publishTimingLocked copies the detector's tolerance and interval. It does not allocate.
 func (m *Mesh) publishTimingLocked() {
 	m.tolerance.Store(int64(m.detector.tolerance))
+	m.agreedTolerance.Store(int64(m.detector.AgreedTolerance()))
 	m.interval.Store(int64(m.detector.interval))
 }
 
 // Tolerance returns the tolerance in effect. It implements node.Heartbeats.
 func (m *Mesh) Tolerance() time.Duration { return time.Duration(m.tolerance.Load()) }
+
+// AgreedTolerance returns the result of Detector.AgreedTolerance.
+func (m *Mesh) AgreedTolerance() time.Duration { return time.Duration(m.agreedTolerance.Load()) }
 
 // Interval returns the time between heartbeats.
 func (m *Mesh) Interval() time.Duration { return time.Duration(m.interval.Load()) }

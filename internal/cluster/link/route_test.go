@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
@@ -38,7 +37,7 @@ type pair struct {
 func newPair(t *testing.T, links int, prepare func(*pair)) *pair {
 	p := &pair{t: t}
 	prepare(p)
-	port := 20000 + rand.IntN(10000)
+	port := unusedPort(t)
 	for self := uint32(1); self <= 2; self++ {
 		nodes := []Node{{ID: self}, {ID: 3 - self}}
 		for link := range links {

@@ -21,10 +21,12 @@ type socket struct {
 	own    netip.Addr
 	port   int
 	tunnel *tunnelSocket // nil if the kernel does not support it
+	group  *net.UDPConn  // see joinGroup; nil unless Corosync would use the udp transport
 	mu     sync.RWMutex  // guards fd
 	fd     int           // -1 after Close
 	// These buffers let receive avoid allocations; see datagramBuffers.
 	oob    [64]byte
+	source unix.RawSockaddrInet6 // large enough for both IP versions
 	into   unix.Iovec
 	header unix.Msghdr
 }
@@ -67,7 +69,7 @@ func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
 	}
 	s.into.Base = &buf[0]
 	s.into.SetLen(len(buf))
-	s.header = unix.Msghdr{Iov: &s.into, Control: &s.oob[0]}
+	s.header = unix.Msghdr{Iov: &s.into, Control: &s.oob[0], Name: (*byte)(unsafe.Pointer(&s.source)), Namelen: unix.SizeofSockaddrInet6}
 	s.header.SetIovlen(1)
 	s.header.SetControllen(len(s.oob))
 	// Call recvmsg directly, because the library wrappers allocate; see datagramBuffers. RawSyscall is safe, because
@@ -77,6 +79,17 @@ func (s *socket) receive(buf []byte) (n int, ago time.Duration, err error) {
 		return 0, 0, errno
 	}
 	return int(got), s.arrivalAge(), nil
+}
+
+// lastSource returns the sender of the last received datagram.
+func (s *socket) lastSource() netip.AddrPort {
+	var port [2]byte
+	binary.NativeEndian.PutUint16(port[:], s.source.Port)
+	address := netip.AddrFrom16(s.source.Addr)
+	if s.source.Family == unix.AF_INET {
+		address = netip.AddrFrom4((*unix.RawSockaddrInet4)(unsafe.Pointer(&s.source)).Addr)
+	}
+	return netip.AddrPortFrom(address, binary.BigEndian.Uint16(port[:]))
 }
 
 // arrivalAge returns the age of the last received datagram according to its kernel timestamp, or 0 if it has none.
@@ -138,7 +151,7 @@ func (s *sockaddr) set(a netip.AddrPort, six bool) (unsafe.Pointer, uintptr, err
 	return unsafe.Pointer(&s.six), unix.SizeofSockaddrInet6, nil
 }
 
-// Close closes the socket and its tunnel socket.
+// Close closes the socket and its tunnel and group sockets.
 func (s *socket) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -147,6 +160,9 @@ func (s *socket) Close() error {
 	}
 	if s.tunnel != nil {
 		s.tunnel.close()
+	}
+	if s.group != nil {
+		_ = s.group.Close()
 	}
 	fd := s.fd
 	s.fd = -1

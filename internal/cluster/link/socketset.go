@@ -25,14 +25,14 @@ func (set socketSet) forPeer(a netip.Addr) *socket {
 	return nil
 }
 
-// receive returns a datagram from any socket of the set, and the address on which it arrived; see socket.receive.
-func (set socketSet) receive(buf []byte) (n int, ago time.Duration, local netip.Addr, err error) {
+// receive returns a datagram from any socket of the set, and the socket on which it arrived; see socket.receive.
+func (set socketSet) receive(buf []byte) (n int, ago time.Duration, on *socket, err error) {
 	for _, s := range set {
 		if n, ago, err = s.receive(buf); !errors.Is(err, syscall.EAGAIN) {
-			return n, ago, s.own, err
+			return n, ago, s, err
 		}
 	}
-	return 0, 0, netip.Addr{}, syscall.EAGAIN
+	return 0, 0, nil, syscall.EAGAIN
 }
 
 func (set socketSet) send(b []byte, to netip.AddrPort) error {
@@ -66,6 +66,11 @@ func (m *Mesh) listen(addresses []netip.Addr, link, port int, old socketSet) (so
 		case err == nil:
 			if err := s.openTunnelSocket(m.stopped, address); err != nil {
 				m.opt.Log.Warn("cannot open the socket for QUIC; streams on this link need TCP", "link", link, "err", err)
+			}
+			if group, ok := groupFor(m.opt.CorosyncGroups, a); ok && link == 0 {
+				if err := s.joinGroup(group); err != nil {
+					m.opt.Log.Warn("cannot listen for the multicasts of Corosync; a node that runs it will not be noticed", "group", group, "err", err)
+				}
 			}
 			set = append(set, s)
 		case errors.Is(err, syscall.EAFNOSUPPORT) && (set != nil || i+1 < len(addresses)):

@@ -1,7 +1,6 @@
 package link
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"time"
@@ -20,9 +19,6 @@ const (
 	// multiplied by the number of blocks of nodesPerInterval nodes.
 	maxInterval      = 250 * time.Millisecond
 	nodesPerInterval = 16
-	// unannouncedTolerance is assumed for a peer that has not announced its tolerance. Release 0.2 announces it only to
-	// the members of its view.
-	unannouncedTolerance = time.Second
 )
 
 // intervalOf returns the time between heartbeats for a tolerance and a number of peers.
@@ -32,6 +28,18 @@ func intervalOf(tolerance time.Duration, peers int) time.Duration {
 
 // Tolerance returns how long a silent peer stays up.
 func (j *Detector) Tolerance() time.Duration { return j.tolerance }
+
+// AgreedTolerance returns the tolerance that every member is known to have in effect. After a raise, it lags behind
+// Tolerance until each member has sent a longer grant.
+func (j *Detector) AgreedTolerance() time.Duration {
+	agreed := j.tolerance
+	for _, s := range j.byID {
+		if s.grantLength < agreed && j.lease.Terms().View.Has(s.id) {
+			agreed = s.grantLength
+		}
+	}
+	return agreed
+}
 
 // toleranceWith returns the shorter of the tolerance in effect and the one that a peer has announced. They differ while
 // the peer is not a member, for example because this daemon has just started.
@@ -44,6 +52,11 @@ func (j *Detector) toleranceWith(id uint32) time.Duration {
 
 // Interval returns the time between heartbeats.
 func (j *Detector) Interval() time.Duration { return j.interval }
+
+// SuspectSilence returns the shortest silence that shows that a peer's heartbeats have stopped, given their interval.
+func SuspectSilence(interval time.Duration) time.Duration {
+	return max(400*time.Millisecond, interval*3/2)
+}
 
 // SetTerms applies new lease terms, including this node's own tolerance. It reports whether the caller should call Check
 // and send heartbeats without delay.
@@ -66,8 +79,8 @@ func (j *Detector) updateTolerance(now time.Duration) {
 		if s.tolerance != 0 && s.tolerance < tolerance && j.lease.Terms().View.Has(s.id) {
 			tolerance = s.tolerance
 		}
-		if s.heard != 0 && now-s.heard < j.tolerance {
-			shortest = min(shortest, cmp.Or(s.tolerance, unannouncedTolerance))
+		if s.tolerance != 0 && s.heard != 0 && now-s.heard < j.tolerance {
+			shortest = min(shortest, s.tolerance)
 		}
 	}
 	if tolerance < j.tolerance { // the peers keep their interval until they have heard of the change
@@ -87,9 +100,6 @@ func (j *Detector) updateTolerance(now time.Duration) {
 	}
 	j.interval = intervalOf(min(shortest, tolerance), len(j.byID))
 	j.peerInterval = intervalOf(tolerance, len(j.byID))
-	if v := j.lease.Terms().View; v != nil && v.Level < membership.ToleranceLevel {
-		j.peerInterval = max(j.peerInterval, tolerance/10) // release 0.2 has no maximum
-	}
 }
 
 // isOverdue reports whether a peer that is up, or was just declared lost, has missed an acknowledgement.

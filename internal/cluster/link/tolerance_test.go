@@ -23,7 +23,7 @@ type detectorNet struct {
 func netPeer(id uint32) membership.Peer { return membership.Peer{ID: id, Incarnation: 7} }
 
 func newDetectorNet(size uint32, tolerance time.Duration) *detectorNet {
-	view := &membership.View{Ballot: membership.Ballot{Counter: 1, Node: 1}, Level: membership.ToleranceLevel, Quorum: quorum.Outcome{Quorate: true}}
+	view := &membership.View{Ballot: membership.Ballot{Counter: 1, Node: 1}, Quorum: quorum.Outcome{Quorate: true}}
 	n := &detectorNet{now: time.Second, nextBeat: make([]time.Duration, size),
 		terms: membership.LeaseTerms{Votes: quorum.Config{Votes: map[uint32]int{}}, View: view}}
 	for id := uint32(1); id <= size; id++ {
@@ -144,23 +144,22 @@ func TestDetector_ReportsToleratedSilence(t *testing.T) {
 
 func TestDetector_Expel(t *testing.T) {
 	j := newDetectorNet(3, time.Minute).nodes[0]
-	if events := j.Expel(membership.Peer{ID: 2, Incarnation: 6}, 2*time.Second); len(events) != 0 {
+	if events := j.Expel(membership.Peer{ID: 2, Incarnation: 6}, false, 2*time.Second); len(events) != 0 {
 		t.Errorf("Expel(earlier incarnation) = %v, want no event", events)
 	}
-	if events := j.Expel(netPeer(2), 2*time.Second); !slices.Equal(events, []Event{Down{netPeer(2)}}) {
+	if events := j.Expel(netPeer(2), false, 2*time.Second); !slices.Equal(events, []Event{Down{netPeer(2)}}) {
 		t.Errorf("Expel() = %v, want Down", events)
 	}
 }
 
-func TestDetector_SlowHeartbeatsOfRelease02AreNoOutage(t *testing.T) {
-	n := newDetectorNet(2, 30*time.Second)
-	n.terms.View.Level--
-	n.silent = 2
-	n.run(3 * time.Second)
-	j := n.nodes[0]
-	events, _ := j.ReceiveHeartbeat(netPeer(2), n.nodes[1].NextHeartbeat(1, n.now), n.now)
-	if worst := j.Jitter(n.now).Worst; len(events) != 0 || worst != 0 {
-		t.Errorf("events = %v and jitter = %v, want none", events, worst)
+func TestDetector_ExpelSparesPeerThatIsHeard(t *testing.T) {
+	j := newDetectorNet(3, time.Minute).nodes[0]
+	due := j.LastHeard(2) + SuspectSilence(j.Interval())
+	if events := j.Expel(netPeer(2), true, due-1); len(events) != 0 {
+		t.Errorf("Expel(peer that is heard) = %v, want no event", events)
+	}
+	if events := j.Expel(netPeer(2), true, due); !slices.Equal(events, []Event{Down{netPeer(2)}}) {
+		t.Errorf("Expel(silent peer) = %v, want Down", events)
 	}
 }
 
@@ -173,5 +172,29 @@ func TestDetector_ToleranceWithNonMember(t *testing.T) {
 		if got := j.toleranceWith(2); got != want {
 			t.Errorf("toleranceWith() = %v after the peer announced %v, want %v", got, announced, want)
 		}
+	}
+}
+
+// A node's own tolerance can rise although no member has heard of it. A pause would then still cost its membership.
+func TestDetector_AgreedToleranceNeedsEveryMember(t *testing.T) {
+	const short, long = time.Second, 7 * time.Second
+	n := newDetectorNet(3, short)
+	n.setTolerance(2, long)
+	n.setTolerance(3, long)
+	n.run(short)
+	n.silent = 1
+	n.setTolerance(1, long)
+	n.run(short / 4)
+	if own, agreed := n.nodes[0].Tolerance(), n.nodes[0].AgreedTolerance(); own != long || agreed != short {
+		t.Errorf("while no member hears the node: Tolerance(), AgreedTolerance() = %v, %v, want %v, %v", own, agreed, long, short)
+	}
+	n.silent = 0
+	n.run(short)
+	if agreed := n.nodes[0].AgreedTolerance(); agreed != long {
+		t.Fatalf("AgreedTolerance() = %v, want %v", agreed, long)
+	}
+	n.silent = 1
+	if n.run(long - short); n.lossAt != 0 {
+		t.Errorf("a node was lost within the agreed tolerance")
 	}
 }

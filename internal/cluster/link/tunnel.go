@@ -49,6 +49,9 @@ type tunnelTable struct {
 	key     []byte
 	links   int // number of links, including unused ones
 	targets map[tunnelAddr]tunnelTarget
+	// authkey and byAddress let corosyncSender recognize a peer's Corosync.
+	authkey   []byte
+	byAddress map[netip.Addr]*peer
 }
 
 type tunnelTarget struct {
@@ -155,9 +158,13 @@ func (t *tunnel) SetWriteBuffer(int) error { return nil }
 // updateTunnelLocked gives the tunnel the current key, sockets and addresses, and starts a reader for each new
 // socket. It must be called after any of them has changed.
 func (m *Mesh) updateTunnelLocked() {
-	table := &tunnelTable{key: m.keys.derive("tunnel"), links: len(m.sockets), targets: map[tunnelAddr]tunnelTarget{}}
+	table := &tunnelTable{key: m.keys.derive("tunnel"), links: len(m.sockets), targets: map[tunnelAddr]tunnelTarget{},
+		authkey: m.keys.authkey, byAddress: map[netip.Addr]*peer{}}
 	for _, p := range m.peers {
 		for link, to := range p.addrs {
+			if to.IsValid() {
+				table.byAddress[plainAddr(to.Addr())] = p
+			}
 			if s := socketsOf(m.sockets, link).forPeer(to.Addr()); to.IsValid() && s != nil && s.tunnel != nil {
 				table.targets[tunnelAddr{p.ID, link}] = tunnelTarget{s.tunnel.writer, to, p.paths[link].pieces}
 			}
@@ -168,23 +175,29 @@ func (m *Mesh) updateTunnelLocked() {
 		for _, s := range set {
 			if m.running && s.tunnel != nil && !s.tunnel.hasReader {
 				s.tunnel.hasReader = true
-				m.background(func() { m.readTunnel(link, s.tunnel.conn) })
+				m.background(func() { m.readTunnel(link, s.port, s.tunnel.conn) })
+				if s.group != nil {
+					m.background(func() { m.readTunnel(link, s.port, s.group) })
+				}
 			}
 		}
 	}
 }
 
-// readTunnel dispatches the datagrams of a tunnel socket until the socket is closed.
-func (m *Mesh) readTunnel(link int, conn *net.UDPConn) {
+// readTunnel dispatches the datagrams of a tunnel or group socket until the socket is closed.
+func (m *Mesh) readTunnel(link, port int, conn *net.UDPConn) {
 	buf := make([]byte, tunnelHeaderSize+quicPacketSize)
 	partial := map[uint32]reassembly{} // by sender
 	for {
-		n, err := conn.Read(buf)
+		n, from, err := conn.ReadFromUDPAddrPort(buf)
 		if errors.Is(err, net.ErrClosed) {
 			return
 		}
 		switch kind, packet, ok := m.tunnel.open(link, buf[:max(n, 0)]); {
 		case !ok:
+			if p := m.corosyncSender(buf[:max(n, 0)], from, port, true); p != nil {
+				m.opt.Deliver(Corosync{p.ID})
+			}
 		case kind == tunnelStallNotice && len(packet.payload) == len(streamID{}):
 			m.handleStallNotice(packet.from.node, streamID(packet.payload))
 		case kind == tunnelRoster && m.roster.Packet != nil:

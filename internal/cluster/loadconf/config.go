@@ -20,8 +20,9 @@ import (
 
 // Config converts corosync.conf to a cluster.Config. It also returns this node's ID and name.
 func Config(c *conf.Corosync, root paths.Root, host string, log *slog.Logger) (cfg cluster.Config, self uint32, name string, err error) {
-	cfg = cluster.Config{Name: c.ClusterName(), Fenced: c.Timing(true), Unfenced: c.Timing(false)}
-	if c.HasToken() {
+	cfg = cluster.Config{Name: c.ClusterName(), Fenced: c.Timing(true), Unfenced: c.Timing(false),
+		ListenTime: c.ListenTime(), CorosyncGroups: c.MulticastGroups()}
+	if cfg.TokenSet = c.HasToken(); cfg.TokenSet {
 		cfg.Token = cfg.Fenced.Token
 	}
 	votes := c.Votes()

@@ -59,7 +59,7 @@ func (c *Core) participates(p *peer) bool {
 }
 
 // helloTimeout returns the maximum number of ticks allowed between two hellos from a peer. It detects a peer whose
-// heartbeats arrive although its stream does not work. Release 0.2 sends a hello only every two to four token timeouts.
+// heartbeats arrive although its stream does not work.
 //
 // The timeout does not apply between two members that follow the same DC, because the DC decides on their membership.
 func (c *Core) helloTimeout(p *peer) int {

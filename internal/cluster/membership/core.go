@@ -84,6 +84,8 @@ type Core struct {
 	leaseLostTick int
 	// impaired is the value of the last Impair event.
 	impaired bool
+	// corosyncNodes is the value of the last CorosyncNodes event.
+	corosyncNodes []uint32
 }
 
 // peer is this node's state for another node. All fields except leftIncarnation are reset when the peer's incarnation
@@ -95,8 +97,8 @@ type peer struct {
 	up bool
 	// leftIncarnation is the last incarnation that sent Bye. That incarnation never counts as reachable again.
 	leftIncarnation uint64
-	// configID is the FileID, or else the ConfigID, in the peer's last hello.
-	configID uint64
+	// fileID is the FileID in the peer's last hello.
+	fileID uint64
 
 	// lastMessageTick is the tick at which a message of any kind last arrived.
 	lastMessageTick int
@@ -165,6 +167,9 @@ func (c *Core) Step(ev Event) []Effect {
 		c.onStall()
 	case Impair:
 		c.impaired = ev.Now
+		c.broadcastHello()
+	case CorosyncNodes:
+		c.corosyncNodes = ev.IDs
 		c.broadcastHello()
 	case Lease:
 		c.setLease(ev.Held)
@@ -293,7 +298,7 @@ func (c *Core) configure(ev Configure) {
 		c.memory.SeenAll = c.memory.SeenAll || (c.view != nil && c.view.Quorum.Quorate && !c.stalled)
 	}
 	c.setPeers(ev.Nodes)
-	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.ConfigID, c.cfg.FileID = ev.Nodes, ev.Quorum, ev.Window, ev.ConfigID, ev.FileID
+	c.cfg.Nodes, c.cfg.Quorum, c.cfg.Window, c.cfg.FileID = ev.Nodes, ev.Quorum, ev.Window, ev.FileID
 	for p := range c.reachablePeers() {
 		// Record the mismatch now, so that a later hello with a matching configuration causes a ConfigMismatch effect.
 		p.configDiffers = p.hello != nil && c.usesOtherConfig(p.hello)

@@ -26,9 +26,8 @@ type Config struct {
 	LargeCluster int
 	// Features are the feature levels that this node supports.
 	Features Features
-	// FileID is a hash of the configuration. ConfigID is the hash that is compared if a peer sends no FileID, as release
-	// 0.2 does. If it is 0, the configuration is not compared with that of such a peer.
-	ConfigID, FileID uint64
+	// FileID is a hash of the configuration.
+	FileID uint64
 	// Stamp identifies this node's current CIB. It is called during a step and must have no side effects.
 	Stamp func() Stamp
 	// Hears reports whether heartbeats from a node arrive, even if it is not reachable yet. It may be nil.
@@ -93,10 +92,10 @@ type Device struct {
 
 // Configure gives the core the new settings after a change of corosync.conf. The fields are those of Config.
 type Configure struct {
-	Nodes            []uint32
-	Quorum           quorum.Config
-	Window           int // in ticks
-	ConfigID, FileID uint64
+	Nodes  []uint32
+	Quorum quorum.Config
+	Window int // in ticks
+	FileID uint64
 }
 
 // EffectsDone reports that the caller has executed the effects of the previous step. It must follow every step that

@@ -1,9 +1,5 @@
 package membership
 
-// ToleranceLevel is the feature level of release 0.3. Its members announce their tolerance in heartbeats, and do not wait
-// for their disks before they confirm a view.
-const ToleranceLevel = 6
-
 // Features describes what a node's gpcs release supports. During a rolling upgrade, a view works at the highest level
 // that all its members support. A release raises the level if it changes messages or the CIB in a way that older
 // releases cannot handle.

@@ -1,9 +1,6 @@
 package membership
 
-import (
-	"cmp"
-	"slices"
-)
+import "slices"
 
 // helloDue reports whether a periodic hello is due. common is Tick.Common.
 func (c *Core) helloDue(common int) bool {
@@ -176,7 +173,7 @@ func (c *Core) inferMemberHellos() {
 			continue // a hello that was sent after the promise is already current
 		}
 		// If a member has not sent a hello yet, it omitted the hello on purpose, so it supports inferred hellos.
-		h := Message{Kind: Hello, InfersHellos: true, Features: Features{Level: c.view.Level}, ConfigID: c.cfg.ConfigID}
+		h := Message{Kind: Hello, InfersHellos: true, Features: Features{Level: c.view.Level}, FileID: c.cfg.FileID}
 		if p.hello != nil {
 			h = *p.hello
 		}
@@ -220,7 +217,7 @@ func (c *Core) hello() Message {
 // still reports itself as the DC. A node that has promised to another node, or has stalled, reports no view.
 func (c *Core) viewStatus() Message {
 	m := Message{Promised: c.promised, InfersHellos: c.pauseTicks() > 0, WasInView: c.view != nil, Restarting: c.isRestarting(),
-		Vote: c.device, Features: c.cfg.Features, ConfigID: c.cfg.ConfigID, FileID: c.cfg.FileID, Impaired: c.impaired && c.view != nil}
+		Vote: c.device, Features: c.cfg.Features, FileID: c.cfg.FileID, Impaired: c.impaired && c.view != nil, Corosync: c.corosyncNodes}
 	if c.view == nil || c.stalled {
 		return m
 	}
@@ -251,12 +248,10 @@ func (c *Core) clearIncompatible(p *peer) {
 	}
 }
 
-// usesOtherConfig reports whether the sender of a hello uses a different configuration than this node.
+// usesOtherConfig reports whether the sender of a hello uses a different configuration than this node. The hash of an
+// incompatible release is not comparable.
 func (c *Core) usesOtherConfig(m *Message) bool {
-	if m.FileID != 0 {
-		return m.FileID != c.cfg.FileID
-	}
-	return m.ConfigID != c.cfg.ConfigID && m.ConfigID != 0 && c.cfg.ConfigID != 0
+	return m.FileID != c.cfg.FileID && c.cfg.Features.compatibleWith(m.Features)
 }
 
 // ConfigMismatches returns the sorted ids of the reachable peers that use a different configuration than this node.
@@ -296,12 +291,11 @@ func (c *Core) onHello(p *peer, m *Message) {
 		c.emit(IncompatibleChanged{})
 	}
 	p.hello, p.helloTick = m, c.nowTick
-	id := cmp.Or(m.FileID, m.ConfigID)
-	if d := c.usesOtherConfig(m); p.configID != id && d || p.configDiffers != d || d && c.nowTick-p.lastMismatchTick >= 4*helloTicks {
+	if d := c.usesOtherConfig(m); p.fileID != m.FileID && d || p.configDiffers != d || d && c.nowTick-p.lastMismatchTick >= 4*helloTicks {
 		p.configDiffers, p.lastMismatchTick = d, c.nowTick
 		c.emit(ConfigMismatch{p.ID})
 	}
-	p.configID = id
+	p.fileID = m.FileID
 	if m.Settled && c.view != nil && m.Ballot == c.view.Ballot {
 		c.settleMemory()
 		c.dropConfirmedVoteChange()

@@ -17,8 +17,7 @@ func (c *Core) settleIfStored() bool {
 		p := c.peers[id]
 		return p != nil && p.leftIncarnation != 0 && p.leftIncarnation == p.Incarnation
 	}
-	// Below ToleranceLevel, a member confirms a view only after it has stored the memory.
-	if c.view.Level >= ToleranceLevel && c.memory.NeedsDisks(hasLeft) && slices.ContainsFunc(c.view.Members, c.lacksMemoryOnDisk) {
+	if c.memory.NeedsDisks(hasLeft) && slices.ContainsFunc(c.view.Members, c.lacksMemoryOnDisk) {
 		return false
 	}
 	c.settleMemory()

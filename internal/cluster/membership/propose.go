@@ -93,6 +93,9 @@ func (c *Core) membersReachable(pr *proposal) bool {
 
 // propose starts a proposal of the given members, with a ballot above all ballots that this node knows of.
 func (c *Core) propose(want []Peer) {
+	if c.view != nil && c.hellos.pending() {
+		c.broadcastHello() // the members ignore a proposer whose last hello lacks one of the candidates
+	}
 	highest := max(c.promised.Counter, c.cfg.Floor)
 	for p := range c.reachablePeers() {
 		if p.hello != nil {

@@ -77,7 +77,7 @@ func (s *testCluster) start(id uint32) {
 	s.self[id] = Peer{ID: id, Incarnation: s.self[id].Incarnation + 1}
 	s.cores[id] = New(Config{
 		Self: s.self[id], Nodes: s.ids, Quorum: s.cfg, Floor: s.stamp[id].Lineage.Ballot.Counter,
-		Features: s.features[id], Memory: s.savedMemory[id], ConfigID: 1,
+		Features: s.features[id], Memory: s.savedMemory[id], FileID: 1,
 		Tolerance: func() time.Duration { return time.Second }, LargeCluster: s.large, Window: 20,
 		Stamp: func() Stamp { return s.stamp[id] },
 	})
@@ -127,6 +127,11 @@ func (s *testCluster) step(id uint32, ev Event) {
 	defer func() {
 		if NeedsEffectsDone(effects) {
 			s.step(id, EffectsDone{})
+		}
+		for _, e := range effects {
+			if e, ok := e.(Entered); ok {
+				s.step(id, MemoryStored{View: e.View.Ballot})
+			}
 		}
 	}()
 	for _, e := range effects {
@@ -207,7 +212,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 			s.queue = append(s.queue, envelope{s.self[s.node(from)], Send{To: s.self[s.node(to)], Message: &m}})
 		case "configure": // node=configuration id
 			ev := Configure{Nodes: s.ids, Quorum: s.cfg, Window: 20}
-			fmt.Sscan(arg.Vals[0], &ev.ConfigID)
+			fmt.Sscan(arg.Vals[0], &ev.FileID)
 			s.step(s.node(arg.Key), ev)
 		case "votes": // node=votes; takes effect on each node at its next "configure"
 			n := 0

@@ -66,7 +66,7 @@ type View struct {
 	// Features.
 	Level int               `json:"level,omitempty"`
 	Sets  map[uint32]string `json:"sets,omitempty"`
-	// Names holds the Features.Name of the members that have one. A DC with release 0.2 leaves it empty.
+	// Names holds the Features.Name of the members that have one.
 	Names map[uint32]string `json:"names,omitempty"`
 	// Unreserved lists the members that promised to the view's ballot before they had reserved it on disk. After a
 	// power failure, such a member can promise to a lower ballot.
@@ -199,7 +199,6 @@ type Message struct {
 	Stamp        Stamp           `json:"stamp,omitzero"`     // prepare, promise
 	Vote         Device          `json:"vote,omitzero"`      // hello: the sender's quorum device state
 	Features     Features        `json:"features,omitzero"`  // hello, promise
-	ConfigID     uint64          `json:"conf,omitempty"`     // hello: the sender's Config.ConfigID
 	FileID       uint64          `json:"file,omitempty"`     // hello: the sender's Config.FileID
 	Memory       quorum.Memory   `json:"memory,omitzero"`    // promise
 	Override     quorum.Override `json:"order,omitzero"`     // reorder
@@ -208,6 +207,8 @@ type Message struct {
 
 	// Impaired is set in a hello if the sender's disk is failing. Such a node is DC only if all members are impaired.
 	Impaired bool `json:"impaired,omitempty"`
+	// Corosync is set in a hello to the nodes on which the sender has heard Corosync.
+	Corosync []uint32 `json:"corosync,omitempty"`
 	// Unreserved is set in a promise if the sender has stopped waiting for its disk to reserve the ballot.
 	Unreserved bool `json:"unreserved,omitempty"`
 	// VotesID is set in a promise to the quorum.Config.ID of the sender's settings.

@@ -3,6 +3,7 @@ package node
 import (
 	"gpcs/internal/cluster/lease"
 	"gpcs/internal/cluster/membership"
+	"slices"
 	"time"
 )
 
@@ -71,17 +72,26 @@ func (a *absences) noteLost(id uint32, now time.Time) {
 	a.lost[id] = lost
 }
 
-// noteEntered records the installation of a view. upgradeDelay is Timing.UpgradeDelay.
-func (a *absences) noteEntered(v *membership.View, self uint32, upgradeDelay time.Duration, now time.Time) {
+// dispensable returns the members of a view without which the others have quorum. A lost member does not count.
+// It stays in the view while another silent member delays the next one.
+func (a *absences) dispensable(v *membership.View, isQuorum func(ids []uint32) bool) (list []uint32) {
+	for _, m := range v.Members {
+		others := slices.DeleteFunc(v.IDs(), func(id uint32) bool { _, isLost := a.lost[id]; return isLost || id == m.ID })
+		if isQuorum(others) {
+			list = append(list, m.ID)
+		}
+	}
+	return list
+}
+
+// noteEntered records the installation of a view.
+func (a *absences) noteEntered(v *membership.View, self uint32, now time.Time) {
 	before, previous, fenceAfter := a.installed, a.inherited, a.startedAt.Add(a.heartbeats.Tolerance())
 	if before != nil { // otherwise this daemon has not yet waited for one tolerance
 		previous, fenceAfter = before.IDs(), time.Time{}
 		if v.Quorum.Quorate && !before.Quorum.Quorate && !before.AwaitsDevice {
 			a.sparedUntil = later(a.sparedUntil, now.Add(regroupTime))
 		}
-	}
-	if v.Level < membership.ToleranceLevel || before != nil && before.Level < membership.ToleranceLevel {
-		fenceAfter = later(fenceAfter, now.Add(upgradeDelay))
 	}
 	for _, id := range previous {
 		if a.noteLost(id, now); !a.lost[id].Left {

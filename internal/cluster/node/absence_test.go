@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -11,23 +12,24 @@ import (
 const ms = time.Millisecond
 
 type fakeHeartbeats struct {
-	granted map[uint32]time.Duration
-	silence time.Duration
-	terms   membership.LeaseTerms
+	granted    map[uint32]time.Duration
+	silence    time.Duration
+	neverHeard bool
+	terms      membership.LeaseTerms
 }
 
 func (f *fakeHeartbeats) SetLeaseTerms(t membership.LeaseTerms)   { f.terms = t }
 func (*fakeHeartbeats) SetDeviceVote(time.Duration)               {}
 func (f *fakeHeartbeats) GrantedLeases() map[uint32]time.Duration { return f.granted }
-func (f *fakeHeartbeats) Silence(uint32) (time.Duration, bool)    { return f.silence, true }
+func (f *fakeHeartbeats) Silence(uint32) (time.Duration, bool)    { return f.silence, !f.neverHeard }
 func (*fakeHeartbeats) IsGranting(uint32) bool                    { return false }
 func (*fakeHeartbeats) LongestGrant() time.Duration               { return 0 }
 func (*fakeHeartbeats) Tolerance() time.Duration                  { return time.Second }
 
 // viewOf returns a view of the first nodes of a cluster of three.
-func viewOf(size, level int) *membership.View {
+func viewOf(size int) *membership.View {
 	members := []membership.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
-	return &membership.View{DC: 1, Members: members[:size], Level: level, Quorum: quorum.Outcome{Quorate: size > 1}}
+	return &membership.View{DC: 1, Members: members[:size], Quorum: quorum.Outcome{Quorate: size > 1}}
 }
 
 func TestAbsences_ReleaseTime(t *testing.T) {
@@ -44,8 +46,8 @@ func TestAbsences_ReleaseTime(t *testing.T) {
 		{"another member's daemon has just started", grants{0: 700 * ms}, 700 * ms, 825 * ms},
 	} {
 		a := newAbsences(Config{Heartbeats: &fakeHeartbeats{granted: grants{0: -time.Hour, 3: 0}}})
-		a.noteEntered(viewOf(3, membership.ToleranceLevel), 1, 0, now.Add(-time.Hour))
-		a.noteEntered(viewOf(2, membership.ToleranceLevel), 1, 0, now)
+		a.noteEntered(viewOf(3), 1, now.Add(-time.Hour))
+		a.noteEntered(viewOf(2), 1, now)
 		a.noteGrants(tc.report, now)
 		got := a.describe(3, true)
 		if end, released := got.LeaseEnd.Sub(now), got.ReleasedBy.Sub(now); end != tc.end || released != tc.released {
@@ -63,8 +65,18 @@ func TestAbsences_PeersGetOneToleranceAfterOwnStall(t *testing.T) {
 	}
 }
 
+func TestAbsences_LostMemberMakesTheOthersIndispensable(t *testing.T) {
+	a, now := newAbsences(Config{Heartbeats: &fakeHeartbeats{}}), time.Unix(1000, 0)
+	twoVotes := func(ids []uint32) bool { return len(ids) >= 2 }
+	if a.noteEntered(viewOf(3), 1, now); len(a.dispensable(viewOf(3), twoVotes)) != 3 {
+		t.Errorf("dispensable() = %v, want all three members", a.dispensable(viewOf(3), twoVotes))
+	}
+	if a.noteLost(3, now); !slices.Equal(a.dispensable(viewOf(3), twoVotes), []uint32{3}) {
+		t.Errorf("after the loss of node 3: dispensable() = %v, want only that node", a.dispensable(viewOf(3), twoVotes))
+	}
+}
+
 func TestAbsences_FenceAfter(t *testing.T) {
-	const current, upgradeDelay = membership.ToleranceLevel, 3 * time.Second
 	now := time.Unix(1000, 0)
 	for _, tc := range []struct {
 		name    string
@@ -72,18 +84,17 @@ func TestAbsences_FenceAfter(t *testing.T) {
 		silence time.Duration
 		want    time.Duration
 	}{
-		{"silent for the tolerance", []*membership.View{viewOf(3, current)}, time.Second, 0},
-		{"heard until just now", []*membership.View{viewOf(3, current)}, 100 * ms, 400 * ms},
-		{"quorum has just returned", []*membership.View{viewOf(3, current), viewOf(1, current)}, time.Minute, regroupTime},
+		{"silent for the tolerance", []*membership.View{viewOf(3)}, time.Second, 0},
+		{"heard until just now", []*membership.View{viewOf(3)}, 100 * ms, 400 * ms},
+		{"quorum has just returned", []*membership.View{viewOf(3), viewOf(1)}, time.Minute, regroupTime},
 		{"the daemon has just restarted", nil, time.Minute, 800 * ms},
-		{"the lost node runs release 0.2", []*membership.View{viewOf(3, current-1)}, time.Second, upgradeDelay},
 	} {
 		a := newAbsences(Config{Heartbeats: &fakeHeartbeats{silence: tc.silence}, Memory: quorum.Memory{Last: []uint32{1, 2, 3}}})
 		a.startedAt = now.Add(-200 * ms)
 		for _, v := range tc.before {
-			a.noteEntered(v, 1, upgradeDelay, now.Add(-time.Hour))
+			a.noteEntered(v, 1, now.Add(-time.Hour))
 		}
-		a.noteEntered(viewOf(2, current), 1, upgradeDelay, now)
+		a.noteEntered(viewOf(2), 1, now)
 		if got := max(a.describe(3, true).FenceAfter.Sub(now), 0); got != tc.want {
 			t.Errorf("%s: wait before fencing = %v, want %v", tc.name, got, tc.want)
 		}

@@ -34,21 +34,14 @@ const maxHeld = 1000
 //
 // The journal waits only briefly for a ballot reservation, so that a node with a hung disk stays a member. The node's
 // promises then report that the ballot is not reserved; see replica/reservation.go.
-//
-// In a view with release 0.2, it also waits for a quorum memory that decides ties or lowers the expected votes, and that
-// wait has no timeout. That release takes a member's confirmation of the view as proof of the write.
 type journal struct {
-	last    Remember // the newest request
-	written int      // N of the newest request whose write has ended
+	last Remember // the newest request
 
 	// durableBallots is the highest ballot counter that outgoing messages may contain. It rises when the write of a
 	// reservation ends, or when the wait for it times out.
 	durableBallots uint64
 	// ballotsOnDisk is the highest reservation that was written successfully. It never exceeds durableBallots.
 	ballotsOnDisk uint64
-	// votesN is the Remember.N of the newest write that the journal waits for without a timeout. Outgoing messages are
-	// held while written < votesN.
-	votesN int
 	// votes is the quorum memory that was last requested, or the stored memory before the first view.
 	votes quorum.Memory
 	// waitedTicks counts the ticks spent waiting for a ballot reservation. release resets it.
@@ -59,7 +52,7 @@ type journal struct {
 
 // request records the state after a step and returns the write request that is needed to persist it, if any. votes is
 // the quorum memory of the view v if it has changed, and nil otherwise.
-func (j *journal) request(counter uint64, v *membership.View, votes *quorum.Memory, cfg quorum.Config, longestGrant time.Duration) (Remember, bool) {
+func (j *journal) request(counter uint64, v *membership.View, votes *quorum.Memory, longestGrant time.Duration) (Remember, bool) {
 	if votes == nil && counter+BallotReserve/2 <= j.last.Ballots && longestGrant == j.last.LongestGrant {
 		return Remember{}, false
 	}
@@ -69,9 +62,6 @@ func (j *journal) request(counter uint64, v *membership.View, votes *quorum.Memo
 		j.last.Ballots = counter + BallotReserve
 	}
 	if votes != nil {
-		if v.Level < membership.ToleranceLevel && cfg.MustPersist(j.votes, *votes) {
-			j.votesN = j.last.N
-		}
 		j.votes, j.last.Votes, j.last.View = *votes, votes, v.Ballot
 	}
 	return j.last, true
@@ -100,9 +90,7 @@ func (j *journal) markUnreserved(effects []Effect) {
 	}
 }
 
-func (j *journal) blocks(counter uint64) bool {
-	return j.written < j.votesN || counter > j.durableBallots
-}
+func (j *journal) blocks(counter uint64) bool { return counter > j.durableBallots }
 
 // filter removes the messages that must wait from effects, and adds held messages that may now be sent.
 func (j *journal) filter(effects []Effect, counter uint64) []Effect {

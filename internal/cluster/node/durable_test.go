@@ -8,37 +8,29 @@ import (
 	"gpcs/internal/cluster/replica"
 )
 
-func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
-	ties := quorum.Config{Votes: map[uint32]int{1: 1, 2: 1}, TieBreaker: &quorum.TieBreaker{}}
+func TestJournal_HoldsMessagesOnlyBriefly(t *testing.T) {
 	for _, tc := range []struct {
-		name                    string
-		counter                 uint64
-		entered                 *quorum.Memory
-		cfg                     quorum.Config
-		level                   int
-		write, held, heldIfHung bool
+		name        string
+		counter     uint64
+		entered     *quorum.Memory
+		write, held bool
 	}{
 		{name: "reserved ballot", counter: 10},
 		{name: "reservation runs low", counter: 60, write: true},
 		{name: "unreserved ballot", counter: 101, write: true, held: true},
-		{name: "view whose memory need not be persisted", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, write: true},
-		{name: "view that decides ties", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, cfg: ties, level: membership.ToleranceLevel, write: true},
-		{name: "such a view with release 0.2", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}},
-			cfg: ties, write: true, held: true, heldIfHung: true},
+		{name: "new view", counter: 10, entered: &quorum.Memory{Round: 1, Last: []uint32{1}}, write: true},
 	} {
 		j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
-		_, write := j.request(tc.counter, &membership.View{Level: tc.level}, tc.entered, tc.cfg, 0)
+		_, write := j.request(tc.counter, &membership.View{}, tc.entered, 0)
 		held := len(j.filter([]Effect{Send{}}, tc.counter)) == 0
+		if write != tc.write || held != tc.held {
+			t.Errorf("%s: write, held = %v, %v, want %v, %v", tc.name, write, held, tc.write, tc.held)
+		}
 		for range reservationTicks {
 			j.tick(tc.counter)
 		}
-		heldIfHung := held && len(j.filter(nil, tc.counter)) == 0
-		if write != tc.write || held != tc.held || heldIfHung != tc.heldIfHung {
-			t.Errorf("%s: write, held, held after the timeout = %v, %v, %v, want %v, %v, %v",
-				tc.name, write, held, heldIfHung, tc.write, tc.held, tc.heldIfHung)
-		}
-		if j.written = j.last.N; heldIfHung && len(j.filter(nil, tc.counter)) != 1 {
-			t.Errorf("%s: the message is still held after the write", tc.name)
+		if held && len(j.filter(nil, tc.counter)) != 1 {
+			t.Errorf("%s: the message is still held after the timeout", tc.name)
 		}
 	}
 }
@@ -46,12 +38,11 @@ func TestJournal_HoldsMessagesUntilWritten(t *testing.T) {
 func TestJournal_WritesSettledVotesOnceWithoutHoldingMessages(t *testing.T) {
 	entered := quorum.Memory{Expected: 1, Round: 2, Last: []uint32{1}, Before: &quorum.Memory{Round: 1, Last: []uint32{1, 2}}}
 	j := journal{last: Remember{Ballots: BallotReserve}, durableBallots: BallotReserve}
-	j.request(10, &membership.View{}, &entered, quorum.Config{}, 0)
-	j.written = j.last.N
+	j.request(10, &membership.View{}, &entered, 0)
 	if got := j.settledVotes(entered); got != nil {
 		t.Errorf("before the view is open: settledVotes() = %+v, want nil", got)
 	}
-	r, write := j.request(10, &membership.View{}, j.settledVotes(entered.Settled()), quorum.Config{}, 0)
+	r, write := j.request(10, &membership.View{}, j.settledVotes(entered.Settled()), 0)
 	if !write || r.Votes.Expected != 1 || r.Votes.Before != nil || j.blocks(10) {
 		t.Errorf("got write %v of %+v, blocking %v, want a settled memory without blocking", write, r.Votes, j.blocks(10))
 	}

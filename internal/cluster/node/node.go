@@ -48,8 +48,8 @@ type Config struct {
 	// Heartbeats grants and renews the membership leases.
 	Heartbeats Heartbeats
 	// Features are the feature levels that this node supports.
-	Features         membership.Features
-	ConfigID, FileID uint64 // see membership.Config
+	Features membership.Features
+	FileID   uint64 // see membership.Config
 }
 
 const defaultLargeCluster = 16
@@ -82,7 +82,7 @@ type Send struct {
 }
 
 // Effect is an output of the core. The caller must execute effects in order. An effect has one of these types:
-//   - Send or Remember
+//   - Send, Remember, DefaultsChanged or FreezeChanged
 //   - membership.Closed, Entered, Opened, Isolated, IncompatibleChanged or ConfigMismatch
 //   - replica.Store, Lost, Changed or Reply
 //
@@ -110,14 +110,19 @@ type Core struct {
 	journal    journal
 	disk       diskHealth
 	entered    *quorum.Memory // quorum memory of the view that the current step installed, or nil
-	now        time.Time
-	out        []Effect
+	// corosyncAt holds, by node id, when Corosync was last heard on a node that freezes the partition.
+	corosyncAt map[uint32]time.Time
+	// ownCorosync lists the keys of corosyncAt as they were last reported.
+	ownCorosync []uint32
+	freeze      Freeze
+	now         time.Time
+	out         []Effect
 }
 
 // New returns the core of a node that starts with the given CIB and its stored lineage. The caller must not modify doc
 // afterwards.
 func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
-	c := &Core{tolerance: tolerance{Timing: cfg.Timing}}
+	c := &Core{tolerance: tolerance{Timing: cfg.Timing}, corosyncAt: map[uint32]time.Time{}}
 	c.replicaCore = replica.New(replica.Config{
 		Self: cfg.Self.ID, Quorum: cfg.Quorum, Retry: retryTicks, Name: cfg.Name, Recent: cfg.Recent, Unshared: cfg.Unshared,
 		BallotDeferred: cfg.BallotDeferred, Fallback: cfg.Fallback,
@@ -125,7 +130,7 @@ func New(cfg Config, doc *cib.Document, lineage membership.Lineage) *Core {
 	}, doc, lineage)
 	c.membershipCore = membership.New(membership.Config{
 		Self: cfg.Self, Nodes: cfg.Nodes, Quorum: cfg.Quorum, Memory: cfg.Memory, Window: cfg.Window, Floor: max(cfg.Floor, lineage.Ballot.Counter),
-		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, ConfigID: cfg.ConfigID, FileID: cfg.FileID,
+		Stamp: c.replicaCore.Stamp, IsReserved: c.journal.isReserved, Features: cfg.Features, FileID: cfg.FileID,
 		LargeCluster: cmp.Or(cfg.LargeCluster, defaultLargeCluster), Tolerance: cfg.Heartbeats.Tolerance,
 		LeaseTicks: membership.Ticks(cfg.InheritedLease),
 		Hears: func(id uint32) bool {
@@ -164,7 +169,7 @@ func (c *Core) Remembered(r Remember, succeeded bool, now time.Time) []Effect {
 		c.journal.ballotsOnDisk = max(c.journal.ballotsOnDisk, r.Ballots)
 		c.stepView(membership.MemoryStored{View: r.View})
 	}
-	c.journal.written, c.journal.durableBallots = r.N, max(c.journal.durableBallots, r.Ballots)
+	c.journal.durableBallots = max(c.journal.durableBallots, r.Ballots)
 	return c.takeEffects()
 }
 
@@ -219,7 +224,7 @@ func (c *Core) takeEffects() []Effect {
 	if c.entered == nil {
 		c.entered = c.journal.settledVotes(c.Memory())
 	}
-	if r, needed := c.journal.request(c.Counter(), c.View(), c.entered, c.votes, c.longestGrant()); needed {
+	if r, needed := c.journal.request(c.Counter(), c.View(), c.entered, c.longestGrant()); needed {
 		c.out = slices.Insert(c.out, 0, Effect(r))
 	}
 	out := c.journal.filter(c.out, c.Counter())
@@ -265,7 +270,7 @@ func (c *Core) stepView(ev membership.Event) {
 			}
 		case membership.Entered:
 			c.entered = new(c.Memory())
-			c.absences.noteEntered(e.View, c.self.ID, c.tolerance.UpgradeDelay, c.now)
+			c.absences.noteEntered(e.View, c.self.ID, c.now)
 			c.stepReplica(replica.Enter{View: e.View, Document: e.Document})
 		case membership.Opened:
 			c.emit(e)
@@ -277,6 +282,7 @@ func (c *Core) stepView(ev membership.Event) {
 	if membership.NeedsEffectsDone(effects) {
 		c.stepView(membership.EffectsDone{})
 	}
+	c.updateFreeze()
 }
 
 func (c *Core) stepReplica(ev replica.Event) {
@@ -296,6 +302,7 @@ func (c *Core) stepReplica(ev replica.Event) {
 		}
 		if changed, ok := e.(replica.Changed); ok && c.tolerance.read(changed.Doc) {
 			c.updateLeaseTerms()
+			c.emit(DefaultsChanged{})
 		}
 		c.emit(e)
 	}

@@ -43,12 +43,20 @@ type Status struct {
 	TwoNode bool
 	// Tolerance is how long a silent member stays a member.
 	Tolerance time.Duration
-	// FencingDelay is Timing.UpgradeDelay if release 0.2 is a member, and 0 otherwise.
-	FencingDelay time.Duration
+	// Defaults describes which default timeouts this node's CIB selects.
+	Defaults Defaults
+	// DataTolerance is the tolerance that every member must have in effect before a resource with data starts on this
+	// node. It is 0 if the tolerance does not depend on the resources.
+	DataTolerance time.Duration
 	// Dispensable lists the members without which the other members still have quorum.
 	Dispensable []uint32
 	// Absent describes the configured nodes outside the view, by node id.
 	Absent map[uint32]Absence
+	// Freeze lists the nodes that keep this partition from fencing and from starting resources.
+	Freeze Freeze
+	// ListenUntil is the time before which the partition must do neither, because an absent node that this daemon has
+	// never heard may run Corosync. It is zero if there is no such node.
+	ListenUntil time.Time
 }
 
 // Quorate reports whether the view has quorum and this node has not lost its lease.
@@ -61,17 +69,10 @@ func (s Status) CommandView(dc uint32) uint64 { return s.View.CommandView(dc, s.
 // Status returns a snapshot of the membership.
 func (c *Core) Status() Status {
 	s := Status{Self: c.self, View: c.View(), Open: c.Open(), Isolated: c.Isolated(), Isolations: c.isolations,
-		TwoNode: c.votes.TwoNode, Tolerance: c.absences.heartbeats.Tolerance()}
-	if s.View != nil && s.View.Level < membership.ToleranceLevel {
-		s.FencingDelay = c.tolerance.UpgradeDelay
-	}
+		TwoNode: c.votes.TwoNode, Tolerance: c.absences.heartbeats.Tolerance(), Defaults: c.tolerance.defaults, DataTolerance: c.dataTolerance()}
 	if s.Quorate() {
-		terms, ids := c.LeaseTerms(), s.View.IDs()
-		for i, id := range ids {
-			if terms.IsQuorum(slices.Concat(ids[:i], ids[i+1:]), false) {
-				s.Dispensable = append(s.Dispensable, id)
-			}
-		}
+		terms := c.LeaseTerms()
+		s.Dispensable = c.absences.dispensable(s.View, func(ids []uint32) bool { return terms.IsQuorum(ids, false) })
 	}
 	for _, id := range c.nodes {
 		if id == c.self.ID || s.View.Has(id) {
@@ -81,6 +82,13 @@ func (c *Core) Status() Status {
 			s.Absent = map[uint32]Absence{}
 		}
 		s.Absent[id] = c.absences.describe(id, s.Open)
+	}
+	if s.Freeze = c.freeze; c.tolerance.Listen > 0 {
+		s.ListenUntil = c.listenUntil(s.Absent)
+	}
+	for id, a := range s.Absent {
+		a.FenceAfter = later(a.FenceAfter, s.ListenUntil) // an administrator's request waits too
+		s.Absent[id] = a
 	}
 	return s
 }

@@ -5,49 +5,101 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/stateless"
 )
 
-// Timing holds the timeouts that follow from corosync.conf.
+// Timing holds the times that follow from corosync.conf.
 type Timing struct {
-	// Fenced and Unfenced are the tolerance with and without fencing: how long a silent member stays a member.
+	// Fenced and Unfenced are tolerances: how long a silent member stays a member. Fenced has Corosync's defaults.
+	// Unfenced has the short defaults of a cluster without fencing and without data.
 	Fenced, Unfenced time.Duration
-	// UpgradeDelay is how long release 0.2 waits after the loss of a node before it fences that node. It applies while
-	// that release is a member, so that the delays which decide a fencing race keep their effect.
-	UpgradeDelay time.Duration
+	// Listen is the time within which a node that runs Corosync is heard.
+	Listen time.Duration
 }
+
+// DataLevel is the feature level of release 0.4, whose members use Timing.Fenced while a resource has data.
+const DataLevel = 7
+
+// Cause is the part of the CIB that selects one of the tolerances in Timing.
+type Cause int
+
+// The causes, in ascending order of precedence. Data and the later ones select Timing.Fenced.
+const (
+	PropertyFalse Cause = iota // corosync-timeouts=false
+	NoData
+	Data
+	PropertyTrue // corosync-timeouts=true, which a migration from Pacemaker implies
+	Fencing
+)
+
+// Defaults describes which default timeouts a CIB selects.
+type Defaults struct {
+	Cause Cause
+	// Resource is the ID of a resource that may have data, if Cause is Data.
+	Resource string
+}
+
+// OfCorosync reports whether Timing.Fenced applies.
+func (d Defaults) OfCorosync() bool { return d.Cause >= Data }
+
+// DefaultsChanged reports that Status.Defaults has changed. It precedes the replica.Changed effect of the new CIB.
+type DefaultsChanged struct{}
 
 // tolerance selects this node's tolerance according to the CIB.
 type tolerance struct {
 	Timing
-	fencing bool
-	// long is true if Timing.Fenced applies, which is also the case after a migration from Pacemaker.
-	long bool
-	// properties is the crm_config section from which fencing and long were read.
-	properties *cib.Element
+	defaults Defaults
+	// byProperties is the cause that the crm_config section in properties gives. It is NoData if the resources decide.
+	byProperties Cause
+	properties   *cib.Element
+	resources    stateless.Finder
 }
 
-// read updates t from a CIB, and reports whether the tolerance has changed. A rule can change a property without a new
-// CIB, so a property counts as enabled if it is enabled either with or without the rules.
+// read updates t from a CIB, and reports whether t.defaults has changed.
 func (t *tolerance) read(doc *cib.Document) bool {
-	properties, was := doc.Find("crm_config"), t.long
-	if properties == t.properties && properties != nil {
-		return false
+	if properties := doc.Find("crm_config"); properties != t.properties || properties == nil {
+		// A rule can change a property without a new CIB, so the more careful of both results applies.
+		t.properties, t.byProperties = properties, max(causeByProperties(doc, false), causeByProperties(doc, true))
 	}
-	t.properties, t.fencing, t.long = properties, false, false
-	for _, rulesHold := range []bool{false, true} {
-		v := option.NewReader(doc).ClusterOptions(func(*cib.Element) bool { return rulesHold })
-		t.fencing, t.long = t.fencing || v.Flag("fencing-enabled"), t.long || v.UsesCorosyncTimeouts()
+	was := t.defaults
+	if t.defaults = (Defaults{Cause: t.byProperties}); t.byProperties == NoData {
+		if id := t.resources.WithData(doc); id != "" {
+			t.defaults = Defaults{Data, id}
+		}
 	}
-	return t.long != was
+	return t.defaults != was
+}
+
+func causeByProperties(doc *cib.Document, rulesHold bool) Cause {
+	v := option.NewReader(doc).ClusterOptions(func(*cib.Element) bool { return rulesHold })
+	switch _, set := v.Lookup(option.CorosyncTimeouts); {
+	case v.Flag("fencing-enabled"):
+		return Fencing
+	case v.UsesCorosyncTimeouts():
+		return PropertyTrue
+	case set:
+		return PropertyFalse
+	}
+	return NoData
 }
 
 // ownTolerance returns the tolerance that this node's settings give. Before its first view, a node has not seen the
 // cluster's CIB, so it uses the longer one.
 func (c *Core) ownTolerance() time.Duration {
-	if c.tolerance.long || c.View() == nil {
+	if c.tolerance.defaults.OfCorosync() || c.View() == nil {
 		return c.tolerance.Fenced
 	}
 	return c.tolerance.Unfenced
+}
+
+// dataTolerance returns the value for Status.DataTolerance. It also applies under NoData, because the DC's command can
+// overtake the CIB change that has added the resource. A member with an older release or another corosync.conf may never
+// use that tolerance, and must not keep the resource stopped.
+func (c *Core) dataTolerance() time.Duration {
+	if v := c.View(); c.tolerance.byProperties != NoData || v == nil || v.Level < DataLevel || len(c.ConfigMismatches()) > 0 {
+		return 0
+	}
+	return min(c.tolerance.Fenced, time.Hour) // a heartbeat cannot express a much longer grant
 }
 
 // updateLeaseTerms passes the current lease terms to the heartbeat layer.
@@ -69,7 +121,4 @@ func (c *Core) longestGrant() time.Duration {
 }
 
 // FencingEnabled reports whether this node's CIB enables fencing.
-func (c *Core) FencingEnabled() bool { return c.tolerance.fencing }
-
-// UsesFencedTiming reports whether this node's CIB selects Timing.Fenced.
-func (c *Core) UsesFencedTiming() bool { return c.tolerance.long }
+func (c *Core) FencingEnabled() bool { return c.tolerance.defaults.Cause == Fencing }

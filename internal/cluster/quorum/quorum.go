@@ -57,12 +57,6 @@ func (m *Memory) containsEquivalent(o Memory) bool {
 	return false
 }
 
-// MustPersist reports whether losing m in a crash, and reverting to the older state before, could let the node join a
-// second quorate partition. This can happen because Memory decides ties and records lowered expected votes.
-func (c Config) MustPersist(before, m Memory) bool {
-	return c.dependsOnMemory(before, m) && (before.Expected != m.Expected || before.Booted != m.Booted || !slices.Equal(before.Last, m.Last))
-}
-
 // NeedsDisks reports whether all members must have m on disk before its predecessors may be dropped. A member that
 // reboots without m has an earlier state, which AfterBoot has made unable to win a tie. That is harmless unless the
 // expected votes were changed, or an absent node still has an earlier state with which it can win one. hasLeft reports

@@ -133,7 +133,7 @@ func (c *Core) serve(from uint32, id string, change *txn.Request, now time.Time)
 		return
 	}
 	next, err := c.doc, error(txn.ErrViewChanged)
-	if change.View == "" || change.View == c.view.Ballot.String() {
+	if change.AppliesInView(c.view.Ballot.String(), c.view.DC) {
 		next, err = applyChange(c.doc, change.Stamped(now), now)
 	}
 	if err == nil && configChanged(c.doc, next) {

@@ -19,11 +19,8 @@ import (
 const controllerClient = "crmd"
 
 // isEdit reports whether a change is a configuration change that a client asked for. The cluster's own changes
-// are not edits, because a node would make them in a stale CIB too. Release 0.2.0 does not set By.Automatic, so its
-// bookkeeping is recognized by the content.
-func isEdit(old, next *cib.Document, by By) bool {
-	return configChanged(old, next) && !by.Automatic && (by.Client != controllerClient || !sameSettings(old, next))
-}
+// are not edits, because a node would make them in a stale CIB too.
+func isEdit(old, next *cib.Document, by By) bool { return configChanged(old, next) && !by.Automatic }
 
 // ticketsChanged reports whether a ticket was granted, revoked, put in standby or activated. Tickets are in
 // the status section, but no node can rediscover them, so such a change must take precedence like an edit.

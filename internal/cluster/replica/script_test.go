@@ -153,6 +153,7 @@ func (s *testCluster) run(d *datadriven.TestData) {
 		d.MaybeScanArgs(s.t, "of", &r.View)
 		d.MaybeScanArgs(s.t, "by", &r.User)
 		d.MaybeScanArgs(s.t, "client", &r.Client)
+		r.Automatic = r.Automatic || r.Client == controllerClient
 		switch xml := strings.TrimSpace(d.Input); {
 		case strings.HasPrefix(xml, "<status"), strings.HasPrefix(xml, "<crm_config"), strings.HasPrefix(xml, "<nodes"):
 			r.Ops = []cib.Op{{Kind: cib.Modify, XML: xml}}

@@ -30,19 +30,6 @@ func settingsOf(doc *cib.Document) settings {
 	return s
 }
 
-// sameSettings reports whether two CIBs have the same settings. It skips the sections that are identical, because the
-// DC's bookkeeping rarely changes the large ones.
-func sameSettings(a, b *cib.Document) bool {
-	if a.Configuration() == nil || b.Configuration() == nil {
-		return settingsOf(a).equal(settingsOf(b))
-	}
-	ours, theirs := cib.WithoutCommonChildren(a.Configuration(), b.Configuration())
-	s, other := settings{}, settings{}
-	s.add(configurationPath, ours)
-	other.add(configurationPath, theirs)
-	return s.equal(other)
-}
-
 // add adds an element and its descendants. It reports whether any of them is a setting.
 func (s settings) add(path string, e *cib.Element) bool {
 	if e.Tag == "nvpair" && strings.HasPrefix(path, configurationPath+"/crm_config/") &&

@@ -7,6 +7,7 @@ import (
 
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/conf"
 )
 
@@ -47,6 +48,10 @@ func All() (out []Finding) {
 func InCIB(doc *cib.Document) (out []Finding) {
 	if section := doc.Find("crm_config"); section != nil {
 		out = InElement(section)
+	}
+	for _, name := range option.Overridden(doc) {
+		out = append(out, Finding{Kind: Property, Name: name,
+			Why: fmt.Sprintf("its newer name '%s' is set to a different value, and takes precedence", option.Synonym(name))})
 	}
 	var walk func(e *cib.Element)
 	walk = func(e *cib.Element) {

@@ -173,7 +173,7 @@ var errRefused = errors.New("the membership has changed")
 
 // execute sends an action to the node that must run it. An action for this node is accepted directly.
 func (d *Driver) execute(ctx context.Context, x controller.Execute) error {
-	self, c := d.opts.NodeID, ophistory.Command{View: x.View, Key: x.Key, Action: x.Act, Backlog: x.Backlog}
+	self, c := d.opts.NodeID, ophistory.Command{View: x.View, Key: x.Key, Action: x.Act}
 	if x.Node == self {
 		if !d.opts.Accept(self, c) {
 			return errRefused

@@ -12,8 +12,7 @@ import (
 
 // The payload of KindIdle is a request ID, optionally followed by the IDs of primitives, all separated by spaces.
 // Without primitives, the DC responds when the cluster is idle. Otherwise it responds as soon as some of them are
-// settled, and KindIsIdle lists those after the request ID. Release 0.2.0 waits until the cluster is idle and echoes
-// the whole payload, which correctly lists all primitives.
+// settled, and KindIsIdle lists those after the request ID.
 
 const (
 	// idleRequestTimeout is how long an idle request waits for the DC before it is repeated. The DC may have changed,

@@ -24,7 +24,6 @@ const (
 const (
 	KindRefused  = "refused"  // the action with this transition key was refused
 	KindEnded    = "ended"    // the actions with these transition keys are complete, and their results are stored
-	KindExited   = "exited"   // the agents of the actions with these transition keys have exited; results follow
 	KindIdle     = "idle"     // respond when there is nothing left to do; see idle.go
 	KindCapacity = "capacity" // how many actions the node can run concurrently
 )
@@ -66,33 +65,6 @@ func (l *Link) HandleRefused(_ uint32, key []byte) {
 	l.postInBackground(func(c *controller.Controller, now time.Time) []controller.Effect {
 		return c.Refused(now, string(key))
 	})
-}
-
-// ReportExited tells the DC which agents have exited while their results are still held back. A send error is ignored,
-// because the DC also learns of the exits when the results arrive.
-func (l *Link) ReportExited(ctx context.Context, keys []string) {
-	switch dc := l.dc(); dc {
-	case 0:
-	case l.opts.NodeID:
-		l.postExited(keys)
-	default:
-		_ = l.opts.Cluster.SendJSON(ctx, dc, KindExited, keys)
-	}
-}
-
-// HandleExited handles a KindExited message.
-func (l *Link) HandleExited(from uint32, payload []byte) {
-	var keys []string
-	if err := json.Unmarshal(payload, &keys); err != nil {
-		l.opts.Log.Error("received an invalid agent exit notification", "node", from, "err", err)
-		return
-	}
-	l.postExited(keys)
-}
-
-// postExited passes the transition keys of exited agents to the controller, without blocking.
-func (l *Link) postExited(keys []string) {
-	l.postInBackground(func(c *controller.Controller, now time.Time) []controller.Effect { return c.Exited(now, keys) })
 }
 
 // ReportCompleted tells the DC which of its actions are complete. A send error is ignored, because a lost DC is not

@@ -25,6 +25,7 @@ import (
 type Cluster interface {
 	CachedState() cluster.State
 	HoldsLease() bool
+	AgreedTolerance() time.Duration
 	Document() *cib.Document
 	Submit(context.Context, txn.Request) (cib.Version, error)
 	Send(ctx context.Context, to uint32, kind string, payload []byte) error
@@ -62,7 +63,6 @@ type ReceiverOptions struct {
 	Cluster  Cluster
 	Accepted *Accepted
 	Starter  *Starter
-	Results  *ResultWriter
 	// Release is called when the DC reports that all resources of this departing node have stopped.
 	Release func()
 	// Group tracks the goroutines that respond to the DC. They exit when the context that was passed to NewReceiver ends.
@@ -83,11 +83,11 @@ func NewReceiver(ctx context.Context, opts ReceiverOptions) *Receiver {
 // Accept starts a command from the DC. It returns false if this node refuses the command.
 func (r *Receiver) Accept(from uint32, c ophistory.Command) bool {
 	status := r.opts.Cluster.CachedState().Status
-	currentView := coordinator.AcceptingView(status, r.opts.Cluster.HoldsLease(), from, c.Action.Operation)
+	currentView := coordinator.AcceptingView(status, r.opts.Cluster.HoldsLease(), r.opts.Cluster.AgreedTolerance(), from, c.Action)
 	op, duty := r.opts.Accepted.accept(c, currentView)
 	switch duty {
 	case ophistory.Refuse:
-		r.opts.Log.Warn("command refused: different view or no membership lease",
+		r.opts.Log.Warn("command refused: different view, no membership lease, or the tolerance is being raised",
 			"op", c.Action.Key, "decided_in", c.View, "view", currentView)
 		return false
 	case ophistory.Release:
@@ -95,7 +95,6 @@ func (r *Receiver) Accept(from uint32, c ophistory.Command) bool {
 	case ophistory.CancelMonitor:
 		r.opts.Starter.cancelMonitor(op)
 	case ophistory.Execute:
-		r.opts.Results.expect(time.Now(), c)
 		r.opts.Starter.start(membership.Ballot{Counter: c.View, Node: from}, op)
 	}
 	return true

@@ -24,7 +24,6 @@ const resultRetryDelay = 500 * time.Millisecond
 
 // DC is the part of driver.Link that a ResultWriter uses.
 type DC interface {
-	ReportExited(ctx context.Context, keys []string)
 	ReportCompleted(ctx context.Context, keys []string)
 }
 
@@ -42,8 +41,6 @@ type ResultOptions struct {
 	Outputs *failureoutput.Writer
 	Group   *errgroup.Group
 
-	// Overloaded reports whether all CPUs are busy.
-	Overloaded func() bool
 	// Alert receives the results that may trigger an alert. It must not block.
 	Alert func(ophistory.Result)
 	// FlushAttributes waits until the node attributes that agents have set are in the CIB.
@@ -56,18 +53,11 @@ type ResultOptions struct {
 type ResultWriter struct {
 	opts    ResultOptions
 	results *queue.Queue[ophistory.Result] // the results that wait for Run
-	batcher resultBatcher
 }
 
 // NewResultWriter returns a ResultWriter that queues results until Run starts.
 func NewResultWriter(opts ResultOptions) *ResultWriter {
-	return &ResultWriter{opts: opts, results: queue.New[ophistory.Result](),
-		batcher: resultBatcher{overloaded: opts.Overloaded}}
-}
-
-// expect records that the operation of c begins, so that earlier results can wait for its result.
-func (w *ResultWriter) expect(now time.Time, c ophistory.Command) {
-	w.batcher.begin(now, c.Key, c.Backlog)
+	return &ResultWriter{opts: opts, results: queue.New[ophistory.Result]()}
 }
 
 // put queues a result that needs no metadata and triggers no alert.
@@ -86,14 +76,13 @@ func (w *ResultWriter) Add(r ophistory.Result) {
 	w.opts.Metadata.WhenLoaded(r.Op.Rsc, func() { w.put(r) })
 }
 
-// Run writes operation results to the CIB in order. Results that arrive during a write form the next batch;
-// see also resultBatcher.
+// Run writes operation results to the CIB in order. Results that arrive during a write form the next batch.
 func (w *ResultWriter) Run(ctx context.Context) error {
 	var begun ophistory.PendingFilter
 	w.opts.Group.Go(func() error { return w.opts.Outputs.Run(ctx) })
 	for sent := 0; ; sent++ {
-		batch := w.batcher.next(ctx, w.results, func(keys []string) { w.opts.DC.ReportExited(ctx, keys) })
-		if batch == nil {
+		batch := w.results.Wait(ctx)
+		if len(batch) == 0 {
 			return nil
 		}
 		w.opts.FlushAttributes(ctx) // the scheduler must not see a result before the attributes that its agent has set

@@ -272,3 +272,27 @@ func TestChanged_DetectsEvents(t *testing.T) {
 		}
 	}
 }
+
+func TestPresence_EndsWithMembership(t *testing.T) {
+	var p Presence
+	for _, step := range []struct {
+		what, state string
+		want        bool
+	}{
+		{"stored CIB", `crmd="online" incarnation="1-1"`, false},
+		{"next change", `crmd="online" incarnation="1-1"`, true},
+		{"adopted CIB", `crmd="offline" incarnation="1-1"`, false},
+		{"change before the join is recorded", `crmd="offline" incarnation="1-1"`, false},
+		{"join", `crmd="online" incarnation="2-5"`, false},
+		{"change as a member", `crmd="online" incarnation="2-5"`, true},
+		{"adopted CIB that already records the next join", `crmd="online" incarnation="2-9"`, false},
+	} {
+		doc, err := cib.Parse([]byte(`<cib><configuration/><status><node_state id="1" uname="n1" ` + step.state + `/></status></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.Continues(doc, "n1"); got != step.want {
+			t.Errorf("%s: Continues() = %t, want %t", step.what, got, step.want)
+		}
+	}
+}

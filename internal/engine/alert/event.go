@@ -164,6 +164,20 @@ func (m *Members) Changed(v controller.View) []Event {
 	return events
 }
 
+// Presence detects whether this node has witnessed the changes to the CIB. A node that joins adopts a CIB with changes
+// that were made in its absence, and that the other nodes have already reported.
+type Presence struct{ membership string } // the node's membership ID in the previous CIB; empty if it was not a member
+
+// Continues reports whether doc and the previous CIB record the same membership of the named node.
+func (p *Presence) Continues(doc *cib.Document, node string) bool {
+	before := p.membership
+	p.membership = ""
+	if state := cib.NodeStateByName(doc, node); state != nil && cib.ControllerOnline(state) {
+		p.membership = cib.Incarnation(state)
+	}
+	return before != "" && before == p.membership
+}
+
 // Fencings detects fencing operations that have completed since the previous CIB.
 type Fencings struct {
 	seen  map[string]bool

@@ -35,44 +35,24 @@ func (c *Controller) Capacity(now time.Time, node uint32, report Capacity) []Eff
 	return c.advance(now)
 }
 
-// minBacklog is the minimum number of actions that must be queued behind a node's action limit before the node may
-// delay reporting results. The queued actions keep the node busy until the results are in the CIB.
-const minBacklog = 32
-
-// Exited handles a node's notice that the agents of some actions with Execute.Backlog have exited, and that their
-// results will follow. These actions no longer count against the node's action limit. Their dependents still wait for
-// the results.
-func (c *Controller) Exited(now time.Time, keys []string) []Effect {
-	for _, key := range keys {
-		if f := c.inFlight[key]; f != nil {
-			f.exited = true
-		}
-	}
-	return c.advance(now)
-}
-
 // setLimits sets the concurrency limits for the transition that executes g.
 func (c *Controller) setLimits(now time.Time, g *graph.Graph) {
 	o := c.options(now)
-	c.reliesOnWatchdogs = c.cfg.HaveWatchdog || o.usesWatchdogs()
 	c.load.Limits = transition.Limits{Batch: g.BatchLimit, Migrations: g.MigrationLimit, Node: func(name string) int {
 		report := c.capacityOf(name)
 		if configured := o.configuredLimit(report); configured > 0 {
-			return configured + c.exited[name]
+			return configured
 		}
-		return o.actionLimit(report) + max(report.Waiting, c.longRunning[name]) + c.exited[name]
+		return o.actionLimit(report) + max(report.Waiting, c.longRunning[name])
 	}, HungConnections: c.hungConnections}
 }
 
-// countLongRunning recomputes c.longRunning, c.hungConnections and c.exited from the actions in flight.
+// countLongRunning recomputes c.longRunning and c.hungConnections from the actions in flight.
 func (c *Controller) countLongRunning(now time.Time) {
 	clear(c.longRunning)
 	clear(c.hungConnections)
-	clear(c.exited)
 	for _, f := range c.inFlight {
 		switch node := cmp.Or(f.act.Router, f.act.Node); {
-		case f.exited:
-			c.exited[node]++
 		case now.Before(f.began.Add(longRunningAfter)):
 		case transition.ManagesConnection(f.act):
 			c.hungConnections[node]++

@@ -101,7 +101,6 @@ func TestController_InheritedActionsCountAgainstLimit(t *testing.T) {
 		<lrm id="1"><lrm_resources><lrm_resource id="db"><lrm_rsc_op id="db_last_0" operation="start" operation_key="db_start_0"
 		transition-key="5:6:0:former" op-status="-1"/></lrm_resource></lrm_resources></lrm></node_state></status>`})
 	b.do(b.c.View(b.now, view(1, node(1))))
-	b.endPause()
 	if len(b.sent) != 1 {
 		t.Errorf("sent %d actions in addition to the inherited one, want 1", len(b.sent))
 	}
@@ -160,9 +159,6 @@ func TestController_HungConnectionsFreeOnlyTheirOwnSlots(t *testing.T) {
 		rsc := s.Actions[0].Rsc
 		rsc.Class, rsc.Provider, rsc.Type = "ocf", "pacemaker", "remote"
 	}
-	for _, s := range g.Synapses[connections:] {
-		s.Actions[0].Operation = "monitor" // starts would postpone the connections
-	}
 	b := newTestBed(t, g)
 	check := func(when string, want map[string]int) {
 		got := map[string]int{}
@@ -178,30 +174,4 @@ func TestController_HungConnectionsFreeOnlyTheirOwnSlots(t *testing.T) {
 	b.now = b.now.Add(longRunningAfter)
 	b.do(b.c.Tick(b.now))
 	check("after longRunningAfter", map[string]int{"remote": 16, "agent": 4})
-}
-
-func TestCapacity_ExitedAgentFreesItsSlotButNotItsDependents(t *testing.T) {
-	g := starts(slices.Repeat([]string{"1"}, minBacklog+3)...)
-	for _, s := range g.Synapses[2:] { // only action 2 depends on action 1
-		s.Inputs = nil
-	}
-	b := newTestBed(t, g)
-	b.do(b.c.Capacity(b.now, 1, Capacity{ActionLimit: 1}))
-	b.do(b.c.View(b.now, view(1, node(1))))
-	check := func(step string, wantCount, wantID int, wantBacklog bool) {
-		t.Helper()
-		if last := b.sent[len(b.sent)-1]; len(b.sent) != wantCount || last.Act.ID != wantID || last.Backlog != wantBacklog {
-			t.Fatalf("%s: sent %d actions, the last with ID %d and backlog %t; want %d, %d and %t",
-				step, len(b.sent), last.Act.ID, last.Backlog, wantCount, wantID, wantBacklog)
-		}
-	}
-	check("at first", 1, 1, true)
-	b.do(b.c.Exited(b.now, []string{b.sent[0].Key, b.sent[0].Key, "unknown"}))
-	check("after the exit", 2, 3, true)
-	b.do(b.c.Exited(b.now, []string{b.sent[1].Key}))
-	check("after the second exit", 3, 4, false)
-	b.result(0, 0)
-	check("after the result of an exited agent", 3, 4, false)
-	b.result(2, 0)
-	check("after the result of the running agent", 4, 2, false)
 }

@@ -66,18 +66,10 @@ type Controller struct {
 	cleanedUp map[string]bool
 	// load counts the actions in flight on each node. All transitions of this DC share it.
 	load *transition.Load
-	// postponedUntil is when connections to remote nodes stop waiting for unrelated resources, or zero. runTransitions
-	// sets it when the first connection waits. decide clears it when a graph has no actions, and finishTransition when
-	// a transition completes, so aborts do not extend the wait.
-	postponedUntil time.Time
-	// reliesOnWatchdogs is the result of usesWatchdogs when the current transition began.
-	reliesOnWatchdogs bool
 
 	// notBefore is the earliest time for the next membership update or scheduler run. It implements the pauses after a
-	// failure, a refusal or a change of the DC.
+	// failure or a refusal.
 	notBefore time.Time
-	// handoverView is the number of the last view in which pauseForFormerDC paused. It limits the pause to once per view.
-	handoverView uint64
 	// restartDelay is true if transition-delay has to start over. abortTransition sets it, and advance clears it when
 	// it updates delayUntil.
 	restartDelay bool
@@ -108,6 +100,11 @@ type Controller struct {
 	// syncSeq is the sequence number of the membership update that is being submitted, or 0. advance sets it, and
 	// Submitted clears it. At most one update is in flight.
 	syncSeq int
+	// resultsRequest is the last such update that would have included requestResults.
+	resultsRequest struct {
+		seq      int
+		isStored bool // this update or an earlier one of this DC has been applied
+	}
 
 	firstViewAt time.Time // when the first view was installed
 
@@ -127,8 +124,6 @@ type Controller struct {
 	// hungConnections counts the actions on remote node connections that have been in flight that long, also by node
 	// name. That map is shared with c.load.
 	longRunning, hungConnections map[string]int
-	// exited counts the actions in flight whose agent has exited, by node name.
-	exited map[string]int
 	// capacities holds the latest load report of each node. It survives a change of the DC.
 	capacities map[uint32]Capacity
 	// leases holds the booth ticket leases, by ticket ID. Every node maintains it, not only the DC.
@@ -138,7 +133,7 @@ type Controller struct {
 // New returns a controller that is not the DC yet.
 func New(cfg Config) *Controller {
 	c := &Controller{shared: shared{cfg: cfg}, capacities: map[uint32]Capacity{}, longRunning: map[string]int{},
-		hungConnections: map[string]int{}, exited: map[string]int{}, migrations: map[migration]migrationState{},
+		hungConnections: map[string]int{}, migrations: map[migration]migrationState{},
 		oldNodes: map[string]bool{}}
 	c.fencing = newFenceCoordinator(&c.shared, c)
 	c.resetDCState()
@@ -178,6 +173,7 @@ func (c *Controller) Submitted(now time.Time, seq int, err error) []Effect {
 	}
 	delete(c.pending, seq)
 	c.confirmation.recordResult(seq, err)
+	c.resultsRequest.isStored = c.resultsRequest.isStored || seq == c.resultsRequest.seq && err == nil
 	if c.syncSeq == seq {
 		c.syncSeq = 0
 	}
@@ -216,7 +212,8 @@ func (c *Controller) Refused(now time.Time, key string) []Effect {
 
 // Idle reports whether the cluster has no pending work. It always returns false on a node that is not the DC.
 func (c *Controller) Idle() bool {
-	return c.view.DC && c.doc != nil && c.tr == nil && len(c.inFlight) == 0 && !c.dirty && len(c.pending) == 0
+	return c.view.DC && c.doc != nil && c.tr == nil && len(c.inFlight) == 0 && !c.dirty && len(c.pending) == 0 &&
+		len(c.fencing.held) == 0
 }
 
 // flushEffects returns and clears the effects of the current event.
@@ -239,8 +236,8 @@ func (c *Controller) ballot() string { return fmt.Sprintf("%d.%d", c.view.Number
 // resetDCState discards all state that only a DC has.
 func (c *Controller) resetDCState() {
 	c.tr, c.draining, c.dirty, c.syncSeq = nil, nil, false, 0
-	c.latest, c.schedulerFailed = nil, false
-	c.load, c.postponedUntil = transition.NewLoad(), time.Time{}
+	c.latest, c.schedulerFailed, c.resultsRequest.isStored = nil, false, false
+	c.load = transition.NewLoad()
 	c.pending, c.inFlight, c.timedOut, c.cleanedUp = map[int]step{}, map[string]*sentAction{}, map[string]bool{}, map[string]bool{}
 	c.lostNodes, c.reasons = map[string]lostNode{}, nil
 	c.deferredScores = map[string]Cause{}
@@ -258,6 +255,7 @@ func (c *Controller) advance(now time.Time) []Effect {
 		c.abortWithCause("the recheck timer expired")
 	}
 	c.drains.now = now
+	c.fencing.releaseHeld()
 	c.applyDeferredScores()
 	reprobes := c.reprobeTargets(now)
 	if c.restartDelay {
@@ -268,7 +266,6 @@ func (c *Controller) advance(now time.Time) []Effect {
 	c.runTransitions(now)
 	c.fencing.takeOverFencing(now)
 	c.revokeExpiredTickets(now)
-	c.pauseForFormerDC(now)
 	if c.tr == nil && c.syncSeq == 0 && !now.Before(c.notBefore) {
 		c.syncMembership(now, reprobes)
 	}
@@ -288,13 +285,16 @@ func (c *Controller) syncMembership(now time.Time, extra []cib.Op) {
 		c.syncSeq = c.submitRequest(step{}, txn.Request{View: c.ballot(), Base: &cib.Base{Version: c.doc.Version()}, Ops: renumbering})
 		return
 	}
+	admitted := c.fencing.admittedView()
+	unproven := c.fencing.unprovenResets(now, admitted)
 	var config []cib.Op
 	if renumbering == nil {
-		config = c.configChanges(now)
+		config = c.configChanges(now, unproven)
 	}
-	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, c.view),
+	if ops := slices.Concat(config, c.featureSetChanges(), membership(c.cfg, c.doc, admitted), c.requestResults(admitted),
 		remotenode.ForgetRemoved(c.doc), extra); len(ops) > 0 {
-		c.syncSeq = c.submitInView(append(ops, c.fencing.departureRecords(now)...)...)
+		c.syncSeq = c.submitInView(append(ops, c.fencing.membershipRecords(now, unproven)...)...)
+		c.resultsRequest.seq = c.syncSeq
 	}
 }
 
@@ -311,7 +311,6 @@ func (c *Controller) requestWake(now time.Time) {
 		earlier(c.holdUntil(now))
 	}
 	earlier(c.notBefore)
-	earlier(c.postponedUntil)
 	c.fencing.deadlines(earlier)
 	earlier(c.config.retryAt())
 	for _, f := range c.inFlight {

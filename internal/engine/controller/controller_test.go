@@ -95,13 +95,6 @@ func (b *testBed) do(effects []Effect) {
 	}
 }
 
-// endPause advances the clock past the delay that a new DC observes if the former DC is a member.
-func (b *testBed) endPause() {
-	b.t.Helper()
-	b.now = b.now.Add(250 * time.Millisecond)
-	b.do(b.c.Tick(b.now))
-}
-
 // change applies operations to the CIB and passes the new version to the controller.
 func (b *testBed) change(ops ...cib.Op) {
 	b.t.Helper()
@@ -345,7 +338,6 @@ func TestController_ClearFailCount(t *testing.T) {
 		<lrm id="1"><lrm_resources><lrm_resource id="r" class="ocf" provider="p" type="t"><lrm_rsc_op id="r_last_failure_0"/><lrm_rsc_op id="r_last_0"/></lrm_resource>
 		<lrm_resource id="r2" class="ocf" provider="p" type="t"><lrm_rsc_op id="r2_last_failure_0"/></lrm_resource></lrm_resources></lrm></node_state></status>`})
 	b.do(b.c.View(b.now, view(1, node(1))))
-	b.endPause()
 	text := string(b.doc.Bytes())
 	gone := func(id string) bool { return !strings.Contains(text, `"`+id+`"`) }
 	if !gone("f1") || !gone("f2") || gone("f3") || !gone("r_last_failure_0") || gone("r_last_0") || gone("r2_last_failure_0") {

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/engine/transition"
 )
@@ -39,7 +40,7 @@ func (c *Controller) decide(now time.Time) {
 		c.recheckAt = at
 	}
 	if !hasRealActions(g) {
-		c.reasons, c.postponedUntil = nil, time.Time{}
+		c.reasons = nil
 		return
 	}
 	causes := c.causes()
@@ -57,23 +58,26 @@ func (c *Controller) decide(now time.Time) {
 	c.promoteAfterReconnection(now, g)
 	c.stayForNotifications(g, r)
 	c.withholdUntilRecorded(g)
+	c.settleClaims()
 	c.log(c.transitionNum, fmt.Sprintf("transition started with %d actions on CIB version %s", len(g.Synapses), c.doc.Version()))
 	c.out = append(c.out, Began{Number: c.transitionNum, Document: c.doc.Version(), Causes: causes})
 	c.runTransitions(now)
 }
 
 // nextGraph returns the graph that the next transition executes. It is the scheduler's graph with adjusted orderings,
-// some of which use DC state that is not in the CIB. No action is added or removed, so a preview shows the same actions.
+// some of which use DC state that is not in the CIB. No action is added or removed.
 func (c *Controller) nextGraph(now time.Time) (*graph.Graph, error) {
-	doc, err := renumbered(c.withQuorumLoss(now, c.doc), c.view)
+	doc, err := renumbered(c.withoutUnfencing(now, c.withQuorumLoss(now, c.doc)), c.view)
 	if err != nil {
 		return nil, err
+	}
+	if c.view.Frozen != "" {
+		doc = option.Frozen(doc, now.Unix())
 	}
 	g, err := c.cfg.Schedule(doc, now.Unix())
 	if err != nil {
 		return nil, err
 	}
-	c.fenceBeforeSelfUnfencing(g)
 	c.startUnaffected(now, g)
 	notifyAfterConnectionMoves(g)
 	return g, nil
@@ -94,6 +98,9 @@ func (c *Controller) holdUntil(now time.Time) time.Time {
 	if at := c.recordDeadline(); at.After(until) {
 		until = at
 	}
+	if c.view.NotBefore.After(until) {
+		until = c.view.NotBefore
+	}
 	if c.delayUntil.After(until) {
 		until = c.delayUntil
 	}
@@ -112,7 +119,6 @@ func (c *Controller) holdUntil(now time.Time) time.Time {
 // runTransitions starts the actions that are ready in the current and draining transitions, and finishes the
 // transitions that are done.
 func (c *Controller) runTransitions(now time.Time) {
-	c.load.PostponeConnections = c.mayPostponeConnections(now)
 	for _, tr := range slices.Clone(c.draining) {
 		if c.runReadyActions(now, tr) != transition.Running {
 			c.draining = slices.DeleteFunc(c.draining, func(t *transition.Transition) bool { return t == tr })
@@ -124,8 +130,6 @@ func (c *Controller) runTransitions(now time.Time) {
 	}
 	if outcome := c.runReadyActions(now, c.tr); outcome != transition.Running || c.tr.Aborted() != "" {
 		c.finishTransition(outcome)
-	} else if c.tr.Postponed() && c.postponedUntil.IsZero() {
-		c.postponedUntil = now.Add(maxConnectionDelay)
 	}
 }
 
@@ -151,7 +155,7 @@ func (c *Controller) finishTransition(outcome transition.Outcome) {
 		Stuck: outcome == transition.Stuck})
 	switch outcome {
 	case transition.Complete:
-		c.postponedUntil, c.drains.active = time.Time{}, nil
+		c.drains.active = nil
 		c.dirty = c.dirty || c.reconsidersFencingStandby(tr)
 		c.log(c.transitionNum, "transition complete")
 	case transition.Held:
@@ -174,7 +178,7 @@ func (c *Controller) finishTransition(outcome transition.Outcome) {
 func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *graph.Action) {
 	current := step{tr, a.ID}
 	if a.NeedsCIBUpdate() {
-		if ops := c.pseudoActionChanges(a); len(ops) > 0 {
+		if ops := c.pseudoActionChanges(now, a); len(ops) > 0 {
 			c.fencing.guestFenced(c.submit(current, ops...), a)
 		} else {
 			current.confirm(true)
@@ -187,6 +191,10 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 	}
 	if a.Operation != graph.Fence && a.Operation != graph.ClearFailCount && c.view.executingNode(a).ID == 0 {
 		c.log(c.transitionNum, fmt.Sprintf("%s postponed: no cluster member can execute it on %s", a.Key, a.Node))
+		tr.Release(a.ID)
+		return
+	}
+	if c.fencing.withholds(a) {
 		tr.Release(a.ID)
 		return
 	}
@@ -221,9 +229,9 @@ func (c *Controller) startAction(now time.Time, tr *transition.Transition, a *gr
 
 // pseudoActionChanges returns the CIB operations that make up a pseudo action: marking guest nodes as down, or
 // recording the maintenance state of remote nodes. Maintenance is not recorded for a node that was never connected.
-func (c *Controller) pseudoActionChanges(a *graph.Action) (ops []cib.Op) {
+func (c *Controller) pseudoActionChanges(now time.Time, a *graph.Action) (ops []cib.Op) {
 	for _, node := range a.Downed {
-		ops = append(ops, remotenode.GuestStopped(node)...)
+		ops = slices.Concat(ops, remotenode.GuestStopped(node), promotionclaim.Record(c.doc, node, now.Unix()))
 	}
 	for _, m := range a.Maintenance {
 		if cib.NodeState(c.doc, m.Name) != nil {
@@ -234,8 +242,7 @@ func (c *Controller) pseudoActionChanges(a *graph.Action) (ops []cib.Op) {
 }
 
 func (c *Controller) execute(tr *transition.Transition, a *graph.Action) {
-	c.out = append(c.out, Execute{Node: c.view.executingNode(a).ID, View: c.view.Number, Key: tr.Key(a), Act: a,
-		Backlog: tr.Backlog(a) >= minBacklog})
+	c.out = append(c.out, Execute{Node: c.view.executingNode(a).ID, View: c.view.Number, Key: tr.Key(a), Act: a})
 }
 
 // actionTimeout returns the timeout of an action plus its start-delay.

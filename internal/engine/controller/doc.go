@@ -4,7 +4,8 @@
 // send an action to a node, or request a tick.
 //
 // The controller produces no actions on a node that is not the DC. It learns action results only from the CIB, where
-// the executors write them. It replaces the DC half of pacemaker-controld.
+// the executors write them. It replaces the DC half of pacemaker-controld. DESIGN.md lists the passes over the scheduler's
+// graph, and what each departure from Pacemaker gains and assumes.
 //
 // # A slow action delays only its dependents
 //
@@ -38,9 +39,6 @@
 // An action for a remote or guest node is sent to its router, which is the member that holds the connection. The action
 // is abandoned if the router is lost. The results of the connection resource mark the node as joined or gone in the
 // CIB. Such a change does not abort the transition that planned it.
-//
-// A connection that no other resource waits for is opened after the resources that start or stop at the same time, but
-// with a maximum delay of maxConnectionDelay.
 //
 // Remote nodes are fenced by devices, like cluster nodes. A guest node is fenced by restarting the resource that hosts
 // it, and the DC only records the result.

@@ -25,9 +25,6 @@ type Execute struct {
 	View uint64 // the view in which the DC scheduled the action; a node in another view refuses the action
 	Key  string // transition key
 	Act  *graph.Action
-	// Backlog is true if many more actions are queued for the node. The node may then delay the result; see
-	// Controller.Exited.
-	Backlog bool
 }
 
 // Wake requests a call of Tick at the given time. It replaces any earlier Wake.

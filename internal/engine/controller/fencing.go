@@ -6,11 +6,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/engine/transition"
 	"gpcs/internal/fence"
 )
@@ -37,6 +35,8 @@ type fencing struct {
 	// lastMembershipID equals membershipID if the target was a member. Otherwise it is the ID of the target's last
 	// known membership.
 	lastMembershipID string
+	// recordedID is the membership ID that the CIB had for the target when the operation began.
+	recordedID string
 	// lostAfter is the target's Node.LastView when the operation began. It is meaningful only if the target was not a
 	// member.
 	lostAfter uint64
@@ -54,6 +54,8 @@ type fencing struct {
 	// recordOnly is true for an external target, and for an unfencing that an administrator requested. The result goes
 	// into the history, but does not change the state of any node. No transition may therefore wait for it.
 	recordOnly bool
+	// isFirstAttempt is true if the operation is noted as an attempt, and no earlier one may have reset the target.
+	isFirstAttempt bool
 }
 
 // The retry delay after a fencing failure starts at fenceRetry and grows by that amount, up to fenceRetryMax.
@@ -74,7 +76,9 @@ func (c *fenceCoordinator) fence(now time.Time, current step, a *graph.Action) {
 			return
 		}
 	}
-	if conflict || now.Before(c.retryAt[a.Node]) || op != fence.On && a.Node == c.selfName() && c.owesSwitchOn(now) {
+	// A node that has rejoined waits for an earlier DC's agent, and is then probed instead of being fenced again.
+	conflict = conflict || c.isJoining(c.view.node(a.NodeID)) || op == fence.On && c.hasAgent(a.Node)
+	if conflict || c.view.Frozen != "" || now.Before(c.retryAt[a.Node]) || op != fence.On && a.Node == c.selfName() && c.owesSwitchOn(now) {
 		c.postponed[current] = a
 		return
 	}
@@ -96,7 +100,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	if f.request.Action != fence.On {
 		f.params.NotBefore, f.params.LeaseEnd = c.view.node(f.targetID).FenceAfter, c.view.node(f.targetID).LeaseEnd
 	}
-	c.fencings[f.seq] = f
+	c.fencings[f.seq], f.recordedID = f, c.storedMembershipID(f.targetID)
 	f.lastMembershipID, f.lostAfter = c.lastMembershipID(f.targetID), c.view.node(f.targetID).LastView
 	if n := c.view.node(f.targetID); n.Online {
 		f.membershipID = n.membershipID()
@@ -104,7 +108,7 @@ func (c *fenceCoordinator) begin(now time.Time, f *fencing, delayMS int64) {
 	}
 	c.log(c.transitionNum, fmt.Sprintf("fencing of %s (%s) started", f.request.Target, f.request.Action))
 	c.out = append(c.out, Fence{Seq: f.seq, Request: f.params, Doc: c.doc})
-	c.submit(step{}, fence.MarkPending(c.newRecord(now, f)))
+	c.submit(step{}, append(c.attemptChanges(now, f), fence.MarkPending(c.newRecord(now, f)))...)
 }
 
 // fencingOf returns the unproven operation in progress on a target, or nil.
@@ -190,104 +194,10 @@ func (c *fenceCoordinator) cancelWithoutQuorum(now time.Time) {
 // needsQuorum reports whether lack of quorum forbids fencing nodes outside this partition. Members can still be fenced:
 // as in Pacemaker, the scheduler fences a member that fails to stop a resource.
 func (c *fenceCoordinator) needsQuorum(now time.Time) bool {
-	return !c.view.Quorate && c.doc != nil && c.options(now).policy != "ignore"
+	return c.view.Frozen != "" || !c.view.Quorate && c.doc != nil && c.options(now).policy != "ignore"
 }
 
 func (c *fenceCoordinator) selfName() string { return c.view.node(idText(c.view.Self)).Name }
-
-// applyExternalProof records a proof that does not come from a plan of this DC: a manual confirmation, or the result of
-// an earlier DC's order. It cancels any operation in progress on the target and takes over its waiters.
-func (c *fenceCoordinator) applyExternalProof(now time.Time, f *fencing, p fence.Proven) {
-	if running := c.fencingOf(f.request.Target); running != nil {
-		if f.step = running.step; running.request.Action != fence.On {
-			f.waiters = append(f.waiters, running.waiters...)
-		} else {
-			for _, req := range running.waiters {
-				c.out = append(c.out, refuse(req, "node %s was fenced during its unfencing", req.Target)...)
-			}
-		}
-		delete(c.fencings, running.seq)
-		c.out = append(c.out, StopFencing{Seq: running.seq})
-	}
-	for current, a := range c.postponed {
-		if a.Node == f.request.Target {
-			f.step = current
-			delete(c.postponed, current)
-		}
-	}
-	c.seq++
-	f.seq = c.seq
-	c.fencings[f.seq] = f
-	c.recordProof(now, f, p)
-	delete(c.fencings, f.seq) // takeOverFencing completes the reboot, if necessary
-}
-
-// planProven records that a fencing plan has succeeded.
-func (c *fenceCoordinator) planProven(now time.Time, seq int, p fence.Proven) {
-	if f := c.fencings[seq]; f != nil && !f.proven {
-		c.recordProof(now, f, p)
-	}
-}
-
-// recordProof submits the successful result and its ledger record as one CIB change. No resource is recovered before
-// that change is stored.
-func (c *fenceCoordinator) recordProof(now time.Time, f *fencing, p fence.Proven) {
-	f.proven = true
-	delete(c.failures, f.request.Target)
-	c.log(c.transitionNum, fmt.Sprintf("%s of %s succeeded: %s (%s by %s)", f.request.Action, f.request.Target, p.Proof, strings.Join(p.Devices, ","), p.Delegate))
-	r := c.withInheritedRequester(now, c.newRecord(now, f))
-	r.State, r.Delegate, r.Device, r.Proof = fence.Success, p.Delegate, strings.Join(p.Devices, ","), p.Proof
-	ops := append(c.addRecord(r), fence.ClearPending(c.doc, r)...)
-	switch {
-	case f.recordOnly:
-	case f.request.Action == fence.On:
-		ops = append(ops, markUnfenced(f.targetID, now, f.digests))
-	case c.view.node(f.targetID).ID == 0 && f.targetID == f.request.Target: // a remote node's ID is its name
-		ops = append(remotenode.Fenced(f.targetID, now.Unix()), ops...)
-		if len(p.SwitchOn) > 0 {
-			f.switchingOn = true
-			ops = append(ops, setSwitchOn(f.targetID, p.SwitchOn))
-		}
-		if r, _ := fence.FindRemote(c.doc, f.targetID, now.Unix()); r.Up {
-			ops = append(ops, c.endFencedConnection(now, r)...)
-		}
-		if !c.decider.isCurrent(f.step.tr) {
-			c.decider.abortWithCause("remote node " + f.request.Target + " was fenced")
-		}
-	case c.outlivedProof(now, f, p):
-		c.log(c.transitionNum, fmt.Sprintf("%s rejoined after its fencing began, so resources that started on it after the "+
-			"rejoin may still be running", f.request.Target))
-		f.step.confirm(false)
-		f.step = step{}
-		c.decider.decideAgain()
-	default:
-		f.switchingOn = len(p.SwitchOn) > 0
-		ops = append(markFenced(c.doc, f.targetID, f.request.Target, c.fencedMembershipID(f.targetID, p), p.SwitchOn), ops...)
-	}
-	f.submitSeq = c.submit(f.step, ops...)
-	c.submitWaiters[f.submitSeq] = f.waiters
-	if f.request.Action != fence.On && !f.recordOnly {
-		c.proofSubmits[f.targetID] = f.submitSeq
-	}
-}
-
-// outlivedProof reports whether the target of SBD disk fencing has rejoined since the fencing began. SBD reports
-// success long after it has written the reset message, so the node may have rebooted and been lost again. That success
-// proves nothing about a daemon that started after the message was written.
-func (c *fenceCoordinator) outlivedProof(now time.Time, f *fencing, p fence.Proven) bool {
-	last := c.lastMembershipID(f.targetID)
-	incarnation, _, _ := strings.Cut(last, "-")
-	if last == f.lastMembershipID && !c.rejoinedAndLostAgain(f) ||
-		last != f.lastMembershipID && p.TargetIncarnation != 0 && incarnation == strconv.FormatUint(p.TargetIncarnation, 10) {
-		return false
-	}
-	for _, d := range fence.DevicesOf(c.doc, now.Unix()).On("") {
-		if slices.Contains(p.Devices, d.ID) && fence.ByDisk(d.Agent) {
-			return true
-		}
-	}
-	return false
-}
 
 // planEnded handles the end of a fencing plan, and arranges a retry if it failed.
 func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
@@ -300,6 +210,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 	for _, text := range e.Failures {
 		c.log(c.transitionNum, text)
 	}
+	c.retractAttempt(now, f, e)
 	if e.Aborted {
 		c.reportAborted(now, f, e.Failures[len(e.Failures)-1])
 	}
@@ -331,7 +242,7 @@ func (c *fenceCoordinator) planEnded(now time.Time, seq int, e fence.Ended) {
 func (c *fenceCoordinator) recordFailure(now time.Time, f *fencing, reason string) {
 	r := c.newRecord(now, f)
 	r.State, r.Reason = fence.Failed, reason
-	c.submit(step{}, append(c.addRecord(r), fence.ClearPending(c.doc, r)...)...)
+	c.submit(step{}, append(c.addRecords(r), fence.ClearPending(c.doc, r)...)...)
 }
 
 // scheduleRetry makes the scheduler request a failed fencing again after a delay. After fencing-max-attempts failures
@@ -362,7 +273,7 @@ func (c *fenceCoordinator) fencePostponed(now time.Time) {
 	// All postponed steps belong to one transition, so their IDs are unique.
 	steps := slices.SortedFunc(maps.Keys(c.postponed), func(a, b step) int { return a.id - b.id })
 	for _, current := range steps {
-		if a := c.postponed[current]; !now.Before(c.retryAt[a.Node]) {
+		if a := c.postponed[current]; !now.Before(c.retryAt[a.Node]) && current.tr.Aborted() == "" {
 			delete(c.postponed, current)
 			c.fence(now, current, a)
 		}

@@ -33,6 +33,7 @@ type fenceCoordinator struct {
 	retryAt      map[string]time.Time // earliest retry, by target
 	takeOverAt   time.Time            // earliest next check for fencing that another DC left unfinished
 	earlyResults []FencingResult      // results that arrived before this node was the DC
+	agents       []RunningAgent       // as last reported by the fencer
 
 	// The reset method clears the following fields.
 	fencings      map[int]*fencing          // in progress, by seq
@@ -43,7 +44,8 @@ type fenceCoordinator struct {
 	guests        map[string][]FenceRequest // requests to fence a guest node, by its name
 	proofSubmits  map[string]int            // seq of the Submit that stores a node's proof, by node ID
 	inherited     map[string]fence.Record   // administrators' requests to an earlier DC, by membershipKey
-	lastHash      string                    // hash of the last fencing record
+	retracted     map[string]string         // ID of the latest attempt that has run no device, by target
+	held          []string                  // names of the nodes on which a join or an action waits for the end of a fencing
 }
 
 func newFenceCoordinator(s *shared, d decider) *fenceCoordinator {
@@ -56,8 +58,9 @@ func (c *fenceCoordinator) reset() {
 		c.out = append(c.out, StopFencing{})
 	}
 	c.fencings, c.postponed, c.submitWaiters = map[int]*fencing{}, map[step]*graph.Action{}, map[int][]FenceRequest{}
-	c.guests, c.proofSubmits, c.lastHash = map[string][]FenceRequest{}, map[string]int{}, ""
-	c.queued, c.awaited, c.inherited = nil, nil, map[string]fence.Record{}
+	c.guests, c.proofSubmits = map[string][]FenceRequest{}, map[string]int{}
+	c.queued, c.awaited, c.held, c.inherited = nil, nil, nil, map[string]fence.Record{}
+	c.retracted = map[string]string{}
 }
 
 // viewChanged updates the fencing operations in progress after a view change in which this node is the DC.

@@ -1,32 +1,54 @@
 package controller
 
 import (
+	"slices"
 	"time"
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/fence"
 )
 
 // A daemon starts with an empty status section. If the daemons of all running nodes restart together, the DC would
-// treat nodes that left cleanly or were fenced as never seen, and fence them. Each node therefore saves the node_state
-// entries of those nodes in /run, and the next daemon restores them in its own copy of the CIB.
+// treat nodes that left cleanly or were fenced as never seen, and fence them. It would also wait dc-deadtime for a lost node
+// whose fencing had begun. Each node therefore saves the node_state entries of those nodes in /run, and the next daemon restores them in its own copy of the CIB.
 //
 // The entries take effect only if that copy is chosen as the cluster's CIB when the next view is formed. If a departed
 // node rejoined a quorum in the meantime, a member of that quorum has a newer CIB, which is chosen instead.
 
-// Departed returns the node_state elements of the cluster nodes that left cleanly or were fenced,
+// Departed returns the node_state elements of the cluster nodes that left cleanly, were fenced or are being fenced,
 // and that have not rejoined. The caller must not modify the elements.
+//
+// Without a majority, a node that was only cut off from its storage is returned as lost, so that it is fenced again. It keeps
+// its half of the votes. If its own unfencing was still running, it can regain access and fence this node. See
+// withoutUnfencing.
 func Departed(doc *cib.Document, v View) []*cib.Element {
 	var departed []*cib.Element
 	for _, state := range cib.NodeStates(doc) {
-		if cib.IsRemoteState(state) || !cib.RecordedDown(state) || !cib.ExpectedDown(state) {
+		if cib.IsRemoteState(state) || !cib.RecordedDown(state) {
 			continue
 		}
-		if n := v.node(cib.ID(state)); cib.ID(state) != idText(v.Self) && (!n.Online || isFenced(state, n.Incarnation)) {
+		n := v.node(cib.ID(state))
+		if cib.ID(state) == idText(v.Self) || n.Online && !isFenced(state, n.Incarnation) {
+			continue
+		}
+		if !v.hasMajority() && cib.ExpectedDown(state) && fence.IsOnlyCutOff(doc, n.Name) {
+			departed = append(departed, asLost(state))
+			continue
+		}
+		if cib.ExpectedDown(state) || v.Quorate && slices.ContainsFunc(fence.Pending(doc), func(r fence.Record) bool { return r.Target == n.Name }) {
 			departed = append(departed, state)
 		}
 	}
 	return departed
+}
+
+// asLost returns a copy of a fenced node's node_state in which the node is unclean.
+func asLost(state *cib.Element) *cib.Element {
+	state = state.Copy()
+	state.CreateAttr("expected", "member")
+	state.RemoveAttr("fenced")
+	return state
 }
 
 // DepartedStillValid reports whether a daemon may use the result of Departed that its predecessor saved.

@@ -43,3 +43,41 @@ func TestDeparted(t *testing.T) {
 		}
 	}
 }
+
+func TestDeparted_IncludesNodeThatIsBeingFenced(t *testing.T) {
+	b, _ := newFenceBed(t, fenceThenStart())
+	for _, quorate := range []bool{true, false} {
+		v := b.c.view
+		if v.Quorate = quorate; (len(Departed(b.doc, v)) == 1) != quorate {
+			t.Errorf("quorate=%t: Departed() = %v, want the lost node only with quorum", quorate, Departed(b.doc, v))
+		}
+	}
+}
+
+func TestDeparted_CutOffNodeIsLostWithoutMajority(t *testing.T) {
+	event := func(id, devices string) string {
+		return `<fence_event id="` + id + `" target="n2" action="off" state="success" device="` + devices + `"/>`
+	}
+	pair := []Node{node(1), lost(2)}
+	for _, tc := range []struct {
+		name, events string
+		nodes        []Node
+		wantLost     bool
+	}{
+		{"cut off", event("a", "san"), pair, true},
+		{"majority", event("a", "san"), []Node{node(1), lost(2), node(3)}, false},
+		{"also powered off", event("a", "san,bmc"), pair, false},
+		{"also a device that is not known to remove power", event("a", "san,ping"), pair, true},
+		{"confirmed later", event("a", "san") + event("b", ""), pair, false},
+	} {
+		doc, err := cib.Parse([]byte(`<cib><configuration>` + fabricDevice + `</configuration><status>
+			<node_state id="2" in_ccm="false" expected="down" fenced="7-1"/><fence_history id="fence-history">` + tc.events + `</fence_history></status></cib>`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := Departed(doc, View{Self: 1, Nodes: tc.nodes})
+		if len(got) != 1 || cib.ExpectedDown(got[0]) == tc.wantLost || isFenced(got[0], 7) == tc.wantLost {
+			t.Errorf("%s: Departed() = %v, want one node with lost = %t", tc.name, got, tc.wantLost)
+		}
+	}
+}

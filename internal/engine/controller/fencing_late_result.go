@@ -9,8 +9,7 @@ import (
 )
 
 // If an administrator reboots the DC, the DC can rejoin before the device reports its success, for example during SBD's
-// msgwait. The new DC then waits for that report, stores it in the history, and responds with success. The report
-// concerns a daemon that no longer exists, so it changes the state of no node and permits no recovery.
+// msgwait. The new DC then waits for that report, stores it in the history, and responds with success.
 
 // awaitedRequest is a resent request whose target has rejoined.
 type awaitedRequest struct {
@@ -33,25 +32,16 @@ func (c *fenceCoordinator) awaitResult(now time.Time, req FenceRequest) {
 	c.awaited = append(c.awaited, awaitedRequest{req, now.Add(time.Duration(timeoutMS) * time.Millisecond)})
 }
 
-// answerAwaited records a result for the requests that wait for it, if a newer daemon of the target is a member.
-func (c *fenceCoordinator) answerAwaited(now time.Time, r FencingResult) {
-	n := c.view.named(r.Target)
-	if r.Action != fence.Reboot || !n.Online || n.Incarnation == r.Proven.TargetIncarnation {
-		return
-	}
-	f := &fencing{targetID: idText(n.ID), recordOnly: true}
+// takeAwaited removes and returns the requests that wait for a result.
+func (c *fenceCoordinator) takeAwaited(r FencingResult) (requests []FenceRequest) {
 	c.awaited = slices.DeleteFunc(c.awaited, func(a awaitedRequest) bool {
-		matches := a.Target == r.Target && a.TargetIncarnation == r.Proven.TargetIncarnation
+		matches := r.Action == fence.Reboot && a.Target == r.Target && a.TargetIncarnation == r.Proven.TargetIncarnation
 		if matches {
-			f.waiters = append(f.waiters, a.FenceRequest)
+			requests = append(requests, a.FenceRequest)
 		}
 		return matches
 	})
-	if len(f.waiters) > 0 {
-		c.seq++
-		f.seq, f.request = c.seq, f.waiters[0]
-		c.recordProof(now, f, r.Proven)
-	}
+	return requests
 }
 
 // expireAwaited fails the requests whose result has not arrived within the fencing timeout.

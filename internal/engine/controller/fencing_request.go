@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"gpcs/internal/cib"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/remotenode"
 	"gpcs/internal/fence"
 )
@@ -22,10 +23,7 @@ type FenceRequest struct {
 	Repeated bool   `json:"again"` // resent after a change of the DC; must not fence twice
 
 	// TargetIncarnation is the target's incarnation when the request was made, or 0 if the target was not a member.
-	// Release 0.2.0 neither sets nor reads it.
 	TargetIncarnation uint64 `json:"target_incarnation,omitempty"`
-
-	// A DC below feature level 4 ignores the following fields.
 
 	// TimeoutMS replaces stonith-timeout if it is not 0.
 	TimeoutMS int64 `json:"timeout_ms,omitempty"`
@@ -66,6 +64,8 @@ func (c *fenceCoordinator) handleRequest(now time.Time, req FenceRequest) []Effe
 		case req.Confirm && r.Up && c.fencingOf(r.Name) == nil:
 			return refuse(req, "node %s is currently connected to the cluster, so it is not off", req.Target)
 		}
+	} else if id := removedNodeID(c.doc, req.Target); id != "" {
+		f.targetID = id
 	} else {
 		switch f.external, f.recordOnly = true, true; {
 		case req.Confirm:
@@ -101,21 +101,42 @@ func (c *fenceCoordinator) nodeNamed(name string) Node {
 	return Node{}
 }
 
+// removedNodeID returns the ID of a cluster node that is in the CIB but no longer in corosync.conf, or "". Such a node can
+// be unclean.
+func removedNodeID(doc *cib.Document, name string) string {
+	for _, e := range cib.Nodes(doc) {
+		if cib.NodeName(e) == name && slices.Contains(cib.ClusterNodeNames(doc), name) {
+			return cib.ID(e)
+		}
+	}
+	return ""
+}
+
 // unsafeRequest returns the reason to refuse a request that could restore the access of a fenced node, or "" if the
 // request is safe.
 func (c *fenceCoordinator) unsafeRequest(now time.Time, f *fencing) string {
 	target := f.request.Target
+	if c.view.node(f.targetID).RunsCorosync && f.request.Confirm {
+		return "node " + target + " is sending the packets of Corosync, so it is not off"
+	}
+	if c.view.Frozen != "" && !f.request.Confirm {
+		return "fencing is suspended, because " + c.view.Frozen + ". See 'pcs status'"
+	}
 	if f.request.Action != fence.On {
 		if f.request.Confirm && c.inProgress(target, isRequestedUnfencing) {
 			return "node " + target + " is being unfenced. Try again after the unfencing has finished"
 		}
 		return ""
 	}
-	if c.inProgress(target, func(o *fencing) bool { return !o.proven && o.request.Action != fence.On }) {
+	if c.isBeingFenced(target) {
 		return "node " + target + " is being fenced. Try again after the fencing has finished"
 	}
 	if !c.view.node(f.targetID).Online {
 		return ""
+	}
+	if state := cib.NodeState(c.doc, f.targetID); fence.CutOffBy(c.doc, target) != "" &&
+		(state == nil || !cib.RecordedUp(state) || c.isJoining(c.view.node(f.targetID)) || ophistory.RecordAwaited(state)) {
+		return "node " + target + " may still be running the resources that it had when it was fenced. The cluster unfences it when it has stopped them"
 	}
 	// Another partition may have fenced this member, and the member may not know that.
 	if !c.view.Quorate {

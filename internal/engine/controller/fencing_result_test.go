@@ -15,9 +15,9 @@ func TestFenced_PreventsSecondFencing(t *testing.T) {
 		member Node
 		want   bool
 	}{
-		"the lost daemon":       {10, lost(2), true},
-		"an earlier daemon":     {9, lost(2), false},
-		"the node has rejoined": {10, Node{ID: 2, Name: "n2", Online: true, Incarnation: 11}, false},
+		"the lost daemon":   {10, lost(2), true},
+		"an earlier daemon": {9, lost(2), false},
+		"the node is back, and has not been admitted": {10, Node{ID: 2, Name: "n2", Online: true, Incarnation: 11}, true},
 	} {
 		b, f := newFenceBed(t, fenceThenStart())
 		b.do(b.c.View(b.now, view(3, node(1), c.member)))
@@ -49,31 +49,6 @@ func TestProven_MarksNodeOutsideNodelist(t *testing.T) {
 	}
 }
 
-// A proof covers the daemon in the view, even if the CIB still shows an earlier one. The exception is a daemon that may
-// have started after the reboot.
-func TestProven_MarksCorrectIncarnation(t *testing.T) {
-	fresh := node(2)
-	fresh.Incarnation = 20
-	for name, c := range map[string]struct {
-		proven fence.Proven
-		want   bool // the new daemon is marked as fenced
-	}{
-		"switched off":                        {fence.Proven{Proof: "p"}, true},
-		"rebooted before it joined":           {fence.Proven{Proof: "p", Rebooted: true}, false},
-		"rebooted while a member":             {fence.Proven{Proof: "p", Rebooted: true, TargetIncarnation: 20}, true},
-		"rebooted, another daemon was fenced": {fence.Proven{Proof: "p", Rebooted: true, TargetIncarnation: 10}, false},
-	} {
-		b, f := newFenceBed(t, fenceThenStart())
-		b.hold = true // keep the new daemon out of the CIB
-		b.do(b.c.View(b.now, view(3, node(1), fresh)))
-		b.hold = false
-		b.do(b.c.Proven(b.now, f.Seq, c.proven))
-		if got := WasFenced(b.doc, "2", 20); got != c.want {
-			t.Errorf("%s: WasFenced() = %v, want %v", name, got, c.want)
-		}
-	}
-}
-
 // An SBD proof arrives so long after the reset message that the node may have booted again. The proof does not cover
 // the new daemon, even if that daemon is lost too.
 func TestProven_DiskProofDoesNotCoverRebootedNode(t *testing.T) {
@@ -90,7 +65,7 @@ func TestProven_DiskProofDoesNotCoverRebootedNode(t *testing.T) {
 		{"fence_sbd", true, 0, true, false},
 		{"fence_sbd", false, 0, false, false},
 		{"fence_sbd", false, 0, true, false},
-		{"fence_sbd", false, 20, true, true}, // the reset message was meant for the new daemon
+		{"fence_sbd", false, 20, false, true}, // the reset message was meant for the new daemon
 		{"fence_sbd", true, 10, true, false},
 		{"fence_ipmilan", true, 0, false, true},
 		{"fence_ipmilan", false, 0, false, true},

@@ -3,7 +3,6 @@ package controller
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -34,7 +33,7 @@ func setSwitchOn(id string, devices []string) cib.Op {
 }
 
 // takeOverFencing completes the fencing that an earlier DC left unfinished. It powers on the targets of incomplete
-// reboots, and removes pending fencing records that no operation belongs to.
+// reboots, and updates the list of pending fencings.
 func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 	if c.doc.Find("status") == nil || len(c.pending) > 0 || now.Before(c.takeOverAt) {
 		return
@@ -47,25 +46,32 @@ func (c *fenceCoordinator) takeOverFencing(now time.Time) {
 		case !cib.AwaitsSwitchOn(state) || c.isSwitchingOn(id):
 		case n.Online && !isFenced(state, n.Incarnation), cib.IsRemoteState(state) && cib.RecordedUp(state):
 			ops = append(ops, clearSwitchOn(id)) // the node is already running
-		case c.maySwitchOn(now):
+		case c.maySwitchOn(now, state):
 			c.switchOn(now, id, cib.NodeName(state), cib.SwitchOnDevices(state))
 		}
 	}
 	c.inheritRequests(now)
-	for _, r := range fence.Pending(c.doc) {
-		if c.fencingOf(r.Target) == nil {
-			ops = append(ops, fence.ClearPending(c.doc, r)...)
-		}
-	}
-	if len(ops) > 0 {
+	if ops = append(ops, c.pendingChanges()...); len(ops) > 0 {
 		c.takeOverAt = now.Add(retryDelay)
 		c.submit(step{}, ops...)
 	}
 }
 
-// maySwitchOn reports whether this partition may complete a reboot.
-func (c *fenceCoordinator) maySwitchOn(now time.Time) bool {
-	return c.view.Quorate || c.options(now).policy == "ignore" || c.allAbsentFenced()
+// maySwitchOn reports whether this partition may complete the reboot of a node. Without quorum, it must not resume an
+// old reboot, because another partition may have powered the node off on purpose since.
+func (c *fenceCoordinator) maySwitchOn(now time.Time, state *cib.Element) bool {
+	return c.view.Quorate || c.options(now).policy == "ignore" || c.allAbsentFenced() || c.isRebootRecent(now, cib.NodeName(state))
+}
+
+// isRebootRecent reports whether a reboot has powered the named node off within the fencing timeout. An agent's own
+// reboot action could then still be running, and would power the node on regardless of quorum. The power-off itself may
+// have cost the quorum.
+func (c *fenceCoordinator) isRebootRecent(now time.Time, name string) bool {
+	timeout := time.Duration(c.options(now).fenceTimeoutMS) * time.Millisecond
+	return slices.ContainsFunc(fence.Records(c.doc), func(r fence.Record) bool {
+		age := now.Sub(time.UnixMilli(r.CompletedMS)).Abs() // the clock of an earlier DC may be ahead
+		return r.Target == name && r.Action == fence.Reboot && r.State == fence.Success && age < timeout
+	})
 }
 
 // owesSwitchOn reports whether this DC is powering on another node, or is about to, and no other member is left that
@@ -79,7 +85,9 @@ func (c *fenceCoordinator) owesSwitchOn(now time.Time) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(cib.NodeStates(c.doc), cib.AwaitsSwitchOn) && c.maySwitchOn(now)
+	return slices.ContainsFunc(cib.NodeStates(c.doc), func(state *cib.Element) bool {
+		return cib.AwaitsSwitchOn(state) && c.maySwitchOn(now, state)
+	})
 }
 
 // allAbsentFenced reports whether all nodes outside this partition have been fenced. In that case no other partition
@@ -153,27 +161,25 @@ func (c *fenceCoordinator) applyEarlyResults(now time.Time) {
 	c.earlyResults = nil
 }
 
-// applyResult records the result of another DC's order, unless it is already recorded or a newer daemon has replaced
-// the fenced one.
+// applyResult records the result of another DC's order, unless it is already recorded. If the CIB has a newer membership
+// of the target, the result only responds to the requests that wait for it.
 func (c *fenceCoordinator) applyResult(now time.Time, r FencingResult) {
-	c.answerAwaited(now, r)
-	if _, submitting := c.proofSubmits[r.Target]; !submitting && r.Proven.TargetIncarnation != 0 &&
-		remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation {
-		c.applyExternalProof(now, &fencing{targetID: r.Target,
-			request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}, r.Proven)
-		return
+	f := &fencing{targetID: r.Target, request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(), Client: "pacemaker-controld"}}
+	isCurrent := r.Proven.TargetIncarnation != 0 && remotenode.Incarnation(c.doc, r.Target) == r.Proven.TargetIncarnation
+	if n := c.view.named(r.Target); n.ID != 0 {
+		f.targetID = idText(n.ID)
+		isCurrent = isOfIncarnation(c.storedMembershipID(f.targetID), r.Proven.TargetIncarnation) &&
+			!fence.LastIncarnationFenced(cib.NodeState(c.doc, f.targetID)) && !WasFenced(c.doc, f.targetID, n.Incarnation)
 	}
-	for _, n := range c.view.Nodes {
-		state := cib.NodeState(c.doc, idText(n.ID))
-		if _, submitting := c.proofSubmits[idText(n.ID)]; n.Name != r.Target || state == nil || submitting || isFenced(state, r.Proven.TargetIncarnation) {
-			continue
-		}
-		incarnation, _, _ := strings.Cut(cib.Incarnation(state), "-")
-		known, _ := strconv.ParseUint(incarnation, 10, 64)
-		if rejoined := n.Online && n.Incarnation != r.Proven.TargetIncarnation; rejoined || known > r.Proven.TargetIncarnation {
-			continue
-		}
-		c.applyExternalProof(now, &fencing{targetID: idText(n.ID), request: FenceRequest{Target: r.Target, Action: r.Action, Origin: c.selfName(),
-			Client: "pacemaker-controld"}}, r.Proven)
+	if f.waiters = c.takeAwaited(r); len(f.waiters) > 0 {
+		f.request = f.waiters[0]
+	}
+	switch _, isStoring := c.proofSubmits[f.targetID]; {
+	case isCurrent && !isStoring:
+		c.applyExternalProof(now, f, r.Proven)
+	case len(f.waiters) > 0:
+		c.seq++
+		f.seq, f.recordOnly = c.seq, true
+		c.recordProof(now, f, r.Proven)
 	}
 }

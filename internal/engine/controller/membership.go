@@ -20,7 +20,7 @@ func membership(cfg Config, doc *cib.Document, v View) []cib.Op {
 	for _, n := range v.Nodes {
 		ops = append(ops, nodeState(cfg, doc, n)...)
 	}
-	return append(ops, awaitResults(doc, v)...)
+	return ops
 }
 
 func modify(e *cib.Element) cib.Op { return cib.Op{Kind: cib.Modify, XML: string(cib.Print(e))} }
@@ -118,6 +118,13 @@ func deleteUnlessCurrent(want *cib.Element, part string) cib.Op {
 func offline(have *cib.Element, n Node) []cib.Op {
 	if have == nil {
 		return nil
+	}
+	// An attribute or a result creates a node_state too. Marking that as offline would declare an unseen node clean.
+	if !n.Left && !cib.RecordedUp(have) && !cib.RecordedDown(have) {
+		if n.Incarnation != 0 || have.SelectAttr("watchdog") != nil { // written by the node itself, which is or was a member
+			return nil
+		}
+		return []cib.Op{{Kind: cib.Delete, Path: cib.NodeStatePath(idText(n.ID)) + "[not(@in_ccm)]"}}
 	}
 	want := cib.NewElement("node_state", "id", idText(n.ID), "uname", n.Name, "in_ccm", "false", "crmd", "offline", "join", "down")
 	if n.Left {

@@ -8,6 +8,8 @@ import (
 
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/option"
+	"gpcs/internal/cib/promotionclaim"
+	"gpcs/internal/fence"
 )
 
 // configRetry is the interval at which the DC repeats a configuration change that had no effect.
@@ -29,13 +31,14 @@ func (a configAttempt) retryAt() time.Time {
 }
 
 // configChanges returns the operations that add the DC's own options, the configured nodes and their standby after
-// repeated fencing to the CIB. It returns nil if mayAttempt rejects them.
-func (c *Controller) configChanges(now time.Time) []cib.Op {
+// repeated fencing to the CIB, and that delete the promotion scores which have been superseded. It returns nil if mayAttempt rejects them.
+func (c *Controller) configChanges(now time.Time, unproven map[uint32][]fence.Record) []cib.Op {
 	ops := bootstrapOptions(c.cfg, c.doc)
 	for _, n := range c.view.Nodes {
 		ops = append(ops, nodeEntry(c.doc, n)...)
 	}
-	ops = append(ops, fencingStandbyChanges(c.doc, c.view, option.Read(c.doc, now.Unix()))...)
+	ops = append(ops, fencingStandbyChanges(c.doc, c.view, option.Read(c.doc, now.Unix()), unproven)...)
+	ops = append(ops, promotionclaim.Tidy(c.doc)...)
 	if ops = append(ops, c.newNodeChanges()...); len(ops) == 0 {
 		c.config = configAttempt{}
 	} else if !c.mayAttempt(now, ops) {

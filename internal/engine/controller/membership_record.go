@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/fence"
 )
 
 // recordWait is how long after a view change the DC postpones scheduling while it waits for the operation record of a
@@ -27,10 +28,13 @@ func continuingMembers(doc *cib.Document, v View) []Node {
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return !keepsHistory(n) })
 }
 
-// awaitResults returns the CIB operations with which a new DC asks the nodes in continuingMembers to submit the results
-// that they have queued.
-func awaitResults(doc *cib.Document, v View) (ops []cib.Op) {
-	for _, n := range continuingMembers(doc, v) {
+// requestResults returns the CIB operations with which a new DC asks the nodes in continuingMembers to submit the results
+// that they have queued. A DC that is being fenced cannot record its own membership, so it remembers that it has asked.
+func (c *Controller) requestResults(admitted View) (ops []cib.Op) {
+	if self := idText(admitted.Self); c.resultsRequest.isStored && !admitted.node(self).Online && cib.DCNodeID(c.doc) == self {
+		return nil
+	}
+	for _, n := range continuingMembers(c.doc, admitted) {
 		id := idText(n.ID)
 		state := cib.NewElement("node_state", "id", id)
 		state.AddChild(cib.NewTransient(id, ophistory.AwaitResults(id, n.membershipID())))
@@ -61,7 +65,7 @@ func (c *Controller) recordDeadline() time.Time {
 }
 
 // withholdUntilRecorded keeps the transition from activating resources while an operation record is overdue. It also
-// withholds the probes and the shutdown of the member concerned. Fencing and stop actions still run.
+// withholds the probes, the unfencing and the shutdown of the member concerned. Fencing and stop actions still run.
 func (c *Controller) withholdUntilRecorded(g *graph.Graph) {
 	if !c.awaitsRecord() {
 		return
@@ -70,7 +74,8 @@ func (c *Controller) withholdUntilRecorded(g *graph.Graph) {
 	for _, s := range g.Synapses {
 		for _, a := range s.Actions {
 			activates := a.Kind == graph.RscOp && (a.Operation == ophistory.Start || a.Operation == ophistory.Promote)
-			if activates || (a.Kind == graph.RscOp || a.Operation == graph.Shutdown) && c.awaitsNode(a.NodeID) {
+			unfences := a.Operation == graph.Fence && a.Attr("CRM_meta_stonith_action") == fence.On
+			if activates || (a.Kind == graph.RscOp || a.Operation == graph.Shutdown || unfences) && c.awaitsNode(a.NodeID) {
 				c.tr.Withhold(a.ID)
 			}
 		}

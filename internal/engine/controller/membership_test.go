@@ -125,7 +125,6 @@ func TestMembership_LateWriteOfFormerDCAbandonsActions(t *testing.T) {
 	}
 	runs := b.schedulerRuns
 	b.change(cib.Op{Kind: cib.Modify, XML: `<status><node_state id="1" incarnation="10-7"/></status>`})
-	b.endPause()
 	if b.schedulerRuns == runs || !b.c.Idle() {
 		t.Error("the DC still waits for a result that may have been removed")
 	}
@@ -144,7 +143,6 @@ func TestMembership_IdenticalLateWriteKeepsResults(t *testing.T) {
 	late := nodeState(b.c.cfg, b.doc, restarted)
 	b.do(b.c.View(b.now, view(2, restarted, node(2))))
 	b.change(ophistorytest.EmptyRecords(b.doc)...)
-	b.endPause()
 	b.hold = true
 	b.result(0, 0)
 	b.change(late...)

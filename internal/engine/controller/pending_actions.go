@@ -40,8 +40,6 @@ type sentAction struct {
 	deadline time.Time // when Tick abandons the action
 	// inherited is true if the action was found in the CIB instead of being sent by this DC.
 	inherited bool
-	// exited is true if the node has reported that the agent has exited; see Controller.Exited.
-	exited bool
 }
 
 // actionDone removes an action from c.inFlight and passes the outcome to its transition. If that is not the current

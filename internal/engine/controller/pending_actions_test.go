@@ -167,7 +167,6 @@ func TestController_NewDCDoesNotRepeatInheritedAction(t *testing.T) {
 		b.change(cib.Op{Kind: cib.Modify, XML: relatedResources})
 		b.change(begun)
 		b.do(b.c.View(b.now, view(1, node(1), node(2))))
-		b.endPause()
 		if got := b.sentSince(0); got != "vip_start_0@1" || b.c.Idle() {
 			t.Fatalf("%s: sent %q, want only vip_start_0@1 and a busy controller", c.name, got)
 		}

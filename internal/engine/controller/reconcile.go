@@ -18,6 +18,7 @@ type reconciliation struct {
 	busySets  map[string]bool // roots of the sets of related resources that have work outstanding
 	busyNodes map[string]bool // IDs of the nodes that run or relay such work
 	changing  map[string]bool // resources that are changing state; a connection cannot be used meanwhile
+	moving    map[string]bool // resources whose migrate_from is in flight, and is not part of the new graph
 }
 
 // adoption pairs an action in flight with the equivalent action of the new graph.
@@ -32,7 +33,7 @@ func (c *Controller) reconcile(now time.Time, g *graph.Graph) reconciliation {
 		return reconciliation{}
 	}
 	r := reconciliation{related: relationsOf(c.doc), usage: utilizationOf(c.doc, now.Unix()),
-		busySets: map[string]bool{}, busyNodes: map[string]bool{}, changing: map[string]bool{}}
+		busySets: map[string]bool{}, busyNodes: map[string]bool{}, changing: map[string]bool{}, moving: map[string]bool{}}
 	p := newPlan(g, r.related, c.inFlight)
 	for _, key := range c.sentActions(func(*sentAction) bool { return true }) {
 		f := c.inFlight[key]
@@ -45,6 +46,11 @@ func (c *Controller) reconcile(now time.Time, g *graph.Graph) reconciliation {
 		r.usage.addInFlight(f.act)
 		if f.act.Operation != "monitor" {
 			r.changing[f.act.Rsc.ID] = true
+		}
+		if f.act.Operation == "migrate_from" {
+			r.moving[f.act.Rsc.ID] = true
+			// The resource has yet to be stopped on the source, which the scheduler may omit until the migration has ended.
+			r.busyNodes[idText(c.view.named(f.act.Attr("CRM_meta_migrate_source")).ID)] = true
 		}
 	}
 	for _, tr := range c.draining {
@@ -63,11 +69,13 @@ func (r reconciliation) isBusy(a *graph.Action) bool {
 }
 
 // withholds reports whether an action has to wait for the next scheduler run. The connection to a remote node is not
-// closed while an action is in flight there.
+// closed while an action is in flight there. A remote node is not fenced while its connection moves, because the scheduler
+// takes a move that cannot continue for a lost connection.
 func (r reconciliation) withholds(a *graph.Action) bool {
 	return r.isBusy(a) ||
 		a.Rsc != nil && (r.usage.mayLackCapacity(a) || endsConnection(a) && r.busyNodes[a.Rsc.ID]) ||
 		a.Router != "" && r.changing[a.NodeID] ||
+		a.Operation == graph.Fence && r.moving[a.NodeID] ||
 		a.Operation == graph.Shutdown && r.busyNodes[a.NodeID]
 }
 

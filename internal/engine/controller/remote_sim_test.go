@@ -113,6 +113,27 @@ func TestRemote_Shutdown(t *testing.T) {
 	s.want("web", s.where("web"), "far")
 }
 
+// A member that left before the connection's stop was recorded there would be fenced.
+func TestRemote_RouterStaysUntilItsConnectionHasMoved(t *testing.T) {
+	s := withRemoteNode(t)
+	s.slow["far_migrate_from_0"] = true
+	state := cib.NewElement("node_state", "id", "2")
+	state.AddChild(cib.NewTransient("2", cib.NewTransientPair("2", "shutdown", fmt.Sprint(s.now.Unix()))))
+	s.change(cib.ModifyStatus(state))
+	s.pass(time.Second)
+	s.change(cib.Op{Kind: cib.Modify, XML: `<crm_config><cluster_property_set id="other"/></crm_config>`})
+	s.pass(time.Second)
+	if log := s.drainLog(); len(s.pending) != 1 || strings.Contains(log, "shutdown") {
+		t.Fatalf("actions during the move = %s, want a pending migrate_from and no shutdown", log)
+	}
+	s.slow = map[string]bool{}
+	s.pending[0]()
+	s.pass(time.Second)
+	if _, after, _ := strings.Cut(s.drainLog(), "n2 far_stop_0"); !strings.Contains(after, "shutdown") {
+		t.Errorf("actions after the stop on n2 = %q, want its shutdown", after)
+	}
+}
+
 // The DC records a remote node's maintenance state in its node_state, where the router reads it.
 func TestRemote_RecordsMaintenance(t *testing.T) {
 	for name, begin := range map[string]func(*testing.T, ...string) *simCluster{"far": withRemoteNode, "inner": withGuestNode} {
@@ -224,7 +245,7 @@ func TestRequestFencing_RemoteAndGuestNodes(t *testing.T) {
 		answer, does   string
 	}{
 		{"a remote node", withRemoteNode, nil, "far", "reboot", false, "",
-			"fence far, n2 far_stop_0, n1 web_start_0, n1 web_monitor_10000, n2 far_start_0"},
+			"fence far, n2 far_stop_0, n1 web_start_0, n2 far_start_0, n1 web_monitor_10000"},
 		{"confirming a connected node", withRemoteNode, nil, "far", "off", true, "node far is currently connected to the cluster, so it is not off", ""},
 		{"confirming after failed fencing", withRemoteNode, func(s *simCluster) { s.broken = true; s.killHost("far") }, "far", "off",
 			true, "", "fence far, n2 far_stop_0, n1 web_start_0"},
@@ -346,6 +367,22 @@ func TestRemote_PoweredOffHostIsNotFencedAgain(t *testing.T) {
 		s.makeReachable("far")
 		s.pass(time.Minute)
 		s.want(name+", and is back", s.where("web"), "far")
+	}
+}
+
+// Starts on other nodes do not wait for a probe on a host that was shut down. If that host starts a resource at boot, the
+// probe after the reconnection finds the second copy.
+func TestRemote_ResourceStartedAtBootIsFound(t *testing.T) {
+	s := withRemoteNode(t)
+	s.leaves = map[string]bool{"far": true}
+	s.shutDown("far")
+	s.pass(time.Hour)
+	s.runs["far"]["web"] = true
+	s.drainLog()
+	s.makeReachable("far")
+	s.pass(time.Minute)
+	if actions := s.drainLog(); !strings.Contains(actions, "far web_stop_0") || s.where("web") != "far" {
+		t.Errorf("web is on %q after %q, want both copies stopped and one started on far", s.where("web"), actions)
 	}
 }
 

@@ -35,6 +35,8 @@ type simCluster struct {
 	// minority makes the DC's partition inquorate, regardless of its size.
 	minority bool
 	left     bool // offline nodes have left cleanly
+	// adjustView, if not nil, changes each view before it is installed.
+	adjustView func(*controller.View)
 
 	up       map[string]bool            // remote and guest nodes that accept connections
 	leaves   map[string]bool            // remote nodes that power off when their connection is stopped
@@ -43,7 +45,7 @@ type simCluster struct {
 	monitors map[string]ophistory.Op    // active recurring monitors, by resource ID
 	guests   map[string]string          // guest nodes, by the resource that hosts them
 
-	slow          map[string]bool     // keys of operations that stay pending, such as "web_start_0"
+	slow          map[string]bool     // keys of operations that stay pending, such as "web_start_0" or "n2 web_start_0"
 	fails         map[string]bool     // keys of operations that fail
 	lacks         map[string]bool     // "NODE RESOURCE" if the resource's agent is not installed on the node
 	aborts        int                 // transitions that did not complete
@@ -128,6 +130,9 @@ func (s *simCluster) view() {
 		v.Nodes = append(v.Nodes, n)
 	}
 	v.Quorate = members*2 > len(v.Nodes) && !s.minority
+	if s.adjustView != nil {
+		s.adjustView(&v)
+	}
 	s.do(s.c.View(s.now, v))
 }
 
@@ -288,7 +293,7 @@ func (s *simCluster) run(e controller.Execute) {
 		}
 		s.result(e.Node, r)
 	}
-	if s.slow[op.Key()] {
+	if s.slow[op.Key()] || s.slow[e.Act.Node+" "+op.Key()] {
 		s.pending = append(s.pending, end)
 		s.result(e.Node, ophistory.PendingOp(op, 0, 0))
 		return

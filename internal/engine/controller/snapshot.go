@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/drilljob"
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/unconfirmed"
 	"gpcs/internal/engine/transition"
@@ -171,15 +172,15 @@ func printElements(parts []*cib.Element) string {
 	return b.String()
 }
 
-// stateAttributes formats the XML attributes of a node_state that affect scheduling, which excludes crm-debug-origin
-// and cib.SwitchOnAttr. It returns "" for a remote node, whose attributes only reflect action results.
+// stateAttributes formats the XML attributes of a node_state that affect scheduling, which excludes the DC's own
+// notes. It returns "" for a remote node, whose attributes only reflect action results.
 func stateAttributes(state *cib.Element) string {
 	if cib.IsRemoteState(state) {
 		return ""
 	}
 	var b strings.Builder
 	for _, a := range state.Attr {
-		if a.Key != "crm-debug-origin" && a.Key != cib.SwitchOnAttr {
+		if a.Key != "crm-debug-origin" && a.Key != cib.SwitchOnAttr && a.Key != promotionclaim.StateAttr {
 			b.WriteString(a.Key + "=" + a.Value + " ")
 		}
 	}
@@ -296,7 +297,7 @@ func (c *Controller) compare(doc *cib.Document, now snapshot) {
 				c.dirty = true
 			}
 		}
-		if was.state != n.state && !c.deferScoreChange(id, was, n) && !onlyLostVerdict(was, n) {
+		if was.state != n.state && !c.deferScoreChange(id, was, n) {
 			c.drains.noteAttributes(id, was.state, n.state)
 			cause := c.stateChange(id, n.state)
 			c.addReason(reason{Cause: cause})

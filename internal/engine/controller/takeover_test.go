@@ -8,6 +8,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/engine/transition"
+	"gpcs/internal/fence"
 )
 
 // A probe on a node that has rejoined does not keep the new transition from adopting a start in flight. A probe on the
@@ -28,25 +29,6 @@ func TestReconcile_AdoptsStartDespiteProbeElsewhere(t *testing.T) {
 		c.adopt(time.Unix(1, 0), c.reconcile(time.Unix(1, 0), g).adopted)
 		if got := c.inFlight["before"].step == (step{c.tr, 2}); got != takenOver {
 			t.Errorf("a probe on node %s: start adopted = %t, want %t", probed, got, takenOver)
-		}
-	}
-}
-
-// A new DC pauses briefly if the former DC is still a member, because that node's latest actions may not be in the CIB
-// yet. There is no pause if the former DC has left.
-func TestController_PausesIfFormerDCIsStillMember(t *testing.T) {
-	for former, waits := range map[string]bool{"1": false, "2": true, "3": false} {
-		b := newTestBed(t)
-		b.change(cib.Op{Kind: cib.Modify, XML: `<cib dc-uuid="` + former + `"/>`})
-		b.c.recheckAt = b.now.Add(-time.Minute) // left over from an earlier term as the DC
-		b.do(b.c.View(b.now, view(2, node(1), node(2))))
-		if (b.schedulerRuns == 0) != waits {
-			t.Errorf("former DC %s: paused = %t, want %t", former, !waits, waits)
-		}
-		b.now = b.wake
-		b.do(b.c.Tick(b.now))
-		if b.schedulerRuns == 0 {
-			t.Errorf("former DC %s: the scheduler never ran", former)
 		}
 	}
 }
@@ -90,4 +72,46 @@ func TestController_ConfirmsViewBeforeTakeover(t *testing.T) {
 			t.Errorf("after the result %v: scheduled = %v", result, scheduled)
 		}
 	}
+}
+
+// The third node is down, so the power-off of n2 costs the quorum. Only n2 can restore it.
+func TestFencing_RebootThatCostsQuorumIsCompleted(t *testing.T) {
+	proven := fence.Proven{Proof: "p", Devices: []string{"d"}, SwitchOn: []string{"d"}, TargetIncarnation: node(2).Incarnation}
+	alone := view(3, node(1), lost(2), lost(3))
+	alone.Quorate = false
+	newBed := func(t *testing.T) *testBed {
+		b := newTestBed(t)
+		b.do(b.c.View(b.now, view(1, node(1), node(2), lost(3))))
+		return b
+	}
+	// refuse ends the latest plan as a member does that has seen a newer view, and returns the plans begun after delay.
+	refuse := func(b *testBed, delay time.Duration) []Fence {
+		b.do(b.c.Ended(b.now, b.fenced[len(b.fenced)-1].Seq, fence.Ended{OK: true, Unfinished: true}))
+		b.now = b.now.Add(delay)
+		return b.fences(b.c.Tick(b.now))
+	}
+	wantSwitchOn := func(t *testing.T, began []Fence) {
+		t.Helper()
+		if len(began) != 1 || len(began[0].Request.SwitchOn) != 1 || began[0].Request.Quorate {
+			t.Fatalf("%d plans began, want one that powers n2 on and needs no quorum", len(began))
+		}
+	}
+	t.Run("the target was the DC", func(t *testing.T) {
+		b := newBed(t)
+		notDC := view(2, node(1), node(2), lost(3))
+		notDC.DC = false
+		b.do(b.c.View(b.now, notDC))
+		b.do(b.c.Fenced(b.now, FencingResult{Target: "n2", Action: fence.Reboot, Proven: proven}))
+		wantSwitchOn(t, b.fences(b.c.View(b.now, alone)))
+	})
+	t.Run("the order is refused", func(t *testing.T) {
+		b := newBed(t)
+		b.do(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n2", Action: fence.Reboot}))
+		b.do(b.c.Proven(b.now, b.fenced[0].Seq, proven))
+		b.do(b.c.View(b.now, alone))
+		wantSwitchOn(t, refuse(b, retryDelay))
+		if began := refuse(b, time.Duration(b.fenced[0].Request.TimeoutMS)*time.Millisecond); len(began) > 0 {
+			t.Error("n2 was powered on without quorum after the timeout of its reboot")
+		}
+	})
 }

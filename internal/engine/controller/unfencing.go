@@ -2,40 +2,47 @@ package controller
 
 import (
 	"slices"
+	"time"
 
-	"gpcs/internal/cib/graph"
+	"gpcs/internal/cib"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
 
-// fenceBeforeSelfUnfencing orders the unfencing of this node after the fencing of all lost cluster nodes, if this
-// daemon has replaced one that was running cluster services.
+// Another partition may have cut a node off from its storage, and recovered its resources, without this partition's knowledge.
+// If the node has kept running, unfencing it would give both instances access. A node that was not cut off still has its
+// access, so waiting costs it nothing. A node that starts cluster services without active resources has no access yet, and
+// must be unfenced before it can fence others; wait_for_all protects that case.
+
+// withoutUnfencing returns the scheduler's input, in which the nodes that may have been cut off are not unfenced.
 //
-// Such a daemon inherits its quorum, even as one half of a two-node cluster, and a lost node may have fenced this
-// node in the meantime. Unfencing would then give both nodes access to the shared storage. A node that was not fenced
-// still has the access that it needs to fence the others. A node that starts cluster services has no access yet, so it
-// must be unfenced first; wait_for_all protects that case.
-func (c *Controller) fenceBeforeSelfUnfencing(g *graph.Graph) {
-	if !c.cfg.Resumed {
-		return
+// Without quorum, no node is unfenced, unless the partition is just starting. With quorum, a member that has kept running
+// waits until all absent nodes are known to be down. Quorum is not enough, because both nodes of a pair can have it.
+func (c *Controller) withoutUnfencing(now time.Time, doc *cib.Document) *cib.Document {
+	if !fence.MayUnfence(doc) {
+		return doc
 	}
-	var unfencing *graph.Synapse
-	var fencings []int
-	for _, s := range g.Synapses {
-		a := s.Actions[0]
-		if a.Kind != graph.Cluster || a.Operation != graph.Fence {
-			continue
-		}
-		isLost := func(n Node) bool { return !n.Online && idText(n.ID) == a.NodeID }
-		switch on := a.Attr("CRM_meta_stonith_action") == string(fence.On); {
-		case on && a.NodeID == idText(c.view.Self):
-			unfencing = s
-		case !on && slices.ContainsFunc(c.view.Nodes, isLost):
-			fencings = append(fencings, a.ID)
-		}
+	switch anyKeptRunning := slices.ContainsFunc(c.view.Nodes, c.keptRunning); {
+	case !c.view.Quorate && c.options(now).policy != "ignore" && (anyKeptRunning || !c.quorumLostAt.IsZero()):
+		return model.WithholdUnfencing(doc, func(string) bool { return true })
+	case anyKeptRunning && c.hasUncleanAbsentee(now):
+		return model.WithholdUnfencing(doc, func(id string) bool { return c.keptRunning(c.view.node(id)) })
 	}
-	if unfencing != nil {
-		unfencing.Inputs = append(unfencing.Inputs, fencings...)
-		slices.Sort(unfencing.Inputs)
-		unfencing.Inputs = slices.Compact(unfencing.Inputs)
+	return doc
+}
+
+// keptRunning reports whether a member has joined with active resources, or is this node after a restart of its daemon.
+func (c *Controller) keptRunning(n Node) bool {
+	return n.Online && (n.ID == c.view.Self && c.cfg.Resumed || ophistory.KeptResources(cib.NodeState(c.doc, idText(n.ID))))
+}
+
+// hasUncleanAbsentee reports whether a cluster node outside the view may be running. The scheduler does not fence every such
+// node, for example in maintenance mode.
+func (c *Controller) hasUncleanAbsentee(now time.Time) bool {
+	if !slices.ContainsFunc(c.view.Nodes, func(n Node) bool { return !n.Online }) {
+		return false
 	}
+	cluster, err := model.UnpackForExecution(c.doc, now.Unix())
+	return err != nil || slices.ContainsFunc(cluster.Nodes, func(n *model.Node) bool { return n.Kind == model.Member && n.Unclean && !n.Online })
 }

@@ -1,49 +1,103 @@
 package controller
 
 import (
-	"slices"
+	"strings"
 	"testing"
 
+	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
-	"gpcs/internal/cib/value"
+	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/fence"
 )
 
+// fabricDevice configures the fabric device "san", the power device "bmc" and the heuristic "ping".
+const fabricDevice = `<resources><primitive id="ping" class="stonith" type="fence_heuristics_ping"/>
+	<primitive id="bmc" class="stonith" type="fence_ipmilan"/><primitive id="san" class="stonith" type="fence_scsi">
+	<meta_attributes id="m"><nvpair id="p" name="provides" value="unfencing"/></meta_attributes></primitive></resources>`
+
+// watchWithheld configures a fabric device. The function that it returns lists the members whose unfencing was withheld
+// in the scheduler's latest input.
+func (b *testBed) watchWithheld() func() string {
+	var input *cib.Document
+	schedule := b.c.cfg.Schedule
+	b.c.cfg.Schedule = func(doc *cib.Document, now int64) (*graph.Graph, error) { input = doc; return schedule(doc, now) }
+	b.change(cib.Op{Kind: cib.Modify, XML: fabricDevice})
+	return func() string {
+		c, err := model.UnpackForExecution(input, 0)
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		var names []string
+		for _, n := range c.Nodes {
+			if n.Online && n.UnfencingWithheld() {
+				names = append(names, n.Name)
+			}
+		}
+		return strings.Join(names, " ")
+	}
+}
+
 func TestController_RestartedNodeUnfencesItselfOnlyAfterFencingItsPeer(t *testing.T) {
 	for _, tc := range []struct {
-		name    string
-		resumed bool
-		want    []string // the fencing actions that begin at once
+		name          string
+		resumed, kept bool
+		want          string
 	}{
-		{"daemon restart", true, []string{"reboot n2"}},
-		{"start of cluster services", false, []string{"on n1", "reboot n2"}},
+		{"daemon restart", true, false, "n1"},
+		{"start after a kill", false, true, "n1"},
+		{"start of cluster services", false, false, ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			g := fenceThenStart()
-			g.Synapses = append(g.Synapses, &graph.Synapse{ID: 10, Actions: []*graph.Action{{ID: 3, Kind: graph.Cluster,
-				Operation: graph.Fence, Key: "stonith-n1-on", Node: "n1", NodeID: "1",
-				Attrs: []value.Attr{{Name: "CRM_meta_stonith_action", Value: "on"}}}}})
 			b := newTestBed(t)
 			b.c.cfg.Resumed = tc.resumed
-			b.do(b.c.View(b.now, view(1, node(1), node(2))))
-			b.graphs = []*graph.Graph{g}
-			begun := b.fences(b.c.View(b.now, view(2, node(1), lost(2))))
-			var got []string
-			for _, f := range begun {
-				got = append(got, string(f.Request.Action)+" "+f.Request.Target)
+			withheld := b.watchWithheld()
+			if b.do(b.c.View(b.now, view(1, node(1), node(2)))); tc.kept {
+				b.keepResources("1")
 			}
-			if slices.Sort(got); !slices.Equal(got, tc.want) {
-				t.Fatalf("fencing actions = %q, want %q", got, tc.want)
+			// The first graph has no fencing, as in maintenance mode.
+			if b.do(b.c.View(b.now, view(2, node(1), lost(2)))); withheld() != tc.want {
+				t.Errorf("withheld while the peer is lost = %q, want %q", withheld(), tc.want)
 			}
-			if !tc.resumed {
-				return
+			f := b.fences(b.c.RequestFencing(b.now, FenceRequest{ID: "a", Target: "n2", Action: fence.Reboot}))
+			if b.do(b.c.Proven(b.now, f[0].Seq, fence.Proven{Proof: "ok", Devices: []string{"san"}})); withheld() != "" {
+				t.Errorf("withheld after the fencing = %q, want none", withheld())
 			}
-			// The successful fencing changes the CIB, and the next transition has no node left to fence.
-			unfencing := g.Synapses[len(g.Synapses)-1]
-			b.graphs = []*graph.Graph{{Synapses: []*graph.Synapse{{ID: 1, Actions: unfencing.Actions}}}}
-			next := b.fences(b.c.Proven(b.now, begun[0].Seq, fence.Proven{Proof: "ok", Devices: []string{"d"}, Delegate: "n1"}))
-			if len(next) != 1 || next[0].Request.Action != fence.On {
-				t.Errorf("fencing actions after the proof = %+v, want the unfencing of n1", next)
+		})
+	}
+}
+
+// keepResources submits the operation record of a node that has joined with active resources.
+func (b *testBed) keepResources(id string) {
+	b.change(ophistory.Batch(b.doc, ophistory.Node{ID: id, Name: "n" + id},
+		[]ophistory.Result{{Record: &ophistory.NodeRecord{KeptResources: true}}}, nil, 0)...)
+}
+
+func TestController_PartitionThatMayBeCutOffUnfencesNobody(t *testing.T) {
+	for _, tc := range []struct {
+		name                              string
+		resumed, kept, hadQuorum, quorate bool
+		want                              string
+	}{
+		{name: "start of cluster services"},
+		{name: "daemon restart", resumed: true, want: "n1 n2"},
+		{name: "another member has kept its resources", kept: true, want: "n1 n2"},
+		{name: "loss of quorum", hadQuorum: true, want: "n1 n2"},
+		{name: "quorum", resumed: true, kept: true, quorate: true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			b := newTestBed(t)
+			b.c.cfg.Resumed = tc.resumed
+			withheld := b.watchWithheld()
+			v := view(1, node(1), node(2))
+			v.Quorate = tc.hadQuorum
+			if b.do(b.c.View(b.now, v)); tc.kept {
+				b.keepResources("2")
+			}
+			v.Number, v.Quorate = 2, tc.quorate
+			b.do(b.c.View(b.now, v))
+			if got := withheld(); got != tc.want {
+				t.Errorf("withheld = %q, want %q", got, tc.want)
 			}
 		})
 	}

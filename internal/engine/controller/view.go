@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"gpcs/internal/cib"
 	"gpcs/internal/cib/graph"
 )
 
@@ -23,6 +22,7 @@ type Node struct {
 	// FenceAfter, LeaseEnd, ReleasedBy and LastView describe a node that is not online; see Absence in cluster/node.
 	FenceAfter, LeaseEnd, ReleasedBy time.Time
 	LastView                         uint64
+	RunsCorosync                     bool // this node receives the packets of Corosync from the node
 }
 
 // View is the membership that this node has installed.
@@ -34,6 +34,10 @@ type View struct {
 	Nodes   []Node // all configured nodes, including offline ones
 	// LinksDown is true if none of this node's cluster links had a carrier when the view was installed.
 	LinksDown bool
+	// Frozen, if not empty, is the reason why the partition must not fence or start stopped resources. NotBefore is the
+	// time before which that is not known. See Freeze in cluster/node.
+	Frozen    string
+	NotBefore time.Time
 }
 
 // View handles a newly installed view. The zero View means that this node is not in any view.
@@ -66,19 +70,6 @@ func (c *Controller) View(now time.Time, v View) []Effect {
 	c.addReason(reason{Cause: Cause{View: v.Number}})
 	c.fencing.applyEarlyResults(now)
 	return c.advance(now)
-}
-
-// pauseForFormerDC delays the first scheduler run in a view briefly if the former DC is still a
-// member. Actions that the former DC has just begun on its own node may not be in the CIB yet.
-func (c *Controller) pauseForFormerDC(now time.Time) {
-	former := c.view.node(cib.DCNodeID(c.doc))
-	if !former.Online || former.ID == c.view.Self || c.handoverView == c.view.Number {
-		return
-	}
-	c.handoverView = c.view.Number
-	if at := now.Add(100 * time.Millisecond); at.After(c.notBefore) {
-		c.notBefore = at
-	}
 }
 
 // hasMajority reports whether more than half of the configured nodes are members.

@@ -37,7 +37,7 @@ func TestController_PostNotificationAfterViewChange(t *testing.T) {
 		b := newTestBed(t, g)
 		b.do(b.c.View(b.now, view(1, node(1), node(2), node(3))))
 		if test.fenced {
-			b.change(markFenced(b.doc, "3", "n3", node(3).membershipID(), nil)...)
+			b.change(markFenced(b.doc, "3", "n3", node(3).membershipID(), "", nil)...)
 		}
 		if test.storingProof {
 			b.c.fencing.proofSubmits["3"] = 1000

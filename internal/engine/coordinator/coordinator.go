@@ -7,9 +7,11 @@ package coordinator
 import (
 	"reflect"
 	"slices"
+	"time"
 
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
-	"gpcs/internal/cluster/membership"
+	"gpcs/internal/cib/stateless"
 	"gpcs/internal/cluster/node"
 	"gpcs/internal/engine/controller"
 	"gpcs/internal/engine/fencer"
@@ -74,14 +76,19 @@ func (t *Tracker) Update(s node.Status, nodes []Node) Actions {
 
 // View converts a membership snapshot to a controller.View.
 func View(s node.Status, nodes []Node) controller.View {
-	v := controller.View{Self: s.Self.ID, Quorate: s.Quorate()}
+	v := controller.View{Self: s.Self.ID, Quorate: s.Quorate(), NotBefore: s.ListenUntil}
 	if s.View != nil {
 		v.Number, v.DC = s.View.Ballot.Counter, s.Open && s.View.DC == s.Self.ID
 	}
 	for _, node := range nodes {
 		absent := s.Absent[node.ID]
 		n := controller.Node{ID: node.ID, Name: node.Name, Unnamed: node.Unnamed, Left: absent.Left, FenceAfter: absent.FenceAfter,
-			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView}
+			LeaseEnd: absent.LeaseEnd, ReleasedBy: absent.ReleasedBy, LastView: absent.LastView, RunsCorosync: slices.Contains(s.Freeze.Heard, node.ID)}
+		if slices.Contains(s.Freeze.Corosync, node.ID) {
+			v.Frozen = "node " + node.Name + " was running Corosync instead of gpcs"
+		} else if slices.Contains(s.Freeze.Incompatible, node.ID) {
+			v.Frozen = "node " + node.Name + " has quorum with an incompatible gpcs release"
+		}
 		if s.View != nil {
 			for _, m := range s.View.Members {
 				if m.ID == n.ID {
@@ -97,12 +104,9 @@ func View(s node.Status, nodes []Node) controller.View {
 // FencerCluster converts a membership snapshot to the fencer's input. v is the result of View. The caller must add the CIB
 // and the suspects.
 func FencerCluster(s node.Status, v controller.View, holdsLease bool) fencer.Cluster {
-	c := fencer.Cluster{View: v, NoLease: !MayFence(s, holdsLease), Tolerance: s.Tolerance + s.FencingDelay}
+	c := fencer.Cluster{View: v, NoLease: !MayFence(s, holdsLease), Tolerance: s.Tolerance, Dispensable: s.Dispensable}
 	if s.Open {
 		c.DC = s.View.DC
-	}
-	if s.View != nil && s.View.Level >= membership.ToleranceLevel {
-		c.Dispensable = s.Dispensable
 	}
 	return c
 }
@@ -115,16 +119,20 @@ func MayActivate(s node.Status, holdsLease bool) bool {
 
 // MayFence reports whether this node may begin to power off or reset a node. In a quorate view,
 // that requires the lease, except under two_node. There, a node grants itself the lease, and
-// rejecting an order would use up its head start in the fencing race.
+// rejecting an order would use up its head start in the fencing race. A frozen partition never fences.
 func MayFence(s node.Status, holdsLease bool) bool {
-	return s.TwoNode || MayActivate(s, holdsLease)
+	return !s.Freeze.Active() && (s.TwoNode || MayActivate(s, holdsLease))
 }
 
 // AcceptingView returns the number of the view in which this node accepts a command from the
-// node dc, or 0 if the node must refuse it.
-func AcceptingView(s node.Status, holdsLease bool, dc uint32, operation string) uint64 {
-	if ophistory.Activates(operation) && !MayActivate(s, holdsLease) {
+// node dc, or 0 if the node must refuse it. agreed is the tolerance that every member is known to have in effect.
+func AcceptingView(s node.Status, holdsLease bool, agreed time.Duration, dc uint32, a *graph.Action) uint64 {
+	if ophistory.Activates(a.Operation) && (!MayActivate(s, holdsLease) || agreed < s.DataTolerance && hasData(a)) {
 		return 0
 	}
 	return s.CommandView(dc)
+}
+
+func hasData(a *graph.Action) bool {
+	return !stateless.IsAgent(a.Rsc.Class, a.Rsc.Provider, a.Rsc.Type)
 }

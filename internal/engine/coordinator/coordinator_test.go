@@ -2,7 +2,9 @@ package coordinator
 
 import (
 	"testing"
+	"time"
 
+	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cluster/membership"
 	"gpcs/internal/cluster/node"
@@ -64,7 +66,28 @@ func TestAcceptingView(t *testing.T) {
 		{ophistory.Stop, true, false, 5},
 		{ophistory.Start, false, false, 5},
 	} {
-		if got := AcceptingView(status(5, tc.quorate, 1, 2), tc.lease, 1, tc.operation); got != tc.want {
+		if got := AcceptingView(status(5, tc.quorate, 1, 2), tc.lease, 0, 1, &graph.Action{Operation: tc.operation}); got != tc.want {
+			t.Errorf("AcceptingView(%+v) = %d, want %d", tc, got, tc.want)
+		}
+	}
+}
+
+func TestAcceptingView_DataWaitsForTheLongerTolerance(t *testing.T) {
+	s := status(5, true, 1, 2)
+	s.DataTolerance = 6 * time.Second
+	for _, tc := range []struct {
+		agent, operation string
+		agreed           time.Duration
+		want             uint64
+	}{
+		{"pgsql", "start", time.Second, 0},
+		{"pgsql", "promote", time.Second, 0},
+		{"pgsql", "start", s.DataTolerance, 5},
+		{"pgsql", "stop", time.Second, 5},
+		{"IPaddr2", "start", time.Second, 5},
+	} {
+		a := &graph.Action{Operation: tc.operation, Rsc: &graph.Resource{Class: "ocf", Provider: "heartbeat", Type: tc.agent}}
+		if got := AcceptingView(s, true, tc.agreed, 1, a); got != tc.want {
 			t.Errorf("AcceptingView(%+v) = %d, want %d", tc, got, tc.want)
 		}
 	}

@@ -55,3 +55,10 @@ func (e *Executor) Joined() bool {
 	defer e.mu.Unlock()
 	return e.core.Joined()
 }
+
+// RecordState returns the state of the operation record.
+func (e *Executor) RecordState() lrm.RecordState {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.core.RecordState()
+}

@@ -49,18 +49,24 @@ type Core struct {
 	// requests holds the administrator requests made on this node that have no response yet.
 	requests []*request
 	tests    deviceTests
+	readings powerReadings
+	agents   runningAgents
 	suspects map[uint32]*suspect // by node ID
 	// local queues the messages that this node sends to itself. advance empties it before it returns.
 	local []message
 	// wakeAt is the time of the last Wake effect. It suppresses duplicates.
 	wakeAt time.Time
 	// out collects the effects of the current event.
+	// unsentAnswers holds the responses to requests that could not be sent to their nodes.
+	unsentAnswers []Send
+
 	out []Effect
 }
 
 // New returns a Core that has no cluster state yet.
 func New(cfg Config) *Core {
-	return &Core{cfg: cfg, suspects: map[uint32]*suspect{}, tests: newDeviceTests(cfg.Name)}
+	return &Core{cfg: cfg, suspects: map[uint32]*suspect{}, tests: newDeviceTests(cfg.Name), readings: newPowerReadings(),
+		agents: runningAgents{byDaemon: map[string][]runningAgent{}}}
 }
 
 // Cluster updates the membership and the CIB. The caller must also call it before every other event, so that no
@@ -69,15 +75,21 @@ func (c *Core) Cluster(now time.Time, s Cluster) []Effect {
 	before := c.cluster
 	c.cluster = s
 	if s.Doc != nil && s.Doc != before.Doc {
-		c.tests.configure(s.Doc, now)
+		earlier := c.tests.config
+		if c.tests.configure(s.Doc, now); c.tests.config != earlier { // fencing may have been enabled, or a level added
+			c.readOwnDevices(now, func(fence.Device) bool { return true })
+		}
 	}
 	if s.DC == before.DC && reflect.DeepEqual(s.View, before.View) {
 		return c.advance(now)
 	}
 	c.tests.setMembers(s)
 	c.forgetReturnedSuspects()
+	c.announceAgents(now)
+	c.followMembership(now)
 	c.sendProofsToNewDC(now)
 	c.sendRequestsToNewDC()
+	c.resendAnswers()
 	for _, j := range slices.Clone(c.jobs) {
 		c.awaitReset(now, j)
 		c.abortIfLostAgain(now, j)
@@ -100,10 +112,12 @@ func (c *Core) advance(now time.Time) []Effect {
 			c.applyPlanEffects(now, p, p.Tick(now))
 		}
 		c.runDueJobs(now)
+		c.shareDoubtedReadings(now)
 		c.querySuspects(now)
 		c.retryRequests(now)
 		c.broadcastTests()
 	}
+	c.reportAgents(now)
 	c.requestWake(now)
 	out := c.out
 	c.out = nil
@@ -129,7 +143,11 @@ func (c *Core) requestWake(now time.Time) {
 	for _, r := range c.requests {
 		earlier(r.retryAt)
 	}
+	for _, r := range c.readings.doubted {
+		earlier(r.until)
+	}
 	earlier(c.nextQueryAt())
+	c.agents.deadlines(earlier)
 	if !at.IsZero() && (!at.Equal(c.wakeAt) || !now.Before(c.wakeAt)) {
 		c.wakeAt = at
 		c.out = append(c.out, Wake{at})

@@ -15,7 +15,8 @@ import (
 const (
 	// retestMonitors is the minimum number of monitors between two tests on a member where the device works.
 	retestMonitors = 5
-	// minTestWindow is the shortest time between two monitors that is offered to a test.
+	// minTestWindow is the shortest time between two monitors that is offered to a test. A power reading may use
+	// half of it first.
 	minTestWindow = 2 * time.Second
 )
 
@@ -53,6 +54,7 @@ func (t *deviceTests) configure(doc *cib.Document, now time.Time) {
 		return
 	}
 	devices := fence.DevicesOf(doc, now.Unix())
+	t.needsBroadcast = t.needsBroadcast || v != t.config // results are sent only for the devices that are in use
 	t.config, t.ruled, t.devices = v, devices.HasRules, nil
 	if !fence.Disabled(doc, now.Unix()) {
 		t.devices = devices.On(t.node)
@@ -104,12 +106,18 @@ func (c *Core) testableDevice(id string) (fence.Device, bool) {
 
 // Monitored handles a successful start, probe or monitor of a device on this node, after its session has ended.
 func (c *Core) Monitored(now time.Time, id string, run fence.MonitorRun) []Effect {
-	d, testable := c.testableDevice(id)
-	switch window := run.Interval / 2; {
-	case run.Interval == 0: // the recurring monitor follows immediately
+	if run.Interval == 0 {
 		delete(c.tests.rotations, id)
-	case testable && window >= max(minTestWindow, 2*run.Duration):
-		c.requestTest(d, fence.TestRequest{Device: id, TimeoutMS: run.Timeout.Milliseconds(), WindowMS: window.Milliseconds()})
+	}
+	// After a start, the recurring monitor of a testable device follows immediately.
+	if i := slices.IndexFunc(c.tests.devices, func(d fence.Device) bool { return d.ID == id }); i >= 0 && (run.Interval > 0 || !c.tests.devices[i].Testable) {
+		windowEnd := now.Add(run.Interval / 2)
+		c.readPower(now, c.tests.devices[i], run.Interval > 0, func(now time.Time) {
+			if d, testable := c.testableDevice(id); testable && run.Interval/2 >= minTestWindow &&
+				windowEnd.Sub(now) >= max(minTestWindow/2, 2*run.Duration) {
+				c.requestTest(d, fence.TestRequest{Device: id, TimeoutMS: run.Timeout.Milliseconds(), WindowMS: windowEnd.Sub(now).Milliseconds()})
+			}
+		})
 	}
 	return c.advance(now)
 }
@@ -182,9 +190,12 @@ func (c *Core) Tests(now time.Time) []fence.Test {
 	}
 	var list []fence.Test
 	devices := fence.DevicesOf(c.cluster.Doc, now.Unix())
+	readings := c.currentReadings(devices)
 	for _, d := range c.tests.devices {
+		reportsOff := fence.LiveNodesReportedOff(d, readings)
 		for _, n := range c.cluster.View.Nodes {
 			if test, ok := c.tests.results[n.Name][d.ID]; ok && n.Online && !d.Banned[n.Name] && test.Config == fence.ConfigOf(devices.From(n.Name, d)) {
+				test.ReportsOff = reportsOff
 				list = append(list, test)
 			}
 		}

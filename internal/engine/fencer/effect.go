@@ -49,7 +49,7 @@ type Reset struct{ From uint32 }
 // Report is an event for this node's controller; see Deliver.
 type Report struct {
 	Seq   int // Seq of the controller.Fence that the report concerns, or 0
-	Event any // fence.Proven, fence.Ended, controller.FencingResult or controller.FenceRequest
+	Event any // fence.Proven, fence.Ended, controller.FencingResult, controller.FenceRequest or []controller.RunningAgent
 }
 
 // Answer is the final response to an administrator request that was made on this node.
@@ -86,6 +86,8 @@ func (r Report) Deliver(c *controller.Controller, now time.Time) []controller.Ef
 		return c.Ended(now, r.Seq, event)
 	case controller.FencingResult:
 		return c.Fenced(now, event)
+	case []controller.RunningAgent:
+		return c.AgentsChanged(now, event)
 	case controller.FenceRequest:
 		return c.RequestFencing(now, event)
 	}

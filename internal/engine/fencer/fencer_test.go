@@ -1,6 +1,7 @@
 package fencer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -27,6 +28,11 @@ type testCluster struct {
 	testErrors map[uint32]error // error of device tests, by node ID
 	log        []string         // effects, each prefixed with its node's name
 
+	readings       []string                             // the device and the target of each reading
+	statusReplies  map[string]fence.Reply               // replies to readings, by target; the default is "on"
+	agents         map[uint32][]controller.RunningAgent // what each node's controller was told last
+	agentsAtResult map[uint32]int                       // the length of agents when the node's controller last got a result
+
 	leaseEnd      time.Time // LeaseEnd of every node
 	suspects      []uint32
 	indispensable bool   // the others lack quorum without a suspect
@@ -50,7 +56,8 @@ func newTestCluster(t *testing.T, n int, device, constraint string) *testCluster
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &testCluster{t: t, now: time.Unix(1_800_000_000, 0), doc: doc, dc: 1, wakes: make([]time.Time, n)}
+	c := &testCluster{t: t, now: time.Unix(1_800_000_000, 0), doc: doc, dc: 1, wakes: make([]time.Time, n),
+		agents: map[uint32][]controller.RunningAgent{}, agentsAtResult: map[uint32]int{}}
 	for i := range n {
 		c.alive = append(c.alive, uint64(10+i))
 		c.cores = append(c.cores, New(Config{Self: uint32(i + 1), Name: fmt.Sprintf("n%d", i+1), ID: fmt.Sprintf("start%d", i+1)}))
@@ -116,6 +123,11 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 				c.step(e.To, func(f *Core, now time.Time) []Effect { return f.Receive(now, id, e.Kind, e.Payload) })
 			}
 		case RunDevice:
+			if e.Job.IsReading {
+				c.readings = append(c.readings, e.Job.Device.ID+" "+e.Job.Target)
+				effects = append(effects, f.DeviceFinished(c.now, e.ID, cmp.Or(c.statusReplies[e.Job.Target], fence.Reply{OK: true}))...)
+				continue
+			}
 			c.running = append(c.running, e)
 			c.logf(id, "%s %s with %s", e.Job.Action, e.Job.Target, e.Job.Device.ID)
 		case AbortDevice:
@@ -126,7 +138,7 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 		case Reset:
 			c.logf(id, "reset")
 		case Expel:
-			c.logf(id, "expel n%d", e.ID)
+			c.logf(id, "expel n%d%s", e.ID, map[bool]string{true: " if silent"}[e.IfSilent])
 		case Report:
 			switch event := e.Event.(type) {
 			case fence.Proven:
@@ -134,7 +146,10 @@ func (c *testCluster) step(id uint32, ev func(f *Core, now time.Time) []Effect) 
 			case fence.Ended:
 				c.logf(id, "ended: %t %s", event.OK, strings.Join(event.Failures, "; "))
 			case controller.FencingResult:
+				c.agentsAtResult[id] = len(c.agents[id])
 				c.logf(id, "result: %s %d", event.Target, event.Proven.TargetIncarnation)
+			case []controller.RunningAgent:
+				c.agents[id] = event
 			case controller.FenceRequest:
 				c.logf(id, "asked: %s again=%t", event.Target, event.Repeated)
 			}
@@ -229,7 +244,7 @@ func TestCore_AnotherMemberRetriesAfterFailure(t *testing.T) {
 	c.runDevice(1, false)
 	c.wantLog("n1 off n3 with board", "n2 off n3 with board")
 	c.runDevice(2, true)
-	c.wantLog("n1 proven: off verified by status", "n1 ended: true off of n3 with device board on n1: no route", "n2 result: n3 12")
+	c.wantLog("n2 result: n3 12", "n1 proven: off verified by status", "n1 ended: true off of n3 with device board on n1: no route")
 }
 
 func TestCore_JobFailsWhenItsMemberIsLost(t *testing.T) {
@@ -291,6 +306,9 @@ func TestCore_ProofIsSentToNextDC(t *testing.T) {
 	c.dc = 3
 	c.finishDevice(2, true)
 	c.wantLog("n2 result: n1 10", "n3 result: n1 10")
+	if c.agentsAtResult[3] != 1 || len(c.agents[3]) != 0 {
+		t.Errorf("agents that the new DC knows: %d at the result and %d afterwards, want 1 and 0", c.agentsAtResult[3], len(c.agents[3]))
+	}
 	c.tickAll()
 	c.wantLog()
 	c.alive[2]++ // the new DC's daemon restarts
@@ -319,6 +337,25 @@ func TestCore_RemoteNodeProofIsSentToNextDC(t *testing.T) {
 	c.dc = 2
 	c.tickAll()
 	c.wantLog()
+}
+
+func TestCore_UnsentAnswerIsSentInNextView(t *testing.T) {
+	c := newTestCluster(t, 3, board, "")
+	id := ""
+	c.step(2, func(f *Core, now time.Time) (effects []Effect) {
+		id, effects = f.Request(now, controller.FenceRequest{Target: "n3", Action: fence.Off})
+		return effects
+	})
+	c.wantLog("n1 asked: n3 again=false")
+	dc := c.cores[0]
+	for _, e := range dc.Controller(c.now, controller.FenceAnswer{ID: id, Error: "no device"}) {
+		if s, ok := e.(Send); ok {
+			dc.SendFailed(c.now, s, errors.New("peer is lost"))
+		}
+	}
+	c.lose(3)
+	c.tickAll()
+	c.wantLog("n2 answer: no device")
 }
 
 func TestCore_RequestIsResentToEachNewDC(t *testing.T) {
@@ -400,7 +437,7 @@ func TestCore_MessageFormatOfEarlierReleases(t *testing.T) {
 	f := c.cores[1]
 	f.InForce("x-1")
 	for _, e := range f.DeviceFinished(c.now, "x-1", fence.Reply{OK: true, Verified: true}) {
-		if s, ok := e.(Send); ok {
+		if s, ok := e.(Send); ok && s.Kind != kindAgents {
 			want := `"reply":{"ok":true,"verified":true,"unfit":false,"reason":"","struck":10}}`
 			if s.To != 1 || s.Kind != "fenced" || !strings.HasSuffix(string(s.Payload), want) {
 				t.Errorf("reply = %s %s, want fenced to node 1, ending in %s", s.Kind, s.Payload, want)

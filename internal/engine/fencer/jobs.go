@@ -23,6 +23,8 @@ type job struct {
 	heldFor string
 	// started is true once the RunDevice effect has been emitted. The job then waits for DeviceFinished.
 	started bool
+	// endsBy is when a started job has its result at the latest.
+	endsBy time.Time
 	// withheld is the device's success, which is sent at dueAt; see Job.ProofDelayMS.
 	withheld *fence.Reply
 	// attempting is true if InForce has allowed the latest attempt, so that the agent may be running.
@@ -138,7 +140,8 @@ func (c *Core) runDueJobs(now time.Time) {
 		case !j.byWatchdog() && c.awaitsFormerJob(now, j):
 			j.hold(now, formerJobPollInterval, "an order of the former DC")
 		case !j.byWatchdog():
-			j.started = true
+			j.started, j.endsBy = true, now.Add(time.Duration(j.remainingMS(now)+j.Job.ProofDelayMS)*time.Millisecond)
+			c.announceAgents(now)
 			if n := c.named(j.Job.Target); n.Online && fence.ByDisk(j.Job.Device.Agent) && j.Job.Action != fence.On {
 				c.send(Send{To: n.ID, Kind: kindReset}, nil)
 			}
@@ -165,7 +168,7 @@ const rejoinedEarlyReason = "the node rejoined before stonith-watchdog-timeout h
 func (c *Core) InForce(id string) bool {
 	j := c.jobOf(id)
 	if j == nil {
-		return c.queryOf(id) != nil
+		return false
 	}
 	j.fencedIncarnation = remotenode.Incarnation(c.cluster.Doc, j.Job.Target) // 0 for cluster nodes
 	j.attemptTarget, j.targetRestarted = c.named(j.Job.Target), false
@@ -212,6 +215,8 @@ func (c *Core) DeviceFinished(now time.Time, id string, r fence.Reply) []Effect 
 		}
 	} else if s := c.queryOf(id); s != nil {
 		c.queryFinished(s, id, r)
+	} else if round := c.roundOf(id); round != nil {
+		c.readingFinished(now, round, r)
 	}
 	return c.advance(now)
 }
@@ -227,6 +232,10 @@ func (c *Core) reply(now time.Time, j *job, r fence.Reply) {
 	c.jobs = slices.DeleteFunc(c.jobs, func(other *job) bool { return other == j })
 	m := j.jobMessage
 	m.Job, m.Reply = fence.Job{Target: m.Job.Target}, &r
-	c.send(Send{To: j.from, Kind: kindReply}, m)
+	// A DC that did not give the job has no plan that holds the target, so it needs the proof before the agent's end.
 	c.keepProof(now, m, j)
+	if j.started {
+		c.announceAgents(now) // before the reply, so that no plan has the result of an agent that still counts as running
+	}
+	c.send(Send{To: j.from, Kind: kindReply}, m)
 }

@@ -20,8 +20,11 @@ const (
 	kindTests   = "fence-tested" // the results of a member's device tests
 	kindReset   = "self-fence"   // tells the receiver to reset itself through its watchdog
 
-	kindTestRequest = "fence-test"  // asks the receiver to test a device; release 0.2.0 ignores it
-	kindOff         = "powered-off" // a member is off according to a fence device
+	kindAgents      = "fence-agents"   // the agents that the sender is running; release 0.3.0 ignores it
+	kindTestRequest = "fence-test"     // asks the receiver to test a device
+	kindOff         = "powered-off"    // a member is off according to a fence device
+	kindReadings    = "power-readings" // what devices report about healthy members; release 0.3.0 ignores it
+	kindKnownPower  = "known-power"    // the earlier readings, for a node that has joined; release 0.3.0 ignores it
 )
 
 // jobMessage is a job, or the reply to a job if Reply is set.
@@ -83,6 +86,10 @@ func (c *Core) Receive(now time.Time, from uint32, kind string, payload []byte) 
 		body, err = decode[fence.TestRequest](payload)
 	case kindOff:
 		body, err = decode[offReport](payload)
+	case kindAgents:
+		body, err = decode[agentsMessage](payload)
+	case kindReadings, kindKnownPower:
+		body, err = decode[[]fence.PowerReading](payload)
 	case kindReset:
 	default:
 		return nil
@@ -122,6 +129,10 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 		c.handleTestRequest(body)
 	case offReport:
 		c.handleOffReport(now, body)
+	case agentsMessage:
+		c.handleAgents(now, from, body)
+	case []fence.PowerReading:
+		c.handleReadings(body, kind == kindKnownPower)
 	case nil:
 		c.out = append(c.out, Reset{from})
 	}
@@ -133,13 +144,15 @@ func (c *Core) handle(now time.Time, from uint32, kind string, body any) {
 func (c *Core) SendFailed(now time.Time, s Send, err error) []Effect {
 	switch s.Kind {
 	case kindJob:
-		c.handleReply(now, jobMessage{ID: s.job, Reply: &fence.Reply{Reason: fmt.Sprintf("the node is unreachable: %v", err)}})
+		c.handleReply(now, jobMessage{ID: s.job, Reply: &fence.Reply{NotRun: true, Reason: fmt.Sprintf("the node is unreachable: %v", err)}})
 	case kindReply:
 		c.log(fmt.Sprintf("failed to send the result of a fencing order to the DC: %v", err))
 	case kindResult:
 		c.markProofsUnsent(s.To)
 	case kindRequest:
 		c.failRequest(s.request, err)
+	case kindAnswer:
+		c.unsentAnswers = append(c.unsentAnswers, s)
 	case kindReset:
 		c.log(fmt.Sprintf("failed to send reset request to node %s: %v", c.node(s.To).Name, err))
 	}

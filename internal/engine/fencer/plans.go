@@ -32,8 +32,8 @@ func (c *Core) Controller(now time.Time, e controller.Effect) []Effect {
 		req := e.Request
 		req.Members, req.Tests, req.Concurrent = c.members(), c.Tests(now), c.allPlans
 		req.LeaseMS = c.cluster.Tolerance.Milliseconds()
-		if n := c.named(req.Target); !n.Online {
-			req.SeenOff = c.seenOff(now, n)
+		if s := c.suspects[c.named(req.Target).ID]; s != nil && !c.named(req.Target).Online {
+			s.addEvidence(now, &req)
 		}
 		p := &plan{Plan: fence.NewPlan(e.Doc, req), seq: e.Seq, req: req}
 		c.plans = append(c.plans, p)

@@ -83,6 +83,20 @@ func (c *Core) handleAnswer(now time.Time, a controller.FenceAnswer) {
 	}
 }
 
+// resendAnswers sends the unsent responses to the nodes that are members of a new view. A node that was lost only briefly may
+// stay a member under the same DC, and then does not repeat its request.
+func (c *Core) resendAnswers() {
+	if c.cluster.DC == 0 {
+		return
+	}
+	for _, s := range c.unsentAnswers {
+		if c.node(s.To).Online {
+			c.out = append(c.out, s)
+		}
+	}
+	c.unsentAnswers = nil
+}
+
 // failRequest completes a request with the error that kept it from reaching the DC.
 func (c *Core) failRequest(id string, err error) {
 	if slices.ContainsFunc(c.requests, func(r *request) bool { return r.ID == id }) {

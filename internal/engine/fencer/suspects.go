@@ -2,7 +2,6 @@ package fencer
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,8 +13,8 @@ import (
 // This file gathers evidence about members that are suspected because they are silent; see fence/power_check.go.
 //
 // All members choose the same executor for a device, so one member at a time queries it. That member reports a status
-// of "off" to the others. A member that has such reports for a whole fencing level expels the suspect. A node whose
-// fencing has succeeded is expelled in the same way.
+// of "off" to the others. A member that has such reports from all devices that must agree expels the suspect. A node
+// whose fencing has succeeded is expelled in the same way.
 
 // The delay between two queries about one node doubles between these bounds, because cloud providers limit the rate of
 // requests. It is reset when no query was needed for twice the maximum, so a node that is often suspected does not cause
@@ -32,6 +31,8 @@ const offReportLifetime = 10 * time.Second
 type Expel struct {
 	ID          uint32
 	Incarnation uint64
+	// IfSilent spares a member that this node still hears. The node that asked the device may be the one that is cut off.
+	IfSilent bool
 }
 
 func (Expel) effect() {}
@@ -42,6 +43,8 @@ type offReport struct {
 	Incarnation uint64 `json:"incarnation"`
 	// Device is the device that reported the status. It is empty if the node has been fenced.
 	Device string `json:"device,omitempty"`
+	// Needed lists the devices that must agree. Release 0.3.0 omits it, and also reports devices whose status does not count.
+	Needed []string `json:"needed,omitempty"`
 	// Withdrawn is true if the device no longer reports that the node is off.
 	Withdrawn bool `json:"withdrawn,omitempty"`
 }
@@ -56,6 +59,29 @@ type suspect struct {
 	// off holds the time at which each device reported that the node is off. The reports concern the membership member.
 	off    map[string]time.Time
 	member controller.Node
+	// needed is the latest offReport.Needed.
+	needed []string
+	// mayBeExpelled is true once any device has reported that the node is off. Some member may then have expelled it.
+	mayBeExpelled bool
+}
+
+// isSeenOff reports whether all devices that must agree have recently reported that the node is off.
+func (s *suspect) isSeenOff(now time.Time) bool {
+	return len(s.needed) > 0 && !slices.ContainsFunc(s.needed, func(device string) bool {
+		at, reported := s.off[device]
+		return !reported || now.Sub(at) > offReportLifetime
+	})
+}
+
+// addEvidence passes the reports about a lost node to the request for its fencing. They are used only once. If the node
+// was expelled, any other attempt waits for the end of its lease, which is when its tolerance would have ended.
+func (s *suspect) addEvidence(now time.Time, req *fence.Request) {
+	if s.isSeenOff(now) {
+		req.SeenOff = s.needed
+	}
+	if clear(s.off); s.mayBeExpelled && req.LeaseEnd.After(req.NotBefore) {
+		req.NotBefore = req.LeaseEnd
+	}
 }
 
 func (c *Core) suspectOf(id uint32) *suspect {
@@ -75,17 +101,26 @@ func (c *Core) querySuspects(now time.Time) {
 		if now.Sub(s.nextQueryAt) > 2*maxQueryDelay {
 			s.delay = 0
 		}
-		if !n.Online || !slices.Contains(c.cluster.Dispensable, id) || c.Fencing(n.Name) || !controller.MayFenceWhenLost(c.cluster.Doc, n.Name) {
+		var queries []fence.Run
+		if n.Online && slices.Contains(c.cluster.Dispensable, id) && !c.Fencing(n.Name) && fence.ChecksPower(c.cluster.Doc, now.Unix()) &&
+			controller.MayFenceWhenLost(c.cluster.Doc, n.Name) {
+			queries = c.powerPlan(now, n).PowerQueries(c.readingsOf(n))
+		}
+		if len(queries) == 0 {
 			s.nextQueryAt = now.Add(minQueryDelay)
 			continue
 		}
 		s.delay = min(max(2*s.delay, minQueryDelay), maxQueryDelay)
 		s.nextQueryAt = now.Add(s.delay)
-		for _, q := range c.powerPlan(now, n).PowerQueries() {
+		var needed []string
+		for _, q := range queries {
+			needed = append(needed, q.Device.ID)
+		}
+		for _, q := range queries {
 			if q.Node.ID == c.cfg.Self {
 				c.lastID++
 				queryID := fmt.Sprintf("%s-%d", c.cfg.ID, c.lastID)
-				s.queries[queryID] = offReport{Node: id, Incarnation: n.Incarnation, Device: q.Device.ID}
+				s.queries[queryID] = offReport{Node: id, Incarnation: n.Incarnation, Device: q.Device.ID, Needed: needed}
 				q.TargetID = id
 				c.out = append(c.out, RunDevice{ID: queryID, Job: q.Job})
 			}
@@ -112,7 +147,7 @@ func (c *Core) powerPlan(now time.Time, n controller.Node) *fence.Plan {
 		}
 	}
 	return fence.NewPlan(c.cluster.Doc, fence.Request{Target: n.Name, Action: fence.Off, Now: now.Unix(), Members: members,
-		TimeoutMS: c.cluster.Tolerance.Milliseconds(), Tests: c.Tests(now), SeenOff: c.seenOff(now, n)})
+		TimeoutMS: c.cluster.Tolerance.Milliseconds(), Tests: c.Tests(now)})
 }
 
 // queryOf returns the suspect that a query in progress is about, or nil.
@@ -167,39 +202,33 @@ func (c *Core) handleOffReport(now time.Time, report offReport) {
 			clear(s.off)
 		}
 		if s.member.Incarnation == report.Incarnation || !n.Online {
-			s.off[report.Device] = now
+			if s.mayBeExpelled = true; report.Needed != nil {
+				s.off[report.Device], s.needed = now, report.Needed
+			}
 		}
 	}
 	if !n.Online || n.Incarnation != report.Incarnation || !slices.Contains(c.cluster.Dispensable, n.ID) {
 		return
 	}
 	if report.Device != "" {
-		if !c.powerPlan(now, n).SeenOff() {
+		s := c.suspectOf(n.ID)
+		if !s.isSeenOff(now) {
 			return
 		}
-		c.log(fmt.Sprintf("node %s is silent and is off according to %s", n.Name, strings.Join(c.seenOff(now, n), ",")))
+		c.log(fmt.Sprintf("node %s is silent and is off according to %s", n.Name, strings.Join(s.needed, ",")))
 	}
-	c.out = append(c.out, Expel{n.ID, n.Incarnation})
+	c.out = append(c.out, Expel{ID: n.ID, Incarnation: n.Incarnation, IfSilent: report.Device != ""})
 }
 
 func isSameMembership(a, b controller.Node) bool {
 	return a.Incarnation == b.Incarnation && a.Since == b.Since
 }
 
-// seenOff returns the devices that have recently reported that n is off.
-func (c *Core) seenOff(now time.Time, n controller.Node) []string {
-	s := c.suspects[n.ID]
-	if s == nil {
-		return nil
-	}
-	maps.DeleteFunc(s.off, func(_ string, at time.Time) bool { return now.Sub(at) > offReportLifetime })
-	return slices.Sorted(maps.Keys(s.off))
-}
-
 // forgetReturnedSuspects drops the reports about nodes that have rejoined.
 func (c *Core) forgetReturnedSuspects() {
 	for id, s := range c.suspects {
 		if n := c.node(id); n.Online && !isSameMembership(s.member, n) {
+			s.mayBeExpelled = false
 			clear(s.off)
 		}
 	}

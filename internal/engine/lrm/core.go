@@ -41,6 +41,8 @@ type Core struct {
 
 	// membershipID identifies the membership in which the operation record was last reported. It is "" before that.
 	membershipID string
+	// cutOffBy is the result of fence.CutOffBy when this node last joined.
+	cutOffBy string
 	// submitting is true from when the operation record is reported until Submitted is called.
 	submitting bool
 	// updating is true from when this node reports its unfinished operations to a new DC (see submitUpdate) until

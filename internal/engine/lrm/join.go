@@ -10,6 +10,7 @@ import (
 	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/fence"
 )
 
 // probeSpacing is the time between the starts of two probes that the node runs on its own. The DC's limit on
@@ -29,6 +30,8 @@ func (c *Core) Document(now Now, doc *cib.Document, nodeID, membershipID string)
 	}
 	switch {
 	case c.submitting || c.updating:
+	case c.membershipID != membershipID && c.RecordState().OutlivedCutOff(doc, cib.NodeName(state), membershipID):
+		// The DC unfences a node only after it has the record.
 	case c.membershipID != membershipID || ophistory.RecordAwaited(state):
 		c.nodeID = nodeID
 		c.join(now, doc, state, membershipID)
@@ -46,6 +49,34 @@ func (c *Core) Submitted() { c.submitting, c.updating = false, false }
 // Joined reports whether the cluster has received this daemon's operation record.
 func (c *Core) Joined() bool { return c.membershipID != "" && !c.submitting }
 
+// RecordState summarizes the operation record.
+type RecordState struct {
+	// MembershipID is the membership in which this daemon last submitted the record, or "" if it never has.
+	MembershipID string
+	HasActive    bool // a resource may be active
+	cutOffBy     string
+}
+
+// RecordState returns the state of the operation record.
+func (c *Core) RecordState() RecordState {
+	s := RecordState{MembershipID: c.membershipID, cutOffBy: c.cutOffBy}
+	for _, r := range c.resources {
+		s.HasActive = s.HasActive || r.entry.MayBeActive()
+	}
+	return s
+}
+
+// OutlivedCutOff reports whether a node that was cut off from its storage must stop its resources and join again before it
+// is unfenced. That is true of a joining node with active resources. The record does not outlive a reboot, so it does not
+// matter which of this boot's daemons was fenced. It is also true of a member that learns of the fencing only after its join.
+func (s RecordState) OutlivedCutOff(doc *cib.Document, node, membershipID string) bool {
+	by := fence.CutOffBy(doc, node)
+	if s.MembershipID == membershipID {
+		return by != "" && by != s.cutOffBy
+	}
+	return by != "" && s.HasActive
+}
+
 // Resubmit reports the operation record again and probes every resource in it that has not failed. Call it if the DC is
 // unaware of a resource that is active on this node.
 func (c *Core) Resubmit(now Now) []Effect {
@@ -57,7 +88,7 @@ func (c *Core) Resubmit(now Now) []Effect {
 
 func (c *Core) join(now Now, doc *cib.Document, state *cib.Element, membershipID string) {
 	fenced := incarnation(cib.FencedIncarnation(state))
-	c.membershipID = membershipID
+	c.membershipID, c.cutOffBy = membershipID, fence.CutOffBy(doc, cib.NodeName(state))
 	for _, r := range c.sorted() {
 		if fenced != "" && fenced == incarnation(r.entry.MembershipID) {
 			c.clearFailure(r) // the node was fenced since; reporting the failure again would fence it again
@@ -110,7 +141,7 @@ func (c *Core) dropDelayedStarts(now Now) {
 // it may have lost its virtual IP or have been stopped by hand. If the DC will not probe the resource, this node probes
 // it and reports the probe as pending. The DC then leaves the resource alone until the result arrives.
 func (c *Core) submit(now Now, dcProbes func(rsc string) bool) {
-	record := &ophistory.NodeRecord{Life: c.membershipID}
+	record := &ophistory.NodeRecord{Life: c.membershipID, KeptResources: c.RecordState().HasActive && fence.MayUnfence(c.doc)}
 	var delay time.Duration
 	for _, r := range c.sorted() {
 		r.listed, r.failureListed = false, false

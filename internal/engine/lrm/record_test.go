@@ -166,6 +166,25 @@ func TestCore_RecordAfterRestart(t *testing.T) {
 	}
 }
 
+func TestCore_RecordTellsOfKeptResourcesIfNodesAreUnfenced(t *testing.T) {
+	withFabric := strings.Replace(dbConfig, "</resources>", `<primitive id="san" class="stonith" type="fence_scsi"><meta_attributes id="m">`+
+		`<nvpair id="p" name="provides" value="unfencing"/></meta_attributes></primitive></resources>`, 1)
+	for _, c := range []struct {
+		config, last string
+		want         bool
+	}{{withFabric, "start", true}, {withFabric, "stop", false}, {dbConfig, "start", false}} {
+		n := newTestNode(t)
+		n.config = c.config
+		n.run(c.last, 0)
+		n.restart()
+		n.incarnation++
+		n.deliverCIB()
+		if got := n.results[len(n.results)-1].Record.KeptResources; got != c.want {
+			t.Errorf("after a %s, fabric=%t: KeptResources = %t, want %t", c.last, c.config == withFabric, got, c.want)
+		}
+	}
+}
+
 func TestCore_AdoptedStopWithoutAgentIsRepeated(t *testing.T) {
 	n := newTestNode(t)
 	n.request(dbOp("stop"))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -48,7 +47,7 @@ func NewWriter(root paths.Root, uid, gid int, log *slog.Logger) *Writer {
 func (w *Writer) SaveTransition(number int, doc *cib.Document, summary []sched.Decision, now time.Time) {
 	series := Plain
 	for _, d := range summary {
-		if d.Node && strings.HasPrefix(d.Change, "Fence") {
+		if d.Fences() {
 			series = Warnings
 		}
 	}

@@ -25,8 +25,8 @@ type idleCounter struct {
 	busy func() bool
 }
 
-// Overloaded reports whether there are more runnable processes than CPUs.
-func Overloaded() bool {
+// overloaded reports whether there are more runnable processes than CPUs.
+func overloaded() bool {
 	text, _ := smallfile.Read("/proc/loadavg")
 	before, _, _ := bytes.Cut(text, []byte("/")) // the fourth field is "runnable/total"
 	runnable, err := strconv.Atoi(string(before[bytes.LastIndexByte(before, ' ')+1:]))

@@ -97,7 +97,7 @@ func New(opts Options) (*Runner, error) {
 		opts.Log = slog.New(slog.DiscardHandler)
 	}
 	r := &Runner{opts: opts, log: opts.Log, devices: opts.Devices}
-	r.idle.onChange, r.idle.busy = opts.Waiting, Overloaded
+	r.idle.onChange, r.idle.busy = opts.Waiting, overloaded
 	if r.devices == nil {
 		r.devices = device.New(opts.Root, opts.Log)
 	}

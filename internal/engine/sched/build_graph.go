@@ -107,9 +107,6 @@ func (gb *graphBuilder) graphAction(g *graph.Graph, a *action) {
 			s.Inputs = append(s.Inputs, in.action.id)
 		}
 	}
-	if gb.nativeRules() {
-		s.Inputs = gb.withLocalProbes(a, s.Inputs)
-	}
 	g.Synapses = append(g.Synapses, s)
 }
 
@@ -158,7 +155,7 @@ func belongsInGraph(a *action) bool {
 func (ws *workspace) isInput(a *action, in *relation) bool {
 	f := in.action
 	switch {
-	case in.flags == 0, ws.nativeRules() && (onlyPaired(f, a) || ws.isNodeLocalProbe(f, a)):
+	case in.flags == 0, ws.nativeRules() && onlyPaired(f, a):
 		return false
 	case !f.is(runnable), in.flags&ifFirstUnmigratable != 0 && f.is(migratable):
 		return false

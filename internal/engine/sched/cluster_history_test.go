@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/digest"
+	"gpcs/internal/cib/ophistory"
 	"gpcs/internal/cib/value"
 )
 
@@ -216,6 +217,11 @@ func (r *testResource) writeEvent(b *strings.Builder, name string, e event, ms i
 	}
 	if e.ago > 0 {
 		changed = 1700000000 - e.ago
+	}
+	for i, p := range e.extraAttrs {
+		if p.name == ophistory.AfterFailedProbe && p.value == "true" {
+			e.extraAttrs[i].value = transition
+		}
 	}
 	fmt.Fprintf(b, `<lrm_rsc_op id="%s-%d" operation_key="%s" operation="%s" interval="%d" call-id="%d" rc-code="%d" op-status="%d" last-rc-change="%d" `+
 		`exec-time="1" queue-time="0" op-digest="%s" transition-key="%s" transition-magic="%d:%d;%s" crm_feature_set="3.16.1"%s/>`,

@@ -125,3 +125,11 @@ func TestSchedule_PromotionBlockedWithoutQuorum(t *testing.T) {
 		t.Errorf("summary = %+v, want a blocked Promote first", list)
 	}
 }
+
+func TestDecision_UnfencingIsNotFencing(t *testing.T) {
+	for action, want := range map[string]bool{"reboot": true, "off": true, "on": false} {
+		if d := sched.FenceDecision("n1", action, ""); d.Fences() != want || !d.IsAboutNode() {
+			t.Errorf("%+v: Fences() = %t and IsAboutNode() = %t, want %t and true", d, d.Fences(), d.IsAboutNode(), want)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package sched
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 
@@ -29,9 +28,11 @@ func (ws *workspace) canFence(n *node) bool {
 }
 
 // fenceAction returns the fencing action for n, and creates it if necessary. op is "on" for unfencing, or "" for the
-// configured fencing-action.
+// result of fencingActionFor.
 func (as *actionSet) fenceAction(n *node, op string, isOptional bool, reason string, delay bool) *action {
-	op = cmp.Or(op, as.Config.FencingAction)
+	if op == "" {
+		op = as.fencingActionFor(n)
+	}
 	key := "stonith-" + n.Name + "-" + op
 	a := as.globalActions[key]
 	if a == nil {
@@ -45,7 +46,7 @@ func (as *actionSet) fenceAction(n *node, op string, isOptional bool, reason str
 	if as.Config.PriorityFencingDelay > 0 && (delay || has) {
 		a.meta.Set("priority-fencing-delay", strconv.FormatInt(as.priorityDelay(n), 10))
 	}
-	if !isOptional && as.canFence(n) {
+	if !isOptional && as.canFence(n) && !(op == "on" && n.UnfencingWithheld()) {
 		a.clear(optional)
 	}
 	a.setReason(reason, false)

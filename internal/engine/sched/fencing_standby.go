@@ -2,14 +2,50 @@ package sched
 
 import (
 	"slices"
+	"strings"
 
+	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/fence"
 )
 
-// This file keeps the standby after repeated fencing from causing an outage. See package cib/fencingstandby. The
-// scheduler compares trial runs with and without that standby, so the rule covers every reason for which a resource
-// cannot run on the other nodes, whenever that reason arises.
+// This file has the rules for a node that was fenced repeatedly. See package cib/fencingstandby.
+
+// fencingActionFor returns the action that fences n. A braked node is powered off. If that has just failed, the
+// configured action is tried next, so that a device that can only reboot does not prevent the recovery.
+func (ws *workspace) fencingActionFor(n *node) string {
+	if !n.Brake.Engaged() || !ws.nativeRules() {
+		return ws.Config.FencingAction
+	}
+	for _, r := range slices.Backward(fence.Records(ws.Document())) {
+		if !strings.EqualFold(r.Target, n.Name) {
+			continue
+		}
+		if r.State == fence.Failed && r.Action == fence.Off {
+			return ws.Config.FencingAction
+		}
+		break
+	}
+	return fence.Off
+}
+
+// staysFenced reports whether n must not be unfenced, because it will run no resources until an administrator acts.
+func (ws *workspace) staysFenced(n *node) bool {
+	return ws.nativeRules() && n.Brake.Stage == fencingstandby.Held
+}
+
+// markStopsAfterFailedProbe adds the meta attribute ophistory.AfterFailedProbe to the actions of r that need it.
+func (r *resource) markStopsAfterFailedProbe() {
+	for _, a := range r.actions {
+		if (a.task == ophistory.Stop || a.task == ophistory.Demote) && slices.Contains(r.FailedProbeOn, a.node.modelNode()) {
+			a.meta.Set(ophistory.AfterFailedProbe, "true")
+		}
+	}
+}
+
+// The standby must not cause an outage. The scheduler compares trial runs with and without it, so the rule covers every
+// reason for which a resource cannot run on the other nodes, whenever that reason arises.
 
 // variant holds the assumptions under which the scheduler runs.
 type variant struct {
@@ -31,7 +67,7 @@ type service struct {
 func neededNodes(c *model.Cluster, opts Options) []*model.Node {
 	var needed []*model.Node
 	for _, n := range c.Nodes {
-		if n.StandbyAfterFencings > 0 && n.Online {
+		if n.StandbyByBrake && n.Online && (n.Brake.Stage == fencingstandby.Standby || opts.PacemakerCompat) {
 			needed = append(needed, n)
 		}
 	}

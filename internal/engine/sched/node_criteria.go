@@ -38,6 +38,7 @@ func (cb *constraintBuilder) applyNodeCriteria() {
 	for _, r := range cb.Resources {
 		r.eachLeaf(cb.applyStickiness)
 		r.eachLeaf(cb.checkThreshold)
+		cb.avoidWithheldNodes(r)
 	}
 	for _, r := range cb.Resources {
 		applyExclusive(r)
@@ -82,7 +83,7 @@ func (cb *constraintBuilder) shutdownTime(n *node) int64 {
 
 // applyStickiness adds the stickiness of r to its score on its current node. Negative stickiness is ignored.
 func (cb *constraintBuilder) applyStickiness(r *resource) {
-	if !r.Managed || r.Stickiness < 1 || len(r.RunningOn) != 1 {
+	if !r.Managed || r.Stickiness < 1 || len(r.RunningOn)-len(r.FailedProbeOn) != 1 {
 		return
 	}
 	n := r.RunningOn[0]

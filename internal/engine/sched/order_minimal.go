@@ -7,53 +7,11 @@ import (
 	"gpcs/internal/cib/ophistory"
 )
 
-// Pacemaker's graph makes clone instances wait for actions on other nodes that they do not depend on. gpcs omits
-// these orderings.
-
 // onlyPaired reports whether an ordering between two clones can be omitted, because each instance needs to wait only
-// for its interleaved partner. That is not the case with notifications, which must reach all instances first.
+// for its interleaved partner. That is not the case with notifications, which must reach all instances first. Pacemaker
+// keeps the ordering.
 func onlyPaired(first, then *action) bool {
 	return canInterleave(first, then) && first.rsc.Kind == model.Clone && then.rsc.Kind == model.Clone && !first.rsc.Notify
-}
-
-// isNodeLocalProbe reports whether the ordering of probe before a clone's start (then) can be dropped. The ordering is
-// unnecessary if only the instance on the probe's own node needs to wait for the probe.
-func (ws *workspace) isNodeLocalProbe(probe, then *action) bool {
-	return isProbe(probe) && then.task == ophistory.Start && ws.runsEverywhere(then.rsc) && probe.rsc != nil && probe.rsc.top == then.rsc
-}
-
-// runsEverywhere reports whether r is a plain anonymous clone with one instance for every node except bundle nodes. An
-// instance of such a clone can start without knowing where other instances are running.
-func (ws *workspace) runsEverywhere(r *resource) bool {
-	if r == nil || r.Kind != model.Clone || r.Unique || r.Promotable || r.Notify || r.CloneNodeMax != 1 {
-		return false
-	}
-	nodes := 0
-	for _, n := range ws.Nodes {
-		if !n.InBundle {
-			nodes++
-		}
-	}
-	return r.CloneMax >= nodes
-}
-
-// withLocalProbes adds the probes on the same node to the inputs of an instance's start. They replace the inputs that
-// isNodeLocalProbe removes from the clone's start.
-func (gb *graphBuilder) withLocalProbes(a *action, inputs []int) []int {
-	if a.rsc == nil || a.rsc.Kind != model.Primitive || a.task != ophistory.Start || !gb.runsEverywhere(a.rsc.top) {
-		return inputs
-	}
-	cloneStart := a.rsc.top.find("", ophistory.Start, nil)
-	if cloneStart == nil {
-		return inputs
-	}
-	for _, in := range cloneStart.before {
-		if f := in.action; f.node == a.node && gb.isNodeLocalProbe(f, cloneStart) && belongsInGraph(f) {
-			inputs = append(inputs, f.id)
-		}
-	}
-	slices.Sort(inputs)
-	return slices.Compact(inputs)
 }
 
 func isProbe(a *action) bool { return a.task == ophistory.Monitor && a.interval == 0 }

@@ -91,6 +91,9 @@ func (ab *actionBuilder) needsProbe(r *resource, n *node) bool {
 	if r.ContainedBy != nil && !r.IsRemoteConnection || r.Removed || r.Known[n.Index] {
 		return false
 	}
+	if ab.staysFenced(n) && (ab.needsUnfencing(r) || ab.Unfencing && r.IsFenceDevice) {
+		return false
+	}
 	if ab.nativeRules() && awaitsReconnect(n) && r.plannedNode() != n {
 		return false
 	}

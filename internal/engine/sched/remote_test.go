@@ -161,11 +161,12 @@ func TestSchedule_FailedFirstConnectionDelaysNothing(t *testing.T) {
 	}
 }
 
-// Resources that launch guest nodes are not probed on guest nodes, so they must not run there.
+// Resources that launch guest nodes are not probed on guest nodes, so they must not run there. The score outweighs
+// the penalty of 10000 for a container on a remote node.
 func TestSchedule_NoContainerOnGuestNode(t *testing.T) {
 	const resources = `<primitive id="a" class="ocf" provider="heartbeat" type="Dummy"><meta_attributes id="m"><nvpair id="mg" name="remote-node" value="g"/></meta_attributes></primitive>
 		<bundle id="box"><podman image="x" replicas="1"/><network control-port="3121"/><primitive id="i" class="ocf" provider="heartbeat" type="Dummy"/></bundle>`
-	doc := document(t, "RESOURCES", resources, "CONSTRAINTS", `<rsc_location id="l" rsc="box" node="g" score="100"/>`,
+	doc := document(t, "RESOURCES", resources, "CONSTRAINTS", `<rsc_location id="l" rsc="box" node="g" score="20000"/>`,
 		"HISTORY1", history("a", probedStopped, started)+connection("g", probedStopped, started), "HISTORY2",
 		history("a", probedStopped)+connection("g", probedStopped))
 	r, err := sched.Schedule(doc, sched.Options{Now: 1600000100})

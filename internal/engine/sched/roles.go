@@ -112,7 +112,7 @@ func (ab *actionBuilder) stop(r *resource, isOptional, restarting bool) {
 		if !r.Managed {
 			a.clear(runnable)
 		}
-		if ab.needsUnfencing(r) { // unfence the node again before the resource restarts
+		if ab.needsUnfencing(r) && !n.keptAccess() { // unfence the node again before the resource restarts
 			ab.link(a, ab.fenceAction(n, "on", true, "", false), thenImpliesFirst)
 		}
 	}
@@ -181,6 +181,7 @@ func (ab *actionBuilder) createPrimitiveActions(r *resource) {
 		ab.step(r, role, next, r.assignedTo, false, false)
 		role = next
 	}
+	r.markStopsAfterFailedProbe()
 	ab.recurring(r)
 	if migrate {
 		ab.migrate(r, now)

@@ -9,6 +9,7 @@ import (
 	"gpcs/internal/cib/graph"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/ophistory"
+	"gpcs/internal/fence"
 )
 
 // Decision is one line of the "Transition Summary".
@@ -18,11 +19,24 @@ type Decision struct {
 	Details  string // such as "n1 -> n2"
 	Reason   string
 	Blocked  bool
-	Node     bool   // node action; only Change, Resource and Reason are set
-	From, To string // names of the current and the next node; empty if there is none
+	// FenceAction is the action of a decision about a node, such as "reboot", or "on" for unfencing. Such a decision has
+	// only Change, Resource and Reason besides. FenceAction is empty for a decision about a resource.
+	FenceAction string
+	From, To    string // names of the current and the next node; empty if there is none
 	// Role is the current role. A started instance of a promotable clone is reported as Unpromoted.
 	Role, NextRole model.Role
 }
+
+// FenceDecision returns the decision to fence or unfence a node.
+func FenceDecision(node, action, reason string) Decision {
+	return Decision{Change: "Fence (" + action + ")", Resource: node, Reason: reason, FenceAction: action}
+}
+
+// IsAboutNode reports whether d fences or unfences a node.
+func (d Decision) IsAboutNode() bool { return d.FenceAction != "" }
+
+// Fences reports whether d fences a node. It is false for unfencing.
+func (d Decision) Fences() bool { return d.IsAboutNode() && d.FenceAction != fence.On }
 
 // summarize returns the transition summary: the fencing actions, newest first, followed by the resource changes.
 func (gb *graphBuilder) summarize() []Decision {
@@ -35,7 +49,7 @@ func (gb *graphBuilder) summarize() []Decision {
 		if launcher := a.node.launcher(); launcher != nil {
 			name += " (resource: " + launcher.ID + ")"
 		}
-		out = append(out, Decision{Node: true, Change: "Fence (" + a.meta.Get("stonith_action") + ")", Resource: name, Reason: a.reason})
+		out = append(out, FenceDecision(name, a.meta.Get("stonith_action"), a.reason))
 	}
 	for _, r := range gb.Resources {
 		summarizeResource(r, &out)
@@ -214,7 +228,7 @@ func FormatSummary(list []Decision) string {
 	var b strings.Builder
 	nameWidth, detailWidth := 5, 5
 	for _, d := range list {
-		if d.Node {
+		if d.IsAboutNode() {
 			continue
 		}
 		if len(d.Resource) > nameWidth {
@@ -223,7 +237,7 @@ func FormatSummary(list []Decision) string {
 		detailWidth = max(detailWidth, len(d.Details))
 	}
 	for _, d := range list {
-		if d.Node {
+		if d.IsAboutNode() {
 			line := "  * " + d.Change + " " + d.Resource
 			if d.Reason != "" {
 				line += " '" + d.Reason + "'"

@@ -22,6 +22,9 @@ func (ab *actionBuilder) orderVsUnfence(r *resource, n *node, a *action, flags o
 	if n == nil || !ab.needsUnfencing(r) && !(ab.Unfencing && r.IsFenceDevice) {
 		return
 	}
+	if n.keptAccess() {
+		flags = ordered
+	}
 	ab.link(ab.fenceAction(n, "on", true, "", false), a, flags)
 	if !n.unfenced() {
 		ab.unfenceNode(n, "required by "+r.ID+" "+a.task)
@@ -30,7 +33,7 @@ func (ab *actionBuilder) orderVsUnfence(r *resource, n *node, a *action, flags o
 
 // unfenceNode schedules unfencing of n if n is online, clean and not shutting down.
 func (as *actionSet) unfenceNode(n *node, reason string) {
-	if as.Unfencing && n.Online && !n.Unclean && !n.ShuttingDown {
+	if as.Unfencing && n.Online && !n.Unclean && !n.ShuttingDown && !as.staysFenced(n) {
 		as.fenceAction(n, "on", false, reason, false)
 	}
 }
@@ -68,8 +71,35 @@ func (cb *constraintBuilder) orderRestartVsUnfence(r *resource) {
 		}
 		on := cb.fenceAction(n, "on", true, "", false)
 		cb.order(ordering{first: r, firstKey: r.key(ophistory.Stop), thenAct: on, flags: ordered | ifOnSameNode})
-		cb.order(ordering{firstAct: on, then: r, thenKey: r.key(ophistory.Start), flags: firstImpliesSameNodeThen | ifOnSameNode})
+		flags := firstImpliesSameNodeThen
+		if n.keptAccess() {
+			flags = ordered
+		}
+		cb.order(ordering{firstAct: on, then: r, thenKey: r.key(ophistory.Start), flags: flags | ifOnSameNode})
 	}
+}
+
+// avoidWithheldNodes keeps a top-level resource that depends on unfencing from moving to a node that may have no access
+// to the storage and will not get it. The resource can stay where it is active.
+func (cb *constraintBuilder) avoidWithheldNodes(top *resource) {
+	if !cb.Unfencing {
+		return
+	}
+	for _, n := range cb.Nodes {
+		if n.UnfencingWithheld() && !n.unfenced() && !slices.Contains(top.activeNodes, n) {
+			top.eachLeaf(func(r *resource) {
+				if r.IsFenceDevice || cb.needsUnfencing(r) {
+					cb.banFrom(r, n)
+				}
+			})
+		}
+	}
+}
+
+// keptAccess reports whether n has only lost the record of its unfencing, which therefore restarts nothing. A node that
+// knows that it was cut off stops its resources before it joins.
+func (n *node) keptAccess() bool {
+	return !n.unfenced() && n.Attributes.Get(ophistory.KeptResourcesAttribute) != ""
 }
 
 func (n *node) unfenced() bool {

@@ -28,13 +28,8 @@ const connectionLimit = 8
 // Load counts the actions in flight across all transitions that share it.
 type Load struct {
 	Limits
-	// PostponeConnections delays the start of remote node connections while any action in flight changes the state of
-	// another resource. Connections that another resource waits for are not delayed. The caller must reset it after a
-	// limited time.
-	PostponeConnections bool
 
 	total       int
-	changes     int            // actions for which changesResource is true
 	agents      map[string]int // by node
 	migrations  map[string]int // by node
 	connections map[string]int // by node
@@ -88,9 +83,6 @@ func (l *Load) freeSlots(p limitKey) int {
 // actions.
 func (l *Load) Count(a *graph.Action, by int) {
 	l.total += by
-	if changesResource(a) {
-		l.changes += by
-	}
 	for _, n := range chargedNodes(a) {
 		if ManagesConnection(a) {
 			l.connections[n] += by

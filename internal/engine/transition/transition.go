@@ -61,8 +61,6 @@ type Transition struct {
 	synapseOf   map[int]*graph.Synapse // by action ID
 	ready       []int                  // indices of the synapses whose inputs are complete and that Next will fire
 	throttled   map[limitKey][]int     // sorted indices of the ready synapses that wait for each limit
-	postponable map[int]bool           // indices of the synapses that Next may postpone; see findPostponable
-	postponed   []int                  // indices of the ready synapses that wait for other resources
 	conditions  map[int]func() bool    // by action ID; see Defer
 	deferred    []int                  // indices of the ready synapses whose condition did not hold
 	numInFlight int                    // number of actions in flight
@@ -95,7 +93,6 @@ func New(g *graph.Graph, number int, uuid string, load *Load) *Transition {
 			t.ready = append(t.ready, i)
 		}
 	}
-	t.postponable = t.findPostponable()
 	return t
 }
 
@@ -131,9 +128,6 @@ func (t *Transition) Next() []*graph.Action {
 	t.ready, t.deferred = append(t.ready, t.deferred...), nil
 	for {
 		if t.unthrottle(); len(t.ready) == 0 {
-			t.resumePostponed()
-		}
-		if len(t.ready) == 0 {
 			return start
 		}
 		now := t.ready
@@ -168,10 +162,6 @@ func (t *Transition) fire(synapse int) (start []*graph.Action) {
 	}
 	if isDue := t.conditions[s.Actions[0].ID]; isDue != nil && t.states[s.Actions[0].ID] == waiting && !isDue() {
 		t.deferred = append(t.deferred, synapse)
-		return nil
-	}
-	if t.postponable[synapse] && t.load.PostponeConnections && t.states[s.Actions[0].ID] == waiting {
-		t.postponed = append(t.postponed, synapse)
 		return nil
 	}
 	for _, a := range s.Actions {
@@ -328,19 +318,10 @@ func (t *Transition) Aborted() string { return t.aborted }
 // Throttled reports whether any action is ready but held back by a load limit.
 func (t *Transition) Throttled() bool { return len(t.throttled) > 0 }
 
-// Backlog returns the number of ready actions that are throttled by the same agent limit as action a. It returns 0 if
-// the action is not subject to an agent limit, or is also subject to another limit, such as batch-limit.
-func (t *Transition) Backlog(a *graph.Action) int {
-	if t.load.Batch > 0 || a.Router != "" || migrates(a) || ManagesConnection(a) || len(chargedNodes(a)) == 0 {
-		return 0
-	}
-	return len(t.throttled[limitKey{node: a.Node}])
-}
-
 // Outcome returns the overall state of the transition. Call Next first.
 func (t *Transition) Outcome() Outcome {
 	switch {
-	case t.numInFlight > 0 || t.Throttled() || t.Postponed() || len(t.deferred) > 0:
+	case t.numInFlight > 0 || t.Throttled() || len(t.deferred) > 0:
 		return Running
 	case t.aborted != "":
 		return Stopped

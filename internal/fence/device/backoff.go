@@ -10,7 +10,7 @@ import (
 )
 
 // A device can lock its account after a few failed logins. The optional uses of a device therefore stop after a refused
-// login. An installed agent does not tell why it failed, so each of its failures pauses them for a longer time, until
+// login. An installed agent does not tell why it failed, so each of its failed tests pauses them for a longer time, until
 // they stop too. Starts, monitors, fencing and administrators' queries never back off, and any success ends a back-off.
 
 const (
@@ -64,7 +64,9 @@ func (u *handle) recordLogin(ctx context.Context, res result, action string) {
 		b.failures = maxFailures
 	case u.session != nil, errors.Is(ctx.Err(), context.Canceled):
 		return
-	case u.purpose.isOptional(), b.failures == 0: // the retries of other uses do not prolong the pause
+	case u.purpose == forReading, u.purpose == forPowerQuery:
+		return // the agents for clouds fail while a machine is stopping, and the fencer limits these queries itself
+	case u.purpose == forTest, b.failures == 0: // the retries of other uses do not prolong the pause
 		b.failures++
 	}
 	b.last = time.Now()

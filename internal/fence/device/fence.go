@@ -39,7 +39,7 @@ const (
 // target. It then runs the action and, if the agent allows, verifies the result. It returns within the job's timeout, plus
 // the time to end the session.
 //
-// A Status job is a query about a silent node. It yields to fencing, and fails at once during a back-off.
+// A Status job yields to fencing or, if it is a reading, to every other use. It fails at once during a back-off.
 func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(j.TimeoutMS)*time.Millisecond)
 	defer cancel()
@@ -50,15 +50,13 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 	}
 	var err error
 	if j.Device, err = r.withSecrets(j.Device); err != nil {
-		return fence.Reply{Reason: err.Error()}
+		return fence.Reply{NotRun: true, Reason: err.Error()}
 	}
 	u := r.newHandle(j.Device, j.Target, forFencing)
 	defer u.close()
 	u.targetID = j.TargetID
 	if j.Action == fence.Status {
-		if u.purpose = forPowerQuery; u.backsOff() {
-			return fence.Reply{Reason: "the power status was not queried, because the device recently failed on this node"}
-		}
+		return u.queryPower(ctx, j)
 	}
 	if delay := u.preActionDelay(ctx, j); !sleep(ctx, delay) {
 		return fence.Reply{Reason: fmt.Sprintf("the device's own delay (%v) exceeds the action's timeout", delay)}
@@ -73,9 +71,6 @@ func (r *Runner) Fence(ctx context.Context, j Job) fence.Reply {
 		if ok, refusal := u.checkTarget(ctx, j); !ok {
 			return refusal
 		}
-	}
-	if j.Action == fence.Status {
-		return u.checkPower(ctx, j)
 	}
 	start := time.Now()
 	reply := u.execute(ctx, j)

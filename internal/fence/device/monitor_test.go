@@ -103,6 +103,29 @@ func TestRunner_PowerQueryYieldsToFencing(t *testing.T) {
 	}
 }
 
+// The agents for clouds fail while a machine is stopping.
+func TestRunner_FailedPowerQueryIsRepeated(t *testing.T) {
+	r, dir := newFakeRunner(t)
+	touch(t, dir, "flaky")
+	if first, second := r.Fence(t.Context(), powerQuery(job(nil))), r.Fence(t.Context(), powerQuery(job(nil))); first.OK || !second.OK {
+		t.Errorf("replies = %+v and %+v, want a failure and then a success", first, second)
+	}
+}
+
+func TestRunner_ReadingYieldsToMonitor(t *testing.T) {
+	r, dir := newFakeRunner(t)
+	reading := powerQuery(job(nil))
+	reading.TimeoutMS, reading.IsReading = time.Hour.Milliseconds(), true
+	var reply fence.Reply
+	join := hangFirstAction(t, dir, func() { reply = r.Fence(t.Context(), reading) })
+	if err := r.Monitor(t.Context(), reading.Device, time.Minute, 0); err != nil {
+		t.Errorf("Monitor() during a reading = %v, want success", err)
+	}
+	if join(); !reply.Yielded {
+		t.Errorf("reply to the reading = %+v, want Yielded", reply)
+	}
+}
+
 func TestRunner_TestEndsWithItsWindow(t *testing.T) {
 	for _, c := range []struct {
 		req         fence.TestRequest

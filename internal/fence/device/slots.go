@@ -11,6 +11,7 @@ type purpose int
 
 const (
 	forTest       purpose = iota // a device test; yields to everything else
+	forReading                   // a status query about a healthy member; yields to everything else
 	forPowerQuery                // a status query about a silent node; yields to fencing
 	forAdminQuery                // yields to fencing
 	forMonitor                   // the start or monitor of the device's resource
@@ -19,7 +20,10 @@ const (
 
 // isOptional reports whether gpcs uses the device of its own accord, where Pacemaker would not. An optional use makes a
 // single attempt, and backs off after a failed login.
-func (p purpose) isOptional() bool { return p == forTest || p == forPowerQuery }
+func (p purpose) isOptional() bool { return p.yieldsToAll() || p == forPowerQuery }
+
+// yieldsToAll reports whether a use neither waits for another use nor runs alongside one.
+func (p purpose) yieldsToAll() bool { return p == forTest || p == forReading }
 
 var (
 	errBusy             = errors.New("the device is in use")
@@ -84,7 +88,7 @@ func (u *handle) acquire(parent context.Context) (context.Context, error) {
 
 // add registers a use and cancels those that yield to it. It returns the test that has to end first, or nil.
 func (s *slots) add(own *use, limit int) (test *use, err error) {
-	if own.purpose == forTest && len(s.uses) > 0 {
+	if own.purpose.yieldsToAll() && len(s.uses) > 0 {
 		return nil, errBusy
 	}
 	if limit == 0 {
@@ -95,7 +99,7 @@ func (s *slots) add(own *use, limit int) (test *use, err error) {
 	needsSlot := own.purpose == forFencing && limit > 0 && len(s.uses) >= limit
 	for _, other := range s.uses {
 		switch {
-		case other.purpose == forTest:
+		case other.purpose.yieldsToAll():
 			test = other
 			other.cancel(errBusy)
 		case needsSlot && other.purpose < forMonitor:

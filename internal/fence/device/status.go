@@ -37,6 +37,29 @@ func (u *handle) verifyOff(ctx context.Context, j Job) fence.Reply {
 	}
 }
 
+// queryPower runs a Status job.
+func (u *handle) queryPower(ctx context.Context, j Job) (reply fence.Reply) {
+	if u.purpose = forPowerQuery; j.IsReading {
+		u.purpose = forReading
+	}
+	if u.backsOff() {
+		return fence.Reply{Yielded: true, Reason: "the power status was not queried, because the device recently failed on this node"}
+	}
+	ctx, err := u.acquire(ctx)
+	if err != nil {
+		return fence.Reply{Yielded: true, Reason: "the device is busy with other actions"}
+	}
+	isTarget := true
+	if j.NeedsHostCheck {
+		isTarget, reply = u.checkTarget(ctx, j)
+	}
+	if isTarget {
+		reply = u.checkPower(ctx, j)
+	}
+	reply.Yielded = !reply.OK && errors.Is(ctx.Err(), context.Canceled)
+	return reply
+}
+
 // checkPower checks whether the target is off. Only an agent that can reboot controls power. For other agents, "off"
 // means that the target is disconnected from its storage or network.
 func (u *handle) checkPower(ctx context.Context, j Job) fence.Reply {
@@ -47,7 +70,7 @@ func (u *handle) checkPower(ctx context.Context, j Job) fence.Reply {
 	case exitOK:
 		return fence.Reply{OK: true}
 	case exitOff:
-		u.r.log.Info("fence device reports that the node is already off", "device", u.d.ID, "target", j.Target)
+		u.r.log.Info("fence device reports that the node is off", "device", u.d.ID, "target", j.Target)
 		return fence.Reply{OK: true, PoweredOff: true}
 	default:
 		return fence.Reply{Reason: res.reason}
@@ -103,7 +126,7 @@ func (u *handle) checkTarget(ctx context.Context, j Job) (bool, fence.Reply) {
 	}
 	switch can, listed, err := u.queryCanFence(checkCtx, j.Target); {
 	case err != nil:
-		return false, fence.Reply{Slow: checkCtx.Err() != nil && ctx.Err() == nil,
+		return false, fence.Reply{NotRun: true, Slow: checkCtx.Err() != nil && ctx.Err() == nil,
 			Reason: fmt.Sprintf("cannot query the device's targets from this node: %v", err)}
 	case !can:
 		return false, fence.Reply{Unfit: true, Reason: fmt.Sprintf("the device does not list the node as a target (it lists %s); "+

@@ -77,7 +77,16 @@ func (t Timeouts) Effective() (Timeouts, error) {
 
 // MaxReadAge returns how long a successful read of the mailbox permits feeding the watchdog. If the node cannot read
 // the mailbox again within this time, its watchdog resets it before the sender considers a missed message delivered.
-func (t Timeouts) MaxReadAge() time.Duration { return min(4*time.Second, (t.MsgWait-t.Watchdog)*4/5) }
+func (t Timeouts) MaxReadAge() time.Duration { return min(4*time.Second, t.FeedLimit()) }
+
+// FeedLimit returns how long a node may feed its watchdog after the last evidence that it is not being fenced.
+func (t Timeouts) FeedLimit() time.Duration { return (t.MsgWait - t.Watchdog) * 4 / 5 }
+
+// MsgWaitFor returns the shortest MsgWait with which a node survives an outage of the given length. It is the inverse of
+// FeedLimit plus Watchdog.
+func (t Timeouts) MsgWaitFor(outage time.Duration) time.Duration {
+	return t.Watchdog + (outage-t.Watchdog)*5/4
+}
 
 // PollInterval returns the interval between reads of the mailbox.
 func (t Timeouts) PollInterval() time.Duration { return min(t.Loop, t.MaxReadAge()/4) }

@@ -1,7 +1,6 @@
 package selffence
 
 import (
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -170,22 +169,6 @@ func TestStart_AttachesWithoutFeeding(t *testing.T) {
 	}
 }
 
-func TestStart_AdoptsLegacyDaemon(t *testing.T) {
-	root := newNode(t, "SBD_DEVICE=/dev/a\n")
-	_, err := newDisk(t, root, "/dev/a", testTimeouts).Post("node1", sbd.Mail{Message: sbd.Reset})
-	must(t, err)
-	write(t, filepath.Join(root.RunDir(), legacyArmedFile), "")
-	write(t, filepath.Join(root.RunDir(), legacyTimeoutsFile),
-		fmt.Sprintf(`{"Watchdog":%d,"Allocate":0,"Loop":%d,"MsgWait":%d}`, 30*time.Second, time.Second, time.Minute))
-	s, err := Start(t.Context(), options(root))
-	must(t, err)
-	defer s.state.ended.Store(true)
-	wait.Until(t, "the message to be obeyed", func() bool { return s.state.fatalMessage() == sbd.Reset })
-	if !s.mustStayArmed() || s.Timeout() != testTimeouts.Watchdog {
-		t.Errorf("armed = %t with timeout %v, want true with %v", s.mustStayArmed(), s.Timeout(), testTimeouts.Watchdog)
-	}
-}
-
 func TestStart_RefusesUnusableDisks(t *testing.T) {
 	for settings, want := range map[string]string{
 		"SBD_DEVICE=/dev/a\nSBD_STARTMODE=clean\n":                  "node1 clear",
@@ -246,11 +229,10 @@ func newTestFeeder(t *testing.T, root paths.Root, s *state) (*feeder, *fakeMachi
 
 func TestFeeder_RestartDoesNotPostponeReset(t *testing.T) {
 	root := newNode(t, "")
-	s, err := createState(root, config{Device: watchdog.Default, Timeout: 5 * time.Second}, func(r *record) {
-		r.mayRun.Store(true)
-		r.lastFeed.store(time.Minute)
-	})
+	s, err := createState(root, config{Device: watchdog.Default, Timeout: 5 * time.Second})
 	must(t, err)
+	s.mayRun.Store(true)
+	s.lastFeed.store(time.Minute)
 	for _, unfed := range []time.Duration{2 * time.Second, 4 * time.Second, 6 * time.Second} {
 		f, m := newTestFeeder(t, root, s)
 		f.step(time.Minute + unfed)
@@ -262,10 +244,9 @@ func TestFeeder_RestartDoesNotPostponeReset(t *testing.T) {
 
 func TestFeeder_DoesNotAllocate(t *testing.T) {
 	root := newNode(t, "")
-	s, err := createState(root, config{Device: watchdog.Default, Disks: []string{"a", "b", "c"}}, func(r *record) {
-		r.publishTimeouts(sbd.DefaultTimeouts)
-	})
+	s, err := createState(root, config{Device: watchdog.Default, Disks: []string{"a", "b", "c"}})
 	must(t, err)
+	s.publishTimeouts(sbd.DefaultTimeouts)
 	f, m := newTestFeeder(t, root, s)
 	allocations := testing.AllocsPerRun(1, func() {
 		s.lastFeed.store(time.Minute)

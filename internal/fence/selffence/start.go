@@ -2,12 +2,10 @@ package selffence
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -43,6 +41,8 @@ type Options struct {
 	Warn func(string)
 	// Waiting receives a description of what Start is waiting for. The text follows the word "waiting".
 	Waiting func(string)
+	// BrakedDelay, if not nil, returns the result of fence.BrakedStartDelay for the given self-fencing time.
+	BrakedDelay func(selfFencing time.Duration) time.Duration
 }
 
 // Start arms the watchdog, or attaches to the processes that an earlier daemon has left.
@@ -114,22 +114,19 @@ func (s *Session) begin(ctx context.Context, settings watchdog.Settings) (err er
 	if c.Node == "" { // sbd defaults to the host name
 		c.Node, c.Older = s.opts.Node, volume.Host()
 	}
-	s.state, err = createState(s.opts.Root, c, func(r *record) { s.inherited = adoptLegacyState(s.opts.Root, r, len(c.Disks) > 0) })
+	s.state, err = createState(s.opts.Root, c)
 	if err != nil {
 		return err
 	}
 	s.warnWithoutWatchdog()
-	if err = s.arm(ctx, settings); err != nil && !s.inherited {
+	if err = s.arm(ctx, settings); err != nil {
 		return errors.Join(err, s.disarm())
 	}
-	if s.state.armed.Load() {
-		removeLegacyState(s.opts.Root)
-	}
-	if err == nil && len(c.Disks) > 0 {
+	if len(c.Disks) > 0 {
 		// A message on the disks fences this node whether or not it has had quorum.
 		s.state.mayRun.Store(true)
 	}
-	return err
+	return nil
 }
 
 // arm waits for the disks, starts the watchdog process, and applies SBD_DELAY_START.
@@ -170,18 +167,23 @@ func (s *Session) arm(ctx context.Context, settings watchdog.Settings) error {
 	if settings.DelayAuto {
 		settings.Delay = fencingTime
 	}
-	return s.delayStart(ctx, settings.Delay)
+	if s.opts.BrakedDelay != nil {
+		if delay := s.opts.BrakedDelay(fencingTime); delay > settings.Delay {
+			return s.delayStart(ctx, delay, "fencing-standby-threshold")
+		}
+	}
+	return s.delayStart(ctx, settings.Delay, "SBD_DELAY_START")
 }
 
 // delayStart waits until the machine has been up for delay, so that the node does not
-// rejoin while it is still being fenced. Then it reads the mailboxes again.
-func (s *Session) delayStart(ctx context.Context, delay time.Duration) error {
+// rejoin while it is still being fenced. Then it reads the mailboxes again. setting names the cause of the delay.
+func (s *Session) delayStart(ctx context.Context, delay time.Duration, setting string) error {
 	left := delay - uptime()
 	if left <= 0 || s.inherited {
 		return nil
 	}
-	s.opts.Waiting(fmt.Sprintf("until %s, because the machine has just booted (SBD_DELAY_START)", time.Now().Add(left).Format(time.DateTime)))
-	s.opts.Log.Info("delaying start after boot (SBD_DELAY_START)", "wait", left)
+	s.opts.Waiting(fmt.Sprintf("until %s, because the machine has just booted (%s)", time.Now().Add(left).Format(time.DateTime), setting))
+	s.opts.Log.Info("delaying start after boot", "setting", setting, "wait", left)
 	select {
 	case <-time.After(left):
 	case <-ctx.Done():
@@ -232,41 +234,6 @@ func await(ctx context.Context, timeout time.Duration, done func() bool) bool {
 		}
 	}
 	return true
-}
-
-// Up to feature level 3, the daemon fed the watchdog itself. It left these files in /run to record that resources may
-// be active, and which timeouts the disks have.
-const (
-	legacyArmedFile    = "watchdog"
-	legacyTimeoutsFile = "sbd-limits"
-)
-
-// adoptLegacyState continues the session of a daemon of feature level 3 or lower, and reports whether there was one.
-func adoptLegacyState(root paths.Root, r *record, hasDisks bool) bool {
-	if _, err := os.Stat(filepath.Join(root.RunDir(), legacyArmedFile)); err != nil {
-		return false
-	}
-	r.mayRun.Store(true)
-	for n := range r.disks {
-		r.disks[n].started.Store(true) // any message in a mailbox is new and must not be discarded
-	}
-	if hasDisks {
-		var t sbd.Timeouts
-		data, err := os.ReadFile(filepath.Join(root.RunDir(), legacyTimeoutsFile))
-		if err != nil || json.Unmarshal(data, &t) != nil {
-			return true // the disks have to be read first
-		}
-		r.publishTimeouts(t)
-	}
-	r.lastFeed.store(leasefile.Now()) // the old daemon fed the watchdog by closing the device
-	r.armed.Store(true)
-	return true
-}
-
-func removeLegacyState(root paths.Root) {
-	for _, name := range []string{legacyArmedFile, legacyTimeoutsFile} {
-		_ = os.Remove(filepath.Join(root.RunDir(), name)) // usually absent
-	}
 }
 
 // uptime returns how long this machine or container has been running, or an hour if that is unknown.

@@ -111,7 +111,7 @@ type state struct {
 }
 
 // createState replaces the state file. Processes of an earlier session keep the old file.
-func createState(root paths.Root, c config, initialize func(*record)) (*state, error) {
+func createState(root paths.Root, c config) (*state, error) {
 	data, err := json.Marshal(c)
 	if err != nil {
 		return nil, err
@@ -130,7 +130,6 @@ func createState(root paths.Root, c config, initialize func(*record)) (*state, e
 	if err != nil {
 		return nil, err
 	}
-	initialize(s.record)
 	return s, os.Rename(f.Name(), statePath(root))
 }
 

@@ -110,8 +110,8 @@ func (b *Backend) Submit(ctx context.Context, user auth.User, request txn.Reques
 		request.Origin = b.Cluster.State().Node
 	}
 	if request.KeepACLs = request.KeepACLs || !b.Allowed(user, auth.Grant); request.KeepACLs {
-		// The DC enforces KeepACLs. This check covers a DC that runs an earlier release, and remote nodes. A change of
-		// a transient attribute must not wait for the DC.
+		// The DC enforces KeepACLs. This check covers remote nodes. A change of a transient attribute
+		// must not wait for the DC.
 		doc, err := b.Cluster.Document(ctx, request.Dampen != nil)
 		if err != nil {
 			return cib.Version{}, err
@@ -209,5 +209,8 @@ func VisibleState(state api.State, doc, visible *cib.Document) api.State {
 	state.ToleratedFailures = slices.DeleteFunc(slices.Clone(state.ToleratedFailures),
 		func(t api.ToleratedFailures) bool { return hidden(t.Resource) })
 	state.Warnings = slices.DeleteFunc(slices.Clone(state.Warnings), hidden)
+	if cib.FindResource(visible, state.Timing.Resource) == nil {
+		state.Timing.Resource = ""
+	}
 	return state
 }

@@ -13,12 +13,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gpcs/internal/admin/node"
 	"gpcs/internal/admin/systemd"
 	"gpcs/internal/api"
 	"gpcs/internal/auth"
 	"gpcs/internal/base/version"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/txn"
 	"gpcs/internal/conf"
 	"gpcs/internal/fence/watchdog"
 	"gpcs/internal/server/pcswebui/viewmodel"
@@ -103,9 +105,16 @@ func (s *Server) reloadCorosyncConf(c Call) Response {
 // removeNodesFromCIB deletes removed nodes from the CIB and revokes their tokens.
 func (s *Server) removeNodesFromCIB(c Call, request struct {
 	Nodes []string `json:"node_list"`
+	// Unreachable lists the nodes that could not be told to stop. Only gpcs sends it.
+	Unreachable []string `json:"unreachable_nodes"`
 }) Response {
 	code, message := "success", ""
-	if err := s.ClusterDo(c.Context(), c.User, api.ClusterCommand{Do: "forget", Nodes: request.Nodes}); err != nil {
+	kept, err := s.keepUntilFenced(c, request.Unreachable)
+	forget := slices.DeleteFunc(slices.Clone(request.Nodes), func(name string) bool { return slices.Contains(kept, name) })
+	if err == nil && (len(forget) > 0 || len(kept) == 0) {
+		err = s.ClusterDo(c.Context(), c.User, api.ClusterCommand{Do: "forget", Nodes: forget})
+	}
+	if err != nil {
 		code, message = "failed", err.Error()
 	}
 	// Rotating the node token requires the full permission, like removing a node from corosync.conf.
@@ -115,7 +124,33 @@ func (s *Server) removeNodesFromCIB(c Call, request struct {
 		}
 	}
 	s.Log.Info("nodes removed from the CIB", "nodes", request.Nodes, "result", code, "user", c.User.Name, "from", c.RemoteAddr)
-	return Response{JSON: map[string]string{"code": code, "message": message}}
+	response := map[string]any{"code": code, "message": message}
+	if len(kept) > 0 {
+		response["unclean_nodes"] = kept
+	}
+	return Response{JSON: response}
+}
+
+// keepUntilFenced returns the removed nodes that must stay in the CIB, because resources may be running on them. It
+// makes sure that the cluster fences them.
+func (s *Server) keepUntilFenced(c Call, unreachable []string) (kept []string, err error) {
+	if len(unreachable) == 0 || !s.Cluster.State().Running {
+		return nil, nil
+	}
+	doc, err := s.Cluster.Document(c.Context(), false)
+	if err != nil {
+		return nil, err
+	}
+	var ops []cib.Op
+	for _, n := range node.NeedFencing(doc, unreachable, time.Now()) {
+		if kept = append(kept, n.Name); n.Online {
+			ops = append(ops, node.MarkLost(n))
+		}
+	}
+	if len(ops) > 0 {
+		_, err = s.Submit(c.Context(), c.User, txn.Request{Client: "pcsd", Ops: ops})
+	}
+	return kept, err
 }
 
 // nodeState is the response of pacemaker_node_status.

@@ -15,6 +15,8 @@ const (
 	NodeInCluster Code = "node-in-cluster"
 	// NodeNotAuthenticated (error): The node rejects this node's token, or its certificate has changed.
 	NodeNotAuthenticated Code = "node-not-authenticated"
+	// NodeRunsCorosync (error): The node runs Corosync or pcsd instead of gpcs.
+	NodeRunsCorosync Code = "node-runs-corosync"
 	// NodeTooOld (warning): The node's release does not support `pcs doctor`.
 	NodeTooOld Code = "node-too-old"
 	// NodeStopped (warning): Cluster services are stopped.
@@ -135,8 +137,8 @@ const (
 	// NodeUnfenceable (error): The node has no watchdog fencing, and no other node can run a fence device whose host
 	// list or `list` action names it.
 	NodeUnfenceable Code = "node-unfenceable"
-	// FenceWrongMachine (error): Two nodes are fenced through the same BMC or plug, a BMC has no host list, or a
-	// device has the node's own address instead of its BMC's.
+	// FenceWrongMachine (error): Two nodes are fenced through the same BMC or plug, a BMC has no host list, a
+	// device has the node's own address instead of its BMC's, or a device reports a running node as off.
 	FenceWrongMachine Code = "fence-wrong-machine"
 	// FenceDeviceFailing (error): The last test of a device failed on all nodes, or on all except its target.
 	FenceDeviceFailing Code = "fence-device-failing"
@@ -215,8 +217,8 @@ var Codes = []Code{
 	DependencyMissing, DiskFull, Failback, FenceDeviceFailing, FenceRace, FenceUnreliable, FenceUntested, FenceWrongMachine,
 	FencingDisabled, FencingFailed, FileDiffers, FileMissing, FilesystemUnsafe, KeyDiffers, LocationConflict,
 	Maintenance, MonitorMissing, MTUTooLarge, NameLoopback, NameMismatch, NameUnresolved, NoFailoverTarget, NoQuorum,
-	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean, NodeUnfenceable,
-	NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PartlyReachable, ProgramMissing,
+	NoRoute, NodeInCluster, NodeNotAuthenticated, NodeRunsCorosync, NodeStandby, NodeStopped, NodeTooOld, NodeUnclean,
+	NodeUnfenceable, NodeUnknown, NodeUnreachable, NodeWarning, OptionIgnored, OrderCycle, PartlyReachable, ProgramMissing,
 	QuorumAtRisk, QuorumDeviceDependent, QuorumIgnored, RecoveryLimited, RecoveryUnsafe, ResourceFailed,
 	ResourceNotPromoted, ResourceStopped, ResourceWaiting, RuleIneffective, RunningOutside, SecretMissing,
 	SELinuxDenial, ServiceDuplicated, TCPBlocked, TimeoutUnsafe, UDPBlocked, UnitEnabled, UnitUnusable, ValidationFailed, VersionDiffers,

@@ -38,6 +38,11 @@ func checkFencing(in Cluster, c *model.Cluster) []Finding {
 		}
 	}
 	for _, d := range in.FenceTests {
+		for _, node := range d.ReportsOff() {
+			found = append(found, newFinding(Error, FenceWrongMachine, "The fence device %s reports that %s is off, so it would not stop that node", d.Device, node).
+				forResource(d.Device).onNodes(node).withEvidence("%s is a running member, and the agent skips the power-off of a machine that it regards as off", node).
+				withFix("correct the address or the plug with 'pcs stonith update %s'", d.Device))
+		}
 		if !d.WorksNowhere() && len(d.OnlyTargets()) == 0 {
 			continue
 		}

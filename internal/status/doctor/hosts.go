@@ -34,6 +34,9 @@ func CheckHosts(nodes []Node, now time.Time) []Finding {
 	var found []Finding
 	var responding []Node
 	for _, n := range nodes {
+		if listener := hearsCorosync(nodes, n.Name); listener != "" {
+			n.Facts, n.Failure, n.Reason = nil, NodeRunsCorosync, "it sends the packets of Corosync to "+listener
+		}
 		if n.Facts == nil {
 			found = append(found, failedRequest(n))
 			continue
@@ -65,6 +68,16 @@ func CheckNewHosts(nodes []Node, now time.Time) []Finding {
 	return append(found, slices.DeleteFunc(compareNodes(responding), func(f Finding) bool { return f.Code != VersionDiffers })...)
 }
 
+// hearsCorosync returns the name of a node that receives the packets of Corosync from the named node, or "".
+func hearsCorosync(nodes []Node, name string) string {
+	for _, n := range nodes {
+		if n.Facts != nil && slices.ContainsFunc(n.Facts.State.View.Members, func(m api.Member) bool { return m.Corosync && m.Name == name }) {
+			return n.Name
+		}
+	}
+	return ""
+}
+
 func failedRequest(n Node) Finding {
 	f := newFinding(Error, NodeUnreachable, "The node does not respond, so it was not checked").
 		withFix("power the node on, allow TCP port 2224 in its firewall, and run on it: systemctl start pcsd")
@@ -74,6 +87,9 @@ func failedRequest(n Node) Finding {
 			withFix("pcs host auth %s", shellWord(n.Name))
 	case NameUnresolved:
 		f = f.withFix("add %s to /etc/hosts or to DNS, so that every node can resolve it", n.Name)
+	case NodeRunsCorosync:
+		f = newFinding(Error, n.Failure, "The node has not been migrated to gpcs, so it was not checked").
+			withFix("migrate the node too, or stop cluster services on the gpcs nodes and migrate them back")
 	case NodeTooOld:
 		f = newFinding(Warning, n.Failure, "The node runs an older release, so it was not checked").withFix("upgrade gpcs on the node")
 	}

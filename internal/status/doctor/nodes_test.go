@@ -57,6 +57,10 @@ func TestCheckHostsAndNetwork(t *testing.T) {
 		{"unreachable", func(a, b *Node) { *b = Node{Name: "b", Failure: NodeUnreachable} }, "error node-unreachable b"},
 		{"older release", func(a, b *Node) { *b = Node{Name: "b", Failure: NodeTooOld} }, "warning node-too-old b"},
 		{"no token", func(a, b *Node) { *b = Node{Name: "b", Failure: NodeNotAuthenticated} }, "error node-not-authenticated b"},
+		{"Corosync is heard", func(a, b *Node) {
+			*b = Node{Name: "b", Failure: NodeNotAuthenticated}
+			a.Facts.State.View.Members = []api.Member{{Name: "b", Corosync: true}}
+		}, "error node-runs-corosync b"},
 		{"slow response is not skew", func(a, b *Node) { b.Received, b.Facts.TimeMS = testNow.Add(9*time.Second), b.Facts.TimeMS+5000 }, ""},
 		{"clock ahead", func(a, b *Node) { b.Facts.TimeMS += 4000 }, "warning clock-skew b"},
 		{"clock behind", func(a, b *Node) { b.Facts.TimeMS -= 3000 }, "warning clock-skew b"},

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"gpcs/internal/cib"
-	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
 	"gpcs/internal/cib/rebootjob"
 	"gpcs/internal/cib/value"
+	"gpcs/internal/status"
 	"gpcs/internal/status/explain"
 	"gpcs/internal/status/remedy"
 )
@@ -57,10 +57,10 @@ func checkNodeModes(in Cluster, c *model.Cluster) []Finding {
 			found = append(found, newFinding(Warning, NodeStandby, "%s cannot run resources", n.Name).onNodes(n.Name).
 				withEvidence("the node is in standby").withRemedy(remedy.RunOrPreview(remedy.EndNodeMode{Node: n.Name, Mode: "standby"})))
 		}
-		if n.StandbyAfterFencings > 0 {
-			found = append(found, newFinding(Warning, NodeStandby, "%s runs resources only if no other node can", n.Name).onNodes(n.Name).
-				withEvidence("the node is in standby because %s", fencingstandby.Reason(n.StandbyAfterFencings)).
-				withRemedy(remedy.After("fix the cause of the fencing, then run", remedy.EndNodeMode{Node: n.Name, Mode: "standby"}).
+		if n.Brake.Engaged() {
+			found = append(found, newFinding(Warning, NodeStandby, "%s %s", n.Name, n.Brake.State(n.Online)).onNodes(n.Name).
+				withEvidence("%s", status.BrakeEffect(n)).
+				withRemedy(remedy.After("fix the cause of the fencing, then run", status.BrakeRelease(n)...).
 					Or(remedy.Advise("fix the cause of the fencing, then take the node out of standby"))))
 		}
 		if value.True(n.Attributes.Get("maintenance")) {

@@ -61,7 +61,7 @@ func (p Forecaster) Change(before, after *cib.Document) (*Outlook, error) {
 	affected, interrupted, demoted := map[string]bool{}, map[string]bool{}, demotedClones(f.Decisions)
 	for _, d := range own {
 		affected[w.name(d.Resource)+"@"+d.From], affected[w.name(d.Resource)+"@"+d.To] = true, true
-		if d.Node {
+		if d.IsAboutNode() {
 			affected[d.Resource] = true
 		}
 		out.Changes = append(out.Changes, w.sentences(d)...)
@@ -109,8 +109,8 @@ func (p Forecaster) settleWithRequests(doc *cib.Document) (*Forecast, *cib.Docum
 func (p Forecaster) withRequestedFencing(f *Forecast) []sched.Decision {
 	decisions := slices.Clone(f.Decisions)
 	for _, node := range slices.Sorted(maps.Keys(p.Requested)) {
-		decisions = slices.DeleteFunc(decisions, func(d sched.Decision) bool { return d.Node && d.Resource == node })
-		decisions = slices.Insert(decisions, 0, sched.Decision{Node: true, Resource: node, Change: "Fence (" + p.Requested[node].Action + ")"})
+		decisions = slices.DeleteFunc(decisions, func(d sched.Decision) bool { return d.IsAboutNode() && d.Resource == node })
+		decisions = slices.Insert(decisions, 0, sched.FenceDecision(node, p.Requested[node].Action, ""))
 		f.Actions = slices.DeleteFunc(f.Actions, func(a *graph.Action) bool { return a.Rsc == nil && a.Node == node })
 		f.Actions = slices.Insert(f.Actions, 0, &graph.Action{Operation: graph.Fence, Node: node})
 		f.Fencing[node] = p.Requested[node].Readiness
@@ -205,7 +205,7 @@ func keyOf(d sched.Decision) decisionKey {
 }
 
 // unfences reports whether a decision restores the access of a node to its storage or network.
-func unfences(d sched.Decision) bool { return d.Change == "Fence ("+fence.On+")" }
+func unfences(d sched.Decision) bool { return d.FenceAction == fence.On }
 
 // describer formats the scheduler's decisions and actions as sentences.
 type describer struct {
@@ -239,7 +239,7 @@ func (w *describer) name(id string) string {
 
 // sentences describes a decision. For a fencing, it adds whether the fencing can succeed, if that is known.
 func (w *describer) sentences(d sched.Decision) []string {
-	if readiness, known := w.fencing[d.Resource]; known && d.Node && !unfences(d) {
+	if readiness, known := w.fencing[d.Resource]; known && d.Fences() {
 		if _, requested := w.requested[d.Resource]; requested && readiness.Readiness == fence.Failing {
 			return []string{w.sentence(d), "Fencing of " + d.Resource + " would probably fail. The rest of this plan applies only if it succeeds."}
 		}
@@ -252,12 +252,12 @@ func (w *describer) sentence(d sched.Decision) string {
 	if unfences(d) {
 		return d.Resource + " would be unfenced" + reasonSuffix(d.Reason) + "."
 	}
-	if d.Node {
+	if d.IsAboutNode() {
 		verb := "would be"
 		if d.Blocked {
 			verb = "needs to be"
 		}
-		return fmt.Sprintf("%s %s fenced %s%s.", d.Resource, verb, strings.TrimPrefix(d.Change, "Fence "), reasonSuffix(d.Reason))
+		return fmt.Sprintf("%s %s fenced (%s)%s.", d.Resource, verb, d.FenceAction, reasonSuffix(d.Reason))
 	}
 	text := w.name(d.Resource) + " " + describeDecision(d)
 	if d.Blocked {

@@ -16,7 +16,7 @@ func expectedOutages(decisions []sched.Decision, before, after *model.Cluster) d
 		next := after.Node(n.Name)
 		return n.Online && next != nil && !next.Online
 	}
-	fences := slices.ContainsFunc(decisions, func(d sched.Decision) bool { return d.Node && !unfences(d) })
+	fences := slices.ContainsFunc(decisions, func(d sched.Decision) bool { return d.Fences() })
 	planned := !fences && !slices.ContainsFunc(before.Nodes, lost)
 	wasServing, onLostNode, demoted := serving(before), map[string]bool{}, demotedClones(decisions)
 	for _, r := range before.All {
@@ -28,7 +28,7 @@ func expectedOutages(decisions []sched.Decision, before, after *model.Cluster) d
 	out := downtime.Expected{}
 	for _, d := range decisions {
 		switch id := baseID(d.Resource); {
-		case d.Node || d.Blocked || !wasServing[id] || d.Change == "Stop":
+		case d.IsAboutNode() || d.Blocked || !wasServing[id] || d.Change == "Stop":
 		case onLostNode[id] && fences:
 			out.Add(id, downtime.FencedNodeLoss)
 		case onLostNode[id]:

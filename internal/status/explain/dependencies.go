@@ -208,7 +208,7 @@ func (e *explainer) sameSite(a, n *model.Node, attribute string) bool {
 // nextRole returns the role that the primitive r has after the next transition.
 func (e *explainer) nextRole(r *model.Resource) model.Role {
 	for _, d := range e.result.Summary {
-		if d.Resource == r.ID && !d.Node {
+		if d.Resource == r.ID && !d.IsAboutNode() {
 			return d.NextRole
 		}
 	}

@@ -93,6 +93,9 @@ func TestWhyStillActive(t *testing.T) {
 	for _, c := range []struct{ name, onN1, options, want string }{
 		{"no active resources", "", "", ""},
 		{"stop in progress", ranOnN1, "", "ip is active on n1: its stop operation has not finished yet"},
+		{"fencing", ranOnN1 + `<transient_attributes id="1"><instance_attributes id="s1"><nvpair id="t" name="terminate" value="true"/>` +
+			`</instance_attributes></transient_attributes>`, `<nvpair id="o2" name="fencing-enabled" value="true"/>`,
+			"ip is active on n1: the node is unclean and must be fenced first (pcs why n1)"},
 		{"stop failed", stopFailed, "", "ip is active on n1: its stop failed at 2023-11-14 21:56:40: error; the cluster is waiting for it to be " +
 			"stopped manually (stop it, then run: pcs resource cleanup ip)"},
 		{"maintenance", ranOnN1, `<nvpair id="o2" name="maintenance-mode" value="true"/>`,

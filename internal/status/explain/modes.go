@@ -4,8 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"gpcs/internal/cib/fencingstandby"
 	"gpcs/internal/cib/model"
+	"gpcs/internal/status"
+	"gpcs/internal/status/remedy"
 )
 
 // This file reports settings that suspend failover. They are deliberate, but easy to leave in place by mistake.
@@ -24,10 +25,16 @@ func (e *explainer) clusterModeProblems() []Problem {
 	return out
 }
 
-// nodeModeProblems returns a problem for each online node that is in maintenance mode or standby, except for on-fail.
+// nodeModeProblems returns a problem for each braked node, and for each online node that is in maintenance mode or
+// standby, except for on-fail.
 func (e *explainer) nodeModeProblems() []Problem {
 	var out []Problem
 	for _, n := range e.c.Nodes {
+		if n.Brake.Engaged() {
+			summary := n.Name + " " + n.Brake.State(n.Online)
+			out = append(out, Problem{Node: n.Name, Text: summary + ". " + status.BrakeEffect(n),
+				Kind: ModeProblem, Fix: e.releaseBrake(n), Summary: summary})
+		}
 		if !n.Online || n.Unclean || n.Pending {
 			continue
 		}
@@ -35,16 +42,25 @@ func (e *explainer) nodeModeProblems() []Problem {
 			out = append(out, Problem{Node: n.Name, Text: n.Name + " is in maintenance mode, so its resources are not recovered",
 				Kind: ModeProblem, Fix: e.endNodeMode(n, "maintenance"), Summary: n.Name + " is in maintenance mode"})
 		}
-		if n.StandbyAfterFencings > 0 {
-			summary := n.Name + " is in standby because " + fencingstandby.Reason(n.StandbyAfterFencings)
-			out = append(out, Problem{Node: n.Name, Text: summary + ". It will run resources only if no other node can",
-				Kind: ModeProblem, Fix: e.endNodeMode(n, "standby"), Summary: summary})
-		} else if n.Standby && !n.StandbyOnFail {
+		if n.Standby && !n.StandbyOnFail && !n.StandbyByBrake {
 			out = append(out, Problem{Node: n.Name, Text: n.Name + " is in standby and cannot run resources",
 				Kind: ModeProblem, Fix: e.endNodeMode(n, "standby"), Summary: n.Name + " is in standby", Severity: Info})
 		}
 	}
 	return out
+}
+
+// releaseBrake returns the remedy for a node that was fenced repeatedly.
+func (e *explainer) releaseBrake(n *model.Node) remedy.Remedy {
+	steps := status.BrakeRelease(n)
+	if len(steps) == 1 && n.Online {
+		return e.endNodeMode(n, "standby")
+	}
+	repair := "fix the cause on " + n.Name
+	if !n.Online {
+		repair = "start " + n.Name + " and fix the cause"
+	}
+	return remedy.Advise("%s, then run: %s", repair, remedy.CommandLine(steps...))
 }
 
 // unmanagedProblems returns a problem for each setting that makes resources unmanaged. It omits cluster and node

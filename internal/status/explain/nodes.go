@@ -82,14 +82,16 @@ func (e *explainer) unavailable(n *model.Node) *Cause {
 		return at(NodeFailed, text, undo)
 	case !n.Online && StoppedCleanly(n):
 		return at(NodeStopped, "the node is offline", start)
+	case !n.Online && n.Brake.Stage == fencingstandby.Held:
+		return at(NodeFailed, "the node "+n.Brake.State(false), e.releaseBrake(n))
 	case !n.Online:
 		return at(NodeFailed, "the node is offline", start)
 	case n.Pending: // the model also marks such a node as in standby
 		return at(NodeStopped, "the node is still joining", remedy.Remedy{})
 	case n.Standby && n.StandbyOnFail:
 		return at(NodeFailed, "the node is in standby because an operation with on-fail=standby failed", e.cleanupNode(n))
-	case n.StandbyAfterFencings > 0:
-		return at(NodeMode, "the node is in standby because "+fencingstandby.Reason(n.StandbyAfterFencings), e.endNodeMode(n, "standby"))
+	case n.StandbyByBrake:
+		return at(NodeMode, "the node "+n.Brake.State(true), e.releaseBrake(n))
 	case n.Standby:
 		return at(NodeMode, "the node is in standby", e.endNodeMode(n, "standby"))
 	case n.Maintenance && n.Connection != nil && !value.True(n.Attributes.Get("maintenance")): // inherited from the connection

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gpcs/internal/cib/model"
+	"gpcs/internal/cib/promotionclaim"
 	"gpcs/internal/status/remedy"
 )
 
@@ -17,7 +18,7 @@ func (e *explainer) promotion(list []*model.Resource) []Cause {
 		return nil
 	}
 	if slices.ContainsFunc(list, due) {
-		return e.promoted(list)
+		return append(e.promoted(list), e.replacedPrimaries(r)...)
 	}
 	if lacks := e.lacksTickets(r, true); lacks != nil {
 		return lacks
@@ -50,6 +51,19 @@ func (e *explainer) promotion(list []*model.Resource) []Cause {
 			Undo: agentOutput(r)})
 	} else if out == nil && len(e.plans(list)) == 0 {
 		out = append(out, Cause{Kind: PromotionScore, Subject: r.ConfiguredID(), Text: "no instance is promoted; promotion scores: " + strings.Join(scores, ", ")})
+	}
+	return append(out, e.replacedPrimaries(r)...)
+}
+
+// replacedPrimaries returns a cause for each node whose promotion score the cluster has removed.
+func (e *explainer) replacedPrimaries(r *model.Resource) (out []Cause) {
+	for _, n := range e.c.Nodes {
+		if score, ok := promotionclaim.Replaced(n, model.BaseName(r.ID)); ok {
+			out = append(out, Cause{Kind: PromotionScore, Subject: r.ConfiguredID(),
+				Text: fmt.Sprintf("%s lost its promotion score of %s, because it was fenced and replaced as the promoted node; "+
+					"its data may be outdated", n.Name, score),
+				Undo: remedy.Advise("make %s a replica again, and the agent gives it a new score", n.Name)})
+		}
 	}
 	return out
 }

@@ -61,6 +61,9 @@ func (e *explainer) whyNotStopped(r *model.Resource, n *model.Node) Cause {
 	if !e.c.Quorate && e.c.Config.NoQuorumPolicy != model.QuorumIgnore {
 		return Cause{Kind: NoQuorum, Text: "this partition has no quorum", Undo: remedy.Advise("pcs quorum status")}
 	}
+	if n.Unclean {
+		return Cause{Kind: NodeFailed, Text: "the node is unclean and must be fenced first", Undo: remedy.Advise("pcs why %s", n.Name)}
+	}
 	for _, d := range e.result.Summary {
 		if d.Resource == r.ID && d.Blocked {
 			return Cause{Text: fmt.Sprintf("it needs to stop, but that is blocked%s", reasonSuffix(d.Reason)), Undo: remedy.Advise("pcs why %s", r.ConfiguredID())}

@@ -55,7 +55,7 @@ func (j *judge) outcome(steps []remedy.Step) *explainer {
 // disrupts reports whether the cluster would fence a node or stop an active resource for good in after, but not in before.
 func disrupts(before, after *explainer) bool {
 	for _, d := range after.result.Summary {
-		if d.Node && strings.HasPrefix(d.Change, "Fence") && !slices.Contains(before.result.Summary, d) {
+		if d.Fences() && !slices.Contains(before.result.Summary, d) {
 			return true
 		}
 	}

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"gpcs/internal/cib/model"
@@ -30,6 +31,9 @@ func (e *explainer) notManaged(r *model.Resource) *Cause {
 			cause.Text += ": " + e.describeFailure(f)
 			if f.Entry.Task == "stop" {
 				cause.Undo = remedy.After("make sure that it has stopped on "+f.Node.Name+", then run", cleanup(r))
+			}
+			if slices.Contains(f.Node.BlockedByBrake, r) {
+				cause.Text += "; " + f.Node.Name + " is not fenced again because " + f.Node.Brake.Reason()
 			}
 			if f.Entry.Task == "stop" && !e.c.Config.Fencing {
 				cause.Text += "; only fencing can recover from a failed stop, and fencing is disabled"

@@ -191,7 +191,7 @@ func describeState(list []*model.Resource) string {
 func (e *explainer) plans(list []*model.Resource) []string {
 	var out []string
 	for _, d := range e.result.Summary {
-		if !d.Node && slices.ContainsFunc(list, func(r *model.Resource) bool { return r.ID == d.Resource }) {
+		if !d.IsAboutNode() && slices.ContainsFunc(list, func(r *model.Resource) bool { return r.ID == d.Resource }) {
 			out = append(out, describePlan(d))
 		}
 	}

@@ -20,7 +20,7 @@ func (e *explainer) explainNode(name string) *Chain {
 	chain.Details = e.failureDetails(func(f status.Failure) bool { return strings.EqualFold(f.Node, n.Name) })
 	for _, d := range e.result.Summary {
 		r := e.c.Resource(d.Resource)
-		if !d.Node && r != nil && (onNode(r, n) || e.assignedTo(r, n)) {
+		if !d.IsAboutNode() && r != nil && (onNode(r, n) || e.assignedTo(r, n)) {
 			chain.Plans = append(chain.Plans, describePlan(d))
 		}
 	}

@@ -15,7 +15,6 @@ import (
 	"gpcs/internal/base/report"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/remotenode"
-	"gpcs/internal/cluster/membership"
 	"gpcs/internal/fence"
 	"gpcs/internal/status"
 )
@@ -24,12 +23,25 @@ import (
 // first, followed by the node's own warnings and those about quorum, fencing and remote nodes.
 func Warnings(root paths.Root, state api.State, doc *cib.Document, view *status.View) []status.Warning {
 	found := slices.Concat(status.Warnings(doc, view.Summary.Options.Stonith, fence.ByWatchdogs(doc, view.Now.Unix())),
-		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(),
+		OwnWarnings(state), silenceWarnings(state), waitForAllWarnings(state), view.FencingWarnings(), heldNodeWarnings(state, view),
 		view.FencingStandbyWarnings(), view.DeviceWarnings(doc, FenceTests(state, doc, view.Now)))
 	if view.Live {
 		found = append(found, status.PlainWarnings(remotePrerequisiteWarnings(root, doc)...)...)
 	}
 	return append(found, status.PlainWarnings(view.RemoteWarnings(doc)...)...)
+}
+
+// heldNodeWarnings returns a warning for each member that waits for the end of its fencing before it joins.
+func heldNodeWarnings(state api.State, view *status.View) (found []status.Warning) {
+	for _, n := range view.Nodes {
+		isMember := slices.ContainsFunc(state.View.Members, func(m api.Member) bool { return m.Online && m.Name == n.Name })
+		isPending := slices.ContainsFunc(view.PendingFencing, func(r fence.Record) bool { return r.Target == n.Name && r.Action != fence.On })
+		if isMember && isPending && !n.Online {
+			found = append(found, status.PlainWarnings(fmt.Sprintf("Node '%s' is back, but its fence agent has not returned yet. "+
+				"Nothing starts on the node until the agent returns or times out.", n.Name))...)
+		}
+	}
+	return found
 }
 
 // OwnWarnings returns the warnings of the node's daemon, which sends them as text. A warning that contains a link's
@@ -50,10 +62,7 @@ func OwnWarnings(state api.State) []status.Warning {
 // SilentMembers returns the names of the members to which none of this node's links works. They stay members for one
 // tolerance.
 func SilentMembers(s api.State) (names []string) {
-	minSilentMS := int64(1000)
-	if s.View.Level < membership.ToleranceLevel {
-		minSilentMS += s.Timing.ToleranceMS / 5 // release 0.2 sends only ten heartbeats per token timeout
-	}
+	const minSilentMS = 1000
 	for _, m := range s.View.Members {
 		if m.Online && m.SilentMS >= minSilentMS && !slices.ContainsFunc(s.Links, func(l api.Link) bool { return l.Peer == m.ID && l.Up }) {
 			names = append(names, m.Name)
@@ -125,7 +134,8 @@ func FenceTests(state api.State, doc *cib.Document, now time.Time) []fence.Devic
 	}
 	var tests []fence.Test
 	for _, t := range state.Fencing {
-		tests = append(tests, fence.Test{Device: t.Device, Node: t.Node, GoodMS: t.GoodMS, TriedMS: t.TriedMS, Error: t.Error})
+		tests = append(tests, fence.Test{Device: t.Device, Node: t.Node, GoodMS: t.GoodMS, TriedMS: t.TriedMS, Error: t.Error,
+			ReportsOff: t.ReportsOff})
 	}
 	return fence.TestsByDevice(doc, online, tests, now.Unix())
 }

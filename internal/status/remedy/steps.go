@@ -7,6 +7,7 @@ import (
 	"gpcs/internal/api"
 	"gpcs/internal/cib/edit"
 	"gpcs/internal/cib/fencingstandby"
+	"gpcs/internal/cib/option"
 )
 
 // Step is one pcs command. There is deliberately no step that grants a ticket or confirms a fencing.
@@ -88,7 +89,9 @@ type SetProperty struct{ Name, Value string }
 // Args implements Step.
 func (s SetProperty) Args() []string { return []string{"property", "set", s.Name + "=" + s.Value} }
 
-func (s SetProperty) promises(c change) bool { return c.kind == "crm_config" && c.name == s.Name }
+func (s SetProperty) promises(c change) bool {
+	return c.kind == "crm_config" && (c.name == s.Name || option.Synonym(c.name) == s.Name)
+}
 
 func (s SetProperty) action() api.Action {
 	label := "Set " + s.Name
@@ -206,7 +209,7 @@ func (s EndNodeMode) Args() []string { return []string{"node", "un" + s.Mode, s.
 
 func (s EndNodeMode) promises(c change) bool {
 	return c.kind == "node" && strings.EqualFold(c.object, s.Node) &&
-		(c.name == s.Mode || s.Mode == "standby" && c.name == fencingstandby.Attribute)
+		(c.name == s.Mode || s.Mode == "standby" && slices.Contains(fencingstandby.Attributes(), c.name))
 }
 
 func (s EndNodeMode) action() api.Action {

@@ -65,7 +65,7 @@ func parseArguments() (*benchmark, error) {
 	flag.IntVar(&b.rounds, "rounds", 5, "number of measurements for each cell")
 	flag.IntVar(&b.nodes, "nodes", 3, "number of nodes in each cluster")
 	flag.BoolVar(&b.serial, "serial", true, "measure the failovers of one cluster at a time; false is quicker, but lengthens them")
-	flag.StringVar(&b.release, "release", "b16bfb6d", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
+	flag.StringVar(&b.release, "release", "6dd004ad", "commit of the gpcs release to use as the baseline for idle CPU and memory use")
 	flag.Parse()
 	if b.rounds < 1 || b.nodes < 2 {
 		return nil, errors.New("-rounds must be at least 1, and -nodes at least 2")

@@ -43,7 +43,7 @@ type drillQuery struct {
 // drillPollTimeout limits the host queries of a running drill, which a dead member delays.
 const drillPollTimeout = 2 * time.Second
 
-// drillHosts queries all members. A member of an earlier release does not appear in the result.
+// drillHosts queries all members.
 func (s *Service) drillHosts(ctx context.Context, query drillQuery) (hosts []drill.Host) {
 	for _, response := range s.query(ctx, hostQuery{Drill: &query}) {
 		if response.Drill != nil {

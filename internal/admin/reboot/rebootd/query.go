@@ -23,7 +23,7 @@ type hostQuery struct {
 	ID        string   `json:"id"`
 	Job       string   `json:"job,omitempty"`
 	Permitted []string `json:"permitted,omitempty"`
-	// Drill, if set, requests a drill.Host instead. Release 0.2.0 ignores it.
+	// Drill, if set, requests a drill.Host instead.
 	Drill *drillQuery `json:"drill,omitempty"`
 }
 

@@ -13,6 +13,7 @@ import (
 	"gpcs/internal/admin/property"
 	"gpcs/internal/cib"
 	"gpcs/internal/cib/cibacl"
+	"gpcs/internal/cib/option"
 	"gpcs/internal/cib/txn"
 	"gpcs/internal/cli/tools/tool"
 )
@@ -194,6 +195,14 @@ func (a *attributeTool) matches() []*cib.Element {
 	return found
 }
 
+// synonyms returns the nvpairs that set the selected cluster property under its other name.
+func (a *attributeTool) synonyms() []*cib.Element {
+	if a.place.Scope != "crm_config" || a.place.Set != "" || a.HasOption("id") || a.HasOption("pattern") {
+		return nil
+	}
+	return option.SynonymPairs(a.doc, a.name)
+}
+
 func (a *attributeTool) query(found []*cib.Element) int {
 	id := ""
 	if v := a.LastValue("id"); v != "" {
@@ -213,7 +222,9 @@ func (a *attributeTool) query(found []*cib.Element) int {
 	for _, p := range found {
 		putValue(cib.Name(p), cib.PairValue(p))
 	}
-	if value, ok := a.Option("default"); ok && found == nil {
+	if others := a.synonyms(); found == nil && len(others) > 0 {
+		putValue(a.name, option.Read(a.doc, 0).Get(cib.Name(others[0])))
+	} else if value, ok := a.Option("default"); ok && found == nil {
 		putValue(a.name, value)
 	} else if found == nil {
 		return a.End(tool.ExitNoSuch, "Error performing operation: No such device or address")
@@ -235,7 +246,7 @@ func (a *attributeTool) remove(ctx context.Context, found []*cib.Element) int {
 		return a.reportAmbiguous(found)
 	}
 	var ops []cib.Op
-	for _, p := range found {
+	for _, p := range append(found, a.synonyms()...) {
 		id := cib.ID(p)
 		ops = append(ops, cib.Op{Kind: cib.Delete, Path: crmtools.Path(p)})
 		if a.HasOption("id") {
@@ -271,7 +282,11 @@ func (a *attributeTool) update(ctx context.Context, found []*cib.Element) int {
 	if lost := property.ObsoleteWarning(a.doc, a.name); lost != "" && a.place.Scope == "crm_config" {
 		a.AddError("warning: %s", lost)
 	}
-	return a.apply(ctx, []cib.Op{a.place.Put(a.doc, a.name, a.LastValue("id"), value)})
+	ops := []cib.Op{a.place.Put(a.doc, a.name, a.LastValue("id"), value)}
+	for _, p := range a.synonyms() {
+		ops = append(ops, a.place.Put(a.doc, cib.Name(p), cib.ID(p), value))
+	}
+	return a.apply(ctx, ops)
 }
 
 func (a *attributeTool) apply(ctx context.Context, ops []cib.Op) int {

@@ -48,6 +48,7 @@ type Dispatcher struct {
 	mu         sync.Mutex // guards the following, and keeps events in order
 	members    alert.Members
 	remotes    alert.Remotes
+	presence   alert.Presence
 	fencings   alert.Fencings
 	attributes alert.Attributes
 	cache      targetCache
@@ -104,6 +105,9 @@ func (d *Dispatcher) CIBChanged(doc *cib.Document) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.sendLocked(doc, d.remotes.Changed(doc)...)
+	if !d.presence.Continues(doc, d.opts.NodeName) { // doc is the new baseline
+		d.fencings, d.attributes = alert.Fencings{}, alert.Attributes{}
+	}
 	fencings := d.fencings.Changed(doc)
 	for i := range fencings {
 		fencings[i].Cause = d.lazyCause(fencings[i].ID)

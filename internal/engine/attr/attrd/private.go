@@ -21,7 +21,7 @@ type privateMessage struct {
 	All   map[string]string `json:"all,omitempty"`
 	// Remote holds the attributes of the remote nodes that the sender is responsible for.
 	Remote map[string]map[string]string `json:"remote,omitempty"`
-	// Pending is a change of a transient attribute that alters attr.Pending. Release 0.2.0 ignores it.
+	// Pending is a change of a transient attribute that alters attr.Pending.
 	Pending *txn.Dampen `json:"pending,omitempty"`
 }
 

@@ -66,7 +66,11 @@ func New(opts Options) *Service {
 // Start arms the watchdog if SBD is in use; see selffence.Start. If it succeeds, the caller must call Run.
 func (f *Service) Start(ctx context.Context) error {
 	o := f.opts
-	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Node: o.NodeName, Log: o.FenceLog, Warn: o.Warn, Waiting: o.Waiting})
+	session, err := selffence.Start(ctx, selffence.Options{Root: o.Root, Node: o.NodeName, Log: o.FenceLog, Warn: o.Warn, Waiting: o.Waiting,
+		BrakedDelay: func(selfFencing time.Duration) time.Duration {
+			tolerance := watchdog.WithLocalCorosync(o.Root, fence.Timeouts{}).Tolerance
+			return fence.BrakedStartDelay(o.Cluster.Document(), o.NodeID, selfFencing, tolerance, time.Now().Unix())
+		}})
 	if session == nil {
 		return err
 	}

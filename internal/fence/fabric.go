@@ -1,0 +1,70 @@
+package fence
+
+import (
+	"slices"
+	"strings"
+
+	"gpcs/internal/cib"
+)
+
+// MayUnfence reports whether the configuration may have a device with provides=unfencing. It does not unpack the CIB.
+func MayUnfence(doc *cib.Document) bool { return cib.ContainsPair(doc.Find("resources"), "provides") }
+
+// IsOnlyCutOff reports whether the node's last fencing has cut it off from its storage, and is not known to have removed its
+// power too. It is false once the cluster has unfenced the node.
+func IsOnlyCutOff(doc *cib.Document, node string) bool {
+	id := CutOffBy(doc, node)
+	if id == "" {
+		return false
+	}
+	for _, r := range slices.Backward(Records(doc)) {
+		if r.Target == node && r.IsCompletedFencing() {
+			used := strings.Split(r.Device, ",")
+			return r.ID == id && !slices.ContainsFunc(DevicesOf(doc, 0).On(""), func(d Device) bool {
+				return d.OffMeansNoPower() && slices.Contains(used, d.ID)
+			})
+		}
+	}
+	return false
+}
+
+// WasFabricFenced reports whether the node's last successful fencing used a device with provides=unfencing. Such a node
+// may have stayed up.
+func WasFabricFenced(doc *cib.Document, node string) bool {
+	for _, r := range slices.Backward(Records(doc)) {
+		if r.Target == node && r.IsCompletedFencing() {
+			return UsedFabric(doc, r)
+		}
+	}
+	return false
+}
+
+// CutOffBy returns the ID of the latest record in which a device with provides=unfencing has fenced the node, if the
+// cluster has yet to unfence it. Otherwise it returns "". Such a node may still run resources that have since been
+// recovered elsewhere.
+func CutOffBy(doc *cib.Document, node string) string {
+	// Each node calls this function for every new CIB. These checks avoid parsing the records and unpacking the CIB.
+	if n, _ := Count(doc); n == 0 || !MayUnfence(doc) {
+		return ""
+	}
+	for _, r := range slices.Backward(Records(doc)) {
+		switch {
+		case r.Target != node || r.State != Success:
+		case r.Action == On:
+			return ""
+		case r.IsCompletedFencing() && UsedFabric(doc, r) && !Disabled(doc, 0):
+			return r.ID
+		}
+	}
+	return ""
+}
+
+// UsedFabric reports whether a fencing used a device with provides=unfencing. The record remembers that, because the device
+// can be replaced while its target is cut off. For the records of earlier releases, the configuration decides.
+func UsedFabric(doc *cib.Document, r Record) bool {
+	if r.Fabric || !MayUnfence(doc) {
+		return r.Fabric
+	}
+	used := strings.Split(r.Device, ",")
+	return slices.ContainsFunc(DevicesOf(doc, 0).On(""), func(d Device) bool { return d.Unfences && slices.Contains(used, d.ID) })
+}

@@ -1,0 +1,58 @@
+package fence
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+)
+
+func TestCutOffBy_LastsUntilUnfencing(t *testing.T) {
+	doc := parseConfig(t, "device san provides=unfencing\ndevice power")
+	for i, c := range []struct {
+		action, state, device string
+		wantFabric            bool
+		wantCutOffBy          string
+	}{
+		{Reboot, Success, "power", false, ""},
+		{Reboot, Failed, "san", false, ""},
+		{Reboot, Success, "power,san", true, "2"},
+		{On, Failed, "san", true, "2"},
+		{Off, Success, "power", false, "2"},
+		{On, Success, "san", false, ""},
+	} {
+		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: c.action, State: c.state, Device: c.device, CompletedMS: int64(i)}
+		doc = mustApply(t, doc, Append(doc, Chain(r, "")))
+		doc = mustApply(t, doc, Forget(doc, "")) // a cleanup of the history changes nothing
+		if fabric, by := WasFabricFenced(doc, "n1"), CutOffBy(doc, "n1"); fabric != c.wantFabric || by != c.wantCutOffBy || CutOffBy(doc, "n2") != "" {
+			t.Errorf("after %+v: WasFabricFenced() = %t, CutOffBy() = %q", c, fabric, by)
+		}
+	}
+}
+
+func TestCutOffBy_OutlivesItsDevice(t *testing.T) {
+	r := Record{ID: "1", Target: "n1", Action: Off, State: Success, Device: "san"}
+	r.Fabric = UsedFabric(parseConfig(t, "device san provides=unfencing"), r)
+	doc := parseConfig(t, "device successor provides=unfencing")
+	if by := CutOffBy(mustApply(t, doc, Append(doc, Chain(r, ""))), "n1"); by != r.ID {
+		t.Errorf("CutOffBy() = %q, want %q", by, r.ID)
+	}
+}
+
+func TestCutOffBy_IgnoresClockThatStepsBack(t *testing.T) {
+	doc := parseConfig(t, "device san provides=unfencing")
+	for i, c := range []struct {
+		action, want string
+		completedMS  int64
+	}{{On, "", 9000}, {Off, "1", 300}, {On, "", 200}, {Off, "3", 100}, {On, "", 9001}} {
+		r := Record{ID: fmt.Sprint(i), Target: "n1", Action: c.action, State: Success, Device: "san", CompletedMS: c.completedMS}
+		doc = mustApply(t, doc, Append(doc, Chain(r, LastHash(Records(doc)))))
+		if by := CutOffBy(doc, "n1"); by != c.want {
+			t.Errorf("after record %d: CutOffBy() = %q, want %q", i, by, c.want)
+		}
+	}
+	newestFirst := Records(doc)
+	slices.Reverse(newestFirst)
+	if got, _ := ParseLedger(PrintLedger(newestFirst)); !slices.Equal(got, Records(doc)) {
+		t.Errorf("ParseLedger() = %+v, want the order of the chain", got)
+	}
+}
