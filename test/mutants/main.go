@@ -3,6 +3,7 @@
 // Usage, in the root of the repository:
 //
 //	go run ./test/mutants [-compile] [NAME|PATTERN]...
+//	go run ./test/mutants -overlay DIR NAME
 //
 // Each NAME.txtar in this directory is one mutant. It is applied with the go command's -overlay flag, so the source
 // files are never modified:
@@ -19,6 +20,9 @@
 // of sections. The last newline of a section is not part of its text.
 //
 // A mutant counts as caught only if it compiles, and if the failing history or test passes without the mutant.
+//
+// The mutants speed-* remove a departure from Pacemaker that saves time. To measure it, run a test or a benchmark with the
+// flag for the go command that -overlay prints. The mutated files are written to DIR.
 package main
 
 import (
@@ -42,20 +46,24 @@ const maxSeeds = "5000"
 
 func main() {
 	compileOnly := flag.Bool("compile", false, "only check that the mutants compile")
+	overlayDir := flag.String("overlay", "", "write one mutant to this directory, and print the go command's flag for it")
 	flag.Parse()
-	if err := run(flag.Args(), *compileOnly); err != nil {
+	if err := run(flag.Args(), *compileOnly, *overlayDir); err != nil {
 		fmt.Fprintln(os.Stderr, "mutants:", err)
 		os.Exit(1)
 	}
 }
 
-func run(patterns []string, compileOnly bool) error {
+func run(patterns []string, compileOnly bool, overlayDir string) error {
 	mutants, err := loadMutants(".")
 	if err != nil {
 		return err
 	}
 	if mutants, err = selectMutants(mutants, patterns); err != nil {
 		return err
+	}
+	if overlayDir != "" {
+		return printOverlay(mutants, overlayDir)
 	}
 	dir, err := os.MkdirTemp("", "gpcs-mutants")
 	if err != nil {
@@ -77,6 +85,20 @@ func run(patterns []string, compileOnly bool) error {
 		return fmt.Errorf("%d of %d mutants failed the check", failed, len(mutants))
 	}
 	return nil
+}
+
+func printOverlay(mutants []mutant, dir string) error {
+	if len(mutants) != 1 {
+		return fmt.Errorf("-overlay needs one mutant, but %d are selected", len(mutants))
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	overlay, err := mutants[0].writeOverlay(dir)
+	if err == nil {
+		fmt.Println(overlay)
+	}
+	return err
 }
 
 // selectMutants returns the mutants whose names match a pattern, or all mutants if there are no patterns.
